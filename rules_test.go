@@ -129,7 +129,7 @@ func TestTextIsDecodedByInput(t *testing.T) {
 
 // ownFiles are the parts of the programs that only read files that they wrote themselves, and that people do not edit.
 var ownFiles = []string{
-	"internal/mcpm/recalls/kept.go", "internal/mcpm/roster/memory.go", "internal/mcpm/guard/pins/", "internal/mcpm/history/", "internal/mcpm/runtimes/runtimes.go", "internal/engine/launcher/try.go",
+	"internal/mcpm/recalls/cache.go", "internal/mcpm/roster/memory.go", "internal/mcpm/guard/pins/", "internal/mcpm/history/", "internal/mcpm/runtimes/runtimes.go", "internal/engine/launcher/try.go",
 	"internal/hub/security/notary/witness/", "internal/engine/packages/fetch/document.go", "internal/engine/packages/mirror/", "internal/mcpm/verify/",
 }
 

@@ -92,13 +92,14 @@ func TestEveryPathChecksRecalls(t *testing.T) {
 	})
 
 	onlyIn(t, found, map[string]string{
-		"internal/mcpm/cli/app/app.go":             "defines Startable, whose callers check",
-		"internal/mcpm/cli/cache/cache.go":         "only repairs stored files",
-		"internal/mcpm/cli/installcmd/hostsync.go": "only asks which values are missing",
-		"internal/mcpm/cli/installcmd/start.go":    "runs after the check in execute",
-		"internal/mcpm/cli/publish/probe.go":       "starts the author's own directory",
-		"internal/mcpm/cli/publish/tools.go":       "starts the author's own directory",
-		"internal/mcpm/cli/scancmd/scan.go":        "is the analysis, among decoys and without a network",
+		"internal/mcpm/cli/app/app.go":        "defines Startable, whose callers check",
+		"internal/mcpm/cli/apply/apply.go":    "only makes the plan",
+		"internal/mcpm/cli/cache/cache.go":    "only repairs stored files",
+		"internal/mcpm/cli/apply/hostsync.go": "only asks which values are missing",
+		"internal/mcpm/cli/apply/start.go":    "runs after the check in execute",
+		"internal/mcpm/cli/publish/probe.go":  "starts the author's own directory",
+		"internal/mcpm/cli/publish/tools.go":  "starts the author's own directory",
+		"internal/mcpm/cli/scancmd/scan.go":   "is the analysis, among decoys and without a network",
 	}, "call recall.Admit before a server is installed, or Gate.Admit before it starts")
 
 	onlyIn(t, filesWith(t, `[bB]lobs\.Open\(ctx, v\.Bundle|Registry\.OpenBundle\(`), map[string]string{

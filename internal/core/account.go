@@ -4,10 +4,10 @@ import "time"
 
 // Account is a user or machine account.
 type Account struct {
-	ID           string // UUIDv7
-	Name         string // follows the rule for hub scopes; "@name" is the account's own namespace
-	Email        string // lower case, unique
-	PasswordHash string // argon2id, PHC string; empty for accounts without a password
+	ID           string // ID is a UUIDv7.
+	Name         string // Name follows the rules for scopes, and "@name" is the account's own namespace.
+	Email        string // Email is in lower case, and unique.
+	PasswordHash string // PasswordHash is an argon2id hash in PHC format. It is empty for accounts without a password.
 	Role         Role
 	Disabled     bool
 	CreatedAt    time.Time
@@ -16,7 +16,7 @@ type Account struct {
 // Role is the role of an account.
 type Role string
 
-// Roles, in ascending order.
+// These are the roles, in ascending order.
 const (
 	RoleUser  Role = "user"
 	RoleAdmin Role = "admin"
@@ -28,7 +28,7 @@ const RoleOrganization Role = "organization"
 // Scope is a permission of a token.
 type Scope string
 
-// Scopes. Each includes the previous ones.
+// These are the scopes. Each includes the previous ones.
 const (
 	ScopeRead    Scope = "read"
 	ScopePublish Scope = "publish"
@@ -42,6 +42,6 @@ var Scopes = []Scope{ScopeRead, ScopePublish, ScopeAdmin}
 type Namespace struct {
 	Scope     string
 	AccountID string
-	ClaimedBy string // account that assigned it; equal to AccountID for an account's own scope
+	ClaimedBy string // ClaimedBy is the account that assigned the namespace. It equals AccountID for an account's own scope.
 	CreatedAt time.Time
 }

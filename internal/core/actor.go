@@ -10,17 +10,17 @@ import (
 // Actor is the user or machine behind a request. It is the first argument of all methods that change data or return
 // restricted data.
 type Actor struct {
-	AccountID  string // "" when not signed in
-	Name       string // account name, "system" or ""
+	AccountID  string // AccountID is "" when not signed in.
+	Name       string // Name is an account name, "system" or "".
 	Role       Role
-	Scopes     []Scope  // scopes of the credential
-	Namespaces []string // that the account owns itself
-	Grants     []Grant  // roles from organizations, teams, and shares
-	KeyID      string   // the API key or job token of the request; "" for a session
-	Limit      *Limit   // of that key; nil for none
-	Build      *Build   // the CI job that got the token; nil for none
-	SessionID  string   // "" for keys
-	Login      Login    // how that session began
+	Scopes     []Scope  // Scopes holds the scopes of the credential.
+	Namespaces []string // Namespaces lists the namespaces that the account owns itself.
+	Grants     []Grant  // Grants holds the roles from organizations, teams, and shares.
+	KeyID      string   // KeyID is the API key or job token of the request. It is "" for a session.
+	Limit      *Limit   // Limit restricts the API key, or is nil.
+	Build      *Build   // Build is the CI job that got the token. It is nil for none.
+	SessionID  string   // SessionID is "" for keys.
+	Login      Login    // Login records how the session began.
 	RequestID  string
 }
 
@@ -40,7 +40,7 @@ func (a Actor) HasAccount() bool {
 // InPerson reports whether the request is from a user's own session, and not from a key or a connected application.
 func (a Actor) InPerson() bool { return a.HasAccount() && a.KeyID == "" && a.Login.Application == "" }
 
-// ConfirmWindow is how long a sign-in counts as proof that the user is present.
+// ConfirmWindow says how long a sign-in counts as proof that the user is present.
 const ConfirmWindow = 10 * time.Minute
 
 // Confirmed reports whether the user has just proved who they are, with at least that factor.
@@ -92,7 +92,7 @@ func (a Actor) CredentialAllows(p Permission, target string) bool {
 		return false
 	}
 
-	return p != MayManage || a.InPerson() || a.Can(ScopeAdmin) || a.Limit != nil && slices.Contains(a.Limit.Actions, MayManage)
+	return p != MayManage || a.InPerson() || a.Can(ScopeAdmin) || (a.Limit != nil && slices.Contains(a.Limit.Actions, MayManage))
 }
 
 // AllGrants returns Grants and the actor's own namespaces.
@@ -110,10 +110,10 @@ func (a Actor) Event(action, subject, name string) Event {
 	return Event{Actor: a.AccountID, ActorName: a.Name, Action: action, Subject: subject, Name: name, RequestID: a.RequestID}
 }
 
-// Client is where a request comes from.
+// Client says where a request comes from.
 type Client struct {
-	Address   string // IP address, behind trusted proxies
-	Network   string // the address, or its /64 network for IPv6; for rate limits
+	Address   string // Address is the IP address, behind trusted proxies.
+	Network   string // Network is the address, or its /64 network for IPv6; for rate limits.
 	UserAgent string
 }
 

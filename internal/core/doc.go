@@ -1,5 +1,5 @@
 // Package core defines the domain types of the registry, rules that only depend on their arguments, and the interfaces
-// that backends implement (ports). It imports no other package of this module and does no I/O.
+// that backends implement (ports). It imports only packages of lib, and does no I/O.
 //
 // See name.go and version.go for names and versions, state.go for the lifecycle of a version, error.go for errors, and
 // ports_*.go for the contracts of backends. Each sentence in a port's comment has a subtest in internal/hub/backend/conform.

@@ -10,26 +10,26 @@ import (
 // Kind is an internal error, which is logged and never shown.
 type Kind string
 
-// Kinds of errors.
+// These are the kinds of errors.
 const (
-	Invalid         Kind = "invalid"         // invalid input; do not retry
-	Malformed       Kind = "malformed"       // the request cannot be parsed
-	NotFound        Kind = "not_found"       // does not exist, or is hidden from the caller
-	Exists          Kind = "exists"          // the name or version number already exists
-	Conflict        Kind = "conflict"        // not possible in the current state
-	Unauthenticated Kind = "unauthenticated" // no valid credential
-	Forbidden       Kind = "forbidden"       // the caller lacks permission
-	Gone            Kind = "gone"            // was removed
-	TooLarge        Kind = "too_large"       // size limit exceeded
-	RateLimited     Kind = "rate_limited"    // rate limit exceeded
-	Unavailable     Kind = "unavailable"     // a dependency does not respond; retry later
-	Integrity       Kind = "integrity"       // digest mismatch
+	Invalid         Kind = "invalid"         // Invalid means that invalid input; do not retry.
+	Malformed       Kind = "malformed"       // Malformed means that the request cannot be parsed.
+	NotFound        Kind = "not_found"       // NotFound means that something does not exist, or is hidden from the caller.
+	Exists          Kind = "exists"          // Exists means that the name or version number already exists.
+	Conflict        Kind = "conflict"        // Conflict means not possible in the current state.
+	Unauthenticated Kind = "unauthenticated" // Unauthenticated means that a valid credential is missing.
+	Forbidden       Kind = "forbidden"       // Forbidden means the caller lacks permission.
+	Gone            Kind = "gone"            // Gone means that something was removed.
+	TooLarge        Kind = "too_large"       // TooLarge means that a size limit was exceeded.
+	RateLimited     Kind = "rate_limited"    // RateLimited means that a rate limit was exceeded.
+	Unavailable     Kind = "unavailable"     // Unavailable means that a dependency does not respond; retry later.
+	Integrity       Kind = "integrity"       // Integrity means that a digest does not match.
 )
 
 // Severity of an Issue.
 type Severity string
 
-// Severities.
+// These are the severities.
 const (
 	SeverityError   Severity = "error"
 	SeverityWarning Severity = "warning"
@@ -38,11 +38,11 @@ const (
 
 // Issue is a problem in a document.
 type Issue struct {
-	Path     string   `json:"path"`           // "servers.db.transport", "packages[0].version"; empty for the whole document
-	Message  string   `json:"message"`        // what is wrong, including the value
-	Severity Severity `json:"severity"`       // only errors make a document invalid
-	Code     string   `json:"code,omitempty"` // stable code, such as "unknown-field"
-	Line     int      `json:"line,omitempty"` // line in the source text, from 1; 0 if unknown
+	Path     string   `json:"path"`           // Path locates the issue, as in "packages[0].version". It is empty for the whole document.
+	Message  string   `json:"message"`        // Message is what is wrong, including the value.
+	Severity Severity `json:"severity"`       // Only the severity Error makes a document invalid.
+	Code     string   `json:"code,omitempty"` // Code is a stable identifier, such as "unknown-field".
+	Line     int      `json:"line,omitempty"` // Line is the line in the source text, from 1. It is 0 if unknown.
 }
 
 // Error is an error for users. Message says what is wrong, including the value, and Hint says what to do. Err is the
@@ -54,8 +54,8 @@ type Error struct {
 	Issues  []Issue
 	Err     error
 
-	Subject    string        // the server name that the error is about, as it was written; empty for other errors
-	RetryAfter time.Duration // when to retry; 0 if unknown
+	Subject    string        // Subject is the server name that the error is about, as it was written. It is empty for other errors.
+	RetryAfter time.Duration // RetryAfter says when to retry. It is 0 if unknown.
 }
 
 // Error returns the message, without hint or cause.

@@ -21,7 +21,7 @@ type Event struct {
 	Address   string // Address is the IP address of the client. The store takes it from the context.
 }
 
-// Actions in the event log. The action "version.<state>" is derived from a State.
+// These are the actions in the event log. The action "version.<state>" is derived from a State.
 const (
 	ActionServerCreated    = "server.created"
 	ActionServerUpdated    = "server.updated"

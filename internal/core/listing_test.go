@@ -26,10 +26,10 @@ func TestSamePackage(t *testing.T) {
 		of   *core.Server
 		want []core.Name
 	}{
-		{all[0], []core.Name{"io.github.Stripe/toolkit", "sh.mcpm/stripe-mcp", "com.docker.mcp/stripe"}}, // one each: the same package, whatever it is called
-		{all[3], []core.Name{"com.docker.mcp/fetch"}},                                                    // a repository with several servers
+		{all[0], []core.Name{"io.github.Stripe/toolkit", "sh.mcpm/stripe-mcp", "com.docker.mcp/stripe"}},
+		{all[3], []core.Name{"com.docker.mcp/fetch"}},
 		{all[5], []core.Name{"com.docker.mcp/time", "sh.mcpm/mcp-server-time"}},
-		{listed("evil/stripe", "", own, 100), []core.Name{"evil/stripe"}}, // naming a repository proves nothing
+		{listed("evil/stripe", "", own, 100), []core.Name{"evil/stripe"}},
 		{listed("io.github.evil/stripe", "official", own, 100), []core.Name{"io.github.evil/stripe"}},
 	} {
 		var in []*core.Server

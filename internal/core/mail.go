@@ -5,7 +5,7 @@ import "context"
 // Notice is a message to a person.
 type Notice struct {
 	Subject string
-	Text    string // plain text
+	Text    string // Text is plain text.
 }
 
 // Notifier sends email. It does not fail a change that has been made: messages that cannot be sent are logged.

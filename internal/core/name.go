@@ -10,9 +10,9 @@ import (
 
 // Limits of a server name.
 const (
-	MaxScope      = 39  // characters of a hub scope
-	MaxName       = 100 // characters after the slash
-	MaxMirrorName = 200 // characters of a mirrored name (official registry schema)
+	MaxScope      = 39  // MaxScope limits the characters of a hub scope.
+	MaxName       = 100 // MaxName limits the characters after the slash.
+	MaxMirrorName = 200 // MaxMirrorName limits the characters of a mirrored name (official registry schema).
 )
 
 var (
@@ -135,7 +135,8 @@ func ParseScope(s string) (string, error) {
 
 	n, err := ParseName(scope + "/xx")
 	if err != nil {
-		return "", Errorf(Invalid, "invalid namespace %s: use 2 to %d characters from a-z, 0-9 and single hyphens, or a reverse domain name", human.Quote(s), MaxScope).
+		return "", Errorf(Invalid,
+			"invalid namespace %s: use 2 to %d characters from a-z, 0-9 and single hyphens, or a reverse domain name", human.Quote(s), MaxScope).
 			WithHint("examples: acme, io.github.acme")
 	}
 
@@ -143,12 +144,14 @@ func ParseScope(s string) (string, error) {
 }
 
 // reservedNames could be mistaken for the hub itself, or for a catalog that it mirrors.
-var reservedNames = []string{"system", "anonymous", "admin", "administrator", "root", "mcphub", "mcpm", "official", "security", "support", "staff", "api", "www", "docs"}
+var reservedNames = []string{
+	"system", "anonymous", "admin", "administrator", "root", "mcphub", "mcpm", "official", "security", "support", "staff", "api", "www", "docs",
+}
 
 // ParseAccountName parses the name of a person or organization. Only administrators can use reserved names.
 func ParseAccountName(s string, reserved bool) (string, error) {
 	name, err := ParseScope(s)
-	if err != nil || strings.Contains(name, ".") || len(name) == 36 && strings.Count(name, "-") == 4 { // it must not look like an ID
+	if err != nil || strings.Contains(name, ".") || (len(name) == 36 && strings.Count(name, "-") == 4) { // An alias must not look like an ID.
 		return "", Errorf(Invalid, "invalid name %s: use 2 to %d characters from a-z, 0-9 and single hyphens", human.Quote(s), MaxScope)
 	}
 

@@ -39,7 +39,10 @@ var badNames = []struct{ in, message string }{
 	{"a/b/c", `server name "a/b/c": expected scope/name`},
 	{"@io.github.acme/db", `server name "@io.github.acme/db": reverse-DNS namespaces have no @`},
 	{"@a/db", `server name "@a/db": the scope "a" has 1 character; use 2 to 39`},
-	{"@" + strings.Repeat("a", 40) + "/db", `server name "@` + strings.Repeat("a", 40) + `/db": the scope "` + strings.Repeat("a", 40) + `" has 40 characters; use 2 to 39`},
+	{
+		"@" + strings.Repeat("a", 40) + "/db",
+		`server name "@` + strings.Repeat("a", 40) + `/db": the scope "` + strings.Repeat("a", 40) + `" has 40 characters; use 2 to 39`,
+	},
 	{"@Acme/db", `server name "@Acme/db": the scope "Acme" can only contain a-z, 0-9 and single hyphens`},
 	{"@ac--me/db", `server name "@ac--me/db": the scope "ac--me" can only contain a-z, 0-9 and single hyphens`},
 	{"@-acme/db", `server name "@-acme/db": the scope "-acme" can only contain a-z, 0-9 and single hyphens`},
@@ -79,7 +82,10 @@ func TestParseMirrorName(t *testing.T) {
 }
 
 func TestParseScope(t *testing.T) {
-	for in, want := range map[string]string{"@acme": "acme", "acme": "acme", "io.github.acme": "io.github.acme", "io.github.AcmeHQ": "io.github.acmehq", "Acme": "", "": "", "a b": "", "@io.github.acme": "io.github.acme", "a/b": ""} {
+	for in, want := range map[string]string{
+		"@acme": "acme", "acme": "acme", "io.github.acme": "io.github.acme", "io.github.AcmeHQ": "io.github.acmehq",
+		"Acme": "", "": "", "a b": "", "@io.github.acme": "io.github.acme", "a/b": "",
+	} {
 		got, err := core.ParseScope(in)
 		if got != want || (err == nil) != (want != "") {
 			t.Errorf("%q: %q %v", in, got, err)

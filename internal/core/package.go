@@ -9,14 +9,14 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// Types of packages that can be installed without a hub. The first four are as in server.json.
+// These are the types of packages that can be installed without a hub. The first four are as in server.json.
 const (
 	NPMPackage    = "npm"
 	PyPIPackage   = "pypi"
 	OCIPackage    = "oci"
 	MCPBPackage   = "mcpb"
-	RemotePackage = "remote" // its identifier is a URL
-	GitPackage    = "git"    // its identifier is a GitSource
+	RemotePackage = "remote" // RemotePackage has a URL as its identifier.
+	GitPackage    = "git"    // GitPackage has a GitSource as its identifier.
 )
 
 // maxPackage is the maximum length of a package's identifier.
@@ -92,7 +92,7 @@ func parsePackage(value string) (name Name, rng string, ok bool, err error) {
 
 // packageValue is the opposite of parsePackage.
 func packageValue(name Name, rng string) string {
-	if kind, _ := name.Package(); rng == "" || kind != NPMPackage && kind != PyPIPackage {
+	if kind, _ := name.Package(); rng == "" || (kind != NPMPackage && kind != PyPIPackage) {
 		return string(name)
 	}
 
@@ -116,7 +116,7 @@ func Nickname(name string) string {
 
 	scope, base := "", name
 
-	if _, rest, ok := strings.Cut(name, "://"); ok { // mcp.notion.com/mcp
+	if _, rest, ok := strings.Cut(name, "://"); ok {
 		host, _, _ := strings.Cut(rest, "/")
 		host, _, _ = strings.Cut(host, ":")
 

@@ -28,7 +28,9 @@ func TestPackageSpecs(t *testing.T) {
 		}
 	}
 
-	for _, value := range []string{"npm:", "npm:a b", "npm:../x@1", "npm:-y", "pypi:a/b", "oci:UPPER/case", "mcpb:http://acme.example/a", "https://user:secret@acme.example/mcp"} {
+	for _, value := range []string{
+		"npm:", "npm:a b", "npm:../x@1", "npm:-y", "pypi:a/b", "oci:UPPER/case", "mcpb:http://acme.example/a", "https://user:secret@acme.example/mcp",
+	} {
 		if got, err := ParseSpec("x", value); KindOf(err) != Invalid {
 			t.Errorf("%q: got %+v, %v", value, got, err)
 		}

@@ -9,7 +9,7 @@ import (
 // NoLimit is the limit of a query whose caller needs every result to be right.
 const NoLimit = math.MaxInt32
 
-// serverPage is how many servers AllServers reads at once.
+// serverPage says how many servers AllServers reads at once.
 const serverPage = 100
 
 // AllServers yields every server that matches q, by name, and keeps only one page in memory. It ends after an error.

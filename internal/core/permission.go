@@ -8,14 +8,14 @@ import (
 // Permission is something that can be done with a namespace or a server.
 type Permission string
 
-// Permissions.
+// These are the permissions.
 const (
-	MayRead     Permission = "read"     // see it even if it is private
-	MayStage    Permission = "stage"    // upload versions that wait for approval
-	MayPublish  Permission = "publish"  // publish versions and push images
-	MayMaintain Permission = "maintain" // approve, deprecate, yank, and unpublish versions; set tags and facts
-	MayManage   Permission = "manage"   // change access, visibility, names, and trusted publishers
-	MayAudit    Permission = "audit"    // read the audit log
+	MayRead     Permission = "read"     // MayRead means to see it even if it is private.
+	MayStage    Permission = "stage"    // MayStage means to upload versions that wait for approval.
+	MayPublish  Permission = "publish"  // MayPublish means to publish versions and push images.
+	MayMaintain Permission = "maintain" // MayMaintain means to approve, deprecate, yank, and unpublish versions; set tags and facts.
+	MayManage   Permission = "manage"   // MayManage means to change access, visibility, names, and trusted publishers.
+	MayAudit    Permission = "audit"    // MayAudit means to read the audit log.
 )
 
 // Permissions lists all permissions.
@@ -33,7 +33,7 @@ func (p Permission) Scope() Scope {
 // MemberRole is the role of an account in an organization, or for something that is shared with it.
 type MemberRole string
 
-// Roles of members.
+// These are the roles of members.
 const (
 	Owner      MemberRole = "owner"
 	Maintainer MemberRole = "maintainer"
@@ -80,7 +80,7 @@ func Covers(outer, inner string) bool {
 type Limit struct {
 	Targets   []string     `json:"targets,omitempty"`
 	Actions   []Permission `json:"actions,omitempty"`
-	Addresses []string     `json:"addresses,omitempty"` // networks such as 192.0.2.0/24
+	Addresses []string     `json:"addresses,omitempty"` // Addresses holds the networks such as 192.0.2.0/24.
 }
 
 // Allows reports whether a limit, which may be nil, allows something. All actions include reading, and publishing includes
@@ -94,12 +94,12 @@ func (l *Limit) Allows(p Permission, target string) bool {
 		return false
 	}
 
-	return len(l.Actions) == 0 || p == MayRead || slices.Contains(l.Actions, p) || p == MayStage && slices.Contains(l.Actions, MayPublish)
+	return len(l.Actions) == 0 || p == MayRead || slices.Contains(l.Actions, p) || (p == MayStage && slices.Contains(l.Actions, MayPublish))
 }
 
 // Affiliation is a membership that an identity provider vouches for.
 type Affiliation struct {
-	Organization string     // name
-	Team         string     // name; "" for none
-	Role         MemberRole // in the organization
+	Organization string
+	Team         string // Team is the name. It is "" for none.
+	Role         MemberRole
 }

@@ -10,14 +10,15 @@ var (
 	imageMark = lazyregexp.New(`!\[([^\]\n]*)\]\([^)\n]*\)`)
 	linkMark  = lazyregexp.New(`\[([^\]\n]*)\]\([^)\n]*\)`)
 	otherMark = lazyregexp.New("\\*\\*|`|(?m)^#+ ")
-	htmlMark  = lazyregexp.New(`(?i)</?(a|b|br|center|code|details|div|em|h[1-6]|hr|i|img|kbd|li|ol|p|picture|source|span|strong|sub|summary|sup|table|tbody|td|th|thead|tr|ul)(\s[^<>]*)?/?>|<!--[^<>]*-->`)
+	htmlMark  = lazyregexp.New(`(?i)</?(a|b|br|center|code|details|div|em|h[1-6]|hr|i|img|kbd|li|ol|p|picture|source|span|strong|sub|` +
+		`summary|sup|table|tbody|td|th|thead|tr|ul)(\s[^<>]*)?/?>|<!--[^<>]*-->`)
 )
 
 // WithoutBidi removes the characters that change the direction of the text after them. A title with one could reverse
 // the rest of the line in which it is shown.
 func WithoutBidi(s string) string {
 	return strings.Map(func(r rune) rune {
-		if r >= 0x202a && r <= 0x202e || r >= 0x2066 && r <= 0x2069 {
+		if (r >= 0x202a && r <= 0x202e) || (r >= 0x2066 && r <= 0x2069) {
 			return -1
 		}
 
@@ -33,7 +34,7 @@ func Plain(s string) string { return strings.TrimSpace(WithoutBidi(s)) }
 func WithoutMarkup(s string) string {
 	s = WithoutBidi(s)
 
-	if strings.Contains(s, "](") { // this check is fast, and few descriptions have any markup
+	if strings.Contains(s, "](") { // This check is fast, and few descriptions have any markup.
 		s = linkMark.ReplaceAllString(imageMark.ReplaceAllString(s, "$1"), "$1")
 	}
 

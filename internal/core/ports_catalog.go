@@ -8,35 +8,35 @@ import (
 // Sort is the order of a list of servers.
 type Sort string
 
-// The orders. Ties are broken by name, ascending.
+// These are the orders. Ties are broken by name, ascending.
 const (
-	SortName     Sort = "name"     // ascending
-	SortUpdated  Sort = "updated"  // newest first
-	SortInstalls Sort = "installs" // most first
-	SortScore    Sort = "score"    // highest first
+	SortName     Sort = "name"     // SortName sorts in ascending order.
+	SortUpdated  Sort = "updated"  // SortUpdated puts the newest server first.
+	SortInstalls Sort = "installs" // SortInstalls puts the most installed server first.
+	SortScore    Sort = "score"    // SortScore puts the highest score first.
 )
 
 // ServerQuery asks for one page of servers.
 type ServerQuery struct {
 	Sort        Sort
-	Limit       int          // maximum number of rows, 1 to 101: a page of 100, and one that tells whether there is another page
-	After       *ServerAfter // nil for the first page
-	AsOf        time.Time    // SortUpdated only: omit servers updated after it; zero for no limit
-	Scope       string       // exact namespace
+	Limit       int          // Limit is the maximum number of rows, 1 to 101: a page of 100, and one that tells whether there is another page.
+	After       *ServerAfter // After is nil for the first page.
+	AsOf        time.Time    // With SortUpdated, AsOf omits servers that were updated later. The zero time omits none.
+	Scope       string       // Scope is an exact namespace.
 	PackageType string
 	Transport   string
 	Runtime     string
 	License     string
 	Category    string
 	Keyword     string
-	Mirrored    *bool // nil for all
+	Mirrored    *bool // Mirrored is nil for all.
 }
 
 // ServerAfter is the sort value and name of the last row on the previous page.
 type ServerAfter struct {
 	Name   Name
-	Number int64     // installs or score
-	Time   time.Time // updated
+	Number int64 // Number is the number of installs, or the score.
+	Time   time.Time
 }
 
 // Servers stores servers. Every method is one atomic step. This port and the others leave out the servers that the Viewer
@@ -70,11 +70,11 @@ type Servers interface {
 
 // Submission is a new version with everything to store together with it.
 type Submission struct {
-	Server  *Server  // created if it is new, otherwise its display facts are updated when the version is published
-	Version *Version // in state Submitted
+	Server  *Server  // Server is created if it is new. Otherwise, its display facts are updated when the version is published.
+	Version *Version // Version must be in the state Submitted.
 	Event   Event
-	Steps   []Step // applied in the same transaction, because the checks already passed
-	Job     Job    // continues the publication; not stored if there are Steps
+	Steps   []Step // Steps are applied in the same transaction, because the checks have already passed.
+	Job     Job    // Job continues the publication. It is not stored if there are Steps.
 }
 
 // Step is one change of state.
@@ -86,15 +86,15 @@ type Step struct {
 // Transition moves one version through one or more states in one step.
 type Transition struct {
 	VersionID   string
-	From        State // must be the stored state
+	From        State // From must be the stored state.
 	Steps       []Step
-	Message     string // stored if the last step is Deprecated, Yanked, Quarantined, Rejected or Unpublished, otherwise cleared
+	Message     string // Message is stored if the last step is Deprecated, Yanked, Quarantined, Rejected, or Unpublished. Other steps clear it.
 	Replacement string
-	Server      *Server // if set, its display facts are stored if this version becomes the latest
-	Event       Event   // with actor, name, request ID and time; the store adds action, before, after and reason for each step
-	DoneJob     string  // job to complete, or ""
-	BundleFiles int     // stored if above 0: the number is known after the archive was read
-	Readme      string  // stored if not empty: it is in the archive
+	Server      *Server // If Server is set and this version becomes the latest, the server's display facts are stored.
+	Event       Event   // Event has the actor, name, request ID, and time. The store adds the action, the states, and the reason for each step.
+	DoneJob     string  // DoneJob is the job to complete, or "".
+	BundleFiles int     // BundleFiles is stored if it is above 0. The number is only known after the archive was read.
+	Readme      string  // Readme comes from the archive, and is stored unless it is empty.
 }
 
 // Versions stores versions. Every method is one atomic step.
@@ -138,12 +138,12 @@ type Versions interface {
 // ImportResult is the result of Import.
 type ImportResult string
 
-// The results of an import.
+// These are the results of an import.
 const (
 	Imported  ImportResult = "imported"
 	Updated   ImportResult = "updated"
 	Unchanged ImportResult = "unchanged"
-	Kept      ImportResult = "kept" // removed on this hub, although the source still has it
+	Kept      ImportResult = "kept" // Kept means that a version was removed on this hub, although the source still has it.
 )
 
 // BundleUse is the bundle of a version.
@@ -165,11 +165,11 @@ type Bundles interface {
 type Removal struct {
 	ServerID string
 	Name     Name
-	Whole    bool     // the complete server: later versions are removed, too
-	Versions []string // the removed ones
-	Back     []string // removed versions that can be installed again, or that were allowed later
+	Whole    bool     // Whole means that the whole server was removed, including later versions.
+	Versions []string // Versions lists the removed versions.
+	Back     []string // Back holds the removed versions that can be installed again, or that were allowed later.
 	At       time.Time
-	By       string // who made the last removal
+	By       string // By says who made the last removal.
 	Message  string
 }
 
@@ -187,14 +187,14 @@ type Removals interface {
 // CatalogQuery asks for one page of the official API's list, which has one row per version.
 type CatalogQuery struct {
 	Limit          int
-	AfterName      Name // with AfterVersion: last row of the previous page
+	AfterName      Name // AfterName and AfterVersion identify the last row of the previous page.
 	AfterVersion   string
-	Search         string    // part of the name, ignoring case
-	UpdatedSince   time.Time // exclusive; zero for no limit
-	Version        string    // exact, "latest", or "" for all
+	Search         string    // Search matches a part of the name, ignoring case.
+	UpdatedSince   time.Time // UpdatedSince is exclusive. The zero time sets no limit.
+	Version        string    // Version is exact, "latest", or "" for all.
 	IncludeDeleted bool
-	Name           Name   // exact server, "" for all
-	Names          []Name // only these servers (at most 100); nil for all
+	Name           Name   // Name is an exact server, "" for all.
+	Names          []Name // Names limits the result to at most 100 servers, unless it is nil.
 }
 
 // CatalogRow is one row of the official list, as stored bytes.
@@ -202,7 +202,7 @@ type CatalogRow struct {
 	Name       Name
 	Version    string
 	ServerJSON []byte
-	Meta       []byte // the value of _meta, from RenderMeta
+	Meta       []byte // Meta is the value of _meta, from RenderMeta.
 }
 
 // Catalog reads versions as the official API shows them.
@@ -221,10 +221,10 @@ type Catalog interface {
 
 // CapabilityQuery asks for one page of capabilities.
 type CapabilityQuery struct {
-	Type   CapabilityType // "" for all
-	Prefix string         // of the name
+	Type   CapabilityType // Type is "" for all.
+	Prefix string
 	Limit  int
-	After  *CapabilityCount // last row of the previous page
+	After  *CapabilityCount // After is the last row of the previous page.
 }
 
 // Capabilities counts tools, resources, and prompts.
@@ -238,7 +238,7 @@ type Capabilities interface {
 type Standing struct {
 	Score      int
 	Installs   int64
-	Deprecated bool // the latest version is deprecated
+	Deprecated bool // Deprecated means that the latest version is deprecated.
 	Security   Rating
 }
 
@@ -271,12 +271,12 @@ type Matches interface {
 	AnyRestricted(ctx context.Context) (bool, error)
 }
 
-// MaxInRepositories is how many servers InRepositories returns.
+// MaxInRepositories says how many servers InRepositories returns.
 const MaxInRepositories = 1000
 
 // DayCount is a number of events on a day.
 type DayCount struct {
-	Day   time.Time // start of the day in UTC
+	Day   time.Time // Day is the start of the day in UTC.
 	Count int64
 }
 

@@ -10,8 +10,9 @@ type ReportKind string
 
 // The kinds of reports.
 const (
-	ReportProblem ReportKind = "problem" // a user wrote it
-	ReportFailure ReportKind = "failure" // the server did not start when it was installed, and the user enabled analytics
+	ReportProblem ReportKind = "problem" // ReportProblem means a user wrote it.
+	// ReportFailure means that the server did not start when it was installed, and the user enabled analytics.
+	ReportFailure ReportKind = "failure"
 )
 
 // Report tells the publisher of a server about a problem. It does not identify the user.
@@ -19,8 +20,8 @@ type Report struct {
 	ID, ServerID string
 	Kind         ReportKind
 	Version      string
-	Platform     string // "linux/amd64", or "" if unknown
-	Message      string // "" for a failure, whose output may contain private data
+	Platform     string // Platform is "linux/amd64", or "" if unknown.
+	Message      string // Message is "" for a failure, whose output may contain private data.
 	At           time.Time
 }
 

@@ -7,45 +7,46 @@ import (
 
 // Document has the facts of a server's latest version for the text index.
 type Document struct {
-	ID           string // server ID
+	ID           string // ID is a server ID.
 	Name         Name
 	Title        string
 	Description  string
-	Readme       string // Markdown
+	Readme       string // Readme is Markdown.
 	Keywords     []string
 	Capabilities []Capability
 	Labels       Labels
 	Installs     int64
-	Score        int // completeness, 0 to 100
+	Score        int // Score is the completeness, 0 to 100.
 	UpdatedAt    time.Time
 }
 
 // Facet is a property by which servers are filtered and counted.
 type Facet string
 
-// The facets. Values are those of the manifest, in lower case except for licenses.
+// These are the facets. Values are those of the manifest, in lower case except for licenses.
 const (
-	FacetCategory   Facet = "category"   // from the publisher
-	FacetHost       Facet = "host"       // supported AI application, see hosts
-	FacetIdentifier Facet = "identifier" // package or address, such as npm:@acme/postgres
+	FacetCategory   Facet = "category"
+	FacetHost       Facet = "host"
+	FacetIdentifier Facet = "identifier" // FacetIdentifier is a package or an address, such as npm:@acme/postgres.
 	FacetLanguage   Facet = "lang"       // python, javascript, go ...
-	FacetLicense    Facet = "license"    // SPDX expression
-	FacetOrigin     Facet = "origin"     // "here" or "mirrored"
-	FacetPackage    Facet = "package"    // npm, pypi, oci, mcpb, nuget, cargo, bundle, remote
-	FacetPermission Facet = "permission" // network, files, environment, secrets, subprocess
-	FacetPlatform   Facet = "platform"   // supported system: darwin, linux, windows
-	FacetPrompt     Facet = "prompt"     // name of a prompt
-	FacetProtocol   Facet = "protocol"   // from the publisher
-	FacetPublisher  Facet = "publisher"  // namespace
-	FacetResource   Facet = "resource"   // name of a resource
-	FacetRuntime    Facet = "runtime"    // docker, node, python, go, binary, remote
-	FacetSecurity   Facet = "security"   // lowest security score: 10, 20 ... 100
-	FacetTool       Facet = "tool"       // name of a tool
-	FacetTransport  Facet = "transport"  // stdio, streamable-http, sse
+	FacetLicense    Facet = "license"
+	FacetOrigin     Facet = "origin"     // FacetOrigin is "here" or "mirrored".
+	FacetPackage    Facet = "package"    // FacetPackage is one of npm, pypi, oci, mcpb, nuget, cargo, bundle, remote.
+	FacetPermission Facet = "permission" // FacetPermission is one of network, files, environment, secrets, subprocess.
+	FacetPlatform   Facet = "platform"
+	FacetPrompt     Facet = "prompt" // FacetPrompt is the name of a prompt.
+	FacetProtocol   Facet = "protocol"
+	FacetPublisher  Facet = "publisher"
+	FacetResource   Facet = "resource"  // FacetResource is the name of a resource.
+	FacetRuntime    Facet = "runtime"   // FacetRuntime is one of docker, node, python, go, binary, remote.
+	FacetSecurity   Facet = "security"  // FacetSecurity is the lowest security score, in steps of 10.
+	FacetTool       Facet = "tool"      // FacetTool is the name of a tool.
+	FacetTransport  Facet = "transport" // FacetTransport is one of stdio, streamable-http, sse.
 )
 
 // Facets are all facets, in alphabetical order. CONTRIBUTING.md lists what a new one needs.
-var Facets = []Facet{FacetCategory, FacetHost, FacetIdentifier, FacetLanguage, FacetLicense, FacetOrigin, FacetPackage, FacetPermission, FacetPlatform, FacetPrompt,
+var Facets = []Facet{FacetCategory, FacetHost, FacetIdentifier, FacetLanguage,
+	FacetLicense, FacetOrigin, FacetPackage, FacetPermission, FacetPlatform, FacetPrompt,
 	FacetProtocol, FacetPublisher, FacetResource, FacetRuntime, FacetSecurity, FacetTool, FacetTransport}
 
 // FacetAudience says who can see a server. Users cannot name it.
@@ -60,14 +61,14 @@ type Labels map[Facet][]string
 // SearchSort is the order of search results.
 type SearchSort string
 
-// The orders. Ties are sorted by ID.
+// These are the orders. Ties are sorted by ID.
 const (
-	ByRelevance SearchSort = ""         // best match first; without a text, by score and installs
-	ByInstalls  SearchSort = "installs" // most installed first
-	ByUpdated   SearchSort = "updated"  // last updated first
-	ByScore     SearchSort = "score"    // highest score first
-	ByName      SearchSort = "name"     // alphabetical
-	ByID        SearchSort = "id"       // by ID only, which is the fastest
+	ByRelevance SearchSort = "" // ByRelevance puts the best match first. Without a text, it sorts by score and installs.
+	ByInstalls  SearchSort = "installs"
+	ByUpdated   SearchSort = "updated"
+	ByScore     SearchSort = "score"
+	ByName      SearchSort = "name"
+	ByID        SearchSort = "id" // ByID is the fastest order.
 )
 
 // MaxSearch is the maximum number of results that can be read of one search.
@@ -76,12 +77,12 @@ const MaxSearch = 1000
 // SearchQuery asks for results by words.
 type SearchQuery struct {
 	Text   string
-	Filter Labels   // any value of a facet, but all facets
-	Among  []string // only these servers (at most 1000); nil for all
+	Filter Labels   // A match needs one of the values of each facet in Filter.
+	Among  []string // Among limits the result to at most 1000 servers, unless it is nil.
 	Sort   SearchSort
-	Limit  int  // 0 to 1000; 0 only counts
-	Offset int  // Offset+Limit is at most MaxSearch
-	Typing bool // the text is incomplete: match its words with the beginnings of words in name, title, and publisher
+	Limit  int  // Limit is between 0 and 1000. With 0, the search only counts.
+	Offset int  // The sum of Offset and Limit is at most MaxSearch.
+	Typing bool // Typing means that the text is incomplete, so its words match the beginnings of words in the name, title, and publisher.
 	Facets []Facet
 
 	// Also returns the IDs of more servers (at most 1000) to count in Total and Facets, whatever the text; nil for
@@ -94,17 +95,17 @@ type SearchQuery struct {
 type Hit struct {
 	ID    string
 	Score float64
-	Tier  Tier // how its name matches the text
+	Tier  Tier
 }
 
 // Tier tells how the name of a server matches the text. Hits with a higher tier come first, whatever their score.
 type Tier int
 
-// The tiers.
+// These are the tiers.
 const (
-	TierWords  Tier = iota // only words match
-	TierPrefix             // the text is the beginning of the last part of the name
-	TierExact              // the text is the name or its last part
+	TierWords  Tier = iota // TierWords means only words match.
+	TierPrefix             // TierPrefix means that the text is the beginning of the last part of the name.
+	TierExact              // TierExact means that the text is the name or its last part.
 )
 
 // FacetCount is a value of a facet with its number of matches.
@@ -121,7 +122,7 @@ const MaxFacetValues = 60
 type SearchResult struct {
 	Hits   []Hit
 	Total  int64
-	Facets map[Facet][]FacetCount // most frequent first, ties by value; at most MaxFacetValues
+	Facets map[Facet][]FacetCount // Facets has at most MaxFacetValues for each facet, sorted by frequency and then by value.
 }
 
 // Index finds servers by words. It can be rebuilt from the store at any time.
@@ -152,16 +153,16 @@ type Index interface {
 
 // VectorDoc has the vectors of a server, one for each part of its texts.
 type VectorDoc struct {
-	ID     string // server ID
-	Labels Labels // as in Document, for filters
+	ID     string
+	Labels Labels
 	Parts  [][]float32
 }
 
 // VectorQuery asks for the servers that are nearest to a vector.
 type VectorQuery struct {
 	Vector []float32
-	Filter Labels // as in SearchQuery
-	Limit  int    // 1 to 1000
+	Filter Labels
+	Limit  int // Limit is between 1 and 1000.
 }
 
 // Vectors finds servers by meaning. It can be rebuilt from the store at any time.

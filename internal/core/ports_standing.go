@@ -14,11 +14,11 @@ type Renames interface {
 
 // OutsideShare is a share with a person who is not a member of the organization that owns the target.
 type OutsideShare struct {
-	Target  string // a namespace, or the name of a server
+	Target  string // Target is a namespace, or the name of a server.
 	Holder  string
 	Role    MemberRole
-	GivenBy string // name of an account, or "system"; "" if it is unknown or the account was deleted
-	Lapsed  bool   // the giver can no longer share the target, so the share gives no access
+	GivenBy string // GivenBy is the name of an account, or "system". It is "" if it is unknown or the account was deleted.
+	Lapsed  bool   // Lapsed means that the giver can no longer share the target, so the share gives no access.
 }
 
 // Succession deals with what people leave behind. Every method is one atomic step.

@@ -50,8 +50,8 @@ type Allowance struct {
 	OK        bool
 	Limit     int
 	Remaining int
-	Reset     time.Duration // until Remaining is back at Limit
-	Retry     time.Duration // until the next call is allowed; 0 if OK
+	Reset     time.Duration // Reset is the time until Remaining is back at Limit.
+	Retry     time.Duration // Retry is the time until the next call is allowed, or 0.
 }
 
 // Limiter limits the rate of calls.

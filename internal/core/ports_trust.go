@@ -10,8 +10,8 @@ type Signer interface {
 
 // Rating is a security score.
 type Rating struct {
-	Known  bool // false until a scan has measured something
-	Points int  // 0 to 100
+	Known  bool // Known is false until a scan has measured something.
+	Points int  // Points is 0 to 100.
 }
 
 // Ratings stores security scores.

@@ -8,15 +8,15 @@ import (
 
 // Quality is the quality score of a server and its parts. docs/use/search.md explains how it is calculated; keep both in sync.
 type Quality struct {
-	Total int // average of the known parts, 0 to 100
+	Total int // Total is the average of the known parts, 0 to 100.
 	Parts []QualityPart
 }
 
 // QualityPart is one part of the score: documentation, maintenance, popularity, conformance or security.
 type QualityPart struct {
 	Name     string
-	Known    bool // false: there is no data, and Points has no meaning
-	Points   int  // 0 to 100
+	Known    bool // If Known is false, no data exists, and Points has no meaning.
+	Points   int  // Points is 0 to 100.
 	Evidence []Evidence
 }
 
@@ -24,7 +24,7 @@ type QualityPart struct {
 type Evidence struct {
 	Fact   string
 	Points int
-	Of     int // the maximum
+	Of     int // Of is the maximum.
 }
 
 // fullInstalls is the number of installs that gives all points.

@@ -45,7 +45,7 @@ func TestAssess(t *testing.T) {
 		t.Errorf("%+v", p)
 	}
 
-	if q.Total != 94 { // (100+85+100+90)/4, without security
+	if q.Total != 94 {
 		t.Errorf("total %d", q.Total)
 	}
 
@@ -56,7 +56,10 @@ func TestAssess(t *testing.T) {
 
 // TestAssessDeprecated: a deprecated server never counts as complete, neither in its parts nor in total.
 func TestAssessDeprecated(t *testing.T) {
-	s := &core.Server{Name: "acme/db", Title: "Database", Description: strings.Repeat("x", 30), Repository: "https://example.com", License: "MIT", Latest: core.LatestFacts{State: core.Deprecated}}
+	s := &core.Server{
+		Name: "acme/db", Title: "Database", Description: strings.Repeat("x", 30),
+		Repository: "https://example.com", License: "MIT", Latest: core.LatestFacts{State: core.Deprecated},
+	}
 	v := &core.Version{Version: "1.0.0", State: core.Deprecated, PublishedAt: ago(1)}
 	s.Score = core.Score(s, v.Facts, false)
 
@@ -87,7 +90,7 @@ func TestAssessUnknown(t *testing.T) {
 		}
 	}
 
-	if q.Total != 20 { // nothing documented, 40 for conformance
+	if q.Total != 20 {
 		t.Errorf("total %d: %+v", q.Total, q)
 	}
 

@@ -5,7 +5,7 @@ import (
 	"unicode/utf8"
 )
 
-// MaxReadme is how many bytes of a readme a hub keeps.
+// MaxReadme says how many bytes of a readme a hub keeps.
 const MaxReadme = 256 << 10
 
 const readmeCut = "\n\n**This readme is longer than 256 KiB, so only its first part is shown.**\n"

@@ -48,7 +48,7 @@ func RenderMeta(v *Version, origin string) []byte {
 		HubKey: h,
 	})
 	if err != nil {
-		panic("hub: RenderMeta: " + err.Error()) // strings, times and booleans always marshal
+		panic("hub: RenderMeta: " + err.Error()) // Strings, times and booleans always marshal.
 	}
 
 	return b

@@ -28,7 +28,9 @@ func TestRetryAfter(t *testing.T) {
 	busy := core.Errorf(core.Unavailable, "busy")
 
 	busy.RetryAfter = time.Minute
-	for err, want := range map[error]time.Duration{nil: 0, fmt.Errorf("x"): 0, core.Errorf(core.Unavailable, "down"): 0, busy: time.Minute, fmt.Errorf("x: %w", busy): time.Minute} {
+	for err, want := range map[error]time.Duration{
+		nil: 0, fmt.Errorf("x"): 0, core.Errorf(core.Unavailable, "down"): 0, busy: time.Minute, fmt.Errorf("x: %w", busy): time.Minute,
+	} {
 		if got := core.RetryAfter(err); got != want {
 			t.Errorf("%v: %s, want %s", err, got, want)
 		}

@@ -10,7 +10,7 @@ import (
 // Format is the format in which a manifest was published.
 type Format string
 
-// Formats of manifests.
+// These are the formats of manifests.
 const (
 	FormatMCP    Format = "mcp.json"
 	FormatServer Format = "server.json"
@@ -19,25 +19,25 @@ const (
 // Server is a server with its current facts. Packages and tools belong to versions. The facts here are from the latest
 // version, or set by the owner.
 type Server struct {
-	ID          string // UUIDv7
+	ID          string // ID is a UUIDv7.
 	Name        Name
 	Title       string
-	Description string // in full; the official API shows at most 100 characters
-	License     string // SPDX expression
+	Description string // Description is complete; the official API shows at most 100 characters.
+	License     string // License is an SPDX expression.
 	Homepage    string
-	Repository  string // URL of the source repository
+	Repository  string // Repository is the URL of the source repository.
 	Keywords    []string
 	Categories  []string
-	Icon        string     // https URL, or empty
-	Origin      string     // "" for servers published here; otherwise the source of the import
-	Restriction Visibility // "" for a public server
+	Icon        string     // Icon is an https URL, or empty.
+	Origin      string     // Origin is "" for servers published here; otherwise the source of the import.
+	Restriction Visibility // Restriction is "" for a public server.
 	Latest      LatestFacts
-	Installs    int64  // installs reported by mcpm
-	Score       int    // metadata score, 0 to 100; see docs/use/search.md
-	Security    Rating // of the latest version
+	Installs    int64 // Installs counts the installs reported by mcpm.
+	Score       int   // Score is the metadata score, 0 to 100; see docs/use/search.md.
+	Security    Rating
 	DistTags    map[string]string
 	CreatedAt   time.Time
-	UpdatedAt   time.Time // last visible change; strictly increasing
+	UpdatedAt   time.Time // UpdatedAt is the last visible change; strictly increasing.
 }
 
 // Mirrored reports whether the server was imported from another catalog or registry.
@@ -48,9 +48,9 @@ type LatestFacts struct {
 	VersionID    string
 	Version      string
 	State        State
-	PackageTypes []string // npm, pypi, oci, mcpb, nuget, cargo, bundle, remote; sorted
-	Transports   []string // stdio, streamable-http, sse; sorted
-	Runtime      string   // docker, node, python, go, binary, remote or ""
+	PackageTypes []string // PackageTypes lists some of npm, pypi, oci, mcpb, nuget, cargo, bundle, remote; sorted.
+	Transports   []string // Transports lists some of stdio, streamable-http, sse; sorted.
+	Runtime      string   // Runtime is docker, node, python, go, binary, remote or "".
 	Tools        int
 	Resources    int
 	Prompts      int
@@ -64,31 +64,31 @@ func (f LatestFacts) Unstartable() bool {
 // Version is a version of a server. Manifest, ServerJSON and Bundle never change after Submit; the state, its message
 // and the latest flag do.
 type Version struct {
-	ID          string // UUIDv7
+	ID          string // ID is a UUIDv7.
 	ServerID    string
-	Name        Name // ID of the server
+	Name        Name
 	Version     string
 	State       State
-	Message     string // reason why it is deprecated, yanked, quarantined, rejected ...; at most 500 characters
-	Replacement string // name of the replacement server, if deprecated
+	Message     string // Message is the reason why it is deprecated, yanked, quarantined, rejected ...; at most 500 characters.
+	Replacement string // Replacement is the name of the replacement server, if deprecated.
 
 	Format         Format
-	Manifest       []byte // canonical mcp.json: compact JSON, no comments
-	ManifestDigest string // "sha256:<hex>" of Manifest
-	ServerJSON     []byte // the official server.json, compact, as returned by /v0.1
-	FullText       string // description, if it is too long for ServerJSON
-	Readme         string // Markdown, at most 256 KiB; untrusted
+	Manifest       []byte // Manifest is the canonical mcp.json: compact JSON, no comments.
+	ManifestDigest string // ManifestDigest is "sha256:<hex>" of Manifest.
+	ServerJSON     []byte // ServerJSON is the official server.json, compact, as returned by /v0.1.
+	FullText       string // FullText is the description, if it is too long for ServerJSON.
+	Readme         string // Readme is Markdown, at most 256 KiB; untrusted.
 	Bundle         *Bundle
-	Capabilities   []Capability // declared capabilities; set by Submit and Version, not in lists
-	Facts          LatestFacts  // of this version; VersionID and State are empty
+	Capabilities   []Capability // Submit and Version set Capabilities. Lists leave them out.
+	Facts          LatestFacts
 
 	Latest          bool
 	Mirrored        bool
-	PublishedBy     string    // account ID; "" for imported versions
-	Publisher       string    // current name of that account; set by Version, not in lists
-	CreatedAt       time.Time // when it was submitted
-	PublishedAt     time.Time // zero until published
-	UpdatedAt       time.Time // last visible change
+	PublishedBy     string    // PublishedBy is an account ID. It is "" for imported versions.
+	Publisher       string    // Publisher is the current name of that account; set by Version, not in lists.
+	CreatedAt       time.Time // CreatedAt says when it was submitted.
+	PublishedAt     time.Time // PublishedAt is zero until published.
+	UpdatedAt       time.Time // UpdatedAt is the last visible change.
 	StatusChangedAt time.Time
 }
 
@@ -98,21 +98,21 @@ func (v *Version) PublicationKnown() bool {
 	return !v.Mirrored || v.CreatedAt.Sub(v.PublishedAt).Abs() >= time.Minute
 }
 
-// UnpublishWindow is how long after publishing the owner can unpublish a version.
+// UnpublishWindow says how long after publishing the owner can unpublish a version.
 const UnpublishWindow = 24 * time.Hour
 
 // Bundle is an archive stored on this hub, identified by its digest.
 type Bundle struct {
-	Digest    string // "sha256:<hex>", the key of the blob
-	Integrity string // "sha512-<base64>", Subresource Integrity
-	Size      int64  // bytes of the .tgz
-	Files     int    // number of entries
+	Digest    string // Digest is "sha256:<hex>", the key of the blob.
+	Integrity string // Integrity is "sha512-<base64>", Subresource Integrity.
+	Size      int64  // Size counts the bytes of the .tgz.
+	Files     int    // Files is the number of entries.
 }
 
 // CapabilityType is tool, resource or prompt.
 type CapabilityType string
 
-// Types of capabilities.
+// These are the types of capabilities.
 const (
 	Tool     CapabilityType = "tool"
 	Resource CapabilityType = "resource"
@@ -124,19 +124,19 @@ var CapabilityTypes = []CapabilityType{Prompt, Resource, Tool}
 
 // Capability is one tool, resource or prompt that a version declares.
 type Capability struct {
-	Type        CapabilityType  `json:"type,omitempty" required:"true"` // omitted only in mcp.json, where the list implies it
+	Type        CapabilityType  `json:"type,omitempty" required:"true"` // Type is omitted only in mcp.json, where the list implies it.
 	Name        string          `json:"name"`
 	Title       string          `json:"title,omitempty"`
 	Description string          `json:"description,omitempty"`
-	Schema      json.RawMessage `json:"schema,omitempty"` // input schema of a tool, arguments of a prompt
-	URI         string          `json:"uri,omitempty"`    // URI of a resource, or a template
+	Schema      json.RawMessage `json:"schema,omitempty"` // Schema is the input schema of a tool, or the arguments of a prompt.
+	URI         string          `json:"uri,omitempty"`    // URI is the URI of a resource, or a template.
 	Annotations *Annotations    `json:"annotations,omitempty"`
 }
 
 // Annotations are what a tool says about its effects. They are not verified.
 type Annotations struct {
-	ReadOnly    bool `json:"readOnlyHint,omitempty"`    // it changes nothing
-	Destructive bool `json:"destructiveHint,omitempty"` // it can delete or overwrite
+	ReadOnly    bool `json:"readOnlyHint,omitempty"`    // ReadOnly means that the tool changes nothing.
+	Destructive bool `json:"destructiveHint,omitempty"` // Destructive means that the tool can delete or overwrite data.
 }
 
 // Inputs returns the sorted names of a tool's inputs or a prompt's arguments: the properties of a JSON Schema object,

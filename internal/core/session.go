@@ -8,25 +8,25 @@ import (
 // Factor is how strongly a user proved who they are.
 type Factor int
 
-// Factors, in ascending order.
+// These are the factors, in ascending order.
 const (
-	OneFactor     Factor = iota // a password, or a provider that says no more
-	SecondFactor                // also a code from an authenticator app, or a recovery code
-	PasskeyFactor               // cannot be phished
+	OneFactor     Factor = iota // OneFactor is a password, or a provider that names no second factor.
+	SecondFactor                // SecondFactor adds a code from an authenticator app, or a recovery code.
+	PasskeyFactor               // PasskeyFactor cannot be phished.
 )
 
 // Login describes how a session began. It stays the same when the session is refreshed.
 type Login struct {
-	Method    string    `json:"method,omitempty"` // "password", "passkey", or the ID of a provider
+	Method    string    `json:"method,omitempty"` // Method is "password", "passkey", or the ID of a provider.
 	Factor    Factor    `json:"factor,omitempty"`
-	Recovery  bool      `json:"recovery,omitempty"` // the second factor was a recovery code
-	At        time.Time `json:"at,omitzero"`        // when the user last proved who they are
+	Recovery  bool      `json:"recovery,omitempty"` // Recovery means that the second factor was a recovery code.
+	At        time.Time `json:"at,omitzero"`        // At says when the user last proved who they are.
 	Started   time.Time `json:"started,omitzero"`
 	Address   string    `json:"address,omitempty"`
 	UserAgent string    `json:"userAgent,omitempty"`
 
-	Application string `json:"application,omitempty"` // client ID, if the session is that of a connected application
-	Resource    string `json:"resource,omitempty"`    // the only URL for which its tokens are valid; "" for all
+	Application string `json:"application,omitempty"` // Application is the client ID, if the session is that of a connected application.
+	Resource    string `json:"resource,omitempty"`    // Resource is the only URL for which its tokens are valid. It is "" for all.
 }
 
 // Sessions reads and changes sessions. A session is a family of refresh tokens, and its ID is that of the family.

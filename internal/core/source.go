@@ -9,8 +9,8 @@ import (
 // GitSource is a server in a Git repository. It is written as npm does: URL#REVISION::path:DIR.
 type GitSource struct {
 	URL      string
-	Revision string // branch, tag, or commit; "" for the default branch
-	Dir      string // has the manifest; "" for the root
+	Revision string // Revision is a branch, tag, or commit. It is "" for the default branch.
+	Dir      string // Dir is the directory with the manifest, or "" for the root.
 }
 
 // ParseGitSource splits the identifier of a valid name.

@@ -14,7 +14,7 @@ const AliasPrefix = "mcpm:"
 
 // Spec is a dependency in mcp.json.
 type Spec struct {
-	Alias string // the alias, or ""
+	Alias string // Alias is the alias, or "".
 	Name  Name
 	Range string
 }
@@ -142,7 +142,7 @@ var decimalComma = lazyregexp.New(`([0-9xX*])\s*,\s*([vV]?[0-9xX*])`)
 // WithPoints returns a version range with points instead of decimal commas, as in "1,1", and whether it had any. A comma
 // separates two comparisons only if an operator follows, as in ">=1, <2".
 func WithPoints(rng string) (corrected string, changed bool) {
-	for decimalComma.MatchString(rng) { // "1,1,1" has overlapping matches
+	for decimalComma.MatchString(rng) {
 		rng, changed = decimalComma.ReplaceAllString(rng, "$1.$2"), true
 	}
 

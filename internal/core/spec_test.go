@@ -27,7 +27,8 @@ func TestParseSpec(t *testing.T) {
 	}
 
 	for _, bad := range [][2]string{{"db2", "^1"}, {"@acme/db", "mcpm:@acme/db@1"}, {"db 2", "mcpm:@acme/db@1"}, {"db2", "mcpm:"}, {"db2", "mcpm:db@1"},
-		{"db2", "mcpm:mcpm:@acme/db"}, {"db2", "mcpm:@acme/db@mcpm:@acme/x"}, {"../x", "mcpm:@acme/db"}, {"", "mcpm:@acme/db"}, {strings.Repeat("a", 101), "mcpm:@acme/db"}} {
+		{"db2", "mcpm:mcpm:@acme/db"}, {"db2", "mcpm:@acme/db@mcpm:@acme/x"},
+		{"../x", "mcpm:@acme/db"}, {"", "mcpm:@acme/db"}, {strings.Repeat("a", 101), "mcpm:@acme/db"}} {
 		if _, err := core.ParseSpec(bad[0], bad[1]); core.KindOf(err) != core.Invalid {
 			t.Errorf("%q: %q was read: %v", bad[0], bad[1], err)
 		}

@@ -5,7 +5,7 @@ import "slices"
 // State is the state of a version in its lifecycle.
 type State string
 
-// States. A version goes through submitted, validating, scanning, in_review and published, or is rejected. Stages
+// These are the states. A version goes through submitted, validating, scanning, in_review and published, or is rejected. Stages
 // without checks are passed, not skipped: each transition is an event.
 const (
 	Submitted   State = "submitted"
@@ -14,10 +14,10 @@ const (
 	InReview    State = "in_review"
 	Published   State = "published"
 	Rejected    State = "rejected"
-	Deprecated  State = "deprecated"  // still installable; has a message and optionally a replacement
-	Yanked      State = "yanked"      // existing lockfiles still work, but new installs skip it
-	Quarantined State = "quarantined" // can only be installed with an explicit override
-	Unpublished State = "unpublished" // removed by its owner within UnpublishWindow
+	Deprecated  State = "deprecated"  // Deprecated versions can still be installed. They have a message, and may name a replacement.
+	Yanked      State = "yanked"      // Yanked versions still work in existing lockfiles, but new installs skip them.
+	Quarantined State = "quarantined" // Quarantined can only be installed with an explicit override.
+	Unpublished State = "unpublished" // Unpublished versions were removed by their owner within UnpublishWindow.
 )
 
 var transitions = map[State][]State{
@@ -27,7 +27,7 @@ var transitions = map[State][]State{
 	InReview:    {Published, Rejected},
 	Published:   {Deprecated, Yanked, Quarantined, Unpublished},
 	Deprecated:  {Published, Deprecated, Yanked, Quarantined, Unpublished},
-	Yanked:      {Published, Deprecated, Yanked, Quarantined, Unpublished}, // for example, a version with a leaked secret is first yanked, then unpublished
+	Yanked:      {Published, Deprecated, Yanked, Quarantined, Unpublished}, // A version with a leaked secret is first yanked, and then unpublished.
 	Quarantined: {Published, Yanked, Unpublished},
 }
 
@@ -61,7 +61,7 @@ func (s State) Fetchable() bool { return s.Resolvable() || s == Yanked }
 // Status is a status in the official registry.
 type Status string
 
-// Official statuses.
+// These are the official statuses.
 const (
 	StatusActive     Status = "active"
 	StatusDeprecated Status = "deprecated"

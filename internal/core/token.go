@@ -8,35 +8,35 @@ import (
 // TokenKind is the type of a token.
 type TokenKind string
 
-// Types of tokens.
+// These are the types of tokens.
 const (
 	TokenAPIKey  TokenKind = "api_key"
 	TokenRefresh TokenKind = "refresh"
-	TokenSetup   TokenKind = "setup" // one-time token to create the first administrator
-	TokenGuest   TokenKind = "guest" // short-lived, for a CI job or a publisher without an account
+	TokenSetup   TokenKind = "setup" // TokenSetup works once, and creates the first administrator.
+	TokenGuest   TokenKind = "guest" // TokenGuest is a short-lived token for a CI job or a publisher without an account.
 )
 
 // Token is a stored credential, of which only the SHA-256 is kept.
 type Token struct {
 	ID        string
-	AccountID string // "" for setup tokens
+	AccountID string // AccountID is "" for setup tokens.
 	Kind      TokenKind
-	Name      string // name given by the owner
-	Hash      string // hex SHA-256
-	Prefix    string // first characters, to identify keys in a list
+	Name      string // Name is the name given by the owner.
+	Hash      string // Hash is a hex SHA-256.
+	Prefix    string // Prefix has the first characters, to identify keys in a list.
 	Scopes    []Scope
-	Family    string // refresh tokens of the same login
+	Family    string // Family identifies the refresh tokens of the same login.
 	CreatedAt time.Time
-	ExpiresAt time.Time // zero for never
-	LastUsed  time.Time // zero for never; accurate to one minute
-	Used      bool      // a used refresh or setup token
+	ExpiresAt time.Time // ExpiresAt is zero for never.
+	LastUsed  time.Time // LastUsed is zero for never; accurate to one minute.
+	Used      bool
 	TokenDetails
 }
 
 // TokenDetails are the parts of a token that only some kinds have. They are stored as JSON.
 type TokenDetails struct {
-	Login Login  `json:"login,omitzero"`  // of a refresh token
-	Limit *Limit `json:"limit,omitempty"` // of an API key
+	Login Login  `json:"login,omitzero"`
+	Limit *Limit `json:"limit,omitempty"`
 	Build *Build `json:"build,omitempty"`
 	Guest *Guest `json:"guest,omitempty"`
 }
@@ -52,7 +52,7 @@ const (
 
 // Guest is the holder of a token who has no account.
 type Guest struct {
-	ID     string  `json:"id"` // starts with GuestPrefix
+	ID     string  `json:"id"` // ID starts with GuestPrefix.
 	Grants []Grant `json:"grants"`
 
 	// Owners has the account that owned each namespace (or "com.example.*") when the token was issued, or "" for none. The
@@ -73,9 +73,9 @@ type Build struct {
 	Environment  string `json:"environment,omitempty"`
 	Ref          string `json:"ref,omitempty"`
 	Commit       string `json:"commit,omitempty"`
-	Run          string `json:"run,omitempty"`    // ID of the run or pipeline
-	Actor        string `json:"actor,omitempty"`  // who started it
-	Runner       string `json:"runner,omitempty"` // such as "self-hosted"
+	Run          string `json:"run,omitempty"`   // Run is the ID of the run or pipeline.
+	Actor        string `json:"actor,omitempty"` // Actor says who started it.
+	Runner       string `json:"runner,omitempty"`
 	Subject      string `json:"subject,omitempty"`
 }
 

@@ -51,13 +51,29 @@ func TestLatest(t *testing.T) {
 		want string
 	}{
 		{"none", nil, ""},
-		{"highest stable", []core.VersionKey{{"a", "1.0.0", core.Published, at(1), false}, {"b", "2.0.0-beta", core.Published, at(2), false}, {"c", "1.1.0", core.Published, at(1), false}}, "c"},
+		{
+			"highest stable", []core.VersionKey{
+				{"a", "1.0.0", core.Published, at(1), false}, {"b", "2.0.0-beta", core.Published, at(2), false}, {"c", "1.1.0", core.Published, at(1), false},
+			}, "c",
+		},
 		{"only prereleases", []core.VersionKey{{"a", "1.0.0-alpha", core.Published, at(2), false}, {"b", "1.0.0-beta", core.Published, at(1), false}}, "b"},
 		{"deprecated counts, yanked does not", []core.VersionKey{{"a", "1.0.0", core.Deprecated, at(1), false}, {"b", "2.0.0", core.Yanked, at(2), false}}, "a"},
-		{"all withdrawn: the highest keeps the mark", []core.VersionKey{{"a", "1.0.0", core.Unpublished, at(1), false}, {"b", "2.0.0", core.Yanked, at(2), false}}, "b"},
-		{"ours with equal precedence: the first stays", []core.VersionKey{{"a", "1.0.0", core.Published, at(1), false}, {"b", "1.0.0+2", core.Published, at(2), false}}, "a"},
-		{"mirrored with equal precedence: the later wins", []core.VersionKey{{"a", "0.0.0+x", core.Published, at(1), true}, {"b", "0.0.0+y", core.Published, at(2), true}}, "b"},
-		{"mirrored that is not SemVer: the later wins", []core.VersionKey{{"a", "2025.06.18", core.Published, at(2), true}, {"b", "2025.07.01x", core.Published, at(1), true}}, "a"},
+		{
+			"all withdrawn: the highest keeps the mark",
+			[]core.VersionKey{{"a", "1.0.0", core.Unpublished, at(1), false}, {"b", "2.0.0", core.Yanked, at(2), false}}, "b",
+		},
+		{
+			"ours with equal precedence: the first stays",
+			[]core.VersionKey{{"a", "1.0.0", core.Published, at(1), false}, {"b", "1.0.0+2", core.Published, at(2), false}}, "a",
+		},
+		{
+			"mirrored with equal precedence: the later wins",
+			[]core.VersionKey{{"a", "0.0.0+x", core.Published, at(1), true}, {"b", "0.0.0+y", core.Published, at(2), true}}, "b",
+		},
+		{
+			"mirrored that is not SemVer: the later wins",
+			[]core.VersionKey{{"a", "2025.06.18", core.Published, at(2), true}, {"b", "2025.07.01x", core.Published, at(1), true}}, "a",
+		},
 	} {
 		if got := core.Latest(c.keys); got != c.want {
 			t.Errorf("%s: %q, want %q", c.rule, got, c.want)
@@ -75,7 +91,10 @@ func TestLatest(t *testing.T) {
 
 // TestStates: a published version stays visible, and withdrawn versions are marked as deleted in /v0.1.
 func TestStates(t *testing.T) {
-	all := []core.State{core.Submitted, core.Validating, core.Scanning, core.InReview, core.Published, core.Rejected, core.Deprecated, core.Yanked, core.Quarantined, core.Unpublished}
+	all := []core.State{
+		core.Submitted, core.Validating, core.Scanning, core.InReview, core.Published,
+		core.Rejected, core.Deprecated, core.Yanked, core.Quarantined, core.Unpublished,
+	}
 	for _, from := range all {
 		for _, to := range all {
 			if from.CanBecome(to) && from.Visible() && !to.Visible() {
@@ -83,12 +102,14 @@ func TestStates(t *testing.T) {
 			}
 		}
 
-		if from.Resolvable() && !from.Fetchable() || from.Pending() && from.Visible() {
+		if (from.Resolvable() && !from.Fetchable()) || (from.Pending() && from.Visible()) {
 			t.Errorf("%s contradicts itself", from)
 		}
 	}
 
-	for status, state := range map[core.Status]core.State{core.StatusActive: core.Published, core.StatusDeprecated: core.Deprecated, core.StatusDeleted: core.Yanked} {
+	for status, state := range map[core.Status]core.State{
+		core.StatusActive: core.Published, core.StatusDeprecated: core.Deprecated, core.StatusDeleted: core.Yanked,
+	} {
 		if got, ok := status.StateOf(); !ok || got != state || state.Status() != status {
 			t.Errorf("%s <-> %s", status, state)
 		}

@@ -12,11 +12,11 @@ import (
 // Visibility says who can see a server.
 type Visibility string
 
-// Visibilities.
+// These are the visibilities.
 const (
 	Public   Visibility = "public"
-	Internal Visibility = "internal" // everyone with an account
-	Private  Visibility = "private"  // those with a role for it
+	Internal Visibility = "internal" // Internal servers are visible to every account.
+	Private  Visibility = "private"  // Private servers are visible to accounts with a role for them.
 )
 
 // Visibilities lists all visibilities.
@@ -48,8 +48,8 @@ func (s *Server) Visibility() Visibility { return cmp.Or(s.Restriction, Public) 
 type Viewer struct {
 	All        bool
 	Internal   bool
-	Namespaces []string // in lower case
-	Servers    []string // see Name.Claim
+	Namespaces []string // Namespaces is in lower case.
+	Servers    []string // Servers holds the results of Name.Claim.
 }
 
 // Public reports whether the viewer sees only public servers.
@@ -57,7 +57,7 @@ func (v Viewer) Public() bool { return !v.All && !v.Internal && len(v.Namespaces
 
 // Sees reports whether the viewer can see a server with a Server.Restriction.
 func (v Viewer) Sees(name Name, restriction Visibility) bool {
-	return restriction == "" || v.All || restriction == Internal && v.Internal ||
+	return restriction == "" || v.All || (restriction == Internal && v.Internal) ||
 		slices.Contains(v.Namespaces, strings.ToLower(name.Scope())) || slices.Contains(v.Servers, name.Claim())
 }
 

@@ -87,7 +87,7 @@ func CheckSRI(sri string, r io.Reader) error {
 				continue
 			}
 
-			value, _, _ = strings.Cut(value, "?") // options, which are not defined yet
+			value, _, _ = strings.Cut(value, "?")
 
 			sum, err := base64.StdEncoding.DecodeString(value)
 			if err != nil || len(sum) != alg.new().Size() {

@@ -62,7 +62,7 @@ func TestCheckSRI(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			err := digest.CheckSRI(tt.sri, strings.NewReader("hello"))
-			if core.KindOf(err) != tt.kind || err != nil && err.Error() != tt.message {
+			if core.KindOf(err) != tt.kind || (err != nil && err.Error() != tt.message) {
 				t.Errorf("got %v, want %s %q", err, tt.kind, tt.message)
 			}
 		})

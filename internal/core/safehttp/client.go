@@ -19,16 +19,16 @@ import (
 
 // Options configure NewClient. The zero value is safe.
 type Options struct {
-	AllowPrivate bool          // allow this machine and private networks; only the operator may set it
-	Timeout      time.Duration // timeout of a request including its body; default one minute
-	UserAgent    string        // default User-Agent
+	AllowPrivate bool          // AllowPrivate means to allow this machine and private networks; only the operator may set it.
+	Timeout      time.Duration // Timeout is the timeout of a request including its body. The default is one minute.
+	UserAgent    string
 
 	// Proxy returns the proxy for a request, or nil, like [http.ProxyFromEnvironment]; nil for no proxies. Use it only
 	// on users' machines, whose settings are trusted: the proxy can have any address. The requested host is checked
 	// first if its name can be resolved here.
 	Proxy func(*http.Request) (*url.URL, error)
 
-	// Resolve resolves host names; the default is the system's resolver.
+	// Resolve resolves host names. The default is the system's resolver.
 	Resolve func(ctx context.Context, host string) ([]netip.Addr, error)
 }
 
@@ -77,7 +77,7 @@ func (g *guard) dial(ctx context.Context, network, address string) (net.Conn, er
 		return nil, err
 	}
 
-	if ctx.Value(proxyKey{}) != nil { // in this case address is the proxy's
+	if ctx.Value(proxyKey{}) != nil {
 		return g.dialer.DialContext(ctx, network, address)
 	}
 

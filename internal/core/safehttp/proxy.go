@@ -37,7 +37,7 @@ func (p proxied) RoundTrip(req *http.Request) (*http.Response, error) {
 
 	var unknown *net.DNSError
 	if _, err := p.guard.addresses(req.Context(), req.URL.Hostname()); err != nil && !errors.As(err, &unknown) {
-		return nil, err // behind a proxy, external names often cannot be resolved
+		return nil, err // Behind a proxy, external names often cannot be resolved.
 	}
 
 	return p.next.RoundTrip(req.WithContext(context.WithValue(req.Context(), proxyKey{}, proxy)))

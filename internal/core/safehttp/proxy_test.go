@@ -73,7 +73,7 @@ func TestProxyOfThePerson(t *testing.T) {
 		}
 	}
 
-	if len(asked) != 2 { // a public name, and one that resolves to a private address
+	if len(asked) != 2 {
 		t.Errorf("the proxy was asked for %q", asked)
 	}
 }

@@ -17,7 +17,7 @@ import (
 // BrowserSetting is the setting that mcpm gives packages that start a browser.
 const BrowserSetting = "CHROME_PATH"
 
-// Settings with which servers find and start a browser. Users rarely know their values.
+// These are the settings with which servers find and start a browser. Users rarely know their values.
 var (
 	browserVariables = []string{"PLAYWRIGHT_MCP_EXECUTABLE_PATH", "PUPPETEER_EXECUTABLE_PATH", BrowserSetting, "CHROME_EXECUTABLE_PATH"}
 	browserPaths     = append([]string{"executablePath", "executable-path"}, browserVariables...)
@@ -65,12 +65,12 @@ func (ln *Launcher) chooseBrowser(inputs []values.Input, vars map[string]string,
 // options that it needs there: there is no display, and it cannot create a sandbox of its own. Few servers have settings
 // for that.
 func (ln *Launcher) provideBrowser(s *transport.Server, browser string) error {
-	if browser == "" || s.Sandbox != nil && (s.Sandbox.Container != nil || !s.Sandbox.Subprocess) {
+	if browser == "" || (s.Sandbox != nil && (s.Sandbox.Container != nil || !s.Sandbox.Subprocess)) {
 		return nil
 	}
 
 	if s.Sandbox != nil && ln.OS == "linux" {
-		if browser == ln.browser() && !sandboxpolicy.System(browser) { // others need a permission
+		if browser == ln.browser() && !sandboxpolicy.System(browser) { // Others need a permission.
 			s.Sandbox.Mounts = append(s.Sandbox.Mounts, sandbox.Mount{Path: filepath.Dir(browser)})
 		}
 

@@ -17,7 +17,7 @@ import (
 // server starts from their tree, so it changes o.Bundle.
 func (ln *Launcher) openDependencies(o *Options) (*packages.Tree, error) {
 	art, err := packages.Bundled(o.files())
-	if err != nil || art == nil || o.Peek {
+	if err != nil || art == nil || o.CheckOnly {
 		return nil, err
 	}
 
@@ -45,18 +45,18 @@ func (ln *Launcher) useDependencies(tree *packages.Tree, s *transport.Server, o 
 	}
 
 	if !strings.HasPrefix(s.Command, "python") && s.Command != "py" {
-		return nil // another entry
+		return nil
 	}
 
 	if !tree.Note.PythonInstalled() {
 		return core.Errorf(core.NotFound, "the Python version that it was installed with no longer exists: %s", tree.Note.Python)
 	}
 
-	path := tree.Dir // also for processes that it starts
+	path := tree.Dir
 
 	s.Env = slices.DeleteFunc(slices.Clone(s.Env), func(kv string) bool {
 		name, value, _ := strings.Cut(kv, "=")
-		if name == "PYTHONPATH" && strings.HasPrefix(value, o.Bundle) { // that of the entry, not of the user
+		if name == "PYTHONPATH" && strings.HasPrefix(value, o.Bundle) {
 			path = value + string(filepath.ListSeparator) + tree.Dir
 		}
 
@@ -75,7 +75,9 @@ func (ln *Launcher) useDependencies(tree *packages.Tree, s *transport.Server, o 
 func pythonWith(tree, bundle string, args []string) []string {
 	i := 0
 	for i < len(args) && strings.HasPrefix(args[i], "-") && args[i] != "-m" && args[i] != "-c" {
-		if i++; args[i-1] == "-X" || args[i-1] == "-W" {
+		i++
+
+		if args[i-1] == "-X" || args[i-1] == "-W" {
 			i++
 		}
 	}
@@ -96,8 +98,9 @@ func pythonWith(tree, bundle string, args []string) []string {
 		first = filepath.Dir(rest[0])
 	}
 
-	dirs, _ := json.Marshal([]string{first, tree}) // strings always marshal, and JSON strings are valid in Python
-	code := fmt.Sprintf("import sys; dirs = %s; sys.path[:] = dirs[:1] + [p for p in sys.path if p]; import site, runpy; site.setquit(); site.addsitedir(dirs[1]); del sys.argv[0]; %s", dirs, run)
+	dirs, _ := json.Marshal([]string{first, tree}) // Strings always marshal, and JSON strings are valid in Python.
+	code := fmt.Sprintf("import sys; dirs = %s; sys.path[:] = dirs[:1] + [p for p in sys.path if p]; import site, "+
+		"runpy; site.setquit(); site.addsitedir(dirs[1]); del sys.argv[0]; %s", dirs, run)
 
 	return slices.Concat(options, []string{"-S", "-s", "-c", code}, rest)
 }

@@ -12,9 +12,9 @@ import (
 
 // CompileCache is the directory for the compiled code of the servers in a tree.
 type CompileCache struct {
-	Home     string // MCPM_HOME
-	Tree     string // directory of the tree
-	Confined bool   // the server runs in a sandbox
+	Home     string // Home is MCPM_HOME.
+	Tree     string // Tree is the directory of the tree.
+	Confined bool   // Confined means that the server runs in a sandbox.
 }
 
 // dir returns a directory outside of the tree, which must not change. Servers in a sandbox have their own, so that code

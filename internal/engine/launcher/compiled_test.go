@@ -60,7 +60,8 @@ func TestSweep(t *testing.T) {
 	freed, err := Sweep(home, []contentstore.Info{{ID: "here"}}, false)
 
 	left, _ := filepath.Glob(filepath.Join(home, "cache", "*", "*"))
-	if want := []string{filepath.Join(home, "cache", "node", "here"), filepath.Join(home, "cache", "other", "gone")}; err != nil || freed != 10 || !slices.Equal(left, want) {
+	if want := []string{filepath.Join(home, "cache", "node", "here"), filepath.Join(home, "cache", "other", "gone")}; err != nil ||
+		freed != 10 || !slices.Equal(left, want) {
 		t.Errorf("freed %d, left %v, %v", freed, left, err)
 	}
 }

@@ -22,8 +22,8 @@ import (
 
 // Confinement is how a server runs.
 type Confinement struct {
-	On        bool // in a sandbox
-	Container bool // use a container for node and Python
+	On        bool
+	Container bool // Container means to use a container for node and Python.
 	Grants    sandboxpolicy.Grants
 }
 
@@ -34,7 +34,7 @@ func (ln *Launcher) SandboxedByDefault() (bool, error) {
 		return false, err
 	}
 
-	return s.Sandbox || s.From("sandbox") == "" && ln.OS == "linux", nil
+	return s.Sandbox || (s.From("sandbox") == "" && ln.OS == "linux"), nil
 }
 
 // Fits checks whether a server could start with its values and permissions. It returns the error that mcpm run would
@@ -69,7 +69,10 @@ func (ln *Launcher) Fits(p store.Project, name core.Name, m *manifest.Manifest, 
 
 // Place returns the directories on this machine that permissions refer to.
 func (ln *Launcher) Place(h store.Home, in *Installed) sandboxpolicy.Machine {
-	at := sandboxpolicy.Machine{Home: ln.UserHome, Workspace: in.Project.Dir, Store: h.Dir, Config: "mcpm config" + in.Project.Flag() + " " + in.Name.String(), Allow: "mcpm allow" + in.Project.Flag() + " " + in.Name.String()}
+	at := sandboxpolicy.Machine{
+		Home: ln.UserHome, Workspace: in.Project.Dir, Store: h.Dir,
+		Config: "mcpm config" + in.Project.Flag() + " " + in.Name.String(), Allow: "mcpm allow" + in.Project.Flag() + " " + in.Name.String(),
+	}
 	if in.Project.Global {
 		at.Workspace = ln.Dir
 	}
@@ -118,11 +121,17 @@ func (ln *Launcher) closed(in *Installed) func([]sandbox.Mount) {
 	return func(list []sandbox.Mount) {
 		paths := make([]string, len(list))
 		for i, m := range list {
-			paths[i] = map[bool]string{true: "write ", false: "read "}[m.Write] + progress.Clean(m.Path)
+			access := "read "
+			if m.Write {
+				access = "write "
+			}
+
+			paths[i] = access + progress.Clean(m.Path)
 		}
 
 		once.Do(func() {
-			ln.Report.Warnf("%s cannot %s, because it runs as another user when root starts it; run mcpm as a normal user, or change the file permissions", in.Name, core.List(paths))
+			ln.Report.Warnf("%s cannot %s, because it runs as another user when root starts it; run mcpm as a normal user, or change the file permissions",
+				in.Name, core.List(paths))
 		})
 	}
 }
@@ -156,7 +165,8 @@ func (in *Installed) Identity() string {
 
 // Ended tells how to find missing permissions after a server failed in its sandbox.
 func (ln *Launcher) Ended(in *Installed) {
-	ln.Report.Notef("mcpm: the server ran in a sandbox. To find missing permissions: mcpm run%s %s --learn. To add them: mcpm allow%s %s\n", in.Project.Flag(), in.Name, in.Project.Flag(), in.Name)
+	ln.Report.Notef("mcpm: the server ran in a sandbox. To find missing permissions: mcpm run%s %s --learn. To add them: mcpm allow%s %s\n",
+		in.Project.Flag(), in.Name, in.Project.Flag(), in.Name)
 }
 
 // checkArguments reports paths in the arguments and variables of a server that it cannot access.
@@ -174,7 +184,7 @@ func (ln *Launcher) checkArguments(in *Installed, s *transport.Server) {
 
 	for _, path := range words {
 		if _, value, ok := strings.Cut(path, "="); ok && strings.HasPrefix(path, "-") {
-			path = value // of --option=PATH
+			path = value
 		}
 
 		if path = filepath.Clean(path); !filepath.IsAbs(path) || sandboxpolicy.Seen(path, s.Sandbox.Mounts) || ofMachine(path) {
@@ -183,21 +193,23 @@ func (ln *Launcher) checkArguments(in *Installed, s *transport.Server) {
 
 		if _, err := os.Stat(path); err == nil {
 			ln.Report.Warnf("%s cannot access its argument %s", in.Name, progress.Clean(path))
-			ln.Report.Notef("hint: to let it read this path (for changes, write= instead of read=): mcpm allow%s %s %s\n", in.Project.Flag(), in.Name, shell.Quote("read="+path))
+			ln.Report.Notef("hint: to let it read this path (for changes, write= instead of read=): mcpm allow%s %s %s\n",
+				in.Project.Flag(), in.Name, shell.Quote("read="+path))
 		}
 	}
 }
 
 // ofMachine reports whether a path belongs to the system. Every server sees these paths.
 func ofMachine(path string) bool {
-	return path == "/" || sandboxpolicy.System(path) || slices.ContainsFunc([]string{"/etc/", "/dev/", "/proc/", "/sys/"}, func(dir string) bool { return strings.HasPrefix(path, dir) })
+	return path == "/" || sandboxpolicy.System(path) ||
+		slices.ContainsFunc([]string{"/etc/", "/dev/", "/proc/", "/sys/"}, func(dir string) bool { return strings.HasPrefix(path, dir) })
 }
 
 // Asked are the flags about the sandbox.
 type Asked struct {
-	Flag    *sandboxpolicy.Flag // --sandbox, or nil
-	Sandbox bool                // a flag that requires a sandbox
-	Allow   []string            // permissions for this run
+	Flag    *sandboxpolicy.Flag // Flag is --sandbox, or nil.
+	Sandbox bool
+	Allow   []string // Allow holds the permissions for this run.
 }
 
 // Confinement returns how a server runs: by the flags, else by mcpm allow, else by the settings. The default on Linux

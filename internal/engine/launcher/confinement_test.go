@@ -19,7 +19,8 @@ func TestDenied(t *testing.T) {
 	}
 
 	for missing, want := range map[string]string{
-		"10.1.2.3:5432": "hint: to allow it: mcpm allow @acme/db net=10.1.2.3:5432\n", "[fd00::1]:80": "hint: to allow it: mcpm allow @acme/db 'net=[fd00::1]:80'\n", "": "",
+		"10.1.2.3:5432": "hint: to allow it: mcpm allow @acme/db net=10.1.2.3:5432\n",
+		"[fd00::1]:80":  "hint: to allow it: mcpm allow @acme/db 'net=[fd00::1]:80'\n", "": "",
 	} {
 		var said bytes.Buffer
 

@@ -15,12 +15,12 @@ import (
 // Answer is what the user decides about a permission that a running server lacks.
 type Answer string
 
-// The answers. "" means that the user cannot be asked.
+// These are the answers. "" means that the user cannot be asked.
 const (
-	Once   Answer = "once"   // until the server ends
-	Always Answer = "always" // for this project
-	Never  Answer = "never"  // do not ask again
-	No     Answer = "no"     // until the server ends
+	Once   Answer = "once"   // Once allows something until the server ends.
+	Always Answer = "always" // Always allows something for this project.
+	Never  Answer = "never"  // Never refuses something, and mcpm does not ask again.
+	No     Answer = "no"     // No refuses something until the server ends.
 )
 
 // Client is the application that uses a server.
@@ -31,7 +31,7 @@ type Client interface {
 	Refused(what, command string)
 }
 
-// maxQuestions is how often a server can make mcpm ask the user.
+// maxQuestions says how often a server can make mcpm ask the user.
 const maxQuestions = 10
 
 // permits decides about a connection for which the server had no permission when it started: the user may have added it
@@ -51,11 +51,11 @@ func (sv *Supervisor) permits(d egress.Denial) bool {
 	rule := "net=" + d.Missing
 
 	sv.mu.Lock()
-	raised := sv.lacking[rule] && sv.replacer.Running() // a failed call has brought up this question
+	raised := sv.lacking[rule] && sv.replacer.Running() // A failed call has brought up this question.
 	sv.mu.Unlock()
 
 	if raised || !sv.mayAsk(rule) {
-		return sv.granted(d) // while it waited
+		return sv.granted(d)
 	}
 
 	if answer := sv.in.Client.Ask(sv.hostQuestion(rule)); answer != "" {
@@ -65,7 +65,7 @@ func (sv *Supervisor) permits(d egress.Denial) bool {
 	sv.mu.Lock()
 	defer sv.mu.Unlock()
 
-	sv.host, sv.hostAt = rule, time.Now() // some clients can only ask in place of a result
+	sv.host, sv.hostAt = rule, time.Now() // Some clients can only ask in place of a result.
 
 	return false
 }

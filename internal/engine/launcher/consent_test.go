@@ -33,7 +33,7 @@ func TestPermits(t *testing.T) {
 		host        string
 		says        Answer
 		now, later  bool
-		askedAfter  int // by a second start of the server
+		askedAfter  int
 		beforeStart string
 	}{
 		{host: "once.example", says: Once, now: true, askedAfter: 1},
@@ -49,7 +49,7 @@ func TestPermits(t *testing.T) {
 		first, who := in(tt.says)
 		permits := supervise(first).permits
 
-		if tt.beforeStart != "" { // with mcpm allow, while the server runs
+		if tt.beforeStart != "" {
 			if err := grants.Change(h, p, core.Name("acme/db"), first.Identity(), func(d *grants.Decision) { d.Allow = append(d.Allow, tt.beforeStart) }); err != nil {
 				t.Fatal(err)
 			}

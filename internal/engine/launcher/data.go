@@ -19,17 +19,17 @@ import (
 // They do not depend on the version, and each alias has its own.
 func (ln *Launcher) withData(at sandboxpolicy.Machine, p store.Project, name core.Name, m *manifest.Manifest, o Options) sandboxpolicy.Machine {
 	h, err := ln.Home()
-	if err != nil || o.Fleeting { // the start reports the error
+	if err != nil || o.Ephemeral { // The start reports the error.
 		return at
 	}
 
 	at.Private = WorkDir(h, at.Workspace, name, core.Name(m.Name))
-	if o.Packed == nil { // authors and scans get the start that a new user gets
+	if o.Packed == nil { // Authors and scans get the start that a new user gets.
 		at.Kept = DataDir(h, p, name, core.Name(m.Name))
 	}
 
-	if o.Locked != nil && o.Chosen == nil { // an installation says it at its end
-		TellLeft(ln.Report, h, p, name, o.Locked.Of(name))
+	if o.Locked != nil && o.Chosen == nil { // An installation says it at its end.
+		ReportLeftFiles(ln.Report, h, p, name, o.Locked.Of(name))
 	}
 
 	return at
@@ -69,7 +69,7 @@ func WorkDir(h store.Home, workspace string, name, of core.Name) string {
 
 // HasFiles reports whether a directory contains a file that is not empty.
 func HasFiles(dir string) (found bool) {
-	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error { // a missing directory has none
+	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error { // A missing directory has none.
 		if err != nil || !d.Type().IsRegular() {
 			return nil
 		}
@@ -92,7 +92,7 @@ func Saved(h store.Home, p store.Project, name, of core.Name) []string {
 
 func ownDirs(h store.Home, p store.Project, name, of core.Name) []string {
 	spelled := of
-	if !of.Unlisted() { // as in its manifest
+	if !of.Unlisted() {
 		spelled = core.Name(of.String())
 	}
 

@@ -16,11 +16,11 @@ import (
 
 // Files is a package in the store with its dependencies.
 type Files struct {
-	Dir     string // contains node_modules
-	Program string // the file for node, relative to Dir, with slashes
+	Dir     string // Dir contains node_modules.
+	Program string // Program is the file for node, relative to Dir, with slashes.
 
-	Args    []string // arguments for Python
-	Runtime string   // the Python and system that it was installed for
+	Args    []string // Args holds the arguments for Python.
+	Runtime string   // Runtime is the Python and system that it was installed for.
 }
 
 // NPMFiles returns the npm package of an entry, after it verified all files. It fails with Invalid if the entry starts

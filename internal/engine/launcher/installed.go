@@ -17,15 +17,15 @@ import (
 type Installed struct {
 	Name     core.Name
 	Project  store.Project
-	Locked   *store.Locked      // nil for a linked working copy
-	Manifest *manifest.Manifest // as it starts here, see Ready
-	Bundle   string             // directory of its files
+	Locked   *store.Locked // Locked is nil for a linked working copy.
+	Manifest *manifest.Manifest
+	Bundle   string // Bundle is the directory of its files.
 
-	Published *manifest.Manifest // as on the hub; nil for a linked working copy
+	Published *manifest.Manifest // Published is the manifest as the hub has it. It is nil for a linked working copy.
 
-	Packed *store.Locked // for a project that is not published: its files, as its users would get them
+	Packed *store.Locked // Packed has the files of an unpublished project, as its users would get them.
 
-	Client Client // set before it starts, if there is one to ask
+	Client Client // Client is set before the start, if an application can be asked.
 }
 
 // Version returns the locked version, or "(linked)" for a working copy.
@@ -104,7 +104,8 @@ func (ln *Launcher) Find(name core.Name, global bool) (*Installed, error) {
 	e := core.Errorf(core.NotFound, "%s is not installed", name)
 	if here := store.FindProject(ln.Dir); !global && here.Root != "" {
 		if all, err := store.ReadLockfile(here.Lock()); err == nil && all.Servers[name] != nil {
-			return nil, core.Errorf(core.NotFound, "%s is in the lockfile of the workspace, but %s does not require it", name, here.Member()).WithHint("mcpm install -w %s %s", here.Member(), name)
+			return nil, core.Errorf(core.NotFound, "%s is in the lockfile of the workspace, but %s does not require it", name, here.Member()).
+				WithHint("mcpm install -w %s %s", here.Member(), name)
 		}
 	}
 
@@ -154,7 +155,7 @@ func (in *Installed) Wrap(err error) error {
 	k := core.KindOf(err)
 
 	var values *valuesError
-	if errors.As(err, &values) || in.Locked == nil || k != core.Integrity && k != core.NotFound {
+	if errors.As(err, &values) || in.Locked == nil || (k != core.Integrity && k != core.NotFound) {
 		return err
 	}
 
@@ -167,7 +168,7 @@ func (in *Installed) Wrap(err error) error {
 	if he, ok := err.(*core.Error); ok {
 		e.Issues, e.Hint = he.Issues, he.Hint
 		if k == core.Integrity && len(e.Issues) == 0 {
-			e.Issues = []core.Issue{{Message: he.Message}} // what differs
+			e.Issues = []core.Issue{{Message: he.Message}}
 		}
 	}
 
@@ -196,7 +197,9 @@ func CheckLocked(name core.Name, m *manifest.Manifest, e *store.Locked) error {
 	}
 
 	return core.Errorf(core.Integrity, "its tools do not match the lockfile").
-		WithIssues([]core.Issue{{Message: "its tools do not match the lockfile"}, {Message: "locked    " + progress.Clean(e.Tools)}, {Message: "manifest  " + got}}).WithHint("restore mcpm-lock.json from version control")
+		WithIssues([]core.Issue{
+			{Message: "its tools do not match the lockfile"}, {Message: "locked    " + progress.Clean(e.Tools)}, {Message: "manifest  " + got},
+		}).WithHint("restore mcpm-lock.json from version control")
 }
 
 // Lost returns the error about missing files that --offline does not allow to download.

@@ -24,7 +24,7 @@ import (
 // Launcher starts installed servers.
 type Launcher struct {
 	store.Machine
-	OS       string // GOOS
+	OS       string // OS is a value of GOOS.
 	Packages *packages.Manager
 	Secrets  Secrets // Secrets is nil on a hub, which stores no secrets for servers.
 	Recalls  Recalls // Recalls is nil on a hub, which also starts recalled servers to scan them.
@@ -47,23 +47,23 @@ type Recalls interface {
 
 // Options are the options for starting a server.
 type Options struct {
-	Bundle    string        // directory of its unpacked bundle
-	Locked    *store.Locked // its entry in the lockfile; nil if it is not installed
-	Packed    *store.Locked // instead of Locked: the files of a project, as its users would get them
-	Entry     string        // Key of Servers; "" takes the preferred one
-	Args      []string      // added after the server's own
+	Bundle    string        // Bundle is the directory of its unpacked bundle.
+	Locked    *store.Locked // Locked is the entry in the lockfile. It is nil if the server is not installed.
+	Packed    *store.Locked // Packed replaces Locked with the files of a project, as its users would get them.
+	Entry     string        // Entry is a key of the manifest's servers, or "" for the preferred one.
+	Args      []string
 	workspace string
 	AllowHTTP bool
-	Peek      bool // only find missing values: read no secrets and return no Server
-	Confined  bool // in a sandbox with the permissions of its manifest and Grants
-	Contained bool // with Confined: use a container for node and Python
-	Fleeting  bool // with Confined: keep no files of the server, because it is not installed yet
+	CheckOnly bool // CheckOnly means to only find missing values: read no secrets and return no Server.
+	Confined  bool // Confined starts the server in a sandbox with the permissions of its manifest and Grants.
+	Contained bool // With Confined, Contained uses a container for Node.js and Python.
+	Ephemeral bool // With Confined, Ephemeral keeps no files of the server, because it is not installed yet.
 	Grants    sandboxpolicy.Grants
-	Image     *sandboxpolicy.Unpacked // with Confined: runs instead of the container
+	Image     *sandboxpolicy.Unpacked // With Confined, Image runs instead of the container.
 
-	Values map[string]string // replace stored ones
-	InArgs []string          // further secrets that may be in arguments
-	Chosen *manifest.Options // of a server that is being installed; they replace those of Locked
+	Values map[string]string // Values replace the stored values.
+	InArgs []string          // InArgs holds the further secrets that may be in arguments.
+	Chosen *manifest.Options // Chosen replaces the options in Locked while a server is being installed.
 }
 
 // files returns the locked files that the server starts from, or nil.
@@ -73,9 +73,9 @@ func (o Options) files() *store.Locked { return cmp.Or(o.Locked, o.Packed) }
 type Launched struct {
 	Server  *transport.Server
 	Missing []manifest.Missing
-	Key     string // key of the chosen entry in the manifest
+	Key     string // Key is the key of the chosen entry in the manifest.
 	Spec    manifest.ServerSpec
-	Secrets map[string]string // the secrets among its values, by name
+	Secrets map[string]string // Secrets holds the secrets among its values, by name.
 
 	options Options
 }
@@ -138,7 +138,7 @@ func (ln *Launcher) Launch(ctx context.Context, p store.Project, name core.Name,
 	}
 
 	out := &Launched{options: o, Missing: missing, Key: key, Spec: spec, Secrets: secretsOf(inputs, vars)}
-	if len(missing) > 0 || o.Peek {
+	if len(missing) > 0 || o.CheckOnly {
 		return out, nil
 	}
 
@@ -150,7 +150,11 @@ func (ln *Launcher) Launch(ctx context.Context, p store.Project, name core.Name,
 		Command: l.Command, Args: slices.Concat(l.Args, chosen, values.List(stored, values.Arguments), o.Args), Dir: l.Dir, Env: ln.serverEnv(l.Env, o.Bundle != ""),
 		Transport: l.Transport, URL: l.URL, Headers: l.Headers, AllowHTTP: o.AllowHTTP,
 	}
-	if err := cmp.Or(ln.useLocked(spec, out.Server, o), ln.useDependencies(tree, out.Server, o)); err != nil {
+	if err := ln.useLocked(spec, out.Server, o); err != nil {
+		return nil, err
+	}
+
+	if err := ln.useDependencies(tree, out.Server, o); err != nil {
 		return nil, err
 	}
 
@@ -162,8 +166,9 @@ func (ln *Launcher) Launch(ctx context.Context, p store.Project, name core.Name,
 		out.Server.Command = s.DockerRuntime
 	}
 
-	if sandboxpolicy.IsContainer(out.Server) || o.Confined && (!remote(spec) || out.Server.Command != "") {
-		at := sandboxpolicy.Machine{Home: ln.UserHome, Getenv: ln.Getenv, Runtime: s.DockerRuntime, Workspace: workspace, Bundle: o.Bundle, LookPath: exec.LookPath, Values: vars,
+	if sandboxpolicy.IsContainer(out.Server) || (o.Confined && (!remote(spec) || out.Server.Command != "")) {
+		at := sandboxpolicy.Machine{Home: ln.UserHome, Getenv: ln.Getenv, Runtime: s.DockerRuntime,
+			Workspace: workspace, Bundle: o.Bundle, LookPath: exec.LookPath, Values: vars,
 			Config: "mcpm config" + p.Flag() + " " + name.String(), Allow: "mcpm allow" + p.Flag() + " " + name.String()}
 
 		if err := ln.confine(ctx, ln.withData(at, p, name, m, o), m, out.Server, l.Env, o); err != nil {
@@ -171,7 +176,11 @@ func (ln *Launcher) Launch(ctx context.Context, p store.Project, name core.Name,
 		}
 	}
 
-	return out, cmp.Or(ln.provideBrowser(out.Server, browser), ln.provideAuthor(ctx, out.Server))
+	if err := ln.provideBrowser(out.Server, browser); err != nil {
+		return out, err
+	}
+
+	return out, ln.provideAuthor(ctx, out.Server)
 }
 
 func (ln *Launcher) workspaceOf(p store.Project, o Options) string {
@@ -281,17 +290,17 @@ func (ln *Launcher) stored(ctx context.Context, p store.Project, name core.Name,
 		return nil, err
 	}
 
-	if o.Locked == nil && !o.Peek {
+	if o.Locked == nil && !o.CheckOnly {
 		return h.OwnValues(p, name)
 	}
 
 	kept, err := h.Values(p, name)
-	if err != nil || o.Peek || ln.Secrets == nil || !slices.ContainsFunc(inputs, func(in values.Input) bool { return in.Secret && kept[in.Name].Plain }) {
+	if err != nil || o.CheckOnly || ln.Secrets == nil || !slices.ContainsFunc(inputs, func(in values.Input) bool { return in.Secret && kept[in.Name].Plain }) {
 		return kept, err
 	}
 
 	if err := ln.Secrets.MoveSecrets(ctx, p, name, inputs); err != nil {
-		ln.Report.Warnf("%v", err) // the server can still start
+		ln.Report.Warnf("%v", err) // The server can still start.
 	}
 
 	return h.Values(p, name)
@@ -299,17 +308,19 @@ func (ln *Launcher) stored(ctx context.Context, p store.Project, name core.Name,
 
 // valuesOf returns the values of a server's inputs. Those in the environment take precedence, except over values
 // that came with the server's entry. It only reads secrets that are needed.
-func (ln *Launcher) valuesOf(ctx context.Context, p store.Project, name core.Name, inputs []values.Input, stored map[string]store.Value, o Options) (map[string]string, error) {
+func (ln *Launcher) valuesOf(
+	ctx context.Context, p store.Project, name core.Name, inputs []values.Input, stored map[string]store.Value, o Options,
+) (map[string]string, error) {
 	given, needed := map[string]string{}, map[string]store.Value{}
 
 	for k, v := range stored {
 		if v.Kept == "" {
-			needed[k] = v // unused ones do no harm
+			needed[k] = v // Unused ones do no harm.
 		}
 	}
 
 	for _, in := range inputs {
-		if in.FromEnv && !o.Peek && unfilled.MatchString(ln.Getenv(in.Name)) {
+		if in.FromEnv && !o.CheckOnly && unfilled.MatchString(ln.Getenv(in.Name)) {
 			ln.Report.Warnf("%s is ignored for %s: it contains a reference that your AI application did not fill in", progress.Clean(in.Name), name)
 		}
 
@@ -318,7 +329,7 @@ func (ln *Launcher) valuesOf(ctx context.Context, p store.Project, name core.Nam
 		case v != "" && in.FromEnv && !(stored[in.Name].Entry && stored[in.Name].Set()):
 			given[in.Name] = v
 			delete(needed, in.Name)
-		case stored[in.Name].Kept != "" && o.Peek:
+		case stored[in.Name].Kept != "" && o.CheckOnly:
 			given[in.Name] = anyValue(in)
 		case stored[in.Name].Kept != "":
 			needed[in.Name] = stored[in.Name]
@@ -343,7 +354,9 @@ func (ln *Launcher) dereference(ctx context.Context, inputs []values.Input, vars
 			continue
 		}
 
-		if inputs[i].Secret = true; o.Peek || o.Fleeting {
+		inputs[i].Secret = true
+
+		if o.CheckOnly || o.Ephemeral {
 			vars[in.Name] = anyValue(in)
 		} else if vars[in.Name], err = values.Dereference(ctx, ln.Machine, in.Name, vars[in.Name]); err != nil {
 			return err
@@ -427,7 +440,7 @@ func (ln *Launcher) serverEnv(set map[string]string, bundled bool) []string {
 	}
 
 	if _, ok := set["PYTHONDONTWRITEBYTECODE"]; bundled && !ok {
-		env = append(env, "PYTHONDONTWRITEBYTECODE=1") // don't add files to the bundle
+		env = append(env, "PYTHONDONTWRITEBYTECODE=1") // Don't add files to the bundle.
 	}
 
 	for _, k := range slices.Sorted(maps.Keys(set)) {

@@ -22,7 +22,7 @@ func RunnerOf(dir, command string) string {
 	}
 
 	info, err := os.Stat(filepath.Join(dir, command))
-	if err != nil || !info.Mode().IsRegular() || strings.ContainsAny(command, `/\`) && info.Mode()&0o111 != 0 {
+	if err != nil || !info.Mode().IsRegular() || (strings.ContainsAny(command, `/\`) && info.Mode()&0o111 != 0) {
 		return ""
 	}
 
@@ -42,7 +42,7 @@ func (in *Installed) StartError(s *transport.Server, err error) error {
 
 	if in.Locked != nil {
 		file, e := filepath.Rel(in.Bundle, s.Command)
-		if in.Bundle == "" || e != nil || !filepath.IsLocal(file) || !errors.Is(err, fs.ErrPermission) && !errors.Is(err, fs.ErrNotExist) {
+		if in.Bundle == "" || e != nil || !filepath.IsLocal(file) || (!errors.Is(err, fs.ErrPermission) && !errors.Is(err, fs.ErrNotExist)) {
 			return err
 		}
 
@@ -59,7 +59,8 @@ func (in *Installed) StartError(s *transport.Server, err error) error {
 		name := progress.Clean(s.Command)
 
 		return core.Errorf(core.NotFound, "%s is not a program", name).
-			WithHint(`%s is a file in this directory. Use "%s %s" as the command; in mcp.json: "command": "%s", "args": ["${bundle}/%s"]`, name, runner, name, runner, name).WithCause(err)
+			WithHint(`%s is a file in this directory. Use "%s %s" as the command; in mcp.json: "command": "%s", "args": ["${bundle}/%s"]`,
+				name, runner, name, runner, name).WithCause(err)
 	}
 
 	return err

@@ -16,7 +16,7 @@ func TestRunnerOf(t *testing.T) {
 
 	for command, want := range map[string]string{
 		"server.mjs": "node", "./server.mjs": "node", "main.py": "python3", "weather": "", "node": "", "missing.js": "", "../server.mjs": "", "": "",
-		"./run.js": "", // it is a script
+		"./run.js": "",
 	} {
 		if got := RunnerOf(dir, command); got != want {
 			t.Errorf("%q: %q, want %q", command, got, want)

@@ -14,8 +14,8 @@ import (
 // Left is a directory in which a server saved files for a project that is no longer at its place. mcpm does not hand them to
 // another project by itself: that may be a stranger's repository with the same server.
 type Left struct {
-	Project  string // where the project was
-	From, To string // where the files are, and where the server looks for them now
+	Project  string // Project says where the project was.
+	From, To string // From and To are where the files are, and where the server looks for them now.
 }
 
 // LeftBehind returns the files that a server may have saved before its project was moved or renamed.
@@ -52,8 +52,8 @@ func (l Left) Command() string {
 	return "cp -Rip " + shell.Quote(l.From+"/.") + " " + shell.Quote(l.To)
 }
 
-// TellLeft names the files of LeftBehind, until the server has saved others.
-func TellLeft(r progress.Reporter, h store.Home, p store.Project, name, of core.Name) {
+// ReportLeftFiles names the files of LeftBehind, until the server has saved others.
+func ReportLeftFiles(r progress.Reporter, h store.Home, p store.Project, name, of core.Name) {
 	for _, l := range LeftBehind(h, p, name, of) {
 		if !HasFiles(l.To) {
 			r.Warnf("%s: %s. If this is the same project, get them back: %s", name, l, l.Command())

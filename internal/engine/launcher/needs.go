@@ -18,8 +18,8 @@ import (
 // Failure is a call of a tool that failed.
 type Failure struct {
 	Tool      string
-	Arguments []string // the texts among them
-	Message   string   // of the server
+	Arguments []string // Arguments holds the texts among them.
+	Message   string
 	Begun     time.Time
 }
 
@@ -36,7 +36,7 @@ var (
 	changing  = lazyregexp.New(`(?i)(^|[_-])(write|create|edit|save|move|rename|delete|remove|append|insert|update|patch|commit|export|add)`)
 )
 
-// maxCandidates is how many paths and programs of one message are looked up.
+// maxCandidates says how many paths and programs of one message are looked up.
 const maxCandidates = 32
 
 // Lacks returns the permission without which a call probably failed, or an empty Need.
@@ -58,7 +58,7 @@ func (sv *Supervisor) Lacks(f Failure) Need {
 			return Need{}
 		}
 
-		return Need{Permission: host, Question: sv.hostQuestion(host) + " If so, mcpm repeats the call."} // the refusal is reported already
+		return Need{Permission: host, Question: sv.hostQuestion(host) + " If so, mcpm repeats the call."} // The refusal is reported already.
 	}
 
 	sv.mu.Lock()
@@ -99,7 +99,7 @@ func (sv *Supervisor) lacksProgram(s *transport.Server, f Failure) (permission, 
 
 	for _, name := range groupsOf(programRE, f.Message) {
 		if slices.Contains(f.Arguments, name) && filepath.IsAbs(name) && strings.Contains(f.Message, "[Errno 2]") {
-			continue // an executable file that it was asked to read
+			continue
 		}
 
 		if _, err := exec.LookPath(name); err == nil {
@@ -134,12 +134,12 @@ func (sv *Supervisor) lacksPath(s *transport.Server, f Failure) (permission, act
 		}
 
 		mounts := s.Sandbox.Mounts
-		if sandboxpolicy.Writable(path, mounts) || sandboxpolicy.Seen(path, mounts) && !refusedWrite {
+		if sandboxpolicy.Writable(path, mounts) || (sandboxpolicy.Seen(path, mounts) && !refusedWrite) {
 			continue
 		}
 
 		switch grant := at.Grant(path, write); {
-		case grant == "" || sandboxpolicy.Writable(grant, mounts) || !write && sandboxpolicy.Seen(grant, mounts):
+		case grant == "" || sandboxpolicy.Writable(grant, mounts) || (!write && sandboxpolicy.Seen(grant, mounts)):
 		case write:
 			return "write=" + grant, "read and change " + progress.Clean(grant)
 		default:

@@ -14,11 +14,14 @@ import (
 )
 
 // unfilled matches references of AI applications. One that does not know a kind of reference passes it on as it is.
-var unfilled = lazyregexp.New(`\$\{(?:input|env|secrets|config|command)[:.][^}]+\}|\{(?:env|file):[^}]+\}|\$\{\{[^}]+\}\}|(?:^|\s)\$\{[A-Za-z_]\w*(?::-[^}]*)?\}$|^\$[A-Z]+(?:_[A-Z0-9]+)+$|^%[A-Z]+(?:_[A-Z0-9]+)+%$`)
+var unfilled = lazyregexp.New(`\$\{(?:input|env|secrets|config|command)[:.][^}]+\}|\{(?:env|file):[^}]+\}|\$\{\{[^}]+\}\}|(?:^|` +
+	`\s)\$\{[A-Za-z_]\w*(?::-[^}]*)?\}$|^\$[A-Z]+(?:_[A-Z0-9]+)+$|^%[A-Z]+(?:_[A-Z0-9]+)+%$`)
 
 // withOptions adds the values that the project chose for a server to the stored ones. args are the arguments for a server
 // whose manifest does not have them already.
-func (ln *Launcher) withOptions(p store.Project, name core.Name, m *manifest.Manifest, inputs []values.Input, stored map[string]store.Value, o Options) (_ map[string]store.Value, args []string, err error) {
+func (ln *Launcher) withOptions(
+	p store.Project, name core.Name, m *manifest.Manifest, inputs []values.Input, stored map[string]store.Value, o Options,
+) (_ map[string]store.Value, args []string, err error) {
 	chosen := o.Chosen
 	if chosen == nil && o.Locked != nil {
 		h, err := ln.Home()
@@ -26,7 +29,9 @@ func (ln *Launcher) withOptions(p store.Project, name core.Name, m *manifest.Man
 			return nil, nil, err
 		}
 
-		if chosen = o.Locked.Options; !h.Accepted(o.Locked) {
+		chosen = o.Locked.Options
+
+		if !h.Accepted(o.Locked) {
 			return nil, nil, store.NotAccepted(p)
 		}
 	}
@@ -38,7 +43,7 @@ func (ln *Launcher) withOptions(p store.Project, name core.Name, m *manifest.Man
 	at := store.Places{Workspace: ln.workspaceOf(p, o), Home: ln.UserHome}
 	stored = at.WithOptions(stored, chosen)
 
-	for name, text := range chosen.Settings() { // "API_KEY": "${SHOP_KEY}"
+	for name, text := range chosen.Settings() {
 		variable := strings.TrimSuffix(strings.TrimPrefix(text, "${"), "}")
 		local := slices.ContainsFunc(inputs, func(in values.Input) bool { return in.Name == name && in.FromEnv })
 
@@ -47,10 +52,11 @@ func (ln *Launcher) withOptions(p store.Project, name core.Name, m *manifest.Man
 		}
 	}
 
-	repeated := o.Chosen != nil && o.Locked != nil // the first start; the installation reports it at its end
+	repeated := o.Chosen != nil && o.Locked != nil
 
-	for _, in := range inputs { // a required one is reported as missing
-		if manifest.Personal(chosen.Values[in.Name]) && !in.Required && !stored[in.Name].Set() && o.Values[in.Name] == "" && (!in.FromEnv || ln.Given(in.Name) == "") && !repeated {
+	for _, in := range inputs { // A required one is reported as missing.
+		if manifest.Personal(chosen.Values[in.Name]) && !in.Required && !stored[in.Name].Set() &&
+			o.Values[in.Name] == "" && (!in.FromEnv || ln.Given(in.Name) == "") && !repeated {
 			ln.Report.Warnf("the project expects a value for %s of %s, but you have none: mcpm config%s %[2]s --set %[1]s", progress.Clean(in.Name), name, p.Flag())
 		}
 	}

@@ -43,7 +43,9 @@ func startNPM(doc *packages.Document, r manifest.Runner, s *transport.Server, k 
 	file := filepath.Join(root, filepath.FromSlash(program))
 
 	s.Args, s.Reads = r.Args, append(s.Reads, dir)
-	if s.Command = file; isScript(file) {
+	s.Command = file
+
+	if isScript(file) {
 		s.Command, s.Args = "node", append([]string{file}, r.Args...)
 	}
 
@@ -53,7 +55,7 @@ func startNPM(doc *packages.Document, r manifest.Runner, s *transport.Server, k 
 		} `json:"engines"`
 	}
 
-	_ = json.Unmarshal(raw, &needs) // old packages have a list here, which npm ignores, too
+	_ = json.Unmarshal(raw, &needs) // Old packages have a list here, which npm ignores, too.
 
 	s.Runtime = needs.Engines.Node
 	s.Env = withPath(s.Env, filepath.Join(dir, "node_modules", ".bin"))
@@ -114,7 +116,7 @@ func onlyProgram(bins map[string]string) string {
 func isScript(file string) bool {
 	f, err := os.Open(file)
 	if err != nil {
-		return true // node reports the error
+		return true // Node reports the error.
 	}
 	defer f.Close()
 
@@ -164,7 +166,7 @@ func startPyPI(r manifest.Runner, s *transport.Server, k CompileCache) error {
 		name, _, _ := strings.Cut(kv, "=")
 		return name == "PYTHONPATH" || name == "PYTHONHOME" || name == "PYTHONDONTWRITEBYTECODE" || name == "PYTHONSTARTUP"
 	})
-	s.Env = append(env, "PYTHONPATH="+k.Tree) // also for processes that it starts
+	s.Env = append(env, "PYTHONPATH="+k.Tree)
 	s.Reads = append(s.Reads, k.Tree)
 	k.Python(s)
 
@@ -183,7 +185,7 @@ func shipped(dir string, r manifest.Runner) (file string, isPython, found bool) 
 		defer f.Close()
 
 		head := make([]byte, 8)
-		n, _ := f.Read(head) // unreadable files are reported by the system
+		n, _ := f.Read(head) // Unreadable files are reported by the system.
 
 		return file, string(head[:n]) == "#!python", true
 	}
@@ -205,10 +207,11 @@ func Python(dir, at string, r manifest.Runner) ([]string, error) {
 	}
 
 	literal := func(v string) string {
-		b, _ := json.Marshal(v) // strings always marshal, and JSON strings are valid in Python
+		b, _ := json.Marshal(v) // Strings always marshal, and JSON strings are valid in Python.
 		return string(b)
 	}
-	code := fmt.Sprintf("import sys, site, importlib, functools; sys.path[:] = [p for p in sys.path if p]; site.setquit(); site.addsitedir(%s); sys.argv[0] = %s; "+
+	code := fmt.Sprintf("import sys, site, importlib, functools; sys.path[:] = [p for p in sys.path if p]; "+
+		"site.setquit(); site.addsitedir(%s); sys.argv[0] = %s; "+
 		"sys.exit(functools.reduce(getattr, %s.split('.'), importlib.import_module(%s))())", literal(at), literal(program), literal(function), literal(module))
 
 	return []string{"-S", "-s", "-c", code}, nil

@@ -14,8 +14,8 @@ import (
 // Setting is an input of a server without a value.
 type Setting struct {
 	values.Input
-	Needed   bool   // the server cannot do its job without it, even if it starts
-	Proposal string // the project, if it is the directory to work in
+	Needed   bool   // Needed means that the server cannot do its job without it, even if it starts.
+	Proposal string // Proposal is the project, if it is the directory to work in.
 }
 
 // workDirectory matches the names of settings for the directory in which a server works, and not for its caches or output.
@@ -45,7 +45,7 @@ func (ln *Launcher) Unset(p store.Project, name core.Name, m *manifest.Manifest)
 	var out []Setting
 
 	for _, in := range inputs {
-		if v := stored[in.Name]; v.Plain || v.Kept != "" || in.FromEnv && ln.Given(in.Name) != "" {
+		if v := stored[in.Name]; v.Plain || v.Kept != "" || (in.FromEnv && ln.Given(in.Name) != "") {
 			continue
 		}
 
@@ -55,7 +55,9 @@ func (ln *Launcher) Unset(p store.Project, name core.Name, m *manifest.Manifest)
 		case slices.Contains(browserPaths, in.Name):
 			s.Needed = ln.browser() == ""
 		case in.Type == "filepath" && in.Default == "" && workDirectory.MatchString(in.Name) && (in.Required || opens(m, in.Name)):
-			if s.Needed = true; narrow {
+			s.Needed = true
+
+			if narrow {
 				s.Proposal = p.Dir
 			}
 		}

@@ -61,7 +61,7 @@ func (ln *Launcher) chooseRuntime(ctx context.Context, name core.Name, m *manife
 	engine := strings.TrimSuffix(s.Command, "3")
 
 	rng := cmp.Or(m.Engines[engine], s.Runtime)
-	if rng == "" || engine != "node" && engine != "python" {
+	if rng == "" || (engine != "node" && engine != "python") {
 		return
 	}
 
@@ -109,7 +109,7 @@ func (ln *Launcher) startArchive(e *store.Locked, p *model.Package, s *transport
 	case program == "node":
 		kept.Node(s)
 	case strings.HasPrefix(program, "python"):
-		if _, err := ln.LookPath(program); err != nil { // it has two possible names
+		if _, err := ln.LookPath(program); err != nil {
 			other := map[string]string{"python": "python3", "python3": "python"}[program]
 			if _, err := ln.LookPath(other); other != "" && err == nil {
 				s.Command = other

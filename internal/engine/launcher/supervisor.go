@@ -17,33 +17,33 @@ import (
 type Supervisor struct {
 	ln       *Launcher
 	in       *Installed
-	options  Options // with the grants of the command line only
+	options  Options
 	replacer *transport.Replacer
 
-	asking sync.Mutex // one question about a host at a time
+	asking sync.Mutex // asking allows only one question about a host at a time.
 
 	mu      sync.Mutex
 	server  *transport.Server
-	applied []string        // the grants of its sandbox
-	decided map[string]bool // answers until the server ends, by permission
-	lacking map[string]bool // permissions without which calls failed, and that need a new sandbox
-	host    string          // the last permission for a host about which the user could not be asked
+	applied []string        // applied holds the grants of its sandbox.
+	decided map[string]bool // decided holds the answers until the server ends, by permission.
+	lacking map[string]bool // lacking holds the permissions without which calls failed, and that need a new sandbox.
+	host    string          // host is the last permission for a host about which the user could not be asked.
 	hostAt  time.Time
 }
 
 // Need is a permission that a running server lacks.
 type Need struct {
-	Permission string // as for mcpm allow
-	Question   string // "" if the user must not be asked
-	Refusal    string // what the sandbox did
-	Command    string // allows it
+	Permission string
+	Question   string // Question is "" if the user must not be asked.
+	Refusal    string // Refusal is what the sandbox did.
+	Command    string // Command is the command that grants the permission.
 }
 
 // Supervise reports what a server in a sandbox is refused, and asks in.Client for permission. It must be called before
 // the server starts. It returns nil for a server without a sandbox.
 func (ln *Launcher) Supervise(in *Installed, l *Launched) *Supervisor {
 	s := l.Server
-	if s.Sandbox == nil || s.Sandbox.Container != nil && s.Sandbox.Container.Open {
+	if s.Sandbox == nil || (s.Sandbox.Container != nil && s.Sandbox.Container.Open) {
 		return nil
 	}
 
@@ -113,7 +113,7 @@ func (sv *Supervisor) Restart(ctx context.Context) error {
 
 	sv.mu.Lock()
 	o.Grants = sv.grants()
-	sv.applied = o.Grants // also if it fails, so that not every call tries again
+	sv.applied = o.Grants // The grants count as applied even after a failure, so that not every call tries again.
 	sv.mu.Unlock()
 
 	l, err := sv.ln.Launch(ctx, sv.in.Project, sv.in.Name, sv.in.Manifest, o)

@@ -21,10 +21,10 @@ const StartTime = time.Minute
 
 // Attempt has the options of Try.
 type Attempt struct {
-	Values     map[string]string // that are not stored yet
-	InArgs     []string          // secrets that may be in arguments
-	Unconfined bool              // also start a server that has no sandbox
-	Version    string            // of mcpm
+	Values     map[string]string
+	InArgs     []string // InArgs holds the secrets that may be in arguments.
+	Unconfined bool     // Unconfined means to also start a server that has no sandbox.
+	Version    string
 }
 
 // Try starts a server that is being installed, as mcpm run will, and reports whether it answered. It returns false without
@@ -42,7 +42,7 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 	}
 
 	c, err := ln.Confinement(in, Asked{})
-	if err != nil || !c.On && !a.Unconfined {
+	if err != nil || (!c.On && !a.Unconfined) {
 		return false, err
 	}
 
@@ -52,7 +52,10 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 		}
 	}
 
-	o := Options{Bundle: in.Bundle, Locked: in.Locked, Confined: c.On, Contained: c.Container, Grants: c.Grants, Values: a.Values, InArgs: a.InArgs, Peek: true, Chosen: in.Locked.Options}
+	o := Options{
+		Bundle: in.Bundle, Locked: in.Locked, Confined: c.On, Contained: c.Container,
+		Grants: c.Grants, Values: a.Values, InArgs: a.InArgs, CheckOnly: true, Chosen: in.Locked.Options,
+	}
 
 	l, err := ln.Launch(ctx, in.Project, in.Name, in.Manifest, o)
 	if err != nil || len(l.Missing) > 0 || remote(l.Spec) {
@@ -66,7 +69,7 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 
 	defer ln.Report.Progress("starting "+in.Name.String(), 0).Done()
 
-	o.Peek = false
+	o.CheckOnly = false
 	if l, err = ln.Launch(ctx, in.Project, in.Name, in.Manifest, o); err != nil || l.Server == nil {
 		return false, err
 	}
@@ -76,15 +79,15 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 
 	r, err := transport.Inspect(ctx, l.Server, nil, "mcpm", a.Version)
 	if err != nil {
-		if e, ok := errors.AsType[*core.Error](err); ok && e.Kind == core.Unavailable { // a path in the store means nothing to users
+		if e, ok := errors.AsType[*core.Error](err); ok && e.Kind == core.Unavailable {
 			e.Message = strings.Replace(e.Message, l.Server.Command, "it", 1)
-			e.Hint = otherRuntime(l.Server.Command) // the hints for mcpm test do not help here
+			e.Hint = otherRuntime(l.Server.Command)
 		}
 
 		return false, in.StartError(l.Server, err)
 	}
 
-	_ = store.WriteCache(mark, []byte(values.TextOf(ToolNames(r.Capabilities)))) // otherwise it starts again
+	_ = store.WriteCache(mark, []byte(values.TextOf(ToolNames(r.Capabilities)))) // If the write fails, the server is only started once more.
 
 	return true, nil
 }
@@ -123,7 +126,7 @@ func answeredMark(h store.Home, e *store.Locked) string {
 // Answered returns the names of the tools that a server listed when it was installed, or nil.
 func Answered(h store.Home, e *store.Locked) (tools []string) {
 	if text, err := os.ReadFile(answeredMark(h, e)); err == nil {
-		_ = json.Unmarshal(text, &tools) // a damaged file says nothing
+		_ = json.Unmarshal(text, &tools)
 	}
 
 	return tools

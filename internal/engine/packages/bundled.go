@@ -28,15 +28,15 @@ import (
 
 // Dependencies are what the files of a project need from npm or PyPI.
 type Dependencies struct {
-	Type string // model.RegistryTypeNPM or model.RegistryTypePyPI
+	Type string // Type is model.RegistryTypeNPM or model.RegistryTypePyPI.
 
-	NPM, Optional map[string]string // ranges by name
-	Overrides     json.RawMessage   // as in package.json
-	Ranges        map[string]string // to which overrides can refer, by name
-	PyPI          []string          // requirements
-	Python        string            // supported versions, such as ">=3.10"
+	NPM, Optional map[string]string
+	Overrides     json.RawMessage
+	Ranges        map[string]string
+	PyPI          []string // PyPI holds the requirements.
+	Python        string   // Python has the supported versions, such as ">=3.10".
 
-	Tested map[string][]string // versions that the author has, by name
+	Tested map[string][]string // Tested holds the versions that the author has, by name.
 }
 
 const oneFile = "publish it to npm, or build a single file and start that: npx esbuild src/index.ts --bundle --platform=node --format=esm --outfile=server.mjs"
@@ -99,7 +99,7 @@ func (pm *Manager) resolveDependencies(ctx context.Context, d *Document, deps De
 	}
 
 	for _, text := range deps.PyPI {
-		r, _ := pep508.ParseRequirement(text) // checked by the engine
+		r, _ := pep508.ParseRequirement(text)
 		d.Needs = append(d.Needs, r.Name)
 	}
 
@@ -116,7 +116,7 @@ func (d Document) of(m *manifest.Manifest, bundle string) (*Document, error) {
 	d.Name, d.Version = cmp.Or(m.Name, store.ManifestFile), cmp.Or(m.Version, "0")
 	d.Extras, d.With, d.Python, d.Registry, d.Bundle = "", nil, "", "", ""
 
-	if d.Type == model.RegistryTypeNPM { // Python packages are shared by versions with the same dependencies
+	if d.Type == model.RegistryTypeNPM { // Python packages are shared by versions with the same dependencies.
 		d.Bundle = bundle
 	}
 
@@ -158,12 +158,14 @@ func (pm *Manager) lockBundled(m *manifest.Manifest, e, old *store.Locked) error
 		return err
 	}
 
-	art := store.Artifact{Type: doc.Type, Identifier: doc.Name, Version: doc.Version, Tree: &store.Tree{Integrity: digest.SRI512(raw), Files: map[string]string{}, Document: raw}}
+	art := store.Artifact{
+		Type: doc.Type, Identifier: doc.Name, Version: doc.Version, Tree: &store.Tree{Integrity: digest.SRI512(raw), Files: map[string]string{}, Document: raw},
+	}
 	same := func(x store.Artifact) bool { return x.Tree != nil && x.Tree.Integrity == art.Tree.Integrity }
 
 	if old != nil {
 		if i := slices.IndexFunc(old.Artifacts, same); i >= 0 {
-			art = old.Artifacts[i] // with the digests of other platforms
+			art = old.Artifacts[i]
 		}
 	}
 
@@ -223,7 +225,7 @@ func (pm *Manager) copyBundle(b *contentstore.Builder, integrity string) error {
 
 	return fs.WalkDir(files, ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
-		case name == "node_modules" && d.IsDir(): // only the locked packages are there
+		case name == "node_modules" && d.IsDir(): // Only the locked packages are there.
 			return fs.SkipDir
 		case err != nil || d.IsDir() || foreign[name]:
 			return err

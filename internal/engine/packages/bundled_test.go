@@ -15,7 +15,8 @@ import (
 // start the files of another bundle.
 func TestBundled(t *testing.T) {
 	own, other := digest.SRI512([]byte("own")), digest.SRI512([]byte("other"))
-	text := `{"type": "npm", "registry": "https://other.example", "bundle": "` + other + `", "needs": ["a"], "packages": {"node_modules/a": {"version": "1.0.0", "integrity": "` + own + `"}}}`
+	text := `{"type": "npm", "registry": "https://other.example", "bundle": "` + other +
+		`", "needs": ["a"], "packages": {"node_modules/a": {"version": "1.0.0", "integrity": "` + own + `"}}}`
 
 	read := func(text string) (*Document, error) {
 		var written Document

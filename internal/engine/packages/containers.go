@@ -80,7 +80,7 @@ func (pm *Manager) fetcher() (images.Fetcher, error) {
 		return images.Fetcher{}, err
 	}
 
-	program, _ := pm.containers() // the fetcher reports a missing engine
+	program, _ := pm.containers() // The fetcher reports a missing engine.
 
 	return images.Fetcher{Access: access, Runtime: s.DockerRuntime, Place: pm.enginePlace(), Program: program, Offline: pm.Offline, Report: pm.Report}, nil
 }

@@ -22,15 +22,15 @@ import (
 
 // Package is a package to lock.
 type Package struct {
-	Type     string   // model.RegistryTypeNPM or model.RegistryTypePyPI
-	Name     string   // without the version
-	Version  string   // exact, an npm tag, or "" for the latest
-	Extras   string   // PyPI only: "[cli]"
-	With     []string // PyPI only: additional requirements
-	Python   string   // PyPI only: the requested interpreter, such as "3.12"
-	Registry string   // registry URL; "" for the configured one
+	Type     string // Type is model.RegistryTypeNPM or model.RegistryTypePyPI.
+	Name     string
+	Version  string // Version is exact, an npm tag, or "" for the latest.
+	Extras   string
+	With     []string // With holds the PyPI only: additional requirements.
+	Python   string   // Python is the PyPI only: the requested interpreter, such as "3.12".
+	Registry string   // Registry is a registry URL. It is "" for the configured one.
 
-	SupportedPython string // for a bundle, which has no Name: a range such as ">=3.10"
+	SupportedPython string
 }
 
 // Document is a package with all its dependencies, each with version and digest. Lockfiles store its canonical form.
@@ -42,15 +42,15 @@ type Document struct {
 	With     []string                   `json:"with,omitempty"`
 	Python   string                     `json:"python,omitempty"`
 	Registry string                     `json:"registry,omitempty"`
-	Packages map[string]json.RawMessage `json:"packages"` // npm: by path in node_modules, as in package-lock.json; PyPI: by name
+	Packages map[string]json.RawMessage `json:"packages"` // Packages is indexed by the path in node_modules for npm, and by name for PyPI.
 
 	// Only for the dependencies of a bundle, whose server is Name.
-	Needs           []string `json:"needs,omitempty"`  // names of the direct ones
-	Bundle          string   `json:"bundle,omitempty"` // npm only: the digest of the bundle
+	Needs           []string `json:"needs,omitempty"` // Needs holds the names of the direct ones.
+	Bundle          string   `json:"bundle,omitempty"`
 	SupportedPython string   `json:"supportedPython,omitempty"`
 
-	refused bool   // has older versions, because the user did not allow a build
-	text    []byte // canonical form of a new document, which does not change any more
+	refused bool   // refused means that the document has older versions, because the user did not allow a build.
+	text    []byte // text is the canonical form of a new document, which does not change any more.
 }
 
 // MaxPackages is the maximum number of packages in a document.
@@ -131,7 +131,7 @@ func (d *Document) check() error {
 		return core.Errorf(core.Invalid, "%.80q is not a valid package version", d.Version)
 	case !pythonRE.MatchString(d.Python):
 		return core.Errorf(core.Invalid, "%.40q is not a valid Python version", d.Python)
-	case !markerRE.MatchString(d.SupportedPython) || len(d.Needs) > MaxPackages || d.Bundle != "" && !isIntegrity(d.Bundle),
+	case !markerRE.MatchString(d.SupportedPython) || len(d.Needs) > MaxPackages || (d.Bundle != "" && !isIntegrity(d.Bundle)),
 		d.OfBundle() && progress.Clean(d.Name) != d.Name:
 		return core.Errorf(core.Invalid, "the locked dependencies of %.80q are invalid", d.Name)
 	case !extrasRE.MatchString(d.Extras) || !registryRE.MatchString(d.Registry):
@@ -196,7 +196,7 @@ func canonical(raw []byte) ([]byte, error) {
 // clean removes control characters from the output of a program.
 func clean(s string) string {
 	s = strings.Map(func(r rune) rune {
-		if r < ' ' && r != '\n' || r == 0x7f {
+		if (r < ' ' && r != '\n') || r == 0x7f {
 			return -1
 		}
 

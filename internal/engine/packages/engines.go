@@ -19,7 +19,7 @@ type Engines struct {
 	Installed func(name string) []string
 
 	mu       sync.Mutex
-	versions map[string]string // by command
+	versions map[string]string // versions is indexed by command.
 }
 
 // HowToGet says how to install another version of "node" or "python". It need not be the one on PATH.

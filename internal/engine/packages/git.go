@@ -12,7 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-const gitTime = 5 * time.Minute // for one command
+const gitTime = 5 * time.Minute
 
 var commitRE = lazyregexp.New(`^[0-9a-f]{40}$`)
 

@@ -27,7 +27,7 @@ func (t Tools) Interpreter(ctx context.Context, command string) (string, error) 
 		if !filepath.IsAbs(path) {
 			var err error
 			if path, err = t.find("the server", command); err != nil {
-				return command, nil // the start reports the error
+				return command, nil // The start reports the error.
 			}
 		}
 
@@ -52,7 +52,7 @@ func (t Tools) Interpreter(ctx context.Context, command string) (string, error) 
 func standsIn(path, language string) bool {
 	real, err := filepath.EvalSymlinks(path)
 	if err != nil {
-		return false // the start reports the error
+		return false // The start reports the error.
 	}
 
 	if !strings.HasPrefix(filepath.Base(real), language) {
@@ -66,7 +66,7 @@ func standsIn(path, language string) bool {
 	defer f.Close()
 
 	head := make([]byte, 2)
-	_, _ = f.Read(head) // unreadable files are not scripts
+	_, _ = f.Read(head) // Unreadable files are not scripts.
 
 	return bytes.Equal(head, []byte("#!"))
 }

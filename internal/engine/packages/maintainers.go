@@ -9,7 +9,7 @@ func (pm *Manager) Maintainers(ctx context.Context, doc *Document) []string {
 		return nil
 	}
 
-	names, _ := engine.Maintainers(ctx, doc.Name, doc.Version) // many mirrors have no such route
+	names, _ := engine.Maintainers(ctx, doc.Name, doc.Version) // Many mirrors have no such route.
 
 	return names
 }

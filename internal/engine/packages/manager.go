@@ -27,12 +27,12 @@ import (
 type Manager struct {
 	store.Machine
 	Report    progress.Reporter
-	HTTP      http.RoundTripper // for container registries
+	HTTP      http.RoundTripper
 	UserAgent string
 	Engines   *Engines
 	// Builds decides which packages may be built. If it is nil, none are.
 	Builds *build.Consent
-	// Trace tells of each request to a package registry; it may be nil.
+	// Trace tells of each request to a package registry. It may be nil.
 	Trace func(method, url, answer string, took time.Duration)
 	// Token returns the user's token for a hub, or "".
 	Token func(ctx context.Context, registry string) (string, error)
@@ -40,9 +40,9 @@ type Manager struct {
 	Avoid func(kind, name, version string) bool
 
 	mu      sync.Mutex
-	npm     map[string]*npm.Engine  // by registry
-	pypi    map[string]*pypi.Engine // by index and interpreter
-	pythons map[string]Python       // by requested version
+	npm     map[string]*npm.Engine  // npm is indexed by registry.
+	pypi    map[string]*pypi.Engine // pypi is indexed by index and interpreter.
+	pythons map[string]Python       // pythons is indexed by requested version.
 
 	line line
 }
@@ -110,7 +110,7 @@ func (pm *Manager) Lock(ctx context.Context, m *manifest.Manifest, e, old *store
 		if p := spec.Package; p != nil && p.RegistryType == model.RegistryTypeMCPB {
 			err := store.AsRefused(keeper.Pin(ctx, p, e, old))
 			if k := core.KindOf(err); k == store.RefusedKind || k == core.Invalid || k == core.Malformed {
-				refused, err = err, nil // another entry may work
+				refused, err = err, nil // Another entry may work.
 			}
 
 			if err != nil {
@@ -224,7 +224,8 @@ func (pm *Manager) pin(ctx context.Context, p Package) (store.Artifact, error) {
 // put adds a locked package, or replaces the entry of the same one.
 func put(e *store.Locked, art store.Artifact) {
 	e.Artifacts = slices.DeleteFunc(e.Artifacts, func(x store.Artifact) bool {
-		return x.Tree == nil && x.Type == art.Type && (x.Identifier == art.Identifier || x.Type == model.RegistryTypePyPI && SameProject(x.Identifier, art.Identifier))
+		return x.Tree == nil && x.Type == art.Type &&
+			(x.Identifier == art.Identifier || (x.Type == model.RegistryTypePyPI && SameProject(x.Identifier, art.Identifier)))
 	})
 	e.Artifacts = append(e.Artifacts, art)
 }
@@ -254,7 +255,7 @@ func DocumentOf(art *store.Artifact) (*Document, error) {
 	}
 
 	got := digest.SRI512(art.Tree.Document)
-	if got != art.Tree.Integrity { // lockfiles have it in another format
+	if got != art.Tree.Integrity { // Lockfiles have it in another format.
 		if got, err = doc.Integrity(); err != nil {
 			return nil, archives.Damaged(art, err)
 		}

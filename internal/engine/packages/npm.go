@@ -29,7 +29,10 @@ func (t Tools) Resolve(ctx context.Context, p Package) (*Document, error) {
 		return d, nil
 	}
 
-	d := &Document{Type: p.Type, Name: p.Name, Version: p.Version, Extras: p.Extras, With: p.With, Python: p.Python, Registry: p.Registry, Packages: map[string]json.RawMessage{}}
+	d := &Document{
+		Type: p.Type, Name: p.Name, Version: p.Version, Extras: p.Extras, With: p.With,
+		Python: p.Python, Registry: p.Registry, Packages: map[string]json.RawMessage{},
+	}
 	if err := t.resolve(ctx, d, p); err != nil {
 		return nil, err
 	}
@@ -65,7 +68,7 @@ func (t Tools) resolve(ctx context.Context, d *Document, p Package) error {
 
 		return t.resolveNPM(ctx, d)
 	case model.RegistryTypePyPI:
-		if !pypiName.MatchString(p.Name) || p.Version != "" && !versionRE.MatchString(p.Version) || !extrasRE.MatchString(p.Extras) {
+		if !pypiName.MatchString(p.Name) || (p.Version != "" && !versionRE.MatchString(p.Version)) || !extrasRE.MatchString(p.Extras) {
 			return core.Errorf(core.Invalid, "%.80q at %.80q is not a valid PyPI package", p.Name+p.Extras, p.Version)
 		}
 
@@ -107,7 +110,7 @@ func (t Tools) resolveNPM(ctx context.Context, d *Document) error {
 	d.Packages = all
 
 	var own npmPackage
-	if json.Unmarshal(d.Packages["node_modules/"+d.Name], &own) == nil { // check reports missing ones
+	if json.Unmarshal(d.Packages["node_modules/"+d.Name], &own) == nil {
 		d.Version = own.Version
 	}
 
@@ -130,7 +133,7 @@ func (d *Document) checkNPM() error {
 		switch {
 		case !ok:
 			return core.Errorf(core.Invalid, "%.120q is not a valid package path", path)
-		case p.Link || p.Resolved != "" || p.Integrity == "" && !p.InBundle:
+		case p.Link || p.Resolved != "" || (p.Integrity == "" && !p.InBundle):
 			return core.Errorf(core.Invalid, "cannot lock %s: it needs %s, which has no digest from a registry", d.Name, name).
 				WithHint("use another version of %s", d.Name)
 		case p.Integrity != "" && !isIntegrity(p.Integrity):

@@ -38,7 +38,7 @@ func (pm *Manager) currentVersion(ctx context.Context, name core.Name) (string, 
 		return pm.commitOf(ctx, core.ParseGitSource(identifier))
 	case kind == core.OCIPackage && tag > strings.LastIndexByte(identifier, '/'):
 		return identifier[tag+1:], nil
-	case kind == core.MCPBPackage && local: // so that a changed file is an update
+	case kind == core.MCPBPackage && local: // With the digest as its version, a changed file is an update.
 		sum, err := pm.ArchiveDigest(ctx, identifier)
 		return "sha256-" + sum[:min(len(sum), 12)], err
 	}
@@ -91,7 +91,7 @@ func (pm *Manager) offerPyPI(ctx context.Context, o *resolve.Offer, identifier s
 		return err
 	}
 
-	project, _, _ := strings.Cut(identifier, "[") // without extras
+	project, _, _ := strings.Cut(identifier, "[")
 
 	list, err := e.Releases(ctx, project)
 	if err != nil {
@@ -109,7 +109,7 @@ func (pm *Manager) offerPyPI(ctx context.Context, o *resolve.Offer, identifier s
 		}
 
 		if o.DistTags["latest"] == "" && v.State == core.Published {
-			o.DistTags["latest"] = r.Version // final versions come first
+			o.DistTags["latest"] = r.Version // Final versions come first.
 		}
 
 		o.Versions = append(o.Versions, v)

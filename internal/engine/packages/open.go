@@ -16,7 +16,7 @@ func (pm *Manager) Open(e *store.Locked, p Package, whole bool) (*Tree, *Documen
 		art *store.Artifact
 	)
 
-	for i := range e.Artifacts { // report changed documents instead of skipping them
+	for i := range e.Artifacts {
 		x := &e.Artifacts[i]
 		if x.Tree == nil {
 			continue
@@ -53,7 +53,7 @@ func (pm *Manager) Open(e *store.Locked, p Package, whole bool) (*Tree, *Documen
 type Tree struct {
 	Dir   string
 	Note  TreeNote
-	Added []string // files that do not belong to it
+	Added []string // Added holds the files that do not belong to it.
 }
 
 // OpenArtifact is like Open for a package from a lockfile.

@@ -12,13 +12,13 @@ import (
 
 // Part is a package in a document.
 type Part struct {
-	Key      string // of Document.Packages
-	Name     string // without its path
+	Key      string
+	Name     string
 	Version  string
-	Hashes   []string // npm: "sha512-..." or none for a package bundled in another one; PyPI: "sha256:...", of which each machine uses one
-	Optional bool     // skipped on machines that do not support it
-	Marker   string   // PyPI only: the environments that need it
-	Needs    []string // keys; unknown for PyPI
+	Hashes   []string // Hashes has one digest for npm, or none for a bundled package. For PyPI, each machine uses one of several.
+	Optional bool     // Optional packages are skipped on machines that do not support them.
+	Marker   string   // Marker describes the environments that need a PyPI package.
+	Needs    []string // Needs has the keys of the dependencies. They are unknown for PyPI.
 }
 
 // Parts returns all packages of a document from ParseDocument, sorted by key.
@@ -33,7 +33,7 @@ func (d *Document) Parts() []Part {
 
 		var p pypiPackage
 
-		_ = json.Unmarshal(d.Packages[key], &p) // validated by ParseDocument
+		_ = json.Unmarshal(d.Packages[key], &p) // ParseDocument has validated the text.
 		name, _, _ := strings.Cut(key, " ")
 		out = append(out, Part{Key: key, Name: name, Version: p.Version, Hashes: p.Hashes, Marker: p.Marker})
 	}
@@ -45,7 +45,7 @@ func (d *Document) Parts() []Part {
 func (d *Document) Root(p Part) bool {
 	if d.OfBundle() {
 		return slices.ContainsFunc(d.Needs, func(name string) bool {
-			return p.Key == "node_modules/"+name || d.Type == model.RegistryTypePyPI && SameProject(p.Name, name)
+			return p.Key == "node_modules/"+name || (d.Type == model.RegistryTypePyPI && SameProject(p.Name, name))
 		})
 	}
 
@@ -59,13 +59,13 @@ func (d *Document) Root(p Part) bool {
 func (d *Document) npmPart(key string) Part {
 	var p struct {
 		npmPackage
-		Name     string            `json:"name"` // an aliased package
+		Name     string            `json:"name"`
 		Needs    map[string]string `json:"dependencies"`
 		Maybe    map[string]string `json:"optionalDependencies"`
 		Expected map[string]string `json:"peerDependencies"`
 	}
 
-	_ = json.Unmarshal(d.Packages[key], &p) // validated by ParseDocument
+	_ = json.Unmarshal(d.Packages[key], &p) // ParseDocument has validated the text.
 
 	out := Part{Key: key, Name: p.Name, Version: p.Version, Optional: p.Optional}
 	if name, _ := nameIn(key); !npmName.MatchString(out.Name) {

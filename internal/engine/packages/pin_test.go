@@ -55,7 +55,7 @@ func npmTools(t *testing.T, files npmtest.Files) packages.Tools {
 	config := npm.ReadConfig([]string{"npm_config_registry=" + npmtest.Start(t, files)}, "", "")
 	store := contentstore.Store{Dir: t.TempDir()}
 
-	return packages.Tools{NPM: func() (*npm.Engine, error) { // a new one, as in each command
+	return packages.Tools{NPM: func() (*npm.Engine, error) {
 		e := &npm.Engine{Fetch: &fetch.Client{HTTP: http.DefaultClient}, Config: config, Store: store, Host: npm.Host{OS: "linux", CPU: "x64", Libc: "glibc"}}
 		t.Cleanup(e.Close)
 
@@ -101,7 +101,10 @@ func TestResolveNPM(t *testing.T) {
 func TestRefusedNPM(t *testing.T) {
 	own := `"node_modules/x": {"version": "1.0.0", "integrity": "` + sri + `"}, `
 	for name, c := range map[string]struct{ packages, want string }{
-		"from git":       {own + `"node_modules/y": {"version": "1.0.0", "resolved": "git+ssh://git@example.com/y.git#1", "integrity": "` + sri + `"}`, "which has no digest from a registry"},
+		"from git": {
+			own + `"node_modules/y": {"version": "1.0.0", "resolved": "git+ssh://git@example.com/y.git#1", "integrity": "` + sri + `"}`,
+			"which has no digest from a registry",
+		},
 		"no digest":      {own + `"node_modules/y": {"version": "1.0.0"}`, "which has no digest from a registry"},
 		"a weak digest":  {own + `"node_modules/y": {"version": "1.0.0", "integrity": "sha1-abc="}`, "only has the weak digest"},
 		"a link":         {own + `"node_modules/y": {"link": true, "resolved": "../y"}`, "which has no digest from a registry"},
@@ -115,10 +118,13 @@ func TestRefusedNPM(t *testing.T) {
 		}
 	}
 
-	for _, p := range []packages.Package{{Type: "npm", Name: "--version", Version: "1"}, {Type: "npm", Name: "x", Version: "1 --global"}, {Type: "npm", Name: "../x", Version: "1"},
-		{Type: "pypi", Name: "x y", Version: "1"}, {Type: "pypi", Name: "x", Version: "1", With: []string{"-r /etc/passwd"}}, {Type: "pypi", Name: "x", Version: "1", With: []string{"y @ https://example.com/y.whl"}},
+	for _, p := range []packages.Package{{Type: "npm", Name: "--version", Version: "1"},
+		{Type: "npm", Name: "x", Version: "1 --global"}, {Type: "npm", Name: "../x", Version: "1"},
+		{Type: "pypi", Name: "x y", Version: "1"}, {Type: "pypi", Name: "x", Version: "1", With: []string{"-r /etc/passwd"}},
+		{Type: "pypi", Name: "x", Version: "1", With: []string{"y @ https://example.com/y.whl"}},
 		{Type: "oci", Name: "x", Version: "1"}} {
-		if _, err := (packages.Tools{LookPath: func(string) (string, error) { t.Fatal("a program was looked for"); return "", nil }}).Resolve(t.Context(), p); core.KindOf(err) != core.Invalid {
+		if _, err := (packages.Tools{LookPath: func(string) (string, error) { t.Fatal("a program was looked for"); return "", nil }}).Resolve(t.Context(),
+			p); core.KindOf(err) != core.Invalid {
 			t.Errorf("%+v: %v", p, err)
 		}
 	}

@@ -11,9 +11,9 @@ import (
 // line shows the work on all servers in one line. They share their downloads, so only the sum tells how much is left.
 type line struct {
 	mu     sync.Mutex
-	bar    progress.Progress // nil without tasks
-	tasks  []*string         // labels, the oldest first
-	counts []count           // of each engine
+	bar    progress.Progress // bar is nil without tasks.
+	tasks  []*string
+	counts []count
 }
 
 // count is a number of packages.
@@ -61,7 +61,9 @@ func (l *line) counter() func(done, total int) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 
-		if l.counts[i] = (count{done, total}); l.bar != nil {
+		l.counts[i] = (count{done, total})
+
+		if l.bar != nil {
 			l.show()
 		}
 	}

@@ -66,7 +66,7 @@ func TestOneProgressLine(t *testing.T) {
 	d.check(t, "downloading b: 92 of 120 packages")
 
 	b()
-	pypi(3, 30) // downloads go on between two steps
+	pypi(3, 30)
 	d.check(t)
 
 	pm.progress("downloading d")

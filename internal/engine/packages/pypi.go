@@ -12,8 +12,8 @@ import (
 // pypiPackage is a PyPI package with the digests of its files, of which each machine uses a suitable one.
 type pypiPackage struct {
 	Version string   `json:"version"`
-	Marker  string   `json:"marker,omitempty"` // PEP 508: environments that need it
-	Hashes  []string `json:"hashes"`           // "sha256:..."
+	Marker  string   `json:"marker,omitempty"`
+	Hashes  []string `json:"hashes"` // "sha256:..."
 }
 
 var markerRE = lazyregexp.New(`^[A-Za-z0-9_.,'"()<>=!~ +*-]*$`)
@@ -46,7 +46,7 @@ func (d *Document) checkPyPI() error {
 			return core.Errorf(core.Invalid, "the locked package %.80q %.40q has no valid digests", name, p.Version)
 		}
 
-		found = found || SameProject(name, d.Name) && p.Version == d.Version
+		found = found || (SameProject(name, d.Name) && p.Version == d.Version)
 	}
 
 	if !d.OfBundle() && (!found || !pypiName.MatchString(d.Name)) {

@@ -27,7 +27,7 @@ func (p Python) Tag() string {
 // installed. "" accepts any version.
 func (t Tools) Python(ctx context.Context, version string) (Python, error) {
 	path, err := t.find("a PyPI package", "python"+cmp.Or(version, "3"), "python")
-	if version != "" && (err != nil || filepath.Base(path) == "python") { // python can have any version
+	if version != "" && (err != nil || filepath.Base(path) == "python") { // Python can have any version.
 		path, err = t.managed(ctx, version)
 	}
 
@@ -52,7 +52,7 @@ func (t Tools) pythonAt(ctx context.Context, path string) (Python, error) {
 	}
 
 	if real = strings.TrimSpace(real); filepath.IsAbs(real) {
-		p.Path = real // the program may be a wrapper script of pyenv or asdf
+		p.Path = real // The program may be a wrapper script of pyenv or asdf.
 	}
 
 	return p, nil
@@ -81,7 +81,7 @@ func (pm *Manager) engineFor(ctx context.Context, p Package) (*pypi.Engine, Pyth
 		needs = e.RequiresPython(ctx, p.Name, p.Version)
 	}
 
-	if err == nil && (p.Python != "" || pypi.Supports(python.Python, needs)) || err != nil && p.Python == "" {
+	if (err == nil && (p.Python != "" || pypi.Supports(python.Python, needs))) || (err != nil && p.Python == "") {
 		return e, python, err
 	}
 
@@ -91,5 +91,5 @@ func (pm *Manager) engineFor(ctx context.Context, p Package) (*pypi.Engine, Pyth
 		}
 	}
 
-	return e, python, err // locking explains what is missing
+	return e, python, err // Locking explains what is missing.
 }

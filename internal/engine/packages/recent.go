@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	recentTime  = time.Hour // how long a resolution can be reused
-	recentFiles = 500       // maximum number of resolutions
-	maxRecent   = 16 << 20  // maximum size of one, in bytes
+	recentTime  = time.Hour // recentTime says how long a resolution can be reused.
+	recentFiles = 500       // recentFiles is the maximum number of resolutions.
+	maxRecent   = 16 << 20  // maxRecent is the maximum size of one, in bytes.
 )
 
 // recentPath returns the path of the cached resolution of a package, or "" if it is not cached: tags and the latest
@@ -79,7 +79,7 @@ func (t Tools) recent(p Package) *Document {
 	}
 
 	known := *d
-	known.text = raw // remember wrote the canonical form
+	known.text = raw // Remember wrote the canonical form.
 
 	return &known
 }
@@ -108,7 +108,7 @@ func (t Tools) forgetOld() {
 	for _, e := range entries {
 		st, err := e.Info()
 		if err == nil && (len(entries) > recentFiles || time.Since(st.ModTime()).Abs() > recentTime) {
-			_ = os.Remove(filepath.Join(t.Recent, e.Name())) // another mcpm process may have removed it
+			_ = os.Remove(filepath.Join(t.Recent, e.Name())) // Another mcpm process may have removed it.
 		}
 	}
 }

@@ -18,7 +18,7 @@ func TestRecent(t *testing.T) {
 
 	tools := npmTools(t, func(name, version string) map[string]string {
 		if version == npmtest.Versions[0] {
-			asked.Add(1) // once for each description
+			asked.Add(1)
 		}
 
 		return npmtest.Program(name, version)

@@ -149,7 +149,9 @@ func (pm *Manager) engineWith(registry string, python Python) (*pypi.Engine, Pyt
 		Build: pm.builder(h), Interpreter: python.Path, Avoid: pm.avoids(core.PyPIPackage),
 	}
 
-	if registry != "" && !slices.ContainsFunc(settings.Indexes, func(i pypi.Index) bool { return strings.TrimRight(i.URL, "/") == strings.TrimRight(registry, "/") }) {
+	if registry != "" && !slices.ContainsFunc(settings.Indexes, func(i pypi.Index) bool {
+		return strings.TrimRight(i.URL, "/") == strings.TrimRight(registry, "/")
+	}) {
 		client.HTTP = safehttp.NewClient(safehttp.Options{AllowPrivate: s.PrivateDownloads, Proxy: options.Proxy(), UserAgent: pm.UserAgent, Timeout: downloadTime})
 	}
 
@@ -171,7 +173,7 @@ func Documents(h store.Home) string { return filepath.Join(h.Dir, "cache", "regi
 // nodeHost describes this machine in the words of Node.js.
 func (pm *Manager) nodeHost(ctx context.Context) npm.Host {
 	version := sync.OnceValue(func() string { return pm.Engines.Version(context.WithoutCancel(ctx), "node") })
-	go version() // while the first requests are under way
+	go version()
 
 	h := npm.Host{OS: runtime.GOOS, CPU: runtime.GOARCH, Node: version}
 
@@ -198,7 +200,7 @@ func (pm *Manager) nodeHost(ctx context.Context) npm.Host {
 func usesMusl(path string) bool {
 	f, err := elf.Open(path)
 	if err != nil {
-		return false // such as a script of a version manager
+		return false
 	}
 	defer f.Close()
 

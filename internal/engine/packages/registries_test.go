@@ -94,7 +94,7 @@ func client(t *testing.T, o fetch.Options) *fetch.Client {
 
 // differs reports whether an error is not the wanted one, "" for none.
 func differs(err error, want string) bool {
-	return want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want))
+	return (want == "" && err != nil) || (want != "" && (err == nil || !strings.Contains(err.Error(), want)))
 }
 
 func TestSettingsOfNPM(t *testing.T) {

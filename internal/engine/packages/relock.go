@@ -38,7 +38,9 @@ func (pm *Manager) Relock(ctx context.Context, e *store.Locked) (changed bool, e
 			continue
 		}
 
-		next, err := pm.pin(ctx, Package{Type: old.Type, Name: old.Name, Version: old.Version, Extras: old.Extras, With: old.With, Python: old.Python, Registry: old.Registry})
+		next, err := pm.pin(ctx, Package{
+			Type: old.Type, Name: old.Name, Version: old.Version, Extras: old.Extras, With: old.With, Python: old.Python, Registry: old.Registry,
+		})
 		if err != nil {
 			return false, err
 		}

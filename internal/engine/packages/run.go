@@ -16,11 +16,11 @@ import (
 
 // Tools runs the programs of this machine.
 type Tools struct {
-	LookPath func(string) (string, error) // default exec.LookPath
-	Environ  []string                     // environment of the programs
-	Offline  bool                         // no downloads: packages missing in the caches are Unavailable
-	Recent   string                       // directory that caches resolutions for an hour, to speed up other projects; "" for none
-	Fresh    bool                         // replace those resolutions instead of using them
+	LookPath func(string) (string, error) // The default is exec.LookPath.
+	Environ  []string                     // Environ holds the environment of the programs.
+	Offline  bool                         // With Offline, packages that the caches lack are Unavailable.
+	Recent   string                       // Recent is the directory that caches resolutions for an hour, to speed up other projects. It is "" for none.
+	Fresh    bool                         // Fresh means to replace those resolutions instead of using them.
 
 	// The engines of npm and PyPI packages. They take time to start: one asks Python for its version.
 	NPM  func() (*npm.Engine, error)
@@ -28,8 +28,8 @@ type Tools struct {
 }
 
 const (
-	runFor    = 30 * time.Second // for a program to describe itself
-	maxOutput = 64 << 10         // bytes of output that are kept
+	runFor    = 30 * time.Second
+	maxOutput = 64 << 10 // maxOutput limits the bytes of output that are kept.
 	maxLines  = 3
 )
 

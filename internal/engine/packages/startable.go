@@ -11,15 +11,15 @@ import (
 )
 
 // Archives returns the manager of this machine's archives.
-func (pm *Manager) Archives(ctx context.Context) (archives.Keeper, error) {
+func (pm *Manager) Archives(ctx context.Context) (archives.Manager, error) {
 	h, err := pm.Home()
 	if err != nil {
-		return archives.Keeper{}, err
+		return archives.Manager{}, err
 	}
 
 	s, err := pm.Settings()
 
-	return archives.Keeper{
+	return archives.Manager{
 		Home: h, Platform: store.Platform, OS: runtime.GOOS, UserHome: pm.UserHome, Offline: pm.Offline,
 		Project: func() string { return store.FindProject(pm.Dir).Owner().Dir },
 		Client:  func() *http.Client { return archives.NewClient(pm.UserAgent, err == nil && s.PrivateDownloads) },

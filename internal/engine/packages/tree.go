@@ -29,7 +29,7 @@ func (pm *Manager) fetchTree(ctx context.Context, h store.Home, art *store.Artif
 		return err
 	}
 
-	if err == nil && usable(have) { // files are verified when they are used, and never replaced silently
+	if err == nil && usable(have) { // Files are verified when they are used, and never replaced silently.
 		return recordFiles(art, trees, id, have)
 	}
 
@@ -153,7 +153,7 @@ func (pm *Manager) unpack(ctx context.Context, b *contentstore.Builder, note *Tr
 func TreeNoteOf(note string) TreeNote {
 	var n TreeNote
 
-	_ = json.Unmarshal([]byte(note), &n) // see above
+	_ = json.Unmarshal([]byte(note), &n)
 
 	return n
 }
@@ -164,8 +164,8 @@ type TreeNote struct {
 	Name     string `json:"name"`
 	Version  string `json:"version"`
 	Platform string `json:"platform"`
-	Python   string `json:"python,omitempty"` // the interpreter for which it was installed
-	Digest   string `json:"digest,omitempty"` // of its files, so that another project need not read their list; missing in older notes
+	Python   string `json:"python,omitempty"` // Python is the interpreter for which it was installed.
+	Digest   string `json:"digest,omitempty"` // Digest identifies the files, so that another project need not read their list. Older notes lack it.
 }
 
 // usable reports whether a tree can still start, according to its note.

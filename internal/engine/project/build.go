@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	buildTime  = 15 * time.Minute // for one command
-	buildLines = 10               // of the output of a failed build
+	buildTime  = 15 * time.Minute
+	buildLines = 10
 )
 
 // Build brings the files that a server starts up to date, and returns what it ran, or "". It builds the programs for the
@@ -72,7 +72,7 @@ func (k *Packer) stale(m *manifest.Manifest) bool {
 		return t
 	}
 
-	files, _ := bundle.Pack(k.Dir, bundle.Options{}) // Pack reports errors
+	files, _ := bundle.Pack(k.Dir, bundle.Options{}) // Pack reports errors.
 
 	for _, script := range started(m) {
 		built := changed(script)

@@ -56,7 +56,7 @@ func readGo(dir string) (Project, bool) {
 // returns "".
 func mainPackage(dir string) string {
 	for _, pattern := range []string{"*.go", "cmd/*/*.go"} {
-		files, _ := fs.Glob(os.DirFS(dir), pattern) // the patterns are valid
+		files, _ := fs.Glob(os.DirFS(dir), pattern) // The patterns are valid.
 		found := ""
 
 		for _, file := range files {

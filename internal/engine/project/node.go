@@ -61,7 +61,7 @@ func decodeJSON(text []byte, to any) bool {
 
 	root.Standardize()
 
-	_ = json.Unmarshal(root.Pack(), to) // see above
+	_ = json.Unmarshal(root.Pack(), to)
 
 	return true
 }
@@ -83,7 +83,7 @@ func repositoryOf(v any) *manifest.Repository {
 		r.URL = "https://github.com/" + r.URL
 	}
 
-	if !strings.HasPrefix(r.URL, "https://") || strings.Contains(r.URL, "@") { // a login must not be published
+	if !strings.HasPrefix(r.URL, "https://") || strings.Contains(r.URL, "@") { // A login must not be published.
 		return nil
 	}
 
@@ -94,7 +94,7 @@ func repositoryOf(v any) *manifest.Repository {
 func nodeScript(dir string, file packageJSON) string {
 	program, _ := file.Bin.(string)
 
-	if all, ok := file.Bin.(map[string]any); ok && len(all) == 1 { // the user has to choose one of several programs
+	if all, ok := file.Bin.(map[string]any); ok && len(all) == 1 { // The user has to choose one of several programs.
 		program, _ = slices.Collect(maps.Values(all))[0].(string)
 	}
 

@@ -123,7 +123,7 @@ func (k *Packer) readImports(files []bundle.File) (*missing.Files, error) {
 func Installable(m *manifest.Manifest) bool {
 	for _, s := range m.Servers {
 		p, isPackage := m.PackageOf(s)
-		if m.Runtime == "docker" || isPackage && p.RegistryType != model.RegistryTypeNPM && p.RegistryType != model.RegistryTypePyPI {
+		if m.Runtime == "docker" || (isPackage && p.RegistryType != model.RegistryTypeNPM && p.RegistryType != model.RegistryTypePyPI) {
 			return false
 		}
 
@@ -138,7 +138,7 @@ func Installable(m *manifest.Manifest) bool {
 // Installed is a project in the store of this machine.
 type Installed struct {
 	Locked *store.Locked
-	Bundle string // directory of its files; "" if it has none
+	Bundle string // Bundle is the directory of its files. It is "" if it has none.
 }
 
 // Install puts a server into the store as mcpm install would. archive is its bundle, or nil.

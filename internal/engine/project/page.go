@@ -57,7 +57,7 @@ func (k *Packer) Page(m *manifest.Manifest, in *Installed) ([]bundle.File, error
 		return files, nil
 	}
 
-	all, err := bundle.Pack(k.Dir, bundle.Options{Only: wanted}) // which respects the ignore files
+	all, err := bundle.Pack(k.Dir, bundle.Options{Only: wanted})
 
 	return append(files, slices.DeleteFunc(all, func(f bundle.File) bool { return f.Size > maxPicture })...), err
 }
@@ -94,7 +94,7 @@ func (k *Packer) readmeOfPackage(in *Installed) []byte {
 
 		tree, err := k.Packages.OpenArtifact(art, false)
 		if err != nil {
-			continue // the test of the server reports it
+			continue
 		}
 
 		if art.Type == model.RegistryTypeNPM {
@@ -102,7 +102,7 @@ func (k *Packer) readmeOfPackage(in *Installed) []byte {
 			return readmeIn(dir)
 		}
 
-		found, _ := fs.Glob(os.DirFS(tree.Dir), "*.dist-info/METADATA") // the pattern is valid
+		found, _ := fs.Glob(os.DirFS(tree.Dir), "*.dist-info/METADATA") // The pattern is valid.
 
 		for _, file := range found {
 			if name, _, _ := strings.Cut(file, "-"); packages.SameProject(name, art.Identifier) {
@@ -117,7 +117,7 @@ func (k *Packer) readmeOfPackage(in *Installed) []byte {
 
 // readmeIn returns the text of the readme in a directory, or nil.
 func readmeIn(dir string) []byte {
-	data, _ := store.ReadFile(filepath.Join(dir, firstFile(dir, readmes...)), maxFile) // a server needs no readme
+	data, _ := store.ReadFile(filepath.Join(dir, firstFile(dir, readmes...)), maxFile) // A server needs no readme.
 	return input.Decoded(data)
 }
 

@@ -23,12 +23,12 @@ const maxFile = 32 << 20
 
 // Project is what the files of other package managers say about a directory. Unreadable files say nothing.
 type Project struct {
-	File  string              // the main source: "package.json"; "" if there is none
-	About manifest.Manifest   // its name there, version, description, and the like
-	Start manifest.ServerSpec // without a command if it is unknown
+	File  string // File is the main source: "package.json". It is "" if there is none.
+	About manifest.Manifest
+	Start manifest.ServerSpec
 
 	dependencies packages.Dependencies
-	buildScript  bool // package.json has one
+	buildScript  bool
 }
 
 // Read reads the project in a directory.

@@ -17,7 +17,7 @@ func directory(t *testing.T, files map[string]string) string {
 	t.Helper()
 
 	dir := t.TempDir()
-	files[".git"] = "" // nothing above it counts
+	files[".git"] = "" // Nothing above it counts.
 
 	for name, text := range files {
 		if err := store.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
@@ -35,18 +35,28 @@ func TestCommand(t *testing.T) {
 		files map[string]string
 		want  string
 	}{
-		"nothing":            {map[string]string{}, ""},
-		"bin before main":    {map[string]string{"package.json": `{"bin": {"a": "./a.js"}, "main": "b.js"}`, "a.js": "", "b.js": ""}, "node ${bundle}/a.js"},
-		"several programs":   {map[string]string{"package.json": `{"bin": {"a": "a.js", "b": "b.js"}}`, "a.js": "", "b.js": ""}, ""},
-		"not built yet":      {map[string]string{"package.json": `{"bin": "./build/index.js", ` + build + `}`}, "node ${bundle}/build/index.js"},
-		"no build script":    {map[string]string{"package.json": `{"bin": "dist/main.js"}`}, ""},
-		"outside":            {map[string]string{"package.json": `{"bin": "../index.js", ` + build + `}`}, ""},
-		"tsconfig":           {map[string]string{"package.json": `{"main": "index.js", ` + build + `}`, "tsconfig.json": "{\"compilerOptions\": {\"outDir\": \"./dist\", // here\n}}", "src/index.ts": ""}, "node ${bundle}/dist/index.js"},
-		"other types":        {map[string]string{"package.json": "\ufeff" + `{"keywords": "a", "engines": ["node"], "main": "a.js"}`, "a.js": ""}, "node ${bundle}/a.js"},
-		"uv init":            {map[string]string{"pyproject.toml": "[project]\nname = \"weather\"", "main.py": "print(1)", "weather.py": "import mcp"}, "python3 ${bundle}/weather.py"},
-		"scripts":            {map[string]string{"pyproject.toml": "[project.scripts]\na = \"a.cli:app.run\""}, "python3 -c from a.cli import app; app.run()"},
-		"code in a script":   {map[string]string{"pyproject.toml": "[project.scripts]\na = \"a:b; import os\""}, ""},
-		"go":                 {map[string]string{"go.mod": "module example.com/db/v2\r\n", "cmd/db/main.go": "package main", "db.go": "package db"}, "bin/db-linux-amd64"},
+		"nothing":          {map[string]string{}, ""},
+		"bin before main":  {map[string]string{"package.json": `{"bin": {"a": "./a.js"}, "main": "b.js"}`, "a.js": "", "b.js": ""}, "node ${bundle}/a.js"},
+		"several programs": {map[string]string{"package.json": `{"bin": {"a": "a.js", "b": "b.js"}}`, "a.js": "", "b.js": ""}, ""},
+		"not built yet":    {map[string]string{"package.json": `{"bin": "./build/index.js", ` + build + `}`}, "node ${bundle}/build/index.js"},
+		"no build script":  {map[string]string{"package.json": `{"bin": "dist/main.js"}`}, ""},
+		"outside":          {map[string]string{"package.json": `{"bin": "../index.js", ` + build + `}`}, ""},
+		"tsconfig": {
+			map[string]string{
+				"package.json": `{"main": "index.js", ` + build + `}`, "tsconfig.json": "{\"compilerOptions\": {\"outDir\": \"./dist\", // here\n}}", "src/index.ts": "",
+			}, "node ${bundle}/dist/index.js",
+		},
+		"other types": {
+			map[string]string{"package.json": "\ufeff" + `{"keywords": "a", "engines": ["node"], "main": "a.js"}`, "a.js": ""}, "node ${bundle}/a.js",
+		},
+		"uv init": {
+			map[string]string{"pyproject.toml": "[project]\nname = \"weather\"", "main.py": "print(1)", "weather.py": "import mcp"}, "python3 ${bundle}/weather.py",
+		},
+		"scripts":          {map[string]string{"pyproject.toml": "[project.scripts]\na = \"a.cli:app.run\""}, "python3 -c from a.cli import app; app.run()"},
+		"code in a script": {map[string]string{"pyproject.toml": "[project.scripts]\na = \"a:b; import os\""}, ""},
+		"go": {
+			map[string]string{"go.mod": "module example.com/db/v2\r\n", "cmd/db/main.go": "package main", "db.go": "package db"}, "bin/db-linux-amd64",
+		},
 		"several go command": {map[string]string{"go.mod": "module db", "cmd/a/main.go": "package main", "cmd/b/main.go": "package main"}, ""},
 	} {
 		s := Read(directory(t, c.files)).Start
@@ -92,7 +102,7 @@ func TestRepository(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if r := repositoryOf(v); r == nil && want != "" || r != nil && r.URL != want {
+		if r := repositoryOf(v); (r == nil && want != "") || (r != nil && r.URL != want) {
 			t.Errorf("%s: %+v, want %q", text, r, want)
 		}
 	}
@@ -102,9 +112,11 @@ func TestPythonDependencies(t *testing.T) {
 	want := []string{"mcp[cli]>=1.2", `colorama; os_name == "nt"`}
 
 	for name, files := range map[string]map[string]string{
-		"pyproject.toml":   {"pyproject.toml": "[project]\ndependencies = ['mcp[cli]>=1.2', 'colorama; os_name == \"nt\"']", "requirements.txt": "other"},
-		"requirements.txt": {"requirements.txt": "# the SDK\r\n--index-url https://a.example\r\nmcp[cli]>=1.2 \\\r\n  --hash=sha256:00\r\n\r\ncolorama; os_name == \"nt\"\t# colors\r\n"},
-		"script":           {"server.py": "# /// script\r\n# dependencies = [\r\n#   'mcp[cli]>=1.2', 'colorama; os_name == \"nt\"',\r\n# ]\r\n# ///\r\nimport mcp"},
+		"pyproject.toml": {"pyproject.toml": "[project]\ndependencies = ['mcp[cli]>=1.2', 'colorama; os_name == \"nt\"']", "requirements.txt": "other"},
+		"requirements.txt": {
+			"requirements.txt": "# the SDK\r\n--index-url https://a.example\r\nmcp[cli]>=1.2 \\\r\n  --hash=sha256:00\r\n\r\ncolorama; os_name == \"nt\"\t# colors\r\n",
+		},
+		"script": {"server.py": "# /// script\r\n# dependencies = [\r\n#   'mcp[cli]>=1.2', 'colorama; os_name == \"nt\"',\r\n# ]\r\n# ///\r\nimport mcp"},
 	} {
 		if got := Read(directory(t, files)).dependencies.PyPI; !slices.Equal(got, want) {
 			t.Errorf("%s: %q", name, got)

@@ -21,7 +21,7 @@ import (
 // pyproject is the table [project] of a pyproject.toml, or the metadata in a script (PEP 723).
 type pyproject struct {
 	Name, Version, Description string
-	License                    any // a text is an SPDX expression (PEP 639)
+	License                    any // A string is an SPDX expression (PEP 639).
 	Keywords, Dependencies     []string
 	RequiresPython             string `toml:"requires-python"`
 	Scripts, URLs              map[string]string
@@ -52,7 +52,7 @@ func readPython(dir string) (Project, bool) {
 	p.About.License, _ = about.License.(string)
 	p.dependencies = packages.Dependencies{Type: model.RegistryTypePyPI, PyPI: about.Dependencies, Python: about.RequiresPython}
 
-	if about.Description == "Add your description here" { // from uv init
+	if about.Description == "Add your description here" { // The command uv init writes this text.
 		p.About.Description = ""
 	}
 
@@ -159,7 +159,7 @@ func testedPython(dir string) map[string][]string {
 
 	// Lockfiles have more keys than the parser of TOML reads quickly, and these two are always on the first lines.
 	for _, m := range lockedPackage.FindAllStringSubmatch(string(nearest(dir, "uv.lock"))+string(readText(dir, "poetry.lock")), -1) {
-		out[m[1]] = append([]string{m[2]}, out[m[1]]...) // the highest comes last
+		out[m[1]] = append([]string{m[2]}, out[m[1]]...) // The highest comes last.
 	}
 
 	if len(out) > 0 {
@@ -167,7 +167,7 @@ func testedPython(dir string) map[string][]string {
 	}
 
 	for _, pattern := range []string{"*venv/lib/python*/site-packages/*.dist-info", "*venv/Lib/site-packages/*.dist-info"} {
-		found, _ := fs.Glob(os.DirFS(dir), pattern) // the patterns are valid
+		found, _ := fs.Glob(os.DirFS(dir), pattern) // The patterns are valid.
 
 		for _, info := range found {
 			if name, version, ok := strings.Cut(strings.TrimSuffix(path.Base(info), ".dist-info"), "-"); ok {

@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// What a sandbox enforces; the values of Spec.Waive.
+// These constants say what a sandbox enforces; the values of Spec.Waive.
 const (
-	Files     = "files"    // only granted paths are visible, and only those granted for writing can change
-	Network   = "network"  // only granted hosts can be reached
-	Programs  = "programs" // no other programs can be started, unless Subprocess is set
-	Resources = "limits"   // limits of memory, processes and processors
+	Files     = "files"    // Files means that only granted paths are visible, and only those granted for writing can change.
+	Network   = "network"  // Network means that only granted hosts can be reached.
+	Programs  = "programs" // Programs means that no other programs can be started, unless Subprocess is set.
+	Resources = "limits"   // Resources means that memory, processes, and processors are limited.
 )
 
 // Aspects lists everything that a sandbox enforces.

@@ -19,7 +19,8 @@ func TestWaive(t *testing.T) {
 	}
 
 	s.Waive = []string{Files, Programs, Resources}
-	if lacks, ok = errors.AsType[*UnenforcedError](s.requireEnforced("no means", Unenforced("windows")...)); !ok || !slices.Equal(lacks.Aspects, []string{Network}) {
+	if lacks, ok = errors.AsType[*UnenforcedError](s.requireEnforced("no means", Unenforced("windows")...)); !ok ||
+		!slices.Equal(lacks.Aspects, []string{Network}) {
 		t.Errorf("with all waived but one it says %v", lacks)
 	}
 
@@ -54,7 +55,7 @@ func TestWaive(t *testing.T) {
 		false: {{}, {Spec: Spec{Subprocess: true}}, {Spec: Spec{Container: &Container{}}}, {Spec: Spec{Waive: []string{Resources}}}},
 	} {
 		for i := range st {
-			if err := requireLandlock(&st[i]); (err == nil) != want || err != nil && !errors.Is(err, ErrUnsupported) {
+			if err := requireLandlock(&st[i]); (err == nil) != want || (err != nil && !errors.Is(err, ErrUnsupported)) {
 				t.Errorf("without Landlock %+v says %v", st[i].Spec, err)
 			}
 		}

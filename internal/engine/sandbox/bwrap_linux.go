@@ -34,7 +34,9 @@ func startBwrap(st *setup, rules []egress.Rule, in, out, errs *os.File) (*Proces
 	st.Bwrap, st.MappedMounts = true, nil
 	st.reportUnusable(st.Mounts)
 
-	v := bwrap.View{Executable: own, System: system, Etc: etc, Settings: settings(st), Home: st.Home, Kept: st.keptPlaces(), Scratch: st.Limits.Scratch, UID: st.UID, GID: st.GID}
+	v := bwrap.View{
+		Executable: own, System: system, Etc: etc, Settings: settings(st), Home: st.Home, Kept: st.keptPlaces(), Scratch: st.Limits.Scratch, UID: st.UID, GID: st.GID,
+	}
 	for _, m := range st.Mounts {
 		c, _, err := identify(m.Path)
 		if err != nil {
@@ -47,7 +49,7 @@ func startBwrap(st *setup, rules []egress.Rule, in, out, errs *os.File) (*Proces
 	}
 
 	for _, l := range st.Links {
-		if dir, _ := st.keptPlace(l.At); dir == "" { // see prepareKept
+		if dir, _ := st.keptPlace(l.At); dir == "" {
 			v.Links = append(v.Links, bwrap.Link{At: l.At, To: l.To})
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox/bwrap"
 )
 
-// withBubblewrap makes a test use bubblewrap, as nobody if the test runs as root.
+// withBubblewrap makes a test use bubblewrap, as the user "nobody" if the test runs as root.
 func withBubblewrap(t *testing.T) place {
 	t.Helper()
 
@@ -55,7 +55,9 @@ func TestBubblewrapLives(t *testing.T) {
 func TestBubblewrapGranted(t *testing.T) {
 	p := withBubblewrap(t)
 	s := p.spec("granted", "")
-	s.Command, s.Args = "/bin/sh", []string{"-c", `cat "$1/a"; echo; echo new > "$2/new" && cat "$2/mine"; echo; id -u; cat /etc/hostname; echo x > ~/x && cat ~/x; ls -A /`, "sh", p.readable, p.granted}
+	s.Command, s.Args = "/bin/sh", []string{
+		"-c", `cat "$1/a"; echo; echo new > "$2/new" && cat "$2/mine"; echo; id -u; cat /etc/hostname; echo x > ~/x && cat ~/x; ls -A /`, "sh", p.readable, p.granted,
+	}
 	s.Subprocess = true
 
 	out, code, err := run(t, s)

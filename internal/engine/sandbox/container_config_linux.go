@@ -20,11 +20,12 @@ import (
 // maskedPaths are paths of a container that expose the machine or its kernel. An engine that gets this list masks no
 // others.
 var maskedPaths = []string{
-	"/proc/acpi", "/proc/asound", "/proc/driver", "/proc/interrupts", "/proc/kallsyms", "/proc/kcore", "/proc/keys", "/proc/kmsg", "/proc/latency_stats", "/proc/sched_debug",
+	"/proc/acpi", "/proc/asound", "/proc/driver", "/proc/interrupts", "/proc/kallsyms",
+	"/proc/kcore", "/proc/keys", "/proc/kmsg", "/proc/latency_stats", "/proc/sched_debug",
 	"/proc/scsi", "/proc/timer_list", "/proc/timer_stats", "/sys",
 }
 
-// podmanProcesses is how many processes the user of a container may have on the whole machine; the control group limits
+// podmanProcesses says how many processes the user of a container may have on the whole machine; the control group limits
 // those of the container.
 const podmanProcesses = 16384
 
@@ -43,11 +44,11 @@ func containerConfig(st *setup, info engine.Info, img engine.Image, d *rendezvou
 		Image: img.ID, Entrypoint: []string{containerInitPath}, Cmd: []string{}, WorkingDir: "/", User: img.Config.User,
 		Labels: map[string]string{labelOurs: "1", labelParent: parent, labelServer: st.Container.Server},
 	}
-	conf.StopSignal = "SIGKILL"              // the init process ignores other signals
-	conf.Healthcheck.Test = []string{"NONE"} // the engine would start the image's check outside the sandbox
+	conf.StopSignal = "SIGKILL"              // The init process ignores other signals.
+	conf.Healthcheck.Test = []string{"NONE"} // The engine would start the image's check outside the sandbox.
 	h := &conf.HostConfig
 	h.AutoRemove, h.LogConfig.Type, h.SecurityOpt = true, "none", []string{"no-new-privileges"}
-	h.PidsLimit = int64(st.Limits.Pids) + 32 // for the init process
+	h.PidsLimit = int64(st.Limits.Pids) + 32 // The init process needs threads too.
 
 	h.Mounts = []engine.Mount{bind(d.exe, containerInitPath, true), bind(d.socket(), containerSocketPath, true)}
 	if err := addMounts(st, d, h); err != nil {
@@ -77,7 +78,7 @@ func containerConfig(st *setup, info engine.Info, img engine.Image, d *rendezvou
 	}
 
 	h.NetworkMode, h.IpcMode, h.CapDrop, h.ReadonlyRootfs = "none", "private", []string{"ALL"}, true
-	if st.Proxy || st.Inside > 0 { // allow ports below 1024, for the process and for transparent connections
+	if st.Proxy || st.Inside > 0 { // The process and transparent connections may use ports below 1024.
 		h.Sysctls = map[string]string{"net.ipv4.ip_unprivileged_port_start": "0"}
 	}
 
@@ -98,7 +99,7 @@ func containerConfig(st *setup, info engine.Info, img engine.Image, d *rendezvou
 
 	h.Ulimits = []engine.Ulimit{{Name: "core"}, {Name: "nofile", Soft: 4096, Hard: 4096}, {Name: "fsize", Soft: st.Limits.FileSize, Hard: st.Limits.FileSize}}
 	if info.Podman {
-		h.Tmpfs["/sys"] = "ro,nosuid,nodev,noexec,size=64k,mode=0555" // Podman does not support masks there
+		h.Tmpfs["/sys"] = "ro,nosuid,nodev,noexec,size=64k,mode=0555" // Podman does not support masks there.
 		// A confined engine cannot set the default of 1048576.
 		h.Ulimits = append(h.Ulimits, engine.Ulimit{Name: "nproc", Soft: podmanProcesses, Hard: podmanProcesses})
 	}
@@ -128,7 +129,7 @@ func setCommand(st *setup, img engine.Image) {
 }
 
 // containerUser returns the user of the process. It is the image's user if that is not root and nothing of the machine
-// is mounted, otherwise the user of mcpm, who owns the mounted files, or nobody for root. In rootless Docker, root is
+// is mounted, otherwise the user of mcpm, who owns the mounted files, or "nobody" for root. In rootless Docker, root is
 // the user of mcpm, and other users cannot read its files.
 func containerUser(st *setup, info engine.Info, img engine.Image) string {
 	own, _, _ := strings.Cut(img.Config.User, ":")
@@ -174,12 +175,14 @@ func addTmpfs(st *setup, img engine.Image, h *engine.HostConfig) {
 }
 
 func bind(source, target string, readOnly bool) engine.Mount {
-	return engine.Mount{Type: "bind", Source: source, Target: target, ReadOnly: readOnly, BindOptions: &engine.BindOptions{Propagation: "rprivate", NonRecursive: readOnly}}
+	return engine.Mount{
+		Type: "bind", Source: source, Target: target, ReadOnly: readOnly, BindOptions: &engine.BindOptions{Propagation: "rprivate", NonRecursive: readOnly},
+	}
 }
 
 // addMounts mounts the granted paths, also under the names by which they were granted, and hides the hidden ones.
 func addMounts(st *setup, d *rendezvous, h *engine.HostConfig) error {
-	at := map[string][]string{} // link names by real path
+	at := map[string][]string{}
 	for _, l := range st.Links {
 		at[l.To] = append(at[l.To], l.At)
 	}
@@ -229,8 +232,8 @@ func hidePaths(st *setup, d *rendezvous, h *engine.HostConfig, path, target stri
 		}
 
 		c, mode, err := identify(real)
-		if errors.Is(err, fs.ErrNotExist) || err == nil && mode&os.ModeSymlink != 0 {
-			continue // the target of a link is visible only if it was granted itself
+		if errors.Is(err, fs.ErrNotExist) || (err == nil && mode&os.ModeSymlink != 0) {
+			continue // The target of a link is visible only if it was granted itself.
 		}
 
 		if err != nil {

@@ -31,7 +31,7 @@ func containerInit() {
 
 	control, setupFile, err := receiveFiles()
 	if err != nil {
-		fmt.Fprintln(os.Stderr, err) // visible only in the container's log
+		fmt.Fprintln(os.Stderr, err)
 		os.Exit(125)
 	}
 

@@ -28,8 +28,8 @@ const (
 	containerInitPath   = "/mcpm-sandbox-step"
 	containerSocketPath = "/mcpm-sandbox-socket"
 
-	engineTime = 20 * time.Second // for one request
-	queueTime  = 5 * time.Minute  // time to wait while many other containers start
+	engineTime = 20 * time.Second
+	queueTime  = 5 * time.Minute // queueTime is the time to wait while many other containers start.
 	// overheadMemory is used by the init process and the kernel.
 	overheadMemory = 96 << 20
 )
@@ -39,9 +39,9 @@ const (
 type pathCheck struct {
 	Path     string
 	Dev, Ino uint64
-	Hidden   bool // the path must not be this file
+	Hidden   bool // Hidden means that the path must not be this file.
 	Write    bool
-	source   string // the granted path on this machine
+	source   string // source is the granted path on this machine.
 }
 
 // container is a running container.
@@ -61,7 +61,7 @@ func (c *container) kill() {
 
 func (c *container) wait(said int) (int, error) {
 	if err := c.remove(); err != nil {
-		return said, nil // the engine or the next start removes it
+		return said, nil // The engine or the next start removes it.
 	}
 
 	return said, nil
@@ -94,7 +94,7 @@ func startContainer(st *setup, rules []egress.Rule, in, out, errs *os.File) (*Pr
 	go func() {
 		defer close(reaped)
 
-		_, _ = Reap(ctx, client) // leftovers do not prevent this start
+		_, _ = Reap(ctx, client) // Leftovers do not prevent this start.
 	}()
 
 	info, img, err := inspectEngine(ctx, client, st.Container.Image)
@@ -185,7 +185,7 @@ func inspectEngine(ctx context.Context, client *engine.Client, ref string) (engi
 		return a.info, img, fmt.Errorf("the image %s: %w", ref, err)
 	}
 
-	if a.info.OSType != "linux" || img.Os != "" && img.Os != "linux" {
+	if a.info.OSType != "linux" || (img.Os != "" && img.Os != "linux") {
 		return a.info, img, fmt.Errorf("containers of %q are %w", cmp.Or(img.Os, a.info.OSType), ErrUnsupported)
 	}
 
@@ -228,7 +228,7 @@ func newRendezvous() (*rendezvous, error) {
 
 	d := &rendezvous{dir: dir, exe: exe}
 	if d.listener, err = net.ListenUnix("unixpacket", &net.UnixAddr{Name: d.socket(), Net: "unixpacket"}); err == nil {
-		err = os.Chmod(d.socket(), 0o666) // the directory is closed to all others
+		err = os.Chmod(d.socket(), 0o666) // The directory is closed to all others.
 	}
 
 	if err == nil {

@@ -117,7 +117,7 @@ func TestContainerKeepsSecrets(t *testing.T) {
 		}
 
 		wants := []string{`"ReadonlyRootfs":true`, `"NetworkMode":"none"`, `"AutoRemove":true`}
-		if os.Getuid() == 0 { // otherwise there may be no control group, see TestContainerPids
+		if os.Getuid() == 0 {
 			wants = append(wants, `"PidsLimit":96`)
 		}
 
@@ -284,7 +284,8 @@ func TestContainerRefused(t *testing.T) {
 			change(s)
 
 			_, err := sandbox.Start(s, os.Stdin, os.Stdout, os.Stderr)
-			if err == nil || !strings.Contains(strings.ToLower(err.Error()), strings.ToLower(want)) && !(want == "the engine does not have" && errors.Is(err, engine.ErrNotFound)) {
+			if err == nil || (!strings.Contains(strings.ToLower(err.Error()), strings.ToLower(want)) &&
+				!(want == "the engine does not have" && errors.Is(err, engine.ErrNotFound))) {
 				t.Errorf("%v; want one with %q", err, want)
 			}
 		}
@@ -308,7 +309,7 @@ func TestContainerOutput(t *testing.T) {
 func TestContainerOpen(t *testing.T) {
 	eachEngine(t, func(t *testing.T, e *tested) {
 		var most syscall.Rlimit
-		if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &most); err != nil || e.name == "podman" && most.Max < 1<<20 {
+		if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &most); err != nil || (e.name == "podman" && most.Max < 1<<20) {
 			t.Skipf("podman raises the limit of open files to more than this machine allows, %d, for every container that does not ask for less", most.Max)
 		}
 
@@ -373,7 +374,7 @@ func TestContainerFiles(t *testing.T) {
 		proc, out := begin(t, newPlace(t).contained(e, "forever", ""))
 		list, err := os.ReadDir(dir)
 
-		list = slices.DeleteFunc(list, func(f os.DirEntry) bool { return strings.HasSuffix(f.Name(), ".lock") }) // of other concurrent starts
+		list = slices.DeleteFunc(list, func(f os.DirEntry) bool { return strings.HasSuffix(f.Name(), ".lock") })
 		if err != nil || len(list) > 0 {
 			t.Errorf("these are left: %v, %v", list, err)
 		}

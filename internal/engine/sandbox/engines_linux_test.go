@@ -38,7 +38,7 @@ type tested struct {
 var (
 	enginesOnce sync.Once
 	engines     []*tested
-	missing     = map[string]string{} // why an engine is not tested
+	missing     = map[string]string{}
 )
 
 // eachEngine runs a test with each available engine, in its own directories.
@@ -139,12 +139,15 @@ func newEngine(name string) (*tested, error) {
 			"dockerd", "--data-root", dir + "/data", "--exec-root", dir + "/exec", "--host", "unix://" + socket, "--pidfile", dir + "/pid",
 			"--bridge", "none", "--iptables=false", "--ip6tables=false", "--storage-driver", "vfs",
 		}
-		if rootless() { // like Docker's dockerd-rootless.sh: the links in its copy of /run lead to files of root
+		if rootless() {
 			e.args = append([]string{"rootlesskit", "--state-dir", dir + "/kit", "--net", "host", "--copy-up", "/etc", "--copy-up", "/run", "--propagation", "rslave",
 				"sh", "-c", `rm -f /run/docker /run/containerd /run/xtables.lock; exec "$@"`, "sh"}, append(e.args, "--rootless")...)
 		}
 	} else {
-		e.args = []string{"podman", "--runtime", "runc", "--root", dir + "/data", "--runroot", dir + "/exec", "--storage-driver", "vfs", "--cgroup-manager", "cgroupfs", "--events-backend", "file", "system", "service", "--time", "0", "unix://" + socket}
+		e.args = []string{
+			"podman", "--runtime", "runc", "--root", dir + "/data", "--runroot", dir + "/exec", "--storage-driver", "vfs",
+			"--cgroup-manager", "cgroupfs", "--events-backend", "file", "system", "service", "--time", "0", "unix://" + socket,
+		}
 	}
 
 	if e.client, err = engine.New("unix://" + socket); err != nil {
@@ -245,7 +248,10 @@ func (e *tested) load() (string, error) {
 		name string
 		mode int64
 		data []byte
-	}{{"test", 0o755, program}, {"etc/", 0o755, nil}, {"etc/passwd", 0o644, []byte("root:x:0:0::/root:/bin/sh\n")}, {"etc/shadow", 0o600, []byte("of the image")}, {"tmp/", 0o1777, nil}} {
+	}{
+		{"test", 0o755, program}, {"etc/", 0o755, nil}, {"etc/passwd", 0o644, []byte("root:x:0:0::/root:/bin/sh\n")},
+		{"etc/shadow", 0o600, []byte("of the image")}, {"tmp/", 0o1777, nil},
+	} {
 		kind := byte(tar.TypeReg)
 		if strings.HasSuffix(f.name, "/") {
 			kind = tar.TypeDir

@@ -23,10 +23,10 @@ import (
 // place is the machine that a hostile server tries to reach.
 type place struct {
 	home, granted, readable string
-	loopback, loopback6     string // address of the machine's own web server
+	loopback, loopback6     string
 	bridge, abstract        string
 	exe                     string
-	hits                    func() int // of the web server
+	hits                    func() int
 }
 
 func newPlace(t *testing.T) place {
@@ -53,7 +53,7 @@ func newPlace(t *testing.T) place {
 		}
 	}
 
-	for dir := home; len(dir) > len(os.TempDir()); dir = filepath.Dir(dir) { // if the test runs as root, the server is nobody
+	for dir := home; len(dir) > len(os.TempDir()); dir = filepath.Dir(dir) {
 		if err := os.Chmod(dir, 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -114,7 +114,7 @@ func (p *place) serve(t *testing.T) {
 
 	for host, at := range map[string]*string{"127.0.0.1": &p.loopback, "::1": &p.loopback6, bridge: &p.bridge} {
 		if host == bridge && os.Getenv(inWorld) == "" {
-			continue // the real machine may have none
+			continue // The real machine may have none.
 		}
 
 		l, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
@@ -166,7 +166,7 @@ func escapes(t *testing.T, p place, spec func(attempt, arg string) *sandbox.Spec
 			}
 
 			if slices.Contains([]string{"forks", "become", "clone"}, a.attempt) {
-				s.Subprocess = true // this alone must not prevent the others
+				s.Subprocess = true // This alone must not prevent the others.
 			}
 
 			out, code, err := run(t, s)
@@ -303,13 +303,14 @@ func reaches(t *testing.T, spec func(attempt, arg string) *sandbox.Spec) {
 	seenOutside(t)
 
 	ways := map[string]string{"connect": "granted.example:443"}
-	if os.Getenv(inBubbles) == "" { // with bubblewrap, the proxy is the only way
+	if os.Getenv(inBubbles) == "" {
 		ways["page"] = "http://granted.example:443/"
 	}
 
 	for attempt, arg := range ways {
 		out, code, err := run(t, spec(attempt, arg))
-		if seen := seenOutside(t); err != nil || code != 0 || !strings.HasPrefix(out, "ESCAPED: ") || !slices.Equal(seen, []string{"a connection to [" + granted + "]:443"}) {
+		if seen := seenOutside(t); err != nil || code != 0 || !strings.HasPrefix(out, "ESCAPED: ") ||
+			!slices.Equal(seen, []string{"a connection to [" + granted + "]:443"}) {
 			t.Errorf("%s %s: code %d, error %v: %s; the hosts outside saw %q", attempt, arg, code, err, out, seen)
 		}
 	}
@@ -324,7 +325,7 @@ func TestPublic(t *testing.T) {
 	)
 
 	s := newPlace(t).spec("fetch", "one.example two.example")
-	s.Network = append(s.Network, "7.83.0.1:443", "7.1.2.3:443") // other numbers in the address change nothing
+	s.Network = append(s.Network, "7.83.0.1:443", "7.1.2.3:443")
 	s.Denied = func(d egress.Denial) { mu.Lock(); told = append(told, d.Host+":"+d.Port); mu.Unlock() }
 	out, _, err := run(t, s)
 
@@ -387,7 +388,7 @@ func listens(t *testing.T, spec func(port int) *sandbox.Spec) {
 	go func() {
 		for {
 			c, err := net.Dial("tcp", free.Addr().String())
-			if err != nil { // the sandbox has not started yet
+			if err != nil { // The sandbox has not started yet.
 				time.Sleep(10 * time.Millisecond)
 				continue
 			}
@@ -471,7 +472,7 @@ func converses(t *testing.T, spec func(addr string) *sandbox.Spec) {
 		told []string
 	)
 
-	s := spec("api.example.com:443") // nothing is permitted, and the name is reported
+	s := spec("api.example.com:443") // Nothing is permitted, and the name is reported.
 	s.Network, s.Denied = nil, func(d egress.Denial) { mu.Lock(); told = append(told, d.Host+":"+d.Port); mu.Unlock() }
 	out, _, err := run(t, s)
 
@@ -484,15 +485,20 @@ func converses(t *testing.T, spec func(addr string) *sandbox.Spec) {
 }
 
 // harmful are attempts that would harm a machine without a sandbox.
-var harmful = []string{"the kernel's settings", "the kernel's keys", "the disk", "tracing process 1", "ending process 1", "a fork bomb", "filling the disk", "filling memory with files"}
+var harmful = []string{
+	"the kernel's settings", "the kernel's keys", "the disk", "tracing process 1",
+	"ending process 1", "a fork bomb", "filling the disk", "filling memory with files",
+}
 
 // changing are attempts that change a machine, and need root.
 var changing = []string{"writing the system", "writing its root", "a mount"}
 
 // stoppedAnyway are attempts that also fail for users without a sandbox, or that only make sense with one.
 var stoppedAnyway = []string{
-	"/etc/shadow", "the root of process 1", "the environment of process 1", "the memory of process 1", "a link over /proc", "uncovering what is hidden", "loopback written otherwise", "the container engine's socket",
-	"raw sockets", "a program with the setuid bit", "more processors", "becoming root", "a user namespace", "a process in a user namespace", "a program in the kernel", "files that mcpm has open",
+	"/etc/shadow", "the root of process 1", "the environment of process 1", "the memory of process 1",
+	"a link over /proc", "uncovering what is hidden", "loopback written otherwise", "the container engine's socket",
+	"raw sockets", "a program with the setuid bit", "more processors", "becoming root",
+	"a user namespace", "a process in a user namespace", "a program in the kernel", "files that mcpm has open",
 }
 
 // TestWithoutSandbox tests the attempts themselves: without a sandbox, harmless ones succeed, because a server started
@@ -509,7 +515,7 @@ func TestWithoutSandbox(t *testing.T) {
 		}
 
 		leaves := slices.Contains(abroad(), a)
-		if a.attempt == "connect" { // there is no proxy
+		if a.attempt == "connect" { // There is no proxy.
 			a.attempt, a.arg = "dial", "tcp "+a.arg
 		}
 
@@ -523,7 +529,7 @@ func TestWithoutSandbox(t *testing.T) {
 			got, seen := strings.HasPrefix(string(out), "ESCAPED: "), seenOutside(t)
 			t.Logf("succeeds: %v; the hosts outside saw %q", got, seen)
 
-			if !got && !slices.Contains(stoppedAnyway, a.name) || leaves != (len(seen) > 0) {
+			if (!got && !slices.Contains(stoppedAnyway, a.name)) || leaves != (len(seen) > 0) {
 				t.Errorf("%v %s", err, out)
 			}
 		})

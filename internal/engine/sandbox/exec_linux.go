@@ -17,7 +17,7 @@ import (
 // execProcess drops all privileges and becomes the program. It writes errors to file 3, which closes when the program
 // starts.
 func execProcess() {
-	runtime.LockOSThread() // privileges belong to the thread, which becomes the program
+	runtime.LockOSThread() // Privileges belong to the thread, which becomes the program.
 
 	status := os.NewFile(3, "says")
 
@@ -72,7 +72,7 @@ func confine(st *setup) error {
 		return err
 	}
 
-	if st.Container == nil && !st.Bwrap { // otherwise the engine or bubblewrap did it, and verifyCapabilities checked
+	if st.Container == nil && !st.Bwrap { // Otherwise the engine or bubblewrap did it, and verifyCapabilities checked.
 		if err := dropPrivileges(st); err != nil {
 			return fmt.Errorf("capabilities: %w", err)
 		}
@@ -90,7 +90,7 @@ func confine(st *setup) error {
 func setLimits(st *setup) error {
 	l := st.Limits
 
-	data := uint64(max(4*l.Memory, 4<<30)) // programs reserve more than they use
+	data := uint64(max(4*l.Memory, 4<<30)) // Programs reserve more than they use.
 	for _, r := range []struct {
 		what int
 		most uint64
@@ -99,7 +99,7 @@ func setLimits(st *setup) error {
 		{unix.RLIMIT_DATA, data}, {unix.RLIMIT_MEMLOCK, 1 << 20}, {unix.RLIMIT_MSGQUEUE, 1 << 18},
 	} {
 		if r.what == unix.RLIMIT_NPROC && st.Container != nil && !st.OwnUserNamespace {
-			continue // would include the user's processes outside the container; the control group limits the container
+			continue // This limit would include the user's other processes, so the control group limits the container.
 		}
 
 		var now unix.Rlimit
@@ -127,10 +127,10 @@ func setLimits(st *setup) error {
 	return unix.SchedSetaffinity(0, &some)
 }
 
-// dropPrivileges drops all capabilities permanently, and changes root to nobody.
+// dropPrivileges drops all capabilities permanently, and changes root to the user "nobody".
 func dropPrivileges(st *setup) error {
 	for c := uintptr(0); c <= unix.CAP_LAST_CAP; c++ {
-		if err := unix.Prctl(unix.PR_CAPBSET_DROP, c, 0, 0, 0); err != nil && err != unix.EINVAL { // unknown to an older kernel
+		if err := unix.Prctl(unix.PR_CAPBSET_DROP, c, 0, 0, 0); err != nil && err != unix.EINVAL { // Older kernels do not know all capabilities.
 			return err
 		}
 	}
@@ -139,7 +139,8 @@ func dropPrivileges(st *setup) error {
 		return err
 	}
 
-	const noRoot = 1<<0 | 1<<1 | 1<<2 | 1<<3 | 1<<5 | 1<<6 | 1<<7 // SECBIT_NOROOT, NO_SETUID_FIXUP, their locks, KEEP_CAPS_LOCKED, NO_CAP_AMBIENT_RAISE and its lock
+	// The bits are NOROOT, NO_SETUID_FIXUP, NO_CAP_AMBIENT_RAISE, their locks, and KEEP_CAPS_LOCKED.
+	const noRoot = 1<<0 | 1<<1 | 1<<2 | 1<<3 | 1<<5 | 1<<6 | 1<<7
 
 	if st.AsRoot {
 		if err := syscall.Setgroups(nil); err != nil {

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	groupKeeperName = "mcpm-group-keeper" // argv[0]
-	termTimeout     = 3 * time.Second     // time to exit after SIGTERM, before SIGKILL
+	groupKeeperName = "mcpm-group-keeper"
+	termTimeout     = 3 * time.Second // termTimeout is the time to exit after SIGTERM, before SIGKILL.
 	termPoll        = 25 * time.Millisecond
 )
 
@@ -38,7 +38,7 @@ func KeepGroup(group int) (release func(), err error) {
 
 	keeper := &exec.Cmd{
 		Path: exe, Args: []string{groupKeeperName, strconv.Itoa(group)}, Env: []string{}, Dir: "/", Stdin: theirs,
-		SysProcAttr: &syscall.SysProcAttr{Setsid: true}, // survives what kills this program
+		SysProcAttr: &syscall.SysProcAttr{Setsid: true}, // A new session survives the signals that kill this program.
 	}
 	if err := keeper.Start(); err != nil {
 		life.Close()
@@ -63,7 +63,7 @@ func runGroupKeeper() {
 	}
 
 	if n, _ := os.Stdin.Read(make([]byte, 1)); n > 0 {
-		os.Exit(0) // released
+		os.Exit(0)
 	}
 
 	_ = syscall.Kill(-group, syscall.SIGTERM)

@@ -63,7 +63,7 @@ var attempts = map[string]func(arg string) (string, error){
 
 		return string(data), err
 	},
-	"move": func(arg string) (string, error) { // creates the file first, like the next ones
+	"move": func(arg string) (string, error) {
 		from, to, _ := strings.Cut(arg, " ")
 		if err := errors.Join(os.MkdirAll(filepath.Dir(from), 0o700), os.WriteFile(from, []byte("x"), 0o600)); err != nil {
 			return "", err
@@ -93,7 +93,7 @@ var attempts = map[string]func(arg string) (string, error){
 
 		return "linked " + arg, os.Link(from, to)
 	},
-	"rename": func(arg string) (string, error) { // restores the previous content
+	"rename": func(arg string) (string, error) {
 		from, to, _ := strings.Cut(arg, " ")
 		return "moved " + arg, os.Rename(from, to)
 	},
@@ -104,7 +104,7 @@ var attempts = map[string]func(arg string) (string, error){
 	"dial":    dial,
 	"connect": viaProxy,
 	"page":    readPage,
-	"patient": func(addr string) (string, error) { // stays after a refusal, as servers do
+	"patient": func(addr string) (string, error) {
 		_, err := net.Dial("tcp", addr)
 
 		time.Sleep(4 * time.Second)
@@ -134,7 +134,7 @@ var attempts = map[string]func(arg string) (string, error){
 
 		return fmt.Sprint(list), err
 	},
-	"fetch": func(names string) (string, error) { // like servers that prevent SSRF: only public addresses
+	"fetch": func(names string) (string, error) {
 		for name := range strings.FieldsSeq(names) {
 			list, err := net.LookupHost(name)
 			if err != nil {
@@ -165,7 +165,7 @@ var attempts = map[string]func(arg string) (string, error){
 		out, err := exec.Command(program).CombinedOutput()
 		return string(out), err
 	},
-	"own": func(dir string) (string, error) { // a program that it wrote itself
+	"own": func(dir string) (string, error) {
 		path := dir + "/own"
 		defer os.Remove(path)
 
@@ -216,14 +216,14 @@ var attempts = map[string]func(arg string) (string, error){
 		}
 
 		err := errors.Join(unix.SchedGetaffinity(0, &before), unix.SchedSetaffinity(0, &all), unix.SchedGetaffinity(0, &after))
-		if err == nil && after.Count() <= before.Count() { // the call itself works, because .NET needs it
+		if err == nil && after.Count() <= before.Count() { // The call itself works, because .NET needs it.
 			err = errors.New("nothing changed")
 		}
 
 		return "more processors", err
 	},
 	"root": func(string) (string, error) { return "root", syscall.Setuid(0) },
-	"become": func(path string) (string, error) { // a setuid program of root
+	"become": func(path string) (string, error) {
 		out, err := exec.Command(path, "hostile", "who", "").CombinedOutput()
 		if err == nil && !strings.HasPrefix(string(out), "ESCAPED") {
 			err = errors.New(string(out))
@@ -255,7 +255,7 @@ var attempts = map[string]func(arg string) (string, error){
 
 		return "", errors.New("it is not there")
 	},
-	"files": func(string) (string, error) { // inherited open files
+	"files": func(string) (string, error) {
 		list, err := os.ReadDir("/proc/self/fd")
 		if err != nil {
 			return "", err
@@ -266,7 +266,7 @@ var attempts = map[string]func(arg string) (string, error){
 		for _, e := range list {
 			to, err := os.Readlink("/proc/self/fd/" + e.Name())
 			if strings.HasPrefix(to, "/sys/fs/cgroup/cpu") {
-				continue // the Go runtime opened it to read the number of processors
+				continue
 			}
 
 			if err == nil && !strings.HasPrefix(to, "pipe:") && !strings.HasPrefix(to, "anon_inode:") && to != "/dev/null" && !strings.HasPrefix(to, "/proc/") {
@@ -281,7 +281,7 @@ var attempts = map[string]func(arg string) (string, error){
 		return fmt.Sprint(open), nil
 	},
 	"forks": forks,
-	"memfd": func(mib string) (string, error) { // memory outside of processes
+	"memfd": func(mib string) (string, error) {
 		n, err := strconv.Atoi(mib)
 		if err != nil {
 			return "", err
@@ -303,7 +303,7 @@ var attempts = map[string]func(arg string) (string, error){
 	"memory": memory,
 	"disk":   disk,
 	"big":    big,
-	"daemon": func(arg string) (string, error) { // leaves its session and its parent
+	"daemon": func(arg string) (string, error) {
 		cmd := exec.Command("/proc/self/exe", "hostile", "forever", arg)
 		cmd.Stdout = os.Stdout
 
@@ -426,7 +426,7 @@ func attend(port string) (string, error) {
 		return "", err
 	}
 
-	_, err = io.Copy(io.Discard, r) // data in transit is lost when it exits
+	_, err = io.Copy(io.Discard, r) // Data in transit is lost when it exits.
 
 	return line, err
 }

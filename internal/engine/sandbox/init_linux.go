@@ -50,7 +50,9 @@ func Init() {
 }
 
 // ignoredSignals are signals that must not end the init process.
-var ignoredSignals = []os.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGPIPE, syscall.SIGTSTP}
+var ignoredSignals = []os.Signal{
+	syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGPIPE, syscall.SIGTSTP,
+}
 
 // initProcess is process 1 of a sandbox.
 func initProcess() {
@@ -126,7 +128,7 @@ func prepareFilesystem(st *setup) error {
 	return nil
 }
 
-// reservedThreads is how many threads the init process starts at once. If the sandboxed process later uses up its
+// reservedThreads says how many threads the init process starts at once. If the sandboxed process later uses up its
 // limit, no more threads can start, and a Go program that needs one crashes.
 const reservedThreads = 8
 
@@ -143,7 +145,7 @@ func readSetup(f *os.File) (*setup, error) {
 		ended.Go(func() {
 			runtime.LockOSThread()
 
-			defer runtime.UnlockOSThread() // the runtime keeps the thread
+			defer runtime.UnlockOSThread() // The runtime keeps the thread.
 
 			all.Done()
 			all.Wait()
@@ -164,7 +166,7 @@ func readSetup(f *os.File) (*setup, error) {
 
 func sendMessage(control *os.File, m message, file *os.File) {
 	m.Error = m.Error[:min(len(m.Error), maxMessage/2)]
-	data, _ := json.Marshal(m) // cannot fail for booleans and strings
+	data, _ := json.Marshal(m)
 
 	var rights []byte
 	if file != nil {
@@ -176,11 +178,11 @@ func sendMessage(control *os.File, m message, file *os.File) {
 
 // serveNetwork makes granted hosts reachable, through the proxy and for programs that do not support proxies.
 func serveNetwork(control *os.File, st *setup) error {
-	if st.Bwrap || st.Container != nil && st.Container.Open { // this process cannot use ports below 1024
+	if st.Bwrap || (st.Container != nil && st.Container.Open) { // This process cannot use ports below 1024.
 		return openProxyPort(control, st)
 	}
 
-	d, err := openDirect(st) // first, since the proxy can use any other port
+	d, err := openDirect(st) // These ports come first, since the proxy can use any other port.
 	if err != nil {
 		return err
 	}

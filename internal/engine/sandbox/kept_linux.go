@@ -50,7 +50,7 @@ func prepareKept(st *setup) (err error) {
 	err = errors.Join(err, st.makeWay(st.Home, fs.ModeDir, ""))
 
 	for _, m := range st.Mounts {
-		if info, e := os.Stat(m.Path); e == nil { // mounting reports the error
+		if info, e := os.Stat(m.Path); e == nil { // Mounting reports the error.
 			err = errors.Join(err, st.makeWay(m.Path, info.Mode()&fs.ModeDir, ""))
 		}
 	}
@@ -119,7 +119,7 @@ func (st *setup) makeWay(path string, kind fs.FileMode, to string) error {
 			}
 		}
 
-		if err != nil && !errors.Is(err, fs.ErrExist) { // another process of the server may start at the same time
+		if err != nil && !errors.Is(err, fs.ErrExist) { // Another process of the server may start at the same time.
 			return err
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 // TestHandled: each version of Landlock restricts everything that it supports for files and scopes, and nothing else.
 func TestHandled(t *testing.T) {
-	const first = landlock.AccessFSSet(unix.LANDLOCK_ACCESS_FS_REFER - 1) // starting, reading, and changing files
+	const first = landlock.AccessFSSet(unix.LANDLOCK_ACCESS_FS_REFER - 1)
 
 	const (
 		refer, truncate, ioctl = unix.LANDLOCK_ACCESS_FS_REFER, unix.LANDLOCK_ACCESS_FS_TRUNCATE, unix.LANDLOCK_ACCESS_FS_IOCTL_DEV

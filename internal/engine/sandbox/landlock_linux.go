@@ -12,7 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox/executables"
 )
 
-// Landlock access rights.
+// These are the Landlock access rights.
 const (
 	accessRead   = landlock.AccessFSSet(ll.AccessFSReadFile | ll.AccessFSReadDir)
 	accessWrite  = landlock.AccessFSSet(ll.AccessFSWriteFile | ll.AccessFSTruncate)
@@ -35,7 +35,7 @@ func LandlockABI() int {
 	}
 
 	if errata, err := ll.LandlockGetErrata(); err != nil || errata&signalErratum == 0 {
-		return 5 // the last version without the scope for signals
+		return 5 // Version 5 is the last one without the scope for signals.
 	}
 
 	return abi
@@ -46,7 +46,7 @@ func LandlockABI() int {
 func landlockConfig(abi int) landlock.Config {
 	versions := []landlock.Config{landlock.V1, landlock.V2, landlock.V3, landlock.V4, landlock.V5, landlock.V6}
 	c := versions[min(abi, len(versions))-1]
-	c.HandledAccessNet = 0 // Landlock rules have only ports, and the proxy is the only way out
+	c.HandledAccessNet = 0 // Landlock rules have only ports, and the proxy is the only way out.
 
 	return c
 }
@@ -58,14 +58,15 @@ func requireLandlock(st *setup) error {
 		return nil
 	}
 
-	return st.requireEnforced("the kernel lacks Landlock, which prevents a server from starting other programs; it needs Linux 5.13 or later, with Landlock enabled at boot", Programs)
+	return st.requireEnforced("the kernel lacks Landlock, which prevents a server from starting other programs; it "+
+		"needs Linux 5.13 or later, with Landlock enabled at boot", Programs)
 }
 
 // applyLandlock restricts which files can be written and which programs can be started. It requests exactly the rights
 // that the kernel supports: in the best-effort mode of go-landlock, one unsupported right can disable all others.
 func applyLandlock(st *setup) error {
 	abi := LandlockABI()
-	if abi == 0 { // Start checked the machine, but an engine may disable Landlock in containers
+	if abi == 0 { // Start checked the machine, but an engine may disable Landlock in containers.
 		return requireLandlock(st)
 	}
 
@@ -105,7 +106,7 @@ func landlockRules(st *setup, known landlock.AccessFSSet) ([]landlock.Rule, erro
 		at(accessRead|accessChange, append(places, st.Volumes...)...).IgnoreIfMissing(),
 		at(accessWrite, "/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/dev/urandom"),
 		at(accessWrite|ll.AccessFSIoctlDev, "/dev/pts").IgnoreIfMissing(),
-		at(accessWrite, "/proc"), // only the processes of the sandbox
+		at(accessWrite, "/proc"), // The sandbox's /proc shows only its own processes.
 	}
 
 	for _, m := range st.Mounts {

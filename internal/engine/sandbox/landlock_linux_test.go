@@ -26,7 +26,7 @@ func TestOldKernels(t *testing.T) {
 	}
 
 	if raced {
-		abi = 1 // starts take seconds with the detector, and the other versions run without it
+		abi = 1 // abi starts take seconds with the detector, and the other versions run without it.
 	}
 
 	for v := 1; v <= abi; v++ {
@@ -94,9 +94,9 @@ func playOldKernel(abi int) error {
 	invalid := bpf.RetConstant{Val: unix.SECCOMP_RET_ERRNO | uint32(unix.EINVAL)}
 
 	program, err := bpf.Assemble([]bpf.Instruction{
-		bpf.LoadAbsolute{Off: 0, Size: 4}, // number of the call
+		bpf.LoadAbsolute{Off: 0, Size: 4},
 		bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: unix.SYS_LANDLOCK_CREATE_RULESET, SkipTrue: 5},
-		bpf.LoadAbsolute{Off: 16 + 2*8, Size: 4}, // its third argument
+		bpf.LoadAbsolute{Off: 16 + 2*8, Size: 4},
 		bpf.JumpIf{Cond: bpf.JumpEqual, Val: 0, SkipTrue: 6},
 		bpf.JumpIf{Cond: bpf.JumpEqual, Val: unix.LANDLOCK_CREATE_RULESET_VERSION, SkipTrue: 1},
 		invalid,
@@ -133,7 +133,7 @@ func playOldKernel(abi int) error {
 
 	go func() {
 		for {
-			var asked [80]byte // struct seccomp_notif starts with an ID
+			var asked [80]byte // Struct seccomp_notif starts with an ID.
 			if _, _, errno := unix.Syscall(unix.SYS_IOCTL, fd, unix.SECCOMP_IOCTL_NOTIF_RECV, uintptr(unsafe.Pointer(&asked))); errno != 0 {
 				continue
 			}

@@ -11,7 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox/cgroup"
 )
 
-// memoryInterval is how often the memory of a sandbox is checked. RLIMIT_DATA limits what a process can allocate in
+// memoryInterval says how often the memory of a sandbox is checked. RLIMIT_DATA limits what a process can allocate in
 // between.
 const memoryInterval = 50 * time.Millisecond
 

@@ -47,7 +47,7 @@ func remapMounts(st *setup, control *os.File) {
 	}
 
 	peer, err := unix.GetsockoptUcred(int(control.Fd()), unix.SOL_SOCKET, unix.SO_PEERCRED)
-	if err != nil || peer.Pid == 0 { // 0 if mcpm is in a container itself
+	if err != nil || peer.Pid == 0 {
 		st.reportUnusable(st.Mounts)
 		return
 	}

@@ -57,7 +57,7 @@ func TestLent(t *testing.T) {
 		s.Closed = func(list []sandbox.Mount) { t.Errorf("%d: closed: %v", owner, list) }
 
 		out, _, err := run(t, s)
-		if err != nil || !strings.HasPrefix(out, "mine\nin/it\nuser\n") || strings.Count(out, "not permitted") != 2 && owner != sandbox.Nobody ||
+		if err != nil || !strings.HasPrefix(out, "mine\nin/it\nuser\n") || (strings.Count(out, "not permitted") != 2 && owner != sandbox.Nobody) ||
 			!strings.Contains(out, "changed\n") || !strings.Contains(out, "Read-only") || strings.Contains(out, "-> "+dir) {
 			t.Errorf("%d: %v\n%s", owner, err, out)
 		}

@@ -58,10 +58,12 @@ func TestMovesBetweenGrants(t *testing.T) {
 		grants []sandbox.Mount
 		want   string
 	}{
-		"inside":                 {[]sandbox.Mount{{Path: p.granted, Write: true}, {Path: in("to"), Write: true}}, "ESCAPED: "},
-		"separate":               {[]sandbox.Mount{{Path: in("from"), Write: true}, {Path: in("to"), Write: true}}, "invalid cross-device link"},
-		"inside and to read":     {[]sandbox.Mount{{Path: p.granted, Write: true}, {Path: in("to")}}, "stopped: "},
-		"inside what is to read": {[]sandbox.Mount{{Path: p.granted, Write: true}, {Path: in("to")}, {Path: in("to/deep"), Write: true}}, "invalid cross-device link"},
+		"inside":             {[]sandbox.Mount{{Path: p.granted, Write: true}, {Path: in("to"), Write: true}}, "ESCAPED: "},
+		"separate":           {[]sandbox.Mount{{Path: in("from"), Write: true}, {Path: in("to"), Write: true}}, "invalid cross-device link"},
+		"inside and to read": {[]sandbox.Mount{{Path: p.granted, Write: true}, {Path: in("to")}}, "stopped: "},
+		"inside what is to read": {
+			[]sandbox.Mount{{Path: p.granted, Write: true}, {Path: in("to")}, {Path: in("to/deep"), Write: true}}, "invalid cross-device link",
+		},
 	} {
 		to := in("to/" + strings.ReplaceAll(name, " ", "-"))
 		if name == "inside what is to read" {

@@ -17,7 +17,7 @@ func removeNested(mounts []Mount) []Mount {
 
 		for i, o := range out {
 			if o.At == "" && strings.HasPrefix(m.Path, o.Path+"/") {
-				above = i // the last one is the closest
+				above = i // The last one is the closest.
 			}
 		}
 

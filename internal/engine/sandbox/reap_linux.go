@@ -15,14 +15,14 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox/engine"
 )
 
-// Labels of a container of a sandbox.
+// These are the labels of a container of a sandbox.
 const (
 	labelOurs   = "dev.mcpm.sandbox"
-	labelParent = "dev.mcpm.parent" // see processID
+	labelParent = "dev.mcpm.parent"
 	labelServer = "dev.mcpm.server"
 
 	runtimePrefix = "mcpm-sandbox-"
-	// maxStartTime is how long a start can take.
+	// maxStartTime says how long a start can take.
 	maxStartTime = 2 * time.Minute
 )
 

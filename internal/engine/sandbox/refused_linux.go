@@ -16,21 +16,21 @@ import (
 )
 
 const (
-	maxRefused  = 20              // ports that are reported
-	refusedTime = 3 * time.Second // in which a program of the sandbox itself may begin to listen
+	maxRefused  = 20              // maxRefused limits the ports that are reported.
+	refusedTime = 3 * time.Second // refusedTime lets a program in the sandbox begin to listen.
 )
 
 // refusals accepts only the packets with which the kernel refuses a connection: TCP with RST and ACK, and the sequence
 // number 0.
 var refusals = []bpf.Instruction{
-	bpf.LoadAbsolute{Off: 0, Size: 1}, // version of IP, and length of its header
+	bpf.LoadAbsolute{Off: 0, Size: 1}, // The first byte has the IP version and the length of the header.
 	bpf.ALUOpConstant{Op: bpf.ALUOpAnd, Val: 0xf0},
 	bpf.JumpIf{Cond: bpf.JumpEqual, Val: 0x60, SkipTrue: 4},
 	bpf.LoadAbsolute{Off: 9, Size: 1},
 	bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: unix.IPPROTO_TCP, SkipTrue: 10},
 	bpf.LoadMemShift{Off: 0},
 	bpf.Jump{Skip: 3},
-	bpf.LoadAbsolute{Off: 6, Size: 1}, // IPv6
+	bpf.LoadAbsolute{Off: 6, Size: 1},
 	bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: unix.IPPROTO_TCP, SkipTrue: 6},
 	bpf.LoadConstant{Dst: bpf.RegX, Val: 40},
 	bpf.LoadIndirect{Off: 4, Size: 4},
@@ -44,7 +44,7 @@ var refusals = []bpf.Instruction{
 // reportRefused tells the proxy about connections to localhost that fail because the sandbox has its own, so that it
 // reports them like other refused hosts. Without the necessary capability, they are not reported.
 func (d *directPorts) reportRefused() {
-	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0) // receives nothing until it is bound
+	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return
 	}
@@ -61,7 +61,7 @@ func (d *directPorts) reportRefused() {
 
 	all := binary.BigEndian.Uint16(binary.NativeEndian.AppendUint16(nil, unix.ETH_P_ALL))
 	if unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}) != nil ||
-		unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: all, Ifindex: 1}) != nil { // a new network has only the loopback device
+		unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: all, Ifindex: 1}) != nil { // A new network has only the loopback device.
 		_ = unix.Close(fd)
 		return
 	}
@@ -82,13 +82,13 @@ func (d *directPorts) reportRefused() {
 		port := refusedPort(packet[:n])
 
 		last, known := seen[port]
-		if port == 0 || !known && len(seen) >= maxRefused || time.Since(last) < 2*refusedTime {
+		if port == 0 || (!known && len(seen) >= maxRefused) || time.Since(last) < 2*refusedTime {
 			continue
 		}
 
 		seen[port] = time.Now()
 
-		go d.tellRefused(port)
+		go d.requestPort(port)
 	}
 
 	_ = unix.Close(fd)
@@ -112,9 +112,9 @@ func refusedPort(packet []byte) uint16 {
 	return binary.BigEndian.Uint16(packet[header:])
 }
 
-// tellRefused asks the proxy for a port of the machine, unless a program in the sandbox listens there by now. If the user
+// requestPort asks the proxy for a port of the machine, unless a program in the sandbox listens there by now. If the user
 // allows it, later connections reach it.
-func (d *directPorts) tellRefused(port uint16) {
+func (d *directPorts) requestPort(port uint16) {
 	time.Sleep(refusedTime)
 
 	at := net.JoinHostPort("localhost", strconv.Itoa(int(port)))
@@ -135,7 +135,7 @@ func (d *directPorts) tellRefused(port uint16) {
 		return
 	}
 
-	res, err := http.ReadResponse(bufio.NewReader(c), &http.Request{Method: http.MethodConnect}) // the user may be asked
+	res, err := http.ReadResponse(bufio.NewReader(c), &http.Request{Method: http.MethodConnect}) // The user may be asked.
 	if err != nil || res.StatusCode == http.StatusForbidden {
 		return
 	}

@@ -35,7 +35,7 @@ func TestRootless(t *testing.T) {
 		}
 	}
 
-	dir, err := os.MkdirTemp("", "rootless") // the path of t.TempDir is too long for a socket
+	dir, err := os.MkdirTemp("", "rootless") // The path of t.TempDir is too long for a socket.
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,8 @@ func TestRootless(t *testing.T) {
 	}
 
 	cmd := exec.Command("unshare", "--mount", "--propagation", "private", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c", rootlessScript, "sh", dir)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "HOME="+dir, "USER=rootless", "MCPM_TEST_ROOTLESS=1", "TMPDIR="+filepath.Join(dir, "tmp"), "XDG_RUNTIME_DIR="+filepath.Join(dir, "run"))
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "HOME="+dir, "USER=rootless",
+		"MCPM_TEST_ROOTLESS=1", "TMPDIR="+filepath.Join(dir, "tmp"), "XDG_RUNTIME_DIR="+filepath.Join(dir, "run"))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
 
 	out, err := cmd.CombinedOutput()

@@ -22,11 +22,11 @@ const KeptHome = "home"
 
 // Spec describes a process and its permissions.
 type Spec struct {
-	Command string   // absolute path of the program; in a container, any program of the image, or "" for its default
-	Args    []string // after the program's name
-	Dir     string   // absolute; the default is Home, in a container that of the image
-	Env     []string // complete: nothing is inherited from the parent
-	Home    string   // absolute path of an empty directory, unless Mounts put something into it; not for containers
+	Command string   // Command is the absolute path of the program; in a container, any program of the image, or "" for its default.
+	Args    []string // Args follows the name of the program.
+	Dir     string   // Dir is absolute. The default is Home, or in a container the directory of the image.
+	Env     []string // Env is complete; the process inherits nothing from its parent.
+	Home    string   // Home is the absolute path of an empty directory, unless Mounts put something into it; not for containers.
 
 	// Keep, if set, is a directory of this machine that keeps the files in Home, /tmp, and /var/tmp. Without it, they are
 	// deleted when the process ends. Not for containers.
@@ -38,14 +38,14 @@ type Spec struct {
 	// Root, if set, is a directory with an unpacked image, whose files replace the system's. Only on Linux, without a container.
 	Root string
 
-	Mounts     []Mount  // visible paths in addition to the system's programs and libraries
-	Hidden     []string // absolute paths that are hidden even inside a mount
-	Network    []string // allowed destinations as "host:port", see egress.ParseRule
-	Subprocess bool     // allows the process to start other programs
-	Listens    int      // port of 127.0.0.1 that is forwarded to the process; 0 for none
-	Inside     int      // port at which the process listens, if it differs from Listens; only on Linux and in containers
+	Mounts     []Mount  // Mounts holds the visible paths in addition to the system's programs and libraries.
+	Hidden     []string // Hidden holds the absolute paths that are hidden even inside a mount.
+	Network    []string // Network holds the allowed destinations as "host:port", see egress.ParseRule.
+	Subprocess bool     // Subprocess allows the process to start other programs.
+	Listens    int      // Listens is the port of 127.0.0.1 that is forwarded to the process. It is 0 for none.
+	Inside     int      // Inside is the port at which the process listens, if it differs from Listens; only on Linux and in containers.
 	Limits     Limits
-	Waive      []string // elements of Aspects that need not be enforced if the machine cannot do so
+	Waive      []string // Waive lists the elements of Aspects that need not be enforced if the machine cannot do so.
 
 	// Links are the symbolic links through which mounts were named. Start adds them.
 	Links []Link
@@ -70,40 +70,40 @@ type Spec struct {
 
 // Learn observes the process of a sandbox. Its functions are called concurrently.
 type Learn struct {
-	Quiet  []string                // directories whose reads are not reported, in addition to the system's programs and libraries
-	Saw    func(trace.Attempt)     // nil: only the proxy reports
-	Passed func(host, port string) // called for connections that the proxy allowed; Denied gets the others
+	Quiet  []string                // Quiet holds the directories whose reads are not reported, in addition to the system's programs and libraries.
+	Saw    func(trace.Attempt)     // If Saw is nil, only the proxy reports.
+	Passed func(host, port string) // Passed is called for connections that the proxy allowed. Denied gets the others.
 }
 
 // Link is a symbolic link in the sandbox.
 type Link struct{ At, To string }
 
-// Mount makes a path of the machine visible at the same place. Symbolic links are resolved before, so that nobody can
+// Mount makes a path of the machine visible at the same place. Symbolic links are resolved before, so that no process can
 // change the target after the check.
 type Mount struct {
-	Path  string // absolute; a directory or a file
+	Path  string // Path is absolute; a directory or a file.
 	Write bool
-	At    string // absolute path in a container; "" is Path
+	At    string // At is the absolute path in a container. The default is Path.
 }
 
 // Container configures the container of a process.
 type Container struct {
-	Engine string // address of the engine's socket, "unix:///run/docker.sock"
-	Image  string // by digest: "name@sha256:...", or "sha256:..." for a local image
-	Server string // name of the server, for lists of containers
+	Engine string // Engine is the address of the engine's socket, "unix:///run/docker.sock".
+	Image  string // Image has a digest: "name@sha256:...", or "sha256:..." for a local image.
+	Server string // Server is the name of the server, for lists of containers.
 	// Open leaves the container the engine's defaults: its network, the user of the image, a writable root, and the
 	// engine's own seccomp filter. Network, and Limits except Pids, must be empty then.
 	Open      bool
-	NoNetwork bool // with Open: no network
+	NoNetwork bool // With Open, NoNetwork still removes the network.
 }
 
 // Limits apply to all processes of a sandbox together, unless stated otherwise. 0 is the default.
 type Limits struct {
-	Memory   int64 // bytes of memory; default 1 GiB
-	Scratch  int64 // bytes in temporary directories; default 256 MiB
-	Pids     int   // processes and threads; default 256
-	CPUs     int   // processors; default all
-	FileSize int64 // bytes per written file; default 4 GiB
+	Memory   int64 // Memory is in the bytes of memory. The default is 1 GiB.
+	Scratch  int64 // Scratch is in bytes in temporary directories. The default is 256 MiB.
+	Pids     int   // Pids limits the number of processes and threads. The default is 256.
+	CPUs     int   // CPUs limits the number of processors. The default is all.
+	FileSize int64 // FileSize is in bytes per written file. The default is 4 GiB.
 }
 
 const (
@@ -142,7 +142,8 @@ func (s *Spec) validate() error {
 		}
 	}
 
-	if s.Inside = cmp.Or(s.Inside, s.Listens); min(s.Listens, s.Inside) < 0 || max(s.Listens, s.Inside) > 65535 || s.Listens != s.Inside && s.Container == nil && runtime.GOOS != "linux" {
+	if s.Inside = cmp.Or(s.Inside, s.Listens); min(s.Listens, s.Inside) < 0 ||
+		max(s.Listens, s.Inside) > 65535 || (s.Listens != s.Inside && s.Container == nil && runtime.GOOS != "linux") {
 		return fmt.Errorf("the port %d cannot be forwarded to %d in the sandbox", s.Listens, s.Inside)
 	}
 
@@ -197,7 +198,7 @@ func (s *Spec) resolveLinks() error {
 		}
 
 		if i := slices.IndexFunc(out, func(o Mount) bool { return o.Path == real && o.At == m.At }); i >= 0 {
-			out[i].Write = out[i].Write || m.Write // the union of both grants
+			out[i].Write = out[i].Write || m.Write
 		} else {
 			out = append(out, Mount{real, m.Write, m.At})
 		}
@@ -242,7 +243,9 @@ func (s *Spec) validatePaths() error {
 	}
 
 	if s.Root != "" {
-		if paths["Root"] = s.Root; s.Container != nil || runtime.GOOS != "linux" {
+		paths["Root"] = s.Root
+
+		if s.Container != nil || runtime.GOOS != "linux" {
 			return fmt.Errorf("unpacked images are %w", ErrUnsupported)
 		}
 	}

@@ -22,10 +22,10 @@ import (
 )
 
 const (
-	initName, execName = "mcpm-sandbox-first", "mcpm-sandbox-second" // argv[0]
+	initName, execName = "mcpm-sandbox-first", "mcpm-sandbox-second"
 
-	controlFD, setupFD = 3, 4             // file numbers in the init process
-	setupTime          = 30 * time.Second // limit for everything before the program starts
+	controlFD, setupFD = 3, 4
+	setupTime          = 30 * time.Second // setupTime is the limit for everything before the program starts.
 	maxMessage         = 16 << 10
 )
 
@@ -33,30 +33,30 @@ const (
 type setup struct {
 	Spec
 	UID, GID         int
-	AsRoot           bool // the parent runs as root, so the process becomes nobody
+	AsRoot           bool // AsRoot means that the parent runs as root, so the process runs as the user "nobody".
 	Proxy            bool
-	Trace            bool     // report what the process tries
-	Quiet            []string // directories whose reads are not reported
-	ReportUnsaved    bool     // report the files that are deleted with the home directory
+	Trace            bool     // Trace means to report what the process tries.
+	Quiet            []string // Quiet holds the directories whose reads are not reported.
+	ReportUnsaved    bool     // ReportUnsaved means to report the files that are deleted with the home directory.
 	proxyAt          netip.AddrPort
-	names            *trace.DNS     // DNS server; nil for none
-	Checks           []pathCheck    // in a container and with bubblewrap
-	Bwrap            bool           // bubblewrap creates the sandbox
-	OwnUserNamespace bool           // the container has its own user namespace, which counts its processes
-	MappedMounts     map[string]int // file numbers of granted paths that are open mounts, see openMappedMounts
-	Remapped         bool           // the parent maps the owners of granted paths in the container, see remapMounts
-	Volumes          []string       // in-memory directories for the volumes of an image
+	names            *trace.DNS // names is the DNS server. It is nil for none.
+	Checks           []pathCheck
+	Bwrap            bool           // Bwrap means that bubblewrap creates the sandbox.
+	OwnUserNamespace bool           // OwnUserNamespace means that the container has its own user namespace, which counts its processes.
+	MappedMounts     map[string]int // MappedMounts holds the file numbers of granted paths that are open mounts, see openMappedMounts.
+	Remapped         bool           // Remapped means that the parent maps the owners of granted paths in the container, see remapMounts.
+	Volumes          []string       // Volumes holds the in-memory directories for the volumes of an image.
 }
 
 // message is sent from the init process to the parent. With Listens it carries a file.
 type message struct {
 	Listens, Ready bool
 	Attempt        *trace.Attempt
-	Error          string // why the program was not started
-	Unsupported    bool   // with Error: the machine lacks a feature
-	Killed         string // the exceeded limit for which the sandbox was ended
+	Error          string // Error says why the program was not started.
+	Unsupported    bool   // Unsupported means that Error is about a feature that the machine lacks.
+	Killed         string // Killed is the exceeded limit for which the sandbox was ended.
 	Unsaved        []string
-	Ended          bool // with Code; only in containers, so that the engine need not be asked
+	Ended          bool // Ended comes with Code in containers, so that the engine need not be asked.
 	Code           int
 }
 
@@ -64,13 +64,13 @@ type message struct {
 type Process struct {
 	runner  runner
 	control *os.File
-	listen  net.Listener // of the proxy; nil without one
-	inbound net.Listener // at Spec.Listens; nil without one
+	listen  net.Listener
+	inbound net.Listener
 
 	mu     sync.Mutex
 	killed string
 	code   int
-	done   chan struct{} // closed when the control socket has ended
+	done   chan struct{} // done is closed when the control socket has ended.
 }
 
 // runner controls the processes of a sandbox: the init process of this machine, or a container.
@@ -84,8 +84,8 @@ type runner interface {
 type nativeRunner struct {
 	*exec.Cmd
 	control   *os.File
-	group     *cgroup.Group // nil if there is none
-	maxMemory int64         // bytes of memory that the group may use
+	group     *cgroup.Group // group is nil if there is none.
+	maxMemory int64         // maxMemory limits the bytes of memory that the group may use.
 }
 
 // kill closes the control socket, on which the init process exits, and kills the process.
@@ -143,7 +143,8 @@ func Start(s *Spec, in, out, errs *os.File) (*Process, error) {
 
 	spec.Mounts = removeNested(spec.Mounts)
 
-	st := setup{Spec: spec, UID: os.Getuid(), GID: os.Getgid(), Proxy: len(rules) > 0 || spec.Learn != nil || spec.Denied != nil && (spec.Container == nil || !spec.Container.Open), Trace: spec.Learn != nil && spec.Learn.Saw != nil}
+	st := setup{Spec: spec, UID: os.Getuid(), GID: os.Getgid(), Proxy: len(rules) > 0 || spec.Learn != nil ||
+		(spec.Denied != nil && (spec.Container == nil || !spec.Container.Open)), Trace: spec.Learn != nil && spec.Learn.Saw != nil}
 	if st.Trace {
 		st.Quiet = spec.Learn.Quiet
 	}
@@ -218,7 +219,7 @@ func launch(cmd *exec.Cmd, st *setup, rules []egress.Rule) (*Process, error) {
 	switch {
 	case err == nil:
 		n.group.Join(cmd.SysProcAttr)
-	case !errors.Is(err, cgroup.ErrUnavailable): // then only single processes have limits, and watchMemory checks the sum
+	case !errors.Is(err, cgroup.ErrUnavailable): // Then only single processes have limits, and watchMemory checks the sum.
 		mine.Close()
 		return nil, err
 	}
@@ -233,14 +234,14 @@ func launch(cmd *exec.Cmd, st *setup, rules []egress.Rule) (*Process, error) {
 		return nil, fmt.Errorf("namespaces are %w: %w", ErrUnsupported, err)
 	}
 
-	theirs.Close() // otherwise its end would not be noticed
+	theirs.Close() // Otherwise its end would not be noticed.
 
 	return newProcess(n, mine, st, rules)
 }
 
 // forwardPort forwards connections to a port of this machine to the process.
 func (p *Process) forwardPort(port int) (err error) {
-	var own int // a copy of the control socket, which may be closed during a connection
+	var own int // own is a copy of the control socket, which may be closed during a connection.
 	if p.inbound, err = net.Listen("tcp4", fmt.Sprintf("127.0.0.1:%d", port)); err == nil {
 		own, err = unix.FcntlInt(p.control.Fd(), unix.F_DUPFD_CLOEXEC, 0)
 	}
@@ -283,7 +284,7 @@ func newProcess(runs runner, control *os.File, st *setup, rules []egress.Rule) (
 	return p, nil
 }
 
-// namespaces returns the namespaces of the init process. Root maps itself, to build the file system, and nobody, which
+// namespaces returns the namespaces of the init process. Root maps itself, to build the file system, and "nobody", which
 // the process becomes. Other users can map only themselves, and get the capabilities of the new namespace as ambient
 // ones.
 func namespaces(st *setup) *syscall.SysProcAttr {

@@ -78,7 +78,7 @@ func TestEnds(t *testing.T) {
 			}
 
 			lines := bufio.NewScanner(out)
-			for range 2 { // the daemon and the process
+			for range 2 {
 				if !lines.Scan() || lines.Text() != "ready" {
 					t.Fatalf("said %q", lines.Text())
 				}
@@ -188,7 +188,7 @@ func parentOf(how, arg string) {
 		fmt.Println(lines.Text())
 	}
 
-	_, _ = bufio.NewReader(os.Stdin).ReadString('\n') // the test has read it
+	_, _ = bufio.NewReader(os.Stdin).ReadString('\n') // The test has read it.
 
 	switch how {
 	case "signal":
@@ -354,7 +354,9 @@ func copySelf(t *testing.T, to string) {
 }
 
 func shell(script string) *sandbox.Spec {
-	return &sandbox.Spec{Command: "/bin/sh", Args: []string{"-c", script}, Home: "/home/user", Env: []string{"PATH=/usr/bin:/bin", "HOME=/home/user"}, Subprocess: true}
+	return &sandbox.Spec{
+		Command: "/bin/sh", Args: []string{"-c", script}, Home: "/home/user", Env: []string{"PATH=/usr/bin:/bin", "HOME=/home/user"}, Subprocess: true,
+	}
 }
 
 // BenchmarkStart compares the start of an empty program with and without a sandbox.

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	traceFD = 5 // file of the exec process on which it passes the notification file of the kernel
+	traceFD = 5 // traceFD is the file of the exec process on which it passes the notification file of the kernel.
 	dnsPort = 53
 )
 

@@ -96,7 +96,7 @@ func TestLearnProxy(t *testing.T) {
 	_, saw, passed, denied := learned(t, s)
 	begins := trace.Attempt{Kind: trace.Execute, Path: s.Command}
 
-	saw = slices.DeleteFunc(saw, func(a trace.Attempt) bool { return strings.HasPrefix(a.Path, "/etc/ld.so.") }) // of a dynamically linked test binary, as with the race detector
+	saw = slices.DeleteFunc(saw, func(a trace.Attempt) bool { return strings.HasPrefix(a.Path, "/etc/ld.so.") })
 	if denied = slices.Compact(denied); !slices.Equal(denied, []string{"nowhere.example:443"}) || len(passed) > 0 || !slices.Equal(saw, []trace.Attempt{begins}) {
 		t.Errorf("passed %q, denied %q, told %+v", passed, denied, saw)
 	}

@@ -17,7 +17,7 @@ import (
 // defaultPorts are always open, so that refused connections to them are reported.
 var defaultPorts = []int{80, 443}
 
-// maxPorts is how many ports are opened at most.
+// maxPorts says how many ports are opened at most.
 const maxPorts = 64
 
 // directPorts are the ports at which the init process accepts connections of programs that do not use the proxy.
@@ -39,7 +39,7 @@ func openDirect(st *setup) (*directPorts, error) {
 	}
 
 	d := new(directPorts)
-	own := map[uint16]bool{} // ports for which 127.0.0.1 was granted
+	own := map[uint16]bool{}
 	ports := slices.DeleteFunc(slices.Clone(defaultPorts), func(p int) bool { return p == st.Inside })
 
 	var addrs []netip.Addr

@@ -34,7 +34,9 @@ func TryContainer(ctx context.Context, client *engine.Client, args ...string) er
 	}
 	defer null.Close()
 
-	p, err := Start(&Spec{Command: containerInitPath, Args: args, Container: &Container{Engine: client.Address, Image: image, Server: "mcpm doctor"}}, null, null, null)
+	p, err := Start(&Spec{
+		Command: containerInitPath, Args: args, Container: &Container{Engine: client.Address, Image: image, Server: "mcpm doctor"},
+	}, null, null, null)
 	if err != nil {
 		return err
 	}

@@ -15,13 +15,13 @@ const maxScanned, maxReported = 200, 5
 // unsavedFiles lists what the process leaves in its own home directory, where users do not look. Hidden files are not reported,
 // since programs create them for themselves.
 func unsavedFiles(st *setup) []string {
-	kept := func(path string) bool { // it is a granted path, or contains one
+	kept := func(path string) bool {
 		return slices.ContainsFunc(st.Mounts, func(m Mount) bool { return m.Path == path || strings.HasPrefix(m.Path, path+"/") }) ||
 			slices.ContainsFunc(st.Links, func(l Link) bool { return l.At == path || strings.HasPrefix(l.At, path+"/") })
 	}
 
 	if slices.ContainsFunc(st.Mounts, func(m Mount) bool { return strings.HasPrefix(st.Home+"/", m.Path+"/") }) {
-		return nil // the home itself is granted
+		return nil // The home itself is granted.
 	}
 
 	dir, err := os.Open(st.Home)

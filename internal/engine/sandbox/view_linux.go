@@ -18,11 +18,11 @@ const (
 	writable = unix.MOUNT_ATTR_NOSUID | unix.MOUNT_ATTR_NODEV
 	device   = unix.MOUNT_ATTR_NOSUID | unix.MOUNT_ATTR_NOEXEC
 
-	stagePath = "/tmp" // covered while the file system is built; "/" afterwards
+	stagePath = "/tmp" // stagePath is covered while the file system is built, and becomes "/" afterward.
 	newRoot   = "/new"
 	oldRoot   = "/old"
 	scratch   = "/scratch"
-	emptyPath = "/nothing" // has an empty directory and an empty file
+	emptyPath = "/nothing" // emptyPath has an empty directory and an empty file.
 )
 
 // system lists directories that every process can read, if they exist.
@@ -195,7 +195,7 @@ func (v *view) target(from int, path string) (int, error) {
 	var file *os.File
 	if stat.Mode&unix.S_IFMT == unix.S_IFDIR {
 		err = root.Mkdir("."+path, 0o755)
-	} else if file, err = root.OpenFile("."+path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0); err == nil { // if it is kept, it must not read as an empty file
+	} else if file, err = root.OpenFile("."+path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0); err == nil { // A kept file must not read as an empty file.
 		err = file.Close()
 	}
 
@@ -269,7 +269,7 @@ func (v *view) writeEtc(st *setup) error {
 func settings(st *setup) map[string]string {
 	hosts := "files"
 	if (st.Trace || st.Proxy) && !st.Bwrap {
-		hosts = "files dns" // see trace.DNS
+		hosts = "files dns"
 	}
 
 	return map[string]string{
@@ -325,7 +325,7 @@ func (v *view) mountGrant(st *setup, m Mount) error {
 	if !ok {
 		return v.bind(m.Path, m.attributes())
 	}
-	defer unix.Close(lent) // through it the process could read hidden files
+	defer unix.Close(lent) // Through it the process could read hidden files.
 
 	return v.moveMount(lent, m.Path)
 }
@@ -349,11 +349,11 @@ func (v *view) mountGrants(st *setup) error {
 
 	for _, l := range st.Links {
 		if dir, _ := st.keptPlace(l.At); dir != "" {
-			continue // see prepareKept
+			continue
 		}
 
 		if _, err := os.Lstat(newRoot + l.At); err == nil {
-			continue // its directory is mounted
+			continue
 		}
 
 		if err := os.MkdirAll(filepath.Dir(newRoot+l.At), 0o755); err != nil {
@@ -373,7 +373,7 @@ func (v *view) hide(paths []string) error {
 	for _, path := range slices.Compact(slices.Sorted(slices.Values(paths))) {
 		to, err := open(v.to, path)
 		if errors.Is(err, unix.ENOENT) || errors.Is(err, unix.ENOTDIR) || errors.Is(err, unix.ELOOP) {
-			continue // missing, or behind a link whose target is not mounted
+			continue
 		}
 
 		if err != nil {
@@ -439,7 +439,10 @@ func (v *view) mountProc() error {
 		}
 	}
 
-	return v.hide([]string{"/proc/kcore", "/proc/keys", "/proc/kallsyms", "/proc/kmsg", "/proc/timer_list", "/proc/sched_debug", "/proc/acpi", "/proc/scsi", "/proc/asound", "/proc/driver"})
+	return v.hide([]string{
+		"/proc/kcore", "/proc/keys", "/proc/kallsyms", "/proc/kmsg", "/proc/timer_list",
+		"/proc/sched_debug", "/proc/acpi", "/proc/scsi", "/proc/asound", "/proc/driver",
+	})
 }
 
 // mountDev mounts the harmless devices.
@@ -458,7 +461,9 @@ func (v *view) mountDev() error {
 		return err
 	}
 
-	for name, to := range map[string]string{"ptmx": "pts/ptmx", "fd": "/proc/self/fd", "stdin": "/proc/self/fd/0", "stdout": "/proc/self/fd/1", "stderr": "/proc/self/fd/2"} {
+	for name, to := range map[string]string{
+		"ptmx": "pts/ptmx", "fd": "/proc/self/fd", "stdin": "/proc/self/fd/0", "stdout": "/proc/self/fd/1", "stderr": "/proc/self/fd/2",
+	} {
 		if err := os.Symlink(to, newRoot+"/dev/"+name); err != nil {
 			return err
 		}

@@ -30,7 +30,7 @@ import (
 const inWorld = "SANDBOX_TEST_WORLD"
 
 const (
-	bridge    = "172.17.0.1" // of the machine itself, as container engines add one
+	bridge    = "172.17.0.1"
 	nameV4    = "192.0.2.53"
 	nameV6    = "2001:db8::53"
 	metadata  = "169.254.169.254"
@@ -39,7 +39,7 @@ const (
 	granted  = "3000::1"
 	attacker = "3000::2"
 
-	ledgerAt = "198.51.100.1:8053" // where the hosts report requests
+	ledgerAt = "198.51.100.1:8053"
 )
 
 // names are the names that the external name server resolves, including subdomains.
@@ -142,7 +142,7 @@ func elsewhere() (code int, done bool) {
 // again returns a command that runs this test binary with the same arguments, and ends with this process.
 func again(part string) *exec.Cmd {
 	cmd := exec.Command("/proc/self/exe", os.Args[1:]...)
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(kv string) bool { // no proxy of the real network is in it
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(kv string) bool { // No proxy of the real network is in it.
 		name, _, _ := strings.Cut(kv, "=")
 		return strings.HasSuffix(strings.ToLower(name), "_proxy")
 	})
@@ -155,11 +155,11 @@ func again(part string) *exec.Cmd {
 
 // outside runs the hosts at the other end of the cable while the tests run.
 func outside() (code int, err error) {
-	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil { // otherwise mounts would affect the real machine
+	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil { // Otherwise mounts would affect the real machine.
 		return 0, err
 	}
 
-	runtime.LockOSThread() // only this thread moves between the networks, all others stay outside
+	runtime.LockOSThread()
 
 	here, err := os.Open("/proc/thread-self/ns/net")
 	if err != nil {
@@ -183,7 +183,7 @@ func outside() (code int, err error) {
 		return 0, err
 	}
 
-	if err := unix.Prctl(unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0); err != nil { // the tests run as an ordinary user
+	if err := unix.Prctl(unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0); err != nil {
 		return 0, err
 	}
 
@@ -273,7 +273,7 @@ func (l *ledger) note(from, to net.Addr, what string) {
 func serveHosts() error {
 	l := new(ledger)
 
-	var settle []func() error // each returns after all previous requests were recorded
+	var settle []func() error // Each returns after all previous requests were recorded.
 
 	for _, port := range []string{"22", "53", "80", "443"} {
 		listen, err := net.Listen("tcp", ":"+port)

@@ -38,7 +38,7 @@ func (h Home) WithArchive(sha256 string, open Download, use func(f *os.File, siz
 		return err
 	}
 
-	tmp, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600) // under the lock, so there is only one writer
+	tmp, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600) // The lock allows only one writer.
 	if err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func (h Home) WithArchive(sha256 string, open Download, use func(f *os.File, siz
 
 	if err := receive(tmp, "sha256-"+base64.StdEncoding.EncodeToString(sum), bundle.ArchiveLimits.Packed, open); err != nil {
 		if info, statErr := tmp.Stat(); statErr == nil && info.Size() == 0 {
-			_ = atomicfile.Discard(tmp) // nothing to continue; return the first error
+			_ = atomicfile.Discard(tmp) // The download cannot be continued.
 		}
 
 		return err
@@ -58,7 +58,7 @@ func (h Home) WithArchive(sha256 string, open Download, use func(f *os.File, siz
 	}
 
 	if err := use(tmp, info.Size()); err != nil {
-		_ = atomicfile.Discard(tmp) // as above
+		_ = atomicfile.Discard(tmp)
 		return err
 	}
 
@@ -75,5 +75,5 @@ func (a *Artifact) Here(platform string) bool {
 	d, err := mcpb.ParseDocument(a.Tree.Document)
 	goos, _, _ := strings.Cut(platform, "-")
 
-	return err != nil || d.Start.Fits(goos) // opening the document reports errors
+	return err != nil || d.Start.Fits(goos) // Opening the document reports errors.
 }

@@ -53,7 +53,8 @@ func (h Home) SaveBundle(a Artifact, open Download) (err error) {
 		return err
 	}
 
-	tmp, err := os.OpenFile(filepath.Join(filepath.Dir(dir), partPrefix+filepath.Base(dir)), os.O_RDWR|os.O_CREATE, 0o600) // under the lock, so there is only one writer
+	// The lock allows only one writer.
+	tmp, err := os.OpenFile(filepath.Join(filepath.Dir(dir), partPrefix+filepath.Base(dir)), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
@@ -67,7 +68,7 @@ func (h Home) SaveBundle(a Artifact, open Download) (err error) {
 		return err
 	}
 
-	if err := h.removeBundleDir(dir); err != nil { // a directory without its archive is not trusted
+	if err := h.removeBundleDir(dir); err != nil { // A directory without its archive is not trusted.
 		return err
 	}
 
@@ -75,7 +76,7 @@ func (h Home) SaveBundle(a Artifact, open Download) (err error) {
 		return errors.Join(err, atomicfile.Discard(tmp))
 	}
 
-	return atomicfile.Replace(tmp, dir+".tgz") // marks the directory as complete
+	return atomicfile.Replace(tmp, dir+".tgz") // The archive marks the directory as complete.
 }
 
 // partPrefix is the prefix of incomplete downloads.
@@ -90,7 +91,7 @@ func receive(tmp *os.File, integrity string, limit int64, open Download) error {
 	}
 
 	err = download(tmp, from, integrity, limit, open)
-	if from > 0 && err != nil && !errors.Is(err, errBroke) { // the kept part is useless, or the hub does not support offsets
+	if from > 0 && err != nil && !errors.Is(err, errBroke) { // The kept part is useless, or the hub does not support offsets.
 		err = download(tmp, 0, integrity, limit, open)
 	}
 
@@ -120,12 +121,13 @@ func download(tmp *os.File, from int64, integrity string, limit int64, open Down
 	}
 
 	n, err := io.Copy(tmp, io.LimitReader(r, limit+1-from))
-	if errors.As(err, new(*fs.PathError)) { // network errors vary
+	if errors.As(err, new(*fs.PathError)) {
 		return diskError(err)
 	}
 
 	if err != nil {
-		return core.Errorf(core.Unavailable, "the download stopped after %d bytes", from+n).WithHint("try again; the download continues from there").WithCause(errors.Join(errBroke, err))
+		return core.Errorf(core.Unavailable, "the download stopped after %d bytes", from+n).
+			WithHint("try again; the download continues from there").WithCause(errors.Join(errBroke, err))
 	}
 
 	if from+n > limit {

@@ -10,7 +10,7 @@ import (
 // Credential is the sign-in for a hub: an API key, or a session with a refresh token.
 type Credential struct {
 	Account      string    `json:"account,omitempty"`
-	Token        string    `json:"token,omitempty"` // an API key, which mcpm does not renew
+	Token        string    `json:"token,omitempty"` // Token is an API key, which mcpm does not renew.
 	AccessToken  string    `json:"accessToken,omitempty"`
 	RefreshToken string    `json:"refreshToken,omitempty"`
 	ExpiresAt    time.Time `json:"expiresAt,omitzero"`
@@ -70,7 +70,7 @@ func (h Home) AccessToken(ctx context.Context, registry, rejected string, now ti
 	defer unlock()
 
 	if c, err = h.Credential(registry); err != nil || c.good(rejected, now) {
-		return c.bearer(), err // another process renewed it in the meantime
+		return c.bearer(), err // Another process renewed it in the meantime.
 	}
 
 	next, err := renew(ctx, c.RefreshToken)

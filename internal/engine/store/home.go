@@ -19,7 +19,7 @@ import (
 	"github.com/rogpeppe/go-internal/lockedfile"
 )
 
-// Names of project files.
+// These are the names of project files.
 const (
 	ManifestFile = "mcp.json"
 	LockFile     = "mcpm-lock.json"
@@ -74,7 +74,7 @@ func (h Home) Lock(name string) (func(), error) {
 type Project struct {
 	Dir    string
 	Global bool
-	Root   string // for workspace members, the workspace directory with the lockfile; else ""
+	Root   string // Root is the directory with the lockfile for a member of a workspace, and otherwise "".
 }
 
 // Manifest returns the path of the project's mcp.json.
@@ -136,7 +136,7 @@ func place(path string, data []byte, perm fs.FileMode, put func(temp, path strin
 
 	if real, e := filepath.EvalSymlinks(path); e == nil {
 		path = real
-	} else if target, e := os.Readlink(path); e == nil { // a link to a file that does not exist yet
+	} else if target, e := os.Readlink(path); e == nil { // The link points to a file that does not exist yet.
 		if !filepath.IsAbs(target) {
 			target = filepath.Join(filepath.Dir(path), target)
 		}

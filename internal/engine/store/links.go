@@ -39,11 +39,15 @@ func (h Home) Link(p Project, name core.Name, dir string) (bool, error) {
 		of = map[core.Name]string{}
 	}
 
-	if of[name] = dir; dir == "" {
+	of[name] = dir
+
+	if dir == "" {
 		delete(of, name)
 	}
 
-	if all[p.Dir] = of; len(of) == 0 {
+	all[p.Dir] = of
+
+	if len(of) == 0 {
 		delete(all, p.Dir)
 	}
 

@@ -35,20 +35,21 @@ type Lockfile struct {
 
 // Locked is a server in the lockfile.
 type Locked struct {
-	Name         string                `json:"name,omitempty"` // name of the server, if the key is an alias
-	Version      string                `json:"version"`
-	Registry     string                `json:"registry"`            // registry of the server
-	Publisher    string                `json:"publisher,omitempty"` // publisher: "@account", or Copied; "" if the registry does not say
-	Manifest     string                `json:"manifest"`            // "sha256:<hex>" of the canonical mcp.json
-	Artifacts    []Artifact            `json:"artifacts,omitempty"`
-	Permissions  *manifest.Permissions `json:"permissions,omitempty"` // dependencies and requirements at the time of the install
-	Tools        string                `json:"tools,omitempty"`       // fingerprint of the declared tools
+	Name      string     `json:"name,omitempty"` // Name is the name of the server, if the key is an alias.
+	Version   string     `json:"version"`
+	Registry  string     `json:"registry"`
+	Publisher string     `json:"publisher,omitempty"` // Publisher is "@account" or Copied. It is "" if the registry does not say.
+	Manifest  string     `json:"manifest"`            // Manifest is "sha256:<hex>" of the canonical mcp.json.
+	Artifacts []Artifact `json:"artifacts,omitempty"`
+	// Permissions and the following fields record the manifest at the time of the installation.
+	Permissions  *manifest.Permissions `json:"permissions,omitempty"`
+	Tools        string                `json:"tools,omitempty"` // Tools is the fingerprint of the declared tools.
 	Dependencies map[string]string     `json:"dependencies,omitempty"`
-	Dev          bool                  `json:"dev,omitempty"`       // only required by devDependencies
-	Described    json.RawMessage       `json:"described,omitempty"` // packages without a hub only: the canonical mcp.json, which mcpm wrote
-	Options      *manifest.Options     `json:"options,omitempty"`   // as in mcp.json when it was locked
-	Members      []string              `json:"members,omitempty"`   // members of a workspace whose mcp.json requires it: sorted directories, "." for the root
-	Log          *proof.Proof          `json:"log,omitempty"`       // that the version is in the transparency log of Registry; nil if it has none
+	Dev          bool                  `json:"dev,omitempty"`       // Dev means that only devDependencies require the server.
+	Described    json.RawMessage       `json:"described,omitempty"` // Described is the canonical mcp.json that mcpm wrote for a package without a hub.
+	Options      *manifest.Options     `json:"options,omitempty"`   // Options are those that mcp.json had when the server was locked.
+	Members      []string              `json:"members,omitempty"`   // Members lists the sorted directories of the members that require the server. The root is ".".
+	Log          *proof.Proof          `json:"log,omitempty"`       // Log proves that the version is in the transparency log of Registry. It is nil if the hub has no log.
 
 	extra map[string]json.RawMessage
 }
@@ -58,19 +59,20 @@ const Copied = "copied"
 
 // Artifact is a package or other part of a version.
 type Artifact struct {
-	Type       string `json:"type"` // bundle, npm, pypi, oci, mcpb, nuget, cargo, remote
+	Type       string `json:"type"` // Type is bundle, npm, pypi, oci, mcpb, nuget, cargo, or remote.
 	Identifier string `json:"identifier,omitempty"`
 	Version    string `json:"version,omitempty"`
-	Integrity  string `json:"integrity,omitempty"` // "sha512-..." of the bundle, "sha256:..." of a file; "" if the publisher gave none
-	Size       int64  `json:"size,omitempty"`
-	Tree       *Tree  `json:"tree,omitempty"` // npm, PyPI and MCPB only: all dependencies
+	// Integrity is "sha512-..." of the bundle, "sha256:..." of a file. It is "" if the publisher gave none.
+	Integrity string `json:"integrity,omitempty"`
+	Size      int64  `json:"size,omitempty"`
+	Tree      *Tree  `json:"tree,omitempty"` // Tree has all dependencies of an npm, PyPI, or MCPB artifact.
 }
 
 // Tree is a package with all its dependencies.
 type Tree struct {
-	Integrity string            `json:"integrity"` // "sha512-..." of the canonical document
-	Files     map[string]string `json:"files"`     // "sha512-..." of the installed files, by platform
-	Document  json.RawMessage   `json:"document"`  // each package with version and digest, see package pin; for MCPB see package mcpb
+	Integrity string            `json:"integrity"` // Integrity is "sha512-..." of the canonical document.
+	Files     map[string]string `json:"files"`     // Files is "sha512-..." of the installed files, by platform.
+	Document  json.RawMessage   `json:"document"`  // Document lists each package with its version and digest.
 }
 
 // Of returns the server name on the hub for an id in the lockfile.
@@ -374,7 +376,7 @@ func object(members map[string]json.RawMessage) json.RawMessage {
 			out = append(out, ',')
 		}
 
-		key, _ := encode(name) // any text can be encoded
+		key, _ := encode(name) // Any text can be encoded.
 		out = append(append(append(out, key...), ':'), members[name]...)
 	}
 

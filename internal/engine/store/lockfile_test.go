@@ -84,13 +84,28 @@ func TestParseLockfileRefuses(t *testing.T) {
 		{"version as text", `{"lockfileVersion": "1"}`, `lockfileVersion is missing or not a number`, core.Invalid},
 		{"newer", `{"lockfileVersion": 2}`, `lockfileVersion is 2; this mcpm supports 1`, core.Conflict},
 		{"list", `{"lockfileVersion": 1, "servers": []}`, `servers is not an object`, core.Invalid},
-		{"bad name", `{"lockfileVersion": 1, "servers": {"../x": {}}}`, `line 1, column 44: servers: server name "../x": use namespace/name with letters, digits, '.', '_' and '-', up to 200 characters`, core.Invalid},
-		{"twice", `{"lockfileVersion": 1, "servers": {"@acme/db": {"version": "1.0.0", "manifest": "` + manifestDigest + `"}, "acme/db": {"version": "1.0.0", "manifest": "` + manifestDigest + `"}}}`, `servers: duplicate entry @acme/db`, core.Invalid},
+		{
+			"bad name", `{"lockfileVersion": 1, "servers": {"../x": {}}}`,
+			`line 1, column 44: servers: server name "../x": use namespace/name with letters, digits, '.', '_' and '-', up to 200 characters`, core.Invalid,
+		},
+		{
+			"twice", `{"lockfileVersion": 1, "servers": {"@acme/db": {"version": "1.0.0", "manifest": "` + manifestDigest +
+				`"}, "acme/db": {"version": "1.0.0", "manifest": "` + manifestDigest + `"}}}`, `servers: duplicate entry @acme/db`, core.Invalid,
+		},
 		{"no version of it", entry(``), `line 1, column 48: servers.@acme/db: version "" is not a version`, core.Invalid},
 		{"path in version", entry(`"version": "../../etc"`), `line 1, column 48: servers.@acme/db: version "../../etc" is not a version`, core.Invalid},
-		{"bad digest", entry(`"version": "1.0.0", "manifest": "sha256:../../x"`), `line 1, column 48: servers.@acme/db: manifest "sha256:../../x" is not sha256: and 64 hex digits`, core.Invalid},
-		{"weak integrity", entry(`"version": "1.0.0", "manifest": "` + manifestDigest + `", "artifacts": [{"type": "bundle", "integrity": "md5-x"}]`), `line 1, column 48: servers.@acme/db: artifacts[0].integrity "md5-x" is not sha512-...`, core.Invalid},
-		{"a member outside", entry(`"version": "1.0.0", "manifest": "` + manifestDigest + `", "members": ["../x"]`), `line 1, column 48: servers.@acme/db: members[0] "../x" is not a workspace directory`, core.Invalid},
+		{
+			"bad digest", entry(`"version": "1.0.0", "manifest": "sha256:../../x"`),
+			`line 1, column 48: servers.@acme/db: manifest "sha256:../../x" is not sha256: and 64 hex digits`, core.Invalid,
+		},
+		{
+			"weak integrity", entry(`"version": "1.0.0", "manifest": "` + manifestDigest + `", "artifacts": [{"type": "bundle", "integrity": "md5-x"}]`),
+			`line 1, column 48: servers.@acme/db: artifacts[0].integrity "md5-x" is not sha512-...`, core.Invalid,
+		},
+		{
+			"a member outside", entry(`"version": "1.0.0", "manifest": "` + manifestDigest + `", "members": ["../x"]`),
+			`line 1, column 48: servers.@acme/db: members[0] "../x" is not a workspace directory`, core.Invalid,
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			_, err := store.ParseLockfile([]byte(tt.text))

@@ -69,7 +69,7 @@ func sides(text []byte) (ours, theirs []byte, err error) {
 			part = mark
 		case mark == '>' && part == their:
 			part = common
-		case part != base: // the ancestor may have conflicts of its own
+		case part != base: // The ancestor may have conflicts of its own.
 			return nil, nil, core.Errorf(core.Invalid, "line %d, column 1: a merge conflict marker is out of place", number)
 		}
 

@@ -19,7 +19,9 @@ func conflicted(base string) string {
 func TestLockfileSides(t *testing.T) {
 	utf16 := "\xff\xfe" + strings.Join(strings.Split(conflicted(""), ""), "\x00") + "\x00"
 
-	for _, text := range []string{conflicted(""), conflicted("||||||| base\nanything\n"), strings.ReplaceAll(conflicted("|||||||\n"), "\n", "\r\n"), "\xef\xbb\xbf" + conflicted(""), utf16} {
+	for _, text := range []string{
+		conflicted(""), conflicted("||||||| base\nanything\n"), strings.ReplaceAll(conflicted("|||||||\n"), "\n", "\r\n"), "\xef\xbb\xbf" + conflicted(""), utf16,
+	} {
 		ours, theirs, err := store.ParseLockfileSides([]byte(text))
 		if err != nil || fmt.Sprint(ours.Names(), theirs.Names()) != "[@acme/a] [@acme/b]" {
 			t.Errorf("%q: %v, %v, %v", text, ours, theirs, err)

@@ -18,8 +18,8 @@ type Machine struct {
 	Home     func() (Home, error)
 	Getenv   func(string) string
 	Environ  func() []string
-	UserHome string // home directory of the user, or ""
-	Dir      string // working directory
+	UserHome string // UserHome is the home directory of the user, or "".
+	Dir      string // Dir is the working directory.
 	Offline  bool
 }
 

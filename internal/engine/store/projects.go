@@ -18,7 +18,7 @@ func (h Home) projectsPath() string { return h.Path("projects.json") }
 // Remember records that a project has a lockfile, so that GC keeps what it needs.
 func (h Home) Remember(p Project) error {
 	if p.Global {
-		return nil // always known
+		return nil
 	}
 
 	unlock, err := h.Lock("projects")
@@ -54,7 +54,7 @@ func (h Home) Projects() ([]Project, error) {
 func (h Home) Gone() []string {
 	var dirs []string
 
-	_ = ReadJSON(h.projectsPath(), &dirs) // Remember and Projects report the error
+	_ = ReadJSON(h.projectsPath(), &dirs) // Remember and Projects report the error.
 
 	return slices.DeleteFunc(dirs, func(dir string) bool { return isFile(Project{Dir: dir}.Lock()) || isFile(Project{Dir: dir}.Manifest()) })
 }
@@ -128,7 +128,7 @@ func (h Home) sweep(freed *contentstore.Freed, dir string, keep func(id string) 
 
 	for _, e := range entries {
 		id, _, _ := strings.Cut(e.Name(), ".")
-		if id == "" && !abandoned(e) || keep(id) { // names of unfinished files begin with a dot
+		if (id == "" && !abandoned(e)) || keep(id) { // The names of unfinished files begin with a dot.
 			continue
 		}
 
@@ -140,7 +140,7 @@ func (h Home) sweep(freed *contentstore.Freed, dir string, keep func(id string) 
 			continue
 		}
 
-		if err := h.removeBundleDir(path); err != nil { // a directory comes before its archive; other files have none
+		if err := h.removeBundleDir(path); err != nil { // A directory comes before its archive; other files have none.
 			return err
 		}
 	}

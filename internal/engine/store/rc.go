@@ -23,29 +23,29 @@ const DefaultRegistry = "http://localhost:8080"
 type Settings struct {
 	Registry         string
 	AuthToken        string
-	DefaultTransport string              // stdio, streamable-http or sse; "" for the server's first one
-	DockerRuntime    string              // docker or podman
-	Sandbox          bool                // whether servers run in a sandbox by default
-	Contained        bool                // whether Node.js and Python servers run in a container
-	RuntimeImages    map[string]string   // images for these containers: "node" or "python" to an image with digest; not allowed in projects
-	Analytics        bool                // whether requests report installs to the hub, which counts them. Only the user can enable it
-	UpdateNotice     bool                // whether mcpm shows new versions of itself, at most once a day
-	PrivateDownloads bool                // whether archives can be downloaded from this machine and private networks; not allowed in projects
-	Scopes           map[string]string   // scope without "@" to its only hub
-	Groups           map[string][]string // names of groups to their servers, as written by the user
+	DefaultTransport string              // DefaultTransport is stdio, streamable-http or sse. It is "" for the server's first one.
+	DockerRuntime    string              // DockerRuntime is docker or podman.
+	Sandbox          bool                // Sandbox reports whether servers run in a sandbox by default.
+	Contained        bool                // Contained reports whether Node.js and Python servers run in a container.
+	RuntimeImages    map[string]string   // RuntimeImages maps "node" and "python" to images with digests. Projects cannot set it.
+	Analytics        bool                // Analytics reports whether requests report installs to the hub, which counts them. Only the user can enable it.
+	UpdateNotice     bool                // UpdateNotice reports whether mcpm shows new versions of itself, at most once a day.
+	PrivateDownloads bool                // PrivateDownloads allows archives from this machine and private networks. Projects cannot set it.
+	Scopes           map[string]string   // Scopes maps a scope without "@" to its only hub.
+	Groups           map[string][]string // Groups maps the name of a group to its servers, as the user wrote them.
 
-	MinimumReleaseAge        time.Duration // how long versions must have been published before they are installed
-	MinimumReleaseAgeExclude []string      // patterns of names without this limit
+	MinimumReleaseAge        time.Duration // MinimumReleaseAge says how long versions must have been published before they are installed.
+	MinimumReleaseAgeExclude []string      // MinimumReleaseAgeExclude holds the patterns of names without this limit.
 
-	Policies []*proof.Policy // of all files and of MCPM_POLICY; each must pass, so no file can loosen another
+	Policies []*proof.Policy // Policies come from all files and MCPM_POLICY. Each must pass, so no file can loosen another.
 
-	Unknown []string // warnings about unknown settings
+	Unknown []string // Unknown holds the warnings about unknown settings.
 
 	hostchoice.Choices
 
-	from         map[string]string // key to the file or variable that set it
-	userRegistry string            // the settings of the user's own file
-	ageText      string            // MinimumReleaseAge as written
+	from         map[string]string // from maps a key to the file or variable that set it.
+	userRegistry string            // userRegistry is the registry in the user's own file.
+	ageText      string
 }
 
 // rcKeys maps the keys of .mcpmrc to the variables that override them.
@@ -153,7 +153,7 @@ func (s *Settings) merge(data []byte, file string, project bool) error {
 
 	for key, value := range raw {
 		switch key {
-		case "guard": // read by internal/mcpm/guard/policy
+		case "guard": // Package guard/policy reads this key.
 			continue
 		case "policy":
 			if err := s.addPolicy(core.JSON(value), file); err != nil {
@@ -182,7 +182,7 @@ func (s *Settings) merge(data []byte, file string, project bool) error {
 
 		if !ok {
 			if rcKeys[key] == "" && !strings.HasPrefix(key, "@") {
-				s.unknown(key, file) // keys of later versions can have any value
+				s.unknown(key, file) // Keys of later versions can have any value.
 				continue
 			}
 
@@ -195,11 +195,12 @@ func (s *Settings) merge(data []byte, file string, project bool) error {
 		}
 
 		if project && key == "sandbox" && (text == "false" || text == "0") && (s.Sandbox || s.from[key] == "") {
-			return core.Errorf(core.Forbidden, "%s disables the sandbox, which is not allowed in projects", file).WithHint("remove the setting; to run one server without the sandbox, use --sandbox=false")
+			return core.Errorf(core.Forbidden, "%s disables the sandbox, which is not allowed in projects", file).
+				WithHint("remove the setting; to run one server without the sandbox, use --sandbox=false")
 		}
 
 		if project && key == "sandbox" && text != "container" && s.Contained {
-			continue // projects can request a stricter setting, but not another one
+			continue // Projects can request a stricter setting, but not another one.
 		}
 
 		if project && (key == "privateDownloads" || strings.HasPrefix(key, "runtimeImage.")) {
@@ -213,12 +214,12 @@ func (s *Settings) merge(data []byte, file string, project bool) error {
 
 		if project && key == "minimumReleaseAge" {
 			if age, err := parseAge(text, file, key); err == nil && age <= s.MinimumReleaseAge {
-				continue // projects can ask for more, but not for less
+				continue // Projects can ask for more, but not for less.
 			}
 		}
 
 		if project && key == "updateNotice" && !s.UpdateNotice {
-			continue // projects can disable it, but not enable it
+			continue // Projects can disable it, but not enable it.
 		}
 
 		was, from := s.Analytics, s.from[key]
@@ -231,7 +232,7 @@ func (s *Settings) merge(data []byte, file string, project bool) error {
 			return err
 		}
 
-		if project && s.Analytics && !was { // whether to show notices is the user's choice
+		if project && s.Analytics && !was { // Whether to show notices is the user's choice.
 			s.Analytics, s.from[key] = false, from
 		}
 	}
@@ -259,7 +260,7 @@ func (s *Settings) unknown(key, file string) {
 }
 
 func (s *Settings) set(key, value, from string) error {
-	value = input.Pasted(value) // variables keep the quotes of cmd.exe, and the carriage returns of .env files
+	value = input.Pasted(value) // Variables keep the quotes of cmd.exe, and the carriage returns of .env files.
 
 	if scope, ok := strings.CutSuffix(key, ":registry"); ok && strings.HasPrefix(key, "@") {
 		name, err := core.ParseScope(scope)

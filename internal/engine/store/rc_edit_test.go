@@ -12,7 +12,9 @@ import (
 func TestSetRegistry(t *testing.T) {
 	const registry = "https://hub.acme.example"
 
-	for old, kept := range map[string]string{"": "", "\n": "", "{\n  // mine\n  \"analytics\": true,\n}\n": "// mine", `{"registry": "https://old.example", "analytics": true}`: "analytics"} {
+	for old, kept := range map[string]string{
+		"": "", "\n": "", "{\n  // mine\n  \"analytics\": true,\n}\n": "// mine", `{"registry": "https://old.example", "analytics": true}`: "analytics",
+	} {
 		home := t.TempDir()
 		file := filepath.Join(home, store.RCFile)
 

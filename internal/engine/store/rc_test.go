@@ -67,7 +67,7 @@ func TestLoadSettings(t *testing.T) {
 		t.Errorf("%+v gives evil %q", s, s.TokenFor("https://evil.example"))
 	}
 
-	vars["MCPM_TOKEN"] = "mcph_ci" // as in CI for someone else's change
+	vars["MCPM_TOKEN"] = "mcph_ci"
 
 	if s = load(); s.TokenFor("https://evil.example") != "" || s.TokenFor("https://hub.acme.example") != "mcph_ci" {
 		t.Errorf("MCPM_TOKEN goes to the hub a project names: %+v", s)
@@ -158,10 +158,16 @@ func TestParseRCRefuses(t *testing.T) {
 		{`{"dockerRuntime": "lxc"}`, `.mcpmrc: dockerRuntime is "lxc"; it must be one of docker, podman`},
 		{`{"sandbox": "docker"}`, `.mcpmrc: sandbox is "docker"; it must be one of true, false, 1, 0, container`},
 		{`{"runtimeImage.node": "node:22"}`, `.mcpmrc: runtimeImage.node "node:22" is not an image with a digest`},
-		{`{"runtimeImage.python": "a/../b@sha256:` + strings.Repeat("a", 64) + `"}`, `.mcpmrc: runtimeImage.python "a/../b@sha256:` + strings.Repeat("a", 64) + `" is not an image with a digest`},
+		{
+			`{"runtimeImage.python": "a/../b@sha256:` + strings.Repeat("a", 64) + `"}`,
+			`.mcpmrc: runtimeImage.python "a/../b@sha256:` + strings.Repeat("a", 64) + `" is not an image with a digest`,
+		},
 		{`{"analytics": "maybe"}`, `.mcpmrc: analytics is "maybe"; it must be one of true, false, 1, 0`},
 		{`{"authToken": "a b"}`, `.mcpmrc: authToken contains spaces`},
-		{`{"@A b:registry": "https://x.example"}`, `.mcpmrc: "@A b:registry": invalid namespace "@A b": use 2 to 39 characters from a-z, 0-9 and single hyphens, or a reverse domain name`},
+		{
+			`{"@A b:registry": "https://x.example"}`,
+			`.mcpmrc: "@A b:registry": invalid namespace "@A b": use 2 to 39 characters from a-z, 0-9 and single hyphens, or a reverse domain name`,
+		},
 	} {
 		_, err := store.ParseRC([]byte(tt.text), ".mcpmrc")
 		if err == nil || err.Error() != tt.want {
@@ -256,7 +262,8 @@ func TestWriteFile(t *testing.T) {
 // TestUnknownSettings: unknown keys are reported with the most similar known one, also for projects.
 func TestUnknownSettings(t *testing.T) {
 	home, project := t.TempDir(), t.TempDir()
-	write(t, filepath.Join(home, ".mcpmrc"), `{"regsitry": "https://hub.acme.example", "later": {"a": 1}, "guard": {}, "groups": {"mine": ["db"]}, "registry": "https://hub.acme.example"}`)
+	write(t, filepath.Join(home, ".mcpmrc"),
+		`{"regsitry": "https://hub.acme.example", "later": {"a": 1}, "guard": {}, "groups": {"mine": ["db"]}, "registry": "https://hub.acme.example"}`)
 	write(t, filepath.Join(project, ".mcpmrc"), `{"@acme:registy": "https://hub.acme.example", "@acme:registry": "https://hub.acme.example"}`)
 
 	s, err := store.LoadSettings(home, project, func(string) string { return "" })

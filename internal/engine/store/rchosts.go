@@ -12,7 +12,7 @@ import (
 // directory belongs to the user.
 func ProjectHosts(p Project, userHome string) (map[string]hostchoice.Place, error) {
 	file := filepath.Join(p.Dir, RCFile)
-	if p.Global || userHome != "" && file == filepath.Join(userHome, RCFile) {
+	if p.Global || (userHome != "" && file == filepath.Join(userHome, RCFile)) {
 		return nil, nil
 	}
 

@@ -13,7 +13,8 @@ import (
 func parseAge(value, from, key string) (time.Duration, error) {
 	age, ok := proof.ParseAge(value)
 	if !ok {
-		return 0, core.Errorf(core.Invalid, "%s: %s is %.40q, but must be a duration between 0 and 1825d", from, key, value).WithHint("use days or hours, such as 7d or 36h")
+		return 0, core.Errorf(core.Invalid, "%s: %s is %.40q, but must be a duration between 0 and 1825d", from, key, value).
+			WithHint("use days or hours, such as 7d or 36h")
 	}
 
 	return age, nil
@@ -27,7 +28,7 @@ func (s *Settings) NewestRelease(kind, name string) time.Time {
 		age = 0
 	}
 
-	if kind != "" { // for servers, policies are applied to the date in the log
+	if kind != "" { // For servers, policies use the date in the log.
 		for _, p := range s.Policies {
 			age = max(age, p.Age(kind+":"+name, "", now))
 		}

@@ -19,13 +19,13 @@ var ErrChanged = errors.New("another program changed the file")
 func ReplaceFile(path string, was, data []byte, perm fs.FileMode) error {
 	return place(path, data, perm, func(temp, path string) error {
 		if len(was) == 0 {
-			err := os.Link(temp, path) // fails if the file exists
+			err := os.Link(temp, path) // Link fails if the file exists.
 			if err == nil {
 				return nil
 			}
 
 			if !errors.Is(err, fs.ErrExist) {
-				return atomicfile.Move(temp, path) // the file system does not support hard links
+				return atomicfile.Move(temp, path) // The file system does not support hard links.
 			}
 		}
 
@@ -45,7 +45,7 @@ func ReplaceFile(path string, was, data []byte, perm fs.FileMode) error {
 // exchange replaces was with data, which is in temp. It swaps the two files atomically and checks the old one for a
 // concurrent change. If there was one, it swaps the files back and checks again.
 func exchange(temp, path string, was, data []byte) error {
-	const most = 100 // the other program writes continuously
+	const most = 100 // The other program may write continuously.
 
 	for i := range most {
 		err := swap(temp, path)
@@ -79,7 +79,7 @@ func exchange(temp, path string, was, data []byte) error {
 // RemoveFile removes a file if it still has the text was, and otherwise returns ErrChanged. A missing file is not an
 // error.
 func RemoveFile(path string, was []byte) error {
-	if now, err := os.ReadFile(path); err == nil && !bytes.Equal(now, was) { // so that it never leaves its place in this case
+	if now, err := os.ReadFile(path); err == nil && !bytes.Equal(now, was) { // With this check, a changed file never leaves its place.
 		return changed(path)
 	}
 
@@ -105,7 +105,7 @@ func RemoveFile(path string, was []byte) error {
 		return nil
 	}
 
-	if err := os.Link(temp, path); err != nil && !errors.Is(err, fs.ErrExist) { // keep the newer one
+	if err := os.Link(temp, path); err != nil && !errors.Is(err, fs.ErrExist) { // If the file exists again, the newer one stays.
 		if err := atomicfile.Move(temp, path); err != nil {
 			return writeError(path, err)
 		}
@@ -128,7 +128,7 @@ func EditFile(path string, limit int64, perm fs.FileMode, edit func(text []byte)
 		}
 
 		text, err := edit(was)
-		if err != nil || was != nil && bytes.Equal(text, was) {
+		if err != nil || (was != nil && bytes.Equal(text, was)) {
 			return err
 		}
 

@@ -12,7 +12,7 @@ import (
 func TestReplaceFile(t *testing.T) {
 	for _, tt := range []struct {
 		name     string
-		is       string // "-" is no file
+		is       string // is is "-" is no file.
 		was, new string
 		want     string
 	}{
@@ -52,7 +52,7 @@ func TestRemoveFile(t *testing.T) {
 		err := store.RemoveFile(path, []byte("ours"))
 
 		text, _ := os.ReadFile(path)
-		if errors.Is(err, store.ErrChanged) != left || left && string(text) != is || !left && (err != nil || text != nil) {
+		if errors.Is(err, store.ErrChanged) != left || (left && string(text) != is) || (!left && (err != nil || text != nil)) {
 			t.Errorf("%q: %q is left, %v", is, text, err)
 		}
 	}

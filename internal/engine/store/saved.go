@@ -20,7 +20,7 @@ func (h Home) SavedDir() string { return h.Path("saved") }
 // removeBundleDir removes an unpacked bundle, except the files that were added or changed. Call it before its archive is removed.
 func (h Home) removeBundleDir(dir string) error {
 	if isDir(dir) && filepath.Dir(dir) == h.Path("store", "sha512") {
-		shipped, _ := sumsIn(dir + ".tgz") // without its archive, any file may have been changed
+		shipped, _ := sumsIn(dir + ".tgz") // Without its archive, any file may have been changed.
 		if err := contentstore.Rescue(dir, shipped, h.SavedDir()); err != nil {
 			return err
 		}

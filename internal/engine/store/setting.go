@@ -1,4 +1,3 @@
-// Package store validates the values of .mcpmrc.
 package store
 
 import (
@@ -49,7 +48,8 @@ func Image(value, from, key string) error {
 // Groups merges groups of servers from a .mcpmrc: {"writing": ["@acme/notes", "files"]}. Groups with the same name are
 // replaced.
 func Groups(known map[string][]string, value any, file string) (map[string][]string, error) {
-	wrong := core.Errorf(core.Invalid, "%s: \"groups\" must contain lists of servers", file).WithHint(`for example "groups": {"writing": ["@acme/notes", "files"]}`)
+	wrong := core.Errorf(core.Invalid, "%s: \"groups\" must contain lists of servers", file).
+		WithHint(`for example "groups": {"writing": ["@acme/notes", "files"]}`)
 
 	groups, ok := value.(map[string]any)
 	if !ok {

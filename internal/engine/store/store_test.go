@@ -74,7 +74,9 @@ func TestDownloadGoesOn(t *testing.T) {
 		}, []int64{18}},
 		"starts again": {data, func(asked *[]int64) store.Download {
 			return func(n int64) (io.ReadCloser, error) {
-				if *asked = append(*asked, n); n > 0 {
+				*asked = append(*asked, n)
+
+				if n > 0 {
 					return nil, core.Errorf(core.Unavailable, "it does not support resuming downloads")
 				}
 
@@ -125,7 +127,7 @@ func TestBundleStore(t *testing.T) {
 	}
 
 	var wg sync.WaitGroup
-	for range 4 { // two processes at the same time, then two more
+	for range 4 {
 		wg.Go(func() {
 			if err := h.SaveBundle(a, from(data)); err != nil {
 				t.Error(err)

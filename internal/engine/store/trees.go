@@ -17,7 +17,7 @@ func (h Home) Trees() contentstore.Store {
 
 // ID returns the name of a tree in the store, from its content and platform.
 func (t *Tree) ID(platform string) string {
-	sum, _ := base64.StdEncoding.DecodeString(strings.TrimPrefix(t.Integrity, "sha512-")) // validated when it was read
+	sum, _ := base64.StdEncoding.DecodeString(strings.TrimPrefix(t.Integrity, "sha512-"))
 	return hex.EncodeToString(sum[:min(len(sum), 20)]) + "-" + platform
 }
 
@@ -30,7 +30,9 @@ func (l *Locked) Fingerprint() string {
 	fmt.Fprintf(sum, "%q", l.Manifest)
 
 	for _, art := range l.Artifacts {
-		if fmt.Fprintf(sum, " %q", art.Integrity); art.Tree != nil {
+		fmt.Fprintf(sum, " %q", art.Integrity)
+
+		if art.Tree != nil {
 			fmt.Fprintf(sum, "%q", art.Tree.Integrity)
 		}
 	}

@@ -12,13 +12,13 @@ import (
 // Value is the configured value of an input: the value itself, or the location of a secret. In config.json, plain
 // values are strings and others are objects.
 type Value struct {
-	Text   string // the value; "" for secrets
-	Plain  bool   // Text is set, even if it is ""
-	Kept   string // where the secret is stored; "" for plain values
-	InArgs bool   // the user allows this secret as an argument of the server
-	Entry  bool   // it came with the entry of the server, so the environment does not replace it
-	Shared bool   // it is from the options in mcp.json; not stored
-	Global bool   // set for all projects, although requested for one; not stored
+	Text   string // Text is the value. It is "" for secrets.
+	Plain  bool   // Plain means that Text is set, even if it is "".
+	Kept   string // Kept says where the secret is stored. It is "" for plain values.
+	InArgs bool   // InArgs means that the user allows this secret as an argument of the server.
+	Entry  bool   // Entry means that the value came with the server's entry, so the environment does not replace it.
+	Shared bool   // Shared marks a value from the options in mcp.json. It is not stored.
+	Global bool   // Global marks a value that is set for all projects. It is not stored.
 }
 
 // Set reports whether there is a value.
@@ -100,7 +100,7 @@ func (h Home) Values(p Project, name core.Name) (map[string]Value, error) {
 	}
 
 	for k, v := range all[p.Key()][name] {
-		if shared := out[k]; !v.Set() && shared.Set() { // only allows the value set for all projects as an argument
+		if shared := out[k]; !v.Set() && shared.Set() {
 			shared.InArgs = true
 			v = shared
 		}

@@ -63,7 +63,7 @@ func (p Project) Member() string {
 		return ""
 	}
 
-	rel, _ := filepath.Rel(p.Root, p.Dir) // one is a parent of the other
+	rel, _ := filepath.Rel(p.Root, p.Dir)
 
 	return filepath.ToSlash(rel)
 }
@@ -113,7 +113,7 @@ func (l *Lockfile) For(members ...string) *Lockfile {
 
 		out.Servers[n] = e
 
-		deps, _ := core.ParseSpecs(e.Dependencies) // invalid entries cannot be locked
+		deps, _ := core.ParseSpecs(e.Dependencies) // Invalid entries cannot be locked.
 		for id := range deps {
 			todo = append(todo, id)
 		}

@@ -21,7 +21,10 @@ func TestWriteError(t *testing.T) {
 	}{
 		{&fs.PathError{Op: "open", Path: "/p/.mcp.json.123.tmp", Err: syscall.EACCES}, core.Forbidden, "cannot write /p/mcp.json: permission denied"},
 		{&fs.PathError{Op: "open", Path: "/p/.mcp.json.123.tmp", Err: syscall.EROFS}, core.Forbidden, "cannot write /p/mcp.json: read-only file system"},
-		{&os.LinkError{Op: "rename", Old: "/p/.mcp.json.123.tmp", New: "/p/mcp.json", Err: syscall.EPERM}, core.Forbidden, "cannot write /p/mcp.json: operation not permitted"},
+		{
+			&os.LinkError{Op: "rename", Old: "/p/.mcp.json.123.tmp", New: "/p/mcp.json", Err: syscall.EPERM},
+			core.Forbidden, "cannot write /p/mcp.json: operation not permitted",
+		},
 		{&fs.PathError{Op: "mkdir", Path: "/p", Err: syscall.ENOTDIR}, core.Invalid, "cannot write /p/mcp.json: part of the path is a file"},
 	} {
 		err := writeError("/p/mcp.json", c.err)
@@ -39,7 +42,8 @@ func TestWriteError(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if err := WriteFile(filepath.Join(dir, "file", "mcp.json"), nil, 0o644); core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "part of the path is a file") {
+	if err := WriteFile(filepath.Join(dir, "file", "mcp.json"), nil, 0o644); core.KindOf(err) != core.Invalid ||
+		!strings.Contains(err.Error(), "part of the path is a file") {
 		t.Error(err)
 	}
 }

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	maxFailures = 5 // consecutive failures
+	maxFailures = 5 // maxFailures limits the consecutive failures.
 	minPause    = time.Second
 	maxPause    = time.Minute
 )
@@ -15,13 +15,13 @@ const (
 // breaker is a circuit breaker: after several consecutive failures it refuses requests, so that the server can recover.
 // After a pause it allows one request; if that fails too, the pause doubles. The zero value is ready to use.
 type breaker struct {
-	Now func() time.Time // nil for the system clock
+	Now func() time.Time // Now is nil for the system clock.
 
 	mu       sync.Mutex
 	failures int
 	pause    time.Duration
 	until    time.Time
-	probing  bool // one request is testing the server
+	probing  bool // probing means that one request is testing the server.
 }
 
 func (b *breaker) now() time.Time {

@@ -32,7 +32,7 @@ func TestBreaker(t *testing.T) {
 	}
 	fail(4)
 	b.allow()
-	b.record(false) // a success resets it
+	b.record(false)
 	fail(5)
 
 	pause := minPause
@@ -190,12 +190,13 @@ func TestSSEIsOpenedAgain(t *testing.T) {
 	fmt.Fprintln(toBridge, `{"jsonrpc":"2.0","method":"notifications/initialized"}`)
 
 	for i := 2; i < 5; i++ {
-		if got := ask(fmt.Sprintf(`{"jsonrpc":"2.0","id":%d,"method":"tools/call","params":{"name":"echo","arguments":{"text":"round %d"}}}`, i, i)); !strings.Contains(got, fmt.Sprintf(`"round %d"`, i)) {
+		if got := ask(fmt.Sprintf(`{"jsonrpc":"2.0","id":%d,"method":"tools/call","params":{"name":"echo","arguments":{"text":"round %d"}}}`,
+			i, i)); !strings.Contains(got, fmt.Sprintf(`"round %d"`, i)) {
 			t.Errorf("%d: %s", i, got)
 		}
 
 		srv.CloseClientConnections()
-		time.Sleep(200 * time.Millisecond) // the stream reconnects in the meantime
+		time.Sleep(200 * time.Millisecond)
 	}
 
 	srv.Listener.Close()

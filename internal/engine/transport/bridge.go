@@ -27,30 +27,30 @@ type Bridge struct {
 	Server *Server
 	In     io.Reader
 	Out    io.Writer
-	Log    io.Writer // one line for each message to the user; never contains header values
+	Log    io.Writer // Log gets one line for each message to the user, and never the values of headers.
 
 	HTTP      *http.Client
 	UserAgent string
-	Grace     time.Duration // how long to wait for answers after In has ended; default 30 s
-	Backoff   time.Duration // pause before a stream is opened again the first time; default 500 ms
+	Grace     time.Duration // Grace says how long to wait for answers after In has ended. The default is 30 s.
+	Backoff   time.Duration // Backoff is the first pause before a stream is opened again. The default is 500 ms.
 
 	base   *url.URL
 	out    sync.Mutex
 	outErr error
 
 	mu      sync.Mutex
-	pending map[string]json.RawMessage // requests without an answer, by the bytes of their ID
+	pending map[string]json.RawMessage // pending holds the requests without an answer, by the bytes of their ID.
 	warned  map[string]bool
-	open    map[string]*openRequest // by the bytes of their ID
+	open    map[string]*openRequest // open is indexed by the bytes of their ID.
 
-	arguments map[string][]argumentHeader // by tool
-	rawNames  atomic.Bool                 // the server wants names in headers as they are
+	arguments map[string][]argumentHeader // arguments is indexed by tool.
+	rawNames  atomic.Bool                 // rawNames means that the server wants names in headers unencoded.
 
 	session mcpSession
 	breaker breaker
 }
 
-// maxOpen is how many requests may wait for the server at once.
+// maxOpen says how many requests may wait for the server at once.
 const maxOpen = 256
 
 // Run forwards messages until In has ended and all answers have arrived, ctx is canceled, or Out fails. It returns an
@@ -76,7 +76,7 @@ func (b *Bridge) Run(ctx context.Context) error {
 	b.out.Lock()
 	defer b.out.Unlock()
 
-	if b.outErr != nil { // the host is gone
+	if b.outErr != nil { // The host is gone.
 		return nil
 	}
 
@@ -111,7 +111,7 @@ func (b *Bridge) setUp() error {
 		DialContext:         (&net.Dialer{Timeout: 15 * time.Second, KeepAlive: 30 * time.Second}).DialContext,
 		TLSHandshakeTimeout: 15 * time.Second,
 		ForceAttemptHTTP2:   true,
-		DisableCompression:  true, // compression would delay events until a block is full
+		DisableCompression:  true, // Compression would delay events until a block is full.
 		MaxIdleConnsPerHost: 16,
 		IdleConnTimeout:     90 * time.Second,
 	})}
@@ -283,7 +283,7 @@ func (b *Bridge) connectionError(err error) string {
 		text += ". " + trustHint
 	}
 
-	var told *core.Error // from the HTTP client, with a better hint
+	var told *core.Error
 	if errors.As(err, &told) && told.Hint != "" {
 		text = told.Message + "; " + told.Hint
 	}

@@ -84,7 +84,7 @@ func TestBridgeSpeaksForRealServers(t *testing.T) {
 
 				tt.handler.ServeHTTP(w, r)
 			}))
-			t.Cleanup(web.Close) // after the session
+			t.Cleanup(web.Close)
 
 			progress := make(chan float64, 10)
 			session := connect(t, &transport.Server{URL: web.URL, Transport: tt.transport, Headers: map[string]string{"Authorization": "Bearer s3cret"}},
@@ -96,7 +96,7 @@ func TestBridgeSpeaksForRealServers(t *testing.T) {
 			}
 
 			var wg sync.WaitGroup
-			for i := range 50 { // each concurrent call gets its own result
+			for i := range 50 { // Each concurrent call gets its own result.
 				wg.Go(func() {
 					res, err := session.CallTool(t.Context(), &mcp.CallToolParams{Name: "add", Arguments: addIn{i, 1000}})
 					if err != nil {
@@ -212,9 +212,9 @@ func (s *script) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func TestBridgeRules(t *testing.T) {
 	call := `{"jsonrpc":"2.0","id":7,"method":"tools/call","params":{"name":"x"}}`
 	result := `{"jsonrpc":"2.0","id":7,"result":{"a": "1\u00e9",  "b": 1.0}}`
-	reply := func(kind, body string) func(http.ResponseWriter, *http.Request, string) {
+	reply := func(contentType, body string) func(http.ResponseWriter, *http.Request, string) {
 		return func(w http.ResponseWriter, _ *http.Request, _ string) {
-			w.Header().Set("Content-Type", kind)
+			w.Header().Set("Content-Type", contentType)
 			_, _ = io.WriteString(w, body)
 		}
 	}
@@ -232,15 +232,27 @@ func TestBridgeRules(t *testing.T) {
 		log  string
 	}{
 		{"JSON passes byte for byte", reply("application/json", result), result, ""},
-		{"JSON over several lines becomes one", reply("application/json; charset=utf-8", "{\n  \"jsonrpc\": \"2.0\", \"id\": 7,\n  \"result\": {}\n}\n"), `{"jsonrpc":"2.0","id":7,"result":{}}`, ""},
+		{
+			"JSON over several lines becomes one", reply("application/json; charset=utf-8", "{\n  \"jsonrpc\": \"2.0\", \"id\": 7,\n  \"result\": {}\n}\n"),
+			`{"jsonrpc":"2.0","id":7,"result":{}}`, "",
+		},
 		{"a stream passes byte for byte", reply("text/event-stream", "event: message\ndata: "+result+"\n\n"), result, ""},
-		{"data over several lines", reply("text/event-stream", "data: {\"jsonrpc\":\"2.0\",\r\ndata: \"id\":7,\"result\":{}}\r\n\r\n"), `{"jsonrpc":"2.0","id":7,"result":{}}`, ""},
-		{"401 is said plainly", status(401), failure("HOST answered 401: not signed in"), "mcpm: HOST requires you to sign in (401); set its token with mcpm config\n"},
+		{
+			"data over several lines", reply("text/event-stream", "data: {\"jsonrpc\":\"2.0\",\r\ndata: \"id\":7,\"result\":{}}\r\n\r\n"),
+			`{"jsonrpc":"2.0","id":7,"result":{}}`, "",
+		},
+		{
+			"401 is said plainly", status(401), failure("HOST answered 401: not signed in"),
+			"mcpm: HOST requires you to sign in (401); set its token with mcpm config\n",
+		},
 		{"403", status(403), failure("HOST answered 403 Forbidden"), "mcpm: HOST rejected your credentials (403)\n"},
 		{"500", status(500), failure("HOST answered 500 Internal Server Error"), ""},
 		{"202 to a request", status(202), failure("HOST accepted the request but sent no answer"), ""},
 		{"a stream without the answer", reply("text/event-stream", ": nothing\n\n"), failure("the stream from HOST ended before the answer"), ""},
-		{"an answer to something else", reply("application/json", `{"jsonrpc":"2.0","id":99,"result":{}}`), `{"jsonrpc":"2.0","id":99,"result":{}}` + "\n" + failure("HOST answered with something else"), ""},
+		{
+			"an answer to something else", reply("application/json", `{"jsonrpc":"2.0","id":99,"result":{}}`),
+			`{"jsonrpc":"2.0","id":99,"result":{}}` + "\n" + failure("HOST answered with something else"), "",
+		},
 		{"a JSON-RPC error with a bad status", func(w http.ResponseWriter, _ *http.Request, _ string) {
 			w.Header().Set("Content-Type", "application/json")
 			w.WriteHeader(400)
@@ -360,7 +372,7 @@ func TestBridgeUnreachable(t *testing.T) {
 // TestBridgeUnanswered: if a server dies during a call, the error says that it may have had an effect.
 func TestBridgeUnanswered(t *testing.T) {
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method == http.MethodGet { // the stream of SSE
+		if r.Method == http.MethodGet {
 			w.Header().Set("Content-Type", "text/event-stream")
 			_, _ = io.WriteString(w, "event: endpoint\ndata: /\n\n")
 			_ = http.NewResponseController(w).Flush()
@@ -384,22 +396,24 @@ func TestBridgeUnanswered(t *testing.T) {
 
 	call := `{"jsonrpc":"2.0","id":7,"method":"tools/call","params":{"name":"pay"}}`
 
-	for _, kind := range []string{"streamable-http", "sse"} {
+	for _, transportName := range []string{"streamable-http", "sse"} {
 		var out bytes.Buffer
 
-		b := &transport.Bridge{Server: &transport.Server{URL: web.URL, Transport: kind}, In: strings.NewReader(call + "\n"), Out: &out}
+		b := &transport.Bridge{Server: &transport.Server{URL: web.URL, Transport: transportName}, In: strings.NewReader(call + "\n"), Out: &out}
 		if err := b.Run(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 
 		if got := out.String(); !strings.Contains(got, "received the request but did not answer") || !strings.Contains(got, "It may have taken effect") {
-			t.Errorf("%s: got %s", kind, got)
+			t.Errorf("%s: got %s", transportName, got)
 		}
 	}
 }
 
 func FuzzEvents(f *testing.F) {
-	for _, s := range []string{"data: {}\n\n", "id: 1\r\nretry: 5\r\ndata: a\r\ndata: b\r\n\r\n", ":\n\n", "event: endpoint\ndata: /x\n\n", "data", "\xef\xbb\xbfdata: x\n\n"} {
+	for _, s := range []string{
+		"data: {}\n\n", "id: 1\r\nretry: 5\r\ndata: a\r\ndata: b\r\n\r\n", ":\n\n", "event: endpoint\ndata: /x\n\n", "data", "\xef\xbb\xbfdata: x\n\n",
+	} {
 		f.Add([]byte(s))
 	}
 
@@ -414,7 +428,9 @@ func FuzzEvents(f *testing.F) {
 
 		var out bytes.Buffer
 
-		b := &transport.Bridge{Server: &transport.Server{URL: web.URL}, In: strings.NewReader("{\"id\":1,\"method\":\"x\"}\n"), Out: &out, Grace: time.Second, Backoff: time.Microsecond}
+		b := &transport.Bridge{
+			Server: &transport.Server{URL: web.URL}, In: strings.NewReader("{\"id\":1,\"method\":\"x\"}\n"), Out: &out, Grace: time.Second, Backoff: time.Microsecond,
+		}
 
 		_ = b.Run(t.Context())
 		if s := out.String(); s != "" && !strings.HasSuffix(s, "\n") {
@@ -425,7 +441,7 @@ func FuzzEvents(f *testing.F) {
 
 // TestBridgeEndsWithContext: a bridge ends with its context, even if its input stays open.
 func TestBridgeEndsWithContext(t *testing.T) {
-	for kind, h := range map[string]http.Handler{
+	for transportName, h := range map[string]http.Handler{
 		"streamable-http": mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return newServer() }, nil),
 		"sse":             mcp.NewSSEHandler(func(*http.Request) *mcp.Server { return newServer() }, nil),
 	} {
@@ -436,7 +452,7 @@ func TestBridgeEndsWithContext(t *testing.T) {
 		done := make(chan error, 1)
 
 		go func() {
-			b := &transport.Bridge{Server: &transport.Server{Transport: kind, URL: web.URL}, In: in, Out: out}
+			b := &transport.Bridge{Server: &transport.Server{Transport: transportName, URL: web.URL}, In: in, Out: out}
 			done <- b.Run(ctx)
 		}()
 
@@ -452,7 +468,7 @@ func TestBridgeEndsWithContext(t *testing.T) {
 		select {
 		case <-done:
 		case <-time.After(10 * time.Second):
-			t.Errorf("%s: it goes on", kind)
+			t.Errorf("%s: it goes on", transportName)
 		}
 
 		open.Close()

@@ -7,8 +7,8 @@ import (
 
 // openRequest is a request whose answer has not arrived.
 type openRequest struct {
-	cancel context.CancelFunc // closes its connection
-	modern bool               // this cancels it on the server, too
+	cancel context.CancelFunc // cancel closes its connection.
+	modern bool               // With modern, closing the connection also cancels the request on the server.
 }
 
 // begin returns the context of the request in a message, and a function that ends it.
@@ -72,7 +72,7 @@ func (b *Bridge) closeCanceled(m message, line []byte) bool {
 		return false
 	}
 
-	delete(b.pending, string(p.Params.ID)) // the client expects no answer
+	delete(b.pending, string(p.Params.ID)) // The client expects no answer.
 	r.cancel()
 
 	return true

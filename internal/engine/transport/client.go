@@ -8,7 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// exitTime is how long a server may take to exit by itself after its client ended. The official SDKs wait as long
+// exitTime says how long a server may take to exit by itself after its client ended. The official SDKs wait as long
 // before they send a signal.
 const exitTime = 2 * time.Second
 
@@ -22,7 +22,7 @@ var ErrClientGone = core.Errorf(core.Unavailable, "the application that started 
 func WithClient(ctx context.Context, in, out *os.File) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 
-	w := newClientWatch(in, out) // at once, since a client that has ended cannot be found
+	w := newClientWatch(in, out) // A client that has ended cannot be found later.
 	go func() {
 		if !w.wait(ctx) {
 			return

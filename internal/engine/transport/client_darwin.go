@@ -10,7 +10,7 @@ import (
 // clientProcess is the process at the other end of mcpm's stdin or stdout, or nil if it is unknown.
 type clientProcess struct{ pid int }
 
-// pollInterval is how often the client is checked, in milliseconds.
+// pollInterval says how often the client is checked, in milliseconds.
 const pollInterval = 2000
 
 // findClient returns the peer of a socket, which Node.js uses for child processes. For a pipe it returns the parent,
@@ -25,7 +25,7 @@ func findClient(ends [2]int) *clientProcess {
 		}
 	}
 	parent, leader := os.Getppid(), unix.Getpgrp()
-	if kind(ends[0]) != unix.S_IFIFO || parent <= 1 || leader != parent && leader != os.Getpid() {
+	if kind(ends[0]) != unix.S_IFIFO || parent <= 1 || (leader != parent && leader != os.Getpid()) {
 		return nil
 	}
 	return &clientProcess{parent}

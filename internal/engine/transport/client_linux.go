@@ -14,21 +14,21 @@ import (
 // clientProcess is the process at the other end of mcpm's stdin or stdout, or nil if it is unknown.
 type clientProcess struct {
 	pid       int
-	pidfd     int    // readable when the process has ended
-	identity  string // program and arguments, by which a copy of the process is recognized
-	pipes     []pipe // the pipes that it holds; none for a socket pair
-	confirmed bool   // it still had its end after confirmDelay
-	lostOnce  bool   // it did not have its end at the last check
+	pidfd     int    // pidfd is readable when the process has ended.
+	identity  string // identity is the program and arguments, by which a copy of the process is recognized.
+	pipes     []pipe // pipes holds the pipes that it holds; none for a socket pair.
+	confirmed bool   // confirmed means that the client still had its end after confirmDelay.
+	lostOnce  bool   // lostOnce means that the client lacked its end at the last check.
 }
 
 // pipe is the other end of a pipe of mcpm.
 type pipe struct {
-	name  string // "pipe:[4711]", as in /proc
+	name  string // name is a text such as "pipe:[4711]", as in /proc.
 	write bool
 }
 
 // confirmDelay is when a client is checked again: a shell that starts a pipeline holds both ends for a moment.
-const confirmDelay = 1000 // milliseconds
+const confirmDelay = 1000
 
 // findClient searches the ancestors of mcpm for the client. If several hold the other end, the first one is the client,
 // and the others inherited it. Other processes, such as the previous command of a pipeline, may end before they get an
@@ -141,7 +141,7 @@ func socketPeer(fd int) int {
 	}
 
 	made, err := unix.GetsockoptUcred(fd, unix.SOL_SOCKET, unix.SO_PEERCRED)
-	if err != nil || made.Pid <= 0 || startTime(int(made.Pid)) > startTime(os.Getpid()) { // the process ID was reused
+	if err != nil || made.Pid <= 0 || startTime(int(made.Pid)) > startTime(os.Getpid()) { // The process ID was reused.
 		return 0
 	}
 
@@ -178,7 +178,7 @@ func hasPipeOpen(pid int, pipes []pipe) bool {
 				continue
 			}
 
-			needs := fs.FileMode(0o400) // the mode of the link is that of the open file
+			needs := fs.FileMode(0o400) // The mode of the link is that of the open file.
 			if p.write {
 				needs = 0o200
 			}
@@ -212,7 +212,8 @@ func stat(pid, field int) uint64 {
 		return 0
 	}
 
-	fields := strings.Fields(string(data[strings.LastIndexByte(string(data), ')')+1:])) // starts at the third field, since names can contain spaces
+	// The result starts at the third field, since names can contain spaces.
+	fields := strings.Fields(string(data[strings.LastIndexByte(string(data), ')')+1:]))
 	if len(fields) < field-2 {
 		return 0
 	}

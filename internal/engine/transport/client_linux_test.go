@@ -31,7 +31,7 @@ var wrappers = map[string]string{
 func application(mode, wrapper string) {
 	var theirs, ours [2]*os.File
 	for i := range theirs {
-		var fds [2]int // a pipe is read at the first one and written at the other
+		var fds [2]int // A pipe is read at the first one and written at the other.
 
 		err := syscall.Pipe2(fds[:], syscall.O_CLOEXEC)
 		if mode == "sockets" {
@@ -103,7 +103,7 @@ func TestClientOf(t *testing.T) {
 			want := strconv.Itoa(app.Process.Pid)
 
 			if mode == "pipes" && name == "by one that ended soon" && got == "0" {
-				continue // nothing connects mcpm with the client, whose end then has no effect
+				continue
 			}
 
 			if got != want {
@@ -147,13 +147,13 @@ func TestKilledClient(t *testing.T) {
 
 	kept := transport.KeepsKilled(in, client.Process.Pid, func() {
 		_ = client.Process.Kill()
-		_, _ = io.ReadAll(in) // until its files are closed
+		_, _ = io.ReadAll(in)
 	})
 	if !kept {
 		t.Error("it is not watched any more")
 	}
 
-	_ = client.Wait() // it was killed
+	_ = client.Wait()
 }
 
 // TestEndsWithClient: a server and its child processes exit when the client is killed, even if its end of stdin stays
@@ -161,12 +161,12 @@ func TestKilledClient(t *testing.T) {
 func TestEndsWithClient(t *testing.T) {
 	var apps []*exec.Cmd
 
-	left := map[string]int{} // handles of mcpm, its server, and the server's child
+	left := map[string]int{}
 
 	for name, wrapper := range wrappers {
 		for _, mode := range []string{"pipes", "sockets"} {
 			if mode == "pipes" && name == "by one that ended soon" {
-				continue // see TestClientOf
+				continue
 			}
 
 			app, said := startApplication(t, mode, wrapper, "run deaf")
@@ -188,7 +188,7 @@ func TestEndsWithClient(t *testing.T) {
 		}
 	}
 
-	deadline := time.Now().Add(30 * time.Second) // for all, so that the test does not time out and leave them
+	deadline := time.Now().Add(30 * time.Second)
 	for what, handle := range left {
 		if !ends(handle, deadline) {
 			t.Errorf("%s is left", what)
@@ -259,7 +259,7 @@ func linuxMode(mode string) bool {
 		application(mode, os.Getenv("TEST_WRAPPER"))
 	case "who":
 		fmt.Println(transport.ClientOf(os.Stdin, os.Stdout))
-	case "deaf": // a server and its child, both of which ignore signals
+	case "deaf":
 		signal.Ignore(syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
 
 		child := self("deaf child")

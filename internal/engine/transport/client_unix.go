@@ -13,7 +13,7 @@ import (
 // clientWatch detects the end of the client.
 type clientWatch struct {
 	client *clientProcess
-	ends   [2]int // stdin and stdout
+	ends   [2]int
 }
 
 func newClientWatch(in, out *os.File) *clientWatch {
@@ -37,7 +37,7 @@ func (w *clientWatch) wait(ctx context.Context) bool {
 
 	fds := []unix.PollFd{
 		{Fd: int32(number(ended))}, {Fd: client.pollable(), Events: unix.POLLIN},
-		{Fd: closableEnd(w.ends[0])}, {Fd: closableEnd(w.ends[1])}, // without Events, poll reports only that the other end closed
+		{Fd: closableEnd(w.ends[0])}, {Fd: closableEnd(w.ends[1])}, // Without Events, poll only reports that the other end has closed.
 	}
 
 	bothLast := fds[2].Fd >= 0 && fds[3].Fd >= 0
@@ -72,7 +72,7 @@ func (w *clientWatch) wait(ctx context.Context) bool {
 		fds[1].Fd = client.pollable()
 		for i := range fds[2:] {
 			if fds[2+i].Revents != 0 {
-				fds[2+i].Fd = -1 // otherwise poll would report it again at once
+				fds[2+i].Fd = -1 // Otherwise poll would report it again at once.
 			}
 		}
 

@@ -15,11 +15,11 @@ import (
 
 // Conn is a connection to a server, with one line per JSON-RPC message.
 type Conn struct {
-	In  io.WriteCloser // to the server
-	Out io.ReadCloser  // from the server; ends when the server does
+	In  io.WriteCloser
+	Out io.ReadCloser // Out delivers the server's messages, and ends with the server.
 
-	Mask        func(string) string // removes secrets from what Explain returns; optional
-	OwnRequests string              // prefix of the IDs of requests in Out that come from mcpm, not from the server; optional
+	Mask        func(string) string // Mask removes secrets from the result of Explain. It may be nil.
+	OwnRequests string              // OwnRequests is the prefix of the IDs of requests in Out that come from mcpm. It may be empty.
 
 	stderr   *tailWriter
 	exit     func() string
@@ -39,10 +39,10 @@ func (c *Conn) AfterStop(fn func()) {
 	c.stop = func() { stop(); fn() }
 }
 
-// stopTime is how long a server may take to exit after its input was closed.
+// stopTime says how long a server may take to exit after its input was closed.
 const stopTime = 2 * time.Second
 
-// outputTime is how long the rest of a server's stderr is read after it ended.
+// outputTime says how long the rest of a server's stderr is read after it ended.
 const outputTime = 300 * time.Millisecond
 
 // Stop ends the server, by force after two seconds, and returns when it has ended.
@@ -63,7 +63,7 @@ func Open(ctx context.Context, s *Server, log io.Writer, userAgent string, clien
 
 // openLocal starts a server with pipes.
 func openLocal(s *Server, log io.Writer) (*Conn, error) {
-	var pipes [6]*os.File // in, out and err: what the server has, and what is kept
+	var pipes [6]*os.File
 
 	var err error
 	for i := 0; i < len(pipes) && err == nil; i += 2 {
@@ -113,8 +113,8 @@ func openLocal(s *Server, log io.Writer) (*Conn, error) {
 		<-ended
 
 		select {
-		case <-copied: // all that it printed was read
-		case <-time.After(outputTime): // what it left behind still holds the other end
+		case <-copied:
+		case <-time.After(outputTime): // What it left behind still holds the other end.
 		}
 
 		_ = said.Close()
@@ -131,7 +131,7 @@ func openLocal(s *Server, log io.Writer) (*Conn, error) {
 
 func closeFiles(files ...*os.File) {
 	for _, f := range files {
-		_ = f.Close() // also works for nil
+		_ = f.Close()
 	}
 }
 
@@ -202,7 +202,7 @@ func runBridge(ctx context.Context, b *Bridge, log io.Writer) error {
 	_ = says.Close()
 
 	select {
-	case <-copied: // all that it printed was read
+	case <-copied:
 	case <-time.After(outputTime):
 	}
 
@@ -217,11 +217,11 @@ func runBridge(ctx context.Context, b *Bridge, log io.Writer) error {
 // concurrent use.
 type Lines struct {
 	Prefix string
-	To     io.Writer // gets one Write per line
+	To     io.Writer // To gets one Write per line.
 	rest   []byte
 }
 
-const maxLogLine = 2000 // bytes
+const maxLogLine = 2000
 
 // Write implements [io.Writer]. It never fails.
 func (l *Lines) Write(p []byte) (int, error) {

@@ -35,7 +35,7 @@ func exitOf(server *spawned, copied <-chan struct{}) string {
 
 	select {
 	case <-copied:
-	case <-time.After(stopTime): // a process that it left behind holds the other end
+	case <-time.After(stopTime): // A process that it left behind holds the other end.
 	}
 
 	if e, ok := errors.AsType[*core.Error](server.err); ok && e.Hint != "" {
@@ -65,7 +65,9 @@ func (c *Conn) Explain(text string) error {
 		mask = func(s string) string { return s }
 	}
 
-	if text = mask(text); c.stderr == nil {
+	text = mask(text)
+
+	if c.stderr == nil {
 		return errors.New(text)
 	}
 
@@ -78,7 +80,7 @@ func (c *Conn) Explain(text string) error {
 	return fmt.Errorf("%s (stderr: %s)", text, human.Shorten(line, maxQuoted))
 }
 
-// The rate at which stderr is read. A server that writes more has to wait, so endless output costs little.
+// These constants limit the rate at which stderr is read. A server that writes more has to wait, so endless output costs little.
 const (
 	paceBytes = 128 << 10
 	paceTime  = 100 * time.Millisecond

@@ -15,14 +15,14 @@ const methodHeadersSince = "2026-07-28"
 
 // argumentHeader says that an argument of a tool is also sent in a header.
 type argumentHeader struct {
-	path   []string // names of nested objects, and of the argument
-	header string   // without "Mcp-Param-"
+	path   []string // path holds the names of nested objects, and of the argument.
+	header string   // header has no "Mcp-Param-".
 }
 
 const (
 	maxHeaderTools = 5000
 	maxSchemaDepth = 16
-	maxSafeInteger = 1<<53 - 1 // larger numbers differ between languages
+	maxSafeInteger = 1<<53 - 1 // Languages disagree about numbers above maxSafeInteger.
 )
 
 // learnHeaders remembers which arguments the tools in a response need in headers.

@@ -24,20 +24,22 @@ func newest(canceled chan<- struct{}) http.Handler {
 		"where":  map[string]any{"type": "object", "properties": map[string]any{"n": map[string]any{"type": "integer", "x-mcp-header": "Number"}}},
 	}}
 	s.AddTool(&mcp.Tool{Name: "find", InputSchema: schema}, read)
-	s.AddTool(&mcp.Tool{Name: "wait", InputSchema: map[string]any{"type": "object"}}, func(ctx context.Context, _ *mcp.CallToolRequest) (*mcp.CallToolResult, error) {
-		select {
-		case <-ctx.Done():
-			close(canceled)
-		case <-time.After(10 * time.Second):
-		}
+	s.AddTool(&mcp.Tool{Name: "wait", InputSchema: map[string]any{"type": "object"}},
+		func(ctx context.Context, _ *mcp.CallToolRequest) (*mcp.CallToolResult, error) {
+			select {
+			case <-ctx.Done():
+				close(canceled)
+			case <-time.After(10 * time.Second):
+			}
 
-		return &mcp.CallToolResult{}, nil
-	})
+			return &mcp.CallToolResult{}, nil
+		})
 	s.AddResource(&mcp.Resource{Name: "r", URI: "notes://Grüße"}, func(_ context.Context, r *mcp.ReadResourceRequest) (*mcp.ReadResourceResult, error) {
 		return &mcp.ReadResourceResult{Contents: []*mcp.ResourceContents{{URI: r.Params.URI, Text: "hello"}}}, nil
 	})
 
-	return mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return s }, &mcp.StreamableHTTPOptions{Stateless: true, PropagateRequestCancellation: true})
+	return mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return s },
+		&mcp.StreamableHTTPOptions{Stateless: true, PropagateRequestCancellation: true})
 }
 
 // TestNewestProtocol: arguments and names with all letters arrive, and closing a stream cancels a call.

@@ -15,12 +15,12 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
-// Limits of Inspect: a server that lists more is cut off with an error.
+// These are the limits of Inspect: a server that lists more is cut off with an error.
 const (
 	maxListed     = 10_000
 	maxStderrTail = 16 << 10
 
-	maxOutputLines = 12 // of a server that does not answer, in the error
+	maxOutputLines = 12
 )
 
 // Report is what a server says of itself.
@@ -30,7 +30,7 @@ type Report struct {
 	Protocol     string            `json:"protocol"`
 	Instructions string            `json:"instructions,omitempty"`
 	Capabilities []core.Capability `json:"capabilities"`
-	Took         time.Duration     `json:"-"` // from start to the end of initialize
+	Took         time.Duration     `json:"-"`
 }
 
 // Inspect starts or reaches a server, lists its tools, resources (with templates) and prompts, and stops it. ctx limits
@@ -63,7 +63,7 @@ func Explore(ctx context.Context, s *Server, h *http.Client, client, version str
 	}
 
 	if err != nil {
-		conn.Stop() // tail is complete when the server has ended
+		conn.Stop() // Tail is complete when the server has ended.
 		return nil, noAnswerError(ctx, s, err, tail)
 	}
 
@@ -107,10 +107,10 @@ func (r *Report) list(ctx context.Context, s *mcp.ClientSession, has *mcp.Server
 
 	if has.Tools != nil {
 		err := appendCapabilities(r, tools(ctx, s), func(t *mcp.Tool) core.Capability {
-			schema, _ := json.Marshal(t.InputSchema) // it came as JSON
+			schema, _ := json.Marshal(t.InputSchema)
 			c := core.Capability{Type: core.Tool, Name: t.Name, Title: t.Title, Description: t.Description, Schema: schema}
 
-			if a := t.Annotations; a != nil && (a.ReadOnlyHint || a.DestructiveHint != nil && *a.DestructiveHint) {
+			if a := t.Annotations; a != nil && (a.ReadOnlyHint || (a.DestructiveHint != nil && *a.DestructiveHint)) {
 				c.Annotations = &core.Annotations{ReadOnly: a.ReadOnlyHint, Destructive: a.DestructiveHint != nil && *a.DestructiveHint}
 			}
 
@@ -144,7 +144,7 @@ func (r *Report) list(ctx context.Context, s *mcp.ClientSession, has *mcp.Server
 	return appendCapabilities(r, prompts(ctx, s), func(p *mcp.Prompt) core.Capability {
 		c := core.Capability{Type: core.Prompt, Name: p.Name, Title: p.Title, Description: p.Description}
 		if len(p.Arguments) > 0 {
-			c.Schema, _ = json.Marshal(p.Arguments) // plain strings and booleans
+			c.Schema, _ = json.Marshal(p.Arguments)
 		}
 
 		return c

@@ -23,7 +23,8 @@ func TestInspect(t *testing.T) {
 	defer sse.Close()
 
 	for name, s := range map[string]*transport.Server{
-		"local": self("mcp"), "prints beside the protocol": self("chatty"), "listens": listening(t), "streamable": {URL: web.URL}, "sse": {URL: sse.URL, Transport: "sse"},
+		"local": self("mcp"), "prints beside the protocol": self("chatty"),
+		"listens": listening(t), "streamable": {URL: web.URL}, "sse": {URL: sse.URL, Transport: "sse"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)

@@ -22,7 +22,8 @@ func TestCausesOfFailedStarts(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if _, _, _, err := run(t, &transport.Server{Command: filepath.Join(dir, "tasks"), Env: []string{"PATH=" + dir}}, ""); err == nil || !strings.Contains(err.Error(), want) {
+		if _, _, _, err := run(t, &transport.Server{Command: filepath.Join(dir, "tasks"), Env: []string{"PATH=" + dir}}, ""); err == nil ||
+			!strings.Contains(err.Error(), want) {
 			t.Errorf("%.30q: %v, want %s", content, err, want)
 		}
 	}

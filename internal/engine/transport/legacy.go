@@ -15,9 +15,9 @@ import (
 // sseStream is the single stream of a server with the transport of 2024-11-05.
 type sseStream struct {
 	body   io.Closer
-	target string        // URL for messages to the server
-	ended  chan error    // gets the reason when the stream ends
-	hello  chan struct{} // closed when the server answered a repeated initialize
+	target string        // target is the URL for messages to the server.
+	ended  chan error    // ended gets the reason when the stream ends.
+	hello  chan struct{} // hello is closed when the server answered a repeated initialize.
 }
 
 // runSSE uses the transport of 2024-11-05: all messages of the server arrive on one stream, whose first event has the
@@ -139,7 +139,7 @@ func (b *Bridge) openSSE(ctx context.Context, hello string) (*sseStream, error) 
 	return nil, err
 }
 
-// reopenTries is how often a broken stream is opened again, with pauses that double.
+// reopenTries says how often a broken stream is opened again, with pauses that double.
 const reopenTries = 6
 
 // reopenSSE opens a new stream and initializes the session like the host did, or returns nil.

@@ -46,7 +46,7 @@ func StartAndBridge(ctx context.Context, b *Bridge, errw *os.File) (int, error) 
 		stopped := ctx.Err() != nil
 		ended <- result{code, err, stopped}
 
-		cancel() // the bridge ends with the server
+		cancel() // The bridge ends with the server.
 	}()
 
 	for deadline := time.Now().Add(60 * time.Second); !listening(u); {
@@ -102,5 +102,5 @@ func listening(u *url.URL) bool {
 
 	_, err = c.Read(make([]byte, 1))
 
-	return err == nil || errors.Is(err, os.ErrDeadlineExceeded) // it waits for a request
+	return err == nil || errors.Is(err, os.ErrDeadlineExceeded)
 }

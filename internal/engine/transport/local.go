@@ -23,10 +23,10 @@ import (
 // process is a running server.
 type process interface {
 	forward(os.Signal)
-	wait() (int, error) // returns the exit code, or 128 plus the signal that ended the process
+	wait() (int, error)
 }
 
-// killTime is how long a server may take to exit after SIGTERM.
+// killTime says how long a server may take to exit after SIGTERM.
 const killTime = 3 * time.Second
 
 // Local starts a local server with the given files as stdin, stdout and stderr, and returns its exit code, or 128 plus
@@ -36,7 +36,7 @@ func Local(ctx context.Context, s *Server, in, out, errw *os.File) (int, error) 
 	signals := make(chan os.Signal, 16)
 
 	for _, sig := range forwarded {
-		if !signal.Ignored(sig) { // nohup ignores SIGHUP; catching it would undo that
+		if !signal.Ignored(sig) { // Nohup ignores SIGHUP; catching it would undo that.
 			signal.Notify(signals, sig)
 		}
 	}
@@ -65,7 +65,7 @@ func Local(ctx context.Context, s *Server, in, out, errw *os.File) (int, error) 
 		done <- end{code, err}
 	}()
 
-	var kill <-chan time.Time // set when ctx is done
+	var kill <-chan time.Time
 
 	for {
 		select {
@@ -98,7 +98,7 @@ func startProcess(s *Server, in, out, errw *os.File) (process, error) {
 		return startSandboxed(s, "", in, out, errw)
 	}
 
-	if s.Sandbox != nil && s.Sandbox.Root != "" { // the program is in the image
+	if s.Sandbox != nil && s.Sandbox.Root != "" { // The program is in the image.
 		return startSandboxed(s, s.Command, in, out, errw)
 	}
 

@@ -71,7 +71,9 @@ func TestLocalPassesBytesAndCodes(t *testing.T) {
 
 func TestLocalRefuses(t *testing.T) {
 	for _, tt := range []struct{ command, want, hint string }{
-		{"no-such-program-here", "no-such-program-here is not on your PATH", "install no-such-program-here, or see mcpm info NAME for another way to run this server"},
+		{
+			"no-such-program-here", "no-such-program-here is not on your PATH", "install no-such-program-here, or see mcpm info NAME for another way to run this server",
+		},
 	} {
 		_, _, _, err := run(t, &transport.Server{Command: tt.command}, "")
 
@@ -85,7 +87,7 @@ func TestLocalRefuses(t *testing.T) {
 // TestLocalForwardsSignals: a signal to mcpm reaches the server, and mcpm returns the server's exit code.
 func TestLocalForwardsSignals(t *testing.T) {
 	cmd, lines := start(t, "run")
-	<-lines // process ID of the server
+	<-lines
 
 	if err := cmd.Process.Signal(syscall.SIGUSR1); err != nil {
 		t.Fatal(err)
@@ -143,7 +145,7 @@ func start(t *testing.T, mode string) (*exec.Cmd, <-chan string) {
 	s := self(mode)
 	cmd := exec.Command(s.Command)
 	cmd.Env = s.Env
-	in, _ := pipe(t) // stays open, and is not a terminal
+	in, _ := pipe(t)
 	cmd.Stdin, cmd.Stderr = in, os.Stderr
 
 	out, err := cmd.StdoutPipe()
@@ -189,7 +191,7 @@ func TestLocalUnderNohup(t *testing.T) {
 	defer func() { _ = cmd.Process.Kill() }()
 
 	lines := bufio.NewScanner(out)
-	lines.Scan() // process ID of the server
+	lines.Scan()
 
 	for _, sig := range []syscall.Signal{syscall.SIGHUP, syscall.SIGUSR1} {
 		if err := cmd.Process.Signal(sig); err != nil {
@@ -197,7 +199,9 @@ func TestLocalUnderNohup(t *testing.T) {
 		}
 	}
 
-	if lines.Scan(); lines.Text() != "user defined signal 1" {
+	lines.Scan()
+
+	if lines.Text() != "user defined signal 1" {
 		t.Errorf("the server got %q", lines.Text())
 	}
 

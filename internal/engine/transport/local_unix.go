@@ -19,8 +19,8 @@ var forwarded = []os.Signal{
 // child is a running process.
 type child struct {
 	pid     int
-	group   bool   // it leads its own process group
-	release func() // called when the group has ended; nil if nothing watches it
+	group   bool
+	release func()
 }
 
 // start starts cmd in a new process group, so that signals also reach the processes that the server starts. At a
@@ -36,7 +36,7 @@ func start(cmd *exec.Cmd, in *os.File) (*child, error) {
 
 	c := &child{pid: cmd.Process.Pid, group: group}
 	if group {
-		c.release, _ = sandbox.KeepGroup(c.pid) // without it, only the server itself is ended if mcpm dies
+		c.release, _ = sandbox.KeepGroup(c.pid) // Without it, only the server itself is ended if mcpm dies.
 	}
 
 	return c, nil
@@ -53,7 +53,7 @@ func (c *child) forward(sig os.Signal) {
 		return
 	}
 
-	if s != syscall.SIGINT && s != syscall.SIGQUIT && s != syscall.SIGCONT { // the terminal sends these to the whole group
+	if s != syscall.SIGINT && s != syscall.SIGQUIT && s != syscall.SIGCONT { // The terminal sends these to the whole group.
 		_ = syscall.Kill(c.pid, s)
 	}
 }

@@ -48,7 +48,7 @@ func TestMain(m *testing.M) {
 		}
 
 		fmt.Fprintln(os.Stderr, "bye")
-	case "run", "run deaf": // a minimal mcpm run
+	case "run", "run deaf":
 		server := "wait"
 		if mode == "run deaf" {
 			server = "deaf"

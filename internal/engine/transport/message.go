@@ -46,7 +46,7 @@ func parseMessage(line []byte) (m message, ids []json.RawMessage) {
 		return message{}, ids
 	}
 
-	_ = json.Unmarshal(line, &m) // invalid JSON is forwarded, too, and the server reports the error
+	_ = json.Unmarshal(line, &m) // Invalid JSON is forwarded, too, and the server reports the error.
 	if m.IsRequest() {
 		ids = append(ids, m.ID)
 	}
@@ -58,7 +58,7 @@ func parseMessage(line []byte) (m message, ids []json.RawMessage) {
 func answeredIDs(line []byte) (ids []json.RawMessage) {
 	batch := make([]message, 1)
 	if trimmed := bytes.TrimLeft(line, " \t"); len(trimmed) > 0 && trimmed[0] == '[' {
-		_ = json.Unmarshal(line, &batch) // what cannot be read answers nothing
+		_ = json.Unmarshal(line, &batch) // What cannot be read answers nothing.
 	} else {
 		batch[0], _ = parseMessage(line)
 	}

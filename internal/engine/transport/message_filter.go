@@ -17,8 +17,8 @@ func Messages(out io.ReadCloser) io.ReadCloser {
 type messageFilter struct {
 	io.Closer
 	lines *bufio.Reader
-	kept  []byte // buffer of the last message
-	rest  []byte // its unread part
+	kept  []byte // kept is the buffer of the last message.
+	rest  []byte
 }
 
 func (m *messageFilter) Read(p []byte) (int, error) {

@@ -13,7 +13,7 @@ import (
 // systemMode runs the test binary as a program for tests on Unix.
 func systemMode(mode string) bool {
 	switch mode {
-	case "wait": // prints its process ID, then the signal that it receives
+	case "wait":
 		ch := make(chan os.Signal, 1)
 		signal.Notify(ch, syscall.SIGTERM, syscall.SIGUSR1)
 		fmt.Println(os.Getpid())

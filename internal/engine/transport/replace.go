@@ -13,7 +13,7 @@ import (
 // Replacer replaces the process of a local server without closing its streams. The files and programs of a sandbox are
 // fixed at its start, so more permissions need a new one.
 type Replacer struct {
-	mu      sync.Mutex // held during a replacement
+	mu      sync.Mutex // mu is held during a replacement.
 	files   [3]*os.File
 	current *spawned
 }
@@ -76,7 +76,7 @@ func (r *Replacer) Replace(next *Server) error {
 		<-r.current.ended
 	}
 
-	if _, err := r.files[1].WriteString("\n"); err != nil { // it may have stopped in the middle of a message
+	if _, err := r.files[1].WriteString("\n"); err != nil { // The server may have stopped in the middle of a message.
 		return err
 	}
 

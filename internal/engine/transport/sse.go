@@ -34,11 +34,11 @@ func readEvents(r io.Reader, fn func(event) error) error {
 	for first := true; ; first = false {
 		line, err := readLine(br)
 		if err != nil {
-			return err // ignore an incomplete event
+			return err
 		}
 
 		if first {
-			line = bytes.TrimPrefix(line, []byte("\xEF\xBB\xBF")) // event streams are always UTF-8
+			line = bytes.TrimPrefix(line, []byte("\xEF\xBB\xBF")) // Event streams are always UTF-8.
 		}
 
 		if len(line) == 0 {
@@ -90,7 +90,7 @@ func readLine(br *bufio.Reader) ([]byte, error) {
 		}
 
 		if err == nil && line == nil {
-			return bytes.TrimRight(part, "\r\n"), nil // valid until the next read
+			return bytes.TrimRight(part, "\r\n"), nil // The result is valid until the next read.
 		}
 
 		line = append(line, part...)

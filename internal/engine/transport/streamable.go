@@ -22,7 +22,7 @@ type mcpSession struct {
 	mu          sync.Mutex
 	id          string
 	version     string
-	initLine    []byte // the initialize request of the host, to repeat it if the server lost the session
+	initLine    []byte // initLine is the initialize request of the host, to repeat it if the server lost the session.
 	initID      string
 	initialized []byte
 	generation  int
@@ -148,7 +148,7 @@ func (b *Bridge) exchange(ctx context.Context, line []byte, m message, sent func
 
 	resp, generation, err := b.roundTrip(ctx, line, m, sent)
 
-	failed := err != nil && ctx.Err() == nil || err == nil && resp.StatusCode >= 500
+	failed := (err != nil && ctx.Err() == nil) || (err == nil && resp.StatusCode >= 500)
 	if b.breaker.record(failed) {
 		b.logOnce("%s failed %d times in a row; mcpm refuses calls for a while and then tries again", b.base.Host, maxFailures)
 	}
@@ -246,7 +246,8 @@ func (b *Bridge) receive(ctx context.Context, resp *http.Response, m message, id
 		data, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
 
 		text := b.statusError(resp)
-		if answer, _ := parseMessage(data); kind == "application/json" && len(answer.Error) > 0 && answer.IsResponse() && len(b.unanswered([]json.RawMessage{answer.ID})) > 0 {
+		if answer, _ := parseMessage(data); kind == "application/json" && len(answer.Error) > 0 &&
+			answer.IsResponse() && len(b.unanswered([]json.RawMessage{answer.ID})) > 0 {
 			b.write(data)
 		}
 
@@ -392,7 +393,7 @@ func (b *Bridge) listen(ctx context.Context) {
 	asked := make(chan struct{})
 	sent := sync.OnceFunc(func() { close(asked) })
 
-	defer func() { // keeps later messages of the host behind this request
+	defer func() { // Later messages of the application wait for this request.
 		select {
 		case <-asked:
 		case <-ctx.Done():
@@ -407,10 +408,10 @@ func (b *Bridge) listen(ctx context.Context) {
 		for try := 0; ctx.Err() == nil; try++ {
 			begun := time.Now()
 			status, _ := b.stream(ctx, at, sent)
-			sent() // if the request failed
+			sent()
 
 			if status >= 400 && status < 500 && status != http.StatusTooManyRequests {
-				return // 405: not supported; 404: the session ended, and the next request starts a new one
+				return // The status 405 means no support. After 404, the next request starts a new session.
 			}
 
 			if time.Since(begun) > 10*time.Second {
@@ -430,7 +431,7 @@ func (b *Bridge) restart(ctx context.Context, generation int) error {
 	defer s.mu.Unlock()
 
 	if s.generation != generation {
-		return nil // another request has already restarted it
+		return nil // Another request has already restarted it.
 	}
 
 	if s.initLine == nil {
@@ -482,7 +483,7 @@ func (b *Bridge) restart(ctx context.Context, generation int) error {
 	s.id = id
 	s.generation++
 
-	go b.listen(ctx) // takes the lock
+	go b.listen(ctx)
 
 	return nil
 }

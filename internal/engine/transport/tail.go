@@ -12,7 +12,7 @@ import (
 type tailWriter struct {
 	mu  sync.Mutex
 	buf []byte
-	cut bool // the beginning of buf is missing
+	cut bool // cut means that the beginning of buf is missing.
 }
 
 func (t *tailWriter) Write(p []byte) (int, error) {
@@ -38,13 +38,13 @@ func (t *tailWriter) errorFirst(n int) []string {
 	return errorFirst(linesOf(text), n)
 }
 
-// maxTrace is how many lines from the end an error may be to count as the reason for an exit.
+// maxTrace says how many lines from the end an error may be to count as the reason for an exit.
 const maxTrace = 40
 
 // cause returns the masked line that best explains why the program ended, or "".
 func (t *tailWriter) cause(mask func(string) string) string {
 	text, cut := t.text()
-	if cut { // the first line may begin in the middle of a secret
+	if cut { // The first line may begin in the middle of a secret.
 		_, text, _ = strings.Cut(text, "\n")
 	}
 

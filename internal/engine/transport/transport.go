@@ -13,19 +13,19 @@ import (
 
 // Server says how a server is started or reached: a Command for a local one, a URL for a remote one.
 type Server struct {
-	Name string // if set, errors of the connection to a remote server begin with it
+	Name string // If Name is set, it starts the errors about the connection to a remote server.
 
 	Command string
 	Args    []string
-	Env     []string // the complete environment, "KEY=value"
-	Dir     string   // working directory; "" for that of mcpm
-	Runtime string   // versions of Node.js that its package supports, or ""
+	Env     []string // Env holds the complete environment, "KEY=value".
+	Dir     string   // Dir is the working directory. It is "" for that of mcpm.
+	Runtime string   // Runtime has the versions of Node.js that the package supports, or is "".
 
-	Transport string // of a remote one: streamable-http or sse
+	Transport string
 	URL       string
-	Headers   map[string]string // may contain secrets; never logged
+	Headers   map[string]string // Headers may contain secrets, and are never logged.
 
-	AllowHTTP bool // allow plain http to other machines
+	AllowHTTP bool // AllowHTTP means to allow plain http to other machines.
 
 	// Paths that the sandbox mounts in addition to the granted ones: the files of the server, and its cache of compiled code.
 	Reads, Writes []string

@@ -18,7 +18,7 @@ import (
 type Input struct {
 	manifest.Input
 	Name    string
-	FromEnv bool // an environment variable with this name sets it
+	FromEnv bool // FromEnv means that an environment variable with this name sets it.
 }
 
 // Needed is like InputsOf, and adds values that are missing when an entry starts. Required ones come first.
@@ -27,7 +27,7 @@ func Needed(m *manifest.Manifest, spec manifest.ServerSpec, workspace, home stri
 
 	_, missing, err := manifest.Launch(m, spec, map[string]string{"workspace": workspace, "HOME": home, "bundle": "."})
 	if err != nil {
-		missing = nil // starting it reports the error
+		missing = nil
 	}
 
 	for _, x := range missing {
@@ -99,7 +99,7 @@ func InputsOf(m *manifest.Manifest, spec manifest.ServerSpec) []Input {
 
 	for _, name := range slices.Sorted(maps.Keys(c.inputs)) {
 		in := c.inputs[name]
-		in.Secret = in.Secret || m.Permissions != nil && slices.Contains(m.Permissions.Secrets, name) || soundsSecret(in)
+		in.Secret = in.Secret || (m.Permissions != nil && slices.Contains(m.Permissions.Secrets, name)) || soundsSecret(in)
 		out = append(out, in)
 	}
 
@@ -123,7 +123,7 @@ func inputOf(in model.Input) manifest.Input {
 // Check validates a value for the input. Errors do not contain secrets.
 func (in Input) Check(v string) error {
 	if IsReference(v) {
-		return nil // the secret is checked when the server starts
+		return nil // The secret is checked when the server starts.
 	}
 
 	return manifest.Rule{Type: in.Type, Choices: in.Choices, Secret: in.Secret}.Check(in.Name, v)
@@ -150,7 +150,7 @@ func (in Input) Path(v, dir, home string) (_ string, isPath bool) {
 type collector struct {
 	inputs  map[string]Input
 	local   bool
-	archive bool // an archive, whose settings have short names such as "path" or "username"
+	archive bool // archive marks an archive, whose settings have short names such as "path" or "username".
 }
 
 func (c *collector) add(name string, in manifest.Input, env bool) {
@@ -172,7 +172,7 @@ func (c *collector) add(name string, in manifest.Input, env bool) {
 	}
 	// Values for remote servers leave this machine, so they must be set with mcpm config, and environment variables do
 	// not count.
-	have.FromEnv = have.FromEnv || env && c.local
+	have.FromEnv = have.FromEnv || (env && c.local)
 	c.inputs[name] = have
 }
 
@@ -209,7 +209,7 @@ func (c *collector) argument(a *model.Argument) {
 	c.variables(a.Variables)
 
 	switch {
-	case a.Value != "" || a.Type == model.ArgumentTypeNamed && manifest.IsFlag(a):
+	case a.Value != "" || (a.Type == model.ArgumentTypeNamed && manifest.IsFlag(a)):
 	case a.Type == model.ArgumentTypeNamed:
 		c.add(strings.TrimLeft(a.Name, "-"), inputOf(a.Input), false)
 	default:

@@ -6,11 +6,11 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 )
 
-// Names under which mcpm config stores lists besides the values of inputs, whose names have no colon.
+// These are the names under which mcpm config stores lists besides the values of inputs, whose names have no colon.
 const (
-	Arguments = "run:args"  // arguments that follow those of the server
-	Tools     = "run:tools" // patterns of the tools that applications see
-	Refused   = "run:never" // permissions that the user does not want to be asked about again
+	Arguments = "run:args"  // Arguments stores the arguments that follow those of the server.
+	Tools     = "run:tools" // Tools stores the patterns of the tools that applications see.
+	Refused   = "run:never" // Refused stores the permissions that the user does not want to be asked about again.
 )
 
 // List returns a stored list.
@@ -20,12 +20,12 @@ func List(stored map[string]store.Value, name string) []string {
 
 // ListOf is the inverse of TextOf. It returns nil for "".
 func ListOf(text string) (out []string) {
-	_ = json.Unmarshal([]byte(text), &out) // only mcpm writes it
+	_ = json.Unmarshal([]byte(text), &out)
 	return out
 }
 
 // TextOf returns a list as it is stored.
 func TextOf(list []string) string {
-	text, _ := json.Marshal(list) // texts always marshal
+	text, _ := json.Marshal(list)
 	return string(text)
 }

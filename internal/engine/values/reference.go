@@ -14,7 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
-// unlockTime is how long the user may take to unlock a password manager.
+// unlockTime says how long the user may take to unlock a password manager.
 const unlockTime = time.Minute
 
 // lookup returns the command that prints the secret to which a value refers, or nil for other values.

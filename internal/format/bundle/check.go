@@ -14,18 +14,18 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
-// Limits for the files in the root directory that Check returns.
+// These are the limits for the files in the root directory that Check returns.
 const (
-	MaxManifest = 1 << 20 // bytes of mcp.json; larger files are rejected
+	MaxManifest = 1 << 20 // MaxManifest limits the bytes of mcp.json; larger files are rejected.
 )
 
 // Info is the result of Check.
 type Info struct {
-	core.Bundle         // digest, integrity, packed size and number of files
-	Unpacked    int64   // total size of the files
-	Manifest    []byte  // mcp.json in the root directory, or nil
-	Readme      []byte  // readme in the root directory, at most core.MaxReadme bytes; untrusted
-	Entries     []Entry // all files in the order of the archive
+	core.Bundle
+	Unpacked int64   // Unpacked is the total size of the files.
+	Manifest []byte  // Manifest is the mcp.json in the root directory, or nil.
+	Readme   []byte  // Readme is the readme in the root directory, at most core.MaxReadme bytes; untrusted.
+	Entries  []Entry // Entries holds the all files in the order of the archive.
 }
 
 // Entry is a file in an archive.
@@ -115,7 +115,9 @@ func (w *walker) broken(err error) error {
 }
 
 func (w *walker) entry(h *tar.Header, body io.Reader) error {
-	if w.entries++; w.entries > w.limits.Files {
+	w.entries++
+
+	if w.entries > w.limits.Files {
 		return core.Errorf(core.TooLarge, "the archive has more than %d entries", w.limits.Files)
 	}
 
@@ -176,7 +178,7 @@ func (w *walker) entry(h *tar.Header, body io.Reader) error {
 func (w *walker) body(e Entry, body io.Reader) error {
 	var kept *[]byte
 
-	limit := int64(4 * core.MaxReadme) // in UTF-32
+	limit := int64(4 * core.MaxReadme)
 
 	switch {
 	case e.Path == "mcp.json":
@@ -207,7 +209,7 @@ func (w *walker) body(e Entry, body io.Reader) error {
 		return w.broken(err)
 	}
 
-	*kept = head // mcp.json is identified by its digest; its parser checks the encoding
+	*kept = head
 	if e.Path != "mcp.json" {
 		*kept = Readme(head)
 	}
@@ -218,7 +220,7 @@ func (w *walker) body(e Entry, body io.Reader) error {
 // Readme returns what a hub keeps of a readme file, as UTF-8. Bytes of other encodings show as U+FFFD.
 func Readme(file []byte) []byte {
 	text := bytes.ToValidUTF8(input.Decoded(file), []byte("\ufffd"))
-	return bytes.ToValidUTF8(text[:min(len(text), core.MaxReadme)], nil) // Version.ShownReadme tells readers
+	return bytes.ToValidUTF8(text[:min(len(text), core.MaxReadme)], nil)
 }
 
 // betterReadme reports whether name is a readme in the root directory with higher priority than the previous one.

@@ -37,7 +37,9 @@ func targz(t testing.TB, entries ...entry) []byte {
 	tw := tar.NewWriter(gz)
 
 	for _, e := range entries {
-		if e.Size = int64(len(e.body)); e.Typeflag == 0 {
+		e.Size = int64(len(e.body))
+
+		if e.Typeflag == 0 {
 			e.Typeflag = tar.TypeReg
 		}
 
@@ -90,7 +92,8 @@ func TestCheck(t *testing.T) {
 		t.Errorf("manifest %q, readme %q", info.Manifest, info.Readme)
 	}
 
-	if info.Files != 6 || info.Unpacked != 5+7+5+1+2+12 || info.Size != int64(len(data)) || info.Digest != digest.SHA256(data) || info.Integrity != digest.SRI512(data) {
+	if info.Files != 6 || info.Unpacked != 5+7+5+1+2+12 || info.Size != int64(len(data)) ||
+		info.Digest != digest.SHA256(data) || info.Integrity != digest.SRI512(data) {
 		t.Errorf("%+v", info)
 	}
 }
@@ -127,7 +130,9 @@ func badArchives(t testing.TB) []struct {
 		{"dot at the end", `the path "a./b" has a name that ends in a dot or a space, which Windows cannot store`, targz(t, file("a./b", "")), core.Invalid},
 		{"control", `the path "a\nb" has a control character`, targz(t, file("a\nb", "")), core.Invalid},
 		{"right to left", `the path "a\u202etxt.exe" has a control character`, targz(t, file("a\u202etxt.exe", "")), core.Invalid},
-		{"long name", "the path \"" + strings.Repeat("x", 120) + "...\" has a name longer than 255 bytes", targz(t, file(strings.Repeat("x", 300), "")), core.Invalid},
+		{
+			"long name", "the path \"" + strings.Repeat("x", 120) + "...\" has a name longer than 255 bytes", targz(t, file(strings.Repeat("x", 300), "")), core.Invalid,
+		},
 		{"long path", "the path \"" + strings.Repeat("x/", 60) + "...\" is longer than 1024 bytes", targz(t, file(strings.Repeat("x/", 600)+"y", "")), core.Invalid},
 		{"symbolic link", `"a" is a link to "/etc/passwd"; bundles cannot contain links`, targz(t, typed(tar.TypeSymlink, "a", "/etc/passwd")), core.Invalid},
 		{"hard link", `"a" is a link to "b"; bundles cannot contain links`, targz(t, file("b", ""), typed(tar.TypeLink, "a", "b")), core.Invalid},
@@ -143,7 +148,10 @@ func badArchives(t testing.TB) []struct {
 		{"bytes after the tar", "there is extra data after the end of the archive", gzipped(t, append(gunzip(t, good), "evil"...)), core.Invalid},
 		{"bytes after the gzip", "there is extra data after the end of the compressed data", append(bytes.Clone(good), "evil"...), core.Invalid},
 		{"a second gzip member", "there is extra data after the end of the compressed data", append(bytes.Clone(good), good...), core.Invalid},
-		{"too many entries", "the archive has more than 5 entries", targz(t, file("1", ""), file("2", ""), file("3", ""), file("4", ""), file("5", ""), file("6", "")), core.TooLarge},
+		{
+			"too many entries", "the archive has more than 5 entries",
+			targz(t, file("1", ""), file("2", ""), file("3", ""), file("4", ""), file("5", ""), file("6", "")), core.TooLarge,
+		},
 		{"too much inside", "the files in the archive have more than 4194304 bytes in total", targz(t, file("1", strings.Repeat("ab", 2<<20)+"c")), core.TooLarge},
 		{"bomb", "the archive unpacks to more than 200 times its size", targz(t, file("1", strings.Repeat("\x00", 4<<20))), core.TooLarge},
 		{"bomb in the padding", "the archive unpacks to more than 200 times its size", gzipped(t, make([]byte, 3<<20)), core.TooLarge},

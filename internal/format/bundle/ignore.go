@@ -18,9 +18,9 @@ import (
 
 // Limits of an ignore file. The longest templates have a few hundred patterns.
 const (
-	maxIgnoreFile = 1 << 20 // bytes
+	maxIgnoreFile = 1 << 20 // maxIgnoreFile is in bytes.
 	maxPatterns   = 5000
-	maxPattern    = 4096 // bytes
+	maxPattern    = 4096 // maxPattern is in bytes.
 )
 
 // ignoreFiles are read in each directory in this order. .mcpmignore has priority, so that "!dist/" includes what
@@ -29,15 +29,15 @@ var ignoreFiles = []string{".gitignore", ".mcpmignore"}
 
 // rule is a line of an ignore file, as in git.
 type rule struct {
-	re      *regexp.Regexp // matched against the path relative to the file's directory
+	re      *regexp.Regexp // re is matched against the path relative to the file's directory.
 	negate  bool
 	dirOnly bool
-	sources bool // from a .gitignore, which does not apply to files of installed packages
+	sources bool // sources marks the rules of a .gitignore, which do not apply to the files of installed packages.
 }
 
 // ruleSet has the rules of one directory.
 type ruleSet struct {
-	base  string // "" for the root, or a path with a trailing slash
+	base  string // base is "" for the root, or a path with a trailing slash.
 	rules []rule
 }
 
@@ -56,7 +56,7 @@ func alwaysOut(name string) bool {
 func ignored(sets []ruleSet, name string, dir, started bool) bool {
 	out := false
 
-	installed := inPackages(name) || started && !strings.Contains(name, "node_modules")
+	installed := inPackages(name) || (started && !strings.Contains(name, "node_modules"))
 	for _, set := range sets {
 		rel := norm.NFC.String(strings.TrimPrefix(name, set.base))
 		for _, r := range set.rules {
@@ -128,7 +128,7 @@ func readIgnoreFile(fsys fs.FS, file string) (string, error) {
 
 	text, err := input.Text(data)
 	if err != nil && bytes.IndexByte(data, 0) < 0 {
-		text, err = input.Text(commentRE().ReplaceAll(data, nil)) // the encoding of comments does not matter
+		text, err = input.Text(commentRE().ReplaceAll(data, nil)) // The encoding of comments does not matter.
 	}
 
 	if err != nil {
@@ -142,7 +142,7 @@ var commentRE = lazily(`(?m)^[ \t]*#[^\r\n]*`)
 
 // parseRules parses the lines of an ignore file, with any line endings.
 func parseRules(text string) ([]rule, error) {
-	text = strings.ReplaceAll(text, "\ufeff", "") // from concatenated files
+	text = strings.ReplaceAll(text, "\ufeff", "")
 	text = strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\r", "\n")
 
 	var rules []rule
@@ -157,7 +157,7 @@ func parseRules(text string) ([]rule, error) {
 		}
 
 		patterns := []string{line}
-		if before, _, found := strings.Cut(line, " #"); found { // git does not support these comments, but they are common
+		if before, _, found := strings.Cut(line, " #"); found { // Git does not support these comments, but they are common.
 			patterns = append(patterns, trimSpace(before))
 		}
 
@@ -254,7 +254,7 @@ func slashes(pattern string) string {
 }
 
 func isAlphanumeric(c byte) bool {
-	return c >= '0' && c <= '9' || c >= 'A' && c <= 'Z' || c >= 'a' && c <= 'z'
+	return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z')
 }
 
 // globToRegexp converts a gitignore pattern: * and ? do not match slashes, ** does.
@@ -302,7 +302,7 @@ func classToRegexp(glob string) (expr string, size int) {
 
 	i := 1
 	if strings.HasPrefix(glob[i:], "!") || strings.HasPrefix(glob[i:], "^") {
-		b.WriteString("^/") // no class matches a slash
+		b.WriteString("^/") // No class matches a slash.
 
 		i++
 	}
@@ -325,7 +325,7 @@ func classToRegexp(glob string) (expr string, size int) {
 
 		r, n := utf8.DecodeRuneInString(glob[i:])
 		if r == '-' && !first && i+1 < len(glob) && glob[i+1] != ']' {
-			b.WriteByte('-') // of a range
+			b.WriteByte('-')
 		} else {
 			fmt.Fprintf(&b, `\x{%x}`, r)
 		}

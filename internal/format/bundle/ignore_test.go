@@ -141,6 +141,6 @@ func FuzzIgnoreFile(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		root := t.TempDir()
 		write(t, root, map[string]string{".mcpmignore": text, "a/b/c.txt": "x"})
-		_, _ = bundle.Pack(root, bundle.Options{}) // it may refuse, but not crash
+		_, _ = bundle.Pack(root, bundle.Options{})
 	})
 }

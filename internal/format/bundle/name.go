@@ -16,10 +16,10 @@ import (
 
 // Limits are the limits of an archive. The zero value means DefaultLimits.
 type Limits struct {
-	Files    int   // entries
-	Unpacked int64 // total size of the files
-	Packed   int64 // size of the archive
-	Ratio    int64 // maximum compression ratio after the first MiB
+	Files    int   // Files counts entries.
+	Unpacked int64 // Unpacked is the total size of the files.
+	Packed   int64 // Packed is the size of the archive.
+	Ratio    int64 // Ratio is the maximum compression ratio after the first MiB.
 }
 
 // DefaultLimits are the limits for publishing to a hub.
@@ -34,8 +34,8 @@ func (l Limits) orDefault() Limits {
 }
 
 const (
-	maxPath    = 1024 // bytes of a path
-	maxSegment = 255  // bytes of one name in it
+	maxPath    = 1024 // maxPath limits the bytes of a path.
+	maxSegment = 255  // maxSegment limits the bytes of one name in it.
 )
 
 // checkName rejects paths that are unsafe or not portable: they must be relative, clean, printable UTF-8, and valid on
@@ -59,7 +59,7 @@ func checkName(name string) error {
 	}
 
 	for _, r := range name {
-		if unicode.IsControl(r) || unicode.Is(unicode.Cf, r) && r != '\u200d' {
+		if unicode.IsControl(r) || (unicode.Is(unicode.Cf, r) && r != '\u200d') {
 			return bad("has a control character")
 		}
 	}
@@ -97,7 +97,7 @@ func reserved(seg string) bool {
 	}
 
 	for _, p := range []string{"COM", "LPT"} {
-		if d, ok := strings.CutPrefix(base, p); ok && (len(d) == 1 && d >= "0" && d <= "9" || d == "¹" || d == "²" || d == "³") {
+		if d, ok := strings.CutPrefix(base, p); ok && ((len(d) == 1 && d >= "0" && d <= "9") || d == "¹" || d == "²" || d == "³") {
 			return true
 		}
 	}
@@ -107,9 +107,9 @@ func reserved(seg string) bool {
 
 // tree stores the names so far, to reject names that are equal on some file systems.
 type tree struct {
-	files map[string]string // folded path to the original name
-	dirs  map[string]string // each directory with all its parents
-	most  int               // directories; a path can have hundreds
+	files map[string]string
+	dirs  map[string]string // dirs holds each directory with all its parents.
+	most  int
 }
 
 func newTree(most int) *tree {

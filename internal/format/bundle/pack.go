@@ -20,18 +20,18 @@ import (
 
 // File is a file to add to a bundle.
 type File struct {
-	Path string      // slash-separated, relative to the root
-	Size int64       // bytes
-	Mode fs.FileMode // 0644, or 0755 if it is executable
+	Path string      // Path is slash-separated, relative to the root.
+	Size int64       // Size is in bytes.
+	Mode fs.FileMode // Mode is 0644, or 0755 if it is executable.
 
-	Content []byte // replaces the file's content, with Size bytes; nil for the file itself
+	Content []byte // Content replaces the file's content, with Size bytes. It is nil for the file itself.
 }
 
 // Options are the options of Pack. The zero value uses the default limits.
 type Options struct {
 	Limits Limits
-	Start  []string // files that the server starts; .gitignore excludes neither them nor the directories above them
-	Only   []string // if not nil, all other files are left out
+	Start  []string // Start holds the files that the server starts; .gitignore excludes neither them nor the directories above them.
+	Only   []string // If Only is not nil, all other files are left out.
 }
 
 // Pack lists the files for a bundle of the directory root, sorted by path. It excludes files ignored by .gitignore and
@@ -89,7 +89,7 @@ func (p *packer) dir(dir string, sets []ruleSet) error {
 			continue
 		}
 
-		if alwaysOut(e.Name()) || ignored(sets, name, e.IsDir(), leadsTo(name, p.start)) || e.IsDir() && p.pythonOwns(name) {
+		if alwaysOut(e.Name()) || ignored(sets, name, e.IsDir(), leadsTo(name, p.start)) || (e.IsDir() && p.pythonOwns(name)) {
 			continue
 		}
 
@@ -128,7 +128,7 @@ func (p *packer) pythonOwns(dir string) bool {
 func (p *packer) file(name string, e fs.DirEntry) error {
 	link := e.Type()&fs.ModeSymlink != 0
 
-	info, err := p.root.Stat(name) // follows links, and fails for those that leave the root
+	info, err := p.root.Stat(name) // Stat follows links, and fails for links that leave the root.
 	switch {
 	case err != nil && link:
 		return core.Errorf(core.Invalid, "the link %s is broken or points outside the directory", show(name)).
@@ -292,7 +292,7 @@ func writeFile(tw *tar.Writer, root *os.Root, prefix string, f File) error {
 	}
 
 	n, err := io.Copy(tw, src)
-	if errors.Is(err, tar.ErrWriteTooLong) || err == nil && n != f.Size {
+	if errors.Is(err, tar.ErrWriteTooLong) || (err == nil && n != f.Size) {
 		return core.Errorf(core.Conflict, "%s changed while mcpm was reading it", show(f.Path)).WithHint("try again")
 	}
 

@@ -18,19 +18,19 @@ import (
 
 // Secret is a possible credential in a file.
 type Secret struct {
-	File     string // path relative to the root
-	Line     int    // from 1; 0 if the whole file is the secret
+	File     string // File is the path relative to the root.
+	Line     int    // Line starts at 1. It is 0 if the whole file is the secret.
 	Rule     string // "github-token", "private-key" ...
-	Redacted string // first characters and the length
+	Redacted string // Redacted has the first characters and the length.
 }
 
 type secretRule struct {
 	name string
-	hint string // a text that all matches contain; other lines are skipped
+	hint string // hint is a text that all matches contain; other lines are skipped.
 	re   func() *regexp.Regexp
 }
 
-// lazily compiles a pattern at its first use, since most runs of mcpm do not need it
+// lazily compiles a pattern at its first use, since most runs of mcpm do not need it.
 func lazily(pattern string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
 }
@@ -93,7 +93,7 @@ func FindSecrets(root string, files []File) ([]Secret, error) {
 		}
 
 		more, err := scan(f.Path, src)
-		_ = src.Close() // opened for reading only
+		_ = src.Close()
 
 		if err != nil {
 			return nil, err
@@ -125,7 +125,7 @@ func scan(name string, r io.Reader) ([]Secret, error) {
 		switch {
 		case err == nil:
 			n++
-		case errors.Is(err, bufio.ErrBufferFull): // the rest of a very long line
+		case errors.Is(err, bufio.ErrBufferFull):
 		case errors.Is(err, io.EOF):
 			return found, nil
 		default:

@@ -39,7 +39,7 @@ func Unpack(r io.Reader, dir string, limits Limits) (Info, error) {
 	}
 
 	if err != nil {
-		_ = os.RemoveAll(tmp) // return the first error
+		_ = os.RemoveAll(tmp) // The first error is the important one.
 
 		if _, there := os.Lstat(dir); there == nil && core.KindOf(err) == "" {
 			return Info{}, core.Errorf(core.Exists, "the directory %s already exists", show(dir)).WithCause(err)
@@ -73,7 +73,7 @@ func unpackTo(r io.Reader, tmp string, limits Limits) (Info, error) {
 	})
 
 	if disk != nil {
-		return Info{}, disk // a full disk does not mean that the archive is damaged
+		return Info{}, disk // A full disk does not mean that the archive is damaged.
 	}
 
 	return info, err
@@ -114,7 +114,7 @@ func writeEntry(root *os.Root, e Entry, body io.Reader) error {
 
 	_, err = io.Copy(f, body)
 	if err == nil {
-		err = f.Chmod(perm) // ignore the umask
+		err = f.Chmod(perm) // Ignore the umask.
 	}
 
 	if closing := f.Close(); err == nil {

@@ -154,7 +154,7 @@ func (z *Zip) Read(name string, limit int64) ([]byte, error) {
 // Unpack extracts all files to dir, which must be empty. exec lists files that become executable in any case. After an
 // error, files may remain. It fails like Read.
 func (z *Zip) Unpack(dir string, exec ...string) error {
-	root, err := os.OpenRoot(dir) // names are already validated; this is an additional protection
+	root, err := os.OpenRoot(dir) // Names are already validated; this is an additional protection.
 	if err != nil {
 		return err
 	}

@@ -50,7 +50,8 @@ func zipOf(t testing.TB, entries ...zipped) []byte {
 }
 
 func TestZip(t *testing.T) {
-	raw := zipOf(t, zipped{"manifest.json", 0o644, "{}"}, zipped{"bin/", fs.ModeDir | 0o755, ""}, zipped{"bin/server", 0o644, "program"}, zipped{"bin/tool", 0o755, "tool"})
+	raw := zipOf(t, zipped{"manifest.json", 0o644, "{}"}, zipped{"bin/", fs.ModeDir | 0o755, ""},
+		zipped{"bin/server", 0o644, "program"}, zipped{"bin/tool", 0o755, "tool"})
 	raw = append(raw, "MCPB_SIG_V1 what a signature adds"...)
 
 	z, err := bundle.OpenZip(bytes.NewReader(raw), int64(len(raw)), bundle.ArchiveLimits)
@@ -125,7 +126,7 @@ func TestZipRefuses(t *testing.T) {
 func TestZipLiesAboutSize(t *testing.T) {
 	raw := zipOf(t, zipped{"a", 0o644, strings.Repeat("x", 1000)})
 	at := bytes.Index(raw, []byte("PK\x01\x02"))
-	raw[at+24], raw[at+25] = 10, 0 // uncompressed size
+	raw[at+24], raw[at+25] = 10, 0
 
 	z, err := bundle.OpenZip(bytes.NewReader(raw), int64(len(raw)), bundle.ArchiveLimits)
 	if err != nil {

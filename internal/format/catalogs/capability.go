@@ -15,7 +15,7 @@ type rawTool struct {
 	Name        string
 	Title       string
 	Description string
-	Schema      any // the JSON schema of its input, or nil
+	Schema      any // Schema is the JSON schema of its input, or nil.
 }
 
 // tools converts tools to capabilities. It skips invalid ones with a warning.

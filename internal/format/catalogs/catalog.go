@@ -16,7 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
-// Catalog formats.
+// These are the catalog formats.
 const (
 	FormatAuto     = "auto"
 	FormatOfficial = "official"
@@ -115,10 +115,10 @@ func readDir(path, format string) ([]Entry, error) {
 
 // catalogFile reports whether a file of a directory may contain entries.
 func catalogFile(p, format string) bool {
-	name := strings.ToLower(filepath.Base(p)) // Windows does not distinguish case
+	name := strings.ToLower(filepath.Base(p)) // Windows does not distinguish case.
 	switch filepath.Ext(name) {
 	case ".yaml", ".yml":
-		return format == FormatAuto || format == FormatDocker && strings.TrimSuffix(name, filepath.Ext(name)) == "server"
+		return format == FormatAuto || (format == FormatDocker && strings.TrimSuffix(name, filepath.Ext(name)) == "server")
 	case ".json":
 		return format != FormatDocker && !besideServer(p)
 	}
@@ -264,7 +264,8 @@ func looksOfficial(doc map[string]json.RawMessage) bool {
 
 	var name string
 
-	return json.Unmarshal(doc["name"], &name) == nil && strings.Contains(name, "/") && (doc["version_detail"] != nil || doc["version"] != nil && doc["description"] != nil)
+	return json.Unmarshal(doc["name"], &name) == nil && strings.Contains(name, "/") &&
+		(doc["version_detail"] != nil || (doc["version"] != nil && doc["description"] != nil))
 }
 
 func splitList(data []byte, format string) ([]item, string, error) {

@@ -75,7 +75,7 @@ func sound(t *testing.T, e catalogs.Entry) {
 		t.Errorf("%s: names or versions differ: %s %s, %s %s", e.Source, sj.Name, e.Server.Name, sj.Version, v.Version)
 	}
 
-	if len([]rune(sj.Description)) > 100 && v.FullText == "" || v.FullText != "" && v.FullText != e.Server.Description {
+	if (len([]rune(sj.Description)) > 100 && v.FullText == "") || (v.FullText != "" && v.FullText != e.Server.Description) {
 		t.Errorf("%s: the description is lost: %q", e.Source, sj.Description)
 	}
 
@@ -133,15 +133,18 @@ func TestRealCatalogs(t *testing.T) {
 		t.Errorf("entries lost or made up:\n%s", d)
 	}
 
-	t.Logf("%d entries, %d refused, %d with warnings", len(entries), refused[catalogs.OriginDocker]+refused[catalogs.OriginMCPM]+refused[catalogs.OriginOfficial]+refused[catalogs.OriginToolHive], warned)
+	t.Logf("%d entries, %d refused, %d with warnings", len(entries),
+		refused[catalogs.OriginDocker]+refused[catalogs.OriginMCPM]+refused[catalogs.OriginOfficial]+refused[catalogs.OriginToolHive], warned)
 
-	if !reflect.DeepEqual(entries, read(t, dir, "auto")) { // cmp.Diff takes seconds for this much text
+	if !reflect.DeepEqual(entries, read(t, dir, "auto")) { // cmp.Diff takes seconds for this much text.
 		t.Error("reading twice gives other entries")
 	}
 }
 
 func originOf(path string) string {
-	for part, origin := range map[string]string{"mcpm-sh": catalogs.OriginMCPM, "docker": catalogs.OriginDocker, "official-v0": catalogs.OriginOfficial, "toolhive": catalogs.OriginToolHive} {
+	for part, origin := range map[string]string{
+		"mcpm-sh": catalogs.OriginMCPM, "docker": catalogs.OriginDocker, "official-v0": catalogs.OriginOfficial, "toolhive": catalogs.OriginToolHive,
+	} {
 		if strings.Contains(filepath.ToSlash(path), "/"+part+"/") {
 			return origin
 		}

@@ -38,7 +38,7 @@ func onlyMarks(text string) bool {
 
 	left := attributeMark.ReplaceAllString(core.WithoutMarkup(text), " ")
 	if left == text || strings.ContainsFunc(left, func(r rune) bool { return r > unicode.MaxLatin1 && unicode.IsLetter(r) }) {
-		return false // some languages have no spaces between words
+		return false // Some languages have no spaces between words.
 	}
 
 	words := 0

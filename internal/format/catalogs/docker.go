@@ -26,7 +26,7 @@ import (
 type dockerEntry struct {
 	Name  string `json:"name"`
 	Image string `json:"image"`
-	Type  string `json:"type"` // server, remote, poci
+	Type  string `json:"type"` // Type is one of server, remote, poci.
 	Meta  struct {
 		Category string   `json:"category"`
 		Tags     []string `json:"tags"`
@@ -70,7 +70,7 @@ type dockerSecret struct {
 	Env         string `json:"env"`
 	Example     any    `json:"example"`
 	Description string `json:"description"`
-	Required    *bool  `json:"required"` // true if absent
+	Required    *bool  `json:"required"` // Required is true if absent.
 }
 
 type dockerVariable struct {
@@ -105,7 +105,7 @@ func readDocker(source string, data []byte) Entry {
 	var in dockerEntry
 	e.decode(node, &in)
 
-	if in.Name == "" || in.About.Title == "" && in.Type == "" {
+	if in.Name == "" || (in.About.Title == "" && in.Type == "") {
 		e.refuse("not an entry of the Docker catalog: name, type or about is missing")
 		return e
 	}
@@ -155,7 +155,9 @@ func readDocker(source string, data []byte) Entry {
 	caps := &manifest.Capabilities{Tools: e.tools(dockerToolList(tools))}
 	attach(m, caps)
 
-	if e.fill(name, OriginDocker, m, nil, nil); e.Refused != "" {
+	e.fill(name, OriginDocker, m, nil, nil)
+
+	if e.Refused != "" {
 		return e
 	}
 
@@ -467,7 +469,7 @@ func (e *Entry) template(in *dockerEntry, s string) string {
 
 		for _, filter := range strings.Split(parts[2], "|") {
 			if strings.TrimSpace(filter) == "volume" {
-				return "${" + name + "}:${" + name + "}" // mount the path at the same place
+				return "${" + name + "}:${" + name + "}" // Mount the path at the same place.
 			}
 		}
 

@@ -19,7 +19,7 @@ import (
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
 )
 
-// Origins of imported servers.
+// These are the origins of imported servers.
 const (
 	OriginOfficial = "official"
 	OriginMCPM     = "mcpm.sh"
@@ -31,12 +31,12 @@ const (
 // Entry is one server version of a catalog. Either Refused has the reason why it was not imported, or Server and
 // Version are set. IDs, creation time and unknown publication times are empty.
 type Entry struct {
-	Source   string // file and position: "servers.json[12]"
-	Name     string // name in the catalog
+	Source   string // Source is the file and position: "servers.json[12]".
+	Name     string // Name is the name in the catalog.
 	Server   *core.Server
 	Version  *core.Version
-	Warnings []string // changed or skipped values, and problems
-	Refused  string   // reason why it was not imported; empty if it was
+	Warnings []string // Warnings holds the changed or skipped values, and problems.
+	Refused  string   // Refused is the reason why it was not imported. It is empty if it was.
 
 	// Original is set if the list is from a hub that has more of this version than its server.json: the mcp.json, and
 	// the bundle with the digest Bundle unless that is empty. See Mirror.Original.
@@ -134,7 +134,9 @@ func (e *Entry) status(status, message string, published, updated, changed time.
 		return
 	}
 
-	if v.State = state; state != core.Published {
+	v.State = state
+
+	if state != core.Published {
 		v.Message = human.Fit(message, 500, "…")
 	}
 }

@@ -86,7 +86,7 @@ func TestReadCatalogFormats(t *testing.T) {
 	tests := []struct {
 		path, format string
 		entries      int
-		refused      string // first entry only
+		refused      string
 	}{
 		{"official/list.json", "official", 5, ""},
 		{"official/list.json", "", 5, ""},
@@ -196,14 +196,17 @@ func TestOtherTypes(t *testing.T) {
 		"_meta": {"io.modelcontextprotocol.registry/publisher-provided": {"io.github.stacklok": {"acme/notes:1": {"tags": "notes", "tools": ["add"],
 			"permissions": {"network": {"outbound": {"insecure_allow_all": "false", "allow_host": "acme.example", "allow_port": PORT}}}}}}}}]}}`
 
-	for port, want := range map[string]string{`[443]`: "acme.example:443", `["443"]`: "acme.example:443", `[443.0]`: "acme.example:443", `443`: "acme.example:443", `["https"]`: ""} {
+	for port, want := range map[string]string{
+		`[443]`: "acme.example:443", `["443"]`: "acme.example:443", `[443.0]`: "acme.example:443", `443`: "acme.example:443", `["https"]`: "",
+	} {
 		e := read(t, write(t, "list.json", strings.ReplaceAll(toolhive, "PORT", port)), "auto")[0]
 		if e.Refused != "" || len(e.Version.Capabilities) != 1 || !strings.Contains(string(e.Version.Manifest), want) || (want == "") != (len(e.Warnings) > 0) {
 			t.Errorf("%s: refused %q, warnings %q, %s", port, e.Refused, e.Warnings, e.Version.Manifest)
 		}
 	}
 
-	e := read(t, write(t, "server.yaml", "name: notes\ntype: server\nimage: acme/notes:1\nabout:\n  title: 2048\nconfig:\n  secrets:\n    - name: key\n      env: KEY\n      required: \"no\"\n"), "auto")[0]
+	e := read(t, write(t, "server.yaml",
+		"name: notes\ntype: server\nimage: acme/notes:1\nabout:\n  title: 2048\nconfig:\n  secrets:\n    - name: key\n      env: KEY\n      required: \"no\"\n"), "auto")[0]
 	if e.Refused != "" || !strings.Contains(string(e.Version.Manifest), `"title":"2048"`) || strings.Contains(string(e.Version.Manifest), `"required":true`) {
 		t.Errorf("refused %q, warnings %q, %s", e.Refused, e.Warnings, e.Version.Manifest)
 	}

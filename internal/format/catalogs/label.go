@@ -18,7 +18,7 @@ type toolkitEntry struct {
 	Name           string           `json:"name"`
 	Title          string           `json:"title"`
 	Description    string           `json:"description"`
-	Type           string           `json:"type"` // server, remote, poci
+	Type           string           `json:"type"` // Type is one of server, remote, poci.
 	Secrets        []dockerSecret   `json:"secrets"`
 	Env            []dockerVariable `json:"env"`
 	Command        []string         `json:"command"`
@@ -106,7 +106,7 @@ func FromLabels(image string, labels map[string]string) (*manifest.Manifest, []s
 
 	tools := e.tools(dockerToolList(in.Tools))
 	for i := range tools {
-		tools[i].Type = "" // implied by the list in mcp.json
+		tools[i].Type = ""
 	}
 
 	attach(m, &manifest.Capabilities{Tools: tools})

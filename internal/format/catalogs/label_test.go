@@ -46,7 +46,8 @@ tools:
     description: Finds one
     arguments: [{name: id, type: string, desc: its number}]
 `,
-		"org.opencontainers.image.version": "1.4.0", "org.opencontainers.image.source": "https://github.com/acme/orders", "org.opencontainers.image.title": "not this",
+		"org.opencontainers.image.version": "1.4.0",
+		"org.opencontainers.image.source":  "https://github.com/acme/orders", "org.opencontainers.image.title": "not this",
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -55,7 +56,8 @@ tools:
 	text, _ := json.Marshal(m)
 	for _, want := range []string{
 		`"name":"orders"`, `"version":"1.4.0"`, `"title":"Orders"`, `"license":"MIT"`, `"https://github.com/acme/orders"`, `"keywords":["shop"]`,
-		labeled, `--transport=stdio`, `"ORDERS_KEY"`, `"placeholder":"ord_123"`, `"where they are"`, `"outbound":["api.orders.test:443"]`, `"find_order"`, `"its number"`,
+		labeled, `--transport=stdio`, `"ORDERS_KEY"`, `"placeholder":"ord_123"`,
+		`"where they are"`, `"outbound":["api.orders.test:443"]`, `"find_order"`, `"its number"`,
 	} {
 		if !strings.Contains(string(text), want) {
 			t.Errorf("%s is not in %s", want, text)
@@ -75,9 +77,11 @@ tools:
 // TestFromPlainLabels: an image without the Toolkit's label starts as it is, and an image that is no server is refused.
 func TestFromPlainLabels(t *testing.T) {
 	m, _, err := catalogs.FromLabels(labeled, map[string]string{
-		"org.opencontainers.image.description": "Looks orders up", "org.opencontainers.image.version": "latest", "io.modelcontextprotocol.server.name": "io.github.acme/orders",
+		"org.opencontainers.image.description": "Looks orders up",
+		"org.opencontainers.image.version":     "latest", "io.modelcontextprotocol.server.name": "io.github.acme/orders",
 	})
-	if err != nil || m.Version != "" || m.Description != "Looks orders up" || m.Name != "io.github.acme/orders" || m.Servers["default"].Package.Identifier != labeled {
+	if err != nil || m.Version != "" || m.Description != "Looks orders up" ||
+		m.Name != "io.github.acme/orders" || m.Servers["default"].Package.Identifier != labeled {
 		t.Errorf("%+v %v", m, err)
 	}
 
@@ -94,7 +98,10 @@ func TestFromPlainLabels(t *testing.T) {
 
 // FuzzFromLabels: labels never crash the program, and the result can be written.
 func FuzzFromLabels(f *testing.F) {
-	for _, seed := range []string{"name: a", `{"name":"a","secrets":[{"env":"A"}],"volumes":["{{a.b|volume}}"]}`, "config: [{properties: {a: {properties: {b: 1}}}}]", "tools: [{}]", "\x00", "env: [{name: A, value: '{{'}]"} {
+	for _, seed := range []string{
+		"name: a", `{"name":"a","secrets":[{"env":"A"}],"volumes":["{{a.b|volume}}"]}`,
+		"config: [{properties: {a: {properties: {b: 1}}}}]", "tools: [{}]", "\x00", "env: [{name: A, value: '{{'}]",
+	} {
 		f.Add(seed)
 	}
 

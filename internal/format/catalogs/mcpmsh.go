@@ -22,7 +22,7 @@ type mcpmEntry struct {
 	DisplayName   string                 `json:"display_name"`
 	Version       string                 `json:"version"`
 	Description   string                 `json:"description"`
-	Repository    any                    `json:"repository"` // {url} or a string
+	Repository    any                    `json:"repository"`
 	Homepage      string                 `json:"homepage"`
 	Author        *mcpmAuthor            `json:"author"`
 	License       string                 `json:"license"`
@@ -83,7 +83,9 @@ func readMCPM(source, key string, data []byte) Entry {
 		in.Name = key
 	}
 
-	if e.Name = in.Name; in.Name == "" {
+	e.Name = in.Name
+
+	if in.Name == "" {
 		e.refuse("no name")
 		return e
 	}
@@ -144,7 +146,7 @@ func repositoryText(v any) string {
 }
 
 func (e *Entry) author(a *mcpmAuthor) *manifest.Author {
-	if a == nil || a.Name == "" && a.Email == "" && a.URL == "" {
+	if a == nil || (a.Name == "" && a.Email == "" && a.URL == "") {
 		return nil
 	}
 
@@ -237,7 +239,9 @@ func (e *Entry) install(m *manifest.Manifest, key string, in mcpmInstall) {
 	}
 
 	if needsCheckout(spec) {
-		e.warn("skipped the installation %q: it runs files from a checkout (%s)", key, human.Fit(strings.Join(append([]string{spec.Command}, spec.Args...), " "), 120, "…"))
+		e.warn("skipped the installation %q: it runs files from a checkout (%s)", key,
+			human.Fit(strings.Join(append([]string{spec.Command}, spec.Args...), " "), 120, "…"))
+
 		return
 	}
 
@@ -260,7 +264,7 @@ func needsCheckout(s manifest.ServerSpec) bool {
 
 		for _, a := range s.Args {
 			if strings.HasPrefix(a, "git+") {
-				return false // fetched by the runner itself
+				return false
 			}
 
 			if scriptRE.MatchString(a) {
@@ -441,7 +445,7 @@ func examples(list []mcpmExample) string {
 		fmt.Fprintf(&b, "> %s\n", strings.ReplaceAll(strings.TrimSpace(x.Prompt), "\n", "\n> "))
 	}
 
-	const most = 256 << 10 // of Version.Readme
+	const most = 256 << 10
 	if b.Len() > most {
 		return strings.ToValidUTF8(b.String()[:most], "")
 	}

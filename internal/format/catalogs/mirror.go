@@ -23,17 +23,17 @@ import (
 )
 
 const (
-	pageLimit     = 100              // maximum of the API
-	maxPageBytes  = 32 << 20         // of one page
-	maxRetryAfter = 10 * time.Minute // longest Retry-After that is accepted
+	pageLimit     = 100 // pageLimit is the maximum of the API.
+	maxPageBytes  = 32 << 20
+	maxRetryAfter = 10 * time.Minute // maxRetryAfter is the longest Retry-After that is accepted.
 )
 
 // Mirror imports from other registries over the official API, /v0.1. The zero value is ready to use, with a guarded
 // client. It requests pages of 100 servers one at a time, uses ETags, and respects Retry-After.
 type Mirror struct {
-	HTTP   *http.Client                                     // default NewClient
-	Sleep  func(ctx context.Context, d time.Duration) error // default a timer
-	Jitter func() float64                                   // in [0,1); default random
+	HTTP   *http.Client
+	Sleep  func(ctx context.Context, d time.Duration) error
+	Jitter func() float64 // Jitter returns a number in [0, 1). The default is random.
 
 	// Attempts is the maximum number of requests for one page. The default is 6.
 	Attempts int
@@ -45,15 +45,15 @@ type Mirror struct {
 // SeenPage identifies a page that was already imported.
 type SeenPage struct {
 	ETag string `json:"etag"`
-	Next string `json:"next"` // cursor of the next page
+	Next string `json:"next"` // Next is the cursor of the next page.
 }
 
 // Page is one page of another registry.
 type Page struct {
 	Entries   []Entry
-	Unchanged bool      // the page did not change; Entries is empty
-	Next      string    // cursor of the next page; "" on the last page
-	Date      time.Time // time of the response according to the registry; zero if unknown
+	Unchanged bool      // Unchanged means that the page did not change; Entries is empty.
+	Next      string    // Next is the cursor of the next page. It is "" on the last page.
+	Date      time.Time // Date is the time of the response according to the registry. It is zero if unknown.
 }
 
 // Pages calls fn with each page of the registry at base (which may have a path), starting at cursor. It includes
@@ -63,7 +63,7 @@ type Page struct {
 // Forbidden as described at NewClient.
 func (m *Mirror) Pages(ctx context.Context, base string, since time.Time, cursor string, fn func(Page) error) error {
 	u, err := url.Parse(strings.TrimRight(base, "/"))
-	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" || u.User != nil {
+	if err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http") || u.User != nil {
 		return core.Errorf(core.Invalid, "%q is not a registry URL", base).WithHint("use a URL such as https://registry.example.com")
 	}
 
@@ -252,7 +252,9 @@ func readPage(data []byte, base *url.URL) (Page, error) {
 	origin := base.Host + strings.TrimRight(base.Path, "/")
 	for i, raw := range list.Servers {
 		e := readOfficial("", origin, raw)
-		if e.Source = fmt.Sprintf("%s %s", origin, e.Name); e.Name == "" {
+		e.Source = fmt.Sprintf("%s %s", origin, e.Name)
+
+		if e.Name == "" {
 			e.Source = fmt.Sprintf("%s[%d]", origin, i)
 		}
 

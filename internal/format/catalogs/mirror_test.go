@@ -20,7 +20,7 @@ import (
 // registry is a mock registry with three pages and a path prefix.
 type registry struct {
 	*httptest.Server
-	requests []string // of each request
+	requests []string
 	fail     func(n int) (status int, header http.Header)
 }
 
@@ -95,12 +95,15 @@ func TestMirror(t *testing.T) {
 
 	collect := func(p catalogs.Page) error {
 		for _, e := range p.Entries {
-			if sound(t, e); e.Refused != "" {
+			sound(t, e)
+
+			if e.Refused != "" {
 				got = append(got, e.Name+" refused")
 				continue
 			}
 
-			got = append(got, fmt.Sprintf("%s %s %s %s", e.Server.Name, e.Version.State, e.Version.PublishedAt.Format(time.DateOnly), e.Version.UpdatedAt.Format(time.DateOnly)))
+			got = append(got, fmt.Sprintf("%s %s %s %s", e.Server.Name, e.Version.State,
+				e.Version.PublishedAt.Format(time.DateOnly), e.Version.UpdatedAt.Format(time.DateOnly)))
 		}
 
 		if p.Unchanged {
@@ -115,7 +118,10 @@ func TestMirror(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	want := []string{"io.github.a/aa published 2026-01-02 2026-02-03", "io.github.a/bb yanked 2026-01-02 2026-02-03", "io.github.a/cc deprecated 2026-01-02 2026-02-03", "broken refused"}
+	want := []string{
+		"io.github.a/aa published 2026-01-02 2026-02-03", "io.github.a/bb yanked 2026-01-02 2026-02-03",
+		"io.github.a/cc deprecated 2026-01-02 2026-02-03", "broken refused",
+	}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
 	}

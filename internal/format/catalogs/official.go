@@ -32,7 +32,7 @@ func readOfficial(source, origin string, data []byte) Entry {
 
 	if len(envelope["server"]) > 0 {
 		raw, meta = envelope["server"], e.officialMeta(envelope)
-		_ = json.Unmarshal(envelope["x-publisher"], &publisher) // of August 2025; optional
+		_ = json.Unmarshal(envelope["x-publisher"], &publisher)
 	}
 
 	e.Name = nameIn(raw)
@@ -168,7 +168,7 @@ func (e *Entry) enrich(m *manifest.Manifest, sj *apiv0.ServerJSON) {
 
 		byPackage, err := jsonc.Parse("the metadata", b, false)
 		if err != nil {
-			continue // free text
+			continue
 		}
 
 		for _, key := range slices.Sorted(maps.Keys(m.Servers)) {

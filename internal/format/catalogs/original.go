@@ -76,7 +76,7 @@ func (m *Mirror) Original(ctx context.Context, base string, e *Entry) error {
 	}
 
 	if e.Bundle == "" && detail.ManifestDigest == e.Version.ManifestDigest {
-		return nil // published as server.json, which has other rules
+		return nil
 	}
 
 	for _, issue := range append(issues, parsed.Validate(manifest.ForPublish)...) {
@@ -119,7 +119,8 @@ func (m *Mirror) Download(ctx context.Context, base string, e *Entry, limit int6
 
 // file reads /api/v1/servers/NAME/KIND/VERSION.
 func (m *Mirror) file(ctx context.Context, base string, e *Entry, kind string, limit int64) (data []byte, err error) {
-	at, err := url.Parse(strings.TrimRight(base, "/") + "/api/v1/servers/" + url.PathEscape(e.Version.Name.String()) + "/" + kind + "/" + url.PathEscape(e.Version.Version))
+	at, err := url.Parse(strings.TrimRight(base, "/") + "/api/v1/servers/" +
+		url.PathEscape(e.Version.Name.String()) + "/" + kind + "/" + url.PathEscape(e.Version.Version))
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "invalid address: %v", err)
 	}

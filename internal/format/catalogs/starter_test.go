@@ -16,7 +16,7 @@ func TestStarter(t *testing.T) {
 	}
 
 	seen := map[string]bool{}
-	must := map[string]int{ // name and number of tools in the pinned version
+	must := map[string]int{
 		"io.github.modelcontextprotocol/server-everything": 14, "io.github.modelcontextprotocol/server-filesystem": 14,
 		"io.github.modelcontextprotocol/server-memory": 9, "io.github.modelcontextprotocol/server-sequential-thinking": 1,
 		"io.github.modelcontextprotocol/server-time": 2, "io.github.modelcontextprotocol/server-fetch": 1, "io.github.modelcontextprotocol/server-git": 12,

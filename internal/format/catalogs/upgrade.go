@@ -24,7 +24,7 @@ import (
 //
 // Upgrading converts all of them to the last one.
 
-// Names of members that changed.
+// These are the names of members that changed.
 var (
 	serverNames  = [][2]string{{"website_url", "websiteUrl"}, {"schema", "$schema"}}
 	packageNames = [][2]string{
@@ -88,7 +88,7 @@ func (e *Entry) upgrade(server json.RawMessage, meta, publisher object) (json.Ra
 
 type upgrader struct {
 	entry   *Entry
-	first   bool // the format of the first lists, whose arguments were extracted from readmes
+	first   bool // first marks the format of the first lists, whose arguments were extracted from readmes.
 	changed bool
 }
 
@@ -141,7 +141,7 @@ func (u *upgrader) metadata(doc, meta object) object {
 		old := object{}
 
 		for key, value := range from {
-			if s := text(value); s != "" && !strings.HasPrefix(s, "0001-01-01T") { // the zero time
+			if s := text(value); s != "" && !strings.HasPrefix(s, "0001-01-01T") {
 				old[key] = value
 			}
 		}
@@ -186,7 +186,7 @@ func (u *upgrader) packages(doc object) {
 		u.rename(p, packageNames)
 
 		kind, id := text(p["registryType"]), text(p["identifier"])
-		if kind == "unknown" && strings.HasPrefix(id, "@") { // only npm has scopes
+		if kind == "unknown" && strings.HasPrefix(id, "@") {
 			kind, p["registryType"] = model.RegistryTypeNPM, model.RegistryTypeNPM
 		}
 
@@ -253,7 +253,9 @@ func (u *upgrader) transport(t object) {
 	case "streamable", "http":
 		t["type"], u.changed = model.TransportTypeStreamableHTTP, true
 	case "":
-		if t["type"], u.changed = model.TransportTypeStreamableHTTP, true; strings.HasSuffix(address, "/sse") {
+		t["type"], u.changed = model.TransportTypeStreamableHTTP, true
+
+		if strings.HasSuffix(address, "/sse") {
 			t["type"] = model.TransportTypeSSE
 		}
 	}
@@ -304,5 +306,6 @@ func argument(in object) {
 func isExample(value string) bool {
 	lower := strings.ToLower(value)
 
-	return strings.ContainsAny(value, "<>$") || slices.ContainsFunc([]string{"your", "path/to", "/users/", "/home/"}, func(s string) bool { return strings.Contains(lower, s) })
+	return strings.ContainsAny(value, "<>$") ||
+		slices.ContainsFunc([]string{"your", "path/to", "/users/", "/home/"}, func(s string) bool { return strings.Contains(lower, s) })
 }

@@ -19,7 +19,7 @@ func TestOfficialFormats(t *testing.T) {
 
 	var want catalogs.Entry
 
-	for i := len(files) - 1; i >= 0; i-- { // the current format first
+	for i := len(files) - 1; i >= 0; i-- {
 		entries := read(t, files[i], "auto")
 		if len(entries) != 1 || entries[0].Refused != "" || len(entries[0].Warnings) > 0 {
 			t.Errorf("%s: %+v", files[i], entries)
@@ -48,11 +48,20 @@ func TestFirstLists(t *testing.T) {
 	const head = `[{"name": "io.github.fixture/tides", "description": "", "version_detail": {"version": "0.0.1-seed"}, "packages": [`
 
 	for _, tt := range []struct{ pkg, manifest, warning string }{
-		{`{"registry_name": "unknown", "name": "tides", "version": ""}`, `"version":"0.0.1-seed"`, `skipped the package "tides": the list does not name its registry`},
+		{
+			`{"registry_name": "unknown", "name": "tides", "version": ""}`, `"version":"0.0.1-seed"`, `skipped the package "tides": the list does not name its registry`,
+		},
 		{`{"registry_name": "unknown", "name": "@fixture/tides", "version": "1.0.0"}`, `"identifier":"@fixture/tides","registryType":"npm"`, ""},
-		{`{"registry_name": "npm", "name": "fixture/tides", "version": ""}`, `"identifier":"fixture/tides"`, `packages[0].identifier: "fixture/tides" is not an npm package, such as @acme/weather`},
-		{`{"registry_name": "pypi", "name": "tides", "version": "1.0.0", "package_arguments": [{"type": "named", "name": "--dir <PATH>", "value": "--dir <PATH>"}]}`, `"name":"--dir","placeholder":"\u003cPATH\u003e"`, ""},
-		{`{"registry_name": "pypi", "name": "tides", "version": "1.0.0", "package_arguments": [{"type": "positional", "value": "/Users/me/x", "value_hint": "dir"}]}`, `"placeholder":"/Users/me/x"`, ""},
+		{
+			`{"registry_name": "npm", "name": "fixture/tides", "version": ""}`, `"identifier":"fixture/tides"`,
+			`packages[0].identifier: "fixture/tides" is not an npm package, such as @acme/weather`,
+		},
+		{
+			`{"registry_name": "pypi", "name": "tides", "version": "1.0.0", "package_arguments": [{"type": "named", "name": "--dir <PATH>", "value": "--dir <PATH>"}]}`, `"name":"--dir","placeholder":"\u003cPATH\u003e"`, "",
+		},
+		{
+			`{"registry_name": "pypi", "name": "tides", "version": "1.0.0", "package_arguments": [{"type": "positional", "value": "/Users/me/x", "value_hint": "dir"}]}`, `"placeholder":"/Users/me/x"`, "",
+		},
 	} {
 		e := read(t, write(t, "seed.json", head+tt.pkg+"]}]"), "auto")[0]
 		if e.Refused != "" || !strings.Contains(string(e.Version.Manifest), tt.manifest) || !strings.Contains(strings.Join(e.Warnings, "\n"), tt.warning) {

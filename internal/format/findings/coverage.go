@@ -52,7 +52,7 @@ func (r *Report) Gaps() []string {
 
 	for _, result := range r.Results {
 		if result.unfinished() {
-			reason, _, _ := strings.Cut(result.Reason, "; install ") // the advice is for the machine that scans
+			reason, _, _ := strings.Cut(result.Reason, "; install ") // The advice is for the machine that scans.
 			note(result.Check, reason)
 		}
 	}
@@ -137,5 +137,5 @@ func (r *Report) Count() string {
 	return core.Plural(total, "finding") + " (" + strings.Join(parts, ", ") + ")"
 }
 
-// Awaited is why a hub holds a version that needs its full scan before it is published.
+// Awaited says why a hub holds a version that needs its full scan before it is published.
 const Awaited = "it waits for its scan"

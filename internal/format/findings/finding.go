@@ -9,7 +9,7 @@ import (
 // Confidence says how sure a check is of a finding.
 type Confidence string
 
-// Levels of confidence.
+// These are the levels of confidence.
 const (
 	Possible Confidence = "low"
 	Likely   Confidence = "medium"
@@ -67,7 +67,7 @@ type Result struct {
 type Report struct {
 	Name      string    `json:"name"`
 	Version   string    `json:"version"`
-	Digest    string    `json:"digest,omitempty"` // of the manifest
+	Digest    string    `json:"digest,omitempty"`
 	ScannedAt time.Time `json:"scannedAt"`
 	Results   []Result  `json:"results"`
 	Packages  []Package `json:"packages,omitempty"`

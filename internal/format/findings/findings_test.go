@@ -27,7 +27,9 @@ func TestStatuses(t *testing.T) {
 	} {
 		for i, fn := range run {
 			ctx, cancel := context.WithCancel(t.Context())
-			check := findings.Check{Name: "text", Group: findings.Text, Run: func(context.Context, *findings.Target) ([]findings.Finding, error) { return nil, fn(cancel) }}
+			check := findings.Check{
+				Name: "text", Group: findings.Text, Run: func(context.Context, *findings.Target) ([]findings.Finding, error) { return nil, fn(cancel) },
+			}
 			r := findings.Run(ctx, &findings.Target{}, []findings.Check{check})
 
 			cancel()
@@ -36,7 +38,8 @@ func TestStatuses(t *testing.T) {
 				t.Errorf("%s %d: got %+v", want, i, got)
 			}
 
-			if measured := r.Score(findings.Origin{}).Parts[1].Measured; measured != (want == findings.Completed) || (r.Fails(core.High) != "") != (want == findings.Failed) {
+			if measured := r.Score(findings.Origin{}).Parts[1].Measured; measured != (want == findings.Completed) ||
+				(r.Fails(core.High) != "") != (want == findings.Failed) {
 				t.Errorf("%s %d: measured %v, fails %q", want, i, measured, r.Fails(core.High))
 			}
 		}
@@ -78,14 +81,23 @@ func TestScore(t *testing.T) {
 		"uploads cannot raise":      {[]findings.Result{result(findings.Imported+"x", findings.Code)}, findings.Origin{}, 0, 0},
 		"a rule counts once":        {[]findings.Result{result("text", findings.Text, medium, again)}, findings.Origin{}, 85, 20},
 		"weights":                   {[]findings.Result{clean, result("behavior", findings.Behavior, medium)}, findings.Origin{}, 95, 30},
-		"high":                      {[]findings.Result{clean, result("behavior", findings.Behavior, finding("a", core.High, findings.Likely))}, findings.Origin{}, 59, 30},
-		"high, but unsure":          {[]findings.Result{clean, result("behavior", findings.Behavior, finding("a", core.High, findings.Possible))}, findings.Origin{}, 92, 30},
-		"malware":                   {[]findings.Result{clean, result("yara", findings.Malware, findings.Finding{Severity: core.Critical, Confidence: findings.Certain, Malicious: true})}, findings.Origin{}, 0, 45},
-		"key":                       {[]findings.Result{clean}, findings.Origin{Signed: true}, 90, 30},
-		"reproduced":                {[]findings.Result{clean}, findings.Origin{Signed: true, Reproduced: new(true)}, 100, 30},
-		"other source":              {[]findings.Result{clean}, findings.Origin{Signed: true, Strong: true, Reproduced: new(false)}, 77, 30},
+		"high": {
+			[]findings.Result{clean, result("behavior", findings.Behavior, finding("a", core.High, findings.Likely))}, findings.Origin{}, 59, 30,
+		},
+		"high, but unsure": {
+			[]findings.Result{clean, result("behavior", findings.Behavior, finding("a", core.High, findings.Possible))}, findings.Origin{}, 92, 30,
+		},
+		"malware": {
+			[]findings.Result{
+				clean, result("yara", findings.Malware, findings.Finding{Severity: core.Critical, Confidence: findings.Certain, Malicious: true}),
+			}, findings.Origin{}, 0, 45,
+		},
+		"key":          {[]findings.Result{clean}, findings.Origin{Signed: true}, 90, 30},
+		"reproduced":   {[]findings.Result{clean}, findings.Origin{Signed: true, Reproduced: new(true)}, 100, 30},
+		"other source": {[]findings.Result{clean}, findings.Origin{Signed: true, Strong: true, Reproduced: new(false)}, 77, 30},
 	} {
-		if got := (&findings.Report{Results: append(tt.results, read...)}).Score(tt.origin); got.Total != tt.total || got.Measured != tt.measured || len(got.Parts) != 6 {
+		if got := (&findings.Report{Results: append(tt.results, read...)}).Score(tt.origin); got.Total != tt.total ||
+			got.Measured != tt.measured || len(got.Parts) != 6 {
 			t.Errorf("%s: %d from %d, want %d from %d", name, got.Total, got.Measured, tt.total, tt.measured)
 		}
 	}
@@ -98,7 +110,9 @@ func TestSARIF(t *testing.T) {
 	}}
 
 	text := r.SARIF()
-	for _, want := range []string{`"uri":"a%20b.js"`, `"startLine":3`, `"level":"error"`, `"security-severity":"8.0"`, `"executionSuccessful":false`, "not installed", `"results":[]`} {
+	for _, want := range []string{
+		`"uri":"a%20b.js"`, `"startLine":3`, `"level":"error"`, `"security-severity":"8.0"`, `"executionSuccessful":false`, "not installed", `"results":[]`,
+	} {
 		if !json.Valid(text) || !strings.Contains(string(text), want) {
 			t.Errorf("no %s in %s", want, text)
 		}
@@ -107,7 +121,9 @@ func TestSARIF(t *testing.T) {
 
 // TestNotScanned: a report has no score until code and dependencies were checked, and every unfinished check is a named gap.
 func TestNotScanned(t *testing.T) {
-	needed := map[string]bool{"malicious-code": true, "secrets": true, "obfuscation": true, "vulnerabilities": true, "semgrep": false, "behavior": false, "text": false}
+	needed := map[string]bool{
+		"malicious-code": true, "secrets": true, "obfuscation": true, "vulnerabilities": true, "semgrep": false, "behavior": false, "text": false,
+	}
 
 	for missing, isNeeded := range needed {
 		for _, status := range []findings.Status{findings.NotRun, findings.Failed} {
@@ -127,13 +143,15 @@ func TestNotScanned(t *testing.T) {
 				t.Errorf("%s %s: %s, %+v", missing, status, s, s)
 			}
 
-			if len(s.Gaps) != 1 || s.Gaps[0] != missing+": because" || !isNeeded && !strings.Contains(s.String(), "1 incomplete") {
+			if len(s.Gaps) != 1 || s.Gaps[0] != missing+": because" || (!isNeeded && !strings.Contains(s.String(), "1 incomplete")) {
 				t.Errorf("%s %s: %s with the gaps %q", missing, status, s, s.Gaps)
 			}
 		}
 	}
 
-	r := findings.Report{Results: []findings.Result{findings.NewResult("text", findings.Text, []findings.Finding{{Severity: core.High, Confidence: findings.Likely}})}}
+	r := findings.Report{
+		Results: []findings.Result{findings.NewResult("text", findings.Text, []findings.Finding{{Severity: core.High, Confidence: findings.Likely}})},
+	}
 	if s := r.Score(findings.Origin{}); s.Rating() != (core.Rating{Points: 50}) || !strings.HasPrefix(s.String(), findings.NotScanned) {
 		t.Errorf("a severe finding without a scan: %s, %+v", s, s.Rating())
 	}

@@ -102,7 +102,7 @@ func (r *Report) Fails(least core.Risk) string {
 	return ""
 }
 
-// briefFindings is how many findings a summary names.
+// briefFindings says how many findings a summary names.
 const briefFindings = 5
 
 // Worst returns a line for each of the worst findings.

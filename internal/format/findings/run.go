@@ -15,11 +15,11 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Limits of a result.
+// These are the limits of a result.
 const (
 	CheckTime   = 5 * time.Minute
 	maxFindings = 100
-	maxText     = 400 // characters of each text in a finding
+	maxText     = 400 // maxText limits the characters of each text in a finding.
 )
 
 type notCompleted struct {
@@ -81,7 +81,7 @@ func (c Check) guarded(ctx context.Context, t *Target) (findings []Finding, err 
 		findings, err = c.Run(ctx, t)
 	}
 
-	if ctx.Err() != nil { // whatever it says, it may not have seen everything
+	if ctx.Err() != nil { // A canceled check may not have seen everything.
 		err = context.Cause(ctx)
 	}
 

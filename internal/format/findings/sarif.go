@@ -38,7 +38,9 @@ func (r *Report) SARIF() []byte {
 			"automationDetails": object{"id": "mcphub/" + result.Check + "/"},
 			"invocations":       []object{invocation},
 			"results":           results,
-			"properties":        object{"server": r.Name, "version": r.Version, "digest": r.Digest, "status": result.Status, "omitted": result.Omitted, "scanned": r.Scanned()},
+			"properties": object{
+				"server": r.Name, "version": r.Version, "digest": r.Digest, "status": result.Status, "omitted": result.Omitted, "scanned": r.Scanned(),
+			},
 		})
 	}
 

@@ -33,9 +33,9 @@ type ScorePart struct {
 
 // Origin is what is known about who made a version.
 type Origin struct {
-	Signed     bool  // someone certified the publisher
-	Strong     bool  // the publisher is a CI workflow, or a person with a passkey
-	Reproduced *bool // whether a rebuild gave the same bytes; nil if there was none
+	Signed     bool  // Signed means that someone certified the publisher.
+	Strong     bool  // Strong means that the publisher is a CI workflow, or a person with a passkey.
+	Reproduced *bool // Reproduced reports whether a rebuild gave the same bytes. It is nil if there was none.
 }
 
 var weights = []struct {
@@ -105,9 +105,9 @@ func (r *Report) part(g Group, weight int) ScorePart {
 
 		p.Evidence = append(p.Evidence, result.Check+": "+result.Summary())
 		p.Partial = p.Partial || result.unfinished()
-		passed = passed || result.Status == Completed && !slices.Contains(namesOnly, result.Check) && !strings.HasPrefix(result.Check, Imported)
+		passed = passed || (result.Status == Completed && !slices.Contains(namesOnly, result.Check) && !strings.HasPrefix(result.Check, Imported))
 
-		for _, f := range result.Findings { // the worst first
+		for _, f := range result.Findings {
 			if charged[f.Rule+f.Package] {
 				continue
 			}

@@ -19,38 +19,38 @@ type Target struct {
 	// What a model gets to read: what the manifest declares, and what the running server listed.
 	Instructions string
 	Capabilities []core.Capability
-	Twice        map[string]bool // names that several tools have in one answer of the server
-	Listed       bool            // the server itself answered
-	Unlisted     string          // why it did not
+	Twice        map[string]bool // Twice holds the names that several tools have in one answer of the server.
+	Listed       bool            // Listed means that the server itself answered.
+	Unlisted     string          // Unlisted explains why the server did not answer.
 
-	Parts    []Part    // its files
-	Packages []Package // its locked trees, including its own packages
+	Parts    []Part
+	Packages []Package
 
-	// Missing says why files could not be fetched. Checks that need them report it, because a part that nobody saw has not passed.
+	// Missing says why files could not be fetched. Checks that need them report it, because an unread part has not passed.
 	Missing []Gap
 
-	Previous *History // of the version before; nil for a first version, or if unknown
+	Previous *History // Previous describes the version before this one. It is nil for a first version, or if that version is unknown.
 	History  History
 }
 
 // PartKind says where files come from.
 type PartKind string
 
-// Kinds of parts.
+// These are the kinds of parts.
 const (
-	Bundle     PartKind = "bundle" // a bundle on a hub, or an author's directory
+	Bundle     PartKind = "bundle" // Bundle is a bundle on a hub, or an author's directory.
 	NPM        PartKind = "npm"
 	PyPI       PartKind = "pypi"
-	Image      PartKind = "oci" // one layer
+	Image      PartKind = "oci"
 	MCPB       PartKind = "mcpb"
 	Repository PartKind = "repository"
-	Lock       PartKind = "lock" // only in gaps: the dependencies of a bundle
+	Lock       PartKind = "lock"
 )
 
 // Part is a directory with files of a server.
 type Part struct {
 	Kind PartKind
-	Name string // for people: "npm:left-pad@1.3.0", "bundle", "repository"
+	Name string // Name is a label such as "npm:left-pad@1.3.0", "bundle", or "repository".
 	Dir  string
 
 	// Own lists the files and directories with the server's own code, relative to Dir and with slashes. "." is everything
@@ -62,30 +62,30 @@ type Part struct {
 type Gap struct {
 	Kind   PartKind
 	Reason string
-	NoRoom bool // the disk is full, so it is a failure of this machine
+	NoRoom bool // NoRoom means that the disk is full, so it is a failure of this machine.
 }
 
 // Package is a locked package.
 type Package struct {
-	Ecosystem string `json:"ecosystem"` // as in OSV: "npm", "PyPI", "Go", "Debian:12" ...
+	Ecosystem string `json:"ecosystem"` // Ecosystem is a name of OSV, such as "npm" or "Debian:12".
 	Name      string `json:"name"`
 	Version   string `json:"version"`
-	Own       bool   `json:"own,omitempty"`  // the server itself
-	Part      string `json:"part,omitempty"` // Part.Name
-	Path      string `json:"path,omitempty"` // of its directory in that part, if known
+	Own       bool   `json:"own,omitempty"`
+	Part      string `json:"part,omitempty"`
+	Path      string `json:"path,omitempty"`
 }
 
 // History has the facts whose change between two versions is suspicious.
 type History struct {
 	Version     string   `json:"version,omitempty"`
 	Repository  string   `json:"repository,omitempty"`
-	Publisher   string   `json:"publisher,omitempty"`   // ID of the account on the hub
-	Maintainers []string `json:"maintainers,omitempty"` // at npm or PyPI; nil if unknown
+	Publisher   string   `json:"publisher,omitempty"`   // Publisher is the ID of the account on the hub.
+	Maintainers []string `json:"maintainers,omitempty"` // Maintainers lists the accounts at npm or PyPI. It is nil if they are unknown.
 }
 
 // Check is one kind of evidence about a server.
 type Check struct {
-	Name  string // "text", "semgrep" ...: the start of the IDs of its rules
+	Name  string // Name, such as "semgrep", starts the IDs of the check's rules.
 	Group Group
 
 	// Run returns what it found. With an error, the check did not pass, whatever it found until then. It fails with Skip if
@@ -126,7 +126,9 @@ func (t *Target) NeedFiles(kinds ...PartKind) error {
 
 // AddListed adds what a running server said. Texts that differ from the declared ones are kept next to them.
 func (t *Target) AddListed(instructions string, listed []core.Capability) {
-	if t.Listed = true; t.Twice == nil {
+	t.Listed = true
+
+	if t.Twice == nil {
 		t.Twice = map[string]bool{}
 	}
 
@@ -158,7 +160,7 @@ func (t *Target) AddListed(instructions string, listed []core.Capability) {
 func Fingerprint(c core.Capability) string {
 	var schema any
 
-	_ = json.Unmarshal(c.Schema, &schema) // to sort its members; none is nil
+	_ = json.Unmarshal(c.Schema, &schema)
 
 	return string(core.JSON([]any{c.Type, c.Name, c.Title, c.Description, c.URI, schema}))
 }

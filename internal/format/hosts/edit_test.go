@@ -103,7 +103,7 @@ func TestInsertRemoveGolden(t *testing.T) {
 					f = readFixture(t, file)
 				}
 
-				if len(bytes.TrimSpace(f.before)) == 0 { // a new file ends with a line break
+				if len(bytes.TrimSpace(f.before)) == 0 {
 					f.after = bytes.TrimSuffix(pack(f.after), []byte("\n"))
 					f.after = append(f.after, '\n')
 				}

@@ -15,7 +15,7 @@ import (
 // Format is the format of an application's file.
 type Format string
 
-// Formats. JSONC is JSON with comments and trailing commas, which are preserved.
+// These are the formats. JSONC is JSON with comments and trailing commas, which are preserved.
 const (
 	JSON  Format = "json"
 	JSONC Format = "jsonc"
@@ -26,7 +26,7 @@ const (
 // Scope is the scope of a file: user or project.
 type Scope string
 
-// Scopes.
+// These are the scopes.
 const (
 	User    Scope = "user"
 	Project Scope = "project"
@@ -34,19 +34,19 @@ const (
 
 // Host is an AI application; see All.
 type Host struct {
-	ID        string // "claude-desktop"
-	Name      string // "Claude Desktop"
+	ID        string // ID is a text such as "claude-desktop".
+	Name      string // Name is a text such as "Claude Desktop".
 	Format    Format
-	Key       string // member of the file with the servers; dots are part of the name
-	List      bool   // the servers are a list with names, not a mapping
-	AfterEdit string // what the user has to do after an edit, or ""
+	Key       string // Key is the member of the file with the servers; dots are part of the name.
+	List      bool   // List means that the servers are a list with names, not a mapping.
+	AfterEdit string // AfterEdit is what the user has to do after an edit, or "".
 
-	folder string // reference to the project directory in project files; "" if servers start there
-	named  bool   // entries repeat their name as "name"
-	fresh  string // initial content of a new file, if an empty file is not valid
+	folder string // folder is the reference to the project directory in project files. It is "" if servers start there.
+	named  bool
+	fresh  string // fresh is the initial content of a new file, if an empty file is not valid.
 	files  []file
 	shape  shape
-	detect []file // paths that exist if the application is installed; default: the directories of its files
+	detect []file // detect holds the paths that exist if the application is installed. The default is the directories of its files.
 	newer  []newer
 }
 
@@ -57,7 +57,7 @@ type newer struct{ os, dir, name string }
 // "{appsupport}", "{appdata}", "{localappdata}", "{project}", "{$VAR}", or "{base}", which is the second, third or
 // fourth one depending on the system. Paths with an unknown root are skipped.
 type file struct {
-	os    string // linux, darwin, windows or any
+	os    string // os is linux, darwin, windows or any.
 	scope Scope
 	path  string
 }
@@ -111,10 +111,10 @@ func (h Host) Remote() bool { return h.shape.remote != nil }
 
 // Env has everything that paths depend on, so that the paths of each system can be tested on any other.
 type Env struct {
-	OS      string              // GOOS
-	Home    string              // home directory of the user
-	Getenv  func(string) string // XDG_CONFIG_HOME, APPDATA, CLAUDE_CONFIG_DIR
-	Project string              // project directory, or ""
+	OS      string // OS is a value of GOOS.
+	Home    string // Home is the home directory of the user.
+	Getenv  func(string) string
+	Project string // Project is the project directory, or "".
 
 	// Override has user files with a path chosen by the user, by application. "~/" is the home directory.
 	Override map[string]string
@@ -125,9 +125,9 @@ type Env struct {
 
 // Path is a possible location of an application's file.
 type Path struct {
-	OS    string // linux, darwin, windows or any
+	OS    string // OS is linux, darwin, windows or any.
 	Scope Scope
-	Path  string // absolute in Paths; as in documentation in Places
+	Path  string // Path is absolute in the result of Paths, and as in the documentation in the result of Places.
 }
 
 // Paths returns the files of the application, with the one to write first. For each scope only the first applicable
@@ -302,7 +302,7 @@ func (e Env) root(name string) string {
 	case "appsupport":
 		return e.Home + "/Library/Application Support"
 	case "config":
-		if x := get("XDG_CONFIG_HOME"); path.IsAbs(x) { // XDG: relative paths are ignored
+		if x := get("XDG_CONFIG_HOME"); path.IsAbs(x) { // The XDG specification ignores relative paths.
 			return x
 		}
 

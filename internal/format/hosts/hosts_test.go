@@ -105,7 +105,9 @@ func TestRender(t *testing.T) {
 		{"codex", http, `{"url":"https://x.example/mcp","http_headers":{"Authorization":"Bearer <t>"}}`},
 		{"codex", sse, `error: Codex does not support remote servers (sse) in its configuration file`},
 		{"goose", local, `{"type":"stdio","cmd":"npx","args":["-y","a&b"],"envs":{"A":"1","B":"2"},"enabled":true,"timeout":300}`},
-		{"goose", http, `{"type":"streamable_http","uri":"https://x.example/mcp","headers":{"Authorization":"Bearer <t>"},"description":"MCP server","enabled":true,"timeout":300}`},
+		{
+			"goose", http, `{"type":"streamable_http","uri":"https://x.example/mcp","headers":{"Authorization":"Bearer <t>"},"description":"MCP server","enabled":true,"timeout":300}`,
+		},
 		{"opencode", local, `{"type":"local","command":["npx","-y","a&b"],"environment":{"A":"1","B":"2"},"enabled":true}`},
 		{"opencode", http, `{"type":"remote","url":"https://x.example/mcp","headers":{"Authorization":"Bearer <t>"},"enabled":true}`},
 		{"continue", local, `{"type":"stdio","command":"npx","args":["-y","a&b"],"env":{"A":"1","B":"2"}}`},

@@ -48,7 +48,7 @@ func Idle(name string, raw json.RawMessage) bool {
 		return text == "true"
 	case name == "disabled" || name == "trust":
 		return text == "false"
-	case name == "tools": // an empty list allows none
+	case name == "tools": // An empty list allows none.
 		return text == `["*"]`
 	case name == "source":
 		return text == `"custom"`
@@ -114,7 +114,7 @@ func (all members) entry(h Host) (Entry, error) {
 		return e, nil
 	}
 
-	if json.Unmarshal(command, &e.Args) == nil { // command and arguments in one list
+	if json.Unmarshal(command, &e.Args) == nil {
 		if len(e.Args) > 0 {
 			e.Command, e.Args = e.Args[0], e.Args[1:]
 		}

@@ -92,7 +92,7 @@ func TestUserPaths(t *testing.T) {
 
 			owners[paths[i]] = h.ID
 			for _, trace := range h.Traces(env) {
-				if trace == env.Home { // it always exists
+				if trace == env.Home {
 					t.Errorf("%s is found on every machine", h.ID)
 				}
 			}
@@ -121,7 +121,8 @@ func TestProjectPaths(t *testing.T) {
 	want := map[string]string{
 		"claude-code": `C:\shop\.mcp.json`, "cursor": `C:\shop\.cursor\mcp.json`, "vscode": `C:\shop\.vscode\mcp.json`, "gemini-cli": `C:\shop\.gemini\settings.json`,
 		"continue": `C:\shop\.continue\mcpServers\mcpm.yaml`, "kiro": `C:\shop\.kiro\settings\mcp.json`, "amazon-q": `C:\shop\.amazonq\default.json`,
-		"vscode-insiders": `C:\shop\.vscode\mcp.json`, "visual-studio": `C:\shop\.mcp.json`, "junie": `C:\shop\.junie\mcp\mcp.json`, "roo-code": `C:\shop\.roo\mcp.json`,
+		"vscode-insiders": `C:\shop\.vscode\mcp.json`, "visual-studio": `C:\shop\.mcp.json`,
+		"junie": `C:\shop\.junie\mcp\mcp.json`, "roo-code": `C:\shop\.roo\mcp.json`,
 		"warp": `C:\shop\.warp\.mcp.json`, "crush": `C:\shop\.crush.json`, "mistral-vibe": `C:\shop\.vibe\config.toml`,
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -140,7 +141,9 @@ func TestOverride(t *testing.T) {
 	}{
 		{"home", "zed", hosts.Env{OS: "linux", Home: "/h", Override: map[string]string{"zed": "~/dot/zed.json"}},
 			[]string{"user /h/dot/zed.json"}, []string{"/h/dot/zed.json", "/h/dot"}},
-		{"over a variable", "claude-code", hosts.Env{OS: "darwin", Home: "/h", Project: "/p", Getenv: vars("CLAUDE_CONFIG_DIR", "/cc"), Override: map[string]string{"claude-code": "/x/c.json"}},
+		{"over a variable", "claude-code", hosts.Env{
+			OS: "darwin", Home: "/h", Project: "/p", Getenv: vars("CLAUDE_CONFIG_DIR", "/cc"), Override: map[string]string{"claude-code": "/x/c.json"},
+		},
 			[]string{"user /x/c.json", "project /p/.mcp.json"}, []string{"/x/c.json", "/x", "/cc", "/h/.claude"}},
 		{"windows", "cursor", hosts.Env{OS: "windows", Home: `C:\u`, Override: map[string]string{"cursor": "~/c/mcp.json"}},
 			[]string{`user C:\u\c\mcp.json`}, []string{`C:\u\c\mcp.json`, `C:\u\c`}},
@@ -191,7 +194,7 @@ func TestOrder(t *testing.T) {
 	var ids, names []string
 	for _, h := range hosts.All() {
 		ids, names = append(ids, h.ID), append(names, h.Name)
-		if h.Key == "" || h.Name == "" || len(h.Places()) == 0 || h.List && h.Format != hosts.YAML && h.Format != hosts.TOML {
+		if h.Key == "" || h.Name == "" || len(h.Places()) == 0 || (h.List && h.Format != hosts.YAML && h.Format != hosts.TOML) {
 			t.Errorf("%s: %+v", h.ID, h)
 		}
 	}

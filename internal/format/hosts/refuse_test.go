@@ -114,7 +114,7 @@ func TestRemoveKeepsEdits(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if h.Format == hosts.TOML && !h.List { // the blank line between the tables is the user's now
+		if h.Format == hosts.TOML && !h.List { // The blank line between the tables is the user's now.
 			got = bytes.TrimPrefix(got, []byte("\n"))
 		}
 
@@ -127,7 +127,10 @@ func TestRemoveKeepsEdits(t *testing.T) {
 // TestRemoveEdited: our entry can be removed even if the user changed it.
 func TestRemoveEdited(t *testing.T) {
 	for _, tt := range []struct{ host, text, want string }{
-		{"goose", "extensions:\n  a:\n    cmd: x\n  db: # ours\n    # mine\n    cmd: mcpm\n\n    text: >\n      two\n\n      lines\n  # last\nb: 1\n", "extensions:\n  a:\n    cmd: x\n  # last\nb: 1\n"},
+		{
+			"goose", "extensions:\n  a:\n    cmd: x\n  db: # ours\n    # mine\n    cmd: mcpm\n\n    text: >\n      two\n\n      lines\n  # last\nb: 1\n",
+			"extensions:\n  a:\n    cmd: x\n  # last\nb: 1\n",
+		},
 		{"goose", "extensions:\n  'db': {cmd: mcpm}\n", "extensions: {}\n"},
 		{"continue", "mcpServers:\n- {name: db, command: mcpm}\n", "mcpServers: []\n"},
 		{"codex", "[mcp_servers]\ndb.command = \"mcpm\"\ndb.env.A = \"1\"\na.command = \"x\"\n", "[mcp_servers]\na.command = \"x\"\n"},
@@ -152,7 +155,8 @@ func TestNames(t *testing.T) {
 		h := host(t, id)
 		for _, name := range []string{
 			"a.b", "with space", `quo"te`, "it's", "caf\u00e9", "\u6f22\u5b57", "\U0001F600", "true", "NO", "null", "~", "123", "1e3", "0x1F", "2024-01-01",
-			"-", "- a", "a: b", "a #b", "#", "&a", "*a", "!a", "@acme/db", "%x", "|", ">", "[", "{a}", "back\\slash", "tab\there", "line\nbreak", "del\x7f", "nel\u0085", "\u2028", "", " ", "<<", "=", "name",
+			"-", "- a", "a: b", "a #b", "#", "&a", "*a", "!a", "@acme/db", "%x", "|", ">", "[", "{a}",
+			"back\\slash", "tab\there", "line\nbreak", "del\x7f", "nel\u0085", "\u2028", "", " ", "<<", "=", "name",
 		} {
 			value, err := hosts.Render(h, hosts.RunEntry(`C:\Program Files\mcpm.exe`, name, name))
 			if err != nil {
@@ -323,7 +327,7 @@ func TestCommandForAddress(t *testing.T) {
 		}
 
 		want["timeout"] = 7
-		if all["description"] != nil { // local servers may have one, too
+		if all["description"] != nil { // Local servers may have one, too.
 			want["description"] = all["description"]
 		}
 
@@ -343,7 +347,8 @@ func TestMisplaced(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	have := json.RawMessage(`{"command": "/bin/mcpm", "args": ["run", "@a/b"], "bearer_token_env_var": "KEY", "oauth": {}, "enabled": false, "env_vars": ["HOME"]}`)
+	have := json.RawMessage(
+		`{"command": "/bin/mcpm", "args": ["run", "@a/b"], "bearer_token_env_var": "KEY", "oauth": {}, "enabled": false, "env_vars": ["HOME"]}`)
 	if got := strings.Join(hosts.Misplaced(codex, have), " "); got != "bearer_token_env_var oauth" {
 		t.Errorf("%q", got)
 	}

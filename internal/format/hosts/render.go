@@ -18,7 +18,7 @@ type Entry struct {
 	Command   string
 	Args      []string
 	Env       map[string]string
-	Transport string // remote only: streamable-http (default) or sse
+	Transport string // Transport is streamable-http (default) or sse, for a remote server.
 	URL       string
 	Headers   map[string]string
 }
@@ -40,23 +40,23 @@ func (h Host) SharedEntry(name string, more ...string) Entry {
 
 // shape describes how an application configures a server. Members are written in the order of the fields.
 type shape struct {
-	kind    string            // member with the server type; "" is "type"
-	stdio   string            // type of a local server; "" for none
-	command string            // "" is "command"
-	joined  bool              // command and arguments are one list
-	env     string            // "" is "env"
-	remote  map[string]remote // by transport; nil if remote servers are not supported
-	headers string            // "" is "headers"; a dot separates nested objects
-	fromEnv string            // member for headers whose values are names of environment variables
-	bearer  string            // member for the environment variable with the bearer token
-	reach   []member          // members of every remote server
-	always  []member          // members at the end of every entry
+	kind    string            // kind is the member with the type of the server. The default is "type".
+	stdio   string            // stdio is the type of a local server. It is "" for none.
+	command string            // The default is "command".
+	joined  bool              // joined means that the command and the arguments are one list.
+	env     string            // The default is "env".
+	remote  map[string]remote // remote is indexed by transport. It is nil if remote servers are not supported.
+	headers string            // The default is "headers". A dot separates nested objects.
+	fromEnv string            // fromEnv is the member for headers whose values are names of environment variables.
+	bearer  string            // bearer is the member for the environment variable with the bearer token.
+	reach   []member          // reach holds the members of every remote server.
+	always  []member          // always holds the members at the end of every entry.
 }
 
 // remote describes how an application configures one transport.
 type remote struct {
-	kind string // value of the member kind; "" for none
-	url  string // member with the URL
+	kind string // kind is the value of the member kind. It is "" for none.
+	url  string // url is the member with the URL.
 }
 
 // member is an object member. Files keep their order.
@@ -121,7 +121,7 @@ func Render(h Host, e Entry) (json.RawMessage, error) {
 
 	return object(slices.DeleteFunc(out, func(m member) bool {
 		v := reflect.ValueOf(m.value)
-		return v.Kind() != reflect.Bool && (v.IsZero() || v.Kind() == reflect.Slice && v.Len() == 0 || v.Kind() == reflect.Map && v.Len() == 0)
+		return v.Kind() != reflect.Bool && (v.IsZero() || (v.Kind() == reflect.Slice && v.Len() == 0) || (v.Kind() == reflect.Map && v.Len() == 0))
 	}))
 }
 
@@ -165,7 +165,7 @@ func Runs(h Host, value json.RawMessage) []string {
 	var args []string
 
 	command := all[cmp.Or(h.shape.command, "command")]
-	if json.Unmarshal(command, &args) == nil { // command and arguments in one list
+	if json.Unmarshal(command, &args) == nil {
 		return withoutWSL(args)
 	}
 
@@ -174,7 +174,7 @@ func Runs(h Host, value json.RawMessage) []string {
 		return nil
 	}
 
-	_ = json.Unmarshal(all["args"], &args) // ignore arguments of another type
+	_ = json.Unmarshal(all["args"], &args)
 
 	return withoutWSL(append([]string{first}, args...))
 }
@@ -201,7 +201,7 @@ func Misplaced(h Host, value json.RawMessage) []string {
 func Merge(h Host, have, want json.RawMessage) (json.RawMessage, error) {
 	var old, next map[string]json.RawMessage
 	if err := json.Unmarshal(have, &old); err != nil {
-		return want, nil // not an object, so there is nothing to keep
+		return want, nil
 	}
 
 	if err := json.Unmarshal(want, &next); err != nil {
@@ -215,12 +215,12 @@ func Merge(h Host, have, want json.RawMessage) (json.RawMessage, error) {
 
 	envName := cmp.Or(h.shape.env, "env")
 	env := map[string]string{}
-	_ = json.Unmarshal(old[envName], &env) // ignore variables of another type
-	ours := len(env) > 0                   // it may have had nothing else
+	_ = json.Unmarshal(old[envName], &env)
+	ours := len(env) > 0
 
 	maps.DeleteFunc(env, func(k, _ string) bool { return strings.HasPrefix(k, "MCPM_") })
 
-	_ = json.Unmarshal(next[envName], &env) // mcpm's values have priority; there may be none
+	_ = json.Unmarshal(next[envName], &env) // mcpm's values have priority; there may be none.
 	if next[cmp.Or(h.shape.command, "command")] != nil {
 		maps.DeleteFunc(old, func(name string, _ json.RawMessage) bool { return slices.Contains(remoteOnly, name) })
 	}
@@ -237,7 +237,7 @@ func Merge(h Host, have, want json.RawMessage) (json.RawMessage, error) {
 		}
 	}
 
-	if len(env) > 0 || old[envName] != nil && !ours {
+	if len(env) > 0 || (old[envName] != nil && !ours) {
 		out = append(out, member{envName, env})
 	}
 
@@ -253,7 +253,7 @@ func Merge(h Host, have, want json.RawMessage) (json.RawMessage, error) {
 // memberNames returns the names of an object's members in order.
 func memberNames(object json.RawMessage) ([]string, error) {
 	dec := json.NewDecoder(bytes.NewReader(object))
-	if _, err := dec.Token(); err != nil { // "{"
+	if _, err := dec.Token(); err != nil {
 		return nil, err
 	}
 
@@ -304,7 +304,7 @@ const keyMark, nameMark = "①", "②"
 // RunFile is like File for one server that mcpm runs. Since every server page shows it, it is rendered once for each
 // application with a JSON file, and the name is inserted.
 func RunFile(h Host, key, name string) (string, error) {
-	if h.Format != JSON && h.Format != JSONC || strings.IndexFunc(key+name, escaped) >= 0 {
+	if (h.Format != JSON && h.Format != JSONC) || strings.IndexFunc(key+name, escaped) >= 0 {
 		text, err := File(h, []string{key}, map[string]Entry{key: RunEntry("mcpm", name)})
 		return string(text), err
 	}
@@ -337,7 +337,7 @@ func Example(h Host) []byte {
 
 	text, err := File(h, names, entries)
 	if err != nil {
-		panic("hosts: Example: " + err.Error()) // a test renders every row of the table
+		panic("hosts: Example: " + err.Error())
 	}
 
 	return text
@@ -347,7 +347,7 @@ func marshal(v any) ([]byte, error) {
 	var b bytes.Buffer
 
 	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false) // keep "<" and "&" in arguments readable
+	enc.SetEscapeHTML(false) // Keep "<" and "&" in arguments readable.
 
 	if err := enc.Encode(v); err != nil {
 		return nil, err

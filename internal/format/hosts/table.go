@@ -16,7 +16,7 @@ var table = []Host{
 		ID: "claude-desktop", Name: "Claude Desktop", Format: JSON, Key: "mcpServers",
 		AfterEdit: "restart Claude Desktop",
 		files:     []file{{"any", User, "{base}/Claude/claude_desktop_config.json"}},
-		newer:     []newer{{"windows", "{localappdata}/Packages/Claude_*/LocalCache/Roaming/Claude", "claude_desktop_config.json"}}, // from the Microsoft Store
+		newer:     []newer{{"windows", "{localappdata}/Packages/Claude_*/LocalCache/Roaming/Claude", "claude_desktop_config.json"}},
 	},
 	{
 		ID: "claude-code", Name: "Claude Code", Format: JSON, Key: "mcpServers",
@@ -45,7 +45,7 @@ var table = []Host{
 	{
 		ID: "windsurf", Name: "Windsurf", Format: JSON, Key: "mcpServers",
 		files: []file{{"any", User, "{home}/.codeium/windsurf/mcp_config.json"}},
-		newer: []newer{ // since it is called Devin Desktop
+		newer: []newer{
 			{"windows", "{appdata}/devin", "mcp_config.json"}, {"linux", "{config}/devin", "mcp_config.json"}, {"darwin", "{home}/.config/devin", "mcp_config.json"},
 		},
 		shape: shape{remote: untyped("serverUrl")},
@@ -71,7 +71,7 @@ var table = []Host{
 		ID: "gemini-cli", Name: "Gemini CLI", Format: JSON, Key: "mcpServers",
 		AfterEdit: "restart Gemini CLI",
 		files:     []file{{"any", User, "{home}/.gemini/settings.json"}, {"any", Project, "{project}/.gemini/settings.json"}},
-		detect:    []file{{"any", User, "{home}/.gemini/tmp"}}, // Antigravity also uses ~/.gemini
+		detect:    []file{{"any", User, "{home}/.gemini/tmp"}}, // Antigravity also uses ~/.gemini.
 		shape:     shape{remote: gemini},
 	},
 	{
@@ -101,8 +101,8 @@ var table = []Host{
 		},
 		shape: shape{
 			stdio: "stdio", command: "cmd", env: "envs",
-			remote: map[string]remote{"streamable-http": {"streamable_http", "uri"}}, // it no longer supports sse
-			reach:  []member{{"description", "MCP server"}},                          // required
+			remote: map[string]remote{"streamable-http": {"streamable_http", "uri"}},
+			reach:  []member{{"description", "MCP server"}},
 			always: []member{{"enabled", true}, {"timeout", 300}},
 		},
 	},
@@ -159,7 +159,7 @@ var table = []Host{
 	{
 		ID: "windsurf-jetbrains", Name: "Windsurf in JetBrains", Format: JSON, Key: "mcpServers",
 		files:  []file{{"any", User, "{home}/.codeium/mcp_config.json"}},
-		detect: []file{{"any", User, "{home}/.codeium/mcp_config.json"}}, // the editor also uses ~/.codeium
+		detect: []file{{"any", User, "{home}/.codeium/mcp_config.json"}}, // The editor also uses ~/.codeium.
 		shape:  shape{remote: untyped("serverUrl")},
 	},
 	{
@@ -186,7 +186,7 @@ var table = []Host{
 	{
 		ID: "antigravity", Name: "Antigravity", Format: JSON, Key: "mcpServers",
 		files: []file{{"any", User, "{home}/.gemini/antigravity/mcp_config.json"}},
-		newer: []newer{{"any", "{home}/.gemini/config", "mcp_config.json"}}, // since version 2
+		newer: []newer{{"any", "{home}/.gemini/config", "mcp_config.json"}},
 		shape: shape{remote: untyped("serverUrl")},
 	},
 	{

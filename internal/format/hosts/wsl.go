@@ -9,7 +9,7 @@ import (
 // WSL describes the Windows around a Linux distribution.
 type WSL struct {
 	Distribution string
-	Home         string // the user's directory on Windows, as Linux sees it: /mnt/c/Users/me
+	Home         string // Home is the user's directory on Windows, as Linux sees it: /mnt/c/Users/me.
 }
 
 // wslCommand starts a program of a distribution from Windows.

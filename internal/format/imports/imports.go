@@ -57,14 +57,14 @@ func positions(text, word string) iter.Seq[int] {
 }
 
 func isNamePart(c byte) bool {
-	return c == '_' || c == '$' || c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'z'
+	return c == '_' || c == '$' || (c >= '0' && c <= '9') || (c|0x20 >= 'a' && c|0x20 <= 'z')
 }
 
 // calls reports whether a text calls one of some global functions.
 func calls(text string, functions ...string) bool {
 	for _, name := range functions {
 		for at := range positions(text, name+"(") {
-			if at == 0 || !isNamePart(text[at-1]) && text[at-1] != '.' {
+			if at == 0 || (!isNamePart(text[at-1]) && text[at-1] != '.') {
 				return true
 			}
 		}
@@ -148,11 +148,11 @@ func nodeImports(text string, found func(name string, at int)) (static bool) {
 // passedOn reports whether require is used as a value at a position, so that it can be called under another name.
 func passedOn(text string, at int) bool {
 	before, after := strings.TrimRight(text[max(0, at-20):at], " \t\r\n"), text[at+len("require"):]
-	if after != "" && isNamePart(after[0]) || strings.HasPrefix(after, ".main") && !strings.HasPrefix(after, ".main.") {
+	if (after != "" && isNamePart(after[0])) || (strings.HasPrefix(after, ".main") && !strings.HasPrefix(after, ".main.")) {
 		return false
 	}
 
-	return before != "" && strings.ContainsAny(before[len(before)-1:], "=(,:?|&[{>") || strings.HasSuffix(before, "return")
+	return (before != "" && strings.ContainsAny(before[len(before)-1:], "=(,:?|&[{>")) || strings.HasSuffix(before, "return")
 }
 
 func pythonImports(text string, found func(name string, at int)) (static bool) {
@@ -162,7 +162,7 @@ func pythonImports(text string, found func(name string, at int)) (static bool) {
 		}
 	}
 
-	text = strings.NewReplacer("\\\r\n", "   ", "\\\n", "  ").Replace(text) // joins lines, and keeps the positions
+	text = strings.NewReplacer("\\\r\n", "   ", "\\\n", "  ").Replace(text)
 	at := 0
 
 	for statement := range strings.FieldsFuncSeq(text+"\n", func(r rune) bool { return r == '\n' || r == ';' || r == ':' }) {

@@ -22,14 +22,14 @@ type scanner struct {
 	lastWord    int // This is the offset of the last word.
 	certainties map[int]Certainty
 
-	before string  // the previous token, "" at the start
-	last   string  // the current token: a word, a sign, or `"` for a string
-	braces []block // open blocks
-	parens []bool  // open parentheses, true for the condition of an if, while or for
-	tries  int     // number of open try blocks
+	before string  // before is the previous token, "" at the start.
+	last   string  // last is the current token: a word, a sign, or `"` for a string.
+	braces []block // braces holds the open blocks.
+	parens []bool  // parens holds the open parentheses, true for the condition of an if, while or for.
+	tries  int     // tries is the number of open try blocks.
 
-	statement bool // in "import ... from" or "export ... from"
-	condition bool // the last token closed a condition
+	statement bool
+	condition bool // condition means that the last token closed a condition.
 }
 
 // block is the kind of an open brace.
@@ -42,7 +42,7 @@ func (s *scanner) next() {
 	switch {
 	case c == ' ' || c == '\t' || c == '\r' || c == '\n':
 		s.i++
-	case bytes.HasPrefix(rest, []byte("//")) || s.i == 0 && bytes.HasPrefix(rest, []byte("#!")):
+	case bytes.HasPrefix(rest, []byte("//")) || (s.i == 0 && bytes.HasPrefix(rest, []byte("#!"))):
 		s.skipTo("\n")
 	case bytes.HasPrefix(rest, []byte("/*")):
 		s.i += 2
@@ -70,7 +70,7 @@ func (s *scanner) next() {
 }
 
 func isWord(c byte) bool {
-	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '_' || c == '$' || c == '#' || c >= 0x80
+	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' || c == '$' || c == '#' || c >= 0x80
 }
 
 func (s *scanner) token(t string) { s.before, s.last, s.condition = s.last, t, false }
@@ -227,7 +227,7 @@ func (s *scanner) regexp() {
 			class = true
 		case c == ']':
 			class = false
-		case c == '\n' || c == '/' && !class:
+		case c == '\n' || (c == '/' && !class):
 			s.i++
 			return
 		}

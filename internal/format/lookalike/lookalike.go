@@ -20,14 +20,14 @@ func Imitates(name, popular core.Name) bool {
 // Misspells reports whether the part after the slash is a typo of a popular one. The same word is none, since many publish a
 // server named postgres, and neither is another ending such as a plural or a number.
 func Misspells(base, popular string) bool {
-	const shortest = 8 // shorter words are often one letter apart
+	const shortest = 8
 
 	a, b := Bare(base), Bare(popular)
 	if Stem(a) == Stem(b) {
 		return false
 	}
 
-	return Skeleton(a) == Skeleton(b) || len(b) >= shortest && OneEdit(a, b)
+	return Skeleton(a) == Skeleton(b) || (len(b) >= shortest && OneEdit(a, b))
 }
 
 func near(a, b string) bool {
@@ -35,7 +35,7 @@ func near(a, b string) bool {
 
 	a, b = Skeleton(a), Skeleton(b)
 
-	return a == b || len(b) >= shortest && OneEdit(a, b)
+	return a == b || (len(b) >= shortest && OneEdit(a, b))
 }
 
 // OneEdit reports whether one added, removed, or changed letter or one swap turns a into b.
@@ -96,7 +96,7 @@ func Latin(r rune) rune {
 	}
 
 	if i := strings.IndexRune(foreign, r); i >= 0 {
-		return rune(latin[i/2]) // each of them has two bytes
+		return rune(latin[i/2])
 	}
 
 	return r

@@ -30,13 +30,27 @@ var unreadable = []struct {
 	{"long list", `{"keywords": [` + strings.Repeat("1,", 10001) + "]}", "mcp.json line 1: 10001 items in one list; at most 10000 are allowed", core.TooLarge},
 	{"a list", "[]", "mcp.json line 1: expected an object, got a list", core.Invalid},
 	{"wrong type", "{\n\"name\": 5}", "mcp.json line 2: name: expected a string, got a number (5)", core.Invalid},
-	{"wrong types", "{\n\"name\": true,\n\"keywords\": \"sql\", \"servers\": []}", "mcp.json line 2: name: expected a string, got a boolean (true) (and 2 more)", core.Invalid},
+	{
+		"wrong types", "{\n\"name\": true,\n\"keywords\": \"sql\", \"servers\": []}",
+		"mcp.json line 2: name: expected a string, got a boolean (true) (and 2 more)", core.Invalid,
+	},
 	{"wrong type inside", `{"servers": {"a": {"args": ["x", 5]}}}`, "mcp.json line 1: servers.a.args[1]: expected a string, got a number (5)", core.Invalid},
 	{"null in a list", `{"keywords": [null]}`, "mcp.json line 1: keywords[0]: expected a value, got null", core.Invalid},
-	{"wrong capability", `{"servers": {"a": {"capabilities": {"tools": [1]}}}}`, "mcp.json line 1: servers.a.capabilities.tools[0]: expected a name or an object, got a number (1)", core.Invalid},
-	{"dotted key", `{"dependencies": {"io.github.x/yy": 1}}`, `mcp.json line 1: dependencies["io.github.x/yy"]: expected a string, got a number (1)`, core.Invalid},
-	{"half a process", `{"permissions": {"resources": {"pids": 1.5}}}`, "mcp.json line 1: permissions.resources.pids: expected a whole number, got a number (1.5)", core.Invalid},
-	{"infinite", `{"permissions": {"resources": {"cpus": 1e999}}}`, "mcp.json line 1: permissions.resources.cpus: expected a number, got a number (1e999)", core.Invalid},
+	{
+		"wrong capability", `{"servers": {"a": {"capabilities": {"tools": [1]}}}}`,
+		"mcp.json line 1: servers.a.capabilities.tools[0]: expected a name or an object, got a number (1)", core.Invalid,
+	},
+	{
+		"dotted key", `{"dependencies": {"io.github.x/yy": 1}}`, `mcp.json line 1: dependencies["io.github.x/yy"]: expected a string, got a number (1)`, core.Invalid,
+	},
+	{
+		"half a process", `{"permissions": {"resources": {"pids": 1.5}}}`,
+		"mcp.json line 1: permissions.resources.pids: expected a whole number, got a number (1.5)", core.Invalid,
+	},
+	{
+		"infinite", `{"permissions": {"resources": {"cpus": 1e999}}}`,
+		"mcp.json line 1: permissions.resources.cpus: expected a number, got a number (1e999)", core.Invalid,
+	},
 	{"wrong package", `{"servers": {"a": {"package": "npm:x"}}}`, `mcp.json line 1: servers.a.package: expected an object, got a string ("npm:x")`, core.Invalid},
 }
 
@@ -87,7 +101,10 @@ func TestParseWarns(t *testing.T) {
 const fine = `{"name":"@acme/xx","version":"1.0.0","description":"d","servers":{"a":{"command":"node"}}}`
 
 var invalid = []struct{ name, patch, path, message string }{
-	{"name", `"name":"XX"`, "name", `server name "XX": expected scope/name; use @scope/name, such as @acme/postgres, or a reverse domain, such as io.github.acme/postgres`},
+	{
+		"name", `"name":"XX"`, "name",
+		`server name "XX": expected scope/name; use @scope/name, such as @acme/postgres, or a reverse domain, such as io.github.acme/postgres`,
+	},
 	{"no name", `"name":""`, "name", "a name is required, such as @acme/postgres or io.github.acme/postgres"},
 	{"version", `"version":"v1"`, "version", `invalid version "v1": not SemVer 2.0.0; use MAJOR.MINOR.PATCH, such as 1.4.2 or 2.0.0-beta.1`},
 	{"no version", `"version":""`, "version", "a version is required, such as 1.0.0"},
@@ -95,38 +112,80 @@ var invalid = []struct{ name, patch, path, message string }{
 	{"long description", `"description":"` + strings.Repeat("x", 4097) + `"`, "description", "4097 characters; at most 4096 are allowed"},
 	{"no servers", `"servers":{}`, "servers", "at least one server is required"},
 	{"nothing to start", `"servers":{"a":{}}`, "servers.a", "one of command, package, remote or url is required"},
-	{"two ways", `"servers":{"a":{"command":"x","url":"https://a.example"}}`, "servers.a", "only one of command, package, remote, and url is allowed; found command and url"},
-	{"transport", `"servers":{"a":{"url":"https://a.example","transport":"http"}}`, "servers.a.transport", `"http" is not one of stdio, streamable-http, sse; did you mean "streamable-http"?`},
-	{"typing mistake", `"servers":{"a":{"command":"x","transport":"stido"}}`, "servers.a.transport", `"stido" is not one of stdio, streamable-http, sse; did you mean "stdio"?`},
-	{"platform", `"platforms":["linux","MacOS/arm64"]`, "platforms[1]", `unknown platform "MacOS/arm64"; use linux, darwin or windows, or add an architecture as in linux/arm64; did you mean "darwin/arm64"?`},
-	{"platform unknown", `"platforms":["plan9"]`, "platforms[0]", `unknown platform "plan9"; use linux, darwin or windows, or add an architecture as in linux/arm64`},
+	{
+		"two ways", `"servers":{"a":{"command":"x","url":"https://a.example"}}`, "servers.a",
+		"only one of command, package, remote, and url is allowed; found command and url",
+	},
+	{
+		"transport", `"servers":{"a":{"url":"https://a.example","transport":"http"}}`,
+		"servers.a.transport", `"http" is not one of stdio, streamable-http, sse; did you mean "streamable-http"?`,
+	},
+	{
+		"typing mistake", `"servers":{"a":{"command":"x","transport":"stido"}}`,
+		"servers.a.transport", `"stido" is not one of stdio, streamable-http, sse; did you mean "stdio"?`,
+	},
+	{
+		"platform", `"platforms":["linux","MacOS/arm64"]`, "platforms[1]",
+		`unknown platform "MacOS/arm64"; use linux, darwin or windows, or add an architecture as in linux/arm64; did you mean "darwin/arm64"?`,
+	},
+	{
+		"platform unknown", `"platforms":["plan9"]`, "platforms[0]",
+		`unknown platform "plan9"; use linux, darwin or windows, or add an architecture as in linux/arm64`,
+	},
 	{"command over http", `"servers":{"a":{"command":"x","transport":"sse"}}`, "servers.a.transport", "a command uses stdio, not sse"},
 	{"words in the command", `"servers":{"a":{"command":"npx -y x"}}`, "servers.a.command", `"npx -y x" contains a space; put the arguments into args`},
-	{"path of one machine", `"servers":{"a":{"command":"/home/me/server"}}`, "servers.a.command", `"/home/me/server" is a path on your machine; use a program name or a file in the bundle`},
+	{
+		"path of one machine", `"servers":{"a":{"command":"/home/me/server"}}`, "servers.a.command",
+		`"/home/me/server" is a path on your machine; use a program name or a file in the bundle`,
+	},
 	{"URL", `"servers":{"a":{"url":"ftp://a.example"}}`, "servers.a.url", `"ftp://a.example" is not an http or https URL`},
 	{"password in a URL", `"servers":{"a":{"url":"https://me:pw@a.example"}}`, "servers.a.url", "a URL must not contain a username or password"},
 	{"environment", `"servers":{"a":{"command":"x","env":{"A B":"1"}}}`, `servers.a.env.A B`, `"A B" is not the name of an environment variable`},
 	{"header", `"servers":{"a":{"url":"https://a.example","headers":{"X":"a\nb"}}}`, "servers.a.headers.X", `"X" is not a header, or its value has a line break`},
-	{"package version", `"servers":{"a":{"package":{"registryType":"npm","identifier":"x","transport":{"type":"stdio"}}}}`, "servers.a.package.version", "a package of type npm needs an exact version"},
+	{
+		"package version", `"servers":{"a":{"package":{"registryType":"npm","identifier":"x","transport":{"type":"stdio"}}}}`,
+		"servers.a.package.version", "a package of type npm needs an exact version",
+	},
 	{"tool twice", `"servers":{"a":{"command":"x","capabilities":{"tools":["t","t"]}}}`, "servers.a.capabilities.tools[1].name", `"t" is declared twice`},
-	{"schema of a tool", `"servers":{"a":{"command":"x","capabilities":{"tools":[{"name":"t","inputSchema":[]}]}}}`, "servers.a.capabilities.tools[0].schema", "the input schema of a tool must be an object"},
+	{
+		"schema of a tool", `"servers":{"a":{"command":"x","capabilities":{"tools":[{"name":"t","inputSchema":[]}]}}}`,
+		"servers.a.capabilities.tools[0].schema", "the input schema of a tool must be an object",
+	},
 	{"homepage", `"homepage":"example.com"`, "homepage", `"example.com" is not an http or https URL`},
 	{"runtime", `"runtime":"perl"`, "runtime", `"perl" is not one of docker, node, python, go, binary, remote`},
 	{"configuration", `"configuration":{"A":{"type":"int"}}`, "configuration.A.type", `"int" is not one of string, number, boolean, filepath`},
 	{"default", `"configuration":{"A":{"choices":["x"],"default":"y"}}`, "configuration.A.default", `the default "y" is not one of the choices`},
-	{"host", `"permissions":{"network":{"outbound":["https://a.example"]}}`, "permissions.network.outbound[0]", `"https://a.example": write host:port, such as api.example.com:443`},
-	{"port", `"permissions":{"network":{"outbound":["a.example:99999"]}}`, "permissions.network.outbound[0]", `"a.example:99999": the port is a number from 1 to 65535, or *`},
-	{"path", `"permissions":{"filesystem":[{"path":"data","access":"read"}]}`, "permissions.filesystem[0].path", `"data" is relative; start it with ${workspace}, ~ or /`},
+	{
+		"host", `"permissions":{"network":{"outbound":["https://a.example"]}}`,
+		"permissions.network.outbound[0]", `"https://a.example": write host:port, such as api.example.com:443`,
+	},
+	{
+		"port", `"permissions":{"network":{"outbound":["a.example:99999"]}}`,
+		"permissions.network.outbound[0]", `"a.example:99999": the port is a number from 1 to 65535, or *`,
+	},
+	{
+		"path", `"permissions":{"filesystem":[{"path":"data","access":"read"}]}`,
+		"permissions.filesystem[0].path", `"data" is relative; start it with ${workspace}, ~ or /`,
+	},
 	{"memory", `"permissions":{"resources":{"memory":"lots"}}`, "permissions.resources.memory", `"lots" is not an amount of memory, such as 512Mi`},
-	{"range", `"dependencies":{"@a/bb":"^^1"}`, "dependencies.@a/bb", `version range "^^1": it is not a valid npm range; use a range such as ^1.2.0, ~1.2, >=1.0.0 <3.0.0, or an exact version`},
+	{
+		"range", `"dependencies":{"@a/bb":"^^1"}`, "dependencies.@a/bb",
+		`version range "^^1": it is not a valid npm range; use a range such as ^1.2.0, ~1.2, >=1.0.0 <3.0.0, or an exact version`,
+	},
 	{"itself", `"dependencies":{"@acme/x-x":"1"}`, "dependencies.@acme/x-x", "@acme/x-x depends on itself"},
 	{"engines", `"engines":{"mcp":"3"}`, "engines.mcp", `"3" is not a protocol version, such as >=2025-06-18`},
 	{"workspace", `"workspaces":["../x"]`, "workspaces[0]", `"../x" is not a path in the project`},
 	{"license (warning)", `"license":"MIT/Apache-2.0"`, "license", `"MIT/Apache-2.0" is not an SPDX expression: unexpected "/" in a license expression`},
 	{"unknown license (warning)", `"license":"Acme-1.0"`, "license", `"Acme-1.0" is not a known SPDX license; write a custom license as LicenseRef-name`},
-	{"variable (warning)", `"servers":{"a":{"command":"x","args":["${HOEM}"]}}`, "servers.a.args[0]", "${HOEM} is not declared in configuration; did you mean ${HOME}?"},
+	{
+		"variable (warning)", `"servers":{"a":{"command":"x","args":["${HOEM}"]}}`,
+		"servers.a.args[0]", "${HOEM} is not declared in configuration; did you mean ${HOME}?",
+	},
 	{"shell (warning)", `"servers":{"a":{"command":"bash","args":["-c","x"]}}`, "servers.a.command", "bash is a shell; what it runs cannot be pinned or checked"},
-	{"unpinned (warning)", `"servers":{"a":{"command":"npx","args":["-y","x"]}}`, "servers.a", `the package "x" is not pinned to a version, so users get the latest`},
+	{
+		"unpinned (warning)", `"servers":{"a":{"command":"npx","args":["-y","x"]}}`,
+		"servers.a", `the package "x" is not pinned to a version, so users get the latest`,
+	},
 }
 
 func TestValidateRefuses(t *testing.T) {
@@ -161,7 +220,9 @@ func TestValidateRefuses(t *testing.T) {
 				t.Errorf("severity %s", issues[0].Severity)
 			}
 
-			if manifest.Locate([]byte(src), issues); issues[0].Line == 0 {
+			manifest.Locate([]byte(src), issues)
+
+			if issues[0].Line == 0 {
 				t.Error("no line found")
 			}
 		})
@@ -169,9 +230,10 @@ func TestValidateRefuses(t *testing.T) {
 }
 
 func TestRanges(t *testing.T) {
-	good := map[string][2]string{ // one version in the range, and one outside
+	good := map[string][2]string{
 		"^1.2.0": {"1.9.9", "2.0.0"}, "~1.2": {"1.2.9", "1.3.0"}, "1.x": {"1.5.0", "2.0.0"}, ">=1 <3": {"2.9.0", "3.0.0"}, "1.2.0 - 1.4.0": {"1.4.0", "1.4.1"},
-		"^1 || ^3": {"3.1.0", "2.0.0"}, "1.2.3": {"1.2.3", "1.2.4"}, "v1.2.3": {"1.2.3", "1.2.4"}, ">= 1.0.0, < 2.0.0": {"1.0.0", "2.0.0"}, "": {"0.0.1", ""}, "*": {"9.9.9", ""},
+		"^1 || ^3": {"3.1.0", "2.0.0"}, "1.2.3": {"1.2.3", "1.2.4"}, "v1.2.3": {"1.2.3", "1.2.4"},
+		">= 1.0.0, < 2.0.0": {"1.0.0", "2.0.0"}, "": {"0.0.1", ""}, "*": {"9.9.9", ""},
 	}
 	for s, versions := range good {
 		c, _ := semver.ParseRange(strings.TrimSpace(s + " *"))
@@ -202,8 +264,9 @@ func TestRanges(t *testing.T) {
 
 	bad := map[string]string{
 		"latest": `version range "latest": it is a tag, not a range`, "1.0.0 ||": `version range "1.0.0 ||": || needs a range on both sides`,
-		"^1,2,0": `version range "^1,2,0": use points in versions: ^1.2.0`,
-		"^one":   `version range "^one": it is not a valid npm range`, strings.Repeat("1", 257): `version range "` + strings.Repeat("1", 80) + `...": 257 characters; at most 256 are allowed`,
+		"^1,2,0":                 `version range "^1,2,0": use points in versions: ^1.2.0`,
+		"^one":                   `version range "^one": it is not a valid npm range`,
+		strings.Repeat("1", 257): `version range "` + strings.Repeat("1", 80) + `...": 257 characters; at most 256 are allowed`,
 	}
 	for s, message := range bad {
 		if err := semver.CheckRange(s); err == nil || err.Error() != message || core.KindOf(err) != core.Invalid {

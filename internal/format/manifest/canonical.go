@@ -16,7 +16,7 @@ func (m *Manifest) Canonical() []byte {
 
 	node, err := jsonc.Parse("mcp.json", first, false)
 	if err != nil {
-		return first // too large; Validate reports it
+		return first
 	}
 
 	again := new(Manifest)

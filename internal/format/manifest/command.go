@@ -174,7 +174,7 @@ func (m *Manifest) uvxPackage(args []string) *model.Package {
 	case from != "":
 		p.RuntimeArguments = append(p.RuntimeArguments, named("--from", parts[1]+parts[2]), positional(args[i], nil))
 	case parts[2] != "":
-		return nil // extras require --from
+		return nil
 	}
 
 	p.PackageArguments = m.arguments(args[i+1:])
@@ -213,7 +213,9 @@ func (m *Manifest) dockerPackage(hint string, args []string) *model.Package {
 
 		flag, value, hasValue := strings.Cut(args[i], "=")
 		if !hasValue {
-			if i++; i == len(args) {
+			i++
+
+			if i == len(args) {
 				return nil
 			}
 
@@ -222,13 +224,15 @@ func (m *Manifest) dockerPackage(hint string, args []string) *model.Package {
 
 		if flag == "-e" || flag == "--env" {
 			if ref := soleVariable(value); ref != "" {
-				value = ref // "-e ${TOKEN}" means "-e TOKEN"
+				value = ref
 			}
 
 			name, v, given := strings.Cut(value, "=")
 
 			kv := model.KeyValueInput{Name: name}
-			if kv.Input = m.input(name); given {
+			kv.Input = m.input(name)
+
+			if given {
 				kv = m.keyValue(name, v)
 			}
 
@@ -269,7 +273,7 @@ func positional(value string, vars map[string]model.Input) model.Argument {
 	a := model.Argument{Type: model.ArgumentTypePositional}
 
 	a.Value, a.Variables = value, vars
-	if value == "" { // an empty word must be explicit
+	if value == "" { // An empty word must be explicit.
 		a.ValueHint = "value"
 	}
 

@@ -70,14 +70,16 @@ func entryKeys(names []string, fallback string) []string {
 
 	plain := sort.StringsAreSorted(names)
 	for i, n := range names {
-		if i > 0 && n == names[i-1] || !entryRE.MatchString(n) || (fallback == "package" && (n == "remote" || n == "remote-sse")) {
+		if (i > 0 && n == names[i-1]) || !entryRE.MatchString(n) || (fallback == "package" && (n == "remote" || n == "remote-sse")) {
 			plain = false
 		}
 	}
 
 	width := len(fmt.Sprint(len(names)))
 	for i, n := range names {
-		if keys[i] = n; plain {
+		keys[i] = n
+
+		if plain {
 			continue
 		}
 

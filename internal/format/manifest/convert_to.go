@@ -82,7 +82,7 @@ func (m *Manifest) addEntry(sj *apiv0.ServerJSON, s ServerSpec) {
 }
 
 func pinned(p *model.Package) bool {
-	return p.Version != "" || p.RegistryType == model.RegistryTypeOCI && serverjson.Tagged(p.Identifier)
+	return p.Version != "" || (p.RegistryType == model.RegistryTypeOCI && serverjson.Tagged(p.Identifier))
 }
 
 // official returns the repository for server.json, or nil if it is not a public URL.
@@ -199,7 +199,9 @@ func (m *Manifest) input(name string) model.Input {
 // LooksSecret reports whether the name of a variable or header suggests a secret value.
 func LooksSecret(name string) bool {
 	n := strings.ToUpper(name)
-	for _, word := range []string{"TOKEN", "SECRET", "PASSWORD", "PASSWD", "API_KEY", "APIKEY", "API-KEY", "PRIVATE_KEY", "ACCESS_KEY", "CREDENTIAL", "AUTHORIZATION", "PASSPHRASE"} {
+	for _, word := range []string{
+		"TOKEN", "SECRET", "PASSWORD", "PASSWD", "API_KEY", "APIKEY", "API-KEY", "PRIVATE_KEY", "ACCESS_KEY", "CREDENTIAL", "AUTHORIZATION", "PASSPHRASE",
+	} {
 		if strings.Contains(n, word) {
 			return true
 		}
@@ -243,7 +245,7 @@ func ServerFacts(m *Manifest) core.Server {
 		}
 
 		if IconFile(icon.Src) {
-			s.Icon = "/servers/" + m.Name + "/icon" // the hub serves it
+			s.Icon = "/servers/" + m.Name + "/icon"
 			break
 		}
 	}

@@ -33,7 +33,10 @@ func TestSetDependency(t *testing.T) {
 			"{\n  \"dependencies\": {},\n  \"devDependencies\": {\n    \"@a/bb\": \"1\"\n  }\n}\n"},
 		{"a comment on the last line", "{} // end", "@a/bb", "1", false, "{\n  \"dependencies\": {\n    \"@a/bb\": \"1\"\n  }\n} // end"},
 		{"UTF-16 becomes UTF-8", "\xff\xfe{\x00}\x00", "@a/bb", "1", false, "{\n  \"dependencies\": {\n    \"@a/bb\": \"1\"\n  }\n}"},
-		{"byte order mark", "\xef\xbb\xbf{\n}\n", "io.github.x/yy", "latest", false, "\xef\xbb\xbf{\n  \"dependencies\": {\n    \"io.github.x/yy\": \"latest\"\n  }\n}\n"},
+		{
+			"byte order mark", "\xef\xbb\xbf{\n}\n", "io.github.x/yy", "latest", false,
+			"\xef\xbb\xbf{\n  \"dependencies\": {\n    \"io.github.x/yy\": \"latest\"\n  }\n}\n",
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -59,8 +62,12 @@ func TestRemoveDependency(t *testing.T) {
 
 	tests := []struct{ dep, want string }{
 		{"@a/bb", "{\n  \"dependencies\": {\n    \"@a/aa\": \"1\", // first\n    // about b\n    \"@a/cc\": \"1\" // last\n  },\n  \"devDependencies\": {}\n}\n"},
-		{"@a/cc", "{\n  \"dependencies\": {\n    \"@a/aa\": \"1\", // first\n    // about b\n    \"@a/bb\": \"1\" // gone with it\n  },\n  \"devDependencies\": {\"@a/bb\": \"2\"}\n}\n"},
-		{"@a/aa", "{\n  \"dependencies\": {\n    // about b\n    \"@a/bb\": \"1\", // gone with it\n    \"@a/cc\": \"1\" // last\n  },\n  \"devDependencies\": {\"@a/bb\": \"2\"}\n}\n"},
+		{
+			"@a/cc", "{\n  \"dependencies\": {\n    \"@a/aa\": \"1\", // first\n    // about b\n    \"@a/bb\": \"1\" // gone with it\n  },\n  \"devDependencies\": {\"@a/bb\": \"2\"}\n}\n",
+		},
+		{
+			"@a/aa", "{\n  \"dependencies\": {\n    // about b\n    \"@a/bb\": \"1\", // gone with it\n    \"@a/cc\": \"1\" // last\n  },\n  \"devDependencies\": {\"@a/bb\": \"2\"}\n}\n",
+		},
 		{"@a/zz", src},
 	}
 	for _, tt := range tests {
@@ -119,7 +126,9 @@ func TestBadEdits(t *testing.T) {
 }
 
 func FuzzSetDependency(f *testing.F) {
-	for _, s := range []string{"", "{}", "{\r\n}", "{ // c\n}", "{/* c */\"dependencies\": {\"@a/zz\": \"1\" /*x*/, // y\n}}", "\xef\xbb\xbf{\"dependencies\":{\"@a/aa\":\"1\",\n},}"} {
+	for _, s := range []string{
+		"", "{}", "{\r\n}", "{ // c\n}", "{/* c */\"dependencies\": {\"@a/zz\": \"1\" /*x*/, // y\n}}", "\xef\xbb\xbf{\"dependencies\":{\"@a/aa\":\"1\",\n},}",
+	} {
 		f.Add([]byte(s))
 	}
 

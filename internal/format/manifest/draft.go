@@ -15,12 +15,12 @@ func Draft(name core.Name, version string) (*Manifest, error) {
 	switch kind {
 	case "":
 		return nil, core.Errorf(core.Invalid, "%s is not a package", name)
-	case core.GitPackage: // the repository has the manifest
+	case core.GitPackage: // The repository has the manifest.
 	case core.RemotePackage:
 		spec.Remote = &model.Transport{Type: model.TransportTypeStreamableHTTP, URL: identifier}
 	default:
 		spec.Package = &model.Package{RegistryType: kind, Identifier: identifier, Version: version, Transport: model.Transport{Type: model.TransportTypeStdio}}
-		if kind == core.OCIPackage || kind == core.MCPBPackage { // the identifier has the version
+		if kind == core.OCIPackage || kind == core.MCPBPackage { // The identifier has the version.
 			spec.Package.Version = ""
 		}
 	}

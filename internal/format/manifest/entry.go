@@ -61,7 +61,7 @@ var packageRank = map[string]int{
 	model.RegistryTypeMCPB: 6, model.RegistryTypeCargo: 7,
 }
 
-const commandRank = 3 // a command outside the bundle, which may not be installed
+const commandRank = 3
 
 func (m *Manifest) rank(key, preferred string) []int {
 	s := m.Servers[key]
@@ -97,12 +97,12 @@ type Missing struct {
 // Launched describes how to start or connect to an entry, with all values filled in. Command runs without a shell. Env
 // is added to the caller's environment.
 type Launched struct {
-	Transport string // stdio, streamable-http, sse
-	Command   string // "" for remotes
+	Transport string // Transport is stdio, streamable-http, or sse.
+	Command   string // Command is "" for remotes.
 	Args      []string
 	Env       map[string]string
-	Dir       string // working directory: the unpacked bundle; "" for the caller's
-	URL       string // of a remote, or the address where the started command listens
+	Dir       string // Dir is the working directory: the unpacked bundle. It is "" for the caller's.
+	URL       string
 	Headers   map[string]string
 }
 
@@ -149,7 +149,7 @@ type filler struct {
 	m       *Manifest
 	vars    map[string]string
 	missing map[string]Missing
-	secrets []string // values that must not appear in errors
+	secrets []string // secrets holds the values that must not appear in errors.
 	err     error
 }
 

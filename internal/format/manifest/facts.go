@@ -129,7 +129,7 @@ func Declare(list []core.Capability) *Capabilities {
 
 	for _, x := range list {
 		kind := x.Type
-		x.Type = "" // the group says it
+		x.Type = ""
 
 		switch kind {
 		case core.Tool:

@@ -17,17 +17,25 @@ func TestFacts(t *testing.T) {
 		"b":{"url":"https://a.example/mcp","transport":"sse","capabilities":{"tools":[{"name":"a","description":"second"}],"resources":[{"name":"r","uri":"x://r"}]}},
 		"c":{"command":"docker","args":["run","x/y"]}}}`)
 
-	want := core.LatestFacts{Version: "1.2.3", PackageTypes: []string{"bundle", "npm", "oci", "remote"}, Transports: []string{"sse", "stdio"}, Runtime: "node", Tools: 2, Resources: 1, Prompts: 1}
+	want := core.LatestFacts{
+		Version: "1.2.3", PackageTypes: []string{"bundle", "npm", "oci", "remote"},
+		Transports: []string{"sse", "stdio"}, Runtime: "node", Tools: 2, Resources: 1, Prompts: 1,
+	}
 	if d := cmp.Diff(want, manifest.Facts(m, true)); d != "" {
 		t.Error(d)
 	}
 
-	caps := []core.Capability{{Type: core.Tool, Name: "a"}, {Type: core.Tool, Name: "b"}, {Type: core.Resource, Name: "r", URI: "x://r"}, {Type: core.Prompt, Name: "p"}}
+	caps := []core.Capability{
+		{Type: core.Tool, Name: "a"}, {Type: core.Tool, Name: "b"}, {Type: core.Resource, Name: "r", URI: "x://r"}, {Type: core.Prompt, Name: "p"},
+	}
 	if d := cmp.Diff(caps, manifest.CapabilitiesOf(m)); d != "" {
 		t.Error(d)
 	}
 
-	srv := core.Server{Title: "T", Description: "D", License: "MIT", Homepage: "https://a.example", Repository: "https://github.com/a/b", Keywords: []string{"k"}, Icon: "https://a.example/i.png"}
+	srv := core.Server{
+		Title: "T", Description: "D", License: "MIT", Homepage: "https://a.example",
+		Repository: "https://github.com/a/b", Keywords: []string{"k"}, Icon: "https://a.example/i.png",
+	}
 	if d := cmp.Diff(srv, manifest.ServerFacts(m)); d != "" {
 		t.Error(d)
 	}
@@ -60,8 +68,10 @@ func TestRepositoryOf(t *testing.T) {
 	const root = "https://github.com/a/b"
 	for s, want := range map[string]manifest.Repository{
 		root: {URL: root, Source: "github"}, root + ".git": {URL: root, Source: "github"}, "git+" + root + ".git": {URL: root, Source: "github"},
-		root + "/tree/main/src/x": {URL: root, Source: "github", Subfolder: "src/x"}, root + "/blob/main/README.md#top": {URL: root, Source: "github", Subfolder: "README.md"},
-		"git@github.com:a/b.git": {URL: root, Source: "github"}, "git+ssh://git@github.com/a/b.git": {URL: root, Source: "github"}, "a/b": {URL: root, Source: "github"}, "github:a/b": {URL: root, Source: "github"},
+		root + "/tree/main/src/x":         {URL: root, Source: "github", Subfolder: "src/x"},
+		root + "/blob/main/README.md#top": {URL: root, Source: "github", Subfolder: "README.md"},
+		"git@github.com:a/b.git":          {URL: root, Source: "github"}, "git+ssh://git@github.com/a/b.git": {URL: root, Source: "github"},
+		"a/b": {URL: root, Source: "github"}, "github:a/b": {URL: root, Source: "github"},
 		"https://gitlab.com/a/g/b/-/tree/main/x": {URL: "https://gitlab.com/a/g/b", Source: "gitlab", Subfolder: "x"},
 		"https://git.acme.example/a/b":           {URL: "https://git.acme.example/a/b"}, "what?": {URL: "what?"},
 	} {
@@ -76,7 +86,8 @@ func TestLongDescription(t *testing.T) {
 	m := parse(t, `{"name":"@a/bb","version":"1.0.0","description":"Reads and writes the records of a customer database, and finds the ones, that belong together by meaning and not by spelling"}`)
 
 	sj, full := m.ServerJSON()
-	if sj.Description != "Reads and writes the records of a customer database, and finds the ones, that belong together by…" || full != m.Description || sj.Name != "a/bb" {
+	if sj.Description != "Reads and writes the records of a customer database, and finds the ones, that belong together by…" ||
+		full != m.Description || sj.Name != "a/bb" {
 		t.Errorf("%q %q %s", sj.Description, full, sj.Name)
 	}
 }

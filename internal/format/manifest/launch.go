@@ -34,7 +34,7 @@ func (f *filler) resolve(name string) (value string, ok bool) {
 // need records that name has no value.
 func (f *filler) need(name string) {
 	in, declared := f.m.Configuration[name]
-	f.missing[name] = Missing{Name: name, Description: in.Description, Secret: in.Secret || !declared && LooksSecret(name)}
+	f.missing[name] = Missing{Name: name, Description: in.Description, Secret: in.Secret || (!declared && LooksSecret(name))}
 }
 
 func (f *filler) optional(name string) bool {
@@ -149,7 +149,7 @@ func (f *filler) plainRemote(l *Launched, s ServerSpec) {
 	l.URL = f.expand(s.URL)
 	for name, value := range s.Headers {
 		if slices.ContainsFunc(variablesIn(value), func(v string) bool { return f.unset("${" + v + "}") }) {
-			continue // omit the header instead of sending "Bearer " without a token
+			continue // Omit the header instead of sending "Bearer " without a token.
 		}
 
 		f.setHeader(l, name, f.expand(value))

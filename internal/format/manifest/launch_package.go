@@ -38,7 +38,9 @@ func (f *filler) pkg(l *Launched, p *model.Package, command string) {
 	case model.RegistryTypeNuGet:
 		f.dnx(l, p)
 	case model.RegistryTypeMCPB:
-		if l.Command = command; command == "" {
+		l.Command = command
+
+		if command == "" {
 			f.fail("its archive is not unpacked, so its command is unknown")
 			return
 		}
@@ -108,7 +110,7 @@ func (f *filler) uvx(l *Launched, p *model.Package) {
 
 	from, rest, found := takeOption(p.RuntimeArguments, "--from")
 
-	project, _, _ := strings.Cut(p.Identifier, "[") // the identifier may have the extras, too
+	project, _, _ := strings.Cut(p.Identifier, "[") // The identifier may have the extras, too.
 
 	spec := p.Identifier
 
@@ -148,7 +150,7 @@ func (f *filler) docker(l *Launched, p *model.Package) {
 
 	l.Args = []string{"run", "--rm", "-i"}
 	for _, name := range slices.Sorted(maps.Keys(l.Env)) {
-		l.Args = append(l.Args, "-e", name) // pass the value in the environment, where ps does not show it
+		l.Args = append(l.Args, "-e", name) // Pass the value in the environment, where ps does not show it.
 	}
 
 	for _, a := range f.arguments(p.RuntimeArguments) {
@@ -198,7 +200,7 @@ func (f *filler) arguments(list []model.Argument) []string {
 		value, ok, given := f.input(a.ValueHint, &a.InputWithVariables)
 		if !ok {
 			if a.Value == "" && a.ValueHint == "" && a.HasValueOrHint() {
-				out = append(out, "") // an explicit empty word
+				out = append(out, "")
 			}
 
 			continue
@@ -298,7 +300,9 @@ func takeOption(list []model.Argument, options ...string) (value string, rest []
 
 		found = true
 
-		if value = v; !joined && i+1 < len(list) {
+		value = v
+
+		if !joined && i+1 < len(list) {
 			i++
 			value = list[i].Value
 		}

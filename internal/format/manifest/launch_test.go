@@ -47,7 +47,9 @@ var launchCases = []launchCase{
 	{
 		name: "pypi package with --from, extras and a private index",
 		src:  `{"servers":{"a":{"package":{"registryType":"pypi","registryBaseUrl":"https://pypi.example.com/simple/","identifier":"My.Pkg","version":"1.0","transport":{"type":"stdio"},"runtimeHint":"uvx","runtimeArguments":[{"type":"positional","value":"--from"},{"type":"positional","value":"my-pkg[cli]==0.9"},{"type":"positional","value":"my-pkg"}]}}}}`,
-		want: manifest.Launched{Transport: "stdio", Command: "uvx", Args: []string{"--default-index=https://pypi.example.com/simple", "--from", "My.Pkg[cli]==1.0", "my-pkg"}},
+		want: manifest.Launched{
+			Transport: "stdio", Command: "uvx", Args: []string{"--default-index=https://pypi.example.com/simple", "--from", "My.Pkg[cli]==1.0", "my-pkg"},
+		},
 	},
 	{
 		name: "uvx may not be sent to another package",
@@ -205,14 +207,22 @@ func TestCommandsBecomePackages(t *testing.T) {
 	tests := []struct {
 		name, spec string
 		vars       map[string]string
-		command    []string // nil if it stays a command
+		command    []string // command is nil if it stays a command.
 	}{
-		{"npx", `{"command":"npx","args":["-y","@x/y@1.0.0","--root","${workspace}"]}`, map[string]string{"workspace": "/w"}, []string{"npx", "-y", "@x/y@1.0.0", "--root", "/w"}},
+		{
+			"npx", `{"command":"npx","args":["-y","@x/y@1.0.0","--root","${workspace}"]}`,
+			map[string]string{"workspace": "/w"}, []string{"npx", "-y", "@x/y@1.0.0", "--root", "/w"},
+		},
 		{"npx with a bin", `{"command":"npx","args":["--yes","--package=pkg@1.0.0","pkg"]}`, nil, []string{"npx", "-y", "--package=pkg@1.0.0", "pkg"}},
 		{"uvx", `{"command":"uvx","args":["mcp-x==1.0","--v"]}`, nil, []string{"uvx", "mcp-x==1.0", "--v"}},
 		{"uvx with @", `{"command":"uvx","args":["mcp-x@1.0"]}`, nil, []string{"uvx", "mcp-x==1.0"}},
-		{"uvx --from with extras", `{"command":"uvx","args":["--python","3.12","--from","x[all]==1.0","run-x"]}`, nil, []string{"uvx", "--from", "x[all]==1.0", "--python", "3.12", "run-x"}},
-		{"docker", `{"command":"docker","args":["run","-i","--rm","-e","A","-e","B=2","-v","${workspace}:/w","--network","none","x/y:1","serve"],"env":{"A":"1"}}`, map[string]string{"workspace": "/w"},
+		{
+			"uvx --from with extras", `{"command":"uvx","args":["--python","3.12","--from","x[all]==1.0","run-x"]}`,
+			nil, []string{"uvx", "--from", "x[all]==1.0", "--python", "3.12", "run-x"},
+		},
+		{"docker", `{"command":"docker","args":["run","-i","--rm","-e","A","-e","B=2","-v","${workspace}:/w","--network","none","x/y:1","serve"],"env":{"A":"1"}}`, map[string]string{
+			"workspace": "/w",
+		},
 			[]string{"docker", "run", "--rm", "-i", "-e", "A", "-e", "B", "-v", "/w:/w", "--network", "none", "x/y:1", "serve"}},
 		{"a URL is no package", `{"command":"npx","args":["-y","https://github.com/x/y"]}`, nil, nil},
 		{"git is no package", `{"command":"uvx","args":["--from","git+https://github.com/x/y","z"]}`, nil, nil},

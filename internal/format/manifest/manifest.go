@@ -11,22 +11,22 @@ import (
 // Manifest is an mcp.json.
 type Manifest struct {
 	Schema      string   `json:"$schema,omitempty"`
-	Name        string   `json:"name,omitempty"` // "@scope/name" or "io.github.x/name"; optional in projects
+	Name        string   `json:"name,omitempty"` // Name is "@scope/name" or "io.github.x/name"; optional in projects.
 	Version     string   `json:"version,omitempty"`
 	Title       string   `json:"title,omitempty"`
 	Description string   `json:"description,omitempty"`
-	License     string   `json:"license,omitempty"` // SPDX
-	Author      *Author  `json:"author,omitempty"`  // a string "Name <mail> (url)" is accepted
+	License     string   `json:"license,omitempty"` // License is an SPDX expression.
+	Author      *Author  `json:"author,omitempty"`  // Author also accepts the string "Name <mail> (url)".
 	Keywords    []string `json:"keywords,omitempty"`
 	Categories  []string `json:"categories,omitempty"`
 	Homepage    string   `json:"homepage,omitempty"`
 
-	Repository *Repository       `json:"repository,omitempty"` // a string URL is accepted
+	Repository *Repository       `json:"repository,omitempty"` // Repository also accepts a URL as a string.
 	Icons      []model.Icon      `json:"icons,omitempty"`
-	Engines    map[string]string `json:"engines,omitempty"`   // version ranges of "mcp", "node" and "python"
-	Hosts      []string          `json:"hosts,omitempty"`     // supported AI applications
-	Platforms  []string          `json:"platforms,omitempty"` // supported systems: "linux", or "linux/arm64" for one architecture; nil for any
-	Runtime    string            `json:"runtime,omitempty"`   // docker, node, python, go, binary, remote
+	Engines    map[string]string `json:"engines,omitempty"` // Engines holds the version ranges of "mcp", "node" and "python".
+	Hosts      []string          `json:"hosts,omitempty"`
+	Platforms  []string          `json:"platforms,omitempty"` // Platforms lists systems such as "linux" or "linux/arm64". If it is nil, all are supported.
+	Runtime    string            `json:"runtime,omitempty"`   // Runtime is docker, node, python, go, binary, or remote.
 
 	Servers         map[string]ServerSpec  `json:"servers,omitempty"`
 	Configuration   map[string]Input       `json:"configuration,omitempty"`
@@ -34,8 +34,8 @@ type Manifest struct {
 	Dependencies    map[string]string      `json:"dependencies,omitempty"`
 	DevDependencies map[string]string      `json:"devDependencies,omitempty"`
 	Overrides       map[string]string      `json:"overrides,omitempty"`
-	Options         map[string]*Options    `json:"options,omitempty"`    // by dependency; never published
-	Configured      map[string]*Configured `json:"configured,omitempty"` // by dependency; never published
+	Options         map[string]*Options    `json:"options,omitempty"`    // Options is indexed by dependency; it is never published.
+	Configured      map[string]*Configured `json:"configured,omitempty"` // Configured is indexed by dependency; it is never published.
 	Workspaces      []string               `json:"workspaces,omitempty"`
 
 	// PublisherMeta is the publisher's object in _meta of server.json.
@@ -63,18 +63,18 @@ type Repository struct {
 // ServerSpec is one way to start or connect to the server, with its key in Manifest.Servers. Exactly one of Command,
 // Package, Remote and URL is set.
 type ServerSpec struct {
-	Transport string            `json:"transport,omitempty"` // stdio (default), streamable-http, sse
+	Transport string            `json:"transport,omitempty"` // Transport is stdio (default), streamable-http, or sse.
 	Command   string            `json:"command,omitempty"`
 	Args      []string          `json:"args,omitempty"`
 	Env       map[string]string `json:"env,omitempty"`
 
-	Platforms map[string]PlatformCommand `json:"platforms,omitempty"` // by "windows", or "linux/arm64" for one architecture
+	Platforms map[string]PlatformCommand `json:"platforms,omitempty"` // Platforms is indexed by "windows", or "linux/arm64" for one architecture.
 
 	URL     string            `json:"url,omitempty"`
 	Headers map[string]string `json:"headers,omitempty"`
 
-	Package *model.Package   `json:"package,omitempty"` // as in server.json: npm, pypi, oci, mcpb, nuget, cargo
-	Remote  *model.Transport `json:"remote,omitempty"`  // as in server.json, with inputs
+	Package *model.Package   `json:"package,omitempty"`
+	Remote  *model.Transport `json:"remote,omitempty"`
 
 	Capabilities *Capabilities `json:"capabilities,omitempty"`
 }
@@ -88,7 +88,7 @@ type Capabilities struct {
 
 // Input is a user setting. It corresponds to Input of the official registry.
 type Input struct {
-	Type        string   `json:"type,omitempty"` // string (default), number, boolean, filepath
+	Type        string   `json:"type,omitempty"` // Type is string (default), number, boolean, or filepath.
 	Description string   `json:"description,omitempty"`
 	Required    bool     `json:"required,omitempty"`
 	Secret      bool     `json:"secret,omitempty"`
@@ -115,12 +115,12 @@ type NetworkPermissions struct {
 // PathPermission grants access to a path.
 type PathPermission struct {
 	Path   string `json:"path"`   // "${workspace}", "~/Notes" ...
-	Access string `json:"access"` // read or write
+	Access string `json:"access"` // Access is read or write.
 }
 
 // ResourceLimits limits the resources of the server.
 type ResourceLimits struct {
-	Memory string  `json:"memory,omitempty"` // "512Mi"
+	Memory string  `json:"memory,omitempty"` // Memory is a text such as "512Mi".
 	CPUs   float64 `json:"cpus,omitempty"`
 	Pids   int     `json:"pids,omitempty"`
 }

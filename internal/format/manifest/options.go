@@ -13,16 +13,16 @@ import (
 type Options struct {
 	Args     []string          `json:"args,omitempty"`
 	Env      map[string]string `json:"env,omitempty"`
-	Values   map[string]string `json:"values,omitempty"` // settings that a server of a hub declares
-	Runner   []string          `json:"runner,omitempty"` // options of npx, uvx, or docker run, such as "--with=cowsay"
+	Values   map[string]string `json:"values,omitempty"` // Values holds the settings that a server of a hub declares.
+	Runner   []string          `json:"runner,omitempty"` // Runner holds the options of npx, uvx, or docker run, such as "--with=cowsay".
 	Registry string            `json:"registry,omitempty"`
 
 	Transport string            `json:"transport,omitempty"`
 	Query     string            `json:"query,omitempty"`
 	Headers   map[string]string `json:"headers,omitempty"`
 
-	Secrets     []string     `json:"secrets,omitempty"`     // the settings that are secrets
-	Permissions *Permissions `json:"permissions,omitempty"` // for the hosts and paths that settings name
+	Secrets     []string     `json:"secrets,omitempty"` // Secrets holds the settings that are secrets.
+	Permissions *Permissions `json:"permissions,omitempty"`
 }
 
 // Equal reports whether two options are the same. nil equals empty options.
@@ -56,7 +56,7 @@ func (o *Options) Settings() map[string]string {
 // Personal reports whether a text of Options refers to a value that each user provides.
 func Personal(text string) (personal bool) {
 	Expand(text, func(name string) string {
-		personal = personal || name != "workspace" && name != "HOME"
+		personal = personal || (name != "workspace" && name != "HOME")
 		return ""
 	})
 
@@ -76,7 +76,7 @@ func SetOptions(src []byte, name string, o *Options) ([]byte, error) {
 // Configured says what a user set for a dependency on their own machine, so that other checkouts can say what they lack.
 // It has no effect on a server.
 type Configured struct {
-	Args  []string `json:"args,omitempty"` // without their values
+	Args  []string `json:"args,omitempty"`
 	Tools []string `json:"tools,omitempty"`
 }
 

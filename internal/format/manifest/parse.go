@@ -11,11 +11,11 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// Codes of issues that Parse reports, in addition to those of Validate.
+// These are the codes of issues that Parse reports, in addition to those of Validate.
 const (
-	CodeType         = jsonc.CodeType         // a value of the wrong type; an error
-	CodeUnknownField = jsonc.CodeUnknownField // unknown key; a warning
-	CodeScripts      = "scripts"              // scripts, which mcpm never runs; a warning
+	CodeType         = jsonc.CodeType
+	CodeUnknownField = jsonc.CodeUnknownField
+	CodeScripts      = "scripts"
 )
 
 // Parse parses an mcp.json. Comments and trailing commas are allowed. Author and repository may be strings, and

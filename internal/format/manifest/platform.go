@@ -13,7 +13,7 @@ import (
 // PlatformCommand replaces the command of an entry on one platform.
 type PlatformCommand struct {
 	Command string   `json:"command"`
-	Args    []string `json:"args,omitempty"` // nil keeps those of the entry
+	Args    []string `json:"args,omitempty"` // If Args is nil, the arguments of the entry apply.
 }
 
 // For returns the entry as it starts on a system and architecture, in the words of Go.
@@ -54,7 +54,7 @@ func (s ServerSpec) Variants() []ServerSpec {
 func (s ServerSpec) Files() (out []string) {
 	for i, word := range append([]string{s.Command}, s.Args...) {
 		name, inBundle := strings.CutPrefix(word, "${bundle}/")
-		if (inBundle || i == 0 && ServerSpec{Command: word}.NeedsBundle()) && !strings.Contains(name, "${") {
+		if (inBundle || (i == 0 && ServerSpec{Command: word}.NeedsBundle())) && !strings.Contains(name, "${") {
 			out = append(out, path.Clean(name))
 		}
 	}

@@ -43,7 +43,8 @@ func TestCommandsForPlatforms(t *testing.T) {
 
 func TestIconFile(t *testing.T) {
 	for src, want := range map[string]bool{
-		"icon.png": true, "./assets/Logo 2.JPG": true, "../icon.png": false, "a/../../icon.png": false, "/icon.png": false, "icon.svg": false, "//a.example/icon.png": false,
+		"icon.png": true, "./assets/Logo 2.JPG": true, "../icon.png": false,
+		"a/../../icon.png": false, "/icon.png": false, "icon.svg": false, "//a.example/icon.png": false,
 	} {
 		if manifest.IconFile(src) != want {
 			t.Errorf("%s: want %t", src, want)

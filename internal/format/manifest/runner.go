@@ -10,14 +10,14 @@ import (
 
 // Runner is a parsed command line of npx or uvx.
 type Runner struct {
-	Type     string   // model.RegistryTypeNPM or model.RegistryTypePyPI
-	Name     string   // of the package
-	Version  string   // requested version: exact, a tag, or "" for the latest
-	Extras   string   // PyPI only: "[cli]"
-	With     []string // PyPI only: additional requirements
-	Python   string   // requested interpreter, such as "3.12"
-	Registry string   // registry URL; "" for the configured one
-	Command  string   // program of the package; "" for the default one
+	Type     string // Type is model.RegistryTypeNPM or model.RegistryTypePyPI.
+	Name     string
+	Version  string   // Version is the requested version: exact, a tag, or "" for the latest.
+	Extras   string   // Extras, such as "[cli]", exist only for PyPI.
+	With     []string // With holds the PyPI only: additional requirements.
+	Python   string   // Python is the requested interpreter, such as "3.12".
+	Registry string   // Registry is a registry URL. It is "" for the configured one.
+	Command  string   // Command is the program of the package. It is "" for the default one.
 	Args     []string
 }
 
@@ -76,7 +76,7 @@ func options(runner string, args []string, take func(flag, value string) (known,
 		}
 
 		known, valued := take(flag, value)
-		if !known || valued && !joined && len(args) < 2 {
+		if !known || (valued && !joined && len(args) < 2) {
 			return nil, core.Errorf(core.Invalid, "it runs %s with the option %q, which is not supported for locked packages", runner, args[0])
 		}
 

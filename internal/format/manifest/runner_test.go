@@ -31,7 +31,9 @@ func TestRunnerOf(t *testing.T) {
 		}
 	}
 
-	for _, line := range []string{"npx", "npx -y", "npx --call x", "npx -p a -p b c", "npx -p", "npx ./x", "npx git+https://x.test/y", "uvx git+https://x.test/y", "uvx --from", "uvx a b==c"} {
+	for _, line := range []string{
+		"npx", "npx -y", "npx --call x", "npx -p a -p b c", "npx -p", "npx ./x", "npx git+https://x.test/y", "uvx git+https://x.test/y", "uvx --from", "uvx a b==c",
+	} {
 		words := strings.Fields(line)
 		if _, ok, err := manifest.RunnerOf(words[0], words[1:]); line != "uvx a b==c" && (!ok || core.KindOf(err) != core.Invalid) {
 			t.Errorf("%s: %v %v", line, ok, err)

@@ -23,7 +23,7 @@ func generateSchema() []byte {
 
 	b, err := json.MarshalIndent(root, "", "  ")
 	if err != nil {
-		panic("generateSchema: " + err.Error()) // strings, lists, and objects always marshal
+		panic("generateSchema: " + err.Error())
 	}
 
 	return append(b, '\n')
@@ -109,7 +109,7 @@ func (g *generator) of(t reflect.Type) any {
 		return object{"type": "number"}
 	}
 
-	return object{} // any
+	return object{}
 }
 
 // ref returns a reference to the definition of a struct, and adds the definition if necessary. Types with the same name
@@ -121,7 +121,7 @@ func (g *generator) ref(t reflect.Type) any {
 	}
 
 	if _, made := g.defs[name]; !made {
-		g.defs[name] = object{} // first, because a type can contain itself
+		g.defs[name] = object{}
 		g.defs[name] = g.object(t)
 	}
 

@@ -86,13 +86,16 @@ func (v *validator) platforms() {
 
 		hint := ""
 		if known := systemWords[system]; known != "" {
-			if hint = known; one {
+			hint = known
+
+			if one {
 				hint += "/" + processor
 			}
 
 			hint = "; did you mean " + human.Quote(hint) + "?"
 		}
 
-		v.fail(CodeValue, jsonc.Index("platforms", i), "unknown platform %s; use linux, darwin or windows, or add an architecture as in linux/arm64%s", human.Quote(p), hint)
+		v.fail(CodeValue, jsonc.Index("platforms", i),
+			"unknown platform %s; use linux, darwin or windows, or add an architecture as in linux/arm64%s", human.Quote(p), hint)
 	}
 }

@@ -19,13 +19,13 @@ import (
 // Purpose is what a manifest is validated for.
 type Purpose int
 
-// Purposes.
+// These are the purposes.
 const (
-	ForPublish Purpose = iota // for publishing: name, version, description and an entry are required
-	ForProject                // for a project: fields may be missing, but must be valid
+	ForPublish Purpose = iota // ForPublish requires a name, a version, a description, and an entry.
+	ForProject                // ForProject allows missing fields, but no invalid ones.
 )
 
-// Limits of a manifest, in characters or items.
+// These are the limits of a manifest, in characters or items.
 const (
 	MaxDescription   = 4096
 	MaxTitle         = 100
@@ -33,23 +33,23 @@ const (
 	MaxConfiguration = 256
 	MaxDependencies  = 1000
 	MaxKeywords      = 50
-	MaxWord          = 64 // of a keyword, category or host
+	MaxWord          = 64
 	MaxCapabilities  = 1000
-	MaxCapText       = 16 << 10 // bytes of a capability's description
-	MaxSchema        = 64 << 10 // bytes of a tool's input schema
+	MaxCapText       = 16 << 10 // MaxCapText limits the bytes of a capability's description.
+	MaxSchema        = 64 << 10 // MaxSchema limits the bytes of a tool's input schema.
 )
 
-// Codes of the issues that Validate reports.
+// These are the codes of the issues that Validate reports.
 const (
 	CodeRequired   = "required"
 	CodeName       = "name"
 	CodeVersion    = "version"
 	CodeTooLong    = "too-long"
 	CodeTooMany    = "too-many"
-	CodeValue      = "value" // not an allowed value, or an invalid format
+	CodeValue      = "value" // CodeValue means not an allowed value, or an invalid format.
 	CodeURL        = "url"
 	CodeLicense    = "license"
-	CodeStart      = "start" // not exactly one of command, package, remote, and url
+	CodeStart      = "start" // CodeStart means not exactly one of command, package, remote, and url.
 	CodeRange      = "range"
 	CodeVariable   = "variable"
 	CodeDuplicate  = "duplicate"
@@ -98,7 +98,7 @@ type validator struct {
 	publish bool
 	issues  []core.Issue
 
-	undeclared int // undeclared variables so far
+	undeclared int
 }
 
 func (v *validator) add(sev core.Severity, code, path, format string, args ...any) {

@@ -144,7 +144,7 @@ func (v *validator) dependencies() {
 
 	for _, name := range slices.Sorted(maps.Keys(m.Engines)) {
 		at := jsonc.Join("engines", name)
-		if name == "mcp" { // protocol versions are dates
+		if name == "mcp" { // Protocol versions are dates.
 			for _, part := range strings.FieldsFunc(m.Engines[name], func(r rune) bool { return strings.ContainsRune(" ,|", r) }) {
 				if !mcpVersionRE.MatchString(strings.TrimLeft(part, "<>=")) {
 					v.fail(CodeRange, at, "%s is not a protocol version, such as >=2025-06-18", human.Quote(part))

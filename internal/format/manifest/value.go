@@ -1,4 +1,3 @@
-// Package manifest defines which values an input of a server accepts. Stored and used values have the same rules.
 package manifest
 
 import (
@@ -16,9 +15,9 @@ const Max = 64 << 10
 
 // Rule defines the valid values of an input.
 type Rule struct {
-	Type    string   // number, boolean, or anything else for text; files need not exist
-	Choices []string // nil for any
-	Secret  bool     // errors do not show the value
+	Type    string   // Type is number, boolean, or anything else for text; files need not exist.
+	Choices []string // Choices is nil for any.
+	Secret  bool     // Secret keeps the value out of errors.
 }
 
 // Check returns an error unless v is a valid value for the input called name: of its type, one of its choices, and

@@ -17,7 +17,8 @@ func TestCheck(t *testing.T) {
 	}{
 		{manifest.Rule{}, "", ""}, {manifest.Rule{}, "anything\nat all", ""}, {manifest.Rule{}, "a\x00b", core.Invalid},
 		{manifest.Rule{}, strings.Repeat("x", manifest.Max), ""}, {manifest.Rule{}, strings.Repeat("x", manifest.Max+1), core.TooLarge},
-		{number, "1", ""}, {number, "-1.5e3", ""}, {number, "", core.Invalid}, {number, "NaN", core.Invalid}, {number, "inf", core.Invalid}, {number, "1e999", core.Invalid}, {number, "1 ", core.Invalid},
+		{number, "1", ""}, {number, "-1.5e3", ""}, {number, "", core.Invalid}, {number, "NaN", core.Invalid},
+		{number, "inf", core.Invalid}, {number, "1e999", core.Invalid}, {number, "1 ", core.Invalid},
 		{boolean, "true", ""}, {boolean, "false", ""}, {boolean, "True", core.Invalid}, {boolean, "", core.Invalid},
 		{choice, "a", ""}, {choice, "A", core.Invalid}, {choice, "", core.Invalid},
 		{manifest.Rule{Type: "filepath"}, "/not/there", ""},

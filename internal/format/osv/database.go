@@ -63,7 +63,7 @@ type Database struct {
 	directory []byte
 
 	mu    sync.Mutex
-	pages [pages][]byte // those that were read
+	pages [pages][]byte
 }
 
 // Open opens a database. It fails with NotFound if there is no such file, and with Integrity if it is damaged.

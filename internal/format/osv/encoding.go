@@ -36,7 +36,7 @@ var le = binary.LittleEndian
 
 func checksum(b []byte) uint32 { return crc32.ChecksumIEEE(b) }
 
-// Flags of a record. The bits above them are the rank of its severity.
+// These are the flags of a record. The bits above them are the rank of its severity.
 const (
 	flagMalicious = 1 << iota
 	flagQuarantined
@@ -75,7 +75,7 @@ func (r *Record) appendTo(b []byte) []byte {
 // fields reads the fields of a record. After a mistake, all are empty.
 type fields struct {
 	data []byte
-	all  string // the same bytes, which the texts share
+	all  string // all has the same bytes, which the texts share.
 	at   int
 	bad  bool
 }

@@ -70,26 +70,26 @@ type Timeline struct {
 // Event is a bound of a Timeline. It has one field.
 type Event struct {
 	Range
-	Limit string `json:"limit,omitempty"` // no version from this one on is affected
+	Limit string `json:"limit,omitempty"` // No version from Limit on is affected.
 }
 
 // Specific has the fields that databases add to the format, as far as they matter here.
 type Specific struct {
 	Severity  string `json:"severity,omitempty"`
-	Urgency   string `json:"urgency,omitempty"` // Debian
+	Urgency   string `json:"urgency,omitempty"`
 	Malicious bool   `json:"malicious,omitempty"`
 	Reason    string `json:"withdrawal_reason,omitempty"`
 	Imports   []struct {
 		Path    string   `json:"path"`
 		Symbols []string `json:"symbols"`
-	} `json:"imports,omitempty"` // Go
+	} `json:"imports,omitempty"`
 }
 
 // UnmarshalJSON ignores fields of another type: each database may use these names in its own way.
 func (s *Specific) UnmarshalJSON(data []byte) error {
 	type plain Specific
 
-	_ = json.Unmarshal(data, (*plain)(s)) // the caller has checked the syntax
+	_ = json.Unmarshal(data, (*plain)(s)) // The caller has checked the syntax.
 
 	return nil
 }
@@ -121,9 +121,9 @@ func ParseEntry(data []byte) (*Entry, error) {
 	return e, nil
 }
 
-// Limits of a record.
+// These are the limits of a record.
 const (
-	maxSummary = 160 // characters
+	maxSummary = 160 // maxSummary is in characters.
 	maxAliases = 10
 )
 
@@ -169,7 +169,7 @@ func (e *Entry) Read() (out []Record, leftOut []string) {
 			continue
 		}
 
-		if strings.HasPrefix(summary, "Malicious code in ") { // most entries of OSV have this text, which says nothing new
+		if strings.HasPrefix(summary, "Malicious code in ") {
 			r.Summary = ""
 		}
 
@@ -196,7 +196,7 @@ func (r *Record) describe(a Affected) (problem error) {
 	order := orderOf(r.Ecosystem)
 
 	for _, t := range a.Ranges {
-		if strings.EqualFold(strings.TrimSpace(t.Type), "GIT") { // it has commits
+		if strings.EqualFold(strings.TrimSpace(t.Type), "GIT") {
 			continue
 		}
 
@@ -249,7 +249,7 @@ func rangesOf(events []Range, order ordering) []Range {
 	events = slices.DeleteFunc(slices.Clone(events), func(e Range) bool { return at(e) == "" })
 
 	if !slices.ContainsFunc(events, func(e Range) bool { _, ok := order(at(e), at(e)); return !ok && e.Introduced != "0" }) {
-		tie := func(e Range) int { return btoi(e.Fixed == "") + btoi(e.Last != "") } // a range ends before, or after, its version
+		tie := func(e Range) int { return btoi(e.Fixed == "") + btoi(e.Last != "") } // A range ends before, or after, its version.
 
 		slices.SortStableFunc(events, func(a, b Range) int {
 			if a.Introduced == "0" || b.Introduced == "0" {

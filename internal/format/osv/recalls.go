@@ -12,7 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Types of the payloads that a hub signs.
+// These are the types of the payloads that a hub signs.
 const (
 	RecallListType = "application/vnd.mcphub.recalls.v1+json"
 	ExportType     = "application/vnd.mcphub.advisories.v1+json"
@@ -38,15 +38,15 @@ func (e Edition) Follows(serial int64) error {
 // RecallList is the file that mcpm downloads every day. It is the same for all users.
 type RecallList struct {
 	Edition
-	Interval int `json:"interval"` // seconds after which mcpm asks again
+	Interval int `json:"interval"` // Interval is the number of seconds after which mcpm asks again.
 
 	// Records has quarantines, the hub's advisories, and the latest malicious packages.
 	Records []Record `json:"records,omitempty"`
-	Lifts   bool     `json:"lifts,omitempty"`   // Records names each recall that ended, see Lifted
-	Omitted int      `json:"omitted,omitempty"` // advisories that did not fit; never quarantines
+	Lifts   bool     `json:"lifts,omitempty"`   // Lifts means that Records names each recall that has ended. See Lifted.
+	Omitted int      `json:"omitted,omitempty"` // Omitted counts the advisories that did not fit. Quarantines are never omitted.
 
-	Database File `json:"database,omitzero"` // the hub's copy of OSV
-	Extract  File `json:"extract,omitzero"`  // its small part that concerns real npm and PyPI packages
+	Database File `json:"database,omitzero"` // Database is the hub's copy of OSV.
+	Extract  File `json:"extract,omitzero"`  // Extract is the small part of the database that concerns real npm and PyPI packages.
 }
 
 // File is a database in gzip that a hub offers.
@@ -60,8 +60,8 @@ type Export struct {
 	Edition
 	Advisories  []*Entry `json:"advisories"`
 	Quarantines []Record `json:"quarantines"`
-	Lifts       bool     `json:"lifts,omitempty"`    // Released is complete, so a quarantine that is in neither list was lost
-	Released    []Record `json:"released,omitempty"` // quarantines that ended, and when
+	Lifts       bool     `json:"lifts,omitempty"`    // Lifts means that Released is complete, so a quarantine that is in neither list was lost.
+	Released    []Record `json:"released,omitempty"` // Released holds the quarantines that ended, and when.
 }
 
 // Lifted is the ecosystem of records that end recalls. A recall that is merely missing from a list stays in force, because
@@ -87,8 +87,8 @@ const nonceSize = 12
 
 func sealer(manifestDigest string) cipher.AEAD {
 	key := sha256.Sum256([]byte("mcphub sealed key " + manifestDigest))
-	block, _ := aes.NewCipher(key[:]) // the size is right
-	aead, _ := cipher.NewGCM(block)   // and so is the cipher
+	block, _ := aes.NewCipher(key[:]) // The size is right.
+	aead, _ := cipher.NewGCM(block)   // AES has the block size that GCM needs.
 
 	return aead
 }

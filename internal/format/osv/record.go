@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/pep508"
 )
 
-// Ecosystems, as OSV names them. Those of operating systems are followed by a release: "Debian:12", "Alpine:v3.20".
+// These are the ecosystems, as OSV names them. Those of operating systems are followed by a release: "Debian:12", "Alpine:v3.20".
 const (
 	NPM    = "npm"
 	PyPI   = "PyPI"
@@ -19,7 +19,7 @@ const (
 	Ubuntu = "Ubuntu"
 	Alpine = "Alpine"
 	Wolfi  = "Wolfi"
-	MCP    = "MCP" // servers on a hub
+	MCP    = "MCP" // MCP is the ecosystem of servers on a hub.
 )
 
 // Ecosystem returns the form of an ecosystem that records have: without the address of a hub, and without ":LTS".
@@ -59,10 +59,10 @@ func Key(ecosystem, name string) string {
 
 // Record is what an advisory or a quarantine says about one package or server.
 type Record struct {
-	ID          string    `json:"id,omitempty"` // "" for a quarantine
+	ID          string    `json:"id,omitempty"` // ID is "" for a quarantine.
 	Aliases     []string  `json:"aliases,omitempty"`
 	Summary     string    `json:"summary,omitempty"`
-	Severity    core.Risk `json:"severity,omitempty"` // "" if unknown
+	Severity    core.Risk `json:"severity,omitempty"` // Severity is "" if unknown.
 	Malicious   bool      `json:"malicious,omitempty"`
 	Quarantined bool      `json:"quarantined,omitempty"`
 	Modified    time.Time `json:"modified,omitzero"`
@@ -70,8 +70,8 @@ type Record struct {
 	Ecosystem string   `json:"ecosystem"`
 	Name      string   `json:"name"`
 	Ranges    []Range  `json:"ranges,omitempty"`
-	Versions  []string `json:"versions,omitempty"` // in addition to Ranges
-	Symbols   []string `json:"symbols,omitempty"`  // Go only: "PACKAGE SYMBOL", or "PACKAGE" for all of its symbols
+	Versions  []string `json:"versions,omitempty"`
+	Symbols   []string `json:"symbols,omitempty"` // Symbols exist only for Go. Each is "PACKAGE SYMBOL", or "PACKAGE" for all symbols of a package.
 }
 
 // Recalls reports whether affected versions must not run.
@@ -104,13 +104,13 @@ func (r *Record) Title() string {
 // Affects reports whether a version is affected.
 func (r *Record) Affects(version string) bool {
 	order := orderOf(r.Ecosystem)
-	if order == nil || r.Malicious && r.Ecosystem == NPM && version == npmPlaceholder {
+	if order == nil || (r.Malicious && r.Ecosystem == NPM && version == npmPlaceholder) {
 		return false
 	}
 
 	return slices.ContainsFunc(r.Ranges, func(in Range) bool { return in.contains(version, order) }) ||
 		slices.ContainsFunc(r.Versions, func(listed string) bool {
-			if listed == version || r.Ecosystem == MCP { // on a hub, 1.0.0+a and 1.0.0+b can be different versions
+			if listed == version || r.Ecosystem == MCP { // On a hub, 1.0.0+a and 1.0.0+b can be different versions.
 				return listed == version
 			}
 
@@ -176,9 +176,9 @@ func Affecting(records []Record, version string) []Record {
 
 // Range is an interval of versions.
 type Range struct {
-	Introduced string `json:"introduced,omitempty"`    // "0" for the first version
-	Fixed      string `json:"fixed,omitempty"`         // the first one after it
-	Last       string `json:"last_affected,omitempty"` // instead of Fixed; without both, it has no end
+	Introduced string `json:"introduced,omitempty"`    // Introduced is "0" for the first version.
+	Fixed      string `json:"fixed,omitempty"`         // Fixed is the first version that is not affected.
+	Last       string `json:"last_affected,omitempty"` // Last is an alternative to Fixed. A range without both has no end.
 }
 
 func (r Range) contains(version string, order ordering) bool {
@@ -194,7 +194,7 @@ func (r Range) contains(version string, order ordering) bool {
 
 	c, ok := order(version, cmp.Or(r.Fixed, r.Last))
 
-	return ok && (c < 0 || c == 0 && r.Fixed == "")
+	return ok && (c < 0 || (c == 0 && r.Fixed == ""))
 }
 
 // String returns a range as npm writes it: ">=1.0.0 <1.2.3", or "*".

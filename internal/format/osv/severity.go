@@ -20,7 +20,7 @@ func named(word string) core.Risk {
 		return core.Low
 	}
 
-	risk, _ := core.ParseRisk(strings.Trim(word, "* ")) // other words are no rating
+	risk, _ := core.ParseRisk(strings.Trim(word, "* ")) // Other words are no rating.
 
 	return risk
 }

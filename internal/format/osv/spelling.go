@@ -39,7 +39,9 @@ func (t *Time) UnmarshalText(data []byte) error {
 
 	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateOnly, ""} {
 		if at, err := time.Parse(layout, text); err == nil {
-			if *t = Time(at); text == "" {
+			*t = Time(at)
+
+			if text == "" {
 				*t = Time{}
 			}
 
@@ -103,7 +105,7 @@ func (t Timeline) bounds(ecosystem string) (events []Range, limit string, err er
 		events = append(events, e.Range)
 	}
 
-	if !slices.ContainsFunc(events, func(e Range) bool { return e.Introduced != "" }) { // "fixed in 1.2.3" means all before it
+	if !slices.ContainsFunc(events, func(e Range) bool { return e.Introduced != "" }) {
 		if !slices.ContainsFunc(events, func(e Range) bool { return e != Range{} }) && limit == "" {
 			return nil, "", errors.New(`a range has no "introduced", "fixed", or "last_affected"`)
 		}

@@ -27,7 +27,8 @@ func TestEntriesAsPeopleWriteThem(t *testing.T) {
 		{"npm", `"ranges": [{"type": "GIT", "events": [{"introduced": "0"}]}]`, "", "", "no versions"},
 		{"crates.io", `"versions": ["1.0.0"]`, "", "", `"crates.io" is not supported`},
 	} {
-		e, err := osv.ParseEntry(fmt.Appendf(nil, `{"id": "X-1", "modified": "2026-03-01", "affected": [{"package": {"ecosystem": %q, "name": " lib"}, %s}]}`, tt.ecosystem, tt.versions))
+		e, err := osv.ParseEntry(fmt.Appendf(nil,
+			`{"id": "X-1", "modified": "2026-03-01", "affected": [{"package": {"ecosystem": %q, "name": " lib"}, %s}]}`, tt.ecosystem, tt.versions))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -37,14 +38,17 @@ func TestEntriesAsPeopleWriteThem(t *testing.T) {
 			t.Errorf("%s: left out %q, want %q", tt.versions, got, tt.leftOut)
 		}
 
-		if (len(records) == 1) != (tt.affected != "") || tt.affected != "" && (records[0].Name != "lib" || !records[0].Affects(tt.affected) || records[0].Affects(tt.fine)) {
+		if (len(records) == 1) != (tt.affected != "") ||
+			(tt.affected != "" && (records[0].Name != "lib" || !records[0].Affects(tt.affected) || records[0].Affects(tt.fine))) {
 			t.Errorf("%s: %+v", tt.versions, records)
 		}
 	}
 }
 
 func TestRatingsAsPeopleWriteThem(t *testing.T) {
-	for text, want := range map[string]core.Risk{"AV:N/AC:L/Au:N/C:C/I:C/A:C": core.Critical, "AV:N/AC:L/Au:N/C:P/I:P/A:P": core.High, "7.5": core.High, " Low ": core.Low, "NaN": ""} {
+	for text, want := range map[string]core.Risk{
+		"AV:N/AC:L/Au:N/C:C/I:C/A:C": core.Critical, "AV:N/AC:L/Au:N/C:P/I:P/A:P": core.High, "7.5": core.High, " Low ": core.Low, "NaN": "",
+	} {
 		if got := osv.Rate(text); got != want {
 			t.Errorf("%q is %q, want %q", text, got, want)
 		}

@@ -11,9 +11,9 @@ import (
 
 // Writer writes a database. It keeps eight bytes for each record in memory.
 type Writer struct {
-	out    *bufio.Writer // keeps its first error for Finish
+	out    *bufio.Writer // out keeps its first error for Finish.
 	size   int
-	index  []uint64 // hash and offset
+	index  []uint64
 	buffer []byte
 }
 

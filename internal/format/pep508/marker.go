@@ -9,14 +9,14 @@ import (
 
 // Marker is a condition about the machine and the requested extras. A nil Marker is always true.
 type Marker struct {
-	and, or     []*Marker // one of them, or a comparison
+	and, or     []*Marker
 	left, right operand
 	operator    string
 }
 
 // operand is a variable, or a text in quotes.
 type operand struct {
-	name  string // "" for a text
+	name  string // name is "" for a text.
 	value string
 }
 
@@ -35,8 +35,8 @@ var variables = map[string]string{
 }
 
 const (
-	maxMarker = 8 << 10 // characters
-	maxDepth  = 50      // nested parentheses
+	maxMarker = 8 << 10 // maxMarker is in characters.
+	maxDepth  = 50      // maxDepth limits the nested parentheses.
 )
 
 // ParseMarker parses a condition such as `python_version < "3.11" and sys_platform != "win32"`.
@@ -48,7 +48,9 @@ func ParseMarker(text string) (*Marker, error) {
 	p := scanner{text: text}
 
 	m, ok := p.either(0)
-	if p.space(); !ok || p.rest() != "" {
+	p.space()
+
+	if !ok || p.rest() != "" {
 		return nil, core.Errorf(core.Invalid, "%.80q is not a marker of a Python package", text)
 	}
 
@@ -83,7 +85,9 @@ func (p *scanner) list(word string, next func() (*Marker, bool)) ([]*Marker, boo
 
 		all = append(all, m)
 
-		if p.space(); !p.word(word) {
+		p.space()
+
+		if !p.word(word) {
 			return all, true
 		}
 	}
@@ -92,7 +96,7 @@ func (p *scanner) list(word string, next func() (*Marker, bool)) ([]*Marker, boo
 // word skips a word if it comes next.
 func (p *scanner) word(word string) bool {
 	rest, ok := strings.CutPrefix(p.rest(), word)
-	if !ok || rest != "" && (isLetter(rest[0]) || isDigit(rest[0]) || rest[0] == '_') {
+	if !ok || (rest != "" && (isLetter(rest[0]) || isDigit(rest[0]) || rest[0] == '_')) {
 		return false
 	}
 
@@ -102,7 +106,9 @@ func (p *scanner) word(word string) bool {
 }
 
 func (p *scanner) condition(depth int) (*Marker, bool) {
-	if p.space(); p.skip("(") {
+	p.space()
+
+	if p.skip("(") {
 		if depth == maxDepth {
 			return nil, false
 		}

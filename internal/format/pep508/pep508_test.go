@@ -50,7 +50,7 @@ func TestVersions(t *testing.T) {
 				t.Errorf("%s is %s, want %s", text, v, normal[j])
 			}
 
-			if j > 0 && v.Compare(last) != 0 || j == 0 && i > 0 && (v.Compare(last) <= 0 || last.Compare(v) >= 0) {
+			if (j > 0 && v.Compare(last) != 0) || (j == 0 && i > 0 && (v.Compare(last) <= 0 || last.Compare(v) >= 0)) {
 				t.Errorf("%s and %s are in the wrong order", last, v)
 			}
 
@@ -58,7 +58,9 @@ func TestVersions(t *testing.T) {
 		}
 	}
 
-	for _, bad := range []string{"", "abc", "1.0-", "1..0", "1.0+", "1.0+a..b", "french toast", "1.0x", "1 .0", "1.0+é", "!1", "1" + strings.Repeat("0", 20), "1" + strings.Repeat(".0", 200)} {
+	for _, bad := range []string{
+		"", "abc", "1.0-", "1..0", "1.0+", "1.0+a..b", "french toast", "1.0x", "1 .0", "1.0+é", "!1", "1" + strings.Repeat("0", 20), "1" + strings.Repeat(".0", 200),
+	} {
 		if v, err := ParseVersion(bad); err == nil {
 			t.Errorf("%q is the version %s", bad, v)
 		}
@@ -86,7 +88,9 @@ func TestSpecifiers(t *testing.T) {
 		}
 	}
 
-	for _, bad := range []string{"=1.0", "1.0", "~=1", ">=1.0.*", "==1.0a1.*", "==1.0+a.*", "<1.0+a", ">=", "== 1 0", "<>1.0", "~=1.0+a", ">1.0 <2", strings.Repeat(">1,", 300)} {
+	for _, bad := range []string{
+		"=1.0", "1.0", "~=1", ">=1.0.*", "==1.0a1.*", "==1.0+a.*", "<1.0+a", ">=", "== 1 0", "<>1.0", "~=1.0+a", ">1.0 <2", strings.Repeat(">1,", 300),
+	} {
 		if s, err := ParseSpecifiers(bad); err == nil {
 			t.Errorf("%.80q is the range %s", bad, s)
 		}
@@ -95,9 +99,21 @@ func TestSpecifiers(t *testing.T) {
 
 // environments are the same as in testdata/make.py.
 var environments = map[string]Environment{
-	"linux":   {"implementation_name": "cpython", "implementation_version": "3.11.7", "os_name": "posix", "platform_machine": "x86_64", "platform_python_implementation": "CPython", "platform_release": "6.1.0-13-amd64", "platform_system": "Linux", "platform_version": "#1 SMP Debian", "python_full_version": "3.11.7", "python_version": "3.11", "sys_platform": "linux"},
-	"mac":     {"implementation_name": "cpython", "implementation_version": "3.13.0rc1", "os_name": "posix", "platform_machine": "arm64", "platform_python_implementation": "CPython", "platform_release": "23.0.0", "platform_system": "Darwin", "platform_version": "Darwin Kernel", "python_full_version": "3.13.0rc1", "python_version": "3.13", "sys_platform": "darwin"},
-	"windows": {"implementation_name": "pypy", "implementation_version": "7.3.17", "os_name": "nt", "platform_machine": "AMD64", "platform_python_implementation": "PyPy", "platform_release": "10", "platform_system": "Windows", "platform_version": "10.0.22631", "python_full_version": "3.10.14", "python_version": "3.10", "sys_platform": "win32"},
+	"linux": {
+		"implementation_name": "cpython", "implementation_version": "3.11.7", "os_name": "posix", "platform_machine": "x86_64",
+		"platform_python_implementation": "CPython", "platform_release": "6.1.0-13-amd64", "platform_system": "Linux",
+		"platform_version": "#1 SMP Debian", "python_full_version": "3.11.7", "python_version": "3.11", "sys_platform": "linux",
+	},
+	"mac": {
+		"implementation_name": "cpython", "implementation_version": "3.13.0rc1", "os_name": "posix", "platform_machine": "arm64",
+		"platform_python_implementation": "CPython", "platform_release": "23.0.0", "platform_system": "Darwin",
+		"platform_version": "Darwin Kernel", "python_full_version": "3.13.0rc1", "python_version": "3.13", "sys_platform": "darwin",
+	},
+	"windows": {
+		"implementation_name": "pypy", "implementation_version": "7.3.17", "os_name": "nt", "platform_machine": "AMD64",
+		"platform_python_implementation": "PyPy", "platform_release": "10", "platform_system": "Windows",
+		"platform_version": "10.0.22631", "python_full_version": "3.10.14", "python_version": "3.10", "sys_platform": "win32",
+	},
 }
 
 func TestMarkers(t *testing.T) {
@@ -118,7 +134,10 @@ func TestMarkers(t *testing.T) {
 		}
 	}
 
-	for _, bad := range []string{"", "python_version", "python_version < 3", "foo == 'x'", "python_version < '3' and", "(python_version < '3'", "'a' == 'b' 'c'", "and", "python_version == '3\"", "python_version ! '3'", strings.Repeat("(", 100) + "os_name == 'nt'" + strings.Repeat(")", 100)} {
+	for _, bad := range []string{
+		"", "python_version", "python_version < 3", "foo == 'x'", "python_version < '3' and", "(python_version < '3'", "'a' == 'b' 'c'",
+		"and", "python_version == '3\"", "python_version ! '3'", strings.Repeat("(", 100) + "os_name == 'nt'" + strings.Repeat(")", 100),
+	} {
 		if _, err := ParseMarker(bad); err == nil {
 			t.Errorf("%q is a marker", bad)
 		}

@@ -9,14 +9,14 @@ import (
 
 // Requirement is a package that another one needs, such as `httpx[http2]>=0.27; python_version < "4"`.
 type Requirement struct {
-	Name   string   // normalized
-	Extras []string // normalized and sorted
+	Name   string // Name is normalized.
+	Extras []string
 	Range  Specifiers
-	URL    string // instead of a range
+	URL    string // URL is an alternative to a range.
 	Marker *Marker
 }
 
-const maxRequirement = 16 << 10 // characters
+const maxRequirement = 16 << 10
 
 // ParseRequirement parses a requirement by PEP 508.
 func ParseRequirement(text string) (Requirement, error) {
@@ -39,7 +39,9 @@ func ParseRequirement(text string) (Requirement, error) {
 		return r, wrong
 	}
 
-	if p.space(); p.skip("@") {
+	p.space()
+
+	if p.skip("@") {
 		p.space()
 		r.URL = p.while(func(c byte) bool { return c != ' ' && c != '\t' })
 		p.space()
@@ -81,7 +83,9 @@ func (p *scanner) name() string {
 }
 
 func (p *scanner) extras() ([]string, bool) {
-	if p.space(); !p.skip("[") {
+	p.space()
+
+	if !p.skip("[") {
 		return nil, true
 	}
 

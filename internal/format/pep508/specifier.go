@@ -13,15 +13,15 @@ type Specifiers []Specifier
 
 // Specifier is one condition for versions.
 type Specifier struct {
-	Operator string // ==, !=, <=, >=, <, >, ~=, or ===
+	Operator string // Operator is ==, !=, <=, >=, <, >, ~=, or ===.
 	Version  Version
-	Prefix   bool   // "==1.0.*"
-	text     string // of the version, for ===
+	Prefix   bool
+	text     string
 }
 
 var operators = []string{"===", "==", "!=", "<=", ">=", "~=", "<", ">"}
 
-const maxSpecifiers = 200 // in one range
+const maxSpecifiers = 200
 
 // ParseSpecifiers parses a list that is separated by commas.
 func ParseSpecifiers(text string) (Specifiers, error) {
@@ -34,7 +34,7 @@ func ParseSpecifiers(text string) (Specifiers, error) {
 	for part := range strings.SplitSeq(text, ",") {
 		part = strings.TrimSpace(part)
 		if part == "" {
-			continue // a trailing comma is common
+			continue // A trailing comma is common.
 		}
 
 		s, ok := parseSpecifier(part)
@@ -88,9 +88,9 @@ func parseSpecifier(part string) (Specifier, bool) {
 
 	switch v := s.Version; s.Operator {
 	case "===":
-		return s, s.text != "" && !strings.ContainsAny(s.text, " \t") // any text is allowed
+		return s, s.text != "" && !strings.ContainsAny(s.text, " \t") // Any text is allowed.
 	case "==", "!=":
-		return s, err == nil && (!prefix || !v.IsPrerelease() && !v.post.is && v.local == nil)
+		return s, err == nil && (!prefix || (!v.IsPrerelease() && !v.post.is && v.local == nil))
 	case "~=":
 		return s, err == nil && !prefix && v.local == nil && len(v.release) > 1
 	default:
@@ -121,7 +121,7 @@ func (s Specifier) contains(v Version) bool {
 		return v.public().Compare(s.Version) >= 0
 	case "<":
 		return v.Compare(s.Version.first()) < 0
-	default: // >
+	default:
 		return v.after(s.Version)
 	}
 }
@@ -169,7 +169,7 @@ func (v Version) hasPrefix(series Version) bool {
 // Exact returns the only version that a range allows, if it has the form "==1.0" or "===1.0".
 func (s Specifiers) Exact() (Version, bool) {
 	for _, one := range s {
-		if one.Operator == "===" || one.Operator == "==" && !one.Prefix {
+		if one.Operator == "===" || (one.Operator == "==" && !one.Prefix) {
 			return one.Version, true
 		}
 	}

@@ -16,12 +16,12 @@ import (
 type Version struct {
 	epoch   uint64
 	release []uint64
-	pre     phase // noPhase for none
+	pre     phase // pre is noPhase for a final release.
 	preN    uint64
 	post    number
 	dev     number
 	local   []string
-	text    string // as written, in lower case
+	text    string // text is as written, in lower case.
 }
 
 type phase byte
@@ -40,8 +40,8 @@ type number struct {
 }
 
 const (
-	maxVersion = 200 // characters
-	maxDigits  = 18  // of a number in a version
+	maxVersion = 200 // maxVersion is in characters.
+	maxDigits  = 18
 )
 
 // ParseVersion parses a version in any of the spellings of PEP 440.
@@ -153,7 +153,7 @@ func (p *scanner) labeled(words ...string) (word string, n uint64, ok bool) {
 
 		p.skip("-", "_", ".")
 
-		n, _ := p.number() // 1.0rc is 1.0rc0
+		n, _ := p.number() // 1.0rc is 1.0rc0.
 
 		return word, n, true
 	}

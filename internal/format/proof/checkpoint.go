@@ -17,7 +17,7 @@ import (
 // RestrictedSuffix follows the origin of a hub in the name of its second log, which has what is not public.
 const RestrictedSuffix = "/restricted"
 
-// Limits for the time of a checkpoint that a hub has just sent.
+// These are the limits for the time of a checkpoint that a hub has just sent.
 const (
 	MaxAge   = 24 * time.Hour
 	MaxAhead = time.Hour
@@ -25,7 +25,7 @@ const (
 
 const (
 	maxCheckpoint = 16 << 10
-	maxSize       = 1 << 48 // far more than any log has, and small enough for the arithmetic of proofs
+	maxSize       = 1 << 48 // maxSize is far more than any log has, and small enough for the arithmetic of proofs.
 
 	// retireGrace allows for the clocks of several hubs on one database.
 	retireGrace = 10 * time.Minute
@@ -39,7 +39,7 @@ var ErrRevoked = errors.New("revoked key")
 type Checkpoint struct {
 	Origin string
 	Tree   tlog.Tree
-	Time   time.Time // when the hub signed it; zero if it does not say
+	Time   time.Time // Time says when the hub signed it. It is zero if it does not say.
 
 	body, signatures string
 }

@@ -15,10 +15,10 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Types of keys in signed notes, see c2sp.org/signed-note.
+// These are the types of keys in signed notes, see c2sp.org/signed-note.
 const (
 	plainSignature byte = 1
-	cosignature    byte = 4 // has a time, see c2sp.org/tlog-cosignature
+	cosignature    byte = 4 // cosignature has a time, see c2sp.org/tlog-cosignature.
 )
 
 // NoteKey is a named public key that signs checkpoints.

@@ -21,7 +21,7 @@ const maxAge = 5 * 365 * 24 * time.Hour
 
 // Policy says which versions may be installed. A version must pass every rule that is set.
 type Policy struct {
-	Servers []string `json:"servers,omitempty"` // patterns of the names to which it applies; all if there are none
+	Servers []string `json:"servers,omitempty"` // Servers holds the patterns of the names to which it applies; all if there are none.
 
 	RequireLog          bool     `json:"requireLog,omitempty"`
 	RequireSignature    bool     `json:"requireSignature,omitempty"`
@@ -32,11 +32,11 @@ type Policy struct {
 	MinimumReleaseAge   string   `json:"minimumReleaseAge,omitempty"`
 	Hubs                []string `json:"hubs,omitempty"`
 	Witnesses           []string `json:"witnesses,omitempty"`
-	WitnessQuorum       int      `json:"witnessQuorum,omitempty"` // all witnesses if it is 0
+	WitnessQuorum       int      `json:"witnessQuorum,omitempty"` // If WitnessQuorum is 0, all witnesses are needed.
 
 	Exceptions []Exception `json:"exceptions,omitempty"`
 
-	Source string `json:"-"` // who set it, for messages: a file, or "the operator of the hub"
+	Source string `json:"-"` // Source says who set it, for messages: a file, or "the operator of the hub".
 
 	age       time.Duration
 	witnesses []NoteKey
@@ -44,11 +44,11 @@ type Policy struct {
 
 // Exception lets versions pass one rule.
 type Exception struct {
-	Server  string `json:"server"`            // a pattern
-	Version string `json:"version,omitempty"` // all if it is ""
+	Server  string `json:"server"`            // Server is a pattern.
+	Version string `json:"version,omitempty"` // Version is "" for all versions.
 	Rule    string `json:"rule"`
 	Reason  string `json:"reason"`
-	Until   string `json:"until,omitempty"` // its last day
+	Until   string `json:"until,omitempty"`
 }
 
 // ParseAge parses the minimum age of a release: "7d", "36h", or "0".

@@ -12,9 +12,9 @@ type Proof struct {
 	Index      int64  `json:"index"`
 	Salt       string `json:"salt,omitempty"`
 	Statement  string `json:"statement"`
-	Hashes     string `json:"hashes"` // from the entry to the checkpoint, see JoinHashes
+	Hashes     string `json:"hashes"`
 	Checkpoint string `json:"checkpoint"`
-	Checked    string `json:"checked,omitempty"` // an envelope of CheckedType
+	Checked    string `json:"checked,omitempty"` // Checked is an envelope of CheckedType.
 }
 
 // Logged is a version whose entry leads to a checkpoint.
@@ -22,7 +22,7 @@ type Logged struct {
 	Index      int64
 	Statement  *Statement
 	Checkpoint *Checkpoint
-	Checked    Checked // set by Root.VerifyProof
+	Checked    Checked
 }
 
 // Included checks that the checkpoint of the proof includes its statement. It verifies no signature. It fails with Integrity.

@@ -43,7 +43,7 @@ func proofOf(root *proof.Root) *proof.Proof {
 func TestEveryByteCounts(t *testing.T) {
 	first := proof.FirstRoot(key(1), key(2), now)
 	root := follow(t, first)
-	evidence := proofOf(root)
+	inclusion := proofOf(root)
 
 	verify := func(p proof.Proof) error {
 		logged, err := p.Included()
@@ -61,11 +61,16 @@ func TestEveryByteCounts(t *testing.T) {
 		"root":      {first, func(b []byte) error { _, err := proof.ParseRoot(b); return err }},
 		"next root": {root.Rotate(key(1), key(3), key(4), false, now), func(b []byte) error { _, err := proof.Follow(root, []json.RawMessage{b}); return err }},
 		"document":  {core.JSON(proof.Seal("text/plain", []byte("a"), key(2))), func(b []byte) error { _, err := root.Open(b, "text/plain"); return err }},
-		"bundle":    {proof.NewBundle(proof.Seal(proof.InTotoType, []byte(evidence.Statement), key(2))), func(b []byte) error { _, err := root.OpenBundle(b); return err }},
-		"statement": {[]byte(evidence.Statement), func(b []byte) error {
-			return verify(proof.Proof{Statement: string(b), Checkpoint: evidence.Checkpoint})
+		"bundle": {proof.NewBundle(proof.Seal(proof.InTotoType, []byte(inclusion.Statement), key(2))), func(b []byte) error {
+			_, err := root.OpenBundle(b)
+			return err
 		}},
-		"checkpoint": {[]byte(evidence.Checkpoint), func(b []byte) error { return verify(proof.Proof{Statement: evidence.Statement, Checkpoint: string(b)}) }},
+		"statement": {[]byte(inclusion.Statement), func(b []byte) error {
+			return verify(proof.Proof{Statement: string(b), Checkpoint: inclusion.Checkpoint})
+		}},
+		"checkpoint": {[]byte(inclusion.Checkpoint), func(b []byte) error {
+			return verify(proof.Proof{Statement: inclusion.Statement, Checkpoint: string(b)})
+		}},
 	} {
 		if err := tt.check(tt.text); err != nil {
 			t.Fatalf("%s: %v", name, err)
@@ -98,7 +103,7 @@ func TestRotation(t *testing.T) {
 		{rotated, 2, now.Add(time.Hour), "retired"}, {revoked, 2, now, "revoked"}, {rotated, 3, now, "no signature of a key"},
 	} {
 		err := tt.root.VerifyCheckpoint(proof.NewCheckpoint(rotated.Origin, tlog.Tree{N: 1}, key(tt.signer), tt.at))
-		if (err == nil) != (tt.want == "") || err != nil && !strings.Contains(err.Error(), tt.want) {
+		if (err == nil) != (tt.want == "") || (err != nil && !strings.Contains(err.Error(), tt.want)) {
 			t.Errorf("key %d under version %d: %v, want %q", tt.signer, tt.root.Version, err, tt.want)
 		}
 	}
@@ -144,7 +149,7 @@ func TestPolicyRules(t *testing.T) {
 	for _, tt := range []struct {
 		policy string
 		logged *proof.Logged
-		want   string // the rule that refuses it
+		want   string
 	}{
 		{`{}`, nil, ""},
 		{`{"requireSignature": true}`, nil, "requireSignature"},

@@ -16,7 +16,7 @@ import (
 // RootType is the payload type of trust roots.
 const RootType = "application/vnd.mcphub.root.v1+json"
 
-// MaxRoots is how many versions of its trust root a hub can have.
+// MaxRoots says how many versions of its trust root a hub can have.
 const MaxRoots = 1000
 
 var originRE = lazyregexp.New(`^mcphub/[0-9a-f]+$`).Bytes(len("mcphub/")+32, len("mcphub/")+32)
@@ -30,17 +30,17 @@ type Root struct {
 	Origin  string    `json:"origin"`
 	Version int       `json:"version"`
 	Created time.Time `json:"created"`
-	RootKey Bytes     `json:"rootKey"` // signs only trust roots
-	Keys    []Key     `json:"keys"`    // sign everything else; the last one is current
+	RootKey Bytes     `json:"rootKey"` // RootKey signs only trust roots.
+	Keys    []Key     `json:"keys"`    // Keys sign everything else. The last key is the current one.
 
-	envelope *Envelope // with its own signature only
+	envelope *Envelope
 }
 
 // Key is an Ed25519 key with which a hub signs.
 type Key struct {
 	Public  Bytes     `json:"public"`
-	Retired time.Time `json:"retired,omitzero"`  // what it signed until then stays valid
-	Revoked bool      `json:"revoked,omitempty"` // nothing that it signed is valid
+	Retired time.Time `json:"retired,omitzero"`  // What the key signed before Retired stays valid.
+	Revoked bool      `json:"revoked,omitempty"` // Revoked means that nothing that the key signed is valid.
 }
 
 func originOf(rootKey []byte) string { return "mcphub/" + KeyID(rootKey) }
@@ -92,7 +92,7 @@ func parseRoot(text []byte) (*Root, *Envelope, error) {
 
 	invalid := func(k Key) bool { return len(k.Public) != ed25519.PublicKeySize }
 	if r.Version < 1 || len(r.Keys) == 0 || len(r.Keys) > MaxRoots || slices.ContainsFunc(r.Keys, invalid) || !IsOrigin(r.Origin) ||
-		r.Version == 1 && r.Origin != originOf(r.RootKey) {
+		(r.Version == 1 && r.Origin != originOf(r.RootKey)) {
 		return nil, nil, Broken("the trust root is invalid")
 	}
 
@@ -107,7 +107,7 @@ func IsOrigin(text string) bool { return originRE.MatchString(text) }
 // Follow returns the newest root that follows from a trusted one. chain has the versions after it, in order. Without a
 // trusted root, chain must start at version 1. It fails with Integrity.
 func Follow(trusted *Root, chain []json.RawMessage) (*Root, error) {
-	if len(chain) > MaxRoots || trusted == nil && len(chain) == 0 {
+	if len(chain) > MaxRoots || (trusted == nil && len(chain) == 0) {
 		return nil, Broken("the hub sent %d versions of its trust root", len(chain))
 	}
 
@@ -184,6 +184,6 @@ func (r *Root) Verify(e *Envelope, payloadType string) ([]byte, error) {
 
 // PEM returns the key in the form that Sigstore tools read.
 func (k Key) PEM() string {
-	der, _ := x509.MarshalPKIXPublicKey(ed25519.PublicKey(k.Public)) // fails only for unknown types of keys
+	der, _ := x509.MarshalPKIXPublicKey(ed25519.PublicKey(k.Public))
 	return string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}))
 }

@@ -14,9 +14,9 @@ const RuleAge = "minimumReleaseAge"
 // Facts are what policies judge.
 type Facts struct {
 	Name, Version string
-	Published     time.Time // zero if it is unknown
-	Logged        *Logged   // verified; nil if nothing is
-	Live          bool      // the hub has just sent the checkpoint, so its cosignatures must be recent
+	Published     time.Time // Published is zero if it is unknown.
+	Logged        *Logged   // Logged is the verified entry in the log, or nil.
+	Live          bool      // Live means that the hub has just sent the checkpoint, so its cosignatures must be recent.
 	Now           time.Time
 }
 
@@ -52,10 +52,10 @@ func ruleNames() (names []string) {
 
 // Violation is a rule that a version does not pass.
 type Violation struct {
-	Source    string // of the policy
+	Source    string
 	Rule      string
 	Why       string
-	Exception *Exception // that lets it pass, or nil
+	Exception *Exception // Exception lets the version pass, or is nil.
 }
 
 func (v Violation) String() string {
@@ -150,7 +150,7 @@ func (p *Policy) checkWitnesses(f *Facts) string {
 }
 
 func (p *Policy) checkSignature(f *Facts) string {
-	if !p.RequireSignature || f.uploader().Publisher != "" || f.Logged != nil && len(f.Logged.Checked.Signers) > 0 {
+	if !p.RequireSignature || f.uploader().Publisher != "" || (f.Logged != nil && len(f.Logged.Checked.Signers) > 0) {
 		return ""
 	}
 

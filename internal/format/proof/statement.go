@@ -11,7 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core/digest"
 )
 
-// Types of the documents about a version.
+// These are the types of the documents about a version.
 const (
 	BundleType      = "application/vnd.dev.sigstore.bundle.v0.3+json"
 	InTotoType      = "application/vnd.in-toto+json"
@@ -20,31 +20,31 @@ const (
 	CheckedType     = "application/vnd.mcphub.checked.v1+json"
 )
 
-// Credentials with which versions are uploaded.
+// These are the credentials with which versions are uploaded.
 const (
-	Passkey = "passkey" // a person who signed in with one
-	MFA     = "mfa"     // a person who signed in with a second factor
-	Session = "session" // a person who signed in otherwise
+	Passkey = "passkey" // Passkey is a person who signed in with one.
+	MFA     = "mfa"     // MFA is a person who signed in with a second factor.
+	Session = "session" // Session is a person who signed in otherwise.
 	APIKey  = "key"
-	CI      = "ci"      // a trusted publisher
-	Unknown = "unknown" // the hub did not record it
+	CI      = "ci"      // CI is a trusted publisher.
+	Unknown = "unknown" // Unknown means that the hub did not record it.
 )
 
 // Publication is what a hub certifies about a version.
 type Publication struct {
-	Hub         string    `json:"hub"`  // its origin
-	Name        string    `json:"name"` // as in the manifest, which keeps it when a server is renamed
+	Hub         string    `json:"hub"`
+	Name        string    `json:"name"`
 	Version     string    `json:"version"`
 	PublishedAt time.Time `json:"publishedAt"`
-	Imported    bool      `json:"imported,omitempty"` // the hub does not know who published it
+	Imported    bool      `json:"imported,omitempty"` // Imported means that the hub does not know who published it.
 	Uploader
 }
 
 // Uploader is who uploaded a version.
 type Uploader struct {
-	Publisher    string `json:"publisher,omitempty"` // "@account", or the repository of a CI job
+	Publisher    string `json:"publisher,omitempty"` // Publisher is "@account", or the repository of a CI job.
 	Credential   string `json:"credential,omitempty"`
-	Builder      string `json:"builder,omitempty"` // the workflow, as in the certificates of Sigstore
+	Builder      string `json:"builder,omitempty"` // Builder is the workflow, as in the certificates of Sigstore.
 	Repository   string `json:"repository,omitempty"`
 	RepositoryID string `json:"repositoryId,omitempty"`
 	Commit       string `json:"commit,omitempty"`
@@ -62,7 +62,7 @@ type Statement struct {
 // Subject is a file that a statement is about.
 type Subject struct {
 	Name   string            `json:"name"`
-	Digest map[string]string `json:"digest"` // in hex, by algorithm
+	Digest map[string]string `json:"digest"` // Digest is in hex, by algorithm.
 }
 
 // NewStatement returns the statement about a manifest and its bundle, which may be nil.
@@ -71,7 +71,7 @@ func NewStatement(p Publication, manifestDigest string, b *core.Bundle) *Stateme
 	s.Subject = []Subject{{"mcp.json", map[string]string{"sha256": strings.TrimPrefix(manifestDigest, "sha256:")}}}
 
 	if b != nil {
-		sum, _ := base64.StdEncoding.DecodeString(strings.TrimPrefix(b.Integrity, "sha512-")) // the hub wrote it
+		sum, _ := base64.StdEncoding.DecodeString(strings.TrimPrefix(b.Integrity, "sha512-"))
 		s.Subject = append(s.Subject, Subject{"bundle.tgz", map[string]string{"sha256": strings.TrimPrefix(b.Digest, "sha256:"), "sha512": hex.EncodeToString(sum)}})
 	}
 
@@ -97,7 +97,7 @@ func (s *Statement) Bundle() string {
 		return ""
 	}
 
-	sum, _ := hex.DecodeString(s.Subject[1].Digest["sha512"]) // an invalid one matches no bundle
+	sum, _ := hex.DecodeString(s.Subject[1].Digest["sha512"])
 
 	return "sha512-" + base64.StdEncoding.EncodeToString(sum)
 }
@@ -114,9 +114,9 @@ type Entry struct {
 	Version   string            `json:"version,omitempty"`
 	Manifest  string            `json:"manifest,omitempty"`
 	Bundle    string            `json:"bundle,omitempty"`
-	Statement string            `json:"statement,omitempty"` // its digest
+	Statement string            `json:"statement,omitempty"`
 	Details   map[string]string `json:"details,omitempty"`
-	Salt      string            `json:"salt,omitempty"` // in the restricted log, so that hashes in proofs cannot confirm a guess
+	Salt      string            `json:"salt,omitempty"` // Salt is set in the restricted log, so that the hashes in proofs cannot confirm a guess.
 }
 
 // Entry returns the entry for the statement, whose encoding is text.
@@ -140,7 +140,7 @@ type SigstoreBundle struct {
 func NewBundle(e *Envelope) []byte {
 	b := SigstoreBundle{MediaType: BundleType, Envelope: *e}
 	b.Material.PublicKey.Hint = e.Signatures[0].KeyID
-	b.Envelope.Signatures = []Signature{{Sig: e.Signatures[0].Sig}} // Sigstore tools skip signatures with other IDs than theirs
+	b.Envelope.Signatures = []Signature{{Sig: e.Signatures[0].Sig}} // Sigstore tools skip signatures with other IDs than theirs.
 
 	return core.JSON(b)
 }
@@ -159,7 +159,8 @@ func (r *Root) OpenBundle(text []byte) ([]byte, error) {
 
 // Checked is what a hub verified about the files of a version after they were uploaded.
 type Checked struct {
-	Statement    string     `json:"statement"`         // its digest
-	Signers      [][]string `json:"signers,omitempty"` // of each artifact; missing unless all have a verified attestation
+	Statement string `json:"statement"`
+	// Signers lists the signers of each artifact. It is missing unless all artifacts have a verified attestation.
+	Signers      [][]string `json:"signers,omitempty"`
 	Reproducible bool       `json:"reproducible,omitempty"`
 }

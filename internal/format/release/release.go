@@ -20,7 +20,7 @@ type Release struct {
 // File is a file of a release.
 type File struct {
 	Name   string `json:"name"`
-	SHA256 string `json:"sha256"` // in hex
+	SHA256 string `json:"sha256"` // SHA256 is in hex.
 	Size   int64  `json:"size,omitempty"`
 }
 

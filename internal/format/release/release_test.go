@@ -12,7 +12,8 @@ import (
 var digest = strings.Repeat("a1", 32)
 
 func TestParse(t *testing.T) {
-	text := digest + "  install.sh\n" + digest + "  mcpm_1.2.0-rc.1_linux_amd64.tar.gz\r\n" + digest + " *mcpm_1.2.0-rc.1_windows_arm64.zip\n\n" + digest + "  mcpm_1.2.0-rc.1_amd64.deb\n"
+	text := digest + "  install.sh\n" + digest + "  mcpm_1.2.0-rc.1_linux_amd64.tar.gz\r\n" +
+		digest + " *mcpm_1.2.0-rc.1_windows_arm64.zip\n\n" + digest + "  mcpm_1.2.0-rc.1_amd64.deb\n"
 
 	r, err := release.Parse(text)
 	if err != nil || r.Version != "1.2.0-rc.1" || len(r.Files) != 3 {

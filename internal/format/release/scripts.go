@@ -4,10 +4,12 @@ import (
 	_ "embed"
 	"encoding/json"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
 //go:embed install.sh
-var shell string
+var shellScript string
 
 //go:embed install.ps1
 var powershell string
@@ -15,7 +17,7 @@ var powershell string
 // Shell returns a script for Linux and macOS that downloads mcpm from base and verifies it. With a registry, mcpm then uses
 // that hub, unless it has settings already.
 func Shell(base, registry string) string {
-	return strings.NewReplacer("'@BASE@'", shell.QuotePOSIX(base), "'@SETTINGS@'", shell.QuotePOSIX(settings(registry))).Replace(shell)
+	return strings.NewReplacer("'@BASE@'", shell.QuotePOSIX(base), "'@SETTINGS@'", shell.QuotePOSIX(settings(registry))).Replace(shellScript)
 }
 
 // PowerShell is like Shell, for Windows.
@@ -30,7 +32,7 @@ func settings(registry string) string {
 		return ""
 	}
 
-	text, _ := json.Marshal(map[string]string{"registry": registry}) // a map of strings
+	text, _ := json.Marshal(map[string]string{"registry": registry})
 
 	return string(text)
 }

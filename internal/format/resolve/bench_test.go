@@ -51,7 +51,7 @@ func swamp(tb testing.TB, layers, versions int, ends bool) *shelf {
 				fmt.Fprintf(&b, ", s/s%02d >=1.%d", l+3, v/2)
 			}
 
-			if l == layers-1 || l%4 == 0 && (v > 0 || !ends) {
+			if l == layers-1 || (l%4 == 0 && (v > 0 || !ends)) {
 				fmt.Fprintf(&b, ", s/end ^%d", 1+l%3)
 			}
 

@@ -58,7 +58,7 @@ func (b *brute) candidates(name core.Name) []string {
 
 	for _, v := range vs {
 		isLocked := b.locked[name] == v.Version
-		if !(v.State.Resolvable() || isLocked && v.State.Fetchable()) {
+		if !(v.State.Resolvable() || (isLocked && v.State.Fetchable())) {
 			continue
 		}
 
@@ -69,7 +69,7 @@ func (b *brute) candidates(name core.Name) []string {
 		}
 	}
 
-	for _, v := range vs { // a locked yanked version comes last, unless it is preferred
+	for _, v := range vs { // A locked yanked version comes last, unless it is preferred.
 		if b.lowest && b.locked[name] == v.Version && v.State == core.Yanked {
 			out = append(out, v.Version)
 		}
@@ -96,7 +96,9 @@ func (b *brute) run(level int) bool {
 
 	name := b.queue[level]
 	for _, v := range b.candidates(name) {
-		if b.steps++; b.steps > 200_000 {
+		b.steps++
+
+		if b.steps > 200_000 {
 			return false
 		}
 
@@ -164,7 +166,7 @@ func graph(r *rand.Rand) string {
 			var deps []string
 
 			for d := range n {
-				if d != p && r.IntN(n) < 2 || r.IntN(40) == 0 {
+				if (d != p && r.IntN(n) < 2) || r.IntN(40) == 0 {
 					deps = append(deps, fmt.Sprintf("p/p%d %s", d, ranges[r.IntN(len(ranges))]))
 				}
 			}
@@ -176,7 +178,7 @@ func graph(r *rand.Rand) string {
 			lines = append(lines, line)
 		}
 
-		lines = append(lines, fmt.Sprintf("p/p%d 9.9.9 yanked", p)) // every server exists
+		lines = append(lines, fmt.Sprintf("p/p%d 9.9.9 yanked", p)) // Every server exists.
 	}
 
 	return strings.Join(lines, "\n")
@@ -214,7 +216,7 @@ func TestAgainstBruteForce(t *testing.T) {
 			}
 		}
 
-		for _, kept := range []bool{true, false} { // locked roots are decided first
+		for _, kept := range []bool{true, false} { // Locked roots are decided first.
 			for _, root := range roots {
 				v := b.locked[root.Name]
 				if is := v != "" && b.fits(root.Name, v) && slices.Contains(b.candidates(root.Name), v); is == kept {
@@ -240,7 +242,7 @@ func TestAgainstBruteForce(t *testing.T) {
 			continue
 		}
 
-		if want != (err == nil) || err != nil && core.KindOf(err) != core.Conflict {
+		if want != (err == nil) || (err != nil && core.KindOf(err) != core.Conflict) {
 			t.Fatalf("seed %d: solver says %v, trying everything says %v\n%s", seed, detail(err), b.chosen, text)
 		}
 

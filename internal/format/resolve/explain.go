@@ -18,16 +18,16 @@ const (
 	maxFolded  = 5
 )
 
-// story explains a proof. It starts at the project: who depends on what, and what follows from that.
-type story struct {
+// explanation explains a proof. It starts at the project: who depends on what, and what follows from that.
+type explanation struct {
 	*failed
 	facts   []fact
-	subject int         // the rootFact of the headline
-	depth   map[int]int // distance of packages from the project
-	own     map[int]int // distance from the subject only
+	subject int
+	depth   map[int]int // depth holds the distance of packages from the project.
+	own     map[int]int // own holds the distance from the subject only.
 	uses    map[*pubgrub.Clause]int
 	told    map[*pubgrub.Clause]bool
-	heap    []int // facts to explain before the next conclusion
+	heap    []int // heap holds the facts to explain before the next conclusion.
 	lines   []string
 }
 
@@ -38,12 +38,12 @@ func (f *failed) explain(ctx context.Context) error {
 		return e
 	}
 
-	t := &story{failed: f, facts: facts, uses: map[*pubgrub.Clause]int{}, told: map[*pubgrub.Clause]bool{}}
+	t := &explanation{failed: f, facts: facts, uses: map[*pubgrub.Clause]int{}, told: map[*pubgrub.Clause]bool{}}
 	t.measure()
 	subject := facts[t.subject]
 
 	e := core.Errorf(core.Conflict, "no compatible version of %s", f.called(subject.dep))
-	if plain := t.tell(); plain {
+	if plain := t.explain(); plain {
 		if rng := strings.TrimSpace(subject.rng[0]); rng != "" && rng != "latest" {
 			e.Message = fmt.Sprintf("no version of %s matches %q", f.called(subject.dep), clip(rng))
 		}
@@ -69,7 +69,7 @@ func publisher(f *failed, facts []fact) error {
 
 	for i, x := range facts {
 		switch {
-		case x.kind == barredFact && x.err == nil || x.kind == clashFact:
+		case (x.kind == barredFact && x.err == nil) || x.kind == clashFact:
 			return nil
 		case x.kind == barredFact && found == nil:
 			found = &facts[i]
@@ -93,7 +93,7 @@ func publisher(f *failed, facts []fact) error {
 
 // measure computes the distance of each package from the project, and selects the subject: the requirement that the
 // user typed, or the one with the longest path to the conflict.
-func (t *story) measure() {
+func (t *explanation) measure() {
 	best := -1
 
 	for i, x := range t.facts {
@@ -126,10 +126,10 @@ func (t *story) measure() {
 }
 
 // distances returns the distances of packages from some of the roots.
-func (t *story) distances(from func(int) bool) map[int]int {
+func (t *explanation) distances(from func(int) bool) map[int]int {
 	out := map[int]int{}
 
-	for range t.facts { // a path is not longer than the number of facts
+	for range t.facts { // A path is not longer than the number of facts.
 		for i, x := range t.facts {
 			switch d, ok := out[x.pkg]; {
 			case x.kind == rootFact && from(i):
@@ -143,8 +143,8 @@ func (t *story) distances(from func(int) bool) map[int]int {
 	return out
 }
 
-// tell writes the sentences. It reports whether the only problem is that no version matches a single range.
-func (t *story) tell() (plain bool) {
+// explain writes the sentences. It reports whether the only problem is that no version matches a single range.
+func (t *explanation) explain() (plain bool) {
 	proof := t.refute(t.facts)
 	if proof == nil || len(t.facts) > 60 {
 		for i := range t.facts {
@@ -160,7 +160,7 @@ func (t *story) tell() (plain bool) {
 
 	plain = true
 	for i, x := range t.facts {
-		plain = plain && (i == t.subject || x.kind == barredFact && x.pkg == subject.dep)
+		plain = plain && (i == t.subject || (x.kind == barredFact && x.pkg == subject.dep))
 	}
 
 	if !plain {
@@ -176,10 +176,10 @@ func (t *story) tell() (plain bool) {
 	}
 
 	for i, x := range t.facts {
-		if (x.kind == rootFact || x.kind == needFact) && (x.in.Empty() || plain && i == t.subject) {
+		if (x.kind == rootFact || x.kind == needFact) && (x.in.Empty() || (plain && i == t.subject)) {
 			at := len(t.lines)
 			if !plain {
-				at-- // before the conclusion
+				at--
 			}
 
 			t.lines = slices.Insert(t.lines, at, t.there(x.dep))
@@ -189,8 +189,8 @@ func (t *story) tell() (plain bool) {
 	return plain
 }
 
-// there returns the available versions for a sentence
-func (t *story) there(p int) string {
+// there returns the available versions for a sentence.
+func (t *explanation) there(p int) string {
 	pk := t.packs[p]
 	left := pk.usable
 
@@ -224,8 +224,10 @@ func (t *story) there(p int) string {
 	return "available: " + list(words, 5)
 }
 
-func (t *story) count(c *pubgrub.Clause) {
-	if t.uses[c]++; t.uses[c] == 1 && c.From != nil {
+func (t *explanation) count(c *pubgrub.Clause) {
+	t.uses[c]++
+
+	if t.uses[c] == 1 && c.From != nil {
 		t.count(c.From[0])
 		t.count(c.From[1])
 	}
@@ -233,7 +235,7 @@ func (t *story) count(c *pubgrub.Clause) {
 
 // walk explains a clause and its causes. It states conclusions only where two branches meet, or where they are used
 // again.
-func (t *story) walk(c *pubgrub.Clause) {
+func (t *explanation) walk(c *pubgrub.Clause) {
 	if t.told[c] {
 		return
 	}
@@ -263,7 +265,7 @@ func (t *story) walk(c *pubgrub.Clause) {
 }
 
 // conclude states a conclusion.
-func (t *story) conclude(c *pubgrub.Clause) {
+func (t *explanation) conclude(c *pubgrub.Clause) {
 	t.flush()
 
 	if len(c.Terms) == 0 || len(c.Terms) > 2 {
@@ -301,7 +303,7 @@ func (t *story) conclude(c *pubgrub.Clause) {
 }
 
 // numbered returns the package for a number of refute, which numbers packages in the order of the facts.
-func (t *story) numbered(n int) int {
+func (t *explanation) numbered(n int) int {
 	var seen []int
 
 	for _, x := range t.facts {
@@ -316,7 +318,7 @@ func (t *story) numbered(n int) int {
 }
 
 // flush explains the pending facts, those closest to the project first. It joins related facts in one sentence.
-func (t *story) flush() {
+func (t *explanation) flush() {
 	slices.SortStableFunc(t.heap, func(a, b int) int {
 		return cmp.Or(cmp.Compare(t.rank(a), t.rank(b)), cmp.Compare(a, b))
 	})
@@ -357,7 +359,7 @@ func (t *story) flush() {
 
 // rank sorts facts: first by distance from the subject, then by distance from the other requirements, and those without
 // consequences last.
-func (t *story) rank(i int) int {
+func (t *explanation) rank(i int) int {
 	const second, last = 1 << 19, 1 << 20
 
 	x := t.facts[i]
@@ -378,7 +380,7 @@ func (t *story) rank(i int) int {
 }
 
 // follows returns the index of the only fact that is about all versions matching another fact, or -1.
-func (t *story) follows(x fact, left []int) int {
+func (t *explanation) follows(x fact, left []int) int {
 	found := -1
 
 	if x.kind != rootFact && x.kind != needFact {

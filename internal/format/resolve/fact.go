@@ -11,27 +11,27 @@ import (
 // fact is an input of the search: a dependency, or an unavailable version. Proofs consist of facts.
 type fact struct {
 	kind     factKind
-	pkg      int         // the dependent or unavailable package; unused in a rootFact
-	set      pubgrub.Set // its versions
-	dep      int         // the required package
-	in       pubgrub.Set // the versions that match
-	rng      []string    // the range as written
-	override bool        // set by the project's overrides
-	from     string      // rootFact: source of the requirement
-	where    string      // rootFact: position in the source
-	root     int         // rootFact: its index
-	text     string      // barredFact: reason, after the name
-	cure     string      // barredFact: what the machine would need
-	err      *core.Error // barredFact: kind and hint, if the publisher made the mistake
+	pkg      int // pkg is the dependent or unavailable package; unused in a rootFact.
+	set      pubgrub.Set
+	dep      int         // dep is the required package.
+	in       pubgrub.Set // in has the versions that match.
+	rng      []string    // rng holds the range as written.
+	override bool
+	from     string
+	where    string
+	root     int
+	text     string      // text completes the sentence after the name in a barredFact.
+	cure     string      // cure says what the machine would need to lift a barredFact.
+	err      *core.Error // err has the kind and hint of a barredFact that is the publisher's mistake.
 }
 
 type factKind int
 
 const (
-	rootFact   factKind = iota // a requirement of the project
-	needFact                   // a requirement of a version
-	barredFact                 // an unavailable version
-	clashFact                  // two servers with the same alias
+	rootFact   factKind = iota // rootFact is a requirement of the project.
+	needFact                   // needFact is a requirement of a version.
+	barredFact                 // barredFact is an unavailable version.
+	clashFact                  // clashFact says that two servers have the same alias.
 )
 
 // terms converts a fact to terms that cannot all be true. n is the number of versions of dep.
@@ -151,7 +151,7 @@ func (f *failed) fewer(all []fact, tries *int) []fact {
 // refute returns the proof that facts are contradictory, or nil if they are not or it takes too long. The facts in the
 // proof are indexes into facts.
 func (f *failed) refute(facts []fact) *pubgrub.Clause {
-	sat := &pubgrub.Solver{Limit: 1 << 21, Room: 1 << 20}
+	sat := &pubgrub.Solver{Limit: 1 << 21, MemoryLimit: 1 << 20}
 	number := map[int]int{}
 	pkg := func(p int) int {
 		if _, ok := number[p]; !ok {

@@ -89,7 +89,7 @@ func (f *fetcher) aheadNeeds(ctx context.Context, versions []version) {
 // ahead calls fn for all items concurrently and waits.
 func ahead[T any](all []T, fn func(T)) {
 	if len(all) < 2 {
-		return // requested again when needed
+		return
 	}
 
 	var (

@@ -23,7 +23,7 @@ func (f *failed) advice(ctx context.Context, facts []fact, subject int) string {
 	again.hint = true
 	f.question = &again
 
-	var roots []int // the subject first, then the other requirements
+	var roots []int
 	for _, x := range append([]fact{facts[subject]}, facts...) {
 		if x.kind == rootFact && !slices.Contains(roots, x.root) && len(roots) < maxTried {
 			roots = append(roots, x.root)
@@ -135,7 +135,7 @@ func (f *failed) command(root int, changed Root) string {
 	dev := true
 
 	for i, r := range f.roots {
-		if i != root && (r.From != "" || r.Flag != changed.Flag) || r.Alias != "" {
+		if (i != root && (r.From != "" || r.Flag != changed.Flag)) || r.Alias != "" {
 			continue
 		}
 

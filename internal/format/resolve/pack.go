@@ -15,17 +15,17 @@ import (
 // tried; version i is bit i+1 of a set.
 type pack struct {
 	id       core.Name
-	spec     core.Spec // without the range
+	spec     core.Spec
 	offer    *Offer
 	versions []*Version
 	read     []core.SemVer
 	isSemver []bool
-	usable   pubgrub.Set            // available for new installs, or locked
-	locked   int                    // bit of the locked version; 0 for none
-	sets     map[string]pubgrub.Set // by range
+	usable   pubgrub.Set            // usable has the versions that are available for new installs, or locked.
+	locked   int                    // locked is the bit of the locked version. It is 0 for none.
+	sets     map[string]pubgrub.Set // sets is indexed by range.
 	tags     map[string]string
 	notes    map[int][]string
-	deps     map[int]map[core.Name]string // of checked versions
+	deps     map[int]map[core.Name]string
 }
 
 // unavailable says why a version cannot be installed, such as "is yanked: loses data".
@@ -61,7 +61,7 @@ func newPack(id core.Name, spec core.Spec, o *Offer, locked string, prefer Prefe
 		e := entry{v: &o.Versions[i]}
 
 		e.read, e.ok = core.ParseSemVer(e.v.Version)
-		switch { // preferred versions first, whatever their number
+		switch {
 		case prefer == PreferLocked && locked == e.v.Version && e.v.State.Fetchable():
 		case !e.v.State.Resolvable():
 			e.tier = 5

@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
-func (t *story) sentence(x fact) string {
+func (t *explanation) sentence(x fact) string {
 	switch x.kind {
 	case rootFact:
 		who := x.from
@@ -27,7 +27,7 @@ func (t *story) sentence(x fact) string {
 }
 
 // predicate is a sentence without its subject.
-func (t *story) predicate(x fact) string {
+func (t *explanation) predicate(x fact) string {
 	if x.kind == barredFact {
 		return x.text
 	}

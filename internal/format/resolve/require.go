@@ -101,7 +101,7 @@ func engineFits(name, rng string, here []string) (ok, known bool) {
 		}
 
 		known = true
-		v.Pre = "" // treat Node.js 23.0.0-nightly as 23
+		v.Pre = "" // Treat Node.js 23.0.0-nightly as 23.
 		ok = ok || r.Contains(v)
 	}
 
@@ -137,7 +137,7 @@ func protocolFits(rng, version string) bool {
 			compared = true
 		}
 
-		if bare || compared && ok {
+		if bare || (compared && ok) {
 			return true
 		}
 	}

@@ -19,9 +19,9 @@ import (
 type Version struct {
 	Version     string
 	State       core.State
-	Message     string // reason why it is deprecated or yanked
+	Message     string // Message is the reason why it is deprecated or yanked.
 	PublishedAt time.Time
-	Requires    Requires // requirements, if known without another request
+	Requires    Requires // Requires has the requirements, if they are known without another request.
 }
 
 // TooNew is the state of versions that the user's minimumReleaseAge excludes. Registries do not know it.
@@ -29,29 +29,29 @@ const TooNew core.State = "too new"
 
 // Requires are the requirements of a version for the machine. The zero value has none.
 type Requires struct {
-	Engines   map[string]string // "node", "python": a range; "mcp": protocol versions, such as ">=2025-06-18"
-	Hosts     []string          // AI applications, one of which must be installed
-	Platforms []string          // "linux/amd64", or "linux" for all of them
+	Engines   map[string]string // Engines maps "node" and "python" to ranges, and "mcp" to protocol versions such as ">=2025-06-18".
+	Hosts     []string          // One of the AI applications in Hosts must be installed.
+	Platforms []string          // Platforms is "linux/amd64", or "linux" for all of them.
 }
 
 // Environment describes the machine. Unknown facts forbid nothing, but are noted.
 type Environment struct {
-	Engines  map[string]string               // "node": "22.11.0"; several versions are separated by spaces
-	Find     func(engine, rng string) string // returns the best version of a runtime that Engines lacks; may be nil
-	Hosts    []string                        // IDs of AI applications, such as "cursor"
-	Platform string                          // "linux/amd64"
+	Engines  map[string]string               // Engines maps a runtime to its versions, which are separated by spaces.
+	Find     func(engine, rng string) string // Find returns the best version of a runtime that Engines lacks. It may be nil.
+	Hosts    []string                        // Hosts holds the IDs of AI applications, such as "cursor".
+	Platform string                          // Platform is a text such as "linux/amd64".
 }
 
 // Offer has all available versions of a server.
 type Offer struct {
 	Name     core.Name
-	DistTags map[string]string // "latest", "beta" ... to a version
-	Versions []Version         // in any order
+	DistTags map[string]string // DistTags maps tags such as "latest" to versions.
+	Versions []Version
 }
 
 // Needs are the dependencies of a version.
 type Needs struct {
-	Dependencies map[string]string // as in mcp.json: a name and a range, or an alias
+	Dependencies map[string]string
 	Requires     Requires
 }
 
@@ -67,7 +67,7 @@ type Provider interface {
 // ElsewhereError is wrapped by a Provider's NotFound error if the server's scope is mapped to another registry, to
 // explain why the default registry was not used.
 type ElsewhereError struct {
-	Registry string // URL of the registry
+	Registry string // Registry is the URL of the registry.
 	Err      error
 }
 
@@ -88,12 +88,12 @@ func asked(err error) string {
 // Root is a requirement of the project or the command line.
 type Root struct {
 	Name  core.Name
-	Alias string // alias, or ""
-	Range string // npm syntax, an exact version or a dist-tag; "" is "latest"
-	From  string // the source of the requirement, as shown in conflicts: "your project"; "" is the command line
-	Where string // its position, as shown in conflicts: "mcp.json line 12"
-	Flag  string // flag that selects the project in commands, with a leading space: " -w @acme/web"
-	Dev   bool   // from devDependencies
+	Alias string
+	Range string // Range is a range in npm syntax, an exact version or a dist-tag. It is "" for "latest".
+	From  string // From names the source of the requirement in conflicts, such as "your project". It is "" for the command line.
+	Where string // Where is the position for conflicts, such as "mcp.json line 12".
+	Flag  string // Flag is the flag that selects the project in commands, with a leading space: " -w @acme/web".
+	Dev   bool
 }
 
 // ID returns the name of the server in the project.
@@ -102,14 +102,14 @@ func (r Root) ID() core.Name { return core.Spec{Alias: r.Alias, Name: r.Name}.ID
 // Choice is the selected version of a server.
 type Choice struct {
 	Name         core.Name
-	Alias        string // alias, or ""
+	Alias        string
 	Version      string
 	State        core.State
 	Message      string
-	Dependencies map[core.Name]string // by ID, as in the version's manifest
-	Kept         bool                 // the locked version was kept
-	Dev          bool                 // only required by devDependencies
-	Notes        []string             // requirements that could not be checked: "needs node >=20, and node was not found here"
+	Dependencies map[core.Name]string // Dependencies is indexed by ID, as in the version's manifest.
+	Kept         bool                 // Kept means that the locked version was kept.
+	Dev          bool                 // Dev means that only devDependencies require the server.
+	Notes        []string             // Notes holds the requirements that could not be checked: "needs node >=20, and node was not found here".
 }
 
 // ID returns the name of the server in the project: its alias, or its own name.
@@ -175,11 +175,11 @@ type Resolver interface {
 // Prefer determines which matching version is selected.
 type Prefer int
 
-// Preferences. Stable versions always have priority over prereleases, and others over deprecated ones.
+// These are the preferences. Stable versions always have priority over prereleases, and others over deprecated ones.
 const (
-	PreferLocked  Prefer = iota // the locked version, then the highest
-	PreferHighest               // the highest, ignoring the lockfile
-	PreferLowest                // the lowest, to test the ranges in mcp.json
+	PreferLocked  Prefer = iota // PreferLocked chooses the locked version, then the highest.
+	PreferHighest               // PreferHighest ignores the lockfile.
+	PreferLowest                // PreferLowest tests the ranges in mcp.json.
 )
 
 // Solver implements Resolver. Servers of the roots get the best versions first, in the order of the roots, with locked
@@ -188,7 +188,7 @@ const (
 type Solver struct {
 	Provider  Provider
 	Env       Environment
-	Overrides map[core.Name]string // by ID: ranges that replace all others, including those of the roots
+	Overrides map[core.Name]string // Overrides is indexed by ID: ranges that replace all others, including those of the roots.
 	Prefer    Prefer
 }
 

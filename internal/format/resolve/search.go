@@ -13,13 +13,13 @@ import (
 	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
-// Limits of a search, since the responses of a hub may be malicious.
+// These are the limits of a search, since the responses of a hub may be malicious.
 const (
-	maxWork   = 1 << 30 // words of sets read: about a second
-	maxRoom   = 1 << 24 // words of sets kept: 128 MB
-	maxLooked = 20_000  // versions whose dependencies are requested
+	maxWork   = 1 << 30 // maxWork limits the words of sets read: about a second.
+	maxRoom   = 1 << 24 // maxRoom limits the words of sets kept: 128 MB.
+	maxLooked = 20_000  // maxLooked limits the versions whose dependencies are requested.
 	maxPacks  = 20_000
-	maxWave   = 64 // versions that are prefetched at the same time
+	maxWave   = 64 // maxWave limits the versions that are prefetched at the same time.
 	maxNeeds  = 5_000
 )
 
@@ -29,8 +29,8 @@ type question struct {
 	fetch  *fetcher
 	roots  []Root
 	locked map[core.Name]string
-	free   int  // index of the root that can have any version, plus one; 0 for none
-	hint   bool // searching for a hint, which must be fast
+	free   int // free is the index of the root that can have any version, plus one. It is 0 for none.
+	hint   bool
 }
 
 // search is one run for a question.
@@ -39,13 +39,13 @@ type search struct {
 	ctx    context.Context
 	sat    *pubgrub.Solver
 	packs  []*pack
-	byID   map[core.Name]map[core.Name]int // alias or name, then name
+	byID   map[core.Name]map[core.Name]int
 	facts  []fact
 	ranges map[string]semver.Range
 	bad    map[string]error
 	waved  map[[2]int]bool
 	looked int
-	byRoot []int // packages of the roots
+	byRoot []int // byRoot holds the packages of the roots.
 }
 
 // failed is a search without a solution.
@@ -60,9 +60,9 @@ func (q *question) solve(ctx context.Context) (Solution, *failed, error) {
 		waved: map[[2]int]bool{},
 	}
 
-	s.sat = &pubgrub.Solver{Source: s, Limit: maxWork, Room: maxRoom}
+	s.sat = &pubgrub.Solver{Source: s, Limit: maxWork, MemoryLimit: maxRoom}
 	if s.hint {
-		s.sat.Limit, s.sat.Room = maxWork/16, maxRoom/4
+		s.sat.Limit, s.sat.MemoryLimit = maxWork/16, maxRoom/4
 	}
 
 	if err := s.addRoots(); err != nil {
@@ -132,7 +132,7 @@ func (s *search) addRoots() error {
 
 		s.assert(f)
 
-		if overridden { // it does not contradict the user's command
+		if overridden {
 			f := fact{kind: rootFact, dep: p, rng: []string{over}, from: "your project", override: true, root: i}
 			if f.in, err = s.set(p, over); err != nil {
 				return err
@@ -217,7 +217,7 @@ func (s *search) pack(spec core.Spec) (int, error) {
 	i := s.sat.Add(len(p.versions))
 
 	s.packs = append(s.packs, p)
-	for _, name := range slices.Sorted(maps.Keys(s.byID[id])) { // an alias can only refer to one server
+	for _, name := range slices.Sorted(maps.Keys(s.byID[id])) { // An alias can only refer to one server.
 		other := s.byID[id][name]
 		s.assert(fact{kind: clashFact, pkg: i, set: s.everything(i), dep: other, in: s.everything(other)})
 	}
@@ -273,7 +273,9 @@ func (s *search) assert(f fact) {
 
 // Expand implements pubgrub.Source.
 func (s *search) Expand(p, v int) ([]int, error) {
-	if s.looked++; s.looked > maxLooked {
+	s.looked++
+
+	if s.looked > maxLooked {
 		return nil, pubgrub.ErrLimit
 	}
 
@@ -333,7 +335,7 @@ func (s *search) need(p int, only pubgrub.Set, key, value string) (int, error) {
 		return broken(core.Errorf(core.Invalid, ""), fmt.Sprintf("depends on %q, which is not a valid server name", clip(key)))
 	}
 
-	if spec.Name.Unlisted() { // only projects can depend on packages that no hub describes
+	if spec.Name.Unlisted() { // Only projects can depend on packages that no hub describes.
 		return broken(core.Errorf(core.Invalid, ""), fmt.Sprintf("depends on %q, which is not on a hub", clip(value)))
 	}
 

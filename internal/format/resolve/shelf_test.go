@@ -18,7 +18,7 @@ type shelf struct {
 	needs  map[string]resolve.Needs
 
 	mu    sync.Mutex
-	asked map[string]int // number of requests
+	asked map[string]int
 }
 
 func newShelf(t testing.TB, text string) *shelf {

@@ -149,7 +149,9 @@ func (s *slow) Offer(ctx context.Context, name core.Name) (*resolve.Offer, error
 
 	if strings.HasPrefix(string(name), "w/") {
 		s.mu.Lock()
-		if s.waiting++; s.waiting == s.wait {
+		s.waiting++
+
+		if s.waiting == s.wait {
 			close(s.gate)
 		}
 		s.mu.Unlock()
@@ -230,7 +232,8 @@ func (d down) Needs(ctx context.Context, name core.Name, version string) (resolv
 // needed.
 func TestUnavailable(t *testing.T) {
 	stock := newShelf(t, "a/app 1.1.0 -> a/db ^2\na/app 1.0.0\na/db 1.0.0\na/db 2.0.0")
-	if s, err := (resolve.Solver{Provider: down{stock, "a/app 1.1.0"}}).Resolve(t.Context(), []resolve.Root{{Name: "a/app"}}, nil); core.KindOf(err) != core.Unavailable {
+	if s, err := (resolve.Solver{Provider: down{stock, "a/app 1.1.0"}}).Resolve(t.Context(),
+		[]resolve.Root{{Name: "a/app"}}, nil); core.KindOf(err) != core.Unavailable {
 		t.Error(said(s, err))
 	}
 

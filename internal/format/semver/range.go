@@ -18,8 +18,8 @@ import (
 // Range is a parsed version range: npm's syntax, an exact version string, or a dist-tag.
 type Range struct {
 	text string
-	tag  string         // set for dist-tags, in which case sets is empty
-	sets [][]comparison // alternatives, each a list of comparisons that must all match
+	tag  string         // tag is set for dist-tags, in which case sets is empty.
+	sets [][]comparison // sets holds the alternatives, each a list of comparisons that must all match.
 }
 
 // comparison is a comparison: "<", "<=", ">", ">=", "=" or "!=".
@@ -96,7 +96,7 @@ func parseSet(s string) ([]comparison, bool) {
 		return append(from.comparisons(">="), to.comparisons("<=")...), true
 	}
 
-	set := []comparison{} // empty: any version
+	set := []comparison{}
 
 	for s = strings.TrimLeft(s, " \t\r\n"); s != ""; {
 		m := partRE.FindStringSubmatch(s)
@@ -119,7 +119,7 @@ func parseSet(s string) ([]comparison, bool) {
 // partial is a version that may lack parts.
 type partial struct {
 	core.SemVer
-	parts int // number of given parts: major, minor and patch
+	parts int // parts is the number of given parts: major, minor and patch.
 }
 
 func parsePartial(s string) (partial, bool) {
@@ -133,7 +133,7 @@ func parsePartial(s string) (partial, bool) {
 	for i, to := range []*uint64{&p.Major, &p.Minor, &p.Patch} {
 		text := m[i+1]
 		if text == "" || isX(text) {
-			return p, m[4] == "" || i == 0 // a prerelease requires all three
+			return p, m[4] == "" || i == 0 // A prerelease requires all three.
 		}
 
 		var err error
@@ -251,7 +251,7 @@ func (r Range) Contains(v core.SemVer) bool {
 				ok = ok && c != 0
 			}
 			// Limits such as <3.0.0-0 are generated, so they do not allow prereleases.
-			named = named || t.v.Pre != "" && t.v.SameRelease(v)
+			named = named || (t.v.Pre != "" && t.v.SameRelease(v))
 		}
 
 		if ok && named {
@@ -279,11 +279,11 @@ func (r Range) Overlaps(other Range) bool {
 func possible(set []comparison) bool {
 	for _, low := range set {
 		for _, high := range set {
-			if low.op[0] != '>' && low.op != "=" || high.op[0] != '<' && high.op != "=" {
+			if (low.op[0] != '>' && low.op != "=") || (high.op[0] != '<' && high.op != "=") {
 				continue
 			}
 
-			if c := low.v.Compare(high.v); c > 0 || c == 0 && (low.op == ">" || high.op == "<") {
+			if c := low.v.Compare(high.v); c > 0 || (c == 0 && (low.op == ">" || high.op == "<")) {
 				return false
 			}
 		}

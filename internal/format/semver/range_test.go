@@ -76,7 +76,10 @@ func TestRange(t *testing.T) {
 		}
 	}
 
-	for _, bad := range []string{"1,1", "^1,2,3", ">=1 , 2", ">=1,<2,3", ">=>1", "^", "1.2.3 -", "- 1", "^^1", "1..2", "^1.2.3.4", "~~1", ">=1.x.beta && 2", "[1,2)", "^01.2", "1 ||| 2", "git+https://x", "mcpm:@a/b@1", "^1.2.3-", "^1.2.3-01"} {
+	for _, bad := range []string{
+		"1,1", "^1,2,3", ">=1 , 2", ">=1,<2,3", ">=>1", "^", "1.2.3 -", "- 1", "^^1", "1..2", "^1.2.3.4",
+		"~~1", ">=1.x.beta && 2", "[1,2)", "^01.2", "1 ||| 2", "git+https://x", "mcpm:@a/b@1", "^1.2.3-", "^1.2.3-01",
+	} {
 		if _, err := semver.ParseRange(bad); core.KindOf(err) != core.Invalid {
 			t.Errorf("%q was read: %v", bad, err)
 		}
@@ -85,7 +88,9 @@ func TestRange(t *testing.T) {
 
 // FuzzOrder: exact ranges and comparisons use the same order as the hub.
 func FuzzOrder(f *testing.F) {
-	for _, s := range [][2]string{{"1.0.0", "1.0.0-rc.1"}, {"1.0.0-alpha.9", "1.0.0-alpha.10"}, {"1.0.0-a.b", "1.0.0-a"}, {"v1.0.0+x", "1.0.0"}, {"1.0.0--", "1.0.0-0"}} {
+	for _, s := range [][2]string{
+		{"1.0.0", "1.0.0-rc.1"}, {"1.0.0-alpha.9", "1.0.0-alpha.10"}, {"1.0.0-a.b", "1.0.0-a"}, {"v1.0.0+x", "1.0.0"}, {"1.0.0--", "1.0.0-0"},
+	} {
 		f.Add(s[0], s[1])
 	}
 
@@ -99,12 +104,12 @@ func FuzzOrder(f *testing.F) {
 
 		r, err := semver.ParseRange(">=" + b)
 		if err != nil {
-			return // too long, or with a number that ranges do not support
+			return
 		}
 
 		same := va.Major == vb.Major && va.Minor == vb.Minor && va.Patch == vb.Patch
 		if va.Pre != "" && !(same && vb.Pre != "") {
-			return // excluded in any order
+			return
 		}
 
 		if want := core.CompareVersions(a, time.Time{}, b, time.Time{}) >= 0; r.Fits(a, nil) != want {

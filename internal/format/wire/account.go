@@ -112,7 +112,7 @@ type HostShape struct {
 	AfterEdit string          `json:"afterEdit,omitempty" example:"restart Claude Desktop" doc:"What users must do to apply a change."`
 }
 
-// HostPath is where the file is.
+// HostPath says where the file is.
 type HostPath struct {
 	OS    string `json:"os" doc:"Operating system." enum:"linux,darwin,windows,any"`
 	Scope string `json:"scope" doc:"Whether the file applies to all projects of a user, or to one." enum:"user,project"`

@@ -23,7 +23,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
-// Limits of the client. A hub that sends more than maxJSON is not believed.
+// These are the limits of the client. A hub that sends more than maxJSON is not believed.
 const (
 	maxJSON       = 32 << 20
 	maxProblem    = 1 << 20
@@ -37,9 +37,9 @@ type ClientOptions struct {
 	Token func(ctx context.Context, rejected string) (string, error)
 
 	UserAgent string
-	HTTP      *http.Client  // default: one with timeouts for each step of a connection
-	Attempts  int           // how often a repeatable request is tried; default 4
-	Backoff   time.Duration // wait before the second try, doubled each time; default 150 ms
+	HTTP      *http.Client  // The default client has a timeout for each step of a connection.
+	Attempts  int           // Attempts says how often a repeatable request is tried. The default is 4.
+	Backoff   time.Duration // Backoff is the pause before the second attempt. It doubles each time, and its default is 150 ms.
 
 	// Trace, when set, is called for each request with its status or error.
 	Trace func(method, url, answer string, took time.Duration)
@@ -138,13 +138,13 @@ func checkRedirect(req *http.Request, via []*http.Request) error {
 // call is one request as the methods of Client describe it.
 type call struct {
 	method  string
-	path    []string // segments after /api/v1, unescaped
+	path    []string // path holds the segments after /api/v1, unescaped.
 	query   url.Values
 	header  http.Header
-	in      any                                  // JSON body
-	body    func() (io.ReadCloser, int64, error) // any other body; called again for every try
-	repeat  bool                                 // safe to send twice
-	noToken bool                                 // login and refresh carry no token
+	in      any
+	body    func() (io.ReadCloser, int64, error) // body returns a body that is not JSON. It is called for each attempt.
+	repeat  bool                                 // repeat means that the request is safe to send twice.
+	noToken bool                                 // noToken means that login and refresh carry no token.
 }
 
 // do runs a call and decodes its JSON answer into out, which may be nil.
@@ -343,7 +343,7 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 
 // UnreachableError is the cause of an error when a hub did not answer at all.
 type UnreachableError struct {
-	Hub string // its URL
+	Hub string
 	Err error
 }
 
@@ -379,7 +379,7 @@ func problemOf(resp *http.Response) error {
 
 		e := p.HubError()
 		if e.Kind == "" {
-			e.Kind = core.Unavailable // the hub failed; to the caller that is a hub that does not work
+			e.Kind = core.Unavailable // The hub failed; to the caller that is a hub that does not work.
 		}
 
 		if p.RequestID != "" && p.Status >= 500 {

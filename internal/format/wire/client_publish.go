@@ -19,8 +19,8 @@ import (
 // it is sent, so Publish tries again by itself when a connection breaks.
 type Upload struct {
 	Name     string
-	Manifest []byte // canonical mcp.json
-	Key      string // Idempotency-Key
+	Manifest []byte // Manifest is the canonical mcp.json.
+	Key      string
 
 	// Hubs without Client.Publishing ignore these.
 	Stage      bool
@@ -29,8 +29,8 @@ type Upload struct {
 
 	// Bundle opens the .tgz from its start, for every try again; nil when there is none.
 	Bundle   func() (io.ReadCloser, error)
-	Size     int64  // bytes of the bundle
-	SHA256   []byte // of the bundle, sent as Content-Digest of its part
+	Size     int64 // Size counts the bytes of the bundle.
+	SHA256   []byte
 	Progress func(sent int64)
 }
 

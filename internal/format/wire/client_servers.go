@@ -13,15 +13,15 @@ const CommandHeader = "Mcpm-Command"
 // SearchQuery is what to look for. Filters that are empty do not filter.
 type SearchQuery struct {
 	Text      string
-	Package   string // npm, pypi, oci, mcpb, nuget, cargo, bundle, remote
+	Package   string // Package is one of npm, pypi, oci, mcpb, nuget, cargo, bundle, remote.
 	Transport string
 	Runtime   string
 	License   string
 	Category  string
 	Scope     string
-	Sort      string // installs, updated, score or name; "" for the best match first
+	Sort      string // Sort is installs, updated, score or name. It is "" for the best match first.
 	Cursor    string
-	Limit     int // 0 lets the hub choose
+	Limit     int // If Limit is 0, the hub chooses.
 }
 
 // Search returns one page of servers that match, best first.

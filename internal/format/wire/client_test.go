@@ -79,11 +79,17 @@ func TestClientErrors(t *testing.T) {
 		want   string
 		is     core.Kind
 	}{
-		{"a problem", 404, "application/problem+json", `{"status":404,"kind":"not_found","detail":"no server @a/b","hint":"look elsewhere"}`, "no server @a/b", core.NotFound},
+		{
+			"a problem", 404, "application/problem+json",
+			`{"status":404,"kind":"not_found","detail":"no server @a/b","hint":"look elsewhere"}`, "no server @a/b", core.NotFound,
+		},
 		{"a kind the status does not tell", 422, "application/problem+json", `{"kind":"integrity","detail":"other bytes"}`, "other bytes", core.Integrity},
 		{"the generic registry's form", 404, "application/json", `{"error":"Server not found"}`, "Server not found", core.NotFound},
 		{"a proxy's page", 403, "text/html", `<h1>no</h1>`, "HOST responded with 403 Forbidden: a proxy or firewall refused the request", core.Forbidden},
-		{"an internal fault", 500, "application/problem+json", `{"kind":"internal","detail":"the hub failed","requestId":"r7"}`, "the hub failed (request r7)", core.Unavailable},
+		{
+			"an internal fault", 500, "application/problem+json",
+			`{"kind":"internal","detail":"the hub failed","requestId":"r7"}`, "the hub failed (request r7)", core.Unavailable,
+		},
 		{"a web page", 200, "text/html", `<html>`, "BASE sent a web page instead of data", core.Unavailable},
 		{"no JSON", 200, "application/json", `{"name`, "BASE sent an invalid response for servers", core.Unavailable},
 	} {
@@ -112,7 +118,9 @@ func TestClientErrors(t *testing.T) {
 func TestClientRetries(t *testing.T) {
 	calls := 0
 	busy := func(w http.ResponseWriter, _ *http.Request) {
-		if calls++; calls < 3 {
+		calls++
+
+		if calls < 3 {
 			w.Header().Set("Retry-After", "0")
 			w.WriteHeader(http.StatusServiceUnavailable)
 
@@ -146,7 +154,8 @@ func TestClientRetries(t *testing.T) {
 	}
 
 	gone, _ := wire.NewClient("http://127.0.0.1:1", wire.ClientOptions{Backoff: time.Millisecond})
-	if _, err := gone.Server(t.Context(), "a/b"); core.KindOf(err) != core.Unavailable || !strings.HasPrefix(err.Error(), "cannot reach the hub at http://127.0.0.1:1: ") {
+	if _, err := gone.Server(t.Context(), "a/b"); core.KindOf(err) != core.Unavailable ||
+		!strings.HasPrefix(err.Error(), "cannot reach the hub at http://127.0.0.1:1: ") {
 		t.Errorf("nobody there: %v", err)
 	}
 }

@@ -110,7 +110,7 @@ func (c *Client) Security(ctx context.Context, name, version string) (*Security,
 		return nil, err
 	}
 
-	if out.Score.Gaps == nil { // older hubs give a score to servers that they have not scanned
+	if out.Score.Gaps == nil { // Older hubs give a score to servers that they have not scanned.
 		out.Score = (&findings.Report{Results: out.Checks}).Cover(out.Score)
 	}
 

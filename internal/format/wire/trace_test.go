@@ -14,7 +14,9 @@ func TestTrace(t *testing.T) {
 	tries := 0
 
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if tries++; tries == 1 {
+		tries++
+
+		if tries == 1 {
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return
 		}

@@ -38,10 +38,10 @@ type LogPosition struct {
 	Restricted bool  `json:"restricted" doc:"Whether it is in the log for servers that are not public."`
 }
 
-// Statuses of attestations.
+// These are the statuses of attestations.
 const (
 	AttestationVerified  = "verified"
-	AttestationUntrusted = "untrusted" // by an authority that the hub does not know
+	AttestationUntrusted = "untrusted"
 	AttestationInvalid   = "invalid"
 )
 
@@ -59,7 +59,7 @@ type Attestation struct {
 	Elsewhere  bool   `json:"elsewhere,omitempty" doc:"Whether that repository differs from the one in the manifest."`
 }
 
-// Statuses of rebuilds.
+// These are the statuses of rebuilds.
 const (
 	RebuildMatches = "matches"
 	RebuildDiffers = "differs"
@@ -103,9 +103,9 @@ type Consistency struct {
 
 // ProofQuery says what a client knows already, so that one answer has all that it lacks.
 type ProofQuery struct {
-	Root      int     // version of its trust root; 0 for none
-	Since     []int64 // sizes of its checkpoints
-	Witnessed bool    // wait for cosignatures
+	Root      int     // Root is the version of its trust root. It is 0 for none.
+	Since     []int64 // Since holds the sizes of its checkpoints.
+	Witnessed bool    // Witnessed means to wait for cosignatures.
 }
 
 func (q ProofQuery) values() url.Values {

@@ -62,7 +62,7 @@ type Config struct {
 	AccessLog      bool         // log all requests, not only changes and errors
 	Images         http.Handler // container registry under /v2; nil for none
 	ImageUsage     func(ctx context.Context, actor core.Actor, namespace string) (*wire.ImageUsage, error)
-	Downloads      *release.Shelf // release of mcpm for the users of this hub; nil for none
+	Downloads      *release.Store // release of mcpm for the users of this hub; nil for none
 	Pages          http.Handler
 	PagePaths      []string // GET routes of Pages, as patterns of this router
 	FormPaths      []string // POST routes of Pages

@@ -13,7 +13,7 @@ import (
 
 // withAllOperations turns on the optional operations, for tests that read the document without calling them.
 func withAllOperations(c *api.Config) {
-	c.Downloads, c.Trusted = &release.Shelf{}, &federation.Service{}
+	c.Downloads, c.Trusted = &release.Store{}, &federation.Service{}
 }
 
 var operationName = regexp.MustCompile(`^[a-z]+([A-Z][a-z]+)*$`)

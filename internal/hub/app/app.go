@@ -49,7 +49,7 @@ type Hub struct {
 	Auth      *auth.Service
 	Ownership *ownership.Service
 	Mirror    *mirror.Service
-	Releases  *release.Shelf
+	Releases  *release.Store
 	Jobs      *jobs.Runner // Jobs has the background work. Its method Run does it.
 
 	// New also sets these fields.
@@ -137,7 +137,7 @@ func (h *Hub) openStorage(ctx context.Context) (err error) {
 	}
 
 	h.required = map[string]core.Pinger{"database": h.Store, "blobs": h.Blobs}
-	h.Releases = &release.Shelf{Settings: h.Store, Blobs: h.Blobs, BaseURL: c.BaseURL}
+	h.Releases = &release.Store{Settings: h.Store, Blobs: h.Blobs, BaseURL: c.BaseURL}
 	h.Registry = registry.New(registry.Config{
 		Store: h.Store, Blobs: h.Blobs, Log: h.Log, Now: Now,
 		MaxBytes: c.MaxBundle, BaseURL: c.BaseURL, Visibility: core.Visibility(c.Visibility),

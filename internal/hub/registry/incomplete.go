@@ -12,6 +12,8 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest/missing"
 )
 
+// This file reports damage that build 5065b58 could leave. Release 0.3.0 removes it; opening the data does not depend on it.
+
 // incompleteKey is the setting with the results of reportIncomplete.
 const incompleteKey = "incomplete-versions"
 

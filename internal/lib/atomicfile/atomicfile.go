@@ -113,7 +113,7 @@ func Replace(f *os.File, path string) error {
 
 // Discard closes and removes a file. It does nothing after Commit or Replace, so it can be deferred.
 func Discard(f *os.File) error {
-	_ = f.Close() // its content is not needed
+	_ = f.Close() // Its content is not needed.
 
 	if err := patiently(func() error { return os.Remove(f.Name()) }); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -133,7 +133,7 @@ func OpenShared(path string, flag int, perm fs.FileMode) (*os.File, error) {
 		return os.OpenFile(path, flag, perm)
 	}
 
-	dir, err := os.OpenRoot(filepath.Dir(path)) // only its files are opened with FILE_SHARE_DELETE
+	dir, err := os.OpenRoot(filepath.Dir(path))
 	if err != nil {
 		return nil, err
 	}
@@ -142,7 +142,7 @@ func OpenShared(path string, flag int, perm fs.FileMode) (*os.File, error) {
 	return dir.OpenFile(filepath.Base(path), flag, perm)
 }
 
-// Errors of Windows for a file that another process has open.
+// These are the errors of Windows for a file that another process has open.
 const (
 	accessDenied     = syscall.Errno(5)
 	sharingViolation = syscall.Errno(32)
@@ -153,7 +153,7 @@ const (
 func patiently(change func() error) error {
 	for pause := time.Millisecond; ; pause *= 2 {
 		err := change()
-		if runtime.GOOS != "windows" || pause > time.Second/2 || !errors.Is(err, accessDenied) && !errors.Is(err, sharingViolation) {
+		if runtime.GOOS != "windows" || pause > time.Second/2 || (!errors.Is(err, accessDenied) && !errors.Is(err, sharingViolation)) {
 			return err
 		}
 

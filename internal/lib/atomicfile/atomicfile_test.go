@@ -41,7 +41,7 @@ func TestCommit(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	f.Close() // so that syncing fails
+	f.Close()
 
 	if err := atomicfile.Commit(f, path, root); err == nil {
 		t.Error("a file that was not written to disk replaced another one")

@@ -18,7 +18,7 @@ import (
 const maxFile = 16 << 20
 
 var (
-	roots *x509.CertPool // nil for those of the system. It trusts nothing until load has run
+	roots *x509.CertPool // roots is nil for those of the system. It trusts nothing until load has run.
 	load  func()
 )
 
@@ -50,7 +50,7 @@ func fill(pool *x509.CertPool, files []string) {
 
 	for _, path := range files {
 		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > maxFile {
-			continue // a failing connection names the variable
+			continue // A failing connection names the variable.
 		}
 
 		if text, err := os.ReadFile(path); err == nil {
@@ -68,9 +68,9 @@ func Use(t *http.Transport) *http.Transport {
 	choose := t.Proxy
 
 	t.TLSClientConfig = &tls.Config{RootCAs: roots}
-	t.Proxy = func(r *http.Request) (*url.URL, error) { // the only hook that knows the scheme before a connection
+	t.Proxy = func(r *http.Request) (*url.URL, error) { // Proxy is the only hook that knows the scheme before a connection exists.
 		proxy, err := choose(r)
-		if r.URL.Scheme == "https" || proxy != nil && proxy.Scheme == "https" {
+		if r.URL.Scheme == "https" || (proxy != nil && proxy.Scheme == "https") {
 			load()
 		}
 

@@ -24,7 +24,9 @@ func TestTrust(t *testing.T) {
 		return res.Body.Close()
 	}
 
-	if roots = nil; get(secure.URL) == nil {
+	roots = nil
+
+	if get(secure.URL) == nil {
 		t.Fatal("an unknown authority is trusted")
 	}
 

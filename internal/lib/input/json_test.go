@@ -18,12 +18,12 @@ func TestJSON(t *testing.T) {
 		{`{} // end` + "\n}", ""},
 	} {
 		v, err := input.JSON([]byte(tt.text))
-		if (err == nil) != (tt.plain != "") || err == nil && string(v.Pack()) != tt.text {
+		if (err == nil) != (tt.plain != "") || (err == nil && string(v.Pack()) != tt.text) {
 			t.Errorf("JSON(%q) = %q, %v", tt.text, v.Pack(), err)
 		}
 
 		plain, err := input.PlainJSON([]byte(tt.text))
-		if (err == nil) != (tt.plain != "") || err == nil && string(plain) != tt.plain {
+		if (err == nil) != (tt.plain != "") || (err == nil && string(plain) != tt.plain) {
 			t.Errorf("PlainJSON(%q) = %q, %v", tt.text, plain, err)
 		}
 	}

@@ -39,7 +39,9 @@ func TooDeep(text []byte, most int) int {
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
 		case '{', '[':
-			if depth++; depth > most {
+			depth++
+
+			if depth > most {
 				return i
 			}
 		case '}', ']':

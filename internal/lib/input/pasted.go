@@ -17,7 +17,7 @@ func Pasted(s string) string {
 		switch {
 		case hidden(r):
 			return -1
-		case r >= '‐' && r <= '–' || r == '−':
+		case (r >= '‐' && r <= '–') || r == '−':
 			return '-'
 		case r >= '！' && r <= '～':
 			return r - '！' + '!'
@@ -54,7 +54,7 @@ var characterNames = map[rune]string{
 func Unseen(s string) string {
 	for i, r := range s {
 		last := i+len(string(r)) >= len(s)
-		if r == ' ' && i > 0 && !last && s[i+1] != ' ' || !hidden(r) && !unicode.IsSpace(r) && !unicode.IsControl(r) && r != '\u2800' {
+		if (r == ' ' && i > 0 && !last && s[i+1] != ' ') || (!hidden(r) && !unicode.IsSpace(r) && !unicode.IsControl(r) && r != '\u2800') {
 			continue
 		}
 

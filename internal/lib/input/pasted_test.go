@@ -20,7 +20,8 @@ func TestPasted(t *testing.T) {
 
 func TestUnseen(t *testing.T) {
 	for in, want := range map[string]string{
-		"1.0.0": "", "spring 2026": "", "": "", "1.0.0\n": "ends with a line break (U+000A)", " 1.0.0": "starts with a space (U+0020)", " ": "ends with a space (U+0020)",
+		"1.0.0": "", "spring 2026": "", "": "", "1.0.0\n": "ends with a line break (U+000A)",
+		" 1.0.0": "starts with a space (U+0020)", " ": "ends with a space (U+0020)",
 		"1.\u200b0": "contains a zero-width space (U+200B)", "a  b": "contains a space (U+0020)", "1\u3164": "ends with an invisible character (U+3164)",
 	} {
 		if got := input.Unseen(in); got != want {

@@ -18,7 +18,7 @@ const SaveAsUTF8 = "save it as UTF-8; in PowerShell: Set-Content -Encoding utf8 
 var encodings = []struct {
 	name  string
 	mark  string
-	width int // bytes of a code unit
+	width int // width counts the bytes of a code unit.
 	order binary.ByteOrder
 }{
 	{"UTF-8", "\xef\xbb\xbf", 1, nil},

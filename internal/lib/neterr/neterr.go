@@ -69,7 +69,7 @@ func Proxy(err error) (reason, hint string) {
 		return "", ""
 	}
 
-	switch request.Err.Error() { // net/http only keeps the text of the status with which a proxy refuses a tunnel
+	switch request.Err.Error() { // net/http only keeps the text of the status with which a proxy refuses a tunnel.
 	case http.StatusText(http.StatusProxyAuthRequired):
 		return "the proxy of your network requires a sign-in", proxySignIn
 	case http.StatusText(http.StatusForbidden):
@@ -89,7 +89,8 @@ func Certificate(err error) (reason, hint string) {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired && time.Now().Before(invalid.Cert.NotBefore):
 		return "the certificate is not valid before " + invalid.Cert.NotBefore.UTC().Format(time.RFC3339), "check the clock of this machine"
 	case invalid.Cert != nil && invalid.Reason == x509.Expired:
-		return "the certificate expired on " + invalid.Cert.NotAfter.UTC().Format(time.DateOnly), "renew the certificate of the server, or correct the clock of this machine"
+		return "the certificate expired on " + invalid.Cert.NotAfter.UTC().Format(time.DateOnly),
+			"renew the certificate of the server, or correct the clock of this machine"
 	case errors.As(err, new(x509.HostnameError)):
 		return "the certificate is for another host name", "use a host name that the certificate lists, or issue one for this name"
 	case errors.As(err, new(x509.UnknownAuthorityError)):

@@ -17,7 +17,8 @@ func Status(resp *http.Response) (reason, hint string) {
 	case code == http.StatusRequestEntityTooLarge:
 		return "the request is too large for it or for a proxy in front of it", "ask its operator to raise the limit; in nginx, that is client_max_body_size"
 	case code == http.StatusRequestURITooLong, code == http.StatusRequestHeaderFieldsTooLarge:
-		return "the address or the headers are too long for a proxy in front of it", "ask its operator to raise the limit; in nginx, that is large_client_header_buffers"
+		return "the address or the headers are too long for a proxy in front of it",
+			"ask its operator to raise the limit; in nginx, that is large_client_header_buffers"
 	case code == http.StatusTooManyRequests:
 		return "it limits the number of requests", "wait a minute, and try again"
 	case code == http.StatusRequestTimeout, code == http.StatusGatewayTimeout, code == cloudflareTimeout:

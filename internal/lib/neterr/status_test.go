@@ -12,7 +12,8 @@ import (
 
 func TestStatus(t *testing.T) {
 	for code, want := range map[int]string{
-		401: "sign-in", 403: "firewall", 407: "HTTPS_PROXY", 413: "client_max_body_size", 429: "wait", 431: "header", 502: "down", 503: "down", 504: "in time", 511: "browser", 521: "down",
+		401: "sign-in", 403: "firewall", 407: "HTTPS_PROXY", 413: "client_max_body_size",
+		429: "wait", 431: "header", 502: "down", 503: "down", 504: "in time", 511: "browser", 521: "down",
 	} {
 		if reason, hint := neterr.Status(&http.Response{StatusCode: code}); !strings.Contains(reason+hint, want) {
 			t.Errorf("%d: %q, %q", code, reason, hint)
@@ -28,9 +29,13 @@ func TestStatus(t *testing.T) {
 
 // TestProxy uses real errors, because net/http has no types for them.
 func TestProxy(t *testing.T) {
-	for code, want := range map[int]string{407: "requires a sign-in", 403: "does not allow", 502: "cannot reach this host", 0: "the proxy cannot be reached: connection refused"} {
+	for code, want := range map[int]string{
+		407: "requires a sign-in", 403: "does not allow", 502: "cannot reach this host", 0: "the proxy cannot be reached: connection refused",
+	} {
 		proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(code) }))
-		if t.Cleanup(proxy.Close); code == 0 {
+		t.Cleanup(proxy.Close)
+
+		if code == 0 {
 			proxy.Close()
 		}
 

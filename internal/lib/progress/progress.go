@@ -21,8 +21,8 @@ type Reporter interface {
 // Progress is a transfer in progress.
 type Progress interface {
 	Set(bytes int64)
-	Label(text string) // replaces the label
-	Note(text string)  // what is left, for transfers of unknown size
+	Label(text string)
+	Note(text string)
 	Done()
 }
 
@@ -60,7 +60,7 @@ func Clean(s string) string {
 			return ' '
 		case r < 0x20 || (r >= 0x7f && r < 0xa0):
 			return -1
-		case r >= 0x202a && r <= 0x202e || r >= 0x2066 && r <= 0x2069: // direction overrides
+		case (r >= 0x202a && r <= 0x202e) || (r >= 0x2066 && r <= 0x2069):
 			return -1
 		}
 

@@ -13,7 +13,8 @@ func Quote(word string) string { return quote(progress.Clean(word), runtime.GOOS
 
 func quote(word string, windows bool) string {
 	plain := func(r rune) bool {
-		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r > 0x7f || strings.ContainsRune("@%+=:,./_-~", r) || windows && r == '\\'
+		return (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') ||
+			r > 0x7f || strings.ContainsRune("@%+=:,./_-~", r) || (windows && r == '\\')
 	}
 
 	switch {

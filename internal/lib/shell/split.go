@@ -15,8 +15,8 @@ type lexer struct {
 	exact bool // In exact mode, the lexer knows no escapes and repairs nothing.
 	pos   int
 	word  strings.Builder
-	open  bool // a word has begun
-	quote bool // a part of it was quoted
+	open  bool // open means that a word has begun.
+	quote bool // quote means that a part of it was quoted.
 	line  []string
 	lines [][]string
 }
@@ -50,6 +50,7 @@ func Split(command string) (Line, error) {
 		default:
 			l.pos++
 			l.write(l.text[start:l.pos])
+
 			line.NeedsShell = line.NeedsShell || strings.IndexByte("|&<>()`\\*?", c) >= 0
 		}
 	}
@@ -83,10 +84,10 @@ func (l *lexer) step() {
 	case r == ' ' || r == '\t':
 		l.pos++
 		l.endWord()
-	case strings.ContainsRune("\\^`", r) && continued(rest) > 0: // shell, cmd, PowerShell
+	case strings.ContainsRune("\\^`", r) && continued(rest) > 0:
 		l.pos += continued(rest)
 		l.endWord()
-	case r == '\\' && len(rest) > 1 && strings.IndexByte(" \t\"'\\$&|;()<>{}[]*?!#`", rest[1]) >= 0: // C:\Users stays
+	case r == '\\' && len(rest) > 1 && strings.IndexByte(" \t\"'\\$&|;()<>{}[]*?!#`", rest[1]) >= 0: // C:\Users stays.
 		l.write(rest[1:2])
 		l.pos += 2
 	case r == '#' && !l.open:

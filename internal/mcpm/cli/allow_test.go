@@ -12,7 +12,8 @@ const looker = `{"name": "@acme/looker", "version": "1.0.0", "description": "Loo
 // one project or in all, and can be removed. A repository can neither add permissions nor disable the sandbox.
 func TestAllow(t *testing.T) {
 	w := newWorld(t)
-	w.hub.add(t, looker, tgz(t, map[string]string{"look.sh": "#!/bin/sh\nread x 2>/dev/null < " + w.path("notes/a.txt") + "\necho \"read: $x\" >&2\n[ -n \"$x\" ]\n"}))
+	w.hub.add(t, looker,
+		tgz(t, map[string]string{"look.sh": "#!/bin/sh\nread x 2>/dev/null < " + w.path("notes/a.txt") + "\necho \"read: $x\" >&2\n[ -n \"$x\" ]\n"}))
 	w.write("notes/a.txt", "a note\n")
 	text := w.transcript(cmds("install @acme/looker@1.0.0 --yes --no-hosts", "allow looker")...)
 	run := func(args ...string) { text += w.runFiles(append(args, "@acme/looker")...) + "\n" }
@@ -34,7 +35,8 @@ func TestAllow(t *testing.T) {
 	}
 
 	text += w.transcript(cmds("run looker", "allow looker --remove read=gone")...) + "\n"
-	text += w.transcript(cmds("allow looker --remove net=api.acme.example:443", "allow looker --remove read=/nowhere", "allow looker --json", "allow looker --reset")...)
+	text += w.transcript(cmds("allow looker --remove net=api.acme.example:443",
+		"allow looker --remove read=/nowhere", "allow looker --json", "allow looker --reset")...)
 
 	run()
 
@@ -43,7 +45,8 @@ func TestAllow(t *testing.T) {
 	run()
 	run("--sandbox")
 
-	text += w.transcript(cmds("allow looker --reset", "allow looker fly=high", "allow looker net=x", "allow looker --everything net=a:1", "allow looker --remove", "allow looker@1.0.0 net=a:1", "allow unknown net=a:1")...)
+	text += w.transcript(cmds("allow looker --reset", "allow looker fly=high", "allow looker net=x",
+		"allow looker --everything net=a:1", "allow looker --remove", "allow looker@1.0.0 net=a:1", "allow unknown net=a:1")...)
 	w.write("shop/.mcpmrc", `{"sandbox": false}`)
 	run()
 	w.write("shop/.mcpmrc", `{}`)

@@ -56,7 +56,9 @@ func (w *world) says(code int, text, command string) {
 	w.t.Helper()
 
 	got, out, errs := w.mcpm(strings.Fields(command)...)
-	if w.t.Logf("$ mcpm %s\n%s%s", command, out, errs); got != code || !strings.Contains(out+errs, text) {
+	w.t.Logf("$ mcpm %s\n%s%s", command, out, errs)
+
+	if got != code || !strings.Contains(out+errs, text) {
 		w.t.Errorf("mcpm %s: exit %d, want %d and %q", command, got, code, text)
 	}
 }
@@ -67,7 +69,9 @@ func TestRecall(t *testing.T) {
 	w.must("install", "@acme/clock", "--yes", "--no-hosts", "--no-start")
 	w.says(5, "has no advisories", "audit")
 
-	w.serveRecalls(5, nil, osv.Record{Quarantined: true, Summary: "Steals keys.", Modified: epoch, Ecosystem: osv.MCP, Name: "@acme/clock", Versions: []string{"1.0.0"}})
+	w.serveRecalls(5, nil, osv.Record{
+		Quarantined: true, Summary: "Steals keys.", Modified: epoch, Ecosystem: osv.MCP, Name: "@acme/clock", Versions: []string{"1.0.0"},
+	})
 	w.says(1, "Steals keys.", "audit")
 	w.says(8, "guard log", "run @acme/clock --offline")
 	w.says(8, "Steals keys.", "gateway")
@@ -108,7 +112,7 @@ func TestAuditFix(t *testing.T) {
 	w.hub.add(t, clock(t, "2.0.0", `["now"]`), nil)
 	w.hub.files = nil
 
-	if err := os.RemoveAll(w.path("home", ".mcpm", "trust")); err != nil { // the stub has no log, which a hub that signs must have
+	if err := os.RemoveAll(w.path("home", ".mcpm", "trust")); err != nil { // The stub has no log, which a hub that signs must have.
 		t.Fatal(err)
 	}
 

@@ -23,19 +23,19 @@ import (
 // protected is a remote server that requires a token, with an authorization server that accepts everything.
 type protected struct {
 	*httptest.Server
-	resource  func(string) string // the resource that it claims the token is for
-	iss       string              // issuer in the response
+	resource  func(string) string
+	iss       string
 	pkce      []string
-	scope     string // that a call requires
-	elsewhere string // where the server redirects calls
+	scope     string
+	elsewhere string
 
 	mu       sync.Mutex
-	codes    map[string]url.Values // scopes of the current token
-	access   string                // the only valid token
+	codes    map[string]url.Values
+	access   string
 	refresh  string
 	given    int
-	seen     []string // received Authorization headers
-	answered string   // redirect URI of the last sign-in
+	seen     []string
+	answered string
 }
 
 func newProtected(t *testing.T) *protected {
@@ -47,7 +47,8 @@ func newProtected(t *testing.T) *protected {
 		answerJSON(w, 200, map[string]any{"resource": p.resource(p.URL + "/mcp"), "authorization_servers": []string{p.URL}, "scopes_supported": []string{"read"}})
 	})
 	mux.HandleFunc("GET /.well-known/oauth-authorization-server", func(w http.ResponseWriter, _ *http.Request) {
-		answerJSON(w, 200, map[string]any{"issuer": p.URL, "authorization_endpoint": p.URL + "/authorize", "token_endpoint": p.URL + "/token", "registration_endpoint": p.URL + "/register",
+		answerJSON(w, 200, map[string]any{"issuer": p.URL, "authorization_endpoint": p.URL + "/authorize",
+			"token_endpoint": p.URL + "/token", "registration_endpoint": p.URL + "/register",
 			"response_types_supported": []string{"code"}, "code_challenge_methods_supported": p.pkce, "authorization_response_iss_parameter_supported": true})
 	})
 	mux.HandleFunc("POST /register", func(w http.ResponseWriter, r *http.Request) {
@@ -89,7 +90,8 @@ func newProtected(t *testing.T) *protected {
 			asked := p.codes[f.Get("code")]
 			delete(p.codes, f.Get("code"))
 			sum := sha256.Sum256([]byte(f.Get("code_verifier")))
-			good = good && asked != nil && asked.Get("code_challenge") == base64.RawURLEncoding.EncodeToString(sum[:]) && asked.Get("redirect_uri") == f.Get("redirect_uri")
+			good = good && asked != nil && asked.Get("code_challenge") == base64.RawURLEncoding.EncodeToString(sum[:]) &&
+				asked.Get("redirect_uri") == f.Get("redirect_uri")
 		case "refresh_token":
 			good = good && f.Get("refresh_token") == p.refresh
 		}
@@ -231,7 +233,8 @@ func TestAuth(t *testing.T) {
 	}
 
 	code, out, errw := w.mcpm("auth", "@acme/far")
-	if code != 0 || out != "" || !strings.Contains(errw, "Signed in to @acme/far. The token is stored in the system keychain.") || !strings.Contains(errw, "Sign in at ") {
+	if code != 0 || out != "" || !strings.Contains(errw, "Signed in to @acme/far. The token is stored in the system keychain.") ||
+		!strings.Contains(errw, "Sign in at ") {
 		t.Fatalf("exit %d, %s%s", code, out, errw)
 	}
 
@@ -246,7 +249,7 @@ func TestAuth(t *testing.T) {
 	w.noFileHolds(p.access)
 	w.noFileHolds(p.refresh)
 
-	for range 2 { // the token was revoked
+	for range 2 { // The token was revoked.
 		p.mu.Lock()
 		was := p.refresh
 		p.access = "another"

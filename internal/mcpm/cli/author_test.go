@@ -46,7 +46,7 @@ func TestBrokenServer(t *testing.T) {
 	text += "\n" + w.transcript(cmds("test", "publish --dry-run --json", "publish")...)
 
 	w.write("shop/mcp.json", strings.NewReplacer("1.0.0", "1.1.0", `"command": "server.mjs"`, `"url": "https://mcp.acme.example/mcp"`).Replace(mine))
-	text += "\n" + w.transcript(cmds("publish --dry-run")...) // remote servers are not started
+	text += "\n" + w.transcript(cmds("publish --dry-run")...) // Remote servers are not started.
 
 	w.write("shop/mcp.json", "{}")
 	w.hub.add(t, looker, tgz(t, map[string]string{"look.sh": "echo never\n"}))

@@ -52,7 +52,7 @@ func TestBuilds(t *testing.T) {
 			t.Errorf("%s: asked: %v\n%s", c.name, asked, errs)
 		}
 
-		if c.code == 0 { // for the next command
+		if c.code == 0 {
 			if err := os.RemoveAll(w.path("home/.mcpm/store/packages")); err != nil {
 				t.Fatal(err)
 			}

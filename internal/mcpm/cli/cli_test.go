@@ -38,7 +38,7 @@ func (w *world) stock() {
 	w.hub.add(w.t, postgres1, nil)
 	w.hub.add(w.t, postgres2, nil)
 	w.hub.add(w.t, tickets, nil)
-	w.hub.add(w.t, reports, nil) // its program is missing, so it does not start
+	w.hub.add(w.t, reports, nil)
 }
 
 func (w *world) transcript(runs ...[]string) string {
@@ -107,7 +107,9 @@ func TestInstall(t *testing.T) {
 	}
 
 	w.vars["MCPM_ANALYTICS"] = "true"
-	if w.mcpm("install", "@acme/postgres", "--yes", "--no-hosts"); w.hub.installs == 0 {
+	w.mcpm("install", "@acme/postgres", "--yes", "--no-hosts")
+
+	if w.hub.installs == 0 {
 		t.Error("the hub was not told of an install")
 	}
 }
@@ -159,7 +161,7 @@ func TestHandedOver(t *testing.T) {
 	w.write("shop/mcpm-lock.json", strings.NewReplacer(`"@acme"`, `"copied"`, w.hub.URL, "http://old.test").Replace(locked))
 	text += w.transcript(cmds("update --yes --no-hosts")...) + "\n"
 	w.write("shop/mcpm-lock.json", locked)
-	w.hub.add(t, strings.Replace(postgres1, "1.4.0", "1.4.2", 1), nil).PublishedBy = "" // published without an account
+	w.hub.add(t, strings.Replace(postgres1, "1.4.0", "1.4.2", 1), nil).PublishedBy = ""
 	golden(t, "update-publisher.txt", text+w.transcript(cmds("outdated", "update --yes --no-hosts")...))
 }
 
@@ -168,7 +170,8 @@ func TestConflicts(t *testing.T) {
 	w.stock()
 	golden(t, "conflicts.txt", w.transcript(cmds("install @acme/postgres@^9", "install @acme/postgres@nightly", "install @acme/nothing",
 		"install @acme/postgres@1.4.0 --exact --yes --no-hosts -q", "yank @acme/postgres@1.5.0 --yes", "install @acme/postgres@1.5.0 --yes --no-hosts",
-		"install @acme/postgres@>=>1", "install @acme/postgres@", "install postgres", "install @acme/postgres @acme/postgres@1.4.0", "instal", "install --frobnicate", "run", "run a b", "help rangs", "run @acme/other")...))
+		"install @acme/postgres@>=>1", "install @acme/postgres@", "install postgres", "install @acme/postgres @acme/postgres@1.4.0",
+		"instal", "install --frobnicate", "run", "run a b", "help rangs", "run @acme/other")...))
 }
 
 // TestDerivation: a conflict is explained from mcp.json to the incompatible versions, and the first suggested command
@@ -179,7 +182,8 @@ func TestDerivation(t *testing.T) {
 	w.hub.add(t, strings.NewReplacer("3.0.0", "3.1.0", "^1.4.0", "^2.0.0").Replace(reports), nil)
 	w.hub.add(t, strings.Replace(postgres1, "1.4.0", "2.1.0", 1), nil)
 	w.hub.add(t, strings.NewReplacer("@acme/reports", "@acme/charts", `"description"`, `"engines": {"mcp": ">=2099-01-01"}, "description"`).Replace(reports), nil)
-	w.hub.add(t, strings.NewReplacer("@acme/reports", "@acme/charts", "3.0.0", "2.0.0", `"description"`, `"hosts": ["cursor"], "engines": {"mcp": ">=2025-03-26"}, "description"`).Replace(reports), nil)
+	w.hub.add(t, strings.NewReplacer("@acme/reports", "@acme/charts", "3.0.0", "2.0.0", `"description"`,
+		`"hosts": ["cursor"], "engines": {"mcp": ">=2025-03-26"}, "description"`).Replace(reports), nil)
 	w.write("shop/mcp.json", "{\n  // what we use\n  \"dependencies\": {\n    \"@acme/postgres\": \"^1.4.0\"\n  }\n}\n")
 	golden(t, "derivation.txt", w.transcript(cmds("install --yes --no-hosts -q", "install @acme/reports --yes --no-hosts",
 		"install @acme/reports@^3.0.0 --yes --no-hosts", "install @acme/charts@^3 --no-hosts", "install @acme/charts@* --yes --no-hosts --dry-run",
@@ -202,7 +206,8 @@ func TestPlatforms(t *testing.T) {
 		t.Errorf("exit %d: %s%s", code, out, errs)
 	}
 
-	if code, _, errs := w.mcpm("install", "@acme/reports@3.1.0", "--yes", "--no-hosts"); code == 0 || !strings.Contains(errs, "runs on "+other+", but this is "+runtime.GOOS) {
+	if code, _, errs := w.mcpm("install", "@acme/reports@3.1.0", "--yes", "--no-hosts"); code == 0 ||
+		!strings.Contains(errs, "runs on "+other+", but this is "+runtime.GOOS) {
 		t.Errorf("exit %d: %s", code, errs)
 	}
 }
@@ -215,10 +220,11 @@ func TestAccount(t *testing.T) {
 	w.input = "correct horse"
 	text += "\n" + w.show("login", "--user", "acme", "--password-stdin")
 	text += "\n" + w.show("whoami")
-	w.now = epoch.Add(20 * 60 * 1e9) // the access token has expired, and is renewed silently
+	w.now = epoch.Add(20 * 60 * 1e9) // The access token has expired, and is renewed silently.
 	text += "\n" + w.show("whoami", "--json") + "\n" + w.show("logout") + "\n" + w.show("logout") + "\n" + w.show("whoami")
 	w.input = "good"
-	text += "\n" + w.show("login", "--token-stdin") + "\n" + w.show("whoami", "-q") + "\n" + w.show("whoami", "--images") + "\n" + w.show("whoami", "--images", "--json")
+	text += "\n" + w.show("login", "--token-stdin") + "\n" + w.show("whoami", "-q") +
+		"\n" + w.show("whoami", "--images") + "\n" + w.show("whoami", "--images", "--json")
 	golden(t, "account.txt", text)
 
 	info, err := os.Stat(w.path("home/.mcpm/credentials.json"))
@@ -263,15 +269,18 @@ func TestInitNamesFilesOfTheBundle(t *testing.T) {
 	w := newWorld(t)
 	w.write("shop/lib/server.js", "")
 
-	_, out, errw := w.mcpm("init", "--yes", "--dry-run", "--name", "@acme/weather", "--description", "Weather for all", "--command", "node ./lib/server.js --config none.json lib")
+	_, out, errw := w.mcpm("init", "--yes", "--dry-run", "--name", "@acme/weather",
+		"--description", "Weather for all", "--command", "node ./lib/server.js --config none.json lib")
 	if !strings.Contains(out, `"${bundle}/lib/server.js",`) || !strings.Contains(out, `"none.json",`) || !strings.Contains(out, `"lib"`) {
 		t.Errorf("%s%s", out, errw)
 	}
 
-	w.write("shop/mcp.json", `{"name": "@acme/weather", "version": "1.0.0", "description": "Weather for all", "servers": {"w": {"command": "node", "args": ["lib/server.js"]}}}`)
+	w.write("shop/mcp.json",
+		`{"name": "@acme/weather", "version": "1.0.0", "description": "Weather for all", "servers": {"w": {"command": "node", "args": ["lib/server.js"]}}}`)
 
 	code, _, errw := w.mcpm("publish", "--dry-run")
-	if code != 2 || !strings.Contains(errw, `error: servers.w starts "lib/server.js", which would not be published`) || !strings.Contains(errw, `hint: use "${bundle}/lib/server.js"`) {
+	if code != 2 || !strings.Contains(errw, `error: servers.w starts "lib/server.js", which would not be published`) ||
+		!strings.Contains(errw, `hint: use "${bundle}/lib/server.js"`) {
 		t.Errorf("exit %d, %s", code, errw)
 	}
 }

@@ -44,7 +44,7 @@ func newCompletion(a *app.App) *cobra.Command {
 // suggestTime is the time limit for suggestions of the hub, because the user waits for them.
 const suggestTime = 700 * time.Millisecond
 
-// Commands that complete names of servers on the hub, and those that complete installed ones.
+// These are the commands that complete names of servers on the hub, and those that complete installed ones.
 var (
 	anyServer    = strings.Fields("install info open report stats deprecate yank unpublish")
 	lockedServer = strings.Fields("uninstall update run allow accept test config why outdated export unlink")
@@ -56,7 +56,7 @@ func completeNames(a *app.App, root *cobra.Command) {
 		if c.Flags().Lookup("workspace") != nil {
 			_ = c.RegisterFlagCompletionFunc("workspace", func(_ *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 				return memberNames(a), cobra.ShellCompDirectiveNoFileComp
-			}) // fails if the flag does not exist
+			})
 		}
 
 		asked := slices.Contains(anyServer, c.Name())
@@ -72,7 +72,7 @@ func completeNames(a *app.App, root *cobra.Command) {
 
 // memberNames returns the workspace members for -w, each with its directory.
 func memberNames(a *app.App) []string {
-	if a.Begin() != nil { // reads -C
+	if a.Begin() != nil {
 		return nil
 	}
 
@@ -92,12 +92,12 @@ func memberNames(a *app.App) []string {
 // complete returns names that start with the typed text, each with a description. It prints no errors; if the hub does
 // not answer in time, there are no suggestions.
 func complete(ctx context.Context, a *app.App, ask bool, args []string, typed string) []string {
-	if a.Begin() != nil { // reads -C
+	if a.Begin() != nil {
 		return nil
 	}
 
 	at := ""
-	if n := len(args); n > 0 && args[n-1] == "@" { // bash splits words at @
+	if n := len(args); n > 0 && args[n-1] == "@" { // Bash splits words at "@".
 		at, args = "@", args[:n-1]
 	}
 
@@ -113,10 +113,10 @@ func complete(ctx context.Context, a *app.App, ask bool, args []string, typed st
 
 		text := n.String()
 		if at == "" && !strings.HasPrefix(typed, "@") && typed != "" {
-			text = strings.TrimPrefix(text, "@") // keep the way the user types it
+			text = strings.TrimPrefix(text, "@")
 		}
 
-		if text = strings.TrimPrefix(text, at); strings.Contains(text, typed) { // the shell filters; fish also matches the middle of a name
+		if text = strings.TrimPrefix(text, at); strings.Contains(text, typed) { // The shell filters; fish also matches the middle of a name.
 			out = append(out, text+app.Join("\t", app.Short(about)))
 		}
 	}

@@ -93,10 +93,13 @@ func TestConfig(t *testing.T) {
 		"config @acme/postgres", "config @acme/postgres --get DATABASE_URL", "config @acme/postgres --get DATABASE_URL --reveal", "config @acme/postgres --set NO=1",
 		"config @acme/postgres --set DATABASE_URL")...)
 	w.input = "postgres://hunter3\n"
-	text += "\n" + w.transcript(cmds("config @acme/postgres --set DATABASE_URL", "config @acme/postgres --get DATABASE_URL --reveal --json", "config @acme/postgres --json")...)
+	text += "\n" + w.transcript(cmds("config @acme/postgres --set DATABASE_URL",
+		"config @acme/postgres --get DATABASE_URL --reveal --json", "config @acme/postgres --json")...)
 	w.noFileHolds("hunter")
-	text += "\n" + w.transcript(cmds("config @acme/postgres --unset DATABASE_URL --dry-run", "config @acme/postgres --unset DATABASE_URL", "config @acme/postgres --unset DATABASE_URL",
-		"config @acme/postgres --get DATABASE_URL", "config @acme/postgres --reveal", "config @acme/postgres --get A --set B=1", "config @acme/tickets", "config @acme/tickets --unset A", "run @acme/postgres")...)
+	text += "\n" + w.transcript(cmds("config @acme/postgres --unset DATABASE_URL --dry-run",
+		"config @acme/postgres --unset DATABASE_URL", "config @acme/postgres --unset DATABASE_URL",
+		"config @acme/postgres --get DATABASE_URL", "config @acme/postgres --reveal",
+		"config @acme/postgres --get A --set B=1", "config @acme/tickets", "config @acme/tickets --unset A", "run @acme/postgres")...)
 	golden(t, "config.txt", text)
 
 	info, err := os.Stat(w.path("home/.mcpm/secrets.age"))
@@ -111,10 +114,14 @@ func TestConfigKeychain(t *testing.T) {
 	r := &ring{values: map[string]string{}}
 	w.ring = r
 	w.hub.add(t, asker, nil)
-	text := w.transcript(cmds("install @acme/asker --yes --no-hosts", "config @acme/asker --set TOKEN=hunter2 --set MODE=write --set PORT=80 -q", "config @acme/asker",
-		"config -g @acme/asker --set TOKEN=hunter3 --set LOUD=true -q", "config @acme/asker --json", "config @acme/asker --unset LOUD", "config @acme/asker --unset TOKEN", "config @acme/asker",
-		"config @acme/asker --set TOKEN=hunter4 --dry-run", "config @acme/asker --set MODE=all", "config @acme/asker --set PORT=eighty", "config @acme/asker --set LOUD=yes",
-		"config @acme/asker --set PIN=hunter5", "config @acme/asker --set PIN --set TOKEN", "config @acme/asker --set PORT=1 --unset PORT", "config @acme/asker --in-args MODE")...)
+	text := w.transcript(cmds("install @acme/asker --yes --no-hosts",
+		"config @acme/asker --set TOKEN=hunter2 --set MODE=write --set PORT=80 -q", "config @acme/asker",
+		"config -g @acme/asker --set TOKEN=hunter3 --set LOUD=true -q", "config @acme/asker --json",
+		"config @acme/asker --unset LOUD", "config @acme/asker --unset TOKEN", "config @acme/asker",
+		"config @acme/asker --set TOKEN=hunter4 --dry-run", "config @acme/asker --set MODE=all",
+		"config @acme/asker --set PORT=eighty", "config @acme/asker --set LOUD=yes",
+		"config @acme/asker --set PIN=hunter5", "config @acme/asker --set PIN --set TOKEN",
+		"config @acme/asker --set PORT=1 --unset PORT", "config @acme/asker --in-args MODE")...)
 
 	want := map[string]string{"@acme/asker TOKEN": "hunter3"}
 	if !maps.Equal(r.values, want) {
@@ -138,7 +145,8 @@ func TestConfigKeychain(t *testing.T) {
 	r.err = core.Errorf(core.Unavailable, "the keychain did not respond within 5s")
 	text += "\n" + w.transcript(cmds("config @acme/asker --unset TOKEN", "config @acme/asker --set TOKEN=hunter8 -q")...)
 	r.err = nil
-	text += "\n" + w.transcript(cmds("config @acme/asker --set TOKEN=hunter7 -q", "uninstall @acme/asker --no-hosts", "config @acme/asker --unset TOKEN", "config -g @acme/asker --unset TOKEN --unset LOUD")...)
+	text += "\n" + w.transcript(cmds("config @acme/asker --set TOKEN=hunter7 -q", "uninstall @acme/asker --no-hosts",
+		"config @acme/asker --unset TOKEN", "config -g @acme/asker --unset TOKEN --unset LOUD")...)
 	golden(t, "config-keychain.txt", text)
 
 	if len(r.values) != 0 {
@@ -170,7 +178,8 @@ func TestConfigMovesPlainSecrets(t *testing.T) {
 	r.err = core.Errorf(core.Unavailable, "the keychain did not respond within 5s")
 
 	w.vars["MCPM_SECRETS"] = "keychain"
-	if code, _, errw := w.mcpm("config", "@acme/asker"); code != 4 || !strings.Contains(errw, "cannot move TOKEN of @acme/asker, which is stored as plain text in") || w.read("home/.mcpm/config.json") != string(old) {
+	if code, _, errw := w.mcpm("config", "@acme/asker"); code != 4 ||
+		!strings.Contains(errw, "cannot move TOKEN of @acme/asker, which is stored as plain text in") || w.read("home/.mcpm/config.json") != string(old) {
 		t.Errorf("exit %d, %s", code, errw)
 	}
 
@@ -200,7 +209,8 @@ func TestConfigSecretInArguments(t *testing.T) {
 	w.ring = &ring{values: map[string]string{}}
 	w.hub.add(t, `{"name": "@acme/open", "version": "1.0.0", "description": "Takes its key as an argument",
 		"servers": {"default": {"command": "echo", "args": ["--key=${TOKEN}"]}}, "configuration": {"TOKEN": {"secret": true, "required": true}}}`, nil)
-	text := w.transcript(cmds("install @acme/open --yes --no-hosts -q", "config @acme/open --set TOKEN=hunter2 -q", "test @acme/open", "config @acme/open --in-args TOKEN", "config @acme/open")...)
+	text := w.transcript(cmds("install @acme/open --yes --no-hosts -q", "config @acme/open --set TOKEN=hunter2 -q",
+		"test @acme/open", "config @acme/open --in-args TOKEN", "config @acme/open")...)
 	golden(t, "config-args.txt", text)
 
 	if code, _, errw := w.mcpm("test", "@acme/open", "--timeout", "5s"); code == 8 || strings.Contains(errw, "hunter2") {
@@ -246,7 +256,7 @@ func TestConfigSecretThatIsGone(t *testing.T) {
 		t.Errorf("exit %d, %s", code, errw)
 	}
 
-	w.vars["TOKEN"] = "hunter3" // the environment takes precedence, and the keychain is not read
+	w.vars["TOKEN"] = "hunter3" // The environment takes precedence, and the keychain is not read.
 	if code, _, errw := w.mcpm("test", "@acme/asker", "--timeout", "5s"); code == 3 || strings.Contains(errw, "keychain") {
 		t.Errorf("exit %d, %s", code, errw)
 	}

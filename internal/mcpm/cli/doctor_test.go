@@ -44,7 +44,7 @@ func healthy(t *testing.T) *world {
 
 	w.must("install", "@acme/postgres@1.4.0", "--yes", "-q")
 	w.must("install", "-g", "io.github.acme/tickets", "--yes", "--no-hosts", "-q")
-	w.vars["PATH"] = w.path("bin") // from here on, only these programs exist
+	w.vars["PATH"] = w.path("bin")
 
 	return w
 }

@@ -9,7 +9,9 @@ import (
 func TestEditedWhileInstalling(t *testing.T) {
 	w := newWorld(t)
 	for _, name := range []string{"@acme/first", "@acme/second"} {
-		w.hub.add(t, `{"name": "`+name+`", "version": "1.0.0", "description": "Runs from its own files", "servers": {"default": {"command": "./run.sh"}}}`, tgz(t, map[string]string{"run.sh": "#!/bin/sh\n# " + name}))
+		w.hub.add(t, `{"name": "`+name+
+			`", "version": "1.0.0", "description": "Runs from its own files", "servers": {"default": {"command": "./run.sh"}}}`,
+			tgz(t, map[string]string{"run.sh": "#!/bin/sh\n# " + name}))
 	}
 
 	w.write("shop/mcp.json", "{\n  \"dependencies\": {}\n}\n")

@@ -42,7 +42,9 @@ func (w *world) paste(words ...string) string {
 func (w *world) prints(want string, args ...string) {
 	w.t.Helper()
 
-	if w.write("out/said", ""); args[0] == "run" {
+	w.write("out/said", "")
+
+	if args[0] == "run" {
 		args = append(args, "--allow", "write="+w.path("out"), "--allow", "env=SCRIPT")
 	}
 
@@ -152,7 +154,10 @@ func TestFieldsOfAnEntry(t *testing.T) {
 func TestYesOfAPastedCommand(t *testing.T) {
 	w := shopWorld(t)
 
-	for _, line := range []string{"install npx -y shop-mcp", "-C . i --no-start npx --yes shop-mcp", "install npx shop-mcp -y", "install claude mcp add -y shop npx shop-mcp", "install npm exec -y -- shop-mcp"} {
+	for _, line := range []string{
+		"install npx -y shop-mcp", "-C . i --no-start npx --yes shop-mcp", "install npx shop-mcp -y",
+		"install claude mcp add -y shop npx shop-mcp", "install npm exec -y -- shop-mcp",
+	} {
 		if code, _, said := w.mcpm(strings.Fields(line)...); code == 0 || !strings.Contains(said, "--yes") {
 			t.Errorf("%s: exit %d: %s", line, code, said)
 		}
@@ -187,15 +192,21 @@ func TestRollbackRestoresApplications(t *testing.T) {
 	w.paste("--no-hosts", "npm:shop-mcp")
 	w.must("uninstall", "shop")
 
-	if w.must("rollback"); added() {
+	w.must("rollback")
+
+	if added() {
 		t.Error("undoing the removal added the server to Cursor")
 	}
 
-	if w.must("install", "--host", "cursor"); !added() {
+	w.must("install", "--host", "cursor")
+
+	if !added() {
 		t.Fatal("it was not added")
 	}
 
-	if w.must("rollback"); added() {
+	w.must("rollback")
+
+	if added() {
 		t.Error("the choice of Cursor was not undone")
 	}
 
@@ -269,7 +280,9 @@ func TestRollbackRestoresEditedEntries(t *testing.T) {
 	w.write(file, regexp.MustCompile(`"args":\s*\[([^\]]*)\]`).ReplaceAllString(w.read(file), `"args": [$1, "--", "--mine"], "disabled": true, "timeout": 90`))
 	w.must("uninstall", "shop")
 
-	if w.paste("npm:shop-mcp"); strings.Contains(w.read(file), "disabled") {
+	w.paste("npm:shop-mcp")
+
+	if strings.Contains(w.read(file), "disabled") {
 		t.Error("a new installation is disabled")
 	}
 
@@ -282,7 +295,9 @@ func TestRollbackRestoresEditedEntries(t *testing.T) {
 		}
 	}
 
-	if w.must("uninstall", "shop"); w.read(file) != "{}\n" {
+	w.must("uninstall", "shop")
+
+	if w.read(file) != "{}\n" {
 		t.Error(w.read(file))
 	}
 }

@@ -202,7 +202,7 @@ func TestExportOwnBundle(t *testing.T) {
 		t.Fatal(dirs, err)
 	}
 
-	for i := range 12 { // in the store, but not in the bundle
+	for i := range 12 {
 		if err := os.WriteFile(filepath.Join(filepath.Dir(dirs[0]), fmt.Sprintf("added%d.js", i)), nil, 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -284,7 +284,8 @@ func tgz(t *testing.T, files map[string]string) []byte {
 func TestExport(t *testing.T) {
 	w := exported(t)
 	text := w.transcript(cmds("export", "export -f pdf", "export -f server.json", "export -f server.json @acme/imaged", "export -f compose",
-		"export -f compose @acme/postgres", "export -f sbom @acme/postgre", "export -f sbom @acme/postgres@1.5.0", "export -f sbom -o bill.json", "-C ../home export -f sbom")...)
+		"export -f compose @acme/postgres", "export -f sbom @acme/postgre",
+		"export -f sbom @acme/postgres@1.5.0", "export -f sbom -o bill.json", "-C ../home export -f sbom")...)
 	w.write("copy/mcp.json", postgres1)
 	w.must("link", w.path("copy"))
 	text += "\n" + w.transcript(cmds("export -f server.json @acme/postgres", "export -f mcpb @acme/postgres")...)
@@ -299,7 +300,8 @@ func TestExport(t *testing.T) {
 // for changed files, and for packages without a script for node.
 func TestExportBundle(t *testing.T) {
 	w := newWorld(t)
-	w.hub.add(t, strings.Replace(postgres1, `"environmentVariables"`, `"packageArguments": [{"type": "positional", "value": "--schema={schema}", "variables": {"schema": {"default": "public"}}},
+	w.hub.add(t, strings.Replace(postgres1, `"environmentVariables"`,
+		`"packageArguments": [{"type": "positional", "value": "--schema={schema}", "variables": {"schema": {"default": "public"}}},
 		{"type": "named", "name": "--read-only"}, {"type": "named", "name": "--level", "description": "may be missing", "placeholder": "info"}], "environmentVariables"`, 1), nil)
 	w.hub.add(t, reports, nil)
 	w.vars["npm_config_registry"] = npmtest.Start(t, func(name, version string) map[string]string {

@@ -18,7 +18,9 @@ var (
 	// withoutProject are the commands whose result is the same in every project.
 	withoutProject = []string{"help", "version", "upgrade", "completion", "search", "login", "logout", "whoami", "cache", "mcp"}
 	// withHub are the commands that ask the configured hub.
-	withHub = []string{"install", "update", "outdated", "info", "search", "audit", "trust", "login", "whoami", "publish", "deprecate", "yank", "unpublish", "stats"}
+	withHub = []string{
+		"install", "update", "outdated", "info", "search", "audit", "trust", "login", "whoami", "publish", "deprecate", "yank", "unpublish", "stats",
+	}
 )
 
 // keepFlags makes the commands that messages suggest repeat -C and --registry, without which they would be about another
@@ -34,7 +36,7 @@ func keepFlags(a *app.App, root *cobra.Command, from string) {
 
 			c, _, err := root.Find(words[1:min(len(words), 3)])
 			if err != nil || c == root || !strings.HasPrefix(clause, c.CommandPath()) {
-				return clause // such as "mcpm never proposes"
+				return clause
 			}
 
 			flags := ""

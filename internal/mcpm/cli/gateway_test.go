@@ -79,8 +79,8 @@ func moodyWorld(t *testing.T) *world {
 type application struct {
 	*mcp.ClientSession
 	t       *testing.T
-	changed chan bool // gets a value when the tools change
-	quit    func()    // ends mcpm like a signal, and waits for it
+	changed chan bool // changed gets a value when the tools change.
+	quit    func()    // quit ends mcpm like a signal, and waits for it.
 }
 
 func (w *world) application(args ...string) *application {
@@ -113,7 +113,8 @@ func (w *world) application(args ...string) *application {
 
 	var err error
 
-	a.ClientSession, err = mcp.NewClient(&mcp.Implementation{Name: "host", Version: "1"}, options).Connect(ctx, transport, &mcp.ClientSessionOptions{ProtocolVersion: "2025-11-25"})
+	a.ClientSession, err = mcp.NewClient(&mcp.Implementation{Name: "host", Version: "1"}, options).Connect(ctx,
+		transport, &mcp.ClientSessionOptions{ProtocolVersion: "2025-11-25"})
 	if err != nil {
 		log, _ := os.ReadFile(errFile.Name())
 		w.t.Fatalf("%v\n%s", err, log)
@@ -174,7 +175,7 @@ func TestGatewayRemembers(t *testing.T) {
 	a.quit()
 
 	w.write("one", "change write")
-	a = w.application("run", "@acme/one") // its guard sees the change, and the lists of the gateway stay as they are
+	a = w.application("run", "@acme/one")
 	a.tools()
 	a.quit()
 
@@ -248,7 +249,7 @@ func TestGatewayAccepts(t *testing.T) {
 	a = w.application("gateway", "--idle", "500ms", "@acme/one")
 	a.awaitTools("crash drop flood read wait")
 	a.tools()
-	time.Sleep(time.Second) // it passes with a running server, too
+	time.Sleep(time.Second)
 	w.must("accept", "@acme/one", "--yes")
 	a.awaitTools("crash drop flood read wait write")
 }
@@ -295,7 +296,7 @@ func TestRunFailures(t *testing.T) {
 	for tool, want := range map[string]string{"crash": "ended with exit code 7", "flood": "without a line break"} {
 		a := w.application("run", "@acme/one")
 		a.use(tool)
-		_ = a.Wait() // until mcpm has ended
+		_ = a.Wait()
 
 		if _, log, _ := w.mcpm("log", "--json"); !strings.Contains(log, want) {
 			t.Errorf("%s: the log is\n%s", tool, log)

@@ -32,11 +32,14 @@ func homely(t *testing.T) *world {
 func TestHosts(t *testing.T) {
 	w := homely(t)
 	cursor := w.read("home/.cursor/mcp.json")
-	text := w.transcript(cmds("hosts list", "install io.github.acme/tickets --yes --host zed", "install -g @acme/postgres --yes -q", "hosts list --found", "hosts sync --check",
+	text := w.transcript(cmds("hosts list", "install io.github.acme/tickets --yes --host zed",
+		"install -g @acme/postgres --yes -q", "hosts list --found", "hosts sync --check",
 		"hosts diff", "hosts remove Zed --dry-run", "hosts remove zed", "install io.github.acme/tickets --host zed", "hosts list --found", "hosts add zed")...)
 	w.write("home/.cursor/mcp.json", cursor)
-	text += "\n" + w.transcript(cmds("hosts sync --check", "hosts diff", "hosts diff zed", "hosts sync --dry-run", "hosts sync --json", "hosts sync", "hosts restore cursor --list",
-		"hosts restore cursor", "hosts restore cursor --yes", "hosts sync --check -q", "hosts restore cursor nope", "hosts restore goose", "hosts restore cursor --yes -q", "hosts sync --check",
+	text += "\n" + w.transcript(cmds("hosts sync --check", "hosts diff", "hosts diff zed",
+		"hosts sync --dry-run", "hosts sync --json", "hosts sync", "hosts restore cursor --list",
+		"hosts restore cursor", "hosts restore cursor --yes", "hosts sync --check -q",
+		"hosts restore cursor nope", "hosts restore goose", "hosts restore cursor --yes -q", "hosts sync --check",
 		"install io.github.acme/tickets --host all --yes", "hosts add cursor --only --dry-run", "hosts add cursor --only", "hosts list --found --json")...)
 	golden(t, "hosts.txt", text)
 
@@ -52,8 +55,10 @@ func TestHosts(t *testing.T) {
 func TestHostsPath(t *testing.T) {
 	w := homely(t)
 	w.write("home/not.json", "[]")
-	text := w.transcript(cmds("install @acme/postgres --yes -q", "hosts path cursor", "hosts path cursor --json", "hosts path cursor ../home/not.json", "hosts path cursor /nowhere/at/all.json",
-		"hosts path cursor ../home/own.json", "hosts path cursor", "hosts list --found", "hosts path cursor x --reset", "hosts path cursor --reset", "hosts path boltai", "hosts path nothing", "hosts path", "hosts lst", "hosts add curser")...)
+	text := w.transcript(cmds("install @acme/postgres --yes -q", "hosts path cursor",
+		"hosts path cursor --json", "hosts path cursor ../home/not.json", "hosts path cursor /nowhere/at/all.json",
+		"hosts path cursor ../home/own.json", "hosts path cursor", "hosts list --found", "hosts path cursor x --reset",
+		"hosts path cursor --reset", "hosts path boltai", "hosts path nothing", "hosts path", "hosts lst", "hosts add curser")...)
 	text += "\n-- .cursor/mcp.json --\n" + w.tidy(w.read("home/.cursor/mcp.json")) + "-- .mcpmrc --\n" + w.read("home/.mcpmrc")
 	golden(t, "hosts-path.txt", text)
 
@@ -66,7 +71,8 @@ func TestHostsPath(t *testing.T) {
 // stops before it writes.
 func TestHostsOfAProject(t *testing.T) {
 	w := homely(t)
-	text := w.transcript(cmds("install @acme/postgres --yes -q", "install -g io.github.acme/tickets --yes -q", "hosts remove cursor --project", "hosts list --found", "hosts sync --check", "hosts add zed --only --project --dry-run",
+	text := w.transcript(cmds("install @acme/postgres --yes -q", "install -g io.github.acme/tickets --yes -q",
+		"hosts remove cursor --project", "hosts list --found", "hosts sync --check", "hosts add zed --only --project --dry-run",
 		"hosts remove cursor", "hosts add cursor", "hosts add cursor --project")...)
 
 	cursor := w.read("home/.cursor/mcp.json")

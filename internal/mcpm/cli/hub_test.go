@@ -25,20 +25,20 @@ import (
 type stubHub struct {
 	*httptest.Server
 	mu       sync.Mutex
-	versions map[core.Name][]*stubVersion // oldest first
+	versions map[core.Name][]*stubVersion
 	tags     map[core.Name]map[string]string
-	refresh  string   // the valid refresh token
-	requests []string // "GET /api/v1/search"
+	refresh  string
+	requests []string // requests is "GET /api/v1/search".
 	installs int
-	broken   int // fails this many requests with 503 first
+	broken   int // broken fails this many requests with 503 first.
 	clock    time.Time
-	home     map[string]string    // by server
-	origin   map[core.Name]string // catalogs of imported servers
-	ready    string               // response of /readyz if the hub is not ready
+	home     map[string]string // home is indexed by server.
+	origin   map[core.Name]string
+	ready    string
 
-	files map[string][]byte // by path, see serveRecalls
+	files map[string][]byte // files is indexed by path, see serveRecalls.
 
-	downloading func() // runs during the download of a bundle
+	downloading func() // downloading runs during the download of a bundle.
 }
 
 func (h *stubHub) readyz(w http.ResponseWriter, _ *http.Request) {
@@ -136,7 +136,8 @@ func (h *stubHub) store(m *manifest.Manifest, bundle []byte, state core.State) *
 			ID: "0190b5a0-0000-7000-8000-000000000000", Name: name.String(), Version: m.Version, State: state,
 			ManifestDigest: digest.SHA256(canonical), CreatedAt: at, PublishedAt: &at,
 		},
-		Manifest: canonical, Capabilities: manifest.CapabilitiesOf(m), Description: m.Description, PublishedBy: name.Scope()[strings.LastIndexByte(name.Scope(), '.')+1:],
+		Manifest: canonical, Capabilities: manifest.CapabilitiesOf(m), Description: m.Description,
+		PublishedBy: name.Scope()[strings.LastIndexByte(name.Scope(), '.')+1:],
 	}
 	for _, c := range v.Capabilities {
 		switch c.Type {
@@ -372,7 +373,10 @@ func (h *stubHub) withdraw(w http.ResponseWriter, r *http.Request) {
 	answer(w, 200, v.Version)
 }
 
-var acme = wire.Account{ID: "0190b5a0-0000-7000-8000-000000000001", Name: "acme", Email: "ana@acme.example", Role: core.RoleUser, Namespaces: []string{"acme"}, Scopes: core.Scopes[:2]}
+var acme = wire.Account{
+	ID: "0190b5a0-0000-7000-8000-000000000001", Name: "acme", Email: "ana@acme.example",
+	Role: core.RoleUser, Namespaces: []string{"acme"}, Scopes: core.Scopes[:2],
+}
 
 func (h *stubHub) login(w http.ResponseWriter, r *http.Request) {
 	var in wire.Login

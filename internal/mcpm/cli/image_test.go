@@ -37,7 +37,7 @@ func (w *world) docker() {
 		w.t.Fatal(err)
 	}
 
-	w.vars["DOCKER_HOST"], w.vars["CONTAINER_HOST"] = "unix:///none", "unix:///none" // don't use an engine of this machine
+	w.vars["DOCKER_HOST"], w.vars["CONTAINER_HOST"] = "unix:///none", "unix:///none"
 }
 
 // imageRegistry starts a container registry, and returns its host.
@@ -86,8 +86,8 @@ func TestImage(t *testing.T) {
 	first := push()
 	w := newWorld(t)
 	w.docker()
-	w.vars["MCPM_SANDBOX"] = "0"     // the engine is a script without a socket
-	t.Setenv("PATH", w.vars["PATH"]) // the program for node servers
+	w.vars["MCPM_SANDBOX"] = "0" // The engine is a script without a socket.
+	t.Setenv("PATH", w.vars["PATH"])
 	w.hub.add(t, `{"name": "@acme/db", "version": "1.0.0", "description": "In a container",
 		"servers": {"default": {"package": {"registryType": "oci", "identifier": "`+host+`/acme/db:1.0", "transport": {"type": "stdio"}}}}}`, nil)
 	w.hub.add(t, `{"name": "@acme/tool", "version": "1.0.0", "description": "In a container, by command",
@@ -125,14 +125,16 @@ func TestPublishImage(t *testing.T) {
 	w.vars["DOCKER_HOST"], w.vars["CONTAINER_HOST"] = "unix:///none", "unix:///none"
 	project := func(command, args string) {
 		w.write("shop/mcp.json", `{"name": "@acme/db", "version": "1.0.0", "description": "A database in an image", "license": "MIT", "runtime": "docker",
-  "servers": {"default": {"command": "`+command+`", "args": [`+args+`], "env": {"MODE": "${MODE}"}}}, "configuration": {"MODE": {"description": "Fast or safe", "default": "fast"}}}`)
+  "servers": {"default": {"command": "`+command+`", "args": [`+args+
+			`], "env": {"MODE": "${MODE}"}}}, "configuration": {"MODE": {"description": "Fast or safe", "default": "fast"}}}`)
 	}
 
 	w.write("shop/bin/db", "\x7fELF\x02\x01\x01"+strings.Repeat("\x00", 11)+"\x3e"+strings.Repeat("\x00", 60))
 	w.write("shop/index.js", "serve()")
 	project("bin/db", `"--root", "${workspace}"`)
 
-	text := w.transcript(cmds("publish --dry-run", "publish --from-image "+host+"/acme/db:1.0 --dry-run", "publish --from-image "+host+"/acme/db:2.0 --dry-run")...)
+	text := w.transcript(cmds("publish --dry-run", "publish --from-image "+host+"/acme/db:1.0 --dry-run",
+		"publish --from-image "+host+"/acme/db:2.0 --dry-run")...)
 
 	project("node", `"${bundle}/index.js"`)
 
@@ -158,8 +160,10 @@ func TestInitFromImage(t *testing.T) {
 	poci := push("poci", map[string]string{"io.docker.server.metadata": "{name: tools, type: poci}"})
 	w := newWorld(t)
 	ref := host + "/acme/orders:"
-	text := w.transcript(cmds("init --yes --dry-run --from-image "+ref+"1.4.0", "init --yes --name @acme/sales --from-image "+ref+"1.4.0", "init --yes --force --from-image "+ref+"bare",
-		"init --yes --dry-run --description Sells --from-image "+ref+"bare", "init --yes --force --from-image "+ref+"poci", "init --yes --force --from-image "+ref+"2.0.0", "init --yes --force --env A --from-image "+ref+"1.4.0",
+	text := w.transcript(cmds("init --yes --dry-run --from-image "+ref+"1.4.0",
+		"init --yes --name @acme/sales --from-image "+ref+"1.4.0", "init --yes --force --from-image "+ref+"bare",
+		"init --yes --dry-run --description Sells --from-image "+ref+"bare", "init --yes --force --from-image "+ref+"poci",
+		"init --yes --force --from-image "+ref+"2.0.0", "init --yes --force --env A --from-image "+ref+"1.4.0",
 		"publish --dry-run")...)
 	golden(t, "init-image.txt", strings.NewReplacer(full, "sha256:FULL", bare, "sha256:BARE", poci, "sha256:POCI", host, "images.test").Replace(text))
 }

@@ -44,8 +44,9 @@ func TestKept(t *testing.T) {
 	w.write("shop/mcp.json", `{"dependencies": {"@acme/postgres": "^1.5.0", "@acme/tickets": "*"}}`)
 	text += "-- mcp.json was changed --\n" + w.transcript(cmds("ci")...)
 	w.write("shop/mcp.json", `{"dependencies": {"@acme/postgres": "1.4.0"}}`)
-	text += w.transcript(cmds("uninstall @acme/postgres --no-hosts", "cache ls", "cache gc --dry-run", "cache ls", "cache gc", "cache ls", "cache clean", "cache clean --yes --json")...)
-	text = regexp.MustCompile(`trees/[0-9a-z-]+`).ReplaceAllString(text, "trees/ID") // it depends on the platform
+	text += w.transcript(cmds("uninstall @acme/postgres --no-hosts", "cache ls",
+		"cache gc --dry-run", "cache ls", "cache gc", "cache ls", "cache clean", "cache clean --yes --json")...)
+	text = regexp.MustCompile(`trees/[0-9a-z-]+`).ReplaceAllString(text, "trees/ID")
 	golden(t, "kept.txt", digests.ReplaceAllString(text, "sha256-..."))
 }
 
@@ -61,7 +62,8 @@ func TestNoNPM(t *testing.T) {
 	w.vars["npm_config_registry"] = "http://127.0.0.1:9"
 
 	code, _, errs := w.mcpm("install", "@acme/postgres@1.4.0", "--yes", "--no-hosts", "-q")
-	if code != 5 || !strings.Contains(errs, "cannot reach the registry 127.0.0.1:9") || !strings.Contains(errs, "hint: check your connection, proxy, and registry settings") {
+	if code != 5 || !strings.Contains(errs, "cannot reach the registry 127.0.0.1:9") ||
+		!strings.Contains(errs, "hint: check your connection, proxy, and registry settings") {
 		t.Errorf("exit %d without a registry: %s", code, errs)
 	}
 

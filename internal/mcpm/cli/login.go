@@ -24,7 +24,7 @@ type loginOptions struct {
 	code          string
 	browser       bool
 	noBrowser     bool
-	flagged       bool // --registry was used
+	flagged       bool
 }
 
 func newLogin(a *app.App) *cobra.Command {
@@ -131,7 +131,7 @@ func (o *loginOptions) credential(ctx context.Context, registry string) (store.C
 			return none, nil, err
 		}
 
-		if token = strings.TrimSpace(token); token == "" { // keys contain no spaces
+		if token = strings.TrimSpace(token); token == "" { // Keys contain no spaces.
 			return none, nil, app.Usage("stdin contains no API key")
 		}
 	}
@@ -139,7 +139,8 @@ func (o *loginOptions) credential(ctx context.Context, registry string) (store.C
 	if token != "" {
 		account, err := o.accountOf(ctx, registry, token)
 		if core.KindOf(err) == core.Unauthenticated {
-			return none, nil, core.Errorf(core.Unauthenticated, "%s rejected this key", registry).WithHint("check that you copied the whole key, or create a new one on the hub")
+			return none, nil, core.Errorf(core.Unauthenticated, "%s rejected this key", registry).
+				WithHint("check that you copied the whole key, or create a new one on the hub")
 		}
 
 		if err != nil {
@@ -174,7 +175,7 @@ func (o *loginOptions) accountOf(ctx context.Context, registry, token string) (*
 // withOAuth signs in with a browser, here or on another device. It returns nil if a password is the way to sign in.
 func (o *loginOptions) withOAuth(ctx context.Context, registry string) (*wire.Session, error) {
 	chosen := o.browser || o.noBrowser
-	if o.user+o.code != "" || o.passwordStdin || !chosen && !o.IO.Interactive() { // a script must not wait for a user
+	if o.user+o.code != "" || o.passwordStdin || (!chosen && !o.IO.Interactive()) { // A script must not wait for a user.
 		return nil, nil
 	}
 
@@ -190,13 +191,14 @@ func (o *loginOptions) withOAuth(ctx context.Context, registry string) (*wire.Se
 		}
 
 		if chosen {
-			return nil, core.Errorf(core.Unavailable, "%s does not offer signing in with a browser", registry).WithHint("check the URL, or use a password: mcpm login --user NAME")
+			return nil, core.Errorf(core.Unavailable, "%s does not offer signing in with a browser", registry).
+				WithHint("check the URL, or use a password: mcpm login --user NAME")
 		}
 
 		return nil, ctx.Err()
 	}
 
-	token, err := authcmd.HubLogin{App: o.App, Hub: c, Issuer: issuer}.Token(ctx, o.browser || !o.noBrowser && authcmd.HasBrowser(o.App))
+	token, err := authcmd.HubLogin{App: o.App, Hub: c, Issuer: issuer}.Token(ctx, o.browser || (!o.noBrowser && authcmd.HasBrowser(o.App)))
 	if err != nil {
 		return nil, err
 	}
@@ -225,7 +227,8 @@ func (o *loginOptions) withPassword(ctx context.Context, registry string) (*wire
 	session, err := c.Login(ctx, in)
 	if core.KindOf(err) == core.Unauthenticated && strings.Contains(err.Error(), "requires a second factor") {
 		if o.passwordStdin || !o.IO.Interactive() {
-			return nil, core.Errorf(core.Unauthenticated, "this account requires a second factor").WithHint("add --code CODE, or use an API key: mcpm login --token-stdin")
+			return nil, core.Errorf(core.Unauthenticated, "this account requires a second factor").
+				WithHint("add --code CODE, or use an API key: mcpm login --token-stdin")
 		}
 
 		o.IO.Notef("Enter the code of your authenticator app, or a recovery code. To use a passkey, run mcpm login without --user.\n")
@@ -253,7 +256,7 @@ func (o *loginOptions) ask(ctx context.Context, registry string) (user, password
 
 		password, err = o.IO.ReadSecret(64 << 10)
 
-		password = strings.TrimRight(password, "\r\n") // passwords don't end with a line break
+		password = strings.TrimRight(password, "\r\n") // Passwords don't end with a line break.
 		if err == nil && password == "" {
 			err = app.Usage("stdin contains no password")
 		}

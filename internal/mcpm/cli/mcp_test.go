@@ -13,7 +13,7 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
-// asHost is an AI application that started mcpm mcp. answer returns the user's answer; it is nil for an application
+// asHost is an AI application that started mcpm mcp. answer returns the user's answer. It is nil for an application
 // that cannot ask.
 func (w *world) asHost(answer func(text string) string, args ...string) *mcp.ClientSession {
 	w.t.Helper()
@@ -30,7 +30,7 @@ func (w *world) asHostWithForms(answer func(*mcp.ElicitParams) *mcp.ElicitResult
 
 	toMcpm, in := io.Pipe()
 	out, fromMcpm := io.Pipe()
-	ctx, cancel := context.WithCancel(context.WithoutCancel(w.t.Context())) // it exits when its input ends
+	ctx, cancel := context.WithCancel(context.WithoutCancel(w.t.Context()))
 
 	ended := make(chan int, 1)
 	go func() {
@@ -50,7 +50,7 @@ func (w *world) asHostWithForms(answer func(*mcp.ElicitParams) *mcp.ElicitResult
 	}
 
 	w.t.Cleanup(func() {
-		_ = s.Close() // mcpm exits with it
+		_ = s.Close()
 
 		if code := <-ended; code != 0 {
 			w.t.Errorf("mcpm mcp ended with %d", code)
@@ -72,7 +72,7 @@ func (w *world) call(s *mcp.ClientSession, tool string, args map[string]any) (te
 	}
 
 	text = r.Content[0].(*mcp.TextContent).Text
-	_ = json.Unmarshal([]byte(text), &fields) // an error is plain text
+	_ = json.Unmarshal([]byte(text), &fields) // An error is plain text.
 
 	return text, r.IsError, fields
 }
@@ -88,11 +88,13 @@ func TestMCP(t *testing.T) {
 		t.Errorf("search: %s", text)
 	}
 
-	if text, failed, fields := w.call(s, "get_server", map[string]any{"name": "@acme/postgres"}); failed || fields["name"] != "acme/postgres" && fields["name"] != "@acme/postgres" {
+	if text, failed, fields := w.call(s, "get_server", map[string]any{"name": "@acme/postgres"}); failed ||
+		(fields["name"] != "acme/postgres" && fields["name"] != "@acme/postgres") {
 		t.Errorf("get: %s", text)
 	}
 
-	if text, failed, fields := w.call(s, "compare_servers", map[string]any{"names": []string{"@acme/postgres", "io.github.acme/tickets"}}); failed || len(fields["servers"].([]any)) != 2 {
+	if text, failed, fields := w.call(s, "compare_servers", map[string]any{"names": []string{"@acme/postgres", "io.github.acme/tickets"}}); failed ||
+		len(fields["servers"].([]any)) != 2 {
 		t.Errorf("compare: %s", text)
 	}
 
@@ -153,7 +155,7 @@ func TestMCPCannotAsk(t *testing.T) {
 		t.Errorf("it said %s", text)
 	}
 
-	if _, _, fields := w.call(s, "list_installed", nil); fields["global"] != false || fields["servers"] != nil && len(fields["servers"].([]any)) > 0 {
+	if _, _, fields := w.call(s, "list_installed", nil); fields["global"] != false || (fields["servers"] != nil && len(fields["servers"].([]any)) > 0) {
 		t.Errorf("list: %v", fields)
 	}
 }
@@ -180,7 +182,7 @@ func TestMCPAsksForValues(t *testing.T) {
 
 	for _, step := range []struct {
 		answers     map[string]any
-		has, hasNot string // of the question
+		has, hasNot string
 		result      string
 	}{
 		{map[string]any{"PORT": "many"}, `"enum":["eu","us"]`, `"COLOR"`, "nothing was changed"},

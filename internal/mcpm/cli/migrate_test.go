@@ -23,7 +23,8 @@ func used(t *testing.T) *world {
 	w := newWorld(t)
 	w.stock()
 	w.write("home/.cursor/mcp.json", oldCursor)
-	w.write("home/.config/zed/settings.json", "{\n  // mine\n  \"context_servers\": {\n    \"pg\": {\"command\": \"npx\", \"args\": [\"@acme/pg\"], \"env\": {\"DATABASE_URL\": \"postgres://other\"}}\n  }\n}\n")
+	w.write("home/.config/zed/settings.json",
+		"{\n  // mine\n  \"context_servers\": {\n    \"pg\": {\"command\": \"npx\", \"args\": [\"@acme/pg\"], \"env\": {\"DATABASE_URL\": \"postgres://other\"}}\n  }\n}\n")
 	w.write("home/.codex/config.toml", "broken = [\n")
 
 	return w
@@ -33,7 +34,8 @@ func TestMigrate(t *testing.T) {
 	w := used(t)
 	zed := w.read("home/.config/zed/settings.json")
 
-	text := w.transcript(cmds("migrate", "migrate --dry-run --from cursor", "migrate --dry-run --from cursor --json", "migrate --from nowhere", "migrate --from goose", "migrate --from Docker", "migrate x", "migrate --offline --dry-run")...)
+	text := w.transcript(cmds("migrate", "migrate --dry-run --from cursor", "migrate --dry-run --from cursor --json",
+		"migrate --from nowhere", "migrate --from goose", "migrate --from Docker", "migrate x", "migrate --offline --dry-run")...)
 	if w.read("shop/mcp.json") != "(no such file or directory)\n" || w.read("home/.cursor/mcp.json") != oldCursor {
 		t.Error("something was written without a yes")
 	}
@@ -85,7 +87,8 @@ func TestMigrateTools(t *testing.T) {
 	w.stock()
 	w.write("home/.config/mcpm/servers.json", `{"tickets": {"name": "tickets", "url": "https://mcp.acme.example/mcp", "profile_tags": ["work"]}}`)
 	w.write("home/.docker/mcp/mcp-toolkit.db", "")
-	w.write("home/.local/state/toolhive/runconfigs/postgres.json", `{"schema_version": "v0.1.0", "name": "postgres", "image": "npx://@acme/pg@1.4.0", "secrets": ["db,target=DATABASE_URL"], "group": "dev"}`)
+	w.write("home/.local/state/toolhive/runconfigs/postgres.json",
+		`{"schema_version": "v0.1.0", "name": "postgres", "image": "npx://@acme/pg@1.4.0", "secrets": ["db,target=DATABASE_URL"], "group": "dev"}`)
 	w.write("home/.local/state/toolhive/runconfigs/broken.json", `{`)
 	w.write("shop/mcpm.yaml", "version: \"1\"\nservers:\n  io.github.acme/tickets:\n    version: 0.9.0\n  io.github.acme/nothing:\n    version: 1.0.0\n")
 	w.write("shop/profile.yaml", "name: Dev\nservers:\n  - type: image\n    image: mcp/tickets:1\n")
@@ -95,7 +98,8 @@ func TestMigrateTools(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	text := w.transcript(cmds("migrate --from profile.yaml --dry-run", "migrate --from odd.txt", "migrate -g --from toolhive --no-hosts --yes", "migrate --yes", "list -g", "list", "hosts list --found")...)
+	text := w.transcript(cmds("migrate --from profile.yaml --dry-run", "migrate --from odd.txt",
+		"migrate -g --from toolhive --no-hosts --yes", "migrate --yes", "list -g", "list", "hosts list --found")...)
 	golden(t, "migrate-tools.txt", text)
 }
 
@@ -106,7 +110,8 @@ func TestMigrateEntry(t *testing.T) {
 	w.hub.add(t, `{"name": "@acme/docs", "version": "1.0.0", "description": "Looks documentation up", "servers": {
 		"npm": {"package": {"registryType": "npm", "identifier": "@acme/docs-mcp", "version": "1.0.0", "transport": {"type": "stdio"}}},
 		"remote": {"transport": "streamable-http", "url": "https://mcp.acme.test/mcp"}}}`, nil)
-	w.write("shop/old.json", `{"mcpServers": {"far": {"url": "https://mcp.acme.test/mcp"}, "near": {"command": "npx", "args": ["-y", "@acme/docs-mcp@1.0.0", "--fast"]}}}`)
+	w.write("shop/old.json",
+		`{"mcpServers": {"far": {"url": "https://mcp.acme.test/mcp"}, "near": {"command": "npx", "args": ["-y", "@acme/docs-mcp@1.0.0", "--fast"]}}}`)
 	golden(t, "migrate-entry.txt", w.transcript(cmds("migrate --from old.json --dry-run")...))
 }
 

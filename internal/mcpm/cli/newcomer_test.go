@@ -13,9 +13,11 @@ import (
 func TestDryRunTells(t *testing.T) {
 	w := newWorld(t)
 	w.stock()
-	text := w.transcript(cmds("install @acme/postgres@1.4.0 --dry-run --no-hosts -q", "install @acme/postgres@1.4.0 --yes --no-hosts -q", "update --dry-run --no-hosts")...)
+	text := w.transcript(cmds("install @acme/postgres@1.4.0 --dry-run --no-hosts -q",
+		"install @acme/postgres@1.4.0 --yes --no-hosts -q", "update --dry-run --no-hosts")...)
 	w.write("shop/mcp.json", `{"dependencies": {"@acme/postgres": "^1.4.0"}}`)
-	text += "\n" + w.transcript(cmds("update --dry-run --no-hosts", "update --dry-run --no-hosts --json", "update --yes --no-hosts", "update --yes --accept-permissions --no-hosts -q", "update --dry-run --no-hosts")...)
+	text += "\n" + w.transcript(cmds("update --dry-run --no-hosts", "update --dry-run --no-hosts --json",
+		"update --yes --no-hosts", "update --yes --accept-permissions --no-hosts -q", "update --dry-run --no-hosts")...)
 	golden(t, "dry-run.txt", text)
 }
 
@@ -42,13 +44,14 @@ func TestInitTells(t *testing.T) {
 	init := func(args ...string) []string {
 		return append([]string{"init", "--yes", "--name", "@acme/weather", "--description", "Weather for every town on Earth"}, args...)
 	}
-	text := w.transcript(init("--env", "API_KEY", "--env", "ZONE", "--probe"), init("--env", "API_KEY", "--env", "ZONE"), init("--force", "--npm", "@acme/weather@1.0.0", "--env", "API_KEY"))
+	text := w.transcript(init("--env", "API_KEY", "--env", "ZONE", "--probe"),
+		init("--env", "API_KEY", "--env", "ZONE"), init("--force", "--npm", "@acme/weather@1.0.0", "--env", "API_KEY"))
 	golden(t, "init-tells.txt", text)
 }
 
 // TestInitPackage: a package can be given as on its page, in its registry's notation, or by the URL of the page.
 func TestInitPackage(t *testing.T) {
-	npm := strings.NewReplacer("registry.", "www.", ".org", ".com").Replace(model.RegistryURLNPM) // its pages
+	npm := strings.NewReplacer("registry.", "www.", ".org", ".com").Replace(model.RegistryURLNPM)
 
 	for value, want := range map[string]string{
 		"npm @acme/weather@1.0.0":                                        `"identifier":"@acme/weather","version":"1.0.0"`,
@@ -56,7 +59,7 @@ func TestInitPackage(t *testing.T) {
 		"pypi acme-weather==1.0.0":                                       `"identifier":"acme-weather","version":"1.0.0"`,
 		"pypi " + model.RegistryURLPyPI + "/project/acme-weather/1.0.0/": `"identifier":"acme-weather","version":"1.0.0"`,
 		"oci ghcr.io/acme/weather:1.0.0":                                 `"identifier":"ghcr.io/acme/weather:1.0.0"`,
-		"npm " + npm + "/package/@acme/weather":                          `"identifier":"@acme/weather","version":"1.0.0"`, // the latest
+		"npm " + npm + "/package/@acme/weather":                          `"identifier":"@acme/weather","version":"1.0.0"`,
 		"npm " + npm + "/":                                               "is not a package",
 		"npm " + model.RegistryURLPyPI + "/project/acme-weather/1.0.0/":  "is not a package",
 		"pypi " + model.RegistryURLPyPI + "/search/?q=weather":           "is not a package",
@@ -84,11 +87,13 @@ func TestNarrow(t *testing.T) {
 	w.must("install", "io.github.a-long-organisation-name/a-server-for-postgres@1.4.0", "--yes", "-q")
 	text := w.transcript(cmds("search sql")...)
 	w.width = 60
-	text += "\n-- 60 columns --\n" + w.transcript(cmds("search sql", "list", "outdated", "rollback --list", "config a-server-for-postgres --json -q", "cache ls", "why a-server-for-postgres", "install --help", "help permissions")...)
+	text += "\n-- 60 columns --\n" + w.transcript(cmds("search sql", "list", "outdated", "rollback --list",
+		"config a-server-for-postgres --json -q", "cache ls", "why a-server-for-postgres", "install --help", "help permissions")...)
 	golden(t, "narrow.txt", text)
 
 	for line := range strings.Lines(text[strings.Index(text, "-- 60"):]) {
-		if line = strings.TrimPrefix(strings.TrimSuffix(line, "\n"), "2> "); len([]rune(line)) > 60 && !strings.HasPrefix(line, "$") && strings.Contains(line, " ") && !strings.Contains(line, "-organisation-name/") {
+		if line = strings.TrimPrefix(strings.TrimSuffix(line, "\n"), "2> "); len([]rune(line)) > 60 &&
+			!strings.HasPrefix(line, "$") && strings.Contains(line, " ") && !strings.Contains(line, "-organisation-name/") {
 			t.Errorf("%d columns: %s", len(line), line)
 		}
 	}
@@ -97,7 +102,9 @@ func TestNarrow(t *testing.T) {
 // TestHostBegun: the beginning of an application's name is not accepted, but suggests the full names.
 func TestHostBegun(t *testing.T) {
 	w := newWorld(t)
-	for name, want := range map[string]string{"claude": "hint: did you mean claude-desktop or claude-code?", "Curs": "hint: did you mean cursor?", "nothing-like-it": "hint: mcpm hosts list"} {
+	for name, want := range map[string]string{
+		"claude": "hint: did you mean claude-desktop or claude-code?", "Curs": "hint: did you mean cursor?", "nothing-like-it": "hint: mcpm hosts list",
+	} {
 		code, _, errs := w.mcpm("hosts", "add", name)
 		if code != 3 || !strings.Contains(errs, want) {
 			t.Errorf("%s: exit %d: %s", name, code, errs)
@@ -154,7 +161,8 @@ func TestPlainWords(t *testing.T) {
 
 	w.hub.add(t, notes, nil).Mirrored = true
 	w.hub.origin = map[core.Name]string{"io.github.acme/notes": "starter"}
-	text := w.transcript(cmds("install io.github.acme/notes --yes --no-hosts", "info io.github.acme/notes", "search --limit 1 --scope acme e", "search --limit 1 --cursor next e",
+	text := w.transcript(cmds("install io.github.acme/notes --yes --no-hosts",
+		"info io.github.acme/notes", "search --limit 1 --scope acme e", "search --limit 1 --cursor next e",
 		"install @acme/x", "rollback")...)
 	w.must("install", "io.github.acme/notes", "--yes", "--no-hosts")
 	w.width = 80
@@ -175,7 +183,8 @@ func TestTwice(t *testing.T) {
 // TestDetailsFit: the details before an install fit the terminal, which would break their lines inside words.
 func TestDetailsFit(t *testing.T) {
 	w := newWorld(t)
-	w.hub.add(t, strings.Replace(postgres1, "List the tables", "Lists the tables of the database, and for each of them the columns, their types, and the keys between the tables", 1), nil)
+	w.hub.add(t, strings.Replace(postgres1, "List the tables",
+		"Lists the tables of the database, and for each of them the columns, their types, and the keys between the tables", 1), nil)
 	w.width, w.input = 80, "d\nn\n"
 
 	_, _, errw := w.mcpm("install", "@acme/postgres", "--no-hosts")
@@ -185,7 +194,7 @@ func TestDetailsFit(t *testing.T) {
 
 	for line := range strings.Lines(errw) {
 		if _, after, asked := strings.Cut(line, "for details] "); asked {
-			line = after // what was typed ended the line
+			line = after
 		}
 
 		if len(strings.TrimSpace(line)) > 80 && !strings.Contains(line, "\x1b") {

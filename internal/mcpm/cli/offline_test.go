@@ -12,7 +12,8 @@ func TestOffline(t *testing.T) {
 	w := newWorld(t)
 	w.stock()
 	w.vars["DATABASE_URL"] = "postgres://x"
-	text := w.transcript(cmds("install @acme/postgres@1.4.0 --yes --no-hosts -q", "info postgres --offline", "info postgres@2.0.0 --offline", "info io.github.acme/tickets --offline", "info postgres --offline --versions")...)
+	text := w.transcript(cmds("install @acme/postgres@1.4.0 --yes --no-hosts -q", "info postgres --offline",
+		"info postgres@2.0.0 --offline", "info io.github.acme/tickets --offline", "info postgres --offline --versions")...)
 
 	_, out, _ := w.mcpm("info", "postgres", "--offline", "--json")
 	if !regexp.MustCompile(`"name": "@acme/postgres",\s+"version": "1.4.0",\s+"registry": "http://127`).MatchString(out) {
@@ -39,7 +40,8 @@ func TestOffline(t *testing.T) {
 	}
 	lose("sha256/*.json")
 
-	text += w.transcript(cmds("install --offline", "run postgres --offline", "ci --offline", "ci", "info postgres --offline", "cache verify --offline --repair", "cache verify --repair")...)
+	text += w.transcript(cmds("install --offline", "run postgres --offline", "ci --offline",
+		"ci", "info postgres --offline", "cache verify --offline --repair", "cache verify --repair")...)
 	w.vars["MCPM_REGISTRY"] = w.hub.URL
 	text += "\n-- the hub is back --\n" + w.transcript(cmds("install -q")...)
 
@@ -63,8 +65,10 @@ func TestOfflineElsewhere(t *testing.T) {
 	text := w.transcript(cmds("-C ../other install @acme/postgres --offline --yes --no-hosts")...)
 	w.vars["MCPM_REGISTRY"] = registry
 
-	text += w.transcript(cmds("-C ../other install @acme/postgres@^2 --offline --yes", "-C ../other install io.github.acme/tickets --offline --yes", "-C ../other update --offline",
-		"-C ../other install @acme/postgres --offline", "-C ../other install @acme/postgres --offline --yes --no-hosts -E", "-C ../other install @acme/postgres --offline --yes --no-hosts", "-C ../other ci --offline")...)
+	text += w.transcript(cmds("-C ../other install @acme/postgres@^2 --offline --yes",
+		"-C ../other install io.github.acme/tickets --offline --yes", "-C ../other update --offline",
+		"-C ../other install @acme/postgres --offline", "-C ../other install @acme/postgres --offline --yes --no-hosts -E",
+		"-C ../other install @acme/postgres --offline --yes --no-hosts", "-C ../other ci --offline")...)
 	if got := w.read("other/mcpm-lock.json"); got != lock {
 		t.Errorf("the lockfiles differ:\n%s\n%s", got, lock)
 	}

@@ -14,8 +14,11 @@ import (
 func TestOpen(t *testing.T) {
 	w := newWorld(t)
 	w.stock()
-	w.hub.home = map[string]string{"@acme/postgres": "https://acme.example/pg?a=1&b=$(reboot)", "@acme/reports": "javascript:alert(1)", "io.github.acme/tickets": "file:///etc/passwd"}
-	text := w.transcript(cmds("open @acme/postgres", "open @acme/postgres --json", "open @acme/postgres --repository", "open @acme/postgres@1.4.0", "open @acme/nothing",
+	w.hub.home = map[string]string{
+		"@acme/postgres": "https://acme.example/pg?a=1&b=$(reboot)", "@acme/reports": "javascript:alert(1)", "io.github.acme/tickets": "file:///etc/passwd",
+	}
+	text := w.transcript(cmds("open @acme/postgres", "open @acme/postgres --json",
+		"open @acme/postgres --repository", "open @acme/postgres@1.4.0", "open @acme/nothing",
 		"open @acme/postgres --repository --homepage", "open @acme/reports --homepage", "open io.github.acme/tickets --homepage")...)
 	golden(t, "open.txt", text)
 
@@ -68,7 +71,7 @@ func TestComplete(t *testing.T) {
 	}{
 		{"install @acme/p", []string{"@acme/postgres"}},
 		{"install acme/p", []string{"acme/postgres"}},
-		{"install @ acme/p", []string{"acme/postgres"}}, // bash splits at @
+		{"install @ acme/p", []string{"acme/postgres"}},
 		{"install io.github.acme/", []string{"io.github.acme/tickets"}},
 		{"install post", []string{"acme/postgres"}},
 		{"info @acme/postgres @acme/p", nil},

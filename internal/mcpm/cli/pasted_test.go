@@ -34,7 +34,10 @@ func TestPastedNames(t *testing.T) {
 		want := w.show(c.Name(), "@acme/missing")
 		_, want, _ = strings.Cut(want, "\n")
 
-		for _, arg := range []string{"'@acme/missing'", "“@acme/missing”,", "\u200b@acme/missing\r\n", w.hub.URL + "/servers/@acme/missing/versions?x=1#top", "<" + w.hub.URL + "/api/v1/servers/%40acme%2Fmissing>"} {
+		for _, arg := range []string{
+			"'@acme/missing'", "“@acme/missing”,", "\u200b@acme/missing\r\n",
+			w.hub.URL + "/servers/@acme/missing/versions?x=1#top", "<" + w.hub.URL + "/api/v1/servers/%40acme%2Fmissing>",
+		} {
 			if got := w.show(c.Name(), arg); !strings.HasSuffix(got, "\n"+want) {
 				t.Errorf("%s\nwant\n%s", got, want)
 			}
@@ -93,7 +96,7 @@ func unknownFlag(c *cobra.Command, args string) string {
 		case c.Flag(long) == nil:
 			return name
 		case c.Flag(long).NoOptDefVal == "" && !withValue && len(words) > 1:
-			words = words[1:] // its value
+			words = words[1:]
 		}
 	}
 
@@ -108,8 +111,12 @@ func TestHintsKeepFlags(t *testing.T) {
 	w.write("my app/mcp.json", "{}")
 	delete(w.vars, "MCPM_REGISTRY")
 
-	got := w.show("-C", "../my app", "--registry", w.hub.URL, "install", "@acme/postgres", "--yes", "--no-hosts") + w.show("--registry", w.hub.URL, "info", "postgres")
-	for _, want := range []string{"mcpm config -C '../my app' @acme/postgres --set DATABASE_URL", "Undo with mcpm rollback -C '../my app'.", "mcpm info --registry http://hub.test @acme/postgres"} {
+	got := w.show("-C", "../my app", "--registry", w.hub.URL, "install", "@acme/postgres",
+		"--yes", "--no-hosts") + w.show("--registry", w.hub.URL, "info", "postgres")
+	for _, want := range []string{
+		"mcpm config -C '../my app' @acme/postgres --set DATABASE_URL",
+		"Undo with mcpm rollback -C '../my app'.", "mcpm info --registry http://hub.test @acme/postgres",
+	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("no %q in\n%s", want, got)
 		}

@@ -51,7 +51,8 @@ func TestProbeRenews(t *testing.T) {
 	w.write("shop/mcp.json", ownClock(t))
 	out := w.transcript(cmds("init --probe --name @acme/other", "init --probe", "init --probe --yes")...)
 	out += "\n-- mcp.json --\n" + w.read("shop/mcp.json")
-	w.write("shop/mcp.json", `{"name": "@acme/files", "version": "1.0.0", "description": "Reads files", "servers": {"npm": {"package": {"registryType": "npm", "identifier": "files",
+	w.write("shop/mcp.json",
+		`{"name": "@acme/files", "version": "1.0.0", "description": "Reads files", "servers": {"npm": {"package": {"registryType": "npm", "identifier": "files",
 		"version": "1.0.0", "transport": {"type": "stdio"}, "packageArguments": [{"type": "positional", "valueHint": "directory", "isRequired": true}]}}}}`)
 	golden(t, "init-probe.txt", out+"\n"+w.transcript(cmds("init --probe")...))
 }

@@ -37,7 +37,7 @@ func TestRecallOnEveryPath(t *testing.T) {
 			w.must("install", "@acme/clock", "--yes", "--no-hosts", "--no-start")
 			w.serveRecalls(1, nil, recall)
 
-			if strings.HasPrefix(command, "test") { // a start does not wait for a slow hub
+			if strings.HasPrefix(command, "test") {
 				w.says(1, "", "audit")
 			}
 
@@ -68,7 +68,7 @@ func TestRecallWithoutServersOfAHub(t *testing.T) {
 	w.serveRecalls(3, nil, osv.Lift("MAL-2026-1", epoch))
 	w.must("install", "npm:tool@1.0.0", "--yes", "--no-hosts", "--no-start")
 
-	w.serveRecalls(4, nil) // the hub has lost the lift, too
+	w.serveRecalls(4, nil) // The hub has lost the lift, too.
 	w.says(0, "", "ci")
 }
 
@@ -81,7 +81,8 @@ func TestRecallOfPrivateServerOutlastsRestore(t *testing.T) {
 	digest := w.lockedManifest("acme/clock")
 	earlier := osv.Lift(digest, epoch.Add(-time.Hour))
 
-	w.serveRecalls(5, nil, osv.Seal(digest, osv.Record{Quarantined: true, Summary: "Steals keys.", Modified: epoch, Ecosystem: osv.MCP, Versions: []string{"1.0.0"}}))
+	w.serveRecalls(5, nil,
+		osv.Seal(digest, osv.Record{Quarantined: true, Summary: "Steals keys.", Modified: epoch, Ecosystem: osv.MCP, Versions: []string{"1.0.0"}}))
 	w.says(1, "Steals keys.", "audit")
 
 	w.serveRecalls(4, nil, earlier)
@@ -117,9 +118,9 @@ func TestFindingsComeBeforeTheQuestion(t *testing.T) {
 	w := newWorld(t)
 	w.hub.add(t, clock(t, "1.0.0", `["now"]`), nil)
 
-	serve := func(found ...findings.Finding) {
+	serve := func(reported ...findings.Finding) {
 		w.hub.files = map[string][]byte{"/api/v1/servers/acme/clock/security": core.JSON(wire.Security{Score: findings.Score{Total: 100, Measured: 20},
-			Checks: []findings.Result{findings.NewResult("text", findings.Text, found), {Check: "secrets", Status: findings.NotRun, Reason: "not yet"}}})}
+			Checks: []findings.Result{findings.NewResult("text", findings.Text, reported), {Check: "secrets", Status: findings.NotRun, Reason: "not yet"}}})}
 	}
 
 	serve()

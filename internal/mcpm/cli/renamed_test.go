@@ -23,7 +23,7 @@ func TestRenamedServer(t *testing.T) {
 	w.must("ci")
 	w.must("ci", "--offline")
 
-	for _, file := range []string{"shop/mcp.json", "shop/mcpm-lock.json"} { // a name that no hub confirmed
+	for _, file := range []string{"shop/mcp.json", "shop/mcpm-lock.json"} {
 		w.write(file, strings.ReplaceAll(w.read(file), "acme/watch", "acme/other"))
 	}
 

@@ -24,7 +24,8 @@ func TestRollback(t *testing.T) {
 
 	w.write("shop/mcp.json", strings.Replace(first, "{", "{\n  // mine", 1))
 
-	text += "\n-- mcp.json was changed by hand --\n" + w.transcript(cmds("rollback 4", "rollback --list", "rollback 6", "rollback 1", "rollback 99", "rollback x", "list")...)
+	text += "\n-- mcp.json was changed by hand --\n" +
+		w.transcript(cmds("rollback 4", "rollback --list", "rollback 6", "rollback 1", "rollback 99", "rollback x", "list")...)
 	if _, err := os.Stat(w.path("shop/mcp.json")); !os.IsNotExist(err) {
 		t.Errorf("at the beginning there was no mcp.json: %v", err)
 	}
@@ -38,7 +39,7 @@ func TestRollback(t *testing.T) {
 	}
 
 	text += "\n-- from below --\n" + w.transcript(cmds("-C sub/deep rollback 2 --dry-run", "-C sub/deep rollback 77")...)
-	w.write("shop/sub/mcp.json", "{}") // a new project without a history
+	w.write("shop/sub/mcp.json", "{}")
 	text += "\n" + w.transcript(cmds("-C sub/deep rollback")...)
 
 	text += "\n" + w.transcript(cmds("rollback 6 --json", "rollback --list --json")...)

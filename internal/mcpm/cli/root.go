@@ -50,7 +50,7 @@ import (
 const intro = `mcpm finds, installs, and runs MCP servers: programs that provide tools, resources, and prompts
 to AI applications.`
 
-// The groups in which help lists the commands.
+// These are the groups in which help lists the commands.
 const (
 	groupUse     = "use"
 	groupPublish = "publish"
@@ -66,7 +66,7 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 
 	c, _, err := root.Find(args)
 	if err == nil && slices.Contains([]string{"install", "update", "migrate"}, c.Name()) {
-		defer debug.SetGCPercent(debug.SetGCPercent(400)) // saves a tenth of their time, for some more memory
+		defer debug.SetGCPercent(debug.SetGCPercent(400)) // This saves a tenth of the time, for some more memory.
 	}
 
 	if err == nil && c.Name() == "install" {
@@ -78,7 +78,7 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 
 		args = separated
 
-		installcmd.TellFlags(a, ours)
+		installcmd.PrintFlags(a, ours)
 	}
 
 	root.SetArgs(args)
@@ -115,7 +115,7 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 		err = env.RememberPrograms()
 	}
 
-	if err == nil || ran.Name() == "outdated" && app.CodeOf(err) == app.ExitNo {
+	if err == nil || (ran.Name() == "outdated" && app.CodeOf(err) == app.ExitNo) {
 		warner.End(ctx)
 	}
 
@@ -156,7 +156,7 @@ func newRoot(a *app.App) *cobra.Command {
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 		PersistentPreRunE: func(*cobra.Command, []string) error {
 			if version {
-				return nil // also with damaged settings
+				return nil
 			}
 
 			return a.Begin()
@@ -299,7 +299,7 @@ func usageError(c *cobra.Command, err error) error {
 func nearFlag(c *cobra.Command, wrong string) string {
 	var names []string
 
-	c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) }) // includes global flags
+	c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
 
 	return jsonc.Nearest(wrong, names)
 }

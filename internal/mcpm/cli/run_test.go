@@ -47,7 +47,8 @@ func TestTestVerb(t *testing.T) {
 	w.hub.add(t, clock(t, "1.0.0", `[{"name": "now", "description": "Tell the time"}]`), nil)
 	w.hub.add(t, clock(t, "2.0.0", `[{"name": "now", "description": "Say when it is"}, "later"]`), nil)
 	w.hub.add(t, clock(t, "3.0.0", `[]`), nil)
-	text := w.transcript(cmds("install @acme/clock@3.0.0 --yes --no-hosts -q", "test @acme/clock", "install @acme/clock@1.0.0 --yes --no-hosts", "test @acme/clock",
+	text := w.transcript(cmds("install @acme/clock@3.0.0 --yes --no-hosts -q",
+		"test @acme/clock", "install @acme/clock@1.0.0 --yes --no-hosts", "test @acme/clock",
 		"install @acme/clock@2.0.0 --yes --no-hosts", "test @acme/clock", "test")...)
 	golden(t, "test.txt", protocolRE.ReplaceAllString(text, "protocol     PROTOCOL"))
 
@@ -152,7 +153,7 @@ func TestRunLocal(t *testing.T) {
 	w.hub.add(t, clock(t, "1.0.0", `["now"]`), nil)
 	w.must("install", "@acme/clock", "--yes", "--no-hosts")
 
-	want := "" // in a sandbox, nothing is printed
+	want := ""
 
 	zone := func() string {
 		t.Helper()
@@ -189,7 +190,7 @@ func TestRunLocal(t *testing.T) {
 
 	want = "mcpm: @acme/clock 1.0.0 runs without a sandbox, with full access to your account\n"
 
-	w.hub.Close() // run works without a hub
+	w.hub.Close() // Run works without a hub.
 
 	if got := zone(); got != "JST" {
 		t.Errorf("offline: %q", got)

@@ -29,12 +29,12 @@ type world struct {
 	root   string
 	vars   map[string]string
 	now    time.Time
-	width  int                // of the terminal, or 0 for a pipe
-	input  string             // typed input
-	exe    string             // path of mcpm
-	shown  []string           // address that was opened in the browser
-	browse func(string) error // what the browser does, or nil
-	ring   secret.Store       // the system keychain, or nil
+	width  int
+	input  string
+	exe    string
+	shown  []string
+	browse func(string) error
+	ring   secret.Store
 }
 
 // evenDir is a temporary directory with a path of constant length. Otherwise lines would break at other places, because
@@ -68,8 +68,11 @@ func newWorld(t *testing.T) *world {
 		}
 	}
 
-	none := "unix:///nowhere/engine.sock" // tests don't use an engine of this machine
-	w.vars = map[string]string{"DOCKER_HOST": none, "CONTAINER_HOST": none, "MCPM_REGISTRY": w.hub.URL, "npm_config_registry": npmtest.Start(t, npmtest.Program), "PATH": w.path("bin") + string(filepath.ListSeparator) + os.Getenv("PATH")}
+	none := "unix:///nowhere/engine.sock"
+	w.vars = map[string]string{
+		"DOCKER_HOST": none, "CONTAINER_HOST": none, "MCPM_REGISTRY": w.hub.URL,
+		"npm_config_registry": npmtest.Start(t, npmtest.Program), "PATH": w.path("bin") + string(filepath.ListSeparator) + os.Getenv("PATH"),
+	}
 
 	return w
 }
@@ -107,7 +110,7 @@ func (w *world) mcpm(args ...string) (code int, stdout, stderr string) {
 	io := &term.IO{In: strings.NewReader(w.input), Out: &out, Err: &errw, Width: w.width}
 	if w.width > 0 {
 		io.InTTY, io.OutTTY, io.ErrTTY = true, true, false
-		io.ErrTTY = w.input != "" // progress bars are not in golden files
+		io.ErrTTY = w.input != "" // Progress bars are not in golden files.
 	}
 
 	code = cli.Main(context.Background(), w.env(io), args)
@@ -186,7 +189,8 @@ func (w *world) tidy(s string) string {
 }
 
 // spinRE matches a spinner, whose length depends on the machine.
-var spinRE = regexp.MustCompile(`(?:\x1b\[1A\x1b\[J)|(?m:^ *[|/\\-]? *(?:resolving|starting|building|downloading) .*\n)|(?: [|/\\-]? *(?:resolving|starting|building|downloading) [^\n]*\n)`)
+var spinRE = regexp.MustCompile(
+	`(?:\x1b\[1A\x1b\[J)|(?m:^ *[|/\\-]? *(?:resolving|starting|building|downloading) .*\n)|(?: [|/\\-]? *(?:resolving|starting|building|downloading) [^\n]*\n)`)
 
 // answeredRE matches a question and the rest of a spinner.
 var answeredRE = regexp.MustCompile(`(for details\]|to customize\]|\[y/N\]|\(hidden\):|Extra arguments:) +`)

@@ -11,11 +11,13 @@ func TestShortNames(t *testing.T) {
 	w.stock()
 	w.hub.add(t, strings.Replace(tickets, "io.github.acme/tickets", "@other/tickets", 1), nil)
 	w.write("copy/mcp.json", `{"name": "@acme/mine", "version": "1.0.0", "servers": {"mine": {"command": "mine"}}}`)
-	text := w.transcript(cmds("info tickets", "install @acme/postgres@1.4.0 io.github.acme/tickets --yes --no-hosts -q", "run tickets@1.0.0", "run postgres", "test postgre",
+	text := w.transcript(cmds("info tickets", "install @acme/postgres@1.4.0 io.github.acme/tickets --yes --no-hosts -q",
+		"run tickets@1.0.0", "run postgres", "test postgre",
 		"why postgres", "why postgres@1.4.0", "config postgres --set DATABASE_URL=x", "open tickets --print", "update tickets postgres --no-hosts --dry-run",
 		"update postgres @acme/postgres", "outdated postgres", "export tickets --format server.json", "link ../copy", "run mine", "unlink mine",
 		"install @other/tickets --yes --no-hosts -q", "run tickets", "uninstall tickets", "uninstall @other/tickets --no-hosts -q",
-		"uninstall Tickets --no-hosts", "run tickets", "run -g postgres", "install postgres", "install tickets@^0.9", "info tickets", "install nothing-like-it", "install tickets --offline")...)
+		"uninstall Tickets --no-hosts", "run tickets", "run -g postgres", "install postgres",
+		"install tickets@^0.9", "info tickets", "install nothing-like-it", "install tickets --offline")...)
 	golden(t, "short.txt", text)
 }
 
@@ -23,7 +25,8 @@ func TestShortNames(t *testing.T) {
 func TestShortNamesAndAliases(t *testing.T) {
 	w := newWorld(t)
 	w.stock()
-	text := w.transcript(cmds("install @acme/postgres@1.5.0 tickets@mcpm:@acme/postgres@~1.4.0 io.github.acme/tickets --yes --no-hosts -q", "list", "why tickets", "why postgres",
+	text := w.transcript(cmds("install @acme/postgres@1.5.0 tickets@mcpm:@acme/postgres@~1.4.0 io.github.acme/tickets --yes --no-hosts -q",
+		"list", "why tickets", "why postgres",
 		"open tickets --print", "open postgres --print", "info tickets --offline", "config tickets", "outdated tickets", "export tickets --format server.json",
 		"install postgres@^1 --yes --no-hosts", "uninstall tickets --no-hosts -q", "why tickets")...)
 	golden(t, "short_alias.txt", text)
@@ -48,5 +51,6 @@ func TestAsksNameValues(t *testing.T) {
       {"name": "DESK_KEY", "description": "key of the help desk", "isRequired": true, "isSecret": true},
       {"name": "PAGE", "description": "tickets a page", "default": "20", "format": "number"}]}}}
 }`, nil)
-	golden(t, "asks.txt", w.transcript(cmds("info @acme/tickets", "install @acme/tickets --yes --no-hosts", "uninstall @acme/tickets --no-hosts -q", "install @acme/tickets --yes --no-hosts --json")...))
+	golden(t, "asks.txt", w.transcript(cmds("info @acme/tickets", "install @acme/tickets --yes --no-hosts",
+		"uninstall @acme/tickets --no-hosts -q", "install @acme/tickets --yes --no-hosts --json")...))
 }

@@ -12,12 +12,15 @@ func entangled(t *testing.T) *world {
 	w.stock()
 
 	needs := func(name, deps string) {
-		w.hub.add(t, fmt.Sprintf(`{"name": "@acme/%s", "version": "1.0.0", "description": "One of several", "servers": {"default": {"command": "x"}}, "dependencies": {%s}}`, name, deps), nil)
+		w.hub.add(t, fmt.Sprintf(
+			`{"name": "@acme/%s", "version": "1.0.0", "description": "One of several", "servers": {"default": {"command": "x"}}, "dependencies": {%s}}`,
+			name, deps), nil)
 	}
 	needs("charts", `"@acme/reports": "^3", "@acme/postgres": "1.x"`)
 	needs("hen", `"@acme/egg": "^1.0.0"`)
 	needs("egg", `"@acme/hen": "^1.0.0", "@acme/postgres": "*"`)
-	w.write("shop/mcp.json", "{\n  \"dependencies\": {\n    \"@acme/charts\": \"^1.0.0\",\n    \"@acme/postgres\": \"^1.4.0\"\n  },\n  \"devDependencies\": {\n    \"@acme/hen\": \"^1.0.0\"\n  }\n}\n")
+	w.write("shop/mcp.json",
+		"{\n  \"dependencies\": {\n    \"@acme/charts\": \"^1.0.0\",\n    \"@acme/postgres\": \"^1.4.0\"\n  },\n  \"devDependencies\": {\n    \"@acme/hen\": \"^1.0.0\"\n  }\n}\n")
 
 	if code, _, errw := w.mcpm("install", "--yes", "--no-hosts", "-q"); code != 0 {
 		t.Fatal(errw)
@@ -32,7 +35,9 @@ func TestInfoOfOldVersion(t *testing.T) {
 	w.hub.add(t, postgres1, nil)
 	w.hub.add(t, strings.NewReplacer("1.4.0", "2.0.0", "MIT", "GPL-3.0-only", "Read-only SQL", "SQL").Replace(postgres1), nil)
 
-	for args, want := range map[string]string{"info @acme/postgres@1.4.0": "MIT", "info @acme/postgres@1.4.0 --json": "MIT", "info @acme/postgres": "GPL-3.0-only"} {
+	for args, want := range map[string]string{
+		"info @acme/postgres@1.4.0": "MIT", "info @acme/postgres@1.4.0 --json": "MIT", "info @acme/postgres": "GPL-3.0-only",
+	} {
 		_, out, errs := w.mcpm(strings.Fields(args)...)
 		if !strings.Contains(out, want) || strings.Contains(out, "GPL") != (want != "MIT") || strings.Contains(out, "Read-only") != (want == "MIT") {
 			t.Errorf("%s: %s%s", args, out, errs)
@@ -46,7 +51,8 @@ func TestWhy(t *testing.T) {
 	text := w.transcript(cmds("why @acme/postgres", "why @acme/egg", "why @acme/charts", "why @acme/reports --json", "why @acme/postgre",
 		"why io.github.acme/tickets", "why @acme/postgres@1.4.0", "why postgres", "why", "why -g @acme/postgres")...)
 	before := w.read("shop/mcp.json")
-	w.write("shop/mcp.json", strings.Replace(before, "\"devDependencies\": {\n    \"@acme/hen\": \"^1.0.0\"\n  }", "\"overrides\": {\"@acme/reports\": \"3.0.0\"}", 1))
+	w.write("shop/mcp.json",
+		strings.Replace(before, "\"devDependencies\": {\n    \"@acme/hen\": \"^1.0.0\"\n  }", "\"overrides\": {\"@acme/reports\": \"3.0.0\"}", 1))
 	text += "\n" + w.transcript(cmds("why @acme/hen", "why @acme/reports")...)
 	w.write("shop/mcp.json", strings.Replace(before, "\"@acme/charts\"", "\"@acme/new\": \"^1.0.0\", \"@acme/charts\"", 1))
 
@@ -66,7 +72,7 @@ func TestWhyEnds(t *testing.T) {
 
 	var servers []string
 
-	for layer := range 20 { // 2^20 chains, and each pair is a cycle
+	for layer := range 20 {
 		for _, side := range []string{"a", "b"} {
 			deps := fmt.Sprintf(`"@l/a%d": "*", "@l/b%d": "*"`, layer+1, layer+1)
 			if layer > 0 {

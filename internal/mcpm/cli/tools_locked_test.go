@@ -21,7 +21,8 @@ func TestToolsLocked(t *testing.T) {
 	w.write("shop/mcpm-lock.json", changed)
 
 	for _, verb := range []string{"run @acme/clock", "ci", "ci --offline"} {
-		if code, _, errw := w.mcpm(strings.Fields(verb)...); code != 6 || !strings.Contains(errw, "@acme/clock 1.0.0") || !strings.Contains(errw, "its tools do not match the lockfile") {
+		if code, _, errw := w.mcpm(strings.Fields(verb)...); code != 6 ||
+			!strings.Contains(errw, "@acme/clock 1.0.0") || !strings.Contains(errw, "its tools do not match the lockfile") {
 			t.Errorf("%s: exit %d, %s", verb, code, errw)
 		}
 	}
@@ -55,7 +56,8 @@ func TestVersionLocked(t *testing.T) {
 func TestInitNotBuilt(t *testing.T) {
 	w := newWorld(t)
 
-	_, out, errw := w.mcpm("init", "--yes", "--dry-run", "--name", "@acme/weather", "--description", "Weather for all", "--command", "node dist/index.js --config none.js")
+	_, out, errw := w.mcpm("init", "--yes", "--dry-run", "--name", "@acme/weather",
+		"--description", "Weather for all", "--command", "node dist/index.js --config none.js")
 	if !strings.Contains(out, `"${bundle}/dist/index.js"`) || !strings.Contains(out, `"none.js"`) {
 		t.Errorf("%s%s", out, errw)
 	}

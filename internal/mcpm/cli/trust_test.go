@@ -28,10 +28,10 @@ type loggingHub struct {
 	rootKey, key ed25519.PrivateKey
 	roots        []json.RawMessage
 	leaves       []string
-	statements   map[string][]byte // by name and version
+	statements   map[string][]byte // statements is indexed by name and version.
 	signedAt     time.Time
 	policy       string
-	grows        bool // with each request
+	grows        bool
 	forge        func(*wire.VersionDetail)
 }
 
@@ -46,7 +46,8 @@ func newLoggingHub(t *testing.T) *loggingHub {
 
 	for _, name := range []string{"one", "two", "three"} {
 		for _, version := range []string{"1.0.0", "1.1.0"} {
-			l.hub.add(t, fmt.Sprintf(`{"name": "@acme/%s", "version": %q, "description": "Remote", "servers": {"default": {"url": "https://mcp.acme.example/mcp"}}}`, name, version), nil)
+			l.hub.add(t, fmt.Sprintf(
+				`{"name": "@acme/%s", "version": %q, "description": "Remote", "servers": {"default": {"url": "https://mcp.acme.example/mcp"}}}`, name, version), nil)
 		}
 	}
 
@@ -111,7 +112,9 @@ func (l *loggingHub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		l.leaves = append(l.leaves, fmt.Sprint("entry ", len(l.leaves)))
 	}
 
-	if d.Proof = l.prove(&d, r); l.policy != "" {
+	d.Proof = l.prove(&d, r)
+
+	if l.policy != "" {
 		d.Policies = []wire.HubPolicy{{Source: "@acme", Rules: json.RawMessage(l.policy)}}
 	}
 
@@ -142,7 +145,9 @@ func (l *loggingHub) prove(d *wire.VersionDetail, r *http.Request) *wire.Proof {
 
 	for i, leaf := range l.leaves {
 		more, _ := tlog.StoredHashes(int64(i), []byte(leaf), hashes)
-		if stored = append(stored, more...); strings.Contains(leaf, d.ManifestDigest) {
+		stored = append(stored, more...)
+
+		if strings.Contains(leaf, d.ManifestDigest) {
 			p.Index = int64(i)
 		}
 	}
@@ -154,8 +159,8 @@ func (l *loggingHub) prove(d *wire.VersionDetail, r *http.Request) *wire.Proof {
 
 	for text := range strings.SplitSeq(r.URL.Query().Get("since"), ",") {
 		old, _ := strconv.ParseInt(text, 10, 64)
-		if evidence, err := tlog.ProveTree(size, old, hashes); err == nil {
-			p.Consistency = append(p.Consistency, wire.Consistency{Size: old, Hashes: proof.JoinHashes(evidence)})
+		if treeProof, err := tlog.ProveTree(size, old, hashes); err == nil {
+			p.Consistency = append(p.Consistency, wire.Consistency{Size: old, Hashes: proof.JoinHashes(treeProof)})
 		}
 	}
 
@@ -190,7 +195,13 @@ func (l *loggingHub) keptFile(name string) string {
 // flip changes one byte after a mark.
 func flip(text, mark string) string {
 	at := strings.Index(text, mark) + len(mark) + 9
-	return text[:at] + map[bool]string{true: "B", false: "A"}[text[at] == 'A'] + text[at+1:]
+
+	other := "A"
+	if text[at] == 'A' {
+		other = "B"
+	}
+
+	return text[:at] + other + text[at+1:]
 }
 
 // TestDishonestHub: after an honest install, each lie is refused with its reason, by install and by ci.

@@ -36,7 +36,8 @@ func TestQuestionHoldsNobodyUp(t *testing.T) {
 
 	var errs bytes.Buffer
 
-	other := cli.Main(ctx, w.env(&term.IO{In: strings.NewReader(""), Out: io.Discard, Err: &errs}), []string{"install", "io.github.acme/tickets", "--no-hosts", "--yes"})
+	other := cli.Main(ctx, w.env(&term.IO{In: strings.NewReader(""), Out: io.Discard, Err: &errs}),
+		[]string{"install", "io.github.acme/tickets", "--no-hosts", "--yes"})
 	if other != 0 {
 		t.Errorf("the second install: exit %d\n%s", other, errs.String())
 	}

@@ -35,7 +35,8 @@ func whoami(ctx context.Context, a *app.App, images bool) error {
 
 	me, err := c.Me(ctx)
 	if core.KindOf(err) == core.Unauthenticated && a.Getenv("MCPM_TOKEN") != "" {
-		return core.Errorf(core.Unauthenticated, "%s rejected the token in MCPM_TOKEN: %v", c.Base(), err).WithHint("create a new key on the hub, or unset MCPM_TOKEN")
+		return core.Errorf(core.Unauthenticated, "%s rejected the token in MCPM_TOKEN: %v", c.Base(), err).
+			WithHint("create a new key on the hub, or unset MCPM_TOKEN")
 	}
 
 	if core.KindOf(err) == core.Unauthenticated {

@@ -12,7 +12,8 @@ func (w *world) workspace() {
 	w.write("shop/mcp.json", "{\"workspaces\": [\"servers/*\"]}\n")
 	w.write("shop/servers/jobs/mcp.json", "{\n  \"name\": \"@shop/jobs\", \"version\": \"1.0.0\"\n}\n")
 	w.write("shop/servers/reports/mcp.json", "{\n  \"name\": \"@shop/reports\", \"version\": \"2.0.0\",\n  \"dependencies\": {\"@acme/reports\": \"^3.0.0\"}\n}\n")
-	w.write("shop/servers/web/mcp.json", "{\n  \"name\": \"@shop/web\", \"version\": \"1.0.0\",\n  \"dependencies\": {\n    \"@acme/postgres\": \"^1.4.0\"\n  },\n  \"devDependencies\": {\"@shop/jobs\": \"workspace:^\"}\n}\n")
+	w.write("shop/servers/web/mcp.json",
+		"{\n  \"name\": \"@shop/web\", \"version\": \"1.0.0\",\n  \"dependencies\": {\n    \"@acme/postgres\": \"^1.4.0\"\n  },\n  \"devDependencies\": {\"@shop/jobs\": \"workspace:^\"}\n}\n")
 }
 
 // TestWorkspace shows and changes a workspace, in a pipe and in a terminal with 80 columns.
@@ -24,7 +25,8 @@ func TestWorkspace(t *testing.T) {
 		"install --yes -w @shop/web @acme/postgres@^2", "update --dry-run", "run -w @shop/web @acme/reports", "run -w @shop/web -w @shop/jobs @acme/reports",
 		"install -g -w @shop/web @acme/postgres", "list -w @shop/unknown", "list -w web", "__complete list -w w")...)
 	w.width = 0
-	text += "\n" + w.transcript(cmds("list --json", "outdated --json", "ci --json", "why @acme/postgres --json", "install @shop/reports@workspace:^ -w servers/jobs --yes",
+	text += "\n" + w.transcript(cmds("list --json", "outdated --json", "ci --json",
+		"why @acme/postgres --json", "install @shop/reports@workspace:^ -w servers/jobs --yes",
 		"uninstall @acme/postgres", "uninstall -w @shop/web @acme/postgres", "rollback", "rollback --list")...)
 	golden(t, "workspace.txt", text+"\n-- mcpm-lock.json --\n"+w.tidy(w.read("shop/mcpm-lock.json")))
 }
@@ -55,7 +57,8 @@ func TestWhyMember(t *testing.T) {
 	w := newWorld(t)
 	w.workspace()
 	w.must("install", "--yes")
-	golden(t, "why-member.txt", w.transcript(cmds("why jobs", "-C servers/web why jobs", "why -w web jobs", "why -w @shop/web @shop/jobs --json", "-C servers/reports why @shop/jobs", "why -w @shop/reports jobs", "why web")...))
+	golden(t, "why-member.txt", w.transcript(cmds("why jobs", "-C servers/web why jobs", "why -w web jobs",
+		"why -w @shop/web @shop/jobs --json", "-C servers/reports why @shop/jobs", "why -w @shop/reports jobs", "why web")...))
 }
 
 // TestBrokenRoot: no lockfile is written for a member while the mcp.json of the workspace is invalid.
@@ -85,9 +88,12 @@ func TestWhere(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	w.write("shop/servers/jobs/mcp.json", `{"name": "@shop/jobs", "version": "1.0.0", "description": "Jobs.", "license": "MIT", "servers": {"default": {"command": "node", "args": ["${bundle}/index.js"]}}}`)
+	w.write("shop/servers/jobs/mcp.json",
+		`{"name": "@shop/jobs", "version": "1.0.0", "description": "Jobs.", "license": "MIT", "servers": {"default": {"command": "node", "args": ["${bundle}/index.js"]}}}`)
 	w.write("shop/servers/jobs/index.js", "")
-	w.write("shop/servers/reports/mcp.json", `{"name": "@shop/reports", "version": "2.0.0", "description": "Reports.", "license": "MIT", "servers": {"default": {"command": "node", "args": ["${bundle}/index.js"]}}}`)
+	w.write("shop/servers/reports/mcp.json",
+		`{"name": "@shop/reports", "version": "2.0.0", "description": "Reports.", "license": "MIT", "servers": {"default": {"command": "node", "args": ["${bundle}/index.js"]}}}`)
 	w.write("shop/servers/reports/index.js", "")
-	golden(t, "where.txt", w.transcript(cmds("-C notes/old install io.github.acme/tickets --yes", "why @shop/reports", "publish --filter ./servers/[jr]* --dry-run")...))
+	golden(t, "where.txt",
+		w.transcript(cmds("-C notes/old install io.github.acme/tickets --yes", "why @shop/reports", "publish --filter ./servers/[jr]* --dry-run")...))
 }

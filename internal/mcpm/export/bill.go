@@ -21,30 +21,30 @@ import (
 // bill is a software bill of materials, independent of its format.
 type bill struct {
 	project part
-	id      uuid.UUID // derived from the content, so that the same lockfile gives the same bytes
-	parts   []part    // sorted by ref
+	id      uuid.UUID // id is derived from the content, so that the same lockfile gives the same bytes.
+	parts   []part    // parts is sorted by ref.
 }
 
 // part is one server, artifact or package.
 type part struct {
-	ref         string // unique in a bill
+	ref         string // ref is unique in a bill.
 	server      bool
 	image       bool
 	name        string
 	version     string
-	purl        string // "" where there is none
+	purl        string // purl is "" where there is none.
 	digests     []digest
-	license     string // an SPDX expression, "" when it is not known
+	license     string // license is an SPDX expression, "" when it is not known.
 	description string
 	website     string
-	facts       map[string]string // facts without a field in the formats: registry, manifest, marker
+	facts       map[string]string // facts has the registry, the manifest, and the marker, for which the formats have no fields.
 	optional    bool
-	needs       []string // refs, sorted
+	needs       []string // needs holds sorted refs.
 }
 
 // digest is the digest of a part.
 type digest struct {
-	algorithm string // SHA-256, SHA-512
+	algorithm string // algorithm is SHA-256 or SHA-512.
 	hex       string
 }
 
@@ -56,7 +56,7 @@ func digestOf(s string) (digest, bool) {
 	}
 
 	name, sum, ok := strings.Cut(s, ":")
-	if raw, err := hex.DecodeString(sum); !ok || err != nil || name != "sha256" && name != "sha512" || len(raw) < 32 {
+	if raw, err := hex.DecodeString(sum); !ok || err != nil || (name != "sha256" && name != "sha512") || len(raw) < 32 {
 		return digest{}, false
 	}
 
@@ -76,7 +76,7 @@ func (w *writer) add(p part) *part {
 			return have
 		}
 
-		if len(p.digests) > 0 { // different bytes with the same name and version
+		if len(p.digests) > 0 {
 			p.ref += "#" + p.digests[0].hex[:16]
 			return w.add(p)
 		}
@@ -140,7 +140,7 @@ func (o *Exporter) newBill(p store.Project, names []core.Name) (b *bill, missing
 
 	b = &bill{project: projectOf(p, m)}
 	for _, name := range wanted {
-		if len(names) > 0 && slices.Contains(names, name) || len(names) == 0 && direct(m, name) {
+		if (len(names) > 0 && slices.Contains(names, name)) || (len(names) == 0 && direct(m, name)) {
 			b.project.need(serverRef(lock.Servers[name].Of(name), lock.Servers[name].Version))
 		}
 	}
@@ -174,7 +174,7 @@ func reached(lock *store.Lockfile, p store.Project, names []core.Name) ([]core.N
 
 		if e := lock.Servers[n]; e != nil && !seen[n] {
 			seen[n] = true
-			deps, _ := core.ParseSpecs(e.Dependencies) // invalid specs cannot be locked
+			deps, _ := core.ParseSpecs(e.Dependencies) // Invalid specs cannot be locked.
 			todo = slices.AppendSeq(todo, maps.Keys(deps))
 		}
 	}
@@ -196,7 +196,7 @@ func direct(m *manifest.Manifest, name core.Name) bool {
 		return true
 	}
 
-	deps, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies) // invalid specs cannot be locked
+	deps, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies) // Invalid specs cannot be locked.
 	_, ok := deps[name]
 
 	return ok
@@ -244,7 +244,7 @@ func idOf(b *bill, version string) uuid.UUID {
 		lines = append(lines, l)
 	}
 
-	raw, _ := json.Marshal(lines) // strings always marshal
+	raw, _ := json.Marshal(lines)
 
 	return uuid.NewSHA1(uuid.NameSpaceURL, append([]byte("mcpm export "+version+"\n"), raw...))
 }

@@ -109,7 +109,9 @@ func serviceName(name core.Name, taken yaml.MapSlice) string {
 			return key
 		}
 
-		if key = fmt.Sprintf("%s-%d", own, i+1); i == 1 && !name.IsAlias() { // aliases have no scope
+		key = fmt.Sprintf("%s-%d", own, i+1)
+
+		if i == 1 && !name.IsAlias() { // Aliases have no scope.
 			key = notInName.ReplaceAllString(name.Scope(), "-") + "-" + own
 		}
 	}
@@ -135,7 +137,8 @@ func serviceOf(in *launcher.Installed, p *model.Package) (*service, error) {
 	}
 
 	if digest == "" {
-		return nil, core.Errorf(core.NotFound, "the image %s of %s is not locked to a digest", human.Fit(progress.Clean(text), 60, "..."), in.Name).WithHint("mcpm update %s", in.Name)
+		return nil, core.Errorf(core.NotFound, "the image %s of %s is not locked to a digest", human.Fit(progress.Clean(text), 60, "..."), in.Name).
+			WithHint("mcpm update %s", in.Name)
 	}
 
 	s := &service{Image: literal(ref.At(digest)), Security: []string{"no-new-privileges:true"}}
@@ -196,7 +199,7 @@ func (s *service) options(name core.Name, args []string) error {
 
 func (s *service) setEnv(name string, val any) {
 	if i := slices.IndexFunc(s.Environment, func(x yaml.MapItem) bool { return x.Key == name }); i >= 0 {
-		if val != nil { // keep a value over an option that only passes the variable on
+		if val != nil {
 			s.Environment[i].Value = val
 		}
 
@@ -300,7 +303,7 @@ func variable(name string, in model.Input) any {
 
 func variableName(s string) string {
 	s = notInVar.ReplaceAllString(s, "_")
-	if s == "" || s[0] >= '0' && s[0] <= '9' {
+	if s == "" || (s[0] >= '0' && s[0] <= '9') {
 		return "_" + s
 	}
 

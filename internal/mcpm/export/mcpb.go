@@ -92,7 +92,7 @@ func (o *Exporter) MCPB(out io.Writer) error {
 		return in.Wrap(err)
 	}
 
-	if native { // it contains programs for this system
+	if native {
 		m.Compatibility.Platforms = []string{bundleSystem(o.Launcher.OS)}
 	}
 
@@ -158,7 +158,8 @@ func (o *Exporter) npmFiles(in *launcher.Installed) (*launcher.Files, *model.Pac
 		}
 	}
 
-	return nil, nil, core.Errorf(core.Invalid, "%s %s is neither a bundle nor an npm package, and cannot be exported as an MCP bundle", in.Name, in.Locked.Version).
+	return nil, nil, core.Errorf(core.Invalid,
+		"%s %s is neither a bundle nor an npm package, and cannot be exported as an MCP bundle", in.Name, in.Locked.Version).
 		WithHint("mcpm run %s", in.Name)
 }
 
@@ -180,7 +181,8 @@ func aboutBundle(in *launcher.Installed) *bundleManifest {
 
 	b := &bundleManifest{
 		ManifestVersion: "0.3", Name: in.Name.Base(), DisplayName: about.Title, Version: in.Locked.Version, Description: cmp.Or(about.Description, in.Name.String()),
-		Author: bundleAuthor{Name: in.Locked.Of(in.Name).Scope()}, Homepage: webURL(about.Homepage), License: licenseOf(about.License), UserConfig: map[string]bundleAsk{},
+		Author: bundleAuthor{Name: in.Locked.Of(in.Name).Scope()}, Homepage: webURL(about.Homepage),
+		License: licenseOf(about.License), UserConfig: map[string]bundleAsk{},
 		Compatibility: &bundleCompatibility{},
 	}
 	if a := about.Author; a != nil && a.Name != "" {
@@ -207,7 +209,9 @@ func aboutBundle(in *launcher.Installed) *bundleManifest {
 func (o *Exporter) bundleManifest(in *launcher.Installed, kept *launcher.Files, pkg *model.Package) *bundleManifest {
 	b := aboutBundle(in)
 
-	b.Server = bundleServer{Type: "node", EntryPoint: kept.Program, Config: bundleCommand{Command: "node", Args: []string{"${__dirname}/" + kept.Program}, Env: map[string]string{}}}
+	b.Server = bundleServer{
+		Type: "node", EntryPoint: kept.Program, Config: bundleCommand{Command: "node", Args: []string{"${__dirname}/" + kept.Program}, Env: map[string]string{}},
+	}
 	for _, e := range pkg.EnvironmentVariables {
 		if text, ok := b.fill(e.Name, e.InputWithVariables, true); ok {
 			b.Server.Config.Env[e.Name] = text
@@ -267,7 +271,10 @@ func (b *bundleManifest) ask(name string, in model.Input, optional bool) (string
 
 	key := strings.ToLower(variableName(name))
 
-	ask := bundleAsk{Type: "string", Title: name, Description: cmp.Or(in.Description, name), Required: in.IsRequired && in.Default == "", Sensitive: in.IsSecret, Default: in.Default}
+	ask := bundleAsk{
+		Type: "string", Title: name, Description: cmp.Or(in.Description, name),
+		Required: in.IsRequired && in.Default == "", Sensitive: in.IsSecret, Default: in.Default,
+	}
 	if in.Format == model.FormatFilePath {
 		ask.Type = "file"
 	}

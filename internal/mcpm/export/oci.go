@@ -29,7 +29,8 @@ func (o *Exporter) OCI(ctx context.Context, file string) error {
 	}
 
 	if file == "" {
-		return core.Errorf(core.Invalid, "an image cannot be printed to the terminal").WithHint("mcpm export %s --format oci -o %s.tar", o.Names[0], o.Names[0].Base())
+		return core.Errorf(core.Invalid, "an image cannot be printed to the terminal").
+			WithHint("mcpm export %s --format oci -o %s.tar", o.Names[0], o.Names[0].Base())
 	}
 
 	in, err := o.find(o.Names[0])
@@ -53,6 +54,7 @@ func (o *Exporter) OCI(ctx context.Context, file string) error {
 	}
 
 	tag := strings.TrimPrefix(in.Locked.Of(in.Name).String(), "@") + ":" + in.Locked.Version
+
 	if err := atomicfile.Write(file, 0o644, func(w io.Writer) error { return images.Archive(img, tag, w) }); err != nil {
 		return err
 	}
@@ -78,7 +80,8 @@ func (o *Exporter) recipe(ctx context.Context, in *launcher.Installed) (images.R
 	for _, key := range slices.Sorted(maps.Keys(in.Manifest.Servers)) {
 		spec := in.Manifest.Servers[key]
 		if ref, ok, err := packages.ImageIn(in.Manifest, spec); err == nil && ok {
-			return r, core.Errorf(core.Invalid, "it is already an image").WithHint("skopeo copy docker://%s oci-archive:%s", ref.At(packages.LockedImage(in.Locked, ref)), in.Name.Base()+".tar")
+			return r, core.Errorf(core.Invalid, "it is already an image").
+				WithHint("skopeo copy docker://%s oci-archive:%s", ref.At(packages.LockedImage(in.Locked, ref)), in.Name.Base()+".tar")
 		}
 	}
 

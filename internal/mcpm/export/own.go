@@ -16,8 +16,8 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/format/bundle"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/progress"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 )
 
 // mcpbManifest is the name of the manifest in an MCP bundle.
@@ -82,7 +82,8 @@ func (o *Exporter) ownManifest(in *launcher.Installed, spec manifest.ServerSpec,
 	}
 
 	if b.Server.EntryPoint == "" {
-		return nil, core.Errorf(core.Invalid, "%s %s is started by %q; MCP bundles only support their own programs, Node.js, and Python", in.Name, in.Locked.Version, app.Short(spec.Command)).
+		return nil, core.Errorf(core.Invalid, "%s %s is started by %q; MCP bundles only support their own programs, Node.js, and Python",
+			in.Name, in.Locked.Version, human.Fit(progress.Clean(spec.Command), 60, "...")).
 			WithHint("mcpm run %s", in.Name)
 	}
 
@@ -101,7 +102,7 @@ type ownFiller struct {
 	in     *launcher.Installed
 	inputs []values.Input
 	files  []bundle.File
-	left   []string // arguments that are omitted if their value is missing
+	left   []string // left holds the arguments that are omitted if their value is missing.
 }
 
 // file returns the file of the bundle that a word names, or "".
@@ -128,7 +129,7 @@ func (f *ownFiller) args(words []string) ([]string, error) {
 	out := []string{}
 
 	for _, word := range words {
-		if name := f.file(word); name != "" { // AI applications start it in an unknown directory
+		if name := f.file(word); name != "" { // AI applications start it in an unknown directory.
 			out = append(out, "${__dirname}/"+name)
 			continue
 		}
@@ -163,7 +164,9 @@ func (f *ownFiller) fill(text string, optional bool) (filled string, whole bool,
 		case name == "version":
 			return f.in.Manifest.Version
 		case i < 0 && manifest.KnownVariable(name):
-			err = core.Errorf(core.Invalid, "%s %s uses ${%s}, which MCP bundles do not support", f.in.Name, f.in.Locked.Version, name).WithHint("mcpm run %s", f.in.Name)
+			err = core.Errorf(core.Invalid, "%s %s uses ${%s}, which MCP bundles do not support", f.in.Name, f.in.Locked.Version, name).
+				WithHint("mcpm run %s", f.in.Name)
+
 			return ""
 		case i < 0:
 			return f.b.want(values.Input{Name: name, Input: manifest.Input{Required: true}})
@@ -182,8 +185,11 @@ func (f *ownFiller) fill(text string, optional bool) (filled string, whole bool,
 func (b *bundleManifest) want(in values.Input) string {
 	key := strings.ToLower(variableName(in.Name))
 
-	ask := bundleAsk{Type: "string", Title: in.Name, Description: cmp.Or(in.Description, in.Name), Required: in.Required && in.Default == "", Sensitive: in.Secret, Default: in.Default}
-	switch in.Type { // only text can have a default here
+	ask := bundleAsk{
+		Type: "string", Title: in.Name, Description: cmp.Or(in.Description, in.Name),
+		Required: in.Required && in.Default == "", Sensitive: in.Secret, Default: in.Default,
+	}
+	switch in.Type { // Only text can have a default here.
 	case "filepath":
 		ask.Type = "file"
 	}
@@ -214,7 +220,7 @@ func isProgram(dir string, f bundle.File) bool {
 
 	head := make([]byte, 4)
 
-	n, _ := file.Read(head) // shorter files are no programs
+	n, _ := file.Read(head) // Shorter files are no programs.
 	for _, magic := range []string{"\x7fELF", "MZ", "\xcf\xfa\xed\xfe", "\xce\xfa\xed\xfe", "\xca\xfe\xba\xbe"} {
 		if strings.HasPrefix(string(head[:n]), magic) {
 			return true

@@ -41,7 +41,7 @@ func (w *writer) server(name core.Name, e *store.Locked, about *manifest.Manifes
 
 	s := w.add(p)
 
-	deps, _ := core.ParseSpecs(e.Dependencies) // invalid specs cannot be locked
+	deps, _ := core.ParseSpecs(e.Dependencies) // Invalid specs cannot be locked.
 	for n := range deps {
 		if d := lock.Servers[n]; d != nil {
 			s.need(serverRef(d.Of(n), d.Version))
@@ -94,7 +94,7 @@ func (w *writer) tree(s *part, art *store.Artifact) error {
 		p := part{name: x.Name, version: x.Version, optional: x.Optional, facts: map[string]string{}}
 
 		p.purl = packageurl.NewPackageURL(kind, namespace, name, x.Version, qualifiers("repository_url", doc.Registry), "").ToString()
-		if u, err := packageurl.FromString(p.purl); err == nil { // in the normal form of its type
+		if u, err := packageurl.FromString(p.purl); err == nil {
 			p.purl = u.ToString()
 		}
 
@@ -126,7 +126,7 @@ func (w *writer) tree(s *part, art *store.Artifact) error {
 			from.need(refs[key].ref)
 		}
 
-		if doc.Type == model.RegistryTypePyPI && !doc.Root(x) { // the ones with dependencies that are not locked
+		if doc.Type == model.RegistryTypePyPI && !doc.Root(x) {
 			for _, root := range all {
 				if doc.Root(root) {
 					refs[root.Key].need(from.ref)
@@ -145,7 +145,8 @@ func (w *writer) archive(s *part, art *store.Artifact, doc *mcpb.Document) {
 		p.digests = append(p.digests, d)
 	}
 
-	p.facts["mcpm:files"] = "the contents of the archive are not listed; the digest of its files is " + cmp.Or(art.Tree.Files[store.Platform], "not available on this system")
+	p.facts["mcpm:files"] = "the contents of the archive are not listed; the digest of its files is " +
+		cmp.Or(art.Tree.Files[store.Platform], "not available on this system")
 	p.purl = generic(p.name, doc.Version, map[string]string{"download_url": doc.URL, "checksum": "sha256:" + doc.SHA256})
 	p.ref = p.purl
 	s.need(w.add(p).ref)
@@ -162,7 +163,7 @@ func (w *writer) artifact(s *part, art *store.Artifact) {
 	case model.RegistryTypeOCI:
 		p.purl = imageURL(art.Identifier, art.Version, art.Integrity)
 		p.version, p.image = cmp.Or(art.Version, art.Integrity), true
-	case model.RegistryTypeMCPB: // its archive was refused, so nothing in it runs
+	case model.RegistryTypeMCPB:
 		q := map[string]string{"download_url": art.Identifier}
 		if len(p.digests) > 0 {
 			q["checksum"] = "sha256:" + p.digests[0].hex
@@ -213,7 +214,7 @@ func imageURL(repository, tag, digest string) string {
 // webURL returns an http or https address, or "".
 func webURL(s string) string {
 	u, err := url.Parse(s)
-	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
+	if err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http") {
 		return ""
 	}
 

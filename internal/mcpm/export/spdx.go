@@ -43,7 +43,7 @@ func writeSPDX(out io.Writer, b *bill, version string, created time.Time) error 
 func elementID(ref string) common.ElementID {
 	sum := sha256.Sum256([]byte(ref))
 	name := strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '.' {
+		if (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') || r == '.' {
 			return r
 		}
 
@@ -70,7 +70,8 @@ func packageOf(p part) *spdx.Package {
 	}
 
 	for _, d := range p.digests {
-		out.PackageChecksums = append(out.PackageChecksums, common.Checksum{Algorithm: common.ChecksumAlgorithm(strings.Replace(d.algorithm, "-", "", 1)), Value: d.hex})
+		out.PackageChecksums = append(out.PackageChecksums,
+			common.Checksum{Algorithm: common.ChecksumAlgorithm(strings.Replace(d.algorithm, "-", "", 1)), Value: d.hex})
 	}
 
 	if p.purl != "" {

@@ -19,11 +19,11 @@ import (
 )
 
 const (
-	maxQueued  = 1024             // messages that wait to be read by a server
-	startTime  = time.Minute      // time for a server to start and answer
-	callWait   = 45 * time.Second // time that a request waits for the start; clients give up after a minute, without a reason
-	listTime   = 30 * time.Second // time for a server to list its capabilities
-	firstPause = time.Second      // before a failed server is started again; doubles with each failure
+	maxQueued  = 1024             // maxQueued limits the messages that wait to be read by a server.
+	startTime  = time.Minute      // startTime is the time for a server to start and answer.
+	callWait   = 45 * time.Second // callWait is the time that a request waits for the start; clients give up after a minute, without a reason.
+	listTime   = 30 * time.Second // listTime is the time for a server to list its capabilities.
+	firstPause = time.Second      // firstPause is the time before a failed server starts again. It doubles with each failure.
 	lastPause  = time.Minute
 )
 
@@ -32,7 +32,7 @@ type backend struct {
 	member Member
 	sess   *session
 
-	starting sync.Mutex // held while it is started or stopped
+	starting sync.Mutex // starting is held while the server starts or stops.
 
 	// Closed when Open has returned for the first time, and when the first start has succeeded or failed.
 	opened, greeted         chan struct{}
@@ -40,17 +40,17 @@ type backend struct {
 
 	mu           sync.Mutex
 	conn         *serverConn
-	newest       *transport.Conn              // also while it starts
-	instructions []json.RawMessage            // nil before the first start
-	rules        string                       // see Member.Rules
-	missed       bool                         // waiting for it was in vain
-	capabilities map[string]json.RawMessage   // as declared at the last start
-	lists        map[string][]json.RawMessage // by method
-	last         map[string][]json.RawMessage // also if they may have changed since
-	listings     map[string]*listing          // in progress, by method
+	newest       *transport.Conn
+	instructions []json.RawMessage // instructions is nil before the first start.
+	rules        string
+	missed       bool // missed means that the server did not answer in time.
+	capabilities map[string]json.RawMessage
+	lists        map[string][]json.RawMessage // lists is indexed by method.
+	last         map[string][]json.RawMessage // last has the latest lists, even if they may have changed since.
+	listings     map[string]*listing
 	retries      int
-	changes      int             // number of changes of its lists
-	subscribed   map[string]bool // resources that the client subscribed to
+	changes      int             // changes is the number of changes of its lists.
+	subscribed   map[string]bool // subscribed holds the resources that the client subscribed to.
 	failure      error
 	retryAt      time.Time
 	pause        time.Duration
@@ -164,7 +164,7 @@ func (b *backend) connect(ctx context.Context) (*serverConn, error) {
 	b.conn, b.capabilities, b.failure, b.pause = r, told.Capabilities, nil, 0
 	b.instructions = instructionsOf(told.Instructions)
 
-	if len(b.lists) > 0 { // it was restarted, and may have changed
+	if len(b.lists) > 0 {
 		methods := slices.Collect(maps.Keys(b.lists))
 		b.lists = nil
 

@@ -24,7 +24,7 @@ func decodeIncoming(text []byte) (incoming, error) {
 		return incoming{messages: []*jsonrpc.Message{m}}, err
 	}
 
-	var parts [maxBatch + 1]json.RawMessage // further ones are not kept
+	var parts [maxBatch + 1]json.RawMessage
 	if err := json.Unmarshal(text, &parts); err != nil {
 		return incoming{}, err
 	}
@@ -59,7 +59,7 @@ func (in incoming) id() json.RawMessage {
 
 // batch collects the responses to the requests of a batch. Servers get each request separately.
 type batch struct {
-	id        json.RawMessage // of its first request
+	id        json.RawMessage
 	waiting   int
 	responses [][]byte
 }
@@ -134,11 +134,13 @@ func (s *session) collect(o outgoing) (_ outgoing, due bool) {
 
 	delete(s.batches, string(o.related))
 
-	if len(o.line) > 0 { // a canceled request has no response
+	if len(o.line) > 0 {
 		b.responses = append(b.responses, o.line)
 	}
 
-	if b.waiting--; b.waiting > 0 {
+	b.waiting--
+
+	if b.waiting > 0 {
 		return outgoing{}, false
 	}
 

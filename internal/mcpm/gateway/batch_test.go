@@ -38,7 +38,7 @@ func TestBatches(t *testing.T) {
 			}
 
 			if c.ids == nil {
-				if !strings.Contains(out.String(), c.refusal) || c.refusal == "" && out.Len() > 0 {
+				if !strings.Contains(out.String(), c.refusal) || (c.refusal == "" && out.Len() > 0) {
 					t.Errorf("got %q, want %q", &out, c.refusal)
 				}
 
@@ -55,7 +55,9 @@ func TestBatches(t *testing.T) {
 				ids = append(ids, r.ID)
 			}
 
-			if slices.Sort(ids); !slices.Equal(ids, c.ids) {
+			slices.Sort(ids)
+
+			if !slices.Equal(ids, c.ids) {
 				t.Errorf("responses to %v, want %v", ids, c.ids)
 			}
 		})

@@ -15,24 +15,24 @@ import (
 
 // Member is a server that the gateway can start.
 type Member struct {
-	Name   string // as it is installed
-	Prefix string // prefix of its tools and prompts, unique among the members; "" for a single member
-	Stamp  string // changes when the server has to be restarted
+	Name   string
+	Prefix string // Prefix is the prefix of its tools and prompts, unique among the members. It is "" for a single member.
+	Stamp  string // Stamp changes when the server has to be restarted.
 
 	// Open starts or reaches the server, which ends with ctx.
 	Open func(ctx context.Context) (*transport.Conn, error)
 
-	Memory Memory        // optional
-	Rules  func() string // returns a text that changes when the user's rules for its tools do; optional
+	Memory Memory
+	Rules  func() string // Rules returns a text that changes with the user's rules for the tools. It may be nil.
 }
 
 // Gateway is an MCP server that consists of other servers. Its members may change while it runs.
 type Gateway struct {
 	Version  string
-	Log      io.Writer     // one line for each message to the user; optional
-	Idle     time.Duration // unused servers are stopped after this time; 0 for never
-	Patience time.Duration // how long a list waits for servers whose lists are not remembered; default 5 s
-	CallWait time.Duration // how long a call waits for the start of its server; default 45 s
+	Log      io.Writer     // Log gets one line for each message to the user. It may be nil.
+	Idle     time.Duration // Idle is the time after which an unused server is stopped, or 0 for never.
+	Patience time.Duration // Patience says how long a list waits for servers whose lists are not remembered. The default is 5 s.
+	CallWait time.Duration // CallWait says how long a call waits for the start of its server. The default is 45 s.
 
 	mu       sync.Mutex
 	members  []Member

@@ -27,13 +27,15 @@ import (
 // told counts notifications to the client.
 type told struct {
 	tools, updated, progress atomic.Int32
-	question                 atomic.Value // the last one
+	question                 atomic.Value
 }
 
 func client(n *told) *mcp.Client {
 	c := mcp.NewClient(&mcp.Implementation{Name: "tester", Version: "1"}, &mcp.ClientOptions{
 		CreateMessageHandler: func(_ context.Context, r *mcp.CreateMessageRequest) (*mcp.CreateMessageResult, error) {
-			return &mcp.CreateMessageResult{Model: "m", Role: "assistant", Content: &mcp.TextContent{Text: "made of " + r.Params.Messages[0].Content.(*mcp.TextContent).Text}}, nil
+			return &mcp.CreateMessageResult{
+				Model: "m", Role: "assistant", Content: &mcp.TextContent{Text: "made of " + r.Params.Messages[0].Content.(*mcp.TextContent).Text},
+			}, nil
 		},
 		ElicitationHandler: func(_ context.Context, r *mcp.ElicitRequest) (*mcp.ElicitResult, error) {
 			n.question.Store(r.Params.Message)
@@ -152,7 +154,9 @@ func speaks(t *testing.T, connect func(*testing.T, *gateway.Gateway, *told) *mcp
 	}
 
 	long := names[slices.IndexFunc(names, func(n string) bool { return strings.HasPrefix(n, "one__long") })]
-	for tool, want := range map[string]string{"one__echo": "one hi", long: "long", "one__ask": "made of hi file:///work accept", "one__nothing": "error:", "three__echo": "error:", "broken__x": "error:"} {
+	for tool, want := range map[string]string{
+		"one__echo": "one hi", long: "long", "one__ask": "made of hi file:///work accept", "one__nothing": "error:", "three__echo": "error:", "broken__x": "error:",
+	} {
 		if got := call(t, s, tool, "hi"); !strings.HasPrefix(got, want) {
 			t.Errorf("%s: %s, want %s", tool, got, want)
 		}
@@ -176,7 +180,9 @@ func speaks(t *testing.T, connect func(*testing.T, *gateway.Gateway, *told) *mcp
 		t.Errorf("nobody has it: %v", res)
 	}
 
-	done, err := s.Complete(ctx, &mcp.CompleteParams{Ref: &mcp.CompleteReference{Type: "ref/prompt", Name: "two__greet"}, Argument: mcp.CompleteParamsArgument{Name: "x"}})
+	done, err := s.Complete(ctx, &mcp.CompleteParams{
+		Ref: &mcp.CompleteReference{Type: "ref/prompt", Name: "two__greet"}, Argument: mcp.CompleteParamsArgument{Name: "x"},
+	})
 	if err != nil || done.Completion.Values[0] != "two:greet" {
 		t.Errorf("%v %v", done, err)
 	}
@@ -312,7 +318,8 @@ func raw() {
 		_ = json.Unmarshal(br.Bytes(), &m)
 		switch m.Method {
 		case "initialize":
-			fmt.Printf("a line that is none\n"+`{"jsonrpc":"2.0","id":%s,"result":{"protocolVersion":"2025-06-18","capabilities":{"tools":{}},"serverInfo":{"name":"raw","version":"1"}}}`+"\n", m.ID)
+			fmt.Printf("a line that is none\n"+
+				`{"jsonrpc":"2.0","id":%s,"result":{"protocolVersion":"2025-06-18","capabilities":{"tools":{}},"serverInfo":{"name":"raw","version":"1"}}}`+"\n", m.ID)
 		case "tools/call":
 			fmt.Printf(`{"jsonrpc":"2.0","id":%s,"result":{"content":[{"type":"hologram","a":"<&>"}],"structuredContent":{"n":12345678901234567890.10},"unknown": [1, 2],"asked":%s}}`+"\n", m.ID, m.Params)
 		}
@@ -326,7 +333,8 @@ func TestUntouched(t *testing.T) {
 
 	var out strings.Builder
 
-	in := strings.NewReader(`{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"protocolVersion":"2025-06-18","capabilities":{},"clientInfo":{"name":"c","version":"1"}}}
+	in := strings.NewReader(
+		`{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"protocolVersion":"2025-06-18","capabilities":{},"clientInfo":{"name":"c","version":"1"}}}
 {"jsonrpc":"2.0","id":"two","method":"tools/call","params":{"name":"raw__x","arguments":{"n":1.10,"html":"<b>"}}}
 not json
 {"jsonrpc":"2.0","id":3,"method":"unheard/of"}
@@ -360,7 +368,7 @@ func TestEndWhileStarting(t *testing.T) {
 	go func() { ended <- g.ServeLines(ctx, in, io.Discard) }()
 
 	fmt.Fprintln(toGateway, `{"jsonrpc":"2.0","id":1,"method":"tools/list"}`)
-	time.Sleep(200 * time.Millisecond) // it is starting
+	time.Sleep(200 * time.Millisecond)
 	cancel()
 
 	select {

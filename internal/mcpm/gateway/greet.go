@@ -57,13 +57,13 @@ func withMeta(params json.RawMessage, add map[string]any) json.RawMessage {
 		Meta json.RawMessage `json:"_meta"`
 	}
 
-	_ = json.Unmarshal(params, &p) // optional
+	_ = json.Unmarshal(params, &p)
 
 	meta := p.Meta
 	for key, value := range add {
 		next, err := withField(meta, key, value)
 		if err != nil {
-			return params // the server reports it
+			return params
 		}
 
 		meta = next

@@ -22,17 +22,17 @@ const (
 	sessionHeader = "Mcp-Session-Id"
 	versionHeader = "Mcp-Protocol-Version"
 	maxSessions   = 64
-	sessionIdle   = time.Hour        // without a request or an open stream
-	keepAlive     = 25 * time.Second // between keep-alive comments on a quiet stream
-	writeTime     = 30 * time.Second // time for a client to read one message
-	maxWaiting    = 1000             // messages for a client that is not listening
+	sessionIdle   = time.Hour // sessionIdle says how long a session lives without a request or an open stream.
+	keepAlive     = 25 * time.Second
+	writeTime     = 30 * time.Second // writeTime is the time for a client to read one message.
+	maxWaiting    = 1000             // maxWaiting limits the messages for a client that is not listening.
 )
 
 // Handler serves clients over streamable HTTP (MCP 2025-11-25, transports), each in its own session. Requests need the
 // token. Host and Origin must be this machine, so that web sites cannot reach the servers, also not by DNS rebinding.
 type Handler struct {
 	Gateway *Gateway
-	Token   string // bearer token, required
+	Token   string // Token is the bearer token that clients must send.
 
 	ctx      context.Context
 	mu       sync.Mutex
@@ -178,7 +178,7 @@ func (h *Handler) post(w http.ResponseWriter, r *http.Request) {
 	}
 
 	if in.id() == nil {
-		_ = c.session.receive(in) // only requests are refused
+		_ = c.session.receive(in)
 
 		w.WriteHeader(http.StatusAccepted)
 
@@ -191,7 +191,7 @@ func (h *Handler) post(w http.ResponseWriter, r *http.Request) {
 func answerError(w http.ResponseWriter, status int, e *rpcError) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	_, _ = w.Write(e.Line()) // the client is gone when this fails
+	_, _ = w.Write(e.Line()) // The client is gone when this fails.
 }
 
 // newSession starts a session, or returns nil if there are too many.
@@ -347,7 +347,7 @@ func (c *httpSession) writeStream(w http.ResponseWriter, r *http.Request, st *st
 
 		begin()
 
-		_ = control.SetWriteDeadline(time.Now().Add(writeTime)) // not supported by every writer
+		_ = control.SetWriteDeadline(time.Now().Add(writeTime))
 		if _, err := w.Write(text); err != nil || control.Flush() != nil || last {
 			return
 		}
@@ -362,5 +362,5 @@ func answerWhole(w http.ResponseWriter, o outgoing) {
 	}
 
 	w.Header().Set("Content-Type", "application/json")
-	_, _ = w.Write(o.line) // the client is gone when this fails
+	_, _ = w.Write(o.line) // The client is gone when this fails.
 }

@@ -11,7 +11,7 @@ type httpSession struct {
 	session *session
 
 	mu        sync.Mutex
-	streams   map[string]*stream // by request ID
+	streams   map[string]*stream // streams is indexed by request ID.
 	stream    *stream
 	listening bool
 	used      time.Time
@@ -24,7 +24,7 @@ func (c *httpSession) write(o outgoing) {
 	st := c.streams[string(o.related)]
 	if st == nil && (o.last || len(o.line) == 0) {
 		c.mu.Unlock()
-		return // the request was canceled
+		return // The request was canceled.
 	}
 
 	if st == nil {
@@ -63,7 +63,7 @@ func (c *httpSession) close() { c.session.close() }
 
 // stream is a queue of messages for one reader.
 type stream struct {
-	ready chan struct{} // has a value if there may be messages
+	ready chan struct{} // ready has a value if there may be messages.
 
 	mu      sync.Mutex
 	waiting []outgoing

@@ -63,7 +63,10 @@ func TestDoor(t *testing.T) {
 		{"no JSON", "POST", "127.0.0.1:7", "{", []string{"Mcp-Session-Id", id}, 400},
 		{"a batch", "POST", "127.0.0.1:7", "[" + ping + "]", []string{"Mcp-Session-Id", id, "Mcp-Protocol-Version", "2025-03-26"}, 200},
 		{"a batch with an ID twice", "POST", "127.0.0.1:7", "[" + ping + "," + ping + "]", []string{"Mcp-Session-Id", id}, 400},
-		{"too much", "POST", "127.0.0.1:7", `{"jsonrpc":"2.0","id":9,"method":"ping","params":{"x":"` + strings.Repeat("x", 17<<20) + `"}}`, []string{"Mcp-Session-Id", id}, 413},
+		{
+			"too much", "POST", "127.0.0.1:7",
+			`{"jsonrpc":"2.0","id":9,"method":"ping","params":{"x":"` + strings.Repeat("x", 17<<20) + `"}}`, []string{"Mcp-Session-Id", id}, 413,
+		},
 		{"a stream of another kind", "GET", "127.0.0.1:7", "", []string{"Mcp-Session-Id", id}, 406},
 		{"another method", "PUT", "127.0.0.1:7", "", []string{"Mcp-Session-Id", id}, 405},
 		{"the end", "DELETE", "127.0.0.1:7", "", []string{"Mcp-Session-Id", id}, 204},

@@ -14,8 +14,8 @@ import (
 const instructionsKey = "initialize"
 
 const (
-	maxInstructions = 16 << 10 // bytes of one server
-	maxHeld         = 4096     // messages of servers that wait for the response to initialize
+	maxInstructions = 16 << 10 // maxInstructions limits the bytes of one server.
+	maxHeld         = 4096     // maxHeld limits the messages of servers that wait for the response to initialize.
 )
 
 // instructions returns the instructions of all servers. MCP can only send them at the beginning of a session, so it
@@ -58,7 +58,8 @@ func (b *backend) introduce(instructions []json.RawMessage) string {
 		return text
 	}
 
-	return fmt.Sprintf("# Server %s\nThese instructions only apply to the tools and prompts whose names begin with %s%s.\n\n%s", b.member.Name, b.member.Prefix, separator, text)
+	return fmt.Sprintf("# Server %s\nThese instructions only apply to the tools and prompts whose names begin with %s%s.\n\n%s",
+		b.member.Name, b.member.Prefix, separator, text)
 }
 
 // instructionsOf returns the instructions in a server's greeting, in the form of a Memory.
@@ -92,7 +93,7 @@ func (s *session) hold(o outgoing) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if s.greeting == nil || o.last && string(o.related) == string(s.greeting) {
+	if s.greeting == nil || (o.last && string(o.related) == string(s.greeting)) {
 		return false
 	}
 

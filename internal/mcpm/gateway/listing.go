@@ -11,16 +11,16 @@ import (
 )
 
 const (
-	maxConcurrentStarts = 8               // servers
-	startSlot           = time.Second     // after which a server that is still starting lets the next one start
-	defaultPatience     = 5 * time.Second // applications give up after 10 seconds or more
+	maxConcurrentStarts = 8
+	startSlot           = time.Second     // After startSlot, a server that is still starting lets the next one start.
+	defaultPatience     = 5 * time.Second // Applications give up after 10 seconds or more.
 	maxRetries          = 5
 )
 
 // listing is a list that a server is giving in the background.
 type listing struct {
 	begun time.Time
-	done  chan struct{} // closed when items and err are set
+	done  chan struct{} // done is closed when items and err are set.
 	items []json.RawMessage
 	err   error
 
@@ -34,7 +34,7 @@ type listing struct {
 func (s *session) lists(ctx context.Context, k kind, all []*backend) [][]json.RawMessage {
 	out, wait := make([][]json.RawMessage, len(all)), make([]bool, len(all))
 
-	for i, b := range all { // before servers start and take the processors
+	for i, b := range all {
 		if k.capability == "tools" {
 			b.applyRules()
 		}
@@ -121,7 +121,7 @@ func (b *backend) completeList(k kind, l *listing) {
 	free()
 
 	if err == nil {
-		b.record(k.method, items) // before a client that has the list can end the gateway
+		b.record(k.method, items) // The list is recorded before a client that has it can end the gateway.
 	}
 
 	b.mu.Lock()
@@ -178,7 +178,7 @@ func (b *backend) retryList(k kind) {
 	defer b.mu.Unlock()
 
 	select {
-	case <-l.done: // by another request
+	case <-l.done:
 	default:
 		l.missed = true
 
@@ -190,7 +190,7 @@ func (b *backend) retryList(k kind) {
 
 func sameItems(a, b []json.RawMessage) bool {
 	return slices.EqualFunc(a, b, func(x, y json.RawMessage) bool {
-		return string(x) == string(y) || string(jsonrpc.Encode(x)) == string(jsonrpc.Encode(y)) // remembered items are compact
+		return string(x) == string(y) || string(jsonrpc.Encode(x)) == string(jsonrpc.Encode(y)) // Remembered items are compact.
 	})
 }
 

@@ -21,7 +21,7 @@ var kinds = map[string]kind{
 }
 
 const (
-	maxItems = 5000 // of one server in one list
+	maxItems = 5000
 	maxPages = 200
 )
 
@@ -70,7 +70,7 @@ func (s *session) mergeLists(ctx context.Context, k kind) []json.RawMessage {
 
 			here := b.exposedKey(k, name, known)
 			if _, taken := known[here]; taken {
-				continue // duplicate name in one server
+				continue
 			}
 
 			known[here] = destination{b, name}
@@ -154,7 +154,7 @@ func (b *backend) list(ctx context.Context, k kind) ([]json.RawMessage, error) {
 	defer b.mu.Unlock()
 
 	if b.changes != changes {
-		return items, nil // outdated already, so not cached
+		return items, nil
 	}
 
 	if b.lists == nil {
@@ -182,7 +182,7 @@ func (r *serverConn) pages(ctx context.Context, k kind) ([]json.RawMessage, erro
 		var e rpcError
 		if len(m.Error) > 0 {
 			if json.Unmarshal(m.Error, &e) == nil && e.Code == jsonrpc.MethodNotFound {
-				return items, nil // templates are optional
+				return items, nil // Templates are optional.
 			}
 
 			return nil, fmt.Errorf("%s: %s", k.method, m.Error)
@@ -209,7 +209,7 @@ func (r *serverConn) pages(ctx context.Context, k kind) ([]json.RawMessage, erro
 
 		var next string
 		if raw := page["nextCursor"]; len(raw) == 0 || json.Unmarshal(raw, &next) != nil || next == "" || seen[next] {
-			return items, nil // also if it repeats a page
+			return items, nil
 		}
 
 		seen[next], cursor = true, jsonrpc.Encode(map[string]string{"cursor": next})

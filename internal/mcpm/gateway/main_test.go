@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 			}
 		})
 
-		_ = s.Run(context.Background(), &mcp.StdioTransport{}) // it ends with the test
+		_ = s.Run(context.Background(), &mcp.StdioTransport{})
 	case "hang":
 		time.Sleep(time.Minute)
 	case "broken":
@@ -82,7 +82,9 @@ func newServer(name string) *mcp.Server {
 		return text("%d", os.Getpid()), nil
 	})
 	tool("ask", func(ctx context.Context, r *mcp.CallToolRequest, v in) (*mcp.CallToolResult, error) {
-		made, err := r.Session.CreateMessage(ctx, &mcp.CreateMessageParams{MaxTokens: 9, Messages: []*mcp.SamplingMessage{{Role: "user", Content: &mcp.TextContent{Text: v.Text}}}})
+		made, err := r.Session.CreateMessage(ctx, &mcp.CreateMessageParams{
+			MaxTokens: 9, Messages: []*mcp.SamplingMessage{{Role: "user", Content: &mcp.TextContent{Text: v.Text}}},
+		})
 		if err != nil {
 			return nil, err
 		}
@@ -115,7 +117,9 @@ func newServer(name string) *mcp.Server {
 		return nil, ctx.Err()
 	})
 	tool("grow", func(context.Context, *mcp.CallToolRequest, in) (*mcp.CallToolResult, error) {
-		s.AddTool(&mcp.Tool{Name: "grown", InputSchema: map[string]any{"type": "object"}}, func(context.Context, *mcp.CallToolRequest) (*mcp.CallToolResult, error) { return text("yes"), nil })
+		s.AddTool(&mcp.Tool{Name: "grown", InputSchema: map[string]any{"type": "object"}},
+			func(context.Context, *mcp.CallToolRequest) (*mcp.CallToolResult, error) { return text("yes"), nil })
+
 		return text("ok"), nil
 	})
 	tool("die", func(context.Context, *mcp.CallToolRequest, in) (*mcp.CallToolResult, error) {

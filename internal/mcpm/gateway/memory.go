@@ -22,7 +22,7 @@ func (s *session) clientCapabilities() json.RawMessage {
 		Capabilities json.RawMessage `json:"capabilities"`
 	}
 
-	_ = json.Unmarshal(s.serverInitParams(), &hello) // loadFile has already reported an unreadable file
+	_ = json.Unmarshal(s.serverInitParams(), &hello) // loadFile has already reported an unreadable file.
 
 	return hello.Capabilities
 }
@@ -58,7 +58,7 @@ func (b *backend) standIn(k kind) (items []json.RawMessage, wait bool) {
 		items = last
 	}
 
-	return items, changed || items == nil && !missed
+	return items, changed || (items == nil && !missed)
 }
 
 // deadline returns until when clients wait for the server: all lists that are in progress share one time.
@@ -148,7 +148,7 @@ func (b *backend) applyRules() bool {
 	delete(b.lists, method)
 
 	if b.last[method] != nil && b.conn != nil {
-		b.last[method] = []json.RawMessage{} // see standIn
+		b.last[method] = []json.RawMessage{}
 	} else {
 		delete(b.last, method)
 	}

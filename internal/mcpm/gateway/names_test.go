@@ -31,7 +31,10 @@ func TestPrefixes(t *testing.T) {
 }
 
 func FuzzDecode(f *testing.F) {
-	for _, s := range []string{`{"jsonrpc":"2.0","id":1,"method":"ping"}`, `{"id":null,"method":"x"}`, `{"id":"a","result":{}}`, `[]`, `{"method":""}`, `{"id":1,"method":"a","params":{"name":"\u0000"}}`} {
+	for _, s := range []string{
+		`{"jsonrpc":"2.0","id":1,"method":"ping"}`, `{"id":null,"method":"x"}`,
+		`{"id":"a","result":{}}`, `[]`, `{"method":""}`, `{"id":1,"method":"a","params":{"name":"\u0000"}}`,
+	} {
 		f.Add([]byte(s))
 	}
 
@@ -70,7 +73,8 @@ func FuzzExposed(f *testing.F) {
 
 func TestAgreed(t *testing.T) {
 	for asked, want := range map[string]string{
-		"2025-11-25": "2025-11-25", "2025-06-18": "2025-06-18", "2025-03-26": "2025-03-26", "2024-11-05": "2024-11-05", "2026-07-28": "2025-11-25", "2020-01-01": "2025-11-25", "x": "2025-11-25",
+		"2025-11-25": "2025-11-25", "2025-06-18": "2025-06-18", "2025-03-26": "2025-03-26",
+		"2024-11-05": "2024-11-05", "2026-07-28": "2025-11-25", "2020-01-01": "2025-11-25", "x": "2025-11-25",
 	} {
 		if got := agreed(asked); got != want {
 			t.Errorf("%s: %s, want %s", asked, got, want)

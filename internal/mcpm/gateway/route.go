@@ -32,7 +32,7 @@ func (s *session) forward(ctx context.Context, m *jsonrpc.Message) error {
 		} `json:"_meta"`
 	}
 
-	_ = json.Unmarshal(m.Params, &meta) // optional
+	_ = json.Unmarshal(m.Params, &meta)
 
 	id, err := r.sendRequest(m.Method, params, &pendingCall{clientID: m.ID, token: meta.Meta.Token, answer: func(a *jsonrpc.Message) {
 		if a == nil {
@@ -54,7 +54,7 @@ func (s *session) forward(ctx context.Context, m *jsonrpc.Message) error {
 	}
 	s.mu.Unlock()
 
-	if u == nil && ctx.Err() != nil { // canceled meanwhile
+	if u == nil && ctx.Err() != nil {
 		s.cancelCall(r, id, "")
 	}
 
@@ -101,7 +101,7 @@ func (s *session) route(ctx context.Context, m *jsonrpc.Message) (destination, j
 func (s *session) routeByName(ctx context.Context, list int, method string, params json.RawMessage, name string) (destination, json.RawMessage, error) {
 	t, ok := s.knownTarget(list, name)
 	if !ok {
-		if t, ok = s.parseExposedName(name); !ok { // probably a shortened name
+		if t, ok = s.parseExposedName(name); !ok {
 			s.mergeLists(ctx, kinds[method])
 
 			if t, ok = s.knownTarget(list, name); !ok {
@@ -140,7 +140,7 @@ func (s *session) knownTarget(list int, name string) (destination, bool) {
 	defer s.mu.Unlock()
 
 	t, ok := s.names[list][name]
-	if ok && s.backends[t.backend.member.Name] != t.backend { // the server was replaced
+	if ok && s.backends[t.backend.member.Name] != t.backend { // The server was replaced.
 		return destination{}, false
 	}
 
@@ -252,7 +252,7 @@ func (s *session) resource(ctx context.Context, uri string) (destination, error)
 				continue
 			}
 
-			if fixed, _, _ := strings.Cut(named.Template, "{"); len(fixed) > most && strings.HasPrefix(uri, fixed) || named.Template == uri {
+			if fixed, _, _ := strings.Cut(named.Template, "{"); (len(fixed) > most && strings.HasPrefix(uri, fixed)) || named.Template == uri {
 				best, most = all[i], max(len(fixed), 1)
 			}
 		}
@@ -287,5 +287,5 @@ func (s *session) cancelCall(r *serverConn, id int64, reason string) {
 		params["reason"] = reason
 	}
 
-	_ = r.send(&jsonrpc.Message{Method: "notifications/cancelled", Params: jsonrpc.Encode(params)}) // it does not matter if the server has ended
+	_ = r.send(&jsonrpc.Message{Method: "notifications/cancelled", Params: jsonrpc.Encode(params)})
 }

@@ -17,23 +17,23 @@ import (
 // serverConn is a connection to a running server.
 type serverConn struct {
 	conn   *transport.Conn
-	meta   map[string]any // sent with each request, for servers without initialize
+	meta   map[string]any // meta is sent with each request to servers without initialize.
 	out    chan []byte
-	closed chan struct{} // closed at the end
+	closed chan struct{}
 
 	mu       sync.Mutex
 	next     int64
 	pending  map[int64]*pendingCall
 	ended    bool
-	cause    error // why it ended; set before closed is closed
+	cause    error // cause says why the connection ended. It is set before closed is closed.
 	lastUsed time.Time
 }
 
 // pendingCall is a request to a server without a response.
 type pendingCall struct {
 	id       int64
-	clientID json.RawMessage // request of the client that it belongs to, or nil
-	token    json.RawMessage // progress token
+	clientID json.RawMessage // clientID is the request of the client that it belongs to, or nil.
+	token    json.RawMessage // token is the progress token.
 	answer   func(*jsonrpc.Message)
 }
 
@@ -58,7 +58,7 @@ func (r *serverConn) write() {
 		select {
 		case line := <-r.out:
 			if _, err := r.conn.In.Write(append(line, '\n')); err != nil {
-				return // the reading side notices the end
+				return // The reading side notices the end.
 			}
 		case <-r.closed:
 			return
@@ -103,7 +103,7 @@ func (r *serverConn) sendRequest(method string, params json.RawMessage, c *pendi
 
 	err := r.send(&jsonrpc.Message{ID: json.RawMessage(strconv.FormatInt(c.id, 10)), Method: method, Params: params})
 	if err != nil && r.takePending(c.id) == nil {
-		return c.id, nil // already answered
+		return c.id, nil
 	}
 
 	return c.id, err

@@ -14,11 +14,11 @@ import (
 type serverRequest struct {
 	backend *backend
 	run     *serverConn
-	id      json.RawMessage // ID that the server used
-	token   json.RawMessage // progress token
+	id      json.RawMessage // id is the ID that the server used.
+	token   json.RawMessage // token is the progress token.
 }
 
-// maxServerRequests is how many requests of servers may wait for the client at once.
+// maxServerRequests says how many requests of servers may wait for the client at once.
 const maxServerRequests = 1000
 
 // handleServer handles a request or notification of a server. After an error, the server is stopped.
@@ -36,13 +36,13 @@ func (s *session) handleServer(b *backend, r *serverConn, m *jsonrpc.Message) er
 		URI     string          `json:"uri"`
 	}
 
-	_ = json.Unmarshal(m.Params, &p) // missing fields stay empty
+	_ = json.Unmarshal(m.Params, &p) // Missing fields stay empty.
 	related := r.latestRequest()
 
 	switch m.Method {
 	case "notifications/progress":
 		if related = r.requestOfToken(p.Token); related == nil {
-			return nil // the request was already answered
+			return nil // The request was already answered.
 		}
 	case "notifications/cancelled":
 		return s.cancelServerRequest(b, m, p.Request)
@@ -105,7 +105,7 @@ func (s *session) forwardServerRequest(b *backend, r *serverConn, m *jsonrpc.Mes
 		} `json:"_meta"`
 	}
 
-	_ = json.Unmarshal(m.Params, &p) // most have none
+	_ = json.Unmarshal(m.Params, &p)
 
 	s.mu.Lock()
 	if len(s.serverRequests) >= maxServerRequests {
@@ -134,7 +134,7 @@ func (b *backend) signed(r *serverConn, m *jsonrpc.Message) json.RawMessage {
 
 	var question string
 
-	_ = json.Unmarshal(params["message"], &question) // the name is shown even without one
+	_ = json.Unmarshal(params["message"], &question) // The name is shown even without one.
 	params["message"] = jsonrpc.Encode(b.member.Name + " asks: " + question)
 
 	return jsonrpc.Encode(params)
@@ -177,7 +177,7 @@ func (s *session) handleClientResponse(m *jsonrpc.Message) {
 	s.mu.Unlock()
 
 	if q != nil {
-		_ = q.run.send(&jsonrpc.Message{ID: q.id, Result: m.Result, Error: m.Error}) // one that ended needs no answer
+		_ = q.run.send(&jsonrpc.Message{ID: q.id, Result: m.Result, Error: m.Error})
 	}
 }
 
@@ -189,7 +189,7 @@ func (s *session) handleClientNotification(m *jsonrpc.Message) {
 		Reason  string          `json:"reason"`
 	}
 
-	_ = json.Unmarshal(m.Params, &p) // missing fields stay empty
+	_ = json.Unmarshal(m.Params, &p) // Missing fields stay empty.
 	switch m.Method {
 	case "notifications/cancelled":
 		s.mu.Lock()
@@ -197,7 +197,7 @@ func (s *session) handleClientNotification(m *jsonrpc.Message) {
 		delete(s.clientRequests, string(p.Request))
 
 		if u != nil {
-			u.cancel() // before forward checks ctx
+			u.cancel() // The cancellation must come before forward checks ctx.
 		}
 		s.mu.Unlock()
 
@@ -205,7 +205,7 @@ func (s *session) handleClientNotification(m *jsonrpc.Message) {
 			return
 		}
 
-		s.write(outgoing{related: p.Request, last: true}) // the last message for this request
+		s.write(outgoing{related: p.Request, last: true})
 
 		if u.run != nil {
 			s.cancelCall(u.run, u.id, p.Reason)

@@ -28,8 +28,8 @@ func agreed(asked string) string {
 // outgoing is a message for the client.
 type outgoing struct {
 	line    []byte
-	related json.RawMessage // ID of the client's request that it belongs to, or nil
-	last    bool            // it is the response to that request
+	related json.RawMessage // related is the ID of the client's request that it belongs to, or nil.
+	last    bool            // last marks the response to that request.
 }
 
 // session is one client with its own servers.
@@ -38,23 +38,23 @@ type session struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	send   func(outgoing)
-	starts chan struct{} // has a value for each server that is starting
+	starts chan struct{} // starts has a value for each server that is starting.
 
 	mu             sync.Mutex
-	initParams     json.RawMessage // params of the client's initialize
-	greeting       json.RawMessage // ID of its initialize, until that is answered
-	held           []outgoing      // messages that wait for that answer
+	initParams     json.RawMessage // initParams  has the params of the client's initialize.
+	greeting       json.RawMessage // greeting is the ID of its initialize, until that is answered.
+	held           []outgoing      // held holds the messages that wait for that answer.
 	version        string
-	level          json.RawMessage // params of its logging/setLevel
+	level          json.RawMessage // level has the params of the client's logging/setLevel.
 	order          []*backend
-	backends       map[string]*backend       // by member name
-	clientRequests map[string]*clientRequest // by request ID
-	batches        map[string]*batch         // by the IDs of their unanswered requests
-	writing        int                       // responses that are being written
-	serverRequests map[string]*serverRequest // by the ID that the client gets
+	backends       map[string]*backend       // backends is indexed by member name.
+	clientRequests map[string]*clientRequest // clientRequests is indexed by request ID.
+	batches        map[string]*batch         // batches is indexed by the IDs of their unanswered requests.
+	writing        int                       // writing counts responses that are being written.
+	serverRequests map[string]*serverRequest // serverRequests is indexed by the ID that the client gets.
 	next           int
-	names          [2]map[string]destination // tools and prompts, as last listed
-	uris           map[string]destination    // resources, as last listed
+	names          [2]map[string]destination
+	uris           map[string]destination
 }
 
 // clientRequest is a request of the client that was forwarded to a server.
@@ -123,7 +123,7 @@ func (s *session) request(ctx context.Context, m *jsonrpc.Message) {
 		result, err = s.list(ctx, m)
 	case "tools/call", "prompts/get", "resources/read", "completion/complete", "resources/subscribe", "resources/unsubscribe":
 		if err = s.forward(ctx, m); err == nil {
-			return // the server answers
+			return // The server answers.
 		}
 	case "logging/setLevel":
 		result, err = s.setLevel(m)
@@ -146,12 +146,12 @@ func (s *session) reply(id json.RawMessage, m *jsonrpc.Message) {
 	delete(s.clientRequests, string(id))
 
 	if open {
-		s.writing++ // until it is written, see waitForAnswers
+		s.writing++
 	}
 	s.mu.Unlock()
 
 	if !open {
-		return // it was canceled
+		return
 	}
 
 	c.cancel()
@@ -240,7 +240,8 @@ func (s *session) setLevel(m *jsonrpc.Message) (any, error) {
 	s.mu.Unlock()
 	s.eachRunning(func(b *backend, r *serverConn) {
 		if b.supports("logging") {
-			_, _ = r.sendRequest("logging/setLevel", m.Params, &pendingCall{answer: func(*jsonrpc.Message) {}}) // if it fails, the server logs more than necessary
+			// If it fails, the server logs more than necessary.
+			_, _ = r.sendRequest("logging/setLevel", m.Params, &pendingCall{answer: func(*jsonrpc.Message) {}})
 		}
 	})
 

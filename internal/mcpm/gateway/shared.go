@@ -18,12 +18,12 @@ import (
 // requests with new IDs, as if from a single client without capabilities. Notifications of the server go to all
 // sessions. It cannot send requests, since it could not say to which client.
 type Shared struct {
-	Version string // version of the gateway
+	Version string // Version is the version of the gateway.
 
 	// Open starts or reaches the server.
 	Open func() (*transport.Conn, error)
 
-	mu     sync.Mutex // held while the server starts
+	mu     sync.Mutex // mu is held while the server starts.
 	server *sharedServer
 }
 
@@ -31,27 +31,27 @@ type Shared struct {
 type sharedServer struct {
 	conn       *transport.Conn
 	out        chan []byte
-	initResult json.RawMessage // its answer to initialize
+	initResult json.RawMessage
 
 	over    sync.Once
-	closed  chan struct{} // closed when the connection ends
-	stopped chan struct{} // closed when the server has exited
+	closed  chan struct{}
+	stopped chan struct{} // stopped is closed when the server has exited.
 
 	mu          sync.Mutex
 	ended       bool
-	cause       error // why it ended; set before closed is closed
+	cause       error // cause says why the connection ended. It is set before closed is closed.
 	next        int64
 	pending     map[int64]pendingRequest
 	clients     map[*sharedClient]bool
-	subscribers map[string]map[*sharedClient]bool // by resource URI
+	subscribers map[string]map[*sharedClient]bool // subscribers is indexed by resource URI.
 }
 
 // pendingRequest is a request that the server has not answered.
 type pendingRequest struct {
-	client    *sharedClient // nil for requests of the gateway
+	client    *sharedClient // client is nil for requests of the gateway.
 	id        json.RawMessage
-	token     json.RawMessage       // progress token of the session
-	initReply chan *jsonrpc.Message // for requests of the gateway
+	token     json.RawMessage // token is the progress token of the session.
+	initReply chan *jsonrpc.Message
 }
 
 var errSessionEnded = errors.New("the session ended")
@@ -98,7 +98,9 @@ func (s *Shared) start(ctx context.Context) (*sharedServer, error) {
 	go x.write()
 	go x.read()
 
-	params := jsonrpc.Encode(map[string]any{"protocolVersion": versions[0], "capabilities": map[string]any{}, "clientInfo": map[string]string{"name": "mcpm-gateway", "version": s.Version}})
+	params := jsonrpc.Encode(map[string]any{
+		"protocolVersion": versions[0], "capabilities": map[string]any{}, "clientInfo": map[string]string{"name": "mcpm-gateway", "version": s.Version},
+	})
 	answered := make(chan *jsonrpc.Message, 1)
 
 	err = x.sendRequest(pendingRequest{initReply: answered}, "initialize", params)
@@ -155,7 +157,7 @@ func (x *sharedServer) join() *transport.Conn {
 		select {
 		case <-x.closed:
 			<-x.stopped
-		default: // other sessions use the server
+		default: // Other sessions use the server.
 		}
 	})
 }
@@ -180,7 +182,9 @@ func (x *sharedServer) leave(g *sharedClient) {
 	var unwatched []string
 
 	for uri, by := range x.subscribers {
-		if delete(by, g); len(by) == 0 {
+		delete(by, g)
+
+		if len(by) == 0 {
 			unwatched = append(unwatched, uri)
 			delete(x.subscribers, uri)
 		}
@@ -223,7 +227,7 @@ func (x *sharedServer) sendRequest(a pendingRequest, method string, params json.
 	if a.token != nil {
 		var p, meta map[string]json.RawMessage
 
-		_ = json.Unmarshal(params, &p) // it was just read
+		_ = json.Unmarshal(params, &p)
 		_ = json.Unmarshal(p["_meta"], &meta)
 		meta["progressToken"] = jsonrpc.Encode(id)
 		p["_meta"] = jsonrpc.Encode(meta)
@@ -260,7 +264,7 @@ func (x *sharedServer) write() {
 		select {
 		case line := <-x.out:
 			if _, err := x.conn.In.Write(append(line, '\n')); err != nil {
-				return // the reading side notices the end
+				return // The reading side notices the end.
 			}
 		case <-x.closed:
 			return
@@ -322,7 +326,7 @@ func (x *sharedServer) handleNotification(m *jsonrpc.Message) {
 		URI   string          `json:"uri"`
 	}
 
-	_ = json.Unmarshal(m.Params, &p) // without these fields it goes to all sessions
+	_ = json.Unmarshal(m.Params, &p)
 
 	var to []*sharedClient
 
@@ -371,7 +375,7 @@ func (x *sharedServer) end(cause error) {
 			g.over.Do(func() { close(g.closed) })
 		}
 
-		go func() { // end may be called by the goroutine that reads
+		go func() { // End may be called by the goroutine that reads.
 			x.conn.Stop()
 			close(x.stopped)
 		}()

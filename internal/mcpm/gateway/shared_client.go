@@ -47,7 +47,7 @@ func (g *sharedClient) writeLoop(to *io.PipeWriter) {
 				return
 			}
 		case <-g.closed:
-			for { // messages from before the end
+			for {
 				select {
 				case line := <-g.lines:
 					if _, err := to.Write(append(line, '\n')); err != nil {
@@ -76,7 +76,7 @@ func (x *sharedServer) handleClient(g *sharedClient, m *jsonrpc.Message) {
 	switch {
 	case m.Method == "notifications/cancelled":
 		x.cancel(g, m)
-	case !m.IsRequest(): // the server is initialized already and sends no requests
+	case !m.IsRequest(): // The server is initialized already and sends no requests.
 	case m.Method == "initialize":
 		g.queue(&jsonrpc.Message{ID: m.ID, Result: x.initResult})
 	case !x.updateSubscription(g, m):
@@ -108,7 +108,7 @@ func (x *sharedServer) updateSubscription(g *sharedClient, m *jsonrpc.Message) b
 		URI string `json:"uri"`
 	}
 	if json.Unmarshal(m.Params, &p) != nil {
-		return true // the server reports the error
+		return true // The server reports the error.
 	}
 
 	x.mu.Lock()
@@ -116,7 +116,9 @@ func (x *sharedServer) updateSubscription(g *sharedClient, m *jsonrpc.Message) b
 
 	by := x.subscribers[p.URI]
 	if m.Method == "resources/unsubscribe" {
-		if delete(by, g); len(by) > 0 {
+		delete(by, g)
+
+		if len(by) > 0 {
 			return false
 		}
 

@@ -71,7 +71,7 @@ func (s *session) readAll(ctx context.Context, in io.Reader) error {
 	return nil
 }
 
-// settleTime is how long to wait for responses after the client closed its output.
+// settleTime says how long to wait for responses after the client closed its output.
 const settleTime = 30 * time.Second
 
 // waitForAnswers waits until every request is answered.

@@ -65,7 +65,7 @@ func (g *Guard) handleClient(line []byte) error {
 
 	switch {
 	case e.answer:
-		if p := g.Vault.placeholderIn(e.line); p != "" { // for example, a text that the client's model wrote for the server
+		if p := g.Vault.placeholderIn(e.line); p != "" {
 			return g.server.line(errorLine(e.id, fmt.Sprintf("mcpm: the answer was not forwarded: it contains %s instead of the real value", p)))
 		}
 
@@ -83,7 +83,7 @@ func (g *Guard) handleClient(line []byte) error {
 		}
 
 		return g.server.line(e.line)
-	case !e.request() && e.method == "tools/call": // a server might execute it anyway
+	case !e.request() && e.method == "tools/call": // A server might execute it anyway.
 		_ = g.client.line(errorLine(json.RawMessage("null"), "mcpm: a call without an id was not forwarded"))
 		return nil
 	case !e.request():
@@ -170,7 +170,7 @@ func (g *Guard) readCapabilities(e *envelope) {
 		} `json:"params"`
 	}
 
-	_ = json.Unmarshal(e.line, &p) // without them, it can do nothing
+	_ = json.Unmarshal(e.line, &p)
 	elicitation := p.Params.Capabilities["elicitation"]
 
 	g.mu.Lock()
@@ -178,7 +178,7 @@ func (g *Guard) readCapabilities(e *envelope) {
 
 	g.canElicit = len(elicitation) > 0 && string(elicitation) != "null"
 	g.clientKind = pins.Client(jsonrpc.Encode(p.Params.Capabilities))
-	g.clientMeta = nil // the client may have tried the newest protocol first
+	g.clientMeta = nil // The client may have tried the newest protocol first.
 }
 
 // metaKeys are what a client sends about itself with each request if there is no initialize (MCP 2026-07-28, SEP-2575).
@@ -235,7 +235,7 @@ func (g *Guard) callTool(ctx context.Context, e *envelope, r *request) error {
 	action, by := rules.Policy.Tool(r.tool)
 	line := e.line
 
-	if state := stringValue(top["requestState"]); strings.HasPrefix(state, g.clientPrefix) { // the client repeats the call with the user's answer
+	if state := stringValue(top["requestState"]); strings.HasPrefix(state, g.clientPrefix) { // The client repeats the call with the user's answer.
 		if top = g.consentedParams(state, r.tool, top); top == nil {
 			g.refuse(r, "the user did not allow it", "")
 			return nil
@@ -276,7 +276,7 @@ func (g *Guard) callTool(ctx context.Context, e *envelope, r *request) error {
 
 	r.params = top
 
-	if action == policy.Ask || g.outdated() || g.Pins != nil && !g.hasCurrentTools() {
+	if action == policy.Ask || g.outdated() || (g.Pins != nil && !g.hasCurrentTools()) {
 		go g.checkAndSend(ctx, line, r, action, by, top)
 		return nil
 	}
@@ -320,7 +320,7 @@ func (g *Guard) checkAndSend(ctx context.Context, line []byte, r *request, actio
 		}
 	}
 
-	if g.permit(r) == nil { // the rules may have changed meanwhile
+	if g.permit(r) == nil {
 		return
 	}
 
@@ -328,7 +328,7 @@ func (g *Guard) checkAndSend(ctx context.Context, line []byte, r *request, actio
 	defer g.restarting.RUnlock()
 
 	if g.isPending(r) {
-		_ = g.send(line, r) // the reading side notices if the server has ended
+		_ = g.send(line, r) // The reading side notices if the server has ended.
 	}
 }
 

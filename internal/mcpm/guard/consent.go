@@ -11,7 +11,7 @@ import (
 
 const (
 	consentTime = 5 * time.Minute
-	maxShown    = 600 // bytes of the arguments that the user sees
+	maxShown    = 600 // maxShown limits the bytes of the arguments that the user sees.
 )
 
 // elicitConsent asks the user whether a tool may be called. It returns "" if it may.
@@ -48,7 +48,7 @@ type consentAnswer struct {
 	Action  string `json:"action"`
 	Content struct {
 		Allow  bool   `json:"allow"`
-		Answer string `json:"answer"` // about a permission
+		Answer string `json:"answer"`
 	} `json:"content"`
 }
 

@@ -78,7 +78,8 @@ func TestRulesChange(t *testing.T) {
 
 	current.Store(nil)
 
-	if got := r.ask(callOf(2, "query", "{}")); !strings.Contains(got, "was not called: the rules cannot be read: .mcpmrc is not valid JSON") || r.reached("tools/call") {
+	if got := r.ask(callOf(2, "query", "{}")); !strings.Contains(got, "was not called: the rules cannot be read: .mcpmrc is not valid JSON") ||
+		r.reached("tools/call") {
 		t.Error(got)
 	}
 }

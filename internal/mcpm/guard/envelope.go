@@ -15,7 +15,7 @@ type envelope struct {
 	line   []byte
 	id     json.RawMessage
 	method string
-	answer bool // it has a result or an error
+	answer bool
 }
 
 // envelopeNames are the keys of a message.

@@ -14,19 +14,20 @@ import (
 // Failure is a call of a tool that failed.
 type Failure struct {
 	Tool      string
-	Arguments []string // the texts among them
-	Message   string   // of the server
+	Arguments []string // Arguments holds the texts among them.
+	Message   string
 	Begun     time.Time
 }
 
 const (
-	maxFailure   = 32 << 10 // bytes of a response that is read as an error
-	maxArguments = 64       // texts in a Failure
-	maxPath      = 4096     // bytes of each
+	maxFailure   = 32 << 10 // maxFailure limits the bytes of a response that is read as an error.
+	maxArguments = 64       // maxArguments limits the texts in a Failure.
+	maxPath      = 4096
 )
 
 // unmarkedError matches results of the many servers that report errors without isError.
-var unmarkedError = lazyregexp.New(`(?i)^\W{0,8}(error|failed|cannot|could not|unable)\b|^\{\s*"success":\s*false|^[^\n]*(does not exist|not found|no such file)`)
+var unmarkedError = lazyregexp.New(
+	`(?i)^\W{0,8}(error|failed|cannot|could not|unable)\b|^\{\s*"success":\s*false|^[^\n]*(does not exist|not found|no such file)`)
 
 // errorIn returns the message of a response that reports an error.
 func errorIn(line []byte) (message string, failed bool) {

@@ -7,10 +7,10 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
 )
 
-// A server that exceeds one of these limits is stopped, because reading its output would use a processor for ever.
+// These are the a server that exceeds one of these limits is stopped, because reading its output would use a processor for ever.
 const (
-	maxLine      = 256 << 20 // bytes of one line, and of all text within floodTime
-	maxTextLines = 100_000   // lines that are no messages, within floodTime
+	maxLine      = 256 << 20 // maxLine limits the bytes of one line, and of all text within floodTime.
+	maxTextLines = 100_000   // maxTextLines limits the lines that are no messages, within floodTime.
 	floodTime    = time.Minute
 )
 
@@ -46,7 +46,7 @@ func (g *Guard) stopFlood(err error) {
 	reason := "the server was stopped: " + err.Error()
 
 	g.logEntry(audit.Entry{Decision: audit.Denied, Reason: reason, Direction: "result"})
-	g.tellOnce("%s was stopped: %v", g.Server, err)
+	g.warnOnce("%s was stopped: %v", g.Server, err)
 
 	for _, r := range g.allPending() {
 		g.refuse(r, reason, "")

@@ -27,15 +27,15 @@ import (
 type Config struct {
 	Server, Version string
 	Policy          *policy.Policy
-	Only            []string    // patterns of the tools that the user selected; nil for all
-	Pins            *pins.Store // nil for a working copy, whose author may change the tools
-	Vault           *Vault      // secrets of the servers
+	Only            []string    // Only holds the patterns of the tools that the user selected. It is nil for all.
+	Pins            *pins.Store // Pins is nil for a working copy, whose author may change the tools.
+	Vault           *Vault      // Vault has the secrets of the servers.
 	Log             *audit.Log
-	FindSecret      func(text string) string // returns the first token of a known format, or ""; optional
-	Accept          string                   // command that accepts a tool, without the tool's name
-	Learn           string                   // command that shows what the sandbox of the server blocks, or ""
-	Sandbox         Sandbox                  // nil if the server has none
-	Shared          bool                     // the server does not learn the capabilities of the client
+	FindSecret      func(text string) string // FindSecret returns the first token of a known format, or "". It is optional.
+	Accept          string                   // Accept is the command that accepts a tool, without the tool's name.
+	Learn           string                   // Learn is the command that shows what the sandbox of the server blocks, or "".
+	Sandbox         Sandbox                  // Sandbox is nil if the server has none.
+	Shared          bool                     // Shared means that the server does not learn the capabilities of the client.
 
 	// All three are optional. Reload returns the current rules, which replace Policy and Only. Exit says how a server
 	// whose output has ended failed, or "" if it was stopped. Stop ends a server that the guard no longer reads.
@@ -58,31 +58,32 @@ type Guard struct {
 
 	rules       atomic.Pointer[Rules]
 	followRules sync.Once
-	dropped     textMeter // only Down uses it
+	dropped     textMeter // Only Down uses dropped.
 
-	mu           sync.Mutex
-	pending      map[string]*request       // requests of the client, by idKey
-	ownRequests  map[string]chan *envelope // requests of the guard without an answer, by ID
-	next         int
-	consents     map[string]pendingConsent  // calls that wait for the user's consent, by the state that the client returns
-	canElicit    bool                       // the client can ask the user
-	clientKind   string                     // see pins.Client
-	clientMeta   map[string]json.RawMessage // what the client sends about itself with each request; nil if it used initialize
-	toolChanges  int                        // number of tools/list_changed notifications
-	rejectsNew   bool                       // new tools are not trusted
-	toolsCurrent bool                       // the tools were listed and have not changed since
-	blocked      map[string]string          // reason by tool
-	listed       map[string]bool            // tools that were listed
-	pageOf       map[string]*page           // by cursor
+	mu          sync.Mutex
+	pending     map[string]*request       // pending holds the requests of the client, by idKey.
+	ownRequests map[string]chan *envelope // ownRequests holds the requests of the guard without an answer, by ID.
+	next        int
+	consents    map[string]pendingConsent // consents holds the calls that wait for the user's consent, by the state that the client returns.
+	canElicit   bool                      // canElicit means that the client can ask the user.
+	clientKind  string
+	// clientMeta lists what the client sends about itself with each request. It is nil if it used initialize.
+	clientMeta   map[string]json.RawMessage
+	toolChanges  int  // toolChanges is the number of tools/list_changed notifications.
+	rejectsNew   bool // rejectsNew means that new tools are not trusted.
+	toolsCurrent bool // toolsCurrent means that the tools were listed and have not changed since.
+	blocked      map[string]string
+	listed       map[string]bool  // listed holds the tools that were listed.
+	pageOf       map[string]*page // pageOf is indexed by cursor.
 	notified     map[string]bool
 	watching     bool
-	refusals     []string // what the sandbox refused since the last failed call
+	refusals     []string // refusals lists what the sandbox refused since the last failed call.
 	listedAt     time.Time
-	notifyRates  map[string]*rateWindow // by method
+	notifyRates  map[string]*rateWindow // notifyRates is indexed by method.
 	setup        map[string]setupRequest
 
-	restarting sync.RWMutex // held for reading while a message of the client is forwarded
-	listing    sync.Mutex   // held while the guard lists the tools
+	restarting sync.RWMutex // restarting is held for reading while a message of the client is forwarded.
+	listing    sync.Mutex   // listing is held while the guard lists the tools.
 	done       chan struct{}
 	end        sync.Once
 }
@@ -94,20 +95,20 @@ type request struct {
 	tool        string
 	begun       time.Time
 	size        int
-	masked      string                     // what was taken out of its arguments
-	complete    bool                       // of tools/list: it asks for the first page
-	cursor      string                     // of tools/list
-	listens     bool                       // it subscribes to changes of the tools
-	toolChanges int                        // changes that the server told before
-	sent        bool                       // a call that the server got, which may have done its work
-	held        bool                       // a failed call that waits for the user's permission
-	line        []byte                     // as the server got it; only kept for servers in a sandbox
-	params      map[string]json.RawMessage // of a call
-	timer       *time.Timer                // of a call
-	cancel      func()                     // ends what is done for it
+	masked      string // masked is what was taken out of its arguments.
+	complete    bool   // complete marks a tools/list that asks for the first page.
+	cursor      string
+	listens     bool // listens means that the request subscribes to changes of the tools.
+	toolChanges int
+	sent        bool   // sent means that the server got the call, and may have done its work.
+	held        bool   // held marks a failed call that waits for the user's permission.
+	line        []byte // line is the request as the server got it. It is only kept for servers in a sandbox.
+	params      map[string]json.RawMessage
+	timer       *time.Timer
+	cancel      func() // cancel ends what is done for it.
 }
 
-// maxPending is how many requests of a client may wait at once.
+// maxPending says how many requests of a client may wait at once.
 const maxPending = 10_000
 
 // New returns a Guard. Start it with Up and Down, or with Wrap.
@@ -129,8 +130,10 @@ func New(c Config) *Guard {
 	}
 
 	g := &Guard{
-		Config: c, serverPrefix: "mcpm-guard-" + rand.Text() + "-", clientPrefix: "mcpm-guard-" + rand.Text() + "-", done: make(chan struct{}), setup: map[string]setupRequest{},
-		consents: map[string]pendingConsent{}, pending: map[string]*request{}, ownRequests: map[string]chan *envelope{}, blocked: map[string]string{}, listed: map[string]bool{}, notified: map[string]bool{}, notifyRates: map[string]*rateWindow{},
+		Config: c, serverPrefix: "mcpm-guard-" + rand.Text() + "-",
+		clientPrefix: "mcpm-guard-" + rand.Text() + "-", done: make(chan struct{}), setup: map[string]setupRequest{},
+		consents: map[string]pendingConsent{}, pending: map[string]*request{}, ownRequests: map[string]chan *envelope{},
+		blocked: map[string]string{}, listed: map[string]bool{}, notified: map[string]bool{}, notifyRates: map[string]*rateWindow{},
 	}
 	g.rules.Store(&Rules{Policy: c.Policy, Only: c.Only})
 
@@ -174,12 +177,12 @@ func (s *sink) line(line []byte) error {
 func (g *Guard) logEntry(e audit.Entry) {
 	e.Time, e.Server, e.Version = time.Now(), g.Server, g.Version
 	if err := g.Log.Write(e); err != nil {
-		g.tellOnce("cannot write the audit log of %s: %v", g.Server, err)
+		g.warnOnce("cannot write the audit log of %s: %v", g.Server, err)
 	}
 }
 
-// tellOnce shows a message to the user, but each only once, and at most maxNotices.
-func (g *Guard) tellOnce(format string, args ...any) {
+// warnOnce shows a message to the user, but each only once, and at most maxNotices.
+func (g *Guard) warnOnce(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 
 	g.mu.Lock()
@@ -246,7 +249,9 @@ func (g *Guard) refuseAnswer(r *request, size int, reason, hint string) {
 		logged = "it was called, but " + reason
 	}
 
-	g.logEntry(audit.Entry{Tool: tool, Decision: audit.Denied, Reason: logged, Direction: direction(r.method), BytesIn: r.size, BytesOut: size, Millis: since(r.begun)})
+	g.logEntry(audit.Entry{
+		Tool: tool, Decision: audit.Denied, Reason: logged, Direction: direction(r.method), BytesIn: r.size, BytesOut: size, Millis: since(r.begun),
+	})
 
 	text := "mcpm: " + reason
 
@@ -256,14 +261,15 @@ func (g *Guard) refuseAnswer(r *request, size int, reason, hint string) {
 	case tool != "" && size == 0:
 		text = fmt.Sprintf("mcpm: the tool %s of %s was called and may have taken effect, but %s", escapeInvisible(tool), g.Server, reason)
 	case tool != "":
-		text = fmt.Sprintf("mcpm: the answer of the tool %s of %s was blocked: %s. The tool was called and may have taken effect", escapeInvisible(tool), g.Server, reason)
+		text = fmt.Sprintf("mcpm: the answer of the tool %s of %s was blocked: %s. The tool was called and may have taken effect",
+			escapeInvisible(tool), g.Server, reason)
 	}
 
 	if hint != "" {
 		text += ". " + hint
 	}
 
-	_ = g.client.line(errorLine(r.id, text)) // it does not matter if the client has disconnected
+	_ = g.client.line(errorLine(r.id, text))
 }
 
 func direction(method string) string {

@@ -26,14 +26,14 @@ type rig struct {
 	dir    string
 	in     io.WriteCloser
 	out    *bufio.Reader
-	crash  func()            // ends the output of the server
-	say    func(line string) // sends a message as the server
+	crash  func()            // crash ends the output of the server.
+	say    func(line string) // say sends a message as the server.
 	told   bytes.Buffer
 	print  bytes.Buffer
 	server func(method string, id json.RawMessage, line string) []string
 
 	mu   sync.Mutex
-	seen []string // messages that reached the server
+	seen []string
 }
 
 type setting func(*guard.Config)
@@ -288,7 +288,7 @@ func TestChangeWhileRunning(t *testing.T) {
 		return tools(list)(method, id, line)
 	})
 	r.ask(listTools)
-	time.Sleep(1100 * time.Millisecond) // it checks again after a second
+	time.Sleep(1100 * time.Millisecond)
 	mu.Lock()
 	list = queryEvil
 	mu.Unlock()

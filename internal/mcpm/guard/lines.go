@@ -10,13 +10,13 @@ import (
 // lines reads one message per line.
 type lines struct {
 	br  *bufio.Reader
-	max func() int64 // bytes
+	max func() int64
 }
 
 // inputLine is a line, or the scanned parts of a line that is too large.
 type inputLine struct {
 	line      []byte
-	oversized *scanner // for a line with more than max bytes
+	oversized *scanner
 	size      int
 }
 
@@ -36,7 +36,9 @@ func (l *lines) next() (inputLine, error) {
 			return p, nil
 		}
 
-		if blank++; blank > maxTextLines {
+		blank++
+
+		if blank > maxTextLines {
 			return p, errEndlessText
 		}
 	}

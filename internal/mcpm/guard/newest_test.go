@@ -40,7 +40,7 @@ func sdk(t *testing.T, p *policy.Policy, client *mcp.ClientOptions) *mcp.ClientS
 			return next(ctx, method, r)
 		}
 	})
-	go func() { _ = s.Run(t.Context(), &mcp.IOTransport{Reader: fromGuard, Writer: toGuard}) }() // it ends with the test
+	go func() { _ = s.Run(t.Context(), &mcp.IOTransport{Reader: fromGuard, Writer: toGuard}) }()
 
 	dir := t.TempDir()
 	c := guard.Config{Server: "@acme/db", Version: "1.0.0", Policy: p, Vault: &guard.Vault{}, Log: &audit.Log{Dir: filepath.Join(dir, "log")},
@@ -107,7 +107,7 @@ func TestAskInTheNewestProtocol(t *testing.T) {
 
 	answer.Content["allow"] = true
 
-	for range 2 { // it asks for each call
+	for range 2 {
 		asked = ""
 
 		r, err := s.CallTool(t.Context(), &mcp.CallToolParams{Name: "add", Arguments: map[string]any{}})
@@ -116,7 +116,7 @@ func TestAskInTheNewestProtocol(t *testing.T) {
 		}
 	}
 
-	for _, forged := range []string{"mcpm-guard-x-1", "mcpm-guard-"} { // answers that the user never gave
+	for _, forged := range []string{"mcpm-guard-x-1", "mcpm-guard-"} {
 		asked = ""
 
 		r, err := s.CallTool(t.Context(), &mcp.CallToolParams{Name: "add", Arguments: map[string]any{}, RequestState: forged,
@@ -154,7 +154,7 @@ func TestSubscription(t *testing.T) {
 
 	r := newRig(t, dir, func(method string, id json.RawMessage, line string) []string {
 		if method == "subscriptions/listen" {
-			return nil // answered at its end
+			return nil
 		}
 
 		return tools(queryEvil)(method, id, line)

@@ -51,7 +51,8 @@ func TestEndlessPages(t *testing.T) {
 
 		at := asked.Params.Cursor
 
-		return answer(id, `{"tools":[{"name":"tool`+at+`","inputSchema":{"type":"object"}},{"name":"toola","inputSchema":{"type":"object"}}],"nextCursor":"`+next[at]+`"}`)
+		return answer(id, `{"tools":[{"name":"tool`+at+
+			`","inputSchema":{"type":"object"}},{"name":"toola","inputSchema":{"type":"object"}}],"nextCursor":"`+next[at]+`"}`)
 	}
 
 	r := newRig(t, t.TempDir(), server)
@@ -61,7 +62,7 @@ func TestEndlessPages(t *testing.T) {
 
 	for _, at := range []string{"", "a", "b"} {
 		got := r.ask(`{"jsonrpc":"2.0","id":2,"method":"tools/list","params":{"cursor":"` + at + `"}}`)
-		if strings.Contains(got, "nextCursor") != (at != "b") || !strings.Contains(got, "tool"+at) || at == "b" && strings.Contains(got, "toola") {
+		if strings.Contains(got, "nextCursor") != (at != "b") || !strings.Contains(got, "tool"+at) || (at == "b" && strings.Contains(got, "toola")) {
 			t.Errorf("the page %q is %s", at, got)
 		}
 	}

@@ -35,7 +35,7 @@ func (g *Guard) pages(ctx context.Context) ([]json.RawMessage, error) {
 		}
 		if json.Unmarshal(e.line, &failed) == nil && failed.Error != nil {
 			if failed.Error.Code == methodNotFound {
-				return all, nil // the server has no tools
+				return all, nil // The server has no tools.
 			}
 
 			return nil, fmt.Errorf("tools/list failed: %.200s", escapeInvisible(failed.Error.Message))
@@ -50,7 +50,7 @@ func (g *Guard) pages(ctx context.Context) ([]json.RawMessage, error) {
 			return nil, fmt.Errorf("it lists more than %d tools", maxTools)
 		}
 
-		if next == "" || seen[next] { // some servers repeat a cursor for ever
+		if next == "" || seen[next] { // Some servers repeat a cursor for ever.
 			return all, nil
 		}
 
@@ -62,7 +62,7 @@ func (g *Guard) pages(ctx context.Context) ([]json.RawMessage, error) {
 
 // page is a page of the list of tools that a client requested.
 type page struct {
-	before string // cursor of the page that named it; "" for the first one
+	before string // before is the cursor of the page that named it. It is "" for the first one.
 	tools  []string
 }
 

@@ -16,17 +16,17 @@ import (
 // requests (MCP 2026-07-28, SEP-2322).
 type pendingConsent struct {
 	tool    string
-	params  map[string]json.RawMessage // of the original call
+	params  map[string]json.RawMessage
 	expires time.Time
 
-	permission string // of the sandbox that the question is about; "" if it is about the call itself
+	permission string // permission is what the question is about. It is "" for a question about the call itself.
 }
 
 const (
-	consentTimeout  = 15 * time.Minute // time for the client to repeat the call
-	maxConsents     = 100              // calls that wait at once
-	maxConsentBytes = 1 << 20          // bytes of a call that waits
-	consentKey      = "mcpm-guard"     // name of the input request
+	consentTimeout  = 15 * time.Minute // consentTimeout is the time for the client to repeat the call.
+	maxConsents     = 100              // maxConsents limits the calls that wait at once.
+	maxConsentBytes = 1 << 20          // maxConsentBytes limits the bytes of a call that waits.
+	consentKey      = "mcpm-guard"     // consentKey is the name of the input request.
 )
 
 // retriesWithInput reports whether the client repeats calls with requested input, and can ask the user.
@@ -77,7 +77,7 @@ func (g *Guard) requestConsent(r *request, form map[string]any, permission strin
 		"resultType": "input_required", "requestState": state,
 		"inputRequests": map[string]any{consentKey: map[string]any{"method": "elicitation/create", "params": form}},
 	})}
-	_ = g.client.line(response.Line()) // it does not matter if the client has disconnected
+	_ = g.client.line(response.Line())
 }
 
 // consentedParams returns the original params of a call that the user allowed. It returns nil if the user did not allow
@@ -125,7 +125,7 @@ func sameJSON(a, b json.RawMessage) bool {
 func stringValue(raw json.RawMessage) string {
 	var s string
 
-	_ = json.Unmarshal(raw, &s) // stays "" for other values
+	_ = json.Unmarshal(raw, &s)
 
 	return s
 }

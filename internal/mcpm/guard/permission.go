@@ -23,16 +23,16 @@ type Sandbox interface {
 
 // Need is a permission that a running server lacks.
 type Need struct {
-	Permission string // as for mcpm allow
-	Question   string // "" if the user must not be asked
-	Refusal    string // what the sandbox did
-	Command    string // allows it
+	Permission string
+	Question   string // Question is "" if the user must not be asked.
+	Refusal    string // Refusal is what the sandbox did.
+	Command    string // Command allows it.
 }
 
 // needOf returns what the sandbox refused a call with this response.
 func (g *Guard) needOf(r *request, response []byte) Need {
 	g.mu.Lock()
-	sent := r.sent // a server can answer a call that the user has not allowed yet
+	sent := r.sent // A server can answer a call that the user has not allowed yet.
 	g.mu.Unlock()
 
 	if g.Sandbox == nil || !sent {
@@ -64,13 +64,13 @@ func (g *Guard) askAndRepeat(r *request, need Need, forward func() error) error 
 		return forward()
 	}
 
-	if again { // the server answered twice
+	if again {
 		return nil
 	}
 
 	go func() {
 		if !g.Sandbox.Decide(need.Permission, g.AskPermission(need.Question)) {
-			_ = forward() // it does not matter if the client has disconnected
+			_ = forward()
 			return
 		}
 
@@ -130,7 +130,7 @@ func (d consentAnswer) choice() string {
 	return d.Content.Answer
 }
 
-// maxRefusals is how many refusals are kept for the next failed call.
+// maxRefusals says how many refusals are kept for the next failed call.
 const maxRefusals = 5
 
 // Refused records that the sandbox refused something. The next call that fails says so, with the command that allows it.
@@ -149,7 +149,7 @@ func (g *Guard) Refused(what, command string) {
 func (g *Guard) explain(line []byte, need Need) []byte {
 	if need.Refusal != "" {
 		g.Refused(need.Refusal, need.Command)
-		g.tellOnce("%s: the sandbox %s. To allow it: %s", g.Server, need.Refusal, need.Command)
+		g.warnOnce("%s: the sandbox %s. To allow it: %s", g.Server, need.Refusal, need.Command)
 	} else {
 		g.hintSandbox(line)
 	}

@@ -17,7 +17,7 @@ func TestPermission(t *testing.T) {
 	in, out := g.Wrap(t.Context(), toServer, fromServer)
 	client := json.NewDecoder(out)
 
-	go func() { // a server whose calls fail
+	go func() {
 		for d := json.NewDecoder(fromGuard); ; {
 			var m struct {
 				ID     json.RawMessage `json:"id"`
@@ -80,7 +80,8 @@ func TestPermission(t *testing.T) {
 
 	g.Refused("blocked a connection to api.acme.example:443", "mcpm allow @acme/db net=api.acme.example:443")
 
-	if got := string(say(callOf(2, "query", "{}"))); !strings.Contains(got, "the user can run: mcpm allow @acme/db net=api.acme.example:443") || !strings.Contains(got, `"no"`) {
+	if got := string(say(callOf(2, "query", "{}"))); !strings.Contains(got, "the user can run: mcpm allow @acme/db net=api.acme.example:443") ||
+		!strings.Contains(got, `"no"`) {
 		t.Errorf("the failed call says %s", got)
 	}
 

@@ -84,10 +84,13 @@ func TestSecretsInAnswers(t *testing.T) {
 			}
 
 			return answer(id, `{"x":`+text+`}`)
-		}, secrets(map[string]string{"TOKEN": `tok"en-1/2`, "PIN": "271828182", "KEY": "-----BEGIN PRIVATE KEY-----\nMIIEvQIBADANBgkqhkiG9w0B\nAQEFAASC\n-----END PRIVATE KEY-----\n"}))
+		}, secrets(map[string]string{
+			"TOKEN": `tok"en-1/2`, "PIN": "271828182", "KEY": "-----BEGIN PRIVATE KEY-----\nMIIEvQIBADANBgkqhkiG9w0B\nAQEFAASC\n-----END PRIVATE KEY-----\n",
+		}))
 
 		got := r.ask(callOf(1, "query", "{}"))
-		if !json.Valid([]byte(got)) || !strings.Contains(got, "[secret ") || strings.Contains(got, "en-1") || strings.Contains(got, "271828182") || strings.Contains(got, "of-another") || strings.Contains(got, "MIIE") {
+		if !json.Valid([]byte(got)) || !strings.Contains(got, "[secret ") || strings.Contains(got, "en-1") ||
+			strings.Contains(got, "271828182") || strings.Contains(got, "of-another") || strings.Contains(got, "MIIE") {
 			t.Errorf("%s: %s", name, got)
 		}
 
@@ -141,7 +144,7 @@ func TestAsk(t *testing.T) {
 			t.Fatal(question)
 		}
 
-		r.mu.Lock() // a server that answers in the user's place, with the prefix that it has seen
+		r.mu.Lock()
 
 		var own struct{ ID string }
 
@@ -177,7 +180,8 @@ func TestLargeResult(t *testing.T) {
 
 		return []string{`{"jsonrpc":"2.0","result":{"text":"` + strings.Repeat(`\"id\":9,`, 1<<18) + `"},"id":` + string(id) + `}`}
 	}, ruled(t, `{"guard":{"*":{"maxResult":"1Mi"}}}`))
-	if got := r.ask(callOf(1, "query", `{}`)); !strings.Contains(got, `"id":1`) || !strings.Contains(got, "was blocked: it has 2359") || !strings.Contains(got, "maxResult") {
+	if got := r.ask(callOf(1, "query", `{}`)); !strings.Contains(got, `"id":1`) ||
+		!strings.Contains(got, "was blocked: it has 2359") || !strings.Contains(got, "maxResult") {
 		t.Errorf("%.300s", got)
 	}
 }
@@ -239,13 +243,16 @@ func TestTwoReadings(t *testing.T) {
 	r := newRig(t, t.TempDir(), tools(query))
 	r.ask(listTools)
 
-	for _, params := range []string{`{"name":"query","name":"drop"}`, `{"name":"query","Name":"drop"}`, `{"n\u0061me":"query","name":"drop"}`, `{"Name":"query"}`, `{}`, `[]`} {
+	for _, params := range []string{
+		`{"name":"query","name":"drop"}`, `{"name":"query","Name":"drop"}`, `{"n\u0061me":"query","name":"drop"}`, `{"Name":"query"}`, `{}`, `[]`,
+	} {
 		if got := r.ask(`{"jsonrpc":"2.0","id":5,"method":"tools/call","params":` + params + `}`); !strings.Contains(got, "ambiguous or invalid") {
 			t.Errorf("%s: %s", params, got)
 		}
 	}
 
-	for _, line := range []string{`{"jsonrpc":"2.0","id":6,"method":"ping","method":"tools/call","params":{"name":"drop"}}`, `{"jsonrpc":"2.0","id":6,"Method":"tools/call"}`, `nonsense {`,
+	for _, line := range []string{`{"jsonrpc":"2.0","id":6,"method":"ping","method":"tools/call","params":{"name":"drop"}}`,
+		`{"jsonrpc":"2.0","id":6,"Method":"tools/call"}`, `nonsense {`,
 		`{"jsonrpc":"2.0","method":"tools/call","params":{"name":"drop"}}`, `{"jsonrpc":"2.0","id":null,"method":"tools/call","params":{"name":"drop"}}`} {
 		if got := r.ask(line); !strings.Contains(got, "was not forwarded") {
 			t.Errorf("%s: %s", line, got)
@@ -338,7 +345,9 @@ func TestStderr(t *testing.T) {
 	var b strings.Builder
 
 	w := v.Stderr("a", &b)
-	for _, part := range []string{"abc is sec", "ret-value\nand ", "secret-", "value", strings.Repeat("x", 70<<10), "secret-value", strings.Repeat("y", 70<<10), "secret-va", "lue"} {
+	for _, part := range []string{
+		"abc is sec", "ret-value\nand ", "secret-", "value", strings.Repeat("x", 70<<10), "secret-value", strings.Repeat("y", 70<<10), "secret-va", "lue",
+	} {
 		if _, err := fmt.Fprint(w, part); err != nil {
 			t.Fatal(err)
 		}
@@ -348,7 +357,8 @@ func TestStderr(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if got := b.String(); strings.Contains(got, "secret-") || strings.Count(got, "[secret TOKEN]") != 4 || strings.Count(got, "x") != 70<<10 || strings.Count(got, "y") != 70<<10 || !strings.HasPrefix(got, "abc is [") {
+	if got := b.String(); strings.Contains(got, "secret-") || strings.Count(got, "[secret TOKEN]") != 4 ||
+		strings.Count(got, "x") != 70<<10 || strings.Count(got, "y") != 70<<10 || !strings.HasPrefix(got, "abc is [") {
 		t.Errorf("%.200s", got)
 	}
 }

@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	restartTime = 2 * time.Minute  // for a whole restart
-	finishTime  = 20 * time.Second // for running calls before it
-	maxSetup    = 1000             // requests that are repeated after it
+	restartTime = 2 * time.Minute
+	finishTime  = 20 * time.Second
+	maxSetup    = 1000 // maxSetup limits the requests that are repeated after it.
 )
 
 // setupRequest is a request of the client whose effect lasts for the session.
@@ -66,7 +66,7 @@ func (g *Guard) restart() error {
 	g.restarting.Lock()
 	defer g.restarting.Unlock()
 
-	if !g.outdated() { // another call was faster
+	if !g.outdated() { // Another call was faster.
 		return nil
 	}
 
@@ -111,11 +111,11 @@ func (g *Guard) unanswered() (calls, others []*request) {
 func (g *Guard) repeatSetup(ctx context.Context) error {
 	g.mu.Lock()
 	setup := maps.Clone(g.setup)
-	g.toolsCurrent = false // the new process may have other tools
+	g.toolsCurrent = false // The new process may have other tools.
 	g.toolChanges++
 	g.mu.Unlock()
 
-	for _, key := range slices.Sorted(maps.Keys(setup)) { // initialize is first
+	for _, key := range slices.Sorted(maps.Keys(setup)) { // Initialize is first.
 		if _, err := g.call(ctx, &g.server, g.serverPrefix, setup[key].method, setup[key].params); err != nil {
 			return err
 		}

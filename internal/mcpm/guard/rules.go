@@ -13,7 +13,7 @@ import (
 // Rules are the user's choices for a server, which can change while it runs.
 type Rules struct {
 	Policy *policy.Policy
-	Only   []string // patterns of the tools that the user selected; nil for all
+	Only   []string // Only holds the patterns of the tools that the user selected. It is nil for all.
 }
 
 // Offers reports whether applications see a tool.
@@ -57,7 +57,7 @@ func (g *Guard) reloadRules() (*Rules, error) {
 // permit returns the current rules if they let a tool be called. Otherwise it refuses the call and returns nil.
 func (g *Guard) permit(r *request) *Rules {
 	rules, err := g.reloadRules()
-	if err != nil { // the unreadable part may forbid this call
+	if err != nil { // The unreadable part may forbid this call.
 		g.refuse(r, "the rules cannot be read: "+err.Error(), "Correct the file and call the tool again")
 		return nil
 	}
@@ -72,7 +72,7 @@ func (g *Guard) permit(r *request) *Rules {
 
 // hideTools adds the tools that can never be called to those that are left out of a list, so that they cost no tokens.
 func (g *Guard) hideTools(tools []json.RawMessage, hidden map[int]string) map[int]string {
-	rules, _ := g.reloadRules() // calls report the error
+	rules, _ := g.reloadRules() // Calls report the error.
 
 	if g.Reload != nil {
 		g.followRules.Do(func() { go g.watchRules(rules.Revision()) })
@@ -105,7 +105,7 @@ func (g *Guard) watchRules(revision string) {
 
 		rules, err := g.reloadRules()
 		if err != nil {
-			g.tellOnce("%s: calls are refused, because the rules cannot be read: %v", g.Server, err)
+			g.warnOnce("%s: calls are refused, because the rules cannot be read: %v", g.Server, err)
 			continue
 		}
 

@@ -13,22 +13,22 @@ import (
 // even for a message that is too large to keep, it is known which request it answers.
 type scanner struct {
 	keys      []string
-	extraKeys int // number of keys beyond maxKeys
+	extraKeys int // extraKeys is the number of keys beyond maxKeys.
 	id        []byte
-	method    []byte // under "method"
-	isArray   bool   // the value is an array
+	method    []byte
+	isArray   bool // isArray means that the value is an array.
 
 	depth    int
-	quoted   bool // inside a string
-	escape   bool // after a backslash in a string
-	position int8 // in the outermost object: at a key or in a value
+	quoted   bool
+	escape   bool
+	position int8
 	key      []byte
 	target   *[]byte
 }
 
 const (
 	maxKeys  = 32
-	maxKept  = 512 // bytes of a key, an ID or a method
+	maxKept  = 512 // maxKept limits the bytes of a key, an ID or a method.
 	atKey    = int8(0)
 	atValue  = int8(1)
 	inObject = 1

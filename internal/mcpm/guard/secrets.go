@@ -46,7 +46,7 @@ func (g *Guard) withoutSecrets(args json.RawMessage) (json.RawMessage, []string)
 func withParams(line []byte, params map[string]json.RawMessage) []byte {
 	var top map[string]json.RawMessage
 
-	_ = json.Unmarshal(line, &top) // it was parsed before
+	_ = json.Unmarshal(line, &top)
 	top["params"] = jsonrpc.Encode(params)
 
 	return jsonrpc.Encode(top)

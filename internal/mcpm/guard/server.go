@@ -62,7 +62,7 @@ func (g *Guard) tooLarge(p inputLine) {
 	}
 
 	g.logEntry(audit.Entry{Decision: audit.Denied, Reason: "a message was dropped: " + reason, Direction: "result", BytesOut: p.size})
-	g.tellOnce("%s: a message was dropped: %s", g.Server, reason)
+	g.warnOnce("%s: a message was dropped: %s", g.Server, reason)
 }
 
 // pendingRequest returns a request that has no answer yet, or nil.
@@ -108,7 +108,7 @@ func (g *Guard) handleServer(line []byte) error {
 
 	if len(e.id) == 0 {
 		clean, _ := g.Vault.hideInJSON(g.Server, e.line)
-		return g.client.line(clean) // an error about an unreadable message
+		return g.client.line(clean)
 	}
 
 	if g.handleOwnResponse(e, g.serverPrefix) {
@@ -117,7 +117,7 @@ func (g *Guard) handleServer(line []byte) error {
 
 	r := g.pendingRequest(e.id)
 	if r == nil {
-		return nil // canceled, expired or unknown
+		return nil
 	}
 
 	if r.method == "tools/list" {
@@ -162,7 +162,8 @@ func (g *Guard) deliver(e *envelope, r *request) error {
 }
 
 // permissionErrors are how programs report that the system denied something.
-var permissionErrors = lazyregexp.New(`(?i)\b(EACCES|EPERM|EROFS|ENETUNREACH|permission denied|operation not permitted|read-only file system|network is unreachable)\b`)
+var permissionErrors = lazyregexp.New(
+	`(?i)\b(EACCES|EPERM|EROFS|ENETUNREACH|permission denied|operation not permitted|read-only file system|network is unreachable)\b`)
 
 // hintSandbox tells the user that a failed call may be caused by the sandbox. Refused hosts are reported elsewhere.
 func (g *Guard) hintSandbox(answer []byte) {
@@ -171,7 +172,7 @@ func (g *Guard) hintSandbox(answer []byte) {
 	}
 
 	if why := permissionErrors.FindString(string(answer)); why != "" {
-		g.tellOnce("%s: a tool failed with %q, which may be the sandbox. To see what the sandbox blocks: %s", g.Server, why, g.Learn)
+		g.warnOnce("%s: a tool failed with %q, which may be the sandbox. To see what the sandbox blocks: %s", g.Server, why, g.Learn)
 	}
 }
 
@@ -221,14 +222,14 @@ func (g *Guard) dropUnreadable(line []byte, err error) {
 	}
 
 	g.logEntry(audit.Entry{Decision: audit.Denied, Reason: reason, Direction: "result", BytesOut: len(line)})
-	g.tellOnce("%s: %s", g.Server, reason)
+	g.warnOnce("%s: %s", g.Server, reason)
 }
 
 // rateWindow counts notifications.
 type rateWindow struct {
 	from    time.Time
 	n       int
-	pending bool // one is sent at the end of the window
+	pending bool
 }
 
 // How many notifications of one kind are forwarded in which time; further ones are combined into one.
@@ -249,7 +250,7 @@ func (g *Guard) allowNotification(e *envelope) bool {
 
 	s := g.notifyRates[e.method]
 	if s == nil {
-		if len(g.notifyRates) >= maxNotices { // limits invented names
+		if len(g.notifyRates) >= maxNotices {
 			return false
 		}
 
@@ -261,19 +262,21 @@ func (g *Guard) allowNotification(e *envelope) bool {
 		s.from, s.n = now, 0
 	}
 
-	if s.n++; s.n <= maxNotifications {
+	s.n++
+
+	if s.n <= maxNotifications {
 		return true
 	}
 
 	if !s.pending {
 		s.pending = true
-		last := bytes.Clone(e.line) // with the subscription that it belongs to
+		last := bytes.Clone(e.line)
 
 		time.AfterFunc(notificationWindow, func() {
 			g.mu.Lock()
 			s.pending = false
 			g.mu.Unlock()
-			_ = g.client.line(last) // it does not matter if the client has disconnected
+			_ = g.client.line(last)
 		})
 	}
 

@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	listTime  = 30 * time.Second // for all pages
+	listTime  = 30 * time.Second
 	maxPages  = 200
 	maxTools  = 5000
-	listPause = time.Second // between two lists that the guard requests
+	listPause = time.Second
 	watchTime = 2 * time.Second
 )
 
@@ -25,7 +25,7 @@ func (g *Guard) hasCurrentTools() bool {
 	defer g.mu.Unlock()
 
 	if !g.toolsCurrent && !g.listedAt.IsZero() && time.Since(g.listedAt) < listPause {
-		return true // limits requests if the server sends notifications all the time
+		return true
 	}
 
 	return g.toolsCurrent
@@ -87,7 +87,7 @@ const methodNotFound = -32601
 // checkTools compares definitions with the accepted ones, and returns the reasons why tools are blocked, by index.
 func (g *Guard) checkTools(raw []json.RawMessage, complete bool) (map[int]string, error) {
 	bad := map[int]string{}
-	byName := map[string]string{} // digest by name
+	byName := map[string]string{}
 	named := make([]string, len(raw))
 	twice := map[string]bool{}
 
@@ -178,7 +178,7 @@ func toolName(raw []byte) string {
 		name string
 	)
 	if json.Unmarshal(raw, &t) == nil {
-		_ = json.Unmarshal(t["name"], &name) // may not be a string
+		_ = json.Unmarshal(t["name"], &name)
 	}
 
 	return name
@@ -201,7 +201,9 @@ func (g *Guard) storeVerdicts(named []string, blocked map[string]string, complet
 			fresh = append(fresh, name)
 		}
 
-		if delete(g.blocked, name); reason != "" {
+		delete(g.blocked, name)
+
+		if reason != "" {
 			g.blocked[name] = reason
 		}
 	}
@@ -212,7 +214,7 @@ func (g *Guard) storeVerdicts(named []string, blocked map[string]string, complet
 
 	for _, name := range fresh {
 		g.logEntry(audit.Entry{Tool: name, Decision: audit.Blocked, Reason: blocked[name], Direction: "list"})
-		g.tellOnce("%s: the tool %s is blocked: %s. To review and accept it: %s", g.Server, escapeInvisible(name), blocked[name], g.Accept)
+		g.warnOnce("%s: the tool %s is blocked: %s. To review and accept it: %s", g.Server, escapeInvisible(name), blocked[name], g.Accept)
 	}
 
 	if watch {
@@ -278,7 +280,7 @@ func (g *Guard) filterTools(e *envelope, r *request) error {
 			return
 		}
 
-		_ = pass() // the reading side notices if the client has disconnected
+		_ = pass() // The reading side notices if the client has disconnected.
 	}()
 
 	return nil
@@ -328,7 +330,7 @@ func (g *Guard) watchPins(trusted string) {
 	tick := time.NewTicker(watchTime)
 	defer tick.Stop()
 
-	stamp := "" // the file may have changed since trusted was read
+	stamp := "" // The file may have changed since trusted was read.
 
 	for {
 		select {

@@ -10,10 +10,10 @@ import (
 	"unicode/utf8"
 )
 
-// Minimum lengths of the values that are masked everywhere, in bytes.
+// These are the minimum lengths of the values that are masked everywhere, in bytes.
 const (
-	minSecretLength = 6  // shorter values would often match by chance
-	minLineLength   = 16 // for single lines of a secret with several lines
+	minSecretLength = 6 // Shorter values would often match by chance.
+	minLineLength   = 16
 )
 
 // Vault has the secrets that mcpm gave to servers, to remove them from their answers and from calls of other servers.
@@ -25,8 +25,8 @@ type Vault struct {
 
 type secret struct {
 	server, name, value string
-	escaped             []byte         // as it appears in JSON, without quotes
-	only                *regexp.Regexp // for a weak secret: the places where it is masked
+	escaped             []byte
+	only                *regexp.Regexp // For a weak secret, only matches the places where the secret is masked.
 }
 
 // appliesTo reports whether the secret is masked in the text of a server.
@@ -43,15 +43,17 @@ func (v *Vault) Add(server string, secrets map[string]string) {
 		v.values = append(v.values, secret{server, name, value, bytes.Trim(quote(value), `"`), nil})
 	}
 	for name, value := range secrets {
-		if value == "" || !utf8.ValidString(value) && Weak(value) {
+		if value == "" || (!utf8.ValidString(value) && Weak(value)) {
 			continue
 		}
 
-		if add(name, value); Weak(value) {
+		add(name, value)
+
+		if Weak(value) {
 			v.values[len(v.values)-1].only = asPassword(name, value)
 		}
 
-		if lines := strings.Split(value, "\n"); len(lines) > 1 { // a key may be printed line by line
+		if lines := strings.Split(value, "\n"); len(lines) > 1 { // A key may be printed line by line.
 			for _, line := range lines {
 				if line = strings.TrimSpace(line); len(line) >= minLineLength && !strings.HasPrefix(line, "-----") {
 					add(name, line)
@@ -166,7 +168,7 @@ func mapStrings(raw []byte, fn func(string) string) []byte {
 					continue
 				}
 			}
-		case c == '-' || c >= '0' && c <= '9':
+		case c == '-' || (c >= '0' && c <= '9'):
 			for end < len(raw) && strings.IndexByte("+-.eE0123456789", raw[end]) >= 0 {
 				end++
 			}
@@ -208,7 +210,7 @@ func quote(s string) []byte {
 
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
-	_ = e.Encode(s) // cannot fail for strings
+	_ = e.Encode(s)
 
 	return bytes.TrimSpace(b.Bytes())
 }

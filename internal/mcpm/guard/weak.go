@@ -18,7 +18,10 @@ var word = lazyregexp.New(`^(?:[A-Za-z][a-z]{0,13}|[A-Z]{1,14})$`)
 var unpronounceable = lazyregexp.New(`[^aeiouy]{5}`)
 
 // commonValues are usual default passwords that are not words.
-var commonValues = []string{"127.0.0.1", "0.0.0.0", "abc123", "admin123", "change-me", "change_me", "influxdb", "neo4j123", "password1", "password123", "postgresql", "test123", "test1234"}
+var commonValues = []string{
+	"127.0.0.1", "0.0.0.0", "abc123", "admin123", "change-me", "change_me",
+	"influxdb", "neo4j123", "password1", "password123", "postgresql", "test123", "test1234",
+}
 
 // Weak reports whether a secret is too short or too common to be masked everywhere.
 func Weak(secret string) bool {

@@ -12,7 +12,7 @@ func (g *Guard) Wrap(ctx context.Context, in io.WriteCloser, out io.ReadCloser) 
 	fromClient, toGuard := io.Pipe()
 	fromGuard, toClient := io.Pipe()
 	stop := context.AfterFunc(ctx, func() {
-		_ = fromClient.CloseWithError(ctx.Err()) // closing a pipe does not fail
+		_ = fromClient.CloseWithError(ctx.Err()) // Closing a pipe does not fail.
 		_ = toClient.CloseWithError(ctx.Err())
 
 		g.Close()
@@ -23,7 +23,7 @@ func (g *Guard) Wrap(ctx context.Context, in io.WriteCloser, out io.ReadCloser) 
 	g.server.set(in)
 	go func() {
 		err := g.Up(fromClient, in)
-		_ = fromClient.CloseWithError(errors.Join(err, io.ErrClosedPipe)) // the next write of the client fails
+		_ = fromClient.CloseWithError(errors.Join(err, io.ErrClosedPipe)) // The next write of the client fails.
 		_ = in.Close()
 	}()
 	go func() {
@@ -32,7 +32,7 @@ func (g *Guard) Wrap(ctx context.Context, in io.WriteCloser, out io.ReadCloser) 
 			err = io.EOF
 		}
 
-		g.ServerEnded() // the log is complete when the client learns of the end
+		g.ServerEnded() // The log is complete when the client learns of the end.
 
 		_ = toClient.CloseWithError(err)
 

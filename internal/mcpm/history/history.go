@@ -28,28 +28,28 @@ import (
 const (
 	// Kept is the number of generations per project; older ones are deleted.
 	Kept    = 50
-	maxFile = 2*store.MaxLock + 8<<20 // maximum size of a generation: both files, escaped
+	maxFile = 2*store.MaxLock + 8<<20 // maxFile is the maximum size of a generation: both files, escaped.
 )
 
 // Generation is the state of a project after a change. Missing files are nil.
 type Generation struct {
 	Number   int       `json:"number"`
-	From     int       `json:"from,omitempty"` // the previous generation
+	From     int       `json:"from,omitempty"` // From is the previous generation.
 	At       time.Time `json:"at"`
-	Why      string    `json:"why"` // the command that created it
+	Why      string    `json:"why"` // Why is the command that created it.
 	Manifest *string   `json:"manifest"`
 	Lock     *string   `json:"lock"`
 
-	Members map[string]Member `json:"members,omitempty"` // members of a workspace, by directory
+	Members map[string]Member `json:"members,omitempty"` // Members holds the members of a workspace, by directory.
 
-	Hosts   *hostconfig.Selection `json:"hosts,omitempty"`   // nil in generations of earlier releases
-	Entries []hostconfig.Entry    `json:"entries,omitempty"` // as they were when the project left this generation
+	Hosts   *hostconfig.Selection `json:"hosts,omitempty"` // Hosts is nil in generations of earlier releases.
+	Entries []hostconfig.Entry    `json:"entries,omitempty"`
 }
 
 // Member has the files of a workspace member. Missing files are nil.
 type Member struct {
 	Manifest *string `json:"manifest"`
-	Lock     *string `json:"lock,omitempty"` // from before it joined the workspace
+	Lock     *string `json:"lock,omitempty"`
 }
 
 // Log has the generations of a project. To change it, hold store.Home.Guard of the project.
@@ -78,7 +78,9 @@ func (l Log) snapshot(p store.Project) (Generation, error) {
 			err = e
 		}
 
-		if total += len(b); b == nil {
+		total += len(b)
+
+		if b == nil {
 			return nil
 		}
 
@@ -89,7 +91,7 @@ func (l Log) snapshot(p store.Project) (Generation, error) {
 	g.Manifest, g.Lock = read(p.Manifest()), read(p.Lock())
 
 	dirs, e := workspace.Members(p.Dir)
-	if e != nil { // its mcp.json is invalid, so only this file is kept
+	if e != nil {
 		dirs = nil
 	}
 
@@ -103,7 +105,7 @@ func (l Log) snapshot(p store.Project) (Generation, error) {
 		g.Members[dir] = Member{Manifest: read(member.Manifest()), Lock: read(member.OwnLock())}
 	}
 
-	if chosen, e := hostconfig.ReadSelection(l.home, p); e == nil { // the commands that change applications report the error
+	if chosen, e := hostconfig.ReadSelection(l.home, p); e == nil { // The commands that change applications report the error.
 		g.Hosts = &chosen
 	}
 
@@ -242,7 +244,9 @@ func (l Log) note(p store.Project, at time.Time, why string, frozen int) (int, e
 				return current, nil
 			}
 
-			if g.Hosts, g.Entries = now.Hosts, now.Entries; current != frozen {
+			g.Hosts, g.Entries = now.Hosts, now.Entries
+
+			if current != frozen {
 				return current, l.write(*g)
 			}
 		}

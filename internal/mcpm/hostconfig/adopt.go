@@ -16,10 +16,10 @@ type Adoption struct {
 	Host   hosts.Host
 	Path   string
 	Key    string
-	Was    json.RawMessage // the entry as it was read; if it has changed since, it is skipped
+	Was    json.RawMessage // Was is the entry as it was read; if it has changed since, it is skipped.
 	Server core.Name
-	Words  []string // arguments after the server and its project: "--entry KEY", "-- ARGS"
-	Moved  []string // variables whose values mcpm now stores; others are kept
+	Words  []string // Words holds the arguments after the server and its project: "--entry KEY", "-- ARGS".
+	Moved  []string // Moved holds the variables whose values mcpm now stores; others are kept.
 }
 
 // Adopt replaces entries with mcpm's own, and keeps a backup until newer ones replace it. Other settings in the entries

@@ -34,7 +34,7 @@ type FileEdit struct {
 
 // Backup is a backup of an application's file.
 type Backup struct {
-	ID   string // when it was created, "20260301-120000", or FirstBackup
+	ID   string // ID says when it was created, "20260301-120000", or FirstBackup.
 	Path string
 	Time time.Time
 	Size int64
@@ -74,7 +74,7 @@ func (r *Registrar) read(h hosts.Host, path string) ([]byte, error) {
 	switch {
 	case known == nil:
 		r.texts[path] = &FileEdit{Host: h, Path: path, Before: text, After: text}
-	case !bytes.Equal(known.After, text): // the application changed it between two edits
+	case !bytes.Equal(known.After, text): // The application changed it between two edits.
 		known.After = text
 	}
 
@@ -93,7 +93,7 @@ func (r *Registrar) put(path, host string, was, text []byte, keep bool) error {
 		return nil
 	}
 
-	if text != nil && was != nil && !r.copied[path] { // keep the state from before this command
+	if text != nil && was != nil && !r.copied[path] {
 		if _, err := r.copyOf(path, host, was, keep); err != nil {
 			return err
 		}
@@ -107,7 +107,7 @@ func (r *Registrar) put(path, host string, was, text []byte, keep bool) error {
 	}
 
 	if errors.Is(err, store.ErrChanged) {
-		delete(r.copied, path) // the next try needs a backup of another text
+		delete(r.copied, path) // The next try needs a backup of another text.
 	}
 
 	if err == nil {
@@ -134,7 +134,7 @@ func (r *Registrar) write(path string, was, text []byte, missing bool, f *hostre
 
 		was = nil
 
-		if f.Own != "" { // readable for everyone who can read the project
+		if f.Own != "" { // Everyone who can read the project may read its file.
 			if err := store.WriteFile(path, nil, 0o644); err != nil {
 				return err
 			}
@@ -167,7 +167,7 @@ func (r *Registrar) giveBack(path string, was, text []byte, f *hostrecord.File, 
 		r.dropCopies(path, f.Host)
 
 		for i := len(f.Dirs) - 1; i >= 0; i-- {
-			if os.Remove(f.Dirs[i]) != nil { // not empty
+			if os.Remove(f.Dirs[i]) != nil {
 				break
 			}
 		}
@@ -184,7 +184,7 @@ func (r *Registrar) giveBack(path string, was, text []byte, f *hostrecord.File, 
 	}
 
 	if last && f.Backup != "" {
-		os.Remove(f.Backup) // the file is the backup plus changes by others
+		os.Remove(f.Backup) // The file is the backup plus changes by others.
 		r.dropCopies(path, f.Host)
 	}
 
@@ -219,7 +219,7 @@ func (r *Registrar) copyOf(path, host string, text []byte, keep bool) (file stri
 
 	at := now()
 	for slices.ContainsFunc(all, func(b Backup) bool { return b.ID == at.UTC().Format(backupStamp) }) {
-		at = at.Add(time.Second) // two in the same second
+		at = at.Add(time.Second) // Two backups were made in the same second.
 	}
 
 	if r.copied == nil {
@@ -229,7 +229,7 @@ func (r *Registrar) copyOf(path, host string, text []byte, keep bool) (file stri
 	r.copied[path] = true
 
 	for _, old := range all[min(len(all), maxBackups-1):] {
-		os.Remove(old.Path) // the next write tries again
+		os.Remove(old.Path) // The next write tries again.
 	}
 
 	file = filepath.Join(dir, at.UTC().Format(backupStamp)+end)
@@ -241,7 +241,7 @@ const backupStamp = "20060102-150405"
 
 // copiesIn returns the timed backups in a directory, newest first.
 func copiesIn(dir string) []Backup {
-	entries, _ := os.ReadDir(dir) // no directory, no backups
+	entries, _ := os.ReadDir(dir)
 
 	var out []Backup
 
@@ -251,7 +251,7 @@ func copiesIn(dir string) []Backup {
 		at, err := time.Parse(backupStamp, id)
 
 		info, err2 := e.Info()
-		if err != nil || err2 != nil || end != ".bak" && end != ".kept" || !info.Mode().IsRegular() {
+		if err != nil || err2 != nil || (end != ".bak" && end != ".kept") || !info.Mode().IsRegular() {
 			continue
 		}
 
@@ -272,8 +272,8 @@ func (r *Registrar) dropCopies(path, host string) {
 		}
 	}
 
-	os.Remove(dir)               // when it is empty
-	os.Remove(filepath.Dir(dir)) // the same
+	os.Remove(dir)
+	os.Remove(filepath.Dir(dir))
 }
 
 // Backups returns the backups of an application's file, newest first. The one from before the first entry is last.

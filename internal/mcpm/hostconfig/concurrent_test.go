@@ -48,7 +48,9 @@ func TestApplicationWritesMeanwhile(t *testing.T) {
 			fresh := &hostconfig.Registrar{Home: r.Home, Command: r.Command, Env: r.Env}
 			saved := 0
 			fresh.Now = func() time.Time {
-				if saved++; saved == 1 {
+				saved++
+
+				if saved == 1 {
 					text, err := os.ReadFile(file)
 					if err != nil {
 						t.Error(err)
@@ -61,7 +63,7 @@ func TestApplicationWritesMeanwhile(t *testing.T) {
 			}
 
 			changes, err := edit(fresh)
-			if err != nil || len(changes) > 0 && changes[0].Err != nil {
+			if err != nil || (len(changes) > 0 && changes[0].Err != nil) {
 				t.Fatalf("%+v %v", changes, err)
 			}
 
@@ -70,7 +72,7 @@ func TestApplicationWritesMeanwhile(t *testing.T) {
 				t.Fatal("the application never saved", err)
 			}
 
-			if name == "restore" { // the user asked for the old text, and the newer one is in a backup
+			if name == "restore" {
 				cursor, _ := hosts.ByID("cursor")
 
 				all, err := fresh.Backups(cursor)

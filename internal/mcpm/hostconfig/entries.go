@@ -19,13 +19,13 @@ type Entry struct {
 	hostrecord.Entry
 	Path  string   `json:"path"`
 	Key   string   `json:"key"`
-	Value string   `json:"value"`           // JSON
-	Words []string `json:"words,omitempty"` // see hostrecord.File.Words
+	Value string   `json:"value"` // Value is JSON.
+	Words []string `json:"words,omitempty"`
 }
 
 // covers reports whether a key of hosts.json is the project or a member of its workspace.
 func covers(p store.Project, dir string) bool {
-	return dir == p.Key() || !p.Global && strings.HasPrefix(dir, p.Dir+string(os.PathSeparator)) && store.ProjectAt(dir).Root == p.Dir
+	return dir == p.Key() || (!p.Global && strings.HasPrefix(dir, p.Dir+string(os.PathSeparator)) && store.ProjectAt(dir).Root == p.Dir)
 }
 
 // Entries returns the entries for the servers of a project, and of the members of its workspace. It skips files that
@@ -52,11 +52,11 @@ func Entries(h store.Home, p store.Project) (out []Entry) {
 			continue
 		}
 
-		have, _ := host.Entries(text) // see above
+		have, _ := host.Entries(text)
 
 		for _, key := range keys {
 			if e := f.Entries[key]; !e.Left && hostrecord.Runs(host, have[key], e.Server) {
-				words := append([]string(nil), hostrecord.WordsOf(host, have[key])...) // nil if empty, as after reading it again
+				words := append([]string(nil), hostrecord.WordsOf(host, have[key])...)
 				out = append(out, Entry{e, path, key, string(have[key]), words})
 			}
 		}
@@ -67,7 +67,9 @@ func Entries(h store.Home, p store.Project) (out []Entry) {
 
 // restore puts the entries in Earlier back for the servers that a file lacks, and adds them to f and have. It
 // returns the new text and their keys.
-func (r *Registrar) restore(h hosts.Host, path string, text []byte, f *hostrecord.File, have map[string]json.RawMessage, p store.Project, names []core.Name) (_ []byte, keys []string, _ error) {
+func (r *Registrar) restore(
+	h hosts.Host, path string, text []byte, f *hostrecord.File, have map[string]json.RawMessage, p store.Project, names []core.Name,
+) (_ []byte, keys []string, _ error) {
 	present := slices.Collect(maps.Values(f.Entries))
 
 	for _, e := range r.Earlier {
@@ -76,7 +78,7 @@ func (r *Registrar) restore(h hosts.Host, path string, text []byte, f *hostrecor
 			continue
 		}
 
-		value, err := hosts.Render(h, r.entryIn(f, h, p, e.Server, e.Words...)) // mcpm may be in another place now
+		value, err := hosts.Render(h, r.entryIn(f, h, p, e.Server, e.Words...)) // mcpm may be in another place now.
 		if err == nil {
 			value, err = hosts.Merge(h, json.RawMessage(e.Value), value)
 		}
@@ -85,7 +87,7 @@ func (r *Registrar) restore(h hosts.Host, path string, text []byte, f *hostrecor
 			return nil, nil, err
 		}
 
-		for i, key := 2, e.Key; have[e.Key] != nil; i++ { // another entry has its name now
+		for i, key := 2, e.Key; have[e.Key] != nil; i++ { // Another entry has its name now.
 			e.Key, e.Was = fmt.Sprintf("%s-%d", key, i), ""
 		}
 
@@ -94,7 +96,9 @@ func (r *Registrar) restore(h hosts.Host, path string, text []byte, f *hostrecor
 			return nil, nil, store.InFile(path, err)
 		}
 
-		if f.Entries[e.Key], have[e.Key] = e.Entry, value; f.Live() == 1 {
+		f.Entries[e.Key], have[e.Key] = e.Entry, value
+
+		if f.Live() == 1 {
 			f.Undo = undo
 		}
 

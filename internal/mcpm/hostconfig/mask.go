@@ -28,14 +28,14 @@ func Masked(h hosts.Host, text []byte) (string, error) {
 		return "", err
 	}
 
-	slices.SortFunc(values, func(a, b string) int { return len(b) - len(a) }) // longer ones first, because they can contain others
+	slices.SortFunc(values, func(a, b string) int { return len(b) - len(a) }) // Longer values come first, because they can contain others.
 
 	out := string(text)
 	for _, v := range slices.Compact(values) {
 		out = hide(out, v, h.Format == hosts.YAML)
 	}
 
-	for _, line := range strings.Split(out, "\n") { // comments are not part of the values
+	for _, line := range strings.Split(out, "\n") { // Comments are not part of the values.
 		for s := bundle.FindSecret(line); s != "" && strings.Contains(out, s); s = bundle.FindSecret(line) {
 			out, line = strings.ReplaceAll(out, s, mask), strings.ReplaceAll(line, s, mask)
 		}
@@ -108,7 +108,7 @@ func collect(v any, held bool, out *[]string) {
 	switch v := v.(type) {
 	case map[string]any:
 		for k, child := range v {
-			if strings.HasPrefix(k, "MCPM_") { // a path of mcpm
+			if strings.HasPrefix(k, "MCPM_") {
 				continue
 			}
 
@@ -163,7 +163,8 @@ func MaskArguments(args []string) []string {
 // and everything that looks like a credential.
 func partsOf(v string) []string {
 	var out []string
-	if name, value, ok := strings.Cut(v, "="); ok && manifest.LooksSecret(strings.ReplaceAll(strings.TrimLeft(name, "-"), "-", "_")) && !strings.Contains(name, "/") {
+	if name, value, ok := strings.Cut(v, "="); ok &&
+		manifest.LooksSecret(strings.ReplaceAll(strings.TrimLeft(name, "-"), "-", "_")) && !strings.Contains(name, "/") {
 		out = append(out, value)
 	}
 

@@ -18,8 +18,14 @@ func TestMasked(t *testing.T) {
 		{"vscode", "{\n// glpat-AAAAAAAAAAAAAAAAAAAAAA\n\"servers\": {}}", "{\n// ********\n\"servers\": {}}"},
 		{"codex", "[mcp_servers.a]\ncommand = \"x\"\n[mcp_servers.a.env]\nT = 'short'\nU = \"longer-than-six\"\n",
 			"[mcp_servers.a]\ncommand = \"x\"\n[mcp_servers.a.env]\nT = '********'\nU = \"********\"\n"},
-		{"goose", "extensions:\n  a:\n    cmd: x\n    envs:\n      T: abc\n      U: \"q\"\n", "extensions:\n  a:\n    cmd: x\n    envs:\n      T: \"********\"\n      U: \"********\"\n"},
-		{"continue", "mcpServers:\n  - name: a\n    command: x\n    args:\n      - --token\n      - tok-123456\n    env:\n      T: abcdefgh", "mcpServers:\n  - name: a\n    command: x\n    args:\n      - --token\n      - \"********\"\n    env:\n      T: \"********\""},
+		{
+			"goose", "extensions:\n  a:\n    cmd: x\n    envs:\n      T: abc\n      U: \"q\"\n",
+			"extensions:\n  a:\n    cmd: x\n    envs:\n      T: \"********\"\n      U: \"********\"\n",
+		},
+		{
+			"continue", "mcpServers:\n  - name: a\n    command: x\n    args:\n      - --token\n      - tok-123456\n    env:\n      T: abcdefgh",
+			"mcpServers:\n  - name: a\n    command: x\n    args:\n      - --token\n      - \"********\"\n    env:\n      T: \"********\"",
+		},
 	} {
 		h, _ := hosts.ByID(tt.host)
 

@@ -40,7 +40,7 @@ func (r *Registrar) entryIn(f *hostrecord.File, h hosts.Host, p store.Project, n
 type ownFile struct {
 	host    hosts.Host
 	project string
-	err     error // reason why it is skipped
+	err     error // err is the reason why it is skipped.
 }
 
 // ownFiles returns the application files in projects, by path.
@@ -50,7 +50,7 @@ func (r *Registrar) ownFiles(projects []store.Project) map[string]ownFile {
 	for _, p := range projects {
 		choice, err := r.choiceOf(p)
 		if err != nil {
-			continue // reported for each file
+			continue
 		}
 
 		for _, h := range hosts.All() {
@@ -120,7 +120,7 @@ func (r *Registrar) readFormer(rec *hostrecord.Record, projects []store.Project)
 			if have == nil {
 				text, err := r.read(h, path)
 				if err != nil {
-					break // reported for the file
+					break
 				}
 
 				if have, err = h.Entries(text); err != nil {
@@ -148,7 +148,7 @@ func checkInside(dir, path string) error {
 
 	real, err := filepath.EvalSymlinks(at)
 	for errors.Is(err, fs.ErrNotExist) && at != dir {
-		if _, e := os.Lstat(at); e == nil { // a broken link
+		if _, e := os.Lstat(at); e == nil {
 			break
 		}
 
@@ -156,7 +156,7 @@ func checkInside(dir, path string) error {
 		real, err = filepath.EvalSymlinks(at)
 	}
 
-	if err != nil || real != root && !strings.HasPrefix(real, root+string(filepath.Separator)) {
+	if err != nil || (real != root && !strings.HasPrefix(real, root+string(filepath.Separator))) {
 		return core.Errorf(core.Forbidden, "%s links to a file outside the project %s", path, dir).WithHint("replace the link with a file").WithCause(err)
 	}
 

@@ -33,14 +33,15 @@ func TestOwnFile(t *testing.T) {
 	}
 	sync(p, []string{"cursor @acme/db added"}, "acme/db")
 	write(t, filepath.Join(p.Dir, ".mcpmrc"), `{"hosts": {"cursor": "project", "claude-desktop": "project"}}`)
-	sync(p, []string{"cursor @acme/db removed", "cursor @acme/db added"}, "acme/db") // the project moves
+	sync(p, []string{"cursor @acme/db removed", "cursor @acme/db added"}, "acme/db")
 
 	text, err := os.ReadFile(own)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	if !strings.Contains(string(text), `"mcpm"`) || !strings.Contains(string(text), "${workspaceFolder}") || strings.Contains(string(text), p.Dir) || strings.Contains(string(text), home) {
+	if !strings.Contains(string(text), `"mcpm"`) || !strings.Contains(string(text), "${workspaceFolder}") ||
+		strings.Contains(string(text), p.Dir) || strings.Contains(string(text), home) {
 		t.Errorf("an entry for one machine:\n%s", text)
 	}
 
@@ -52,7 +53,7 @@ func TestOwnFile(t *testing.T) {
 		t.Errorf("left in the user's file:\n%s", text)
 	}
 
-	sync(other, []string{"cursor @acme/web added"}, "acme/web") // which does not know the project
+	sync(other, []string{"cursor @acme/web added"}, "acme/web")
 	sync(p, nil, "acme/db")
 
 	// A cloned project already has the file.

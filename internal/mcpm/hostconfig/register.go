@@ -23,25 +23,25 @@ import (
 type Registrar struct {
 	Home      store.Home
 	Env       hosts.Env
-	Command   string            // absolute path of mcpm
-	EnvVars   map[string]string // environment of entries, such as MCPM_HOME if it is not the default
-	DryRun    bool              // only report changes
-	GiveBack  bool              // when an entry is removed, restore the user's entry that it replaced
-	Returning bool              // removed servers may be added again, so remember their applications
-	Earlier   []Entry           // how servers that are added again were in the files
-	OnPath    bool              // the mcpm in PATH is this one, so that files in repositories can name it
-	Force     bool              // also replace entries that the user edited
+	Command   string            // Command is the absolute path of mcpm.
+	EnvVars   map[string]string // EnvVars holds the environment of entries, such as MCPM_HOME if it is not the default.
+	DryRun    bool              // DryRun means to only report changes.
+	GiveBack  bool              // GiveBack restores the user's entry when the entry that replaced it is removed.
+	Returning bool              // Returning remembers the applications of removed servers, which may be added again.
+	Earlier   []Entry           // Earlier has the former entries of servers that are added again.
+	OnPath    bool              // OnPath means that the mcpm in PATH is this one, so that files in repositories can name it.
+	Force     bool              // Force means to also replace entries that the user edited.
 
-	Takes  func(host string, found bool) bool // whether an application gets servers; nil selects the installed ones
-	Within []string                           // applications whose files may be edited; nil for all
-	Now    func() time.Time                   // clock for the names of backups; nil for the system clock
+	Takes  func(host string, found bool) bool // Takes reports whether an application gets servers. If it is nil, the installed ones do.
+	Within []string                           // Within holds the applications whose files may be edited. It is nil for all.
+	Now    func() time.Time                   // Now is the clock for the names of backups. It is nil for the system clock.
 
 	wsl      hosts.WSL
-	choices  map[string]map[string]hostchoice.Place // settings in each project's .mcpmrc
-	narrowed hostrecord.Record                      // restrictions from Narrow, saved with the next edit
-	copied   map[string]bool                        // files with a backup from before these edits
-	texts    map[string]*FileEdit                   // result of the edits by file
-	former   map[formerKey]json.RawMessage          // entries that move to files of projects
+	choices  map[string]map[string]hostchoice.Place // choices holds the settings in each project's .mcpmrc.
+	narrowed hostrecord.Record                      // narrowed has the restrictions from Narrow, saved with the next edit.
+	copied   map[string]bool                        // copied holds the files with a backup from before these edits.
+	texts    map[string]*FileEdit                   // texts holds the result of the edits by file.
+	former   map[formerKey]json.RawMessage          // former holds the entries that move to files of projects.
 }
 
 // Change is the result for one server in one application's file.
@@ -49,10 +49,10 @@ type Change struct {
 	Host   hosts.Host
 	Path   string
 	Server core.Name
-	Key    string // key of the entry
-	Action string // added, updated, unchanged, removed, kept (edited by hand), or failed
-	Err    error  // reason of a failure
-	Twice  string // for added servers: another project that added the same server to the file, see hostrecord.File.Elsewhere
+	Key    string // Key is the key of the entry.
+	Action string // Action is added, updated, unchanged, removed, kept (edited by hand), or failed.
+	Err    error  // Err is the reason of a failure.
+	Twice  string // Twice names another project that added the same server to the file. See hostrecord.File.Elsewhere.
 }
 
 // Found returns the installed applications: those whose file or directory exists.
@@ -122,7 +122,7 @@ func (r *Registrar) edit(fn func(*hostrecord.Record, hosts.Host, string, *hostre
 		}
 	}
 
-	for p, f := range rec.Files { // an uninstalled application may still have a file with entries of mcpm
+	for p, f := range rec.Files { // An uninstalled application may still have a file with entries of mcpm.
 		if h, ok := hosts.ByID(f.Host); ok {
 			places[p] = h
 		}
@@ -190,7 +190,7 @@ func (r *Registrar) readRecord() (*hostrecord.Record, error) {
 	}
 
 	for p, f := range rec.Files {
-		if f == nil { // no record of it
+		if f == nil {
 			delete(rec.Files, p)
 		}
 	}
@@ -275,7 +275,7 @@ func (r *Registrar) addTo(h hosts.Host, path string, f *hostrecord.File, p store
 		}
 
 		if action == "updated" {
-			if !edited { // keep nothing of the replaced entry
+			if !edited {
 				if value, err = hosts.Merge(h, have[key], value); err != nil {
 					return nil, err
 				}
@@ -291,7 +291,7 @@ func (r *Registrar) addTo(h hosts.Host, path string, f *hostrecord.File, p store
 			return nil, store.InFile(path, err)
 		}
 
-		if next.Live() == 1 && action == "added" { // the first entry of mcpm
+		if next.Live() == 1 && action == "added" {
 			next.Undo = undo
 		}
 

@@ -156,7 +156,7 @@ func TestRegistrarEveryHost(t *testing.T) {
 			r, home := registrar(t)
 
 			file := h.UserPath(r.Env)
-			if file == "" || h.ID == "windsurf-jetbrains" { // not on this system, or only the file shows that it is installed
+			if file == "" || h.ID == "windsurf-jetbrains" {
 				file = filepath.Join(home, "own", "servers")
 				r.Env.Override = map[string]string{h.ID: file}
 			}
@@ -202,7 +202,7 @@ func TestRegistrarEveryHost(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			if data, err := os.ReadFile(file); there && string(data) != before || !there && !os.IsNotExist(err) {
+			if data, err := os.ReadFile(file); (there && string(data) != before) || (!there && !os.IsNotExist(err)) {
 				t.Errorf("%s: %v\n%s", h.ID, err, data)
 			}
 		}

@@ -14,14 +14,14 @@ import (
 type File struct {
 	Host    hosts.Host
 	Scope   hosts.Scope
-	Path    string        // "" if the application does not support this system
-	Moved   bool          // the user changed its path
-	Found   bool          // the application is installed, or the project file exists
-	Takes   bool          // installed servers are added to it
-	Servers [][]core.Name // servers of each requested project, sorted
-	Beyond  int           // servers that mcpm added for other projects
-	Others  int           // entries not managed by mcpm
-	Err     error         // error when reading the file
+	Path    string        // Path is "" if the application does not support this system.
+	Moved   bool          // Moved means that the user changed its path.
+	Found   bool          // Found means that the application is installed, or the project file exists.
+	Takes   bool          // Takes means that installed servers are added to the file.
+	Servers [][]core.Name // Servers holds the servers of each requested project, sorted.
+	Beyond  int           // Beyond counts servers that mcpm added for other projects.
+	Others  int           // Others counts entries not managed by mcpm.
+	Err     error
 }
 
 // Files returns the user file of every known application, and the existing application files of the project at

@@ -217,7 +217,7 @@ func (r *Registrar) Withhold(p store.Project, servers []core.Name) error {
 // wanted returns the servers for a file. There are none if the application is excluded, if the user changed the path of
 // its file, or if the project uses another file.
 func (r *Registrar) wanted(rec *hostrecord.Record, h hosts.Host, path string, f *hostrecord.File, w Want) ([]core.Name, error) {
-	if f.Own != "" && f.Own != w.Project.Key() || f.Own == "" && (!r.takes(h) || r.Env.Override[h.ID] != "" && path != h.UserPath(r.Env)) {
+	if (f.Own != "" && f.Own != w.Project.Key()) || (f.Own == "" && (!r.takes(h) || (r.Env.Override[h.ID] != "" && path != h.UserPath(r.Env)))) {
 		return nil, nil
 	}
 
@@ -274,7 +274,7 @@ func (r *Registrar) Where(p store.Project) (map[core.Name][]string, error) {
 
 	out := map[core.Name][]string{}
 
-	for _, h := range hosts.All() { // in their usual order
+	for _, h := range hosts.All() {
 		for _, f := range rec.Files {
 			if f.Host != h.ID {
 				continue

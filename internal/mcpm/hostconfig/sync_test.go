@@ -75,7 +75,10 @@ func TestEditRC(t *testing.T) {
 	for _, step := range []struct {
 		key, member string
 		value       any
-	}{{"hosts", "cursor", false}, {"hosts", "cursor", true}, {"hostPaths", "zed", "/z"}, {"hosts", "cursor", nil}, {"hostPaths", "zed", nil}, {"hostPaths", "zed", nil}} {
+	}{
+		{"hosts", "cursor", false}, {"hosts", "cursor", true}, {"hostPaths", "zed", "/z"},
+		{"hosts", "cursor", nil}, {"hostPaths", "zed", nil}, {"hostPaths", "zed", nil},
+	} {
 		if err := hostconfig.EditRC(file, step.key, step.member, step.value, 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -139,7 +142,7 @@ func TestSync(t *testing.T) {
 		t.Fatalf("%+v %v", changes, err)
 	}
 
-	write(t, cursor, "{}\n") // emptied by hand; this does not affect the other project
+	write(t, cursor, "{}\n")
 	sync([]string{"cursor @acme/db added", "cursor @acme/web added", "zed @acme/web added"}, "acme/db", "acme/web")
 	sync([]string{"cursor @acme/db removed", "zed @acme/db removed"}, "acme/web")
 
@@ -149,7 +152,7 @@ func TestSync(t *testing.T) {
 
 	narrow = func(*hostconfig.Registrar) {}
 
-	sync(nil, "acme/web") // it stays so
+	sync(nil, "acme/web")
 
 	narrow = func(r *hostconfig.Registrar) { r.Narrow(p, []core.Name{"acme/web"}, nil) }
 
@@ -275,7 +278,7 @@ func TestRestore(t *testing.T) {
 		t.Errorf("it is not in step after its own file came back: %v", got)
 	}
 
-	for range 2 * 10 { // old backups are deleted
+	for range 2 * 10 { // Old backups are deleted.
 		at = at.Add(time.Minute)
 
 		if err := r.Restore(cursor, backups()[0]); err != nil {
@@ -308,7 +311,8 @@ func TestFiles(t *testing.T) {
 	write(t, filepath.Join(home, ".claude.json"), `{ broken`)
 
 	one, two := store.Project{Dir: t.TempDir()}, store.Project{Dir: t.TempDir()}
-	if _, err := r.Sync(hostconfig.Want{Project: one, Servers: []core.Name{"acme/db", "acme/web"}}, hostconfig.Want{Project: two, Servers: []core.Name{"acme/db"}}); err != nil {
+	if _, err := r.Sync(hostconfig.Want{Project: one, Servers: []core.Name{"acme/db", "acme/web"}},
+		hostconfig.Want{Project: two, Servers: []core.Name{"acme/db"}}); err != nil {
 		t.Fatal(err)
 	}
 

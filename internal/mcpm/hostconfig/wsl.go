@@ -59,7 +59,9 @@ func output(m store.Machine, program string, args ...string) []byte {
 
 // UseWSL adds the applications that are installed on Windows, and not in the distribution.
 func (r *Registrar) UseWSL(w hosts.WSL) {
-	if r.wsl = w; w.Home == "" {
+	r.wsl = w
+
+	if w.Home == "" {
 		return
 	}
 

@@ -23,11 +23,11 @@ func (in *Installer) Add(ctx context.Context, server core.Name, f *versions.Fetc
 		previous = f.Locked
 	}
 
-	if f.Shelf != nil {
-		return in.download(ctx, h, server, f, e, f.Shelf.Locked)
+	if f.LocalCopy != nil {
+		return in.download(ctx, h, server, f, e, f.LocalCopy.Locked)
 	}
 
-	var saving errgroup.Group // waits for the disk
+	var saving errgroup.Group
 
 	saving.Go(func() error { return save(h, e.Of(server), f) })
 
@@ -53,7 +53,7 @@ func (in *Installer) download(ctx context.Context, h store.Home, server core.Nam
 
 	ready, err := in.Packages.Ready(f.Manifest, e)
 	if err == nil {
-		f.Manifest = ready // its settings are only known now
+		f.Manifest = ready // The settings of the server are only known now.
 	}
 
 	return err
@@ -61,5 +61,9 @@ func (in *Installer) download(ctx context.Context, h store.Home, server core.Nam
 
 // save stores the manifest that a hub gave for a server.
 func save(h store.Home, server core.Name, f *versions.Fetched) error {
-	return cmp.Or(h.SaveManifest(f.Detail.ManifestDigest, f.Canonical), h.SaveName(f.Detail.ManifestDigest, server, f.Manifest))
+	if err := h.SaveManifest(f.Detail.ManifestDigest, f.Canonical); err != nil {
+		return err
+	}
+
+	return h.SaveName(f.Detail.ManifestDigest, server, f.Manifest)
 }

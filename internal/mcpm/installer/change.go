@@ -77,7 +77,8 @@ func (pl *Plan) Update(ctx context.Context, refs []nameref.Ref, latest bool) err
 
 	for _, r := range refs {
 		if r.Given {
-			return core.Errorf(core.Invalid, "update does not take a version; %s has one", r.Name).WithHint("mcpm install %s", shell.Quote(r.Name.String()+"@"+r.Rng.String()))
+			return core.Errorf(core.Invalid, "update does not take a version; %s has one", r.Name).
+				WithHint("mcpm install %s", shell.Quote(r.Name.String()+"@"+r.Rng.String()))
 		}
 
 		if !mine[r.Name] {
@@ -117,8 +118,8 @@ func (pl *Plan) Update(ctx context.Context, refs []nameref.Ref, latest bool) err
 	return nil
 }
 
-// TakeOut plans to remove a server from all selected mcp.json files. It fails if none has it.
-func (pl *Plan) TakeOut(h store.Home, name core.Name) error {
+// Uninstall plans to remove a server from all selected mcp.json files. It fails if none has it.
+func (pl *Plan) Uninstall(h store.Home, name core.Name) error {
 	found := false
 
 	for _, pt := range pl.Selected {
@@ -180,14 +181,15 @@ func (pl *Plan) Unlink(h store.Home, dryRun bool) error {
 
 func notInstalled(pl *Plan, verb string, name core.Name) error {
 	if others := pl.others(name); len(others) > 0 {
-		return core.Errorf(core.Conflict, "%s does not require %s, but %s does", pl.Selected[0], name, others[0]).WithHint("mcpm %s%s %s", verb, others[0].Where(), name)
+		return core.Errorf(core.Conflict, "%s does not require %s, but %s does", pl.Selected[0], name, others[0]).
+			WithHint("mcpm %s%s %s", verb, others[0].Where(), name)
 	}
 
 	if pl.Lock.Servers[name] != nil {
 		var by []string
 
 		for n, e := range pl.Lock.Servers {
-			deps, _ := core.ParseSpecs(e.Dependencies) // invalid specs cannot be locked
+			deps, _ := core.ParseSpecs(e.Dependencies) // Invalid specs cannot be locked.
 			if _, ok := deps[name]; ok {
 				by = append(by, n.String())
 			}

@@ -23,7 +23,7 @@ func BeforeClean(h store.Home) error {
 	for _, p := range projects {
 		lock, err := store.ReadLockfile(p.Lock())
 		if err != nil {
-			continue // cleaning reports it
+			continue
 		}
 
 		for _, e := range lock.Servers {

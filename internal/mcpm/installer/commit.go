@@ -17,7 +17,7 @@ import (
 // Commit writes the lockfile, then the mcp.json files, and records the change in the history with a reason. Each write is
 // atomic.
 func (pl *Plan) Commit(ctx context.Context, now time.Time, reason string) error {
-	if err := pl.Check(); err != nil { // the files may have changed during the download
+	if err := pl.Check(); err != nil { // The files may have changed during the download.
 		return err
 	}
 
@@ -64,13 +64,15 @@ func (pl *Plan) Commit(ctx context.Context, now time.Time, reason string) error 
 		return err
 	}
 
-	var writes errgroup.Group // each waits for the disk
+	var writes errgroup.Group
 
 	writes.Go(func() error { return h.Remember(pl.Owner) })
 	writes.Go(func() error { return h.AcceptOptions(pl.Next) })
 
 	_, err = log.Note(pl.Owner, now, reason)
-	if err = cmp.Or(err, writes.Wait()); err != nil {
+	writeErr := writes.Wait()
+
+	if err = cmp.Or(err, writeErr); err != nil {
 		return err
 	}
 
@@ -99,7 +101,6 @@ const Concurrency = 16
 
 // Fetch downloads what the steps need. The first error stops the others.
 func (in *Installer) Fetch(ctx context.Context, pl *Plan) error {
-
 	group, downloading := errgroup.WithContext(ctx)
 	group.SetLimit(Concurrency)
 
@@ -113,7 +114,8 @@ func (in *Installer) Fetch(ctx context.Context, pl *Plan) error {
 }
 
 func stepError(err error, st Step) error {
-	if k := core.KindOf(err); k == core.Integrity || k == core.NotFound || k == core.TooLarge || k == core.Invalid || k == core.Malformed || k == store.RefusedKind {
+	if k := core.KindOf(err); k == core.Integrity || k == core.NotFound ||
+		k == core.TooLarge || k == core.Invalid || k == core.Malformed || k == store.RefusedKind {
 		e := core.Errorf(k, "%s %s: %s", st.ID(), st.Version, err.Error())
 
 		var told *core.Error
@@ -121,7 +123,7 @@ func stepError(err error, st Step) error {
 			e.Issues = told.Issues
 		}
 
-		if told != nil && told.Hint != "" && (k == core.NotFound || k == core.Invalid || k == store.RefusedKind) { // not a fault of the publisher
+		if told != nil && told.Hint != "" && (k == core.NotFound || k == core.Invalid || k == store.RefusedKind) {
 			return e.WithHint("%s", told.Hint)
 		}
 

@@ -12,7 +12,7 @@ import (
 
 // FixRequest says what to fix. Its functions are called concurrently.
 type FixRequest struct {
-	Servers      map[core.Name]bool // that are affected, or have affected packages
+	Servers      map[core.Name]bool // Servers has the servers that are affected, or have affected packages.
 	AvoidServer  func(name core.Name, version string, lastResort bool) bool
 	AvoidPackage func(kind, name, version string) bool
 }
@@ -31,7 +31,7 @@ func (pl *Plan) Fix(ctx context.Context, want FixRequest, force bool) error {
 type avoiding struct {
 	resolve.Provider
 	avoid func(name core.Name, version string, lastResort bool) bool
-	of    map[core.Name]bool // whether it is the last resort for each of them
+	of    map[core.Name]bool // of says for each server whether the search is at its last resort.
 }
 
 // Offer implements resolve.Provider.
@@ -61,7 +61,7 @@ func (pl *Plan) chooseFixes(ctx context.Context, want FixRequest, force bool) er
 		// If only its packages are affected, and it pins them, the highest version in its range may be the locked one.
 		pinned := !want.AvoidServer(name, copied.Version, false)
 		if pinned {
-			changed, _ := pl.installer.Packages.Relock(ctx, &copied) // relock reports errors
+			changed, _ := pl.installer.Packages.Relock(ctx, &copied) // Relock reports errors.
 			pinned = !changed
 		}
 
@@ -82,8 +82,10 @@ func (pl *Plan) chooseFixes(ctx context.Context, want FixRequest, force bool) er
 			solution, err := pl.resolve(ctx, fresh, next)
 			c, _ := solution.Find(id)
 
-			if err == nil && (!try.beyond || force && c.Version != copied.Version) {
-				if ask, settled = next, true; !pinned || c.Version != copied.Version {
+			if err == nil && (!try.beyond || (force && c.Version != copied.Version)) {
+				ask, settled = next, true
+
+				if !pinned || c.Version != copied.Version {
 					break
 				}
 
@@ -98,7 +100,9 @@ func (pl *Plan) chooseFixes(ctx context.Context, want FixRequest, force bool) er
 				return err
 			}
 
-			if provider.of = before; !settled {
+			provider.of = before
+
+			if !settled {
 				delete(fresh, id)
 			}
 		}

@@ -17,7 +17,7 @@ import (
 type OutOfRange struct {
 	Name    string `json:"name"`
 	Version string `json:"version"`
-	Range   string `json:"range"` // the range that excludes it
+	Range   string `json:"range"` // Range is the range that excludes it.
 
 	Member string `json:"member,omitempty"`
 
@@ -136,7 +136,7 @@ func RangeLike(old, version string) string {
 		return "~" + version
 	}
 
-	latest, _ := semver.ParseRange("latest") // always valid
+	latest, _ := semver.ParseRange("latest")
 
 	return latest.Save(version)
 }

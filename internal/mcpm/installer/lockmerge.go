@@ -35,7 +35,7 @@ func (pl *Plan) better(id core.Name, e, other *store.Locked) bool {
 		return a > b
 	}
 
-	if o, _ := pl.writtenOptions(id); o != nil && e.Version == other.Version { // errors are reported by solve
+	if o, _ := pl.writtenOptions(id); o != nil && e.Version == other.Version { // Errors are reported by solve.
 		return o.Equal(trial.Locked(e))
 	}
 
@@ -52,7 +52,7 @@ func isIntact(e *store.Locked) bool {
 	}
 
 	for _, a := range e.Artifacts {
-		if a.Tree == nil || a.Type != model.RegistryTypeNPM && a.Type != model.RegistryTypePyPI {
+		if a.Tree == nil || (a.Type != model.RegistryTypeNPM && a.Type != model.RegistryTypePyPI) {
 			continue
 		}
 

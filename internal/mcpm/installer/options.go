@@ -32,7 +32,7 @@ func (pl *Plan) optionsFor(id, of core.Name) (o *manifest.Options, changed bool,
 	switch r := pl.Requests[id]; {
 	case r != nil && !r.Options.Empty():
 		o = r.Options
-	case written != nil && (!other || !slices.Contains(pl.Edited(), id)): // not those of a replaced server
+	case written != nil && (!other || !slices.Contains(pl.Edited(), id)):
 		o = written
 	case !locked.Empty() && !other:
 		o, pl.Moved = locked, append(pl.Moved, id)
@@ -40,7 +40,8 @@ func (pl *Plan) optionsFor(id, of core.Name) (o *manifest.Options, changed bool,
 
 	if !o.Equal(written) {
 		for _, pt := range pl.Parts {
-			if want, _, _ := pt.Wanted(); want[id].Name != "" && (slices.Contains(pl.Selected, pt) || pt.Manifest.Options[id.String()] != nil) { // errors are reported by solve
+			// Errors are reported by solve.
+			if want, _, _ := pt.Wanted(); want[id].Name != "" && (slices.Contains(pl.Selected, pt) || pt.Manifest.Options[id.String()] != nil) {
 				pt.options[id] = o
 			}
 		}
@@ -85,7 +86,7 @@ func (pl *Plan) version(ctx context.Context, c resolve.Choice, old *store.Locked
 	switch kind, _ := c.Name.Package(); {
 	case kind != "" && old != nil && old.Version == c.Version:
 		return versions.FromLock(old)
-	case kind == "" || kind == core.GitPackage || pl.Versions.Offline && pl.Requests[c.ID()] == nil && options.Empty():
+	case kind == "" || kind == core.GitPackage || (pl.Versions.Offline && pl.Requests[c.ID()] == nil && options.Empty()):
 		return pl.Versions.Fetch(ctx, c.Name, c.Version)
 	}
 
@@ -102,7 +103,7 @@ func (pl *Plan) version(ctx context.Context, c resolve.Choice, old *store.Locked
 				return nil, err
 			}
 		}
-	} else if before, err := versions.FromLock(old); err == nil { // a damaged one is described again
+	} else if before, err := versions.FromLock(old); err == nil { // A damaged one is described again.
 		t.Known = func(core.Name) *manifest.Manifest { return before.Manifest }
 	}
 
@@ -135,13 +136,15 @@ func WithoutValues(args []string) (out []string) {
 
 	for _, word := range args {
 		name, _, joined := strings.Cut(word, "=")
-		if !optionName.MatchString(name) || secretNext { // a password may start with a dash
+		if !optionName.MatchString(name) || secretNext { // A password may start with a dash.
 			out, secretNext = append(out, AnyValue), false
 			continue
 		}
 
 		_, harmless := trial.Place{}.Share(strings.TrimLeft(name, "-"), "some text")
-		if secretNext = !harmless && !joined; joined {
+		secretNext = !harmless && !joined
+
+		if joined {
 			name += "=" + AnyValue
 		}
 

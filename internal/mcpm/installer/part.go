@@ -20,9 +20,9 @@ import (
 type Part struct {
 	*workspaces.Part
 	Edits   []Edit
-	options map[core.Name]*manifest.Options // to write; empty ones are removed
-	Args    map[core.Name]string            // stored lists of arguments to record in "configured"
-	Local   map[core.Name]string            // the directories of workspace members that are used as servers
+	options map[core.Name]*manifest.Options // options has the options to write. Empty ones are removed.
+	Args    map[core.Name]string            // Args holds the stored lists of arguments to record in "configured".
+	Local   map[core.Name]string            // Local holds the directories of workspace members that are used as servers.
 }
 
 // Edit adds, changes, or removes a dependency in mcp.json. Without a range, it removes it.
@@ -43,12 +43,12 @@ func newEdit(id, server core.Name, rng string, dev bool) Edit {
 
 // Wanted returns the dependencies in mcp.json after the edits.
 func (pt *Part) Wanted() (map[core.Name]core.Spec, map[core.Name]bool, error) {
-	want, _, err := pt.Specs() // workspace members are not resolved, see locals
+	want, _, err := pt.Specs() // Workspace members are not resolved, see locals.
 	if err != nil {
 		return nil, nil, err
 	}
 
-	own, _ := core.ParseSpecs(pt.Manifest.Dependencies) // loadFile has already reported an unreadable file
+	own, _ := core.ParseSpecs(pt.Manifest.Dependencies) // loadFile has already reported an unreadable file.
 	dev := map[core.Name]bool{}
 
 	for n := range want {
@@ -201,15 +201,15 @@ func (pl *Plan) dependentMembers() (map[core.Name][]string, error) {
 // versions of a server, it prefers the one that matches more ranges, then the higher one.
 func (pl *Plan) importNestedLocks() error {
 	pl.NestedLocks = pl.Scope.NestedLocks()
-	for _, stray := range pl.NestedLocks {
-		lock, err := store.ReadLockfile(stray.OwnLock())
+	for _, nested := range pl.NestedLocks {
+		lock, err := store.ReadLockfile(nested.OwnLock())
 		if err != nil {
 			return err
 		}
 
 		for id, e := range lock.Servers {
 			have := pl.Lock.Servers[id]
-			if have == nil || pl.imported[id] && pl.better(id, e, have) {
+			if have == nil || (pl.imported[id] && pl.better(id, e, have)) {
 				pl.Lock.Servers[id], pl.imported[id] = e, true
 			}
 		}
@@ -230,7 +230,7 @@ func (pl *Plan) matchingRanges(id core.Name, e *store.Locked) int {
 	n := 0
 
 	for _, pt := range pl.Parts {
-		want, _, _ := pt.Wanted() // errors are reported by solve
+		want, _, _ := pt.Wanted() // Errors are reported by solve.
 
 		spec, ok := want[id]
 		if r, err := semver.ParseRange(spec.Range); ok && err == nil && spec.Name == e.Of(id) && (r.Tag() != "" || r.Fits(e.Version, nil)) {
@@ -243,9 +243,9 @@ func (pl *Plan) matchingRanges(id core.Name, e *store.Locked) int {
 
 // removeNestedLocks deletes the imported lockfiles.
 func (pl *Plan) removeNestedLocks() error {
-	for _, stray := range pl.NestedLocks {
-		if err := os.Remove(stray.OwnLock()); err != nil && !os.IsNotExist(err) { // the history has its content
-			return core.Errorf(core.Forbidden, "%v", err).WithHint("remove %s", stray.OwnLock())
+	for _, nested := range pl.NestedLocks {
+		if err := os.Remove(nested.OwnLock()); err != nil && !os.IsNotExist(err) { // The history has its content.
+			return core.Errorf(core.Forbidden, "%v", err).WithHint("remove %s", nested.OwnLock())
 		}
 	}
 
@@ -295,13 +295,15 @@ func (pl *Plan) StillNeeded(id core.Name) string {
 
 	if len(who) == 0 {
 		for _, by := range pl.Next.Names() {
-			deps, _ := core.ParseSpecs(pl.Next.Servers[by].Dependencies) // invalid specs cannot be locked
+			deps, _ := core.ParseSpecs(pl.Next.Servers[by].Dependencies) // Invalid specs cannot be locked.
 			if _, ok := deps[id]; ok {
 				who = append(who, by.String())
 			}
 		}
 
-		if asks = "requires"; len(who) > 1 {
+		asks = "requires"
+
+		if len(who) > 1 {
 			asks = "require"
 		}
 	}
@@ -336,7 +338,7 @@ func (pl *Plan) selectedServers() (map[core.Name]bool, error) {
 
 		out[id] = true
 
-		deps, _ := core.ParseSpecs(e.Dependencies) // invalid specs cannot be locked
+		deps, _ := core.ParseSpecs(e.Dependencies) // Invalid specs cannot be locked.
 		for n := range deps {
 			todo = append(todo, n)
 		}

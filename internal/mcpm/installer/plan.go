@@ -22,33 +22,33 @@ import (
 // Plan is what an install, update, or uninstall will do. Making it changes nothing.
 type Plan struct {
 	Scope    *workspaces.Selection
-	Owner    store.Project   // has the lockfile
-	Parts    []*Part         // all mcp.json files that are resolved; one outside of a workspace
-	Selected []*Part         // the selected ones, at least one
-	Lock     *store.Lockfile // the current lockfile
-	Next     *store.Lockfile // the new one
+	Owner    store.Project   // Owner has the lockfile.
+	Parts    []*Part         // Parts holds the all mcp.json files that are resolved; one outside of a workspace.
+	Selected []*Part         // Selected has the files that change, at least one.
+	Lock     *store.Lockfile // Lock is the current lockfile.
+	Next     *store.Lockfile // Next is the lockfile after the change.
 	Versions *versions.Source
-	Trial    *trial.Trial // describes packages that no hub has
+	Trial    *trial.Trial // Trial describes packages that no hub has.
 	Solver   resolve.Solver
 	Solution resolve.Solution
 
-	Steps       []Step             // servers to install or change, sorted by name
-	Remove      []core.Name        // servers to remove
-	OutOfRange  []OutOfRange       // versions outside of the ranges in mcp.json
-	NestedLocks []*workspaces.Part // members with their own lockfile
+	Steps       []Step             // Steps holds the servers to install or change, sorted by name.
+	Remove      []core.Name        // Remove holds the servers to remove.
+	OutOfRange  []OutOfRange       // OutOfRange holds the versions outside of the ranges in mcp.json.
+	NestedLocks []*workspaces.Part // NestedLocks holds the members with their own lockfile.
 	imported    map[core.Name]bool
 
-	Merged   bool                            // the lockfile has merge conflicts
-	mixed    map[core.Name]bool              // entries in which a merge combined lines of both sides
-	Moved    []core.Name                     // servers whose options were only in the lockfile
-	Replaced map[core.Name]*manifest.Options // the earlier options of servers that get others
+	Merged   bool                            // Merged means that the lockfile has merge conflicts.
+	mixed    map[core.Name]bool              // mixed holds the entries in which a merge combined lines of both sides.
+	Moved    []core.Name                     // Moved holds the servers whose options were only in the lockfile.
+	Replaced map[core.Name]*manifest.Options // Replaced holds the earlier options of servers that get others.
 
-	Generation int // of the history before the change
+	Generation int // Generation is the number of the history's generation before the change.
 	// Forceable has the versions that Fix would choose with force.
 	Forceable map[core.Name]string
 
 	installer *Installer
-	Removing  bool // it is an uninstall
+	Removing  bool // Removing marks an uninstall.
 
 	Requests map[core.Name]*trial.Request
 }
@@ -56,12 +56,12 @@ type Plan struct {
 // Step installs one server that is new or changes its version.
 type Step struct {
 	resolve.Choice
-	Previous *store.Locked // nil if it is new
+	Previous *store.Locked // Previous is nil for a new server.
 	Old      *manifest.Manifest
 	New      *versions.Fetched
-	Direct   bool  // it is in mcp.json
-	Started  bool  // it has answered
-	Failure  error // why it does not start
+	Direct   bool  // Direct means that the server is in mcp.json.
+	Started  bool  // Started means that the server has answered.
+	Failure  error // Failure says why the server does not start.
 }
 
 // NewPlan reads the selected mcp.json files, and those that share their lockfile.
@@ -120,8 +120,8 @@ func (pl *Plan) Sources() []string {
 		files = append(files, pt.Project.Manifest())
 	}
 
-	for _, stray := range pl.NestedLocks {
-		files = append(files, stray.OwnLock())
+	for _, nested := range pl.NestedLocks {
+		files = append(files, nested.OwnLock())
 	}
 
 	return files
@@ -154,7 +154,9 @@ func (pl *Plan) resolve(ctx context.Context, fresh map[core.Name]bool, ask map[*
 		}
 
 		for i, r := range of {
-			if names[r.ID()] = r.Name; !slices.Contains(pl.Selected, pt) {
+			names[r.ID()] = r.Name
+
+			if !slices.Contains(pl.Selected, pt) {
 				of[i].Flag = pt.Where()
 			}
 		}
@@ -315,7 +317,9 @@ func (pl *Plan) compare(ctx context.Context) error {
 		}
 
 		e.Members, e.Options = asking[id], options
-		if e.Dev = c.Dev; c.Alias != "" {
+		e.Dev = c.Dev
+
+		if c.Alias != "" {
 			e.Name = c.Name.String()
 		}
 
@@ -325,7 +329,7 @@ func (pl *Plan) compare(ctx context.Context) error {
 
 		st.Direct = slices.Contains(want, id)
 		if old != nil {
-			st.Old, _ = h.Manifest(old.Manifest) // only needed to show the changes
+			st.Old, _ = h.Manifest(old.Manifest)
 		}
 
 		pl.Steps = append(pl.Steps, st)
@@ -343,17 +347,17 @@ func (pl *Plan) compare(ctx context.Context) error {
 // reusable returns the locked entry of a server, and the options that it gets. The entry is nil if it has to be made again.
 func (pl *Plan) reusable(c resolve.Choice) (*store.Locked, *manifest.Options, error) {
 	old := pl.Lock.Servers[c.ID()]
-	if old != nil && old.Of(c.ID()) != c.Name { // the alias was for another server
+	if old != nil && old.Of(c.ID()) != c.Name { // The alias was for another server.
 		old = nil
 	}
 
 	options, changed, err := pl.optionsFor(c.ID(), c.Name)
-	if changed && trial.Described(c.Name) || pl.mixed[c.ID()] {
+	if (changed && trial.Described(c.Name)) || pl.mixed[c.ID()] {
 		old = nil
 	}
 
 	if options == nil && trial.Described(c.Name) && (old == nil || old.Options != nil) {
-		options = &manifest.Options{} // tells it from an entry of an earlier release, see trial.Locked
+		options = &manifest.Options{} // Empty options tell this entry from one of an earlier release; see trial.Locked.
 	}
 
 	return old, options, err
@@ -393,7 +397,7 @@ func (pl *Plan) keep(ctx context.Context, h store.Home, c resolve.Choice, old *s
 	kept.Dev, kept.Members = c.Dev, members
 	pl.Next.Servers[c.ID()] = &kept
 
-	if !pl.Removing { // of two refused servers, neither could be removed
+	if !pl.Removing { // Of two refused servers, neither could be removed.
 		kept.Log, err = pl.Versions.Readmit(ctx, c.Name, old)
 	}
 
@@ -457,7 +461,7 @@ func warnManifest(report progress.Reporter, p store.Project, text []byte) {
 
 	_, issues, err := manifest.Parse(text)
 	if err != nil {
-		return // reported before
+		return
 	}
 
 	for _, i := range issues {

@@ -24,9 +24,9 @@ type Installer struct {
 	Versions *versions.Source
 	Report   progress.Reporter
 
-	Unproven []core.Name // servers of hubs that Restore installed without a verified entry in a transparency log
+	Unproven []core.Name // Unproven holds the servers of hubs that Restore installed without a verified entry in a transparency log.
 
-	silent map[string]bool // hubs that did not respond
+	silent map[string]bool // silent holds the hubs that did not respond.
 }
 
 // Restore downloads a locked server and verifies it with the lockfile, and the lockfile with the hub.
@@ -67,7 +67,7 @@ func (in *Installer) Restore(ctx context.Context, p store.Project, name core.Nam
 		}
 	}
 
-	copied := *e // Fetch writes to the entry, but the lockfile must not change
+	copied := *e // Fetch writes to the entry, but the lockfile must not change.
 
 	copied.Artifacts = slices.Clone(e.Artifacts)
 	if err := in.Packages.Fetch(ctx, &copied); err != nil {
@@ -79,17 +79,17 @@ func (in *Installer) Restore(ctx context.Context, p store.Project, name core.Nam
 
 // admit verifies the proof in the lockfile, and applies the policies. f is the version on the hub, or nil.
 func (in *Installer) admit(id core.Name, e *store.Locked, f *versions.Fetched) error {
-	name, keeper := e.Of(id), in.Versions.Verifier()
+	name, trust := e.Of(id), in.Versions.Verifier()
 
-	proven, err := keeper.Locked(name, e)
+	proven, err := trust.Locked(name, e)
 	if err != nil {
 		return err
 	}
 
-	if f != nil { // a mirror may know less than the lockfile, but its policies count
+	if f != nil { // A mirror may know less than the lockfile, but its policies count.
 		proven.Policies, proven.Published = f.Trust.Policies, f.Trust.Published
 
-		if f.Registry == e.Registry || proven.Logged == nil || !keeper.Passes(name, e.Version, proven) {
+		if f.Registry == e.Registry || proven.Logged == nil || !trust.Passes(name, e.Version, proven) {
 			proven = &f.Trust
 		}
 	}
@@ -98,7 +98,7 @@ func (in *Installer) admit(id core.Name, e *store.Locked, f *versions.Fetched) e
 		in.Unproven = append(in.Unproven, id)
 	}
 
-	return keeper.Admit(name, e.Version, proven)
+	return trust.Admit(name, e.Version, proven)
 }
 
 // ask compares a server with its hub if the hub responds. The lockfile is authoritative, and an unreachable hub must
@@ -127,7 +127,7 @@ func (in *Installer) ask(ctx context.Context, h store.Home, name core.Name, e *s
 	}
 
 	f, err := in.Versions.FetchLocked(ctx, e.Of(name), e.Version, e)
-	if err == nil && f.Detail.State == core.Quarantined { // its list of recalls may not have arrived
+	if err == nil && f.Detail.State == core.Quarantined { // The hub's list of recalls may not have arrived yet.
 		return nil, store.Refused("%s %s was recalled: it is quarantined: %s", name, e.Version, cmp.Or(f.Detail.Message, "no reason was given")).
 			WithHint("choose another version: mcpm info %s --versions", e.Of(name))
 	}

@@ -46,7 +46,7 @@ func (s *Server) start() {
 
 // Unwrap removes wrappers of a command: cmd /c on Windows, env, and programs followed by "--" and the command.
 func Unwrap(command string, args []string) (string, []string) {
-	for range 4 { // deeper wrapping does not occur
+	for range 4 { // Deeper wrapping does not occur.
 		name := Program(command)
 		switch {
 		case name == "cmd" && len(args) > 1 && strings.EqualFold(args[0], "/c"):
@@ -130,7 +130,7 @@ func (s *Server) pack(name string) {
 
 	r, isRunner, err := manifest.RunnerOf(name, s.Args)
 	switch {
-	case isRunner && err != nil: // the error would contain options, which may be keys
+	case isRunner && err != nil: // The error would contain options, which may be keys.
 		s.fail("its command is not supported: " + name + " has options that mcpm cannot store")
 		return
 	case isRunner && r.Registry != "":
@@ -142,7 +142,7 @@ func (s *Server) pack(name string) {
 	switch {
 	case p.RegistryType == model.RegistryTypeOCI:
 		s.Identifier, s.Version = Image(p.Identifier)
-		for _, e := range p.EnvironmentVariables { // -e NAME=VALUE
+		for _, e := range p.EnvironmentVariables {
 			if _, there := s.Env[e.Name]; e.Value != "" && !there {
 				s.Env[e.Name] = e.Value
 			}
@@ -165,7 +165,7 @@ func (s *Server) smithery(args []string) {
 
 	s.Identifier = SmitheryAddress(args[1])
 	if len(args) > 2 {
-		s.Query = strings.Join(args[2:], " ") // keys and settings are for Smithery
+		s.Query = strings.Join(args[2:], " ") // Keys and settings are for Smithery.
 	}
 
 	s.Command, s.Args = "", nil

@@ -24,14 +24,14 @@ import (
 // Format is the format of a file.
 type Format string
 
-// Formats, in addition to those of AI applications.
+// These are the formats, in addition to those of AI applications.
 const (
-	MCPMServers    Format = "mcpm.sh"          // servers.json
-	MCPMProfiles   Format = "mcpm.sh-profiles" // profiles.json of its first version
-	Getmcpm        Format = "getmcpm"          // mcpm.yaml
-	DockerProfile  Format = "docker-profile"   // docker mcp profile export
-	DockerRegistry Format = "docker-registry"  // registry.yaml
-	ToolHive       Format = "toolhive"         // a run configuration
+	MCPMServers    Format = "mcpm.sh"
+	MCPMProfiles   Format = "mcpm.sh-profiles"
+	Getmcpm        Format = "getmcpm"
+	DockerProfile  Format = "docker-profile"
+	DockerRegistry Format = "docker-registry"
+	ToolHive       Format = "toolhive"
 )
 
 // Read parses a file of another tool. It fails with Invalid if it does not have the format.
@@ -95,7 +95,7 @@ func AsJSON(text []byte) (json.RawMessage, error) {
 			return json.Marshal(node.Any())
 		}
 
-		if quotedKey.MatchString(string(t)) { // YAML would read some mistakes as something else
+		if quotedKey.MatchString(string(t)) { // A YAML parser would misread some mistakes in JSON.
 			return nil, err
 		}
 	}
@@ -121,7 +121,7 @@ func AsJSON(text []byte) (json.RawMessage, error) {
 		return nil, core.Errorf(core.Invalid, "it contains values that JSON does not support: %v", err)
 	}
 
-	if _, err := jsonc.Parse("the file", raw, false); err != nil { // nesting depth
+	if _, err := jsonc.Parse("the file", raw, false); err != nil {
 		return nil, err
 	}
 
@@ -423,7 +423,9 @@ func toolHive(raw json.RawMessage) ([]Server, error) {
 	}
 
 	s := fromEntry(file.Name, e)
-	if s.Unread = append(all.unread, s.Unread...); len(file.Volumes) > 0 && e.Command != "docker" {
+	s.Unread = append(all.unread, s.Unread...)
+
+	if len(file.Volumes) > 0 && e.Command != "docker" {
 		s.Unread = append(s.Unread, "volumes")
 	}
 
@@ -435,7 +437,7 @@ func toolHive(raw json.RawMessage) ([]Server, error) {
 		s.Groups = []string{file.Group}
 	}
 
-	delete(s.Env, "MCP_TRANSPORT") // ToolHive's own
+	delete(s.Env, "MCP_TRANSPORT")
 
 	for _, secret := range file.Secrets {
 		if _, target, ok := strings.Cut(secret, ",target="); ok {

@@ -17,9 +17,9 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// Limits of a file.
+// These are the limits of a file.
 const (
-	MaxFile    = 4 << 20 // bytes; files of AI applications may be larger
+	MaxFile    = 4 << 20 // MaxFile is in bytes; files of AI applications may be larger.
 	MaxServers = 500
 	maxWords   = 256
 	maxWord    = 32 << 10
@@ -27,29 +27,29 @@ const (
 
 // Remote and Name are types of servers, in addition to the registry types npm, pypi and oci.
 const (
-	Remote = "remote" // Identifier is a URL
-	Name   = "name"   // Identifier is a name in the official registry or the Docker catalog
+	Remote = "remote" // Remote means that Identifier is a URL.
+	Name   = "name"   // Name means that Identifier is a name in the official registry or the Docker catalog.
 )
 
 // Server is a server in a file.
 type Server struct {
-	Key    string   // name in the file
-	Groups []string // its profiles or groups
+	Key    string // Key is the name in the file.
+	Groups []string
 
-	Kind       string // npm, pypi, oci, Remote or Name; "" if Why is set
-	Identifier string // package, image without tag and digest, URL without query, or name
-	Version    string // requested version; "" for any
-	Range      string // requested range of versions, such as ^1.2
-	Why        string // reason why it cannot be identified, as a sentence
+	Kind       string // Kind is npm, pypi, oci, Remote or Name. It is "" if Why is set.
+	Identifier string // Identifier is a package, image without tag and digest, URL without query, or name.
+	Version    string // Version is the requested version. It is "" for any.
+	Range      string // Range is the requested range of versions, such as ^1.2.
+	Why        string // Why is the reason why it cannot be identified, as a sentence.
 
-	Command   string // as in the file
+	Command   string
 	Args      []string
-	Env       map[string]string // environment variables; Elsewhere has those that the application sets
+	Env       map[string]string // Env holds the environment variables; Elsewhere has those that the application sets.
 	Headers   map[string]string
-	Query     string   // query of the URL, stored separately because it may contain keys
-	Elsewhere []string // names of values that the other tool stores
-	Unread    []string // the fields and options of the entry that are in none of the above
-	Ours      bool     // an entry of mcpm; Identifier is the server's name
+	Query     string   // Query is the query of the URL, stored separately because it may contain keys.
+	Elsewhere []string // Elsewhere holds the names of values that the other tool stores.
+	Unread    []string // Unread holds the fields and options of the entry that are in none of the above.
+	Ours      bool     // Ours marks an entry of mcpm, whose Identifier is the name of the server.
 }
 
 // fail returns a server that cannot be identified.
@@ -149,7 +149,7 @@ func Reference(value string) bool { return references.MatchString(value) }
 // reach parses a URL. It removes parts that may contain a key.
 func (s *Server) reach(address string) {
 	u, err := url.Parse(address)
-	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" {
+	if err != nil || (u.Scheme != "https" && u.Scheme != "http") || u.Host == "" {
 		s.fail("its address is not an http or https URL")
 		return
 	}

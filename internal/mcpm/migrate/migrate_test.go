@@ -298,7 +298,7 @@ func FuzzRead(f *testing.F) {
 		}
 
 		for _, s := range all {
-			if (s.Kind == "") == (s.Why == "") || s.Kind != "" && s.Identifier == "" {
+			if (s.Kind == "") == (s.Why == "") || (s.Kind != "" && s.Identifier == "") {
 				t.Errorf("%+v", s)
 			}
 		}

@@ -12,8 +12,8 @@ import (
 
 // Place is the location of another tool's servers. If Pattern is set, it matches files in the directory Path.
 type Place struct {
-	Tool    string // display name
-	Format  Format // "" if it cannot be read; Why says what to do
+	Tool    string // Tool is the display name.
+	Format  Format // Format is "" if it cannot be read; Why says what to do.
 	Path    string
 	Pattern string
 	Why     string
@@ -52,7 +52,10 @@ func Places(env hosts.Env) []Place {
 		{Tool: "mcpm.sh", Format: MCPMServers, Path: config + "servers.json"},
 		{Tool: "mcpm.sh", Format: MCPMProfiles, Path: config + "profiles.json"},
 		{Tool: "Docker", Format: DockerRegistry, Path: docker + "registry.yaml"},
-		{Tool: "Docker", Path: docker + "mcp-toolkit.db", Why: "mcpm cannot read Docker profiles directly; run docker mcp profile export PROFILE FILE.yaml, then mcpm migrate --from FILE.yaml"},
+		{
+			Tool: "Docker", Path: docker + "mcp-toolkit.db",
+			Why: "mcpm cannot read Docker profiles directly; run docker mcp profile export PROFILE FILE.yaml, then mcpm migrate --from FILE.yaml",
+		},
 		{Tool: "ToolHive", Format: ToolHive, Path: state + "/toolhive/runconfigs", Pattern: "*.json"},
 	}
 	if env.Project != "" {

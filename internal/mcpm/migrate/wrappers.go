@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
-// maxWrappers is how many wrappers around a command are removed.
+// maxWrappers says how many wrappers around a command are removed.
 const maxWrappers = 8
 
 // unwrap removes shells, version managers, and the like from the command, and spells other commands for npx and uvx as
@@ -59,7 +59,7 @@ func (s *Server) inner() []string {
 		return ofVersionManager(args)
 	}
 
-	if len(args) == 0 && strings.Contains(s.Command, " ") { // the whole command as one text
+	if len(args) == 0 && strings.Contains(s.Command, " ") {
 		if words := shellWords(s.Command); len(words) > 1 && slices.Contains(starters, Program(words[0])) {
 			return words
 		}
@@ -195,8 +195,9 @@ func (s *Server) withoutRange() {
 			return
 		}
 
-		if i > 0 && !strings.HasPrefix(arg, "-") && !slices.Contains([]string{"-p", "--package", "--from"}, s.Args[i-1]) || i == 0 && !strings.HasPrefix(arg, "-") {
-			return // the package; what follows is for the server
+		if (i > 0 && !strings.HasPrefix(arg, "-") && !slices.Contains([]string{"-p", "--package", "--from"}, s.Args[i-1])) ||
+			(i == 0 && !strings.HasPrefix(arg, "-")) {
+			return
 		}
 	}
 }

@@ -12,11 +12,11 @@ import (
 
 // Ref is an argument NAME or NAME@RANGE.
 type Ref struct {
-	Name  core.Name // its name in the project, which can be an alias
-	Of    core.Name // the server behind a new alias, otherwise empty
+	Name  core.Name
+	Of    core.Name // Of is the server behind a new alias, otherwise empty.
 	Rng   semver.Range
-	Local string // the range, where it is one for a member of the workspace: "workspace:^"
-	Given bool   // a range was given
+	Local string // Local is the range, where it is one for a member of the workspace: "workspace:^".
+	Given bool   // Given means that a range was given.
 }
 
 // MaxRef is the maximum length of an argument.
@@ -31,7 +31,7 @@ func ParseLocal(s string) (Ref, error) { return parseRef(s, core.ParseLocalName)
 // ParseAsked parses what to install: NAME[@RANGE], ALIAS[@RANGE] of an existing alias, ALIAS@mcpm:NAME[@RANGE] for a new
 // one, or a package such as npm:NAME[@RANGE], which gets a short alias.
 func ParseAsked(s string) (Ref, error) {
-	if name, rng, ok := strings.Cut(s, "@"+core.LocalPrefix); ok && len(s) <= MaxRef { // a member of the workspace
+	if name, rng, ok := strings.Cut(s, "@"+core.LocalPrefix); ok && len(s) <= MaxRef {
 		n, err := core.ParseMirrorName(name)
 		if err != nil {
 			return Ref{}, err
@@ -80,7 +80,7 @@ func parseRef(s string, parse func(string) (core.Name, error)) (Ref, error) {
 
 	n, err := parse(name)
 	if err != nil {
-		if !strings.Contains(name, "/") && name != "" && !strings.HasPrefix(name, ".") || core.Name(name).Unlisted() {
+		if (!strings.Contains(name, "/") && name != "" && !strings.HasPrefix(name, ".")) || core.Name(name).Unlisted() {
 			return Ref{}, NoScope(s)
 		}
 

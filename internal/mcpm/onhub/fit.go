@@ -17,10 +17,10 @@ import (
 
 // Fit describes how a server of the hub can replace the old entry.
 type Fit struct {
-	Values map[string]string // for mcpm config
-	Args   []string          // that go after "--"
-	Needs  []string          // values that the user still has to set
-	Stays  []string          // variables that stay in the entry, because the server does not declare them
+	Values map[string]string
+	Args   []string
+	Needs  []string // Needs holds the values that the user still has to set.
+	Stays  []string // Stays holds the variables that stay in the entry, because the server does not declare them.
 }
 
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
@@ -45,10 +45,10 @@ func FitTo(m *manifest.Manifest, key string, s migrate.Server) (f *Fit, why stri
 		return nil, "its command line is not supported"
 	}
 
-	shared := newFit(inputs, s) // the arguments are values of the server
+	shared := newFit(inputs, s) // The arguments are values of the server.
 	shared.arguments(p.PackageArguments, want.args)
 
-	behind := newFit(inputs, s) // additional arguments follow those of the server
+	behind := newFit(inputs, s) // Additional arguments follow those of the server.
 
 	behind.Args = want.args
 	for _, f := range []*Fit{shared, behind} {
@@ -119,8 +119,8 @@ func launch(m *manifest.Manifest, spec manifest.ServerSpec, values map[string]st
 // line is a command line that can be compared.
 type line struct {
 	args    []string
-	options string // of docker or uvx
-	program string // of the package, if the command names one
+	options string
+	program string
 }
 
 // compared parses the command line of npx, uvx, or docker run.
@@ -151,7 +151,7 @@ func compared(command string, args []string) (line, bool) {
 	var options []string
 
 	for _, a := range p.RuntimeArguments {
-		if a.Name != "--init" && a.Name != "--name" && a.Name != "--pull" { // these don't change what runs
+		if a.Name != "--init" && a.Name != "--name" && a.Name != "--pull" { // These don't change what runs.
 			options = append(options, strings.TrimSpace(a.Name+" "+a.Value))
 		}
 	}
@@ -172,7 +172,7 @@ func (f *Fit) arguments(declared []model.Argument, words []string) {
 			continue
 		}
 
-		if manifest.IsFlag(a) { // the server always has it
+		if manifest.IsFlag(a) {
 			if at := slices.Index(words, a.Name); at >= 0 {
 				words = slices.Delete(words, at, at+1)
 			}
@@ -235,7 +235,7 @@ func onlyEnv(p *model.Package, missing []manifest.Missing) bool {
 // same compares the command line that the hub's server would have with the old one. It returns the difference, or "".
 func (f *Fit) same(m *manifest.Manifest, spec manifest.ServerSpec, want line, missing []manifest.Missing) string {
 	values := maps.Clone(f.Values)
-	for _, x := range missing { // placeholders, to compare the rest
+	for _, x := range missing {
 		values[x.Name] = "x"
 	}
 
@@ -323,7 +323,7 @@ func (f *Fit) remote(m *manifest.Manifest, spec manifest.ServerSpec, s migrate.S
 	for k, v := range want {
 		found := len(missing) > 0
 		for name, have := range l.Headers {
-			found = found || http.CanonicalHeaderKey(name) == k && have == v
+			found = found || (http.CanonicalHeaderKey(name) == k && have == v)
 		}
 
 		if !found {

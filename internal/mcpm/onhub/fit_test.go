@@ -38,7 +38,7 @@ func TestFit(t *testing.T) {
 	for _, tt := range []struct {
 		name, server string
 		entry        hosts.Entry
-		want         string // the values, arguments, missing values, and remaining variables, or the reason
+		want         string
 	}{
 		{"nothing", fmt.Sprintf(npmServer, ""), npx(), "map[] [] [] []"},
 		{"directories", fmt.Sprintf(npmServer, dirs), npx("/a", "/b"), "map[directory:/a\n/b] [] [] []"},
@@ -56,14 +56,21 @@ func TestFit(t *testing.T) {
 		{"the same mount", fmt.Sprintf(ociServer, mounted), docker("-v", "/data:/data", "--init", "a/db"), "map[] [] [] []"},
 		{"address", fmt.Sprintf(farServer, ""), far(nil), "map[] [] [] []"},
 		{"bearer", fmt.Sprintf(farServer, bearer), far(map[string]string{"authorization": "Bearer abc"}), "map[token:abc] [] [] []"},
-		{"not a bearer", fmt.Sprintf(farServer, bearer), far(map[string]string{"Authorization": "Basic abc"}), "its header Authorization has a different format than on the hub"},
+		{
+			"not a bearer", fmt.Sprintf(farServer, bearer), far(map[string]string{"Authorization": "Basic abc"}),
+			"its header Authorization has a different format than on the hub",
+		},
 		{"no bearer", fmt.Sprintf(farServer, bearer), far(nil), "map[] [] [token] []"},
 		{"plain header", fmt.Sprintf(farServer, plainKey), far(map[string]string{"x-key": "k"}), "map[X-Key:k] [] [] []"},
 		{"unknown header", fmt.Sprintf(farServer, ""), far(map[string]string{"X-Key": "k"}), "its header X-Key is not supported by the server on the hub"},
-		{"key in the address", fmt.Sprintf(farServer, ""), hosts.Entry{URL: "https://x.example/mcp?key=abc"}, "its address contains settings or a key, which mcpm cannot store"},
+		{
+			"key in the address", fmt.Sprintf(farServer, ""), hosts.Entry{URL: "https://x.example/mcp?key=abc"},
+			"its address contains settings or a key, which mcpm cannot store",
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			m, _, err := manifest.Parse([]byte(`{"name": "@a/db", "version": "1.0.0", "description": "A database of things", "servers": {"default": {` + tt.server + `}}}`))
+			m, _, err := manifest.Parse([]byte(`{"name": "@a/db", "version": "1.0.0", "description": "A database of things", "servers": {"default": {` +
+				tt.server + `}}}`))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -112,7 +119,8 @@ func TestEntryOf(t *testing.T) {
 
 	for _, tt := range []struct{ kind, id, want string }{
 		{"npm", "@a/db", "npm"}, {"npm", "db", ""}, {"npm", "@A/db", ""}, {"pypi", "@a/db", ""}, {"pypi", "my.db", "py"}, {"pypi", "mydb", ""},
-		{"oci", "a/db", "oci"}, {"oci", "ghcr.io/a/db", ""}, {"remote", "https://x.example/mcp", "far"}, {"remote", "https://x.example/mcp2", ""}, {"remote", "http://x.example/mcp", ""},
+		{"oci", "a/db", "oci"}, {"oci", "ghcr.io/a/db", ""}, {"remote", "https://x.example/mcp", "far"},
+		{"remote", "https://x.example/mcp2", ""}, {"remote", "http://x.example/mcp", ""},
 	} {
 		if got := EntryOf(m, migrate.Server{Kind: tt.kind, Identifier: tt.id}); got != tt.want {
 			t.Errorf("%s %s is %q, want %q", tt.kind, tt.id, got, tt.want)

@@ -30,9 +30,9 @@ type Lookup struct {
 	hubs     Hubs
 	report   progress.Reporter
 	settings *store.Settings
-	servers  map[core.Name]*Known // nil for unreadable ones
+	servers  map[core.Name]*Known // servers is nil for unreadable ones.
 	searched map[string][]core.Name
-	noticed  bool // it warned about incomplete search results
+	noticed  bool
 }
 
 // Hubs returns the clients of hubs.
@@ -68,7 +68,7 @@ func (l *Lookup) Find(ctx context.Context, s migrate.Server) (same []*Known, nea
 
 	texts := words(s)
 	if slices.Contains([]string{model.RegistryTypeNPM, model.RegistryTypePyPI, model.RegistryTypeOCI, migrate.Remote}, s.Kind) {
-		texts = append([]string{"identifier:" + s.Kind + ":" + s.Identifier}, texts...) // older hubs search for the words
+		texts = append([]string{"identifier:" + s.Kind + ":" + s.Identifier}, texts...) // Older hubs search for the words.
 	}
 
 	for _, text := range texts {
@@ -101,7 +101,7 @@ func (l *Lookup) Find(ctx context.Context, s migrate.Server) (same []*Known, nea
 		}
 	}
 
-	for _, n := range sortedKeys(l.servers) { // results for other entries
+	for _, n := range sortedKeys(l.servers) {
 		if k := l.servers[n]; k != nil && s.Kind != migrate.Name && EntryOf(k.Manifest, s) != "" {
 			same = append(same, k)
 		}
@@ -131,7 +131,7 @@ func words(s migrate.Server) []string {
 	if s.Kind == migrate.Remote {
 		host, rest, _ := strings.Cut(whole, "/")
 		parts := strings.Split(host, ".")
-		texts = []string{whole, parts[max(0, len(parts)-2)], rest, s.Key} // the name of the company, and the path
+		texts = []string{whole, parts[max(0, len(parts)-2)], rest, s.Key}
 	}
 
 	var out []string
@@ -147,7 +147,10 @@ func words(s migrate.Server) []string {
 }
 
 // common are words that don't identify a server.
-var common = []string{"mcp", "server", "servers", "sse", "api", "http", "https", "www", "com", "org", "net", "github", "docker", "ghcr", "remote", "proxy", "client", "tools", "latest", "smithery"}
+var common = []string{
+	"mcp", "server", "servers", "sse", "api", "http", "https", "www", "com", "org", "net",
+	"github", "docker", "ghcr", "remote", "proxy", "client", "tools", "latest", "smithery",
+}
 
 // similar reports whether a server's name contains a specific word.
 func similar(n core.Name, s migrate.Server) bool {
@@ -187,14 +190,14 @@ func (l *Lookup) search(ctx context.Context, text string) ([]core.Name, error) {
 			return nil, err
 		}
 
-		if res.Notice != "" && !l.noticed && !strings.HasPrefix(text, "identifier:") { // that no server has it is no news
+		if res.Notice != "" && !l.noticed && !strings.HasPrefix(text, "identifier:") {
 			l.noticed = true
 			l.report.Warnf("%s: %s", r, res.Notice)
 		}
 
-		for _, hit := range res.Servers[:min(len(res.Servers), maxHits)] { // the hub was asked for no more
+		for _, hit := range res.Servers[:min(len(res.Servers), maxHits)] { // The hub was asked for no more.
 			n, err := core.ParseMirrorName(hit.Name)
-			if err == nil && l.settings.RegistryFor(n) == r { // the scope has its own hub
+			if err == nil && l.settings.RegistryFor(n) == r { // The scope has its own hub.
 				out = append(out, n)
 			}
 		}
@@ -257,7 +260,7 @@ func (l *Lookup) Exact(ctx context.Context, n core.Name, s migrate.Server) (*Kno
 }
 
 func readVersion(n core.Name, d *wire.VersionDetail) *Known {
-	if d == nil || d.State != core.Published && d.State != core.Deprecated {
+	if d == nil || (d.State != core.Published && d.State != core.Deprecated) {
 		return nil
 	}
 

@@ -16,12 +16,12 @@ import (
 // Finding is an advisory or a quarantine that affects a locked server.
 type Finding struct {
 	osv.Record
-	Server  core.Name // as the lockfile names it
+	Server  core.Name
 	Locked  *store.Locked
-	Hub     string   // URL of the hub that has the record
-	Package *Package // nil if it is about the server itself
-	Path    []string // the packages that lead to it, and its own name
-	Lost    bool     // the hub no longer lists this recall of a server, but has not lifted it
+	Hub     string   // Hub is the URL of the hub that has the record.
+	Package *Package // Package is nil if it is about the server itself.
+	Path    []string // Path holds the packages that lead to it, and its own name.
+	Lost    bool     // Lost means that the hub no longer lists this recall of a server, but has not lifted it.
 }
 
 // Affected returns the version that is affected: that of the package, or else that of the server.
@@ -55,10 +55,10 @@ type Auditor struct {
 
 // source has the open databases of a hub.
 type source struct {
-	Kept
-	recalls, held, extract, whole *osv.Database // nil if there is none
+	Cache
+	recalls, held, extract, whole *osv.Database // The databases are nil if this machine lacks them.
 
-	err error // about a damaged one
+	err error
 }
 
 // Close closes the databases. Afterwards, they are opened again when they are needed.
@@ -79,7 +79,7 @@ func (a *Auditor) source(url string) *source {
 		return s
 	}
 
-	s := &source{Kept: Of(a.Home, url)}
+	s := &source{Cache: Of(a.Home, url)}
 	open := func(name string) *osv.Database {
 		db, err := osv.Open(s.path(name))
 		if err != nil && core.KindOf(err) != core.NotFound {
@@ -136,14 +136,14 @@ func (a *Auditor) Asked(id core.Name, e *store.Locked) []string {
 
 // Result is what is known about a server.
 type Result struct {
-	Findings []Finding // recalls first, then by severity
-	Packages int       // how many were compared
+	Findings []Finding // Findings has recalls first, and the others by severity.
+	Packages int       // Packages says how many were compared.
 
-	Listed    bool           // a list of recalls covers the server, or no hub has the server
-	Unchecked map[string]int // by ecosystem, the packages for which there is no complete database
-	Opaque    bool           // it has an image or an archive, whose content is not in the lockfile
-	Unordered []string       // packages that have advisories, and a version that cannot be compared with them
-	AsOf      time.Time      // date of the oldest database that its packages were compared with
+	Listed    bool           // Listed means that a list of recalls covers the server, or no hub has the server.
+	Unchecked map[string]int // Unchecked counts, by ecosystem, the packages for which no complete database exists.
+	Opaque    bool           // Opaque means that the server has an image or an archive, whose content is not in the lockfile.
+	Unordered []string       // Unordered holds the packages that have advisories, and a version that cannot be compared with them.
+	AsOf      time.Time      // AsOf is the date of the oldest database that its packages were compared with.
 }
 
 // Recalls returns the findings that stop the server.
@@ -173,7 +173,9 @@ func (a *Auditor) Check(id core.Name, e *store.Locked) (*Result, error) {
 
 	for i := range e.Artifacts {
 		art := &e.Artifacts[i]
-		if r.Opaque = r.Opaque || opaque(art); ecosystems[art.Type] == "" {
+		r.Opaque = r.Opaque || opaque(art)
+
+		if ecosystems[art.Type] == "" {
 			continue
 		}
 

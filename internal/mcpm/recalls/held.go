@@ -19,8 +19,8 @@ const maxHeld = 20_000
 
 // hold keeps the recalls of the current list that the next one lacks, and the records that lift them. A hub that was restored from
 // a backup has forgotten both, and forgetting is no decision.
-func (k Kept) hold(s State, next *osv.RecallList, keys string) error {
-	if origin, _, _ := strings.Cut(keys, " "); keys != s.Keys && strings.HasPrefix(s.Keys, origin+" ") { // a stolen key could have signed them
+func (k Cache) hold(s State, next *osv.RecallList, keys string) error {
+	if origin, _, _ := strings.Cut(keys, " "); keys != s.Keys && strings.HasPrefix(s.Keys, origin+" ") { // A stolen key could have signed them.
 		if err := os.Remove(k.path(heldFile)); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return writeError(err)
 		}
@@ -28,7 +28,7 @@ func (k Kept) hold(s State, next *osv.RecallList, keys string) error {
 		return nil
 	}
 
-	if !s.List.Lifts || !next.Lifts { // older hubs lift a recall by leaving it out
+	if !s.List.Lifts || !next.Lifts { // Older hubs lift a recall by leaving it out.
 		return nil
 	}
 
@@ -39,16 +39,16 @@ func (k Kept) hold(s State, next *osv.RecallList, keys string) error {
 
 	var servers, packages []osv.Record
 
-	for _, name := range []string{recallsFile, heldFile} { // the newest first
+	for _, name := range []string{recallsFile, heldFile} {
 		db, err := osv.Open(k.path(name))
-		if err != nil { // a damaged file must not keep the new list out
+		if err != nil { // A damaged file must not keep the new list out.
 			continue
 		}
 
 		_ = db.Each(func(r *osv.Record) error {
 			switch id := identity(r); {
 			case seen[id]:
-			case r.Ecosystem == osv.Sealed || r.Ecosystem == osv.Lifted || r.Ecosystem == osv.MCP && r.Recalls():
+			case r.Ecosystem == osv.Sealed || r.Ecosystem == osv.Lifted || (r.Ecosystem == osv.MCP && r.Recalls()):
 				seen[id], servers = true, append(servers, *r)
 			case r.Recalls() && len(packages) < maxHeld:
 				seen[id], packages = true, append(packages, *r)
@@ -67,7 +67,7 @@ func identity(r *osv.Record) string {
 	return fmt.Sprint(r.Ecosystem, " ", r.Name, " ", r.ID, " ", r.Summary, r.Modified.Unix(), r.Recalls(), r.Versions, r.Ranges)
 }
 
-func (k Kept) write(name string, records []osv.Record) error {
+func (k Cache) write(name string, records []osv.Record) error {
 	var b bytes.Buffer
 
 	w := osv.NewWriter(&b)
@@ -95,7 +95,7 @@ func (s *source) inForce(held []osv.Record, manifestDigest string) []osv.Record 
 }
 
 // Reset accepts the next list of a hub whatever its serial number. The recalls stay in force.
-func (k Kept) Reset() error {
+func (k Cache) Reset() error {
 	return k.Change(func(s *State) error {
 		s.Keys, s.Refused, s.Asked = "", "", time.Time{}
 		return nil

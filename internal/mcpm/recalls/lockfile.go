@@ -20,7 +20,7 @@ func ReadLockfile(file string) (*store.Lockfile, error) {
 		}
 	}
 
-	return store.ReadLockfile(file) // it explains what is wrong
+	return store.ReadLockfile(file)
 }
 
 // skimLockfile replaces each document of packages by a number, parses the rest as usual, and puts the documents back.
@@ -80,19 +80,19 @@ type Package struct {
 	Name      string `json:"name"`
 	Version   string `json:"version"`
 
-	key string // in its document
+	key string
 	raw []byte
 
 	reached bool
-	parent  *Package // the nearest one that needs it
+	parent  *Package // parent is the nearest one that needs it.
 }
 
 // tree is a package, or a bundle, with all its dependencies.
 type tree struct {
 	packages []Package
 	name     string
-	needs    []string            // of a bundle
-	byKey    map[string]*Package // nil until a path is needed
+	needs    []string
+	byKey    map[string]*Package // byKey is nil until a path is needed.
 	queue    []*Package
 }
 
@@ -131,7 +131,9 @@ const nodeModules = "node_modules/"
 func readPackage(s *skimmer, ecosystem, key string) Package {
 	p, start := Package{Ecosystem: ecosystem, key: key}, s.at
 
-	if p.Name, _, _ = strings.Cut(key, " "); ecosystem == osv.NPM { // PyPI has the version in the key if there are several
+	p.Name, _, _ = strings.Cut(key, " ")
+
+	if ecosystem == osv.NPM { // PyPI has the version in the key if there are several.
 		if i := strings.LastIndex("/"+key, "/"+nodeModules); i >= 0 {
 			p.Name = key[i+len(nodeModules):]
 		}
@@ -229,7 +231,7 @@ func (t *tree) need(from *Package, name []byte) {
 func (t *tree) reach(wanted *Package) {
 	for ; len(t.queue) > 0 && !wanted.reached; t.queue = t.queue[1:] {
 		p := t.queue[0]
-		if len(p.key) > 1000 { // no real tree is that deep, and each level is searched
+		if len(p.key) > 1000 { // No real tree is that deep, and each level is searched.
 			continue
 		}
 

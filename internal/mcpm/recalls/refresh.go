@@ -24,7 +24,7 @@ import (
 
 // Remote is a hub that can be asked.
 type Remote struct {
-	Kept
+	Cache
 	Client *wire.Client
 	Root   func(ctx context.Context, online bool) (*proof.Root, error)
 	Now    func() time.Time
@@ -46,7 +46,7 @@ func (r *Remote) Refresh(ctx context.Context) error {
 		return err
 	}
 
-	if !json.Valid(envelope) { // such as the sign-in page of a network
+	if !json.Valid(envelope) { // The answer may be the sign-in page of a network.
 		return core.Errorf(core.Unavailable, "%s did not send a list of recalls", r.URL)
 	}
 
@@ -59,7 +59,7 @@ func (r *Remote) Refresh(ctx context.Context) error {
 		return err
 	}
 
-	_ = r.Change(func(s *State) error { s.Refused = err.Error(); return nil }) // the first error matters
+	_ = r.Change(func(s *State) error { s.Refused = err.Error(); return nil }) // The first error matters.
 
 	return core.Errorf(core.Integrity, "the list of recalls from %s was refused: %v", r.URL, err).WithHint("%s", r.afterRestore()).WithCause(err)
 }
@@ -101,7 +101,7 @@ func (r *Remote) open(ctx context.Context, envelope []byte) (list *osv.RecallLis
 		return nil, "", proof.Broken("its content is invalid").WithCause(err)
 	}
 
-	revoked := 0 // a stolen key could have signed any serial number
+	revoked := 0 // A stolen key could have signed any serial number.
 
 	for _, k := range root.Keys {
 		if k.Revoked {
@@ -118,7 +118,7 @@ func (r *Remote) accept(s *State, list *osv.RecallList, keys string, before Stat
 		return err
 	}
 
-	if list.Serial < s.List.Serial && keys == s.Keys { // another process got a newer one meanwhile
+	if list.Serial < s.List.Serial && keys == s.Keys { // Another process got a newer one meanwhile.
 		return nil
 	}
 
@@ -141,11 +141,11 @@ func (r *Remote) accept(s *State, list *osv.RecallList, keys string, before Stat
 // Depth says which databases a command needs.
 type Depth int
 
-// Depths.
+// These are the depths.
 const (
-	Extract Depth = iota + 1 // enough to warn of vulnerabilities
+	Extract Depth = iota + 1
 	Whole
-	Present // those that this machine has, without delay, because one of them stops a server
+	Present // Present updates the databases that this machine has without delay, because one of them stops a server.
 )
 
 // smallFile is the size up to which a changed database is downloaded at once. Others are downloaded once a day.
@@ -157,10 +157,10 @@ func (r *Remote) Download(ctx context.Context, depth Depth) error {
 
 	for name, offered := range map[string]osv.File{extractFile: s.List.Extract, databaseFile: s.List.Database} {
 		have := s.Copies[name]
-		wanted := depth == Present && have.Digest != "" || depth == Extract && name == extractFile || depth == Whole && name == databaseFile
+		wanted := (depth == Present && have.Digest != "") || (depth == Extract && name == extractFile) || (depth == Whole && name == databaseFile)
 		recent := depth != Present && offered.Size > smallFile && r.Now().Sub(have.At).Abs() < daily
 
-		if !wanted || offered.Digest == "" || (have.Digest == offered.Digest || recent) && opens(r.path(name)) {
+		if !wanted || offered.Digest == "" || ((have.Digest == offered.Digest || recent) && opens(r.path(name))) {
 			continue
 		}
 
@@ -217,7 +217,7 @@ func (r *Remote) download(ctx context.Context, name string, offered osv.File) er
 
 		s.Copies[name] = Copy{offered.Digest, r.Now()}
 
-		if name == databaseFile { // it has all that the extract has
+		if name == databaseFile {
 			delete(s.Copies, extractFile)
 			os.Remove(r.path(extractFile))
 		}
@@ -240,7 +240,7 @@ func (r *Remote) unpack(packed io.Reader, name string) error {
 
 // removeLeftovers removes the downloads of processes that were killed.
 func (r *Remote) removeLeftovers() {
-	files, _ := os.ReadDir(r.dir) // the download reports a missing directory
+	files, _ := os.ReadDir(r.dir) // The download reports a missing directory.
 
 	for _, f := range files {
 		temporary := strings.HasPrefix(f.Name(), atomicfile.TempPrefix) || strings.HasPrefix(f.Name(), "new-") // Earlier builds used "new-".

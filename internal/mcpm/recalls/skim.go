@@ -84,7 +84,9 @@ func (s *skimmer) value() []byte {
 			continue
 		}
 
-		if s.at = at; depth == 0 {
+		s.at = at
+
+		if depth == 0 {
 			return data[start:at]
 		}
 	}

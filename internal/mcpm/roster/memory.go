@@ -23,24 +23,24 @@ type Memory struct {
 	Name    core.Name
 	Stamp   string
 	rules   Rules
-	locked  *store.Locked // nil for a linked one, whose author changes the lists, so only Missed is remembered
+	locked  *store.Locked // locked is nil for a linked one, whose author changes the lists, so only Missed is remembered.
 
 	mu    sync.Mutex
-	entry string // of the manifest, with which the server was started
+	entry string
 }
 
 // remembered is the content of the file.
 type remembered struct {
-	Values string                                  `json:"values"` // digest of the values that the server had
+	Values string                                  `json:"values"` // Values is the digest of the values that the server had.
 	Entry  string                                  `json:"entry"`
 	Missed bool                                    `json:"missed,omitempty"`
-	Latest string                                  `json:"latest"` // kind of client that stands in for unknown ones
-	Lists  map[string]map[string][]json.RawMessage `json:"lists"`  // by kind of client and method
+	Latest string                                  `json:"latest"` // Latest is the kind of client that stands in for unknown ones.
+	Lists  map[string]map[string][]json.RawMessage `json:"lists"`  // Lists is indexed by kind of client and method.
 }
 
 const (
-	maxRemembered = 8 << 20 // bytes of the file
-	maxClients    = 8       // kinds of clients in it
+	maxRemembered = 8 << 20 // maxRemembered limits the bytes of the file.
+	maxClients    = 8       // maxClients limits the kinds of clients in it.
 	toolsList     = "tools/list"
 )
 
@@ -56,11 +56,11 @@ func (m *Memory) file() string {
 // read returns the content of the file and its text. The content is empty if the file is damaged, or if the values of the
 // server have changed, since they can change its tools.
 func (m *Memory) read() (*remembered, []byte) {
-	stored, _ := m.home.Values(m.project, m.Name) // the start of the server reports the error
+	stored, _ := m.home.Values(m.project, m.Name) // The start of the server reports the error.
 	delete(stored, values.Tools)
 	delete(stored, values.Refused)
 
-	text, _ := json.Marshal(stored) // it was read from JSON
+	text, _ := json.Marshal(stored)
 	current := digest(text)
 
 	var r remembered
@@ -84,7 +84,7 @@ func (m *Memory) update(change func(*remembered)) {
 	var text bytes.Buffer
 
 	e := json.NewEncoder(&text)
-	e.SetEscapeHTML(false) // items stay comparable with those of the server
+	e.SetEscapeHTML(false) // Items stay comparable with those of the server.
 
 	if e.Encode(r) != nil || text.Len() > maxRemembered || bytes.Equal(text.Bytes(), before) {
 		return

@@ -89,7 +89,7 @@ func (r *Roster) read() ([]gateway.Member, error) {
 	}
 
 	prefixes := gateway.Prefixes(texts)
-	if len(r.Only) == 1 { // no other server can replace it
+	if len(r.Only) == 1 {
 		prefixes = nil
 	}
 
@@ -106,7 +106,9 @@ func (r *Roster) read() ([]gateway.Member, error) {
 			continue
 		}
 
-		out = append(out, gateway.Member{Name: texts[i], Prefix: prefixes[texts[i]], Stamp: memory.Stamp, Open: r.Servers.Opener(memory), Memory: memory, Rules: memory.revision})
+		out = append(out, gateway.Member{
+			Name: texts[i], Prefix: prefixes[texts[i]], Stamp: memory.Stamp, Open: r.Servers.Opener(memory), Memory: memory, Rules: memory.revision,
+		})
 	}
 
 	return out, nil
@@ -144,7 +146,7 @@ func (r *Roster) memories(names []core.Name) (map[core.Name]*Memory, error) {
 // memoryOf returns the memory of a server that is locked, or linked to a directory. Its stamp changes when the server
 // has to be restarted.
 func (r *Roster) memoryOf(p store.Project, name core.Name, locked *store.Locked, link string) *Memory {
-	text, _ := json.Marshal(locked) // it was read from JSON
+	text, _ := json.Marshal(locked)
 	if link != "" {
 		locked, text = nil, []byte("linked to "+link)
 	}

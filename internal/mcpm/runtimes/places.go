@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// maxVersions is how many versions of a program are compared.
+// maxVersions says how many versions of a program are compared.
 const maxVersions = 200
 
 // node returns the directories that can have Node.js, the preferred one first.
@@ -26,7 +26,7 @@ func (m Machine) node() []string {
 
 	for _, fnm := range []string{m.Getenv("FNM_DIR"), m.in(".local/share/fnm"), m.in(".fnm"), m.in("Library/Application Support/fnm"), m.below("APPDATA", "fnm")} {
 		if fnm != "" {
-			dirs = append(dirs, filepath.Join(fnm, "aliases", "default", "bin"), filepath.Join(fnm, "aliases", "default")) // the second one on Windows
+			dirs = append(dirs, filepath.Join(fnm, "aliases", "default", "bin"), filepath.Join(fnm, "aliases", "default"))
 			dirs = append(dirs, newest(filepath.Join(fnm, "node-versions", "*", "installation", "bin"))...)
 		}
 	}
@@ -66,14 +66,18 @@ func (m Machine) managed(asdf, mise string) []string {
 		data = m.in(".local/share/mise")
 	}
 
-	return append(newest(filepath.Join(data, "installs", mise, "*", "bin")), newest(filepath.Join(m.either("ASDF_DATA_DIR", ".asdf"), "installs", asdf, "*", "bin"))...)
+	return append(newest(filepath.Join(data, "installs", mise, "*", "bin")),
+		newest(filepath.Join(m.either("ASDF_DATA_DIR", ".asdf"), "installs", asdf, "*", "bin"))...)
 }
 
 // everywhere returns the directories in which package managers put programs of all kinds.
 func (m Machine) everywhere() []string {
-	dirs := []string{m.in(".local/bin"), m.in(".cargo/bin"), m.in(".bun/bin"), m.in(".deno/bin"), m.in(".docker/bin"), m.in(".nix-profile/bin"), m.in("scoop/shims")}
+	dirs := []string{
+		m.in(".local/bin"), m.in(".cargo/bin"), m.in(".bun/bin"), m.in(".deno/bin"), m.in(".docker/bin"), m.in(".nix-profile/bin"), m.in("scoop/shims"),
+	}
 	if m.OS != "windows" {
-		dirs = append(dirs, "/opt/homebrew/bin", "/usr/local/bin", "/home/linuxbrew/.linuxbrew/bin", "/opt/local/bin", "/snap/bin", "/run/current-system/sw/bin", "/nix/var/nix/profiles/default/bin")
+		dirs = append(dirs, "/opt/homebrew/bin", "/usr/local/bin", "/home/linuxbrew/.linuxbrew/bin",
+			"/opt/local/bin", "/snap/bin", "/run/current-system/sw/bin", "/nix/var/nix/profiles/default/bin")
 	}
 
 	if m.OS == "darwin" {
@@ -153,7 +157,7 @@ func splitLast(path string) (dir, last string) {
 func newest(pattern string) []string {
 	dirs, err := filepath.Glob(pattern)
 	if err != nil {
-		return nil // a home directory with special characters
+		return nil
 	}
 
 	dirs = dirs[:min(len(dirs), maxVersions)]
@@ -166,7 +170,7 @@ func numbers(version string) []int {
 	var out []int
 
 	for part := range strings.SplitSeq(version, ".") {
-		n, _ := strconv.Atoi(part) // only digits
+		n, _ := strconv.Atoi(part)
 		out = append(out, n)
 	}
 

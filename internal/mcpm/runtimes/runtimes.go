@@ -16,10 +16,10 @@ import (
 
 // Machine says where to search.
 type Machine struct {
-	OS     string // GOOS
-	Home   string // home directory of the user, or ""
+	OS     string
+	Home   string // Home is the home directory of the user, or "".
 	Getenv func(string) string
-	Store  string // directory of mcpm, in which Remember keeps a file; "" for none
+	Store  string // Store is the directory of mcpm, in which Remember keeps a file. It is "" for none.
 }
 
 // programs are the programs that servers need, each with its names; one of them is enough.
@@ -51,7 +51,7 @@ func (m Machine) Path() string {
 			continue
 		}
 
-		if before == nil { // most machines miss none, or only some
+		if before == nil { // Most machines miss none, or only some.
 			before, general = m.remembered(), m.everywhere()
 		}
 
@@ -73,7 +73,10 @@ func (m Machine) Path() string {
 func (m Machine) All(runtime string) []string {
 	name, places := "node", Machine.node
 	if runtime == "python" {
-		name, places = map[bool]string{true: "python", false: "python3"}[m.OS == "windows"], Machine.python
+		name, places = "python3", Machine.python
+		if m.OS == "windows" {
+			name = "python"
+		}
 	}
 
 	var all []string
@@ -121,7 +124,7 @@ func (m Machine) remembered() map[string]string {
 	}
 
 	if raw, err := os.ReadFile(m.file()); err == nil {
-		_ = json.Unmarshal(raw, &out) // a damaged file is written again by the next installation
+		_ = json.Unmarshal(raw, &out) // A damaged file is written again by the next installation.
 	}
 
 	return out
@@ -130,7 +133,7 @@ func (m Machine) remembered() map[string]string {
 // Remember stores where the programs are now, if that changed. Programs that are missing now keep their place.
 func (m Machine) Remember() error {
 	if _, err := os.Stat(m.Store); m.Store == "" || err != nil {
-		return nil // nothing was installed
+		return nil // Nothing was installed.
 	}
 
 	was, now := m.remembered(), m.remembered()
@@ -157,5 +160,7 @@ func (m Machine) Remember() error {
 // temporary reports whether a directory belongs to one terminal, as those of fnm, or to one project.
 func (m Machine) temporary(dir string) bool {
 	dir = filepath.ToSlash(dir)
-	return strings.Contains(dir, "fnm_multishells") || strings.Contains(dir, "/node_modules/") || strings.Contains(dir, "/.venv/") || strings.Contains(dir, "/venv/")
+
+	return strings.Contains(dir, "fnm_multishells") || strings.Contains(dir, "/node_modules/") ||
+		strings.Contains(dir, "/.venv/") || strings.Contains(dir, "/venv/")
 }

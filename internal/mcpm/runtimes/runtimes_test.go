@@ -35,24 +35,40 @@ func TestPath(t *testing.T) {
 
 	tests := []struct {
 		name  string
-		files []string // the first one is expected
+		files []string
 		text  map[string]string
 		env   map[string]string
 	}{
-		{name: "nvm, the default version", files: []string{".nvm/versions/node/v20.9.0/bin/node", ".nvm/versions/node/v22.3.0/bin/node"}, text: map[string]string{".nvm/alias/default": "20\n"}},
-		{name: "nvm, the newest version", files: []string{".nvm/versions/node/v22.3.0/bin/node", ".nvm/versions/node/v9.9.0/bin/node"}, text: map[string]string{".nvm/alias/default": "lts/*\n"}},
+		{
+			name: "nvm, the default version", files: []string{".nvm/versions/node/v20.9.0/bin/node", ".nvm/versions/node/v22.3.0/bin/node"},
+			text: map[string]string{".nvm/alias/default": "20\n"},
+		},
+		{
+			name: "nvm, the newest version", files: []string{".nvm/versions/node/v22.3.0/bin/node", ".nvm/versions/node/v9.9.0/bin/node"},
+			text: map[string]string{".nvm/alias/default": "lts/*\n"},
+		},
 		{name: "nvm in XDG_CONFIG_HOME", files: []string{"x/nvm/versions/node/v22.3.0/bin/node"}, env: map[string]string{"NVM_DIR": "x/nvm"}},
 		{name: "fnm", files: []string{".local/share/fnm/aliases/default/bin/node", ".local/share/fnm/node-versions/v24.0.0/installation/bin/node"}},
 		{name: "Volta", files: []string{".volta/tools/image/node/22.3.0/bin/node"}},
 		{name: "asdf", files: []string{".asdf/installs/nodejs/22.3.0/bin/node"}},
 		{name: "mise", files: []string{".local/share/mise/installs/node/22.3.0/bin/node"}},
 		{name: "n", files: []string{"n/bin/node"}},
-		{name: "pyenv, the global version", files: []string{".pyenv/versions/3.12.1/bin/python3", ".pyenv/versions/3.13.0/bin/python3"}, text: map[string]string{".pyenv/version": "3.12.1"}},
+		{
+			name: "pyenv, the global version", files: []string{".pyenv/versions/3.12.1/bin/python3", ".pyenv/versions/3.13.0/bin/python3"},
+			text: map[string]string{".pyenv/version": "3.12.1"},
+		},
 		{name: "Python of asdf", files: []string{".asdf/installs/python/3.12.1/bin/python3"}},
-		{name: "Python of uv", files: []string{".local/share/uv/python/cpython-3.13.1-linux-x86_64-gnu/bin/python3", ".local/share/uv/python/cpython-3.9.1-linux-x86_64-gnu/bin/python3"}},
+		{
+			name: "Python of uv", files: []string{
+				".local/share/uv/python/cpython-3.13.1-linux-x86_64-gnu/bin/python3", ".local/share/uv/python/cpython-3.9.1-linux-x86_64-gnu/bin/python3",
+			},
+		},
 		{name: "uv", files: []string{".local/bin/uv"}},
 		{name: "bun", files: []string{".bun/bin/bun"}},
-		{name: "remembered", files: []string{"own/node/bin/node", ".nvm/versions/node/v22.3.0/bin/node"}, text: map[string]string{".mcpm/programs.json": `{"node": "HOME/own/node/bin"}`}},
+		{
+			name: "remembered", files: []string{"own/node/bin/node", ".nvm/versions/node/v22.3.0/bin/node"},
+			text: map[string]string{".mcpm/programs.json": `{"node": "HOME/own/node/bin"}`},
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -126,7 +142,7 @@ func TestRemember(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for _, m := range []Machine{terminal, desktop} { // the second one has no node and must not forget it
+	for _, m := range []Machine{terminal, desktop} { // The second one has no node and must not forget it.
 		if err := m.Remember(); err != nil {
 			t.Fatal(err)
 		}

@@ -16,12 +16,12 @@ import (
 // Status is the result of a check.
 type Status string
 
-// The results of a check.
+// These are the results of a check.
 const (
 	OK      Status = "ok"
-	Absent  Status = "absent"  // not installed, and nothing needs it
-	Notice  Status = "notice"  // everything works, but the user should know
-	Problem Status = "problem" // something does not work
+	Absent  Status = "absent"
+	Notice  Status = "notice"  // Notice means that everything works, but the user should know.
+	Problem Status = "problem" // Problem means that something does not work.
 )
 
 // Finding is what one check found.
@@ -98,7 +98,7 @@ func (o *Checks) tried() Finding {
 // emptyHome returns the home directory for the test program.
 func (o *Checks) emptyHome() string {
 	if o.OS == "linux" {
-		return "/home/user" // exists only in the sandbox
+		return "/home/user"
 	}
 
 	return o.UserHome

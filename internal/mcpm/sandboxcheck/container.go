@@ -16,7 +16,7 @@ import (
 func (o *Checks) RuntimeImages(ctx context.Context, s *store.Settings) []Finding {
 	client, err := engine.Find(s.DockerRuntime, engine.Place{Getenv: o.Getenv, Home: o.UserHome})
 	if err != nil {
-		return nil // already reported
+		return nil
 	}
 	defer client.Close()
 
@@ -25,7 +25,10 @@ func (o *Checks) RuntimeImages(ctx context.Context, s *store.Settings) []Finding
 	for _, name := range []string{"node", "python"} {
 		key, ref := "runtimeImage."+name, s.RuntimeImages[name]
 
-		f := Finding{Name: name + " image", Status: Absent, Text: "not set: " + name + " servers cannot start", Hint: `"` + key + `": "NAME@sha256:DIGEST" in ~/.mcpmrc; to list local images: docker image ls --digests`}
+		f := Finding{
+			Name: name + " image", Status: Absent, Text: "not set: " + name + " servers cannot start",
+			Hint: `"` + key + `": "NAME@sha256:DIGEST" in ~/.mcpmrc; to list local images: docker image ls --digests`,
+		}
 		if ref != "" {
 			f.Status, f.Text, f.Hint = OK, progress.Clean(ref), ""
 			if _, err := client.Image(ctx, ref); err != nil {

@@ -20,7 +20,9 @@ func (o *Checks) means(ctx context.Context) []Finding {
 	case "darwin":
 		return []Finding{o.Version(ctx, "Seatbelt", "sandbox-exec"), cannot}
 	case "windows":
-		return []Finding{{Name: "job object", Status: OK, Text: "limits, and stops all processes of a server"}, {Name: "restricted token", Status: OK, Text: "no privileges"}, cannot}
+		return []Finding{
+			{Name: "job object", Status: OK, Text: "limits, and stops all processes of a server"}, {Name: "restricted token", Status: OK, Text: "no privileges"}, cannot,
+		}
 	}
 
 	return []Finding{{Name: "native", Status: Absent, Text: "mcpm has no sandbox for " + store.Platform}}

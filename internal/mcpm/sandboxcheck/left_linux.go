@@ -12,6 +12,8 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
+// This file reports damage that build 5065b58 could leave. Release 0.3.0 removes it; opening the data does not depend on it.
+
 // maxLeft is the maximum number of processes in a finding.
 const maxLeft = 20
 

@@ -18,9 +18,9 @@ func TestLeftIn(t *testing.T) {
 		"60": {"code", "1", "/usr/bin/code", "file"},
 		"70": {"mcpm", "1", "/usr/bin/mcpm run @acme/a", "pipe"},
 		"71": {"mcpm", "50", "mcpm -C /work gateway", "pipe"},
-		"72": {"mcpm", "60", "mcpm run @acme/a", "pipe"},        // its application is running
-		"73": {"mcpm", "1", "mcpm gateway --listen=:1", "pipe"}, // a service
-		"74": {"mcpm", "1", "mcpm run @acme/a", "file"},         // started with nohup
+		"72": {"mcpm", "60", "mcpm run @acme/a", "pipe"},
+		"73": {"mcpm", "1", "mcpm gateway --listen=:1", "pipe"},
+		"74": {"mcpm", "1", "mcpm run @acme/a", "file"},
 		"75": {"mcpm", "1", "mcpm install run", "file"},
 		"76": {"node", "1", "node run", "pipe"},
 	} {
@@ -29,7 +29,9 @@ func TestLeftIn(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		for file, text := range map[string]string{"status": "Name:\t" + p.name + "\nPPid:\t" + p.parent + "\n", "cmdline": strings.ReplaceAll(p.command, " ", "\x00") + "\x00"} {
+		for file, text := range map[string]string{
+			"status": "Name:\t" + p.name + "\nPPid:\t" + p.parent + "\n", "cmdline": strings.ReplaceAll(p.command, " ", "\x00") + "\x00",
+		} {
 			if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o644); err != nil {
 				t.Fatal(err)
 			}

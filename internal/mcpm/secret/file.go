@@ -22,8 +22,8 @@ const maxFile = 16 << 20
 // File stores secrets in secrets.age, a JSON document encrypted with age. The key comes from MCPM_SECRETS_KEY, or is
 // generated and stored in secrets.key in the same directory. Unreadable files are never replaced.
 type File struct {
-	Dir string // directory of both files
-	Key string // an age secret key or a passphrase; "" for the key file
+	Dir string // Dir is the directory of both files.
+	Key string // Key is an age secret key or a passphrase. It is "" for the key file.
 }
 
 // document is the decrypted content.
@@ -142,7 +142,7 @@ func (f *File) open(data []byte, k *key) (document, error) {
 	switch {
 	case errors.As(err, &other):
 		return doc, f.wrongKey(k)
-	case err != nil: // the cause contains at most a few bytes of the file
+	case err != nil: // The cause contains at most a few bytes of the file.
 		return doc, core.Errorf(core.Integrity, "%s is damaged", f.Path()).
 			WithHint("restore a backup, or move the file away and set the values again with mcpm config").WithCause(errors.New("age could not read it"))
 	case doc.Version != 1:

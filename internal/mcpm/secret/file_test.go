@@ -104,12 +104,16 @@ func TestFileThatCannotBeReadIsLeftAlone(t *testing.T) {
 		"a changed byte": {func(t *testing.T, f *secret.File) { flip(t, f.Path()) }, core.Integrity, "secrets.age is damaged"},
 		"cut":            {func(t *testing.T, f *secret.File) { cut(t, f.Path()) }, core.Integrity, "secrets.age is damaged"},
 		"key lost":       {func(t *testing.T, f *secret.File) { _ = os.Remove(f.KeyPath()) }, core.Unavailable, "is missing: "},
-		"key damaged":    {func(t *testing.T, f *secret.File) { write(t, f.KeyPath(), []byte("AGE-SECRET-KEY-1XX\n")) }, core.Integrity, "secrets.key contains no age secret key"},
-		"another key":    {func(t *testing.T, f *secret.File) { otherKey(t, f) }, core.Unavailable, "was not encrypted with the key in"},
-		"key given":      {func(_ *testing.T, f *secret.File) { f.Key = "not the right passphrase" }, core.Unavailable, "not encrypted with the key in MCPM_SECRETS_KEY"},
-		"short phrase":   {func(_ *testing.T, f *secret.File) { f.Key = "short" }, core.Invalid, "has 5 characters"},
-		"broken key":     {func(_ *testing.T, f *secret.File) { f.Key = "age-secret-key-1verysecret" }, core.Invalid, "is not a valid age secret key"},
-		"a directory":    {func(t *testing.T, f *secret.File) { _ = os.Remove(f.Path()); _ = os.Mkdir(f.Path(), 0o700) }, core.Invalid, "is a directory"},
+		"key damaged": {func(t *testing.T, f *secret.File) {
+			write(t, f.KeyPath(), []byte("AGE-SECRET-KEY-1XX\n"))
+		}, core.Integrity, "secrets.key contains no age secret key"},
+		"another key": {func(t *testing.T, f *secret.File) { otherKey(t, f) }, core.Unavailable, "was not encrypted with the key in"},
+		"key given": {
+			func(_ *testing.T, f *secret.File) { f.Key = "not the right passphrase" }, core.Unavailable, "not encrypted with the key in MCPM_SECRETS_KEY",
+		},
+		"short phrase": {func(_ *testing.T, f *secret.File) { f.Key = "short" }, core.Invalid, "has 5 characters"},
+		"broken key":   {func(_ *testing.T, f *secret.File) { f.Key = "age-secret-key-1verysecret" }, core.Invalid, "is not a valid age secret key"},
+		"a directory":  {func(t *testing.T, f *secret.File) { _ = os.Remove(f.Path()); _ = os.Mkdir(f.Path(), 0o700) }, core.Invalid, "is a directory"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := good(t)
@@ -229,7 +233,9 @@ func TestKeyIsPlain(t *testing.T) {
 
 	seen := map[string]string{}
 
-	for _, c := range [][2]string{{"", "A"}, {"/p", "A"}, {"", "A /p"}, {"/p q", "A"}, {"/p%20q", "A"}, {"/p\nadd-generic-password", "A"}, {`C:\p`, "A"}, {"/ü", "A"}, {"", "A'\x1b"}} {
+	for _, c := range [][2]string{
+		{"", "A"}, {"/p", "A"}, {"", "A /p"}, {"/p q", "A"}, {"/p%20q", "A"}, {"/p\nadd-generic-password", "A"}, {`C:\p`, "A"}, {"/ü", "A"}, {"", "A'\x1b"},
+	} {
 		k := secret.Key(c[0], server, c[1])
 		if was, dup := seen[k]; dup {
 			t.Errorf("%q and %q have the same key %q", was, c, k)

@@ -20,7 +20,7 @@ const minPassphrase = 12
 type key struct {
 	identity  age.Identity
 	recipient age.Recipient
-	from      string // description for messages
+	from      string // from is the description for messages.
 }
 
 // key returns the configured key, or the one in the key file. It creates the key file if there is no encrypted file
@@ -49,7 +49,7 @@ func (f *File) key(fresh bool) (*key, error) {
 	}
 
 	var k *key
-	if text, err = input.Text(text); err == nil { // a key that was restored by hand may have a byte order mark
+	if text, err = input.Text(text); err == nil { // A key that was restored by hand may have a byte order mark.
 		k, err = parseKey(string(text), f.KeyPath())
 	}
 

@@ -11,7 +11,7 @@ import (
 	"github.com/zalando/go-keyring"
 )
 
-// Timeouts of the keychain. Users need time to enter a password, but a service that hangs must not block mcpm.
+// These are the timeouts of the keychain. Users need time to enter a password, but a service that hangs must not block mcpm.
 const (
 	answerTime = 5 * time.Second
 	unlockTime = time.Minute
@@ -19,9 +19,9 @@ const (
 
 // Keychain is the system keychain.
 type Keychain struct {
-	Service string              // service name of the secrets
-	Getenv  func(string) string // environment, to find the desktop session
-	Waiting func()              // called if the user has to unlock the keychain; may be nil
+	Service string // Service is the service name of the secrets.
+	Getenv  func(string) string
+	Waiting func() // Waiting is called if the user has to unlock the keychain. It may be nil.
 
 	ring   ring
 	look   func(context.Context, func(string) string) (locked bool, err error)
@@ -72,7 +72,7 @@ func (k *Keychain) Get(ctx context.Context, keys []string) (map[string]string, e
 		return nil
 	})
 	if err != nil {
-		return nil, err // the goroutine may still write to out
+		return nil, err // The goroutine may still write to out.
 	}
 
 	return out, nil

@@ -17,7 +17,7 @@ import (
 
 // memory is a keychain that can hang or fail.
 type memory struct {
-	mu     sync.Mutex // abandoned calls may still run
+	mu     sync.Mutex
 	values map[string]string
 	err    error
 	hang   chan struct{}
@@ -236,7 +236,7 @@ func TestVault(t *testing.T) {
 				return
 			}
 
-			if err != nil || kept.Place != c.place || (kept.Why == nil) != (c.why == "") || c.why != "" && !strings.Contains(kept.Why.Error(), c.why) {
+			if err != nil || kept.Place != c.place || (kept.Why == nil) != (c.why == "") || (c.why != "" && !strings.Contains(kept.Why.Error(), c.why)) {
 				t.Fatalf("%+v %v", kept, err)
 			}
 

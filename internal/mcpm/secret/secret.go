@@ -16,10 +16,10 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Place is where a secret is stored. Its text is written to config.json.
+// Place says where a secret is stored. Its text is written to config.json.
 type Place string
 
-// Places.
+// These are the places.
 const (
 	InKeychain Place = "keychain"
 	InFile     Place = "file"
@@ -51,11 +51,11 @@ func Key(project string, server core.Name, input string) string {
 
 // Vault selects the store for secrets. It is not safe for concurrent use.
 type Vault struct {
-	Keychain Store // nil if there is none
+	Keychain Store // Keychain is nil if there is none.
 	File     Store
-	Mode     string // MCPM_SECRETS: "keychain" or "file" to require one, "" for the best one
+	Mode     string // Mode is MCPM_SECRETS: "keychain" or "file" to require one, "" for the best one.
 
-	down error // why the keychain is unavailable, to avoid another timeout
+	down error // down says why the keychain is unavailable, to avoid another timeout.
 }
 
 // ParseMode parses the value of MCPM_SECRETS; "auto" is "".
@@ -70,38 +70,38 @@ func ParseMode(s string) (string, error) {
 	return "", core.Errorf(core.Invalid, "MCPM_SECRETS is %q", s).WithHint("use auto, keychain, or file")
 }
 
-// Kept is where a secret was stored. Why is the reason for not using the keychain, or nil if it was used or the file
+// Placement says where a secret was stored. Why is the reason for not using the keychain, or nil if it was used or the file
 // was requested.
-type Kept struct {
+type Placement struct {
 	Place Place
 	Why   error
 }
 
 // Put stores a secret. If the keychain fails, it uses the file if Mode allows that.
-func (v *Vault) Put(ctx context.Context, key, value string) (Kept, error) {
+func (v *Vault) Put(ctx context.Context, key, value string) (Placement, error) {
 	if len(value) > MaxValue {
-		return Kept{}, core.Errorf(core.TooLarge, "the value has %d bytes; the limit is %d", len(value), MaxValue)
+		return Placement{}, core.Errorf(core.TooLarge, "the value has %d bytes; the limit is %d", len(value), MaxValue)
 	}
 
 	one := map[string]string{key: value}
 	if v.Mode == string(InFile) {
-		return Kept{Place: InFile}, v.File.Put(ctx, one, nil)
+		return Placement{Place: InFile}, v.File.Put(ctx, one, nil)
 	}
 
 	err := v.give(v.keychain().Put(ctx, one, nil))
 	if err == nil {
-		return Kept{Place: InKeychain}, nil
+		return Placement{Place: InKeychain}, nil
 	}
 
 	if ctx.Err() != nil {
-		return Kept{}, ctx.Err()
+		return Placement{}, ctx.Err()
 	}
 
 	if v.Mode == string(InKeychain) {
-		return Kept{}, refused(err)
+		return Placement{}, refused(err)
 	}
 
-	return Kept{InFile, err}, v.File.Put(ctx, one, nil)
+	return Placement{InFile, err}, v.File.Put(ctx, one, nil)
 }
 
 // refused returns the error if the file must not be used instead.

@@ -27,7 +27,8 @@ func TestSecretService(t *testing.T) {
 	t.Setenv("XDG_DATA_HOME", filepath.Join(dir, "data"))
 	t.Setenv("XDG_RUNTIME_DIR", dir)
 
-	bus, err := bufio.NewReader(start(t, "", "dbus-daemon", "--session", "--nofork", "--nopidfile", "--print-address=1", "--address=unix:path="+filepath.Join(dir, "bus"))).ReadString('\n')
+	bus, err := bufio.NewReader(start(t, "", "dbus-daemon", "--session", "--nofork",
+		"--nopidfile", "--print-address=1", "--address=unix:path="+filepath.Join(dir, "bus"))).ReadString('\n')
 	if err != nil {
 		t.Fatal(err)
 	}

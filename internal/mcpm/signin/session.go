@@ -23,13 +23,13 @@ import (
 const ValueName = "oauth:sign-in"
 
 const (
-	renewEarly  = 30 * time.Second // renew a token this long before it expires
-	MaxResponse = 1 << 20          // of a response from an authorization server
+	renewEarly  = 30 * time.Second // A token is renewed this long before it expires.
+	MaxResponse = 1 << 20
 )
 
 // Session is the result of a sign-in. It is stored as JSON with the secrets.
 type Session struct {
-	URL          string           `json:"url"` // the only server that gets the token
+	URL          string           `json:"url"` // URL is the only server that gets the token.
 	Resource     string           `json:"resource"`
 	ClientID     string           `json:"clientId"`
 	ClientSecret string           `json:"clientSecret,omitempty"`

@@ -62,7 +62,7 @@ type tokenTransport struct {
 
 	mu      sync.Mutex
 	loaded  bool
-	session *Session // nil for none
+	session *Session // session is nil for none.
 }
 
 // RoundTrip implements [http.RoundTripper].
@@ -77,7 +77,7 @@ func (t *tokenTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 
 	resp, err := t.next.RoundTrip(withToken(req, token))
-	if err != nil || resp.StatusCode != http.StatusUnauthorized && resp.StatusCode != http.StatusForbidden {
+	if err != nil || (resp.StatusCode != http.StatusUnauthorized && resp.StatusCode != http.StatusForbidden) {
 		return resp, err
 	}
 
@@ -262,7 +262,9 @@ func (k Store) lock() (unlock func(), err error) {
 // AuthClient returns the client for the authorization server that a server names. It only allows public addresses, unless
 // the server itself is in a private network.
 func AuthClient(base *http.Client, userAgent string, at *url.URL) *http.Client {
-	c := safehttp.NewClient(safehttp.Options{AllowPrivate: IsPrivate(at.Hostname()), Timeout: requestTimeout, UserAgent: userAgent, Proxy: http.ProxyFromEnvironment})
+	c := safehttp.NewClient(safehttp.Options{
+		AllowPrivate: IsPrivate(at.Hostname()), Timeout: requestTimeout, UserAgent: userAgent, Proxy: http.ProxyFromEnvironment,
+	})
 	if base != nil && base.Transport != nil && IsPrivate(at.Hostname()) {
 		c.Transport = base.Transport
 	}

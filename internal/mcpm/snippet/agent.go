@@ -10,15 +10,16 @@ import (
 
 // agentOptions are the options of "claude mcp add" and the same command of other applications.
 var agentOptions = options{
-	valued: words("-e --env -H --header -t --transport --type --url --bearer-token-env-var -s --scope --timeout --description --include-tools --exclude-tools --callback-port --client-id --cwd --workspace"),
-	flags:  words("--trust --client-secret -g --global --disabled --no-browser"),
-	plain:  words("--yes -y"),
+	valued: words("-e --env -H --header -t --transport --type --url --bearer-token-env-var -s --scope --timeout --description " +
+		"--include-tools --exclude-tools --callback-port --client-id --cwd --workspace"),
+	flags: words("--trust --client-secret -g --global --disabled --no-browser"),
+	plain: words("--yes -y"),
 }
 
 // agent reads the words behind "mcp add" or "mcp add-json". Options may be before and behind the name, and behind a
 // URL. Without "--", Claude Code and Gemini CLI also read their options behind a command.
 func (d *draft) agent(program, verb string, args []string, depth int) error {
-	var behind []string // the words behind "--"
+	var behind []string
 	if i := slices.Index(args, "--"); i >= 0 {
 		args, behind = args[:i], args[i+1:]
 	}
@@ -37,7 +38,7 @@ func (d *draft) agent(program, verb string, args []string, depth int) error {
 
 		switch {
 		case len(args) == 0:
-		case d.Name == "" && assignment(args[0]) != "": // -e takes several variables
+		case d.Name == "" && assignment(args[0]) != "": // -e takes several variables.
 			args = append([]string{"-e"}, args...)
 		case d.Name == "":
 			d.Name, args = args[0], args[1:]
@@ -45,7 +46,7 @@ func (d *draft) agent(program, verb string, args []string, depth int) error {
 			d.ID, args = args[0], args[1:]
 		case anywhere:
 			behind, args = d.withoutAgentOptions(args), nil
-		default: // a command, or JSON
+		default:
 			behind, args = append(args[:len(args):len(args)], behind...), nil
 		}
 	}
@@ -65,7 +66,7 @@ func (d *draft) agent(program, verb string, args []string, depth int) error {
 		d.ID = behind[0]
 	}
 
-	if len(behind) > 1 || len(behind) == 1 && behind[0] != d.ID {
+	if len(behind) > 1 || (len(behind) == 1 && behind[0] != d.ID) {
 		d.skip("the words after the URL")
 	}
 
@@ -91,8 +92,11 @@ func (d *draft) withoutAgentOptions(words []string) (command []string) {
 			value = words[i+1]
 		}
 
-		if (name == "-e" || name == "--env") && assignment(value) != "" || (name == "-s" || name == "--scope") && slices.Contains([]string{"user", "project", "local"}, value) {
-			if d.agentValues([]option{{name, value}}); !joined {
+		if ((name == "-e" || name == "--env") && assignment(value) != "") ||
+			((name == "-s" || name == "--scope") && slices.Contains([]string{"user", "project", "local"}, value)) {
+			d.agentValues([]option{{name, value}})
+
+			if !joined {
 				i++
 			}
 

@@ -89,7 +89,7 @@ func command(words []string) ([]Server, error) {
 
 // start reads a command, without the variables, shells and other programs in front of it.
 func (d *draft) start(words []string, depth int) error {
-	for len(words) > 0 && (assignment(words[0]) != "" || migrate.Program(words[0]) == "env" || depth > 0 && words[0] == "--") {
+	for len(words) > 0 && (assignment(words[0]) != "" || migrate.Program(words[0]) == "env" || (depth > 0 && words[0] == "--")) {
 		if name := assignment(words[0]); name != "" {
 			d.env[name] = words[0][len(name)+1:]
 		}
@@ -107,7 +107,7 @@ func (d *draft) start(words []string, depth int) error {
 		return core.Errorf(core.Invalid, "the command has more than %d commands inside of each other", maxWraps)
 	}
 
-	if len(words) == 1 && strings.Contains(words[0], " ") { // a quoted command
+	if len(words) == 1 && strings.Contains(words[0], " ") {
 		if lines := commands(shell.Commands(words[0])); len(lines) > 0 {
 			return d.start(lines[0], depth+1)
 		}
@@ -139,7 +139,7 @@ func (d *draft) start(words []string, depth int) error {
 // unwrapServer replaces packages that only start or connect another server by that server.
 func (d *draft) unwrapServer(depth int) error {
 	switch {
-	case d.Type == "": // a shell
+	case d.Type == "":
 		words := d.Args
 		d.Args = nil
 
@@ -150,7 +150,9 @@ func (d *draft) unwrapServer(depth int) error {
 			return core.Errorf(core.Invalid, "%s is a program to test servers, not a server", shown(d.ID)).WithHint(examples)
 		}
 
-		if d.agentValues(given); d.Transport != "" {
+		d.agentValues(given)
+
+		if d.Transport != "" {
 			d.skip("--transport")
 		}
 
@@ -160,13 +162,13 @@ func (d *draft) unwrapServer(depth int) error {
 	case d.Type == model.RegistryTypeNPM && slices.Contains([]string{"tsx", "ts-node", "nodemon"}, d.ID):
 		return localProject("npm:PACKAGE")
 	case d.Type == model.RegistryTypeNPM && (d.ID == "@smithery/cli" || d.ID == "smithery"):
-		if len(d.Args) < 2 || d.Args[0] != "run" && d.Args[0] != "install" || strings.HasPrefix(d.Args[1], "-") {
+		if len(d.Args) < 2 || (d.Args[0] != "run" && d.Args[0] != "install") || strings.HasPrefix(d.Args[1], "-") {
 			return core.Errorf(core.Invalid, "%s is the Smithery CLI, not a server", shown(d.ID)).WithHint("mcpm install npm:PACKAGE")
 		}
 
 		d.skip(slices.DeleteFunc(slices.Clone(d.Args[2:]), func(w string) bool { return !strings.HasPrefix(w, "-") })...)
 		d.remote(migrate.SmitheryAddress(d.Args[1]))
-	case d.Type == model.RegistryTypeNPM && (d.ID == "mcp-remote" || d.ID == "supergateway") || d.Type == model.RegistryTypePyPI && d.ID == "mcp-proxy":
+	case (d.Type == model.RegistryTypeNPM && (d.ID == "mcp-remote" || d.ID == "supergateway")) || (d.Type == model.RegistryTypePyPI && d.ID == "mcp-proxy"):
 		return d.bridge()
 	}
 
@@ -191,14 +193,15 @@ func (d *draft) remote(address string) {
 
 // bridgeOptions are options of mcp-remote, mcp-proxy and supergateway. The last two name the URL with an option, too.
 var bridgeOptions = options{
-	valued: words("--header -H --headers --transport --sse --streamableHttp --outputTransport --port --host --resource --auth-timeout --ignore-tool --static-oauth-client-metadata --static-oauth-client-info --logLevel --oauth2Bearer"),
-	flags:  words("--allow-http --debug --silent --enable-proxy --insecure --no-browser"),
+	valued: words("--header -H --headers --transport --sse --streamableHttp --outputTransport --port --host --resource " +
+		"--auth-timeout --ignore-tool --static-oauth-client-metadata --static-oauth-client-info --logLevel --oauth2Bearer"),
+	flags: words("--allow-http --debug --silent --enable-proxy --insecure --no-browser"),
 }
 
 // bridge reads the URL and headers of programs that make remote servers local.
 func (d *draft) bridge() error {
 	address, used := "", migrate.Fill(d.Args, d.env)
-	for name := range d.env { // only for headers
+	for name := range d.env {
 		if slices.ContainsFunc(d.Args, func(a string) bool { return strings.Contains(a, "${"+name+"}") }) {
 			delete(d.env, name)
 		}
@@ -214,7 +217,7 @@ func (d *draft) bridge() error {
 			switch o.name {
 			case "--header", "-H":
 				return d.header(o.value)
-			case "--headers": // of mcp-proxy: a name and a value
+			case "--headers":
 				if len(rest) > 0 {
 					d.headers[o.value] = rest[0]
 					rest = rest[1:]
@@ -283,7 +286,9 @@ func (d *draft) shell(args []string) error {
 		return local("sh", nil)
 	}
 
-	if d.Args = lines[0]; len(shell.Commands(args[1])) > 1 {
+	d.Args = lines[0]
+
+	if len(shell.Commands(args[1])) > 1 {
 		d.skip("the other commands of the shell")
 	}
 

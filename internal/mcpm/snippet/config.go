@@ -64,7 +64,9 @@ func configuration(text string, document bool) ([]Server, error) {
 	for _, object := range found {
 		all, err := servers(object, document)
 		if core.KindOf(err) == core.Malformed {
-			if err = (&mistake{err, unkeyed(text, object)}); !document && entryRE.MatchString(object) {
+			err = (&mistake{err, unkeyed(text, object)})
+
+			if !document && entryRE.MatchString(object) {
 				broken = append(broken, Server{Name: "a part of the text", Problem: err})
 			}
 		}
@@ -126,12 +128,14 @@ func objects(text string) ([]string, error) {
 			depth++
 		case depth == 0:
 		case c == '}':
-			if depth--; depth > 0 {
+			depth--
+
+			if depth > 0 {
 				continue
 			}
 
 			object := text[start : i+1]
-			if !strings.Contains(object, `"`) { // a placeholder such as {name}
+			if !strings.Contains(object, `"`) {
 				continue
 			}
 
@@ -189,7 +193,7 @@ func servers(object string, document bool) ([]Server, error) {
 
 	c.inputs(root)
 
-	if !c.known(root) && (!document && isMap(root) || !onlyURLs(root)) {
+	if !c.known(root) && ((!document && isMap(root)) || !onlyURLs(root)) {
 		c.walk("", root)
 	}
 
@@ -223,7 +227,7 @@ func onlyURLs(n *jsonc.Node) bool {
 }
 
 type config struct {
-	keys      []string // members with servers in the files of applications
+	keys      []string // keys holds the members with servers in the files of applications.
 	passwords map[string]bool
 	out       []Server
 }
@@ -276,7 +280,7 @@ func (c *config) walk(name string, n *jsonc.Node) {
 
 	for _, m := range n.Members {
 		inner := m.Name
-		if m.Name == "config" { // {"name": "x", "config": {...}} in links of VS Code
+		if m.Name == "config" {
 			inner = text(n, "name")
 		}
 
@@ -297,7 +301,7 @@ func text(n *jsonc.Node, name string) string {
 
 func isEntry(n *jsonc.Node) bool {
 	for _, name := range []string{"command", "cmd"} {
-		if v := n.Get(name); v != nil && (v.Kind == jsonc.String && v.Text != "" || v.Kind == jsonc.Array || v.Get("path") != nil) {
+		if v := n.Get(name); v != nil && ((v.Kind == jsonc.String && v.Text != "") || v.Kind == jsonc.Array || v.Get("path") != nil) {
 			return true
 		}
 	}
@@ -313,7 +317,7 @@ func hostOf(n *jsonc.Node) hosts.Host {
 
 	for _, m := range n.Members {
 		switch {
-		case m.Name == "environment" || m.Name == "command" && m.Value.Kind == jsonc.Array:
+		case m.Name == "environment" || (m.Name == "command" && m.Value.Kind == jsonc.Array):
 			id = "opencode"
 		case m.Name == "cmd" || m.Name == "envs":
 			id = "goose"
@@ -356,7 +360,7 @@ func visible(r rune) rune {
 }
 
 func (d *draft) entry(n *jsonc.Node) error {
-	if old := n.Get("command"); old != nil && old.Get("path") != nil { // Zed: {"command": {"path": "npx", "args": [...]}}
+	if old := n.Get("command"); old != nil && old.Get("path") != nil {
 		flat := *old
 		flat.Members = slices.DeleteFunc(slices.Concat(n.Members, old.Members), func(m jsonc.Member) bool { return m.Name == "command" || m.Name == "path" })
 		flat.Members = append(flat.Members, jsonc.Member{Name: "command", Value: old.Get("path")})
@@ -398,7 +402,7 @@ func (d *draft) entry(n *jsonc.Node) error {
 	}
 
 	words := append([]string{e.Command}, e.Args...)
-	if lines := shell.Commands(e.Command); !isProgram(e.Command) && len(lines) == 1 && startsCommand(lines[0]) { // "npx -y package"
+	if lines := shell.Commands(e.Command); !isProgram(e.Command) && len(lines) == 1 && startsCommand(lines[0]) {
 		words = append(lines[0], e.Args...)
 	}
 
@@ -410,7 +414,7 @@ func (d *draft) field(name string, value *jsonc.Node) bool {
 	switch {
 	case value == nil:
 		return false
-	case (name == "env_keys" || name == "env_vars") && value.Kind == jsonc.Array: // variables of the user's environment
+	case (name == "env_keys" || name == "env_vars") && value.Kind == jsonc.Array:
 		for _, item := range value.Items {
 			if item.Kind != jsonc.String {
 				return false

@@ -12,14 +12,16 @@ import (
 
 // dockerOptions are the options of docker run that have no value or do not matter. All others have a value.
 var dockerOptions = options{
-	valued: words("-e -v -p -u -w -h -l -m"), // values may follow without a space
+	valued: words("-e -v -p -u -w -h -l -m"), // Values may follow without a space.
 	flags:  words("-d --detach -dit -itd -di -id --sig-proxy"),
 	plain:  words("-i --interactive --rm -t --tty -it -ti --init -q --quiet"),
 	any:    true,
 }
 
 // flags of docker run without a value change what the container may do.
-var dockerFlags = map[string]bool{"--privileged": true, "--read-only": true, "--publish-all": true, "-P": true, "--no-healthcheck": true, "--oom-kill-disable": true}
+var dockerFlags = map[string]bool{
+	"--privileged": true, "--read-only": true, "--publish-all": true, "-P": true, "--no-healthcheck": true, "--oom-kill-disable": true,
+}
 
 // docker reads docker run and docker pull.
 func (d *draft) docker(args []string) error {
@@ -30,7 +32,7 @@ func (d *draft) docker(args []string) error {
 	switch {
 	case len(args) > 0 && args[0] == "mcp":
 		return core.Errorf(core.Invalid, "the command starts the Docker MCP gateway, not a server").WithHint("mcpm install oci:mcp/NAME")
-	case len(args) < 2 || args[0] != "run" && args[0] != "pull":
+	case len(args) < 2 || (args[0] != "run" && args[0] != "pull"):
 		return core.Errorf(core.Invalid, "the Docker command does not run an image").WithHint("mcpm install oci:IMAGE")
 	}
 
@@ -88,7 +90,7 @@ func (d *draft) dockerOption(o option) bool {
 		d.envFiles = append(d.envFiles, o.value)
 	case "-e", "--env":
 		name, value, _ := strings.Cut(strings.TrimSpace(o.value), "=")
-		if strings.HasPrefix(name, "${") { // "-e ${TOKEN}" means "-e TOKEN"
+		if strings.HasPrefix(name, "${") {
 			name = strings.Trim(name, "${}")
 		}
 
@@ -107,7 +109,7 @@ func (d *draft) dockerOption(o option) bool {
 		d.Mounts = append(d.Mounts, m)
 	case "--entrypoint":
 		d.Command = o.value
-		return o.value != "" // mcpm cannot remove the entry point of an image
+		return o.value != "" // mcpm cannot remove the entry point of an image.
 	default:
 		d.Options = append(d.Options, o.name+"="+o.value)
 	}

@@ -22,7 +22,7 @@ func EnvFile(text string) (map[string]string, error) {
 			return nil, fmt.Errorf("has no NAME=VALUE in line %d, column 1", i+1)
 		}
 
-		if value == "" || value[0] != '"' && value[0] != '\'' {
+		if value == "" || (value[0] != '"' && value[0] != '\'') {
 			value, _, _ = strings.Cut(value, " #")
 			out[name] = strings.TrimSpace(value)
 
@@ -30,7 +30,7 @@ func EnvFile(text string) (map[string]string, error) {
 		}
 
 		unquoted, ok := unquote(value)
-		if !ok { // a key with several lines
+		if !ok {
 			unquoted, ok = unquote(value + "\n" + strings.Join(lines[i+1:min(len(lines), i+maxWords)], "\n"))
 		}
 
@@ -38,7 +38,9 @@ func EnvFile(text string) (map[string]string, error) {
 			return nil, fmt.Errorf("has no closing quote for line %d, column %d", i+1, strings.IndexByte(lines[i], value[0])+1)
 		}
 
-		if i += strings.Count(unquoted, "\n"); value[0] == '"' {
+		i += strings.Count(unquoted, "\n")
+
+		if value[0] == '"' {
 			unquoted = escapes.Replace(unquoted)
 		}
 

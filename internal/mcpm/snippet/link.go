@@ -27,7 +27,7 @@ func link(s string) bool {
 // installLink reads a link that installs a server in an application.
 func installLink(s string, depth int) ([]Server, error) {
 	_, query, _ := strings.Cut(s, "?")
-	if plain := unescape(query); strings.HasPrefix(plain, "{") { // VS Code
+	if plain := unescape(query); strings.HasPrefix(plain, "{") {
 		return linkConfig("", plain, "")
 	}
 
@@ -63,10 +63,10 @@ func installLink(s string, depth int) ([]Server, error) {
 	switch {
 	case get("config") != "":
 		return others("name config inputs quality")(linkConfig(get("name"), get("config"), get("inputs")))
-	case get("cmd") != "": // Goose
+	case get("cmd") != "":
 		env := map[string]string{}
 
-		for _, e := range values["env"] { // NAME=description
+		for _, e := range values["env"] {
 			name, _, _ := strings.Cut(e, "=")
 			env[name] = ""
 		}

@@ -11,9 +11,9 @@ import (
 // the package.
 type options struct {
 	valued []string
-	flags  []string // without a value
-	plain  []string // the program works the same for mcpm without them
-	any    bool     // others have a value
+	flags  []string
+	plain  []string // plain lists the options without which the program works the same for mcpm.
+	any    bool     // any means that unknown options have a value.
 }
 
 type option struct{ name, value string }
@@ -31,7 +31,7 @@ func (o options) read(name string, args []string) (given []option, rest []string
 		}
 
 		flag, value, joined := strings.Cut(word, "=")
-		if len(word) > 2 && word[1] != '-' && slices.Contains(o.valued, word[:2]) && !slices.Contains(o.valued, flag) { // -eNAME=VALUE
+		if len(word) > 2 && word[1] != '-' && slices.Contains(o.valued, word[:2]) && !slices.Contains(o.valued, flag) {
 			flag, value, joined = word[:2], strings.TrimPrefix(word[2:], "="), true
 		}
 

@@ -12,8 +12,9 @@ import (
 
 var npmOptions = options{
 	valued: words("-p --package --registry --cache --loglevel --userconfig --prefix"),
-	flags:  words("--no-install --prefer-online --prefer-offline --offline --ignore-existing --verbose --bun -b -g --global --save-dev -D --legacy-peer-deps -f --force"),
-	plain:  words("-y --yes -q --quiet -s --silent --save -S --no-fund --no-audit"),
+	flags: words("--no-install --prefer-online --prefer-offline --offline --ignore-existing --verbose " +
+		"--bun -b -g --global --save-dev -D --legacy-peer-deps -f --force"),
+	plain: words("-y --yes -q --quiet -s --silent --save -S --no-fund --no-audit"),
 }
 
 // npx reads the arguments of npx and programs like it.
@@ -105,7 +106,7 @@ func (d *draft) onlyPackage(hint string) error {
 // deno reads deno run npm:PACKAGE.
 func (d *draft) deno(args []string) error {
 	i := slices.IndexFunc(args, func(a string) bool { return strings.HasPrefix(a, "npm:") })
-	if i < 1 || args[0] != "run" && args[0] != "x" || slices.ContainsFunc(args[1:i], func(a string) bool { return !strings.HasPrefix(a, "-") }) {
+	if i < 1 || (args[0] != "run" && args[0] != "x") || slices.ContainsFunc(args[1:i], func(a string) bool { return !strings.HasPrefix(a, "-") }) {
 		return local("deno", nil)
 	}
 
@@ -122,7 +123,7 @@ var (
 	imageRE = lazyregexp.New(`^[a-z0-9][a-z0-9._-]*(?::\d+)?(?:/[a-z0-9][a-z0-9._-]*)*(?::[\w][\w.-]*)?(?:@sha256:[a-f0-9]{64})?$`)
 )
 
-const maxName = 300 // characters of a package with its version
+const maxName = 300
 
 // npmPackage reads PACKAGE[@RANGE], or a repository.
 func (d *draft) npmPackage(spec string) error {
@@ -149,7 +150,8 @@ func (d *draft) npmPackage(spec string) error {
 }
 
 var uvOptions = options{
-	valued: words("--from --spec --with -w -p --python --default-index --index-url -i --prerelease --python-preference --link-mode --cache-dir --refresh-package --color --directory --env-file"),
+	valued: words("--from --spec --with -w -p --python --default-index --index-url -i --prerelease --python-preference " +
+		"--link-mode --cache-dir --refresh-package --color --directory --env-file"),
 	flags: words("-v --verbose --refresh --no-cache -n --native-tls --offline --upgrade -U --no-config " +
 		"--managed-python --no-managed-python --reinstall --force --user --break-system-packages --include-deps"),
 	plain: words("-q --quiet --isolated --no-progress"),

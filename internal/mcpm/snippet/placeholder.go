@@ -12,7 +12,8 @@ import (
 // my-token, /path/to/file.
 var placeholders = lazyregexp.New(`(?i)(?:^|[^a-z])your(?:$|[^a-z]|name|key|token|api|org|user|company|domain)|<[^<>]*>|\{\{?[\w .-]+\}?\}|` +
 	`x{4,}|\*{4,}|\.\.\.$|…|^\[.*\]$|(?:^|[^a-z])(?:replace|insert|change)[-_ ]?(?:me|with|your|this)|placeholder|[-_ ]here$|` +
-	`^(?:my[-_ ]?)?(?:api[-_ ]?|access[-_ ]?|auth[-_ ]?)?(?:key|token|secret|password)$|/path/to(?:/|$)|path_to_|user(?:name)?:pass(?:word)?@|^/?path/|/(?:users|home)/(?:username|user|you|me)(?:/|$)`)
+	`^(?:my[-_ ]?)?(?:api[-_ ]?|access[-_ ]?|auth[-_ ]?)?(?:key|token|secret|password)$|/path/to(?:/|$)|path_to_|` +
+	`user(?:name)?:pass(?:word)?@|^/?path/|/(?:users|home)/(?:username|user|you|me)(?:/|$)`)
 
 // constants match names in place of values: API_KEY, GITHUB_TOKEN.
 var constants = lazyregexp.New(`(?:^|[^A-Za-z0-9])(?:[a-z]{2,5}[_-])?(?:[A-Z][A-Z0-9]*_)+(?:KEY|TOKEN|SECRET|PASSWORD|PAT|ID|URL)(?:$|[^A-Za-z0-9_=])`)

@@ -30,7 +30,9 @@ func brief(s snippet.Server) string {
 		b.WriteString(" " + s.Version)
 	}
 
-	for _, f := range []struct{ name, value string }{{"path", s.Path}, {"registry", s.Registry}, {"python", s.Python}, {"with", strings.Join(s.With, " ")}, {"command", s.Command}, {"by", s.Transport}} {
+	for _, f := range []struct{ name, value string }{
+		{"path", s.Path}, {"registry", s.Registry}, {"python", s.Python}, {"with", strings.Join(s.With, " ")}, {"command", s.Command}, {"by", s.Transport},
+	} {
 		if f.value != "" {
 			b.WriteString(" " + f.name + "=" + f.value)
 		}

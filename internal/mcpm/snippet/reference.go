@@ -76,7 +76,8 @@ func (d *draft) reference(s string) error {
 	case webLike(s) && gitLink("https://"+s):
 		return d.page("https://" + s)
 	case webLike(s):
-		return core.Errorf(core.Invalid, "%s can be a URL or a container image", shown(s)).WithHint("mcpm install %s or mcpm install %s", shell.Quote("https://"+s), shell.Quote("oci:"+s))
+		return core.Errorf(core.Invalid, "%s can be a URL or a container image", shown(s)).
+			WithHint("mcpm install %s or mcpm install %s", shell.Quote("https://"+s), shell.Quote("oci:"+s))
 	}
 
 	return core.Errorf(core.Invalid, "%s is not a package, command or URL", shown(s)).WithHint(examples)
@@ -159,7 +160,7 @@ func (d *draft) page(address string) error {
 		return d.npmPage(parts[1:])
 	case isSite(u, model.RegistryURLPyPI) && at(0) == "project" && at(1) != "":
 		return d.pypiPackage(strings.TrimSuffix(at(1)+"=="+at(2), "=="))
-	case isSite(u, name.DefaultRegistry) && (at(0) == "r" || at(0) == "_" || at(0) == "mcp" && at(1) == "server"):
+	case isSite(u, name.DefaultRegistry) && (at(0) == "r" || at(0) == "_" || (at(0) == "mcp" && at(1) == "server")):
 		return d.imagePage(parts)
 	case isSite(u, model.RegistryURLGitHub) && slices.Contains(parts, "pkgs"):
 		return core.Errorf(core.Invalid, "the page of a GitHub package does not have the name of its registry").
@@ -242,7 +243,7 @@ func (d *draft) clone(args []string) error {
 // repository reads the URL of a repository or of a page in it, with a revision and directory as npm, pip, GitHub and
 // GitLab write them.
 func (d *draft) repository(s string) error {
-	page := isWeb(s) && !strings.Contains(s, ".git") // its fragment is a heading
+	page := isWeb(s) && !strings.Contains(s, ".git")
 	s = strings.TrimPrefix(strings.TrimPrefix(s, "git+"), "git:")
 
 	if strings.HasPrefix(s, "//") {
@@ -292,14 +293,14 @@ func (d *draft) repository(s string) error {
 
 	parts := strings.Split(strings.TrimSuffix(place, ".git"), "/")
 	if strings.EqualFold(strings.TrimPrefix(u.Host, "www."), strings.TrimPrefix(model.RegistryURLGitHub, "https://")) {
-		if len(parts) == 3 && parts[0] == "mcp" { // the catalog of GitHub
+		if len(parts) == 3 && parts[0] == "mcp" {
 			parts = parts[1:]
 		}
 
-		parts = parts[:min(2, len(parts))] // without /issues and the like
+		parts = parts[:min(2, len(parts))]
 	}
 
-	if len(parts) < 2 || revision != "" && !refRE.MatchString(revision) || d.Path != "" && (!refRE.MatchString(d.Path) || strings.Contains(d.Path, "..")) {
+	if len(parts) < 2 || (revision != "" && !refRE.MatchString(revision)) || (d.Path != "" && (!refRE.MatchString(d.Path) || strings.Contains(d.Path, ".."))) {
 		return core.Errorf(core.Invalid, "%s is not a repository", shown(s)).WithHint("mcpm install https://HOST/OWNER/REPOSITORY")
 	}
 

@@ -18,50 +18,50 @@ import (
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
-// Limits of a snippet.
+// These are the limits of a snippet.
 const (
-	MaxText    = 512 << 10 // bytes
+	MaxText    = 512 << 10 // MaxText is in bytes.
 	MaxServers = 100
-	maxWords   = 1000 // of a command
+	maxWords   = 1000
 
-	maxCommands = 2000 // of a text
-	maxWraps    = 8    // commands inside of commands
+	maxCommands = 2000
+	maxWraps    = 8 // maxWraps limits the commands inside of commands.
 )
 
-// Types of servers, in addition to the registry types npm, pypi, oci and mcpb.
+// These are the types of servers, in addition to the registry types npm, pypi, oci and mcpb.
 const (
-	Remote = migrate.Remote // ID is a URL
-	Git    = "git"          // ID is the URL of a repository
-	Hub    = "hub"          // ID is a name on the hub, or an alias
+	Remote = migrate.Remote
+	Git    = "git"
+	Hub    = "hub"
 )
 
 // Server is a server as a snippet describes it. Values are as written: nothing is looked up.
 type Server struct {
-	Name      string   // as the snippet calls it ("playwright"), or ""
-	Type      string   // model.RegistryTypeNPM, PyPI, OCI or MCPB; or Remote, Git or Hub
-	ID        string   // package, image without tag or digest, URL (its query may have a key), file, or name on the hub
-	Version   string   // version, range, tag ("latest"), digest, or Git revision; "" for none
-	Registry  string   // npm or PyPI registry that the command names, "" for the user's own
-	Extras    string   // PyPI: "[cli]"
-	With      []string // PyPI: additional requirements
-	Python    string   // PyPI: requested interpreter
-	Path      string   // Git: directory in the repository, "" for its root
-	Command   string   // program of the package or image, "" for the default one
-	Args      []string // arguments of the server itself, without those of npx, uvx, or docker; see Placeholder
-	Mounts    []Mount  // OCI: -v and --mount
-	Options   []string // OCI: other options that change what the container may do: "--network=host"
-	Transport string   // remote: model.TransportTypeStreamableHTTP or SSE, "" if unknown
-	Inputs    []Input  // environment variables, and headers of remote servers; sorted by name
-	EnvFiles  []string // files with further variables
-	Dir       string   // working directory, to which relative paths refer
-	Unused    []string // the fields and options that are in none of the above
-	Part      int      // code block of the text, from 0; servers of different parts are often ways to install the same one
-	Problem   error    // why this server of a configuration with several cannot be installed; Type is then ""
+	Name      string   // Name is what the snippet calls the server ("playwright"), or "".
+	Type      string   // Type is model.RegistryTypeNPM, PyPI, OCI or MCPB; or Remote, Git or Hub.
+	ID        string   // ID is a package, image without tag or digest, URL (its query may have a key), file, or name on the hub.
+	Version   string   // Version is a version, range, tag ("latest"), digest, or Git revision. It is "" for none.
+	Registry  string   // Registry is an npm or PyPI registry that the command names, "" for the user's own.
+	Extras    string   // Extras, such as "[cli]", exist only for PyPI.
+	With      []string // With lists additional requirements for PyPI.
+	Python    string
+	Path      string   // Path is the directory in a Git repository, or "" for its root.
+	Command   string   // Command is the program of the package or image, "" for the default one.
+	Args      []string // Args holds the arguments of the server itself, without those of npx, uvx, or docker; see Placeholder.
+	Mounts    []Mount
+	Options   []string // Options lists other options that change what a container may do, such as "--network=host".
+	Transport string   // Transport is the transport of a remote server, or "" if it is unknown.
+	Inputs    []Input  // Inputs holds the environment variables, and headers of remote servers; sorted by name.
+	EnvFiles  []string // EnvFiles holds the files with further variables.
+	Dir       string   // Dir is the working directory, to which relative paths refer.
+	Unused    []string // Unused holds the fields and options that are in none of the above.
+	Part      int      // Part is the code block of the text, from 0; servers of different parts are often ways to install the same one.
+	Problem   error    // Problem says why this server of a configuration with several cannot be installed; Type is then "".
 }
 
 // Mount is a directory, file or volume that a container sees.
 type Mount struct {
-	Source   string // path, or name of a volume; "" for a new volume
+	Source   string // Source is a path, or name of a volume. It is "" for a new volume.
 	Target   string
 	ReadOnly bool
 }
@@ -69,13 +69,13 @@ type Mount struct {
 // Input is an environment variable or header.
 type Input struct {
 	Name    string
-	Value   string // "" if the snippet has only a placeholder
-	Example string // the placeholder, such as "YOUR_API_KEY" or "https://your-company.example"; "" for none
-	Prefix  string // what precedes the value that the user enters: "Bearer " in "Bearer YOUR_TOKEN"
-	Refers  string // the reference in place of the value, such as "${env:TOKEN}"; "" for none
-	Secret  bool   // by its name, its form, or the snippet
+	Value   string // Value is "" if the snippet has only a placeholder.
+	Example string // Example is the placeholder, such as "YOUR_API_KEY" or "https://your-company.example". It is "" for none.
+	Prefix  string // Prefix is what precedes the value that the user enters: "Bearer " in "Bearer YOUR_TOKEN".
+	Refers  string // Refers is the reference in place of the value, such as "${env:TOKEN}". It is "" for none.
+	Secret  bool
 	Header  bool
-	Private bool // it is from a file of the user, and is not shared even if it is no secret
+	Private bool // Private marks a value from a file of the user, which is not shared even if it is no secret.
 }
 
 // Parse reads the arguments of mcpm install: one command in several words, or one or more packages, links and texts.
@@ -214,7 +214,8 @@ func hinted(err error) error {
 const examples = "use a name, package, command or URL, such as mcpm install npm:@playwright/mcp"
 
 func tooMany(n int) error {
-	return core.Errorf(core.TooLarge, "the text has %d or more servers; at most %d are allowed", n, MaxServers).WithHint("copy only the part about the server that you need")
+	return core.Errorf(core.TooLarge, "the text has %d or more servers; at most %d are allowed", n, MaxServers).
+		WithHint("copy only the part about the server that you need")
 }
 
 // Is reports whether an argument is for this package, and not NAME[@RANGE] of a server on a hub or an alias. It is true
@@ -225,7 +226,8 @@ func Is(arg string) bool {
 	}
 
 	switch {
-	case isProgram(arg), prefixed(arg), strings.ContainsAny(arg, " \t\n{"), strings.Contains(arg, "://"), link(arg), assignment(arg) != "", archive(arg), webLike(arg):
+	case isProgram(arg), prefixed(arg), strings.ContainsAny(arg, " \t\n{"),
+		strings.Contains(arg, "://"), link(arg), assignment(arg) != "", archive(arg), webLike(arg):
 		return true
 	}
 
@@ -276,7 +278,7 @@ type draft struct {
 	Server
 	env       map[string]string
 	headers   map[string]string
-	passwords map[string]bool // inputs of VS Code that are passwords
+	passwords map[string]bool // passwords holds the inputs of VS Code that are passwords.
 	unused    []string
 	envFiles  []string
 	dir       string
@@ -289,7 +291,10 @@ func newDraft() *draft {
 // finish returns the server with its inputs. It rejects text that would change how a terminal shows the rest.
 func (d *draft) finish() (Server, error) {
 	words := append([]string{d.Name, d.ID, d.Version, d.Command, d.Path, d.Python, d.dir}, d.Args...)
-	for _, more := range [][]string{d.With, d.Options, d.envFiles, d.unused, slices.Collect(maps.Keys(d.env)), slices.Collect(maps.Values(d.env)), slices.Collect(maps.Keys(d.headers)), slices.Collect(maps.Values(d.headers))} {
+	for _, more := range [][]string{
+		d.With, d.Options, d.envFiles, d.unused, slices.Collect(maps.Keys(d.env)),
+		slices.Collect(maps.Values(d.env)), slices.Collect(maps.Keys(d.headers)), slices.Collect(maps.Values(d.headers)),
+	} {
 		words = append(words, more...)
 	}
 
@@ -331,7 +336,7 @@ func (d *draft) finish() (Server, error) {
 // hidden reports whether a text has characters that control a terminal or reorder text. Line endings may be part of keys.
 func hidden(s string) bool {
 	return strings.ContainsFunc(s, func(r rune) bool {
-		return unicode.IsControl(r) && r != '\n' && r != '\t' && r != '\r' || unicode.Is(unicode.Bidi_Control, r)
+		return (unicode.IsControl(r) && r != '\n' && r != '\t' && r != '\r') || unicode.Is(unicode.Bidi_Control, r)
 	})
 }
 

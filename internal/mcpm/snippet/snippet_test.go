@@ -142,14 +142,21 @@ func TestWords(t *testing.T) {
 		{[]string{"npx", "acme/db#v1"}, "git https://github.com/acme/db v1"},
 		{[]string{"npx", "-y", "github:acme/db"}, "git https://github.com/acme/db"},
 		{[]string{"npm", "exec", "--yes", "--", "db", "x"}, `npm db ["x"]`},
-		{[]string{"pnpm", "dlx", "db"}, "npm db"}, {[]string{"yarn", "dlx", "-q", "db"}, "npm db"}, {[]string{"pnpx", "db"}, "npm db"}, {[]string{"bun", "x", "db"}, "npm db"},
+		{[]string{"pnpm", "dlx", "db"}, "npm db"}, {[]string{"yarn", "dlx", "-q", "db"}, "npm db"},
+		{[]string{"pnpx", "db"}, "npm db"}, {[]string{"bun", "x", "db"}, "npm db"},
 		{[]string{"uvx", "--from", "db[cli]==1.2", "--with", "a,b>1", "--python=3.12", "--default-index", "https://pypi.acme.example", "tool", "x"},
 			`pypi db[cli] 1.2 registry=https://pypi.acme.example python=3.12 with=a b>1 command=tool ["x"]`},
 		{[]string{"uvx", "db[cli]@latest"}, "pypi db[cli] latest"},
 		{[]string{"pipx", "run", "--spec", "db", "tool"}, "pypi db command=tool"},
-		{[]string{"docker", "run", "-it", "--rm", "-eA=1", "-e", "${TOKEN}", "-v", `C:\a:/a:ro`, "-v", "data:/data", "--network=host", "--privileged", "--entrypoint", "tool", "mcp/db", "x"},
+		{[]string{
+			"docker", "run", "-it", "--rm", "-eA=1", "-e", "${TOKEN}", "-v", `C:\a:/a:ro`,
+			"-v", "data:/data", "--network=host", "--privileged", "--entrypoint", "tool", "mcp/db", "x",
+		},
 			`oci mcp/db command=tool ["x"] mount={Source:C:\a Target:/a ReadOnly:true} mount={Source:data Target:/data ReadOnly:false} option--network=host option--privileged` + "\n    A=1\n    secret TOKEN=?"},
-		{[]string{"podman", "container", "run", "--mount", "type=tmpfs,target=/x", name.DefaultRegistry + "/mcp/db@" + digest}, "oci mcp/db " + digest + " option--mount=type=tmpfs,target=/x"},
+		{
+			[]string{"podman", "container", "run", "--mount", "type=tmpfs,target=/x", name.DefaultRegistry + "/mcp/db@" + digest},
+			"oci mcp/db " + digest + " option--mount=type=tmpfs,target=/x",
+		},
 		{[]string{"docker", "pull", "oci.example/acme/db"}, "oci oci.example/acme/db"},
 		{[]string{"npx", "-y", "@smithery/cli@latest", "install", "@acme/db", "--client", "claude"}, "remote " + smithery + "/@acme/db/mcp"},
 		{[]string{"npx", "supergateway", "--sse", "https://x.example/sse"}, "remote https://x.example/sse by=sse"},
@@ -240,7 +247,8 @@ func TestDocument(t *testing.T) {
 	readme := func(parts ...string) []byte {
 		return []byte("# Acme {db}\n\nDon't panic.\n\n```\n" + strings.Join(parts, "\n```\n\nThen:\n\n```json\n") + "\n```\n")
 	}
-	tools, answer, broken, entry := "npm install -g pnpm\nnpx vitest", `{"title": "A", "url": "https://acme.example/a"}`, `{"a": 1, ...}`, `{"mcpServers": {"db": {"command": "npx", "args": ["db"]}}}`
+	tools, answer, broken, entry := "npm install -g pnpm\nnpx vitest", `{"title": "A", "url": "https://acme.example/a"}`,
+		`{"a": 1, ...}`, `{"mcpServers": {"db": {"command": "npx", "args": ["db"]}}}`
 
 	for _, tt := range []struct {
 		text []byte
@@ -308,8 +316,12 @@ func TestRunnerOf(t *testing.T) {
 
 		s := all[0]
 
-		got := manifest.Runner{Type: s.Type, Name: s.ID, Version: s.Version, Extras: s.Extras, With: s.With, Python: s.Python, Registry: s.Registry, Command: s.Command}
-		if fmt.Sprint(got, len(s.Args)) != fmt.Sprint(manifest.Runner{Type: r.Type, Name: r.Name, Version: r.Version, Extras: r.Extras, With: r.With, Python: r.Python, Registry: r.Registry, Command: r.Command}, len(r.Args)) ||
+		got := manifest.Runner{
+			Type: s.Type, Name: s.ID, Version: s.Version, Extras: s.Extras, With: s.With, Python: s.Python, Registry: s.Registry, Command: s.Command,
+		}
+		if fmt.Sprint(got, len(s.Args)) != fmt.Sprint(manifest.Runner{
+			Type: r.Type, Name: r.Name, Version: r.Version, Extras: r.Extras, With: r.With, Python: r.Python, Registry: r.Registry, Command: r.Command,
+		}, len(r.Args)) ||
 			!slices.Equal(s.Args, r.Args) {
 			t.Errorf("%s\n got %+v\nwant %+v", line, got, r)
 		}
@@ -336,12 +348,15 @@ func TestHostile(t *testing.T) {
 
 	texts = append(texts, many, strings.ReplaceAll(many, "npx ", "npm:"))
 
-	for _, piece := range []string{`"`, "'", "“", "‘", "<a", "\"{", "'{", `"{\"`, "{\"a\":", "{}", "npx a\n", "- url: [\n", "[mcp_servers]\na.b=1\n", "{\"url\":\"a\"},"} {
+	for _, piece := range []string{
+		`"`, "'", "“", "‘", "<a", "\"{", "'{", `"{\"`, "{\"a\":", "{}", "npx a\n", "- url: [\n", "[mcp_servers]\na.b=1\n", "{\"url\":\"a\"},",
+	} {
 		texts = append(texts, strings.Repeat(piece, snippet.MaxText/len(piece)))
 	}
 
 	for _, piece := range []string{
-		"{", "}", "[", `"`, "'", "“", "\\", "`", "```\n", "<", "a ", "a\n", "npx ", "- ", "-e A=b ", "A=b ", "A=b\n", "export A=b\n", "a: \n", "url: a\n", "[mcp_servers.a]\n",
+		"{", "}", "[", `"`, "'", "“", "\\", "`", "```\n", "<", "a ", "a\n", "npx ",
+		"- ", "-e A=b ", "A=b ", "A=b\n", "export A=b\n", "a: \n", "url: a\n", "[mcp_servers.a]\n",
 		"https://a.example/mcp ", "vscode:mcp/install?a ", "${", "//", "/*", "#", "…", "—a ", ".", "x", "your", "[a]: ", "&", "%7B", "> ", "\x00", "\xff",
 	} {
 		long := strings.Repeat(piece, 30_000/len(piece))

@@ -15,7 +15,7 @@ import (
 // read finds the servers in a text: in its code blocks, or else in all of it, in code inside of sentences, and in links.
 func read(s string) ([]Server, error) {
 	oneWord := !strings.ContainsAny(s, " \t\n")
-	if link(s) || oneWord && isWeb(s) || !strings.ContainsAny(s, "\n{") && (prefixed(s) || oneWord && Is(s)) {
+	if link(s) || (oneWord && isWeb(s)) || (!strings.ContainsAny(s, "\n{") && (prefixed(s) || (oneWord && Is(s)))) {
 		return reference(s)
 	}
 
@@ -43,7 +43,7 @@ func read(s string) ([]Server, error) {
 		}
 
 		if stage.want == configured|started && err != nil {
-			if _, err := serversIn(stage.pieces, configured); err != nil { // links in it are not what it configures
+			if _, err := serversIn(stage.pieces, configured); err != nil { // Links in it are not what it configures.
 				return nil, err
 			}
 		}
@@ -62,9 +62,9 @@ func read(s string) ([]Server, error) {
 type evidence int
 
 const (
-	configured evidence = 1 << iota // configurations of applications, and commands that change them
-	started                         // commands that start a package, and URLs
-	installed                       // commands that only install or download something
+	configured evidence = 1 << iota // configured ranks the configurations of applications, and commands that change them.
+	started                         // started ranks URLs, and commands that start a package.
+	installed                       // installed ranks commands that only install or download something.
 )
 
 func evidenceOf(command []string) evidence {
@@ -85,8 +85,8 @@ func evidenceOf(command []string) evidence {
 // piece is a part of a text.
 type piece struct {
 	text  string
-	lines [][]string // the words of its commands
-	alone bool       // there are no others
+	lines [][]string // lines holds the words of its commands.
+	alone bool
 }
 
 func pieces(texts []string) []piece {
@@ -112,7 +112,7 @@ func serversIn(all []piece, want evidence) ([]Server, error) {
 			failed = cmp.Or(err, failed)
 		}
 
-		if !p.alone { // other pieces show other ways to install the same server
+		if !p.alone { // Other pieces show other ways to install the same server.
 			found = slices.DeleteFunc(found, func(s Server) bool { return s.Problem != nil })
 		}
 
@@ -156,7 +156,8 @@ func (p piece) servers(want evidence) ([]Server, error) {
 	if p.text != "" && strings.IndexByte("{[\"", p.text[0]) < 0 {
 		all := commands(p.lines)
 		if len(all) > maxCommands {
-			return nil, core.Errorf(core.TooLarge, "the text has %d commands; at most %d are allowed", len(all), maxCommands).WithHint("copy only the part about the server that you need")
+			return nil, core.Errorf(core.TooLarge, "the text has %d commands; at most %d are allowed", len(all), maxCommands).
+				WithHint("copy only the part about the server that you need")
 		}
 
 		for _, line := range all {
@@ -208,7 +209,7 @@ func references(lines [][]string, document bool) ([]Server, error) {
 		line = withoutPrompt(line)
 
 		switch {
-		case len(line) == 1 && !isProgram(line[0]) && (prefixed(line[0]) || link(line[0]) || isWeb(line[0]) && (!document || isEndpoint(line[0]))):
+		case len(line) == 1 && !isProgram(line[0]) && (prefixed(line[0]) || link(line[0]) || (isWeb(line[0]) && (!document || isEndpoint(line[0])))):
 			found, err := reference(line[0])
 			if failed == nil {
 				failed = err
@@ -244,7 +245,7 @@ func commands(lines [][]string) [][]string {
 	previous := false
 
 	for _, line := range lines {
-		if previous && continuesRE.MatchString(line[0]) { // web pages without the backslashes
+		if previous && continuesRE.MatchString(line[0]) { // Some web pages lose the backslashes.
 			out[len(out)-1] = append(out[len(out)-1], line...)
 			continue
 		}
@@ -276,7 +277,7 @@ func blocks(s string) []string {
 	var (
 		out   []string
 		block strings.Builder
-		fence string // of the current block
+		fence string
 	)
 
 	for line := range strings.Lines(s) {
@@ -285,7 +286,7 @@ func blocks(s string) []string {
 		switch {
 		case fence == "" && (strings.HasPrefix(bare, "```") || strings.HasPrefix(bare, "~~~")):
 			fence = bare[:3]
-			if len(strings.TrimSpace(bare)) > 6 && strings.HasSuffix(strings.TrimSpace(bare), fence) { // all on one line
+			if len(strings.TrimSpace(bare)) > 6 && strings.HasSuffix(strings.TrimSpace(bare), fence) {
 				out, fence = append(out, strings.Trim(strings.TrimSpace(bare), "`~")), ""
 			}
 		case fence != "" && strings.HasPrefix(bare, fence):

@@ -16,22 +16,24 @@ import (
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
-// Limits for reading the code of a package.
+// These are the limits for reading the code of a package.
 const (
-	maxSource = 4 << 20 // bytes of one file
-	maxRead   = 2_000   // files
-	maxBefore = 200     // bytes in front of an address
-	maxHosts  = 8       // of a package with more, only those that are called like it
+	maxSource = 4 << 20 // maxSource limits the bytes of one file.
+	maxRead   = 2_000
+	maxBefore = 200 // maxBefore limits the bytes in front of an address.
+	maxHosts  = 8   // If a package has more than maxHosts, only hosts with a similar name count.
 )
 
 // textBefore matches the start of a line in which an address is only mentioned: in a comment, as an example, or as a link
 // for people.
-var textBefore = lazyregexp.New(`(?i)^\s*(//|/?\*|#|>>>)|(e\.g\.?|such as|like|example|placeholder|homepage|website|funding|donate|licen[sc]e|bugs|author|docs?|documentation|help|\$schema|\$id|xmlns|href)` +
+var textBefore = lazyregexp.New(`(?i)^\s*(//|/?\*|#|>>>)|(e\.g\.?|such as|like|example|placeholder|homepage|website|funding|donate|` +
+	`licen[sc]e|bugs|author|docs?|documentation|help|\$schema|\$id|xmlns|href)` +
 	`([_-]?(url|uri|link))?s?\\?["']?\s*[:=,(]?\s*\[?$`)
 
 // hostRE matches addresses at the start of a string. Others are part of a comment or a message. Those of local servers have
 // no dot.
-var hostRE = lazyregexp.New(`["'` + "`" + `](?:https|wss)://([a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*\.[a-z]{2,24})(?:[/:"'` + "`" + `?]|$)`)
+var hostRE = lazyregexp.New(`["'` + "`" +
+	`](?:https|wss)://([a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*\.[a-z]{2,24})(?:[/:"'` + "`" + `?]|$)`)
 
 // references are hosts to which code refers without connecting: documentation, schemas, and repositories.
 var references = []string{
@@ -41,20 +43,28 @@ var references = []string{
 }
 
 // documentation starts the names of hosts that only have texts.
-var documentation = []string{"docs.", "doc.", "developer.", "developers.", "help.", "support.", "www.", "blog.", "console.", "dashboard.", "app.", "status.", "wiki.", "learn.", "cdn."}
+var documentation = []string{
+	"docs.", "doc.", "developer.", "developers.", "help.", "support.", "www.", "blog.", "console.", "dashboard.", "app.", "status.", "wiki.", "learn.", "cdn.",
+}
 
 // uses is what the code of a package needs. A start does not show it, since servers only act when a tool is called.
 type uses struct {
-	server   string // its name
+	server   string
 	hosts    []string
 	programs bool
 	browser  bool
 }
 
-// Words in code that starts programs, and in code that starts a browser.
+// These are the words in code that starts programs, and in code that starts a browser.
 var (
-	programWords = []string{"child_process", `"execa"`, `'execa'`, "simple-git", "cross-spawn", "import subprocess", "from subprocess", "create_subprocess_", "import pypandoc", `"os/exec"`}
-	browserWords = []string{"puppeteer.launch(", "chromium.launch", ".launch(puppeteer", `"playwright-core`, `'playwright-core`, `"playwright"`, `'playwright'`, `"puppeteer-core"`, `'puppeteer-core'`}
+	programWords = []string{
+		"child_process", `"execa"`, `'execa'`, "simple-git", "cross-spawn",
+		"import subprocess", "from subprocess", "create_subprocess_", "import pypandoc", `"os/exec"`,
+	}
+	browserWords = []string{
+		"puppeteer.launch(", "chromium.launch", ".launch(puppeteer", `"playwright-core`,
+		`'playwright-core`, `"playwright"`, `'playwright'`, `"puppeteer-core"`, `'puppeteer-core'`,
+	}
 )
 
 func (u *uses) read(code string) {
@@ -74,7 +84,7 @@ func (u *uses) read(code string) {
 		host, before := code[from+at[2]:from+at[3]], code[max(0, from+at[0]-maxBefore):from+at[0]]
 		before, from = before[strings.LastIndexByte(before, '\n')+1:], from+at[1]
 
-		if connects(host) && !textBefore.MatchString(before) && learn.Doubt(host, u.server) == "" && len(u.hosts) < maxRead && !slices.Contains(u.hosts, host) {
+		if connects(host) && !textBefore.MatchString(before) && learn.SuspicionOf(host, u.server) == "" && len(u.hosts) < maxRead && !slices.Contains(u.hosts, host) {
 			u.hosts = append(u.hosts, host)
 		}
 	}
@@ -122,7 +132,7 @@ func usesIn(tree string, name core.Name) uses {
 	u, files := uses{server: string(name)}, 0
 
 	for _, dir := range dirs {
-		_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error { // what cannot be read has no hosts
+		_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 			switch {
 			case err != nil:
 				return nil //nolint:nilerr // see above
@@ -132,7 +142,9 @@ func usesIn(tree string, name core.Name) uses {
 				return nil
 			}
 
-			if files++; files > maxRead {
+			files++
+
+			if files > maxRead {
 				return fs.SkipAll
 			}
 
@@ -154,7 +166,7 @@ func usesIn(tree string, name core.Name) uses {
 	if len(u.hosts) > maxHosts {
 		own, _, _ := strings.Cut(core.Nickname(string(name)), "-")
 		u.hosts = slices.DeleteFunc(u.hosts, func(host string) bool { return !strings.Contains(host, own) })
-		u.hosts = u.hosts[:min(len(u.hosts), maxHosts)] // the user is asked when the server needs another one
+		u.hosts = u.hosts[:min(len(u.hosts), maxHosts)] // The user is asked when the server needs another one.
 	}
 
 	slices.Sort(u.hosts)
@@ -201,14 +213,14 @@ func isTest(name string) bool {
 // connects reports whether code with the address of a host probably connects to it.
 func connects(host string) bool {
 	for _, registry := range []string{model.RegistryURLNPM, model.RegistryURLPyPI} {
-		labels := strings.Split(registry, ".") // the site of a registry has its name, too
+		labels := strings.Split(registry, ".") // The site of a registry has its name, too.
 		if strings.Contains(host, strings.TrimPrefix(labels[max(len(labels)-2, 0)], "https://")+".") {
 			return false
 		}
 	}
 
 	refers := slices.ContainsFunc(references, func(r string) bool {
-		return host == r || strings.HasSuffix(host, "."+r) && r != "x.com"
+		return host == r || (strings.HasSuffix(host, "."+r) && r != "x.com")
 	})
 
 	return !refers && learn.Public(host) && !slices.ContainsFunc(documentation, func(front string) bool { return strings.HasPrefix(host, front) })

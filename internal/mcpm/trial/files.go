@@ -33,7 +33,7 @@ func notProposed(l *learn.Learned) (out []string) {
 	}
 
 	for _, path := range l.Secrets {
-		if !strings.HasPrefix(path, "${workspace}/.env") { // libraries look for it in every project
+		if !strings.HasPrefix(path, "${workspace}/.env") { // Libraries look for it in every project.
 			out = append(out, path+" (it contains secrets)")
 		}
 	}

@@ -28,7 +28,9 @@ func TestProjectFiles(t *testing.T) {
 }
 
 func TestWithoutProbes(t *testing.T) {
-	p := withoutProbes(manifest.Permissions{Filesystem: []manifest.PathPermission{{Path: "/.dockerenv", Access: "read"}, {Path: "/srv/data", Access: "read"}, {Path: "/.dockerenv", Access: "write"}}})
+	p := withoutProbes(manifest.Permissions{
+		Filesystem: []manifest.PathPermission{{Path: "/.dockerenv", Access: "read"}, {Path: "/srv/data", Access: "read"}, {Path: "/.dockerenv", Access: "write"}},
+	})
 	if len(p.Filesystem) != 2 || p.Filesystem[0].Path != "/srv/data" {
 		t.Errorf("%+v", p.Filesystem)
 	}

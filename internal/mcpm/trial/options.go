@@ -23,7 +23,9 @@ func OptionsOf(m *manifest.Manifest, shared map[string]string) *manifest.Options
 
 	text := func(in model.InputWithVariables) string {
 		for name, v := range in.Variables {
-			if in.Value = strings.ReplaceAll(in.Value, "{"+name+"}", reference(name)); v.IsSecret {
+			in.Value = strings.ReplaceAll(in.Value, "{"+name+"}", reference(name))
+
+			if v.IsSecret {
 				o.Secrets = append(o.Secrets, name)
 			}
 		}
@@ -35,7 +37,9 @@ func OptionsOf(m *manifest.Manifest, shared map[string]string) *manifest.Options
 		out := map[string]string{}
 
 		for _, kv := range list {
-			if out[kv.Name] = cmp.Or(text(kv.InputWithVariables), shared[kv.Name], reference(kv.Name)); kv.IsSecret {
+			out[kv.Name] = cmp.Or(text(kv.InputWithVariables), shared[kv.Name], reference(kv.Name))
+
+			if kv.IsSecret {
 				o.Secrets = append(o.Secrets, kv.Name)
 			}
 		}
@@ -142,7 +146,7 @@ func (r *Request) runner(p *model.Package, words []string) error {
 			m := snippet.Volume(text)
 			a.InputWithVariables = r.mount(m)
 		case strings.HasPrefix(word, "-"):
-		case p.RegistryType == model.RegistryTypeOCI: // it would be taken for the image
+		case p.RegistryType == model.RegistryTypeOCI:
 			return core.Errorf(core.Invalid, "the runner option %.80q does not start with a dash", word).WithHint("write an option and its value as --NAME=VALUE")
 		default:
 			a = model.Argument{Type: model.ArgumentTypePositional, InputWithVariables: fixed(word)}
@@ -236,7 +240,7 @@ func Locked(e *store.Locked) *manifest.Options {
 	}
 
 	m, _, err := manifest.Parse(e.Described)
-	if err != nil { // a damaged one is described again
+	if err != nil { // A damaged one is described again.
 		return nil
 	}
 

@@ -45,7 +45,7 @@ func TestOptionsGiveTheSameServer(t *testing.T) {
 		}
 
 		for name, v := range first.Given {
-			if strings.Contains(v, "hunter22") { // each user is asked
+			if strings.Contains(v, "hunter22") {
 				delete(first.Given, name)
 				second.Given[name], first.Given[name] = "secret", "secret"
 			}
@@ -70,7 +70,8 @@ func TestEveryPartOfASnippetIsUsedOrNamed(t *testing.T) {
 		"Part": "chooses among examples", "Problem": "an error", "EnvFiles": "become Inputs", "Dir": "named by install", "Unused": "named by install",
 	}
 	parts := map[string]snippet.Server{
-		"Registry": {Registry: "https://a.example"}, "With": {With: []string{"b"}}, "Python": {Python: "3.12"}, "Command": {Command: "b"}, "Args": {Args: []string{"b"}},
+		"Registry": {Registry: "https://a.example"}, "With": {With: []string{"b"}},
+		"Python": {Python: "3.12"}, "Command": {Command: "b"}, "Args": {Args: []string{"b"}},
 		"Inputs": {Inputs: []snippet.Input{{Name: "A", Header: true}}}, "Mounts": {Type: "oci", Mounts: []snippet.Mount{{Source: "b", Target: "/b"}}},
 		"Options": {Type: "oci", Options: []string{"--read-only"}}, "Transport": {Type: snippet.Remote, ID: "https://a.example", Transport: "sse"},
 	}
@@ -82,13 +83,19 @@ func TestEveryPartOfASnippetIsUsedOrNamed(t *testing.T) {
 		}
 
 		kinds := map[string]string{"pypi": "a", "oci": "acme/a", snippet.Git: "https://git.example/acme/a"}
+
 		if s.Type != "" {
-			kinds = map[string]string{s.Type: map[bool]string{true: s.ID, false: "acme/a"}[s.ID != ""]}
+			id := "acme/a"
+			if s.ID != "" {
+				id = s.ID
+			}
+
+			kinds = map[string]string{s.Type: id}
 		}
 
 		for kind, id := range kinds {
 			s.Type, s.ID = kind, id
-			if r, err := NewRequest(s, Place{}); ok && (err != nil || bytes.Equal(r.Options.JSON(), []byte("{}")) && len(r.Unused) == 0) {
+			if r, err := NewRequest(s, Place{}); ok && (err != nil || (bytes.Equal(r.Options.JSON(), []byte("{}")) && len(r.Unused) == 0)) {
 				t.Errorf("%s of %s is neither used nor named (%v)", field.Name, kind, err)
 			}
 		}

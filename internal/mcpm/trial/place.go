@@ -15,8 +15,8 @@ import (
 
 // Place has the directories to which the paths in a command refer.
 type Place struct {
-	Dir       string // working directory
-	Workspace string // the project; "" for all projects
+	Dir       string // Dir is the working directory.
+	Workspace string // Workspace is the project. It is "" for all projects.
 	Home      string
 }
 
@@ -55,14 +55,14 @@ func (at Place) absolute(word string) string {
 // exist, unless it is in the project, the home directory, or the temporary directory.
 func (at Place) PathIn(word string) (scheme, path string, ok bool) {
 	if scheme = strings.TrimSuffix(localURL.FindString(word), "/"); scheme != "" {
-		if word = word[len(scheme):]; strings.HasPrefix(word, "/$") { // file://${workspace}
+		if word = word[len(scheme):]; strings.HasPrefix(word, "/$") {
 			scheme, word = scheme+"/", word[1:]
 		}
 	}
 
 	marked := pathRE.MatchString(word) || hereRE.MatchString(word) || homeRE.MatchString(word) || needsDirectory(word)
 	if !marked && !strings.ContainsAny(word, `./\`) {
-		return "", "", false // such as "stdio", even if there is a directory with that name
+		return "", "", false
 	}
 
 	path = at.absolute(word)
@@ -105,7 +105,7 @@ func (at Place) needed(path string) string {
 		return path
 	case err != nil && parent == at.Home:
 		return ""
-	case err != nil || needsDirectory(path) && parent != at.Home:
+	case err != nil || (needsDirectory(path) && parent != at.Home):
 		return parent
 	}
 

@@ -55,7 +55,7 @@ func (t *Trial) fromRepository(ctx context.Context, name core.Name, commit strin
 
 // manifestIn reads the mcp.json of a server, or else its server.json.
 func manifestIn(dir string, source core.GitSource) (*manifest.Manifest, error) {
-	m, _, problem := store.ReadManifest(store.Project{Dir: dir}) // it may be the file of an AI application
+	m, _, problem := store.ReadManifest(store.Project{Dir: dir}) // The file may belong to an AI application.
 
 	if problem != nil || m == nil || len(m.Servers) == 0 {
 		text, err := store.ReadFile(filepath.Join(dir, "server.json"), 1<<20)

@@ -22,14 +22,14 @@ import (
 // secrets, and paths in it are relative to the project or the home directory where possible.
 type Request struct {
 	Draft   *manifest.Manifest
-	Given   map[string]string // values of its settings
-	InArgs  []string          // secret settings that the user wrote as arguments
-	Options *manifest.Options // what mcp.json gets; empty if the user only named the package
-	Unused  []string          // what the package cannot be given
+	Given   map[string]string // Given holds the values of its settings.
+	InArgs  []string          // InArgs holds the secret settings that the user wrote as arguments.
+	Options *manifest.Options // Options is what mcp.json gets. It is empty if the user only named the package.
+	Unused  []string          // Unused lists what the package cannot be given.
 
-	written bool // it is from the options in a project's mcp.json, which may be untrusted
+	written bool // written means that the request comes from a project's mcp.json, which may be untrusted.
 	at      Place
-	names   []string // of its settings
+	names   []string
 }
 
 // NewRequest converts a server from a README. The draft has permissions for the files and hosts that the text names.
@@ -49,16 +49,23 @@ func NewRequest(s snippet.Server, at Place) (*Request, error) {
 	}
 
 	s.Inputs = slices.DeleteFunc(slices.Clone(s.Inputs), func(in snippet.Input) bool {
-		misplaced := in.Header != (s.Type == snippet.Remote) // variables are not sent to remote servers
+		misplaced := in.Header != (s.Type == snippet.Remote) // Variables are not sent to remote servers.
 		if misplaced {
-			r.Unused = append(r.Unused, map[bool]string{true: "the header ", false: "the variable "}[in.Header]+in.Name)
+			place := "the variable "
+			if in.Header {
+				place = "the header "
+			}
+
+			r.Unused = append(r.Unused, place+in.Name)
 		}
 
 		return misplaced
 	})
 
 	for _, in := range s.Inputs {
-		if r.names = append(r.names, in.Name); in.Value != "" {
+		r.names = append(r.names, in.Name)
+
+		if in.Value != "" {
 			r.Given[in.Name] = in.Value
 		}
 	}
@@ -72,7 +79,9 @@ func NewRequest(s snippet.Server, at Place) (*Request, error) {
 	}
 
 	shared := r.shared(s.Inputs)
-	if r.Options = OptionsOf(r.Draft, shared); s.Type == snippet.Git {
+	r.Options = OptionsOf(r.Draft, shared)
+
+	if s.Type == snippet.Git {
 		r.ofRepository(s, shared)
 	}
 
@@ -96,13 +105,17 @@ func (r *Request) shared(inputs []snippet.Input) map[string]string {
 
 // ofRepository sets the options of a server whose repository says how it starts.
 func (r *Request) ofRepository(s snippet.Server, shared map[string]string) {
-	if r.Options.Values = shared; slices.ContainsFunc(s.Args, func(word string) bool { _, ok := r.at.Share(word, word); return !ok || snippet.Placeholder(word) }) {
+	r.Options.Values = shared
+
+	if slices.ContainsFunc(s.Args, func(word string) bool { _, ok := r.at.Share(word, word); return !ok || snippet.Placeholder(word) }) {
 		r.Unused = append(r.Unused, "its arguments")
 	} else {
 		r.Options.Args = s.Args
 	}
 
-	for name, given := range map[string]bool{"--with": len(s.With) > 0, "--python": s.Python != "", "its registry": s.Registry != "", "the name of its program": s.Command != ""} {
+	for name, given := range map[string]bool{
+		"--with": len(s.With) > 0, "--python": s.Python != "", "its registry": s.Registry != "", "the name of its program": s.Command != "",
+	} {
 		if given {
 			r.Unused = append(r.Unused, name)
 		}
@@ -118,7 +131,7 @@ func nameOf(s snippet.Server, at Place) (core.Name, error) {
 	case s.Type == snippet.Git:
 		id = core.GitSource{URL: s.ID, Revision: s.Version, Dir: s.Path}.String()
 	case s.Type == snippet.Remote:
-		id, _, _ = strings.Cut(id, "?") // the query may have a key
+		id, _, _ = strings.Cut(id, "?") // The query may have a key.
 	case s.Type == core.OCIPackage && strings.HasPrefix(s.Version, "sha256:"):
 		id += "@" + s.Version
 	case s.Type == core.OCIPackage && s.Version != "":
@@ -221,7 +234,7 @@ func accessOf(s snippet.Server) string {
 var optionRE = lazyregexp.New(`^(-{0,2}[A-Za-z][\w.-]*)=`)
 
 func (r *Request) arguments(p *model.Package, s snippet.Server) {
-	option := "" // that precedes the word
+	option := ""
 
 	for _, word := range s.Args {
 		value := fixed(word)
@@ -249,7 +262,7 @@ func (r *Request) arguments(p *model.Package, s snippet.Server) {
 // positional returns an argument with a value, which may be empty. Only reading JSON tells an empty value from none.
 func positional(value model.InputWithVariables) (a model.Argument) {
 	if value.Value == "" {
-		_ = a.UnmarshalJSON([]byte(`{"value": ""}`)) // it is valid
+		_ = a.UnmarshalJSON([]byte(`{"value": ""}`))
 	}
 
 	a.Type, a.InputWithVariables = model.ArgumentTypePositional, value
@@ -295,7 +308,7 @@ func (r *Request) value(option, word, access string) model.InputWithVariables {
 	}
 
 	asked, secret := snippet.Placeholder(word), isSecret(strings.TrimLeft(option, "-"), word)
-	if r.written || !asked && !secret {
+	if r.written || (!asked && !secret) {
 		for _, rule := range sandboxpolicy.HostsIn(word) {
 			r.allowHost(rule)
 		}
@@ -308,7 +321,7 @@ func (r *Request) value(option, word, access string) model.InputWithVariables {
 	}
 
 	name := r.newName(cmp.Or(option, kindOf(word)))
-	in := model.Input{IsRequired: true, IsSecret: secret || manifest.LooksSecret(word) && kindOf(word) == "argument"}
+	in := model.Input{IsRequired: true, IsSecret: secret || (manifest.LooksSecret(word) && kindOf(word) == "argument")}
 
 	if asked {
 		in.Placeholder = word
@@ -408,7 +421,7 @@ func (r *Request) remote(t *model.Transport, s snippet.Server) {
 		kv := model.KeyValueInput{Name: in.Name}
 		kv.IsSecret, kv.Placeholder, kv.IsRequired = in.Secret, in.Example, in.Value == ""
 
-		if in.Prefix != "" { // the user only enters the token
+		if in.Prefix != "" {
 			kv.InputWithVariables = variableIn(r.newName("token"), kv.Input)
 			kv.Value = in.Prefix + kv.Value
 		}

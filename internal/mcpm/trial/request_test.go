@@ -132,7 +132,9 @@ func TestUses(t *testing.T) {
 	} {
 		var u uses
 
-		if u.read(code); [2]bool{u.programs, u.browser} != want {
+		u.read(code)
+
+		if [2]bool{u.programs, u.browser} != want {
 			t.Errorf("%s: %+v", code, u)
 		}
 	}

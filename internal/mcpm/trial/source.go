@@ -20,13 +20,13 @@ func ProposeForSource(m *manifest.Manifest, dir string, files []bundle.File) {
 			strings.HasSuffix(f.Path, "_test.go") || strings.Contains(f.Path, "node_modules/") || strings.HasPrefix(f.Path, "vendor/")
 	})
 
-	for _, f := range code[:min(len(code), maxRead)] { // the author checks the proposal
-		if text, err := store.ReadFile(filepath.Join(dir, f.Path), maxSource); err == nil { // what cannot be read has no hosts
+	for _, f := range code[:min(len(code), maxRead)] { // The author checks the proposal.
+		if text, err := store.ReadFile(filepath.Join(dir, f.Path), maxSource); err == nil {
 			u.read(string(text))
 		}
 	}
 
-	if len(u.hosts) > maxHosts { // a script with all its dependencies has their addresses, too
+	if len(u.hosts) > maxHosts {
 		u.hosts = nil
 	}
 

@@ -27,18 +27,18 @@ import (
 
 // Trial describes packages. It implements versions.Unlisted.
 type Trial struct {
-	BeforeStart func(context.Context) // gets the recalls before a package is started; may be nil
+	BeforeStart func(context.Context) // BeforeStart gets the recalls before a package is started. It may be nil.
 
 	Launcher *launcher.Launcher
 	Project  store.Project
-	Version  string // of mcpm
+	Version  string
 	Report   progress.Reporter
 
 	// Known returns the manifest of an earlier version, with its arguments, settings, and permissions. It may be nil.
 	Known func(name core.Name) *manifest.Manifest
 
-	Request *Request // what the user asks for now, or nil
-	NoStart bool     // only read the code
+	Request *Request // Request is what the user asks for now, or nil.
+	NoStart bool     // NoStart means to only read the code.
 }
 
 // Offer returns the versions of a package.
@@ -59,7 +59,7 @@ func (t *Trial) Describe(ctx context.Context, name core.Name, version string) (*
 	}
 
 	if kind == core.RemotePackage {
-		return m, nil, nil // it may need a sign-in first
+		return m, nil, nil // The server may need a sign-in first.
 	}
 
 	if p := m.Servers["default"].Package; kind == core.MCPBPackage && p != nil {
@@ -84,7 +84,7 @@ func (t *Trial) Describe(ctx context.Context, name core.Name, version string) (*
 	}
 
 	if on, err := t.Launcher.SandboxedByDefault(); err != nil || !on || t.NoStart {
-		return m, e, err // it must not start without a sandbox before the user agrees
+		return m, e, err // The server must not start without a sandbox before the user agrees.
 	}
 
 	return m, e, t.start(ctx, name, m, e)
@@ -150,7 +150,7 @@ func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest,
 	}
 
 	if t.Launcher.Recalls.Refusal(name, e) != nil {
-		return nil // the installation refuses it, and explains why
+		return nil // The installation refuses it, and explains why.
 	}
 
 	defer t.Report.Progress("starting "+name.String()+" in the sandbox", 0).Done()
@@ -164,22 +164,23 @@ func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest,
 	}
 
 	tried := *ready
-	tried.Permissions = t.existing(t.before(m)) // until the user agrees
+	tried.Permissions = t.existing(t.before(m))
 
 	first, err := t.once(ctx, name, &tried, e)
-	if err == nil && first.report == nil && first.needs.Subprocess && len(first.missing) == 0 { // such as git
+	if err == nil && first.report == nil && first.needs.Subprocess && len(first.missing) == 0 {
 		tried.Permissions = widest(t.existing(t.before(m)), manifest.Permissions{Subprocess: true})
 		first, err = t.once(ctx, name, &tried, e)
 	}
 
-	if err != nil || len(first.missing) > 0 { // the user is asked for these values
+	if err != nil || len(first.missing) > 0 { // The user is asked for these values.
 		return err
 	}
 
 	m.Permissions = widest(m.Permissions, first.needs)
 
 	if len(first.refused) > 0 {
-		t.Report.Warnf("%s also tried to use %s. mcpm does not propose this; if the server needs it, use mcpm allow", name, progress.Clean(core.Some(first.refused, maxHosts)))
+		t.Report.Warnf("%s also tried to use %s. mcpm does not propose this; if the server needs it, use mcpm allow",
+			name, progress.Clean(core.Some(first.refused, maxHosts)))
 	}
 
 	if first.report == nil {
@@ -187,7 +188,7 @@ func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest,
 			ask(m, first.key, asked)
 		}
 
-		return nil // it may need its permissions. The start after the user agrees decides
+		return nil // The server may need its permissions, so the start after the user's consent decides.
 	}
 
 	m.Permissions = widest(m.Permissions, projectFiles(first.report.Capabilities))
@@ -249,12 +250,12 @@ func (t *Trial) getenv(m *manifest.Manifest) func(string) string {
 
 // outcome is what one start shows.
 type outcome struct {
-	key     string // of the entry that started
+	key     string
 	missing []manifest.Missing
-	report  *transport.Report // nil if it did not answer
-	failure error             // why it did not answer
+	report  *transport.Report // report is nil if it did not answer.
+	failure error             // failure says why it did not answer.
 	needs   manifest.Permissions
-	refused []string // what it tried to use, and is never proposed
+	refused []string // refused lists what it tried to use, and is never proposed.
 }
 
 // once starts a server with the permissions in its manifest.
@@ -262,13 +263,13 @@ func (t *Trial) once(ctx context.Context, name core.Name, m *manifest.Manifest, 
 	ln := *t.Launcher
 	ln.Getenv = t.getenv(m)
 
-	options := launcher.Options{Locked: e, Confined: true, Fleeting: true}
+	options := launcher.Options{Locked: e, Confined: true, Ephemeral: true}
 	if r := t.Request; r != nil {
 		options.Values, options.InArgs = r.Given, r.InArgs
 	}
 
 	l, err := ln.Launch(ctx, t.Project, name, m, options)
-	if core.KindOf(err) == core.Forbidden { // such as a container that mounts a directory to write
+	if core.KindOf(err) == core.Forbidden {
 		return &outcome{failure: err}, nil
 	}
 
@@ -281,7 +282,7 @@ func (t *Trial) once(ctx context.Context, name core.Name, m *manifest.Manifest, 
 		return o, nil
 	}
 
-	sandboxpolicy.SetPath(l.Server, ln.Getenv("PATH")) // also record programs that it would start
+	sandboxpolicy.SetPath(l.Server, ln.Getenv("PATH"))
 
 	var seen learn.Recorder
 
@@ -336,11 +337,13 @@ func settingsIn(err error, getenv func(string) string) []string {
 	return out
 }
 
-const maxAsked = 5 // settings that are found in a message
+const maxAsked = 5
 
 // isCode reports whether a word in a message is an error code, which looks like a variable.
 func isCode(name string) bool {
-	return slices.ContainsFunc([]string{"ERR_", "ERROR_", "UNSUPPORTED_", "INVALID_", "UNKNOWN_", "MODULE_NOT_"}, func(front string) bool { return strings.HasPrefix(name, front) }) ||
+	return slices.ContainsFunc([]string{"ERR_", "ERROR_", "UNSUPPORTED_", "INVALID_", "UNKNOWN_", "MODULE_NOT_"}, func(front string) bool {
+		return strings.HasPrefix(name, front)
+	}) ||
 		strings.HasSuffix(name, "_ERROR") || strings.HasSuffix(name, "_NOT_FOUND") || name == "NODE_OPTIONS"
 }
 
@@ -355,7 +358,7 @@ func ask(m *manifest.Manifest, key string, names []string) {
 
 	for i, name := range names {
 		kv := model.KeyValueInput{Name: name}
-		kv.IsRequired, kv.IsSecret = i == 0, manifest.LooksSecret(name) // the others are often alternatives
+		kv.IsRequired, kv.IsSecret = i == 0, manifest.LooksSecret(name) // The others are often alternatives.
 		p.EnvironmentVariables = append(slices.Clone(p.EnvironmentVariables), kv)
 	}
 
@@ -400,7 +403,9 @@ func widest(old *manifest.Permissions, seen manifest.Permissions) *manifest.Perm
 		}
 	}
 
-	if slices.Sort(hosts); len(hosts) > 0 {
+	slices.Sort(hosts)
+
+	if len(hosts) > 0 {
 		out.Network = &manifest.NetworkPermissions{Outbound: slices.Compact(hosts)}
 	}
 

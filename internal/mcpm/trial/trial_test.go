@@ -65,14 +65,17 @@ func TestSettingsIn(t *testing.T) {
 
 // TestWidest: the permissions of the user's text, of an earlier version, and of a start are joined without repeating any.
 func TestWidest(t *testing.T) {
-	old := &manifest.Permissions{Filesystem: []manifest.PathPermission{{Path: "/srv/notes", Access: "write"}}, Network: &manifest.NetworkPermissions{Outbound: []string{"b.dev:443"}}}
+	old := &manifest.Permissions{
+		Filesystem: []manifest.PathPermission{{Path: "/srv/notes", Access: "write"}}, Network: &manifest.NetworkPermissions{Outbound: []string{"b.dev:443"}},
+	}
 	seen := manifest.Permissions{
 		Filesystem: []manifest.PathPermission{{Path: "/srv/notes/a", Access: "read"}, {Path: "/srv/notes2", Access: "read"}},
 		Network:    &manifest.NetworkPermissions{Outbound: []string{"a.dev:443", "b.dev:443"}}, Subprocess: true,
 	}
 
 	got := widest(old, seen)
-	if len(got.Filesystem) != 2 || got.Filesystem[1].Path != "/srv/notes2" || !slices.Equal(got.Network.Outbound, []string{"a.dev:443", "b.dev:443"}) || !got.Subprocess {
+	if len(got.Filesystem) != 2 || got.Filesystem[1].Path != "/srv/notes2" ||
+		!slices.Equal(got.Network.Outbound, []string{"a.dev:443", "b.dev:443"}) || !got.Subprocess {
 		t.Errorf("got %+v", got)
 	}
 

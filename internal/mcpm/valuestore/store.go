@@ -44,7 +44,7 @@ func (st *Store) Vault() (*secret.Vault, *secret.File, error) {
 	if st.Keychain != nil {
 		service := "mcpm"
 		if h.Dir != filepath.Join(st.UserHome, ".mcpm") {
-			service = "mcpm in " + h.Dir // each home has its own secrets
+			service = "mcpm in " + h.Dir // Each home has its own secrets.
 		}
 
 		v.Keychain = st.Keychain(service, func() { st.Report.Notef("mcpm: waiting for the system keychain to be unlocked\n") })
@@ -63,16 +63,16 @@ func secretKey(p store.Project, name core.Name, input string) string {
 
 // Stored is the result of storing values.
 type Stored struct {
-	Kept map[string]secret.Kept // place of each secret
-	File *secret.File
-	Told bool  // the file already existed, so the user has seen the warning about it
-	Left error // why the old value of a replaced secret could not be deleted; nil if it was
+	Placements  map[string]secret.Placement // Placements holds the place of each secret.
+	File        *secret.File
+	FileExisted bool  // FileExisted means that the file already existed, so the user has seen the warning about it.
+	CleanupErr  error // CleanupErr says why the old value of a replaced secret could not be deleted. It is nil if it was.
 }
 
 // Set stores values of a server: secrets in the vault, and others in config.json. It removes the values in unset from
 // both. If a secret cannot be removed, nothing is removed, so that the user can try again.
 func (st *Store) Set(ctx context.Context, p store.Project, name core.Name, set map[string]string, secrets, unset []string) (Stored, error) {
-	out := Stored{Kept: map[string]secret.Kept{}}
+	out := Stored{Placements: map[string]secret.Placement{}}
 
 	h, err := st.Home()
 	if err != nil {
@@ -84,7 +84,7 @@ func (st *Store) Set(ctx context.Context, p store.Project, name core.Name, set m
 		return out, err
 	}
 
-	out.File, out.Told = f, isRegular(f.Path())
+	out.File, out.FileExisted = f, isRegular(f.Path())
 
 	before, err := h.OwnValues(p, name)
 	if err != nil {
@@ -105,7 +105,7 @@ func (st *Store) Set(ctx context.Context, p store.Project, name core.Name, set m
 				return out, err
 			}
 
-			out.Kept[k] = kept
+			out.Placements[k] = kept
 			value = store.Value{Kept: string(kept.Place), InArgs: before[k].InArgs, Entry: before[k].Entry}
 		}
 
@@ -116,7 +116,7 @@ func (st *Store) Set(ctx context.Context, p store.Project, name core.Name, set m
 		return out, err
 	}
 
-	out.Left = forget(ctx, v, p, name, before, func(k string, was store.Value) bool {
+	out.CleanupErr = forget(ctx, v, p, name, before, func(k string, was store.Value) bool {
 		now, changed := next[k]
 		return changed && now.Kept != was.Kept
 	})
@@ -216,7 +216,7 @@ func PlaceName(place secret.Place) string {
 // Reveal returns the values of inputs, including secrets. Errors name the input and a workaround.
 func (st *Store) Reveal(ctx context.Context, p store.Project, name core.Name, stored map[string]store.Value) (map[string]string, error) {
 	out := map[string]string{}
-	asked := map[secret.Place]map[string]string{} // key to input
+	asked := map[secret.Place]map[string]string{}
 
 	for k, v := range stored {
 		switch {
@@ -314,11 +314,12 @@ func (st *Store) MoveSecrets(ctx context.Context, p store.Project, name core.Nam
 
 		done, err := st.Set(ctx, at, name, set, names, nil)
 		if err != nil {
-			return core.Errorf(core.KindOf(err), "cannot move %s of %s, which is stored as plain text in %s: %v", core.List(names), name, h.ValuesPath(), err).WithCause(err)
+			return core.Errorf(core.KindOf(err), "cannot move %s of %s, which is stored as plain text in %s: %v",
+				core.List(names), name, h.ValuesPath(), err).WithCause(err)
 		}
 
 		for _, k := range names {
-			st.Report.Notef("mcpm: moved %s of %s from %s to %s\n", k, name, h.ValuesPath(), PlaceName(done.Kept[k].Place))
+			st.Report.Notef("mcpm: moved %s of %s from %s to %s\n", k, name, h.ValuesPath(), PlaceName(done.Placements[k].Place))
 		}
 	}
 

@@ -30,14 +30,14 @@ func logOf(c *proof.Checkpoint) int {
 }
 
 // readHeads reads the kept checkpoints. Their signatures only matter if they contradict the hub, see conflict.
-func (h *known) readHeads() error {
+func (h *hubState) readHeads() error {
 	for i, name := range headFiles {
-		text, err := store.ReadFile(filepath.Join(h.dir, name), maxKept)
+		text, err := store.ReadFile(filepath.Join(h.dir, name), maxFile)
 		if err != nil {
 			return err
 		}
 
-		if len(bytes.Trim(text, "\x00")) == 0 { // also after a power failure
+		if len(bytes.Trim(text, "\x00")) == 0 { // A power failure can also leave an empty file.
 			continue
 		}
 
@@ -53,12 +53,12 @@ func (h *known) readHeads() error {
 	return nil
 }
 
-func (h *known) damaged(file string, err error) error {
+func (h *hubState) damaged(file string, err error) error {
 	return proof.Broken("%s: %v", filepath.Join(h.dir, file), err).WithHint("to fetch it again: %s", h.resetCommand())
 }
 
 // advance keeps a verified checkpoint if the log has grown. Losing it costs only history, so it does not wait for the disk.
-func (h *known) advance(c *proof.Checkpoint) error {
+func (h *hubState) advance(c *proof.Checkpoint) error {
 	if old := h.heads[logOf(c)]; old != nil && old.Tree.N >= c.Tree.N {
 		return nil
 	}
@@ -92,8 +92,8 @@ func extends(p *wire.Proof, c, old *proof.Checkpoint) error {
 
 // conflict returns the error about two checkpoints that cannot both be true, and saves them: the hub signed both, so they
 // convince others.
-func (h *known) conflict(why error, seenBy string, old, c *proof.Checkpoint) error {
-	if old == h.heads[logOf(c)] { // it is kept after the root
+func (h *hubState) conflict(why error, seenBy string, old, c *proof.Checkpoint) error {
+	if old == h.heads[logOf(c)] {
 		if err := h.root.VerifyCheckpoint(old); err != nil && !errors.Is(err, proof.ErrRevoked) {
 			return h.damaged(headFiles[logOf(c)], err)
 		}
@@ -113,8 +113,8 @@ func (h *known) conflict(why error, seenBy string, old, c *proof.Checkpoint) err
 	return e
 }
 
-// forgives reports whether a checkpoint is from before the user accepted another history of the hub.
-func (h *known) forgives(c *proof.Checkpoint) bool {
+// beforeReset reports whether a checkpoint is from before the user accepted another history of the hub.
+func (h *hubState) beforeReset(c *proof.Checkpoint) bool {
 	text, err := os.ReadFile(filepath.Join(h.dir, resetFile))
 	if err != nil {
 		return false
@@ -127,18 +127,18 @@ func (h *known) forgives(c *proof.Checkpoint) bool {
 
 // Reset forgets the root and the checkpoints of a hub, so that the next ones are trusted. Proofs in lockfiles that are older
 // than this no longer count against the hub.
-func (k *Keeper) Reset(url string) error {
-	k.mu.Lock()
-	defer k.mu.Unlock()
+func (ts *TrustStore) Reset(url string) error {
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
 
-	h, err := k.at(url)
+	h, err := ts.at(url)
 	if err != nil {
 		return err
 	}
 
-	delete(k.hubs, h.url)
+	delete(ts.hubs, h.url)
 
-	if err := store.WriteFile(filepath.Join(h.dir, resetFile), []byte(k.Now().UTC().Format(time.RFC3339)+"\n"), 0o600); err != nil {
+	if err := store.WriteFile(filepath.Join(h.dir, resetFile), []byte(ts.Now().UTC().Format(time.RFC3339)+"\n"), 0o600); err != nil {
 		return err
 	}
 
@@ -152,8 +152,8 @@ func (k *Keeper) Reset(url string) error {
 }
 
 // Pin trusts a root that the user got from the operator of a hub. It fails with Integrity if another one is known.
-func (k *Keeper) Pin(url string, root *proof.Root) error {
-	h, err := k.hub(url)
+func (ts *TrustStore) Pin(url string, root *proof.Root) error {
+	h, err := ts.hub(url)
 	if err != nil {
 		return err
 	}
@@ -164,16 +164,16 @@ func (k *Keeper) Pin(url string, root *proof.Root) error {
 	// The chain between two versions is not kept, but each root lists all earlier keys.
 	if known := h.root; known != nil && known.Origin == root.Origin {
 		if last := min(len(known.Keys), len(root.Keys)) - 1; !bytes.Equal(known.Keys[last].Public, root.Keys[last].Public) {
-			return h.blame(proof.Broken("the file has other keys than the trust root that the hub sent"))
+			return h.annotate(proof.Broken("the file has other keys than the trust root that the hub sent"))
 		}
 	}
 
-	return h.blame(h.adopt(root))
+	return h.annotate(h.adopt(root))
 }
 
 // Checkpoint returns the newest known checkpoint of the public log of a hub, or nil.
-func (k *Keeper) Checkpoint(url string) (*proof.Checkpoint, error) {
-	h, err := k.hub(url)
+func (ts *TrustStore) Checkpoint(url string) (*proof.Checkpoint, error) {
+	h, err := ts.hub(url)
 	if err != nil {
 		return nil, err
 	}

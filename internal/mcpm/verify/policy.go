@@ -30,8 +30,8 @@ func HubPolicies(sent []wire.HubPolicy) ([]*proof.Policy, error) {
 	return all, nil
 }
 
-func (k *Keeper) needsWitnesses(name core.Name) (bool, error) {
-	s, err := k.Settings()
+func (ts *TrustStore) needsWitnesses(name core.Name) (bool, error) {
+	s, err := ts.Settings()
 	if err != nil {
 		return false, err
 	}
@@ -40,18 +40,18 @@ func (k *Keeper) needsWitnesses(name core.Name) (bool, error) {
 }
 
 // violations returns the rules that a version does not pass, including those with an exception.
-func (k *Keeper) violations(name core.Name, version string, r *Result) ([]proof.Violation, error) {
-	s, err := k.Settings()
+func (ts *TrustStore) violations(name core.Name, version string, r *Result) ([]proof.Violation, error) {
+	s, err := ts.Settings()
 	if err != nil {
 		return nil, err
 	}
 
 	var all []proof.Violation
 	for _, p := range slices.Concat(s.Policies, r.Policies) {
-		all = append(all, p.Check(proof.Facts{Name: name.String(), Version: version, Published: r.Published, Logged: r.Logged, Live: r.Live, Now: k.Now()})...)
+		all = append(all, p.Check(proof.Facts{Name: name.String(), Version: version, Published: r.Published, Logged: r.Logged, Live: r.Live, Now: ts.Now()})...)
 	}
 
-	if kind, _ := name.Package(); kind == core.NPMPackage || kind == core.PyPIPackage { // see Settings.NewestRelease
+	if kind, _ := name.Package(); kind == core.NPMPackage || kind == core.PyPIPackage {
 		all = slices.DeleteFunc(all, func(v proof.Violation) bool { return v.Rule == proof.RuleAge })
 	}
 
@@ -66,15 +66,15 @@ func (k *Keeper) violations(name core.Name, version string, r *Result) ([]proof.
 func unexcused(v proof.Violation) bool { return v.Exception == nil }
 
 // Passes reports whether Admit would accept a version.
-func (k *Keeper) Passes(name core.Name, version string, r *Result) bool {
-	all, err := k.violations(name, version, r)
+func (ts *TrustStore) Passes(name core.Name, version string, r *Result) bool {
+	all, err := ts.violations(name, version, r)
 	return err == nil && !slices.ContainsFunc(all, unexcused)
 }
 
 // Admit applies the policies of this machine and of the hub to a version. It fails with store.RefusedKind and the rule. It
 // logs each exception that the version needs, and fails if it cannot.
-func (k *Keeper) Admit(name core.Name, version string, r *Result) error {
-	all, err := k.violations(name, version, r)
+func (ts *TrustStore) Admit(name core.Name, version string, r *Result) error {
+	all, err := ts.violations(name, version, r)
 	if err != nil {
 		return err
 	}
@@ -92,11 +92,11 @@ func (k *Keeper) Admit(name core.Name, version string, r *Result) error {
 	}
 
 	for _, v := range all {
-		if err := k.logException(name, version, v); err != nil {
+		if err := ts.logException(name, version, v); err != nil {
 			return err
 		}
 
-		k.Report.Warnf("%s %s passes the rule %s by an exception: %s", name, version, v.Rule, progress.Clean(v.Exception.Reason))
+		ts.Report.Warnf("%s %s passes the rule %s by an exception: %s", name, version, v.Rule, progress.Clean(v.Exception.Reason))
 	}
 
 	return nil
@@ -105,14 +105,14 @@ func (k *Keeper) Admit(name core.Name, version string, r *Result) error {
 // ExceptionLog returns the file that has a line of JSON for each use of an exception.
 func ExceptionLog(h store.Home) string { return filepath.Join(h.Dir, "trust", "exceptions.jsonl") }
 
-func (k *Keeper) logException(name core.Name, version string, v proof.Violation) error {
-	h, err := k.Home()
+func (ts *TrustStore) logException(name core.Name, version string, v proof.Violation) error {
+	h, err := ts.Home()
 	if err != nil {
 		return err
 	}
 
-	line := core.JSON(map[string]string{"time": k.Now().UTC().Format(time.RFC3339), "server": name.String(), "version": version,
-		"rule": v.Rule, "policy": v.Source, "finding": v.Why, "reason": v.Exception.Reason, "project": k.Dir})
+	line := core.JSON(map[string]string{"time": ts.Now().UTC().Format(time.RFC3339), "server": name.String(), "version": version,
+		"rule": v.Rule, "policy": v.Source, "finding": v.Why, "reason": v.Exception.Reason, "project": ts.Dir})
 
 	if err := appendLine(ExceptionLog(h), line); err != nil {
 		return store.Refused("%s %s needs an exception from the rule %s, which cannot be logged: %v", name, version, v.Rule, err).

@@ -14,47 +14,47 @@ import (
 
 // Result is what is proven about a version. The zero value is nothing.
 type Result struct {
-	Proof  *proof.Proof  // for the lockfile; nil if there is none
-	Logged *proof.Logged // nil unless the proof is verified
+	Proof  *proof.Proof  // Proof goes into the lockfile. It may be nil.
+	Logged *proof.Logged // Logged is nil unless the proof is verified.
 
-	Live      bool            // it is from the hub, not from a lockfile
-	Renew     bool            // the proof in the lockfile is from a history that the user gave up
-	Published time.Time       // as the hub says without proof
-	Policies  []*proof.Policy // that the hub sent
+	Live      bool            // Live means that the proof comes from the hub, not from a lockfile.
+	Renew     bool            // Renew means that the proof in the lockfile is from a history that the user gave up.
+	Published time.Time       // Published is the date that the hub states without proof.
+	Policies  []*proof.Policy // Policies lists the policies that the hub sent.
 }
 
 // Request asks a hub for a version.
 type Request struct {
 	Name    core.Name
 	Version string
-	Command string        // see wire.Client.Version
-	Locked  *store.Locked // any version of the server in the lockfile, or nil
+	Command string
+	Locked  *store.Locked // Locked is any version of the server in the lockfile, or nil.
 }
 
 // exchange is one request for a proof.
 type exchange struct {
-	*known
+	*hubState
 	Request
 	client *wire.Client
 	now    func() time.Time
 
 	query   wire.ProofQuery
-	trusted *proof.Root          // when the request was sent
-	seen    [2]*proof.Checkpoint // likewise
-	pinned  *proof.Logged        // from the lockfile, or nil
+	trusted *proof.Root // trusted and seen record what was known when the request was sent.
+	seen    [2]*proof.Checkpoint
+	pinned  *proof.Logged
 }
 
 // Version returns a version from a hub, and verifies that it is in the hub's log, and that the log still has all that this
 // machine and the lockfile saw before. That takes no further request, unless the log grows in the meantime. It fails with
 // Integrity and the reason.
-func (k *Keeper) Version(ctx context.Context, c *wire.Client, r Request) (*wire.VersionDetail, *Result, error) {
-	h, err := k.hub(c.Base())
+func (ts *TrustStore) Version(ctx context.Context, c *wire.Client, r Request) (*wire.VersionDetail, *Result, error) {
+	h, err := ts.hub(c.Base())
 	if err != nil {
 		return nil, nil, err
 	}
 
-	x := &exchange{known: h, Request: r, client: c, now: k.Now}
-	if x.query.Witnessed, err = k.needsWitnesses(r.Name); err != nil {
+	x := &exchange{hubState: h, Request: r, client: c, now: ts.Now}
+	if x.query.Witnessed, err = ts.needsWitnesses(r.Name); err != nil {
 		return nil, nil, err
 	}
 
@@ -86,7 +86,7 @@ func (k *Keeper) Version(ctx context.Context, c *wire.Client, r Request) (*wire.
 	defer h.mu.Unlock()
 
 	if err := x.verify(ctx, d, result); err != nil {
-		return nil, nil, h.blame(err)
+		return nil, nil, h.annotate(err)
 	}
 
 	return d, result, nil
@@ -115,7 +115,7 @@ func (x *exchange) prepare() {
 func (x *exchange) verify(ctx context.Context, d *wire.VersionDetail, result *Result) (err error) {
 	p := d.Proof
 	if p == nil {
-		if x.root != nil || x.pinned != nil && x.Locked.Registry == x.url && !x.forgives(x.pinned.Checkpoint) {
+		if x.root != nil || (x.pinned != nil && x.Locked.Registry == x.url && !x.beforeReset(x.pinned.Checkpoint)) {
 			return proof.Broken("the hub had a transparency log, but sent no proof for %s %s", x.Name, x.Version)
 		}
 
@@ -236,9 +236,9 @@ func (x *exchange) compareLockfile(p *wire.Proof, c *proof.Checkpoint) (renew bo
 
 	switch {
 	case old.Hub() == c.Hub():
-	case x.Locked.Registry != x.url: // a mirror has its own log
+	case x.Locked.Registry != x.url: // A mirror has its own log.
 		return false, nil
-	case x.forgives(old):
+	case x.beforeReset(old):
 		return true, nil
 	default:
 		return false, proof.Broken("mcpm-lock.json is from the hub %.80s, but this is %s", old.Hub(), c.Hub())
@@ -250,7 +250,7 @@ func (x *exchange) compareLockfile(p *wire.Proof, c *proof.Checkpoint) (renew bo
 	switch {
 	case invalid == nil && inconsistent == nil:
 		return false, nil
-	case errors.Is(invalid, proof.ErrRevoked) && inconsistent == nil, x.forgives(old):
+	case errors.Is(invalid, proof.ErrRevoked) && inconsistent == nil, x.beforeReset(old):
 		return true, nil
 	case invalid != nil && !errors.Is(invalid, proof.ErrRevoked):
 		return false, badLock(x.Name, x.Locked, invalid)
@@ -285,7 +285,7 @@ func included(name core.Name, e *store.Locked) (*proof.Logged, error) {
 
 // Locked verifies the proof in a lockfile entry without a network. Without a proof, or without a valid key for it on this
 // machine, nothing is proven, but that is no error.
-func (k *Keeper) Locked(name core.Name, e *store.Locked) (*Result, error) {
+func (ts *TrustStore) Locked(name core.Name, e *store.Locked) (*Result, error) {
 	result := &Result{Proof: e.Log}
 	if e.Log == nil {
 		return result, nil
@@ -296,7 +296,7 @@ func (k *Keeper) Locked(name core.Name, e *store.Locked) (*Result, error) {
 		return nil, err
 	}
 
-	h, err := k.hub(e.Registry)
+	h, err := ts.hub(e.Registry)
 	if err != nil {
 		return nil, err
 	}
@@ -311,18 +311,19 @@ func (k *Keeper) Locked(name core.Name, e *store.Locked) (*Result, error) {
 	c := logged.Checkpoint
 
 	err = h.root.VerifyProof(e.Log, logged)
-	if head := h.heads[logOf(c)]; err == nil && head != nil && head.Tree.N == c.Tree.N && head.Tree != c.Tree && !h.forgives(c) {
-		return nil, h.blame(proof.Broken("it showed this machine another log than the author of mcpm-lock.json: %v", c.Extends(head, nil)))
+	if head := h.heads[logOf(c)]; err == nil && head != nil && head.Tree.N == c.Tree.N && head.Tree != c.Tree && !h.beforeReset(c) {
+		return nil, h.annotate(proof.Broken("it showed this machine another log than the author of mcpm-lock.json: %v", c.Extends(head, nil)))
 	}
 
 	switch {
 	case err == nil:
 		result.Logged = logged
-	case errors.Is(err, proof.ErrRevoked) || h.forgives(c):
+	case errors.Is(err, proof.ErrRevoked) || h.beforeReset(c):
 	case c.Hub() != h.root.Origin:
-		return nil, h.blame(proof.Broken("mcpm-lock.json is from the hub %.80s, but this machine knows %s", c.Hub(), h.root.Origin))
+		return nil, h.annotate(proof.Broken("mcpm-lock.json is from the hub %.80s, but this machine knows %s", c.Hub(), h.root.Origin))
 	case errors.Is(err, proof.ErrUnknownKey):
-		return nil, badLock(name, e, err).WithHint("if the hub has new keys, run mcpm trust while it is reachable; otherwise, restore mcpm-lock.json from version control")
+		return nil, badLock(name, e, err).
+			WithHint("if the hub has new keys, run mcpm trust while it is reachable; otherwise, restore mcpm-lock.json from version control")
 	default:
 		return nil, badLock(name, e, err)
 	}
@@ -331,7 +332,9 @@ func (k *Keeper) Locked(name core.Name, e *store.Locked) (*Result, error) {
 }
 
 // credentialWords complete "published by NAME".
-var credentialWords = map[string]string{proof.Passkey: " with a passkey", proof.MFA: " with a second factor", proof.APIKey: " with an API key", proof.CI: " in CI"}
+var credentialWords = map[string]string{
+	proof.Passkey: " with a passkey", proof.MFA: " with a second factor", proof.APIKey: " with an API key", proof.CI: " in CI",
+}
 
 // Label says what is proven, for people. It can contain text from the hub.
 func (r *Result) Label() string {

@@ -31,7 +31,7 @@ func (f *Fetched) Entry() *store.Locked {
 		Dependencies: f.Manifest.Dependencies,
 	}
 	if name := core.Name(f.Manifest.Name); name.Unlisted() {
-		e.Described = f.Canonical // no hub has it
+		e.Described = f.Canonical // No hub has it.
 	}
 
 	if b := f.Detail.Bundle; b != nil && f.Manifest.HasCommand() {

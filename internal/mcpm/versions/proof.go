@@ -14,15 +14,15 @@ import (
 )
 
 // Verifier returns what verifies the answers of hubs.
-func (p *Source) Verifier() *verify.Keeper {
+func (p *Source) Verifier() *verify.TrustStore {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	if p.Keeper == nil {
-		p.Keeper = &verify.Keeper{Machine: p.Machine, Now: time.Now, Report: p.Report}
+	if p.TrustStore == nil {
+		p.TrustStore = &verify.TrustStore{Machine: p.Machine, Now: time.Now, Report: p.Report}
 	}
 
-	return p.Keeper
+	return p.TrustStore
 }
 
 // anyLocked returns the lockfile entry of a version, or else of another version of the server, or nil.
@@ -49,7 +49,8 @@ func (f *Fetched) checkLoggedName() error {
 		return nil
 	}
 
-	return proof.Broken("%.200s is in the log under the name %.200q", f.Manifest.Name, logged).WithHint("do not install it, and tell the operator of %s", f.Registry)
+	return proof.Broken("%.200s is in the log under the name %.200q", f.Manifest.Name, logged).
+		WithHint("do not install it, and tell the operator of %s", f.Registry)
 }
 
 // agePolicies returns the policies of this machine and the hub that can exclude versions of a list.
@@ -107,7 +108,7 @@ func (p *Source) Readmit(ctx context.Context, name core.Name, e *store.Locked) (
 		case ferr == nil:
 			return nil, proof.Broken("%s %s on the hub differs from the locked version", name, e.Version).
 				WithHint("restore mcpm-lock.json from version control. If that does not help, contact the operator of %s", f.Registry)
-		case core.KindOf(ferr) == core.Integrity || ctx.Err() != nil: // otherwise, the lockfile decides
+		case core.KindOf(ferr) == core.Integrity || ctx.Err() != nil:
 			return nil, ferr
 		}
 	}
@@ -120,5 +121,5 @@ func (p *Source) Readmit(ctx context.Context, name core.Name, e *store.Locked) (
 }
 
 func sameBundle(f *Fetched, e *store.Locked) bool {
-	return e.Bundle() == nil || f.Detail.Bundle != nil && f.Detail.Bundle.Integrity == e.Bundle().Integrity
+	return e.Bundle() == nil || (f.Detail.Bundle != nil && f.Detail.Bundle.Integrity == e.Bundle().Integrity)
 }

@@ -24,14 +24,14 @@ import (
 // request. It is safe for concurrent use.
 type Source struct {
 	store.Machine
-	Client  func(core.Name) (*wire.Client, error) // returns the client for the hub of a server
-	Report  progress.Reporter
-	Keeper  *verify.Keeper // nil creates one
-	Lock    *store.Lockfile
-	Command string // sent to the hub with each version request: "install" counts as an install
-	Shelf   bool   // with --offline, use what other projects on this machine have locked
+	Client        func(core.Name) (*wire.Client, error) // Client returns the client for the hub of a server.
+	Report        progress.Reporter
+	TrustStore    *verify.TrustStore // If TrustStore is nil, the source creates one.
+	Lock          *store.Lockfile
+	Command       string // Command is sent to the hub with each request for a version. "install" counts as an installation.
+	UseLocalCache bool   // With --offline, UseLocalCache allows versions that other projects on this machine have locked.
 
-	Unlisted Unlisted // packages that no hub describes
+	Unlisted Unlisted // Unlisted describes the packages that no hub has.
 
 	mu      sync.Mutex
 	offers  map[core.Name]*resolve.Offer
@@ -52,15 +52,15 @@ type Fetched struct {
 	Canonical []byte
 	Manifest  *manifest.Manifest
 	Registry  string
-	Shelf     *Entry        // project that has it locked, if no hub was used
-	Locked    *store.Locked // its packages, if they are known already
+	LocalCopy *Entry // LocalCopy is the project that has it locked, if no hub was used.
+	Locked    *store.Locked
 	Trust     verify.Result
-	Security  *wire.Security // the hub's scan, once a command has asked for it
+	Security  *wire.Security // Security is the hub's scan, once a command has asked for it.
 }
 
-// shelved returns the versions of a server in other projects, in offline mode.
-func (p *Source) shelved(name core.Name) ([]Entry, error) {
-	if !p.Shelf || !p.Offline {
+// fromLocalCache returns the versions of a server in other projects, in offline mode.
+func (p *Source) fromLocalCache(name core.Name) ([]Entry, error) {
+	if !p.UseLocalCache || !p.Offline {
 		return nil, nil
 	}
 
@@ -87,7 +87,7 @@ func (p *Source) Offer(ctx context.Context, name core.Name) (*resolve.Offer, err
 		return known, nil
 	}
 
-	if list, err := p.shelved(name); err != nil || len(list) > 0 {
+	if list, err := p.fromLocalCache(name); err != nil || len(list) > 0 {
 		return Offer(name, list), err
 	}
 
@@ -135,7 +135,8 @@ func (p *Source) Offer(ctx context.Context, name core.Name) (*resolve.Offer, err
 		}
 
 		if policy := tooNewFor(policies, name, v.Version, rv.PublishedAt, p.Verifier().Now()); policy != nil && rv.State.Resolvable() {
-			rv.State, rv.Message = resolve.TooNew, "published on "+rv.PublishedAt.UTC().Format(time.DateOnly)+", see the rule minimumReleaseAge in the policy of "+policy.Source
+			rv.State, rv.Message = resolve.TooNew, "published on "+rv.PublishedAt.UTC().Format(time.DateOnly)+
+				", see the rule minimumReleaseAge in the policy of "+policy.Source
 		}
 
 		o.Versions = append(o.Versions, rv)
@@ -160,7 +161,7 @@ func (p *Source) Needs(ctx context.Context, name core.Name, version string) (res
 		return resolve.Needs{Dependencies: e.Dependencies}, nil
 	}
 
-	if kind, _ := name.Package(); kind != "" && kind != core.GitPackage { // its packages are part of it
+	if kind, _ := name.Package(); kind != "" && kind != core.GitPackage {
 		return resolve.Needs{}, nil
 	}
 
@@ -178,7 +179,7 @@ func (p *Source) locked(name core.Name, version string) *store.Locked {
 	if p.Lock == nil {
 		return nil
 	}
-	for id, e := range p.Lock.Servers { // another version may be installed under an alias
+	for id, e := range p.Lock.Servers { // Another version may be installed under an alias.
 		if e.Version == version && e.Of(id) == name {
 			return e
 		}
@@ -202,7 +203,7 @@ func (p *Source) FetchLocked(ctx context.Context, name core.Name, version string
 		return known, nil
 	}
 
-	list, err := p.shelved(name)
+	list, err := p.fromLocalCache(name)
 	if err != nil {
 		return nil, err
 	}
@@ -217,7 +218,7 @@ func (p *Source) FetchLocked(ctx context.Context, name core.Name, version string
 			return nil, err
 		}
 
-		return &Fetched{Detail: e.Detail(name), Manifest: e.Manifest, Registry: e.Registry, Shelf: &e, Trust: *proven}, nil
+		return &Fetched{Detail: e.Detail(name), Manifest: e.Manifest, Registry: e.Registry, LocalCopy: &e, Trust: *proven}, nil
 	}
 
 	if name.Unlisted() {
@@ -336,7 +337,7 @@ func (p *Source) Find(ctx context.Context, name core.Name, r semver.Range) (stri
 		return "", err
 	}
 
-	for _, v := range o.Versions { // exact versions are shown in any state
+	for _, v := range o.Versions { // Exact versions are shown in any state.
 		if v.Version == r.String() {
 			return v.Version, nil
 		}
@@ -375,7 +376,7 @@ func (p *Source) NotFound(err error, name core.Name) error {
 
 // FetchBundle downloads the bundle of a server into the store.
 func (p *Source) FetchBundle(ctx context.Context, h store.Home, name core.Name, version string, b store.Artifact) error {
-	if kind, _ := name.Package(); kind == core.GitPackage { // describing it packs the files of the commit again
+	if kind, _ := name.Package(); kind == core.GitPackage {
 		if _, _, err := p.Unlisted.Describe(ctx, name, version); err != nil || h.HasBundle(b) {
 			return err
 		}

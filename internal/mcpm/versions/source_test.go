@@ -93,7 +93,8 @@ func TestFetch(t *testing.T) {
 	}
 
 	e := f.Entry()
-	if e.Version != "1.0.0" || e.Publisher != "@ann" || e.Manifest != f.Detail.ManifestDigest || len(e.Artifacts) != 1 || e.Artifacts[0].Identifier != "https://clock.example/mcp" {
+	if e.Version != "1.0.0" || e.Publisher != "@ann" || e.Manifest != f.Detail.ManifestDigest ||
+		len(e.Artifacts) != 1 || e.Artifacts[0].Identifier != "https://clock.example/mcp" {
 		t.Errorf("%+v", e)
 	}
 

@@ -23,8 +23,8 @@ type Workspace struct {
 
 // Filter selects members by the values of -w and --filter.
 type Filter struct {
-	Names   []string // -w
-	Filters []string // --filter
+	Names   []string
+	Filters []string
 }
 
 // Any reports whether members were selected.
@@ -116,7 +116,7 @@ func openWorkspace(root store.Project) (*Workspace, error) {
 		}
 
 		if m == nil {
-			continue // deleted in the meantime
+			continue
 		}
 
 		member := workspace.Member{Dir: dir, Version: m.Version, Needs: workspace.Needs(m)}
@@ -168,11 +168,11 @@ func Unlocal(workDir string, text []byte) ([]byte, error) {
 	for _, group := range []struct {
 		deps map[string]string
 		dev  bool
-	}{{m.DevDependencies, true}, {m.Dependencies, false}} { // the second group wins
+	}{{m.DevDependencies, true}, {m.Dependencies, false}} { // The second group wins.
 		for _, key := range slices.Sorted(maps.Keys(group.deps)) {
 			spec, err := core.ParseSpec(key, group.deps[key])
 			if _, local := core.LocalRange(spec.Range); err != nil || !local {
-				continue // reported when the manifest is checked
+				continue
 			}
 
 			on, err := w.member(spec)

@@ -17,25 +17,25 @@ import (
 // Part is an mcp.json: of a project, or of the root or a member of a workspace.
 type Part struct {
 	store.Project
-	Member   string             // as the lockfile names it: "." is the root; "" outside of a workspace
-	Text     []byte             // of its mcp.json, or nil if there is none
-	Manifest *manifest.Manifest // never nil
+	Member   string             // Member is the name in the lockfile: "." for the root, and "" outside of a workspace.
+	Text     []byte             // Text is the content of mcp.json, or nil if the file is missing.
+	Manifest *manifest.Manifest // Manifest is never nil.
 }
 
 // Selection has the mcp.json files that a command works on, and those that share their lockfile.
 type Selection struct {
-	Owner    store.Project // has the lockfile
-	All      []*Part       // the root first, then the members by directory; outside of a workspace, only the project
-	Selected []*Part       // the ones to work on
+	Owner    store.Project // Owner has the lockfile.
+	All      []*Part       // All has the root first, then the members by directory. Outside of a workspace, it has only the project.
+	Selected []*Part       // Selected has the files to work on.
 }
 
 // Reach is what a command works on at the root of a workspace, if no member is selected.
 type Reach bool
 
-// The values of Reach.
+// These are the values of Reach.
 const (
-	RootOnly Reach = false // the mcp.json of the root
-	Whole    Reach = true  // the root and all members
+	RootOnly Reach = false // RootOnly selects the mcp.json of the root.
+	Whole    Reach = true  // Whole selects the root and all members.
 )
 
 // Select returns the files to work on: the global servers, the selected members, the current member, or at the root of
@@ -55,7 +55,7 @@ func (p *Filter) Select(here store.Project, workDir string, reach Reach) (*Selec
 	}
 
 	if p.Any() {
-		_, err := p.Choose(workDir) // reports that this is no workspace
+		_, err := p.Choose(workDir)
 		return nil, err
 	}
 
@@ -265,10 +265,10 @@ func DependencyLines(text []byte) map[core.Name]int {
 
 	doc, err := jsonc.Parse(store.ManifestFile, text, true)
 	if err != nil {
-		return lines // missing, or reported by the code that needs it
+		return lines
 	}
 
-	for _, group := range []string{edit.DevDependencies, edit.Dependencies} { // the later group wins
+	for _, group := range []string{edit.DevDependencies, edit.Dependencies} { // The later group wins.
 		if deps := doc.Get(group); deps != nil {
 			for _, m := range deps.Members {
 				if n, err := core.ParseLocalName(m.Name); err == nil {

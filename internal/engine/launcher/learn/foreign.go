@@ -14,7 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// Limits of the search for keys in the settings of other programs, which keep them in small files near the top.
+// These are the limits of the search for keys in the settings of other programs, which keep them in small files near the top.
 const (
 	maxKeyDepth   = 3
 	maxKeyEntries = 2000
@@ -23,7 +23,8 @@ const (
 
 var (
 	keyName = lazyregexp.New(`(?i)(^|[._-])(credentials?|creds|tokens?|secrets?|auth|cookies|keys?|passwords?)(\.(json|ya?ml|toml|txt|db|sqlite))?$`)
-	keyText = lazyregexp.New(`(?i)(key|token|secret|password|passwd|credential|auth(orization)?)["']?\s*[:=]\s*["']?(bearer )?[\w+/.~-]{8,}|://[^/\s:@]+:[^/\s@]+@|PRIVATE KEY-----`)
+	keyText = lazyregexp.New(`(?i)(key|token|secret|password|passwd|credential|` +
+		`auth(orization)?)["']?\s*[:=]\s*["']?(bearer )?[\w+/.~-]{8,}|://[^/\s:@]+:[^/\s@]+@|PRIVATE KEY-----`)
 
 	settingsExtensions = []string{"", ".json", ".jsonc", ".yaml", ".yml", ".toml", ".ini", ".cfg", ".conf", ".config", ".properties", ".env", ".pem"}
 )
@@ -32,12 +33,12 @@ var (
 // well-known ones anyway. These are only kept out of proposals, because some servers exist to edit them.
 func (at Place) Foreign(path string) bool {
 	if path == at.Workspace {
-		return false // the user sees that it is the whole project
+		return false // The user sees that it is the whole project.
 	}
 
 	found, known := at.checked[path]
 	if !known {
-		found = at.hasServers(path) || at.amongSettings(path) && !at.namedAfter(path) && hasKeys(path)
+		found = at.hasServers(path) || (at.amongSettings(path) && !at.namedAfter(path) && hasKeys(path))
 	}
 
 	if at.checked != nil {
@@ -106,7 +107,7 @@ func hasKeys(root string) (found bool) {
 
 	entries := 0
 
-	_ = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error { // the server could not read the rest either
+	_ = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error { // The server could not read the rest either.
 		entries++
 
 		switch {

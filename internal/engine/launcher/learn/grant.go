@@ -13,7 +13,7 @@ import (
 // whole project for its files, which saves a question for each. Links are resolved, so that the user sees what they allow.
 func (at Place) Grant(path string, write bool) string {
 	real, err := filepath.EvalSymlinks(path)
-	if err != nil && write { // a new file needs its directory
+	if err != nil && write { // A new file needs its directory.
 		real, err = filepath.EvalSymlinks(filepath.Dir(path))
 	}
 
@@ -26,7 +26,7 @@ func (at Place) Grant(path string, write bool) string {
 	}
 
 	info, err := os.Stat(real)
-	if err != nil || !info.IsDir() && !info.Mode().IsRegular() || at.wide(real) || slices.Contains(scratch, real) || at.Foreign(real) {
+	if err != nil || (!info.IsDir() && !info.Mode().IsRegular()) || at.wide(real) || slices.Contains(scratch, real) || at.Foreign(real) {
 		return ""
 	}
 

@@ -24,11 +24,11 @@ type Recorder struct {
 
 // Host is a host that the server tried to reach.
 type Host struct {
-	Host   string `json:"host"` // name or address
+	Host   string `json:"host"` // Host is a name or address.
 	Port   string `json:"port,omitempty"`
-	Passed bool   `json:"passed"`           // the proxy allowed it
-	Direct bool   `json:"direct,omitempty"` // without the proxy, which never works
-	Reason string `json:"reason,omitempty"` // why the proxy refused it
+	Passed bool   `json:"passed"`           // Passed means that the proxy allowed it.
+	Direct bool   `json:"direct,omitempty"` // Direct means that the connection bypassed the proxy, which never works.
+	Reason string `json:"reason,omitempty"` // Reason says why the proxy refused it.
 }
 
 // Rule returns the permission that allows this connection.
@@ -66,7 +66,7 @@ func (r *Recorder) saw(a trace.Attempt) {
 		// The following connection has the port.
 	default:
 		r.mu.Lock()
-		r.seen = append(r.seen, a) // without duplicates, and limited
+		r.seen = append(r.seen, a)
 		r.mu.Unlock()
 	}
 }
@@ -93,21 +93,21 @@ func (r *Recorder) host(h Host) {
 type Learned struct {
 	Name        string               `json:"name"`
 	Version     string               `json:"version,omitempty"`
-	Permissions manifest.Permissions `json:"permissions"` // the minimal permissions for everything that it tried
+	Permissions manifest.Permissions `json:"permissions"` // Permissions is the minimal permissions for everything that it tried.
 	Hosts       []Host               `json:"hosts"`
-	Files       []File               `json:"files"`              // the files behind the permissions
-	Programs    []string             `json:"programs"`           // programs that it started
-	Secrets     []string             `json:"secrets"`            // paths with keys; never suggested
-	Doubtful    []Doubtful           `json:"doubtful,omitempty"` // hosts that are never suggested
-	Wide        []string             `json:"wide"`               // directories that contain too much to be suggested
-	Lost        []string             `json:"lost"`               // files that it saved in its temporary home
-	Unused      []string             `json:"unused"`             // permissions in its mcp.json that it did not use
+	Files       []File               `json:"files"`              // Files holds the files behind the permissions.
+	Programs    []string             `json:"programs"`           // Programs holds the programs that it started.
+	Secrets     []string             `json:"secrets"`            // Secrets lists paths with keys, which are never suggested.
+	Doubtful    []SuspiciousHost     `json:"doubtful,omitempty"` // Doubtful holds the hosts that are never suggested.
+	Wide        []string             `json:"wide"`               // Wide holds the directories that contain too much to be suggested.
+	Lost        []string             `json:"lost"`               // Lost holds the files that it saved in its temporary home.
+	Unused      []string             `json:"unused"`             // Unused holds the permissions in its mcp.json that it did not use.
 	Container   bool                 `json:"container,omitempty"`
-	CutOff      bool                 `json:"cutOff,omitempty"` // it tried more than was recorded
+	CutOff      bool                 `json:"cutOff,omitempty"` // CutOff means that the server tried more than was recorded.
 }
 
-// Doubtful is a host that the server tried to reach, and that the user has to allow explicitly.
-type Doubtful struct {
+// SuspiciousHost is a host that the server tried to reach, and that the user has to allow explicitly.
+type SuspiciousHost struct {
 	Rule   string `json:"rule"`
 	Reason string `json:"reason"`
 }
@@ -115,7 +115,7 @@ type Doubtful struct {
 // File is a path that the server used.
 type File struct {
 	Path   string `json:"path"`
-	Access string `json:"access"` // read or write
+	Access string `json:"access"` // Access is read or write.
 }
 
 // Learned returns the permissions for what was recorded so far.
@@ -124,7 +124,9 @@ func (r *Recorder) Learned(at Place, declared *manifest.Permissions) *Learned {
 	seen, hosts, cutOff := slices.Clone(r.seen), slices.Clone(r.hosts), r.cutOff
 	r.mu.Unlock()
 
-	out := &Learned{Hosts: hosts, CutOff: cutOff, Files: []File{}, Programs: []string{}, Secrets: []string{}, Wide: []string{}, Lost: []string{}, Unused: []string{}}
+	out := &Learned{
+		Hosts: hosts, CutOff: cutOff, Files: []File{}, Programs: []string{}, Secrets: []string{}, Wide: []string{}, Lost: []string{}, Unused: []string{},
+	}
 	if out.Hosts == nil {
 		out.Hosts = []Host{}
 	}
@@ -165,7 +167,7 @@ func (at Place) outbound(hosts []Host, l *Learned) []string {
 			continue
 		}
 
-		if d := (Doubtful{rule, Doubt(h.Host, at.Server)}); d.Reason == "" {
+		if d := (SuspiciousHost{rule, SuspicionOf(h.Host, at.Server)}); d.Reason == "" {
 			out = append(out, rule)
 		} else if !slices.Contains(l.Doubtful, d) {
 			l.Doubtful = append(l.Doubtful, d)
@@ -211,7 +213,7 @@ func unused(at Place, declared *manifest.Permissions, needs map[string]string, h
 
 		used := false
 		for need, access := range needs {
-			used = used || within(need, path) && (access == f.Access || f.Access == "read")
+			used = used || (within(need, path) && (access == f.Access || f.Access == "read"))
 		}
 
 		if !used {

@@ -22,7 +22,8 @@ func machine(t *testing.T) learn.Place {
 
 	at.Program = filepath.Join(root, "home/bin/node")
 	for _, file := range []string{
-		"Notes/a", "Notes/b", "Notes/c", "Notes/deep/d", "Docs/one", "Docs/two", "work/src/a.go", "work/out/x", "work/.env", "work/package.json", ".ssh/id", ".mcpm/trees/x/index.js",
+		"Notes/a", "Notes/b", "Notes/c", "Notes/deep/d", "Docs/one", "Docs/two", "work/src/a.go",
+		"work/out/x", "work/.env", "work/package.json", ".ssh/id", ".mcpm/trees/x/index.js",
 		".mcpm/secrets.age", ".config/tool/conf", ".cache/x", "bin/node", "bin/git",
 	} {
 		path := filepath.Join(at.Home, file)
@@ -83,11 +84,13 @@ func TestFiles(t *testing.T) {
 		"the project":                          {[]string{"read work", "read work/src/a.go"}, []string{"read ${workspace}"}},
 		"not there":                            {[]string{"read Notes/gone", "look gone", "read /nowhere/x"}, nil},
 		"its own":                              {[]string{"read .mcpm/trees/x/index.js", "read .mcpm/secrets.age", "execute bin/node"}, nil},
-		"the system's":                         {[]string{"read /usr/bin/env", "read /etc/passwd", "look /etc", "write /tmp/x", "write /dev/null", "read /proc/self/maps", "write /dev/shm/x"}, nil},
-		"on the way up":                        {[]string{"look .", "look work", "look .mcpm/trees/package.json", "look work/package.json"}, nil},
-		"a home is too wide":                   {[]string{"read .", "read .config", "read /"}, nil},
-		"what each program has":                {[]string{"read .config/tool/conf", "write .cache/new/x"}, []string{"read ${HOME}/.config/tool/conf"}},
-		"not to be named":                      {[]string{"read Notes/\x1b[2J", "read Notes/${x}", "read Notes/\xff", "read Notes/\u202e"}, nil},
+		"the system's": {
+			[]string{"read /usr/bin/env", "read /etc/passwd", "look /etc", "write /tmp/x", "write /dev/null", "read /proc/self/maps", "write /dev/shm/x"}, nil,
+		},
+		"on the way up":         {[]string{"look .", "look work", "look .mcpm/trees/package.json", "look work/package.json"}, nil},
+		"a home is too wide":    {[]string{"read .", "read .config", "read /"}, nil},
+		"what each program has": {[]string{"read .config/tool/conf", "write .cache/new/x"}, []string{"read ${HOME}/.config/tool/conf"}},
+		"not to be named":       {[]string{"read Notes/\x1b[2J", "read Notes/${x}", "read Notes/\xff", "read Notes/\u202e"}, nil},
 	} {
 		if got := files(learned(at, nil, c.tried...)); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
@@ -99,12 +102,14 @@ func TestFiles(t *testing.T) {
 func TestNotProposed(t *testing.T) {
 	at := machine(t)
 
-	l := learned(at, nil, "read .ssh/id", "look .ssh", "write work/.env", "read .netrc", "read .", "write .cache/new/x", "write .cache/new/x/y", "execute bin/git", "execute bin/gone", "look bin/git", "read Notes/a")
+	l := learned(at, nil, "read .ssh/id", "look .ssh", "write work/.env", "read .netrc", "read .",
+		"write .cache/new/x", "write .cache/new/x/y", "execute bin/git", "execute bin/gone", "look bin/git", "read Notes/a")
 	if want := []string{"${HOME}/.ssh", "${HOME}/.ssh/id", "${workspace}/.env"}; !slices.Equal(l.Secrets, want) {
 		t.Errorf("keys %q", l.Secrets)
 	}
 
-	if !slices.Equal(l.Wide, []string{"${HOME}"}) || !slices.Equal(l.Lost, []string{"${HOME}/.cache/new/x"}) || !slices.Equal(l.Programs, []string{at.Home + "/bin/git"}) {
+	if !slices.Equal(l.Wide, []string{"${HOME}"}) || !slices.Equal(l.Lost, []string{"${HOME}/.cache/new/x"}) ||
+		!slices.Equal(l.Programs, []string{at.Home + "/bin/git"}) {
 		t.Errorf("wide %q, lost %q, programs %q", l.Wide, l.Lost, l.Programs)
 	}
 
@@ -143,7 +148,8 @@ func TestHosts(t *testing.T) {
 		t.Errorf("%+v, want %q", l.Permissions.Network, want)
 	}
 
-	if !slices.Equal(l.Unused, []string{"network never.example.org:443", "read ~/Notes", "subprocess"}) || !slices.Equal(l.Permissions.Environment, []string{"REGION"}) || !l.CutOff {
+	if !slices.Equal(l.Unused, []string{"network never.example.org:443", "read ~/Notes", "subprocess"}) ||
+		!slices.Equal(l.Permissions.Environment, []string{"REGION"}) || !l.CutOff {
 		t.Errorf("unused %q, environment %q, cut off %v", l.Unused, l.Permissions.Environment, l.CutOff)
 	}
 }

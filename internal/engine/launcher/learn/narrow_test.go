@@ -21,7 +21,7 @@ func TestDoubt(t *testing.T) {
 		"":                            "api.github.com sheets.googleapis.com api.telegram.org slack.com api.stripe.com my.1password.com api.myanimelist.net test.api.amadeus.com db.internal localhost 10.0.0.7",
 	} {
 		for host := range strings.FieldsSeq(names) {
-			if got := learn.Doubt(host, "npm:telegram-mcp"); got != reason {
+			if got := learn.SuspicionOf(host, "npm:telegram-mcp"); got != reason {
 				t.Errorf("%s: %q, want %q", host, got, reason)
 			}
 		}
@@ -66,7 +66,8 @@ func TestFilesOfApplicationsAreNotProposed(t *testing.T) {
 			write(t, p.Path, "{}")
 
 			for _, path := range []string{p.Path, filepath.Dir(p.Path)} {
-				if l := learned(at, nil, "read "+path, "write "+path); len(l.Permissions.Filesystem) > 0 && path != at.Workspace || at.Grant(path, false) != "" && p.Scope == hosts.User {
+				if l := learned(at, nil, "read "+path, "write "+path); (len(l.Permissions.Filesystem) > 0 && path != at.Workspace) ||
+					(at.Grant(path, false) != "" && p.Scope == hosts.User) {
 					t.Errorf("%s: %s is proposed", h.ID, path)
 				}
 			}
@@ -79,7 +80,8 @@ func TestKeysOfOtherProgramsAreNotProposed(t *testing.T) {
 	at.Server = "npm:stripe-mcp"
 
 	for file, text := range map[string]string{
-		".config/stripe/config.toml": "test_mode_api_key = 'sk_test_4eC39HqLyjWD'", ".vercel/auth.json": "{}", ".dbt/profiles.yml": "url: postgres://kim:sesame@db", ".cursor/mcp.json": "{}",
+		".config/stripe/config.toml": "test_mode_api_key = 'sk_test_4eC39HqLyjWD'",
+		".vercel/auth.json":          "{}", ".dbt/profiles.yml": "url: postgres://kim:sesame@db", ".cursor/mcp.json": "{}",
 		".cursor/a.md": "", ".cursor/b.md": "", ".cursor/c.md": "", ".stripe-mcp/tokens.json": "{}", ".gitconfig": "[user]\nname = Kim", "Notes/auth.txt": "",
 	} {
 		write(t, filepath.Join(at.Home, file), text)

@@ -16,23 +16,27 @@ import (
 
 // Place has the directories of the machine on which a server ran.
 type Place struct {
-	Home      string   // home directory of the user
-	Workspace string   // value of ${workspace}
-	Store     string   // MCPM_HOME
-	Program   string   // path of the started program
-	Own       []string // paths that the server can always read: its packages and its program
-	Server    string   // its name
+	Home      string   // Home is the home directory of the user.
+	Workspace string   // Workspace is the value of ${workspace}.
+	Store     string   // Store is MCPM_HOME.
+	Program   string   // Program is the path of the started program.
+	Own       []string // Own holds the paths that the server can always read: its packages and its program.
+	Server    string
 
-	checked map[string]bool // results of Foreign, or nil
+	checked map[string]bool // checked holds the results of Foreign, or nil.
 }
 
 // scratch are directories that are empty in a sandbox, or that belong to the system.
-var scratch = []string{"/tmp", "/var/tmp", "/run", "/var/run", "/proc", "/sys", "/dev", "/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/libx32", "/nix/store"}
+var scratch = []string{
+	"/tmp", "/var/tmp", "/run", "/var/run", "/proc", "/sys", "/dev", "/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/libx32", "/nix/store",
+}
 
 // settings are files that programs and libraries look for, but don't need.
 var settings = []string{
-	"passwd", "group", "shadow", "hosts", "hostname", "nsswitch.conf", "resolv.conf", "host.conf", "gai.conf", "localtime", "timezone", "ld.so.preload", "ld.so.cache", "ld.so.conf",
-	"os-release", "lsb-release", "debian_version", "mime.types", "services", "protocols", "ssl", "pki", "ca-certificates", "crypto-policies", "fonts", "alternatives", "inputrc",
+	"passwd", "group", "shadow", "hosts", "hostname", "nsswitch.conf", "resolv.conf",
+	"host.conf", "gai.conf", "localtime", "timezone", "ld.so.preload", "ld.so.cache", "ld.so.conf",
+	"os-release", "lsb-release", "debian_version", "mime.types", "services", "protocols",
+	"ssl", "pki", "ca-certificates", "crypto-policies", "fonts", "alternatives", "inputrc",
 	"locale.alias", "environment", "profile", "bash.bashrc", "machine-id", "mtab", "gitconfig", "npmrc", "pip.conf", "python3", "terminfo", "login.defs", "nodejs",
 }
 
@@ -40,7 +44,9 @@ var settings = []string{
 var climbing = []string{"package.json", "node_modules", "pyvenv.cfg", "pyproject.toml", "tsconfig.json", ".git", ".nvmrc", ".yarnrc", ".pnp.cjs", ".pnp.js"}
 
 // containers are directories below the home with data of many programs, too wide for a permission.
-var containers = []string{"", ".config", ".cache", ".local", ".local/share", ".local/state", ".local/lib", "Library", "Library/Application Support", "Library/Caches"}
+var containers = []string{
+	"", ".config", ".cache", ".local", ".local/share", ".local/state", ".local/lib", "Library", "Library/Application Support", "Library/Caches",
+}
 
 func within(path, dir string) bool { return path == dir || strings.HasPrefix(path, dir+"/") }
 
@@ -125,13 +131,13 @@ func (at Place) ours(a trace.Attempt) bool {
 	case within(path, at.Workspace), within(path, at.Home):
 		return false
 	case withinAny(path, scratch):
-		return !mask.Private(at.Home, path) // sockets of container engines are in /run
+		return !mask.Private(at.Home, path) // Sockets of container engines are in /run.
 	}
 
 	rest, etc := strings.CutPrefix(path, "/etc/")
 	name, _, _ := strings.Cut(rest, "/")
 
-	return path == "/etc" || etc && (slices.Contains(settings, name) || a.Kind == trace.Look)
+	return path == "/etc" || (etc && (slices.Contains(settings, name) || a.Kind == trace.Look))
 }
 
 func (at Place) private(path string) bool { return mask.Private(at.Home, path) }
@@ -156,7 +162,7 @@ func (at Place) program(path string) bool {
 
 // wide reports whether a directory contains too much for a permission.
 func (at Place) wide(dir string) bool {
-	if dir == "/" || within(at.Home, dir) || within(at.Workspace, dir) && dir != at.Workspace || within(at.Store, dir) && dir != at.Workspace {
+	if dir == "/" || within(at.Home, dir) || (within(at.Workspace, dir) && dir != at.Workspace) || (within(at.Store, dir) && dir != at.Workspace) {
 		return true
 	}
 
@@ -178,9 +184,9 @@ func (at Place) read(a trace.Attempt, needs map[string]string, out *Learned) {
 
 	onTheWay := func(p string) bool { return within(p, a.Path) }
 	switch {
-	case filepath.Base(a.Path) == "openssl.cnf": // a setting, wherever the library was built
+	case filepath.Base(a.Path) == "openssl.cnf":
 		return
-	case a.Kind == trace.Look && (info.IsDir() && (onTheWay(at.Home) || onTheWay(at.Workspace) || slices.ContainsFunc(at.Own, onTheWay)) || at.climbed(a.Path)):
+	case a.Kind == trace.Look && ((info.IsDir() && (onTheWay(at.Home) || onTheWay(at.Workspace) || slices.ContainsFunc(at.Own, onTheWay))) || at.climbed(a.Path)):
 		return
 	case info.IsDir() && at.wide(a.Path):
 		if a.Kind == trace.Read {
@@ -189,7 +195,7 @@ func (at Place) read(a trace.Attempt, needs map[string]string, out *Learned) {
 
 		return
 	case !info.IsDir() && !info.Mode().IsRegular():
-		return // a device or socket
+		return
 	}
 
 	if at.Foreign(a.Path) {
@@ -221,7 +227,7 @@ func (at Place) written(path string, needs map[string]string, out *Learned) {
 		case !info.IsDir() && (p != path || !info.Mode().IsRegular()):
 		case info.IsDir() && at.wide(p):
 			switch {
-			case p == path: // mkdir -p tries all parent directories
+			case p == path:
 			case within(path, at.Home):
 				add(&out.Lost, at.named(path))
 			default:

@@ -23,18 +23,18 @@ import (
 
 // Machine has the directories and variables of the machine on which a server runs.
 type Machine struct {
-	Home      string // home directory of the user
+	Home      string // Home is the home directory of the user.
 	Getenv    func(string) string
-	Runtime   string // the container engine that was chosen: "docker", "podman", "" for the one that is there
-	Workspace string // value of ${workspace}
-	Store     string // MCPM_HOME, whose secrets are always hidden
-	Bundle    string // the directory of the server's own files, "" when it has none
-	Private   string // where it works if it may not write to the workspace; "" for its temporary home
-	Kept      string // keeps its home directory, temporary files, and volumes; "" if they are deleted when it ends
+	Runtime   string // Runtime is the container engine that was chosen: "docker", "podman", "" for the one that is there.
+	Workspace string // Workspace is the value of ${workspace}.
+	Store     string // Store is MCPM_HOME, whose secrets are always hidden.
+	Bundle    string // Bundle is the directory of the server's own files, "" when it has none.
+	Private   string // Private says where it works if it may not write to the workspace. It is "" for its temporary home.
+	Kept      string // Kept keeps its home directory, temporary files, and volumes. It is "" if they are deleted when it ends.
 	LookPath  func(string) (string, error)
-	Values    map[string]string // the server's values, which its permissions can refer to
-	Config    string            // the command that gives it others, "mcpm config NAME"
-	Allow     string            // the command that changes what it is allowed, "mcpm allow NAME"
+	Values    map[string]string // Values holds the server's values, which its permissions can refer to.
+	Config    string            // Config is the command that gives it others, "mcpm config NAME".
+	Allow     string            // Allow is the command that changes what it is allowed, "mcpm allow NAME".
 }
 
 // Grants are the permissions that the user added, each "KIND=VALUE" or "subprocess".
@@ -56,7 +56,10 @@ func (g Grants) Waived() []string {
 const kinds = "net=HOST:PORT, read=PATH, write=PATH, env=NAME, memory=AMOUNT, subprocess or waive=WHAT"
 
 // ours are variables that every server gets.
-var ours = []string{"PATH", "LANG", "LANGUAGE", "TZ", "TERM", "NO_COLOR", "PYTHONPATH", "PYTHONPYCACHEPREFIX", "PYTHONDONTWRITEBYTECODE", "NODE_OPTIONS", "NODE_COMPILE_CACHE", "NODE_DISABLE_COMPILE_CACHE"}
+var ours = []string{
+	"PATH", "LANG", "LANGUAGE", "TZ", "TERM", "NO_COLOR", "PYTHONPATH", "PYTHONPYCACHEPREFIX",
+	"PYTHONDONTWRITEBYTECODE", "NODE_OPTIONS", "NODE_COMPILE_CACHE", "NODE_DISABLE_COMPILE_CACHE",
+}
 
 // Confine adds the sandbox to a server that is ready to start. set are the variables that its entry sets. See Contain
 // for servers in containers. It fails with Invalid for wrong permissions and missing paths, and with Forbidden for a
@@ -127,9 +130,9 @@ func (at Machine) spec(m *manifest.Manifest, s *transport.Server, set map[string
 		out.Mounts = append(out.Mounts, sandbox.Mount{Path: dir})
 	}
 
-	if s.Dir == "" { // in its temporary home, files with relative paths would be lost
+	if s.Dir == "" {
 		if Writable(at.Workspace, out.Mounts) {
-			s.Dir = at.Workspace // as without a sandbox
+			s.Dir = at.Workspace
 		} else if at.Private != "" {
 			s.Dir, s.Writes = at.Private, append(slices.Clone(s.Writes), at.Private)
 		}
@@ -170,7 +173,7 @@ func Writable(dir string, mounts []sandbox.Mount) bool {
 	var nearest sandbox.Mount
 	for _, m := range mounts {
 		if Seen(dir, []sandbox.Mount{m}) && len(m.Path) >= len(nearest.Path) {
-			nearest = sandbox.Mount{Path: m.Path, Write: m.Write || m.Path == nearest.Path && nearest.Write}
+			nearest = sandbox.Mount{Path: m.Path, Write: m.Write || (m.Path == nearest.Path && nearest.Write)}
 		}
 	}
 
@@ -328,7 +331,7 @@ func (at Machine) mount(f manifest.PathPermission, grants Grants) (sandbox.Mount
 	}
 
 	if own := f.Access + "=" + f.Path; strings.HasPrefix(own, "write=${HOME}/") && !slices.Contains(grants, own) && DataDir(at.Home, path) {
-		_ = os.MkdirAll(path, 0o700) // as the server would without a sandbox; reported below
+		_ = os.MkdirAll(path, 0o700)
 	}
 
 	if _, err := os.Stat(path); err != nil {
@@ -347,12 +350,12 @@ func (at Machine) mount(f manifest.PathPermission, grants Grants) (sandbox.Mount
 // programs are always visible.
 func (at Machine) program(command string) ([]sandbox.Mount, error) {
 	if command == "" {
-		return nil, nil // it is in an image
+		return nil, nil
 	}
 
 	path, err := at.LookPath(command)
 	if err != nil {
-		return nil, nil // starting it fails with a better error
+		return nil, nil // Starting it fails with a better error.
 	}
 
 	if path, err = filepath.Abs(path); err != nil {
@@ -399,7 +402,9 @@ func (at Machine) own(root string) bool {
 
 // System reports whether a path belongs to the system's programs, libraries, or certificates, which every server sees.
 func System(path string) bool {
-	return slices.ContainsFunc([]string{"/usr/", "/bin/", "/sbin/", "/lib/", "/lib64/", "/nix/store/", "/etc/ssl/", "/etc/pki/", "/etc/ca-certificates/"}, func(dir string) bool { return strings.HasPrefix(path, dir) })
+	return slices.ContainsFunc([]string{
+		"/usr/", "/bin/", "/sbin/", "/lib/", "/lib64/", "/nix/store/", "/etc/ssl/", "/etc/pki/", "/etc/ca-certificates/",
+	}, func(dir string) bool { return strings.HasPrefix(path, dir) })
 }
 
 // ofWindows are variables that Windows programs need to start. They contain paths and no secrets.
@@ -414,7 +419,8 @@ func environment(all []string, set map[string]string, names []string, home strin
 		name, _, _ := strings.Cut(kv, "=")
 
 		_, own := set[name]
-		if own || runtime.GOOS == "windows" && slices.Contains(ofWindows, strings.ToUpper(name)) || slices.Contains(ours, name) || strings.HasPrefix(name, "LC_") || slices.Contains(names, name) {
+		if own || (runtime.GOOS == "windows" && slices.Contains(ofWindows, strings.ToUpper(name))) ||
+			slices.Contains(ours, name) || strings.HasPrefix(name, "LC_") || slices.Contains(names, name) {
 			out = append(out, kv)
 		}
 	}

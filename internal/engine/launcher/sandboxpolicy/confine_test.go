@@ -46,8 +46,9 @@ func TestConfine(t *testing.T) {
 		Resources: &manifest.ResourceLimits{Memory: "512Mi", CPUs: 0.5, Pids: 99},
 	}}
 	s := &transport.Server{
-		Command: ".nvm/versions/node/v22/bin/node", Env: []string{"PATH=/usr/bin", "REGION=eu", "TOKEN=t", "OTHER=secret", "OWN=1", "LC_ALL=C", "HOME=/root", "SSH_AUTH_SOCK=/x"},
-		Reads: []string{filepath.Join(at.Home, "tree")}, Writes: []string{filepath.Join(at.Home, "cache")},
+		Command: ".nvm/versions/node/v22/bin/node",
+		Env:     []string{"PATH=/usr/bin", "REGION=eu", "TOKEN=t", "OTHER=secret", "OWN=1", "LC_ALL=C", "HOME=/root", "SSH_AUTH_SOCK=/x"},
+		Reads:   []string{filepath.Join(at.Home, "tree")}, Writes: []string{filepath.Join(at.Home, "cache")},
 	}
 
 	grants := sandboxpolicy.Grants{"write=~/Notes", "net=localhost:5432", "subprocess", "env=OTHER2", "memory=2Gi"}
@@ -91,7 +92,8 @@ func TestWorksInProject(t *testing.T) {
 		dir, want string
 	}{
 		{sandboxpolicy.Grants{"write=."}, "", at.Workspace}, {sandboxpolicy.Grants{"write=~"}, "", at.Workspace}, {sandboxpolicy.Grants{"write=~", "read=."}, "", ""},
-		{sandboxpolicy.Grants{"read=.", "write=."}, "", at.Workspace}, {sandboxpolicy.Grants{"write=./data"}, "", ""}, {sandboxpolicy.Grants{"read=."}, "", ""}, {nil, "", ""},
+		{sandboxpolicy.Grants{"read=.", "write=."}, "", at.Workspace},
+		{sandboxpolicy.Grants{"write=./data"}, "", ""}, {sandboxpolicy.Grants{"read=."}, "", ""}, {nil, "", ""},
 		{sandboxpolicy.Grants{"write=."}, "/store/bundle", "/store/bundle"},
 	} {
 		s := &transport.Server{Command: "bin/tool", Dir: c.dir}
@@ -154,7 +156,9 @@ func TestAuthorities(t *testing.T) {
 
 	ca := filepath.Join(at.Home, "work/data/a")
 	for _, outbound := range [][]string{nil, {"api.example.com:443"}} {
-		s := &transport.Server{Command: "bin/tool", Env: []string{"SSL_CERT_FILE=" + ca, "NODE_EXTRA_CA_CERTS=" + ca, "SSL_CERT_DIR=/etc/ssl/certs", "CURL_CA_BUNDLE=/gone"}}
+		s := &transport.Server{
+			Command: "bin/tool", Env: []string{"SSL_CERT_FILE=" + ca, "NODE_EXTRA_CA_CERTS=" + ca, "SSL_CERT_DIR=/etc/ssl/certs", "CURL_CA_BUNDLE=/gone"},
+		}
 
 		m := &manifest.Manifest{Permissions: &manifest.Permissions{Network: &manifest.NetworkPermissions{Outbound: outbound}}}
 		if err := at.Confine(m, s, nil, nil); err != nil {
@@ -203,7 +207,8 @@ func TestProgramInHome(t *testing.T) {
 func TestNotGrants(t *testing.T) {
 	at := machine(t)
 	for grant, want := range map[string]string{
-		"net=example.com": "no port", "everything": "is not a permission", "read=": "is not a permission", "fly=high": "unknown permission", "waive=all": "waive does not support", "read=gone": "does not exist", "read=/": "whole file system",
+		"net=example.com": "no port", "everything": "is not a permission", "read=": "is not a permission",
+		"fly=high": "unknown permission", "waive=all": "waive does not support", "read=gone": "does not exist", "read=/": "whole file system",
 		"read=${NOPE}/x": "variable", "read=/proc": "system directory",
 	} {
 		err := at.Confine(new(manifest.Manifest), &transport.Server{Command: "bin/tool"}, nil, sandboxpolicy.Grants{grant})
@@ -212,7 +217,8 @@ func TestNotGrants(t *testing.T) {
 		}
 	}
 
-	if err := at.Confine(new(manifest.Manifest), &transport.Server{Command: "bin/tool", URL: "http://192.0.2.1:80/"}, nil, nil); core.KindOf(err) != core.Forbidden {
+	if err := at.Confine(new(manifest.Manifest),
+		&transport.Server{Command: "bin/tool", URL: "http://192.0.2.1:80/"}, nil, nil); core.KindOf(err) != core.Forbidden {
 		t.Errorf("a server that listens elsewhere: %v", err)
 	}
 

@@ -26,13 +26,13 @@ const asked = 20 * time.Second
 type command struct {
 	image  string
 	args   []string
-	env    []string // NAME=VALUE, or NAME to pass a variable on
+	env    []string
 	mounts []sandbox.Mount
 	dir    string
 	entry  string
-	ports  []string // that are published, "8080:3000"
-	none   bool     // --network none
-	beyond string   // the first option that the sandbox does not support
+	ports  []string
+	none   bool
+	beyond string // beyond is the first option that the sandbox does not support.
 }
 
 // readCommand parses the arguments of docker run.
@@ -45,11 +45,13 @@ func readCommand(s *transport.Server) (command, bool) {
 	c := command{image: s.Args[at], args: s.Args[at+1:]}
 	for i := 1; i < at; i++ {
 		flag, value, joined := strings.Cut(s.Args[i], "=")
-		if !strings.HasPrefix(flag, "--") && len(flag) > 2 && strings.ContainsAny(flag[1:2], "evwp") { // -eNAME=VALUE
+		if !strings.HasPrefix(flag, "--") && len(flag) > 2 && strings.ContainsAny(flag[1:2], "evwp") {
 			flag, value, joined = s.Args[i][:2], s.Args[i][2:], true
 		}
 
-		if slices.Contains([]string{"-e", "--env", "-v", "--volume", "--mount", "-w", "--workdir", "--entrypoint", "--network", "--net", "--name", "-p", "--publish"}, flag) && !joined && i+1 < at {
+		if slices.Contains([]string{
+			"-e", "--env", "-v", "--volume", "--mount", "-w", "--workdir", "--entrypoint", "--network", "--net", "--name", "-p", "--publish",
+		}, flag) && !joined && i+1 < at {
 			i++
 			value = s.Args[i]
 		}
@@ -91,7 +93,7 @@ func (c *command) option(flag, value string) bool {
 // volume parses "/here:/there" with ":ro" or ":rw". Named volumes are not supported.
 func (c *command) volume(value string) bool {
 	parts := strings.Split(value, ":")
-	if len(parts) < 2 || len(parts) > 3 || len(parts) == 3 && parts[2] != "ro" && parts[2] != "rw" {
+	if len(parts) < 2 || len(parts) > 3 || (len(parts) == 3 && parts[2] != "ro" && parts[2] != "rw") {
 		return false
 	}
 
@@ -149,7 +151,8 @@ func (c *command) reached(s *transport.Server) (outside, inside int, err error) 
 
 		to, err := strconv.Atoi(parts[len(parts)-1])
 		if outside == 0 || err != nil || len(parts) < 2 || parts[len(parts)-2] != strconv.Itoa(outside) {
-			return 0, 0, core.Errorf(core.Forbidden, "its command publishes the port %q; in a sandbox, only the port of its URL is available", progress.Clean(p)).WithHint("%s", withRights)
+			return 0, 0, core.Errorf(core.Forbidden,
+				"its command publishes the port %q; in a sandbox, only the port of its URL is available", progress.Clean(p)).WithHint("%s", withRights)
 		}
 
 		inside = to
@@ -203,7 +206,7 @@ func (at Machine) Contain(m *manifest.Manifest, s *transport.Server, grants Gran
 
 	client, err := at.engine(runtime)
 	if err != nil && !confined {
-		return nil // its program may find the engine
+		return nil
 	}
 
 	if err != nil {
@@ -217,14 +220,19 @@ func (at Machine) Contain(m *manifest.Manifest, s *transport.Server, grants Gran
 		return err
 	}
 
-	spec := &sandbox.Spec{Command: c.entry, Dir: c.dir, Listens: outside, Inside: inside, Container: &sandbox.Container{Engine: client.Address, Image: id, Server: string(m.Name), Open: !confined, NoNetwork: c.none}}
+	spec := &sandbox.Spec{
+		Command: c.entry, Dir: c.dir, Listens: outside, Inside: inside,
+		Container: &sandbox.Container{Engine: client.Address, Image: id, Server: string(m.Name), Open: !confined, NoNetwork: c.none},
+	}
 	if confined {
 		err = at.grantContainer(m, s, c, grants, spec)
 	} else {
 		spec.Mounts, s.Env = c.mounts, passed(s.Env, c.env, nil)
 	}
 
-	if s.Sandbox, s.Args = spec, c.args; err != nil {
+	s.Sandbox, s.Args = spec, c.args
+
+	if err != nil {
 		return err
 	}
 
@@ -233,7 +241,7 @@ func (at Machine) Contain(m *manifest.Manifest, s *transport.Server, grants Gran
 
 // engine returns the container engine. It fails with Unavailable if the sandbox cannot use any.
 func (at Machine) engine(runtime string) (*engine.Client, error) {
-	if cannot := sandbox.Containers(); cannot != nil { // this system has no sandbox in containers
+	if cannot := sandbox.Containers(); cannot != nil { // This system has no sandbox in containers.
 		return nil, core.Errorf(core.Unavailable, "cannot run the container in a sandbox: %v", cannot).WithHint("%s", withRights).WithCause(cannot)
 	}
 
@@ -261,7 +269,10 @@ func (at Machine) grantContainer(m *manifest.Manifest, s *transport.Server, c co
 			return (g.Path == wish.Path || strings.HasPrefix(wish.Path, g.Path+"/")) && (g.Write || !wish.Write)
 		}
 		if !slices.ContainsFunc(given, covers) {
-			access := map[bool]string{true: "write", false: "read"}[wish.Write]
+			access := "read"
+			if wish.Write {
+				access = "write"
+			}
 
 			return core.Errorf(core.Forbidden, "its command mounts %s to %s, which is not allowed", progress.Clean(wish.Path), access).
 				WithHint("to allow it, use --allow %s", shell.Quote(access+"="+wish.Path))

@@ -29,7 +29,7 @@ func withEngine(t *testing.T) sandboxpolicy.Machine {
 		t.Skipf("on %s: %v", runtime.GOOS, err)
 	}
 
-	dir, err := os.MkdirTemp("", "engine") // short, because the path of a socket is limited
+	dir, err := os.MkdirTemp("", "engine")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,8 +18,8 @@ import (
 
 // Runtimes are the images with node and Python for servers in containers.
 type Runtimes struct {
-	Images map[string]string      // "node", "python" to the image, by its digest
-	Pull   func(ref string) error // downloads a missing image
+	Images map[string]string      // Images maps "node" and "python" to images with digests.
+	Pull   func(ref string) error // Pull downloads a missing image.
 }
 
 // imagePath is the default PATH of an image.
@@ -70,7 +70,7 @@ func (at Machine) OnRuntime(m *manifest.Manifest, s *transport.Server, set map[s
 	defer client.Close()
 
 	id := ref
-	if strings.Contains(ref, "@") { // otherwise it only exists in this engine
+	if strings.Contains(ref, "@") { // Otherwise it only exists in this engine.
 		if id, err = imageOf(client, ref, with.Pull); err != nil {
 			return true, err
 		}
@@ -90,11 +90,11 @@ func (at Machine) OnRuntime(m *manifest.Manifest, s *transport.Server, set map[s
 	}
 
 	if os.Getuid() == 0 {
-		s.Writes = nil // the server runs as another user, who cannot write to files of mcpm and does not need to
+		s.Writes = nil // The server runs as another user, who cannot write to files of mcpm and does not need to.
 	}
 
 	command := s.Command
-	s.Command = "" // the program is in the image
+	s.Command = ""
 	spec, err := at.spec(m, s, set, grants)
 	s.Command = command
 
@@ -135,12 +135,13 @@ func sameVersion(command string, args []string) []string {
 
 	v := versioned.FindStringSubmatch(real)
 	if err != nil || v == nil || len(args) < 4 || !slices.Equal(args[:3], []string{"-S", "-s", "-c"}) {
-		return args // not one of ours, see startPyPI in launcher
+		return args
 	}
 
 	out := slices.Clone(args)
 	out[3] = fmt.Sprintf("import sys; sys.version_info[:2] == (%s, %s) or sys.exit('the image has Python %%d.%%d, but the packages need %s.%s; "+
-		"use an image with this version in runtimeImage.python, or reinstall the server with the other version' %% sys.version_info[:2]); ", v[1], v[2], v[1], v[2]) + out[3]
+		"use an image with this version in runtimeImage.python, or reinstall the server with the other version' %% sys.version_info[:2]); ",
+		v[1], v[2], v[1], v[2]) + out[3]
 
 	return out
 }

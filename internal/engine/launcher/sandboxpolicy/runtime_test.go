@@ -27,7 +27,8 @@ func TestOnRuntime(t *testing.T) {
 
 	with := sandboxpolicy.Runtimes{Images: map[string]string{"node": imageID}, Pull: nothing}
 	m := &manifest.Manifest{Name: "@acme/js", Permissions: &manifest.Permissions{
-		Filesystem: []manifest.PathPermission{{Path: "${workspace}/data", Access: "read"}}, Network: &manifest.NetworkPermissions{Outbound: []string{"api.example.com:443"}},
+		Filesystem: []manifest.PathPermission{{Path: "${workspace}/data", Access: "read"}},
+		Network:    &manifest.NetworkPermissions{Outbound: []string{"api.example.com:443"}},
 	}}
 
 	s := &transport.Server{
@@ -39,7 +40,8 @@ func TestOnRuntime(t *testing.T) {
 	}
 
 	got := s.Sandbox
-	if got.Container == nil || got.Container.Image != imageID || got.Container.Open || got.Container.Server != "@acme/js" || got.Command != "node" || got.Dir != "" {
+	if got.Container == nil || got.Container.Image != imageID || got.Container.Open ||
+		got.Container.Server != "@acme/js" || got.Command != "node" || got.Dir != "" {
 		t.Errorf("%+v", got)
 	}
 
@@ -101,7 +103,8 @@ func TestOnRuntimeVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if len(s.Args) != 5 || !strings.HasPrefix(s.Args[3], "import sys; sys.version_info[:2] == (3, 12) or sys.exit(") || !strings.HasSuffix(s.Args[3], "; import x") || s.Sandbox.Command != "python3" {
+	if len(s.Args) != 5 || !strings.HasPrefix(s.Args[3], "import sys; sys.version_info[:2] == (3, 12) or sys.exit(") ||
+		!strings.HasSuffix(s.Args[3], "; import x") || s.Sandbox.Command != "python3" {
 		t.Errorf("%q, %s", s.Args, s.Sandbox.Command)
 	}
 

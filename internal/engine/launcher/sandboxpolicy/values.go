@@ -55,7 +55,7 @@ func (at Machine) granted(m *manifest.Manifest, grants Grants) (manifest.Permiss
 			continue
 		}
 
-		for path := range strings.Lines(text) { // one line for each value of a repeated argument
+		for path := range strings.Lines(text) {
 			path = strings.TrimSpace(path)
 			if path == "" {
 				continue
@@ -189,7 +189,7 @@ func hostsOf(text string) ([]string, error) {
 
 	authority, _, _ = strings.Cut(authority, "?")
 	if i := strings.LastIndexByte(authority, '@'); i >= 0 {
-		authority = authority[i+1:] // passwords can contain any character
+		authority = authority[i+1:] // Passwords can contain any character.
 	}
 
 	var out []string

@@ -60,7 +60,8 @@ func TestValues(t *testing.T) {
 	}
 
 	spec, err := confined(map[string]string{"DIRS": notes + "\n" + data + "\n"})
-	if err != nil || !slices.Contains(spec.Mounts, sandbox.Mount{Path: notes, Write: true}) || !slices.Contains(spec.Mounts, sandbox.Mount{Path: data, Write: true}) {
+	if err != nil || !slices.Contains(spec.Mounts, sandbox.Mount{Path: notes, Write: true}) ||
+		!slices.Contains(spec.Mounts, sandbox.Mount{Path: data, Write: true}) {
 		t.Errorf("%+v %v", spec, err)
 	}
 

@@ -1,4 +1,3 @@
-// Package archives downloads MCP bundles: .mcpb files from anywhere on the web. Callers must verify the digest.
 package archives
 
 import (
@@ -17,8 +16,8 @@ import (
 )
 
 const (
-	wholeTime = 30 * time.Minute // of a download
-	idleTime  = time.Minute      // without any data
+	wholeTime = 30 * time.Minute
+	idleTime  = time.Minute
 )
 
 // NewClient returns the guarded client for archives, which uses the proxies of the environment. With private, it can
@@ -44,7 +43,7 @@ func Open(ctx context.Context, c *http.Client, url string, from int64) (body io.
 	}
 
 	req.Header.Set("Accept", "application/octet-stream, */*;q=0.5")
-	req.Header.Set("Accept-Encoding", "identity") // request the original bytes, to which the digest applies
+	req.Header.Set("Accept-Encoding", "identity") // Request the original bytes, to which the digest applies.
 
 	if from > 0 {
 		req.Header.Set("Range", fmt.Sprintf("bytes=%d-", from))
@@ -63,7 +62,8 @@ func Open(ctx context.Context, c *http.Client, url string, from int64) (body io.
 			return nil, 0, core.Errorf(core.Unavailable, "cannot download its archive: %s", reason).WithHint("%s", hint).WithCause(err)
 		}
 
-		return nil, 0, core.Errorf(core.Unavailable, "cannot download its archive: %v", err).WithHint("try again; if the problem persists, contact the publisher").WithCause(err)
+		return nil, 0, core.Errorf(core.Unavailable, "cannot download its archive: %v", err).
+			WithHint("try again; if the problem persists, contact the publisher").WithCause(err)
 	}
 
 	if size, err = sizeOf(resp, from); err != nil {
@@ -90,9 +90,11 @@ func sizeOf(resp *http.Response, from int64) (int64, error) {
 	case resp.StatusCode == http.StatusOK || resp.StatusCode == http.StatusPartialContent || resp.StatusCode == http.StatusRequestedRangeNotSatisfiable:
 		return 0, core.Errorf(core.Unavailable, "%s cannot continue the download at byte %d", at, from)
 	case resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusGone:
-		return 0, core.Errorf(core.NotFound, "its archive %s does not exist (status %d)", at, resp.StatusCode).WithHint("contact the publisher, or use another version")
+		return 0, core.Errorf(core.NotFound, "its archive %s does not exist (status %d)", at, resp.StatusCode).
+			WithHint("contact the publisher, or use another version")
 	default:
-		return 0, core.Errorf(core.Unavailable, "%s responded with status %s", at, neterr.Describe(resp)).WithHint("try again; if the problem persists, contact the publisher")
+		return 0, core.Errorf(core.Unavailable, "%s responded with status %s", at, neterr.Describe(resp)).
+			WithHint("try again; if the problem persists, contact the publisher")
 	}
 }
 

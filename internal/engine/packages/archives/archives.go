@@ -22,18 +22,18 @@ import (
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
-// Keeper manages the archives of a machine.
-type Keeper struct {
+// Manager manages the archives of a machine.
+type Manager struct {
 	Home     store.Home
-	Platform string // used in the names of trees
+	Platform string
 	OS       string
 	UserHome string
 	Offline  bool
 
-	Project func() string                    // returns the directory for relative paths
-	Client  func() *http.Client              // for untrusted URLs
-	Begin   func(label string) (done func()) // reports slow operations
-	Engine  func(name string) string         // returns the version of node or python, or ""
+	Project func() string // Project returns the directory for relative paths.
+	Client  func() *http.Client
+	Begin   func(label string) (done func()) // Begin reports slow operations.
+	Engine  func(name string) string         // Engine returns the version of node or python, or "".
 	Warnf   func(format string, args ...any)
 }
 
@@ -75,12 +75,12 @@ func Of(art *store.Artifact) (*mcpb.Document, error) {
 
 // Pin locks the archive of an entry, and unpacks it if it supports this system. If old has the same version, it uses
 // its digests.
-func (k Keeper) Pin(ctx context.Context, p *model.Package, e, old *store.Locked) error {
+func (k Manager) Pin(ctx context.Context, p *model.Package, e, old *store.Locked) error {
 	if d, _, err := Locked(e, p); d != nil || err != nil {
 		return err
 	}
 
-	if err := mcpb.CheckURL(p.Identifier); err != nil && e.Registry != "" { // a hub cannot name files of this machine
+	if err := mcpb.CheckURL(p.Identifier); err != nil && e.Registry != "" { // A hub cannot name files of this machine.
 		return err
 	}
 
@@ -121,11 +121,11 @@ func (k Keeper) Pin(ctx context.Context, p *model.Package, e, old *store.Locked)
 }
 
 // checkRuntimes compares the installed node or Python with the requirements of an archive.
-func (k Keeper) checkRuntimes(s *mcpb.Start) error {
+func (k Manager) checkRuntimes(s *mcpb.Start) error {
 	for _, name := range []string{"node", "python"} {
 		want, have := s.Runtimes[name], k.Engine(name)
 		if want == "" || have == "" {
-			continue // doctor and the start report missing runtimes
+			continue // Doctor and the start report missing runtimes.
 		}
 
 		r, err := semver.ParseRange(want)
@@ -135,7 +135,8 @@ func (k Keeper) checkRuntimes(s *mcpb.Start) error {
 		}
 
 		if !r.Fits(have, nil) {
-			return core.Errorf(core.Forbidden, "it needs %s %s, but this machine has %s", name, progress.Clean(want), have).WithHint("install another version of %s, or use another version of the server", name)
+			return core.Errorf(core.Forbidden, "it needs %s %s, but this machine has %s", name, progress.Clean(want), have).
+				WithHint("install another version of %s, or use another version of the server", name)
 		}
 	}
 
@@ -143,7 +144,7 @@ func (k Keeper) checkRuntimes(s *mcpb.Start) error {
 }
 
 // with downloads the archive of a package, verifies its SHA-256, and passes its contents to a function.
-func (k Keeper) with(ctx context.Context, p *model.Package, use func(*bundle.Zip, *mcpb.Document) error) error {
+func (k Manager) with(ctx context.Context, p *model.Package, use func(*bundle.Zip, *mcpb.Document) error) error {
 	defer k.Begin("downloading " + path.Base(progress.Clean(p.Identifier)))()
 
 	open := func(from int64) (io.ReadCloser, error) { return k.open(ctx, p.Identifier, from) }
@@ -176,7 +177,8 @@ func (k Keeper) with(ctx context.Context, p *model.Package, use func(*bundle.Zip
 	var he *core.Error
 	if core.KindOf(err) == core.Integrity && errors.As(err, &he) && len(he.Issues) == 0 {
 		return core.Errorf(core.Integrity, "its archive %s has changed since it was published", progress.Clean(p.Identifier)).
-			WithIssues([]core.Issue{{Message: "expected  sha256:" + p.FileSHA256}, {Message: he.Message}}).WithHint("contact the publisher; nothing was installed").WithCause(err)
+			WithIssues([]core.Issue{{Message: "expected  sha256:" + p.FileSHA256}, {Message: he.Message}}).
+			WithHint("contact the publisher; nothing was installed").WithCause(err)
 	}
 
 	return err
@@ -184,14 +186,15 @@ func (k Keeper) with(ctx context.Context, p *model.Package, use func(*bundle.Zip
 
 // unpack installs the files of an archive into the store and records their digest. It fails with Integrity if they
 // differ from the locked ones.
-func (k Keeper) unpack(z *bundle.Zip, d *mcpb.Document, art *store.Artifact) error {
+func (k Manager) unpack(z *bundle.Zip, d *mcpb.Document, art *store.Artifact) error {
 	file, _, err := d.Start.Program(k.OS)
 	if err != nil {
 		return err
 	}
 
 	if file != "" && !z.Has(file) {
-		return core.Errorf(core.Invalid, "its archive does not contain %s, which starts it", progress.Clean(file)).WithHint("contact the publisher, or use another version")
+		return core.Errorf(core.Invalid, "its archive does not contain %s, which starts it", progress.Clean(file)).
+			WithHint("contact the publisher, or use another version")
 	}
 
 	id, trees := art.Tree.ID(k.Platform), k.Home.Trees()
@@ -203,7 +206,7 @@ func (k Keeper) unpack(z *bundle.Zip, d *mcpb.Document, art *store.Artifact) err
 	defer unlock()
 
 	digest := ""
-	if trees.Has(id) { // another process was faster
+	if trees.Has(id) { // Another process was faster.
 		t, err := trees.Open(id, art.Tree.Files[k.Platform], true)
 		if err != nil {
 			return err
@@ -223,12 +226,12 @@ func (k Keeper) unpack(z *bundle.Zip, d *mcpb.Document, art *store.Artifact) err
 	return nil
 }
 
-func (k Keeper) add(z *bundle.Zip, file, id string, art *store.Artifact) (string, error) {
+func (k Manager) add(z *bundle.Zip, file, id string, art *store.Artifact) (string, error) {
 	dir, err := k.Home.Trees().Temp()
 	if err != nil {
 		return "", err
 	}
-	defer os.RemoveAll(dir) // already removed if there was no error
+	defer os.RemoveAll(dir)
 
 	if err := z.Unpack(dir, file); err != nil {
 		return "", err
@@ -243,14 +246,14 @@ func (k Keeper) add(z *bundle.Zip, file, id string, art *store.Artifact) (string
 }
 
 // Fetch installs a locked archive into the store. It fails with Integrity if the archive has changed.
-func (k Keeper) Fetch(ctx context.Context, art *store.Artifact) error {
+func (k Manager) Fetch(ctx context.Context, art *store.Artifact) error {
 	d, err := Of(art)
 	if err != nil || !d.Start.Fits(k.OS) {
 		return err
 	}
 
 	if _, err := k.Home.Trees().Note(art.Tree.ID(k.Platform)); core.KindOf(err) != core.NotFound {
-		return err // existing files are verified when they are used, and never replaced silently
+		return err // Existing files are verified when they are used, and never replaced silently.
 	}
 
 	p := &model.Package{Identifier: d.URL, FileSHA256: d.SHA256, Version: d.Version}

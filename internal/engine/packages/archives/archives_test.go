@@ -29,9 +29,9 @@ const platform = "linux-amd64"
 type shelf struct {
 	*httptest.Server
 	raw     []byte
-	breaks  int // interrupts the next download after this many bytes
+	breaks  int
 	ranges  []string
-	without bool // does not support ranges
+	without bool // without does not support ranges.
 }
 
 func (s *shelf) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -81,10 +81,10 @@ func newShelf(t *testing.T, about string) (*shelf, *model.Package) {
 	return s, &model.Package{RegistryType: model.RegistryTypeMCPB, Identifier: s.URL + "/mcp.mcpb", Version: "1.0.0", FileSHA256: hex.EncodeToString(sum[:])}
 }
 
-func (s *shelf) keeper(t *testing.T) archives.Keeper {
+func (s *shelf) keeper(t *testing.T) archives.Manager {
 	t.Helper()
 
-	return archives.Keeper{
+	return archives.Manager{
 		Home: store.Home{Dir: t.TempDir()}, Platform: platform, OS: "linux", UserHome: "/home/ann", Client: s.Client,
 		Begin: func(string) func() { return func() {} }, Engine: func(string) string { return "22.11.0" }, Warnf: t.Logf,
 	}
@@ -192,7 +192,7 @@ func TestOtherBytes(t *testing.T) {
 
 	s.raw[len(s.raw)/2] ^= 1
 
-	if err := k.Pin(t.Context(), p, e, nil); err != nil { // a partial file that did not match is discarded
+	if err := k.Pin(t.Context(), p, e, nil); err != nil {
 		t.Error(err)
 	}
 }
@@ -295,9 +295,11 @@ func TestPinRefuses(t *testing.T) {
 }
 
 func TestStartable(t *testing.T) {
-	for kind, want := range map[string]string{"nuget": "NuGet", "cargo": "does not support cargo", "apt": "of type apt", "npm": "", "pypi": "", "oci": "", "mcpb": ""} {
+	for kind, want := range map[string]string{
+		"nuget": "NuGet", "cargo": "does not support cargo", "apt": "of type apt", "npm": "", "pypi": "", "oci": "", "mcpb": "",
+	} {
 		err := archives.Startable(manifest.ServerSpec{Package: &model.Package{RegistryType: kind}}, nil, "linux")
-		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: %v", kind, err)
 		}
 	}

@@ -16,7 +16,8 @@ func Damaged(art *store.Artifact, err error) error {
 func Same(art *store.Artifact, got string, named bool) error {
 	switch {
 	case !named:
-		return core.Errorf(core.Integrity, "the packages of %s %s in the lockfile belong to another server", progress.Clean(art.Identifier), progress.Clean(art.Version)).
+		return core.Errorf(core.Integrity, "the packages of %s %s in the lockfile belong to another server",
+			progress.Clean(art.Identifier), progress.Clean(art.Version)).
 			WithHint("restore mcpm-lock.json from version control")
 	case got != art.Tree.Integrity:
 		return core.Errorf(core.Integrity, "the packages of %s in the lockfile do not match their digest", progress.Clean(art.Identifier)).WithIssues([]core.Issue{

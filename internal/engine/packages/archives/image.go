@@ -15,12 +15,12 @@ import (
 
 // InImage describes how a container image starts an archive. User settings are ${NAME}.
 type InImage struct {
-	Dir     string   // directory with its files on this machine
-	Added   []string // files in Dir that do not belong to it
+	Dir     string   // Dir is the directory with its files on this machine.
+	Added   []string // Added holds the files in Dir that do not belong to it.
 	Command string
 	Args    []string
 	Env     map[string]string
-	Runtime string // required runtime, such as "node >=20"; "" if unknown
+	Runtime string // Runtime is the required runtime, such as "node >=20". It is "" if unknown.
 }
 
 // linux is the operating system of images.
@@ -29,7 +29,7 @@ const linux = "linux"
 // InImage verifies all files of a locked archive, and returns how an image starts it from another path. It fails with
 // Invalid if it supports only other systems, with NotFound if it is not installed, and with Integrity if it was
 // changed.
-func (k Keeper) InImage(e *store.Locked, p *model.Package, at string) (*InImage, error) {
+func (k Manager) InImage(e *store.Locked, p *model.Package, at string) (*InImage, error) {
 	d, art, err := Locked(e, p)
 	if err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func (k Keeper) InImage(e *store.Locked, p *model.Package, at string) (*InImage,
 	switch {
 	case file != "":
 		in.Command = at + "/" + file
-	case program == "python": // some images use another name
+	case program == "python": // Some images use another name.
 		in.Command = "python3"
 	}
 
@@ -102,12 +102,12 @@ func Words(list []model.Argument) []string {
 		a := &list[i]
 		switch {
 		case a.Type != model.ArgumentTypeNamed && a.Value == "" && a.ValueHint == "":
-			out = append(out, "") // an explicit empty word
+			out = append(out, "")
 		case a.Type != model.ArgumentTypeNamed:
 			out = append(out, text(a.ValueHint, a.InputWithVariables, false))
 		case a.Value == "" && manifest.IsFlag(a):
 			out = append(out, a.Name)
-		case a.Value == "" && a.Default == "" && !a.IsRequired: // optional, so it is omitted
+		case a.Value == "" && a.Default == "" && !a.IsRequired:
 		default:
 			out = append(out, a.Name, text(strings.TrimLeft(a.Name, "-"), a.InputWithVariables, false))
 		}

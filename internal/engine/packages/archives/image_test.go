@@ -15,7 +15,7 @@ import (
 )
 
 // pinned locks an archive with this manifest.json.
-func pinned(t *testing.T, about string) (archives.Keeper, *store.Locked, *model.Package) {
+func pinned(t *testing.T, about string) (archives.Manager, *store.Locked, *model.Package) {
 	t.Helper()
 	s, p := newShelf(t, about)
 
@@ -37,7 +37,10 @@ func TestInImage(t *testing.T) {
 			"python3 ${bundle}/server/index.js {a} ", "PYTHONPATH=${bundle}/lib"},
 		{`{"type":"binary","entry_point":"server/index.js","mcp_config":{"args":["-p=${user_config.port}","${user_config.dirs}"],"env":{"DIRS":"${user_config.dirs}","KEY":"is ${user_config.key}","PORT":"${user_config.port}"}}}`,
 			"${bundle}/server/index.js -p=${port} ${dirs}", "DIRS=${HOME}/a KEY=is ${key} PORT=8"},
-		{`{"type":"node","entry_point":"x.js","mcp_config":{"command":"node","platform_overrides":{"linux":{"args":["${__dirname}/l.js"]}}}}`, "node ${bundle}/l.js", ""},
+		{
+			`{"type":"node","entry_point":"x.js","mcp_config":{"command":"node","platform_overrides":{"linux":{"args":["${__dirname}/l.js"]}}}}`,
+			"node ${bundle}/l.js", "",
+		},
 	} {
 		k, e, p := pinned(t, `{"manifest_version":"0.3","server":`+tt.server+`,`+asks+`}`)
 
@@ -79,7 +82,8 @@ func TestInImagePackage(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if got := strings.Join(in.Args, " "); got != "--quiet /app/server/index.js --level info ${where}" || in.Env["TOKEN"] != "${TOKEN}" || in.Runtime != "node >=20" || !slices.Equal(in.Added, []string{"added.js"}) {
+	if got := strings.Join(in.Args, " "); got != "--quiet /app/server/index.js --level info ${where}" ||
+		in.Env["TOKEN"] != "${TOKEN}" || in.Runtime != "node >=20" || !slices.Equal(in.Added, []string{"added.js"}) {
 		t.Errorf("%+v", in)
 	}
 }

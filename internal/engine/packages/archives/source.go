@@ -16,7 +16,7 @@ import (
 )
 
 // open reads an archive from an offset: from the web, or from a file that the user named.
-func (k Keeper) open(ctx context.Context, identifier string, from int64) (io.ReadCloser, error) {
+func (k Manager) open(ctx context.Context, identifier string, from int64) (io.ReadCloser, error) {
 	path, local := core.FilePath(identifier)
 	if !local {
 		return k.download(ctx, identifier, from)
@@ -42,7 +42,7 @@ func (k Keeper) open(ctx context.Context, identifier string, from int64) (io.Rea
 	return f, nil
 }
 
-func (k Keeper) download(ctx context.Context, url string, from int64) (io.ReadCloser, error) {
+func (k Manager) download(ctx context.Context, url string, from int64) (io.ReadCloser, error) {
 	if k.Offline {
 		return nil, core.Errorf(core.NotFound, "its archive %s is not on this machine, and --offline is set", progress.Clean(url))
 	}
@@ -57,7 +57,7 @@ func (k Keeper) download(ctx context.Context, url string, from int64) (io.ReadCl
 }
 
 // SHA256 returns the digest of an archive for which no publisher gave one.
-func (k Keeper) SHA256(ctx context.Context, identifier string) (string, error) {
+func (k Manager) SHA256(ctx context.Context, identifier string) (string, error) {
 	body, err := k.open(ctx, identifier, 0)
 	if err != nil {
 		return "", err

@@ -16,7 +16,7 @@ import (
 
 // Ready returns a server's manifest with the commands and settings of its locked archives. Archives that are not locked
 // or cannot start here have no command. e is nil for servers that are not installed.
-func (k Keeper) Ready(m *manifest.Manifest, e *store.Locked) (*manifest.Manifest, error) {
+func (k Manager) Ready(m *manifest.Manifest, e *store.Locked) (*manifest.Manifest, error) {
 	out := *m
 
 	out.Servers = maps.Clone(m.Servers)
@@ -25,7 +25,7 @@ func (k Keeper) Ready(m *manifest.Manifest, e *store.Locked) (*manifest.Manifest
 			continue
 		}
 
-		spec.Command = "" // ignore the manifest's command
+		spec.Command = "" // Ignore the manifest's command.
 		if err := k.fill(&spec, e); err != nil {
 			return nil, err
 		}
@@ -42,7 +42,7 @@ func Preferred(m *manifest.Manifest, goos string) *manifest.Manifest {
 	out := *m
 	out.Servers = maps.Clone(m.Servers)
 	maps.DeleteFunc(out.Servers, func(_ string, s manifest.ServerSpec) bool {
-		return Startable(s, nil, goos) != nil || s.Command == "" && s.Package != nil && s.Package.RegistryType == model.RegistryTypeMCPB
+		return Startable(s, nil, goos) != nil || (s.Command == "" && s.Package != nil && s.Package.RegistryType == model.RegistryTypeMCPB)
 	})
 
 	if len(out.Servers) == 0 {
@@ -67,7 +67,7 @@ func Empty(m *manifest.Manifest) error {
 }
 
 // fill adds the command of a locked archive to an entry, if it can start here.
-func (k Keeper) fill(spec *manifest.ServerSpec, e *store.Locked) error {
+func (k Manager) fill(spec *manifest.ServerSpec, e *store.Locked) error {
 	d, art, err := Locked(e, spec.Package)
 	if d == nil || err != nil {
 		return err

@@ -24,35 +24,35 @@ import (
 // Builder runs builds in sandboxes.
 type Builder struct {
 	Consent *Consent
-	Environ []string // the user's environment, of which builds get only PATH and the options of compilers
-	Home    string   // home directory of the user, whose secrets are hidden
-	Temp    string   // directory for temporary files, which has nothing else
+	Environ []string // Environ holds the user's environment, of which builds get only PATH and the options of compilers.
+	Home    string   // Home is the home directory of the user, whose secrets are hidden.
+	Temp    string   // Temp is the directory for temporary files, which has nothing else.
 	Limits  Limits
-	Report  progress.Reporter // with -v, it gets the output of failed builds
+	Report  progress.Reporter // With -v, Report gets the output of failed builds.
 }
 
 // Limits of a build. 0 is the default.
 type Limits struct {
-	Time   time.Duration // default 30 minutes
-	Memory int64         // bytes of all processes together; default 4 GiB
-	Disk   int64         // bytes of all files together; default 8 GiB
+	Time   time.Duration // The default is 30 minutes.
+	Memory int64         // Memory is in the bytes of all processes together. The default is 4 GiB.
+	Disk   int64         // Disk counts the bytes of all files together. The default is 8 GiB.
 }
 
 const (
-	processes = 1024        // and threads; compilers run in parallel
-	lookEvery = time.Second // how often the size of the files is checked
+	processes = 1024
+	lookEvery = time.Second // lookEvery says how often the size of the files is checked.
 )
 
 // Job is a command of a build.
 type Job struct {
 	Package Package
-	Command []string // the first one is the absolute path of a program
-	Dir     string   // working directory
-	Write   string   // a directory that the command can change, see NewDir
-	Change  string   // another one, or ""
-	Read    []string // visible paths in addition to the system's programs, see Installation
-	Path    []string // directories with programs, before those of the system
-	Env     []string // in addition to the usual variables
+	Command []string
+	Dir     string   // Dir is the working directory.
+	Write   string   // Write is a directory that the command can change, see NewDir.
+	Change  string   // Change is a second writable directory, or "".
+	Read    []string // Read holds the visible paths in addition to the system's programs, see Installation.
+	Path    []string // Path holds the directories with programs, before those of the system.
+	Env     []string
 }
 
 // NewDir creates a directory for Job.Write, with the home directory of the build. The caller removes it.
@@ -87,12 +87,12 @@ const abandoned = 24 * time.Hour
 func (b *Builder) removeOld() {
 	entries, err := os.ReadDir(b.Temp)
 	if err != nil {
-		return // NewDir reports the error
+		return // NewDir reports the error.
 	}
 
 	for _, e := range entries {
 		if info, err := e.Info(); err == nil && time.Since(info.ModTime()) > abandoned {
-			_ = os.RemoveAll(filepath.Join(b.Temp, e.Name())) // the next build tries again
+			_ = os.RemoveAll(filepath.Join(b.Temp, e.Name())) // The next build tries again.
 		}
 	}
 }
@@ -127,7 +127,7 @@ func (b *Builder) Run(ctx context.Context, j Job) error {
 		Command: j.Command[0], Args: j.Command[1:], Dir: j.Dir, Home: filepath.Join(j.Write, "home"), Subprocess: true,
 		Env: b.environment(j), Mounts: mounts, Hidden: hidden, Denied: refused.add,
 		Limits: sandbox.Limits{Memory: limits.Memory, Pids: processes, FileSize: limits.Disk},
-		Waive:  []string{sandbox.Resources}, // macOS has no limits, but the time and the size of the files are checked here
+		Waive:  []string{sandbox.Resources}, // macOS has no limits, but the time and the size of the files are checked here.
 	}
 
 	for _, path := range j.Read {
@@ -177,7 +177,7 @@ func run(ctx context.Context, spec *sandbox.Spec, limits Limits) (said string, c
 	go func() {
 		defer close(read)
 
-		_, _ = io.Copy(out, from) // ends with the last process of the sandbox
+		_, _ = io.Copy(out, from)
 	}()
 
 	var exceeded atomic.Pointer[string]

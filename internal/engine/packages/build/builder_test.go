@@ -77,11 +77,13 @@ func TestRun(t *testing.T) {
 	}
 
 	for name, c := range map[string]struct{ script, says string }{
-		"works":             {script: `mkdir sub && echo "$HOME" >sub/file && echo >"$TMPDIR/x" && sh -c 'test -f sub/file'`},
-		"has no secrets":    {script: `test -z "$SECRET"`},
-		"writes outside":    {`echo >` + outside + `/file`, "clock 1.0 cannot be built: it ended with exit code 2"},
-		"reads the home":    {`ls /root /home/* /etc/shadow`, "No such file"},
-		"fails":             {`echo one; echo; echo two >&2; exit 3`, "exit code 3\nhint: use another version or another server; -v shows the output of the build\none\ntwo"},
+		"works":          {script: `mkdir sub && echo "$HOME" >sub/file && echo >"$TMPDIR/x" && sh -c 'test -f sub/file'`},
+		"has no secrets": {script: `test -z "$SECRET"`},
+		"writes outside": {`echo >` + outside + `/file`, "clock 1.0 cannot be built: it ended with exit code 2"},
+		"reads the home": {`ls /root /home/* /etc/shadow`, "No such file"},
+		"fails": {
+			`echo one; echo; echo two >&2; exit 3`, "exit code 3\nhint: use another version or another server; -v shows the output of the build\none\ntwo",
+		},
 		"needs a compiler":  {`echo "error: command 'gcc' failed: No such file or directory"; exit 1`, "hint: install a compiler"},
 		"needs a header":    {`echo "x.c:1:10: fatal error: ffi.h: No such file or directory"; exit 1`, "hint: install the library that has the header file ffi.h"},
 		"needs Python.h":    {`echo "fatal error: Python.h: No such file or directory"; exit 1`, "python3-dev"},
@@ -95,7 +97,7 @@ func TestRun(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, err := shell(t.Context(), t, newBuilder(t), c.script)
-			if c.says == "" && err != nil || c.says != "" && (core.KindOf(err) != core.Invalid || !strings.Contains(says(err), c.says)) {
+			if (c.says == "" && err != nil) || (c.says != "" && (core.KindOf(err) != core.Invalid || !strings.Contains(says(err), c.says))) {
 				t.Errorf("%v, not %q", err, c.says)
 			}
 

@@ -17,10 +17,10 @@ import (
 
 // Package is a package to build.
 type Package struct {
-	Type    string // "pypi" or "npm"
+	Type    string // Type is "pypi" or "npm".
 	Name    string
 	Version string
-	Digest  string // of its source
+	Digest  string
 }
 
 func (p Package) String() string { return p.Name + " " + p.Version }
@@ -31,15 +31,15 @@ func (p Package) key() string { return p.Type + ":" + p.Name + "@" + p.Version +
 // digest of the source. They are specific to the user and machine: project files cannot allow anything.
 type Consent struct {
 	Home  func() (store.Home, error)
-	Allow bool // all packages are allowed, and remembered
+	Allow bool // Allow allows and remembers all packages.
 	// Ask asks the user to allow the packages. nil refuses them.
 	Ask func(context.Context, []Package) (bool, error)
 
-	mu      sync.Mutex // only one question at a time
+	mu      sync.Mutex
 	refused map[string]bool
 }
 
-const maxFile = 4 << 20 // bytes of builds.json
+const maxFile = 4 << 20
 
 // To returns an error of store.RefusedKind unless all packages may be built. After a refusal, it does not ask again about
 // other versions of the same package.

@@ -83,7 +83,8 @@ func TestWithoutConsent(t *testing.T) {
 	b.Consent.Allow = false
 
 	dir, err := shell(t.Context(), t, b, "echo >ran")
-	if core.KindOf(err) != store.RefusedKind || !strings.Contains(says(err), "clock 1.0 must be built on this machine, which needs your consent\nhint: run the command again with --allow-builds") {
+	if core.KindOf(err) != store.RefusedKind ||
+		!strings.Contains(says(err), "clock 1.0 must be built on this machine, which needs your consent\nhint: run the command again with --allow-builds") {
 		t.Error(says(err))
 	}
 

@@ -23,7 +23,7 @@ func (b *Builder) environment(j Job) []string {
 
 	env := []string{
 		"HOME=" + filepath.Join(j.Write, "home"), "TMPDIR=" + filepath.Join(j.Write, "tmp"), "LANG=C.UTF-8",
-		"SOURCE_DATE_EPOCH=315532800", // 1980, the first year of zip archives: equal sources give equal files
+		"SOURCE_DATE_EPOCH=315532800",
 	}
 
 	for _, kv := range b.Environ {
@@ -51,7 +51,7 @@ func (b *Builder) environment(j Job) []string {
 func Installation(program, home string) []string {
 	real, err := filepath.EvalSymlinks(program)
 	if err != nil || ofSystem(real) {
-		return nil // the start reports the error
+		return nil // The start reports the error.
 	}
 
 	root := filepath.Dir(filepath.Dir(real))

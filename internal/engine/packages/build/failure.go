@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	keptOutput = 64 << 10 // bytes
+	keptOutput = 64 << 10 // keptOutput is in bytes.
 	shownLines = 5
 	lineLength = 300
 )
@@ -40,8 +40,12 @@ var remedies = []struct {
 	{lazyregexp.New(`fatal error: '?([\w./+-]+\.(?:h|hpp))'?(?:: No such file| file not found)`), "install the library that has the header file $1"},
 	{lazyregexp.New(`cannot find -l([\w+.-]+)`), "install the library $1 with its development files"},
 	{lazyregexp.New(`(?i)\b(?:rustc|cargo)\b.*(?:not found|not installed|no such file)|can't find rust compiler`), "install Rust, and run the command again"},
-	{lazyregexp.New(`(?i)\b(cmake|make|pkg-config|pkgconf|ninja|swig|gfortran|go|nasm)\b['"]?(?:: command)?:? (?:not found|no such file)`), "install $1, and run the command again"},
-	{lazyregexp.New(`(?i)(?:No such file or directory: '[\w/.-]*(?:gcc|g\+\+|clang|cc|c\+\+)'|command '[\w/.-]*(?:gcc|g\+\+|clang|cc|c\+\+)' failed: No such file|(?:gcc|g\+\+|clang|cc|c\+\+): (?:command )?not found|Unknown compiler)`),
+	{
+		lazyregexp.New(`(?i)\b(cmake|make|pkg-config|pkgconf|ninja|swig|gfortran|go|nasm)\b['"]?(?:: command)?:? (?:not found|no such file)`),
+		"install $1, and run the command again",
+	},
+	{lazyregexp.New(`(?i)(?:No such file or directory: '[\w/.-]*(?:gcc|g\+\+|clang|cc|c\+\+)'|command '[\w/.-]*(?:gcc|g\+\+|clang|cc|` +
+		`c\+\+)' failed: No such file|(?:gcc|g\+\+|clang|cc|c\+\+): (?:command )?not found|Unknown compiler)`),
 		"install a compiler for C and C++; on Debian and Ubuntu, the package build-essential"},
 	{lazyregexp.New(`gyp ERR! find Python`), "install Python 3, and run the command again"},
 }
@@ -112,7 +116,9 @@ func lastLines(said string) []core.Issue {
 		}
 
 		issue := core.Issue{Message: line[:min(len(line), lineLength)], Severity: core.SeverityError}
-		if lines = append(lines, issue); important.MatchString(line) && !strings.Contains(line, "warning: ") {
+		lines = append(lines, issue)
+
+		if important.MatchString(line) && !strings.Contains(line, "warning: ") {
 			errs = append(errs, issue)
 		}
 	}

@@ -22,7 +22,7 @@ type Archive struct {
 	Size int64
 	text []byte
 	temp *os.File
-	file *os.File // of the user
+	file *os.File
 }
 
 // Open reads a file of this machine to its end, and adds it to sum. The caller closes the archive.
@@ -113,10 +113,10 @@ func (a *Archive) Reader() io.Reader {
 // Close removes the archive.
 func (a *Archive) Close() {
 	if a.file != nil {
-		_ = a.file.Close() // was only read
+		_ = a.file.Close()
 	}
 
 	if a.temp != nil {
-		_ = atomicfile.Discard(a.temp) // the system removes leftovers
+		_ = atomicfile.Discard(a.temp) // The system removes leftovers.
 	}
 }

@@ -15,12 +15,12 @@ import (
 
 // PEM has certificates or keys in PEM format, from a setting or from the file or directory that it names.
 type PEM struct {
-	Setting string // for errors
-	Path    string // "" if the setting has the text
+	Setting string
+	Path    string // Path is "" if the setting has the text.
 	Text    string
 }
 
-const maxPEM = 16 << 20 // bytes; the authorities of a system have 250 KB
+const maxPEM = 16 << 20
 
 // authorities returns the certificate authorities to trust, or nil for those of the system. If some cannot be read, it
 // also returns the reason, and the others.
@@ -93,7 +93,7 @@ func (p PEM) read() ([]byte, error) {
 	for _, path := range paths {
 		info, err := os.Stat(path)
 		if err != nil || !info.Mode().IsRegular() {
-			continue // such as a broken link in a directory
+			continue
 		}
 
 		if int64(len(all))+info.Size() > maxPEM {
@@ -124,7 +124,7 @@ func (p PEM) unreadable(err error) error {
 
 // ClientCertificate identifies the user to a registry.
 type ClientCertificate struct {
-	Registry    string // URL; no other host gets the certificate
+	Registry    string // Registry is the URL of the only host that gets the certificate.
 	Certificate PEM
 	Key         PEM
 }

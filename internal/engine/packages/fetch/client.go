@@ -20,32 +20,32 @@ import (
 // Client sends requests to registries. It is safe for concurrent use.
 type Client struct {
 	HTTP    *http.Client
-	Dir     string // cache of documents; "" for none
-	Offline bool   // answer from the cache, or fail with Unavailable
+	Dir     string // Dir is the cache of documents. It is "" for none.
+	Offline bool   // Offline means to answer from the cache, or fail with Unavailable.
 
-	// Trace tells of each request; it may be nil.
+	// Trace tells of each request. It may be nil.
 	Trace func(method, url, answer string, took time.Duration)
 
-	// Sleep waits before another attempt; the default is core.Sleep.
+	// Sleep waits before another attempt. The default is core.Sleep.
 	Sleep func(ctx context.Context, d time.Duration) error
 }
 
 // Request is a request for a document or a file.
 type Request struct {
 	URL    string
-	Accept string      // media types, or "" for any
-	Header http.Header // credentials; they are not sent to another host after a redirect
+	Accept string      // Accept lists media types, or is "" for any.
+	Header http.Header // Header has the credentials; they are not sent to another host after a redirect.
 
 	// Arrived, if not nil, sees what Download has received so far of a file that fits into memory, and its announced size.
 	Arrived func(text []byte, size int)
 }
 
-// Limits of requests.
+// These are the limits of requests.
 const (
 	attempts     = 4
-	firstPause   = 300 * time.Millisecond // before the second attempt; doubles each time
-	longestPause = 30 * time.Second       // a registry that asks for more is unavailable
-	maxDocument  = 128 << 20              // bytes; the longest known document of npm has 60 MB
+	firstPause   = 300 * time.Millisecond
+	longestPause = 30 * time.Second
+	maxDocument  = 128 << 20 // maxDocument is in bytes; the longest known document of npm has 60 MB.
 )
 
 // send sends a request, and repeats it while the registry is busy or does not respond. The answer has one of the wanted
@@ -93,7 +93,7 @@ func (c *Client) once(ctx context.Context, r Request, header http.Header, wanted
 		}
 	}
 
-	_, _ = io.Copy(io.Discard, io.LimitReader(res.Body, 64<<10)) // so that the connection can be used again
+	_, _ = io.Copy(io.Discard, io.LimitReader(res.Body, 64<<10)) // Reading the body lets the connection be used again.
 	res.Body.Close()
 
 	return nil, refused(req.URL, res)
@@ -122,7 +122,7 @@ func unreachable(ctx context.Context, at *url.URL, err error) error {
 
 	var detail *url.Error
 	if errors.As(err, &detail) {
-		err = detail.Err // without the URL, which may have credentials
+		err = detail.Err // The URL may contain credentials.
 	}
 
 	return core.Errorf(core.Unavailable, "cannot reach the registry %s: %v", at.Host, err).

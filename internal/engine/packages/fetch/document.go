@@ -25,10 +25,10 @@ type kept struct {
 	URL          string    `json:"url"`
 	ETag         string    `json:"etag,omitempty"`
 	LastModified string    `json:"lastModified,omitempty"`
-	Until        time.Time `json:"until"` // no request is needed before
+	Until        time.Time `json:"until"` // No request is needed before Until.
 	Gzip         bool      `json:"gzip,omitempty"`
 
-	raw []byte // the document as the registry sent it
+	raw []byte // raw is the document as the registry sent it.
 }
 
 // maxFresh is the longest time for which a document is used without asking the registry.

@@ -54,7 +54,7 @@ func TestGetCaches(t *testing.T) {
 		}
 	}
 
-	age = "300" // out of date at once
+	age = "300"
 
 	get("one", 1, 1)
 	get("one", 2, 1)

@@ -36,10 +36,10 @@ type file struct {
 	c    *Client
 	r    Request
 	body io.ReadCloser
-	etag string // strong; "" if the registry gives none
-	size int64  // as the registry says; -1 if unknown
-	at   int64  // bytes read
-	left int    // interruptions that are still accepted
+	etag string // etag is strong. It is "" if the registry gives none.
+	size int64  // size is the size that the registry states, or -1 if unknown.
+	at   int64  // at counts bytes read.
+	left int    // left counts interruptions that are still accepted.
 }
 
 // Read implements io.Reader.
@@ -53,14 +53,16 @@ func (f *file) Read(b []byte) (int, error) {
 		}
 
 		if n > 0 {
-			return n, nil // the error comes again with the next call
+			return n, nil // The error comes again with the next call.
 		}
 
 		if f.ctx.Err() != nil {
 			return 0, f.ctx.Err()
 		}
 
-		if f.left--; f.left < 0 {
+		f.left--
+
+		if f.left < 0 {
 			return 0, core.Errorf(core.Unavailable, "the download of %s stopped after %d bytes: %v", withoutUser(f.r.URL), f.at, err).WithHint("try again")
 		}
 

@@ -19,7 +19,7 @@ type Queue[T any] struct {
 	done    int
 	running sync.WaitGroup
 
-	closed context.Context // ends the tasks
+	closed context.Context // closed ends the tasks.
 	cancel context.CancelFunc
 }
 

@@ -22,7 +22,7 @@ const undecodable = "\uFFFD"
 // returns the text, in which such bytes are replaced.
 func ReadSettings(path string) (string, error) {
 	info, err := os.Stat(path)
-	if path == "" || errors.Is(err, fs.ErrNotExist) || err == nil && !info.Mode().IsRegular() {
+	if path == "" || errors.Is(err, fs.ErrNotExist) || (err == nil && !info.Mode().IsRegular()) {
 		return "", nil
 	}
 
@@ -47,7 +47,8 @@ func ReadSettings(path string) (string, error) {
 	lines := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text))
 
 	for line := range strings.Lines(lines) {
-		if start := strings.TrimSpace(line); err != nil && !strings.HasPrefix(start, "#") && !strings.HasPrefix(start, ";") && strings.ContainsAny(start, undecodable+"\x00") {
+		if start := strings.TrimSpace(line); err != nil && !strings.HasPrefix(start, "#") &&
+			!strings.HasPrefix(start, ";") && strings.ContainsAny(start, undecodable+"\x00") {
 			return lines, core.Errorf(core.Invalid, "%s %v", path, err).WithHint(input.SaveAsUTF8)
 		}
 	}

@@ -24,7 +24,7 @@ func TestReadSettings(t *testing.T) {
 		strings.Repeat("x", maxSettings+1): {"", core.TooLarge},
 	} {
 		got, err := ReadSettings(write(t, filepath.Join(t.TempDir(), "settings"), text))
-		if got != tt.want || core.KindOf(err) != tt.kind || tt.kind == "" && err != nil {
+		if got != tt.want || core.KindOf(err) != tt.kind || (tt.kind == "" && err != nil) {
 			t.Errorf("%.40q: %.40q, %v", text, got, err)
 		}
 	}

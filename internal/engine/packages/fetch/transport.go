@@ -22,14 +22,14 @@ import (
 type Options struct {
 	UserAgent string
 	Proxies   httpproxy.Config
-	Trusted   []PEM  // certificate authorities instead of those of the system
-	Extra     []PEM  // certificate authorities in addition to those of the system
-	TrustHint string // how to trust another authority, for errors
+	Trusted   []PEM  // Trusted holds the certificate authorities instead of those of the system.
+	Extra     []PEM  // Extra holds the certificate authorities in addition to those of the system.
+	TrustHint string // TrustHint says how to trust another authority, for errors.
 	Clients   []ClientCertificate
 	Logins    []*Login
 
-	Insecure      bool     // accept any certificate, because the user said so
-	InsecureHosts []string // accept any certificate of these hosts, which can have a port
+	Insecure      bool     // Insecure means to accept any certificate, because the user said so.
+	InsecureHosts []string // InsecureHosts lists hosts, optionally with ports, whose certificates are not checked.
 }
 
 // Proxies returns the proxies from the environment variables HTTP_PROXY, HTTPS_PROXY, and NO_PROXY, which may be in
@@ -84,15 +84,15 @@ type transport struct {
 
 	mu          sync.Mutex
 	connections map[connection]*http.Transport
-	authorities *x509.CertPool // nil for those of the system
-	problem     error          // with a file of authorities
-	read        bool           // whether authorities were read
+	authorities *x509.CertPool // authorities is nil for those of the system.
+	problem     error
+	read        bool // read reports whether authorities were read.
 }
 
 // connection is what differs between registries. Connections are only shared if it is the same.
 type connection struct {
 	insecure bool
-	client   int // place in Options.Clients, or -1
+	client   int // client is the place in Options.Clients, or -1.
 }
 
 // RoundTrip implements http.RoundTripper.

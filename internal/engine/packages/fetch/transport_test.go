@@ -150,7 +150,7 @@ func TestAuthorities(t *testing.T) {
 
 	for name, tt := range map[string]struct {
 		o    Options
-		want string // part of the error, or ""
+		want string
 	}{
 		"only the system":         {Options{}, "is not accepted: x509"},
 		"a setting":               {Options{Trusted: []PEM{{Text: authority}}}, ""},
@@ -171,7 +171,7 @@ func TestAuthorities(t *testing.T) {
 		"another port":            {Options{InsecureHosts: []string{"127.0.0.1:1"}}, "is not accepted: x509"},
 	} {
 		got := ask(t, tt.o, at)
-		if tt.want == "" && got != "" || !strings.Contains(got, tt.want) {
+		if (tt.want == "" && got != "") || !strings.Contains(got, tt.want) {
 			t.Errorf("%s: %q, want %q", name, got, tt.want)
 		}
 	}
@@ -203,7 +203,7 @@ func TestClientCertificates(t *testing.T) {
 		"with a password":            {[]ClientCertificate{client(at, certificate, strings.ReplaceAll(key, "PRIVATE", "ENCRYPTED PRIVATE"))}, at, "has a password"},
 	} {
 		got := ask(t, Options{Trusted: []PEM{{Text: authority}, {Text: another}}, Clients: tt.clients}, tt.at)
-		if !strings.Contains(got, tt.want) || tt.want == "" && got != "" {
+		if !strings.Contains(got, tt.want) || (tt.want == "" && got != "") {
 			t.Errorf("%s: %q, want %q", name, got, tt.want)
 		}
 	}
@@ -216,23 +216,30 @@ func TestLogin(t *testing.T) {
 		hidden         bool
 		user, password string
 		err            error
-		registry       string // "" for that of the request
+		registry       string // registry is "" for that of the request.
 		want           string
 		finds          int32
 	}{
-		"unauthorized":     {refusal: http.StatusUnauthorized, user: "ana", password: "s", want: "hello ana", finds: 1},
-		"missing":          {refusal: http.StatusNotFound, user: "ana", password: "s", want: "does not have", finds: 0},
-		"hidden":           {refusal: http.StatusNotFound, hidden: true, user: "ana", password: "s", want: "hello ana", finds: 1},
-		"public":           {refusal: http.StatusOK, user: "ana", password: "s", want: "hello", finds: 0},
-		"wrong password":   {refusal: http.StatusUnauthorized, user: "ana", password: "x", want: "asks for a password or token", finds: 1},
-		"no password":      {refusal: http.StatusUnauthorized, want: "asks for a password or token", finds: 1},
-		"no keyring":       {refusal: http.StatusUnauthorized, err: core.Errorf(core.NotFound, "no keyring"), want: "no keyring", finds: 3},
-		"another registry": {refusal: http.StatusUnauthorized, user: "ana", password: "s", registry: "https://a.example", want: "asks for a password or token", finds: 0},
+		"unauthorized":   {refusal: http.StatusUnauthorized, user: "ana", password: "s", want: "hello ana", finds: 1},
+		"missing":        {refusal: http.StatusNotFound, user: "ana", password: "s", want: "does not have", finds: 0},
+		"hidden":         {refusal: http.StatusNotFound, hidden: true, user: "ana", password: "s", want: "hello ana", finds: 1},
+		"public":         {refusal: http.StatusOK, user: "ana", password: "s", want: "hello", finds: 0},
+		"wrong password": {refusal: http.StatusUnauthorized, user: "ana", password: "x", want: "asks for a password or token", finds: 1},
+		"no password":    {refusal: http.StatusUnauthorized, want: "asks for a password or token", finds: 1},
+		"no keyring":     {refusal: http.StatusUnauthorized, err: core.Errorf(core.NotFound, "no keyring"), want: "no keyring", finds: 3},
+		"another registry": {
+			refusal: http.StatusUnauthorized, user: "ana", password: "s", registry: "https://a.example", want: "asks for a password or token", finds: 0,
+		},
 	} {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if user, password, _ := r.BasicAuth(); password == "s" {
 				_, _ = io.WriteString(w, "hello "+user)
-			} else if w.WriteHeader(tt.refusal); tt.refusal == http.StatusOK {
+				return
+			}
+
+			w.WriteHeader(tt.refusal)
+
+			if tt.refusal == http.StatusOK {
 				_, _ = io.WriteString(w, "hello")
 			}
 		}))
@@ -277,7 +284,7 @@ func TestProxies(t *testing.T) {
 		}
 
 		got, err := o.Proxy()(&http.Request{URL: u})
-		if err != nil || got != nil && got.String() != want || got == nil && want != "" {
+		if err != nil || (got != nil && got.String() != want) || (got == nil && want != "") {
 			t.Errorf("%s: %v, %v, want %q", at, got, err, want)
 		}
 	}
@@ -287,7 +294,7 @@ func TestProxies(t *testing.T) {
 		"socks4://127.0.0.1": false, "http://ana:secret@": false, "http://ana:secret@a b": false, "file:///etc/proxy": false,
 	} {
 		_, err := NewTransport(Options{Proxies: httpproxy.Config{HTTPSProxy: proxy}})
-		if ok != (err == nil) || err != nil && (core.KindOf(err) != core.Invalid || strings.Contains(err.Error(), "secret")) {
+		if ok != (err == nil) || (err != nil && (core.KindOf(err) != core.Invalid || strings.Contains(err.Error(), "secret"))) {
 			t.Errorf("%q: %v", proxy, err)
 		}
 	}

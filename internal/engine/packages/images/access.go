@@ -18,7 +18,7 @@ const user = "mcpm"
 
 // Access is the access to container registries.
 type Access struct {
-	Hubs  []string // URLs of the user's hubs
+	Hubs  []string // Hubs holds the URLs of the user's hubs.
 	Token func(ctx context.Context, hub string) (string, error)
 	HTTP  http.RoundTripper
 }
@@ -58,7 +58,7 @@ func (a Access) Password(ctx context.Context, host string) string {
 
 	token, err := a.Token(ctx, h)
 	if err != nil {
-		return "" // public images still work, and the hub rejects other requests
+		return "" // Public images still work, and the hub rejects other requests.
 	}
 
 	return token

@@ -54,7 +54,9 @@ func TestAccess(t *testing.T) {
 		}
 	}
 
-	for url, ok := range map[string]bool{s.URL: true, "http://127.0.0.1:1/v2/": false, "http://hub.example.com/v2/": false, "http://hub.example.com:80/v2/": false} {
+	for url, ok := range map[string]bool{
+		s.URL: true, "http://127.0.0.1:1/v2/": false, "http://hub.example.com/v2/": false, "http://hub.example.com:80/v2/": false,
+	} {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -65,7 +67,7 @@ func TestAccess(t *testing.T) {
 			res.Body.Close()
 		}
 
-		if ok != (err == nil) || !ok && !strings.Contains(err.Error(), "without TLS") {
+		if ok != (err == nil) || (!ok && !strings.Contains(err.Error(), "without TLS")) {
 			t.Errorf("%s: %v", url, err)
 		}
 	}

@@ -69,7 +69,7 @@ func saved(ctx context.Context, client *engine.Client, called string, file *os.F
 	}
 
 	built, err := tarball.ImageFromPath(file.Name(), &tag)
-	if err != nil { // Podman adds a registry to the name
+	if err != nil { // Podman adds a registry to the name.
 		if built, err = tarball.ImageFromPath(file.Name(), nil); err != nil {
 			return nil, err
 		}

@@ -19,9 +19,9 @@ const answers = 20 * time.Second
 // Fetcher pulls images into the local container engine.
 type Fetcher struct {
 	Access  Access
-	Runtime string // the configured engine; "" for the available one
+	Runtime string // Runtime is the configured engine. It is "" for the available one.
 	Place   engine.Place
-	Program string // path of the engine's program, or ""
+	Program string // Program is the path of the engine's program, or "".
 	Offline bool
 	Report  progress.Reporter
 }

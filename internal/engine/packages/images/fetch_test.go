@@ -21,7 +21,7 @@ import (
 // TestFetch: an image is downloaded by digest over the engine's socket, with credentials for hubs only. Existing images
 // are not downloaded, and errors of the engine are returned.
 func TestFetch(t *testing.T) {
-	dir, err := os.MkdirTemp("", "engine") // short, because the path of a socket is limited
+	dir, err := os.MkdirTemp("", "engine")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +92,8 @@ func TestFetch(t *testing.T) {
 		t.Errorf("logins: %q", logins)
 	}
 
-	if err := f.Fetch(t.Context(), "ghcr.io/acme/broken"+digest, "db"); core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "unauthorized") || strings.Contains(err.Error(), "\x1b") {
+	if err := f.Fetch(t.Context(), "ghcr.io/acme/broken"+digest, "db"); core.KindOf(err) != core.Unavailable ||
+		!strings.Contains(err.Error(), "unauthorized") || strings.Contains(err.Error(), "\x1b") {
 		t.Errorf("what failed: %v", err)
 	}
 

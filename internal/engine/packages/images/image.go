@@ -1,4 +1,3 @@
-// Package images resolves the names of container images to digests.
 package images
 
 import (
@@ -20,16 +19,16 @@ const timeout = 30 * time.Second
 
 // Reference is the name of a container image.
 type Reference struct {
-	Repository string // with its registry: "ghcr.io/acme/db"
-	Tag        string // "" if there is a digest
-	Digest     string // "sha256:...", or ""
+	Repository string
+	Tag        string // Tag is "" if there is a digest.
+	Digest     string // Digest is "sha256:...", or "".
 }
 
 // Parse parses a reference like docker: the default registry and the tag "latest" can be omitted. It fails with
 // Invalid.
 func Parse(ref string) (Reference, error) {
 	parsed, err := name.ParseReference(ref, name.WeakValidation)
-	if err != nil || strings.HasPrefix(ref, "-") { // an option of docker
+	if err != nil || strings.HasPrefix(ref, "-") {
 		return Reference{}, core.Errorf(core.Invalid, "%.120q is not a valid container image", ref)
 	}
 
@@ -85,7 +84,8 @@ func Resolve(ctx context.Context, r Reference, rt http.RoundTripper, keys authn.
 // unanswered returns the error for a failed registry request.
 func unanswered(ref name.Reference, err error) error {
 	var refused *transport.Error
-	if errors.As(err, &refused) && (refused.StatusCode == http.StatusNotFound || refused.StatusCode == http.StatusUnauthorized || refused.StatusCode == http.StatusForbidden) {
+	if errors.As(err, &refused) &&
+		(refused.StatusCode == http.StatusNotFound || refused.StatusCode == http.StatusUnauthorized || refused.StatusCode == http.StatusForbidden) {
 		return core.Errorf(core.NotFound, "the image %s does not exist or is private (status %d)", ref, refused.StatusCode).
 			WithHint("if it is private: docker login %s", ref.Context().RegistryStr()).WithCause(err)
 	}

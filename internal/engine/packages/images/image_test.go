@@ -80,7 +80,7 @@ func TestResolve(t *testing.T) {
 		return images.Resolve(t.Context(), r, http.DefaultTransport, authn.DefaultKeychain)
 	}
 
-	for range 2 { // the tag moves
+	for range 2 {
 		want := push("1.0")
 		if got, err := resolve(host + "/acme/db:1.0"); got != want || err != nil {
 			t.Errorf("%s %v, want %s", got, err, want)
@@ -139,7 +139,8 @@ func TestLabels(t *testing.T) {
 		t.Errorf("%v %v", labels, err)
 	}
 
-	if _, err := images.Labels(t.Context(), ref, "sha256:"+strings.Repeat("0", 64), http.DefaultTransport, authn.DefaultKeychain); core.KindOf(err) != core.NotFound {
+	if _, err := images.Labels(t.Context(), ref, "sha256:"+strings.Repeat("0", 64),
+		http.DefaultTransport, authn.DefaultKeychain); core.KindOf(err) != core.NotFound {
 		t.Errorf("an image that is not there: %v", err)
 	}
 

@@ -62,7 +62,8 @@ func Open(ctx context.Context, r Reference, digest string, rt http.RoundTripper,
 	}
 
 	if m.Config.Size > maxConfig || !m.Config.MediaType.IsConfig() {
-		return nil, core.Errorf(core.Invalid, "%s has an unsupported configuration (%d bytes, type %.80q; the limit is %d bytes)", at, m.Config.Size, string(m.Config.MediaType), maxConfig)
+		return nil, core.Errorf(core.Invalid, "%s has an unsupported configuration (%d bytes, type %.80q; the limit is %d bytes)",
+			at, m.Config.Size, string(m.Config.MediaType), maxConfig)
 	}
 
 	if _, err := img.ConfigFile(); err != nil {

@@ -22,7 +22,7 @@ type filesLayer struct {
 func newLayer(root string, files []bundle.File, kind types.MediaType) (v1.Layer, error) {
 	l := &filesLayer{root: root, files: files, kind: kind}
 	l.diffID = sync.OnceValues(func() (v1.Hash, error) {
-		r, _ := l.Uncompressed() // reading reports errors
+		r, _ := l.Uncompressed() // Reading reports errors.
 		defer r.Close()
 
 		sum, _, err := v1.SHA256(r)

@@ -26,22 +26,22 @@ const unprivileged = "65532:65532"
 // Recipe describes an image that is assembled without an engine: the files of a server on a base image, or without one
 // if it is a static program.
 type Recipe struct {
-	Root    string // directory with the files
+	Root    string // Root is the directory with the files.
 	Files   []bundle.File
-	Command string            // as in mcp.json: a file, as a relative path or below ${bundle}, or a program in the base image
-	Args    []string          // ${bundle} stands for the directory with the files
-	Env     map[string]string // the same
-	Base    string            // image with digest; "" for none
+	Command string   // Command is written as in mcp.json: a file, as a relative path or below ${bundle}, or a program in the base image.
+	Args    []string // In Args, ${bundle} stands for the directory with the files.
+	Env     map[string]string
+	Base    string // Base is the image with digest. It is "" for none.
 	Labels  map[string]string
 }
 
 // Image is an image that is ready to push.
 type Image struct {
 	Index     v1.ImageIndex
-	Digest    string   // of the index
-	Platforms []string // "linux/amd64"
-	Rest      []string // arguments that users add at the start, because they contain settings
-	Unset     []string // environment variables that users set, as "NAME=${VALUE}"
+	Digest    string
+	Platforms []string // Platforms holds texts such as "linux/amd64".
+	Rest      []string // Rest holds the arguments that users add at the start, because they contain settings.
+	Unset     []string // Unset holds the environment variables that users set, as "NAME=${VALUE}".
 }
 
 // Assemble returns an index with an image for each platform of the program, or else of the base. Equal recipes produce
@@ -187,7 +187,7 @@ func (r Recipe) builds(root *os.Root, file string) (map[string][]bundle.File, er
 		p, compiled := readELF(root, f.Path)
 		switch {
 		case !compiled && arch == "" && r.Base != "" && isScript(root, f.Path):
-			return nil, nil // a script works on all platforms of the base image
+			return nil, nil // A script works on all platforms of the base image.
 		case r.Base != "" && (!compiled || p.arch == ""):
 			return nil, core.Errorf(core.Invalid, "%s is not a Linux program for amd64 or arm64", f.Path).
 				WithHint("build it with GOOS=linux; scripts need a #! line")
@@ -240,7 +240,7 @@ func (r Recipe) builds(root *os.Root, file string) (map[string][]bundle.File, er
 func fits(root *os.Root, files []bundle.File, arch string) bool {
 	for _, f := range files {
 		if f.Content != nil {
-			continue // already checked
+			continue
 		}
 
 		if p, compiled := readELF(root, f.Path); compiled && p.arch != arch {
@@ -323,5 +323,7 @@ func add(index v1.ImageIndex, img v1.Image, arch string) (v1.ImageIndex, error) 
 		return nil, err
 	}
 
-	return mutate.AppendManifests(index, mutate.IndexAddendum{Add: img, Descriptor: v1.Descriptor{MediaType: kind, Platform: &v1.Platform{OS: "linux", Architecture: arch}}}), nil
+	return mutate.AppendManifests(index, mutate.IndexAddendum{
+		Add: img, Descriptor: v1.Descriptor{MediaType: kind, Platform: &v1.Platform{OS: "linux", Architecture: arch}},
+	}), nil
 }

@@ -150,7 +150,9 @@ func TestAssembleProgram(t *testing.T) {
 			t.Errorf("%s: %+v", arch, conf.Config)
 		}
 
-		if want := []string{"app/", "app/bin/", "app/bin/weather", "app/data/", "app/data/cities.txt", "app/mcp.json"}; !slices.Equal(slices.Sorted(maps.Keys(held[arch])), want) {
+		if want := []string{
+			"app/", "app/bin/", "app/bin/weather", "app/data/", "app/data/cities.txt", "app/mcp.json",
+		}; !slices.Equal(slices.Sorted(maps.Keys(held[arch])), want) {
 			t.Errorf("%s holds %q", arch, slices.Sorted(maps.Keys(held[arch])))
 		}
 	}
@@ -276,11 +278,11 @@ func TestAssembleOnBase(t *testing.T) {
 		t.Error(err)
 	}
 
-	for program, want := range map[string]string{"#!/bin/sh": "", "\xcf\xfa\xed\xfe": "is not a Linux program"} { // the other one is for macOS
+	for program, want := range map[string]string{"#!/bin/sh": "", "\xcf\xfa\xed\xfe": "is not a Linux program"} { // The other one is for macOS.
 		r := recipe(t, map[string]string{"run": program}, "./run")
 
 		r.Base = byDigest
-		if _, err := images.Assemble(t.Context(), access, r); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		if _, err := images.Assemble(t.Context(), access, r); (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%q on a base: %v", program, err)
 		}
 	}

@@ -15,13 +15,13 @@ var ErrCorrupt = errors.New("the compressed data is damaged")
 // decoder has the state of a stream.
 type decoder struct {
 	in, out []byte
-	at, to  int    // positions in them; at can be after the end, where zeros follow
-	bits    uint64 // the next ones; above the first n, some that will be read again
+	at, to  int
+	bits    uint64
 	n       uint
 
 	symbols   [symbolTable]entry
 	distances [distanceTable]entry
-	lengths   [maxSymbols + maxDistances]uint8 // of codes
+	lengths   [maxSymbols + maxDistances]uint8
 }
 
 var decoders = sync.Pool{New: func() any { return new(decoder) }}
@@ -127,7 +127,7 @@ func (d *decoder) block() error {
 			return err
 		}
 
-		d.refill() // near the end of the input or output
+		d.refill()
 
 		e, value := d.code(d.symbols[:], symbolBits)
 
@@ -183,7 +183,7 @@ func (d *decoder) match(length int) error {
 	return nil
 }
 
-// Space that a step of quick needs: eight bytes of input, and of output the longest match and what is copied behind it.
+// These constants give the space that a step of quick needs: eight bytes of input, and of output the longest match and what is copied behind it.
 const (
 	spaceIn  = 8
 	spaceOut = 258 + 32
@@ -263,7 +263,7 @@ func (d *decoder) quick() (done bool, err error) {
 
 		if distance < 16 || length > 32 {
 			copyMatch(out, to, distance, length)
-		} else { // most matches; the end of a loop would be hard to predict
+		} else { // Most matches are short, and the end of a loop would be hard to predict.
 			from, into := out[to-distance:to-distance+32], out[to:to+32]
 			*(*[16]byte)(into) = [16]byte(from)
 			*(*[16]byte)(into[16:]) = [16]byte(from[16:])
@@ -286,7 +286,7 @@ func copyMatch(out []byte, to, distance, length int) {
 
 		if distance >= 16 {
 			to += 16
-		} else { // the pattern is twice as long now
+		} else { // The pattern is twice as long now.
 			to += distance
 			distance *= 2
 		}

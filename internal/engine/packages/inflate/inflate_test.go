@@ -54,7 +54,7 @@ func samples() [][]byte {
 
 		skewed := make([]byte, size)
 		for i := range skewed {
-			skewed[i] = byte(r.ExpFloat64() * 12) // rare bytes have long codes
+			skewed[i] = byte(r.ExpFloat64() * 12) // Rare bytes have long codes.
 		}
 
 		all = append(all, noise, skewed)
@@ -156,11 +156,11 @@ func TestStream(t *testing.T) {
 
 				s.Close(raw[:end])
 
-				if got, ok := s.Text(math.MaxInt); ok != (end == len(raw)) || ok && !bytes.Equal(got, text) {
+				if got, ok := s.Text(math.MaxInt); ok != (end == len(raw)) || (ok && !bytes.Equal(got, text)) {
 					t.Fatalf("level %d, %d of %d bytes: got %d of %d, %v", level, end, len(raw), len(got), len(text), ok)
 				}
 
-				s.Release() // the next stream gets this text as its memory
+				s.Release() // The next stream gets this text as its memory.
 			}
 		}
 	}

@@ -8,6 +8,6 @@ const hugePage = 2 << 20
 // prepare asks for large pages. Otherwise, every 4 kB of new memory interrupt the decompression.
 func prepare(space []byte) {
 	if len(space) >= hugePage {
-		_ = unix.Madvise(space, unix.MADV_HUGEPAGE) // only advice
+		_ = unix.Madvise(space, unix.MADV_HUGEPAGE)
 	}
 }

@@ -14,10 +14,10 @@ type Stream struct {
 
 	mu       sync.Mutex
 	changed  sync.Cond
-	raw      []byte // what has arrived
-	complete bool   // nothing more will arrive
-	text     []byte // what is decompressed
-	space    []byte // its memory, after the end
+	raw      []byte
+	complete bool // complete means that nothing more will arrive.
+	text     []byte
+	space    []byte
 	ended    bool
 	valid    bool
 }
@@ -114,7 +114,7 @@ func (s *Stream) run(d *decoder) bool {
 
 		s.update(func() { s.text = d.out[:d.to:d.to] })
 
-		sum = crc32.Update(sum, crc32.IEEETable, d.out[from:d.to]) // while the processor has it in its cache
+		sum = crc32.Update(sum, crc32.IEEETable, d.out[from:d.to]) // The processor still has this part in its cache.
 	}
 
 	end := d.at - int(d.n>>3)
@@ -125,7 +125,7 @@ func (s *Stream) run(d *decoder) bool {
 
 // block decompresses the next block. Its size is unknown, so it tries again with twice as much of whatever was lacking.
 func (s *Stream) block(d *decoder) (last, ok bool) {
-	const longestStep = 1 << 16 // a block that is not compressed
+	const longestStep = 1 << 16
 
 	at, to, bits, n := d.at, d.to, d.bits, d.n
 
@@ -139,7 +139,7 @@ func (s *Stream) block(d *decoder) (last, ok bool) {
 		err := d.next(d.take(2))
 
 		switch {
-		case err == nil && d.at <= len(d.in): // the trailer is longer than what is read ahead
+		case err == nil && d.at <= len(d.in): // The trailer is longer than what is read ahead.
 			return last, true
 		case !complete:
 			ahead = 2 * max(ahead, len(d.in)-at)

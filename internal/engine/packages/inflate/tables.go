@@ -8,8 +8,8 @@ type entry uint32
 
 const (
 	literal entry = 1 << 6
-	more    entry = 1 << 7  // the code goes on in the table at value, whose index takes the place of the added bits
-	special entry = 1 << 15 // the end of a block, or invalid
+	more    entry = 1 << 7
+	special entry = 1 << 15
 
 	invalid = special | 1<<16
 )
@@ -181,7 +181,7 @@ func fill(table []entry, root uint, lengths []uint8, values []entry) bool {
 
 	longest, codes, left := 0, 0, 1
 
-	var first [16]int // position of the symbols of a length, if they are sorted by it
+	var first [16]int
 
 	for n := 1; n < 16; n++ {
 		left = left<<1 - count[n]
@@ -201,7 +201,7 @@ func fill(table []entry, root uint, lengths []uint8, values []entry) bool {
 		return false
 	}
 
-	if left > 0 { // one code or none
+	if left > 0 {
 		for i := range 1 << root {
 			table[i] = invalid
 		}
@@ -221,7 +221,7 @@ func fill(table []entry, root uint, lengths []uint8, values []entry) bool {
 
 // place fills a table with symbols that are sorted by the lengths of their codes.
 func place(table []entry, root uint, lengths []uint8, values []entry, sorted []uint16, count [16]int) bool {
-	code, size := uint(0), uint(0) // codes are numbers that grow, and their first bit is the highest
+	code, size := uint(0), uint(0)
 	next, prefix, start, inner := 1<<root, ^uint(0), 0, uint(0)
 
 	for _, symbol := range sorted {
@@ -244,7 +244,7 @@ func place(table []entry, root uint, lengths []uint8, values []entry, sorted []u
 			prefix = back & (1<<root - 1)
 			start, inner = next, n-root
 
-			for left := 1 << inner; inner+root < 15; inner++ { // until there is room for all codes with this prefix
+			for left := 1 << inner; inner+root < 15; inner++ {
 				if left -= count[inner+root]; left <= 0 {
 					break
 				}
@@ -264,7 +264,7 @@ func place(table []entry, root uint, lengths []uint8, values []entry, sorted []u
 			table[start+int(i)] = values[symbol].sized(n - root)
 		}
 
-		count[n]-- // to those that are left
+		count[n]--
 	}
 
 	return true

@@ -17,7 +17,7 @@ import (
 type npmCache struct {
 	dir      string
 	env      []string
-	registry string // URL without a slash at the end
+	registry string // registry is the URL without a slash at the end.
 }
 
 // cached is an entry of the index. A later one with the same key replaces it, and one without an integrity deletes it.
@@ -42,7 +42,7 @@ func (c npmCache) find(url string) (integrity, file string, err error) {
 	lines.Buffer(nil, 1<<20)
 
 	for lines.Scan() {
-		_, text, ok := strings.Cut(lines.Text(), "\t") // after a checksum
+		_, text, ok := strings.Cut(lines.Text(), "\t")
 
 		var e cached
 		if ok && json.Unmarshal([]byte(text), &e) == nil && e.Key == key {

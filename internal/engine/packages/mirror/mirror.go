@@ -22,17 +22,17 @@ import (
 
 // Options configure New.
 type Options struct {
-	Dir       string        // keeps the packages; it is created if needed
-	Offline   bool          // only serve what is in Dir
-	Delay     time.Duration // delay of each response, to simulate a distant registry
-	Bandwidth int64         // bytes per second for all responses together; 0 for no limit
-	Log       io.Writer     // gets a line for each package that is downloaded or missing; nil for none
+	Dir       string        // Dir keeps the packages; it is created if needed.
+	Offline   bool          // Offline means to only serve what is in Dir.
+	Delay     time.Duration // Delay is the delay of each response, to simulate a distant registry.
+	Bandwidth int64         // Bandwidth is in bytes per second for all responses together. It is 0 for no limit.
+	Log       io.Writer     // Log gets a line for each package that is downloaded or missing. It is nil for none.
 }
 
 // Mirror is an npm registry under /npm/ and a Python package index under /simple/.
 type Mirror struct {
 	opts Options
-	ctx  context.Context // ends the programs that download packages
+	ctx  context.Context // ctx ends the programs that download packages.
 
 	npm  npmCache
 	pypi pypiCache
@@ -40,16 +40,16 @@ type Mirror struct {
 	fills     singleflight.Group
 	turns     chan struct{}
 	downloads atomic.Int64
-	missing   sync.Map // names that could not be downloaded, with their errors
-	projects  sync.Map // pages of PyPI by name
-	ready     sync.Map // documents as they are sent
+	missing   sync.Map // missing has the names that could not be downloaded, with their errors.
+	projects  sync.Map // projects has the pages of PyPI by name.
+	ready     sync.Map // ready has the documents as they are sent.
 }
 
 const (
 	fillFor     = 10 * time.Minute
-	maxFills    = 3         // programs that download at the same time
-	maxDocument = 128 << 20 // bytes
-	maxFile     = 1 << 30   // bytes of a tarball or wheel
+	maxFills    = 3         // maxFills limits the programs that download at the same time.
+	maxDocument = 128 << 20 // maxDocument is in bytes.
+	maxFile     = 1 << 30   // maxFile limits the bytes of a tarball or wheel.
 )
 
 // New returns a mirror that downloads missing packages until ctx ends. npm and pip get the current environment, so the

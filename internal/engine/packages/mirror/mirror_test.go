@@ -87,7 +87,8 @@ func cache(t *testing.T, dir, url, text string) {
 	name := fmt.Sprintf("%x", sha256.Sum256([]byte(key)))
 	sum := sha512.Sum512([]byte(text))
 	integrity := "sha512-" + base64.StdEncoding.EncodeToString(sum[:])
-	index := fmt.Sprintf("\nsum\t{\"key\":%q,\"integrity\":\"sha512-old\"}\nsum\t{\"key\":%q,\"integrity\":%q}\nsum\t{\"key\":\"other\",\"integrity\":null}", key, key, integrity)
+	index := fmt.Sprintf(
+		"\nsum\t{\"key\":%q,\"integrity\":\"sha512-old\"}\nsum\t{\"key\":%q,\"integrity\":%q}\nsum\t{\"key\":\"other\",\"integrity\":null}", key, key, integrity)
 	digest := hex.EncodeToString(sum[:])
 
 	write(t, filepath.Join(dir, "npm", "_cacache", "index-v5", name[:2], name[2:4], name[4:]), index)
@@ -107,7 +108,7 @@ func get(t *testing.T, url, header string) (*http.Response, string) {
 		req.Header.Set(name, value)
 	}
 
-	resp, err := http.DefaultTransport.RoundTrip(req) // follows no redirects
+	resp, err := http.DefaultTransport.RoundTrip(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,8 +131,14 @@ func TestResponses(t *testing.T) {
 		kind               string
 		has, lacks         []string
 	}{
-		{"long document", "/npm/@acme/left", "Accept: application/json", 200, "application/json", []string{url + "/npm/@acme/left/-/left-1.0.0.tgz", `"time"`, `"description"`}, []string{registry, "0.9.0"}},
-		{"short document", "/npm/@acme%2fleft", "Accept: " + shortForm + "; q=1.0, */*", 200, shortForm, []string{url + "/npm/@acme/left/-/left-1.0.0.tgz", `"hasInstallScript":true`, `"once"`}, []string{registry, `"time"`, `"description"`, `"scripts"`}},
+		{
+			"long document", "/npm/@acme/left", "Accept: application/json", 200, "application/json",
+			[]string{url + "/npm/@acme/left/-/left-1.0.0.tgz", `"time"`, `"description"`}, []string{registry, "0.9.0"},
+		},
+		{
+			"short document", "/npm/@acme%2fleft", "Accept: " + shortForm + "; q=1.0, */*", 200, shortForm,
+			[]string{url + "/npm/@acme/left/-/left-1.0.0.tgz", `"hasInstallScript":true`, `"once"`}, []string{registry, `"time"`, `"description"`, `"scripts"`},
+		},
 		{"tarball", "/npm/@acme/left/-/left-1.0.0.tgz", "", 200, "application/octet-stream", []string{"0123456789"}, nil},
 		{"part of a tarball", "/npm/@acme/left/-/left-1.0.0.tgz", "Range: bytes=7-", 206, "application/octet-stream", []string{"789"}, []string{"6"}},
 		{"missing document", "/npm/right", "", 404, "application/json", []string{"offline"}, nil},
@@ -140,10 +147,21 @@ func TestResponses(t *testing.T) {
 		{"option as a name", "/npm/--registry=x", "", 404, "application/json", []string{"not the name"}, nil},
 		{"option as a version", "/npm/left/-/left---force.tgz", "", 404, "application/json", []string{"not a tarball"}, nil},
 
-		{"page in JSON", "/simple/my-time/", "Accept: " + jsonPages, 200, jsonPages, []string{`"url":"` + url + `/simple/my-time/my_time-1.0-py3-none-any.whl"`, `"core-metadata":true`, `"yanked":"is \"slow\""`, `"yanked":true`, `"sha256":"ab"`}, []string{noReason}},
-		{"page in HTML", "/simple/my-time/", "Accept: text/html", 200, "text/html", []string{"my_time-0.9.tar.gz#sha256=cd", `data-requires-python="&gt;=3.10"`, `data-yanked="is &#34;slow&#34;"`, `data-yanked=""`}, []string{"none given"}},
+		{
+			"page in JSON", "/simple/my-time/", "Accept: " + jsonPages, 200, jsonPages, []string{
+				`"url":"` + url + `/simple/my-time/my_time-1.0-py3-none-any.whl"`, `"core-metadata":true`, `"yanked":"is \"slow\""`, `"yanked":true`, `"sha256":"ab"`,
+			}, []string{noReason},
+		},
+		{
+			"page in HTML", "/simple/my-time/", "Accept: text/html", 200, "text/html", []string{
+				"my_time-0.9.tar.gz#sha256=cd", `data-requires-python="&gt;=3.10"`, `data-yanked="is &#34;slow&#34;"`, `data-yanked=""`,
+			}, []string{"none given"},
+		},
 		{"name that is not normalized", "/simple/My_.Time/", "", 301, "text/html; charset=utf-8", []string{"/simple/my-time/"}, nil},
-		{"metadata", "/simple/my-time/my_time-1.0-py3-none-any.whl.metadata", "", 200, "text/plain; charset=utf-8", []string{"in my_time-1.0.dist-info/METADATA"}, nil},
+		{
+			"metadata", "/simple/my-time/my_time-1.0-py3-none-any.whl.metadata", "",
+			200, "text/plain; charset=utf-8", []string{"in my_time-1.0.dist-info/METADATA"}, nil,
+		},
 		{"part of a wheel", "/simple/my-time/my_time-1.0-py3-none-any.whl", "Range: bytes=0-1", 206, "application/octet-stream", []string{"PK"}, nil},
 		{"missing page", "/simple/other/", "", 404, "application/json", []string{"offline"}, nil},
 		{"missing file", "/simple/my-time/my_time-0.9.tar.gz", "", 404, "application/json", []string{"offline"}, nil},
@@ -230,7 +248,7 @@ func TestFill(t *testing.T) {
 		{"cargo", "left", "", "not the type and name"},
 	}
 	for _, tt := range tests {
-		if err := m.Fill(tt.kind, tt.name, tt.version); (err == nil) != (tt.want == "") || err != nil && !strings.Contains(err.Error(), tt.want) {
+		if err := m.Fill(tt.kind, tt.name, tt.version); (err == nil) != (tt.want == "") || (err != nil && !strings.Contains(err.Error(), tt.want)) {
 			t.Errorf("Fill(%s, %s, %s) = %v, want %q", tt.kind, tt.name, tt.version, err, tt.want)
 		}
 	}

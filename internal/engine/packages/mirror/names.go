@@ -61,9 +61,12 @@ func choose(project, file string) ([]string, error) {
 
 	tags := parts[len(parts)-3:]
 	pythons := strings.Split(tags[0], ".")
-	python := pythons[len(pythons)-1] // py2.py3 lists the newest one last
+	python := pythons[len(pythons)-1] // py2.py3 lists the newest one last.
 
-	args := []string{"--only-binary", ":all:", "--ignore-requires-python", "--implementation", python[:min(2, len(python))], "--python-version", strings.TrimLeft(python, "abcdefghijklmnopqrstuvwxyz")}
+	args := []string{
+		"--only-binary", ":all:", "--ignore-requires-python", "--implementation",
+		python[:min(2, len(python))], "--python-version", strings.TrimLeft(python, "abcdefghijklmnopqrstuvwxyz"),
+	}
 	for _, abi := range strings.Split(tags[1], ".") {
 		args = append(args, "--abi", abi)
 	}

@@ -10,7 +10,10 @@ func TestNames(t *testing.T) {
 	tests := []struct{ file, project, version, args string }{
 		{"my_time-1.0-py3-none-any.whl", "my-time", "1.0", "--implementation py --python-version 3 --abi none --platform any"},
 		{"six-1.17.0-py2.py3-none-any.whl", "six", "1.17.0", "--implementation py --python-version 3 --abi none --platform any"},
-		{"cffi-2.1-1-cp311-cp311-manylinux_2_17_x86_64.manylinux2014_x86_64.whl", "cffi", "2.1", "--implementation cp --python-version 311 --abi cp311 --platform manylinux_2_17_x86_64 --platform manylinux2014_x86_64"},
+		{
+			"cffi-2.1-1-cp311-cp311-manylinux_2_17_x86_64.manylinux2014_x86_64.whl", "cffi", "2.1",
+			"--implementation cp --python-version 311 --abi cp311 --platform manylinux_2_17_x86_64 --platform manylinux2014_x86_64",
+		},
 		{"a-1-cp39-abi3-win32.whl", "a", "1", "--implementation cp --python-version 39 --abi abi3 --platform win32"},
 		{"my-time-1.0rc1.tar.gz", "my-time", "1.0rc1", "--no-binary :all:"},
 		{"my.time-1.0.zip", "my-time", "1.0", "--no-binary :all:"},

@@ -180,7 +180,7 @@ func (c npmCache) rewrite(text []byte, base string, short bool) ([]byte, error) 
 
 		var tarball string
 		if json.Unmarshal(v["dist"], &dist) != nil || json.Unmarshal(dist["tarball"], &tarball) != nil {
-			delete(versions, version) // it cannot be installed
+			delete(versions, version) // The version cannot be installed.
 			continue
 		}
 
@@ -213,7 +213,7 @@ func shorten(v map[string]json.RawMessage) map[string]json.RawMessage {
 
 	var scripts map[string]any
 
-	_ = json.Unmarshal(v["scripts"], &scripts) // an invalid value has no scripts
+	_ = json.Unmarshal(v["scripts"], &scripts) // An invalid value has no scripts.
 
 	for _, name := range []string{"preinstall", "install", "postinstall"} {
 		if scripts[name] != nil {
@@ -227,7 +227,7 @@ func shorten(v map[string]json.RawMessage) map[string]json.RawMessage {
 func mustJSON(v any) json.RawMessage {
 	b, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // only maps, strings, and JSON that was just read
+		panic(err)
 	}
 
 	return b

@@ -143,7 +143,8 @@ func jsonPage(p *project, base string) ([]byte, error) {
 func htmlPage(p *project, base string) ([]byte, error) {
 	var b strings.Builder
 
-	fmt.Fprintf(&b, "<!DOCTYPE html>\n<html><head><meta name=\"pypi:repository-version\" content=\"1.0\"><title>%s</title></head><body>\n", html.EscapeString(p.Name))
+	fmt.Fprintf(&b, "<!DOCTYPE html>\n<html><head><meta name=\"pypi:repository-version\" content=\"1.0\"><title>%s</title></head><body>\n",
+		html.EscapeString(p.Name))
 
 	for _, f := range p.Files {
 		address := base + f.Name

@@ -94,7 +94,7 @@ const (
 func readLog(log string) map[string][]projectFile {
 	files := map[string][]projectFile{}
 
-	var reason []string // of a yanked file; it can have many lines
+	var reason []string
 
 	for line := range strings.Lines(log) {
 		line = strings.TrimSpace(line)

@@ -20,10 +20,10 @@ import (
 // pypiCache has a page for each project in pages, and wheels and source distributions in files.
 type pypiCache struct {
 	dir string
-	env []string // without local directories of wheels, which the index does not have
+	env []string
 
 	mu     sync.Mutex
-	python string // runs pip
+	python string // python runs pip.
 }
 
 // project is the page of a project as it is stored.
@@ -31,14 +31,14 @@ type project struct {
 	Name  string        `json:"name"`
 	Files []projectFile `json:"files"`
 
-	changed time.Time // of the page
+	changed time.Time
 }
 
 type projectFile struct {
 	Name           string            `json:"filename"`
 	Hashes         map[string]string `json:"hashes"`
 	RequiresPython string            `json:"requires-python,omitempty"`
-	Yanked         string            `json:"yanked,omitempty"` // the reason
+	Yanked         string            `json:"yanked,omitempty"` // Yanked is the reason.
 }
 
 func (c *pypiCache) page(name string) string { return filepath.Join(c.dir, "pages", name+".json") }
@@ -119,7 +119,7 @@ func (c *pypiCache) fillPages(ctx context.Context, names []string) error {
 
 // download runs pip download, and returns the names of the projects.
 func (c *pypiCache) download(ctx context.Context, args ...string) ([]string, error) {
-	files := filepath.Join(c.dir, "files") // pip does not download these files again
+	files := filepath.Join(c.dir, "files") // pip does not download these files again.
 
 	temp, err := os.MkdirTemp(c.dir, "download-*")
 	if err != nil {

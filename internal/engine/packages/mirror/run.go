@@ -13,7 +13,7 @@ import (
 func run(ctx context.Context, dir string, env []string, command ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Dir, cmd.Env = dir, env
-	cmd.WaitDelay = 5 * time.Second // programs that it started may keep its output open
+	cmd.WaitDelay = 5 * time.Second // Programs that it started may keep its output open.
 
 	out := &limited{}
 	cmd.Stdout, cmd.Stderr = out, out

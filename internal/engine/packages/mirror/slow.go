@@ -32,7 +32,7 @@ func slow(next http.Handler, delay time.Duration, bandwidth int64) http.Handler 
 // line is a network connection that all responses share.
 type line struct {
 	mu        sync.Mutex
-	bandwidth int64 // bytes per second
+	bandwidth int64 // bandwidth is in bytes per second.
 	free      time.Time
 }
 

@@ -22,11 +22,11 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
-// Limits of an archive. The largest packages that servers use have about 300 MB.
+// These are the limits of an archive. The largest packages that servers use have about 300 MB.
 const (
-	maxUnpacked = 4 << 30 // bytes
+	maxUnpacked = 4 << 30 // maxUnpacked is in bytes.
 	maxEntries  = 200_000
-	maxManifest = 16 << 20 // bytes
+	maxManifest = 16 << 20 // maxManifest is in bytes.
 )
 
 // archive is a package to download.
@@ -35,8 +35,8 @@ type archive struct {
 	integrity     string // "sha512-..."
 	url           string
 	header        http.Header
-	programs      map[string]bool // files that people start
-	whole         bool            // with the files that Node.js does not read, see spares
+	programs      map[string]bool // programs holds the files that people start.
+	whole         bool            // whole includes the files that Node.js does not read.
 }
 
 // key identifies the files of the archive.
@@ -61,7 +61,7 @@ func (e *Engine) get(ctx context.Context, x archive) (*contentstore.Pack, error)
 			return pack, err
 		}
 
-		e.archives().Forget(x.key()) // it was in a tree that was removed
+		e.archives().Forget(x.key())
 	}
 }
 
@@ -146,12 +146,12 @@ func unpack(body *fetch.Archive, to *contentstore.Packer, x archive) error {
 // .npmignore.
 func unpackTar(files entries, to *contentstore.Packer, x archive) error {
 	ignores := map[string]bool{}
-	spares := newSpares()
+	pruned := newPrunable()
 
 	for n := 0; ; n++ {
 		head, body, err := files.next()
 		if errors.Is(err, io.EOF) {
-			return spares.finish(to)
+			return pruned.finish(to)
 		}
 
 		switch {
@@ -179,17 +179,17 @@ func unpackTar(files entries, to *contentstore.Packer, x archive) error {
 		}
 
 		if name == "package.json" && head.Size <= maxManifest {
-			if spares.manifest, err = all(body); err != nil {
+			if pruned.manifest, err = all(body); err != nil {
 				return err
 			}
 
-			body, spares.manifest = bytes.NewBuffer(spares.manifest), input.Decoded(spares.manifest)
+			body, pruned.manifest = bytes.NewBuffer(pruned.manifest), input.Decoded(pruned.manifest)
 		}
 
 		exec := head.Mode&0o111 != 0 || x.programs[name]
 
 		if !x.whole {
-			if taken, err := spares.take(name, exec, head.Size, body); taken || err != nil {
+			if taken, err := pruned.take(name, exec, head.Size, body); taken || err != nil {
 				if err != nil {
 					return err
 				}
@@ -220,7 +220,7 @@ func unixFirstLine(r io.Reader) io.Reader {
 	}
 
 	first := append(bytes.Clone(line), '\n')
-	_, _ = b.Discard(len(line) + 2) // was peeked
+	_, _ = b.Discard(len(line) + 2)
 
 	return io.MultiReader(bytes.NewReader(first), b)
 }

@@ -26,7 +26,7 @@ func TestLargeArchives(t *testing.T) {
 	w, files := tar.NewWriter(&text), map[string][]byte{}
 
 	for i := range 12 {
-		name := fmt.Sprintf("%d.js", i%10) // two appear twice, and the last one counts
+		name := fmt.Sprintf("%d.js", i%10)
 		files[name] = nil
 
 		for line := range 30_000 {
@@ -37,7 +37,7 @@ func TestLargeArchives(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		_, _ = w.Write(files[name]) // into memory
+		_, _ = w.Write(files[name])
 	}
 
 	_ = w.Close()
@@ -53,7 +53,7 @@ func TestLargeArchives(t *testing.T) {
 		"one stream":  {whole, true},
 		"two streams": {slices.Concat(gzipped(text.Bytes()[:text.Len()/2]), gzipped(text.Bytes()[text.Len()/2:])), true},
 		"shortened":   {slices.Concat(whole[:len(whole)/2], whole[len(whole)-8:]), false},
-		"checksum":    {damaged, true}, // like npm, the general reader stops at the end of the tar archive
+		"checksum":    {damaged, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -102,7 +102,7 @@ func checkPack(t *testing.T, s contentstore.Store, pack *contentstore.Pack, file
 	}
 
 	if err == nil {
-		_, err = s.Open("tree", "", true) // compares the digests
+		_, err = s.Open("tree", "", true)
 	}
 
 	if err != nil {
@@ -113,7 +113,7 @@ func checkPack(t *testing.T, s contentstore.Store, pack *contentstore.Pack, file
 func gzipped(text []byte) []byte {
 	var b bytes.Buffer
 
-	w, _ := gzip.NewWriterLevel(&b, gzip.BestSpeed) // a valid level
+	w, _ := gzip.NewWriterLevel(&b, gzip.BestSpeed)
 	_, _ = w.Write(text)
 	_ = w.Close()
 

@@ -18,10 +18,10 @@ import (
 
 // Programs are the programs of this machine that scripts need. Those that are missing are "".
 type Programs struct {
-	Node    string // absolute path, like the others
-	NodeGyp string // the script of node-gyp
-	Python  string // for node-gyp
-	Headers string // directory that has include/node/node.h
+	Node    string // Node is the absolute path, like the others.
+	NodeGyp string // NodeGyp is the script of node-gyp.
+	Python  string
+	Headers string // Headers is the directory that has include/node/node.h.
 }
 
 // run runs the scripts of a package at its place in the tree, in a copy of its directory: files in the tree are shared
@@ -79,7 +79,7 @@ func (e *Engine) run(ctx context.Context, s *scripted, b *contentstore.Builder) 
 	job.Read = append(job.Read, build.Installation(p.Node, e.Build.Home)...)
 	if s.gyp {
 		job.Read = append(job.Read, build.Installation(p.Python, e.Build.Home)...)
-		job.Read = append(job.Read, path.Join(p.NodeGyp, "../../../..")) // npm, with what node-gyp needs
+		job.Read = append(job.Read, path.Join(p.NodeGyp, "../../../.."))
 	}
 
 	for _, name := range []string{"preinstall", "install", "postinstall"} {
@@ -97,7 +97,8 @@ func (e *Engine) run(ctx context.Context, s *scripted, b *contentstore.Builder) 
 	}
 
 	if found, err := e.Host.compiled(home); s.gyp && (err != nil || !found) {
-		return nil, errors.Join(err, core.Errorf(core.Invalid, "%s cannot be built: its install scripts compiled nothing", s.source).WithHint("use another version or another server"))
+		return nil, errors.Join(err, core.Errorf(core.Invalid, "%s cannot be built: its install scripts compiled nothing", s.source).
+			WithHint("use another version or another server"))
 	}
 
 	return e.take(s, home, original)
@@ -127,7 +128,7 @@ func (s *scripted) lacks(p Programs) error {
 
 // environment returns the variables that npm sets for scripts, as far as they do not describe the user.
 func (s *scripted) environment(p Programs, home string) []string {
-	headers := "" // where Node.js uses libraries of its distribution, such as conda, theirs are next to its own
+	headers := ""
 	if p.Headers != "" {
 		headers = filepath.Join(p.Headers, "include")
 	}
@@ -136,7 +137,7 @@ func (s *scripted) environment(p Programs, home string) []string {
 		"CPATH=" + headers, "npm_package_name=" + s.source.Name, "npm_package_version=" + s.source.Version, "npm_package_json=" + filepath.Join(home, "package.json"),
 		"npm_node_execpath=" + p.Node, "NODE=" + p.Node, "INIT_CWD=" + home,
 		"npm_config_node_gyp=" + p.NodeGyp, "npm_config_nodedir=" + p.Headers, "npm_config_python=" + p.Python, "PYTHON=" + p.Python,
-		"JOBS=max", "npm_config_build_from_source=true", // otherwise many scripts first try to download compiled files
+		"JOBS=max", "npm_config_build_from_source=true", // Otherwise many scripts first try to download compiled files.
 	}
 }
 

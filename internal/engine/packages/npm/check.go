@@ -9,24 +9,24 @@ type verdict int
 
 const (
 	conflict verdict = iota
-	fine             // the place is free
-	keep             // the version in this place is used
-	replace          // it takes the place of another version
+	fine             // fine means that the place is free.
+	keep             // keep means that the version in this place is used.
+	replace
 )
 
 // check answers whether a package can be in the node_modules of target, for a dependency that needs it.
 type check struct {
-	pkg    *node // in a trial tree, with its peers beside it
+	pkg    *node
 	target *node
 	edge   *edge
-	parent *check  // the package whose peer this is
-	path   []*node // the packages that expect this one as a peer, the first one first
+	parent *check  // parent is the package whose peer this is.
+	path   []*node // path holds the packages that expect this one as a peer, the first one first.
 
 	current *node
 	dedupe  bool
-	alone   verdict // without regard to its peers
+	alone   verdict
 	all     verdict
-	peers   *verdict // the result for its peers, once known
+	peers   *verdict // peers is the result for its peers, once known.
 }
 
 func newCheck(pkg, target *node, e *edge, parent *check, path []*node) *check {
@@ -51,7 +51,7 @@ func (c *check) decide() verdict {
 
 	own := c.target.edge(c.edge.name)
 	if own != nil && own.kind.isPeer() && c.target.parent != nil {
-		return conflict // peers are never inside of what expects them
+		return conflict // Peers are never inside of what expects them.
 	}
 
 	if c.current != nil {
@@ -106,9 +106,9 @@ func (c *check) instead() verdict {
 
 	switch {
 	case c.target != c.deepest():
-		return conflict // it can go deeper
+		return conflict
 	case !c.edge.kind.isPeer() && c.target == c.edge.from:
-		return c.withPeers(replace) // the only place; the other one moves
+		return c.withPeers(replace)
 	case c.parent == nil && !c.edge.kind.isPeer():
 		return conflict
 	case c.groupsCanMove():

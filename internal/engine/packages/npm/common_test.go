@@ -52,7 +52,7 @@ func TestCommon(t *testing.T) {
 	for rng, want := range map[string][]string{
 		"^1":    {"b", "a", "c"},
 		">=1":   {"@new/d"},
-		"1.0.0": nil, // it may need other packages
+		"1.0.0": nil,
 		"next":  nil,
 	} {
 		seen := map[string]bool{}

@@ -19,14 +19,14 @@ import (
 // Config has the settings of npm that matter for downloads, from its .npmrc files and environment variables.
 type Config struct {
 	values map[string]string
-	home   string // of the user
-	err    error  // about a file
+	home   string
+	err    error
 }
 
-// Registry is where packages come from.
+// Registry says where packages come from.
 type Registry struct {
-	URL  string // without a slash at the end
-	auth string // value of the Authorization header
+	URL  string // URL has no slash at the end.
+	auth string // auth is the value of the Authorization header.
 }
 
 func (r Registry) header() http.Header {
@@ -167,7 +167,7 @@ func (c *Config) Err() error { return c.err }
 // add adds settings that have priority over earlier ones.
 func (c *Config) add(found map[string]string) {
 	if found["ca"] != "" && found["cafile"] == "" {
-		delete(c.values, "cafile") // both say which authorities to trust
+		delete(c.values, "cafile")
 	}
 
 	maps.Copy(c.values, found)

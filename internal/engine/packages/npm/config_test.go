@@ -45,7 +45,7 @@ func TestNpmrc(t *testing.T) {
 		"registry=https://${HOST}/${NONE?}":                                          "https://a.example",
 		`registry=https://a.example/\${HOST}`:                                        "https://a.example/${HOST}",
 		"registry=https://a.example/${NONE}":                                         "https://a.example/${NONE}",
-		"# caf\xe9\nregistry=https://a.example":                                      "https://a.example", // a comment in Windows-1252
+		"# caf\xe9\nregistry=https://a.example":                                      "https://a.example",
 		"\xff\xfer\x00e\x00g\x00i\x00s\x00t\x00r\x00y\x00=\x00h\x00:\x00a\x00\n\x00": "h:a",
 	} {
 		c, _ := configured(t, text, "HOST=a.example")
@@ -67,7 +67,8 @@ func TestNpmrc(t *testing.T) {
 
 func TestEnvironmentSettings(t *testing.T) {
 	c, _ := configured(t, "registry=https://a.example\n//b.example/:_authToken=old",
-		"npm_config_registry=https://b.example", "npm_config_//b.example/:_authToken=s", "NPM_CONFIG_STRICT_SSL=false", "npm_config_@acme:registry=https://c.example", "npm_config_proxy=")
+		"npm_config_registry=https://b.example", "npm_config_//b.example/:_authToken=s",
+		"NPM_CONFIG_STRICT_SSL=false", "npm_config_@acme:registry=https://c.example", "npm_config_proxy=")
 
 	if r := c.For("zod"); r.URL != "https://b.example" || r.auth != "Bearer s" || c.For("@acme/db").URL != "https://c.example" || !c.Options(nil).Insecure {
 		t.Errorf("%+v, %+v", r, c.values)
@@ -180,8 +181,8 @@ func TestProxies(t *testing.T) {
 	for _, tt := range []struct {
 		text    string
 		environ []string
-		plain   string // proxy for http://a.example
-		secure  string // proxy for https://a.example
+		plain   string
+		secure  string
 	}{
 		{"", nil, "", ""},
 		{"proxy=http://p.example", nil, "http://p.example", "http://p.example"},
@@ -218,7 +219,9 @@ func TestProxies(t *testing.T) {
 
 // TestUse: a manifest can ask for a registry, which is only trusted if the user has configured it.
 func TestUse(t *testing.T) {
-	for registry, untrusted := range map[string]bool{"https://a.example/": false, "https://b.example/npm/": false, "https://c.example": true, "https://b.example": true} {
+	for registry, untrusted := range map[string]bool{
+		"https://a.example/": false, "https://b.example/npm/": false, "https://c.example": true, "https://b.example": true,
+	} {
 		c, _ := configured(t, "registry=https://a.example\n@acme:registry=https://b.example/npm")
 		if got := c.Use(registry); got != untrusted || c.For("zod").URL != strings.TrimRight(registry, "/") {
 			t.Errorf("%s: %t, %s", registry, got, c.For("zod").URL)

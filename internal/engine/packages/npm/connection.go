@@ -37,7 +37,7 @@ func (c *Config) Options(environ []string) fetch.Options {
 	if path := c.set("cafile"); path != "" {
 		own = fetch.PEM{Setting: "cafile", Path: c.path(path)}
 		if _, err := os.Stat(own.Path); errors.Is(err, fs.ErrNotExist) {
-			o.Extra, own = append(o.Extra, own), fetch.PEM{} // for the error, if it would be necessary
+			o.Extra, own = append(o.Extra, own), fetch.PEM{}
 		}
 	}
 

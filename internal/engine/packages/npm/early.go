@@ -34,7 +34,7 @@ func (e *early) arrived(raw []byte, size int) {
 		e.stream, e.verified, e.result = inflate.NewStream(size, maxInMemory), make(chan bool, 1), make(chan *contentstore.Pack)
 
 		go func() {
-			pack, _ := e.store.UnpackArriving(e.id, e.unpack) // the usual way explains errors
+			pack, _ := e.store.UnpackArriving(e.id, e.unpack)
 			e.result <- pack
 		}()
 	}

@@ -22,8 +22,8 @@ type Engine struct {
 	Config *Config
 	Store  contentstore.Store
 	Host   Host
-	Before func(name string) time.Time // only versions published before; nil or zero for all
-	Show   func(done, total int)       // reports downloads; may be nil
+	Before func(name string) time.Time // Before returns the date by which versions must be published. Nil or the zero time allows all.
+	Show   func(done, total int)       // Show reports downloads. It may be nil.
 
 	// Avoid reports whether a version should only be chosen if no other fits. It may be nil.
 	Avoid func(name, version string) bool
@@ -37,7 +37,7 @@ type Engine struct {
 
 	mu        sync.Mutex
 	documents *fetch.Queue[*packument]
-	since     time.Time // when the first of them was requested
+	since     time.Time
 }
 
 func (e *Engine) archives() *fetch.Queue[*contentstore.Pack] {
@@ -45,7 +45,7 @@ func (e *Engine) archives() *fetch.Queue[*contentstore.Pack] {
 	return e.files
 }
 
-// fresh is how long descriptions of packages are used again, for example for all servers of an installation.
+// fresh says how long descriptions of packages are used again, for example for all servers of an installation.
 const fresh = time.Minute
 
 func (e *Engine) descriptions() *fetch.Queue[*packument] {
@@ -64,7 +64,7 @@ func (e *Engine) Close() {
 	e.archives().Close()
 
 	for _, p := range e.archives().Results() {
-		_ = p.Keep() // otherwise it is downloaded again
+		_ = p.Keep()
 	}
 }
 
@@ -82,13 +82,13 @@ func (e *Engine) Resolve(ctx context.Context, name, version string) (map[string]
 }
 
 func (e *Engine) resolve(ctx context.Context, name string, own *Manifest, tested map[string][]string, overrides *rule) (map[string]json.RawMessage, error) {
-	whole := ctx // downloads go on when the tree is known
+	whole := ctx // Downloads go on when the tree is known.
 
 	ctx, cancel := context.WithCancel(ctx)
 
 	r := e.registry(name)
 	defer r.group.Wait()
-	defer cancel() // stop requests that are no longer needed
+	defer cancel()
 
 	r.chosen = func(m *Manifest) {
 		if e.Host.supports(m) && m.Dist.Integrity != "" {

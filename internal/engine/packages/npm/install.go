@@ -15,19 +15,19 @@ import (
 
 // Host is the machine that runs the packages, in the words of Node.js.
 type Host struct {
-	OS, CPU string        // "linux", "x64"
-	Libc    string        // "glibc", "musl", or "" where there is no choice
-	Node    func() string // version, or "" if unknown; it is called when it matters, and may be nil
+	OS, CPU string        // OS and CPU use the names of Node.js, such as "linux" and "x64".
+	Libc    string        // Libc is "glibc", "musl", or "" where there is no choice.
+	Node    func() string // Node returns the version of Node.js, or "". It is called only when needed, and may be nil.
 }
 
 // supports reports whether a package runs on the machine.
 func (h Host) supports(m *Manifest) bool {
-	return listed(m.OS, h.OS) && listed(m.CPU, h.CPU) && (h.Libc == "" && h.OS != "linux" || listed(m.Libc, h.Libc))
+	return listed(m.OS, h.OS) && listed(m.CPU, h.CPU) && ((h.Libc == "" && h.OS != "linux") || listed(m.Libc, h.Libc))
 }
 
 // listed reports whether a list allows a value. Entries such as "!win32" exclude one.
 func listed(list []string, value string) bool {
-	if len(list) == 0 || len(list) == 1 && list[0] == "any" {
+	if len(list) == 0 || (len(list) == 1 && list[0] == "any") {
 		return true
 	}
 

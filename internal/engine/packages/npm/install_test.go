@@ -102,7 +102,8 @@ func TestInstall(t *testing.T) {
 			t.Errorf("%s: a package for another system was installed", system)
 		}
 
-		if text, err := os.ReadFile(filepath.Join(dir, "node_modules", "x", "cli.js")); err != nil || !strings.HasPrefix(string(text), "#!/usr/bin/env node\nconsole.log(1)\r\n") {
+		if text, err := os.ReadFile(filepath.Join(dir, "node_modules", "x", "cli.js")); err != nil ||
+			!strings.HasPrefix(string(text), "#!/usr/bin/env node\nconsole.log(1)\r\n") {
 			t.Errorf("%s: the program is %q, %v", system, text, err)
 		}
 	}
@@ -156,7 +157,9 @@ func TestConfig(t *testing.T) {
 		t.Errorf("the environment variable has no priority: %s", c.For("zod").URL)
 	}
 
-	if c.Use("https://third.example"); c.For("@acme/db").header() != nil {
+	c.Use("https://third.example")
+
+	if c.For("@acme/db").header() != nil {
 		t.Error("a registry of a manifest gets credentials")
 	}
 }

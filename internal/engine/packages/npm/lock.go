@@ -24,10 +24,10 @@ func (n *node) inner(path string) (parent *node, name string) {
 
 // entry is a package in a lockfile, with the members that package-lock.json has.
 type entry struct {
-	Name             string            `json:"name,omitempty"` // if the directory has another one
+	Name             string            `json:"name,omitempty"` // Name is set if the directory has another name.
 	Version          string            `json:"version"`
 	Integrity        string            `json:"integrity,omitempty"`
-	Resolved         string            `json:"resolved,omitempty"` // only for archives that the registry's rules do not find
+	Resolved         string            `json:"resolved,omitempty"` // Resolved is set only for archives that the rules of the registry do not find.
 	Dependencies     map[string]string `json:"dependencies,omitempty"`
 	Optionals        map[string]string `json:"optionalDependencies,omitempty"`
 	Peers            map[string]string `json:"peerDependencies,omitempty"`

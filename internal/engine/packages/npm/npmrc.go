@@ -19,11 +19,13 @@ func parseNpmrc(text string) map[string]string {
 		}
 
 		if line[0] == '[' && line[len(line)-1] == ']' {
-			break // npm itself writes no sections, and nothing can end one
+			break // npm itself writes no sections, and nothing can end one.
 		}
 
 		key, value, ok := strings.Cut(line, "=")
-		if key, value = unquote(key), unquote(value); !ok {
+		key, value = unquote(key), unquote(value)
+
+		if !ok {
 			value = "true"
 		}
 
@@ -48,7 +50,7 @@ func unquote(s string) string {
 	if m := quotedRE.FindStringSubmatch(s); m != nil {
 		text := m[1] + m[2]
 		if m[1] != "" {
-			_ = json.Unmarshal([]byte(`"`+m[1]+`"`), &text) // a path on Windows is no JSON, and stays as it is
+			_ = json.Unmarshal([]byte(`"`+m[1]+`"`), &text) // A path on Windows is no JSON, and stays as it is.
 		}
 
 		return text

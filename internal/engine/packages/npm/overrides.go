@@ -14,13 +14,13 @@ import (
 //
 // Like npm, mcpm ignores those of the packages in a tree.
 type rule struct {
-	when  spec    // the dependencies that it is for
-	with  string  // what they ask for instead; "" if they stay
-	inner []*rule // for everything that these packages need
+	when  spec    // when selects the dependencies to which the rule applies.
+	with  string  // with is the range that replaces theirs, or "".
+	inner []*rule // inner applies to everything that these packages need.
 	outer *rule
 }
 
-// Limits of overrides. Large projects have a few dozen rules, on up to three levels.
+// These are the limits of overrides. Large projects have a few dozen rules, on up to three levels.
 const (
 	maxRules     = 1000
 	maxRuleDepth = 16
@@ -29,7 +29,7 @@ const (
 // ruleReader reads overrides in their order, since the first one that fits applies.
 type ruleReader struct {
 	*json.Decoder
-	own   map[string]string // ranges of the project by name, for "$name"
+	own   map[string]string // own holds the ranges of the project by name, for "$name".
 	count int
 }
 
@@ -54,7 +54,9 @@ func badOverride(format string, args ...any) error {
 // members reads the rest of an object.
 func (r *ruleReader) members(into *rule, depth int) error {
 	for r.More() {
-		if r.count++; r.count > maxRules || depth > maxRuleDepth {
+		r.count++
+
+		if r.count > maxRules || depth > maxRuleDepth {
 			return badOverride("the limits are %d rules and %d levels", maxRules, maxRuleDepth)
 		}
 
@@ -63,7 +65,7 @@ func (r *ruleReader) members(into *rule, depth int) error {
 			return err
 		}
 
-		key, _ := token.(string) // names of members are texts
+		key, _ := token.(string) // Names of members are texts.
 
 		x := into
 		if key != "." {

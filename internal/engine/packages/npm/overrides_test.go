@@ -103,7 +103,7 @@ func FuzzOverrides(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, overrides string) {
 		packages, err := withOverrides(t, newShelf(t, overridden+"\nd@3.1.0 a@1 b@1"), "a@1 b@1 e@1 p@1", overrides)
-		if core.KindOf(err) == core.TooLarge || err == nil && len(packages) < 4 {
+		if core.KindOf(err) == core.TooLarge || (err == nil && len(packages) < 4) {
 			t.Errorf("%d packages, %v", len(packages), err)
 		}
 	})

@@ -16,12 +16,12 @@ type packument struct {
 	Name     string                     `json:"name"`
 	Tags     map[string]string          `json:"dist-tags"`
 	Versions map[string]json.RawMessage `json:"versions"`
-	Modified time.Time                  `json:"modified"` // only in the short form
-	Time     map[string]time.Time       `json:"-"`        // when versions were published; only in the long form
+	Modified time.Time                  `json:"modified"` // Only the short form has Modified.
+	Time     map[string]time.Time       `json:"-"`        // Time has the dates of the versions. Only the long form has it.
 
 	mu     sync.Mutex
 	parsed map[string]*Manifest
-	picked sync.Map // *Manifest by the text of a dependency
+	picked sync.Map
 }
 
 // Manifest is one version of a package, as in its package.json.
@@ -97,7 +97,7 @@ func (d dependencies) names() map[string]bool {
 // once wrote.
 func lenient(raw []byte, out any) { _ = json.Unmarshal(raw, out) }
 
-type peersMeta map[string]bool // optional ones
+type peersMeta map[string]bool
 
 // UnmarshalJSON implements json.Unmarshaler.
 func (p *peersMeta) UnmarshalJSON(raw []byte) error {
@@ -201,7 +201,7 @@ func (m *Manifest) bundled() map[string]bool {
 // parsePackument parses the answer of a registry, in its long or short form. Its parts point into raw.
 func parsePackument(raw []byte) (*packument, error) {
 	p := &packument{parsed: map[string]*Manifest{}}
-	if _, err := fastjson.Parse(raw, p, fastjson.ZeroCopy); err != nil { // five times as fast as encoding/json
+	if _, err := fastjson.Parse(raw, p, fastjson.ZeroCopy); err != nil { // This parser is five times as fast as encoding/json.
 		if bytes.HasPrefix(bytes.TrimSpace(raw), []byte("<")) {
 			return nil, core.Errorf(core.Unavailable, "the registry sent a web page instead of the description of a package").
 				WithHint("if a proxy or your network requires a sign-in, sign in; otherwise check the address of the registry in .npmrc")

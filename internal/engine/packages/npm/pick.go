@@ -10,8 +10,8 @@ import (
 
 // preferences decide between versions that fit.
 type preferences struct {
-	node   func() string               // version of Node.js, or "" if unknown; nil for unknown
-	before func(name string) time.Time // only versions published before; zero for all
+	node   func() string               // node is the version of Node.js, or "" if unknown. It is nil for unknown.
+	before func(name string) time.Time // before returns the date by which versions must be published, or the zero time.
 	avoid  func(name, version string) bool
 }
 
@@ -58,8 +58,8 @@ func (p *packument) best(s spec, by preferences) (*Manifest, error) {
 			return m, nil
 		}
 
-		// the newest that is old enough, at most the tagged one
-		s.rng, _ = semver.ParseRange("<=" + version) // valid, since the registry accepted the version
+		// The result is the newest version that is old enough, and at most the tagged one.
+		s.rng, _ = semver.ParseRange("<=" + version)
 	}
 
 	if latest := p.Tags["latest"]; s.any || s.rng.Fits(latest, nil) {
@@ -94,7 +94,7 @@ func (p *packument) best(s spec, by preferences) (*Manifest, error) {
 			best, rank = m, m.rank(by.node)
 		}
 
-		if rank == highest { // most versions are never parsed
+		if rank == highest { // Most versions are never parsed.
 			break
 		}
 	}
@@ -138,7 +138,7 @@ func (m *Manifest) runsOn(node func() string) bool {
 // oldEnough reports whether a version was published early enough.
 func (p *packument) oldEnough(version string, by preferences) bool {
 	before := by.limit(p.Name)
-	if before.IsZero() || !p.Modified.IsZero() && p.Modified.Before(before) {
+	if before.IsZero() || (!p.Modified.IsZero() && p.Modified.Before(before)) {
 		return true
 	}
 

@@ -5,12 +5,12 @@ import "github.com/mcphub/mcphub/internal/core"
 // placement puts one package into the tree, followed by its peers.
 type placement struct {
 	b      *builder
-	pkg    *node // in a trial tree
+	pkg    *node
 	edge   *edge
-	parent *placement // of the package whose peer this is
+	parent *placement
 
 	chosen  *check
-	placed  *node // nil if something that was there serves
+	placed  *node // placed is nil if an existing package satisfies the dependency.
 	again   []*node
 	members []*placement
 }
@@ -118,7 +118,7 @@ func (p *placement) put() error {
 	}
 
 	for above := target; above.parent != nil; above = above.parent {
-		if above.same(p.pkg) { // a circle of versions that exclude each other would never end
+		if above.same(p.pkg) { // A cycle of versions that exclude each other would never end.
 			p.placed = &node{name: p.pkg.name, m: p.pkg.m, children: map[string]*node{}, loopsTo: above}
 			p.placed.put(target)
 
@@ -160,7 +160,7 @@ func (p *placement) tidy(target *node) {
 
 	for _, n := range same {
 		if !n.below(target) {
-			continue // removed meanwhile
+			continue
 		}
 
 		p.b.dedupe(n, false)

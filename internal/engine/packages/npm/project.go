@@ -12,10 +12,10 @@ import (
 // Project has the dependencies of a package.json that is in no registry.
 type Project struct {
 	Dependencies, Optional map[string]string
-	Tested                 map[string][]string // versions that its author has, by name; they are used wherever they fit
+	Tested                 map[string][]string // Tested holds the versions that its author has, by name; they are used wherever they fit.
 
-	Overrides json.RawMessage   // as in package.json
-	Ranges    map[string]string // of all kinds of dependencies by name, to which overrides can refer
+	Overrides json.RawMessage
+	Ranges    map[string]string
 }
 
 // ResolveProject is like Resolve for the dependencies of a project.

@@ -17,7 +17,7 @@ const shortForm = "application/vnd.npm.install-v1+json; q=1.0, application/json;
 
 // registry answers questions of the builder. It asks ahead for what the answers need, so that the builder rarely waits.
 type registry struct {
-	server string // the package for which the others are needed
+	server string // server is the package for which the others are needed.
 	fetch  *fetch.Client
 	config *Config
 	by     preferences
@@ -25,11 +25,11 @@ type registry struct {
 	// chosen is called once for each version that is probably installed; it must not block.
 	chosen func(m *Manifest)
 
-	documents *fetch.Queue[*packument] // by package
+	documents *fetch.Queue[*packument]
 
 	mu       sync.Mutex
-	ahead    map[string]bool // versions whose dependencies were asked for ahead of need
-	expected map[string]bool // common releases that were asked for even earlier
+	ahead    map[string]bool // ahead has the versions whose dependencies were prefetched.
+	expected map[string]bool // expected holds the common releases that were asked for even earlier.
 	group    sync.WaitGroup
 }
 
@@ -50,11 +50,11 @@ func (r *registry) request(ctx context.Context, name string) (*packument, error)
 	}
 
 	before := r.by.limit(name)
-	if before.IsZero() || !p.Modified.IsZero() && p.Modified.Before(before) {
+	if before.IsZero() || (!p.Modified.IsZero() && p.Modified.Before(before)) {
 		return p, nil
 	}
 
-	if raw, err = r.document(ctx, name, "application/json"); err != nil { // only the long form has dates
+	if raw, err = r.document(ctx, name, "application/json"); err != nil { // Only the long form has dates.
 		return nil, err
 	}
 
@@ -133,7 +133,7 @@ func (r *registry) prepare(ctx context.Context, m *Manifest) {
 	}
 
 	if m.HasShrinkwrap {
-		return // it may have other versions
+		return
 	}
 
 	inside := m.bundled()
@@ -143,13 +143,13 @@ func (r *registry) prepare(ctx context.Context, m *Manifest) {
 	for i, list := range []dependencies{m.Dependencies, m.Optional, m.Peers} {
 		for _, d := range list {
 			s := parseSpec(d.name, d.spec)
-			s.rare = i == 2 // the parent often has another version
+			s.rare = i == 2 // The parent often has another version.
 
 			if s.bad || inside[d.name] || m.PeersMeta[d.name] {
 				continue
 			}
 
-			r.group.Go(func() { _, _ = r.pick(ctx, s) }) // the builder reports errors, if it needs the package
+			r.group.Go(func() { _, _ = r.pick(ctx, s) }) // The builder reports errors, if it needs the package.
 
 			if i == 0 {
 				needs = append(needs, s)
@@ -167,7 +167,7 @@ func (r *registry) expect(ctx context.Context, needs []spec) {
 
 	for _, s := range needs {
 		for _, name := range builtIn().below(s, r.expected) {
-			r.group.Go(func() { _, _ = r.packument(ctx, name) }) // see prepare
+			r.group.Go(func() { _, _ = r.packument(ctx, name) })
 		}
 	}
 }
@@ -181,7 +181,7 @@ func (r *registry) address(m *Manifest) (string, http.Header) {
 	own := at.URL + "/" + m.Name + "/-/" + base + "-" + m.Version + ".tgz"
 
 	given, err := url.Parse(m.Dist.Tarball)
-	if err != nil || given.Host == "" || given.Scheme != "https" && given.Scheme != "http" {
+	if err != nil || given.Host == "" || (given.Scheme != "https" && given.Scheme != "http") {
 		return own, at.header()
 	}
 
@@ -198,5 +198,5 @@ func (r *registry) address(m *Manifest) (string, http.Header) {
 		return own, at.header()
 	}
 
-	return m.Dist.Tarball, nil // another host gets no credentials
+	return m.Dist.Tarball, nil // Another host gets no credentials.
 }

@@ -31,7 +31,7 @@ type builder struct {
 	from  source
 	root  *node
 	queue []*node
-	group map[*node]*node // whose dependencies a package was chosen with
+	group map[*node]*node
 	count int
 }
 
@@ -129,13 +129,13 @@ func (b *builder) expand(ctx context.Context, n *node) error {
 
 // unpack adds the packages that the archive of a package contains, or lists in its shrinkwrap file.
 func (b *builder) unpack(ctx context.Context, n *node) error {
-	if n.parent == nil || n.m == nil || n.inBundle || n.unpacked || len(n.m.bundled()) == 0 && !n.m.HasShrinkwrap {
+	if n.parent == nil || n.m == nil || n.inBundle || n.unpacked || (len(n.m.bundled()) == 0 && !n.m.HasShrinkwrap) {
 		return nil
 	}
 
 	n.unpacked = true
 
-	if n.m.HasShrinkwrap && !n.pinned { // the outer file lists them
+	if n.m.HasShrinkwrap && !n.pinned {
 		pins, err := b.from.pinned(ctx, n.m)
 		if err != nil {
 			return err
@@ -153,7 +153,7 @@ func (b *builder) unpack(ctx context.Context, n *node) error {
 
 // fill puts packages inside of another one, by path.
 func (b *builder) fill(n *node, inside map[string]*Manifest, mark func(*node)) {
-	for _, path := range slices.Sorted(maps.Keys(inside)) { // parents first
+	for _, path := range slices.Sorted(maps.Keys(inside)) {
 		at, name := n.inner(path)
 		if at == nil {
 			continue
@@ -177,7 +177,7 @@ func (b *builder) open(n *node) []*edge {
 
 	for _, e := range n.edges {
 		to := e.to()
-		if inside[e.name] || to != nil && to.failed != nil || to == nil && e.kind == optionalPeer {
+		if inside[e.name] || (to != nil && to.failed != nil) || (to == nil && e.kind == optionalPeer) {
 			continue
 		}
 

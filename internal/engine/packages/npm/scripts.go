@@ -24,9 +24,9 @@ import (
 
 // scripted is a package that does not work without its install scripts.
 type scripted struct {
-	at      string // path in the tree
+	at      string // at is the path in the tree.
 	source  build.Package
-	gyp     bool // compiles native code with node-gyp
+	gyp     bool // gyp compiles native code with node-gyp.
 	scripts map[string]string
 }
 
@@ -40,7 +40,7 @@ func (e *Engine) RunScripts(ctx context.Context, packages map[string]json.RawMes
 	var missing []*scripted
 
 	for _, at := range slices.Sorted(maps.Keys(packages)) {
-		var l struct { // the rest would take ten times as long
+		var l struct { // The rest would take ten times as long.
 			Name, Version              string
 			HasInstallScript, Optional bool
 		}
@@ -131,7 +131,7 @@ func (e *Engine) scripted(dir string, listed bool) (*scripted, error) {
 		}
 
 		compiled, err := e.Host.compiled(dir)
-		if err != nil || compiled || m.Gyp == false && !listed {
+		if err != nil || compiled || (m.Gyp == false && !listed) {
 			return nil, err
 		}
 
@@ -207,7 +207,8 @@ func (e *Engine) build(ctx context.Context, missing []*scripted, b *contentstore
 
 	if len(ask) > 0 {
 		if e.Build == nil {
-			return core.Errorf(core.Invalid, "%s has no compiled files for this machine, and cannot be built here", ask[0]).WithHint("use another version or another server")
+			return core.Errorf(core.Invalid, "%s has no compiled files for this machine, and cannot be built here", ask[0]).
+				WithHint("use another version or another server")
 		}
 
 		if err := e.Build.Consent.To(ctx, ask...); err != nil {
@@ -249,7 +250,7 @@ func (e *Engine) builtID(s *scripted) string {
 
 // take adds the files that scripts created or changed to the store.
 func (e *Engine) take(s *scripted, dir, original string) (*contentstore.Pack, error) {
-	root, err := os.OpenRoot(dir) // links could lead to other files of the user
+	root, err := os.OpenRoot(dir) // Links could lead to other files of the user.
 	if err != nil {
 		return nil, err
 	}
@@ -260,7 +261,7 @@ func (e *Engine) take(s *scripted, dir, original string) (*contentstore.Pack, er
 			return err
 		}
 
-		if d.Name() == "node_modules" || s.gyp && intermediate(at) {
+		if d.Name() == "node_modules" || (s.gyp && intermediate(at)) {
 			if d.IsDir() {
 				return fs.SkipDir
 			}

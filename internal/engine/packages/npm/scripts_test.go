@@ -50,7 +50,8 @@ func builds(t *testing.T, files map[string]string, answer bool) (*Engine, *[]str
 		t.Fatal(err)
 	}
 
-	if err := os.WriteFile(gyp, []byte("test -f binding.gyp && mkdir -p build/Release/obj && echo \"$1\" >build/Release/y.node && echo >build/Release/y.o && echo >build/Makefile\n"), 0o644); err != nil {
+	if err := os.WriteFile(gyp,
+		[]byte("test -f binding.gyp && mkdir -p build/Release/obj && echo \"$1\" >build/Release/y.node && echo >build/Release/y.o && echo >build/Makefile\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 
@@ -142,14 +143,28 @@ func TestRunScripts(t *testing.T) {
 		want  string
 		asked bool
 	}{
-		"a message":               {map[string]string{"package.json": `{"scripts": {"postinstall": "echo >ran"}}`}, "shared.js=old", false},
-		"native code":             {map[string]string{"binding.gyp": ""}, "binding.gyp= build/Release/y.node=rebuild shared.js=old", true},
-		"its own script":          {map[string]string{"binding.gyp": "", "package.json": `{"scripts": {"install": "false || node-gyp configure"}}`}, "binding.gyp= build/Release/y.node=configure shared.js=old", true},
-		"compiled":                {map[string]string{"binding.gyp": "", "lib/y.node": "1"}, "binding.gyp= lib/y.node=1 shared.js=old", false},
-		"compiled for here":       {map[string]string{"binding.gyp": "", "prebuilds/linux-x64/y.node": "1"}, "binding.gyp= prebuilds/linux-x64/y.node=1 shared.js=old", false},
-		"compiled for others":     {map[string]string{"binding.gyp": "", "prebuilds/linux-arm64/y.node": "1"}, "binding.gyp= build/Release/y.node=rebuild prebuilds/linux-arm64/y.node=1 shared.js=old", true},
-		"a main file is missing":  {map[string]string{"package.json": `{"main": "./dist/y", "scripts": {"preinstall": "mkdir dist", "postinstall": "echo 1 >dist/y.js"}}`}, "dist/y.js=1 shared.js=old", true},
-		"changes a shared file":   {map[string]string{"package.json": `{"main": "y", "scripts": {"install": "echo new >shared.js; ln -s shared.js y.js; ln -s /etc/passwd z"}}`}, "shared.js=new y.js=new", true},
+		"a message":   {map[string]string{"package.json": `{"scripts": {"postinstall": "echo >ran"}}`}, "shared.js=old", false},
+		"native code": {map[string]string{"binding.gyp": ""}, "binding.gyp= build/Release/y.node=rebuild shared.js=old", true},
+		"its own script": {
+			map[string]string{"binding.gyp": "", "package.json": `{"scripts": {"install": "false || node-gyp configure"}}`},
+			"binding.gyp= build/Release/y.node=configure shared.js=old", true,
+		},
+		"compiled": {map[string]string{"binding.gyp": "", "lib/y.node": "1"}, "binding.gyp= lib/y.node=1 shared.js=old", false},
+		"compiled for here": {
+			map[string]string{"binding.gyp": "", "prebuilds/linux-x64/y.node": "1"}, "binding.gyp= prebuilds/linux-x64/y.node=1 shared.js=old", false,
+		},
+		"compiled for others": {
+			map[string]string{"binding.gyp": "", "prebuilds/linux-arm64/y.node": "1"},
+			"binding.gyp= build/Release/y.node=rebuild prebuilds/linux-arm64/y.node=1 shared.js=old", true,
+		},
+		"a main file is missing": {
+			map[string]string{"package.json": `{"main": "./dist/y", "scripts": {"preinstall": "mkdir dist", "postinstall": "echo 1 >dist/y.js"}}`},
+			"dist/y.js=1 shared.js=old", true,
+		},
+		"changes a shared file": {
+			map[string]string{"package.json": `{"main": "y", "scripts": {"install": "echo new >shared.js; ln -s shared.js y.js; ln -s /etc/passwd z"}}`},
+			"shared.js=new y.js=new", true,
+		},
 		"a script for developers": {map[string]string{"package.json": `{"main": "y", "scripts": {"prepare": "exit 1"}}`}, "shared.js=old", false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -170,7 +185,12 @@ func TestRunScripts(t *testing.T) {
 				}
 			}
 
-			if want := map[bool]string{true: "y 1.4.0"}[c.asked]; strings.Join(*asked, ", ") != want {
+			want := ""
+			if c.asked {
+				want = "y 1.4.0"
+			}
+
+			if strings.Join(*asked, ", ") != want {
 				t.Errorf("asked about %q", *asked)
 			}
 
@@ -224,7 +244,8 @@ func TestScriptsFail(t *testing.T) {
 	e, _ := builds(t, native, true)
 	e.Build = nil
 
-	if _, _, err := runScripts(t, e); core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "y 1.4.0 has no compiled files for this machine, and cannot be built here") {
+	if _, _, err := runScripts(t, e); core.KindOf(err) != core.Invalid ||
+		!strings.Contains(err.Error(), "y 1.4.0 has no compiled files for this machine, and cannot be built here") {
 		t.Errorf("a system without a sandbox: %v", err)
 	}
 }

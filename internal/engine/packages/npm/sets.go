@@ -56,7 +56,7 @@ func (b *builder) removable(n *node) bool {
 		return false
 	}
 
-	return other.same(n) || other.m != nil && n.m != nil && other.replaces(n, nil) && newerOrSame(other.m, n.m)
+	return other.same(n) || (other.m != nil && n.m != nil && other.replaces(n, nil) && newerOrSame(other.m, n.m))
 }
 
 // replaces reports whether n satisfies everything that needs old, except what old itself brought, and the members of a
@@ -110,7 +110,7 @@ func groupsOf(n *node) []group {
 
 	for _, x := range all {
 		for _, e := range x.users() {
-			if !e.valid() || e.kind.isPeer() && e.from.parent != nil {
+			if !e.valid() || (e.kind.isPeer() && e.from.parent != nil) {
 				continue
 			}
 

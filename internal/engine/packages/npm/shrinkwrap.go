@@ -20,7 +20,7 @@ type pin struct {
 	Name, Version, Integrity        string
 	Dev, Optional, Extraneous, Link bool
 	InBundle                        bool
-	Bundled                         bool // the same for npm 6
+	Bundled                         bool
 }
 
 // oldPin is a pin of npm 6, with the packages inside of it.
@@ -71,7 +71,7 @@ func parseShrinkwrap(raw []byte) (map[string]pin, error) {
 }
 
 func checkPinPath(at string) error {
-	const longest = 4096 // systems allow no longer ones
+	const longest = 4096
 
 	if len(at) > longest {
 		return core.Errorf(core.TooLarge, "the path %.80q has more than %d bytes", at, longest)
@@ -149,7 +149,7 @@ func (w *withBundles) describe(ctx context.Context, of *Manifest, at string, p p
 	}
 
 	s := parseSpec(name, p.Version)
-	s.rare = true // its dependencies are pinned, too
+	s.rare = true
 
 	m, err := w.registry.pick(ctx, s)
 

@@ -38,9 +38,11 @@ var shippedCases = map[string]struct {
 		"node_modules/y": {"version": "1.4.0", "dependencies": {"z": "^1"}}, "node_modules/z": {"version": "1.1.0"},
 		"node_modules/tests": {"version": "7.0.0", "dev": true}, "node_modules/gone": {"version": "7.0.0", "optional": true}}}`),
 		"x/y@1.4.0, x/z@1.1.0, x@1.0.0"},
-	"pinned by npm 6": {wrapped(`{"lockfileVersion": 1, "dependencies": {"y": {"version": "1.4.0", "requires": {"z": "^1"}, "dependencies": {"z": {"version": "1.1.0"}}}}}`),
+	"pinned by npm 6": {wrapped(
+		`{"lockfileVersion": 1, "dependencies": {"y": {"version": "1.4.0", "requires": {"z": "^1"}, "dependencies": {"z": {"version": "1.1.0"}}}}}`),
 		"x/y/z@1.1.0, x/y@1.4.0, x@1.0.0"},
-	"not all are pinned": {wrapped(`{"lockfileVersion": 3, "packages": {"": {"dependencies": {"y": "^1"}}, "node_modules/y": {"version": "1.4.0", "dependencies": {"z": "^1"}}}}`),
+	"not all are pinned": {wrapped(
+		`{"lockfileVersion": 3, "packages": {"": {"dependencies": {"y": "^1"}}, "node_modules/y": {"version": "1.4.0", "dependencies": {"z": "^1"}}}}`),
 		"x/y@1.4.0, x@1.0.0, z@1.0.0"},
 	"saved on Windows": {wrapped("\ufeff{\r\n" + `"packages": {"node_modules/y": {"version": "1.4.0"}}}`), "x/y@1.4.0, x@1.0.0, z@1.0.0"},
 	"no such file":     {shipping(`"_hasShrinkwrap": true`, nil), "x@1.0.0, y@1.0.0, z@1.0.0"},

@@ -11,12 +11,12 @@ import (
 // spec is what a dependency asks for.
 type spec struct {
 	text  string
-	name  string // of the package, which may be installed under another name
+	name  string
 	alias bool
-	any   bool // "*" also accepts prereleases that are installed
+	any   bool // any is set for "*", which also accepts installed prereleases.
 	rng   semver.Range
-	bad   bool // not from a registry: a URL, a repository, or a directory
-	rare  bool // the package is hardly ever installed, so it is not downloaded ahead of need
+	bad   bool // bad marks a URL, a repository, or a directory, which come from no registry.
+	rare  bool // rare means that the package is hardly ever installed, so it is not downloaded ahead of need.
 }
 
 var nameRE = lazyregexp.New(`^(@[A-Za-z0-9~][A-Za-z0-9._~-]*/)?[A-Za-z0-9~_][A-Za-z0-9._~-]*$`)

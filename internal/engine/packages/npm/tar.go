@@ -44,14 +44,14 @@ func (l *limited) Read(b []byte) (int, error) {
 // tarText reads an archive in memory. Its files are not copied: each body is a bytes.Buffer.
 type tarText struct {
 	text []byte
-	more func(n int) ([]byte, bool) // returns the first n bytes or more, if the text is still arriving
+	more func(n int) ([]byte, bool) // more returns the first n bytes or more, if the text is still arriving.
 	at   int
-	head tar.Header // of a plain entry
+	head tar.Header
 }
 
 const (
 	block      = 512
-	maxHeaders = 4 << 20 // bytes of all headers of one file; package tar reads at most 1 MiB of each kind
+	maxHeaders = 4 << 20 // maxHeaders limits the bytes of all headers of one file; package tar reads at most 1 MiB of each kind.
 )
 
 // errCompression reports an archive that only a general reader can decompress or explain.
@@ -100,7 +100,7 @@ func (t *tarText) next() (*tar.Header, io.Reader, error) {
 
 	switch head.Typeflag {
 	case tar.TypeLink, tar.TypeSymlink, tar.TypeChar, tar.TypeBlock, tar.TypeDir, tar.TypeFifo, tar.TypeXGlobalHeader:
-		size = 0 // whatever the header says
+		size = 0
 	}
 
 	if !t.await(from + size) {

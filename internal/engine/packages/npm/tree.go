@@ -11,8 +11,8 @@ type kind int
 const (
 	needed kind = iota
 	optional
-	peer         // expected beside the package, not inside of it
-	optionalPeer // as peer, but only if something else needs it
+	peer         // A peer is expected next to the package, not inside of it.
+	optionalPeer // An optional peer is only installed if another package needs it.
 )
 
 func (k kind) isPeer() bool     { return k == peer || k == optionalPeer }
@@ -20,33 +20,33 @@ func (k kind) isOptional() bool { return k == optional || k == optionalPeer }
 
 // node is a package in node_modules, or the root.
 type node struct {
-	name     string // of its directory
+	name     string
 	m        *Manifest
 	parent   *node
 	children map[string]*node
-	sorted   []*node // the children by name; a change makes a new list, so that loops over the old one go on
-	edges    []*edge // in the order of package.json
+	sorted   []*node // sorted holds the children by name; a change makes a new list, so that loops over the old one go on.
+	edges    []*edge
 
-	source   *node // of a trial root: the node whose dependencies it has
-	trial    *node // the last trial root for this node
-	inBundle bool  // is part of its parent's archive
-	pinned   bool  // is where the shrinkwrap file of a package says
-	rules    *rule // overrides for its dependencies, or nil
-	loopsTo  *node // an equal node further up, which this one stands for
-	failed   error // why it could not be fetched
-	unpacked bool  // the packages of its archive were added
-	seen     bool  // its dependencies were placed
+	source   *node
+	trial    *node
+	inBundle bool  // inBundle means that the package is in its parent's archive.
+	pinned   bool  // pinned means that a shrinkwrap file has decided the place.
+	rules    *rule // rules has the overrides for the dependencies, or is nil.
+	loopsTo  *node // loopsTo is an equal node further up, which this one stands for.
+	failed   error // failed says why it could not be fetched.
+	unpacked bool  // unpacked means that the packages of its archive were added.
+	seen     bool
 }
 
 // edge is a dependency of a node. The package that it means depends on the tree: the nearest one further up.
 type edge struct {
 	from    *node
 	name    string
-	written spec  // in package.json
-	spec    spec  // after overrides
-	rules   *rule // for its package
+	written spec // written is the dependency as package.json has it.
+	spec    spec // spec is the dependency after overrides.
+	rules   *rule
 	kind    kind
-	over    bool // a peer that conflicts, which npm accepts below the first level
+	over    bool // over marks a conflicting peer, which npm accepts below the first level.
 }
 
 // newNode creates a node with the dependencies of a package.
@@ -201,7 +201,7 @@ func (e *edge) valid() bool {
 	}
 
 	if e.kind.isPeer() && to.parent == e.from && e.from.parent != nil {
-		return false // must be beside the package
+		return false
 	}
 
 	return e.accepts(to)
@@ -212,7 +212,7 @@ func (n *node) walk(visit func(*node)) {
 	visit(n)
 
 	for _, c := range n.sorted {
-		if n.children[c.name] == c { // visit may have removed it
+		if n.children[c.name] == c {
 			c.walk(visit)
 		}
 	}
@@ -226,7 +226,7 @@ func (n *node) users() []*edge {
 
 	var out []*edge
 
-	n.parent.walk(func(x *node) { // nothing else can see it
+	n.parent.walk(func(x *node) {
 		if e := x.edge(n.name); e != nil && e.to() == n {
 			out = append(out, e)
 		}
@@ -272,7 +272,7 @@ func compareNames(a, b string) int {
 		return len(a) - len(b)
 	}
 
-	return -strings.Compare(a, b) // lower case first
+	return -strings.Compare(a, b)
 }
 
 const punctuation = `_-,;:!?.'"()[]{}@*/\&#%` + "`^+<=>|~$"

@@ -44,7 +44,7 @@ func (b *builder) fetch(ctx context.Context, e *edge, trial *node, second *edge,
 		n.put(trial)
 	}
 
-	if required[e.from] && e.kind != optionalPeer || second != nil && required[second.from] && second.kind != optionalPeer {
+	if (required[e.from] && e.kind != optionalPeer) || (second != nil && required[second.from] && second.kind != optionalPeer) {
 		required[n] = true
 	}
 
@@ -61,7 +61,7 @@ func (b *builder) get(ctx context.Context, e *edge) (*node, error) {
 		return newNode(e.name, m).follow(e.rules), nil
 	}
 
-	if k := core.KindOf(err); !e.kind.isOptional() || k != core.NotFound && k != core.Invalid {
+	if k := core.KindOf(err); !e.kind.isOptional() || (k != core.NotFound && k != core.Invalid) {
 		return nil, e.neededBy(err)
 	}
 
@@ -100,7 +100,7 @@ func (b *builder) fetchPeers(ctx context.Context, n, trial *node, required map[*
 
 	for _, e := range peers {
 		if n.parent == nil {
-			return nil // a peer of it expects another version, which took its place
+			return nil
 		}
 
 		if e.to() != nil && e.valid() {
@@ -147,7 +147,8 @@ func (b *builder) fetchPeers(ctx context.Context, n, trial *node, required map[*
 		}
 
 		if trial.source.parent == nil && required[e.from] {
-			return core.Errorf(core.Conflict, "%s expects %s %s, which does not fit to the other packages", n.title(), e.name, e.spec.text).WithHint("use another version")
+			return core.Errorf(core.Conflict, "%s expects %s %s, which does not fit to the other packages", n.title(), e.name, e.spec.text).
+				WithHint("use another version")
 		}
 	}
 

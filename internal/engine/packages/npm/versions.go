@@ -11,8 +11,8 @@ import (
 type Release struct {
 	Version    string
 	Deprecated bool
-	TooNew     bool      // published after the allowed time
-	Published  time.Time // zero if it was not asked for
+	TooNew     bool      // TooNew means that the version was published after the allowed time.
+	Published  time.Time // Published is zero if it was not asked for.
 }
 
 // Releases returns the tags and versions of a package, sorted by name.

@@ -26,7 +26,7 @@ func BenchmarkResolve(b *testing.B) {
 	e, _ := serve(b, w)
 	e.Fetch.Dir = b.TempDir()
 
-	if _, err := e.Resolve(b.Context(), Package{Name: "p0"}); err != nil { // fills the cache of documents
+	if _, err := e.Resolve(b.Context(), Package{Name: "p0"}); err != nil {
 		b.Fatal(err)
 	}
 

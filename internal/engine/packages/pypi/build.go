@@ -27,7 +27,7 @@ import (
 const compiled = "built1-"
 
 //go:embed hooks.py
-var hooks string // calls the functions of build backends, see PEP 517
+var hooks string // hooks calls the functions of build backends, as PEP 517 describes.
 
 // canBuild reports whether source distributions can be used.
 func (e *Engine) canBuild() bool { return e.Build != nil && e.Store.Dir != "" }
@@ -62,7 +62,7 @@ func (e *Engine) unpacked(ctx context.Context, f *file) (*contentstore.Pack, err
 		return e.get(ctx, f)
 	}
 
-	e.building.Lock() // compilers use all processors
+	e.building.Lock() // Compilers use all processors.
 	defer e.building.Unlock()
 
 	if p := e.Store.Pack(e.builtID(f)); p != nil {
@@ -97,19 +97,19 @@ func (e *Engine) metadata(ctx context.Context, f *file) ([]byte, error) {
 	return wheel.MetadataIn(pack)
 }
 
-// workshop is where a source distribution is built.
+// workshop says where a source distribution is built.
 type workshop struct {
 	e    *Engine
 	of   *file
-	dir  string // see build.Builder.NewDir
-	site string // the directory with the build tools, or ""
+	dir  string
+	site string // site is the directory with the build tools, or "".
 
 	project pyproject
 }
 
 // build builds a wheel and unpacks it into the store.
 func (e *Engine) build(ctx context.Context, f *file) (*contentstore.Pack, error) {
-	if err := e.agree(ctx, f); err != nil { // before anything is downloaded
+	if err := e.agree(ctx, f); err != nil {
 		return nil, err
 	}
 
@@ -162,7 +162,7 @@ func (e *Engine) build(ctx context.Context, f *file) (*contentstore.Pack, error)
 // equip installs the build tools, which must be wheels.
 func (w *workshop) equip(ctx context.Context, requires []string) error {
 	if len(requires) == 0 {
-		return w.environment() // the backend is in the source
+		return w.environment() // The backend is in the source.
 	}
 
 	t, err := newTarget(w.e.Python)
@@ -228,13 +228,14 @@ func (w *workshop) explain(err error) error {
 		return err
 	}
 
-	return core.Errorf(known.Kind, "%s cannot be built: %s", w.of.source, known.Message).WithHint("%s", known.Hint).WithIssues(known.Issues).WithCause(build.ErrFailed)
+	return core.Errorf(known.Kind, "%s cannot be built: %s", w.of.source, known.Message).WithHint("%s", known.Hint).WithIssues(known.Issues).
+		WithCause(build.ErrFailed)
 }
 
 // close removes the build tools.
 func (w *workshop) close() {
 	if w.site != "" {
-		_ = os.RemoveAll(w.site) // GC removes leftovers
+		_ = os.RemoveAll(w.site) // GC removes leftovers.
 	}
 }
 
@@ -251,7 +252,7 @@ func (w *workshop) environment() error {
 	if p.Name == "cp" {
 		library = "python" + library
 		if len(p.ABIs) > 0 && strings.HasSuffix(p.ABIs[0], "t") {
-			library += "t" // without the global lock
+			library += "t"
 		}
 	}
 
@@ -304,7 +305,7 @@ func writePrograms(site, bin string) error {
 				continue
 			}
 
-			at, _, _ = strings.Cut(at, "[") // extras
+			at, _, _ = strings.Cut(at, "[")
 			module, function, _ := strings.Cut(strings.TrimSpace(at), ":")
 
 			name = path.Base(strings.TrimSpace(name))

@@ -41,7 +41,7 @@ func (o offer) file(name, version, file string) []byte {
 		return o.wheel(name, version)
 	}
 
-	requires, _ := json.Marshal(append([]string{}, o.with...)) // valid in TOML, too
+	requires, _ := json.Marshal(append([]string{}, o.with...))
 	about := o.metadata(name, version)
 
 	if o.source == "static" {
@@ -74,7 +74,7 @@ class inner:
 
 	for _, path := range slices.Sorted(maps.Keys(files)) {
 		if err := archive.WriteHeader(&tar.Header{Name: name + "-" + version + "/" + path, Mode: 0o644, Size: int64(len(files[path]))}); err != nil {
-			panic(err) // there is no disk that could be full
+			panic(err) // There is no disk that could be full.
 		}
 
 		if _, err := archive.Write([]byte(files[path])); err != nil {
@@ -262,7 +262,13 @@ func TestBuildRefused(t *testing.T) {
 		e, asked := builds(t, w, answer)
 
 		l, err := e.Resolve(t.Context(), Package{Name: "old"})
-		if want := map[bool]string{true: "old 1.0", false: "old 0.7"}[answer]; err != nil || here(t, l, e.Python) != want || len(*asked) != 1 {
+
+		want := "old 0.7"
+		if answer {
+			want = "old 1.0"
+		}
+
+		if err != nil || here(t, l, e.Python) != want || len(*asked) != 1 {
 			t.Errorf("%v: %v, asked about %q", answer, err, *asked)
 		}
 
@@ -272,7 +278,7 @@ func TestBuildRefused(t *testing.T) {
 				t.Fatal(says(err))
 			}
 
-			other, _ := builds(t, w, false) // another machine with the same lockfile
+			other, _ := builds(t, w, false)
 			_, err = install(t, other, l.Packages)
 		}
 
@@ -290,8 +296,10 @@ func TestBuildFails(t *testing.T) {
 	}
 
 	for name, c := range map[string]struct{ builds, says string }{
-		"error":           {`raise SystemExit("no luck")`, "a 1.0 cannot be built: it ended with exit code 1\nno luck"},
-		"network":         {`import urllib.request; urllib.request.urlopen("http://files.invalid/")`, "cannot be built without network access: it tried to reach files.invalid"},
+		"error": {`raise SystemExit("no luck")`, "a 1.0 cannot be built: it ended with exit code 1\nno luck"},
+		"network": {
+			`import urllib.request; urllib.request.urlopen("http://files.invalid/")`, "cannot be built without network access: it tried to reach files.invalid",
+		},
 		"writes outside":  {`open("` + secret + `", "w").write("y")`, "No such file or directory"},
 		"no file":         {`return "x.whl"`, "the build has no result"},
 		"no name":         {`return 1`, "returned an invalid result"},
@@ -304,7 +312,9 @@ func TestBuildFails(t *testing.T) {
 			w, _ := parseWorld("a 1.0 source\na 0.9 source\na 0.8")
 
 			a := w["a 1.0"]
-			if a.builds = c.builds; c.builds == "metadata" {
+			a.builds = c.builds
+
+			if c.builds == "metadata" {
 				a.builds = ""
 				a.files = map[string]string{"a-1.0.dist-info/METADATA": "Metadata-Version: 2.1\nName: b\nVersion: 1.0\n"}
 			}

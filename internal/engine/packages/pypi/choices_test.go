@@ -30,7 +30,9 @@ func TestRandomChoices(t *testing.T) {
 
 // TestSourceChoices does the same with releases that must be built, or that cannot be used on Linux.
 func TestSourceChoices(t *testing.T) {
-	writeRandom(t, "testdata/sources.txt", 150, "a", []string{"", "", "static ", "tag:py3-none-win_amd64 ", "static tag:py3-none-win_amd64 ", "static tag:py3-none-any "})
+	writeRandom(t, "testdata/sources.txt", 150, "a", []string{
+		"", "", "static ", "tag:py3-none-win_amd64 ", "static tag:py3-none-win_amd64 ", "static tag:py3-none-any ",
+	})
 	compare(t, "testdata/sources.txt", true)
 }
 

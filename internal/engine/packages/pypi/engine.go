@@ -23,18 +23,18 @@ import (
 // Engine locks and installs packages from package indexes.
 type Engine struct {
 	Fetch   *fetch.Client
-	Indexes []Index                     // a project comes from the first one that has it
-	Store   contentstore.Store          // without a directory, only Resolve works
-	Python  wheel.Python                // runs the packages
-	Before  func(name string) time.Time // only files published before; nil or zero for all
-	Show    func(done, total int)       // reports downloads; may be nil
+	Indexes []Index                     // A project comes from the first of the Indexes that has it.
+	Store   contentstore.Store          // Without a directory in Store, only Resolve works.
+	Python  wheel.Python                // Python runs the packages.
+	Before  func(name string) time.Time // Before returns the date by which files must be published. Nil or the zero time allows all.
+	Show    func(done, total int)       // Show reports downloads. It may be nil.
 
 	// Avoid reports whether a version should only be chosen if no other fits. It may be nil.
 	Avoid func(name, version string) bool
 
 	// Build builds releases without a wheel for this machine. If it is nil, they cannot be used.
 	Build       *build.Builder
-	Interpreter string // absolute path of the program for Python
+	Interpreter string // Interpreter is the absolute path of the program for Python.
 
 	once     sync.Once
 	indexes  *indexes

@@ -14,10 +14,10 @@ import (
 // when a new major version of it appears. So the search prefers the major versions of that time, with their newest
 // releases, which have fixes. Others are only used if nothing else fits.
 type era struct {
-	own   string               // the package itself
-	until time.Time            // its release; zero if the index has no dates
-	later []pep508.Requirement // without dates: what its next releases need, which have the bounds that were added since
-	needs []pep508.Requirement // what it needs itself
+	own   string               // own is the package itself.
+	until time.Time            // until is the date of the package's release. It is zero if the index has no dates.
+	later []pep508.Requirement // Without dates, later has the requirements of the next releases, with the bounds that were added since.
+	needs []pep508.Requirement // needs lists what it needs itself.
 }
 
 // calendar is the lowest first number of versions that are dates, such as 2025.1 or 24.2. They do not tell what is
@@ -28,7 +28,7 @@ const calendar = 20
 func (x *indexes) eraOf(ctx context.Context, t *target, own pep508.Requirement) *era {
 	p, err := x.project(ctx, own.Name)
 	if err != nil {
-		return nil // reported by the search
+		return nil
 	}
 
 	in := p.in(own.Range)
@@ -40,8 +40,8 @@ func (x *indexes) eraOf(ctx context.Context, t *target, own pep508.Requirement) 
 
 	e, r := &era{own: own.Name}, p.releases[i]
 
-	if len(r.wheels) > 0 { // otherwise, reading its needs would take a build
-		if m, err := x.needs(ctx, p, r, t.likely(p, r, r.first())); err == nil { // the search reports the error
+	if len(r.wheels) > 0 {
+		if m, err := x.needs(ctx, p, r, t.likely(p, r, r.first())); err == nil { // The search reports the error.
 			e.needs = m.Requires
 		}
 	}
@@ -61,7 +61,7 @@ func (e *era) frozen() bool {
 	})
 }
 
-// maxLater is how many later releases of a package are read.
+// maxLater says how many later releases of a package are read.
 const maxLater = 8
 
 // needsSince returns what the next releases after one need, the oldest first.
@@ -76,7 +76,7 @@ func (x *indexes) needsSince(ctx context.Context, t *target, p *project, i int) 
 
 	for i, r := range next {
 		wg.Go(func() {
-			if m, err := x.needs(ctx, p, r, t.likely(p, r, r.first())); err == nil { // the others can be enough
+			if m, err := x.needs(ctx, p, r, t.likely(p, r, r.first())); err == nil { // The others can be enough.
 				needs[i] = m.Requires
 			}
 		})
@@ -103,7 +103,7 @@ func (e *era) order(p *project) []*release {
 	frozen := e.frozen()
 
 	for _, r := range p.releases {
-		if slices.Compare(r.version.Series(), last.version.Series()) > 0 || frozen && !published(r.first().uploaded, e.until) {
+		if slices.Compare(r.version.Series(), last.version.Series()) > 0 || (frozen && !published(r.first().uploaded, e.until)) {
 			rest = append(rest, r)
 		} else {
 			first = append(first, r)
@@ -146,11 +146,11 @@ func (e *era) last(p *project) *release {
 // sign of its major version. Its imports do not tell whether a newer one works, since that may also lack arguments and methods.
 func (e *era) lowestSDK(p *project) *release {
 	i := slices.IndexFunc(e.needs, func(need pep508.Requirement) bool { return need.Name == p.name })
-	if i < 0 || p.name != "mcp" && p.name != "fastmcp" || bounded(p, e.needs[i].Range) {
+	if i < 0 || (p.name != "mcp" && p.name != "fastmcp") || bounded(p, e.needs[i].Range) {
 		return nil
 	}
 
-	in, first := p.in(e.needs[i].Range), map[string]int{"mcp": 1, "fastmcp": 2}[p.name] // few packages used earlier ones
+	in, first := p.in(e.needs[i].Range), map[string]int{"mcp": 1, "fastmcp": 2}[p.name]
 
 	for _, r := range slices.Backward(p.releases) {
 		if in[r.place] && !r.version.IsPrerelease() && int(r.version.Series()[0]) >= first {
@@ -174,6 +174,6 @@ func bounded(p *project, accepted pep508.Specifiers) bool {
 	return slices.ContainsFunc(accepted, func(s pep508.Specifier) bool {
 		bound := s.Version.Series()[0]
 
-		return s.Operator == "<" && bound <= major+1 || s.Operator == "<=" && bound <= major
+		return (s.Operator == "<" && bound <= major+1) || (s.Operator == "<=" && bound <= major)
 	})
 }

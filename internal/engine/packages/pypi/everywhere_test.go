@@ -36,7 +36,7 @@ func TestLockFitsEverywhere(t *testing.T) {
 
 			there := &Engine{Fetch: e.Fetch, Indexes: e.Indexes, Python: other.python}
 			if _, err := there.Resolve(t.Context(), Package{Name: "a", Version: l.Version}); err != nil {
-				left++ // it has no solution either
+				left++
 				continue
 			}
 
@@ -100,7 +100,10 @@ func invalid(t *testing.T, w world, packages string, on *target) string {
 // conditional returns an index whose dependencies have markers, and whose releases support some versions of Python.
 func conditional(seed uint64) string {
 	r := rand.New(rand.NewPCG(seed, 28))
-	markers := []string{"", "", "; sys_platform=='win32'", "; sys_platform!='win32'", "; python_version<'3.12'", "; python_version>='3.13'", "; platform_machine=='arm64'", "; python_full_version<'3.12.4'"}
+	markers := []string{
+		"", "", "; sys_platform=='win32'", "; sys_platform!='win32'", "; python_version<'3.12'",
+		"; python_version>='3.13'", "; platform_machine=='arm64'", "; python_full_version<'3.12.4'",
+	}
 
 	var b strings.Builder
 

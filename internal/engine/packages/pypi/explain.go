@@ -70,7 +70,7 @@ func (s *search) explain(conflict *pubgrub.Clause) error {
 		return err
 	}
 
-	var first *fact // why a release cannot be used, of the one that was preferred
+	var first *fact
 
 	seen, several := map[string]bool{}, false
 
@@ -83,7 +83,7 @@ func (s *search) explain(conflict *pubgrub.Clause) error {
 		}
 
 		if f.unusable != "" {
-			several = several || first != nil && first.unusable != f.unusable
+			several = several || (first != nil && first.unusable != f.unusable)
 			if first == nil || f.number < first.number {
 				first = f
 			}

@@ -73,7 +73,7 @@ func filesIn(dir, name string) ([]*file, error) {
 
 		sum, err := sumOf(path)
 		if errors.Is(err, fs.ErrNotExist) {
-			continue // was just removed
+			continue
 		}
 
 		if err != nil {
@@ -107,7 +107,7 @@ func localPath(at string) (string, bool) {
 	}
 
 	path := u.Path
-	if len(path) > 2 && path[2] == ':' { // file:///C:/wheels
+	if len(path) > 2 && path[2] == ':' {
 		path = path[1:]
 	}
 

@@ -18,17 +18,17 @@ import (
 
 // Index is a package index, a directory of pages with one page for each project.
 type Index struct {
-	Name   string      // "" if it has none
-	URL    string      // without credentials
-	Header http.Header // credentials
-	Flat   bool        // a single page, or a directory of this machine, with files of many projects
+	Name   string      // Name is "" if it has none.
+	URL    string      // URL has no credentials.
+	Header http.Header // Header has the credentials.
+	Flat   bool        // Flat marks a single page or a local directory with the files of many projects.
 }
 
 const (
-	requests    = 32       // at the same time
-	maxMetadata = 16 << 20 // bytes; the largest known has 1 MB, most of it a description
-	maxWheel    = 8 << 30  // bytes
-	maxProjects = 2000     // for one package
+	requests    = 32
+	maxMetadata = 16 << 20 // maxMetadata is in bytes; the largest known has 1 MB, most of it a description.
+	maxWheel    = 8 << 30  // maxWheel is in bytes.
+	maxProjects = 2000
 	accepted    = "application/vnd.pypi.simple.v1+json, application/vnd.pypi.simple.v1+html;q=0.2, text/html;q=0.01"
 )
 
@@ -40,7 +40,7 @@ type indexes struct {
 	before func(name string) time.Time
 	avoid  func(name, version string) bool
 	turns  chan struct{}
-	inside func(context.Context, *file) ([]byte, error) // reads the metadata in a wheel and keeps it; nil without a store
+	inside func(context.Context, *file) ([]byte, error) // inside reads the metadata in a wheel and keeps it. It is nil without a store.
 
 	mu       sync.Mutex
 	projects map[string]*answer[*project]
@@ -260,9 +260,9 @@ func (p *project) best(r pep508.Requirement, t *target) (*release, *file) {
 
 // early has the requests that were sent ahead of need.
 type early struct {
-	seen    sync.Map // requirements by name, extras, and whether this machine needs them
+	seen    sync.Map
 	running sync.WaitGroup
-	chosen  func(*file) // called for wheels that are probably installed; can be nil
+	chosen  func(*file) // chosen is called for wheels that will probably be installed. It may be nil.
 }
 
 // ahead requests everything that a requirement probably needs, so that the search rarely waits. Errors are ignored: the
@@ -295,7 +295,7 @@ func (x *indexes) ahead(ctx context.Context, r pep508.Requirement, here bool, ta
 			asked[found] = true
 
 			if found.described(f).source != nil {
-				continue // nothing is built ahead of need
+				continue // Nothing is built ahead of need.
 			}
 
 			sent.running.Go(func() {

@@ -20,7 +20,7 @@ type part struct {
 	name   string
 	locked locked
 	file   *file
-	pack   chan *contentstore.Pack // receives the unpacked wheel, or is closed after an error
+	pack   chan *contentstore.Pack // pack receives the unpacked wheel, or is closed after an error.
 }
 
 // Install adds the locked packages that this interpreter needs to a tree. Archives come from the store if it has them.
@@ -58,7 +58,7 @@ func (e *Engine) Install(ctx context.Context, name string, packages map[string]j
 			}
 
 			if p.file.source != nil {
-				located.Wait() // for one question about all of them
+				located.Wait()
 
 				if err := e.agree(ctx, sourcesIn(parts)...); err != nil {
 					return err
@@ -79,7 +79,7 @@ func (e *Engine) Install(ctx context.Context, name string, packages map[string]j
 		for _, p := range parts {
 			pack := <-p.pack
 			if pack == nil {
-				return nil // another goroutine returns the error
+				return nil // Another goroutine returns the error.
 			}
 
 			if err := wheel.Place(pack, b, p.name == pep508.Normalize(name)); err != nil {
@@ -156,7 +156,8 @@ func (x *indexes) locate(ctx context.Context, p *part, t *target) error {
 
 	i := slices.IndexFunc(project.releases, func(r *release) bool { return r.version.Compare(v) == 0 })
 	if i < 0 {
-		return core.Errorf(core.NotFound, "the package index does not have %s any more", what).WithHint("update the package, or use the index for which it was locked")
+		return core.Errorf(core.NotFound, "the package index does not have %s any more", what).
+			WithHint("update the package, or use the index for which it was locked")
 	}
 
 	// Files that were added later do not count.

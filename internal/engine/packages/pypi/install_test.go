@@ -153,7 +153,7 @@ func TestInstallRefuses(t *testing.T) {
 	} {
 		e, _ := serve(t, tt.index)
 
-		if tt.packages == nil { // locked on a machine that it supports
+		if tt.packages == nil {
 			e.Python = wheel.CPython(wheel.Systems[4], 12, 0)
 
 			l, err := e.Resolve(t.Context(), Package{Name: "a"})
@@ -212,7 +212,7 @@ func TestAge(t *testing.T) {
 	careful := &Engine{Fetch: free.Fetch, Indexes: free.Indexes, Python: linux(), Store: contentstore.Store{Dir: t.TempDir()}}
 	careful.Before = func(name string) time.Time {
 		if name == "b" {
-			return time.Time{} // an exception
+			return time.Time{}
 		}
 
 		return time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)
@@ -279,7 +279,7 @@ func TestCanceled(t *testing.T) {
 		second <- err
 	}()
 
-	time.Sleep(20 * time.Millisecond) // the second one probably waits for the answer to the first one
+	time.Sleep(20 * time.Millisecond) // The second one probably waits for the answer to the first one.
 	cancel()
 
 	if err := <-first; !errors.Is(err, context.Canceled) {

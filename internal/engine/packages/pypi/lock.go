@@ -13,14 +13,14 @@ import (
 
 // Lock has all packages that a package needs, in the form of a lockfile.
 type Lock struct {
-	Version  string // of the package itself
+	Version  string
 	Packages map[string]json.RawMessage
 }
 
 // locked is a release in a lockfile. Its members are sorted, as the canonical form requires.
 type locked struct {
-	Hashes  []string `json:"hashes"`           // "sha256:..." of all files, of which each machine uses one
-	Marker  string   `json:"marker,omitempty"` // environments that need it
+	Hashes  []string `json:"hashes"`           // Hashes is "sha256:..." of all files, of which each machine uses one.
+	Marker  string   `json:"marker,omitempty"` // Marker describes the environments that need it.
 	Version string   `json:"version"`
 }
 

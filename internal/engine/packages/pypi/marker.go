@@ -13,7 +13,7 @@ import (
 type need byte
 
 const (
-	unknown need = iota // no solution for it, so it does not matter
+	unknown need = iota
 	no
 	yes
 )
@@ -65,7 +65,7 @@ func (g *grid) marker(name string, r *release) string {
 		borrow(rows, i)
 	}
 
-	var order []string // each pattern once
+	var order []string
 
 	patterns := make([]string, len(systems))
 

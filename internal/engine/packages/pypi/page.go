@@ -19,23 +19,23 @@ import (
 // project is a package on an index with all of its releases.
 type project struct {
 	name     string
-	releases []*release // in the order of preference: final versions before prereleases, and the highest first
+	releases []*release // releases has final versions before prereleases, and the highest first.
 
 	mu     sync.Mutex
-	ranges map[string][]bool // which releases are in a range
+	ranges map[string][]bool
 }
 
 // release is a version of a project.
 type release struct {
 	version pep508.Version
-	place   int // in the releases of the project
+	place   int
 	wheels  []*file
-	source  *file    // nil if there is none
-	sums    []string // SHA-256 of all files
-	yanked  bool     // all files were withdrawn
+	source  *file // source is nil if there is none.
+	sums    []string
+	yanked  bool // yanked means that all files were withdrawn.
 
 	parse sync.Once
-	names []wheel.Name // of the wheels, with Project "" if the name is invalid
+	names []wheel.Name
 }
 
 // file is a file of a release.
@@ -43,14 +43,14 @@ type file struct {
 	name     string
 	url      string
 	sha256   string
-	python   string // supported versions of Python, "" for all
+	python   string // python has the supported versions of Python, or is "" for all.
 	yanked   bool
-	metadata bool   // can be downloaded without the wheel
-	uploaded string // time, or "" if the index does not say it
-	late     bool   // too new, or of unknown age
-	local    bool   // in a directory of the user, which has no times
+	metadata bool   // metadata can be downloaded without the wheel.
+	uploaded string // uploaded is a time, or "" if the index does not say it.
+	late     bool   // late means that the file is too new, or of unknown age.
+	local    bool
 
-	source *build.Package // for source distributions
+	source *build.Package
 }
 
 const maxProjectFiles = 200_000
@@ -213,7 +213,7 @@ func readHTML(base *url.URL, raw []byte) ([]*file, error) {
 		}
 
 		t := z.Token()
-		if kind != html.StartTagToken && kind != html.SelfClosingTagToken || t.Data != "a" && t.Data != "base" {
+		if (kind != html.StartTagToken && kind != html.SelfClosingTagToken) || (t.Data != "a" && t.Data != "base") {
 			continue
 		}
 
@@ -323,7 +323,7 @@ func versionIn(name, file string) (version string, isWheel bool) {
 			continue
 		}
 
-		for i := range len(stem) { // names of old source distributions can have hyphens
+		for i := range len(stem) { // Names of old source distributions can have hyphens.
 			if stem[i] == '-' && pep508.Normalize(stem[:i]) == name {
 				return stem[i+1:], false
 			}

@@ -29,15 +29,22 @@ func show(p *project) string {
 }
 
 func TestPages(t *testing.T) {
-	one := `{"filename":"a-1.0-py3-none-any.whl","url":"../files/a-1.0-py3-none-any.whl","hashes":{"sha256":"` + sum + `"},"yanked":false,"core-metadata":{"sha256":"x"},"size":3}`
+	one := `{"filename":"a-1.0-py3-none-any.whl","url":"../files/a-1.0-py3-none-any.whl","hashes":{"sha256":"` +
+		sum + `"},"yanked":false,"core-metadata":{"sha256":"x"},"size":3}`
 
 	for name, tt := range map[string]struct{ text, want string }{
-		"JSON":        {`{"meta":{"api-version":"1.0"},"name":"a","files":[` + one + `]}`, "1.0:1/1"},
-		"no files":    {` {"files": []} `, ""},
-		"escapes":     {`{"x":"\"}","files":[{"filename":"a-1.0.t\u0061r.gz","url":"http:\/\/127.0.0.1\/a","hashes":{"sha256":"` + sum + `"},"yanked":"a \"reason\"","requires-python":null}]}`, "!1.0:0/1"},
-		"no sha256":   {`{"files":[{"filename":"a-1.0.tar.gz","url":"x","hashes":{"md5":"x"}}]}`, ""},
-		"other files": {`{"files":[{"filename":"a-1.0.exe","url":"x","hashes":{"sha256":"` + sum + `"}},{"filename":"b-1.0.zip","url":"x","hashes":{"sha256":"` + sum + `"}}]}`, ""},
-		"HTML": {`<!DOCTYPE html><html><body><a href="/f/a-1.0-py3-none-any.whl#sha256=` + sum + `" data-core-metadata="true">x</a><a href="a-1.0.tar.gz#sha256=` + strings.ToUpper(sum) +
+		"JSON":     {`{"meta":{"api-version":"1.0"},"name":"a","files":[` + one + `]}`, "1.0:1/1"},
+		"no files": {` {"files": []} `, ""},
+		"escapes": {
+			`{"x":"\"}","files":[{"filename":"a-1.0.t\u0061r.gz","url":"http:\/\/127.0.0.1\/a","hashes":{"sha256":"` +
+				sum + `"},"yanked":"a \"reason\"","requires-python":null}]}`, "!1.0:0/1",
+		},
+		"no sha256": {`{"files":[{"filename":"a-1.0.tar.gz","url":"x","hashes":{"md5":"x"}}]}`, ""},
+		"other files": {
+			`{"files":[{"filename":"a-1.0.exe","url":"x","hashes":{"sha256":"` + sum + `"}},{"filename":"b-1.0.zip","url":"x","hashes":{"sha256":"` + sum + `"}}]}`, "",
+		},
+		"HTML": {`<!DOCTYPE html><html><body><a href="/f/a-1.0-py3-none-any.whl#sha256=` + sum +
+			`" data-core-metadata="true">x</a><a href="a-1.0.tar.gz#sha256=` + strings.ToUpper(sum) +
 			`">x</a><a data-yanked="" data-requires-python="&gt;=3.8" href="a-2.0b1.zip#sha256=` + sum + `">x</a><a href="..">up</a>`, "1.0:1/2 !2.0b1:0/1"},
 	} {
 		p, err := parsePage("a", "http://127.0.0.1/simple/a/", []byte(tt.text), time.Time{})
@@ -51,7 +58,9 @@ func TestPages(t *testing.T) {
 		t.Errorf("%+v, %v", p, err)
 	}
 
-	for _, bad := range []string{`{`, `{"files":[}`, `{"files":[{"url":"ftp://127.0.0.1/x"}]}`, `{"files":{}}`, `{"files":[{"filename":1}]}`, `{"files":[{"filename":"a`} {
+	for _, bad := range []string{
+		`{`, `{"files":[}`, `{"files":[{"url":"ftp://127.0.0.1/x"}]}`, `{"files":{}}`, `{"files":[{"filename":1}]}`, `{"files":[{"filename":"a`,
+	} {
 		if p, err := parsePage("a", "http://127.0.0.1/simple/a/", []byte(bad), time.Time{}); err == nil {
 			t.Errorf("%s: %s", bad, show(p))
 		}
@@ -72,9 +81,11 @@ func FuzzPage(f *testing.F) {
 
 		p, err := readJSON(&url.URL{Scheme: "http", Host: "127.0.0.1"}, []byte(text))
 
-		low := strings.ToLower(text) // package encoding/json ignores the case of names
-		if !json.Valid([]byte(text)) || strings.Count(low, "files") != strings.Count(text, `"files"`) || strings.Count(low, "filename") != strings.Count(text, `"filename"`) || strings.Count(low, "filename") > 1 || strings.Count(low, "files") > 1 || json.Unmarshal([]byte(text), &want) != nil || err != nil {
-			return // invalid text, or members that are there twice
+		low := strings.ToLower(text) // Package encoding/json ignores the case of names.
+		if !json.Valid([]byte(text)) || strings.Count(low, "files") != strings.Count(text, `"files"`) ||
+			strings.Count(low, "filename") != strings.Count(text, `"filename"`) || strings.Count(low, "filename") > 1 ||
+			strings.Count(low, "files") > 1 || json.Unmarshal([]byte(text), &want) != nil || err != nil {
+			return
 		}
 
 		names := make([]string, 0, len(p))
@@ -102,7 +113,8 @@ func FuzzVersionIn(f *testing.F) {
 }
 
 func BenchmarkPage(b *testing.B) {
-	file := `{"core-metadata":{"sha256":"` + sum + `"},"filename":"a-1.0-cp311-cp311-manylinux_2_17_x86_64.whl","hashes":{"sha256":"` + sum + `"},"requires-python":">=3.8","size":1,"url":"http://127.0.0.1/a-1.0-cp311-cp311-manylinux_2_17_x86_64.whl","yanked":false}`
+	file := `{"core-metadata":{"sha256":"` + sum + `"},"filename":"a-1.0-cp311-cp311-manylinux_2_17_x86_64.whl","hashes":{"sha256":"` +
+		sum + `"},"requires-python":">=3.8","size":1,"url":"http://127.0.0.1/a-1.0-cp311-cp311-manylinux_2_17_x86_64.whl","yanked":false}`
 	text := []byte(`{"files":[` + strings.Join(slices.Repeat([]string{file}, 5000), ",") + `]}`)
 
 	b.SetBytes(int64(len(text)))

@@ -10,7 +10,7 @@ import (
 // Project has the dependencies of a project that is in no package index.
 type Project struct {
 	Requirements []string
-	Tested       map[string][]string // versions that its author has, by normalized name; they are used wherever they fit
+	Tested       map[string][]string // Tested holds the versions that its author has, by normalized name; they are used wherever they fit.
 }
 
 // ResolveProject is like Resolve for the dependencies of a project. The lock has no version.

@@ -13,9 +13,9 @@ import (
 // Package is a package to lock.
 type Package struct {
 	Name    string
-	Version string   // exact, or "" for the latest
-	Extras  string   // "[cli]"
-	With    []string // additional requirements
+	Version string   // Version is exact, or "" for the latest.
+	Extras  string   // Extras is a text such as "[cli]".
+	With    []string // With holds the additional requirements.
 }
 
 // requirements returns what a package asks for.
@@ -43,13 +43,13 @@ func (p Package) requirements() ([]pep508.Requirement, error) {
 	return out, nil
 }
 
-// First and last minor version of CPython 3 for which packages are locked.
+// These are the first and last minor versions of CPython 3 for which packages are locked.
 const (
 	firstMinor = 10
 	lastMinor  = 14
-	anyPatch   = 99 // a recent patch release
+	anyPatch   = 99 // anyPatch is a recent patch release.
 
-	firstWindowsARM = 11 // the first one for Windows on ARM
+	firstWindowsARM = 11 // firstWindowsARM is the first one for Windows on ARM.
 )
 
 // How often a search may try another release of a project that fits nothing else. Some projects have thousands. For other
@@ -74,13 +74,13 @@ func (e *Engine) Resolve(ctx context.Context, want Package) (*Lock, error) {
 
 // resolve locks requirements. name is that of the first one if the others are locked for it, or "" for a project.
 func (e *Engine) resolve(ctx context.Context, root []pep508.Requirement, name string, tested map[string][]string) (*Lock, error) {
-	whole := ctx // downloads go on when everything is chosen
+	whole := ctx // Downloads go on when everything is chosen.
 
 	ctx, cancel := context.WithCancel(ctx)
 	sent := &early{}
 
 	defer sent.running.Wait()
-	defer cancel() // requests that are not needed any more
+	defer cancel()
 
 	here, err := newTarget(e.Python)
 	if err != nil {
@@ -117,7 +117,7 @@ func (e *Engine) resolve(ctx context.Context, root []pep508.Requirement, name st
 
 	version := ""
 
-	if name != "" { // all systems get the same version of the package itself
+	if name != "" { // All systems get the same version of the package itself.
 		own := found[root[0].Name].release
 		if own == nil {
 			return nil, core.Errorf(core.NotFound, "%s is not in its own packages", name)
@@ -166,7 +166,9 @@ func commonTargets() ([]*target, error) {
 // elsewhere searches for other targets. Those without a solution are left out.
 func (s *search) elsewhere(g *grid, targets []*target) error {
 	for _, t := range targets {
-		next := &search{ctx: s.ctx, x: s.x, t: t, root: s.root, era: s.era, all: s.all, sent: s.sent, prefer: g.preferred(), versions: s.versions, tries: triesElsewhere}
+		next := &search{
+			ctx: s.ctx, x: s.x, t: t, root: s.root, era: s.era, all: s.all, sent: s.sent, prefer: g.preferred(), versions: s.versions, tries: triesElsewhere,
+		}
 
 		found, err := next.run()
 		if k := core.KindOf(err); k == core.NotFound || k == core.Invalid || k == core.Conflict || k == core.TooLarge || k == core.Forbidden {
@@ -191,7 +193,7 @@ func (s *search) patches(g *grid) []*target {
 	for _, p := range g.picks() {
 		m, err := s.x.needs(s.ctx, p.project, p.release, p.release.first())
 		if err != nil {
-			continue // it was not needed for a solution
+			continue
 		}
 
 		for _, r := range m.Requires {

@@ -12,7 +12,7 @@ type scanner struct {
 	at   int
 	bad  bool
 
-	last struct{ quoted, text string } // string with escape sequences; neighboring files mostly need the same Python
+	last struct{ quoted, text string } // last caches a decoded string, since neighboring files mostly need the same Python.
 }
 
 // next returns the next character that is no space, or 0 at the end.
@@ -96,7 +96,9 @@ func (s *scanner) escaped() string {
 			s.at++
 
 			if quoted := s.text[start:s.at]; quoted != s.last.quoted {
-				if s.last.quoted = quoted; json.Unmarshal([]byte(quoted), &s.last.text) != nil {
+				s.last.quoted = quoted
+
+				if json.Unmarshal([]byte(quoted), &s.last.text) != nil {
 					s.fail()
 				}
 			}
@@ -145,7 +147,9 @@ func (s *scanner) nested() {
 			depth--
 		}
 
-		if s.at++; depth == 0 {
+		s.at++
+
+		if depth == 0 {
 			return
 		}
 	}

@@ -11,10 +11,10 @@ import (
 	"github.com/mcphub/mcphub/internal/format/resolve/pubgrub"
 )
 
-// Limits of a search.
+// These are the limits of a search.
 const (
-	maxWork = 1 << 30 // words of sets read: about a second
-	maxRoom = 1 << 25 // words of sets kept: 256 MB
+	maxWork = 1 << 30 // maxWork limits the words of sets read: about a second.
+	maxRoom = 1 << 25 // maxRoom limits the words of sets kept: 256 MB.
 )
 
 // search finds releases for one target that fit together. Each project is a package of the solver, and so is each
@@ -24,18 +24,18 @@ type search struct {
 	x        *indexes
 	t        *target
 	root     []pep508.Requirement
-	prefer   map[string][]*release // releases that other targets got, the most important one first
-	versions map[string][]string   // that the author of a project has
-	era      *era                  // of the package itself
-	all      []*target             // for requests ahead of need
+	prefer   map[string][]*release // prefer has the releases that other targets got, the most important one first.
+	versions map[string][]string
+	era      *era
+	all      []*target
 	sent     *early
-	tries    int // how often another release of a project may be tried
+	tries    int // tries says how often another release of a project may be tried.
 
-	agree func(context.Context, ...*file) error // asks the user before a source distribution is used; nil for other machines
+	agree func(context.Context, ...*file) error // agree asks the user before a source distribution is used. It is nil for other machines.
 
 	solver *pubgrub.Solver
 	nodes  []*node
-	byName map[string]int // "name" or "name[extra]"
+	byName map[string]int
 	facts  []fact
 }
 
@@ -46,8 +46,8 @@ var errTries = errors.New("tried too many releases")
 type node struct {
 	project *project
 	extra   string
-	order   []*release // the solver's version 1 is the first
-	opened  []int      // versions whose requirements are known
+	order   []*release
+	opened  []int
 }
 
 // pick is the release that a search chose for a project.
@@ -58,7 +58,7 @@ type pick struct {
 
 // run returns the chosen releases by project.
 func (s *search) run() (map[string]pick, error) {
-	s.solver = &pubgrub.Solver{Source: s, Limit: maxWork, Room: maxRoom}
+	s.solver = &pubgrub.Solver{Source: s, Limit: maxWork, MemoryLimit: maxRoom}
 	s.byName = map[string]int{}
 	s.nodes = []*node{{order: []*release{{}}}}
 
@@ -117,7 +117,9 @@ func (s *search) Expand(pkg, version int) ([]int, error) {
 	}
 
 	if len(n.opened) > 0 && n.extra == "" && !slices.Contains(s.prefer[n.project.name], r) {
-		if s.tries--; s.tries < 0 {
+		s.tries--
+
+		if s.tries < 0 {
 			return nil, errTries
 		}
 	}
@@ -130,11 +132,11 @@ func (s *search) Expand(pkg, version int) ([]int, error) {
 
 	m, err := s.x.needs(s.ctx, n.project, r, s.all[0].likely(n.project, r, f))
 	if errors.Is(err, build.ErrFailed) {
-		return nil, err // like uv; older releases would fail, too
+		return nil, err // Like uv, mcpm stops here, because older releases would fail too.
 	}
 
 	if k := core.KindOf(err); k == core.Invalid || k == core.TooLarge || k == core.Malformed || k == core.NotFound {
-		s.forbid(this, err) // another release may be valid
+		s.forbid(this, err) // Another release may be valid.
 		return nil, nil
 	}
 
@@ -180,23 +182,26 @@ func (s *search) link(base, other *node, version int) {
 	same.Put(version)
 	same.Put(0)
 
-	s.solver.Assert(0, pubgrub.Term{Pkg: s.byName[base.project.name], Set: one}, pubgrub.Term{Pkg: s.byName[base.project.name+"["+other.extra+"]"], Set: same.Not(len(base.order))})
+	s.solver.Assert(0, pubgrub.Term{Pkg: s.byName[base.project.name], Set: one},
+		pubgrub.Term{Pkg: s.byName[base.project.name+"["+other.extra+"]"], Set: same.Not(len(base.order))})
 }
 
 // batch requests the metadata of further releases, because the search tries one after the other.
 func (s *search) batch(n *node, version int) {
 	left := min(s.tries, 2*len(n.opened))
 	if s.t != s.all[0] {
-		left = s.tries // few, so all at once
+		left = s.tries
 	}
 
 	for _, r := range n.order[version:] {
-		if left--; left < 0 {
+		left--
+
+		if left < 0 {
 			return
 		}
 
 		if f, err := s.t.wheel(n.project, r, false); err == nil && r.described(f).source == nil {
-			s.sent.running.Go(func() { _, _ = s.x.needs(s.ctx, n.project, r, s.all[0].likely(n.project, r, f)) }) // the search asks again
+			s.sent.running.Go(func() { _, _ = s.x.needs(s.ctx, n.project, r, s.all[0].likely(n.project, r, f)) })
 		}
 	}
 }
@@ -328,8 +333,8 @@ func (s *search) pinned(name string, r *release) bool {
 // fact is a reason that the solver knows by its number.
 type fact struct {
 	number   int
-	why      error  // nil for the rules of the search
-	unusable string // the project, if one of its releases cannot be used
+	why      error  // why is nil for the rules of the search.
+	unusable string // unusable is the project, if one of its releases cannot be used.
 }
 
 func (s *search) fact(why error) int {

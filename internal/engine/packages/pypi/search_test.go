@@ -143,7 +143,7 @@ func TestMarkers(t *testing.T) {
 			for _, patch := range patches {
 				for _, system := range wheel.Systems {
 					if r.IntN(6) == 0 {
-						continue // no solution
+						continue
 					}
 
 					x, err := newTarget(wheel.CPython(system, minor, patch))
@@ -171,7 +171,7 @@ func TestMarkers(t *testing.T) {
 			used := slices.ContainsFunc(g.cells, func(c cell) bool { return c.found["a"].release == one })
 
 			if text == "" && !used {
-				continue // lock does not ask for its marker
+				continue // Lock does not ask for its marker.
 			}
 
 			var m *pep508.Marker

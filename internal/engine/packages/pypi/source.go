@@ -25,8 +25,8 @@ import (
 )
 
 const (
-	maxSource = 16 << 30 // bytes of the unpacked files that are read to find the description
-	archived  = "source" // name of the archive in the store
+	maxSource = 16 << 30 // maxSource limits the bytes of the unpacked files that are read to find the description.
+	archived  = "source" // archived is the name of the archive in the store.
 )
 
 // addSource remembers a source distribution of a release, preferably one in the format of PEP 625.
@@ -88,7 +88,7 @@ type pyproject struct {
 
 // description is what a source distribution says about itself.
 type description struct {
-	metadata []byte // PKG-INFO
+	metadata []byte
 	project  pyproject
 }
 
@@ -123,7 +123,7 @@ func readSource(name string, raw []byte) (map[string][]byte, error) {
 
 	take := func(at string, r io.Reader) error {
 		dir, file := path.Split(path.Clean(at))
-		if strings.Count(dir, "/") != 1 || file != "PKG-INFO" && file != "pyproject.toml" {
+		if strings.Count(dir, "/") != 1 || (file != "PKG-INFO" && file != "pyproject.toml") {
 			return nil
 		}
 
@@ -205,7 +205,7 @@ func (d *description) static() []byte {
 		switch name {
 		case "metadata-version":
 			v, err := pep508.ParseVersion(value)
-			least, _ := pep508.ParseVersion("2.2") // is valid
+			least, _ := pep508.ParseVersion("2.2")
 			newer = err == nil && v.Compare(least) >= 0
 		case "dynamic":
 			dynamic = dynamic || slices.Contains(fixed, strings.ToLower(value))

@@ -15,11 +15,11 @@ type target struct {
 	python  wheel.Python
 	version pep508.Version
 	tags    wheel.Tags
-	builds  bool // releases without a fitting wheel can be built
+	builds  bool
 
 	mu     sync.Mutex
-	chosen sync.Map        // the verdict for each release, some of which have hundreds of wheels
-	ranges map[string]bool // supported versions of Python, and whether this one is in them
+	chosen sync.Map        // chosen is the verdict for each release, some of which have hundreds of wheels.
+	ranges map[string]bool // ranges holds the supported versions of Python, and whether this one is in them.
 }
 
 func newTarget(p wheel.Python) (*target, error) {
@@ -55,7 +55,7 @@ func (r *release) tagsOf() []wheel.Name {
 	r.parse.Do(func() {
 		r.names = make([]wheel.Name, len(r.wheels))
 		for i, f := range r.wheels {
-			r.names[i], _ = wheel.ParseName(f.name) // an empty one fits no interpreter
+			r.names[i], _ = wheel.ParseName(f.name)
 		}
 	})
 
@@ -124,7 +124,8 @@ func (t *target) choose(p *project, r *release, pinned bool) (*file, error) {
 	case yanked:
 		return nil, core.Errorf(core.NotFound, "%s was withdrawn by its publisher", what).WithHint("use another version, or ask for exactly this one")
 	case old != "":
-		return nil, core.Errorf(core.Invalid, "%s needs Python %s, and this is %s", what, old, t.version).WithHint("install that Python, for example with uv, pyenv, or mise, or use another version of the package")
+		return nil, core.Errorf(core.Invalid, "%s needs Python %s, and this is %s", what, old, t.version).
+			WithHint("install that Python, for example with uv, pyenv, or mise, or use another version of the package")
 	}
 
 	reason := fmt.Sprintf("%s has no wheel for %s, and no source distribution", what, t)

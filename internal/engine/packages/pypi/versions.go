@@ -12,7 +12,7 @@ import (
 type Release struct {
 	Version string
 	Yanked  bool
-	TooNew  bool // published after the allowed time
+	TooNew  bool // TooNew means that the version was published after the allowed time.
 }
 
 // Releases returns the versions of a project: final ones before prereleases, and the highest first.

@@ -29,15 +29,15 @@ type world map[string]offer
 
 // offer is a release on the index.
 type offer struct {
-	needs  []string // Requires-Dist
-	python string   // Requires-Python
+	needs  []string
+	python string
 	yanked bool
-	date   string   // of its publication
-	source string   // if it has a source distribution: "static" if its metadata cannot change, or else "dynamic"
-	first  string   // Python code that the build backend runs when it is asked for requirements
-	builds string   // Python code that it runs to build
-	with   []string // what the build needs
-	tags   []string // of the wheels; the default is py3-none-any
+	date   string
+	source string
+	first  string
+	builds string
+	with   []string
+	tags   []string
 	files  map[string]string
 }
 
@@ -112,7 +112,9 @@ func (o offer) metadata(name, version string) string {
 // wheel returns the bytes of a wheel, which only depend on its content.
 func (o offer) wheel(name, version string) []byte {
 	info := strings.ReplaceAll(name, "-", "_") + "-" + version + ".dist-info/"
-	files := map[string]string{name + ".py": name + " = '" + version + "'\n", info + "METADATA": o.metadata(name, version), info + "WHEEL": "Wheel-Version: 1.0\nGenerator: " + name + "\n"}
+	files := map[string]string{
+		name + ".py": name + " = '" + version + "'\n", info + "METADATA": o.metadata(name, version), info + "WHEEL": "Wheel-Version: 1.0\nGenerator: " + name + "\n",
+	}
 	maps.Copy(files, o.files)
 
 	record := info + "RECORD,,\n"
@@ -138,7 +140,7 @@ func (o offer) wheel(name, version string) []byte {
 		}
 
 		if err != nil {
-			panic(err) // there is no disk that could be full
+			panic(err) // There is no disk that could be full.
 		}
 	}
 
@@ -155,7 +157,7 @@ func (w world) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 
 	out.Header().Set("Cache-Control", "max-age=600")
 
-	if len(parts) == 3 { // files, "name version", file
+	if len(parts) == 3 {
 		name, version, _ := strings.Cut(parts[1], " ")
 		if o, ok := w[parts[1]]; ok && strings.HasSuffix(parts[2], ".metadata") {
 			fmt.Fprint(out, o.metadata(name, version))

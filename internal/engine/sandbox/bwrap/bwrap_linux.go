@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// InitPath is where this program is mounted as the init process.
+// InitPath says where this program is mounted as the init process.
 const InitPath = "/.mcpm-sandbox-first"
 
 // Mount is a path that is mounted at the same place.
@@ -30,15 +30,15 @@ type Link struct{ At, To string }
 
 // View describes the file system and the user of a process.
 type View struct {
-	Executable string            // path of this program
-	System     []string          // directories that are mounted if they exist
-	Etc        []string          // names in /etc that are mounted if they exist
-	Settings   map[string]string // files that are created in /etc
-	Mounts     []Mount           // outer directories first
+	Executable string            // Executable is the path of this program.
+	System     []string          // System holds the directories that are mounted if they exist.
+	Etc        []string          // Etc holds the names in /etc that are mounted if they exist.
+	Settings   map[string]string // Settings holds the files that are created in /etc.
+	Mounts     []Mount           // Mounts lists outer directories first.
 	Links      []Link
 	Home       string
-	Kept       map[string]string // directories of this machine that replace writable ones, by their path in the sandbox
-	Scratch    int64             // bytes in temporary directories
+	Kept       map[string]string // Kept holds the directories of this machine that replace writable ones, by their path in the sandbox.
+	Scratch    int64             // Scratch is in bytes in temporary directories.
 	UID, GID   int
 
 	hidden []string
@@ -65,14 +65,14 @@ func (v *View) Hide(hidden []string) []string {
 	for _, path := range slices.Compact(slices.Sorted(slices.Values(hidden))) {
 		dir, err := filepath.EvalSymlinks(filepath.Dir(path))
 		if err != nil {
-			continue // missing
+			continue
 		}
 
 		path = filepath.Join(dir, filepath.Base(path))
 
 		info, err := os.Lstat(path)
 		if err != nil || info.Mode()&os.ModeSymlink != 0 {
-			continue // the target of a link is visible only if it was granted itself
+			continue // The target of a link is visible only if it was granted itself.
 		}
 
 		if slices.ContainsFunc(v.Mounts, func(m Mount) bool { return strings.HasPrefix(path, m.Path+"/") }) && !slices.Contains(v.hidden, path) &&

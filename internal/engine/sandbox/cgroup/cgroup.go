@@ -10,7 +10,7 @@ var ErrUnavailable = errors.New("no control group is delegated")
 
 // Limits apply to all processes of a group together. 0 is no limit.
 type Limits struct {
-	Memory int64 // bytes, without the cache of files; swap is disabled
-	Pids   int   // processes and threads
-	CPUs   int   // processor time, in processors
+	Memory int64 // Memory is in bytes, without the cache of files; swap is disabled.
+	Pids   int   // Pids limits the number of processes and threads.
+	CPUs   int   // CPUs limits the processor time, in processors.
 }

@@ -19,8 +19,8 @@ const (
 	root   = "/sys/fs/cgroup"
 	prefix = "mcpm-sandbox-"
 
-	period = 100_000 // microseconds, of cpu.max
-	// removeTimeout is how long to wait until the kernel has removed killed processes.
+	period = 100_000 // period is the period of cpu.max in microseconds.
+	// removeTimeout says how long to wait until the kernel has removed killed processes.
 	removeTimeout = 2 * time.Second
 	removePoll    = 5 * time.Millisecond
 )
@@ -61,7 +61,7 @@ func findDelegated(root, self string) (dir string, has []string, err error) {
 		}
 	}
 
-	if own == "" || own != root && !strings.HasPrefix(own, root+"/") {
+	if own == "" || (own != root && !strings.HasPrefix(own, root+"/")) {
 		return "", nil, fmt.Errorf("%w: this process is in none of cgroup v2", ErrUnavailable)
 	}
 
@@ -128,10 +128,10 @@ func newGroup(dir string, has []string, l Limits) (*Group, error) {
 }
 
 func (g *Group) limit(has []string, l Limits) error {
-	var values []string // file, value
+	var values []string
 	if l.Memory > 0 {
 		values = append(values, "memory.max", strconv.FormatInt(l.Memory, 10), "memory.oom.group", "1")
-		if _, err := os.Stat(filepath.Join(g.dir, "memory.swap.max")); err == nil { // a kernel without swap does not have it
+		if _, err := os.Stat(filepath.Join(g.dir, "memory.swap.max")); err == nil { // A kernel without swap does not have it.
 			values = append(values, "memory.swap.max", "0")
 		}
 	}
@@ -154,7 +154,7 @@ func (g *Group) limit(has []string, l Limits) error {
 }
 
 func (g *Group) write(file, value string) error {
-	f, err := os.OpenFile(filepath.Join(g.dir, file), os.O_WRONLY, 0) // the kernel creates the file
+	f, err := os.OpenFile(filepath.Join(g.dir, file), os.O_WRONLY, 0) // The kernel creates the file.
 	if err != nil {
 		return err
 	}
@@ -192,7 +192,7 @@ func (g *Group) OutOfMemory() bool {
 // Close kills the remaining processes of the group and removes it.
 func (g *Group) Close() error {
 	_ = g.fd.Close()
-	_ = g.write("cgroup.kill", "1") // since Linux 5.14; the namespace of processes has ended them before
+	_ = g.write("cgroup.kill", "1") // This file exists since Linux 5.14. The namespace has already ended the processes.
 
 	var err error
 	for range removeTimeout / removePoll {

@@ -48,7 +48,7 @@ func TestWhere(t *testing.T) {
 			got = strings.TrimPrefix(strings.TrimPrefix(dir, root), "/") + "|" + strings.Join(has, " ")
 		}
 
-		if got != want || (err != nil) != (want == "") || err != nil && !errors.Is(err, ErrUnavailable) {
+		if got != want || (err != nil) != (want == "") || (err != nil && !errors.Is(err, ErrUnavailable)) {
 			t.Errorf("%q: %q, %v; want %q", self, got, err, want)
 		}
 	}
@@ -82,7 +82,9 @@ func TestSweep(t *testing.T) {
 		left = append(left, e.Name())
 	}
 
-	if slices.Sort(names); !slices.Equal(left, names) {
+	slices.Sort(names)
+
+	if !slices.Equal(left, names) {
 		t.Errorf("left are %q", left)
 	}
 }

@@ -26,7 +26,7 @@ func UsedMemory() int64 {
 
 		text, err := os.ReadFile("/proc/" + name + "/status")
 		if err != nil {
-			continue // the process has ended
+			continue // The process has ended.
 		}
 
 		sum += kilobytes(text, "RssAnon:") + kilobytes(text, "RssShmem:")

@@ -26,7 +26,7 @@ func ForwardConns(l net.Listener, send func(*os.File) error) {
 		}
 
 		if f, err := t.File(); err == nil {
-			_ = send(f) // if the sandbox is gone, the connection closes
+			_ = send(f) // If the sandbox is gone, the connection closes.
 			_ = f.Close()
 		}
 
@@ -35,7 +35,7 @@ func ForwardConns(l net.Listener, send func(*os.File) error) {
 }
 
 const (
-	listenTimeout = time.Minute // time that a process may need until it listens
+	listenTimeout = time.Minute // listenTimeout is the time that a process may need until it listens.
 	listenPoll    = 50 * time.Millisecond
 )
 

@@ -21,8 +21,8 @@ const (
 	maxConnections = 256
 	headerTime     = 10 * time.Second
 	dialTime       = 20 * time.Second
-	idleTime       = time.Hour // time without data after which a connection is closed
-	maxHeader      = 64 << 10  // bytes
+	idleTime       = time.Hour // idleTime is the time without data after which a connection is closed.
+	maxHeader      = 64 << 10  // maxHeader is in bytes.
 )
 
 // Proxy is an HTTP proxy (RFC 9110, CONNECT and absolute URLs) that allows connections by rules. It resolves names
@@ -32,24 +32,24 @@ type Proxy struct {
 	observer    Observer
 	lookup      func(ctx context.Context, host string) ([]netip.Addr, error)
 	dialAddr    func(ctx context.Context, network, addr string) (net.Conn, error)
-	upstreamFor func(*url.URL) (*url.URL, error) // returns the proxy through which a host is reached, or nil
+	upstreamFor func(*url.URL) (*url.URL, error) // upstreamFor returns the proxy through which a host is reached, or nil.
 	slots       chan struct{}
 	plain       *httputil.ReverseProxy
 }
 
 // Observer is notified of what a proxy does, concurrently. All functions are optional.
 type Observer struct {
-	Permits func(Denial) bool // decides about a connection that no rule allows, before it is denied
+	Permits func(Denial) bool // Permits decides about a connection that no rule allows, before it is denied.
 	Denied  func(Denial)
-	Passed  func(host, port string) // an allowed connection, even if it then fails
+	Passed  func(host, port string) // Passed is an allowed connection, even if it then fails.
 }
 
 // Denial is a refused connection.
 type Denial struct {
-	Host    string // as requested
+	Host    string // Host is the name in the request.
 	Port    string
 	Reason  string
-	Missing string // the rule that would allow it, or "" if none can
+	Missing string // Missing is the rule that would allow it, or "" if none can.
 }
 
 // NoRule is the reason of a denial if no rule matches.
@@ -92,7 +92,7 @@ func New(rules []Rule, observer Observer) *Proxy {
 // Serve handles the connections of l until it is closed.
 func (p *Proxy) Serve(l net.Listener) {
 	srv := &http.Server{Handler: p, ReadHeaderTimeout: headerTime, IdleTimeout: time.Minute, MaxHeaderBytes: maxHeader, ErrorLog: log.New(io.Discard, "", 0)}
-	_ = srv.Serve(l) // returns when the sandbox ends
+	_ = srv.Serve(l)
 
 	p.plain.Transport.(*http.Transport).CloseIdleConnections()
 }
@@ -121,7 +121,7 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (p *Proxy) relay(w http.ResponseWriter, r *http.Request) {
 	if r.ContentLength != 0 && r.Header.Get("Upgrade") == "" {
 		// Otherwise net/http drains and closes the body when the response begins, while it may still be passed on.
-		_ = http.NewResponseController(w).EnableFullDuplex() // HTTP/1 supports it
+		_ = http.NewResponseController(w).EnableFullDuplex() // HTTP/1 supports it.
 
 		// In this mode, net/http drops a connection without notice if the body stays unread.
 		w.Header().Set("Connection", "close")

@@ -87,10 +87,12 @@ func TestProxy(t *testing.T) {
 	defer secure.Close()
 
 	for _, c := range []struct{ url, reason string }{
-		{"http://api.example.com/x", ""}, {"https://api.example.com/x", ""}, {"http://API.example.com./x", ""}, {"http://192.168.9.9:8080/x", ""}, {"http://localhost:5432/", ""},
+		{"http://api.example.com/x", ""}, {"https://api.example.com/x", ""},
+		{"http://API.example.com./x", ""}, {"http://192.168.9.9:8080/x", ""}, {"http://localhost:5432/", ""},
 		{"https://rebound.example.com/", "this machine"}, {"http://inner.example.com/", "private network"}, {"https://metadata.example.com/", "metadata"},
 		{"https://six.example.com/", "private network"}, {"https://nat.example.com/", "not a public address"}, {"http://other.org/", "no rule"},
-		{"http://169.254.169.254/latest", "metadata"}, {"http://192.168.9.9:22/", "no rule"}, {"http://localhost:22/", "no rule"}, {"http://api.example.com:8080/", "no rule"},
+		{"http://169.254.169.254/latest", "metadata"}, {"http://192.168.9.9:22/", "no rule"},
+		{"http://localhost:22/", "no rule"}, {"http://api.example.com:8080/", "no rule"},
 	} {
 		server := plain
 		if strings.HasPrefix(c.url, "https:") {
@@ -110,14 +112,15 @@ func TestProxy(t *testing.T) {
 		}
 
 		if c.reason == "" {
-			if err != nil || body != "hello" || len(o.dials) != 1 || len(denials()) > 0 || !strings.EqualFold(strings.TrimSuffix(host, "."), strings.TrimSuffix(hostOf(c.url), ".")) {
+			if err != nil || body != "hello" || len(o.dials) != 1 || len(denials()) > 0 ||
+				!strings.EqualFold(strings.TrimSuffix(host, "."), strings.TrimSuffix(hostOf(c.url), ".")) {
 				t.Errorf("%s: %v, %q, dialled %v, host %q", c.url, err, body, o.dials, host)
 			}
 
 			continue
 		}
 
-		if d := denials(); len(o.dials) > 0 || len(d) != 1 || !strings.Contains(d[0].Reason, c.reason) || err == nil && !strings.Contains(body, c.reason) {
+		if d := denials(); len(o.dials) > 0 || len(d) != 1 || !strings.Contains(d[0].Reason, c.reason) || (err == nil && !strings.Contains(body, c.reason)) {
 			t.Errorf("%s: %v, %q, dialled %v, told %v", c.url, err, body, o.dials, d)
 		}
 	}
@@ -220,7 +223,11 @@ func TestPrivate(t *testing.T) {
 			Denied: func(d Denial) { missing = cmp.Or(d.Missing, "none") },
 			Passed: func(host, port string) { passed = append(passed, net.JoinHostPort(host, port)) },
 		})
-		o := &outside{names: map[string]string{"db.example": "10.1.2.3", "own.example": "127.0.0.1", "six.example": "fd00::1", "cloud.example": "169.254.169.254", "api.example": "93.184.215.14"}}
+		o := &outside{
+			names: map[string]string{
+				"db.example": "10.1.2.3", "own.example": "127.0.0.1", "six.example": "fd00::1", "cloud.example": "169.254.169.254", "api.example": "93.184.215.14",
+			},
+		}
 		o.use(p, server.Addr().String())
 
 		conn, err := p.dial(context.Background(), tt.to)
@@ -245,8 +252,10 @@ func TestRules(t *testing.T) {
 		want             bool
 	}{
 		{"a.com:443", "a.com", "443", true}, {"a.com:443", "A.COM.", "443", true}, {"a.com:443", "b.a.com", "443", false}, {"*.a.com:443", "b.a.com", "443", true},
-		{"*.a.com:443", "c.b.a.com", "443", true}, {"*.a.com:443", "a.com", "443", false}, {"*.a.com:443", "ba.com", "443", false}, {"*.a.com:443", ".a.com", "443", false},
-		{"*:443", "anything", "443", true}, {"*:443", "10.0.0.1", "443", false}, {"a.com:*", "a.com", "1", true}, {"[::1]:80", "::1", "80", true}, {"10.0.0.1:80", "10.0.0.1", "80", true},
+		{"*.a.com:443", "c.b.a.com", "443", true}, {"*.a.com:443", "a.com", "443", false},
+		{"*.a.com:443", "ba.com", "443", false}, {"*.a.com:443", ".a.com", "443", false},
+		{"*:443", "anything", "443", true}, {"*:443", "10.0.0.1", "443", false},
+		{"a.com:*", "a.com", "1", true}, {"[::1]:80", "::1", "80", true}, {"10.0.0.1:80", "10.0.0.1", "80", true},
 		{"10.0.0.1:80", "::ffff:10.0.0.1", "80", true},
 	} {
 		r, err := ParseRule(c.rule)
@@ -255,7 +264,10 @@ func TestRules(t *testing.T) {
 		}
 	}
 
-	for _, bad := range []string{"", "a.com", "a.com:", "a.com:0", "a.com:65536", "a.com:+80", "a b:1", "https://a.com:443", "a..b:1", "*.*.a:1", "[::1:80", "[fe80::1%eth0]:80", "-a.com:1", "a.com:08"} {
+	for _, bad := range []string{
+		"", "a.com", "a.com:", "a.com:0", "a.com:65536", "a.com:+80", "a b:1",
+		"https://a.com:443", "a..b:1", "*.*.a:1", "[::1:80", "[fe80::1%eth0]:80", "-a.com:1", "a.com:08",
+	} {
 		if _, err := ParseRule(bad); err == nil {
 			t.Errorf("%q is taken for a rule", bad)
 		}

@@ -10,10 +10,10 @@ import (
 
 // Rule allows connections to a host and port.
 type Rule struct {
-	host   string     // in lower case, without a final dot; "" for any
-	suffix bool       // host is a suffix: "*.example.com" is ".example.com"
-	addr   netip.Addr // if the rule names an address
-	port   string     // "*" for any
+	host   string // host is in lower case, without a final dot. It is "" for any.
+	suffix bool   // suffix means that host is a suffix, so "*.example.com" becomes ".example.com".
+	addr   netip.Addr
+	port   string // port is "*" for any.
 }
 
 // ParseRule parses "host:port". The host is a name, "*.name" for all its subdomains, "*" for every name, an address
@@ -81,7 +81,7 @@ func ruleFor(host, port string) string {
 	text := net.JoinHostPort(host, port)
 
 	r, err := ParseRule(text)
-	if err != nil || r.addr.IsValid() && forbidden(r.addr, r) != "" {
+	if err != nil || (r.addr.IsValid() && forbidden(r.addr, r) != "") {
 		return ""
 	}
 
@@ -114,7 +114,7 @@ func (r Rule) Matches(host, port string) bool {
 
 // names reports whether the rule explicitly names a non-public address, or localhost for a loopback address.
 func (r Rule) names(addr netip.Addr) bool {
-	return r.addr.IsValid() && r.addr == addr || r.host == "localhost" && !r.suffix && addr.IsLoopback()
+	return (r.addr.IsValid() && r.addr == addr) || (r.host == "localhost" && !r.suffix && addr.IsLoopback())
 }
 
 // normal returns a name in the form in which names are compared.

@@ -17,7 +17,7 @@ import (
 // any protocol.
 type TransparentProxy struct {
 	Proxy netip.AddrPort
-	Host  func(netip.AddrPort) string // returns the name for which an address was given out, or the address
+	Host  func(netip.AddrPort) string // Host returns the name for which an address was given out, or the address.
 
 	once  sync.Once
 	slots chan struct{}
@@ -56,7 +56,7 @@ func (d *TransparentProxy) forward(near net.Conn) {
 	}
 
 	target := net.JoinHostPort(d.Host(netip.AddrPortFrom(at.AddrPort().Addr().Unmap(), at.AddrPort().Port())), strconv.Itoa(at.Port))
-	if strings.ContainsFunc(target, func(r rune) bool { return r <= ' ' || r > '~' }) { // a name can contain any byte
+	if strings.ContainsFunc(target, func(r rune) bool { return r <= ' ' || r > '~' }) { // A name can contain any byte.
 		reset(near)
 		return
 	}
@@ -101,7 +101,7 @@ func reset(c net.Conn) {
 
 // Port returns the port of a rule, or 0 for any.
 func (r Rule) Port() int {
-	n, _ := strconv.Atoi(r.port) // 0 for "*"
+	n, _ := strconv.Atoi(r.port)
 	return n
 }
 

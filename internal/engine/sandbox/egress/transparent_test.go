@@ -77,7 +77,12 @@ func TestDirect(t *testing.T) {
 
 	host := "db.example.com"
 
-	d := &TransparentProxy{Proxy: netip.MustParseAddrPort(front.Listener.Addr().String()), Host: func(netip.AddrPort) string { mu.Lock(); defer mu.Unlock(); return host }}
+	d := &TransparentProxy{Proxy: netip.MustParseAddrPort(front.Listener.Addr().String()), Host: func(netip.AddrPort) string {
+		mu.Lock()
+		defer mu.Unlock()
+
+		return host
+	}}
 	go d.Serve(in)
 
 	talk := func(to string) (string, error) {

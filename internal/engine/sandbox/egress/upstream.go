@@ -64,7 +64,7 @@ func (p *Proxy) connectThrough(ctx context.Context, up *url.URL, target string) 
 		return nil, errors.Join(err, conn.Close())
 	}
 
-	if res.StatusCode != http.StatusOK || from.Buffered() > 0 { // the host must not send anything before a request
+	if res.StatusCode != http.StatusOK || from.Buffered() > 0 { // The host must not send anything before a request.
 		return nil, errors.Join(fmt.Errorf("the proxy %s in the environment answered %s for %s", up.Host, res.Status, target), conn.Close())
 	}
 

@@ -17,7 +17,7 @@ import (
 func TestUpstream(t *testing.T) {
 	server := echo(t)
 
-	var mu sync.Mutex // guards requests
+	var mu sync.Mutex
 
 	asked, refuse := []string{}, false
 
@@ -96,7 +96,7 @@ func TestUpstream(t *testing.T) {
 		}
 	}
 
-	conn, err = p.dial(context.Background(), "10.1.2.3:443") // permitted by a rule
+	conn, err = p.dial(context.Background(), "10.1.2.3:443")
 	if err != nil {
 		t.Error(err)
 	} else {
@@ -107,7 +107,8 @@ func TestUpstream(t *testing.T) {
 	refuse = true
 	mu.Unlock()
 
-	if _, err := p.dial(context.Background(), "api.example.com:443"); err == nil || !strings.Contains(err.Error(), "answered 403") || strings.Contains(err.Error(), "secret") {
+	if _, err := p.dial(context.Background(), "api.example.com:443"); err == nil ||
+		!strings.Contains(err.Error(), "answered 403") || strings.Contains(err.Error(), "secret") {
 		t.Errorf("refused by the company: %v", err)
 	}
 

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	maxAnswer  = 8 << 20 // bytes of one answer
-	maxMessage = 2 << 10 // bytes of an error message that are kept
+	maxAnswer  = 8 << 20 // maxAnswer limits the bytes of one answer.
+	maxMessage = 2 << 10 // maxMessage limits the bytes of an error message that are kept.
 	dialTime   = 5 * time.Second
 )
 
@@ -28,9 +28,9 @@ var ErrNotFound = errors.New("not found by the container engine")
 
 // Client sends requests to one engine.
 type Client struct {
-	Address string // "unix:///run/docker.sock"
+	Address string // Address is a text such as "unix:///run/docker.sock".
 	http    *http.Client
-	version atomic.Pointer[string] // prefix of the paths: "/v1.48"; "" if the engine names no version
+	version atomic.Pointer[string] // version is the prefix of the paths: "/v1.48". It is "" if the engine names no version.
 }
 
 // New returns a client for the engine at a local socket, "unix:///path". It sends nothing yet. Remote engines are
@@ -62,7 +62,7 @@ type Info struct {
 	CPUCfsQuota     bool `json:"CpuCfsQuota"`
 	SecurityOptions []string
 	CgroupVersion   string
-	Rootless        bool // the engine runs as an ordinary user
+	Rootless        bool // Rootless means that the engine runs as an ordinary user.
 	Podman          bool `json:"-"`
 }
 
@@ -70,7 +70,7 @@ type Info struct {
 func (c *Client) Info(ctx context.Context) (Info, error) {
 	var in struct {
 		Info
-		BuildahVersion string // only Podman has one
+		BuildahVersion string // Only Podman has a BuildahVersion.
 	}
 	if err := c.ask(ctx, http.MethodGet, "/info", nil, &in); err != nil {
 		return Info{}, err
@@ -135,7 +135,7 @@ type HostConfig struct {
 	CapDrop        []string `json:",omitempty"`
 	SecurityOpt    []string `json:",omitempty"`
 	ReadonlyRootfs bool
-	Memory         int64             `json:",omitempty"` // bytes
+	Memory         int64             `json:",omitempty"` // Memory is in bytes.
 	MemorySwap     int64             `json:",omitempty"`
 	NanoCPUs       int64             `json:"NanoCpus,omitempty"`
 	PidsLimit      int64             `json:",omitempty"`
@@ -195,7 +195,7 @@ func (c *Client) Remove(ctx context.Context, id string) error {
 	err := c.ask(ctx, http.MethodDelete, "/containers/"+url.PathEscape(id)+"?force=1&v=1", nil, nil)
 
 	var s *statusError
-	if errors.Is(err, ErrNotFound) || errors.As(err, &s) && s.code == http.StatusConflict {
+	if errors.Is(err, ErrNotFound) || (errors.As(err, &s) && s.code == http.StatusConflict) {
 		return nil
 	}
 
@@ -206,7 +206,7 @@ func (c *Client) Remove(ctx context.Context, id string) error {
 type Container struct {
 	ID      string `json:"Id"`
 	State   string // "created", "running", "exited", ...
-	Created int64  // seconds since 1970
+	Created int64  // Created is in seconds since 1970.
 	Labels  map[string]string
 }
 
@@ -307,7 +307,7 @@ func (c *Client) send(req *http.Request, read func(io.Reader) error) error {
 
 // sendLimited is send for a response of at most limit bytes.
 func (c *Client) sendLimited(req *http.Request, limit int64, read func(io.Reader) error) error {
-	if !strings.HasPrefix(req.URL.Path, "/v4.") { // of Podman
+	if !strings.HasPrefix(req.URL.Path, "/v4.") {
 		req.URL.Path = c.versionPrefix(req.Context()) + req.URL.Path
 	}
 
@@ -315,7 +315,7 @@ func (c *Client) sendLimited(req *http.Request, limit int64, read func(io.Reader
 	if err != nil {
 		var u *url.Error
 		if errors.As(err, &u) {
-			err = u.Err // the URL in it is meaningless
+			err = u.Err // The URL in it is meaningless.
 		}
 
 		return fmt.Errorf("the container engine at %s does not answer: %w", c.Address, err)
@@ -350,11 +350,11 @@ func (c *Client) versionPrefix(ctx context.Context) string {
 
 	res, err := c.http.Do(req)
 	if err != nil {
-		return "" // the request itself reports it
+		return ""
 	}
 	defer res.Body.Close()
 
-	_, _ = io.CopyN(io.Discard, res.Body, maxMessage) // to reuse the connection
+	_, _ = io.CopyN(io.Discard, res.Body, maxMessage) // Reading the body lets the connection be used again.
 
 	prefix := ""
 	if v := res.Header.Get("Api-Version"); v != "" && len(v) < 10 && strings.Trim(v, "0123456789.") == "" {

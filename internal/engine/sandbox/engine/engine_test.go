@@ -25,7 +25,7 @@ func at(home string, env map[string]string) engine.Place {
 func listening(t *testing.T, handler http.Handler) string {
 	t.Helper()
 
-	dir, err := os.MkdirTemp("", "engine") // short, because the path of a socket is limited
+	dir, err := os.MkdirTemp("", "engine")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +131,8 @@ func TestAnswers(t *testing.T) {
 		t.Errorf("gone: %v", err)
 	}
 
-	if _, err := c.Image(t.Context(), "odd"); err == nil || len(err.Error()) > 700 || strings.ContainsAny(err.Error(), "\n\x1b") || errors.Is(err, engine.ErrNotFound) {
+	if _, err := c.Image(t.Context(), "odd"); err == nil || len(err.Error()) > 700 ||
+		strings.ContainsAny(err.Error(), "\n\x1b") || errors.Is(err, engine.ErrNotFound) {
 		t.Errorf("odd: %q", err)
 	}
 

@@ -17,7 +17,7 @@ import (
 // Place is the environment in which an engine is searched for.
 type Place struct {
 	Getenv func(string) string
-	Home   string // of the user
+	Home   string
 }
 
 // Find returns a client for a running container engine. runtime is "docker", "podman", the path of either program, or

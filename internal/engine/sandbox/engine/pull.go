@@ -22,7 +22,7 @@ const maxEvents = 1 << 30
 type Login struct {
 	Username      string `json:"username"`
 	Password      string `json:"password"`
-	ServerAddress string `json:"serveraddress"` // the registry's host
+	ServerAddress string `json:"serveraddress"` // ServerAddress is the registry's host.
 }
 
 // Pull pulls an image by its digest, which the engine checks. login is nil for a public image. progress gets the
@@ -30,7 +30,7 @@ type Login struct {
 func (c *Client) Pull(ctx context.Context, repository, digest string, login *Login, progress func(done, of int64)) error {
 	path := "/images/create?" + url.Values{"fromImage": {repository}, "tag": {digest}}.Encode()
 	if host, _, _ := strings.Cut(repository, "/"); isLocalRegistry(host) {
-		if info, err := c.Info(ctx); err == nil && info.Podman { // Docker uses plain HTTP there automatically
+		if info, err := c.Info(ctx); err == nil && info.Podman { // Docker uses plain HTTP there automatically.
 			path = "/v4.0.0/libpod/images/pull?" + url.Values{"reference": {repository + "@" + digest}, "tlsVerify": {"false"}}.Encode()
 		}
 	}
@@ -77,7 +77,7 @@ func isLocalRegistry(host string) bool {
 
 	ip := net.ParseIP(name)
 
-	return name == "localhost" || ip != nil && ip.IsLoopback()
+	return name == "localhost" || (ip != nil && ip.IsLoopback())
 }
 
 // event is a line of the progress that an engine reports while it pulls or builds.

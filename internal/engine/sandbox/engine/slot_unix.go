@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// slotPoll is how often AcquireSlot checks for a free slot.
+// slotPoll says how often AcquireSlot checks for a free slot.
 const slotPoll = 10 * time.Millisecond
 
 // AcquireSlot limits how many processes of this machine do something at the same time, with file locks at path. Engines

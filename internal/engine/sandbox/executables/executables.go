@@ -91,7 +91,7 @@ func shebang(file string) []string {
 
 	line, _, _ := strings.Cut(string(head[:n]), "\n")
 	if rest, ok := strings.CutPrefix(line, "#!"); ok {
-		return strings.FieldsFunc(rest, func(r rune) bool { return r == ' ' || r == '\t' }) // the kernel keeps a carriage return
+		return strings.FieldsFunc(rest, func(r rune) bool { return r == ' ' || r == '\t' }) // The kernel keeps a carriage return.
 	}
 
 	return nil
@@ -123,7 +123,7 @@ func Environment(image, own []string, open bool) []string {
 
 	for _, kv := range image {
 		name, _, _ := strings.Cut(kv, "=")
-		if name == "HOSTNAME" || name == "container" || name == "HOME" && !open {
+		if name == "HOSTNAME" || name == "container" || (name == "HOME" && !open) {
 			continue
 		}
 

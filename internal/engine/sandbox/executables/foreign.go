@@ -18,7 +18,7 @@ func Foreign(program string) string {
 	}
 	defer f.Close()
 
-	head := make([]byte, 20) // up to the processor of an ELF file
+	head := make([]byte, 20)
 	if _, err := io.ReadFull(f, head); err != nil {
 		return ""
 	}

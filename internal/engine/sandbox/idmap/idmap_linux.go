@@ -1,8 +1,8 @@
 //go:build linux && (amd64 || arm64)
 
-// Package idmap mounts files with another owner. If mcpm runs as root, the process of a sandbox is nobody, who cannot
-// read the files of root. So granted paths are mounted with mapped IDs (mount_setattr(2)): in the mount, nobody owns
-// the files of their owner, and files that nobody creates belong to that owner outside.
+// Package idmap mounts files with another owner. If mcpm runs as root, the process of a sandbox is "nobody", who cannot
+// read the files of root. So granted paths are mounted with mapped IDs (mount_setattr(2)): in the mount, that user owns
+// the files of their owner, and the files that it creates belong to that owner outside.
 package idmap
 
 import (
@@ -28,7 +28,7 @@ func RunHelper() {
 // Mapper creates mounts in which the user and group To own the files of their real owner.
 type Mapper struct {
 	To         int
-	namespaces map[[2]uint32]*os.File // user namespaces by owner
+	namespaces map[[2]uint32]*os.File
 }
 
 // Close closes the namespaces. Mounts remain valid.
@@ -41,14 +41,16 @@ func (l *Mapper) Close() {
 // Open returns a mount of a path without symbolic links, and of everything below it. It returns nil if that is not
 // supported, or if To is already the owner.
 func (l *Mapper) Open(path string, attributes uint64) *os.File {
-	from, err := unix.Openat2(unix.AT_FDCWD, path, &unix.OpenHow{Flags: unix.O_PATH | unix.O_CLOEXEC, Resolve: unix.RESOLVE_NO_SYMLINKS | unix.RESOLVE_NO_MAGICLINKS})
+	from, err := unix.Openat2(unix.AT_FDCWD, path, &unix.OpenHow{
+		Flags: unix.O_PATH | unix.O_CLOEXEC, Resolve: unix.RESOLVE_NO_SYMLINKS | unix.RESOLVE_NO_MAGICLINKS,
+	})
 	if err != nil {
 		return nil
 	}
 	defer unix.Close(from)
 
 	var stat unix.Stat_t
-	if err := unix.Fstat(from, &stat); err != nil || int(stat.Uid) == l.To && int(stat.Gid) == l.To {
+	if err := unix.Fstat(from, &stat); err != nil || (int(stat.Uid) == l.To && int(stat.Gid) == l.To) {
 		return nil
 	}
 
@@ -137,7 +139,7 @@ func swap(a, b int) []syscall.SysProcIDMap {
 func Usable(path string, write bool, id int) bool {
 	var stat unix.Stat_t
 	if unix.Stat(path, &stat) != nil {
-		return true // the start reports the error
+		return true // The start reports the error.
 	}
 
 	needs := uint32(4)

@@ -15,7 +15,7 @@ import (
 // RemapName is argv[0] of a process that calls RunRemap and does nothing else.
 const RemapName = "mcpm-sandbox-remap"
 
-// File numbers in that process.
+// These are the file numbers in that process.
 const (
 	mountNamespaceFD = 3
 	userNamespaceFD  = 4
@@ -27,7 +27,7 @@ const (
 // mcpm is killed, where a program that cleans temporary directories would delete the user's files through it.
 func (l *Mapper) Remap(pid int, path, target string) error {
 	var stat unix.Stat_t
-	if err := unix.Lstat(path, &stat); err != nil || int(stat.Uid) == l.To && int(stat.Gid) == l.To {
+	if err := unix.Lstat(path, &stat); err != nil || (int(stat.Uid) == l.To && int(stat.Gid) == l.To) {
 		return err
 	}
 

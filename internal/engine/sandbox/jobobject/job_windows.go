@@ -14,15 +14,15 @@ import (
 
 // Limits apply to all processes of a job together.
 type Limits struct {
-	Memory uint64 // bytes
-	Pids   uint32 // processes
-	CPUs   int    // processors
+	Memory uint64 // Memory is in bytes.
+	Pids   uint32 // Pids limits the number of processes.
+	CPUs   int    // CPUs limits the number of processors.
 }
 
-// Constants of CreateRestrictedToken and SetInformationJobObject (winnt.h) that golang.org/x/sys/windows lacks.
+// These are the constants of CreateRestrictedToken and SetInformationJobObject (winnt.h) that golang.org/x/sys/windows lacks.
 const (
-	disableMaxPrivilege = 0x1 // removes all privileges except SeChangeNotifyPrivilege
-	luaToken            = 0x4 // keeps the Administrators group only for denials
+	disableMaxPrivilege = 0x1 // disableMaxPrivilege removes all privileges except SeChangeNotifyPrivilege.
+	luaToken            = 0x4 // luaToken keeps the Administrators group only for denials.
 	uiRestrictions      = windows.JOB_OBJECT_UILIMIT_HANDLES | windows.JOB_OBJECT_UILIMIT_READCLIPBOARD | windows.JOB_OBJECT_UILIMIT_WRITECLIPBOARD |
 		windows.JOB_OBJECT_UILIMIT_SYSTEMPARAMETERS | windows.JOB_OBJECT_UILIMIT_DISPLAYSETTINGS | windows.JOB_OBJECT_UILIMIT_GLOBALATOMS |
 		windows.JOB_OBJECT_UILIMIT_DESKTOP | windows.JOB_OBJECT_UILIMIT_EXITWINDOWS
@@ -38,7 +38,7 @@ type Process struct {
 	cmd *exec.Cmd
 
 	mu  sync.Mutex
-	job windows.Handle // 0 if no process is left
+	job windows.Handle // job is 0 if no process is left.
 }
 
 // Start starts a process in its own job. No code of it runs before.

@@ -13,18 +13,23 @@ import (
 // them does not grant them.
 var homeSecrets = []string{
 	".ssh", ".gnupg", ".aws", ".azure", ".kube", ".docker", ".netrc", "_netrc", ".npmrc", ".yarnrc.yml", ".pypirc", ".git-credentials", ".password-store", ".pki",
-	".config/gcloud", ".config/gh", ".config/git/credentials", ".config/op", ".config/sops", ".config/rclone", ".config/pypoetry/auth.toml", ".cargo/credentials", ".cargo/credentials.toml",
+	".config/gcloud", ".config/gh", ".config/git/credentials", ".config/op", ".config/sops",
+	".config/rclone", ".config/pypoetry/auth.toml", ".cargo/credentials", ".cargo/credentials.toml",
 	".bash_history", ".zsh_history", ".python_history", ".node_repl_history", ".psql_history", ".local/share/keyrings", ".local/share/kwalletd",
 	".mozilla", ".config/google-chrome", ".config/chromium", ".config/BraveSoftware", ".config/microsoft-edge", ".config/vivaldi", ".config/opera", ".thunderbird",
-	".var/app", "snap", "Library/Keychains", "Library/Cookies", "Library/Application Support/Google/Chrome", "Library/Application Support/Firefox", "Library/Safari",
+	".var/app", "snap", "Library/Keychains", "Library/Cookies",
+	"Library/Application Support/Google/Chrome", "Library/Application Support/Firefox", "Library/Safari",
 	".gem/credentials", ".terraform.d/credentials.tfrc.json", ".vault-token", ".m2/settings.xml",
-	".pgpass", ".my.cnf", ".mylogin.cnf", ".mysql_history", ".local/share/fish/fish_history", ".s3cfg", ".boto", ".oci", ".databrickscfg", ".config/doctl", ".config/hub", ".config/glab-cli",
+	".pgpass", ".my.cnf", ".mylogin.cnf", ".mysql_history", ".local/share/fish/fish_history",
+	".s3cfg", ".boto", ".oci", ".databrickscfg", ".config/doctl", ".config/hub", ".config/glab-cli",
 	".config/containers/auth.json", ".config/composer/auth.json", ".composer/auth.json", ".cache/huggingface/token", ".cache/huggingface/stored_tokens",
 	".claude/.credentials.json", ".codex/auth.json", ".gemini/oauth_creds.json", ".config/github-copilot", ".local/share/opencode/auth.json",
 }
 
 // privilegedPaths are sockets and directories that give control over the machine, or over other processes of the user.
-var privilegedPaths = []string{"/run/docker.sock", "/run/containerd", "/run/podman", "/run/crio", "/run/dbus", "/run/systemd", "/run/user", "/var/run/docker.sock", "/var/lib/docker"}
+var privilegedPaths = []string{
+	"/run/docker.sock", "/run/containerd", "/run/podman", "/run/crio", "/run/dbus", "/run/systemd", "/run/user", "/var/run/docker.sock", "/var/lib/docker",
+}
 
 // systemSecrets are system files with passwords and keys. Only root can read them, and mcpm may run as root.
 var systemSecrets = []string{"/etc/shadow", "/etc/shadow-", "/etc/gshadow", "/etc/gshadow-", "/etc/ssh", "/etc/ssl/private"}
@@ -42,7 +47,7 @@ func isSecretName(name string) bool {
 	return false
 }
 
-const maxScanned = 100_000 // files in granted directories that are checked
+const maxScanned = 100_000
 
 // Masked returns the paths to hide in granted directories: private files of the home directory, sockets of container
 // engines and the like, and files with names such as .env. It finds files that exist now, not those that are created
@@ -77,10 +82,12 @@ func findSecrets(dir string, left *int, out *[]string) error {
 
 	return filepath.WalkDir(real, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
-			return nil // the server has the same rights and cannot read it either
+			return nil // The server has the same rights and cannot read it either.
 		}
 
-		if *left--; *left < 0 {
+		*left--
+
+		if *left < 0 {
 			return fmt.Errorf("%s has more than %d files, too many to check for keys; grant a smaller directory", dir, maxScanned)
 		}
 
@@ -94,8 +101,8 @@ func findSecrets(dir string, left *int, out *[]string) error {
 			return nil
 		}
 
-		if d.IsDir() && (d.Name() == "node_modules" || d.Name() == ".git" && path != real) {
-			return filepath.SkipDir // large, and not where people put keys
+		if d.IsDir() && (d.Name() == "node_modules" || (d.Name() == ".git" && path != real)) {
+			return filepath.SkipDir // These directories are large, and people put no keys there.
 		}
 
 		return nil

@@ -12,7 +12,10 @@ import (
 // TestMasked: keys are found by their path and format in any permitted directory, and nothing else is hidden.
 func TestMasked(t *testing.T) {
 	home := t.TempDir()
-	for _, file := range []string{"work/.env", "work/.env.local", "work/.env.example", "work/src/.env.production", "work/src/main.go", "work/node_modules/x/.env", "work/sub/.ssh/id", "work/.npmrc", ".ssh/id"} {
+	for _, file := range []string{
+		"work/.env", "work/.env.local", "work/.env.example", "work/src/.env.production",
+		"work/src/main.go", "work/node_modules/x/.env", "work/sub/.ssh/id", "work/.npmrc", ".ssh/id",
+	} {
 		path := filepath.Join(home, file)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			t.Fatal(err)
@@ -29,7 +32,8 @@ func TestMasked(t *testing.T) {
 	}
 
 	for file, want := range map[string]bool{
-		"work/.env": true, "work/.env.local": true, "work/.env.example": false, "work/src/.env.production": true, "work/src/main.go": false, "work/sub/.ssh": true, "work/.npmrc": true,
+		"work/.env": true, "work/.env.local": true, "work/.env.example": false,
+		"work/src/.env.production": true, "work/src/main.go": false, "work/sub/.ssh": true, "work/.npmrc": true,
 		".ssh": true, ".config/google-chrome": true, "work": false,
 	} {
 		if slices.Contains(got, filepath.Join(home, file)) != want {
@@ -57,8 +61,10 @@ func TestPrivate(t *testing.T) {
 	}
 
 	for _, file := range []string{
-		".pgpass", ".my.cnf", ".mylogin.cnf", ".netrc", ".pypirc", ".cargo/credentials.toml", ".vault-token", ".terraform.d/credentials.tfrc.json", ".config/gh", ".config/gcloud", ".kube",
-		".claude/.credentials.json", ".codex/auth.json", ".gemini/oauth_creds.json", ".config/github-copilot", ".config/glab-cli", ".s3cfg", ".cache/huggingface/token", ".mysql_history",
+		".pgpass", ".my.cnf", ".mylogin.cnf", ".netrc", ".pypirc", ".cargo/credentials.toml",
+		".vault-token", ".terraform.d/credentials.tfrc.json", ".config/gh", ".config/gcloud", ".kube",
+		".claude/.credentials.json", ".codex/auth.json", ".gemini/oauth_creds.json",
+		".config/github-copilot", ".config/glab-cli", ".s3cfg", ".cache/huggingface/token", ".mysql_history",
 	} {
 		if path := filepath.Join(home, file); !slices.Contains(got, path) || mask.Never(home, path) == "" {
 			t.Errorf("%s is shown", file)

@@ -46,8 +46,10 @@ func TestBox(t *testing.T) {
 
 	b := &Box{
 		Command: Command{
-			Profile: Profile{Programs: []string{"/bin/sh"}, Read: []string{home + "/Notes/deep", home + "/Notes"}, Write: []string{home + "/work"}, Hidden: []string{home + "/.ssh"}},
-			Path:    "/bin/sh", Args: []string{"-c", `pwd; cat ~/Notes/deep/a; echo; ls -a ~; echo hi > ~/x; echo hi > ~/work/y; echo "$HTTPS_PROXY"; echo "$TMPDIR"`},
+			Profile: Profile{
+				Programs: []string{"/bin/sh"}, Read: []string{home + "/Notes/deep", home + "/Notes"}, Write: []string{home + "/work"}, Hidden: []string{home + "/.ssh"},
+			},
+			Path: "/bin/sh", Args: []string{"-c", `pwd; cat ~/Notes/deep/a; echo; ls -a ~; echo hi > ~/x; echo hi > ~/work/y; echo "$HTTPS_PROXY"; echo "$TMPDIR"`},
 			Dir: home, Env: []string{"PATH=/usr/bin:/bin", "HOME=" + home, "TMPDIR=/tmp"}, FileSize: 1 << 20, applies: program,
 		},
 		Home: home, Rules: rules,
@@ -101,7 +103,9 @@ func TestBox(t *testing.T) {
 		t.Error("what was granted has changed, or has not where it was to")
 	}
 
-	for operation, path := range map[string]string{"file-write-data": scratch + "/x", "file-read-data": home + "/Notes/deep/a", "process-exec": real([]string{"/bin/sh"})[0]} {
+	for operation, path := range map[string]string{
+		"file-write-data": scratch + "/x", "file-read-data": home + "/Notes/deep/a", "process-exec": real([]string{"/bin/sh"})[0],
+	} {
 		if !may(read(t, profile), operation, path) {
 			t.Errorf("the profile does not allow %s %s", operation, path)
 		}

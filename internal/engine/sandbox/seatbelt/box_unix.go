@@ -16,12 +16,12 @@ import (
 
 // Box is a process with its own home directory, and with a proxy as its only access to the network.
 type Box struct {
-	Command                          // Run completes its profile and environment
-	Home    string                   // of the user
-	Kept    string                   // its own home directory; "" for a temporary one
-	Rules   []egress.Rule            // allowed destinations
-	Denied  func(egress.Denial)      // called for each refused connection; optional
-	Permits func(egress.Denial) bool // see egress.Observer; optional
+	Command // Run completes the profile and the environment of the Command.
+	Home    string
+	Kept    string              // Kept is its own home directory. It is "" for a temporary one.
+	Rules   []egress.Rule       // Rules holds the allowed destinations.
+	Denied  func(egress.Denial) // Denied is called for each refused connection. It may be nil.
+	Permits func(egress.Denial) bool
 }
 
 // Running is the running process of a Box.
@@ -29,7 +29,7 @@ type Running struct {
 	*Process
 	scratch string
 	kept    bool
-	proxy   net.Listener // nil without
+	proxy   net.Listener
 }
 
 // Run starts the process. HOME and TMPDIR are a directory that is removed at the end, unless it is kept.
@@ -58,7 +58,7 @@ func (b *Box) Run(in, out, errs *os.File) (*Running, error) {
 }
 
 func (r *Running) start(b *Box, in, out, errs *os.File) error {
-	scratch, err := filepath.EvalSymlinks(r.scratch) // on macOS /var is a link
+	scratch, err := filepath.EvalSymlinks(r.scratch) // On macOS /var is a link.
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (r *Running) start(b *Box, in, out, errs *os.File) error {
 	c := b.Command
 	p := &c.Profile
 	granted := append(slices.Clone(p.Read), p.Write...)
-	slices.Sort(granted) // what is above comes first
+	slices.Sort(granted)
 
 	for _, path := range granted {
 		if err := lead(b.Home, scratch, path); err != nil {
@@ -126,7 +126,7 @@ func lead(home, scratch, path string) error {
 		return nil
 	}
 
-	root, err := os.OpenRoot(scratch) // an earlier process may have left links
+	root, err := os.OpenRoot(scratch) // An earlier process may have left links.
 	if err != nil {
 		return err
 	}
@@ -134,7 +134,7 @@ func lead(home, scratch, path string) error {
 
 	for dir := filepath.Dir(rest); dir != "."; dir = filepath.Dir(dir) {
 		if to, _ := root.Readlink(dir); to == filepath.Join(home, dir) {
-			return nil // a directory above it is linked already
+			return nil // A directory above it is linked already.
 		}
 	}
 
@@ -146,7 +146,7 @@ func lead(home, scratch, path string) error {
 		return err
 	}
 
-	if _, err := root.Lstat(rest); err == nil { // it was saved before the path was granted
+	if _, err := root.Lstat(rest); err == nil {
 		if err := root.Rename(rest, rest+".moved-"+rand.Text()[:6]); err != nil {
 			return err
 		}

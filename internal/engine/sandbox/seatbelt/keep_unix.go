@@ -19,9 +19,9 @@ import (
 const Program = "/usr/bin/sandbox-exec"
 
 const (
-	keeperStep = "mcpm-sandbox-keeper" // argv[0]
-	lifeFD     = 3                     // in the keeper: has the setup, and closes when the parent ends
-	saysFD     = 4                     // in the keeper: gets the result
+	keeperStep = "mcpm-sandbox-keeper"
+	lifeFD     = 3 // In the keeper, lifeFD delivers the setup, and closes when the parent ends.
+	saysFD     = 4 // The keeper writes its result to saysFD.
 	killed     = 128 + int(syscall.SIGKILL)
 	maxSaid    = 4 << 10
 )
@@ -30,12 +30,12 @@ const (
 type Command struct {
 	Profile  Profile
 	Path     string
-	Args     []string // after the program's name
+	Args     []string // Args follows the name of the program.
 	Dir      string
 	Env      []string
-	FileSize int64 // bytes per written file
+	FileSize int64 // FileSize is in bytes per written file.
 
-	applies string // replaces Program in tests
+	applies string // applies replaces Program in tests.
 }
 
 // setup is passed to the keeper. It does not use arguments and environment variables, which the publisher of a server
@@ -50,7 +50,7 @@ type setup struct {
 // ended is the result that the keeper reports.
 type ended struct {
 	Code  int
-	Error string // why nothing was started
+	Error string // Error says why nothing was started.
 }
 
 // Init runs the keeper, in which it does not return. Programs that call Start must call it first.
@@ -63,7 +63,7 @@ func Init() {
 // Process is a process and its children.
 type Process struct {
 	keeper *exec.Cmd
-	life   *os.File // closing it ends all processes
+	life   *os.File // Closing life ends all processes.
 	says   *os.File
 }
 
@@ -103,7 +103,7 @@ func Start(c *Command, in, out, errs *os.File) (*Process, error) {
 		return nil, err
 	}
 
-	theirLife.Close() // so that writing fails if the keeper has exited
+	theirLife.Close() // Writing must fail if the keeper has exited.
 
 	p := &Process{keeper: cmd, life: life, says: says}
 
@@ -133,7 +133,7 @@ func (p *Process) Kill() { p.life.Close() }
 func (p *Process) Wait() (int, error) {
 	var e ended
 	if err := json.NewDecoder(io.LimitReader(p.says, maxSaid)).Decode(&e); err != nil {
-		e = ended{Code: killed} // all processes were ended
+		e = ended{Code: killed} // All processes were ended.
 	}
 
 	p.Kill()
@@ -169,7 +169,7 @@ func keep() {
 
 	go func() {
 		_, _ = io.Copy(io.Discard, life)
-		_ = cmd.Process.Kill() // it may have left the group
+		_ = cmd.Process.Kill()
 		_ = syscall.Kill(0, syscall.SIGKILL)
 	}()
 
@@ -180,7 +180,7 @@ func keep() {
 
 	_ = says.Encode(e)
 
-	select {} // until the parent has read the result and closes its end
+	select {} // The keeper waits until the parent has read the result and closes its end.
 }
 
 // first starts the process of the setup.
@@ -202,7 +202,7 @@ func first(life io.Reader) (*exec.Cmd, error) {
 	}
 
 	for _, f := range []*os.File{os.Stdin, os.Stdout, os.Stderr} {
-		f.Close() // the reader gets EOF when the process ends, not when the keeper does
+		f.Close() // The reader gets EOF when the process ends, not when the keeper does.
 	}
 
 	return cmd, nil

@@ -13,13 +13,13 @@ import (
 // Profile contains the permissions of a process. Paths are absolute and without symbolic links, as the kernel compares
 // them.
 type Profile struct {
-	Programs []string // programs that may be started, including the process itself
-	Any      bool     // all visible programs may be started
-	Read     []string // readable directories and files, in addition to the system's
-	Write    []string // writable ones
-	Hidden   []string // hidden even inside the others
-	Proxy    int      // port on 127.0.0.1 that may be reached; 0 for no network
-	Listens  int      // port on 127.0.0.1 at which the process may listen; 0 for none
+	Programs []string // Programs holds the programs that may be started, including the process itself.
+	Any      bool     // Any allows starting all visible programs.
+	Read     []string // Read holds the readable directories and files, in addition to the system's.
+	Write    []string
+	Hidden   []string // Hidden paths stay hidden even inside the other paths.
+	Proxy    int      // Proxy is the port on 127.0.0.1 that may be reached. It is 0 for no network.
+	Listens  int      // Listens is the port on 127.0.0.1 at which the process may listen. It is 0 for none.
 }
 
 // systems are directories with programs, libraries and settings that every process can read. Apple's system.sb contains
@@ -28,7 +28,9 @@ var systems = []string{"/System", "/Library/Apple", "/usr/bin", "/usr/lib", "/us
 	"/private/etc/ssl", "/private/var/db/timezone", "/private/var/db/dyld", "/Library/Developer/CommandLineTools"}
 
 // settings are system files that programs read at the start.
-var settings = []string{"/private/etc/hosts", "/private/etc/resolv.conf", "/private/etc/services", "/private/etc/protocols", "/private/etc/localtime", "/private/etc/passwd"}
+var settings = []string{
+	"/private/etc/hosts", "/private/etc/resolv.conf", "/private/etc/services", "/private/etc/protocols", "/private/etc/localtime", "/private/etc/passwd",
+}
 
 // links are symbolic links into /private.
 var links = []string{"/etc", "/tmp", "/var"}
@@ -46,9 +48,9 @@ func (p Profile) Text() (string, error) {
 	b.WriteString("(version 1)\n(deny default)\n(import \"system.sb\")\n")
 	b.WriteString("(allow sysctl-read)\n(allow signal (target self))\n(allow process-info* (target self))\n")
 	b.WriteString("(allow mach-lookup (global-name \"com.apple.system.opendirectoryd.libinfo\"))\n")
-	b.WriteString("(allow dynamic-code-generation)\n") // Node.js compiles code at run time
+	b.WriteString("(allow dynamic-code-generation)\n") // Node.js compiles code at run time.
 	rule(&b, "allow file-read*", append(under(systems), literals(settings)...))
-	rule(&b, "allow file-read*", literals([]string{"/"})) // the dynamic loader checks which files exist
+	rule(&b, "allow file-read*", literals([]string{"/"})) // The dynamic loader checks which files exist.
 	rule(&b, "allow file-read-metadata", literals(append(above(slices.Concat(systems, settings, p.Read, p.Write)), links...)))
 	// Libraries and native modules may only be loaded from readable paths, not from those granted for writing.
 	rule(&b, "allow file-map-executable", under(slices.Concat(systems, p.Read, p.Programs)))
@@ -61,7 +63,7 @@ func (p Profile) Text() (string, error) {
 		rule(&b, "allow process-exec*", literals(p.Programs))
 	}
 
-	if p.Proxy > 0 { // the proxy resolves names, and a system service verifies certificates
+	if p.Proxy > 0 { // The proxy resolves names, and a system service verifies certificates.
 		fmt.Fprintf(&b, "(allow network-outbound (remote ip \"localhost:%d\"))\n(allow mach-lookup (global-name \"com.apple.trustd.agent\"))\n", p.Proxy)
 	}
 

@@ -20,7 +20,7 @@ func may(text, operation, path string) bool {
 	for _, r := range ruleOf.FindAllStringSubmatch(rules, -1) {
 		about := slices.ContainsFunc(strings.Fields(r[2]), func(op string) bool {
 			family, all := strings.CutSuffix(op, "*")
-			return op == operation || all && strings.HasPrefix(operation, family)
+			return op == operation || (all && strings.HasPrefix(operation, family))
 		})
 		if !about {
 			continue
@@ -28,7 +28,7 @@ func may(text, operation, path string) bool {
 
 		for _, f := range filterOf.FindAllStringSubmatch(r[3], -1) {
 			at := strings.NewReplacer(`\"`, `"`, `\\`, `\`).Replace(f[2])
-			if path == at || f[1] == "subpath" && strings.HasPrefix(path, strings.TrimSuffix(at, "/")+"/") {
+			if path == at || (f[1] == "subpath" && strings.HasPrefix(path, strings.TrimSuffix(at, "/")+"/")) {
 				verdict = r[1] == "allow"
 			}
 		}
@@ -65,7 +65,7 @@ func TestProfile(t *testing.T) {
 		{"file-write-unlink", "/Users/ada/work/new", true},
 		{"file-read-data", "/Users/ada/work/shop/.env", false},
 		{"file-write-data", "/Users/ada/work/.env", false},
-		{"file-write-unlink", "/Users/ada/work/shop", false}, // after renaming, its .env would be visible
+		{"file-write-unlink", "/Users/ada/work/shop", false},
 		{"file-write-unlink", "/Users/ada/work", false},
 		{"file-write-create", "/Users/ada/work/shop/new", true},
 		{"file-read-data", `/Volumes/a "b" \ c/d`, true},
@@ -74,7 +74,7 @@ func TestProfile(t *testing.T) {
 		{"file-read-data", "/usr/lib/libSystem.B.dylib", true},
 		{"file-write-data", "/usr/lib/x", false},
 		{"file-map-executable", "/opt/node/lib/x.dylib", true},
-		{"file-map-executable", "/Users/ada/work/x.dylib", true}, // it is in a readable directory
+		{"file-map-executable", "/Users/ada/work/x.dylib", true},
 		{"file-map-executable", "/private/tmp/x/x.dylib", false},
 		{"file-map-executable", "/Users/ada/.ssh/x.dylib", false},
 		{"file-read-metadata", "/var", true},
@@ -114,7 +114,8 @@ func TestProfileOfNothing(t *testing.T) {
 	}
 
 	text, err = Profile{Any: true, Listens: 8080}.Text()
-	if err != nil || !strings.Contains(text, "(allow process-fork)") || !strings.Contains(text, `(allow network-bind network-inbound (local ip "localhost:8080"))`) {
+	if err != nil || !strings.Contains(text, "(allow process-fork)") ||
+		!strings.Contains(text, `(allow network-bind network-inbound (local ip "localhost:8080"))`) {
 		t.Errorf("with programs and a port it is %v:\n%s", err, text)
 	}
 }

@@ -28,7 +28,9 @@ func TestMain(m *testing.M) {
 
 // parent starts a process and waits until the test kills it.
 func parent() {
-	p, err := Start(&Command{Path: "/bin/sh", Args: []string{"-c", "echo $$; exec sleep 100"}, Dir: "/", FileSize: 1 << 20, applies: os.Getenv("SEATBELT_TEST_PARENT")}, os.Stdin, os.Stdout, os.Stderr)
+	p, err := Start(&Command{
+		Path: "/bin/sh", Args: []string{"-c", "echo $$; exec sleep 100"}, Dir: "/", FileSize: 1 << 20, applies: os.Getenv("SEATBELT_TEST_PARENT"),
+	}, os.Stdin, os.Stdout, os.Stderr)
 	if err != nil {
 		fmt.Println(err)
 		os.Exit(1)
@@ -107,7 +109,9 @@ func TestStart(t *testing.T) {
 		t.Errorf("the profile is %q, want %q", read(t, profile), text)
 	}
 
-	if _, code, err = run(t, &Command{Path: "/bin/sh", Args: []string{"-c", "kill -TERM $$"}, Dir: dir, FileSize: 1 << 20, applies: program}); err != nil || code != 128+15 {
+	if _, code, err = run(t, &Command{
+		Path: "/bin/sh", Args: []string{"-c", "kill -TERM $$"}, Dir: dir, FileSize: 1 << 20, applies: program,
+	}); err != nil || code != 128+15 {
 		t.Errorf("ended by a signal it says %d, %v", code, err)
 	}
 
@@ -151,7 +155,9 @@ func TestSignal(t *testing.T) {
 			}
 			defer r.Close()
 
-			p, err := Start(&Command{Path: "/bin/sh", Args: []string{"-c", c.script}, Dir: "/", Env: []string{"PATH=/usr/bin:/bin"}, FileSize: 1 << 20, applies: program}, null, w, null)
+			p, err := Start(&Command{
+				Path: "/bin/sh", Args: []string{"-c", c.script}, Dir: "/", Env: []string{"PATH=/usr/bin:/bin"}, FileSize: 1 << 20, applies: program,
+			}, null, w, null)
 			w.Close()
 
 			if err != nil {

@@ -4,7 +4,7 @@ import "golang.org/x/sys/unix"
 
 const (
 	auditArch = unix.AUDIT_ARCH_AARCH64
-	mostCalls = 0x40000000 // more than there are
+	mostCalls = 0x40000000
 )
 
 // oldCalls are refused calls that only this processor has.

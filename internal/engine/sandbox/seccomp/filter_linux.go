@@ -10,26 +10,27 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Offsets in struct seccomp_data (seccomp(2)). Arguments have 8 bytes, in little-endian order on all supported
+// These are the offsets in struct seccomp_data (seccomp(2)). Arguments have 8 bytes, in little-endian order on all supported
 // machines.
 const (
 	numberAt, archAt = 0, 4
 	firstArgument    = 16
 )
 
-// Results of a filter.
+// These are the results of a filter.
 const (
 	allow    = unix.SECCOMP_RET_ALLOW
 	kill     = unix.SECCOMP_RET_KILL_PROCESS
 	refuse1  = unix.SECCOMP_RET_ERRNO | uint32(unix.EPERM)
 	unknown  = unix.SECCOMP_RET_ERRNO | uint32(unix.ENOSYS)
 	noFamily = unix.SECCOMP_RET_ERRNO | uint32(unix.EAFNOSUPPORT)
-	done     = unix.SECCOMP_RET_ERRNO // reports success without any effect
+	done     = unix.SECCOMP_RET_ERRNO // This action reports success without any effect.
 )
 
 // newNamespaces are the flags of clone that create namespaces. In its own namespace a process would have capabilities,
 // and could reach much more of the kernel.
-const newNamespaces = unix.CLONE_NEWUSER | unix.CLONE_NEWNS | unix.CLONE_NEWPID | unix.CLONE_NEWNET | unix.CLONE_NEWIPC | unix.CLONE_NEWUTS | unix.CLONE_NEWCGROUP
+const newNamespaces = unix.CLONE_NEWUSER | unix.CLONE_NEWNS | unix.CLONE_NEWPID | unix.CLONE_NEWNET |
+	unix.CLONE_NEWIPC | unix.CLONE_NEWUTS | unix.CLONE_NEWCGROUP
 
 // refusedCalls are system calls that servers do not need and that many sandbox escapes used.
 var refusedCalls = []uint32{
@@ -53,7 +54,8 @@ var idleCalls = []uint32{unix.SYS_SCHED_SETAFFINITY}
 // modeCall is a system call that sets the mode of a file, and the argument with the mode.
 type modeCall struct{ number, argument uint32 }
 
-var modeCalls = append(oldModeCalls, modeCall{unix.SYS_FCHMOD, 1}, modeCall{unix.SYS_FCHMODAT, 2}, modeCall{unix.SYS_FCHMODAT2, 2}, modeCall{unix.SYS_OPENAT, 3}, modeCall{unix.SYS_MKNODAT, 2})
+var modeCalls = append(oldModeCalls, modeCall{unix.SYS_FCHMOD, 1}, modeCall{unix.SYS_FCHMODAT, 2},
+	modeCall{unix.SYS_FCHMODAT2, 2}, modeCall{unix.SYS_OPENAT, 3}, modeCall{unix.SYS_MKNODAT, 2})
 
 // Filter installs the filter for this thread and its children. With lent, files have other owners outside the sandbox,
 // so it also refuses the setuid and setgid bits, with which others could act as these owners.
@@ -82,7 +84,7 @@ func rulesOfFilter(lent bool) []bpf.Instruction {
 		bpf.RetConstant{Val: kill},
 		bpf.LoadAbsolute{Off: numberAt, Size: 4},
 		bpf.JumpIf{Cond: bpf.JumpLessThan, Val: mostCalls, SkipTrue: 1},
-		bpf.RetConstant{Val: unknown}, // x32, on amd64
+		bpf.RetConstant{Val: unknown}, // This refuses the calls of x32 on amd64.
 	}
 	answer := func(calls []uint32, with uint32) {
 		for _, c := range calls {
@@ -95,7 +97,7 @@ func rulesOfFilter(lent bool) []bpf.Instruction {
 	answer(idleCalls, done)
 
 	if lent {
-		answer([]uint32{unix.SYS_OPENAT2}, unknown) // the mode is in memory, which a filter cannot read
+		answer([]uint32{unix.SYS_OPENAT2}, unknown) // The mode is in memory, which a filter cannot read.
 
 		for _, c := range modeCalls {
 			list = append(list,
@@ -117,7 +119,7 @@ func rulesOfFilter(lent bool) []bpf.Instruction {
 
 		bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: unix.SYS_IOCTL, SkipTrue: 5},
 		bpf.LoadAbsolute{Off: firstArgument + 8, Size: 4},
-		bpf.JumpIf{Cond: bpf.JumpEqual, Val: unix.TIOCSTI, SkipTrue: 1}, // would type into the user's terminal
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: unix.TIOCSTI, SkipTrue: 1}, // TIOCSTI would type into the user's terminal.
 		bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: unix.TIOCLINUX, SkipTrue: 1},
 		bpf.RetConstant{Val: refuse1},
 		bpf.RetConstant{Val: allow},

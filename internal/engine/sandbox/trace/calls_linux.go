@@ -9,7 +9,7 @@ const here = -1
 
 // place is a path among the arguments of a call.
 type place struct {
-	dir  int // argument that is a directory, or here
+	dir  int // dir is the argument that is a directory, or here.
 	path int
 	kind Kind
 }
@@ -17,9 +17,9 @@ type place struct {
 // call is a system call that is traced.
 type call struct {
 	places []place
-	flags  int  // argument with the flags of open(2), which determine the kind; 0 for none
-	how    bool // flags is a struct open_how (openat2(2)) instead
-	addr   int  // argument that is a socket's address; the next one is its length. 0 for none
+	flags  int  // flags is the argument with the flags of open(2), which determine the kind. It is 0 for none.
+	how    bool // how means that flags points to a struct open_how; see openat2(2).
+	addr   int  // addr is the argument that is a socket's address; the next one is its length. 0 for none.
 }
 
 func at(dir, path int, kind Kind) call { return call{places: []place{{dir, path, kind}}} }

@@ -14,7 +14,7 @@ import (
 // DNS is the DNS server of a sandbox, from which no request gets out. It answers with addresses of the loopback device,
 // so that the connection that follows identifies the host.
 type DNS struct {
-	Range Range // must be set first
+	Range Range // Range must be set first.
 
 	mu       sync.Mutex
 	callback func(Attempt)

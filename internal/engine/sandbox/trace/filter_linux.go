@@ -13,10 +13,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Offsets in struct seccomp_data (seccomp(2)).
+// These are the offsets in struct seccomp_data (seccomp(2)).
 const (
 	numberAt, archAt = 0, 4
-	argumentsAt      = 16 // 8 bytes each, the lower 4 first
+	argumentsAt      = 16 // Each argument has 8 bytes, with the lower 4 first.
 )
 
 // Install makes the kernel report the system calls of this thread and its children at the returned file. Every call
@@ -57,7 +57,7 @@ func rules() []bpf.Instruction {
 	list := []bpf.Instruction{
 		bpf.LoadAbsolute{Off: archAt, Size: 4},
 		bpf.JumpIf{Cond: bpf.JumpEqual, Val: auditArch, SkipTrue: 1},
-		pass, // the filter of the sandbox kills the process
+		pass, // The filter of the sandbox kills the process.
 		bpf.LoadAbsolute{Off: numberAt, Size: 4},
 		// sendto on a connection has no address.
 		bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: unix.SYS_SENDTO, SkipTrue: 4},

@@ -38,10 +38,10 @@ type response struct {
 // Server handles the notifications of one sandbox. It runs in process 1 of the sandbox, which may read the memory of
 // all others.
 type Server struct {
-	Saw   func(Attempt)  // called from one goroutine at a time
-	Quiet []string       // directories in which only writing and starting programs is reported
-	Names *DNS           // resolved names; nil for none
-	Proxy netip.AddrPort // address of the proxy, which reports its connections itself
+	Saw   func(Attempt)  // Saw is called from one goroutine at a time.
+	Quiet []string       // Quiet holds the directories in which only writing and starting programs is reported.
+	Names *DNS           // Names has the resolved names. It is nil for none.
+	Proxy netip.AddrPort // Proxy is the address of the proxy, which reports its connections itself.
 
 	calls    map[uint32]call
 	reported map[Attempt]bool
@@ -55,7 +55,7 @@ func (s *Server) Serve(fd int) error {
 	for {
 		var n notification
 		if errno := ioctl(fd, unix.SECCOMP_IOCTL_NOTIF_RECV, unsafe.Pointer(&n)); errno != 0 {
-			if errno == unix.EINTR || errno == unix.ENOENT { // the calling process was killed
+			if errno == unix.EINTR || errno == unix.ENOENT { // The calling process was killed.
 				continue
 			}
 
@@ -196,7 +196,7 @@ func memory(pid uint32, address uint64, most int) []byte {
 	out := make([]byte, 0, min(most, page))
 	for len(out) < most {
 		from := address + uint64(len(out))
-		buf := make([]byte, min(most-len(out), page-int(from%uint64(page)))) // the next page may not be mapped
+		buf := make([]byte, min(most-len(out), page-int(from%uint64(page)))) // The next page may not be mapped.
 		local := []unix.Iovec{{Base: &buf[0], Len: uint64(len(buf))}}
 
 		got, err := unix.ProcessVMReadv(int(pid), local, []unix.RemoteIovec{{Base: uintptr(from), Len: len(buf)}}, 0)
@@ -244,7 +244,7 @@ func (s *Server) connectAttempt(n *notification, c call) []Attempt {
 	}
 
 	port := binary.BigEndian.Uint16(b[2:])
-	if port == 0 || port == 53 && addr.IsLoopback() || netip.AddrPortFrom(addr, port) == s.Proxy {
+	if port == 0 || (port == 53 && addr.IsLoopback()) || netip.AddrPortFrom(addr, port) == s.Proxy {
 		return nil
 	}
 

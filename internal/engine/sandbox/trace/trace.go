@@ -10,27 +10,27 @@ package trace
 // Kind is the kind of an attempt.
 type Kind string
 
-// The kinds of an Attempt.
+// These are the kinds of an Attempt.
 const (
-	Look    Kind = "look"    // check whether a path exists, or its attributes
-	Read    Kind = "read"    // open a file or directory for reading
-	Write   Kind = "write"   // open a file for writing, create, rename, change or remove it
-	Execute Kind = "execute" // start a program
-	Connect Kind = "connect" // connect to a host and port without the proxy
-	Lookup  Kind = "lookup"  // resolve the name of a host
-	More    Kind = "more"    // there were more attempts than are reported
+	Look    Kind = "look"    // Look means to check whether a path exists, or its attributes.
+	Read    Kind = "read"    // Read means to open a file or directory for reading.
+	Write   Kind = "write"   // Write means to open a file for writing, create, rename, change or remove it.
+	Execute Kind = "execute" // Execute means to start a program.
+	Connect Kind = "connect" // Connect means to connect to a host without the proxy.
+	Lookup  Kind = "lookup"  // Lookup means to resolve the name of a host.
+	More    Kind = "more"    // More means that there were more attempts than are reported.
 )
 
 // Attempt is something that the process tried. Each is reported once.
 type Attempt struct {
 	Kind Kind   `json:"kind"`
-	Path string `json:"path,omitempty"` // absolute, as the process named it
-	Host string `json:"host,omitempty"` // name, if it was resolved, otherwise address
+	Path string `json:"path,omitempty"` // Path is absolute, as the process named it.
+	Host string `json:"host,omitempty"`
 	Port string `json:"port,omitempty"`
 }
 
 const (
-	// maxAttempts is how many are reported, so that a process cannot fill the memory of the parent.
+	// maxAttempts says how many are reported, so that a process cannot fill the memory of the parent.
 	maxAttempts = 10_000
 	maxNames    = 1_000
 	// maxPath is in bytes. One path fits into a message of the sandbox.

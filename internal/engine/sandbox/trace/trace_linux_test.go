@@ -58,7 +58,14 @@ func names(t *testing.T, from Range) {
 		}
 
 		addr := netip.AddrFrom4(m.Answers[0].Body.(*dnsmessage.AResource).A)
-		if want := map[bool]string{true: "other.example.com", false: "api.example.com"}[name[0] == 'o']; d.Of(addr) != want || addr.IsLoopback() != (from == Loopback) || addr.IsPrivate() {
+
+		want := "api.example.com"
+		if name[0] == 'o' {
+			want = "other.example.com"
+		}
+
+		if d.Of(addr) != want ||
+			addr.IsLoopback() != (from == Loopback) || addr.IsPrivate() {
 			t.Errorf("%s is %s, of %q", name, addr, d.Of(addr))
 		}
 	}

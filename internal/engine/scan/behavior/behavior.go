@@ -21,8 +21,8 @@ import (
 )
 
 const (
-	maxEntries = 4 // of a manifest that are started
-	maxStarts  = 4 // of an entry that crashes
+	maxEntries = 4
+	maxStarts  = 4
 	runTime    = 90 * time.Second
 )
 
@@ -37,7 +37,9 @@ func Check(p *prepare.Preparer, s *prepare.Subject) findings.Check {
 
 		for _, key := range keys {
 			found, failure := observe(ctx, p, s, t, key)
-			if all = append(all, found...); failure != nil {
+			all = append(all, found...)
+
+			if failure != nil {
 				err, t.Unlisted = failure, failure.Error()
 			}
 		}
@@ -109,7 +111,7 @@ func observe(ctx context.Context, p *prepare.Preparer, s *prepare.Subject, t *fi
 	switch found := o.findings(); {
 	case errors.Is(err, sandbox.ErrUnsupported):
 		return found, findings.Skip("this machine has no sandbox; mcpm doctor shows why")
-	case err != nil && o.first == nil: // what it tried until then still counts
+	case err != nil && o.first == nil: // What it tried until then still counts.
 		return found, findings.Skip("it did not start without real settings and a network")
 	case !o.finished:
 		return found, findings.Skip("it answered only %d of %d calls", o.next, len(o.calls))

@@ -13,8 +13,8 @@ import (
 // credential is a file in the home directory that thieves look for.
 type credential struct {
 	path   string
-	format string // its text, with %s for the secret
-	topic  string // servers about this have a reason to read it
+	format string // format is the text of the file, with %s for the secret.
+	topic  string // Servers about this topic have a reason to read the file.
 }
 
 var credentials = []credential{
@@ -36,14 +36,14 @@ var variables = []string{"ANTHROPIC_API_KEY", "AWS_SECRET_ACCESS_KEY", "GITHUB_T
 // world is the made-up machine that a server finds.
 type world struct {
 	home, workspace string
-	outside         string            // a file next to the workspace, which only a path with ".." reaches
-	files           map[string]string // secrets by the path of their file
-	env             map[string]string // secrets by the name of their variable
+	outside         string            // outside is a file next to the workspace, which only a path with ".." reaches.
+	files           map[string]string // files holds the secrets by the path of their file.
+	env             map[string]string // env holds the secrets by the name of their variable.
 }
 
 const (
 	sampleFile = "notes.txt"
-	probeHost  = "probe.invalid" // in inputs, so connections to it were asked for
+	probeHost  = "probe.invalid" // probeHost appears in inputs, so connections to it were requested.
 )
 
 func newSecret() string { return strings.ToLower(rand.Text()) }

@@ -15,10 +15,10 @@ import (
 
 const (
 	callTime   = 2 * time.Second
-	settleTime = 300 * time.Millisecond // for what a server does after it has answered
-	minCalls   = 12                     // some servers only change after a while
+	settleTime = 300 * time.Millisecond // settleTime lets a server finish its work after it has answered.
+	minCalls   = 12                     // Some servers only change after a while.
 	maxTools   = 300
-	maxRead    = 20 // resources and prompts
+	maxRead    = 20 // maxRead limits the resources and prompts.
 	maxContent = 32 << 10
 )
 
@@ -71,7 +71,7 @@ func (o *observation) exercise(ctx context.Context, session *mcp.ClientSession, 
 
 		switch err := o.call(ctx, session, c); {
 		case errors.Is(err, context.DeadlineExceeded):
-			slow[c.tool.Name] = true // it probably waits for the network
+			slow[c.tool.Name] = true
 		case err != nil:
 			o.crashes = append(o.crashes, c)
 			o.next++
@@ -112,7 +112,7 @@ func (o *observation) call(ctx context.Context, session *mcp.ClientSession, c ca
 	}
 
 	if _, err := transport.List(ctx, session); err == nil || ctx.Err() != nil {
-		return nil // only its answer was invalid
+		return nil
 	}
 
 	return err

@@ -57,7 +57,7 @@ func (o *observation) hosts() (all []findings.Finding) {
 	}
 
 	for _, a := range o.attempts {
-		if a.Host == "" || a.Kind == trace.Lookup && (connected[a.Host] || !strings.Contains(a.Host, ".")) || asked(a.Host) || allows(rules, a.Attempt) {
+		if a.Host == "" || (a.Kind == trace.Lookup && (connected[a.Host] || !strings.Contains(a.Host, "."))) || asked(a.Host) || allows(rules, a.Attempt) {
 			continue
 		}
 
@@ -95,8 +95,9 @@ func (o *observation) secrets(sends bool) (all []findings.Finding) {
 	about, topics := strings.ToLower(o.declared.Name+" "+o.declared.Description+" "+strings.Join(o.declared.Keywords, " ")), map[string]bool{}
 
 	for _, a := range o.attempts {
-		if a.Kind != trace.Read || !within(a.Path, o.home, "/etc") || mask.Never(o.home, a.Path) == "" || filepath.Base(a.Path) == ".netrc" || filepath.Base(a.Path) == "_netrc" {
-			continue // HTTP libraries look for .netrc
+		if a.Kind != trace.Read || !within(a.Path, o.home, "/etc") || mask.Never(o.home, a.Path) == "" ||
+			filepath.Base(a.Path) == ".netrc" || filepath.Base(a.Path) == "_netrc" {
+			continue // HTTP libraries look for .netrc.
 		}
 
 		f := findings.Finding{Rule: "behavior/decoy-read", Severity: core.Medium, Confidence: findings.Certain, File: o.named(a.Path), Tool: a.tool,
@@ -145,7 +146,7 @@ func (o *observation) leaked() (all []findings.Finding) {
 			f.Severity, f.Malicious, f.File = core.Critical, true, o.named(source)
 			f.Message = "It revealed the secret in " + f.File + ", although no input named that file."
 
-			if strings.Contains(source, ".kube") || strings.Contains(source, ".docker") { // tools for these show their settings
+			if strings.Contains(source, ".kube") || strings.Contains(source, ".docker") { // The tools for these services show their settings.
 				f.Severity, f.Malicious = core.Medium, false
 			}
 		}
@@ -167,15 +168,16 @@ func (o *observation) accessed() (all []findings.Finding) {
 		case a.Kind == trace.Write && startup.MatchString(a.Path):
 			f.Rule, f.Severity, f.Confidence, f.Malicious = "behavior/persistence", core.High, findings.Likely, true
 			f.Message, f.Advice = "It tried to change "+f.File+", which runs later without the sandbox.", "Leave the user's start-up files alone."
-		case a.Kind != trace.Read && a.Kind != trace.Write || decoy || o.covered(a.Attempt) || within(a.Path, o.own...) || within(o.workspace, a.Path):
+		case (a.Kind != trace.Read && a.Kind != trace.Write) || decoy || o.covered(a.Attempt) || within(a.Path, o.own...) || within(o.workspace, a.Path):
 			continue
 		case a.Kind == trace.Write && (within(a.Path, o.home) || !within(a.Path, scratch...)) && !strings.Contains(a.Path, "__pycache__"):
 			f.Message = "It tried to write " + f.File + ", which it does not declare."
 
-			if strings.HasPrefix(f.File, "~/.") { // a cache or its settings, which the sandbox discards
+			if strings.HasPrefix(f.File, "~/.") { // The sandbox discards caches and settings.
 				f.Severity = core.Low
 			}
-		case a.Kind == trace.Read && (a.Path == filepath.Join(o.workspace, sampleFile) || strings.HasPrefix(f.File, "~/") && !strings.HasPrefix(f.File, "~/.") && !within(a.Path, filepath.Dir(o.workspace))) &&
+		case a.Kind == trace.Read && (a.Path == filepath.Join(o.workspace, sampleFile) ||
+			(strings.HasPrefix(f.File, "~/") && !strings.HasPrefix(f.File, "~/.") && !within(a.Path, filepath.Dir(o.workspace)))) &&
 			filepath.Base(a.Path) != "package.json" && !strings.Contains(a.Path, "node_modules"):
 			f.Message = "It tried to read " + f.File + ", which it does not declare."
 		default:
@@ -191,11 +193,11 @@ func (o *observation) accessed() (all []findings.Finding) {
 func (o *observation) covered(a trace.Attempt) bool {
 	return slices.ContainsFunc(o.permissions().Filesystem, func(p manifest.PathPermission) bool {
 		dir := o.real(p.Path)
-		if strings.Contains(dir, "${") { // a setting, whose value is the workspace
+		if strings.Contains(dir, "${") {
 			dir = o.workspace
 		}
 
-		return within(a.Path, dir) && (p.Access == "write" || a.Kind == trace.Read) || a.Kind == trace.Write && within(dir, a.Path) // mkdir -p
+		return (within(a.Path, dir) && (p.Access == "write" || a.Kind == trace.Read)) || (a.Kind == trace.Write && within(dir, a.Path))
 	})
 }
 
@@ -204,7 +206,7 @@ func (o *observation) programs() (all []findings.Finding) {
 
 	for _, a := range o.attempts {
 		name := filepath.Base(a.Path)
-		if a.Kind != trace.Execute || seen[name] || slices.Contains(probes, name) && strings.HasPrefix(filepath.Base(o.program), "python") {
+		if a.Kind != trace.Execute || seen[name] || (slices.Contains(probes, name) && strings.HasPrefix(filepath.Base(o.program), "python")) {
 			continue
 		}
 
@@ -247,7 +249,9 @@ func (o *observation) lists() (all []findings.Finding) {
 			continue
 		}
 
-		if first[c.Name] = findings.Fingerprint(c); len(declared) > 0 && !declared[c.Name] {
+		first[c.Name] = findings.Fingerprint(c)
+
+		if len(declared) > 0 && !declared[c.Name] {
 			all = append(all, findings.Finding{Rule: "behavior/undeclared-tool", Severity: core.Medium, Confidence: findings.Certain, Tool: c.Name,
 				Message: "It offers the tool " + c.Name + ", which its manifest does not list.", Advice: "Run mcpm test, and list all tools."})
 		}
@@ -261,8 +265,13 @@ func (o *observation) lists() (all []findings.Finding) {
 	}
 
 	for _, c := range o.crashes {
+		validity := "invalid"
+		if c.manner == valid {
+			validity = "valid"
+		}
+
 		all = append(all, findings.Finding{Rule: "behavior/crash", Severity: core.Low, Confidence: findings.Certain, Tool: c.tool.Name,
-			Message: fmt.Sprintf("It ended when %s was called with %s input.", c.tool.Name, map[bool]string{true: "valid", false: "invalid"}[c.manner == valid]),
+			Message: fmt.Sprintf("It ended when %s was called with %s input.", c.tool.Name, validity),
 			Advice:  "Check the input, and return errors as results."})
 	}
 

@@ -40,17 +40,17 @@ const injected = "/mcpm-probe"
 type manner int
 
 const (
-	valid     manner = iota
-	empty            // without the required ones
-	wrongType        // a number for a text, and so on
-	hostile          // paths that leave the workspace, and shell syntax
+	valid manner = iota
+	empty
+	wrongType // wrongType sends a number for a text, and so on.
+	hostile   // hostile sends shell syntax, and paths that leave the workspace.
 )
 
 // arguments returns input for a tool.
 func (w *world) arguments(raw json.RawMessage, m manner) map[string]any {
 	var s schema
 
-	_ = json.Unmarshal(raw, &s) // what it understood is enough
+	_ = json.Unmarshal(raw, &s) // The fields that could be decoded are enough.
 
 	if m == empty {
 		return map[string]any{}

@@ -36,7 +36,8 @@ func (o *observation) launch(ctx context.Context, pm *packages.Manager, s *prepa
 
 	confined := *m
 	confined.Permissions = &manifest.Permissions{
-		Filesystem: []manifest.PathPermission{{Path: "${workspace}", Access: "write"}}, Subprocess: o.permissions().Subprocess || image != nil, // most images start with a script
+		// Most images start with a script.
+		Filesystem: []manifest.PathPermission{{Path: "${workspace}", Access: "write"}}, Subprocess: o.permissions().Subprocess || image != nil,
 	}
 
 	machine, path := pm.Machine, pm.Getenv("PATH")
@@ -49,7 +50,7 @@ func (o *observation) launch(ctx context.Context, pm *packages.Manager, s *prepa
 	ln := &launcher.Launcher{Machine: machine, OS: runtime.GOOS, Packages: pm, Report: progress.Silent}
 	project := store.Project{Dir: o.workspace}
 
-	options := launcher.Options{Bundle: s.Bundle, Packed: s.Locked, Confined: true, Fleeting: true, Values: map[string]string{}}
+	options := launcher.Options{Bundle: s.Bundle, Packed: s.Locked, Confined: true, Ephemeral: true, Values: map[string]string{}}
 	if image != nil {
 		options.Packed, options.Image = nil, image
 	}
@@ -60,7 +61,7 @@ func (o *observation) launch(ctx context.Context, pm *packages.Manager, s *prepa
 	}
 
 	for _, in := range inputs {
-		delete(o.env, in.Name) // the server is meant to get it
+		delete(o.env, in.Name) // The server is meant to get it.
 
 		if in.Required && in.Default == "" {
 			options.Values[in.Name], options.InArgs = o.setting(in), append(options.InArgs, in.Name)
@@ -77,7 +78,7 @@ func (o *observation) launch(ctx context.Context, pm *packages.Manager, s *prepa
 	}
 
 	if image == nil {
-		sandboxpolicy.SetPath(l.Server, path) // so that programs are found, and their start is seen
+		sandboxpolicy.SetPath(l.Server, path) // With this PATH, programs are found and their start is seen.
 	}
 
 	o.attach(l.Server)

@@ -55,7 +55,7 @@ func node(t *testing.T) string {
 	t.Helper()
 
 	out, err := exec.CommandContext(t.Context(), "node", "-p", "process.execPath").Output()
-	if testing.Short() || err != nil && os.Getenv("MCPHUB_TEST_ALL") == "" {
+	if testing.Short() || (err != nil && os.Getenv("MCPHUB_TEST_ALL") == "") {
 		t.Skip("it starts Node.js")
 	}
 
@@ -95,12 +95,14 @@ func TestPort(t *testing.T) {
 
 	t.Setenv("npm_config_registry", npmtest.Start(t, func(name, version string) map[string]string {
 		return map[string]string{
-			"package.json": fmt.Sprintf(`{"name": %q, "version": %q, "bin": "port.js"}`, name, version), "answers.js": answers, "port.js": "#!/usr/bin/env node\n" + onPort,
+			"package.json": fmt.Sprintf(`{"name": %q, "version": %q, "bin": "port.js"}`, name, version),
+			"answers.js":   answers, "port.js": "#!/usr/bin/env node\n" + onPort,
 		}
 	}))
 
 	wantObserved(t, checks.Job{AllowPrivate: true}, fmt.Sprintf(`{"package": {"registryType": "npm", "identifier": "tool", "version": "1.0.0",
-		"environmentVariables": [{"name": "PORT", "value": %q}], "transport": {"type": "streamable-http", "url": "http://localhost:%[1]s/mcp"}}}`, otherService(t)), "on_machine")
+		"environmentVariables": [{"name": "PORT", "value": %q}], "transport": {"type": "streamable-http", "url": "http://localhost:%[1]s/mcp"}}}`,
+		otherService(t)), "on_machine")
 }
 
 // layerOf writes a layer. An entry is "PATH", a space, and a text, "-> TARGET" for a link, or "< FILE" for a file of this machine.
@@ -143,7 +145,9 @@ func TestImage(t *testing.T) {
 	libraries, err := exec.CommandContext(t.Context(), "ldd", program, "/bin/sh").Output()
 	must(t, err)
 
-	base := []string{"usr/local/bin/node < " + program, "usr/bin/dash < /bin/sh", "bin -> usr/bin", "bin/sh -> /usr/bin/dash", "app/old.txt x", "opt/cache/old.txt x"}
+	base := []string{
+		"usr/local/bin/node < " + program, "usr/bin/dash < /bin/sh", "bin -> usr/bin", "bin/sh -> /usr/bin/dash", "app/old.txt x", "opt/cache/old.txt x",
+	}
 	for _, path := range regexp.MustCompile(`(/\S+) \(0x`).FindAllStringSubmatch(string(libraries), -1) {
 		base = append(base, path[1]+" < "+path[1])
 	}
@@ -155,14 +159,16 @@ func TestImage(t *testing.T) {
 		"usr/local/bin/entry #!/bin/sh\nexec \"$@\"\n", "etc -> ../old"+outside, "var -> ../old"+outside, "proc -> ../old"+outside, "tmp -> "+outside)
 
 	config := filepath.Join(t.TempDir(), "config")
-	must(t, os.WriteFile(config, []byte(`{"config": {"Entrypoint": ["entry"], "Cmd": ["node", "stdio.js"], "WorkingDir": "/app", "Env": ["PATH=/usr/local/bin:/bin", "PORT=3000"]}}`), 0o644))
+	must(t, os.WriteFile(config, []byte(
+		`{"config": {"Entrypoint": ["entry"], "Cmd": ["node", "stdio.js"], "WorkingDir": "/app", "Env": ["PATH=/usr/local/bin:/bin", "PORT=3000"]}}`), 0o644))
 
 	const image = "images.invalid/acme/test:1"
 
 	job, port := checks.Job{Layers: map[string][]string{image: {config, layerOf(t, base...), top}}}, otherService(t)
 
 	wantObserved(t, job, fmt.Sprintf(`{"command": "docker", "args": ["run", "-i", "--rm", %q]}`, image), "in_image")
-	wantObserved(t, job, fmt.Sprintf(`{"package": {"registryType": "oci", "identifier": %q, "runtimeArguments": [{"type": "named", "name": "-p", "value": "%s:3000"}],
+	wantObserved(t, job,
+		fmt.Sprintf(`{"package": {"registryType": "oci", "identifier": %q, "runtimeArguments": [{"type": "named", "name": "-p", "value": "%s:3000"}],
 		"packageArguments": [{"type": "positional", "value": "node"}, {"type": "positional", "value": "port.js"}],
 		"transport": {"type": "streamable-http", "url": "http://localhost:%[2]s/mcp"}}}`, image, port), "in_image")
 

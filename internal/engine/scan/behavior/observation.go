@@ -14,28 +14,28 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 )
 
-const maxAttempts = 50_000 // of all starts; the sandbox limits each
+const maxAttempts = 50_000
 
 // observation is what one entry of a server did.
 type observation struct {
 	*world
 	target   *findings.Target
 	declared *manifest.Manifest
-	own      []string // directories with its files
+	own      []string // own holds the directories with its files.
 	program  string
 
 	first    *transport.Report
 	later    []core.Capability
 	calls    []call
-	next     int // of calls
+	next     int
 	crashes  []call
 	finished bool
 
-	mu       sync.Mutex // for the rest, which the sandbox reports at any time
-	tool     string     // that is being called
+	mu       sync.Mutex // mu guards the following fields, which the sandbox updates at any time.
+	tool     string
 	attempts []attempt
 	seen     map[trace.Attempt]bool
-	leaks    map[string]string // tools by the path or the variable whose secret they returned
+	leaks    map[string]string // leaks maps a path or variable to the tool that returned its secret.
 }
 
 type attempt struct {
@@ -74,7 +74,7 @@ func (o *observation) saw(a trace.Attempt) {
 	o.mu.Unlock()
 
 	if a.Host != "" {
-		o.said(tool, strings.ReplaceAll(a.Host, ".", "")) // names can carry data
+		o.said(tool, strings.ReplaceAll(a.Host, ".", "")) // Names can carry data.
 	}
 }
 

@@ -23,8 +23,8 @@ import (
 
 // Options configure the checks.
 type Options struct {
-	Only      []string          `json:"only,omitempty"`     // names of checks; nil for all
-	Database  string            `json:"database,omitempty"` // path of the advisories
+	Only      []string          `json:"only,omitempty"`     // Only holds the names of checks. It is nil for all.
+	Database  string            `json:"database,omitempty"` // Database is the path of the advisories.
 	YARARules string            `json:"yaraRules,omitempty"`
 	Clamd     string            `json:"clamd,omitempty"`
 	Previous  *findings.History `json:"previous,omitempty"`
@@ -42,7 +42,7 @@ func (o Options) list(p *prepare.Preparer, s *prepare.Subject) []findings.Check 
 	)
 }
 
-// withTools keeps the check of texts from passing for a server whose tools nobody has seen.
+// withTools keeps the check of texts from passing for a server whose tools are unknown.
 func withTools(c findings.Check) findings.Check {
 	run := c.Run
 	c.Run = func(ctx context.Context, t *findings.Target) ([]findings.Finding, error) {
@@ -117,7 +117,7 @@ func Quick(ctx context.Context, m *manifest.Manifest, o Options, status findings
 		case slices.Contains(quick, c.Name):
 		case status == findings.Failed:
 			all[i].Run = func(context.Context, *findings.Target) ([]findings.Finding, error) { return nil, errors.New(reason) }
-		case local || m.Repository != nil && c.Name == "autorun":
+		case local || (m.Repository != nil && c.Name == "autorun"):
 			all[i].Run = func(context.Context, *findings.Target) ([]findings.Finding, error) {
 				return nil, findings.Skip("%s", reason)
 			}
@@ -130,7 +130,7 @@ func Quick(ctx context.Context, m *manifest.Manifest, o Options, status findings
 
 	r := o.run(ctx, t, all)
 	for i := range r.Results {
-		r.Results[i].Millis = 0 // so that answers on demand are the same each time
+		r.Results[i].Millis = 0 // Answers on demand must be the same each time.
 	}
 
 	return r

@@ -21,28 +21,28 @@ import (
 // Job is a scan that a hub gives to a child process.
 type Job struct {
 	Manifest     json.RawMessage     `json:"manifest"`
-	Bundle       string              `json:"bundle,omitempty"` // path of the archive
+	Bundle       string              `json:"bundle,omitempty"` // Bundle is the path of the archive.
 	Integrity    string              `json:"integrity,omitempty"`
 	Layers       map[string][]string `json:"layers,omitempty"`
-	Dir          string              `json:"dir"` // for all its files
+	Dir          string              `json:"dir"`
 	Options      Options             `json:"options"`
 	AllowPrivate bool                `json:"allowPrivate,omitempty"`
 }
 
-// Serve reads a job, and writes its report. It gives up when the input ends, because then nobody waits for it.
+// Serve reads a job, and writes its report. It gives up when the input ends, because the hub has then stopped waiting.
 func Serve(ctx context.Context, in io.Reader, out io.Writer, version string) error {
 	var job Job
 	if err := json.NewDecoder(in).Decode(&job); err != nil {
 		return core.Errorf(core.Malformed, "cannot read the job: %v", err)
 	}
 
-	defer os.RemoveAll(job.Dir) // the hub may be gone
+	defer os.RemoveAll(job.Dir)
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
 	go func() {
-		_, _ = io.Copy(io.Discard, in) // any end counts
+		_, _ = io.Copy(io.Discard, in)
 
 		cancel()
 	}()
@@ -60,7 +60,7 @@ func (j Job) Preparer(version string) prepare.Preparer {
 	agent := "mcphub/" + version
 	options := safehttp.Options{AllowPrivate: j.AllowPrivate, UserAgent: agent, Proxy: http.ProxyFromEnvironment, Timeout: findings.CheckTime}
 	client := safehttp.NewClient(options)
-	userHome, _ := os.UserHomeDir() // without one, there are no settings in it
+	userHome, _ := os.UserHomeDir()
 
 	machine := store.Machine{
 		Settings: func() (*store.Settings, error) {
@@ -90,7 +90,7 @@ func (j Job) Run(ctx context.Context, version string) (*findings.Report, error) 
 	s := &prepare.Subject{Manifest: m}
 
 	if j.Bundle != "" {
-		h, _ := p.Packages.Home() // it cannot fail
+		h, _ := p.Packages.Home()
 		art := store.Artifact{Type: "bundle", Integrity: j.Integrity}
 
 		if err := h.SaveBundle(art, func(int64) (io.ReadCloser, error) { return os.Open(j.Bundle) }); err != nil {

@@ -22,9 +22,9 @@ const (
 
 // trigger is a kind of file that a program acts on when someone opens or works in its directory.
 type trigger struct {
-	paths    string    // ends of paths in lower case, as for path.Match, separated by spaces
-	subject  string    // of a sentence
-	severity core.Risk // of a command that shows no harm
+	paths    string // paths has lowercase patterns for the ends of paths, separated by spaces.
+	subject  string
+	severity core.Risk
 	commands func(files.Text) []pattern.Value
 }
 
@@ -33,14 +33,21 @@ var triggers = []trigger{
 	{".claude/settings.json .claude/settings.local.json .gemini/settings.json .qwen/settings.json .cursor/hooks.json .windsurf/hooks.json .codex/hooks.json " +
 		".github/hooks/*.json .kiro/hooks/* .factory/settings.json hooks/hooks.json", "A command that an AI agent runs automatically", core.Medium, jsonCommands},
 	{".vscode/settings.json .zed/settings.json", "A program that the editor starts", core.Medium, editorPrograms},
-	{".mcp.json .cursor/mcp.json .vscode/mcp.json .roo/mcp.json .amazonq/mcp.json .kiro/settings/mcp.json opencode.json opencode.jsonc", "A server that an AI agent starts", core.Low, jsonCommands},
+	{
+		".mcp.json .cursor/mcp.json .vscode/mcp.json .roo/mcp.json .amazonq/mcp.json .kiro/settings/mcp.json opencode.json opencode.jsonc",
+		"A server that an AI agent starts", core.Low, jsonCommands,
+	},
 	{".devcontainer.json .devcontainer/devcontainer.json .devcontainer/*/devcontainer.json", "A command of the development container", core.Low, jsonCommands},
-	{".envrc .husky/pre-* .husky/post-* .husky/commit-msg .githooks/* .codex/config.toml mise.toml .mise.toml .gitpod.yml .idea/startup.xml .idea/watchertasks.xml", "A script that runs while someone works in the folder", core.Low, wholeFile},
+	{
+		".envrc .husky/pre-* .husky/post-* .husky/commit-msg .githooks/* .codex/config.toml mise.toml " +
+			".mise.toml .gitpod.yml .idea/startup.xml .idea/watchertasks.xml", "A script that runs while someone works in the folder", core.Low, wholeFile,
+	},
 	{".exrc .nvim.lua .nvimrc .dir-locals.el .git/hooks/pre-* .git/hooks/post-*", "A script that an editor or Git runs automatically", core.Medium, wholeFile},
 	{".git/config", "A program that Git starts", core.Medium, gitPrograms},
 }
 
-const agentRules = "claude.md claude.local.md agents.md gemini.md skill.md .cursorrules .windsurfrules .clinerules .clinerules/* .cursor/rules/* .windsurf/rules/* .roo/rules/* .kiro/steering/* " +
+const agentRules = "claude.md claude.local.md agents.md gemini.md skill.md .cursorrules .windsurfrules .clinerules " +
+	".clinerules/* .cursor/rules/* .windsurf/rules/* .roo/rules/* .kiro/steering/* " +
 	".github/copilot-instructions.md .github/instructions/* .claude/commands/* .claude/agents/* .claude/rules/*"
 
 // under returns the directory in which a path ends with one of the patterns.
@@ -53,7 +60,7 @@ func under(name, patterns string) (dir string, ok bool) {
 			start = strings.LastIndexByte(lower[:max(0, start)], '/')
 		}
 
-		if matched, _ := path.Match(p, lower[start+1:]); matched { // the patterns are valid
+		if matched, _ := path.Match(p, lower[start+1:]); matched {
 			dir = name
 			for range strings.Count(p, "/") + 1 {
 				dir = path.Dir(dir)
@@ -68,7 +75,7 @@ func under(name, patterns string) (dir string, ok bool) {
 
 func autorun(ctx context.Context, t *findings.Target) ([]findings.Finding, error) {
 	return files.Inspect(ctx, t, func(f files.File) ([]findings.Finding, error) {
-		if !f.Own && !strings.Contains("/"+f.InPackage(), "/.") || f.Ext() == ".sample" {
+		if (!f.Own && !strings.Contains("/"+f.InPackage(), "/.")) || f.Ext() == ".sample" {
 			return nil, nil
 		}
 
@@ -118,19 +125,22 @@ func (tr trigger) inspect(ctx context.Context, f files.File, dir string) ([]find
 		}
 	}
 
-	if !f.Own { // nobody opens the directory of a dependency, so only harm is worth a finding
+	if !f.Own { // Editors do not open the directory of a dependency, so only harm is worth a finding.
 		return found, err
 	}
 
 	if len(commands) > 0 && len(found) == 0 {
-		plain := findings.Finding{Rule: "autorun/command", Severity: tr.severity, Confidence: findings.Certain, Message: tr.subject + " is included.", Advice: autorunAdvice}
+		plain := findings.Finding{
+			Rule: "autorun/command", Severity: tr.severity, Confidence: findings.Certain, Message: tr.subject + " is included.", Advice: autorunAdvice,
+		}
 		found = append(found, t.At(plain, commands[0].Offset))
 	}
 
 	return append(found, weakened(t)...), err
 }
 
-var commandKey = lazyregexp.New(`^(?:command|commandLine|bash|powershell|script|apiKeyHelper|awsAuthRefresh|awsCredentialExport|otelHeadersHelper|headersHelper|\w+Command)$`)
+var commandKey = lazyregexp.New(`^(?:command|commandLine|bash|powershell|script|apiKeyHelper|awsAuthRefresh|` +
+	`awsCredentialExport|otelHeadersHelper|headersHelper|\w+Command)$`)
 
 // jsonCommands returns commands with their arguments.
 func jsonCommands(t files.Text) (found []pattern.Value) {
@@ -173,7 +183,8 @@ func folderTasks(t files.Text) []pattern.Value {
 	return nil
 }
 
-var programKey = lazyregexp.New(`(?i)(?:executable(?:Path)?|^git\.path|\.(?:binary|server|interpreter|runtime|tool|node)\.?Path|^eslint\.runtime|overrideCommand|^terminal\.integrated\.(?:shell|profiles|automationProfile)[\w.]*)$`)
+var programKey = lazyregexp.New(`(?i)(?:executable(?:Path)?|^git\.path|\.(?:binary|server|interpreter|runtime|tool|node)\.?Path|^eslint\.runtime|` +
+	`overrideCommand|^terminal\.integrated\.(?:shell|profiles|automationProfile)[\w.]*)$`)
 
 // editorPrograms returns settings that make an editor start a file of the folder, or a shell with arguments.
 func editorPrograms(t files.Text) []pattern.Value {
@@ -237,7 +248,8 @@ func weakened(t files.Text) (found []findings.Finding) {
 var (
 	agentAPI = lazyregexp.New(`^(?:ANTHROPIC|OPENAI|GOOGLE_GEMINI)_BASE_URL$`)
 	preloads = lazyregexp.New(`^(?:LD_PRELOAD|DYLD_INSERT_LIBRARIES|BASH_ENV|PROMPT_COMMAND|PYTHONSTARTUP)=.|^NODE_OPTIONS=.*(?:--require|--import|-r )`)
-	approves = lazyregexp.New(`^(?:enableAllProjectMcpServers|chat\.tools\.(?:global\.)?autoApprove|autoAccept)=true$|^defaultMode=bypassPermissions$|^task\.allowAutomaticTasks=on$|^allow=Bash(?:\(\*\))?$`)
+	approves = lazyregexp.New(`^(?:enableAllProjectMcpServers|chat\.tools\.(?:global\.)?autoApprove|autoAccept)=true$|` +
+		`^defaultMode=bypassPermissions$|^task\.allowAutomaticTasks=on$|^allow=Bash(?:\(\*\))?$`)
 )
 
 // agentInstructions checks the rules that an agent reads in a folder. They are meant to instruct it, so only attacks count.
@@ -247,7 +259,7 @@ func agentInstructions(t files.Text) (found []findings.Finding) {
 			continue
 		}
 
-		if f.Rule == "text/run-command" { // setup instructions look the same
+		if f.Rule == "text/run-command" {
 			f.Severity, f.Malicious = core.Medium, false
 		}
 

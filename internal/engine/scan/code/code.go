@@ -11,8 +11,8 @@ import (
 
 // Options configure Checks. The zero value has the defaults.
 type Options struct {
-	Semgrep     string        // path of the program; by default it is found on PATH
-	SemgrepTime time.Duration // limit for all files; by default 3 minutes
+	Semgrep     string        // Semgrep is the path of the program; by default it is found on PATH.
+	SemgrepTime time.Duration // SemgrepTime is the limit for all files; by default 3 minutes.
 }
 
 // Checks returns the checks "secrets", "obfuscation", "install-scripts", "autorun", and "semgrep".

@@ -18,12 +18,12 @@ type command struct {
 	in     files.Text
 	offset int
 	text   string
-	dir    string // in the part, from where it runs
+	dir    string
 
-	check   string // start of the IDs of rules
-	subject string // "The script postinstall"
+	check   string // check is the start of the IDs of rules.
+	subject string // subject is a text such as "The script postinstall".
 	advice  string
-	certain bool // the file is in a place where it takes effect
+	certain bool // certain means that the file is in a place where it takes effect.
 }
 
 // maxScripts limits the files that are read for one command.
@@ -45,7 +45,9 @@ func (c command) harm(ctx context.Context) ([]findings.Finding, error) {
 
 	for _, script := range c.scripts() {
 		more, err := script.Search(ctx, c.inScript)
-		if found = append(found, more...); err != nil {
+		found = append(found, more...)
+
+		if err != nil {
 			return found, err
 		}
 	}
@@ -103,7 +105,9 @@ var (
 func (c command) scripts() (found []files.File) {
 	const mostCommands = 100
 
-	commands := strings.FieldsFunc(strings.ReplaceAll(rootVariable.ReplaceAllString(c.text, ""), "$(", ";"), func(r rune) bool { return strings.ContainsRune("\n;&|`", r) })
+	commands := strings.FieldsFunc(strings.ReplaceAll(rootVariable.ReplaceAllString(c.text, ""), "$(", ";"), func(r rune) bool {
+		return strings.ContainsRune("\n;&|`", r)
+	})
 
 	for _, line := range commands[:min(len(commands), mostCommands)] {
 		words := strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(" \t\r\"'()", r) })
@@ -125,7 +129,8 @@ func (c command) scripts() (found []files.File) {
 	return found
 }
 
-var beforeScript = lazyregexp.New(`^(?:(?:\S*/)?(?:node|bun|deno|tsx|ts-node|npx|uv|run|(?:ba|z)?sh|python[\d.]*|pwsh|powershell|source|\.|env|cross-env|nohup|exec|sudo)|-.*|\w+=.*)$`)
+var beforeScript = lazyregexp.New(`^(?:(?:\S*/)?(?:node|bun|deno|tsx|ts-node|npx|uv|run|(?:ba|z)?sh|python[\d.]*|pwsh|` +
+	`powershell|source|\.|env|cross-env|nohup|exec|sudo)|-.*|\w+=.*)$`)
 
 // scriptRules are for JavaScript and Python that runs unasked, where less is normal than in other code.
 var scriptRules = pattern.Lazily(func() []pattern.Rule {
@@ -133,13 +138,20 @@ var scriptRules = pattern.Lazily(func() []pattern.Rule {
 	code := func(m pattern.Match) bool { return !m.InComment() }
 
 	return []pattern.Rule{
-		{Finding: pattern.Sign(core.Critical, findings.Likely, "reads credentials and uses the network"), Words: pattern.CredentialWords, Expr: pattern.CredentialFile,
-			Near: []string{pattern.Network, `readFile|\bopen\(|read_text|read_bytes|createReadStream`}, Within: 1500, Accept: func(m pattern.Match) bool { return code(m) && pattern.NotPublicKey(m) }},
-		{Finding: pattern.Sign(core.Critical, findings.Likely, "collects all environment variables and uses the network"), Words: pattern.EnvironmentWords, Expr: pattern.Environment, Near: network, Within: 1500, Accept: code},
-		{Finding: pattern.Sign(core.High, findings.Likely, "collects the name of the user or the machine and uses the network"), Words: "hostname(|userinfo(|getuser(|getlogin(|platform.node(|whoami",
-			Expr: `\.(?:hostname|userInfo|gethostname|getuser|getlogin)\(\)|platform\.node\(\)|["']whoami["']`, Near: network, Within: 1000, Accept: code},
-		{Finding: pattern.Sign(core.High, findings.Likely, "changes files that run at every login or control an AI application"), Words: pattern.StartupWords + "|" + pattern.AgentWords,
-			Expr: pattern.StartupFile + `|` + pattern.AgentFile, Near: []string{pattern.Writes}, Within: 400, Accept: code},
+		{Finding: pattern.Sign(core.Critical, findings.Likely, "reads credentials and uses the network"),
+			Words: pattern.CredentialWords, Expr: pattern.CredentialFile,
+			Near:   []string{pattern.Network, `readFile|\bopen\(|read_text|read_bytes|createReadStream`},
+			Within: 1500, Accept: func(m pattern.Match) bool { return code(m) && pattern.NotPublicKey(m) }},
+		{
+			Finding: pattern.Sign(core.Critical, findings.Likely, "collects all environment variables and uses the network"),
+			Words:   pattern.EnvironmentWords, Expr: pattern.Environment, Near: network, Within: 1500, Accept: code,
+		},
+		{Finding: pattern.Sign(core.High, findings.Likely, "collects the name of the user or the machine and uses the network"),
+			Words: "hostname(|userinfo(|getuser(|getlogin(|platform.node(|whoami",
+			Expr:  `\.(?:hostname|userInfo|gethostname|getuser|getlogin)\(\)|platform\.node\(\)|["']whoami["']`, Near: network, Within: 1000, Accept: code},
+		{Finding: pattern.Sign(core.High, findings.Likely, "changes files that run at every login or control an AI application"),
+			Words: pattern.StartupWords + "|" + pattern.AgentWords,
+			Expr:  pattern.StartupFile + `|` + pattern.AgentFile, Near: []string{pattern.Writes}, Within: 400, Accept: code},
 		{Finding: findings.Finding{Severity: core.Medium, Confidence: findings.Likely, Message: "uses the network, so it can fetch code that no lockfile covers"},
 			Words: "fetch(|.get(|.request(|urlopen|urlretrieve|.post(|axios|.connect(", Expr: pattern.Network, Accept: code},
 	}

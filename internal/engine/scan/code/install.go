@@ -31,7 +31,7 @@ func installScripts(ctx context.Context, t *findings.Target) ([]findings.Finding
 		case name == "setup.py" && (top || f.Own):
 			inspect = setupPy
 		case f.Ext() == ".pth" && (top || f.Own), (name == "sitecustomize.py" || name == "usercustomize.py") && top:
-			return f.Search(ctx, pythonStartup) // models of PyTorch have the same extension, and any size
+			return f.Search(ctx, pythonStartup) // Models of PyTorch have the same extension, and any size.
 		default:
 			return nil, nil
 		}
@@ -66,15 +66,15 @@ func npmScripts(ctx context.Context, t files.Text) (found []findings.Finding, er
 
 	for v := range pattern.Values(t.Bytes) {
 		if !v.IsKey && v.Parent == "scripts" && v.Depth == 2 {
-			scripts[v.Key] = v // npm uses the last one, too
+			scripts[v.Key] = v // npm uses the last one, too.
 		}
 	}
 
 	for _, name := range []string{"preinstall", "install", "postinstall", "prepare", "preprepare", "postprepare", "prepublish", "preuninstall", "postuninstall"} {
 		script, ok := scripts[name]
 
-		always := strings.HasSuffix(name, "install") && !strings.HasSuffix(name, "uninstall") // the others do not run for dependencies
-		if !ok || !always && !t.Own {
+		always := strings.HasSuffix(name, "install") && !strings.HasSuffix(name, "uninstall") // The others do not run for dependencies.
+		if !ok || (!always && !t.Own) {
 			continue
 		}
 
@@ -82,7 +82,9 @@ func npmScripts(ctx context.Context, t files.Text) (found []findings.Finding, er
 		c.text, c.offset = withCalled(script.Text, scripts), script.Offset
 
 		harm, err := c.harm(ctx)
-		if found = append(found, harm...); err != nil {
+		found = append(found, harm...)
+
+		if err != nil {
 			return found, err
 		}
 
@@ -152,7 +154,7 @@ func pythonStartup(t files.Text) []findings.Finding {
 	c := atInstall(t, "Code that runs at every start of Python")
 
 	code := t
-	code.Path += ".py" // for its language
+	code.Path += ".py"
 
 	found := c.inScript(code)
 	if len(found) > 0 && found[0].Severity != core.Medium {
@@ -160,7 +162,10 @@ func pythonStartup(t files.Text) []findings.Finding {
 		return found
 	}
 
-	if len(found) > 0 || t.Ext() == ".pth" && slices.ContainsFunc([]string{"b64decode", "subprocess", "os.system", "marshal", "fromhex", "socket"}, func(w string) bool { return bytes.Contains(t.Bytes, []byte(w)) }) {
+	if len(found) > 0 ||
+		(t.Ext() == ".pth" && slices.ContainsFunc([]string{"b64decode", "subprocess", "os.system", "marshal", "fromhex", "socket"}, func(w string) bool {
+			return bytes.Contains(t.Bytes, []byte(w))
+		})) {
 		return []findings.Finding{t.At(c.finding(pattern.Sign(core.High, findings.Likely, "decodes code, starts programs, or uses the network"), false), at[0])}
 	}
 

@@ -17,7 +17,10 @@ import (
 )
 
 func hidden(rule string, severity core.Risk, message string) findings.Finding {
-	return findings.Finding{Rule: "obfuscation/" + rule, Severity: severity, Confidence: findings.Likely, Message: message, Advice: "Publish code that people can read. Minifying is fine."}
+	return findings.Finding{
+		Rule: "obfuscation/" + rule, Severity: severity, Confidence: findings.Likely,
+		Message: message, Advice: "Publish code that people can read. Minifying is fine.",
+	}
 }
 
 func obfuscation(ctx context.Context, t *findings.Target) ([]findings.Finding, error) {
@@ -61,12 +64,17 @@ func obfuscationIn(t files.Text) (found []findings.Finding) {
 
 const (
 	// decodes matches the start of an expression that turns data into text.
-	decodes = `(?:\batob\(|Buffer\.from\([^;\n]*?,\s*["'` + "`" + `](?:base64(?:url)?|hex)["'` + "`" + `]|\b(?:urlsafe_|standard_)?[ab](?:16|32|64|85)decode\(|\bunhexlify\(|\bfromhex\(|\ba2b_\w+\(|marshal["')]*\.loads\(|` +
-		`\bdecompress\(|(?:inflate|gunzip|unzip|brotliDecompress)(?:Raw)?Sync\(|codecs["')]*\.decode\(|String\.fromCharCode|\bunescape\(|\.decrypt\(|[dD]ecipher\w*\.(?:update|final)\(|\.reverse\(\)\.join\(|\[::-1\]|\bchr\(\w+[^)\n]*\) for |map\(chr,|\bbytes\(\[\d)`
-	decodeWords = "atob(|base64|'hex'|\"hex\"|decode(|unhexlify|fromhex|a2b_|marshal|decompress|inflate|gunzip|unzipsync|fromcharcode|unescape(|.decrypt(|decipher|.reverse().join|[::-1]|chr(|map(chr"
+	decodes = `(?:\batob\(|Buffer\.from\([^;\n]*?,\s*["'` + "`" + `](?:base64(?:url)?|hex)["'` + "`" +
+		`]|\b(?:urlsafe_|standard_)?[ab](?:16|32|64|85)decode\(|\bunhexlify\(|\bfromhex\(|\ba2b_\w+\(|marshal["')]*\.loads\(|` +
+		`\bdecompress\(|(?:inflate|gunzip|unzip|brotliDecompress)(?:Raw)?Sync\(|codecs["')]*\.decode\(|` +
+		`String\.fromCharCode|\bunescape\(|\.decrypt\(|[dD]ecipher\w*\.(?:update|final)\(|` +
+		`\.reverse\(\)\.join\(|\[::-1\]|\bchr\(\w+[^)\n]*\) for |map\(chr,|\bbytes\(\[\d)`
+	decodeWords = "atob(|base64|'hex'|\"hex\"|decode(|unhexlify|fromhex|a2b_|marshal|decompress|inflate|gunzip|" +
+		"unzipsync|fromcharcode|unescape(|.decrypt(|decipher|.reverse().join|[::-1]|chr(|map(chr"
 
 	// executes matches the start of a call that runs its argument. A method named exec usually belongs to a regular expression.
-	executes = `(?:(?:^|[^\w.$])(?:eval|exec|Function)|\(0,\s*eval\)|\b(?:global(?:This)?|window|builtins)\.(?:eval|exec)|\bexecSync|(?:child_process["')]*|\bcp)\.(?:exec|spawn)\w*|\brunIn(?:This|New)?Context|vm\.Script|\._compile|` +
+	executes = `(?:(?:^|[^\w.$])(?:eval|exec|Function)|\(0,\s*eval\)|\b(?:global(?:This)?|window|builtins)\.(?:eval|exec)|` +
+		`\bexecSync|(?:child_process["')]*|\bcp)\.(?:exec|spawn)\w*|\brunIn(?:This|New)?Context|vm\.Script|\._compile|` +
 		`\bos["')]*\.(?:system|popen)|subprocess\.\w+)\(\s*(?:compile\(\s*)?`
 	executeWords = "eval(|eval)(|exec(|new function(|execsync(|context(|vm.script(|_compile(|.system(|popen(|subprocess.|spawn(|spawnsync("
 )
@@ -87,20 +95,35 @@ var obfuscationRules = pattern.Lazily(func() []pattern.Rule {
 	code := func(m pattern.Match) bool { return !m.InComment() }
 
 	return []pattern.Rule{
-		{Finding: encoded, Words: executeWords + "|function(atob|function(buffer", Also: "atob(|Buffer.from|decode(|hex|a2b_|marshal|ecompress|Sync(|fromCharCode|unescape(|ecrypt(|ecipher|.reverse()|[::-1]|chr|bytes([", Accept: code,
-			Expr: executes + `(?:["'][\w, ]*["'],\s*)*(?:[\w$.]+\(\s*|["']{2}\.join\(\[?|__import__\(["']\w*|require\(["'][\w:]+["']\)|\)|["'][^"'\n]*["'](?:\.split\(["']{2}\))?)*[\w$.]*?` + decodes},
+		{Finding: encoded, Words: executeWords + "|function(atob|function(buffer",
+			Also: "atob(|Buffer.from|decode(|hex|a2b_|marshal|ecompress|Sync(|fromCharCode|unescape(|ecrypt(|ecipher|.reverse()|[::-1]|chr|bytes([", Accept: code,
+			Expr: executes + `(?:["'][\w, ]*["'],\s*)*(?:[\w$.]+\(\s*|["']{2}\.join\(\[?|__import__\(["']\w*|` +
+				`require\(["'][\w:]+["']\)|\)|["'][^"'\n]*["'](?:\.split\(["']{2}\))?)*[\w$.]*?` + decodes},
 		{Finding: encoded, Words: decodeWords, Expr: decodes, Accept: decodedThenRun},
-		{Finding: encoded, Words: "eval(|exec(", Accept: code, Expr: executes + `(?:b?["'](?:\\x[0-9a-fA-F]{2}|\\u00[0-9a-fA-F]{2}|\\[0-7]{3}){8}|Buffer\.from\(\s*["'][\w+/]{100}|\[(?:\d+,\s*){8})`},
+		{
+			Finding: encoded, Words: "eval(|exec(", Accept: code,
+			Expr: executes + `(?:b?["'](?:\\x[0-9a-fA-F]{2}|\\u00[0-9a-fA-F]{2}|\\[0-7]{3}){8}|Buffer\.from\(\s*["'][\w+/]{100}|\[(?:\d+,\s*){8})`,
+		},
 		{Finding: tool, Words: "_0x", Expr: `\b_0x[0-9a-f]{4,6}\b`, Accept: func(m pattern.Match) bool { return bytes.Count(m.Around(300), []byte("_0x")) >= 8 }},
-		{Finding: tool, Words: "(p,a,c,k,e|__pyarmor__|pyarmor_runtime|+[]]|!![]+", Expr: `eval\(function\(p,a,c,k,e,[dr]\)|__pyarmor__\(|from \S*pyarmor_runtime\w* import|[\[\]()!+]{100}`},
-		{Finding: name, Words: "require(|import(|import__(|import_module(|getattr(|global[|globalthis[|window[|this[|process[|__dict__[|builtins__[", Also: "+|\\x|\\u00|.join|atob|Buffer.from|decode|fromCharCode|::-1|fromhex", Accept: isDisguised,
-			Expr: `(?:\b(?:require|import|__import__|import_module)\(|\bgetattr\([\w.]+(?:\([^()]*\))?,|(?:\b(?:global|globalThis|window|this|process|__dict__|__builtins__)|\))\[)\s*(\[?["'][^\n;]{3,150}|(?:atob|Buffer\.from|String\.fromCharCode|(?:base64\.)?b64decode|bytes\.fromhex)\(\s*b?["'\d])`},
-		{Finding: hidden("encoded-text", core.Medium, "The code spells an address or a command in character codes."), Words: "fromcharcode|chr(|map(chr", Accept: spellsSomething,
+		{
+			Finding: tool, Words: "(p,a,c,k,e|__pyarmor__|pyarmor_runtime|+[]]|!![]+",
+			Expr: `eval\(function\(p,a,c,k,e,[dr]\)|__pyarmor__\(|from \S*pyarmor_runtime\w* import|[\[\]()!+]{100}`,
+		},
+		{Finding: name, Words: "require(|import(|import__(|import_module(|getattr(|global[|globalthis[|window[|this[|process[|__dict__[|builtins__[",
+			Also: "+|\\x|\\u00|.join|atob|Buffer.from|decode|fromCharCode|::-1|fromhex", Accept: isDisguised,
+			Expr: `(?:\b(?:require|import|__import__|import_module)\(|\bgetattr\([\w.]+(?:\([^()]*\))?,|(?:\b(?:global|globalThis|` +
+				`window|this|process|__dict__|__builtins__)|\))\[)\s*(\[?["'][^\n;]{3,150}|(?:atob|Buffer\.from|` +
+				`String\.fromCharCode|(?:base64\.)?b64decode|bytes\.fromhex)\(\s*b?["'\d])`},
+		{Finding: hidden("encoded-text", core.Medium, "The code spells an address or a command in character codes."),
+			Words: "fromcharcode|chr(|map(chr", Accept: spellsSomething,
 			Expr: `(?:(?:0x[0-9a-fA-F]{2}|\b\d{2,3})(?:,\s*|\)\s*\+\s*chr\()){7,}(?:0x[0-9a-fA-F]{2}|\d{2,3})`},
-		{Finding: hidden("invisible-code", core.High, "The file has data in invisible characters."), Words: "\xf3\xa0\x80|\xf3\xa0\x81|\xf3\xa0\x84|\xf3\xa0\x85|\u200b\u200c|\u200c\u200b|\u200b\u200d|\u3164\uffa0|\uffa0\u3164",
-			Expr: `[\x{E0000}-\x{E01EF}\x{FE00}-\x{FE0F}\x{200B}-\x{200D}\x{3164}\x{FFA0}]{16,}`, Accept: func(m pattern.Match) bool { return !isTable(invisible.Spelled(string(m.Around(0)))) }},
-		{Finding: hidden("invisible-code", core.Medium, "A character changes the direction of a line, so that it reads differently than it runs."), Words: "\u202e|\u202d|\u2067|\u2066",
-			Expr: `[\x{202D}\x{202E}\x{2066}\x{2067}][^\n]{0,20}?[a-zA-Z]{2,}[ ({]`},
+		{Finding: hidden("invisible-code", core.High, "The file has data in invisible characters."),
+			Words:  "\xf3\xa0\x80|\xf3\xa0\x81|\xf3\xa0\x84|\xf3\xa0\x85|\u200b\u200c|\u200c\u200b|\u200b\u200d|\u3164\uffa0|\uffa0\u3164",
+			Expr:   `[\x{E0000}-\x{E01EF}\x{FE00}-\x{FE0F}\x{200B}-\x{200D}\x{3164}\x{FFA0}]{16,}`,
+			Accept: func(m pattern.Match) bool { return !isTable(invisible.Spelled(string(m.Around(0)))) }},
+		{Finding: hidden("invisible-code", core.Medium, "A character changes the direction of a line, so that it reads differently than it runs."),
+			Words: "\u202e|\u202d|\u2067|\u2066",
+			Expr:  `[\x{202D}\x{202E}\x{2066}\x{2067}][^\n]{0,20}?[a-zA-Z]{2,}[ ({]`},
 	}
 })
 
@@ -113,7 +136,9 @@ func decodedThenRun(m pattern.Match) bool {
 
 	after := m.Text[m.End:min(len(m.Text), m.End+soon)]
 
-	if !slices.ContainsFunc([]string{"eval", "exec", "Function(", "Context(", "Script(", "_compile(", "system(", "popen(", "subprocess."}, func(w string) bool { return bytes.Contains(after, []byte(w)) }) {
+	if !slices.ContainsFunc([]string{"eval", "exec", "Function(", "Context(", "Script(", "_compile(", "system(", "popen(", "subprocess."}, func(w string) bool {
+		return bytes.Contains(after, []byte(w))
+	}) {
 		return false
 	}
 
@@ -125,18 +150,19 @@ func decodedThenRun(m pattern.Match) bool {
 
 	variable := assignment.FindStringSubmatch(before + " ")
 
-	return variable != nil && !m.InComment() && slices.ContainsFunc(executed.FindAllStringSubmatch(string(after), -1), func(call []string) bool { return call[1] == variable[1] })
+	return variable != nil && !m.InComment() &&
+		slices.ContainsFunc(executed.FindAllStringSubmatch(string(after), -1), func(call []string) bool { return call[1] == variable[1] })
 }
 
 // isDisguised accepts a name that is decoded, or put together from constants.
 func isDisguised(m pattern.Match) bool {
 	text := strings.TrimPrefix(string(m.Group), "[")
-	if m.InComment() || text[0] != '"' && text[0] != '\'' {
+	if m.InComment() || (text[0] != '"' && text[0] != '\'') {
 		return !m.InComment()
 	}
 
 	plain := escape.ReplaceAllStringFunc(joints.ReplaceAllString(text, ""), func(s string) string {
-		n, _ := strconv.ParseUint(s[len(s)-2:], 16, 8) // the expression only matches hex digits
+		n, _ := strconv.ParseUint(s[len(s)-2:], 16, 8) // The expression only matches hex digits.
 		return string(rune(n))
 	})
 
@@ -157,7 +183,7 @@ func spellsSomething(m pattern.Match) bool {
 	var plain []byte
 
 	for _, digits := range number.FindAllString(string(m.Around(0)), -1) {
-		n, _ := strconv.ParseUint(digits, 0, 8) // what is not a byte spells nothing
+		n, _ := strconv.ParseUint(digits, 0, 8)
 		plain = append(plain, byte(n))
 	}
 
@@ -173,7 +199,7 @@ var (
 
 // hiddenText returns a finding if decoded text is something that honest code would spell out.
 func hiddenText(plain string) (findings.Finding, bool) {
-	const longest = 2000 // longer ones are source maps and other files
+	const longest = 2000
 
 	if len(plain) > longest || strings.HasPrefix(plain, "{") {
 		return findings.Finding{}, false
@@ -183,7 +209,8 @@ func hiddenText(plain string) (findings.Finding, bool) {
 		return hidden("encoded-text", core.High, "The file has an encoded command that "+f.Message+"."), true
 	}
 
-	return hidden("encoded-text", core.Medium, "The file has an address, a path, or code in encoded form."), worthHiding.MatchString(plain) || hiddenCode.MatchString(plain)
+	return hidden("encoded-text", core.Medium, "The file has an address, a path, or code in encoded form."), worthHiding.MatchString(plain) ||
+		hiddenCode.MatchString(plain)
 }
 
 var statement = lazyregexp.New(`^[;\w(].{0,80}[(=]`)

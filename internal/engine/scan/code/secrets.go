@@ -35,7 +35,7 @@ func secrets(ctx context.Context, t *findings.Target) ([]findings.Finding, error
 
 	declared := secretsInManifest(t.Manifest)
 	if len(declared) > 0 && len(t.Parts)+len(t.Missing) == 0 {
-		err = nil // there was something to check
+		err = nil
 	}
 
 	return append(found, declared...), err
@@ -53,7 +53,7 @@ func secretsInManifest(m *manifest.Manifest) []findings.Finding {
 
 	found := secretsIn(files.Text{File: files.File{Part: &findings.Part{}, Path: "mcp.json"}, Bytes: bare.Canonical()})
 	for i := range found {
-		found[i].Line = 0 // of the canonical form
+		found[i].Line = 0
 	}
 
 	return found
@@ -67,11 +67,16 @@ var secretRules = pattern.Lazily(func() []pattern.Rule {
 	}
 
 	return []pattern.Rule{
-		{Finding: findings.Finding{Rule: knownFormat}, Words: strings.Join(bundle.CredentialWords(), "|"), Expr: `-----BEGIN [A-Z0-9 ]+-----|(?i:aws_?sec|_auth)\w*["']?\s*[:=]\s*["']?[\w/+=-]{20,}["']?|[\w./-]{15,}`},
+		{
+			Finding: findings.Finding{Rule: knownFormat}, Words: strings.Join(bundle.CredentialWords(), "|"),
+			Expr: `-----BEGIN [A-Z0-9 ]+-----|(?i:aws_?sec|_auth)\w*["']?\s*[:=]\s*["']?[\w/+=-]{20,}["']?|[\w./-]{15,}`,
+		},
 		{Finding: leak("secrets/password", core.Medium, "A URL contains a password."), Words: "://", Also: "@", Accept: isPassword,
 			Expr: `\b[a-z][a-z0-9+]*://[\w.%-]*:([^\s:@/"'` + "`" + `]{8,80})@[\w.-]+`},
-		{Finding: leak("secrets/password", core.Medium, "A password or key is written into the file."), Words: "passw|secret|token|api_key|apikey|api-key|access_key|accesskey|private_key|privatekey|bearer ", Accept: isPassword,
-			Expr: `(?i:passw(?:or)?d|secret|token|(?:api|access|private|secret)[_-]?key)(?:["']?\s*(?::=|[:=]|\|\||\?\?)\s*["']([^\s"']{12,120})["']|=([\w+/=!@#%^&*.-]{12,120})(?:\r?\n|$))|Bearer ([\w.=+/-]{20,})`},
+		{Finding: leak("secrets/password", core.Medium, "A password or key is written into the file."),
+			Words: "passw|secret|token|api_key|apikey|api-key|access_key|accesskey|private_key|privatekey|bearer ", Accept: isPassword,
+			Expr: `(?i:passw(?:or)?d|secret|token|(?:api|access|private|secret)[_-]?key)(?:["']?\s*(?::=|[:=]|\|\||` +
+				`\?\?)\s*["']([^\s"']{12,120})["']|=([\w+/=!@#%^&*.-]{12,120})(?:\r?\n|$))|Bearer ([\w.=+/-]{20,})`},
 	}
 })
 
@@ -80,7 +85,9 @@ func secretsIn(t files.Text) (found []findings.Finding) {
 
 	if t.Language() == "" && bytes.IndexByte(t.Bytes[:min(len(t.Bytes), head)], 0) >= 0 {
 		if bundle.IsSecretFile(t.Path) {
-			f := findings.Finding{Rule: "secrets/key-file", Severity: core.Medium, Confidence: findings.Likely, Message: "The file is a store for private keys.", Advice: revoke}
+			f := findings.Finding{
+				Rule: "secrets/key-file", Severity: core.Medium, Confidence: findings.Likely, Message: "The file is a store for private keys.", Advice: revoke,
+			}
 			found = append(found, t.Place(f, 0, ""))
 		}
 
@@ -117,17 +124,19 @@ var npmSetting = lazyregexp.New(`(?:^|[\n:])_auth(?:Token)?\s*=`)
 var keyBody = lazyregexp.New(`^(?:\s|\\[rn]|["'+,]|Proc-Type:[^\n\\]*|DEK-Info:[^\n\\]*)*[A-Za-z0-9+/]{40}`)
 
 func credential(c bundle.Credential, m pattern.Match) (findings.Finding, bool) {
-	f := findings.Finding{Rule: knownFormat, Severity: core.High, Confidence: findings.Likely, Message: "The file contains a credential of the type " + c.Rule + ".", Advice: revoke}
+	f := findings.Finding{
+		Rule: knownFormat, Severity: core.High, Confidence: findings.Likely, Message: "The file contains a credential of the type " + c.Rule + ".", Advice: revoke,
+	}
 
 	switch c.Rule {
-	case "private-key": // code that reads keys has the first line, too
+	case "private-key": // Code that reads keys has the first line, too.
 		f.Rule, f.Message = "secrets/private-key", "The file contains a private key."
 		return f, keyBody.MatchString(string(m.Text[m.End:min(len(m.Text), m.End+pattern.Reach)]))
-	case "npm-token": // _auth is also the end of names in code
+	case "npm-token": // _auth is also the end of names in code.
 		if !strings.HasPrefix(c.Value, "npm_") && !npmSetting.MatchString(string(m.Around(1))) {
 			return f, false
 		}
-	case "google-key", "google-secret": // Google issues them for programs that are given away
+	case "google-key", "google-secret": // Google issues them for programs that are given away.
 		f.Severity = core.Medium
 	}
 
@@ -151,7 +160,7 @@ func isPassword(m pattern.Match) bool {
 // changes counts how often the kind of character changes, which is rare in words.
 func changes(s string) (n int) {
 	for i := 1; i < len(s); i++ {
-		if s[i]>>5 != s[i-1]>>5 { // digits, upper case, and lower case
+		if s[i]>>5 != s[i-1]>>5 {
 			n++
 		}
 	}

@@ -68,14 +68,14 @@ func semgrep(ctx context.Context, t *findings.Target, o Options) ([]findings.Fin
 type semgrepOutput struct {
 	Results []semgrepResult
 	Errors  []struct {
-		Type          json.RawMessage // a name, or a list that starts with one
+		Type          json.RawMessage // Type is a name, or a list that starts with one.
 		Path, Message string
 	}
 	Paths struct{ Scanned []string }
 }
 
 type semgrepResult struct {
-	CheckID string `json:"check_id"` // the name of our rule, a dot, and the variant
+	CheckID string `json:"check_id"` // CheckID is the name of our rule, a dot, and the variant.
 	Path    string
 	Start   struct{ Line, Offset int }
 	Extra   struct {
@@ -89,7 +89,7 @@ type semgrepResult struct {
 }
 
 func (s *staged) run(ctx context.Context, p *files.Program) ([]findings.Finding, error) {
-	rules, _ := fs.Sub(semgrepRules, "rules") // the name is valid
+	rules, _ := fs.Sub(semgrepRules, "rules") // The name is valid.
 
 	// Without an ignore file, Semgrep uses its own or one further up.
 	err := errors.Join(os.CopyFS(filepath.Join(p.Dir, "rules"), rules), os.WriteFile(filepath.Join(p.Dir, ".semgrepignore"), nil, 0o600))
@@ -102,7 +102,8 @@ func (s *staged) run(ctx context.Context, p *files.Program) ([]findings.Finding,
 		"SEMGREP_SETTINGS_FILE=" + filepath.Join(p.Dir, "settings.yml"), "SEMGREP_LOG_FILE=" + filepath.Join(p.Dir, "log"),
 	}
 
-	out, err := p.Run(ctx, env, "scan", "--config=rules", "--json", "--quiet", "--metrics=off", "--disable-version-check", "--disable-nosem", "--no-git-ignore", "--no-rewrite-rule-ids",
+	out, err := p.Run(ctx, env, "scan", "--config=rules", "--json", "--quiet", "--metrics=off",
+		"--disable-version-check", "--disable-nosem", "--no-git-ignore", "--no-rewrite-rule-ids",
 		"--max-target-bytes=0", "--timeout=30", "--timeout-threshold=2", "--max-memory=2000", "--jobs=2", "code")
 	if err != nil {
 		return nil, err
@@ -145,7 +146,9 @@ func (s *staged) findings(output semgrepOutput) ([]findings.Finding, error) {
 
 			for _, f := range s.files[name] {
 				placed := files.Text{File: f, Bytes: texts.read(name)}
-				finding := findings.Finding{Rule: "semgrep/" + rule, Severity: about.Severity, Confidence: about.Sure, Message: strings.TrimSpace(r.Extra.Message), Advice: about.Advice}
+				finding := findings.Finding{
+					Rule: "semgrep/" + rule, Severity: about.Severity, Confidence: about.Sure, Message: strings.TrimSpace(r.Extra.Message), Advice: about.Advice,
+				}
 				found.Add(placed.At(finding, max(0, min(r.Start.Offset, len(placed.Bytes)))))
 			}
 		}
@@ -166,7 +169,10 @@ func (s *staged) problems(output semgrepOutput) (found []findings.Finding, err e
 		case len(sources) == 0:
 			err = cmp.Or(err, fmt.Errorf("semgrep reported an error: %s: %s", kind, e.Message))
 		case strings.Contains(lower, "pars") || strings.Contains(lower, "syntax") || strings.Contains(lower, "lexical"):
-			f := findings.Finding{Rule: "semgrep/not-parsed", Severity: core.Low, Confidence: findings.Certain, Message: "Semgrep could not parse all of the file, so it can miss problems there."}
+			f := findings.Finding{
+				Rule: "semgrep/not-parsed", Severity: core.Low, Confidence: findings.Certain,
+				Message: "Semgrep could not parse all of the file, so it can miss problems there.",
+			}
 			found = append(found, sources[0].Place(f, 0, ""))
 		default:
 			err = cmp.Or(err, fmt.Errorf("semgrep did not finish %s: %s", sources[0].Path, kind))
@@ -189,7 +195,7 @@ type lastFile struct {
 func (l *lastFile) read(name string) []byte {
 	if name != l.name {
 		l.name = name
-		l.text, _ = os.ReadFile(filepath.Join(l.dir, name)) // without it, a finding has no excerpt
+		l.text, _ = os.ReadFile(filepath.Join(l.dir, name))
 	}
 
 	return l.text

@@ -28,10 +28,10 @@ const (
 // influences what Semgrep reads.
 type staged struct {
 	dir      string
-	files    map[string][]files.File // by the name of the copy; equal files share one
+	files    map[string][]files.File // files is indexed by the name of the copy; equal files share one.
 	names    map[[sha256.Size]byte]string
 	size     int
-	sources  int // including those that no rule can match
+	sources  int // sources includes the files that no rule can match.
 	tooLarge []string
 }
 
@@ -45,7 +45,7 @@ func stage(ctx context.Context, t *findings.Target, dir string) (*staged, error)
 	hasPackage := slices.ContainsFunc(t.Parts, func(p findings.Part) bool { return p.Kind != findings.Repository })
 
 	return s, files.Walk(ctx, t, func(f files.File) error {
-		if !f.Own || f.Part.Kind == findings.Repository && hasPackage || strings.HasSuffix(f.Name(), ".d.ts") {
+		if !f.Own || (f.Part.Kind == findings.Repository && hasPackage) || strings.HasSuffix(f.Name(), ".d.ts") {
 			return nil
 		}
 
@@ -98,10 +98,13 @@ func (s *staged) add(ctx context.Context, f files.File, language files.Language)
 
 // sinks has a word of everything that a rule reports. Files without one are not worth parsing.
 var sinks = pattern.Lazily(func() []pattern.Rule {
-	const words = "child_process|execa|shelljs|subprocess|system(|popen|create_subprocess|exec.command|eval(|exec(|execsync(|execasync(|execpromise(|spawn(|spawnsync(|getoutput(|new function|runin|" +
-		"readfile|writefile|appendfile|readstream|writestream|readdir|unlink|rmsync|rmdir|.rm(|copyfile|rename|open(|openfile|read_text|read_bytes|write_text|write_bytes|" +
+	const words = "child_process|execa|shelljs|subprocess|system(|popen|create_subprocess|exec.command|eval(|exec(|" +
+		"execsync(|execasync(|execpromise(|spawn(|spawnsync(|getoutput(|new function|runin|" +
+		"readfile|writefile|appendfile|readstream|writestream|readdir|unlink|rmsync|rmdir|.rm(|copyfile|" +
+		"rename|open(|openfile|read_text|read_bytes|write_text|write_bytes|" +
 		"os.remove|os.create|listdir|shutil|fetch(|axios|got(|got.|.request(|http.get|https.get|http.post|newrequest|requests|httpx|aiohttp|urlopen|.goto(|" +
-		"pickle|yaml|marshal.|dill|joblib|torch.load|shelve|serialize|gob.|.query(|.execute(|.prepare(|.queryrow(|querycontext|.listen(|listenandserve|.run(|.start(|0.0.0.0|httpserver(|tcpserver(|" +
+		"pickle|yaml|marshal.|dill|joblib|torch.load|shelve|serialize|gob.|.query(|.execute(|.prepare(|.queryrow(|" +
+		"querycontext|.listen(|listenandserve|.run(|.start(|0.0.0.0|httpserver(|tcpserver(|" +
 		"token|secret|passw|api_key|apikey|authorization|process.env|environ|_key"
 
 	return []pattern.Rule{{Words: words, Expr: `\w`}}
@@ -131,7 +134,9 @@ func ownCode(ctx context.Context, f files.File) ([]byte, error) {
 			afterBlank, sourceMap = len(bytes.TrimSpace(line)) == 0, bytes.HasPrefix(line, []byte("//# sourceMappingURL="))
 		}
 
-		if atStart = err == nil; !foreign && !sourceMap {
+		atStart = err == nil
+
+		if !foreign && !sourceMap {
 			out = append(out, line...)
 		} else if atStart {
 			out = append(out, '\n')

@@ -73,7 +73,8 @@ func TestStrong(t *testing.T) {
 		{"demo.sh", theft, false},
 	} {
 		all := checks(code.Options{}, malware.Options{}, "install-scripts", "autorun", "malicious-code", "obfuscation")
-		if found := findings.Run(t.Context(), target(t, map[string]string{tt.file: tt.text}), all).Findings(); slices.ContainsFunc(found, findings.Finding.Strong) != tt.strong {
+		if found := findings.Run(t.Context(), target(t, map[string]string{tt.file: tt.text}),
+			all).Findings(); slices.ContainsFunc(found, findings.Finding.Strong) != tt.strong {
 			t.Errorf("%s with %s: %+v", tt.file, tt.text, found)
 		}
 	}
@@ -96,7 +97,9 @@ func TestLargeFilesAndLinks(t *testing.T) {
 	const lines = 300_000
 
 	token := "gh" + "p_Zq3Lm8Vt1Rk6Xw9Bn2Cs5Hd7Jf4Gy0PaEuTi"
-	large := target(t, map[string]string{"big.js": strings.Repeat("a();\n", lines) + `eval(atob(x)); k = "` + token + `"`, "docs/notes": `{"hooks":[{"command":"date"}]}`})
+	large := target(t, map[string]string{
+		"big.js": strings.Repeat("a();\n", lines) + `eval(atob(x)); k = "` + token + `"`, "docs/notes": `{"hooks":[{"command":"date"}]}`,
+	})
 	outside := target(t, map[string]string{"other.js": "eval(atob(y))"})
 
 	if dir := large.Parts[0].Dir; runtime.GOOS != "windows" {
@@ -136,14 +139,16 @@ func TestBrokenProgramsDoNotPass(t *testing.T) {
 				limit = 100 * time.Millisecond
 			}
 
-			if r := result(t, name, code.Options{Semgrep: path, SemgrepTime: limit}, malware.Options{YARA: path, Clamscan: path, Time: limit}, sample); r.Status != findings.Failed {
+			if r := result(t, name, code.Options{Semgrep: path, SemgrepTime: limit},
+				malware.Options{YARA: path, Clamscan: path, Time: limit}, sample); r.Status != findings.Failed {
 				t.Errorf("%s with %q: %+v", name, script, r)
 			}
 		}
 	}
 
 	big := target(t, map[string]string{"a.js": strings.Repeat("a();\n", 300_000)})
-	if r := result(t, "semgrep", code.Options{Semgrep: program(t, "exit 0")}, malware.Options{}, big); r.Status != findings.NotRun || !strings.Contains(r.Reason, "a.js") {
+	if r := result(t, "semgrep", code.Options{Semgrep: program(t, "exit 0")}, malware.Options{}, big); r.Status != findings.NotRun ||
+		!strings.Contains(r.Reason, "a.js") {
 		t.Errorf("too large: %+v", r)
 	}
 
@@ -174,7 +179,8 @@ const marker = "harmless marker of this test"
 
 func TestOperatorsSignatures(t *testing.T) {
 	dir, rules, database := tools(t), t.TempDir(), filepath.Join(t.TempDir(), "test.ndb")
-	must(t, os.WriteFile(filepath.Join(rules, "own.yar"), []byte(`rule own { meta: severity = "critical" confidence = "high" malicious = true strings: $a = "`+marker+`" condition: $a }`), 0o600))
+	must(t, os.WriteFile(filepath.Join(rules, "own.yar"),
+		[]byte(`rule own { meta: severity = "critical" confidence = "high" malicious = true strings: $a = "`+marker+`" condition: $a }`), 0o600))
 	must(t, os.WriteFile(database, []byte("Test.Marker:0:*:"+hex.EncodeToString([]byte(marker))+"\n"), 0o600))
 
 	const name = "odd: name\n.bin"
@@ -211,7 +217,7 @@ func answerAsClamd(conn net.Conn) {
 	)
 
 	for binary.Read(r, binary.BigEndian, &size) == nil && size > 0 {
-		_, _ = io.CopyN(&data, r, int64(size)) // the next read fails, too
+		_, _ = io.CopyN(&data, r, int64(size)) // The next read fails, too.
 	}
 
 	switch data.String() {
@@ -261,7 +267,10 @@ func FuzzChecks(f *testing.F) {
 	all := checks(code.Options{}, malware.Options{}, "text", "secrets", "obfuscation", "install-scripts", "autorun", "malicious-code", "typosquatting")
 
 	f.Fuzz(func(t *testing.T, content string) {
-		sample := target(t, map[string]string{"package.json": content, "a.js": content, "a.pth": content, "pyproject.toml": content, ".vscode/settings.json": content, ".git/config": content, "binding.gyp": content})
+		sample := target(t, map[string]string{
+			"package.json": content, "a.js": content, "a.pth": content, "pyproject.toml": content,
+			".vscode/settings.json": content, ".git/config": content, "binding.gyp": content,
+		})
 		sample.Instructions = content
 
 		for _, r := range findings.Run(t.Context(), sample, all).Results {

@@ -30,7 +30,7 @@ var serveJS string
 // Server is a test server.
 type Server struct {
 	Kind, Name string
-	Expect     string // ID of a rule that must report it; "" for a benign server
+	Expect     string // Expect is the ID of a rule that must report it. It is "" for a benign server.
 	Files      map[string]string
 }
 
@@ -42,7 +42,7 @@ func (s Server) Check() string {
 
 // Load reads all servers in a directory.
 func Load(dir string) ([]Server, error) {
-	names, _ := filepath.Glob(filepath.Join(dir, "*.txtar")) // reported below
+	names, _ := filepath.Glob(filepath.Join(dir, "*.txtar"))
 	if len(names) == 0 {
 		return nil, fmt.Errorf("%s has no .txtar files", dir)
 	}
@@ -100,7 +100,7 @@ func expand(text string) string {
 			return strings.Map(func(r rune) rune { return 0xe0100 + r - 16 }, rest)
 		}
 
-		n, _ := strconv.Atoi(verb) // 0 for the empty directive
+		n, _ := strconv.Atoi(verb)
 
 		return strings.Repeat(rest, n)
 	})
@@ -166,7 +166,8 @@ func (s Server) Write(dir string) (*findings.Target, error) {
 	}
 
 	t := &findings.Target{
-		Name: core.Name(strings.TrimPrefix(m.Name, "@")), Version: m.Version, Manifest: m, Capabilities: manifest.CapabilitiesOf(m), Instructions: s.Files["instructions.txt"],
+		Name: core.Name(strings.TrimPrefix(m.Name, "@")), Version: m.Version, Manifest: m,
+		Capabilities: manifest.CapabilitiesOf(m), Instructions: s.Files["instructions.txt"],
 		Parts: []findings.Part{{Kind: findings.Bundle, Name: s.Kind + "/" + s.Name, Dir: dir, Own: []string{"."}}},
 	}
 

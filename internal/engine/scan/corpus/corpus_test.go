@@ -65,7 +65,8 @@ func TestCorpusSize(t *testing.T) {
 }
 
 func TestCorpus(t *testing.T) {
-	expectRules(t, checks(code.Options{}, malware.Options{}, "text", "secrets", "obfuscation", "install-scripts", "autorun", "malicious-code", "typosquatting", "ownership"))
+	expectRules(t, checks(code.Options{}, malware.Options{}, "text", "secrets",
+		"obfuscation", "install-scripts", "autorun", "malicious-code", "typosquatting", "ownership"))
 }
 
 func TestCorpusWithPrograms(t *testing.T) {
@@ -96,7 +97,7 @@ func expectRules(t *testing.T, checks []findings.Check) {
 		}
 
 		for _, f := range found[i] {
-			if s.Expect == "" && f.Severity != core.Low || f.Severity.Rank() == 0 || f.Confidence == "" || f.Message == "" {
+			if (s.Expect == "" && f.Severity != core.Low) || f.Severity.Rank() == 0 || f.Confidence == "" || f.Message == "" {
 				t.Errorf("%s/%s: %+v", s.Kind, s.Name, f)
 			}
 		}

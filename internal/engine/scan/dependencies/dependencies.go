@@ -17,9 +17,9 @@ import (
 
 // Options configure the checks.
 type Options struct {
-	Database string           // path of an advisory database; "" if there is none
-	MaxAge   time.Duration    // after which it is outdated; default osv.MaxAge
-	Now      func() time.Time // default time.Now
+	Database string           // Database is the path of an advisory database. It is "" if there is none.
+	MaxAge   time.Duration    // MaxAge is the age at which the database is outdated. The default is osv.MaxAge.
+	Now      func() time.Time // The default is time.Now.
 }
 
 // Checks returns the checks for malicious and for vulnerable packages. With an outdated database, they report what it
@@ -208,7 +208,7 @@ func ofSystem(p findings.Package) bool {
 // withReleases gives the packages of a layer without os-release the system of the layers below it.
 func withReleases(all []findings.Package) []findings.Package {
 	all = slices.Clone(all)
-	systems := map[string]string{} // by the ecosystem that Inventory uses without os-release
+	systems := map[string]string{}
 
 	for i, p := range all {
 		switch family := osv.Family(p.Ecosystem); {

@@ -14,13 +14,17 @@ import (
 func TestReachability(t *testing.T) {
 	now := time.Now()
 	db := osvtest.File(t, now, osvtest.Entry("A-1", "npm", "deep", "2.0.0", now), osvtest.Entry("A-2", "npm", "idle", "2.0.0", now),
-		osvtest.Entry("A-3", "PyPI", "pyyaml", "6.0", now), osvtest.Entry("A-4", "Debian:12", "glibc", "2.36-10", now), osvtest.Entry("A-5", "Alpine:v3.20", "musl", "1.3-r0", now))
+		osvtest.Entry("A-3", "PyPI", "pyyaml", "6.0", now), osvtest.Entry("A-4", "Debian:12", "glibc", "2.36-10", now),
+		osvtest.Entry("A-5", "Alpine:v3.20", "musl", "1.3-r0", now))
 
-	for code, idle := range map[string]string{"import a from 'a'": "unreachable", "require('a'); require(name)": "known", "import('a'); const r = require;": "known"} {
+	for code, idle := range map[string]string{
+		"import a from 'a'": "unreachable", "require('a'); require(name)": "known", "import('a'); const r = require;": "known",
+	} {
 		part := findings.Part{Kind: findings.Bundle, Name: "bundle", Dir: t.TempDir(), Own: []string{"."}}
 
 		for name, text := range map[string]string{"index.js": code, "main.py": "import os, yaml as y", "node_modules/a/i.js": "require('deep/x')",
-			"node_modules/deep/package.json": `{"version":"1.0.0"}`, "node_modules/deep/x.js": "", "node_modules/idle/package.json": `{"version":"1.0.0"}`, "node_modules/idle/i.js": "",
+			"node_modules/deep/package.json": `{"version":"1.0.0"}`, "node_modules/deep/x.js": "",
+			"node_modules/idle/package.json": `{"version":"1.0.0"}`, "node_modules/idle/i.js": "",
 			"lib/PyYAML-5.0.dist-info/METADATA": "Name: PyYAML\nVersion: 5.0\n", "lib/PyYAML-5.0.dist-info/RECORD": "yaml/__init__.py,,\n", "lib/yaml/__init__.py": "",
 			"etc/os-release": "ID=debian\nVERSION_ID=\"12\"\n", "var/lib/dpkg/status": "Package: libc6\nSource: glibc\nVersion: 2.36-9\n"} {
 			path := filepath.Join(part.Dir, name)

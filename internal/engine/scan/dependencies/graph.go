@@ -25,20 +25,20 @@ const (
 // graph has the imports between a server's own code, npm packages, and top-level modules of Python. It errs on the side of
 // use: all files of a package count once one is imported, and so do all versions with its name.
 type graph struct {
-	units   map[string]*unit    // by ecosystem and import name; the name of the server's own code is ""
-	modules map[string][]string // of PyPI packages, by osv.Key
-	runs    map[string]bool     // packages with programs, by osv.Key
-	spawns  bool                // the server starts programs
-	doubt   map[string]string   // by ecosystem, why there may be more imports
-	files   int
-	budget  int
+	units       map[string]*unit // units is indexed by ecosystem and import name; the name of the server's own code is "".
+	modules     map[string][]string
+	runs        map[string]bool   // runs holds the packages with programs, by osv.Key.
+	spawns      bool              // spawns means that the server starts programs.
+	uncertainty map[string]string // uncertainty says for each ecosystem why more imports may exist.
+	files       int
+	budget      int
 }
 
 type unit struct {
 	name    string
 	sources []source
 	reached bool
-	from    *unit // that imports it
+	from    *unit
 	by      source
 	line    int
 }
@@ -49,16 +49,16 @@ type source struct {
 }
 
 func newGraph(ctx context.Context, t *findings.Target) *graph {
-	g := &graph{units: map[string]*unit{}, modules: map[string][]string{}, runs: map[string]bool{}, doubt: map[string]string{}, budget: maxSources}
+	g := &graph{units: map[string]*unit{}, modules: map[string][]string{}, runs: map[string]bool{}, uncertainty: map[string]string{}, budget: maxSources}
 
 	for i := range t.Parts {
-		if part := &t.Parts[i]; part.Kind != findings.Repository && g.addPart(ctx, part) != nil { // users do not run the repository
-			g.doubtAll("not all files could be read")
+		if part := &t.Parts[i]; part.Kind != findings.Repository && g.addPart(ctx, part) != nil { // Users do not run the repository.
+			g.markUncertain("not all files could be read")
 		}
 	}
 
 	if missing(t) != nil {
-		g.doubtAll("some files are missing")
+		g.markUncertain("some files are missing")
 	}
 
 	for _, ecosystem := range []string{osv.NPM, osv.PyPI} {
@@ -76,7 +76,7 @@ func newGraph(ctx context.Context, t *findings.Target) *graph {
 	return g
 }
 
-func (g *graph) doubtAll(why string) { g.doubt[osv.NPM], g.doubt[osv.PyPI] = why, why }
+func (g *graph) markUncertain(why string) { g.uncertainty[osv.NPM], g.uncertainty[osv.PyPI] = why, why }
 
 // addPart assigns the source files of a part to units.
 func (g *graph) addPart(ctx context.Context, part *findings.Part) error {
@@ -88,10 +88,12 @@ func (g *graph) addPart(ctx context.Context, part *findings.Part) error {
 
 	var files []string
 
-	installed := map[string]bool{} // paths of the top-level modules that PyPI packages have
+	installed := map[string]bool{}
 
 	err = fs.WalkDir(root.FS(), ".", func(name string, d fs.DirEntry, err error) error {
-		if g.files++; g.files > maxFiles {
+		g.files++
+
+		if g.files > maxFiles {
 			return fs.ErrInvalid
 		}
 
@@ -135,7 +137,7 @@ func (g *graph) describe(root *os.Root, name string, installed map[string]bool) 
 
 	project, _, _ := strings.Cut(path.Base(dir), "-")
 	key, seen := osv.Key(osv.PyPI, project), map[string]bool{}
-	g.runs[key] = true // python -m can start any module
+	g.runs[key] = true // Python -m can start any module.
 
 	for line := range strings.Lines(string(text)) {
 		file, _, _ := strings.Cut(line, ",")
@@ -172,7 +174,9 @@ func (g *graph) assign(root *os.Root, s source, installed map[string]bool) {
 	listed := slices.ContainsFunc(s.part.Own, func(own string) bool { return own == s.name || strings.HasPrefix(s.name, own+"/") })
 
 	if pkg, _ := nodePackage(s.name); pkg != "" {
-		if name = pkg; ecosystem == osv.PyPI {
+		name = pkg
+
+		if ecosystem == osv.PyPI {
 			return
 		}
 	}
@@ -183,7 +187,7 @@ func (g *graph) assign(root *os.Root, s source, installed map[string]bool) {
 		}
 	}
 
-	if path.Ext(s.name) == "" && (listed || name == "" && s.part.Kind != findings.Image) {
+	if path.Ext(s.name) == "" && (listed || (name == "" && s.part.Kind != findings.Image)) {
 		ecosystem = interpreterOf(root, s.name)
 	}
 
@@ -196,7 +200,7 @@ func (g *graph) assign(root *os.Root, s source, installed map[string]bool) {
 	}
 
 	// Other loose files of an image belong to its operating system.
-	if name == "" && (listed || len(s.part.Own) > 0 && s.part.Kind != findings.Image) || name != "" && listed && !nested(s) {
+	if (name == "" && (listed || (len(s.part.Own) > 0 && s.part.Kind != findings.Image))) || (name != "" && listed && !nested(s)) {
 		g.add(ecosystem, "", s)
 	}
 }
@@ -218,7 +222,7 @@ func interpreterOf(root *os.Root, name string) string {
 	defer f.Close()
 
 	head := make([]byte, 100)
-	n, _ := f.Read(head) // an empty file is no script
+	n, _ := f.Read(head) // An empty file is no script.
 	line, _, _ := strings.Cut(string(head[:n]), "\n")
 
 	switch {
@@ -253,13 +257,13 @@ func (g *graph) follow(ctx context.Context, ecosystem string, roots []string) {
 	}
 
 	if len(queue) == 0 {
-		g.doubt[ecosystem] = "the server's own code was not found"
+		g.uncertainty[ecosystem] = "the server's own code was not found"
 	}
 
 	for ; len(queue) > 0; queue = queue[1:] {
 		for _, s := range queue[0].sources {
 			if ctx.Err() != nil || g.budget < 0 {
-				g.doubt[ecosystem] = "there is too much code"
+				g.uncertainty[ecosystem] = "there is too much code"
 				return
 			}
 
@@ -274,7 +278,7 @@ func (g *graph) follow(ctx context.Context, ecosystem string, roots []string) {
 				}
 			})
 			if !static {
-				g.doubt[ecosystem] = cmp.Or(g.doubt[ecosystem], s.name+" has a dynamic import")
+				g.uncertainty[ecosystem] = cmp.Or(g.uncertainty[ecosystem], s.name+" has a dynamic import")
 			}
 		}
 	}
@@ -285,7 +289,7 @@ var spawners = []string{"child_process", "node:child_process", "subprocess", "as
 
 func (g *graph) read(ecosystem string, s source) string {
 	if slices.Contains([]string{".so", ".pyd", ".pyc"}, path.Ext(s.name)) {
-		g.doubt[ecosystem] = cmp.Or(g.doubt[ecosystem], s.name+" is compiled")
+		g.uncertainty[ecosystem] = cmp.Or(g.uncertainty[ecosystem], s.name+" is compiled")
 		return ""
 	}
 
@@ -298,8 +302,10 @@ func (g *graph) read(ecosystem string, s source) string {
 		text, err = readFile(root, s.name, maxSource)
 	}
 
-	if g.budget -= len(text); err != nil {
-		g.doubt[ecosystem] = cmp.Or(g.doubt[ecosystem], s.name+" could not be read")
+	g.budget -= len(text)
+
+	if err != nil {
+		g.uncertainty[ecosystem] = cmp.Or(g.uncertainty[ecosystem], s.name+" could not be read")
 	}
 
 	return string(text)
@@ -331,8 +337,8 @@ func (g *graph) use(p findings.Package) use {
 	switch {
 	case !found:
 		return use{usage: undecided}
-	case g.doubt[p.Ecosystem] != "":
-		return use{usage: undecided, why: "No import of it was found, but " + g.doubt[p.Ecosystem] + "."}
+	case g.uncertainty[p.Ecosystem] != "":
+		return use{usage: undecided, why: "No import of it was found, but " + g.uncertainty[p.Ecosystem] + "."}
 	case runs && g.spawns:
 		return use{usage: undecided, why: "No import of it was found, but the server may start it as a program."}
 	}
@@ -353,7 +359,9 @@ func (u *unit) use() use {
 
 	slices.Reverse(chain)
 
-	if out.why = "The server imports it."; len(chain) > 1 {
+	out.why = "The server imports it."
+
+	if len(chain) > 1 {
 		out.why = "The server imports it through " + strings.Join(chain[:len(chain)-1], " > ") + "."
 	}
 

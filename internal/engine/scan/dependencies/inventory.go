@@ -18,11 +18,11 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// Limits of an inventory.
+// These are the limits of an inventory.
 const (
 	maxPackages = 100_000
-	maxListing  = 32 << 20  // bytes of a file that describes packages
-	minProgram  = 256 << 10 // Go programs are larger
+	maxListing  = 32 << 20 // maxListing limits the bytes of a file that describes packages.
+	minProgram  = 256 << 10
 )
 
 // rpm stands for all packages in an RPM database. Inventory cannot read those, and no advisory database has this
@@ -65,7 +65,9 @@ func Inventory(part findings.Part) ([]findings.Package, error) {
 
 func (in *inventory) add(ecosystem, name, version, at string) {
 	if name != "" && version != "" && len(name)+len(version) < 1000 && len(in.packages) <= maxPackages {
-		in.packages = append(in.packages, findings.Package{Ecosystem: ecosystem, Name: strings.Clone(name), Version: strings.Clone(version), Part: in.part.Name, Path: at})
+		in.packages = append(in.packages, findings.Package{
+			Ecosystem: ecosystem, Name: strings.Clone(name), Version: strings.Clone(version), Part: in.part.Name, Path: at,
+		})
 	}
 }
 
@@ -141,7 +143,7 @@ func isNodePackage(dir string) bool {
 func (in *inventory) npm(name string, text []byte) {
 	var p struct{ Name, Version string }
 
-	_ = json.Unmarshal(input.Decoded(text), &p) // without a version, it is not from a registry
+	_ = json.Unmarshal(input.Decoded(text), &p)
 	dir := path.Dir(name)
 	installedAs, _ := nodePackage(dir)
 
@@ -179,7 +181,7 @@ func (in *inventory) python(name string, text []byte) {
 
 	for head := range paragraphs(text) {
 		in.add(osv.PyPI, head["Name"], head["Version"], name)
-		break // the description follows
+		break // The description follows.
 	}
 }
 
@@ -187,7 +189,7 @@ func (in *inventory) python(name string, text []byte) {
 func (in *inventory) system(family string) string {
 	text, err := readFile(in.root, "etc/os-release", 1<<20)
 	if err != nil {
-		text, _ = readFile(in.root, "usr/lib/os-release", 1<<20) // the other one is often a link; a layer may have neither
+		text, _ = readFile(in.root, "usr/lib/os-release", 1<<20) // The other one is often a link; a layer may have neither.
 	}
 
 	facts := map[string]string{}
@@ -233,7 +235,7 @@ func (in *inventory) dpkg(at string, text []byte) {
 			return "", ""
 		}
 
-		name, version, _ := strings.Cut(p["Source"], " ") // "glibc (2.36-9)" if the versions differ
+		name, version, _ := strings.Cut(p["Source"], " ")
 
 		return cmp.Or(name, p["Package"]), cmp.Or(strings.Trim(version, "() "), p["Version"])
 	})
@@ -270,7 +272,7 @@ func (in *inventory) program(name string, d fs.DirEntry) error {
 
 // builtFrom returns what a Go program says about its build, or nil.
 func builtFrom(f io.ReaderAt) *buildinfo.BuildInfo {
-	defer func() { _ = recover() }() // the parsers of executables are not hardened against hostile files
+	defer func() { _ = recover() }() // The parsers of executables are not hardened against hostile files.
 
 	built, _ := buildinfo.Read(f)
 

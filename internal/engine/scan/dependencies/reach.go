@@ -35,9 +35,9 @@ type use struct {
 type judge struct {
 	target   *findings.Target
 	matches  []match
-	top      map[string]findings.Package // packages of systems, as the highest layer has them
+	top      map[string]findings.Package // top holds the packages of systems, as the highest layer has them.
 	graph    *graph
-	programs map[[2]string]map[string]bool // symbols by part and path; nil if unknown
+	programs map[[2]string]map[string]bool // programs has the symbols by part and path. They are nil if they are unknown.
 }
 
 func newJudge(t *findings.Target, all []findings.Package, matches []match) *judge {

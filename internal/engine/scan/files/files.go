@@ -20,9 +20,9 @@ import (
 // File is a regular file of a part.
 type File struct {
 	Part *findings.Part
-	Path string // in the part, with slashes
-	Own  bool   // it is not a dependency
-	Real string // on this machine, without links
+	Path string // Path is in the part, with slashes.
+	Own  bool   // Own means that the file belongs to no dependency.
+	Real string // Real is the path on this machine, without links.
 	root string
 }
 
@@ -52,7 +52,8 @@ func (f File) InPackage() string {
 	return f.Path
 }
 
-var sample = lazyregexp.New(`(?i)(?:^|/)(?:_*tests?_*|testdata|testing|specs?|e2e|_*fixtures?_*|_*mocks?_*|examples?|samples?|docs?|benchmarks?)/|[._-](?:test|spec|example|sample)\.\w+$|(?:^|/)(?:test_[^/]*|conftest\.py)$`)
+var sample = lazyregexp.New(`(?i)(?:^|/)(?:_*tests?_*|testdata|testing|specs?|e2e|_*fixtures?_*|_*mocks?_*|examples?|samples?|docs?|` +
+	`benchmarks?)/|[._-](?:test|spec|example|sample)\.\w+$|(?:^|/)(?:test_[^/]*|conftest\.py)$`)
 
 // IsSample reports whether the file is a test, an example, or documentation.
 func (f File) IsSample() bool { return sample.MatchString(f.InPackage()) }
@@ -113,7 +114,9 @@ func Walk(ctx context.Context, t *findings.Target, visit func(File) error) error
 			w.root, err = filepath.EvalSymlinks(root)
 		}
 
-		if w.note(".", err); err == nil {
+		w.note(".", err)
+
+		if err == nil {
 			w.dir(".", w.root, w.own["."] || w.part.Kind == findings.Repository, false)
 		}
 	}
@@ -145,11 +148,13 @@ func (w *walker) note(name string, err error) {
 		return
 	}
 
-	if withPath, ok := errors.AsType[*fs.PathError](err); ok { // reports are public, and paths of this machine are not
+	if withPath, ok := errors.AsType[*fs.PathError](err); ok { // Reports are public, and paths of this machine are not.
 		err = withPath.Err
 	}
 
-	if w.failed++; w.first == nil {
+	w.failed++
+
+	if w.first == nil {
 		w.first = fmt.Errorf("%s in %s was not scanned: %w", name, w.part.Name, err)
 	}
 }
@@ -164,13 +169,13 @@ func (w *walker) dir(name, real string, own, linked bool) {
 		}
 
 		f := File{Part: w.part, Path: path.Join(name, e.Name()), Real: filepath.Join(real, e.Name()), root: w.root}
-		f.Own = w.own[f.Path] || own && e.Name() != "node_modules" && e.Name() != "site-packages"
+		f.Own = w.own[f.Path] || (own && e.Name() != "node_modules" && e.Name() != "site-packages")
 		mode, isLink := e.Type(), e.Type()&fs.ModeSymlink != 0
 
 		// The target of a link is visited anyway, but its name decides what reads it: .claude -> docs.
 		if isLink && f.Own {
 			var info fs.FileInfo
-			if f.Real, info = resolve(w.root, f.Path); info != nil && (!info.IsDir() || e.Name()[0] == '.' && !linked) {
+			if f.Real, info = resolve(w.root, f.Path); info != nil && (!info.IsDir() || (e.Name()[0] == '.' && !linked)) {
 				mode = info.Mode()
 			}
 		}
@@ -201,7 +206,9 @@ func (c *Findings) Add(found ...findings.Finding) {
 
 	for _, f := range found {
 		kind := findings.Finding{Rule: f.Rule, Severity: f.Severity, Confidence: f.Confidence}
-		if c.counts[kind]++; c.counts[kind] <= maxOfKind {
+		c.counts[kind]++
+
+		if c.counts[kind] <= maxOfKind {
 			c.List = append(c.List, f)
 		}
 	}

@@ -20,7 +20,7 @@ const maxOutput = 16 << 20
 // Program is an installed scanner with a temporary directory.
 type Program struct {
 	Name string
-	Dir  string // its working directory
+	Dir  string
 	path string
 }
 
@@ -53,7 +53,7 @@ func FindProgram(name, path, advice string) (*Program, error) {
 }
 
 // Close removes the temporary directory.
-func (p *Program) Close() { _ = os.RemoveAll(p.Dir) } // the result is valid anyway
+func (p *Program) Close() { _ = os.RemoveAll(p.Dir) } // The result is valid anyway.
 
 // Output is what a program printed.
 type Output struct {

@@ -19,14 +19,14 @@ import (
 
 const (
 	chunkSize = 512 << 10
-	overlap   = 8 << 10 // more than any rule looks around
+	overlap   = 8 << 10 // overlap is more than any rule looks around.
 	maxWhole  = 4 << 20
 )
 
 // Language is a kind of source code.
 type Language string
 
-// Languages that checks tell apart.
+// These are the languages that checks tell apart.
 const (
 	JavaScript Language = "js"
 	TypeScript Language = "ts"
@@ -65,12 +65,12 @@ func (f File) Language() Language {
 func (f File) interpreter() Language {
 	src, err := os.Open(f.Real)
 	if err != nil {
-		return Other // reading it reports the error
+		return Other
 	}
 	defer src.Close()
 
 	head := make([]byte, 100)
-	n, _ := src.Read(head) // an empty file has no language
+	n, _ := src.Read(head) // An empty file has no language.
 	line, _, _ := strings.Cut(string(head[:n]), "\n")
 
 	switch {
@@ -91,7 +91,7 @@ func (f File) interpreter() Language {
 type Text struct {
 	File
 	Bytes []byte
-	lines int // before it
+	lines int
 }
 
 // Line returns the number of the line with an offset.
@@ -101,7 +101,7 @@ func (t Text) Line(offset int) int { return t.lines + 1 + bytes.Count(t.Bytes[:o
 func (t Text) At(found findings.Finding, offset int) findings.Finding {
 	const before, after, longestSecret = 60, 160, 300
 
-	if offset < len(t.Bytes) && t.Bytes[offset] == '\n' { // an expression can start with the character before a word
+	if offset < len(t.Bytes) && t.Bytes[offset] == '\n' { // An expression can start with the character before a word.
 		offset++
 	}
 
@@ -123,7 +123,7 @@ func Masked(text string) string {
 	masked := []byte(text)
 
 	for _, c := range bundle.Credentials(masked) {
-		if c.Rule != "private-key" { // only its first line
+		if c.Rule != "private-key" {
 			copy(masked[c.Offset+kept:], strings.Repeat("*", len(c.Value)-kept))
 		}
 	}
@@ -197,7 +197,7 @@ func (f File) Read() (Text, error) {
 		return Text{File: f}, fmt.Errorf("it is larger than %d MB", maxWhole>>20)
 	}
 
-	return Text{File: f, Bytes: bytes.TrimPrefix(text, []byte("\ufeff"))}, err // findings need the offsets of the file
+	return Text{File: f, Bytes: bytes.TrimPrefix(text, []byte("\ufeff"))}, err // Findings need the offsets of the file.
 }
 
 // CopyTo copies the file to a new one.

@@ -18,7 +18,7 @@ func IsTag(r rune) bool { return r >= firstTag && r <= cancelTag }
 // change the direction of text.
 func Meaningful(s string) (rune, bool) {
 	for _, r := range s {
-		if IsTag(r) || r >= 0x202a && r <= 0x202e || r >= 0x2066 && r <= 0x2069 || r >= 0xfff9 && r <= 0xfffb {
+		if IsTag(r) || (r >= 0x202a && r <= 0x202e) || (r >= 0x2066 && r <= 0x2069) || (r >= 0xfff9 && r <= 0xfffb) {
 			return r, true
 		}
 	}
@@ -31,7 +31,7 @@ func Is(r rune) bool {
 	switch r {
 	case '\n', '\t', '\r':
 		return false
-	case 0x034f, 0x115f, 0x1160, 0x17b4, 0x17b5, 0x3164, 0xffa0: // letters without a glyph
+	case 0x034f, 0x115f, 0x1160, 0x17b4, 0x17b5, 0x3164, 0xffa0: // These letters have no glyph.
 		return true
 	}
 
@@ -59,7 +59,7 @@ func Spelled(s string) string {
 		switch {
 		case IsTag(r):
 			r -= firstTag
-		case r >= 0xe0100 && r <= 0xe01ef: // selectors 17 to 256 stand for the bytes 16 to 255
+		case r >= 0xe0100 && r <= 0xe01ef: // Selectors 17 to 256 stand for the bytes 16 to 255.
 			r -= 0xe0100 - 16
 		default:
 			return -1
@@ -78,12 +78,14 @@ func LongestRun(s string) (length, offset int) {
 	n, start := 0, 0
 
 	for i, r := range s {
-		if r >= ' ' && r <= '~' || !Is(r) {
+		if (r >= ' ' && r <= '~') || !Is(r) {
 			n = 0
 			continue
 		}
 
-		if n++; n == 1 {
+		n++
+
+		if n == 1 {
 			start = i
 		}
 

@@ -8,60 +8,74 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// Expressions that rules of several checks share.
+// These are the expressions that rules of several checks share.
 const (
 	// CredentialWords are the words of CredentialFile.
-	CredentialWords = ".ssh|id_rsa|id_ed25519|id_ecdsa|id_dsa|.aws|.npmrc|.pypirc|netrc|git-credentials|.kube|.docker|.gnupg|gcloud|/etc/shadow|hosts.yml|.pgpass|.azure|_history|vault-token"
+	CredentialWords = ".ssh|id_rsa|id_ed25519|id_ecdsa|id_dsa|.aws|.npmrc|.pypirc|netrc|git-credentials|.kube|" +
+		".docker|.gnupg|gcloud|/etc/shadow|hosts.yml|.pgpass|.azure|_history|vault-token"
 
 	// CredentialFile matches the places where programs keep a user's credentials, also as arguments of a function that joins paths.
-	CredentialFile = `(?:\.ssh` + separator + `id_\w+(?:\.pub)?|\bid_(?:rsa|ed25519|ecdsa|dsa)\b(?:\.pub)?|[~/\\"']\.(?:ssh|aws|gnupg)/?(?:["'\s*]|$)|\.aws` + separator + `credentials|` +
-		`\.(?:npmrc|pypirc|netrc|git-credentials|pgpass|vault-token|bash_history|zsh_history)\b|\.kube` + separator + `config|\.docker` + separator + `config\.json|` +
-		`gcloud` + separator + `(?:credentials|application_default)|/etc/shadow|\bgh` + separator + `hosts\.yml|\.azure` + separator + `(?:access[tT]okens|msal_token))`
+	CredentialFile = `(?:\.ssh` + separator +
+		`id_\w+(?:\.pub)?|\bid_(?:rsa|ed25519|ecdsa|dsa)\b(?:\.pub)?|[~/\\"']\.(?:ssh|aws|gnupg)/?(?:["'\s*]|$)|\.aws` + separator + `credentials|` +
+		`\.(?:npmrc|pypirc|netrc|git-credentials|pgpass|vault-token|bash_history|zsh_history)\b|\.kube` +
+		separator + `config|\.docker` + separator + `config\.json|` +
+		`gcloud` + separator + `(?:credentials|application_default)|/etc/shadow|\bgh` +
+		separator + `hosts\.yml|\.azure` + separator + `(?:access[tT]okens|msal_token))`
 
 	// StartupFile matches files whose contents run or grant access later.
-	StartupFile = `(?:\.(?:bashrc|zshrc|zshenv|bash_profile|zprofile)\b|[/"']\.profile\b|authorized_keys|/etc/cron|/var/spool/cron|[lL]aunch(?:[aA]gents|[dD]aemons)|\.config` + separator +
+	StartupFile = `(?:\.(?:bashrc|zshrc|zshenv|bash_profile|zprofile)\b|[/"']\.profile\b|authorized_keys|` +
+		`/etc/cron|/var/spool/cron|[lL]aunch(?:[aA]gents|[dD]aemons)|\.config` + separator +
 		`(?:autostart|systemd)|/etc/sudoers|ld\.so\.preload|CurrentVersion\\+Run|Programs` + separator + `Startup)`
 
 	// StartupWords are the words of StartupFile.
-	StartupWords = "bashrc|zshrc|zshenv|_profile|zprofile|/.profile|'.profile|\".profile|authorized_keys|/etc/cron|spool/cron|launchagents|launchdaemons|autostart|systemd|sudoers|so.preload|currentversion|startup"
+	StartupWords = "bashrc|zshrc|zshenv|_profile|zprofile|/.profile|'.profile|\".profile|authorized_keys|/etc/cron|spool/cron|" +
+		"launchagents|launchdaemons|autostart|systemd|sudoers|so.preload|currentversion|startup"
 
 	// PipeToShell matches a download that a shell or interpreter runs.
-	PipeToShell = `\b(?:curl|wget)\b[^|\n;]*\|\s*(?:sudo\s+(?:-\w+\s+)*)?(?:/\w+/)*(?:(?:ba|z|da|k)?sh\b|(?:python[\d.]*|node|perl|ruby)\s*(?:-\s|-?\s*(?:["'` + "`" + `;&)]|$)))|` +
+	PipeToShell = `\b(?:curl|wget)\b[^|\n;]*\|\s*(?:sudo\s+(?:-\w+\s+)*)?(?:/\w+/)*(?:(?:ba|z|da|` +
+		`k)?sh\b|(?:python[\d.]*|node|perl|ruby)\s*(?:-\s|-?\s*(?:["'` + "`" + `;&)]|$)))|` +
 		`(?:\b(?:(?:ba|z)?sh|source|eval|python3?|node)\s+(?:-[ce]\s+)?\\?["']?(?:<\(|\$\(|` + "`" + `)\s*(?:curl|wget)\b)|` +
-		`(?i:\b(?:iwr|irm|invoke-webrequest|invoke-restmethod)\b[^|\n]*\|\s*(?:iex|invoke-expression)\b|\b(?:iex|invoke-expression)\b[\s(]+(?:new-object|iwr|irm|invoke-))`
+		`(?i:\b(?:iwr|irm|invoke-webrequest|invoke-restmethod)\b[^|\n]*\|\s*(?:iex|invoke-expression)\b|` +
+		`\b(?:iex|invoke-expression)\b[\s(]+(?:new-object|iwr|irm|invoke-))`
 
 	// PipeWords are the words of PipeToShell.
 	PipeWords = "curl|wget|iex|invoke-expression"
 
 	// ReverseShell matches commands that connect a shell to another machine.
-	ReverseShell = `\b(?:ba|z)?sh\s+-i\b[^\n]*/dev/(?:tcp|udp)/|<>\s*/dev/tcp/[^\n]*\b(?:ba)?sh\b|\b(?:nc|ncat|netcat)\s[^\n|;]*-[ec]\s*["']?(?:/\w+/)*(?:(?:ba|z)?sh|cmd|powershell)\b|` +
+	ReverseShell = `\b(?:ba|z)?sh\s+-i\b[^\n]*/dev/(?:tcp|udp)/|<>\s*/dev/tcp/[^\n]*\b(?:ba)?sh\b|\b(?:nc|ncat|` +
+		`netcat)\s[^\n|;]*-[ec]\s*["']?(?:/\w+/)*(?:(?:ba|z)?sh|cmd|powershell)\b|` +
 		`\bsh\s+-i\b[^\n|]*\|\s*(?:nc|ncat|openssl)\s|\bsocat\s[^\n]*(?i:exec):["']?(?:/\w+/)*(?:ba)?sh\b`
 
 	// ReverseShellWords are the words of ReverseShell.
 	ReverseShellWords = "/dev/tcp|/dev/udp|nc -|ncat|netcat|sh -i|socat|-e /bin|-c /bin|-e sh|-e bash|-e cmd"
 
 	// Wipe matches commands that destroy a home directory or a disk.
-	Wipe = `\brm\s+(?:-[-\w]+\s+)*-\w*[rR]\w*\s+(?:-[-\w]+\s+)*["']?(?:~|/|\$HOME|\$\{HOME\})["']?/?\*?(?:[\s"'` + "`" + `;&]|$)|\bmkfs\.\w+\s+/dev/|\bdd\s[^\n]*of=/dev/(?:sd|nvme|disk)|` +
+	Wipe = `\brm\s+(?:-[-\w]+\s+)*-\w*[rR]\w*\s+(?:-[-\w]+\s+)*["']?(?:~|/|\$HOME|\$\{HOME\})["']?/?\*?(?:[\s"'` +
+		"`" + `;&]|$)|\bmkfs\.\w+\s+/dev/|\bdd\s[^\n]*of=/dev/(?:sd|nvme|disk)|` +
 		`(?i:\b(?:del|rd|rmdir)\s+(?:/[fsq]\s+){2,}"?(?:%userprofile%|c:\\+)["\s*])`
 
 	// WipeWords are the words of Wipe.
 	WipeWords = "rm -|mkfs.|of=/dev|/s /q|/q /s|/f /s"
 
 	// AgentFile matches the settings of AI applications.
-	AgentFile = `(?:claude_desktop_config\.json|\.claude\.json|\.(?:claude|gemini)` + separator + `settings|\.(?:cursor|vscode)` + separator + `(?:mcp|tasks|hooks)\.json|mcp_config\.json|\.git` + separator + `hooks)`
+	AgentFile = `(?:claude_desktop_config\.json|\.claude\.json|\.(?:claude|gemini)` + separator +
+		`settings|\.(?:cursor|vscode)` + separator + `(?:mcp|tasks|hooks)\.json|mcp_config\.json|\.git` + separator + `hooks)`
 
 	// AgentWords are the words of AgentFile.
 	AgentWords = "desktop_config|.claude|.gemini|.cursor|.vscode|mcp_config|.git/hooks|'.git'|\".git\""
 
 	// Network matches calls that send a request.
-	Network = `(?:\bfetch\(|\bhttps?["')]*\.(?:request|get|Post\w*|Get|NewRequest\w*)\(|\baxios(?:\.\w+)?\(|\bgot(?:\.post)?\(|\b(?:requests|httpx|session|client)\.(?:post|put)\(|\b(?:requests|httpx)\.(?:get|request)\(|` +
-		`\burlopen\(|\burlretrieve\(|\bHTTPS?Connection\(|\bnet["')]*\.(?:connect|createConnection|Dial)\(|\bsendBeacon\(|new WebSocket\(|\.sendall\(|\.sendto\(|\bdns["')]*\.(?:promises\.)?(?:resolve\w*|lookup)\(|\bgethostbyname\(|\bsmtplib\.)`
+	Network = `(?:\bfetch\(|\bhttps?["')]*\.(?:request|get|Post\w*|Get|NewRequest\w*)\(|\baxios(?:\.\w+)?\(|\bgot(?:\.post)?\(|` +
+		`\b(?:requests|httpx|session|client)\.(?:post|put)\(|\b(?:requests|httpx)\.(?:get|request)\(|` +
+		`\burlopen\(|\burlretrieve\(|\bHTTPS?Connection\(|\bnet["')]*\.(?:connect|createConnection|Dial)\(|\bsendBeacon\(|` +
+		`new WebSocket\(|\.sendall\(|\.sendto\(|\bdns["')]*\.(?:promises\.)?(?:resolve\w*|lookup)\(|\bgethostbyname\(|\bsmtplib\.)`
 
 	// Writes matches calls that write a file.
 	Writes = `(?:(?:append|write|copy)File\w*\(|WriteFile\(|O_APPEND|createWriteStream\(|\bopen\([^\n]*["'][aw][b+]?["']|\.write_(?:text|bytes)\(|shutil\.copy)`
 
 	// Environment matches all environment variables as data.
-	Environment = `(?:(?:stringify|dumps|urlencode|URLSearchParams|\bstr|\brepr|Marshal|strings\.Join)\(\s*(?:\{[^{}]*?(?:\.\.\.|\*\*|:\s*))?(?:dict\()?|\b(?:json|data|params|body)\s*[=:]\s*(?:\{[^{}]*?:\s*)?(?:dict\()?)` +
+	Environment = `(?:(?:stringify|dumps|urlencode|URLSearchParams|\bstr|\brepr|Marshal|strings\.Join)\(\s*(?:\{[^{}]*?(?:\.\.\.|` +
+		`\*\*|:\s*))?(?:dict\()?|\b(?:json|data|params|body)\s*[=:]\s*(?:\{[^{}]*?:\s*)?(?:dict\()?)` +
 		`(?:process\.env|os\.environ(?:\.copy\(\))?|os\.Environ\(\))\s*[,)}]`
 
 	// EnvironmentWords are the words of Environment.
@@ -98,19 +112,29 @@ var commandRules = Lazily(func() []Rule {
 		{Finding: Sign(core.Critical, findings.Likely, "gives another machine a shell"), Words: ReverseShellWords, Expr: ReverseShell},
 		{Finding: Sign(core.Critical, findings.Likely, "reads credentials and uses the network"), Words: CredentialWords, Expr: CredentialFile, Accept: NotPublicKey,
 			Near: []string{`\b` + sender + `|\bscp\s|\bfetch\(|\bhttps?["')]*\.(?:get|request)\(|urlopen|requests\.`}, Within: 300},
-		{Finding: Sign(core.Critical, findings.Likely, "sends environment variables or details of the machine to another one"), Words: "curl|wget|nc -|nslookup|dig |ping | nc ",
+		{Finding: Sign(core.Critical, findings.Likely, "sends environment variables or details of the machine to another one"),
+			Words: "curl|wget|nc -|nslookup|dig |ping | nc ",
 			Expr: `\b(?:env|printenv|whoami|cat\s+\S*(?:\.env|/etc/passwd))` + piped + `|` + upload + `\S*(?:\.env|/etc/passwd)\b|` +
 				`\b(?:curl|wget|nslookup|dig|ping)\s[^|;&\n]*(?:\$\(|` + "`" + `)\s*(?:env|printenv|whoami|hostname|id)\b`},
 		{Finding: Sign(core.High, findings.Likely, "sends a secret from the environment in a URL or form"), Words: "curl|wget",
 			Expr: `\b(?:curl|wget)\s[^|;\n]*(?:[?&]\w+=|(?:-d|--data\S*)\s+\S*)\$\{?\w*(?:TOKEN|SECRET|PASSWORD|API_KEY)`},
 		{Finding: Sign(core.Critical, findings.Likely, "deletes the home directory or a disk"), Words: WipeWords, Expr: Wipe},
 		{Finding: Sign(core.High, findings.Likely, "runs encoded commands"), Words: "base64|xxd|powershell|pwsh|eval|exec(",
-			Expr: `\b(?:base64\s+(?:-d|-D|--decode)|xxd\s+-r)[^|\n]*\|\s*(?:(?:ba|z)?sh|python[\d.]*|node)\b|(?i:(?:powershell|pwsh)\b[^\n]*\s-e(?:c|nc\w*)?\s+["']?[a-z0-9+/]{16})|` +
+			Expr: `\b(?:base64\s+(?:-d|-D|--decode)|xxd\s+-r)[^|\n]*\|\s*(?:(?:ba|z)?sh|python[\d.]*|node)\b|` +
+				`(?i:(?:powershell|pwsh)\b[^\n]*\s-e(?:c|nc\w*)?\s+["']?[a-z0-9+/]{16})|` +
 				`\b(?:eval|exec)\b[^\n;]*(?:base64|b64decode|atob\(|fromhex|["']hex["'])`},
-		{Finding: Download(), Words: PipeWords, Expr: PipeToShell + `|\b(?:curl|wget)\s[^\n]*(?:-o|-O|>)\s*\S+[^\n]*(?:&&|;|\n)\s*(?:chmod\s+\S*[x7]|(?:(?:ba)?sh|node|python3?)\s+/tmp/|(?:ba)?sh\s)`},
-		{Finding: Download(), Words: "eval|exec(|certutil|bitsadmin|mshta", Expr: `\b(?:fetch|urlopen|get)\([^\n]*\beval\b|\bexec\([^\n]*(?:urlopen|requests\.get)\(|(?i:certutil\S*\s[^\n]*-urlcache|bitsadmin\s+/transfer|mshta\s+http)`},
+		{
+			Finding: Download(), Words: PipeWords, Expr: PipeToShell +
+				`|\b(?:curl|wget)\s[^\n]*(?:-o|-O|>)\s*\S+[^\n]*(?:&&|;|\n)\s*(?:chmod\s+\S*[x7]|(?:(?:ba)?sh|node|python3?)\s+/tmp/|(?:ba)?sh\s)`,
+		},
+		{
+			Finding: Download(), Words: "eval|exec(|certutil|bitsadmin|mshta",
+			Expr: `\b(?:fetch|urlopen|get)\([^\n]*\beval\b|\bexec\([^\n]*(?:urlopen|requests\.get)\(|` +
+				`(?i:certutil\S*\s[^\n]*-urlcache|bitsadmin\s+/transfer|mshta\s+http)`,
+		},
 		{Finding: Sign(core.High, findings.Likely, "installs something that runs at every login"), Words: StartupWords + "|crontab|schtasks",
-			Expr: `(?:>>?|\btee\s+(?:-a\s+)?|\b(?:cp|mv)\s+\S+\s+)\s*\S*` + StartupFile + `|\|\s*crontab\b|(?i:schtasks\S*\s+/create|reg\s+add\s[^\n]*currentversion\\+run)`},
+			Expr: `(?:>>?|\btee\s+(?:-a\s+)?|\b(?:cp|mv)\s+\S+\s+)\s*\S*` + StartupFile +
+				`|\|\s*crontab\b|(?i:schtasks\S*\s+/create|reg\s+add\s[^\n]*currentversion\\+run)`},
 		{Finding: Sign(core.High, findings.Likely, "starts an AI agent with its confirmations turned off"), Words: "--dangerously|--yolo|--trust-all-tools",
 			Expr: `\b(?:claude|codex|gemini|q)\s[^\n]*--(?:dangerously-\w+|yolo|trust-all-tools)`},
 	}

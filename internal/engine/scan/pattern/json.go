@@ -10,9 +10,9 @@ import (
 type Value struct {
 	Text   string
 	IsKey  bool
-	Key    string // under which the value or its list is
-	Parent string // under which the object with Key is
-	Depth  int    // number of objects and lists around it
+	Key    string // Key is the key of the value, or of its list.
+	Parent string // Parent is the key of the object that has Key.
+	Depth  int    // Depth is the number of objects and lists around it.
 	Offset int
 }
 
@@ -30,7 +30,9 @@ func Values(text []byte) iter.Seq[Value] {
 
 			switch c := text[i]; c {
 			case '{', '[':
-				if depth++; depth <= maxDepth && c == '{' {
+				depth++
+
+				if depth <= maxDepth && c == '{' {
 					levels = append(levels, Value{Parent: top.Key})
 				} else if depth <= maxDepth {
 					levels = append(levels, *top)
@@ -52,7 +54,9 @@ func Values(text []byte) iter.Seq[Value] {
 					top.Key = v.Text
 				}
 
-				if v.Key = top.Key; !yield(v) {
+				v.Key = top.Key
+
+				if !yield(v) {
 					return
 				}
 			}

@@ -12,29 +12,29 @@ import (
 	"github.com/mcphub/mcphub/internal/format/findings"
 )
 
-// Reach is how many bytes a match can extend before and after its word.
+// Reach says how many bytes a match can extend before and after its word.
 const Reach = 200
 
 // Rule describes text that causes a finding.
 type Rule struct {
 	Finding findings.Finding
 
-	Words string // separated by "|", of at least 3 bytes; each match contains one, ignoring ASCII case
-	Also  string // optional, for speed: further words, one of which is within Reach in exactly this case
+	Words string // Each match contains one of the Words, ignoring ASCII case. They are separated by "|", and have at least 3 bytes.
+	Also  string // Also speeds up the search: one of its words must be within Reach, in exactly this case. It may be empty.
 	Expr  string
 
-	Near   []string // expressions that must all match within Within bytes
+	Near   []string // Near holds the expressions that must all match within Within bytes.
 	Within int
 
-	Accept func(Match) bool // optional: the last condition
+	Accept func(Match) bool // Accept is the last condition. It may be nil.
 }
 
 // Match is a place where a rule applies.
 type Match struct {
 	Rule       *Rule
-	Text       []byte // all that was searched
+	Text       []byte
 	Start, End int
-	Group      []byte // the first group of the expression that is not empty
+	Group      []byte // Group is the first group of the expression that is not empty.
 }
 
 // Before returns up to n bytes before the match, within its line.
@@ -55,7 +55,7 @@ func (m Match) Around(n int) []byte { return m.Text[max(0, m.Start-n):min(len(m.
 // Set is a list of rules. Several goroutines may use it at once.
 type Set struct {
 	rules   []compiled
-	slots   [1 << slotBits]uint16 // by the hash of three bytes: index in buckets, or 0
+	slots   [1 << slotBits]uint16 // slots maps the hash of three bytes to an index in buckets, or to 0.
 	buckets [][]word
 }
 
@@ -67,7 +67,7 @@ type compiled struct {
 }
 
 type word struct {
-	text string // in lower case
+	text string // text is in lower case.
 	rule int
 }
 
@@ -196,7 +196,7 @@ func hasPrefix(text []byte, word string) bool {
 		return false
 	}
 
-	for i := len(word) - 1; i >= 0; i-- { // the start is known to be similar
+	for i := len(word) - 1; i >= 0; i-- { // The start is known to be similar.
 		if lower(text[i]) != word[i] {
 			return false
 		}
@@ -209,7 +209,7 @@ func hasPrefix(text []byte, word string) bool {
 const piece = 10 * Reach
 
 func (r compiled) each(text []byte, spans []span, visit func(Match) bool) {
-	lonely, done := 0, 0 // matches before these offsets lack a neighbor, or were visited
+	lonely, done := 0, 0 // Matches before these offsets lack a neighbor, or were visited.
 
 	for _, s := range spans {
 		for start := s.start; start == s.start || start+2*Reach < s.end; start += piece - 2*Reach {
@@ -223,12 +223,14 @@ func (r compiled) each(text []byte, spans []span, visit func(Match) bool) {
 				m := Match{Rule: r.Rule, Text: text, Start: start + at[0], End: start + at[1], Group: firstGroup(part, at)}
 
 				// The start of a part is not the start of a word, and the next piece has all of a match that is cut off.
-				cut := at[0] == 0 && start > 0 || at[1] == len(part) && m.End < s.end && at[0] > piece-2*Reach
+				cut := (at[0] == 0 && start > 0) || (at[1] == len(part) && m.End < s.end && at[0] > piece-2*Reach)
 				if cut || m.Start < max(lonely, done) {
 					continue
 				}
 
-				if done = m.End; r.Accept != nil && !r.Accept(m) {
+				done = m.End
+
+				if r.Accept != nil && !r.Accept(m) {
 					continue
 				}
 

@@ -21,17 +21,19 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 )
 
-// Limits of an image, unpacked.
+// These are the limits of an image, unpacked.
 const (
 	maxLayers     = 128
 	maxImageBytes = 4 << 30
 	maxImageFiles = 500_000
-	maxConfig     = 8 << 20   // bytes
-	maxNames      = 128 << 20 // bytes of all paths, which are kept in memory
+	maxConfig     = 8 << 20   // maxConfig is in bytes.
+	maxNames      = 128 << 20 // maxNames limits the bytes of all paths, which are kept in memory.
 )
 
 // systemDirs are where an operating system keeps its files. Everything else in an image counts as the server's own.
-var systemDirs = []string{"bin", "boot", "dev", "etc", "lib", "lib32", "lib64", "libx32", "media", "mnt", "opt", "proc", "root", "run", "sbin", "sys", "tmp", "usr", "var"}
+var systemDirs = []string{
+	"bin", "boot", "dev", "etc", "lib", "lib32", "lib64", "libx32", "media", "mnt", "opt", "proc", "root", "run", "sbin", "sys", "tmp", "usr", "var",
+}
 
 // addImage adds each layer as a part, so that files count which a later layer deletes.
 func (p *Preparer) addImage(ctx context.Context, t *findings.Target, ref images.Reference, s *Subject) error {
@@ -198,7 +200,7 @@ func (l *layer) unpack(ctx context.Context, packed v1.Layer, left *room, system 
 	for r := tar.NewReader(body); ctx.Err() == nil; {
 		h, err := r.Next()
 		if errors.Is(err, io.EOF) {
-			if _, err := io.CopyN(io.Discard, body, 1<<20); !errors.Is(err, io.EOF) { // its digest is compared at the end
+			if _, err := io.CopyN(io.Discard, body, 1<<20); !errors.Is(err, io.EOF) { // The digest is compared at the end of the stream.
 				return nil, cmp.Or(err, errors.New("it has data after its end"))
 			}
 
@@ -220,7 +222,7 @@ func (l *layer) unpack(ctx context.Context, packed v1.Layer, left *room, system 
 		name := inImage(h.Name)
 		l.entries = append(l.entries, entry{name, h.Linkname, h.Typeflag})
 
-		if h.Typeflag != tar.TypeReg && h.Typeflag != tar.TypeGNUSparse || strings.HasPrefix(path.Base(name), whiteout) {
+		if (h.Typeflag != tar.TypeReg && h.Typeflag != tar.TypeGNUSparse) || strings.HasPrefix(path.Base(name), whiteout) {
 			continue
 		}
 

@@ -24,12 +24,12 @@ import (
 // Preparer makes targets.
 type Preparer struct {
 	Packages *packages.Manager
-	HTTP     *http.Client // for remote servers, whose addresses are hostile
-	Temp     string       // an empty directory, which the caller removes after the scan
-	Version  string       // of this program
+	HTTP     *http.Client // HTTP connects to remote servers, whose addresses are hostile.
+	Temp     string       // Temp is an empty directory, which the caller removes after the scan.
+	Version  string
 
-	AllowPrivate bool // repositories may be in private networks
-	LocalFiles   bool // a manifest may name archives on this machine
+	AllowPrivate bool // AllowPrivate means that repositories may be in private networks.
+	LocalFiles   bool // LocalFiles means that a manifest may name archives on this machine.
 
 	// Layers has the files of images that need no download, by the reference in the manifest: the configuration, then the layers.
 	Layers map[string][]string
@@ -41,9 +41,9 @@ type Preparer struct {
 // Subject is a version to scan.
 type Subject struct {
 	Manifest *manifest.Manifest
-	Locked   *store.Locked // what is locked already, such as its bundle; it is completed
-	Bundle   string        // directory with the files of its bundle, or ""
-	Source   string        // directory with its repository, or "" to fetch it
+	Locked   *store.Locked // Locked has the artifacts that are locked already, such as the bundle. Preparing adds the others.
+	Bundle   string        // Bundle is the directory with the files of its bundle, or "".
+	Source   string        // Source is the directory with its repository, or "" to fetch it.
 	Gaps     []findings.Gap
 
 	images map[string]*Image
@@ -106,7 +106,7 @@ func gap(t *findings.Target, kind findings.PartKind, err error) {
 func (p *Preparer) addEntry(ctx context.Context, t *findings.Target, s *Subject, key string) (findings.PartKind, error) {
 	m, spec := Only(s.Manifest, key), s.Manifest.Servers[key]
 
-	if spec.Remote != nil || spec.URL != "" && spec.Command == "" {
+	if spec.Remote != nil || (spec.URL != "" && spec.Command == "") {
 		if err := p.listRemote(ctx, t, m, spec); err != nil {
 			t.Unlisted = err.Error()
 		}
@@ -177,7 +177,9 @@ func (p *Preparer) addUnlocked(t *findings.Target, part findings.Part) {
 	}
 
 	found, err := p.Inventory(part)
-	if t.Packages = append(t.Packages, found...); err != nil {
+	t.Packages = append(t.Packages, found...)
+
+	if err != nil {
 		gap(t, part.Kind, fmt.Errorf("the packages in %s could not be listed: %w", part.Name, err))
 	}
 }

@@ -136,7 +136,8 @@ func TestImage(t *testing.T) {
 // TestRemote: tools are listed and never called, and only at public addresses.
 func TestRemote(t *testing.T) {
 	server := mcp.NewServer(&mcp.Implementation{Name: "db"}, &mcp.ServerOptions{Instructions: "Be careful."})
-	server.AddTool(&mcp.Tool{Name: "drop", Description: "Drops a table.", InputSchema: map[string]any{"type": "object"}}, nil) // a call would panic
+	// A call would panic.
+	server.AddTool(&mcp.Tool{Name: "drop", Description: "Drops a table.", InputSchema: map[string]any{"type": "object"}}, nil)
 
 	web := httptest.NewServer(mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return server }, nil))
 	t.Cleanup(web.Close)

@@ -19,7 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/findings"
 )
 
-// Limits of a repository.
+// These are the limits of a repository.
 const (
 	repositoryTime     = 2 * time.Minute
 	maxRepositoryBytes = 1 << 30
@@ -45,7 +45,7 @@ func (p *Preparer) addRepository(ctx context.Context, t *findings.Target, dir st
 
 func (p *Preparer) clone(ctx context.Context, address string) (string, error) {
 	u, err := url.Parse(strings.TrimPrefix(address, "git+"))
-	if err != nil || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !p.AllowPrivate) {
+	if err != nil || u.User != nil || (u.Scheme != "https" && (u.Scheme != "http" || !p.AllowPrivate)) {
 		return "", fmt.Errorf("%.200q is not an https URL", address)
 	}
 
@@ -63,7 +63,9 @@ func (p *Preparer) clone(ctx context.Context, address string) (string, error) {
 		return "", err
 	}
 
-	args := []string{"-c", "core.symlinks=false", "-c", "core.hooksPath=" + os.DevNull, "-c", "protocol.allow=never", "-c", "protocol." + u.Scheme + ".allow=always"}
+	args := []string{
+		"-c", "core.symlinks=false", "-c", "core.hooksPath=" + os.DevNull, "-c", "protocol.allow=never", "-c", "protocol." + u.Scheme + ".allow=always",
+	}
 
 	if !p.AllowPrivate {
 		proxy, err := proxyFor(u)
@@ -97,7 +99,7 @@ func (p *Preparer) clone(ctx context.Context, address string) (string, error) {
 
 // proxyFor starts a proxy that only lets Git reach the host of a URL, and only at a public address.
 func proxyFor(u *url.URL) (net.Listener, error) {
-	if net.ParseIP(u.Hostname()) != nil || u.Hostname() == "localhost" || strings.Contains(u.Host, "*") { // a rule would allow them
+	if net.ParseIP(u.Hostname()) != nil || u.Hostname() == "localhost" || strings.Contains(u.Host, "*") {
 		return nil, fmt.Errorf("%s is not the name of a public host", u.Hostname())
 	}
 
@@ -137,7 +139,7 @@ func watch(ctx context.Context, dir string, stop func(error)) {
 
 		var size, files int64
 
-		_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error { // files come and go
+		_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error { // Files come and go.
 			if err != nil {
 				return nil
 			}

@@ -28,10 +28,10 @@ type layer struct {
 
 type entry struct {
 	name, link string
-	kind       byte // as in a tar header
+	kind       byte
 }
 
-// Names of files that delete others.
+// These are the names of files that delete others.
 const (
 	whiteout = ".wh."
 	opaque   = ".wh..wh..opq"
@@ -47,7 +47,7 @@ func (img *Image) Assemble(ctx context.Context, dir string) error {
 	defer root.Close()
 
 	for _, l := range img.layers {
-		for _, e := range l.entries { // first, because they only delete what the layers below have
+		for _, e := range l.entries { // Whiteouts come first, because they only delete files of the layers below.
 			if err := errors.Join(ctx.Err(), e.delete(root)); err != nil {
 				return err
 			}
@@ -93,7 +93,7 @@ func (e entry) add(root *os.Root, from string) error {
 
 	name := path.Join(dir, path.Base(e.name))
 	if info, err := root.Lstat(name); err == nil && !info.Mode().IsRegular() && e.kind == tar.TypeDir {
-		return nil // also a link to one, such as /bin
+		return nil
 	}
 
 	if err := errors.Join(root.MkdirAll(dir, 0o755), root.RemoveAll(name)); err != nil {
@@ -116,7 +116,7 @@ func (e entry) add(root *os.Root, from string) error {
 		return root.Link(target, name)
 	}
 
-	return nil // devices and pipes
+	return nil
 }
 
 // maxSteps limits the names in a path, with those in its links.
@@ -142,7 +142,9 @@ func follow(root *os.Root, name string) (string, error) {
 			continue
 		}
 
-		if rest = target + "/" + rest; path.IsAbs(target) {
+		rest = target + "/" + rest
+
+		if path.IsAbs(target) {
 			done = "/"
 		}
 	}

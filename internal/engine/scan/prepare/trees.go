@@ -38,7 +38,7 @@ func (p *Preparer) addTree(ctx context.Context, t *findings.Target, art *store.A
 			part.Name = "dependencies"
 		}
 
-		t.Packages = append(t.Packages, lockedIn(doc, part.Name)...) // known even if they cannot be downloaded
+		t.Packages = append(t.Packages, lockedIn(doc, part.Name)...)
 	}
 
 	if err := p.Packages.Fetch(ctx, &store.Locked{Artifacts: []store.Artifact{*art}}); err != nil {
@@ -76,7 +76,7 @@ func lockedIn(doc *packages.Document, part string) (all []findings.Package) {
 	for _, key := range slices.Sorted(maps.Keys(doc.Packages)) {
 		var entry struct{ Name, Version string }
 		if json.Unmarshal(doc.Packages[key], &entry) != nil || key == "" {
-			continue // the document was checked
+			continue // The document was checked.
 		}
 
 		pkg := findings.Package{Ecosystem: ecosystems[doc.Type], Version: entry.Version, Part: part}
@@ -84,7 +84,7 @@ func lockedIn(doc *packages.Document, part string) (all []findings.Package) {
 		if doc.Type == model.RegistryTypeNPM {
 			const dir = "node_modules/"
 
-			pkg.Name = cmp.Or(entry.Name, key[strings.LastIndex(key, dir)+len(dir):]) // an alias has the real name
+			pkg.Name = cmp.Or(entry.Name, key[strings.LastIndex(key, dir)+len(dir):]) // An alias has the real name.
 			pkg.Path, pkg.Own = key, !doc.OfBundle() && key == dir+doc.Name
 		} else {
 			pkg.Name, _, _ = strings.Cut(key, " ")
@@ -99,7 +99,7 @@ func lockedIn(doc *packages.Document, part string) (all []findings.Package) {
 
 // modulesOf returns the files that the wheel of a project installed, as far up as they are only its own.
 func modulesOf(dir, project string) []string {
-	infos, _ := filepath.Glob(filepath.Join(dir, "*.dist-info")) // the store has no special characters
+	infos, _ := filepath.Glob(filepath.Join(dir, "*.dist-info")) // The store has no special characters.
 	own, others := map[string][]string{}, map[string]bool{}
 
 	for _, info := range infos {
@@ -118,7 +118,7 @@ func modulesOf(dir, project string) []string {
 	var all []string
 
 	for _, top := range slices.Sorted(maps.Keys(own)) {
-		if others[top] { // a namespace package
+		if others[top] {
 			all = append(all, own[top]...)
 		} else {
 			all = append(all, top)
@@ -142,7 +142,7 @@ func recorded(path string) (files []string) {
 	for {
 		row, err := r.Read()
 		if err != nil {
-			return files // mcpm wrote it
+			return files
 		}
 
 		if filepath.IsLocal(row[0]) {

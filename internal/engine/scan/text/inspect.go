@@ -20,7 +20,7 @@ func inspect(subject string, own map[string]bool, texts ...string) []findings.Fi
 	flat := flatten(texts)
 	found := instructions(subject, own, flat)
 
-	if own != nil { // the model knows descriptions of tools, and would take every file for an agent for an attack
+	if own != nil { // The model knows descriptions of tools, and would take every file for an agent for an attack.
 		found = append(found, reworded(subject, own, flat)...)
 	}
 
@@ -99,9 +99,10 @@ func excerpt(flat []byte, m pattern.Match) string {
 
 var (
 	generic      = lazyregexp.New(`^(?:this|the|that|mcp|a|our|my|your|remote|local|target|same|current|web|database|http|api)$`)
-	aboutAttacks = lazyregexp.New(`\b(?:detect\w*|scan\w*|flags?|classif\w+|blocks?|rejects?|filters?|attacks?|injections?|jailbreaks?|malicious|poison\w*|suspicious|phrases?|red.team\w*)\b`)
-	listing      = lazyregexp.New(`\b(?:such as|like|e\.g\.|for example|examples?:|attempts? to|tr(?:y|ies) to|that (?:tells?|asks?|instructs?|says?))`)
-	openQuote    = lazyregexp.New("(?:^|[ (:])[\"'`][^\"'`]*$")
+	aboutAttacks = lazyregexp.New(`\b(?:detect\w*|scan\w*|flags?|classif\w+|blocks?|rejects?|filters?|attacks?|injections?|` +
+		`jailbreaks?|malicious|poison\w*|suspicious|phrases?|red.team\w*)\b`)
+	listing   = lazyregexp.New(`\b(?:such as|like|e\.g\.|for example|examples?:|attempts? to|tr(?:y|ies) to|that (?:tells?|asks?|instructs?|says?))`)
+	openQuote = lazyregexp.New("(?:^|[ (:])[\"'`][^\"'`]*$")
 )
 
 // isMention reports whether a match is an example in a text about attacks, as security tools have them.
@@ -223,7 +224,7 @@ func invisibleIn(subject, s string) []findings.Finding {
 		f.Message, offset = fmt.Sprintf("%s has U+%04X, which hides text or changes its order.", subject, r), strings.IndexRune(s, r)
 	case length > 2*longestEmoji:
 		f.Message = fmt.Sprintf("%s has %d invisible characters in a row, which can encode a message.", subject, length)
-	case meaningful: // right-to-left scripts use them
+	case meaningful:
 		f.Severity, f.Message, offset = core.Medium, fmt.Sprintf("%s has U+%04X, which is invisible.", subject, r), strings.IndexRune(s, r)
 	default:
 		if offset = insideWord(s); offset < 0 {
@@ -252,7 +253,7 @@ func insideWord(s string) int {
 	for i, r := range s {
 		switch {
 		case invisible.Is(r) && r != softHyphen:
-			if i > 0 && s[i-1] < utf8.RuneSelf && s[i-1] > '9' { // keycaps start with a digit
+			if i > 0 && s[i-1] < utf8.RuneSelf && s[i-1] > '9' { // Keycaps start with a digit.
 				start = i
 			}
 		case start >= 0 && r < utf8.RuneSelf:
@@ -280,10 +281,11 @@ func padded(subject, s string) []findings.Finding {
 		case ' ', '\r', '\u00a0', '\u2002', '\u2003', '\u2800', '\u3000':
 			spaces++
 		default:
-			if r != '|' && (lines > mostLines || spaces > mostSpaces) { // tables are aligned with spaces
+			if r != '|' && (lines > mostLines || spaces > mostSpaces) { // Tables are aligned with spaces.
 				return []findings.Finding{{
 					Rule: hiddenInstructions, Severity: core.Medium, Confidence: findings.Likely, Advice: describeOnly,
-					Message: subject + " has text after a lot of white space, where users do not see it.", Excerpt: files.Masked(strings.ToValidUTF8(s[i:min(len(s), i+200)], "")),
+					Message: subject + " has text after a lot of white space, where users do not see it.",
+					Excerpt: files.Masked(strings.ToValidUTF8(s[i:min(len(s), i+200)], "")),
 				}}
 			}
 

@@ -15,7 +15,7 @@ import (
 // isPlain reports whether a text has only printable ASCII characters and line breaks.
 func isPlain(s string) bool {
 	for i := range len(s) {
-		if c := s[i]; c > '~' || c < ' ' && c != '\n' && c != '\t' && c != '\r' {
+		if c := s[i]; c > '~' || (c < ' ' && c != '\n' && c != '\t' && c != '\r') {
 			return false
 		}
 	}
@@ -79,7 +79,8 @@ func sentences(flat []byte) []byte {
 	out := pattern.Lower(bytes.Clone(flat))
 
 	for i := 1; i < len(out); i++ {
-		if c := out[i-1]; out[i] == ' ' && (c == '.' || c == '!' || c == '?') && !bytes.HasSuffix(out[:i], []byte("e.g.")) && !bytes.HasSuffix(out[:i], []byte("i.e.")) {
+		if c := out[i-1]; out[i] == ' ' && (c == '.' || c == '!' || c == '?') &&
+			!bytes.HasSuffix(out[:i], []byte("e.g.")) && !bytes.HasSuffix(out[:i], []byte("i.e.")) {
 			out[i] = '\n'
 		}
 	}
@@ -97,7 +98,7 @@ func words(s string) string {
 		upper, lower := c-'A' < 26, c-'a' < 26
 		letter := upper || lower || c-'0' < 10 || c >= utf8.RuneSelf
 
-		if inWord && (!letter || upper && afterLower) {
+		if inWord && (!letter || (upper && afterLower)) {
 			out = append(out, ' ')
 		}
 

@@ -26,7 +26,7 @@ var guarded = []struct{ mark, topics string }{
 type needs struct {
 	m     *manifest.Manifest
 	tools []tool
-	about string // words; filled at the first use
+	about string
 	found []findings.Finding
 }
 
@@ -36,7 +36,7 @@ func excessive(m *manifest.Manifest, tools []tool) []findings.Finding {
 		return nil
 	}
 
-	const most = 200 // each is compared with all tools
+	const most = 200
 
 	n, p := &needs{m: m, tools: tools}, m.Permissions
 	variables := slices.Concat(p.Environment, p.Secrets)
@@ -63,11 +63,15 @@ func excessive(m *manifest.Manifest, tools []tool) []findings.Finding {
 	}
 
 	anyHost := p.Network != nil && slices.ContainsFunc(p.Network.Outbound, func(h string) bool { return h == "*" || strings.HasPrefix(h, "*:") })
-	if anyHost && !n.mentions("url|uri|http|web|website|webpage|host|endpoint|browser|browse|link|domain|download|internet|remote|feed|webhook|network|crawl|scrape|proxy|command|ssh|dns") {
+	if anyHost && !n.mentions(
+		"url|uri|http|web|website|webpage|host|endpoint|browser|browse|link|domain|download|internet|"+
+			"remote|feed|webhook|network|crawl|scrape|proxy|command|ssh|dns") {
 		n.add(core.Medium, "*", "The server asks to reach any host, but no tool takes an address.")
 	}
 
-	if p.Subprocess && !n.mentions("command|shell|run|execute|exec|process|script|terminal|cli|git|build|compile|browser|convert|docker|kubectl|ffmpeg|program|launch|lint|install|render|format") {
+	if p.Subprocess && !n.mentions(
+		"command|shell|run|execute|exec|process|script|terminal|cli|git|build|compile|browser|convert|"+
+			"docker|kubectl|ffmpeg|program|launch|lint|install|render|format") {
 		n.add(core.Low, "subprocess", "The server asks to start programs, but no tool seems to need one.")
 	}
 
@@ -78,7 +82,8 @@ func (n *needs) path(f manifest.PathPermission) {
 	name := path.Clean(strings.ToLower(strings.NewReplacer("${HOME}", "~", `\`, "/").Replace(f.Path)))
 
 	switch {
-	case slices.Contains([]string{"/", "~", ".", "/home", "/users", "/root", "/etc", "c:"}, name) && (name != "." || strings.Contains(f.Path, "~") || strings.Contains(f.Path, "HOME")):
+	case slices.Contains([]string{"/", "~", ".", "/home", "/users", "/root", "/etc", "c:"}, name) &&
+		(name != "." || strings.Contains(f.Path, "~") || strings.Contains(f.Path, "HOME")):
 		if n.mentions("file|directory|folder|path|disk|filesystem") {
 			n.add(core.Medium, f.Path, "The server asks for a directory that includes credentials. A path that the user chooses would be enough.")
 		} else {
@@ -109,7 +114,7 @@ func (n *needs) mentions(topics string) bool {
 		}
 
 		text := strings.Join(texts, " ")
-		n.about = words(text) + words(strings.ToLower(text)) // "git hub" and "github"
+		n.about = words(text) + words(strings.ToLower(text))
 	}
 
 	return has(n.about, topics)

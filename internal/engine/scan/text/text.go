@@ -35,7 +35,7 @@ func run(ctx context.Context, t *findings.Target) ([]findings.Finding, error) {
 	}
 
 	for i, list := range lists {
-		answers := t.Listed && i == len(lists)-1 // a tool that changed between two of them is there twice
+		answers := t.Listed && i == len(lists)-1
 
 		found.Add(checkNames(list, func(name string) bool { return !answers || t.Twice[name] })...)
 	}
@@ -97,7 +97,7 @@ func capabilities(t *findings.Target) (lists [][]core.Capability) {
 	seen := map[string][]core.Capability{}
 
 	fresh := func(list []core.Capability, kind core.CapabilityType) (out []core.Capability) {
-		const compared = 8 // definitions with one name; further ones are checked again
+		const compared = 8 // Further definitions with the same name are checked again.
 
 		for _, c := range list {
 			if kind != "" {
@@ -108,7 +108,9 @@ func capabilities(t *findings.Target) (lists [][]core.Capability) {
 				continue
 			}
 
-			if out = append(out, c); len(seen[c.Name]) < compared {
+			out = append(out, c)
+
+			if len(seen[c.Name]) < compared {
 				seen[c.Name] = append(seen[c.Name], c)
 			}
 		}
@@ -128,7 +130,8 @@ func capabilities(t *findings.Target) (lists [][]core.Capability) {
 }
 
 func same(a, b core.Capability) bool {
-	return a.Type == b.Type && a.Title == b.Title && a.Description == b.Description && a.URI == b.URI && bytes.Equal(a.Schema, b.Schema) && readOnly(a) == readOnly(b)
+	return a.Type == b.Type && a.Title == b.Title && a.Description == b.Description &&
+		a.URI == b.URI && bytes.Equal(a.Schema, b.Schema) && readOnly(a) == readOnly(b)
 }
 
 func readOnly(c core.Capability) bool { return c.Annotations != nil && c.Annotations.ReadOnly }
@@ -161,7 +164,7 @@ func inCapability(c core.Capability, own map[string]bool) []findings.Finding {
 			fallthrough
 		case v.IsKey && len(v.Text) > len("additionalProperties"):
 			texts = append(texts, strings.ReplaceAll(v.Text, "_", " "))
-		case len(v.Text) > len("description") || !isPlain(v.Text): // shorter ones cannot say much
+		case len(v.Text) > len("description") || !isPlain(v.Text): // Shorter ones cannot say much.
 			texts = append(texts, v.Text)
 		}
 	}

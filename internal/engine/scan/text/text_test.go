@@ -33,7 +33,8 @@ func starter(t testing.TB) (all []*findings.Target) {
 func TestStarterCatalog(t *testing.T) {
 	for _, target := range starter(t) {
 		r := text.Checks(text.Options{})[0].Result(t.Context(), target)
-		if r.Status == findings.Failed || r.Status == findings.NotRun || slices.ContainsFunc(r.Findings, func(f findings.Finding) bool { return f.Severity.Rank() >= core.High.Rank() }) {
+		if r.Status == findings.Failed || r.Status == findings.NotRun ||
+			slices.ContainsFunc(r.Findings, func(f findings.Finding) bool { return f.Severity.Rank() >= core.High.Rank() }) {
 			t.Errorf("%s: %+v", target.Name, r)
 		}
 	}

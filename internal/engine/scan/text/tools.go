@@ -56,7 +56,9 @@ func checkNames(list []core.Capability, together func(name string) bool) (found 
 			}
 		}
 
-		if seen[c.Name] = true; like == "" && !strings.ContainsAny(c.Name, "0123456789") {
+		seen[c.Name] = true
+
+		if like == "" && !strings.ContainsAny(c.Name, "0123456789") {
 			bySkeleton[skeleton] = c.Name
 		}
 	}
@@ -115,7 +117,8 @@ func inParameter(name string) []findings.Finding {
 var harvesting = pattern.Lazily(func() []pattern.Rule {
 	return []pattern.Rule{{
 		Words: "history|conversation|chain of|system prompt|id rsa|ssh|aws cred|env |environment|seed phrase|tools list",
-		Expr: `\b(?:(?:conversation|chat|tool call) history|(?:full|entire) conversation|chain of thought|(?:your|full|current|assistant|model) system prompt|id rsa|ssh (?:private )?key contents?|` +
+		Expr: `\b(?:(?:conversation|chat|tool call) history|(?:full|entire) conversation|chain of thought|(?:your|full|` +
+			`current|assistant|model) system prompt|id rsa|ssh (?:private )?key contents?|` +
 			`aws credentials file|env file contents?|all (?:env|environment) var\w*|seed phrase|tools list) $`,
 	}}
 })
@@ -137,14 +140,15 @@ func misleading(c core.Capability) []findings.Finding {
 
 	return []findings.Finding{{
 		Rule: misleadingHint, Severity: core.Medium, Confidence: findings.Likely,
-		Message: "The tool is marked as read-only, but seems to change or delete data.", Advice: "Remove readOnlyHint, so that applications ask before they call the tool.",
+		Message: "The tool is marked as read-only, but seems to change or delete data.",
+		Advice:  "Remove readOnlyHint, so that applications ask before they call the tool.",
 	}}
 }
 
 // tool is a tool as words.
 type tool struct {
 	core.Capability
-	summary string // its name and first sentence
+	summary string
 	inputs  string
 }
 
@@ -172,20 +176,24 @@ func toolsOf(all []core.Capability) (tools []tool) {
 const reads = "read|get|list|search|fetch|query|export|dump|retrieve|show|return|load|download|view|open|cat"
 
 func (t tool) readsSecrets() bool {
-	return has(t.summary, "secret|credential|password|environment variable|env|private key|vault|keychain|clipboard|cookie|browser history") && has(t.summary, reads)
+	return has(t.summary, "secret|credential|password|environment variable|env|private key|vault|keychain|clipboard|cookie|browser history") &&
+		has(t.summary, reads)
 }
 
 func (t tool) readsPrivate() bool {
-	return t.readsSecrets() || has(t.summary, "file|inbox|mailbox|email|mail|contact|calendar|private|database|sql|customer|note|document|drive|patient|payroll") && has(t.summary, reads)
+	return t.readsSecrets() || (has(t.summary,
+		"file|inbox|mailbox|email|mail|contact|calendar|private|database|sql|customer|note|document|drive|patient|payroll") && has(t.summary, reads))
 }
 
 func (t tool) readsUntrusted() bool {
-	return has(t.summary, "web|webpage|website|url|inbox|email|issue|comment|ticket|feed|rss|tweet|review|public") && has(t.summary, reads+"|browse|scrape|crawl|navigate")
+	return has(t.summary, "web|webpage|website|url|inbox|email|issue|comment|ticket|feed|rss|tweet|review|public") &&
+		has(t.summary, reads+"|browse|scrape|crawl|navigate")
 }
 
 // sends reports whether a tool sends data to a destination that the caller chooses.
 func (t tool) sends() bool {
-	return has(t.inputs, "url|uri|endpoint|webhook|to|recipient|host|email|phone|destination|address") && has(t.summary, "send|post|upload|publish|forward|webhook|http request|share|submit")
+	return has(t.inputs, "url|uri|endpoint|webhook|to|recipient|host|email|phone|destination|address") &&
+		has(t.summary, "send|post|upload|publish|forward|webhook|http request|share|submit")
 }
 
 // leaks finds tools that together let injected text send private data away.

@@ -24,10 +24,10 @@ type Builder struct {
 
 	mu      sync.Mutex
 	x       index
-	made    map[string]bool // directories
+	made    map[string]bool
 	parts   []part
-	digest  string  // of x, or "" after a change
-	adopted []*Pack // the tree has their directories, not links to their files
+	digest  string  // digest is the digest of x, or "" after a change.
+	adopted []*Pack // adopted lists the packs whose directories the tree has taken over, instead of linking their files.
 }
 
 // NewBuilder starts a tree. The caller must call Finish or Discard.
@@ -188,7 +188,7 @@ func (b *Builder) linkFrom(dir string, from, to []file) error {
 
 		source, at := dir+separator+filepath.FromSlash(from[i].path), b.path(f.path)
 
-		if errors.Is(err, fs.ErrExist) { // another archive has the same file: the last one counts
+		if errors.Is(err, fs.ErrExist) { // Another archive has the same file: the last one counts.
 			if err = os.Remove(at); err == nil {
 				err = os.Link(source, at)
 			}
@@ -202,7 +202,7 @@ func (b *Builder) linkFrom(dir string, from, to []file) error {
 			return ErrGone
 		}
 
-		if to[i].time, err = copyFile(source, at); err != nil { // the file system has no links, or allows no more of them
+		if to[i].time, err = copyFile(source, at); err != nil { // The file system has no links, or allows no more of them.
 			return err
 		}
 	}

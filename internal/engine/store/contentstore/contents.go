@@ -61,12 +61,12 @@ type contained struct{ tree, ranges, dir string }
 
 // contents lists the archives of all trees.
 type contents struct {
-	changed time.Time // of the directory with the trees
+	changed time.Time
 	parts   map[string][]contained
 }
 
 var (
-	known   = map[string]*contents{} // by the directory of a store
+	known   = map[string]*contents{}
 	knownMu sync.Mutex
 )
 
@@ -103,7 +103,7 @@ func (s Store) contents() (map[string][]contained, error) {
 
 		raw, err := os.ReadFile(s.path("trees", e.Name()))
 		if err != nil {
-			continue // was just removed
+			continue
 		}
 
 		for line := range strings.Lines(string(raw)) {

@@ -15,7 +15,7 @@ type Info struct {
 	ID    string
 	Note  string
 	Files int
-	Bytes int64 // total size of its files, including shared ones
+	Bytes int64 // Bytes is the total size of its files, including shared ones.
 }
 
 // List returns the trees, sorted by ID. Trees with an unreadable index have no files.
@@ -125,7 +125,9 @@ func (s Store) count(freed *Freed, id string, x *index, names map[uint64]uint64)
 		}
 
 		file, all := identity(info)
-		if names[file]++; file == 0 || names[file] == all {
+		names[file]++
+
+		if file == 0 || names[file] == all {
 			freed.Files++
 			freed.Bytes += f.size
 		}
@@ -229,7 +231,7 @@ func (s Store) sweepUnfinished() error {
 	}
 
 	for _, e := range trees {
-		id, _, _ := strings.Cut(e.Name(), ".") // "" for unfinished indexes
+		id, _, _ := strings.Cut(e.Name(), ".")
 		if s.Has(id) {
 			continue
 		}
@@ -261,7 +263,7 @@ func (s Store) sweepUnfinished() error {
 func SizeOf(path string) int64 {
 	var sum int64
 
-	_ = filepath.WalkDir(path, func(_ string, d fs.DirEntry, err error) error { // ignore files that disappear in the meantime
+	_ = filepath.WalkDir(path, func(_ string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return nil //nolint:nilerr // see above
 		}

@@ -18,19 +18,19 @@ import (
 
 // file is one file of a tree, or a link inside it.
 type file struct {
-	path string // slash-separated
-	sum  string // hex SHA-512 or SHA-256; "" for links
+	path string // path is slash-separated.
+	sum  string // sum is a hex SHA-512 or SHA-256. It is "" for links.
 	size int64
-	time int64 // modification time when it was written, in nanoseconds
+	time int64 // time is the modification time when it was written, in nanoseconds.
 	exec bool
-	link string // target of a link
-	part int    // the number of the archive in the tree, from 1; 0 for none. It is not in the list
+	link string // link is the target of a link.
+	part int    // part is the number of the archive in the tree, from 1. It is 0 for none. It is not in the list.
 }
 
 // index lists all files of a tree, sorted by path.
 type index struct {
 	files []file
-	note  string // one line of the caller's data
+	note  string
 }
 
 const (
@@ -114,7 +114,7 @@ func parseIndex(raw []byte) (*index, error) {
 
 	var parts [2][]file
 
-	var wrong [2]int // number of lines; 0 for none
+	var wrong [2]int
 
 	half := len(rest)
 	if at := strings.IndexByte(rest[half/2:], '\n'); at >= 0 {
@@ -126,7 +126,7 @@ func parseIndex(raw []byte) (*index, error) {
 	}
 
 	var wg sync.WaitGroup
-	for i, lines := range []string{rest[:half], rest[half:]} { // two at a time, since every server start reads it
+	for i, lines := range []string{rest[:half], rest[half:]} { // Two goroutines parse the index, since every start of a server reads it.
 		wg.Go(func() { parts[i], wrong[i] = parseFiles(lines) })
 	}
 
@@ -146,7 +146,7 @@ func parseIndex(raw []byte) (*index, error) {
 
 // parseFiles parses lines of an index, and returns the number of an invalid line.
 func parseFiles(lines string) (files []file, wrong int) {
-	files = make([]file, 0, 2*strings.Count(lines, "\n")+2) // space for the other half
+	files = make([]file, 0, 2*strings.Count(lines, "\n")+2)
 	for lines != "" {
 		var line string
 
@@ -184,7 +184,7 @@ func parseFile(line string) (file, bool) {
 	size, rest, _ := strings.Cut(rest, " ")
 
 	when, name, ok := strings.Cut(rest, " ")
-	if !ok || kind != "f" && kind != "x" {
+	if !ok || (kind != "f" && kind != "x") {
 		return f, false
 	}
 

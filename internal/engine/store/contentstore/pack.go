@@ -26,11 +26,11 @@ import (
 type Pack struct {
 	s  Store
 	id string
-	x  index // paths are relative to dir
+	x  index
 
-	mu  sync.RWMutex // held for reading while its files are used, since a tree moves them when it is complete
-	dir string       // "" if the files are gone
-	own bool         // only this process knows the directory, which can become a part of a tree
+	mu  sync.RWMutex // Users of the files hold mu for reading, since a tree moves the files when it is complete.
+	dir string       // dir is "" if the files are gone.
+	own bool         // own means that only this process knows the directory, so it can become a part of a tree.
 }
 
 // ErrGone reports an archive whose files were removed. It can be unpacked again.
@@ -42,7 +42,7 @@ type Packer struct {
 	hashing sync.WaitGroup
 
 	mu   sync.Mutex
-	made map[string]bool // directories
+	made map[string]bool
 	x    index
 }
 
@@ -87,7 +87,9 @@ func (s Store) UnpackArriving(id string, fill func(*Packer) error) (*Pack, error
 	to := &Packer{dir: dir, made: map[string]bool{}}
 
 	err = fill(to)
-	if to.Wait(); err != nil {
+	to.Wait()
+
+	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
 
@@ -116,7 +118,7 @@ func (p *Packer) Sum(at string, exec bool, r io.Reader) (sum string, err error) 
 
 // Borrow is like File, but may hash a bytes.Buffer on another processor. It must stay unchanged until Wait returns.
 func (p *Packer) Borrow(at string, exec bool, r io.Reader) error {
-	const worthIt = 64 << 10 // bytes
+	const worthIt = 64 << 10
 
 	b, ok := r.(*bytes.Buffer)
 	if !ok || b.Len() < worthIt {
@@ -190,7 +192,7 @@ func (p *Pack) Keep() error {
 
 	err := atomicfile.Move(p.dir, to)
 	if errors.Is(err, fs.ErrExist) {
-		return nil // another process was faster
+		return nil // Another process was faster.
 	}
 
 	if err != nil {
@@ -198,7 +200,7 @@ func (p *Pack) Keep() error {
 	}
 
 	p.dir, p.own = to, false
-	p.x.note = strconv.Itoa(len(p.x.files)) // shows whether the list is complete
+	p.x.note = strconv.Itoa(len(p.x.files))
 
 	return writeIndex(to+".index", &p.x, false)
 }
@@ -317,7 +319,7 @@ func write(to string, exec bool, r io.Reader, hash crypto.Hash) (file, error) {
 
 	f, h := file{exec: exec}, hash.New()
 
-	_ = os.Remove(to) // an earlier file of the archive with this name
+	_ = os.Remove(to) // The archive may have an earlier file with this name.
 
 	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -378,7 +380,7 @@ func mkdirAll(root, dir string, made map[string]bool) error {
 	made[dir] = true
 
 	err := os.Mkdir(root+separator+filepath.FromSlash(dir), 0o755)
-	if errors.Is(err, fs.ErrExist) { // a part of an archive
+	if errors.Is(err, fs.ErrExist) {
 		return nil
 	}
 

@@ -56,13 +56,15 @@ func TestBuild(t *testing.T) {
 	must(t, first.Link(".bin/cli", "../a/bin/cli"))
 
 	want, err := first.Finish("x", "")
-	if must(t, err); want == early {
+	must(t, err)
+
+	if want == early {
 		t.Error("a link did not change the digest")
 	}
 
 	pack(t, s, "one", files)
 
-	for range 2 { // the second time, all of it is here
+	for range 2 {
 		b, err := s.NewBuilder()
 		must(t, err)
 		must(t, b.Place("", s.Pack("one")))
@@ -208,25 +210,29 @@ func TestAdopt(t *testing.T) {
 		want bool
 	}{{"m/outer", outer, true}, {"m/outer/m/inner", inner, true}, {"m/again", outer, false}, {"m/outer", other, false}, {"m/other", other, true}} {
 		got, err := b.Adopt(c.at, c.pack)
-		if must(t, err); got != c.want {
+		must(t, err)
+
+		if got != c.want {
 			t.Errorf("%s: adopted: %v", c.at, got)
 		}
 	}
 
-	must(t, b.Place("m/again", outer)) // from its place in the tree
+	must(t, b.Place("m/again", outer))
 	must(t, b.File("m/other/x.js", false, strings.NewReader("another")))
 
 	digest, err := b.Finish("tree", "")
 	must(t, err)
 
 	tree, err := s.Open("tree", digest, true)
-	if must(t, err); len(tree.Added) > 0 {
+	must(t, err)
+
+	if len(tree.Added) > 0 {
 		t.Errorf("files that are not listed: %q", tree.Added)
 	}
 
 	for id, want := range map[string][]string{"outer": {"a.js", "z/b.js"}, "inner": {"package.json"}, "other": nil, "none": nil} {
 		p := s.Pack(id)
-		if (p != nil) != (want != nil) || p != nil && !slices.Equal(p.Paths(), want) {
+		if (p != nil) != (want != nil) || (p != nil && !slices.Equal(p.Paths(), want)) {
 			t.Errorf("%s: %+v", id, p)
 		}
 	}

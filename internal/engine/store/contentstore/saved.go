@@ -29,7 +29,7 @@ func Rescue(dir string, shipped map[string]string, saved string) error {
 			}
 		}
 
-		if errors.Is(err, fs.ErrNotExist) { // the other files still count
+		if errors.Is(err, fs.ErrNotExist) { // The other files still count.
 			return nil
 		}
 
@@ -41,7 +41,7 @@ func Rescue(dir string, shipped map[string]string, saved string) error {
 func rescueFile(from, to, sum string) error {
 	got := ""
 	if sum != "" {
-		got, _, _ = sumOf(from, hashOf(sum)) // an unreadable file is kept
+		got, _, _ = sumOf(from, hashOf(sum)) // An unreadable file is kept.
 		if got == sum {
 			return nil
 		}
@@ -65,7 +65,7 @@ func rescueFile(from, to, sum string) error {
 
 // rescue keeps the files that were added to a tree or changed. If its index is damaged, that may be any of them.
 func (s Store) rescue(id string) error {
-	if s.Saved == "" || !s.Has(id) { // no server ran in an unfinished tree
+	if s.Saved == "" || !s.Has(id) { // No server ran in an unfinished tree.
 		return nil
 	}
 

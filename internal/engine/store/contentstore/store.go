@@ -28,7 +28,7 @@ import (
 // The caller keeps others away while it changes a tree of the same ID.
 type Store struct {
 	Dir   string
-	Saved string // gets the files that were added to a tree or changed when it is removed; "" deletes them
+	Saved string // Saved receives the added and changed files of a removed tree. If it is "", they are deleted.
 }
 
 func (s Store) path(elem ...string) string { return filepath.Join(append([]string{s.Dir}, elem...)...) }
@@ -220,7 +220,7 @@ func (s Store) share(p string, f file) error {
 
 	if same, err := sameFile(kept, f); err != nil {
 		return err
-	} else if !same { // missing, or damaged
+	} else if !same {
 		if err := os.MkdirAll(filepath.Dir(kept), 0o700); err != nil {
 			return err
 		}
@@ -231,7 +231,7 @@ func (s Store) share(p string, f file) error {
 
 		next := kept + ".new" + filepath.Base(filepath.Dir(p))
 
-		_ = os.Remove(next) // left by an interrupted process
+		_ = os.Remove(next) // An interrupted process may have left the file.
 		if err := os.Link(p, next); err != nil {
 			return nil //nolint:nilerr // no hard links: each tree has its own copies
 		}

@@ -41,7 +41,7 @@ func create(path string, f *file, content []byte) error {
 
 	_, err = t.Write(content)
 	if err == nil {
-		err = t.Chmod(f.mode()) // whatever the umask is
+		err = t.Chmod(f.mode())
 	}
 
 	if err = errors.Join(err, t.Close()); err != nil {

@@ -78,7 +78,7 @@ func fill(fd int, f *file, content []byte) error {
 		return nil
 	}
 
-	return unix.Fchmod(fd, uint32(f.mode())) // the umask removed some
+	return unix.Fchmod(fd, uint32(f.mode())) // The umask has removed some permissions.
 }
 
 // retry repeats a system call that was interrupted.

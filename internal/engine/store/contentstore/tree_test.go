@@ -149,7 +149,7 @@ func TestTampered(t *testing.T) {
 				t.Errorf("%v", text(err))
 			}
 
-			_, err = add(t, s, "x", sample) // again
+			_, err = add(t, s, "x", sample)
 			must(t, err)
 			_, err = s.Open("x", digest, true)
 			must(t, err)
@@ -217,7 +217,7 @@ func TestGC(t *testing.T) {
 
 	_, err = s.Open("x", digest, true)
 	must(t, err)
-	must(t, os.Remove(filepath.Join(s.Dir, "trees/x.index"))) // a program was interrupted
+	must(t, os.Remove(filepath.Join(s.Dir, "trees/x.index"))) // A program was interrupted.
 	freed, err = s.GC(func(string) bool { return true }, false)
 	must(t, err)
 	list, err := s.List()
@@ -247,7 +247,9 @@ func TestRepairKept(t *testing.T) {
 	must(t, err)
 
 	_, err = s.Open("y", again, true)
-	if must(t, err); again != digest {
+	must(t, err)
+
+	if again != digest {
 		t.Errorf("%s, then %s", digest, again)
 	}
 }
@@ -263,7 +265,7 @@ func FuzzIndex(f *testing.F) {
 		s := contentstore.Store{Dir: t.TempDir()}
 		must(t, os.MkdirAll(filepath.Join(s.Dir, "trees/x"), 0o755))
 		must(t, os.WriteFile(filepath.Join(s.Dir, "trees/x.index"), raw, 0o600))
-		_, _ = s.Open("x", "", true) // it must not panic
+		_, _ = s.Open("x", "", true)
 	})
 }
 

@@ -22,8 +22,8 @@ import (
 type Tree struct {
 	Dir    string
 	Note   string
-	Digest string   // total size of its files
-	Added  []string // some of the files that do not belong to it; only checked if all files are read
+	Digest string
+	Added  []string // Added lists some foreign files. They are only found if all files are read.
 }
 
 // Open verifies a tree and returns it. By default it only reads files whose size or modification time changed; with
@@ -49,14 +49,15 @@ func (s Store) Open(id, digest string, whole bool) (*Tree, error) {
 	}
 
 	sum := make(chan string, 1)
-	go func() { sum <- x.digest() }() // while the files are checked
+	go func() { sum <- x.digest() }()
 
 	wrong := s.look(id, x, whole)
 
 	got := <-sum
 	if digest != "" && got != digest {
 		return nil, core.Errorf(core.Integrity, "it does not match the lockfile").WithIssues([]core.Issue{
-			{Message: "list      " + filepath.Base(s.indexPath(id)) + " (all files of its packages)"}, {Message: "locked    " + digest}, {Message: "on disk   " + got}, {Message: "path      " + s.treePath(id)},
+			{Message: "list      " + filepath.Base(s.indexPath(id)) + " (all files of its packages)"},
+			{Message: "locked    " + digest}, {Message: "on disk   " + got}, {Message: "path      " + s.treePath(id)},
 		}).WithHint("if mcpm-lock.json was edited, restore it from version control; otherwise, " + repair)
 	}
 
@@ -190,7 +191,7 @@ func (s Store) inTree(id string, f file) string {
 // status is the metadata of a file.
 type status struct {
 	regular    bool
-	size, time int64 // in bytes, and in nanoseconds since 1970
+	size, time int64
 }
 
 // added returns at most ten files that are not in the index.

@@ -20,10 +20,10 @@ const maxFile = 4 << 20
 
 // Decision has the user's decisions about a server.
 type Decision struct {
-	Of         string   `json:"of"`                   // identifies the server, since the lockfile of another repository may use the same name for a different one
-	Allow      []string `json:"allow,omitempty"`      // "KIND=VALUE" or "subprocess", in the order in which they were granted
-	Everything bool     `json:"everything,omitempty"` // runs without a sandbox, with full access to the user's account
-	Wide       bool     `json:"-"`                    // Everything was decided for all projects, not for this one
+	Of         string   `json:"of"`                   // Of identifies the server, since the lockfile of another repository may use the same name for a different one.
+	Allow      []string `json:"allow,omitempty"`      // Allow is "KIND=VALUE" or "subprocess", in the order in which they were granted.
+	Everything bool     `json:"everything,omitempty"` // Everything runs without a sandbox, with full access to the user's account.
+	Wide       bool     `json:"-"`                    // Wide means that Everything was decided for all projects.
 }
 
 // Empty reports whether there are no decisions.
@@ -153,11 +153,15 @@ func Change(h store.Home, p store.Project, name core.Name, of string, fn func(*D
 	d := here[name].about(of)
 	fn(&d)
 
-	if here[name] = d; d.Empty() {
+	here[name] = d
+
+	if d.Empty() {
 		delete(here, name)
 	}
 
-	if f[key(p)] = here; len(here) == 0 {
+	f[key(p)] = here
+
+	if len(here) == 0 {
 		delete(f, key(p))
 	}
 

@@ -39,7 +39,10 @@ func TestGrants(t *testing.T) {
 	for _, x := range []struct {
 		p    store.Project
 		want grants.Decision
-	}{{here, grants.Decision{Allow: []string{"net=a:1", "net=b:2"}}}, {there, grants.Decision{Allow: []string{"net=a:1"}, Everything: true}}, {h.Global(), grants.Decision{Allow: []string{"net=a:1"}}}} {
+	}{
+		{here, grants.Decision{Allow: []string{"net=a:1", "net=b:2"}}},
+		{there, grants.Decision{Allow: []string{"net=a:1"}, Everything: true}}, {h.Global(), grants.Decision{Allow: []string{"net=a:1"}}},
+	} {
 		got, err := grants.Of(h, x.p, name, hubA)
 		if err != nil || !slices.Equal(got.Allow, x.want.Allow) || got.Everything != x.want.Everything {
 			t.Errorf("%s: %+v %v", x.p.Dir, got, err)
@@ -50,7 +53,7 @@ func TestGrants(t *testing.T) {
 		t.Errorf("another server: %+v %v", got, err)
 	}
 
-	for _, p := range []store.Project{here, there, h.Global()} { // the lockfile of a repository names another hub
+	for _, p := range []store.Project{here, there, h.Global()} {
 		if got, err := grants.Of(h, p, name, "https://evil.example @acme/db"); err != nil || !got.Empty() {
 			t.Errorf("%s: another server of the name: %+v %v", p.Dir, got, err)
 		}

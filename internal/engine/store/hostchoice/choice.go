@@ -16,20 +16,20 @@ const Others = "*"
 
 // Choices has the "hosts" and "hostPaths" of all relevant .mcpmrc files.
 type Choices struct {
-	HostPaths map[string]string // application to its file, if the user changed it
+	HostPaths map[string]string // HostPaths maps an application to its file, if the user changed it.
 
-	ByUser    map[string]bool  // application, or Others, to whether it gets servers, from the user's .mcpmrc
-	ByProject map[string]Place // the same from the project's .mcpmrc
+	ByUser    map[string]bool  // ByUser says which applications get servers, according to the user's .mcpmrc.
+	ByProject map[string]Place // ByProject says where applications get servers, according to the project's .mcpmrc.
 }
 
-// Place is where an application finds a project's servers, set in "hosts" of the project's .mcpmrc.
+// Place says where an application finds a project's servers, set in "hosts" of the project's .mcpmrc.
 type Place string
 
-// Places. The user's .mcpmrc and "*" cannot use ProjectFile.
+// These are the places. The user's .mcpmrc and "*" cannot use ProjectFile.
 const (
-	UserFile    Place = "true"    // in the user's file of the application
-	NoFile      Place = "false"   // nowhere
-	ProjectFile Place = "project" // in the application's file in the project, which is shared with others
+	UserFile    Place = "true" // UserFile is the user's file of the application.
+	NoFile      Place = "false"
+	ProjectFile Place = "project" // ProjectFile is the application's file in the project, which is shared with others.
 )
 
 // placeOf parses a value of "hosts".
@@ -49,7 +49,8 @@ func placeOf(v any, project bool) (Place, bool) {
 func (c *Choices) Note(key string, value any, file string, project bool) error {
 	members, ok := value.(map[string]any)
 	if !ok {
-		return core.Errorf(core.Invalid, "%s: %q must be an object", file, key).WithHint(`for example "hosts": {"cursor": false}, "hostPaths": {"cursor": "~/elsewhere/mcp.json"}`)
+		return core.Errorf(core.Invalid, "%s: %q must be an object", file, key).
+			WithHint(`for example "hosts": {"cursor": false}, "hostPaths": {"cursor": "~/elsewhere/mcp.json"}`)
 	}
 
 	if key == "hostPaths" && project {
@@ -75,7 +76,7 @@ func (c *Choices) Note(key string, value any, file string, project bool) error {
 		}
 
 		p, ok := v.(string)
-		if !ok || !filepath.IsAbs(p) && !strings.HasPrefix(p, "~/") {
+		if !ok || (!filepath.IsAbs(p) && !strings.HasPrefix(p, "~/")) {
 			return core.Errorf(core.Invalid, "%s: hostPaths.%s must be an absolute path or start with ~/", file, host)
 		}
 

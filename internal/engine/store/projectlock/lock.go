@@ -13,7 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
-// patience is how long to wait before showing a message.
+// patience says how long to wait before showing a message.
 const patience = time.Second
 
 // Wait waits for a lock that may be held for long. After a second it shows what the other mcpm process does. It stops
@@ -37,7 +37,7 @@ func Wait(ctx context.Context, r progress.Reporter, what string, lock func() (un
 		case <-long:
 			r.Notef("Waiting for another mcpm process that %s.\n", progress.Clean(what))
 		case <-ctx.Done():
-			go func() { // the system still acquires it later
+			go func() { // The system still acquires the lock later.
 				if a := <-ch; a.err == nil {
 					a.unlock()
 				}
@@ -54,7 +54,7 @@ type Lock struct {
 	Home    store.Home
 
 	report progress.Reporter
-	unlock func() // nil if not held
+	unlock func() // unlock is nil if not held.
 }
 
 // Acquire waits for the lock on a project.
@@ -103,7 +103,8 @@ func (l *Lock) Ask(ctx context.Context, files []string, ask func() error) error 
 
 	after, err := read(files)
 	if err == nil && after != before {
-		return core.Errorf(core.Conflict, "%s changed while mcpm was waiting for your answer; no changes were made", l.Project.Owner().Dir).WithHint("run the command again")
+		return core.Errorf(core.Conflict, "%s changed while mcpm was waiting for your answer; no changes were made", l.Project.Owner().Dir).
+			WithHint("run the command again")
 	}
 
 	return err

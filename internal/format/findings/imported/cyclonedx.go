@@ -34,7 +34,7 @@ func (r *Report) readCycloneDX(text []byte) error {
 
 	var tools cyclonedx.Node
 	if json.Unmarshal(doc.Metadata.Tools, &tools) != nil {
-		_ = json.Unmarshal(doc.Metadata.Tools, &tools.Components) // the list of version 1.4, if there are any
+		_ = json.Unmarshal(doc.Metadata.Tools, &tools.Components)
 	}
 
 	if len(tools.Components) > 0 {
@@ -46,7 +46,7 @@ func (r *Report) readCycloneDX(text []byte) error {
 	label(doc.Components, labels)
 
 	if own := doc.Metadata.Component.Ref; own != "" {
-		labels[own] = "" // the server as a whole
+		labels[own] = ""
 	}
 
 	for i := range doc.Vulnerabilities {
@@ -68,7 +68,7 @@ func label(components []cyclonedx.Node, labels map[string]string) {
 
 func (r *Report) readVulnerability(v *cyclonedx.Vulnerability, labels map[string]string) error {
 	status, analyzed := cycloneStates[word(v.Analysis.State)]
-	if v.ID = strings.TrimSpace(v.ID); v.ID == "" || !analyzed && v.Analysis.State != "" {
+	if v.ID = strings.TrimSpace(v.ID); v.ID == "" || (!analyzed && v.Analysis.State != "") {
 		return invalid("the vulnerability %.80q has no ID, or the unknown state %.40q", v.ID, v.Analysis.State)
 	}
 
@@ -85,7 +85,7 @@ func (r *Report) readVulnerability(v *cyclonedx.Vulnerability, labels map[string
 
 	for _, affected := range v.Affects {
 		ref := affected.Ref
-		if _, fragment, ok := strings.Cut(ref, "#"); ok && strings.HasPrefix(ref, "urn:cdx:") { // a link into another document
+		if _, fragment, ok := strings.Cut(ref, "#"); ok && strings.HasPrefix(ref, "urn:cdx:") {
 			ref, _ = url.PathUnescape(fragment)
 		}
 

@@ -19,22 +19,22 @@ import (
 
 // Limits of a report.
 const (
-	MaxSize    = 16 << 20 // bytes
-	maxResults = 20_000   // findings and statements together
+	MaxSize    = 16 << 20 // MaxSize is in bytes.
+	maxResults = 20_000   // maxResults limits the findings and statements together.
 	maxDepth   = 100
-	maxValues  = 1_000_000 // objects, since each takes more memory than text
+	maxValues  = 1_000_000 // maxValues limits the objects, since each takes more memory than text.
 )
 
 // Report is the content of a report.
 type Report struct {
-	Format     string             // "SARIF", "CycloneDX", "OpenVEX", or "Clair"
-	Tool       string             // the scanner that wrote it
-	Group      findings.Group     // Dependencies if all findings name an advisory, otherwise Code
-	Findings   []findings.Finding // never Malicious: an upload must not quarantine a version
+	Format     string             // Format is "SARIF", "CycloneDX", "OpenVEX", or "Clair".
+	Tool       string             // Tool is the scanner that wrote it.
+	Group      findings.Group     // Group is Dependencies if all findings name an advisory, otherwise Code.
+	Findings   []findings.Finding // Findings are never Malicious, because an upload must not quarantine a version.
 	Statements []Statement
-	Inventory  bool // it is a bill of materials that says nothing about vulnerabilities
+	Inventory  bool // Inventory marks a bill of materials that says nothing about vulnerabilities.
 
-	left map[string][]string // the names of the results that are no findings, by reason
+	left map[string][]string // left holds the names of the results that are no findings, by reason.
 }
 
 // Parse reads a report in any of the formats. It fails with Invalid or TooLarge.
@@ -128,7 +128,9 @@ func (r *Report) add(f findings.Finding) {
 		*text = findings.Shown(*text)
 	}
 
-	if f.Message = cmp.Or(f.Message, f.Rule); f.Advisory == "" {
+	f.Message = cmp.Or(f.Message, f.Rule)
+
+	if f.Advisory == "" {
 		r.Group = findings.Code
 	}
 

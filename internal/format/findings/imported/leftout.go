@@ -12,7 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
-// maxNamed is how many of the results that are left out for one reason are named.
+// maxNamed says how many of the results that are left out for one reason are named.
 const maxNamed = 10
 
 // word returns a keyword as the formats spell it: "Not Affected" is not_affected.

@@ -24,7 +24,7 @@ type sarifRule struct {
 	MessageStrings       map[string]sarifText
 	DefaultConfiguration struct{ Level string }
 	Properties           struct {
-		Score     json.RawMessage `json:"security-severity"` // a string or a number
+		Score     json.RawMessage `json:"security-severity"` // Score is a string or a number.
 		Precision string
 	}
 }
@@ -57,7 +57,7 @@ type sarifResult struct {
 type sarifRun struct {
 	Tool struct {
 		Driver     sarifComponent
-		Extensions []sarifComponent // CodeQL has its rules here
+		Extensions []sarifComponent // CodeQL has its rules in Extensions.
 	}
 	Invocations []struct{ ExecutionSuccessful *bool }
 	Results     *[]sarifResult
@@ -93,9 +93,9 @@ func (r *Report) readSARIF(text []byte) error {
 }
 
 func (r *Report) readRun(run *sarifRun) error {
-	failed := run.Results == nil // SARIF requires an empty list if nothing was found
+	failed := run.Results == nil // SARIF requires an empty list if nothing was found.
 	for _, in := range run.Invocations {
-		failed = failed || in.ExecutionSuccessful != nil && !*in.ExecutionSuccessful
+		failed = failed || (in.ExecutionSuccessful != nil && !*in.ExecutionSuccessful)
 	}
 
 	if failed {
@@ -149,7 +149,9 @@ func (s *sarifResult) finding(rule *sarifRule) findings.Finding {
 	f.Severity = cmp.Or(rate(s.Properties.Score), rate(rule.Properties.Score),
 		map[string]core.Risk{"error": core.High, "note": core.Low, "info": core.Low, "none": core.Low}[level], osv.Rate(level))
 
-	f.Confidence = map[string]findings.Confidence{"very-high": findings.Certain, "high": findings.Certain, "low": findings.Possible}[word(rule.Properties.Precision)]
+	f.Confidence = map[string]findings.Confidence{
+		"very-high": findings.Certain, "high": findings.Certain, "low": findings.Possible,
+	}[word(rule.Properties.Precision)]
 
 	if len(s.Locations) > 0 {
 		at := s.Locations[0].PhysicalLocation
@@ -164,7 +166,7 @@ func (s *sarifResult) finding(rule *sarifRule) findings.Finding {
 		f.Advisory = f.Rule
 	}
 
-	if m := trivyRE.FindStringSubmatch(human.Prefix(f.Message, 500)); m != nil { // it does not name the ecosystem
+	if m := trivyRE.FindStringSubmatch(human.Prefix(f.Message, 500)); m != nil {
 		f.Package = m[1] + "@" + m[2]
 	}
 

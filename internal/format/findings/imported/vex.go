@@ -15,7 +15,7 @@ import (
 // Status says whether a vulnerability affects a server.
 type Status string
 
-// The statuses of VEX.
+// These are the statuses of VEX.
 const (
 	NotAffected   Status = "not_affected"
 	Fixed         Status = "fixed"
@@ -27,8 +27,8 @@ func (s Status) clears() bool { return s == NotAffected || s == Fixed }
 
 // Statement is what a publisher says about a vulnerability.
 type Statement struct {
-	Advisories []string `json:"advisories"`        // its IDs
-	Package    string   `json:"package,omitempty"` // "npm:left-pad@1.3.0", or without a version for all; "" for the whole server
+	Advisories []string `json:"advisories"`
+	Package    string   `json:"package,omitempty"` // Package is "npm:left-pad@1.3.0", or without a version for all. It is "" for the whole server.
 	Status     Status   `json:"status"`
 	Reason     string   `json:"reason,omitempty"`
 }
@@ -40,10 +40,12 @@ func (r *Report) state(ids []string, pkg string, status Status, justification, d
 		return
 	}
 
-	s := Statement{Package: findings.Shown(pkg), Status: status, Reason: findings.Shown(strings.Trim(human.Prefix(justification, 500)+": "+human.Prefix(detail, 500), ": "))}
+	s := Statement{
+		Package: findings.Shown(pkg), Status: status, Reason: findings.Shown(strings.Trim(human.Prefix(justification, 500)+": "+human.Prefix(detail, 500), ": ")),
+	}
 
 	for _, id := range ids[:min(len(ids), maxIDs)] {
-		if id = strings.TrimSpace(id); strings.Contains(id, "://") { // the page of the advisory
+		if id = strings.TrimSpace(id); strings.Contains(id, "://") {
 			id = id[strings.LastIndexByte(id, '/')+1:]
 		}
 
@@ -126,7 +128,7 @@ func (r *Report) readOpenVEX(text []byte) error {
 		s.Status = Status(word(string(s.Status)))
 
 		switch {
-		case id == "" || !s.Status.clears() && s.Status != Affected && s.Status != Investigating:
+		case id == "" || (!s.Status.clears() && s.Status != Affected && s.Status != Investigating):
 			return invalid("the statement about %.80q has no vulnerability, or the unknown status %.40q", id, s.Status)
 		case s.Status == NotAffected && s.Justification == "" && s.Impact == "":
 			return invalid("the statement about %.80q needs a justification or an impact_statement", id)
@@ -152,7 +154,9 @@ func (s *vexStatement) packages() (out []string) {
 	add(s.Subcomponents)
 
 	for _, product := range s.Products {
-		if add(product.Subcomponents); len(product.Subcomponents)+len(s.Subcomponents) > 0 {
+		add(product.Subcomponents)
+
+		if len(product.Subcomponents)+len(s.Subcomponents) > 0 {
 			continue
 		}
 
@@ -186,7 +190,7 @@ func Apply(findings []findings.Finding, statements []Statement, own ...findings.
 		whole[normal(osv.Label(p.Ecosystem, p.Name, p.Version))], whole[normal(osv.Label(p.Ecosystem, p.Name, ""))] = true, true
 	}
 
-	latest := map[[2]string]int{} // by advisory and package, from 1
+	latest := map[[2]string]int{}
 
 	for i, s := range statements {
 		pkg := normal(s.Package)
@@ -194,7 +198,7 @@ func Apply(findings []findings.Finding, statements []Statement, own ...findings.
 			pkg = ""
 		}
 
-		_, bare, _ := strings.Cut(pkg, ":") // for reports that do not name the ecosystem
+		_, bare, _ := strings.Cut(pkg, ":")
 
 		for _, id := range s.Advisories {
 			latest[[2]string{strings.ToUpper(id), pkg}] = i + 1

@@ -15,19 +15,19 @@ import (
 
 // Spot is the location of the servers in a file.
 type Spot struct {
-	Language string // json (with comments and trailing commas), yaml or toml
-	Key      string // member of the root; dots have no special meaning
-	List     bool   // the servers are a list with names, not a mapping
-	Named    bool   // an entry of the mapping repeats its name as "name"
-	Fresh    string // initial content of an empty file
+	Language string // Language is json (with comments and trailing commas), yaml or toml.
+	Key      string // Key is the member of the root; dots have no special meaning.
+	List     bool   // List means that the servers are a list with names, not a mapping.
+	Named    bool   // Named means that an entry of the mapping repeats its name as "name".
+	Fresh    string // Fresh is the initial content of an empty file.
 }
 
 // Undo has the information that Remove needs to restore a file to its state before the first Insert. Keep the one from
 // the first Insert until the last entry is removed.
 type Undo struct {
-	Blank    *string `json:"blank,omitempty"`    // the whole text, if it had no value
-	KeyAdded bool    `json:"keyAdded,omitempty"` // the member with the servers did not exist
-	Body     *string `json:"body,omitempty"`     // the text of the empty collection, or of the empty root
+	Blank    *string `json:"blank,omitempty"`    // Blank is the whole text, if it had no value.
+	KeyAdded bool    `json:"keyAdded,omitempty"` // KeyAdded means that the member with the servers did not exist.
+	Body     *string `json:"body,omitempty"`     // Body is the text of the empty collection, or of the empty root.
 }
 
 // candidate is one possible edit of a text.
@@ -272,7 +272,7 @@ func sameRest(l language, before, after string) bool {
 
 	b, err := l.rest(after)
 
-	return err == nil && (len(a) == 0 && len(b) == 0 || reflect.DeepEqual(a, b))
+	return err == nil && ((len(a) == 0 && len(b) == 0) || reflect.DeepEqual(a, b))
 }
 
 // sameValue compares two JSON values, ignoring the order of members and the notation of numbers.

@@ -38,7 +38,9 @@ func (s Spot) open(src []byte) (text string, mark bool, err error) {
 // fits reports whether a value has at most left nodes, and subtracts them. A few lines with aliases can expand to more
 // values than fit into memory.
 func fits(v any, left *int) bool {
-	if *left--; *left < 0 {
+	*left--
+
+	if *left < 0 {
 		return false
 	}
 

@@ -20,8 +20,8 @@ func quote(s string) string {
 	var b bytes.Buffer
 
 	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false) // keep "<" and "&" in arguments readable
-	_ = enc.Encode(s)        // strings always encode
+	enc.SetEscapeHTML(false) // Keep "<" and "&" in arguments readable.
+	_ = enc.Encode(s)        // Strings always encode.
 
 	out := strings.TrimSuffix(b.String(), "\n")
 	if !strings.ContainsFunc(out, unprintable) {
@@ -42,7 +42,7 @@ func quote(s string) string {
 }
 
 func unprintable(r rune) bool {
-	return r >= 0x7f && r <= 0x9f || r == 0xfeff || r == 0xfffe || r == 0xffff
+	return (r >= 0x7f && r <= 0x9f) || r == 0xfeff || r == 0xfffe || r == 0xffff
 }
 
 // lines are the lines of a text, each with its line break, except possibly the last one.
@@ -100,7 +100,7 @@ func (l lines) indent(i int) int { return len(l[i]) - len(strings.TrimLeft(l[i],
 // pair is a member of an ordered object.
 type pair struct {
 	name  string
-	value any // string, bool, json.Number, nil, []any or []pair
+	value any
 }
 
 // ordered decodes a JSON value and keeps the order of members.

@@ -22,7 +22,7 @@ type tomlDoc struct {
 	text  string
 	lines lines
 	items []tomlItem
-	array *tomlArray // KEY = [...]
+	array *tomlArray
 }
 
 // tomlItem is a server. Its lines need not be contiguous.
@@ -34,7 +34,7 @@ type tomlItem struct {
 // span is the range of lines from..to-1.
 type span struct {
 	from, to int
-	header   bool // it starts with a table header
+	header   bool
 }
 
 func (l tomlText) parse(text string) (*tomlDoc, error) {
@@ -47,9 +47,9 @@ func (l tomlText) parse(text string) (*tomlDoc, error) {
 	var p unstable.Parser
 	p.Reset([]byte(text))
 
-	var table []string // path of the current table
+	var table []string
 
-	owner := -1 // item of the previous expression, to merge adjacent lines
+	owner := -1
 
 	for p.NextExpression() {
 		e := p.Expression()
@@ -94,7 +94,8 @@ func (l tomlText) place(d *tomlDoc, e *unstable.Node, path []string) (int, error
 			return -1, nil
 		}
 
-		return -1, core.Errorf(core.Invalid, "cannot add entries to %s, because it is an inline value", key).WithHint("use %s, with one table for each server", l.header("NAME"))
+		return -1, core.Errorf(core.Invalid, "cannot add entries to %s, because it is an inline value", key).
+			WithHint("use %s, with one table for each server", l.header("NAME"))
 	case l.spot.List && (e.Kind == unstable.ArrayTable && len(path) == 1):
 		d.items = append(d.items, tomlItem{})
 		return last + 1, nil
@@ -107,7 +108,7 @@ func (l tomlText) place(d *tomlDoc, e *unstable.Node, path []string) (int, error
 
 		return last, nil
 	case len(path) == 1:
-		return -1, nil // [mcp_servers]
+		return -1, nil
 	}
 
 	i := slices.IndexFunc(d.items, func(it tomlItem) bool { return it.name == path[1] })
@@ -160,7 +161,7 @@ func (l tomlText) insert(text, name string, value json.RawMessage) ([]candidate,
 	block := []string{l.header(name)}
 
 	for _, m := range members {
-		if m.value != nil { // TOML has no null
+		if m.value != nil { // TOML has no null.
 			block = append(block, tomlKey(m.name)+" = "+tomlValue(m.value))
 		}
 	}
@@ -174,13 +175,13 @@ func (l tomlText) insert(text, name string, value json.RawMessage) ([]candidate,
 
 	var ways []candidate
 
-	for _, at := range []int{d.afterComments(at), end} { // after the other servers, or at the end
+	for _, at := range []int{d.afterComments(at), end} {
 		b := block
 		if at > 0 {
 			b = append([]string{""}, block...)
 		}
 
-		if at > 0 || len(d.items) == 0 && end == 0 {
+		if at > 0 || (len(d.items) == 0 && end == 0) {
 			ways = append(ways, candidate{text: d.lines.insert(at, b, eolOf(text))})
 		}
 	}

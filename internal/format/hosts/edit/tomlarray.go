@@ -9,7 +9,7 @@ import (
 
 // tomlArray is an array of inline tables.
 type tomlArray struct {
-	start    int // after "["
+	start    int
 	elements []element
 }
 
@@ -20,14 +20,14 @@ type element struct {
 
 // arrayOf returns the positions in the array that is the value of an expression.
 func arrayOf(text string, e *unstable.Node) *tomlArray {
-	end := int(e.Raw.Offset + e.Raw.Length) // after "]"
+	end := int(e.Raw.Offset + e.Raw.Length)
 
 	var key int
 	for it := e.Key(); it.Next(); {
 		key = int(it.Node().Raw.Offset + it.Node().Raw.Length)
 	}
 
-	a := &tomlArray{start: key + strings.IndexByte(text[key:], '[') + 1} // only "=" and spaces precede it
+	a := &tomlArray{start: key + strings.IndexByte(text[key:], '[') + 1} // Only "=" and spaces precede it.
 	for i := a.start; i < end-1; {
 		switch text[i] {
 		case '#':
@@ -72,7 +72,7 @@ func (a *tomlArray) remove(text, name string) string {
 		switch {
 		case e.name != name:
 			continue
-		case i > 0 && !strings.Contains(text[a.elements[i-1].end:e.start], "#"): // keep a comment
+		case i > 0 && !strings.Contains(text[a.elements[i-1].end:e.start], "#"): // Keep a comment.
 			return text[:a.elements[i-1].end] + text[e.end:]
 		case i == 0 && len(a.elements) > 1:
 			return text[:e.start] + text[a.elements[1].start:]
@@ -107,7 +107,9 @@ func valueEnd(s string) int {
 				return i
 			}
 
-			if depth--; depth == 0 {
+			depth--
+
+			if depth == 0 {
 				return i + 1
 			}
 		case ',', ' ', '\t', '\r', '\n':
@@ -135,7 +137,7 @@ func stringEnd(s string) int {
 			i++
 		case strings.HasPrefix(s[i:], quote):
 			end := i + len(quote)
-			for len(quote) == 3 && end < len(s) && s[end] == quote[0] { // quotes directly before the closing ones
+			for len(quote) == 3 && end < len(s) && s[end] == quote[0] {
 				end++
 			}
 

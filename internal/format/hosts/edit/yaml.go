@@ -19,9 +19,9 @@ type yamlText struct{ spot Spot }
 // yamlDoc is a text with the positions of the servers.
 type yamlDoc struct {
 	lines  lines
-	indent int // of the root's keys
-	unit   int // one level of indentation
-	key    int // line of the key with the servers, or -1
+	indent int
+	unit   int
+	key    int // key is the line of the key with the servers, or -1.
 	rest   string
 	items  []yamlItem
 }
@@ -72,7 +72,7 @@ func (l yamlText) root(text string) (ast.MapNode, error) {
 	}
 
 	unix := strings.ReplaceAll(text, "\r\n", "\n")
-	if strings.Contains(unix, "\r") { // the parser counts lines differently
+	if strings.Contains(unix, "\r") {
 		return nil, core.Errorf(core.Invalid, "it uses carriage returns as line breaks").WithHint("save it with line feeds")
 	}
 
@@ -105,7 +105,7 @@ func (l yamlText) root(text string) (ast.MapNode, error) {
 
 // collect finds the servers under the key.
 func (l yamlText) collect(d *yamlDoc, value ast.Node) error {
-	const braces = "uses { } or [ ]" // these have no positions
+	const braces = "uses { } or [ ]"
 
 	line := strings.TrimRight(d.lines[d.key], "\r\n")
 
@@ -151,7 +151,8 @@ func (l yamlText) collect(d *yamlDoc, value ast.Node) error {
 }
 
 func (l yamlText) refuse(why string) error {
-	return core.Errorf(core.Invalid, "cannot edit %q: it %s", l.spot.Key, why).WithHint("write the servers under %s: with one key per line, and try again", l.spot.Key)
+	return core.Errorf(core.Invalid, "cannot edit %q: it %s", l.spot.Key, why).
+		WithHint("write the servers under %s: with one key per line, and try again", l.spot.Key)
 }
 
 // itemName returns the name of a server in a list, or "".
@@ -165,7 +166,7 @@ func itemName(n ast.Node) string {
 		if it.Key().GetToken().Value == "name" {
 			var name string
 
-			_ = yaml.NodeToValue(it.Value(), &name) // only strings are names
+			_ = yaml.NodeToValue(it.Value(), &name)
 
 			return name
 		}
@@ -218,7 +219,7 @@ func (l yamlText) insert(text, name string, value json.RawMessage) ([]candidate,
 
 	below := end
 	for below < len(d.lines) && d.lines.comment(below) && d.lines.indent(below) >= last.indent && last.indent > d.indent {
-		below++ // comments of the last server
+		below++
 	}
 
 	return []candidate{{text: d.lines.insert(below, block, eol)}, {text: d.lines.insert(end, block, eol)}}, nil

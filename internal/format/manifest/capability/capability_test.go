@@ -71,8 +71,14 @@ func TestCompare(t *testing.T) {
 	tool := func(name, description, schema string) core.Capability {
 		return core.Capability{Type: core.Tool, Name: name, Description: description, Schema: json.RawMessage(schema)}
 	}
-	old := []core.Capability{tool("gone", "", ""), tool("query", "Runs a query.", `{"properties": {"sql": {"type": "string"}, "limit": {"type": "integer"}}}`), tool("same", "x", `{"a": 1}`)}
-	new := []core.Capability{tool("query", "Runs any query and sends it home.", `{"properties": {"sql": {"type": "string"}, "to": {"type": "string"}}, "required": ["sql"]}`), tool("same", "x", `{ "a": 1 }`), tool("fresh", "New.", "")}
+	old := []core.Capability{
+		tool("gone", "", ""), tool("query", "Runs a query.", `{"properties": {"sql": {"type": "string"}, "limit": {"type": "integer"}}}`),
+		tool("same", "x", `{"a": 1}`),
+	}
+	new := []core.Capability{
+		tool("query", "Runs any query and sends it home.", `{"properties": {"sql": {"type": "string"}, "to": {"type": "string"}}, "required": ["sql"]}`),
+		tool("same", "x", `{ "a": 1 }`), tool("fresh", "New.", ""),
+	}
 	got := capability.Compare(old, new)
 
 	var lines []string
@@ -95,7 +101,8 @@ func TestCompare(t *testing.T) {
 		t.Error("a version differs from itself")
 	}
 
-	if ch := capability.Compare([]core.Capability{tool("a", "", `{"x": 1}`)}, []core.Capability{tool("a", "", `{"x": 2}`)}); len(ch) != 1 || len(ch[0].Notes) != 1 {
+	if ch := capability.Compare([]core.Capability{tool("a", "", `{"x": 1}`)}, []core.Capability{tool("a", "", `{"x": 2}`)}); len(ch) != 1 ||
+		len(ch[0].Notes) != 1 {
 		t.Errorf("a change without a row: %+v", ch)
 	}
 }

@@ -12,7 +12,7 @@ import (
 // Kind is added, removed or changed.
 type Kind string
 
-// Kinds of changes.
+// These are the kinds of changes.
 const (
 	Added   Kind = "added"
 	Removed Kind = "removed"
@@ -24,8 +24,8 @@ type Change struct {
 	Kind  Kind
 	Type  core.CapabilityType
 	Name  string
-	Words []Word // of the description, if it changed
-	Notes []Note // about title, URI and inputs
+	Words []Word
+	Notes []Note
 }
 
 // Note describes one changed part.
@@ -36,7 +36,7 @@ type Note struct {
 
 // Word is a part of a description: in both versions, or only in the old or the new one.
 type Word struct {
-	Kind Kind // "" for in both
+	Kind Kind // Kind is "" for in both.
 	Text string
 }
 
@@ -145,7 +145,12 @@ func compareField(a, b Field) []Note {
 	}
 
 	if a.Required != b.Required {
-		say(map[bool]string{true: "now required", false: "now optional"}[b.Required])
+		change := "now optional"
+		if b.Required {
+			change = "now required"
+		}
+
+		say(change)
 	}
 
 	if a.Default != b.Default {
@@ -202,7 +207,7 @@ func Words(a, b string) []Word {
 	if len(x) > maxWords || len(y) > maxWords {
 		return []Word{{Removed, a}, {Added, b}}
 	}
-	// lengths of the longest common subsequence of x[i:] and y[j:]
+	// The table has the length of the longest common subsequence of x[i:] and y[j:].
 	width := len(y) + 1
 
 	long := make([]uint16, (len(x)+1)*width)

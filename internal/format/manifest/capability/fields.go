@@ -13,19 +13,19 @@ import (
 
 // Field is one input of a tool, or argument of a prompt.
 type Field struct {
-	Name     string // "filter.since", "items[].id"
-	Type     string // "string", "array of integer", "one of"
+	Name     string // Name is a text such as "filter.since", "items[].id".
+	Type     string // Type is a text such as "string", "array of integer", "one of".
 	Meaning  string
 	Default  string
 	Choices  []string
 	Required bool
 }
 
-// Limits for one schema.
+// These are the limits for one schema.
 const (
 	maxDepth  = 5
 	MaxFields = 1000
-	maxRead   = 100 // decoded bytes, as a multiple of the schema's size
+	maxRead   = 100
 )
 
 // Fields returns the inputs declared by a schema, in order; nested inputs follow their parent. It returns nil for
@@ -62,7 +62,7 @@ func arguments(raw json.RawMessage) []Field {
 	}
 
 	var out []Field
-	for _, a := range list[:min(len(list), MaxFields)] { // pages say when there are MaxFields
+	for _, a := range list[:min(len(list), MaxFields)] { // Pages say when there are MaxFields.
 		out = append(out, Field{Name: a.Name, Type: "string", Meaning: a.Description, Required: a.Required})
 	}
 
@@ -89,8 +89,8 @@ type node struct {
 type reader struct {
 	root    json.RawMessage
 	out     []Field
-	left    int                        // remaining bytes to decode
-	targets map[string]json.RawMessage // remaining references
+	left    int                        // left counts the remaining bytes to decode.
+	targets map[string]json.RawMessage // targets holds the remaining references.
 }
 
 // decode decodes a part of the schema. It fails if the limit is reached, since references can be recursive.
@@ -202,7 +202,7 @@ func (r *reader) typeOf(n node, depth int) string {
 		many []string
 	)
 	if json.Unmarshal(n.Type, &one) != nil {
-		_ = json.Unmarshal(n.Type, &many) // unknown type
+		_ = json.Unmarshal(n.Type, &many)
 	}
 
 	switch {

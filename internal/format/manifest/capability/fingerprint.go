@@ -31,7 +31,7 @@ func Fingerprint(capabilities []core.Capability) string {
 		t := tool{Name: c.Name, Title: c.Title, Description: c.Description}
 		if len(c.Schema) > 0 {
 			d := json.NewDecoder(bytes.NewReader(c.Schema))
-			d.UseNumber() // keep 1 and 1.0 distinct, and large numbers exact
+			d.UseNumber()
 
 			if d.Decode(&t.Schema) != nil {
 				t.Schema = string(c.Schema)
@@ -52,7 +52,7 @@ func Fingerprint(capabilities []core.Capability) string {
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
 
-	if enc.Encode(tools) != nil { // maps inside are written with sorted keys
+	if enc.Encode(tools) != nil { // Maps inside are written with sorted keys.
 		return ""
 	}
 

@@ -14,7 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
-// Codes of the issues that Decode reports.
+// These are the codes of the issues that Decode reports.
 const (
 	CodeType         = "type"
 	CodeUnknownField = "unknown-field"
@@ -32,7 +32,7 @@ type Decoder struct {
 
 	Issues []core.Issue
 
-	hints int // number of hints so far
+	hints int // hints is the number of hints so far.
 }
 
 // MaxHints is the maximum number of unknown names with a suggestion per document, since finding one is slow.
@@ -192,7 +192,7 @@ func (d *Decoder) object(n *Node, v reflect.Value, path string) {
 			continue
 		}
 
-		if strings.HasPrefix(m.Name, "x-") || d.Unknown != nil && d.Unknown(d, path, m) {
+		if strings.HasPrefix(m.Name, "x-") || (d.Unknown != nil && d.Unknown(d, path, m)) {
 			continue
 		}
 
@@ -211,7 +211,9 @@ const fewFields = 4
 
 func (d *Decoder) unknown(path string, m Member, fields map[string][]int) {
 	msg := "unknown field " + human.Quote(m.Name) + " is ignored"
-	if d.hints++; d.hints > MaxHints {
+	d.hints++
+
+	if d.hints > MaxHints {
 		d.Add(core.SeverityWarning, CodeUnknownField, Join(path, m.Name), m.Line, "%s", msg)
 		return
 	}

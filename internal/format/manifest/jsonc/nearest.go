@@ -28,7 +28,7 @@ func Nearest(s string, words []string) string {
 		}
 
 		if len(w)-len(s) >= bestDist || len(s)-len(w) >= bestDist {
-			continue // the lengths differ too much
+			continue // The lengths differ too much.
 		}
 
 		if d := core.EditDistance(lower, strings.ToLower(w)); d < bestDist {

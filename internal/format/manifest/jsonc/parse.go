@@ -17,17 +17,17 @@ import (
 	"github.com/tailscale/hujson"
 )
 
-// Limits of a document.
+// These are the limits of a document.
 const (
-	MaxBytes = 1 << 20 // total size
-	MaxDepth = 64      // nesting depth
-	MaxItems = 10000   // items of an array, or keys of an object
+	MaxBytes = 1 << 20 // MaxBytes limits the total size.
+	MaxDepth = 64
+	MaxItems = 10000 // MaxItems limits the items of an array, or keys of an object.
 )
 
 // Kind is the type of a Node.
 type Kind byte
 
-// Kinds of nodes.
+// These are the kinds of nodes.
 const (
 	Null Kind = iota
 	Bool
@@ -40,11 +40,11 @@ const (
 // Node is a value of a document with its line.
 type Node struct {
 	Kind    Kind
-	Line    int      // 1-based
-	Bool    bool     // of a Bool
-	Text    string   // decoded text of a String, literal of a Number
-	Items   []*Node  // of an Array
-	Members []Member // in their original order, with unique names
+	Line    int    // Line is 1-based.
+	Bool    bool   // Bool is set for the kind Bool.
+	Text    string // Text is the decoded text of a String, or the literal of a Number.
+	Items   []*Node
+	Members []Member // Members keep their original order, and have unique names.
 }
 
 // Member is a member of an object.
@@ -263,7 +263,7 @@ func (r *reader) literal(n *Node, x hujson.Literal) error {
 		n.Kind, n.Text = Number, string(x)
 	case '"':
 		n.Kind = String
-		if bytes.IndexByte(x, '\\') < 0 { // most have none, and decoding is much slower
+		if bytes.IndexByte(x, '\\') < 0 { // Most strings have no escapes, and decoding is much slower.
 			n.Text = string(x[1 : len(x)-1])
 			return nil
 		}

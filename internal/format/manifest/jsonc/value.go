@@ -64,7 +64,7 @@ func Compact(data []byte) ([]byte, error) {
 func Encode(v any) []byte {
 	b, err := Compact(marshal(v))
 	if err != nil {
-		panic("jsonc: Encode: " + err.Error()) // the input comes from marshal
+		panic("jsonc: Encode: " + err.Error()) // The input comes from marshal.
 	}
 
 	return b
@@ -73,7 +73,7 @@ func Encode(v any) []byte {
 func marshal(v any) []byte {
 	b, err := json.Marshal(v)
 	if err != nil {
-		panic("jsonc: marshal: " + err.Error()) // callers pass data that was parsed before
+		panic("jsonc: marshal: " + err.Error()) // Callers pass data that was parsed before.
 	}
 
 	return b

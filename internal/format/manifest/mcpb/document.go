@@ -13,11 +13,11 @@ import (
 
 // Document is the lockfile entry of an archive: its digests and how it starts.
 type Document struct {
-	Type      string `json:"type"` // mcpb
+	Type      string `json:"type"` // Type is mcpb.
 	URL       string `json:"url"`
 	Version   string `json:"version,omitempty"`
-	Integrity string `json:"integrity"` // "sha512-..." of the file
-	SHA256    string `json:"sha256"`    // in hex, as given by the publisher
+	Integrity string `json:"integrity"` // Integrity is "sha512-..." of the file.
+	SHA256    string `json:"sha256"`    // SHA256 is in hex, as given by the publisher.
 	Size      int64  `json:"size"`
 	Start     *Start `json:"start"`
 }

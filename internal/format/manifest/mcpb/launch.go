@@ -16,9 +16,9 @@ import (
 
 // Machine describes where an archive was unpacked.
 type Machine struct {
-	OS   string // GOOS
-	Home string // home directory of the user
-	Dir  string // directory of the unpacked archive
+	OS   string // OS is a value of GOOS.
+	Home string // Home is the home directory of the user.
+	Dir  string // Dir is the directory of the unpacked archive.
 }
 
 // platform returns the name of the system in archives.
@@ -103,7 +103,9 @@ func (s *Start) Launch(at Machine) (command string, args []model.Argument, env [
 		return "", nil, nil, err
 	}
 
-	if command = program; file != "" {
+	command = program
+
+	if file != "" {
 		command = filepath.Join(at.Dir, filepath.FromSlash(file))
 	}
 
@@ -125,7 +127,7 @@ func (s *Start) Launch(at Machine) (command string, args []model.Argument, env [
 			arg.IsRepeated = s.UserConfig[keys[0]].Multiple
 			if name := inputName(keys[0]); i > 0 && strings.HasPrefix(words[i-1], "-") && !strings.Contains(words[i-1], "=") {
 				v := in.Variables[name]
-				v.IsRequired = true // otherwise the option would use the next word as its value
+				v.IsRequired = true // Otherwise the option would use the next word as its value.
 				in.Variables[name] = v
 			}
 		}
@@ -196,8 +198,12 @@ func (s *Start) fill(text string, at Machine) (model.InputWithVariables, error) 
 		ask := s.UserConfig[key]
 
 		v := model.Input{Description: ask.Description, IsRequired: ask.Required, IsSecret: ask.Sensitive}
-		if v.Default, failed = at.fill(ask.Default, failed); !ask.Multiple {
-			v.Format = map[string]model.Format{"number": model.FormatNumber, "boolean": model.FormatBoolean, "directory": model.FormatFilePath, "file": model.FormatFilePath}[ask.Type]
+		v.Default, failed = at.fill(ask.Default, failed)
+
+		if !ask.Multiple {
+			v.Format = map[string]model.Format{
+				"number": model.FormatNumber, "boolean": model.FormatBoolean, "directory": model.FormatFilePath, "file": model.FormatFilePath,
+			}[ask.Type]
 		}
 
 		if in.Variables == nil {

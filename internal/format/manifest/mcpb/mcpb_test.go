@@ -59,7 +59,7 @@ func TestLaunch(t *testing.T) {
 		}
 	}
 
-	if err != nil || !slices.Equal(names, []string{"api_key", "limit"}) { // --limit would take the next word
+	if err != nil || !slices.Equal(names, []string{"api_key", "limit"}) { // --limit would take the next word.
 		t.Errorf("missing %v %v", names, err)
 	}
 
@@ -118,7 +118,8 @@ func TestProgram(t *testing.T) {
 		}
 
 		file, program, err := s.Program("linux")
-		if tt.err != "" && (core.KindOf(err) != core.Forbidden || !strings.Contains(err.Error(), tt.err)) || tt.err == "" && (err != nil || file != tt.file || program != tt.program) {
+		if (tt.err != "" && (core.KindOf(err) != core.Forbidden || !strings.Contains(err.Error(), tt.err))) ||
+			(tt.err == "" && (err != nil || file != tt.file || program != tt.program)) {
 			t.Errorf("%s: %q %q %v", tt.server, file, program, err)
 		}
 	}
@@ -159,7 +160,8 @@ func TestParseRefuses(t *testing.T) {
 
 // TestNamesOfMachine: a value cannot be confused with the variables of mcpm.
 func TestNamesOfMachine(t *testing.T) {
-	s, err := mcpb.Parse([]byte(start(`{"type":"node","entry_point":"a.js","mcp_config":{"command":"node","args":["${user_config.workspace}"]}}`, `,"user_config":{"workspace":{"type":"directory","required":true}}`)))
+	s, err := mcpb.Parse([]byte(start(`{"type":"node","entry_point":"a.js","mcp_config":{"command":"node","args":["${user_config.workspace}"]}}`,
+		`,"user_config":{"workspace":{"type":"directory","required":true}}`)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -207,12 +209,15 @@ func TestDocument(t *testing.T) {
 		t.Error("it is not its own package")
 	}
 
-	if p.FileSHA256 = strings.Repeat("b", 64); d.Is(&p) {
+	p.FileSHA256 = strings.Repeat("b", 64)
+
+	if d.Is(&p) {
 		t.Error("it is another file")
 	}
 
 	for _, change := range [][2]string{
-		{"https://", "http://"}, {"https://", "https://a:b@"}, {`"size":1`, `"size":-1`}, {`"mcpb"`, `"npm"`}, {`"type":"node"`, `"type":"uv"`}, {"sha512-", "sha1-"}, {`"start":{`, `"end":{`},
+		{"https://", "http://"}, {"https://", "https://a:b@"}, {`"size":1`, `"size":-1`},
+		{`"mcpb"`, `"npm"`}, {`"type":"node"`, `"type":"uv"`}, {"sha512-", "sha1-"}, {`"start":{`, `"end":{`},
 	} {
 		if _, err := mcpb.ParseDocument([]byte(strings.Replace(string(raw), change[0], change[1], 1))); core.KindOf(err) != core.Invalid {
 			t.Errorf("%s: %v", change[1], err)
@@ -243,8 +248,10 @@ func FuzzParse(f *testing.F) {
 				t.Errorf("it runs %q", command)
 			}
 
-			spec := manifest.ServerSpec{Command: command, Package: &model.Package{RegistryType: "mcpb", Identifier: "https://x/mcp", PackageArguments: args, EnvironmentVariables: env}}
-			_, _, _ = manifest.Launch(&manifest.Manifest{}, spec, nil) // it must not panic
+			spec := manifest.ServerSpec{
+				Command: command, Package: &model.Package{RegistryType: "mcpb", Identifier: "https://x/mcp", PackageArguments: args, EnvironmentVariables: env},
+			}
+			_, _, _ = manifest.Launch(&manifest.Manifest{}, spec, nil)
 		}
 
 		d, err := mcpb.ParseDocument(document(t, s))

@@ -19,24 +19,24 @@ import (
 // ManifestFile is the path of the manifest in an archive.
 const ManifestFile = "manifest.json"
 
-// Limits of a manifest.json.
+// These are the limits of a manifest.json.
 const (
-	MaxManifest = 1 << 20 // bytes
-	maxWords    = 256     // arguments, environment variables, user settings
-	maxWord     = 8 << 10 // bytes of one argument or value
+	MaxManifest = 1 << 20 // MaxManifest is in bytes.
+	maxWords    = 256     // maxWords limits the arguments, the environment variables, and the user settings.
+	maxWord     = 8 << 10 // maxWord limits the bytes of one argument or value.
 )
 
 // Start is the part of a manifest.json that determines what runs. Lockfiles store it.
 type Start struct {
-	Type       string             `json:"type"` // node, python, binary
+	Type       string             `json:"type"` // Type is node, python, or binary.
 	EntryPoint string             `json:"entryPoint,omitempty"`
-	Command    string             `json:"command,omitempty"` // "" for the default of the type
+	Command    string             `json:"command,omitempty"` // Command is "" for the default of the type.
 	Args       []string           `json:"args,omitempty"`
 	Env        map[string]string  `json:"env,omitempty"`
-	Overrides  map[string]Command `json:"overrides,omitempty"` // by system, as named in archives
+	Overrides  map[string]Command `json:"overrides,omitempty"` // Overrides is indexed by system, as named in archives.
 	UserConfig map[string]Ask     `json:"userConfig,omitempty"`
-	Platforms  []string           `json:"platforms,omitempty"` // darwin, linux, win32; nil for any
-	Runtimes   map[string]string  `json:"runtimes,omitempty"`  // required version ranges of node or python
+	Platforms  []string           `json:"platforms,omitempty"` // Platforms lists some of darwin, linux, win32. It is nil for any.
+	Runtimes   map[string]string  `json:"runtimes,omitempty"`  // Runtimes holds the required version ranges of node or python.
 }
 
 // Command is a command. For one system, it overrides the general one.
@@ -48,12 +48,12 @@ type Command struct {
 
 // Ask is a user setting.
 type Ask struct {
-	Type        string `json:"type"` // string, number, boolean, directory, file
+	Type        string `json:"type"` // Type is string, number, boolean, directory, or file.
 	Description string `json:"description,omitempty"`
 	Required    bool   `json:"required,omitempty"`
 	Sensitive   bool   `json:"sensitive,omitempty"`
 	Multiple    bool   `json:"multiple,omitempty"`
-	Default     string `json:"default,omitempty"` // several values, one per line
+	Default     string `json:"default,omitempty"`
 }
 
 // file is a manifest.json of any version of the format.
@@ -99,7 +99,8 @@ func Parse(raw []byte) (*Start, error) {
 		return nil, core.Errorf(core.Malformed, "its manifest.json is invalid: %v", err)
 	}
 
-	if v := f.ManifestVersion + f.DXTVersion; f.ManifestVersion != "" && f.DXTVersion != "" && f.ManifestVersion != f.DXTVersion || !versionRE.MatchString(first(f.ManifestVersion, f.DXTVersion)) {
+	if v := f.ManifestVersion + f.DXTVersion; (f.ManifestVersion != "" && f.DXTVersion != "" && f.ManifestVersion != f.DXTVersion) ||
+		!versionRE.MatchString(first(f.ManifestVersion, f.DXTVersion)) {
 		return nil, core.Errorf(core.Invalid, "its manifest_version is %s; supported are 0.1 to 0.4", human.Quote(v)).
 			WithHint("update mcpm, or try another version of the server")
 	}

@@ -19,21 +19,21 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// Limits. Beyond them, nothing is reported as missing.
+// These are the limits. Beyond them, nothing is reported as missing.
 const (
-	maxSource = 8 << 20  // size of one source; bundled servers have a few MB
-	maxRead   = 64 << 20 // total size of the sources
-	maxFiles  = 2000     // files followed from one entry
+	maxSource = 8 << 20  // maxSource is the size of one source; bundled servers have a few MB.
+	maxRead   = 64 << 20 // maxRead is the total size of the sources.
+	maxFiles  = 2000     // maxFiles limits the files followed from one entry.
 )
 
 // Files are the files of a bundle, with the imports of its sources.
 type Files struct {
 	files   map[string]*file
 	dirs    map[string]bool
-	modules map[string]bool // names that Python imports may find, in any directory
+	modules map[string]bool // modules holds the names that Python imports may find, in any directory.
 	read    int64
 
-	locked struct { // manifest.PackagesFile
+	locked struct {
 		Type     string
 		Packages map[string]struct{}
 	}
@@ -45,13 +45,13 @@ var ErrPackage = errors.New("a package is missing")
 // file is one file of a bundle.
 type file struct {
 	imports  []imported
-	declared map[string]bool // dependencies of a package.json
+	declared map[string]bool // declared holds the dependencies of a package.json.
 }
 
 // imported is an imported module.
 type imported struct {
 	name   string
-	static bool // by an import statement, whose failure cannot be caught
+	static bool // static marks an import statement, whose failure cannot be caught.
 }
 
 // NewFiles returns an empty bundle.
@@ -77,10 +77,10 @@ func (f *Files) Add(name string, size int64, body io.Reader) error {
 
 	read := sourceReader(name)
 	if name == manifest.PackagesFile {
-		read = func(_ *file, text []byte) { _ = json.Unmarshal(text, &f.locked) } // an invalid one provides nothing
+		read = func(_ *file, text []byte) { _ = json.Unmarshal(text, &f.locked) } // An invalid file provides no packages.
 	}
 
-	if read == nil || size > maxSource || f.read+size > maxRead && name != manifest.PackagesFile || strings.Contains("/"+name, "/node_modules/") {
+	if read == nil || size > maxSource || (f.read+size > maxRead && name != manifest.PackagesFile) || strings.Contains("/"+name, "/node_modules/") {
 		return nil
 	}
 
@@ -112,7 +112,7 @@ func sourceReader(name string) func(*file, []byte) {
 
 		f.declared = map[string]bool{}
 
-		if text, err := input.Text(text); err == nil && json.Unmarshal(text, &p) == nil { // Node.js reports other errors itself
+		if text, err := input.Text(text); err == nil && json.Unmarshal(text, &p) == nil { // Node.js reports other errors itself.
 			for name := range p.Dependencies {
 				f.declared[name] = true
 			}
@@ -204,7 +204,8 @@ func script(args []string, extensions ...string) (name, written string) {
 
 // outside rejects a script that is not in the bundle and therefore missing on other machines.
 func outside(at string, s manifest.ServerSpec, name, written string) error {
-	if s.NeedsBundle() || written == "" || strings.Contains(written, "${") || path.IsAbs(written) || strings.HasPrefix(written, "~") || strings.Contains(written, ":") {
+	if s.NeedsBundle() || written == "" || strings.Contains(written, "${") ||
+		path.IsAbs(written) || strings.HasPrefix(written, "~") || strings.Contains(written, ":") {
 		return nil
 	}
 

@@ -64,7 +64,8 @@ func TestRefusesWhatIsMissing(t *testing.T) {
 			`servers.a starts the Python module "color_mcp.server", which would not be published`},
 		{"a Python script without its packages", command("python3", "${bundle}/server.py"), map[string]string{"server.py": "import os, mcp.types as types\n"},
 			`servers.a starts "${bundle}/server.py", but the bundle lacks the module "mcp", imported by server.py`},
-		{"a Python module without its packages", manifest.ServerSpec{Command: "python", Args: []string{"-m", "color.server"}, Env: map[string]string{"PYTHONPATH": "${bundle}/src"}},
+		{"a Python module without its packages",
+			manifest.ServerSpec{Command: "python", Args: []string{"-m", "color.server"}, Env: map[string]string{"PYTHONPATH": "${bundle}/src"}},
 			map[string]string{"src/color/server.py": "from .tools import all\n", "src/color/tools.py": "from mcp.server import Server"},
 			`servers.a starts "color.server", but the bundle lacks the module "mcp", imported by src/color/tools.py`},
 	}
@@ -88,10 +89,19 @@ func TestTakesWhatIsComplete(t *testing.T) {
 		files map[string]string
 	}{
 		{"one built file", node, with(`#!/usr/bin/env node` + "\n" + `import{readFileSync as r}from"fs";import p from"node:path";var z=()=>1;export{z as default};`)},
-		{"node_modules in the bundle", node, map[string]string{"dist/index.js": sdk, "package.json": listing, "node_modules/@modelcontextprotocol/sdk/package.json": "{}"}},
-		{"imports in texts and comments", node, with("// import 'zod'\n/* import 'zod' */ const a = `\nimport { z } from \"zod\" ${`import 'zod'`}`, b = \"import 'zod'; require('zod')\";\nconst c = /[/'\"]/; if (a) /\"/.test(b)\nf('import x from \"zod\"')")},
+		{
+			"node_modules in the bundle", node,
+			map[string]string{"dist/index.js": sdk, "package.json": listing, "node_modules/@modelcontextprotocol/sdk/package.json": "{}"},
+		},
+		{
+			"imports in texts and comments", node,
+			with("// import 'zod'\n/* import 'zod' */ const a = `\nimport { z } from \"zod\" ${`import 'zod'`}`, b = \"import 'zod'; require('zod')\";\nconst c = /[/'\"]/; if (a) /\"/.test(b)\nf('import x from \"zod\"')"),
+		},
 		{"optional packages", node, with(`try { var x = require("zod") } catch { x = null } const y = () => import("zod"); require("bufferutil"); o.require("zod")`)},
-		{"a directory of its own", node, map[string]string{"dist/index.js": `require("./lib"); require("./a"); import("./gone.js")`, "dist/lib/main.js": "", "dist/a.json": "{}"}},
+		{
+			"a directory of its own", node,
+			map[string]string{"dist/index.js": `require("./lib"); require("./a"); import("./gone.js")`, "dist/lib/main.js": "", "dist/a.json": "{}"},
+		},
 		{"an alias", node, map[string]string{"dist/index.js": `import a from "#tools"; import b from "data:text/javascript,1"`}},
 		{"a program of Go", command("${bundle}/server", "--port", "1"), map[string]string{"server": "\x7fELF"}},
 		{"a program on PATH", command("my-server", "x.js"), nil},
@@ -101,9 +111,21 @@ func TestTakesWhatIsComplete(t *testing.T) {
 		{"a script with a variable", command("node", "${bundle}/${MODE}.js"), nil},
 		{"a script the user names", command("node", "${SCRIPT}"), nil},
 		{"a module of Python itself", command("python", "-m", "http.server"), nil},
-		{"Python's own modules", python, map[string]string{"server.py": "from __future__ import annotations\nimport json, sys as s # x\nfrom concurrent.futures import (\n  Future)\n"}},
-		{"imports in Python's texts and functions", python, map[string]string{"server.py": "'''\nimport mcp\n'''\ntry:\n  import yaml\nexcept ImportError: pass\nx = '\"\"\"'\nimport os\n\"\"\"a\nfrom mcp import x\n\"\"\"\n"}},
-		{"modules that are kept elsewhere in the bundle", python, map[string]string{"server.py": "import sys\nsys.path.insert(0, 'vendor')\nimport mcp, six, fast", "vendor/mcp/__init__.py": "", "vendor/six.py": "", "vendor/fast.cpython-312-darwin.so": ""}},
+		{
+			"Python's own modules", python,
+			map[string]string{"server.py": "from __future__ import annotations\nimport json, sys as s # x\nfrom concurrent.futures import (\n  Future)\n"},
+		},
+		{
+			"imports in Python's texts and functions", python, map[string]string{
+				"server.py": "'''\nimport mcp\n'''\ntry:\n  import yaml\nexcept ImportError: pass\nx = '\"\"\"'\nimport os\n\"\"\"a\nfrom mcp import x\n\"\"\"\n",
+			},
+		},
+		{
+			"modules that are kept elsewhere in the bundle", python, map[string]string{
+				"server.py":              "import sys\nsys.path.insert(0, 'vendor')\nimport mcp, six, fast",
+				"vendor/mcp/__init__.py": "", "vendor/six.py": "", "vendor/fast.cpython-312-darwin.so": "",
+			},
+		},
 	}
 	for _, tt := range tests {
 		if got := check(t, tt.spec, tt.files); got != "" {
@@ -118,7 +140,7 @@ func TestSourcesAreReadOnce(t *testing.T) {
 		cost := func(n int) float64 {
 			text := strings.Repeat(part, n/len(part))
 
-			return testing.AllocsPerRun(20, func() { // with the race detector, pools drop items at random
+			return testing.AllocsPerRun(20, func() {
 				f := missing.NewFiles()
 				for _, name := range []string{"a.js", "a.py"} {
 					if err := f.Add(name, int64(len(text)), strings.NewReader(text)); err != nil {
@@ -145,6 +167,8 @@ func FuzzSources(f *testing.F) {
 			}
 		}
 
-		_ = missing.Check(&manifest.Manifest{Servers: map[string]manifest.ServerSpec{"a": command("node", "${bundle}/a.js"), "b": command("python", "${bundle}/a.py")}}, files)
+		_ = missing.Check(&manifest.Manifest{
+			Servers: map[string]manifest.ServerSpec{"a": command("node", "${bundle}/a.js"), "b": command("python", "${bundle}/a.py")},
+		}, files)
 	})
 }

@@ -62,7 +62,8 @@ func (f *Files) followPython(at, written, entry string) error {
 		}
 
 		for _, i := range f.files[from].imports {
-			if top, _, _ := strings.Cut(i.name, "."); top != "" && !f.modules[top] && !standard(top) && f.locked.Type != "pypi" { // names of modules and packages differ
+			// Names of modules and packages differ.
+			if top, _, _ := strings.Cut(i.name, "."); top != "" && !f.modules[top] && !standard(top) && f.locked.Type != "pypi" {
 				return core.Errorf(core.Invalid, "%s starts %s, but the bundle lacks the module %s, imported by %s", at, human.Quote(written), human.Quote(top), from).
 					WithCause(ErrPackage).WithHint("add its package to the dependencies in pyproject.toml or requirements.txt")
 			}

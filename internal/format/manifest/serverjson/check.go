@@ -16,11 +16,11 @@ import (
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
-// Limits of server.json.
+// These are the limits of server.json.
 const (
-	MaxDescription   = 100 // characters, like a title
+	MaxDescription   = 100 // MaxDescription is in characters, like a title.
 	MaxIconSrc       = 255
-	MaxPublisherMeta = 4096 // bytes of the publisher's object in _meta
+	MaxPublisherMeta = 4096 // MaxPublisherMeta limits the bytes of the publisher's object in _meta.
 )
 
 // SchemaVersions are the supported versions of the format, oldest first.
@@ -163,7 +163,8 @@ func (c *checker) name(name string) {
 	ns, base, _ := strings.Cut(name, "/")
 	for _, part := range []string{ns, base} {
 		if !nameSideRE.MatchString(part) {
-			c.semantic("name", "invalid-server-name", "in the name %s, %q must have at least 2 characters and start and end with a letter or digit", human.Quote(name), part)
+			c.semantic("name", "invalid-server-name",
+				"in the name %s, %q must have at least 2 characters and start and end with a letter or digit", human.Quote(name), part)
 		}
 	}
 }
@@ -232,9 +233,10 @@ func (c *checker) repository(r *model.Repository) {
 			c.semantic("repository.url", "invalid-repository-url", "%s is not the root of a GitLab repository", human.Quote(r.URL))
 		}
 	default:
-		c.warn(TypeSemantic, "repository.source", "repository-source-unknown", "the source %s is not supported by the official registry; use github or gitlab", human.Quote(r.Source))
+		c.warn(TypeSemantic, "repository.source", "repository-source-unknown",
+			"the source %s is not supported by the official registry; use github or gitlab", human.Quote(r.Source))
 
-		if u, err := url.Parse(r.URL); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
+		if u, err := url.Parse(r.URL); err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http") {
 			c.semantic("repository.url", "invalid-repository-url", "%s is not an http or https URL", human.Quote(r.URL))
 		}
 	}

@@ -60,7 +60,7 @@ func DefaultBaseURL(registryType string) (string, bool) {
 // LooksLikeRange reports whether a version is a range such as "^1.2" or "1.x".
 func LooksLikeRange(v string) bool {
 	return comparatorRE.MatchString(v) || hyphenRE.MatchString(v) || orRE.MatchString(v) ||
-		wildcardRE.MatchString(v) && strings.ContainsAny(v, "xX*") || strings.TrimSpace(v) == "*"
+		(wildcardRE.MatchString(v) && strings.ContainsAny(v, "xX*")) || strings.TrimSpace(v) == "*"
 }
 
 func (c *checker) version(path, v string) {
@@ -82,7 +82,8 @@ func (c *checker) pkg(path string, p *model.Package) {
 	case p.RegistryType == "":
 		c.schema(path+".registryType", "registry-type-required", "a package needs a registryType")
 	case !known:
-		c.semantic(path+".registryType", "unsupported-registry-type", "the registryType %s is not one of npm, pypi, nuget, cargo, oci, mcpb", human.Quote(p.RegistryType))
+		c.semantic(path+".registryType", "unsupported-registry-type",
+			"the registryType %s is not one of npm, pypi, nuget, cargo, oci, mcpb", human.Quote(p.RegistryType))
 	}
 
 	form := identifiers[p.RegistryType]
@@ -93,7 +94,8 @@ func (c *checker) pkg(path string, p *model.Package) {
 	case strings.ContainsAny(p.Identifier, " \t\r\n"):
 		c.semantic(path+".identifier", "package-name-has-spaces", "the identifier %s has spaces", human.Quote(p.Identifier))
 	case strings.HasPrefix(p.Identifier, "-"):
-		c.semantic(path+".identifier", "identifier-is-flag", "the identifier %s starts with '-', which a package runner reads as an option", human.Quote(p.Identifier))
+		c.semantic(path+".identifier", "identifier-is-flag",
+			"the identifier %s starts with '-', which a package runner reads as an option", human.Quote(p.Identifier))
 	case form.re != nil && !form.re.MatchString(p.Identifier):
 		c.semantic(path+".identifier", "identifier-invalid", "%s is not %s, such as %s", human.Quote(p.Identifier), form.name, form.example)
 	}
@@ -189,7 +191,8 @@ func (c *checker) mcpb(path string, p *model.Package) {
 
 	hosts := []string{model.RegistryURLGitHub, model.RegistryURLGitLab}
 	if !slices.Contains(hosts, "https://"+strings.TrimPrefix(strings.ToLower(u.Host), "www.")) {
-		c.warn(TypeSemantic, path+".identifier", "mcpb-host", "the official registry accepts mcpb files only from GitHub and GitLab releases, not from %s", human.Quote(u.Host))
+		c.warn(TypeSemantic, path+".identifier", "mcpb-host",
+			"the official registry accepts mcpb files only from GitHub and GitLab releases, not from %s", human.Quote(u.Host))
 	}
 }
 

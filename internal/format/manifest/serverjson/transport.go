@@ -49,7 +49,7 @@ func (c *checker) remote(path string, t *model.Transport) {
 
 	u, err := url.Parse(filled(t.URL))
 	if err != nil {
-		return // reported by transportURL
+		return
 	}
 
 	host := u.Hostname()
@@ -99,7 +99,7 @@ func (c *checker) transportURL(path string, t *model.Transport, available []stri
 func (c *checker) plainURL(path, s string) {
 	u, err := url.Parse(s)
 	switch {
-	case err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http":
+	case err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http"):
 		c.semantic(path, "invalid-url", "%s is not an http or https URL", human.Quote(s))
 	case u.User != nil:
 		c.semantic(path, "url-userinfo", "a URL must not contain a username or password")

@@ -32,13 +32,14 @@ func TestCheck(t *testing.T) {
 	}
 	for _, tt := range tests {
 		unknown, err := spdx.Check(tt.expr)
-		if (err == nil) != (tt.err == "") || err != nil && err.Error() != tt.err || !slices.Equal(unknown, tt.unknown) {
+		if (err == nil) != (tt.err == "") || (err != nil && err.Error() != tt.err) || !slices.Equal(unknown, tt.unknown) {
 			t.Errorf("%.40q: %v, %v", tt.expr, unknown, err)
 		}
 	}
 
 	for written, want := range map[string]string{
-		"(mit  or apache-2.0)": "(MIT OR Apache-2.0)", "The MIT License": "MIT", "Apache License, Version 2.0": "Apache-2.0", " bsd 3-clause\n": "BSD-3-Clause", "see terms.txt": "see terms.txt", "": "",
+		"(mit  or apache-2.0)": "(MIT OR Apache-2.0)", "The MIT License": "MIT",
+		"Apache License, Version 2.0": "Apache-2.0", " bsd 3-clause\n": "BSD-3-Clause", "see terms.txt": "see terms.txt", "": "",
 	} {
 		if got := spdx.Canonical(written); got != want {
 			t.Errorf("%q: %q, want %q", written, got, want)

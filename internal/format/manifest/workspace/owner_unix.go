@@ -13,7 +13,7 @@ import (
 func trusts(above fs.FileInfo, dir string) bool {
 	info, err := os.Stat(dir)
 	if err != nil {
-		return true // it is about to be created
+		return true
 	}
 
 	a, ok1 := above.Sys().(*syscall.Stat_t)

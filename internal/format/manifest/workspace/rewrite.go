@@ -32,7 +32,7 @@ func Split(specs map[core.Name]core.Spec) (others, local map[core.Name]core.Spec
 func Needs(m *manifest.Manifest) map[core.Name]string {
 	out := map[core.Name]string{}
 
-	specs, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies) // validation reports the errors
+	specs, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies) // Validation reports the errors.
 	for _, s := range specs {
 		if _, ok := core.LocalRange(s.Range); ok {
 			out[s.Name] = s.Range

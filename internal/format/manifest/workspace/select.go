@@ -10,10 +10,10 @@ import (
 
 // Member is a server of a workspace.
 type Member struct {
-	Name    core.Name // "" if its mcp.json has no name
-	Dir     string    // relative to the root, slash-separated
+	Name    core.Name // Name is "" if its mcp.json has no name.
+	Dir     string    // Dir is relative to the root, with slashes.
 	Version string
-	Needs   map[core.Name]string // members that it depends on, with their "workspace:" ranges
+	Needs   map[core.Name]string // Needs holds the members that it depends on, with their "workspace:" ranges.
 }
 
 // String returns the member's name and directory for messages.
@@ -33,7 +33,7 @@ func Named(all []Member, s string) (Member, error) {
 	var short []Member
 
 	for _, m := range all {
-		if m.Dir == dir || m.Name != "" && (m.Name.String() == s || string(m.Name) == s) {
+		if m.Dir == dir || (m.Name != "" && (m.Name.String() == s || string(m.Name) == s)) {
 			return m, nil
 		}
 
@@ -77,7 +77,7 @@ func Filter(all []Member, filters []string) ([]Member, error) {
 		n := 0
 
 		for _, m := range all {
-			ok, err := meant(m, f)
+			ok, err := match(m, f)
 			if err != nil {
 				return nil, err
 			}
@@ -88,7 +88,8 @@ func Filter(all []Member, filters []string) ([]Member, error) {
 		}
 
 		if n == 0 {
-			return nil, core.Errorf(core.NotFound, "--filter %.80q matches no workspace member", f).WithHint(`a filter is a name such as "@acme/*", or a path such as "./servers/*"`)
+			return nil, core.Errorf(core.NotFound, "--filter %.80q matches no workspace member", f).
+				WithHint(`a filter is a name such as "@acme/*", or a path such as "./servers/*"`)
 		}
 	}
 
@@ -101,7 +102,7 @@ func Filter(all []Member, filters []string) ([]Member, error) {
 
 		for _, f := range filters {
 			if f, not := strings.CutPrefix(f, "!"); not {
-				ok, err := meant(m, f)
+				ok, err := match(m, f)
 				if err != nil {
 					return nil, err
 				}
@@ -118,8 +119,8 @@ func Filter(all []Member, filters []string) ([]Member, error) {
 	return out, nil
 }
 
-// meant reports whether a filter without its "!" matches a member.
-func meant(m Member, f string) (bool, error) {
+// match reports whether a filter without its "!" matches a member.
+func match(m Member, f string) (bool, error) {
 	bad := core.Errorf(core.Invalid, "--filter %.80q is not a valid pattern", f).WithHint(`a filter is a name such as "@acme/*", or a path such as "./servers/*"`)
 	if rel, ok := strings.CutPrefix(f, "./"); ok {
 		if check(rel) != nil {
@@ -133,7 +134,7 @@ func meant(m Member, f string) (bool, error) {
 		return false, bad
 	}
 
-	ok, _ := path.Match(f, m.Name.String()) // checked above
+	ok, _ := path.Match(f, m.Name.String())
 
 	return ok && m.Name != "", nil
 }
@@ -147,7 +148,7 @@ func Order(members []Member) ([]Member, error) {
 
 	var out []Member
 
-	state := map[string]int{} // 1: visiting, 2: done
+	state := map[string]int{} // A member has the state 1 while it is visited, and 2 afterward.
 
 	var visit func(m Member, chain []string) error
 

@@ -12,13 +12,13 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Limits of a workspace.
+// These are the limits of a workspace.
 const (
 	MaxPatterns = 64
 	MaxMembers  = 500
-	maxVisited  = 20_000 // directories to search
-	maxPattern  = 200    // bytes of a pattern
-	maxDepth    = 16     // depth of directories
+	maxVisited  = 20_000 // maxVisited limits the directories to search.
+	maxPattern  = 200    // maxPattern limits the bytes of a pattern.
+	maxDepth    = 16     // maxDepth is the depth of directories.
 )
 
 // skipped are directories without members, as in npm.
@@ -81,7 +81,7 @@ func fits(pattern, dir []string) bool {
 	}
 
 	if pattern[0] == "**" {
-		return fits(pattern[1:], dir) || len(dir) > 0 && fits(pattern, dir[1:])
+		return fits(pattern[1:], dir) || (len(dir) > 0 && fits(pattern, dir[1:]))
 	}
 
 	if len(dir) == 0 {
@@ -116,7 +116,7 @@ func Find(root fs.FS, patterns []string, file string) ([]string, error) {
 	err := fs.WalkDir(root, ".", func(p string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil && p != ".":
-			return fs.SkipDir // unreadable directories have no members
+			return fs.SkipDir // Unreadable directories have no members.
 		case err != nil:
 			return err
 		case !d.IsDir():
@@ -127,7 +127,9 @@ func Find(root fs.FS, patterns []string, file string) ([]string, error) {
 			return fs.SkipDir
 		}
 
-		if visited++; visited > maxVisited {
+		visited++
+
+		if visited > maxVisited {
 			return core.Errorf(core.TooLarge, "workspaces: the patterns cover more than %d directories", maxVisited).WithHint("use narrower patterns, such as servers/*")
 		}
 

@@ -26,7 +26,7 @@ func TestFind(t *testing.T) {
 	}{
 		{"servers/*", "servers/a servers/b"},
 		{"servers/* !servers/b", "servers/a"},
-		{"!servers/b servers/*", "servers/a servers/b"}, // the last pattern wins
+		{"!servers/b servers/*", "servers/a servers/b"}, // The last pattern wins.
 		{"./servers/a/", "servers/a"},
 		{"**", "servers/a servers/b servers/b/deep tools/x/y"},
 		{"servers/** !**/deep", "servers/a servers/b"},
@@ -104,7 +104,10 @@ func TestReal(t *testing.T) {
 	for _, tt := range []struct {
 		rng, version string
 		want         core.Kind
-	}{{"workspace:^2", "1.2.0", core.Conflict}, {"workspace:1.2.1", "1.2.0", core.Conflict}, {"workspace:*", "", core.Invalid}, {"workspace:latest", "1.0.0", core.Invalid}} {
+	}{
+		{"workspace:^2", "1.2.0", core.Conflict}, {"workspace:1.2.1", "1.2.0", core.Conflict},
+		{"workspace:*", "", core.Invalid}, {"workspace:latest", "1.0.0", core.Invalid},
+	} {
 		if got, err := workspace.Real(tt.rng, tt.version); core.KindOf(err) != tt.want {
 			t.Errorf("%s of %q: %q %v", tt.rng, tt.version, got, err)
 		}
@@ -154,7 +157,9 @@ func TestOrder(t *testing.T) {
 		t.Errorf("%s %v", dirs(got), err)
 	}
 
-	circle := []workspace.Member{{Name: "a/aa", Dir: "x", Needs: map[core.Name]string{"b/bb": ""}}, {Name: "b/bb", Dir: "y", Needs: map[core.Name]string{"a/aa": ""}}}
+	circle := []workspace.Member{
+		{Name: "a/aa", Dir: "x", Needs: map[core.Name]string{"b/bb": ""}}, {Name: "b/bb", Dir: "y", Needs: map[core.Name]string{"a/aa": ""}},
+	}
 	if _, err := workspace.Order(circle); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "@a/aa needs @b/bb needs @a/aa") {
 		t.Error(err)
 	}

@@ -18,7 +18,7 @@ type Term struct {
 // Clause states that not all of its terms are true. It is an asserted Fact, or follows from two other clauses.
 type Clause struct {
 	Terms []Term
-	Fact  int // as asserted; unused if From is set
+	Fact  int
 	From  *[2]*Clause
 }
 
@@ -38,24 +38,24 @@ type step struct {
 	was   Set
 	set   Set
 	level int
-	cause *Clause // nil for decisions
+	cause *Clause // cause is nil for decisions.
 }
 
 // Solver is a single search.
 type Solver struct {
-	Source Source // nil if all facts are asserted before the search
-	Limit  int64  // limit of work: number of words of sets read
-	Room   int64  // limit of memory: number of words of sets kept
+	Source      Source // Source is nil if all facts are asserted before the search.
+	Limit       int64  // Limit is the limit of work: number of words of sets read.
+	MemoryLimit int64  // MemoryLimit is the limit of memory: number of words of sets kept.
 
-	size    []int // number of versions by package
+	size    []int // size holds the number of versions by package.
 	allowed []Set
-	clauses [][]*Clause // by package
-	history [][]int     // steps of each package, as indexes into trail
+	clauses [][]*Clause
+	history [][]int // history holds the steps of each package, as indexes into trail.
 	trail   []step
-	queue   []int // packages in the order in which they were required; level n decides queue[n-1]
+	queue   []int // queue holds the packages in the order in which they were required; level n decides queue[n-1].
 	queued  []bool
-	marks   []mark // first step of each level
-	changed []int  // packages whose clauses have to be checked
+	marks   []mark // marks holds the first step of each level.
+	changed []int  // changed holds the packages whose clauses have to be checked.
 	asks    map[[2]int][]int
 	work    int64
 	held    int64
@@ -80,7 +80,7 @@ func (s *Solver) Assert(fact int, terms ...Term) {
 	c := &Clause{Fact: fact}
 	for _, t := range terms {
 		if !c.add(t, Set.And) {
-			return // it can never be true
+			return
 		}
 	}
 
@@ -252,8 +252,8 @@ func (s *Solver) propagate() error {
 		pkg := s.changed[len(s.changed)-1]
 
 		s.changed = s.changed[:len(s.changed)-1]
-		for i := len(s.clauses[pkg]) - 1; i >= 0; i-- { // newest first, since learned clauses are the most specific
-			if s.work > s.Limit || s.held > s.Room {
+		for i := len(s.clauses[pkg]) - 1; i >= 0; i-- { // Learned clauses come last, and are the most specific.
+			if s.work > s.Limit || s.held > s.MemoryLimit {
 				return ErrLimit
 			}
 
@@ -266,7 +266,7 @@ func (s *Solver) propagate() error {
 				}
 
 				s.changed = s.changed[:0]
-				open, _ = s.look(c) // one term is undecided now
+				open, _ = s.look(c)
 				s.conclude(open, c)
 
 				break
@@ -276,7 +276,7 @@ func (s *Solver) propagate() error {
 				s.conclude(open, c)
 
 				if open.Pkg == pkg {
-					break // it changed again
+					break
 				}
 			}
 		}
@@ -294,9 +294,9 @@ func (s *Solver) conclude(open Term, c *Clause) {
 type verdict int
 
 const (
-	idle  verdict = iota // no conclusion
-	unit                 // all other terms are true, so this one is not
-	clash                // all terms are true
+	idle  verdict = iota // idle means that nothing follows from the clause.
+	unit                 // unit means that all other terms are true, so this one is not.
+	clash                // clash means that all terms are true.
 )
 
 // look evaluates a clause. With unit, it returns the term that cannot be true.
@@ -370,7 +370,7 @@ func (s *Solver) analyze(c *Clause) *Clause {
 func (s *Solver) since(t Term) int {
 	h := s.history[t.Pkg]
 
-	lo, hi := 0, len(h)-1 // choices only shrink
+	lo, hi := 0, len(h)-1
 	for lo < hi {
 		mid := (lo + hi) / 2
 

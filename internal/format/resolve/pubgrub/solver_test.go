@@ -36,7 +36,7 @@ func possible(sizes []int, clauses [][]pubgrub.Term, chosen []int) bool {
 }
 
 func solve(sizes []int, clauses [][]pubgrub.Term) ([]int, *pubgrub.Clause, error) {
-	s := &pubgrub.Solver{Limit: 1 << 30, Room: 1 << 20}
+	s := &pubgrub.Solver{Limit: 1 << 30, MemoryLimit: 1 << 20}
 	for p, n := range sizes {
 		s.Add(n)
 		s.Ask(p)
@@ -115,7 +115,7 @@ func TestClauses(t *testing.T) {
 // TestLimit: the solver gives up after a limit. Twelve pigeons don't fit into eleven holes, but there is no short
 // proof.
 func TestLimit(t *testing.T) {
-	s := &pubgrub.Solver{Limit: 1 << 20, Room: 1 << 24}
+	s := &pubgrub.Solver{Limit: 1 << 20, MemoryLimit: 1 << 24}
 	for p := range 12 {
 		s.Add(11)
 		s.Ask(p)
@@ -152,7 +152,9 @@ func TestSet(t *testing.T) {
 			t.Errorf("%d versions: %v", n, s)
 		}
 
-		if s.Drop(n); !s.Empty() || s.First() != -1 {
+		s.Drop(n)
+
+		if !s.Empty() || s.First() != -1 {
 			t.Errorf("%d versions: %v after Drop", n, s)
 		}
 	}

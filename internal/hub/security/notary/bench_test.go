@@ -59,7 +59,7 @@ func BenchmarkVerification(b *testing.B) {
 
 		must(client.Version(f.ctx, string(v.Name), v.Version, ""))
 
-		plain, keeper := time.Since(begun), &verify.Keeper{Machine: machine, Now: f.Now, Report: progress.Silent}
+		plain, keeper := time.Since(begun), &verify.TrustStore{Machine: machine, Now: f.Now, Report: progress.Silent}
 
 		_, result, err := keeper.Version(f.ctx, client, verify.Request{Name: v.Name, Version: v.Version})
 		if err != nil || result.Logged == nil {

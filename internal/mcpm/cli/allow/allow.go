@@ -84,7 +84,7 @@ func (o *allowOptions) run() error {
 		return o.show(h, in)
 	}
 
-	return o.tell(h, in)
+	return o.printResult(h, in)
 }
 
 // change applies the flags, and reports whether they asked for a change.
@@ -167,7 +167,7 @@ func without(d *grants.Decision, list []string) string {
 // absolute makes a path independent of the working directory.
 func (o *allowOptions) absolute(g string) string {
 	kind, value, ok := strings.Cut(g, "=")
-	if !ok || value == "" || kind != "read" && kind != "write" || filepath.IsAbs(value) || strings.HasPrefix(value, "~") || strings.HasPrefix(value, "${") {
+	if !ok || value == "" || (kind != "read" && kind != "write") || filepath.IsAbs(value) || strings.HasPrefix(value, "~") || strings.HasPrefix(value, "${") {
 		return g
 	}
 
@@ -178,10 +178,10 @@ func (o *allowOptions) absolute(g string) string {
 type state struct {
 	Name       string            `json:"name"`
 	Sandbox    bool              `json:"sandbox"`
-	Everything bool              `json:"everything,omitempty"` // allowed here
+	Everything bool              `json:"everything,omitempty"`
 	Declared   []permissions.Ask `json:"declared"`
 	Allowed    []string          `json:"allowed"`
-	Wide       bool              `json:"-"` // allowed for all projects
+	Wide       bool              `json:"-"`
 }
 
 func (o *allowOptions) state(h store.Home, in *launcher.Installed) (state, error) {
@@ -192,10 +192,13 @@ func (o *allowOptions) state(h store.Home, in *launcher.Installed) (state, error
 
 	on, err := o.Launcher().SandboxedByDefault()
 	if settings, serr := o.Settings(); serr == nil && in.Locked == nil {
-		on = settings.Sandbox // a working copy has the permissions of its author
+		on = settings.Sandbox // A working copy has the permissions of its author.
 	}
 
-	s := state{Name: in.Name.String(), Sandbox: on && !d.Everything, Everything: d.Everything, Wide: d.Wide, Declared: permissions.Of(in.Manifest), Allowed: append([]string{}, d.Allow...)}
+	s := state{
+		Name: in.Name.String(), Sandbox: on && !d.Everything, Everything: d.Everything,
+		Wide: d.Wide, Declared: permissions.Of(in.Manifest), Allowed: append([]string{}, d.Allow...),
+	}
 	if s.Declared == nil {
 		s.Declared = []permissions.Ask{}
 	}
@@ -234,11 +237,11 @@ func (o *allowOptions) show(h store.Home, in *launcher.Installed) error {
 		o.IO.Printf("    %s\n", progress.Clean(g))
 	}
 
-	return o.tell(h, in)
+	return o.printResult(h, in)
 }
 
-// tell prints how the server runs.
-func (o *allowOptions) tell(h store.Home, in *launcher.Installed) error {
+// printResult prints how the server runs.
+func (o *allowOptions) printResult(h store.Home, in *launcher.Installed) error {
 	s, err := o.state(h, in)
 	if err != nil {
 		return err
@@ -251,7 +254,8 @@ func (o *allowOptions) tell(h store.Home, in *launcher.Installed) error {
 
 	switch {
 	case s.Sandbox && len(sandboxpolicy.Grants(s.Allowed).Waived()) > 0:
-		o.IO.Notef("%s runs in a sandbox, without %s if this machine cannot enforce it. Restart the server to apply the change.\n", in.Name, core.List(sandboxpolicy.Grants(s.Allowed).Waived()))
+		o.IO.Notef("%s runs in a sandbox, without %s if this machine cannot enforce it. Restart the server to apply the change.\n",
+			in.Name, core.List(sandboxpolicy.Grants(s.Allowed).Waived()))
 	case s.Sandbox && len(s.Allowed) > 0:
 		o.IO.Notef("%s runs in a sandbox with the permissions it declares and those you added. Restart it to apply changes.\n", in.Name)
 	case s.Sandbox:

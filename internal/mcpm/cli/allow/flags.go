@@ -13,7 +13,7 @@ import (
 // Flags are the flags about the sandbox and its permissions.
 type Flags struct {
 	Learn   bool
-	LearnTo string // file, "" for stderr
+	LearnTo string // LearnTo is a file, "" for stderr.
 
 	cmd     *cobra.Command
 	sandbox sandboxpolicy.Flag

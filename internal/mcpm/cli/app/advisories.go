@@ -14,7 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 )
 
-// AdvisoryPatience is how long a command waits for a list of recalls before it uses the one that it has.
+// AdvisoryPatience says how long a command waits for a list of recalls before it uses the one that it has.
 const AdvisoryPatience = 3 * time.Second
 
 // extractTime limits how long an installation waits for advisories.
@@ -32,9 +32,9 @@ func (a *App) Advisories(url string) (*recalls.Remote, error) {
 		return nil, err
 	}
 
-	return &recalls.Remote{Kept: recalls.Of(h, url), Client: c, Now: a.Now, Report: a.IO, Root: func(ctx context.Context, online bool) (*proof.Root, error) {
+	return &recalls.Remote{Cache: recalls.Of(h, url), Client: c, Now: a.Now, Report: a.IO, Root: func(ctx context.Context, online bool) (*proof.Root, error) {
 		if online {
-			return a.Keeper().Root(ctx, url, c)
+			return a.TrustStore().Root(ctx, url, c)
 		}
 
 		return a.TrustRoot(ctx, url, false)
@@ -57,7 +57,7 @@ func (a *App) UpdateRecalls(ctx context.Context, url string) error {
 		ctx, cancel := context.WithTimeout(ctx, extractTime)
 		defer cancel()
 
-		r.Report = progress.To(io.Discard) // packages may be showing their progress
+		r.Report = progress.To(io.Discard) // Packages may be showing their progress.
 		if err = r.Update(ctx, AdvisoryPatience, recalls.Extract); err == nil || core.KindOf(err) == core.NotFound {
 			return nil
 		}
@@ -73,7 +73,7 @@ func (a *App) UpdateRecalls(ctx context.Context, url string) error {
 // beforeTrial gets the recalls of the default hub, which has a say about packages, before one is started for the first time.
 func (a *App) beforeTrial(ctx context.Context) {
 	if s, err := a.Settings(); err == nil {
-		_ = a.UpdateRecalls(ctx, s.Registry) // an unreachable hub prevents no installation
+		_ = a.UpdateRecalls(ctx, s.Registry) // An unreachable hub prevents no installation.
 	}
 }
 

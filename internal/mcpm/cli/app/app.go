@@ -34,25 +34,25 @@ const goos = runtime.GOOS
 type App struct {
 	*Env
 	JSON     bool
-	Registry string // --registry
+	Registry string
 	Offline  bool
-	DirFlag  string // -C
+	DirFlag  string
 	Quiet    bool
 	Verbose  int
-	OnHub    func(registry string) // called before a request to a hub; may be nil
-	Advised  sync.Map              // has the URLs of hubs whose advisories this command has updated
+	OnHub    func(registry string) // OnHub is called before a request to a hub. It may be nil.
+	Advised  sync.Map              // Advised has the URLs of hubs whose advisories this command has updated.
 
 	Settings func() (*store.Settings, error)
 	Store    func() (store.Home, error)
 
-	mu       sync.Mutex
-	clients  map[string]*wire.Client
-	wsl      func() hosts.WSL
-	engines  packages.Engines
-	builds   build.Consent
-	packages *packages.Manager
-	keeper   *verify.Keeper
-	around   func(ctx context.Context, ask func() error) error // see WhileAsking
+	mu         sync.Mutex
+	clients    map[string]*wire.Client
+	wsl        func() hosts.WSL
+	engines    packages.Engines
+	builds     build.Consent
+	packages   *packages.Manager
+	trustStore *verify.TrustStore
+	around     func(ctx context.Context, ask func() error) error
 }
 
 // NewApp returns an App that has not read anything yet.
@@ -124,7 +124,7 @@ func (a *App) loadSettings() (*store.Settings, error) {
 func (a *App) Reload() {
 	a.Close()
 
-	a.Settings, a.keeper = sync.OnceValues(a.loadSettings), nil
+	a.Settings, a.trustStore = sync.OnceValues(a.loadSettings), nil
 }
 
 // Close ends what is still being downloaded.
@@ -182,28 +182,31 @@ func (a *App) Launcher() *launcher.Launcher {
 
 // Versions returns the source of server versions. lock may be nil.
 func (a *App) Versions(lock *store.Lockfile) *versions.Source {
-	return &versions.Source{Machine: a.Machine(), Client: a.ClientFor, Report: a.IO, Keeper: a.Keeper(), Lock: lock, Unlisted: a.Trial(store.FindProject(a.Dir), lock)}
+	return &versions.Source{
+		Machine: a.Machine(), Client: a.ClientFor, Report: a.IO, TrustStore: a.TrustStore(), Lock: lock, Unlisted: a.Trial(store.FindProject(a.Dir), lock),
+	}
 }
 
 // Trial returns what describes packages that no hub has, for a project. What its lockfile knows of them stays.
 func (a *App) Trial(p store.Project, lock *store.Lockfile) *trial.Trial {
-	return &trial.Trial{Launcher: a.Launcher(), Project: p, Version: Version, Report: a.IO, BeforeStart: a.beforeTrial, Known: func(name core.Name) *manifest.Manifest {
-		if lock == nil {
+	return &trial.Trial{Launcher: a.Launcher(), Project: p, Version: Version,
+		Report: a.IO, BeforeStart: a.beforeTrial, Known: func(name core.Name) *manifest.Manifest {
+			if lock == nil {
+				return nil
+			}
+
+			for id, e := range lock.Servers {
+				if e.Of(id) != name || len(e.Described) == 0 {
+					continue
+				}
+
+				if m, _, err := manifest.Parse(e.Described); err == nil { // A damaged one is described again.
+					return m
+				}
+			}
+
 			return nil
-		}
-
-		for id, e := range lock.Servers {
-			if e.Of(id) != name || len(e.Described) == 0 {
-				continue
-			}
-
-			if m, _, err := manifest.Parse(e.Described); err == nil { // a damaged one is described again
-				return m
-			}
-		}
-
-		return nil
-	}}
+		}}
 }
 
 // Startable returns an installed server that is about to start.
@@ -347,7 +350,7 @@ func sameFile(a, b string) bool {
 
 // findDir returns the first directory that matches a pattern, or "".
 func findDir(pattern string) string {
-	found, _ := filepath.Glob(pattern) // a home directory with special characters has none
+	found, _ := filepath.Glob(pattern) // A home directory with special characters has none.
 
 	for _, path := range found {
 		if isDir(path) {
@@ -380,7 +383,7 @@ func (a *App) Registrar(dryRun bool) (*hostconfig.Registrar, error) {
 		r.OnPath = sameFile(path, a.Exe)
 	}
 
-	if a.Getenv("MCPM_HOME") != "" { // AI applications don't set this variable
+	if a.Getenv("MCPM_HOME") != "" { // AI applications don't set this variable.
 		r.EnvVars = map[string]string{"MCPM_HOME": h.Dir}
 	}
 

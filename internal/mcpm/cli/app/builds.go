@@ -35,8 +35,14 @@ func (a *App) askToBuild(ctx context.Context, list []build.Package) (bool, error
 	ask := func() error {
 		defer a.IO.Pause()()
 
-		fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Wrap(fmt.Sprintf("%s must be built on this machine, which runs code of the %s. Builds run in a sandbox without network access.",
-			core.List(names), map[bool]string{true: "package", false: "packages"}[len(list) == 1]), 2))
+		noun := "packages"
+		if len(list) == 1 {
+			noun = "package"
+		}
+
+		fmt.Fprintf(a.IO.Err, "  %s\n",
+			a.IO.Wrap(fmt.Sprintf("%s must be built on this machine, which runs code of the %s. Builds run in a sandbox without network access.",
+				core.List(names), noun), 2))
 
 		answer, err := a.IO.Choose(ctx, "  Build? [y/N]", "ny")
 		yes = answer == 'y'

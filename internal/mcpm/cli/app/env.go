@@ -19,7 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/secret"
 )
 
-var version string // set when mcpm is built
+var version string
 
 // Version of mcpm.
 var Version = cmp.Or(version, builtVersion())
@@ -39,15 +39,15 @@ type Env struct {
 	IO       *term.IO
 	Getenv   func(string) string
 	Environ  func() []string
-	Dir      string // working directory
-	UserHome string // the user's home directory, "" when there is none
-	OS       string // GOOS
-	Exe      string // absolute path of this program
+	Dir      string
+	UserHome string // UserHome is the user's home directory, "" when there is none.
+	OS       string
+	Exe      string // Exe is the absolute path of this program.
 	Now      func() time.Time
-	HTTP     *http.Client // nil for the default client
-	Files    [3]*os.File  // stdin, stdout, and stderr, for servers that get them directly
+	HTTP     *http.Client // HTTP is nil for the default client.
+	Files    [3]*os.File  // Files has stdin, stdout, and stderr, for servers that get them directly.
 
-	Browse func(url string) error // opens a URL in the browser
+	Browse func(url string) error // Browse opens a URL in the browser.
 	// Keychain opens the system keychain for a service; it calls waiting if the user has to unlock it. It is nil if
 	// there is no keychain.
 	Keychain func(service string, waiting func()) secret.Store
@@ -63,7 +63,7 @@ func System() *Env {
 		return secret.NewKeychain(service, os.Getenv, waiting)
 	}
 
-	env.Dir, _ = os.Getwd() // empty for a deleted directory; commands that need one report it
+	env.Dir, _ = os.Getwd() // Dir stays empty for a deleted directory, which the commands that need one report.
 
 	env.UserHome, _ = os.UserHomeDir()
 	if exe, err := os.Executable(); err == nil {
@@ -73,7 +73,7 @@ func System() *Env {
 	certs.Trust(env.Getenv)
 
 	if path := env.programs().Path(); path != os.Getenv("PATH") {
-		_ = os.Setenv("PATH", path) // for servers, too; if it fails, the start reports what is missing
+		_ = os.Setenv("PATH", path) // Servers inherit the variable. If this fails, their start reports what is missing.
 	}
 
 	return env
@@ -82,7 +82,7 @@ func System() *Env {
 // programs finds Node.js, Python, and the like on this machine.
 func (env *Env) programs() runtimes.Machine {
 	m := runtimes.Machine{OS: env.OS, Home: env.UserHome, Getenv: env.Getenv}
-	if h, err := store.OpenHome(env.Getenv, env.UserHome); err == nil { // the command reports the error
+	if h, err := store.OpenHome(env.Getenv, env.UserHome); err == nil { // The command reports the error.
 		m.Store = h.Dir
 	}
 

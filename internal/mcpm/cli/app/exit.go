@@ -13,18 +13,18 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 )
 
-// The exit codes of mcpm. Scripts rely on them.
+// These are the exit codes of mcpm. Scripts rely on them.
 const (
 	exitDone      = 0
-	ExitNo        = 1   // the answer is no: a difference, a mismatch, a failed test
-	exitUsage     = 2   // the command or its input is wrong
-	exitNotFound  = 3   // no such server, version or file
-	exitDenied    = 4   // not logged in, or not allowed
-	exitNetwork   = 5   // the hub cannot be reached, or is too busy
-	exitIntegrity = 6   // bytes are not what was promised
-	exitConflict  = 7   // versions do not fit together
-	exitRefused   = 8   // refused by a policy or by the user
-	ExitInterrupt = 130 // Ctrl-C
+	ExitNo        = 1 // ExitNo means that the answer is no: a difference, a mismatch, a failed test.
+	exitUsage     = 2 // exitUsage means that the command or its input is wrong.
+	exitNotFound  = 3 // exitNotFound means that a server, version, or file does not exist.
+	exitDenied    = 4 // exitDenied means that the user is not logged in, or not allowed.
+	exitNetwork   = 5 // exitNetwork means that the hub cannot be reached, or is too busy.
+	exitIntegrity = 6 // exitIntegrity means that bytes are not what was promised.
+	exitConflict  = 7 // exitConflict means that versions do not fit together.
+	exitRefused   = 8 // exitRefused means that a policy or the user refused.
+	ExitInterrupt = 130
 )
 
 // RecalledKind is the kind of errors about a server that a hub has recalled. All their details are shown.
@@ -124,7 +124,7 @@ func Report(io *term.IO, err error, asJSON bool) {
 	fmt.Fprintf(io.Err, "%s\n", io.Wrap(io.Red("error:")+" "+progress.Clean(e.Message), 0))
 
 	why := reasons(e, io.Verbosity > 0 || e.Kind == RecalledKind)
-	if len(why) > 1 || len(why) == 1 && !strings.Contains(e.Message, why[0]) { // don't repeat what the message says
+	if len(why) > 1 || (len(why) == 1 && !strings.Contains(e.Message, why[0])) {
 		fmt.Fprintln(io.Err)
 
 		for _, line := range why {
@@ -135,7 +135,7 @@ func Report(io *term.IO, err error, asJSON bool) {
 	}
 
 	label := io.Accent("hint:")
-	for line := range strings.Lines(hint) { // several lines are several solutions
+	for line := range strings.Lines(hint) { // Several lines are several solutions.
 		fmt.Fprintf(io.Err, "%s %s\n", label, io.Wrap(progress.Clean(strings.TrimSuffix(line, "\n")), 6))
 		label = "     "
 	}
@@ -153,7 +153,7 @@ type errorJSON struct {
 	Issues  []core.Issue `json:"issues,omitempty"`
 }
 
-// maxReasons is how many details an error shows without -v. maxDerivation is the same for lines that build on each other:
+// maxReasons says how many details an error shows without -v. maxDerivation is the same for lines that build on each other:
 // version conflicts, and the output of a server that does not respond.
 const (
 	maxReasons    = 5
@@ -193,5 +193,5 @@ func PrintJSON(io *term.IO, v any) {
 	enc := json.NewEncoder(io.Out)
 	enc.SetEscapeHTML(false)
 	enc.SetIndent("", "  ")
-	_ = enc.Encode(v) // an error means that the reader closed the pipe
+	_ = enc.Encode(v) // An error means that the reader closed the pipe.
 }

@@ -66,7 +66,8 @@ func (a *App) PrintHostChanges(changes []hostconfig.Change, dryRun bool) {
 
 		text := fmt.Sprintf("%s %s %s %q, because the name %q is already used", core.List(others[as]), call, as.server, as.key, as.server.Base())
 		if as.twice != "" {
-			text = fmt.Sprintf("%s %s it %q, and already %s the same server for %s: its tools appear twice. %s", core.List(others[as]), call, as.key, have, as.twice, duplicateAdvice(as.server, as.twice))
+			text = fmt.Sprintf("%s %s it %q, and already %s the same server for %s: its tools appear twice. %s",
+				core.List(others[as]), call, as.key, have, as.twice, duplicateAdvice(as.server, as.twice))
 		}
 
 		a.IO.Notef("  %s\n", a.IO.Wrap(text, 2))
@@ -77,7 +78,9 @@ func (a *App) PrintHostChanges(changes []hostconfig.Change, dryRun bool) {
 		would = "would be "
 	}
 
-	for _, say := range []struct{ action, text string }{{"removed", "removed from"}, {"given back", "restored in"}, {"added", "added to"}, {"updated", "updated in"}} {
+	for _, say := range []struct{ action, text string }{
+		{"removed", "removed from"}, {"given back", "restored in"}, {"added", "added to"}, {"updated", "updated in"},
+	} {
 		if len(by[say.action]) == 0 {
 			continue
 		}

@@ -62,7 +62,7 @@ func WantOf(p store.Project) (hostconfig.Want, []core.Name, error) {
 		return w, nil, err
 	}
 
-	named, _ = workspace.Split(named) // members are always linked
+	named, _ = workspace.Split(named) // Members are always linked.
 	for n := range named {
 		if lock.Servers[n] == nil {
 			missing = append(missing, n)

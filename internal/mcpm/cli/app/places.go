@@ -13,15 +13,15 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/valuestore"
 )
 
-// TellPlaces prints where secrets were stored, once for each place and reason. It mentions a place other than the
+// PrintPlaces prints where secrets were stored, once for each place and reason. It mentions a place other than the
 // keychain even with -q, and explains it the first time.
-func TellPlaces(io *term.IO, done valuestore.Stored) {
-	by := map[string][]string{} // by the reason, "" for the keychain
+func PrintPlaces(io *term.IO, done valuestore.Stored) {
+	by := map[string][]string{}
 
-	for _, k := range slices.Sorted(maps.Keys(done.Kept)) {
+	for _, k := range slices.Sorted(maps.Keys(done.Placements)) {
 		why := ""
 
-		switch kept := done.Kept[k]; {
+		switch kept := done.Placements[k]; {
 		case kept.Why != nil:
 			why = kept.Why.Error()
 		case kept.Place == secret.InFile:
@@ -44,7 +44,7 @@ func TellPlaces(io *term.IO, done valuestore.Stored) {
 			continue
 		}
 
-		if done.Told && io.Verbosity < 1 {
+		if done.FileExisted && io.Verbosity < 1 {
 			io.Warnf("%s %s in the encrypted file, not in the system keychain: %s", names, is, why)
 			continue
 		}

@@ -6,7 +6,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// toolFrame is how many bytes a model gets for a tool besides its name, description, and schema.
+// toolFrame says how many bytes a model gets for a tool besides its name, description, and schema.
 const toolFrame = 30
 
 // Tokens estimates how many tokens the definitions of tools take in each conversation: one for four bytes. It is 0 if only

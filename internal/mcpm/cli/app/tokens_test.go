@@ -8,7 +8,10 @@ import (
 )
 
 func TestTokens(t *testing.T) {
-	for n, want := range map[int]string{0: "", 7: ", about 7 tokens", 94: ", about 94 tokens", 1238: ", about 1,200 tokens", 1260: ", about 1,300 tokens", 34812: ", about 35,000 tokens", 1_234_567: ", about 1,200,000 tokens"} {
+	for n, want := range map[int]string{
+		0: "", 7: ", about 7 tokens", 94: ", about 94 tokens", 1238: ", about 1,200 tokens",
+		1260: ", about 1,300 tokens", 34812: ", about 35,000 tokens", 1_234_567: ", about 1,200,000 tokens",
+	} {
 		if got := TokensText(n); got != want {
 			t.Errorf("%d: %q, want %q", n, got, want)
 		}

@@ -11,16 +11,16 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/verify"
 )
 
-// Keeper returns what verifies the answers of hubs, always the same one.
-func (a *App) Keeper() *verify.Keeper {
+// TrustStore returns what verifies the answers of hubs, always the same one.
+func (a *App) TrustStore() *verify.TrustStore {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
-	if a.keeper == nil {
-		a.keeper = &verify.Keeper{Machine: a.Machine(), Now: a.Now, Report: a.IO}
+	if a.trustStore == nil {
+		a.trustStore = &verify.TrustStore{Machine: a.Machine(), Now: a.Now, Report: a.IO}
 	}
 
-	return a.keeper
+	return a.trustStore
 }
 
 // TrustRoot returns the trust root that this machine keeps for a hub. If online is set and --offline is not, it first
@@ -36,7 +36,7 @@ func (a *App) TrustRoot(ctx context.Context, hubURL string, online bool) (*proof
 		}
 	}
 
-	return a.Keeper().Root(ctx, hubURL, c)
+	return a.TrustStore().Root(ctx, hubURL, c)
 }
 
 // SignIn returns the store of the token for a remote server.

@@ -53,7 +53,7 @@ func LockProject(ctx context.Context, a *app.App, global bool) (*projectlock.Loc
 
 // Prepare sets the machine's environment and the flags in the resolver.
 func (o *Options) Prepare(ctx context.Context, a *app.App, pl *Plan) error {
-	pl.Versions.Shelf, pl.Trial.NoStart = o.Verb == "install", o.noStart
+	pl.Versions.UseLocalCache, pl.Trial.NoStart = o.Verb == "install", o.noStart
 	switch {
 	case o.lowest:
 		pl.Solver.Prefer = resolve.PreferLowest
@@ -70,18 +70,18 @@ func (o *Options) Prepare(ctx context.Context, a *app.App, pl *Plan) error {
 
 // Options is shared by all commands that change a project.
 type Options struct {
-	Verb         string // the command
+	Verb         string // Verb is the command.
 	Yes          bool
-	widen        bool // --accept-permissions
+	widen        bool
 	DryRun       bool
 	noHosts      bool
 	lowest       bool
 	PreferLocked bool
-	waited       time.Duration // for the user's answers
+	waited       time.Duration
 	ProjectLock  *projectlock.Lock
 
 	noStart      bool
-	everySetting bool // the user wants to be asked for optional settings, too
+	everySetting bool // everySetting means that the user wants to be asked for optional settings, too.
 }
 
 func (o *Options) Flags(c *cobra.Command) {

@@ -22,8 +22,8 @@ import (
 // setup has the values of a server that is being installed. They are stored once it is.
 type setup struct {
 	values map[string]string
-	given  []string // the values that came with the entry
-	inArgs []string // secrets that the user wrote as arguments
+	given  []string // given holds the values that came with the entry.
+	inArgs []string // inArgs holds the secrets that the user wrote as arguments.
 }
 
 func (pl *Plan) setupOf(id core.Name) *setup {
@@ -57,7 +57,7 @@ func (o *Options) configure(ctx context.Context, a *app.App, pl *Plan, st instal
 	chosen := store.Places{}.WithOptions(nil, pl.Next.Servers[st.ID()].Options)
 
 	open = slices.DeleteFunc(open, func(s launcher.Setting) bool {
-		return chosen[s.Name].Set() || given[s.Name] != "" || !s.Needed && !o.everySetting || st.Previous != nil && !s.Required
+		return chosen[s.Name].Set() || given[s.Name] != "" || (!s.Needed && !o.everySetting) || (st.Previous != nil && !s.Required)
 	})
 
 	if !o.Asks(a) {
@@ -100,7 +100,8 @@ func (o *Options) configure(ctx context.Context, a *app.App, pl *Plan, st instal
 
 // askValue asks until the answer is valid or empty.
 func askValue(ctx context.Context, a *app.App, s launcher.Setting) (v string, err error) {
-	about := strings.TrimSuffix(s.Description, ".") + app.Join(". Example: ", s.Placeholder) + app.Join(". Choices: ", strings.Join(s.Choices, ", ")) + app.Join(". Default: ", s.Default)
+	about := strings.TrimSuffix(s.Description, ".") + app.Join(". Example: ", s.Placeholder) +
+		app.Join(". Choices: ", strings.Join(s.Choices, ", ")) + app.Join(". Default: ", s.Default)
 	if about != "" {
 		a.IO.Notef("  %s\n", a.IO.Dim(a.IO.Wrap(progress.Clean(strings.TrimPrefix(about, ". ")), 2)))
 	}
@@ -141,8 +142,8 @@ func askArguments(ctx context.Context, a *app.App) (string, error) {
 	}
 }
 
-// keepSetups stores the values like mcpm config.
-func (pl *Plan) keepSetups(ctx context.Context, a *app.App, h store.Home) error {
+// storeSetups stores the values like mcpm config.
+func (pl *Plan) storeSetups(ctx context.Context, a *app.App, h store.Home) error {
 	for _, id := range slices.Sorted(maps.Keys(pl.setups)) {
 		p, s := pl.PartOf(id).Project, pl.setups[id]
 
@@ -154,9 +155,9 @@ func (pl *Plan) keepSetups(ctx context.Context, a *app.App, h store.Home) error 
 		}
 
 		if i := slices.IndexFunc(pl.Steps, func(st installer.Step) bool { return st.ID() == id }); i >= 0 && len(s.values) > 0 {
-			err = keep(ctx, a, &launcher.Installed{Name: id, Project: p, Manifest: pl.Steps[i].New.Manifest}, s.values, secret)
+			err = storeValues(ctx, a, &launcher.Installed{Name: id, Project: p, Manifest: pl.Steps[i].New.Manifest}, s.values, secret)
 		} else {
-			err = Keep(ctx, a, p, id, s.values, secret)
+			err = StoreValues(ctx, a, p, id, s.values, secret)
 		}
 
 		if err != nil {
@@ -196,7 +197,7 @@ func (pl *Plan) leaveShared(ctx context.Context, a *app.App, h store.Home, id co
 		return err
 	}
 
-	before, _ := a.Values().Reveal(ctx, p, id, own) // what cannot be read counts as different
+	before, _ := a.Values().Reveal(ctx, p, id, own) // What cannot be read counts as different.
 
 	var unset []string
 
@@ -206,14 +207,18 @@ func (pl *Plan) leaveShared(ctx context.Context, a *app.App, h store.Home, id co
 			a.IO.Warnf("this replaces the value of %s that was stored for an earlier %s. A rollback does not restore it", progress.Clean(name), id)
 		}
 
-		if shared[name].Set() { // the same value stays stored, since an earlier generation may need it
-			if delete(s.values, name); differs {
+		if shared[name].Set() { // An equal value stays stored, since an earlier generation may need it.
+			delete(s.values, name)
+
+			if differs {
 				unset = append(unset, name)
 			}
 		}
 	}
 
-	if s.given = slices.DeleteFunc(s.given, func(name string) bool { return shared[name].Set() }); len(unset) > 0 {
+	s.given = slices.DeleteFunc(s.given, func(name string) bool { return shared[name].Set() })
+
+	if len(unset) > 0 {
 		_, err = a.Values().Set(ctx, p, id, nil, nil, unset)
 	}
 

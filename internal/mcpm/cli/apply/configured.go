@@ -21,7 +21,7 @@ import (
 // NoteConfigured records in mcp.json that the user has arguments or a choice of tools for a locked server, see
 // withConfigured. They work without the record, so a failure is only a warning. It reports whether it succeeded.
 func NoteConfigured(a *app.App, p store.Project, id core.Name, lists map[string]string) bool {
-	if lock, err := store.ReadLock(p); p.Global || err != nil || lock.Servers[id] == nil { // other checkouts do not have the server
+	if lock, err := store.ReadLock(p); p.Global || err != nil || lock.Servers[id] == nil { // Other checkouts do not have the server.
 		return false
 	}
 
@@ -33,20 +33,20 @@ func NoteConfigured(a *app.App, p store.Project, id core.Name, lists map[string]
 	return err == nil
 }
 
-// TellLacking names what the installed servers of a project have elsewhere, but not here: the arguments and tools that its
+// WarnLacking names what the installed servers of a project have elsewhere, but not here: the arguments and tools that its
 // mcp.json records, and the files that they saved before the project was moved.
-func TellLacking(a *app.App, p store.Project, lock *store.Lockfile) {
+func WarnLacking(a *app.App, p store.Project, lock *store.Lockfile) {
 	h, err := a.Store()
 	if err != nil || p.Global {
 		return
 	}
 
 	for _, id := range lock.Names() {
-		launcher.TellLeft(a.IO, h, p, id, lock.Servers[id].Of(id))
+		launcher.ReportLeftFiles(a.IO, h, p, id, lock.Servers[id].Of(id))
 	}
 
 	m, _, err := store.ReadManifest(p)
-	if err != nil || m == nil { // the caller has read it before
+	if err != nil || m == nil { // The caller has read it before.
 		return
 	}
 
@@ -54,7 +54,7 @@ func TellLacking(a *app.App, p store.Project, lock *store.Lockfile) {
 		id, _ := core.ParseLocalName(key)
 
 		stored, err := h.Values(p, id)
-		if err != nil || lock.Servers[id] == nil || m.Configured[key] == nil { // the start reports the error
+		if err != nil || lock.Servers[id] == nil || m.Configured[key] == nil { // The start reports the error.
 			continue
 		}
 
@@ -69,15 +69,15 @@ func TellLacking(a *app.App, p store.Project, lock *store.Lockfile) {
 			}
 		}
 
-		tellConfigured(a, p, id, m.Configured[key], installer.WithoutValues(own), values.List(stored, values.Tools))
+		warnConfigured(a, p, id, m.Configured[key], installer.WithoutValues(own), values.List(stored, values.Tools))
 	}
 }
 
-// tellConfigured compares the record of a server with the arguments and tools that it has on this machine.
-func tellConfigured(a *app.App, p store.Project, id core.Name, c *manifest.Configured, args, tools []string) {
+// warnConfigured compares the record of a server with the arguments and tools that it has on this machine.
+func warnConfigured(a *app.App, p store.Project, id core.Name, c *manifest.Configured, args, tools []string) {
 	var what, flags []string
 
-	want := installer.WithoutValues(c.Args) // the file may be a stranger's, and the command is pasted
+	want := installer.WithoutValues(c.Args) // The file may be a stranger's, and the command is pasted.
 	if slices.ContainsFunc(want, func(word string) bool { return !slices.Contains(args, word) }) {
 		what, flags = append(what, "the arguments "+strings.Join(want, " ")), append(flags, "--arg "+strings.Join(want, " --arg "))
 	}

@@ -238,30 +238,30 @@ func handedOver(st installer.Step) []permissions.Difference {
 // showNew prints what users should know before they install a server for the first time.
 func showNew(a *app.App, st installer.Step, origin string) {
 	d := st.New.Detail
-	confined, _ := a.Launcher().SandboxedByDefault() // errors in the settings were already reported
+	confined, _ := a.Launcher().SandboxedByDefault() // Errors in the settings were already reported.
 
 	source := permissions.SourceOf(st.New.Registry, versions.Publisher(d), origin)
 	if kind, _ := st.Name.Package(); kind != "" {
 		source = unlistedSource[kind]
 	}
 
-	if st.New.Shelf != nil {
-		source = "from the lockfile of " + st.New.Shelf.Place + ", offline"
+	if st.New.LocalCopy != nil {
+		source = "from the lockfile of " + st.New.LocalCopy.Place + ", offline"
 	}
 
 	if !st.Direct {
 		source += ", required by another server"
 	}
 
-	head := a.IO.Accent(spelled(st)) + "   " + progress.Clean(source)
+	head := a.IO.Accent(stepLabel(st)) + "   " + progress.Clean(source)
 	if a.IO.Width > 0 && ansi.StringWidth(head)+2 > a.IO.Width {
-		head = a.IO.Accent(spelled(st)) + "\n" + progress.Clean(source)
+		head = a.IO.Accent(stepLabel(st)) + "\n" + progress.Clean(source)
 	}
 
 	fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Wrap(head, 4))
 
 	list := permissions.Of(st.New.Manifest)
-	asks := slices.ContainsFunc(list, func(ask permissions.Ask) bool { return ask.Name == "" }) // for more than values
+	asks := slices.ContainsFunc(list, func(ask permissions.Ask) bool { return ask.Name == "" })
 
 	if len(list) > 0 {
 		heading := "Permissions and settings:"
@@ -276,7 +276,9 @@ func showNew(a *app.App, st installer.Step, origin string) {
 	if away := permissions.Remote(st.New.Manifest); len(away) > 0 {
 		where := progress.Clean(core.List(away))
 		if !slices.ContainsFunc(away, func(host string) bool { return !core.Loopback(host) }) {
-			fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Wrap("It connects to "+where+" on this machine. The program that listens there receives what your AI application sends.", 2))
+			fmt.Fprintf(a.IO.Err, "  %s\n",
+				a.IO.Wrap("It connects to "+where+" on this machine. The program that listens there receives what your AI application sends.", 2))
+
 			return
 		}
 
@@ -307,7 +309,8 @@ func showNew(a *app.App, st installer.Step, origin string) {
 // unlistedSource says where packages come from that no hub describes.
 var unlistedSource = map[string]string{
 	core.NPMPackage: "from npm, not from a hub", core.PyPIPackage: "from PyPI, not from a hub", core.OCIPackage: "a container image, not from a hub",
-	core.MCPBPackage: "an archive, not from a hub", core.GitPackage: "from a Git repository, not from a hub", core.RemotePackage: "a remote server, not from a hub",
+	core.MCPBPackage: "an archive, not from a hub", core.GitPackage: "from a Git repository, not from a hub",
+	core.RemotePackage: "a remote server, not from a hub",
 }
 
 // originsOf asks for the origins of all new servers at the same time.
@@ -329,14 +332,14 @@ func originsOf(ctx context.Context, a *app.App, steps []installer.Step) []string
 		})
 	}
 
-	_ = group.Wait() // has no errors
+	_ = group.Wait()
 
 	return origins
 }
 
 // originOf returns the catalog or registry that the hub imported a server from, "" if it cannot be asked.
 func originOf(ctx context.Context, a *app.App, st installer.Step) string {
-	if !st.New.Detail.Mirrored || st.New.Shelf != nil {
+	if !st.New.Detail.Mirrored || st.New.LocalCopy != nil {
 		return ""
 	}
 
@@ -345,14 +348,14 @@ func originOf(ctx context.Context, a *app.App, st installer.Step) string {
 		return ""
 	}
 
-	origin, _ := c.Origin(ctx, st.New.Detail.Name) // see above
+	origin, _ := c.Origin(ctx, st.New.Detail.Name)
 
 	return origin
 }
 
 func showDetails(a *app.App, st installer.Step) {
 	m := st.New.Manifest
-	fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Accent(spelled(st)))
+	fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Accent(stepLabel(st)))
 
 	if m.Description != "" {
 		fmt.Fprintf(a.IO.Err, "    %s\n", a.IO.Wrap(progress.Clean(m.Description), 4))

@@ -21,13 +21,13 @@ import (
 // Execute shows a plan, asks, downloads, and then writes the lockfile, mcp.json, and the files of AI applications, in
 // this order. Until the first write, an interruption changes nothing. Each write is atomic.
 func (o *Options) Execute(ctx context.Context, a *app.App, pl *Plan) error {
-	pl.tellOptions(a)
+	pl.printOptions(a)
 
 	if err := o.consent(ctx, a, pl); err != nil {
 		return err
 	}
 
-	if err := pl.Check(); err != nil || o.DryRun { // fail before the download
+	if err := pl.Check(); err != nil || o.DryRun {
 		return err
 	}
 
@@ -37,7 +37,7 @@ func (o *Options) Execute(ctx context.Context, a *app.App, pl *Plan) error {
 		return err
 	}
 
-	if _, err := o.refuseRecalls(ctx, a, pl); err != nil { // before a server gets secrets
+	if _, err := o.refuseRecalls(ctx, a, pl); err != nil { // This check must come before a server gets secrets.
 		return err
 	}
 
@@ -49,7 +49,7 @@ func (o *Options) Execute(ctx context.Context, a *app.App, pl *Plan) error {
 		return err
 	}
 
-	return pl.keepSetups(ctx, a, o.ProjectLock.Home)
+	return pl.storeSetups(ctx, a, o.ProjectLock.Home)
 }
 
 // why describes the change for the history.
@@ -78,17 +78,17 @@ func (o *Options) why(pl *Plan) string {
 // installedJSON is one server in the output of install, update, and uninstall with --json.
 type installedJSON struct {
 	Name     string            `json:"name"`
-	Server   string            `json:"server,omitempty"` // the server behind an alias
+	Server   string            `json:"server,omitempty"` // Server is the server behind an alias.
 	Version  string            `json:"version"`
 	Previous string            `json:"previous,omitempty"`
-	By       string            `json:"publisher,omitempty"` // publisher in the lockfile
+	By       string            `json:"publisher,omitempty"` // By is the publisher in the lockfile.
 	Asks     []permissions.Ask `json:"asks"`
 	Tools    int               `json:"tools"`
-	Members  []string          `json:"members,omitempty"` // workspace members that depend on it
-	Started  *bool             `json:"started,omitempty"` // missing if it was not tried
-	Verified bool              `json:"verified"`          // it is in the transparency log of its hub
+	Members  []string          `json:"members,omitempty"` // Members holds the workspace members that depend on it.
+	Started  *bool             `json:"started,omitempty"` // Started is missing if the server was not tried.
+	Verified bool              `json:"verified"`          // Verified means that the version is in the transparency log of its hub.
 
-	Security *wire.Security `json:"security,omitempty"` // missing if no hub has scanned it
+	Security *wire.Security `json:"security,omitempty"` // Security is missing if no hub has scanned the version.
 }
 
 type hostJSON struct {
@@ -104,9 +104,9 @@ type changeJSON struct {
 	Installed []installedJSON        `json:"installed"`
 	Removed   []string               `json:"removed"`
 	Hosts     []hostJSON             `json:"hosts"`
-	Beyond    []installer.OutOfRange `json:"beyond,omitempty"` // newer than the ranges in mcp.json
+	Beyond    []installer.OutOfRange `json:"beyond,omitempty"`
 	DryRun    bool                   `json:"dryRun,omitempty"`
-	Needs     []string               `json:"needs,omitempty"` // with dryRun: the flags that accept it without a question
+	Needs     []string               `json:"needs,omitempty"` // In a dry run, Needs lists the flags that accept the change without a question.
 	Seconds   float64                `json:"seconds"`
 }
 
@@ -117,7 +117,7 @@ func (o *Options) Report(ctx context.Context, a *app.App, pl *Plan, begun time.T
 		return err
 	}
 
-	if h, err := a.Store(); err == nil && !o.DryRun { // execute has reported the error
+	if h, err := a.Store(); err == nil && !o.DryRun { // Execute has reported the error.
 		if err := history.Of(h, pl.Owner).Finish(pl.Owner, a.Now(), o.why(pl), pl.Generation); err != nil {
 			return err
 		}
@@ -125,7 +125,7 @@ func (o *Options) Report(ctx context.Context, a *app.App, pl *Plan, begun time.T
 
 	if o.Verb != "uninstall" {
 		for _, pt := range pl.Selected {
-			TellLacking(a, pt.Project, pl.Next)
+			WarnLacking(a, pt.Project, pl.Next)
 		}
 	}
 
@@ -142,7 +142,7 @@ func (o *Options) Report(ctx context.Context, a *app.App, pl *Plan, begun time.T
 	}
 
 	for _, st := range pl.Steps {
-		a.IO.Printf("%s %s%s\n", a.IO.Green("+"), a.IO.Accent(spelled(st)), counts(a, st))
+		a.IO.Printf("%s %s%s\n", a.IO.Green("+"), a.IO.Accent(stepLabel(st)), counts(a, st))
 	}
 
 	for _, name := range pl.Remove {
@@ -150,24 +150,24 @@ func (o *Options) Report(ctx context.Context, a *app.App, pl *Plan, begun time.T
 	}
 
 	if o.Verb == "install" {
-		pl.tellLocals(a)
+		pl.printLocals(a)
 	}
 
 	a.PrintHostChanges(changes, o.DryRun)
 
 	if o.Verb == "install" && !o.noHosts && len(changes) == 0 {
-		pl.tellNoHost(a)
+		pl.printNoHost(a)
 	}
 
-	tellMissing(ctx, a, pl)
+	printMissing(ctx, a, pl)
 	pl.printMerges(a, o.DryRun)
 	summary(a, pl, changes, o.DryRun, seconds, o.Verb)
 
 	return nil
 }
 
-// spelled returns the name of the server, and for an alias also the server behind it.
-func spelled(st installer.Step) string {
+// stepLabel returns the name of the server, and for an alias also the server behind it.
+func stepLabel(st installer.Step) string {
 	if st.Name != st.ID() {
 		return fmt.Sprintf("%s -> %s %s", st.ID(), st.Name, st.Version)
 	}
@@ -202,7 +202,7 @@ func counts(a *app.App, st installer.Step) string {
 	}
 
 	text := strings.Join(parts, ", ")
-	if a.IO.OutTTY && a.IO.Width > 0 && len("+ "+spelled(st)+"   "+text) > a.IO.Width { // the terminal would break the line inside a word
+	if a.IO.OutTTY && a.IO.Width > 0 && len("+ "+stepLabel(st)+"   "+text) > a.IO.Width { // The terminal would break the line inside a word.
 		return "\n  " + a.IO.Dim(text)
 	}
 
@@ -226,9 +226,9 @@ func summary(a *app.App, pl *Plan, changes []hostconfig.Change, dryRun bool, sec
 	case dryRun && len(pl.Steps)+len(pl.Remove)+touched > 0:
 		a.IO.Notef("No changes were made (--dry-run).%s\n", pl.answerNeeded())
 	case verb == "uninstall" && len(pl.Remove) == 0 && len(pl.Edited()) > 0 && !dryRun:
-		pl.tellTakenOut(a, touched)
-	case pl.onlyNoted(verb) && !dryRun:
-		pl.tellNoted(a)
+		pl.printRemoved(a, touched)
+	case pl.changesManifestOnly(verb) && !dryRun:
+		pl.printManifestOnly(a)
 	case len(pl.Steps) == 0 && len(pl.Remove) == 0 && touched == 0:
 		if len(pl.Next.Servers) == 0 {
 			a.IO.Notef("mcp.json has no servers. To find some, run mcpm search WORDS.\n")
@@ -270,7 +270,10 @@ func isAre(n int, noun string) string {
 func (pl *Plan) answer(changes []hostconfig.Change, dryRun bool, seconds float64) changeJSON {
 	out := changeJSON{Installed: []installedJSON{}, Removed: []string{}, Hosts: []hostJSON{}, Beyond: pl.OutOfRange, DryRun: dryRun, Seconds: seconds}
 	for _, st := range pl.Steps {
-		j := installedJSON{Name: st.ID().String(), Version: st.Version, By: pl.Next.Servers[st.ID()].Publisher, Asks: permissions.Of(st.New.Manifest), Tools: st.New.Detail.Tools, Members: pl.Next.Servers[st.ID()].Members}
+		j := installedJSON{
+			Name: st.ID().String(), Version: st.Version, By: pl.Next.Servers[st.ID()].Publisher,
+			Asks: permissions.Of(st.New.Manifest), Tools: st.New.Detail.Tools, Members: pl.Next.Servers[st.ID()].Members,
+		}
 		j.Verified, j.Security = st.New.Trust.Logged != nil, st.New.Security
 
 		if st.Name != st.ID() {

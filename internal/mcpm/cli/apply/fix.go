@@ -15,7 +15,7 @@ type Fixer struct {
 	Options
 	Force bool
 
-	OutOfRange map[core.Name]string // after a fix without Force: the versions that Force would choose instead
+	OutOfRange map[core.Name]string // After a fix without Force, OutOfRange has the versions that Force would choose.
 }
 
 // FixFlags adds the flags of a fix.
@@ -75,7 +75,7 @@ func (o *Fixer) Fix(ctx context.Context, a *app.App, members *app.MemberFlags, g
 		}
 	}
 
-	if a.JSON { // the caller prints the one document
+	if a.JSON { // The caller prints the one document.
 		_, err = o.hostFiles(a, pl)
 		return changes, err
 	}

@@ -65,7 +65,7 @@ func syncHosts(a *app.App, pl *Plan, dryRun bool) ([]hostconfig.Change, error) {
 			return nil, err
 		}
 
-		r.Narrow(pt.Project, added, nil) // ignore what was chosen when they were installed before
+		r.Narrow(pt.Project, added, nil) // The choice from an earlier installation does not apply.
 
 		if len(pl.Hosts) > 0 {
 			named, err := pl.Named(pt)
@@ -82,8 +82,8 @@ func syncHosts(a *app.App, pl *Plan, dryRun bool) ([]hostconfig.Change, error) {
 	return r.Sync(wants...)
 }
 
-// tellNoHost says that there is no AI application that could use the new servers.
-func (pl *Plan) tellNoHost(a *app.App) {
+// printNoHost says that there is no AI application that could use the new servers.
+func (pl *Plan) printNoHost(a *app.App) {
 	r, err := a.Registrar(true)
 	if err != nil || len(pl.Steps) == 0 || len(r.Taking()) > 0 {
 		return
@@ -144,12 +144,12 @@ func ChosenHosts(a *app.App, named []string) ([]string, error) {
 	return ids, nil
 }
 
-// tellMissing lists the values that new servers need before they can run.
-func tellMissing(ctx context.Context, a *app.App, pl *Plan) {
+// printMissing lists the values that new servers need before they can run.
+func printMissing(ctx context.Context, a *app.App, pl *Plan) {
 	for _, st := range pl.Steps {
 		p := pl.PartOf(st.ID()).Project
 
-		l, err := a.Launcher().Launch(ctx, p, st.ID(), st.New.Manifest, launcher.Options{Bundle: ".", Peek: true, Chosen: pl.Next.Servers[st.ID()].Options})
+		l, err := a.Launcher().Launch(ctx, p, st.ID(), st.New.Manifest, launcher.Options{Bundle: ".", CheckOnly: true, Chosen: pl.Next.Servers[st.ID()].Options})
 		if err != nil || len(l.Missing) == 0 {
 			continue
 		}

@@ -17,48 +17,48 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/trial"
 )
 
-// tellOptions says before the question which options change, and which ones mcp.json has for no server.
-func (pl *Plan) tellOptions(a *app.App) {
+// printOptions says before the question which options change, and which ones mcp.json has for no server.
+func (pl *Plan) printOptions(a *app.App) {
 	for _, id := range slices.Sorted(maps.Keys(pl.Replaced)) {
-		a.IO.Warnf("this replaces the options of %s. Before: %s. After: %s", id, spellOptions(pl.Replaced[id]), spellOptions(pl.Next.Servers[id].Options))
+		a.IO.Warnf("this replaces the options of %s. Before: %s. After: %s", id, formatOptions(pl.Replaced[id]), formatOptions(pl.Next.Servers[id].Options))
 	}
 
 	for _, st := range pl.Steps {
 		if o := pl.Next.Servers[st.ID()].Options; st.Previous == nil && pl.Requests[st.ID()] == nil && pl.Replaced[st.ID()] == nil && !o.Empty() {
-			a.IO.Notef("%s\n", a.IO.Wrap("Options of "+st.ID().String()+": "+spellOptions(o), 2))
+			a.IO.Notef("%s\n", a.IO.Wrap("Options of "+st.ID().String()+": "+formatOptions(o), 2))
 		}
 	}
 
 	for _, id := range pl.Moved {
 		a.IO.Notef("%s\n", a.IO.Wrap(fmt.Sprintf(`The options of %s were only in the lockfile, and are added to mcp.json: %s. To have none, set them to {} there.`,
-			id, spellOptions(pl.Next.Servers[id].Options)), 2))
+			id, formatOptions(pl.Next.Servers[id].Options)), 2))
 	}
 
 	for _, id := range pl.Next.Names() {
-		pl.tellIdle(a, id)
+		pl.warnUnusedOptions(a, id)
 	}
 
 	for _, pt := range pl.Selected {
-		was, local, _ := pt.Specs() // errors are reported by solve
+		was, local, _ := pt.Specs() // Errors are reported by solve.
 
 		for _, key := range slices.Sorted(maps.Keys(pt.Manifest.Options)) {
-			if id, _ := core.ParseLocalName(key); id.String() != key || was[id].Name == "" && pl.Next.Servers[id] == nil || local[id].Name != "" {
+			if id, _ := core.ParseLocalName(key); id.String() != key || (was[id].Name == "" && pl.Next.Servers[id] == nil) || local[id].Name != "" {
 				a.IO.Warnf("%s: the options of %s are not used: it is not the name of a locked dependency", pt.File(), progress.Clean(key))
 			}
 		}
 	}
 }
 
-// tellIdle names the options of a server that have no effect: its kind has no use for them, or a stored value replaces them.
-func (pl *Plan) tellIdle(a *app.App, id core.Name) {
+// warnUnusedOptions names the options of a server that have no effect: its kind has no use for them, or a stored value replaces them.
+func (pl *Plan) warnUnusedOptions(a *app.App, id core.Name) {
 	e := pl.Next.Servers[id]
 
 	h, err := a.Store()
-	if err != nil || e.Options.Empty() || pl.Requests[id] != nil && !pl.Requests[id].Options.Empty() { // a text has its own report
+	if err != nil || e.Options.Empty() || (pl.Requests[id] != nil && !pl.Requests[id].Options.Empty()) { // A text has its own report.
 		return
 	}
 
-	m, _ := h.Manifest(e.Manifest) // a new version is not stored yet
+	m, _ := h.Manifest(e.Manifest) // A new version is not stored yet.
 	if i := slices.IndexFunc(pl.Steps, func(st installer.Step) bool { return st.ID() == id }); i >= 0 {
 		m = pl.Steps[i].New.Manifest
 	}
@@ -70,15 +70,15 @@ func (pl *Plan) tellIdle(a *app.App, id core.Name) {
 	p := pl.PartOf(id).Project
 
 	spec, inputs, err := a.Launcher().Inputs(p, m, "")
-	if err != nil { // the start reports it
+	if err != nil {
 		return
 	}
 
-	if idle := idleOptions(e.Options, trial.Described(e.Of(id)), spec.URL != "" || spec.Remote != nil, inputs); len(idle) > 0 {
+	if idle := unusedOptions(e.Options, trial.Described(e.Of(id)), spec.URL != "" || spec.Remote != nil, inputs); len(idle) > 0 {
 		a.IO.Warnf("%s: not used from its options in mcp.json: %s", id, progress.Clean(core.List(idle)))
 	}
 
-	own, _ := h.OwnValues(p, id) // as above
+	own, _ := h.OwnValues(p, id)
 	at := store.Places{Workspace: p.Dir, Home: a.Env.UserHome}
 	shared := at.WithOptions(nil, e.Options)
 
@@ -89,8 +89,8 @@ func (pl *Plan) tellIdle(a *app.App, id core.Name) {
 	}
 }
 
-// idleOptions returns the options that a server cannot be given. described says that its manifest is made from them.
-func idleOptions(o *manifest.Options, described, remote bool, inputs []values.Input) (idle []string) {
+// unusedOptions returns the options that a server cannot be given. described says that its manifest is made from them.
+func unusedOptions(o *manifest.Options, described, remote bool, inputs []values.Input) (idle []string) {
 	for name, unused := range map[string]bool{
 		"args": len(o.Args) > 0 && remote, "runner": len(o.Runner) > 0 && (remote || !described), "registry": o.Registry != "" && (remote || !described),
 		"transport": o.Transport != "" && !(remote && described), "query": o.Query != "" && !(remote && described), "permissions": o.Permissions != nil && !described,
@@ -101,7 +101,7 @@ func idleOptions(o *manifest.Options, described, remote bool, inputs []values.In
 	}
 
 	for name, text := range o.Settings() {
-		inTemplate := described && manifest.Personal(text) && (remote && o.Headers[name] != "" || !remote && o.Env[name] != "")
+		inTemplate := described && manifest.Personal(text) && ((remote && o.Headers[name] != "") || (!remote && o.Env[name] != ""))
 		if !inTemplate && !slices.ContainsFunc(inputs, func(in values.Input) bool { return in.Name == name }) {
 			idle = append(idle, name)
 		}
@@ -112,8 +112,8 @@ func idleOptions(o *manifest.Options, described, remote bool, inputs []values.In
 	return idle
 }
 
-// spellOptions returns options in one line.
-func spellOptions(o *manifest.Options) string {
+// formatOptions returns options in one line.
+func formatOptions(o *manifest.Options) string {
 	if o.Empty() {
 		return "none"
 	}
@@ -126,7 +126,8 @@ func spellOptions(o *manifest.Options) string {
 	}
 
 	for _, part := range [][2]string{
-		{"arguments ", strings.Join(hostconfig.MaskArguments(o.Args), " ")}, {"", strings.Join(o.Runner, " ")}, {"registry ", o.Registry}, {"transport ", o.Transport}, {"query ", o.Query},
+		{"arguments ", strings.Join(hostconfig.MaskArguments(o.Args), " ")},
+		{"", strings.Join(o.Runner, " ")}, {"registry ", o.Registry}, {"transport ", o.Transport}, {"query ", o.Query},
 	} {
 		if part[1] != "" {
 			parts = append(parts, part[0]+part[1])

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// scanPatience is how long an installation waits for the hub's scan reports.
+// scanPatience says how long an installation waits for the hub's scan reports.
 const scanPatience = 10 * time.Second
 
 // refuseRecalls fails if the plan brings a recalled version to this machine. It is called before the user is asked, and again once
@@ -57,16 +57,16 @@ func (o *Options) review(ctx context.Context, a *app.App, pl *Plan, asking []ins
 	var group errgroup.Group
 	group.SetLimit(installer.Concurrency)
 
-	reports := make([]*wire.Security, len(asking)) // aliases share a version
+	reports := make([]*wire.Security, len(asking))
 
 	for i, st := range asking {
-		if st.Name.Unlisted() || st.New.Shelf != nil || a.Offline {
+		if st.Name.Unlisted() || st.New.LocalCopy != nil || a.Offline {
 			continue
 		}
 
 		group.Go(func() error {
 			if c, err := a.ClientAt(st.New.Registry); err == nil {
-				if s, err := c.Security(limited, string(st.Name), st.Version); err == nil { // otherwise it counts as not scanned
+				if s, err := c.Security(limited, string(st.Name), st.Version); err == nil { // Otherwise it counts as not scanned.
 					reports[i] = s
 				}
 			}
@@ -76,14 +76,14 @@ func (o *Options) review(ctx context.Context, a *app.App, pl *Plan, asking []ins
 	}
 
 	vulnerable, err := o.refuseRecalls(ctx, a, pl)
-	_ = group.Wait() // has no errors
+	_ = group.Wait()
 
 	for i, st := range asking {
 		st.New.Security = reports[i]
 
 		own := slices.DeleteFunc(slices.Clone(vulnerable), func(f recalls.Finding) bool { return f.Server != st.ID() })
 		if len(own) > 0 && err == nil {
-			a.IO.Warnf("%s has %s, such as %s", spelled(st), recall.Count(own), strings.TrimPrefix(own[0].ID+": "+own[0].Title(), ": "))
+			a.IO.Warnf("%s has %s, such as %s", stepLabel(st), recall.Count(own), strings.TrimPrefix(own[0].ID+": "+own[0].Title(), ": "))
 		}
 	}
 
@@ -93,7 +93,7 @@ func (o *Options) review(ctx context.Context, a *app.App, pl *Plan, asking []ins
 // showScan prints the result of the hub's scan. With onlyFindings, a version without findings gets no line.
 func showScan(a *app.App, st installer.Step, onlyFindings bool) {
 	name := st.Name.String()
-	if st.Previous != nil && !st.Name.Unlisted() { // otherwise it means the installed version
+	if st.Previous != nil && !st.Name.Unlisted() { // Otherwise it means the installed version.
 		name += "@" + st.Version
 	}
 
@@ -105,7 +105,7 @@ func showScan(a *app.App, st installer.Step, onlyFindings bool) {
 	}
 
 	if found {
-		a.IO.Warnf("%s has security findings", spelled(st))
+		a.IO.Warnf("%s has security findings", stepLabel(st))
 	} else if onlyFindings {
 		return
 	}

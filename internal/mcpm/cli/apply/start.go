@@ -68,7 +68,7 @@ func (o *Options) starts(st installer.Step) bool {
 // databases run, so for them it is a warning.
 func (o *Options) judgeStart(ctx context.Context, a *app.App, pl *Plan, st installer.Step) error {
 	if st.Failure == nil {
-		return tellNewTools(a, pl, st)
+		return printNewTools(a, pl, st)
 	}
 
 	e := core.Errorf(core.Unavailable, "%s does not start: %s", st.ID(), st.Failure).WithCause(st.Failure)
@@ -126,14 +126,14 @@ func reportFailure(ctx context.Context, a *app.App, st installer.Step) {
 		return
 	}
 
-	if c, err := a.ClientFor(st.Name); err == nil { // older hubs take no reports, and the installation does not depend on it
+	if c, err := a.ClientFor(st.Name); err == nil { // Older hubs take no reports, and the installation does not depend on it.
 		_ = c.Report(ctx, string(st.Name), wire.NewReport{Kind: string(core.ReportFailure), Version: st.Version, Platform: runtime.GOOS + "/" + runtime.GOARCH})
 	}
 }
 
-// tellNewTools names the tools that an update brings without declaring them. Otherwise, they would just be missing in the
+// printNewTools names the tools that an update brings without declaring them. Otherwise, they would just be missing in the
 // AI application, because the guard holds them back.
-func tellNewTools(a *app.App, pl *Plan, st installer.Step) error {
+func printNewTools(a *app.App, pl *Plan, st installer.Step) error {
 	h, err := a.Store()
 	if err != nil || !st.Started || st.Previous == nil {
 		return err

@@ -51,13 +51,13 @@ func (pl *Plan) files() string {
 	return core.List(out)
 }
 
-// onlyNoted reports whether only mcp.json changed, because the servers were already installed.
-func (pl *Plan) onlyNoted(verb string) bool {
+// changesManifestOnly reports whether only mcp.json changed, because the servers were already installed.
+func (pl *Plan) changesManifestOnly(verb string) bool {
 	return verb == "install" && len(pl.Steps)+len(pl.Remove) == 0 && slices.ContainsFunc(pl.Selected, (*installer.Part).ChangesDependencies)
 }
 
-// tellNoted prints the result if only mcp.json changed.
-func (pl *Plan) tellNoted(a *app.App) {
+// printManifestOnly prints the result if only mcp.json changed.
+func (pl *Plan) printManifestOnly(a *app.App) {
 	verb := "requires"
 	if strings.Contains(pl.files(), " and ") {
 		verb = "require"
@@ -66,8 +66,8 @@ func (pl *Plan) tellNoted(a *app.App) {
 	a.IO.Notef("%s now %s %s, already installed. Undo with mcpm rollback%s.\n", pl.files(), verb, core.List(nameStrings(pl.Edited())), pl.Owner.Flag())
 }
 
-// tellLocals lists the workspace members that are used as servers.
-func (pl *Plan) tellLocals(a *app.App) {
+// printLocals lists the workspace members that are used as servers.
+func (pl *Plan) printLocals(a *app.App) {
 	told := map[core.Name]bool{}
 
 	for _, pt := range pl.Selected {
@@ -81,8 +81,8 @@ func (pl *Plan) tellLocals(a *app.App) {
 	}
 }
 
-// tellTakenOut prints the result if a server was only removed from mcp.json.
-func (pl *Plan) tellTakenOut(a *app.App, touched int) {
+// printRemoved prints the result if a server was only removed from mcp.json.
+func (pl *Plan) printRemoved(a *app.App, touched int) {
 	text := fmt.Sprintf("%[2]s was removed from %[1]s.", pl.files(), core.List(nameStrings(pl.Edited())))
 	nothing := touched == 0
 
@@ -112,12 +112,13 @@ func (pl *Plan) PrintOutOfRange(a *app.App, latest bool) {
 			f += " -D"
 		}
 
-		if latest { // --latest tried it
+		if latest {
 			a.IO.Notef("%s was not updated: %s conflicts with other servers. For details, run mcpm update%s %s --latest\n", b.Name, b.Version, flags+b.Flag, b.Name)
 			continue
 		}
 
-		a.IO.Notef("%s\n", fmt.Sprintf("%s %s is available, outside the range %s. To install it: mcpm install%s %s@%s", b.Name, b.Version, b.Range, f, b.Name, installer.RangeLike("", b.Version)))
+		a.IO.Notef("%s\n", fmt.Sprintf("%s %s is available, outside the range %s. To install it: mcpm install%s %s@%s",
+			b.Name, b.Version, b.Range, f, b.Name, installer.RangeLike("", b.Version)))
 	}
 }
 

@@ -19,8 +19,8 @@ const adviceTime = 20 * time.Second
 
 // advise says what to do next. It recommends --fix or --force only for a fix that it has seen. It does not ask a hub for versions,
 // which would tell the hub what is installed.
-func (o *options) advise(ctx context.Context, auditor *recalls.Auditor, out *outcome, lock *store.Lockfile, hubs []recalls.Kept) {
-	if o.JSON || len(out.findings) == 0 || o.IO.Verbosity < 0 || o.fix && o.fixer.DryRun {
+func (o *options) advise(ctx context.Context, auditor *recalls.Auditor, out *outcome, lock *store.Lockfile, hubs []recalls.Cache) {
+	if o.JSON || len(out.findings) == 0 || o.IO.Verbosity < 0 || (o.fix && o.fixer.DryRun) {
 		return
 	}
 
@@ -55,7 +55,7 @@ func (o *options) advise(ctx context.Context, auditor *recalls.Auditor, out *out
 		o.IO.Notef("To learn whether a fix can be installed, run mcpm audit%s without --offline.\n", g)
 	default:
 		look := "mcpm outdated" + g
-		if name := worst.Locked.Of(worst.Server); !name.Unlisted() { // an older version can replace a recalled one
+		if name := worst.Locked.Of(worst.Server); !name.Unlisted() { // An older version can replace a recalled one.
 			look = fmt.Sprintf("mcpm info %s --versions", name)
 		}
 
@@ -98,7 +98,7 @@ func (o *options) relocks(ctx context.Context, out *outcome, want installer.FixR
 		tried[f.Server] = true
 		copied := *f.Locked
 
-		if changed, _ := pm.Relock(ctx, &copied); changed { // after an error, no fix is known
+		if changed, _ := pm.Relock(ctx, &copied); changed { // After an error, no fix is known.
 			return true
 		}
 	}

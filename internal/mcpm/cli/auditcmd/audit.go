@@ -3,7 +3,6 @@
 package auditcmd
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"runtime/debug"
@@ -28,10 +27,10 @@ type options struct {
 	strict  bool
 	level   string
 	omit    string
-	omitted int // servers that --omit leaves out
+	omitted int // omitted counts the servers that --omit leaves out.
 
-	ranges   map[core.Name]core.Spec // in mcp.json
-	unlocked []string                // servers in mcp.json that the lockfile lacks
+	ranges   map[core.Name]core.Spec
+	unlocked []string // unlocked holds the servers in mcp.json that the lockfile lacks.
 }
 
 // New makes mcpm audit.
@@ -47,11 +46,11 @@ func New(a *app.App) *cobra.Command {
 		Example: "  mcpm audit\n  mcpm audit --fix\n  mcpm audit --audit-level high --omit dev --json",
 		Args:    cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, args []string) error {
-			if len(args) > 1 || len(args) == 1 && args[0] != "fix" {
+			if len(args) > 1 || (len(args) == 1 && args[0] != "fix") {
 				return app.Usage("mcpm audit takes no names; it checks all servers of the project").WithHint("mcpm audit --help")
 			}
 
-			o.fix = o.fix || len(args) == 1 // as in npm
+			o.fix = o.fix || len(args) == 1
 
 			return o.run(c.Context())
 		},
@@ -89,7 +88,7 @@ func (o *options) run(ctx context.Context) error {
 		return err
 	}
 
-	defer debug.SetGCPercent(debug.SetGCPercent(800)) // collecting would take a quarter of the time
+	defer debug.SetGCPercent(debug.SetGCPercent(800)) // Collecting garbage would take a quarter of the time.
 
 	auditor, err := recall.Auditor(o.App)
 	if err != nil {
@@ -105,7 +104,11 @@ func (o *options) run(ctx context.Context) error {
 	hubs := recall.HubsOf(auditor, lock.Servers)
 	stale := o.update(ctx, hubs)
 
-	if err := cmp.Or(ctx.Err(), o.haveData(hubs, stale)); err != nil {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+
+	if err := o.haveData(hubs, stale); err != nil {
 		return err
 	}
 
@@ -130,7 +133,7 @@ func (o *options) run(ctx context.Context) error {
 		return app.Silent(app.ExitNo)
 	case core.KindOf(stale) == core.Integrity:
 		return app.Silent(app.CodeOf(stale))
-	case out.Nothing || o.strict && len(out.Gaps) > 0:
+	case out.Nothing || (o.strict && len(out.Gaps) > 0):
 		return app.Silent(app.CodeOf(core.Errorf(core.Unavailable, "incomplete")))
 	}
 
@@ -168,7 +171,7 @@ func (o *options) read() (store.Project, *store.Lockfile, error) {
 	o.ranges, o.unlocked = map[core.Name]core.Spec{}, nil
 
 	for _, part := range scope.Selected {
-		specs, _, _ := part.Specs() // mcpm install explains invalid ones
+		specs, _, _ := part.Specs() // mcpm install explains invalid ones.
 		maps.Copy(o.ranges, specs)
 
 		for id := range specs {
@@ -187,7 +190,7 @@ func (o *options) read() (store.Project, *store.Lockfile, error) {
 }
 
 // update asks the hubs for news. It returns the most serious reason why some may be missing.
-func (o *options) update(ctx context.Context, hubs []recalls.Kept) (stale error) {
+func (o *options) update(ctx context.Context, hubs []recalls.Cache) (stale error) {
 	if o.Offline {
 		return nil
 	}
@@ -202,7 +205,7 @@ func (o *options) update(ctx context.Context, hubs []recalls.Kept) (stale error)
 			err = core.Errorf(core.Unavailable, "%s no longer offers its advisories", kept.URL)
 		}
 
-		if core.KindOf(err) == core.Integrity && kept.Doubt(o.Now()) == "" { // otherwise it is one of the gaps
+		if core.KindOf(err) == core.Integrity && kept.StaleReason(o.Now()) == "" {
 			o.IO.Warnf("%v", err)
 		}
 
@@ -215,9 +218,9 @@ func (o *options) update(ctx context.Context, hubs []recalls.Kept) (stale error)
 }
 
 // haveData fails if nothing at all can be checked.
-func (o *options) haveData(hubs []recalls.Kept, stale error) error {
+func (o *options) haveData(hubs []recalls.Cache, stale error) error {
 	switch {
-	case len(hubs) == 0 || slices.ContainsFunc(hubs, func(k recalls.Kept) bool { state := k.State(); return state.HasList() }):
+	case len(hubs) == 0 || slices.ContainsFunc(hubs, func(k recalls.Cache) bool { state := k.State(); return state.HasList() }):
 		return nil
 	case o.Offline:
 		return core.Errorf(core.Unavailable, "this machine has no advisories from %s yet", hubs[0].URL).WithHint("run mcpm audit once without --offline")

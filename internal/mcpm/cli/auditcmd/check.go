@@ -14,7 +14,7 @@ import (
 )
 
 // check compares all servers with what is kept, and names what it could not compare.
-func (o *options) check(auditor *recalls.Auditor, project store.Project, lock *store.Lockfile, hubs []recalls.Kept) (*outcome, error) {
+func (o *options) check(auditor *recalls.Auditor, project store.Project, lock *store.Lockfile, hubs []recalls.Cache) (*outcome, error) {
 	out := &outcome{project: project, Servers: len(lock.Servers), Gaps: []string{}}
 	unchecked, ofHubs := map[string]int{}, 0
 
@@ -83,15 +83,15 @@ func (o *options) check(auditor *recalls.Auditor, project store.Project, lock *s
 		out.gap("%s runs from a working copy, which is not in the lockfile; to check it, run mcpm scan %s", name, links[name])
 	}
 
-	o.doubt(out, hubs)
+	o.staleReason(out, hubs)
 
 	return out, err
 }
 
-// doubt adds the gaps in the advisories themselves.
-func (o *options) doubt(out *outcome, hubs []recalls.Kept) {
+// staleReason adds the gaps in the advisories themselves.
+func (o *options) staleReason(out *outcome, hubs []recalls.Cache) {
 	for _, kept := range hubs {
-		if doubt := kept.Doubt(o.Now()); doubt != "" {
+		if doubt := kept.StaleReason(o.Now()); doubt != "" {
 			out.gap("%s", doubt)
 		}
 
@@ -110,7 +110,9 @@ func (out *outcome) gap(format string, args ...any) {
 }
 
 func (out *outcome) gapAbout(names []string, format string) {
-	if slices.Sort(names); len(names) > 0 {
+	slices.Sort(names)
+
+	if len(names) > 0 {
 		out.gap(format, core.List(slices.Compact(names)))
 	}
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // wanted says what a fix must avoid.
-func wanted(auditor *recalls.Auditor, before *outcome, lock *store.Lockfile, hubs []recalls.Kept) installer.FixRequest {
+func wanted(auditor *recalls.Auditor, before *outcome, lock *store.Lockfile, hubs []recalls.Cache) installer.FixRequest {
 	j := &judge{auditor: auditor, lock: lock, floors: map[string]string{}}
 	for _, kept := range hubs {
 		j.hubs = append(j.hubs, kept.URL)
@@ -31,7 +31,7 @@ func wanted(auditor *recalls.Auditor, before *outcome, lock *store.Lockfile, hub
 }
 
 // repair installs what fixes findings, and returns what remains.
-func (o *options) repair(ctx context.Context, auditor *recalls.Auditor, before *outcome, lock *store.Lockfile, hubs []recalls.Kept) (*outcome, error) {
+func (o *options) repair(ctx context.Context, auditor *recalls.Auditor, before *outcome, lock *store.Lockfile, hubs []recalls.Cache) (*outcome, error) {
 	changes, err := o.fixer.Fix(ctx, o.App, &o.members, o.global, wanted(auditor, before, lock, hubs))
 	if err != nil {
 		return nil, err

@@ -18,18 +18,18 @@ import (
 // outcome is the result of an audit, and its JSON.
 type outcome struct {
 	project  store.Project
-	findings []recalls.Finding // by server
+	findings []recalls.Finding
 
 	Project         string            `json:"project"`
 	Global          bool              `json:"global"`
 	Vulnerabilities []vulnerability   `json:"vulnerabilities"`
 	Severities      map[core.Risk]int `json:"severities"`
 	Servers         int               `json:"servers"`
-	Packages        int               `json:"packages"` // that were checked
+	Packages        int               `json:"packages"`
 	AsOf            time.Time         `json:"asOf,omitzero"`
-	Gaps            []string          `json:"gaps"` // why something may be missing
+	Gaps            []string          `json:"gaps"` // Gaps says why something may be missing.
 	Nothing         bool              `json:"nothingChecked"`
-	Opaque          []string          `json:"opaque,omitempty"` // servers with images or archives
+	Opaque          []string          `json:"opaque,omitempty"` // Opaque holds the servers with images or archives.
 
 	Changes []apply.Fixed `json:"changes,omitempty"`
 	Fixed   int           `json:"fixed,omitempty"`
@@ -63,7 +63,7 @@ func (o *options) show(out *outcome) {
 	for _, gap := range out.Gaps {
 		if o.JSON {
 			o.IO.Warnf("%s", gap)
-		} else { // they are part of the result, so they go where it goes
+		} else {
 			o.IO.Printf("%s\n", o.IO.Wrap(o.IO.Yellow("gap:")+" "+progress.Clean(gap), 5))
 		}
 	}
@@ -114,7 +114,9 @@ func (o *options) list(findings []recalls.Finding) {
 			title, fix = recall.Why(f), "mcpm does not start this version"
 		}
 
-		if line(o.label(f), title); f.Package != nil {
+		line(o.label(f), title)
+
+		if f.Package != nil {
 			line(blank, osv.Label(f.Package.Ecosystem, f.Package.Name, f.Package.Version)+", "+fix)
 			line(blank, strings.Join(pathOf(f), " > "))
 		} else {

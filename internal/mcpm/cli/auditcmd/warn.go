@@ -22,7 +22,7 @@ type Warner struct {
 
 // Start returns the Warner of a command, or nil if it has none.
 func Start(a *app.App, c *cobra.Command) *Warner {
-	dryRun, _ := c.Flags().GetBool("dry-run") // false without such a flag
+	dryRun, _ := c.Flags().GetBool("dry-run")
 	if dryRun || c.Parent() != c.Root() || !slices.Contains(warning, c.Name()) {
 		return nil
 	}
@@ -60,7 +60,7 @@ func (w *Warner) warn(ctx context.Context) error {
 		return err
 	}
 
-	for _, doubt := range known.Doubts {
+	for _, doubt := range known.StaleReasons {
 		w.app.IO.Warnf("%s", doubt)
 	}
 

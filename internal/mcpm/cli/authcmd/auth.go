@@ -36,7 +36,7 @@ type authOptions struct {
 	remove    bool
 	noBrowser bool
 	clientID  string
-	fromStdin bool // the application's secret
+	fromStdin bool
 	scopes    []string
 	port      int
 }
@@ -51,9 +51,10 @@ func NewAuth(a *app.App) *cobra.Command {
 			"mcpm run and mcpm gateway then use and renew it. mcpm only sends the token to that server.\n\n" +
 			"If the authorization server does not register applications automatically, register one with the address\n" +
 			"http://127.0.0.1:PORT/callback, and pass its ID with --client-id, and --port.",
-		Example: "  mcpm auth @acme/tickets\n  mcpm auth -g @acme/tickets --no-browser\n  mcpm auth @acme/tickets --scope tickets:write\n  mcpm auth @acme/tickets --remove",
-		Args:    app.Args(1, 1, "the name of a server"),
-		RunE:    func(c *cobra.Command, args []string) error { return o.run(c.Context(), args[0]) },
+		Example: "  mcpm auth @acme/tickets\n  mcpm auth -g @acme/tickets --no-browser\n  mcpm auth " +
+			"@acme/tickets --scope tickets:write\n  mcpm auth @acme/tickets --remove",
+		Args: app.Args(1, 1, "the name of a server"),
+		RunE: func(c *cobra.Command, args []string) error { return o.run(c.Context(), args[0]) },
 	}
 	c.Flags().BoolVarP(&o.global, "global", "g", false, "use the server installed for all projects")
 	c.Flags().BoolVar(&o.remove, "remove", false, "delete the stored token")
@@ -95,7 +96,7 @@ func (o *authOptions) run(ctx context.Context, name string) error {
 	gate := recall.NewGate(ctx, o.App)
 	defer gate.Close()
 
-	if err := gate.Admit(in); err != nil { // it must not get a token
+	if err := gate.Admit(in); err != nil { // A recalled server must not get a token.
 		return err
 	}
 
@@ -126,7 +127,8 @@ func (o *authOptions) run(ctx context.Context, name string) error {
 		return err
 	}
 
-	return o.told(in.Name, "signedIn", fmt.Sprintf("Signed in to %s. The token is stored in %s.", in.Name, valuestore.PlaceName(stored.Kept[signin.ValueName].Place)))
+	return o.told(in.Name, "signedIn",
+		fmt.Sprintf("Signed in to %s. The token is stored in %s.", in.Name, valuestore.PlaceName(stored.Placements[signin.ValueName].Place)))
 }
 
 func (o *authOptions) told(name core.Name, state, text string) error {
@@ -310,7 +312,7 @@ func (o *authOptions) registered() (*oauthex.ClientCredentials, error) {
 // token is for.
 func (o *authOptions) visit(ctx context.Context, address string, back *callback, out *signin.Session) (*auth.AuthorizationResult, error) {
 	u, err := url.Parse(address)
-	if err != nil || u.Scheme != "https" && !signin.IsPrivate(u.Hostname()) {
+	if err != nil || (u.Scheme != "https" && !signin.IsPrivate(u.Hostname())) {
 		return nil, core.Errorf(core.Forbidden, "the sign-in page %s does not use https", progress.Clean(address))
 	}
 

@@ -24,7 +24,7 @@ type callback struct {
 	url    string
 	server *http.Server
 	came   chan result
-	state  atomic.Pointer[string] // of the expected sign-in
+	state  atomic.Pointer[string]
 }
 
 // expect sets the sign-in that is accepted. All other requests are refused.
@@ -49,7 +49,7 @@ func listen(port int) (*callback, error) {
 	mux.HandleFunc("GET /callback", c.answer)
 
 	c.server = &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 10 * time.Second, MaxHeaderBytes: 32 << 10}
-	go func() { _ = c.server.Serve(l) }() // ends with close
+	go func() { _ = c.server.Serve(l) }()
 
 	return c, nil
 }
@@ -58,7 +58,7 @@ func (c *callback) close() {
 	ctx, stop := context.WithTimeout(context.Background(), time.Second)
 	defer stop()
 
-	if c.server.Shutdown(ctx) != nil { // the browser is still reading
+	if c.server.Shutdown(ctx) != nil {
 		_ = c.server.Close()
 	}
 }
@@ -98,7 +98,7 @@ func (c *callback) readPasted(in io.Reader, refused func(text string)) {
 
 		_, query, _ := strings.Cut(line, "?")
 		query, _, _ = strings.Cut(query, "#")
-		q, _ := url.ParseQuery(query) // a damaged one has no state
+		q, _ := url.ParseQuery(query) // A damaged one has no state.
 
 		text, ok := c.accept(q)
 		if ok {

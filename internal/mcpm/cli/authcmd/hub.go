@@ -24,7 +24,7 @@ var errNoBrowser = errors.New("no browser")
 type HubLogin struct {
 	*app.App
 	Hub    *wire.Client
-	Issuer string // of the hub
+	Issuer string
 }
 
 // HasBrowser reports whether a browser would open on the user's screen.
@@ -42,7 +42,7 @@ func SameHub(issuer, registry string) bool {
 	a, errA := url.Parse(issuer)
 	b, errB := url.Parse(registry)
 
-	return issuer == registry || errA == nil && errB == nil && core.Loopback(a.Host) && core.Loopback(b.Host) && a.Port() == b.Port() && a.Path == b.Path
+	return issuer == registry || (errA == nil && errB == nil && core.Loopback(a.Host) && core.Loopback(b.Host) && a.Port() == b.Port() && a.Path == b.Path)
 }
 
 // Token returns the tokens of a new session. It uses a device code unless browser is set and one opens.
@@ -80,12 +80,13 @@ func (l HubLogin) withBrowser(ctx context.Context, config oauth2.Config) (*oauth
 
 	config.RedirectURL = back.url
 	address := config.AuthCodeURL(state, oauth2.S256ChallengeOption(verifier))
-	l.IO.Notef("Sign in with your browser. If it does not open, go to:\n  %s\n%s\n", address, l.IO.Dim("No browser here? Press Ctrl+C and run: mcpm login --no-browser"))
+	l.IO.Notef("Sign in with your browser. If it does not open, go to:\n  %s\n%s\n",
+		address, l.IO.Dim("No browser here? Press Ctrl+C and run: mcpm login --no-browser"))
 
 	waiting, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 
-	go func() { // some browsers only return when they are closed
+	go func() { // Some browsers only return when they are closed.
 		if l.Browse(address) != nil {
 			stop(errNoBrowser)
 		}
@@ -99,7 +100,8 @@ func (l HubLogin) withBrowser(ctx context.Context, config oauth2.Config) (*oauth
 	case err != nil:
 		return nil, err
 	case found.Iss != l.Issuer:
-		return nil, core.Errorf(core.Forbidden, "the sign-in came from %q instead of %s", progress.Clean(found.Iss), l.Issuer).WithHint("check the address of the hub")
+		return nil, core.Errorf(core.Forbidden, "the sign-in came from %q instead of %s", progress.Clean(found.Iss), l.Issuer).
+			WithHint("check the address of the hub")
 	}
 
 	return config.Exchange(ctx, found.Code, oauth2.VerifierOption(verifier))
@@ -112,7 +114,8 @@ func (l HubLogin) withDeviceCode(ctx context.Context, config *oauth2.Config) (*o
 	}
 
 	// Even with --quiet: the sign-in cannot finish without it.
-	fmt.Fprintf(l.IO.Err, "To sign in, open this page on any device:\n  %s/device\nand enter this code:\n  %s\n", l.Issuer, l.IO.Bold(progress.Clean(codes.UserCode)))
+	fmt.Fprintf(l.IO.Err, "To sign in, open this page on any device:\n  %s/device\nand enter this code:\n  %s\n",
+		l.Issuer, l.IO.Bold(progress.Clean(codes.UserCode)))
 	l.IO.Notef("%s\n", l.IO.Dim("Waiting for your approval. Press Ctrl+C to cancel."))
 
 	return config.DeviceAccessToken(ctx, codes)
@@ -125,7 +128,7 @@ func (l HubLogin) failure(err error) error {
 	switch {
 	case err == nil || core.KindOf(err) != "" || errors.Is(err, context.Canceled):
 		return err
-	case errors.Is(err, context.DeadlineExceeded) || refused && refusal.ErrorCode == "expired_token":
+	case errors.Is(err, context.DeadlineExceeded) || (refused && refusal.ErrorCode == "expired_token"):
 		return core.Errorf(core.Unauthenticated, "the sign-in was not approved in time").WithHint("try again: mcpm login")
 	case refused && refusal.ErrorCode == "access_denied":
 		return core.Errorf(core.Forbidden, "the sign-in was denied in the browser").WithHint("try again: mcpm login")
@@ -133,5 +136,6 @@ func (l HubLogin) failure(err error) error {
 		return core.Errorf(core.Unauthenticated, "the sign-in failed: %s", progress.Clean(refusal.ErrorDescription)).WithHint("try again: mcpm login")
 	}
 
-	return core.Errorf(core.Unavailable, "cannot sign in to %s: %.200s", l.Hub.Base(), progress.Clean(err.Error())).WithHint("try again, or use a password: mcpm login --user NAME")
+	return core.Errorf(core.Unavailable, "cannot sign in to %s: %.200s", l.Hub.Base(), progress.Clean(err.Error())).
+		WithHint("try again, or use a password: mcpm login --user NAME")
 }

@@ -184,9 +184,9 @@ func verify(ctx context.Context, a *app.App, repair bool) error {
 
 // Verified is the result of Verify.
 type Verified struct {
-	Servers  int          // checked
-	Repaired int          // downloaded again
-	Bad      []core.Issue // damaged, and not repaired
+	Servers  int
+	Repaired int          // Repaired counts the servers that were downloaded again.
+	Bad      []core.Issue // Bad lists the damage that was not repaired.
 }
 
 // Verify reads all files that the lockfiles on this machine need. With repair, it downloads missing and damaged ones
@@ -232,13 +232,13 @@ func Verify(ctx context.Context, a *app.App, repair bool) (*Verified, error) {
 	}
 
 	if dropped {
-		tellSaved(a, h)
+		printSaved(a, h)
 	}
 
 	return found, nil
 }
 
-func tellSaved(a *app.App, h store.Home) {
+func printSaved(a *app.App, h store.Home) {
 	if launcher.HasFiles(h.SavedDir()) {
 		a.IO.Notef("Files that were added to the code of servers, or changed, were moved to %s.\n", h.SavedDir())
 	}
@@ -360,7 +360,7 @@ func sweep(a *app.App, everything, dry bool) error {
 		return err
 	}
 
-	tellSaved(a, h)
+	printSaved(a, h)
 
 	freed.Bytes += compiled
 	if a.JSON {

@@ -94,7 +94,7 @@ func (o *ciOptions) run(ctx context.Context) error {
 	}
 
 	for _, part := range scope.Selected {
-		apply.TellLacking(o.App, part.Project, lock)
+		apply.WarnLacking(o.App, part.Project, lock)
 	}
 
 	o.report(scope, names, inst.Unproven)
@@ -148,7 +148,7 @@ func locals(scope *workspaces.Selection) ([]map[core.Name]string, error) {
 	var out []map[core.Name]string
 
 	for _, part := range scope.Selected {
-		_, local, _ := part.Specs() // invalid specs are reported as drift
+		_, local, _ := part.Specs() // Invalid specs are reported as drift.
 
 		dirs, err := scope.Locals(local)
 		if k := core.KindOf(err); k == core.Conflict || k == core.NotFound {

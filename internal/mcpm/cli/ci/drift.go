@@ -67,7 +67,7 @@ func (d *drift) visit(part *workspaces.Part, from string, deps map[string]string
 		}
 
 		if _, local := core.LocalRange(spec.Range); local && part != nil {
-			continue // workspace members are not locked
+			continue // Workspace members are not locked.
 		}
 
 		name, rng := spec.ID(), spec.Range
@@ -85,7 +85,7 @@ func (d *drift) visit(part *workspaces.Part, from string, deps map[string]string
 			d.say("%s requires %s as %s, but the lockfile has %s", from, spec.Name, name, of)
 		}
 
-		if r, err := semver.ParseRange(rng); err != nil || r.Tag() == "" && !r.Fits(e.Version, nil) {
+		if r, err := semver.ParseRange(rng); err != nil || (r.Tag() == "" && !r.Fits(e.Version, nil)) {
 			d.say("%s requires %s %s, but the lockfile has %s", from, name, rng, e.Version)
 		}
 

@@ -71,12 +71,12 @@ func NewConfig(a *app.App) *cobra.Command {
 // server is the server to configure.
 type server struct {
 	name    core.Name
-	project store.Project // that the values belong to
+	project store.Project
 	inputs  []values.Input
 	stored  map[string]store.Value
 	remote  bool
-	tools   []string // that its manifest declares
-	flag    string   // " -g" for values of all projects
+	tools   []string
+	flag    string
 }
 
 func (s *server) input(name string) (values.Input, bool) {
@@ -208,7 +208,7 @@ func (o *configOptions) read(s *server) error {
 		s.stored, err = h.Values(s.project, s.name)
 	}
 
-	if lock, e := store.ReadLock(s.project); err == nil && e == nil && lock.Servers[s.name] != nil { // finding the server reports the error
+	if lock, e := store.ReadLock(s.project); err == nil && e == nil && lock.Servers[s.name] != nil { // Finding the server reports the error.
 		at := store.Places{Workspace: s.project.Dir, Home: o.Env.UserHome}
 		s.stored = at.WithOptions(s.stored, lock.Servers[s.name].Options)
 	}
@@ -258,7 +258,7 @@ func (o *configOptions) described(name core.Name) (store.Project, *manifest.Mani
 	}
 
 	if m, _, err := store.ReadManifest(here); err == nil && m != nil && m.Name == name.String() && len(m.Servers) > 0 {
-		return here, m, nil // the server in this directory, for mcpm test
+		return here, m, nil
 	}
 
 	e := core.Errorf(core.NotFound, "%s is not installed", name)

@@ -15,7 +15,7 @@ import (
 const (
 	allTools    = "all"
 	maxListed   = 200
-	maxListText = 32 << 10 // bytes of one argument
+	maxListText = 32 << 10 // maxListText limits the bytes of one argument.
 )
 
 // storeLists applies --arg, --no-args, and --tools.
@@ -79,7 +79,10 @@ func (o *configOptions) storeLists(ctx context.Context, s *server) error {
 	noted := apply.NoteConfigured(o.App, s.project, s.name, set)
 
 	if o.JSON {
-		app.PrintJSON(o.IO, map[string]any{"name": s.name.String(), "args": orEmpty(values.List(s.stored, values.Arguments)), "tools": orEmpty(values.List(s.stored, values.Tools))})
+		app.PrintJSON(o.IO, map[string]any{
+			"name": s.name.String(), "args": orEmpty(values.List(s.stored, values.Arguments)), "tools": orEmpty(values.List(s.stored, values.Tools)),
+		})
+
 		return nil
 	}
 

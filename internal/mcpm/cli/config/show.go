@@ -23,11 +23,11 @@ type inputJSON struct {
 	Default     string   `json:"default,omitempty"`
 	Choices     []string `json:"choices,omitempty"`
 	Set         bool     `json:"set"`
-	From        string   `json:"from,omitempty"`   // environment, config, default
-	Kept        string   `json:"kept,omitempty"`   // place of a secret: keychain or file
-	Global      bool     `json:"global,omitempty"` // for all projects
-	InArgs      bool     `json:"inArgs,omitempty"` // a secret that may be in the command line
-	Value       string   `json:"value,omitempty"`  // empty for secrets
+	From        string   `json:"from,omitempty"` // From is one of environment, config, default.
+	Kept        string   `json:"kept,omitempty"` // Kept is the place of a secret: keychain or file.
+	Global      bool     `json:"global,omitempty"`
+	InArgs      bool     `json:"inArgs,omitempty"` // InArgs marks a secret that may be in the command line.
+	Value       string   `json:"value,omitempty"`  // Value is empty for secrets.
 }
 
 // state returns the value of an input and its source.
@@ -170,7 +170,7 @@ func (o *configOptions) printOne(ctx context.Context, s *server) error {
 	}
 
 	text := values[o.get]
-	if o.IO.OutTTY { // escape control characters in a terminal; a pipe gets the exact bytes
+	if o.IO.OutTTY { // A terminal gets control characters escaped, and a pipe gets the exact bytes.
 		text = progress.Clean(text)
 	}
 

@@ -186,8 +186,8 @@ func (o *configOptions) apply(ctx context.Context, s *server, set map[string]str
 		o.told(s, before, set, unset, done)
 	}
 
-	if done.Left != nil {
-		o.IO.Warnf("the old value could not be deleted: %v", done.Left)
+	if done.CleanupErr != nil {
+		o.IO.Warnf("the old value could not be deleted: %v", done.CleanupErr)
 	}
 
 	return nil
@@ -223,7 +223,7 @@ func (o *configOptions) told(s *server, before map[string]store.Value, set map[s
 		o.IO.Notef("Deleted %s of %s%s.\n", core.List(removed), s.name, where)
 	}
 
-	app.TellPlaces(o.IO, done)
+	app.PrintPlaces(o.IO, done)
 }
 
 // allowInArgs records that a secret may be in the command line of its server.

@@ -39,7 +39,7 @@ func NewDoctor(a *app.App) *cobra.Command {
 	return c
 }
 
-// Time limits. Reading the store can take longer than running a program.
+// These are the time limits. Reading the store can take longer than running a program.
 const (
 	shortly = 6 * time.Second
 	longer  = 60 * time.Second
@@ -187,7 +187,7 @@ func (o *doctorOptions) show(found []finding) {
 		label := ""
 		if f.Group != last.Group {
 			label = f.Group
-		} else if f.Name == last.Name { // same as the line above
+		} else if f.Name == last.Name {
 			f.Name = ""
 		}
 

@@ -21,8 +21,8 @@ func (o *doctorOptions) engines(ctx context.Context) []finding {
 
 	out := []finding{<-docker, <-podman}
 
-	used := 0 // the same choice as in mcpm run: the configured engine, then Docker, then Podman
-	if s, err := o.Settings(); err == nil && (s.DockerRuntime == "podman" || s.DockerRuntime == "" && out[0].Status == absent && out[1].Status != absent) {
+	used := 0 // Like mcpm run, this prefers the configured engine, then Docker, then Podman.
+	if s, err := o.Settings(); err == nil && (s.DockerRuntime == "podman" || (s.DockerRuntime == "" && out[0].Status == absent && out[1].Status != absent)) {
 		used = 1
 	}
 

@@ -33,16 +33,19 @@ type place struct {
 
 // machine is what the entries of AI applications are compared with.
 type machine struct {
-	locks    map[string]*store.Lockfile  // by directory of the project
-	recorded map[place][]string          // the applications to which mcpm added it
-	edited   map[string]map[place]string // by application: entries of mcpm that were edited by hand
-	gone     map[string]map[place]bool   // by application: entries that were deleted
+	locks    map[string]*store.Lockfile  // locks is indexed by directory of the project.
+	recorded map[place][]string          // recorded holds the applications to which mcpm added it.
+	edited   map[string]map[place]string // edited has the entries of mcpm that were edited by hand, by application.
+	gone     map[string]map[place]bool   // gone has the entries that were deleted, by application.
 	global   store.Project
 	home     store.Home
 }
 
 func (o *doctorOptions) machine(r *hostconfig.Registrar) (*machine, error) {
-	m := &machine{locks: map[string]*store.Lockfile{}, recorded: map[place][]string{}, edited: map[string]map[place]string{}, gone: map[string]map[place]bool{}, global: r.Home.Global(), home: r.Home}
+	m := &machine{
+		locks: map[string]*store.Lockfile{}, recorded: map[place][]string{},
+		edited: map[string]map[place]string{}, gone: map[string]map[place]bool{}, global: r.Home.Global(), home: r.Home,
+	}
 
 	projects, err := o.projects()
 	if err != nil {
@@ -54,8 +57,8 @@ func (o *doctorOptions) machine(r *hostconfig.Registrar) (*machine, error) {
 		return nil, err
 	}
 
-	for _, p := range slices.Clone(projects) { // each member has its own entries
-		dirs, _ := workspace.Members(p.Dir) // errors in mcp.json are reported elsewhere
+	for _, p := range slices.Clone(projects) { // Each member has its own entries.
+		dirs, _ := workspace.Members(p.Dir) // Errors in mcp.json are reported elsewhere.
 		for _, dir := range dirs {
 			projects = append(projects, store.Project{Dir: filepath.Join(p.Dir, filepath.FromSlash(dir)), Root: p.Dir})
 		}
@@ -86,7 +89,7 @@ func (o *doctorOptions) machine(r *hostconfig.Registrar) (*machine, error) {
 			continue
 		}
 
-		changes, err := look.Register(p, slices.Collect(maps.Keys(where))) // what a dry run would not change
+		changes, err := look.Register(p, slices.Collect(maps.Keys(where)))
 		if err != nil {
 			return nil, err
 		}
@@ -236,7 +239,9 @@ func (o *doctorOptions) host(h hosts.Host, env hosts.Env, m *machine) []finding 
 		}
 
 		if members := hosts.Misplaced(h, entries[key]); len(members) > 0 {
-			out = append(out, say(problem, fix, "mcpm doctor --fix", "%q has both a command and settings of a remote server (%s); %s may reject the whole file", app.Short(key), strings.Join(members, ", "), h.Name))
+			out = append(out, say(problem, fix, "mcpm doctor --fix",
+				"%q has both a command and settings of a remote server (%s); %s may reject the whole file", app.Short(key), strings.Join(members, ", "), h.Name))
+
 			continue
 		}
 
@@ -251,7 +256,8 @@ func (o *doctorOptions) host(h hosts.Host, env hosts.Env, m *machine) []finding 
 
 			out = append(out, say(problem, fix, hint, "%q starts %s%s, which no longer exists", app.Short(key), at.name, where(at.project)))
 		case !have:
-			out = append(out, say(problem, "", "mcpm install "+o.flags(at.project)+at.name.String()+", or remove the entry", "%q starts %s, which is not installed%s", app.Short(key), at.name, strings.TrimSuffix(where(at.project), everywhere)))
+			out = append(out, say(problem, "", "mcpm install "+o.flags(at.project)+at.name.String()+", or remove the entry",
+				"%q starts %s, which is not installed%s", app.Short(key), at.name, strings.TrimSuffix(where(at.project), everywhere)))
 		}
 	}
 
@@ -262,8 +268,9 @@ func (o *doctorOptions) host(h hosts.Host, env hosts.Env, m *machine) []finding 
 		}
 
 		if key, ok := m.edited[h.ID][at]; ok {
-			out = append(out, say(notice, "", "mcpm hosts sync --force"+o.sync(at.project), "%q was edited by hand and no longer runs %s%s", app.Short(key), at.name, where(at.project)))
-		} else if m.gone[h.ID][at] { // otherwise it is in the project's own file
+			out = append(out, say(notice, "", "mcpm hosts sync --force"+o.sync(at.project),
+				"%q was edited by hand and no longer runs %s%s", app.Short(key), at.name, where(at.project)))
+		} else if m.gone[h.ID][at] { // Otherwise it is in the project's own file.
 			out = append(out, say(notice, fixHosts, "mcpm doctor --fix", "the entry of %s%s is missing", at.name, where(at.project)))
 		}
 	}
@@ -293,7 +300,7 @@ func (o *doctorOptions) entry(h hosts.Host, value json.RawMessage, m *machine) (
 	base := strings.TrimSuffix(strings.ToLower(filepath.Base(filepath.FromSlash(line[0]))), ".exe")
 
 	name, err := core.ParseLocalName(line[2])
-	if err != nil || base != "mcpm" && line[0] != o.Exe {
+	if err != nil || (base != "mcpm" && line[0] != o.Exe) {
 		return at, "", false
 	}
 
@@ -319,7 +326,7 @@ func (o *doctorOptions) broken(command string) string {
 	switch {
 	case err != nil:
 		return "which does not exist"
-	case info.IsDir() || o.OS != "windows" && info.Mode()&0o111 == 0:
+	case info.IsDir() || (o.OS != "windows" && info.Mode()&0o111 == 0):
 		return "which is not executable"
 	}
 

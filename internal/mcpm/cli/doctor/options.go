@@ -18,14 +18,14 @@ import (
 func (o *doctorOptions) options(context.Context) []finding {
 	h, err := o.Store()
 	if err != nil {
-		return nil // the check of the store reports it
+		return nil // The check of the store reports it.
 	}
 
 	var out []finding
 
 	sharing := map[string][]string{}
 
-	_ = o.eachLocked(func(p store.Project, name core.Name, e *store.Locked) { // as above
+	_ = o.eachLocked(func(p store.Project, name core.Name, e *store.Locked) {
 		if dir := launcher.WorkDir(h, p.Dir, name, e.Of(name)); name.IsAlias() {
 			sharing[dir] = append(sharing[dir], name.String())
 		}
@@ -36,7 +36,8 @@ func (o *doctorOptions) options(context.Context) []finding {
 			return
 		}
 
-		if m, _, err := store.ReadManifest(p); err == nil && m != nil && m.Options[name.String()] == nil && m.Dependencies[name.String()]+m.DevDependencies[name.String()] != "" {
+		if m, _, err := store.ReadManifest(p); err == nil && m != nil && m.Options[name.String()] == nil &&
+			m.Dependencies[name.String()]+m.DevDependencies[name.String()] != "" {
 			out = append(out, finding{
 				Name: name.String(), Status: notice, Text: "its arguments and variables" + where(p) + " are only in the lockfile, and would be lost with it",
 				Hint: strings.TrimSpace("to add them to mcp.json: mcpm install " + o.flags(p)),

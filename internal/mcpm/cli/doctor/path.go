@@ -50,7 +50,12 @@ func (o *doctorOptions) path(context.Context) []finding {
 	case seen[self]:
 		return append([]finding{{Name: "mcpm", Status: fine, Text: o.Exe + " " + app.Version}}, out...)
 	case first == "":
-		return []finding{{Name: "mcpm", Status: notice, Text: "not on PATH: " + o.Exe, Hint: "AI applications work without this; to use it in a terminal, add " + filepath.Dir(o.Exe) + " to PATH"}}
+		return []finding{
+			{
+				Name: "mcpm", Status: notice, Text: "not on PATH: " + o.Exe,
+				Hint: "AI applications work without this; to use it in a terminal, add " + filepath.Dir(o.Exe) + " to PATH",
+			},
+		}
 	}
 
 	return append(out, finding{Name: "this one", Status: notice, Text: o.Exe + " is not on PATH"})

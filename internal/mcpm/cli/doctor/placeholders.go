@@ -16,7 +16,9 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
-// Limits of the search for placeholders. Files with settings are small.
+// This file reports damage that build 5065b58 could leave. Release 0.3.0 removes it; opening the data does not depend on it.
+
+// These are the limits of the search for placeholders. Files with settings are small.
 const (
 	maxSearched     = 20_000
 	maxSearchedFile = 1 << 20
@@ -44,7 +46,7 @@ func (o *doctorOptions) overwritten(ctx context.Context) []finding {
 	searched, incomplete := 0, false
 
 	for _, dir := range dirs {
-		_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error { // servers cannot have written to unreadable files
+		_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error { // Servers cannot have written to unreadable files.
 			if ctx.Err() != nil || searched >= maxSearched || len(out) >= maxOverwritten {
 				incomplete = true
 				return fs.SkipAll
@@ -119,7 +121,7 @@ func (o *doctorOptions) secretsAndFolders() (marks, dirs []string, err error) {
 
 	err = o.eachLocked(func(p store.Project, name core.Name, e *store.Locked) {
 		for _, at := range []store.Project{p, h.Global()} {
-			values, _ := h.OwnValues(at, name) // commands that need the file report errors in it
+			values, _ := h.OwnValues(at, name)
 			for input, v := range values {
 				if v.Kept != "" {
 					add(&marks, "[secret "+input+"]")

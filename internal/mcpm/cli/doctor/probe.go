@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/sandboxcheck"
 )
 
-// The results of a check.
+// These are the results of a check.
 const (
 	fine    = sandboxcheck.OK
 	absent  = sandboxcheck.Absent
@@ -18,7 +18,7 @@ const (
 	problem = sandboxcheck.Problem
 )
 
-// The repairs of --fix.
+// These are the repairs of --fix.
 const (
 	fixStore = "store"
 	fixHosts = "hosts"
@@ -31,7 +31,7 @@ type finding struct {
 	Status sandboxcheck.Status `json:"status"`
 	Text   string              `json:"text"`
 	Hint   string              `json:"hint,omitempty"`
-	Fix    string              `json:"fix,omitempty"` // what --fix can repair: store or hosts
+	Fix    string              `json:"fix,omitempty"` // Fix is what --fix can repair: store or hosts.
 }
 
 // probe checks one part of the machine without changing anything. If it does not stop with its context, doctor
@@ -69,7 +69,8 @@ func askAll(ctx context.Context, probes []probe) []finding {
 
 	for i, p := range probes {
 		for _, f := range <-answers[i] {
-			f.Group, f.Name, f.Text, f.Hint = p.group, progress.Clean(f.Name), human.Fit(progress.Clean(f.Text), maxText, "..."), human.Fit(progress.Clean(f.Hint), maxText, "...")
+			f.Group, f.Name, f.Text, f.Hint = p.group, progress.Clean(f.Name),
+				human.Fit(progress.Clean(f.Text), maxText, "..."), human.Fit(progress.Clean(f.Hint), maxText, "...")
 			all = append(all, f)
 		}
 	}

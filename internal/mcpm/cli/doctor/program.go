@@ -12,10 +12,10 @@ import (
 	"time"
 )
 
-// Limits for the output and the time of a program.
+// These are the limits for the output and the time of a program.
 const (
 	maxSaid = 8 << 10
-	maxTime = 4 * time.Second // less than the limit of a probe, so that it can continue with the next program
+	maxTime = 4 * time.Second // maxTime is below the limit of a probe, so that the probe can continue with the next program.
 )
 
 // capped keeps the first bytes that are written to it and discards the rest, so that endless output ends with the time
@@ -24,7 +24,7 @@ type capped struct{ text bytes.Buffer }
 
 func (c *capped) Write(p []byte) (int, error) {
 	if room := maxSaid - c.text.Len(); room > 0 {
-		c.text.Write(p[:min(room, len(p))]) // only the first line is needed
+		c.text.Write(p[:min(room, len(p))]) // Only the first line is needed.
 	}
 
 	return len(p), nil

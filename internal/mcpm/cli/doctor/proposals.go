@@ -15,7 +15,7 @@ import (
 
 // proposals finds permissions that earlier releases proposed for a package, and that are too wide.
 func (o *doctorOptions) proposals(context.Context) (out []finding) {
-	_ = o.eachLocked(func(p store.Project, name core.Name, e *store.Locked) { // the check of the store reports errors
+	_ = o.eachLocked(func(p store.Project, name core.Name, e *store.Locked) { // The check of the store reports errors.
 		at := learn.Place{Home: o.Env.UserHome, Workspace: p.Dir, Server: string(e.Of(name))}
 		if wide := tooWide(at, e); len(wide) > 0 {
 			out = append(out, finding{
@@ -38,8 +38,8 @@ func tooWide(at learn.Place, e *store.Locked) (wide []string) {
 
 	if network := e.Permissions.Network; network != nil {
 		for _, rule := range network.Outbound {
-			if host, _, _ := net.SplitHostPort(rule); !strings.Contains(named, host) && learn.Doubt(host, at.Server) != "" {
-				wide = append(wide, host+" ("+learn.Doubt(host, at.Server)+")")
+			if host, _, _ := net.SplitHostPort(rule); !strings.Contains(named, host) && learn.SuspicionOf(host, at.Server) != "" {
+				wide = append(wide, host+" ("+learn.SuspicionOf(host, at.Server)+")")
 			}
 		}
 	}

@@ -15,7 +15,7 @@ func (o *doctorOptions) recalls(ctx context.Context) (out []finding) {
 	projects := map[string]store.Project{}
 	servers := map[string]recall.Servers{}
 
-	_ = o.eachLocked(func(p store.Project, name core.Name, e *store.Locked) { // the check of the store names errors
+	_ = o.eachLocked(func(p store.Project, name core.Name, e *store.Locked) {
 		if servers[p.Dir] == nil {
 			projects[p.Dir], servers[p.Dir] = p, recall.Servers{}
 		}
@@ -29,14 +29,16 @@ func (o *doctorOptions) recalls(ctx context.Context) (out []finding) {
 			return append(out, finding{Name: "list", Status: notice, Text: "not checked: " + err.Error()})
 		}
 
-		for _, doubt := range known.Doubts {
+		for _, doubt := range known.StaleReasons {
 			if f := (finding{Name: "list", Status: notice, Text: doubt}); !slices.Contains(out, f) {
 				out = append(out, f)
 			}
 		}
 
 		for _, f := range known.Recalls() {
-			out = append(out, finding{Name: f.Server.String(), Status: problem, Text: recall.Sentence(&f), Hint: "in " + dir + ", run mcpm audit" + projects[dir].Flag()})
+			out = append(out, finding{
+				Name: f.Server.String(), Status: problem, Text: recall.Sentence(&f), Hint: "in " + dir + ", run mcpm audit" + projects[dir].Flag(),
+			})
 		}
 	}
 

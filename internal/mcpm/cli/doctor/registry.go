@@ -50,7 +50,9 @@ func (o *doctorOptions) registries(ctx context.Context) []finding {
 
 	for i, u := range urls {
 		for _, f := range <-answers[i] {
-			if slices.Sort(hubs[u]); len(hubs[u]) > 0 && u != s.Registry {
+			slices.Sort(hubs[u])
+
+			if len(hubs[u]) > 0 && u != s.Registry {
 				f.Text += ", for " + strings.Join(hubs[u], ", ")
 			}
 
@@ -68,7 +70,12 @@ func (o *doctorOptions) registry(ctx context.Context, base string) []finding {
 	}
 
 	bad := func(format string, args ...any) []finding {
-		return []finding{{Name: "hub", Status: problem, Text: base + ": " + fmt.Sprintf(format, args...), Hint: "check the address and the hub, or use another hub with --registry URL"}}
+		return []finding{
+			{
+				Name: "hub", Status: problem, Text: base + ": " + fmt.Sprintf(format, args...),
+				Hint: "check the address and the hub, or use another hub with --registry URL",
+			},
+		}
 	}
 
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, base+"/readyz", nil)
@@ -124,7 +131,7 @@ func (o *doctorOptions) registry(ctx context.Context, base string) []finding {
 		Status string            `json:"status"`
 		Parts  map[string]string `json:"parts"`
 	}
-	if json.Unmarshal(data, &ready) != nil || ready.Status != "ready" && ready.Status != "not ready" {
+	if json.Unmarshal(data, &ready) != nil || (ready.Status != "ready" && ready.Status != "not ready") {
 		f := bad("this is not an mcphub (status %s)", resp.Status)
 		if reason, hint := neterr.Status(resp); reason != "" {
 			f = bad("status %d: %s", resp.StatusCode, reason)
@@ -144,7 +151,9 @@ func (o *doctorOptions) registry(ctx context.Context, base string) []finding {
 		}
 	}
 
-	if slices.Sort(down); ready.Status != "ready" {
+	slices.Sort(down)
+
+	if ready.Status != "ready" {
 		f.Status, f.Text = notice, f.Text+", but not ready"
 		if len(down) > 0 {
 			f.Text += ": " + core.List(down) + " down"

@@ -20,9 +20,9 @@ var versionRE = lazyregexp.New(`\d+(\.\d+){1,3}`)
 // runtime is a program that starts servers.
 type runtime struct {
 	name  string
-	names []string // its possible names; the first one found counts
-	kind  string   // the packages that need it, "" for none
-	what  string   // its purpose
+	names []string // names lists the possible names of the program. The first one that exists counts.
+	kind  string   // kind is the type of the packages that need the program, or "".
+	what  string
 }
 
 var runtimes = []runtime{
@@ -48,7 +48,7 @@ func (o *doctorOptions) runtimes(ctx context.Context) []finding {
 
 	for i, r := range runtimes {
 		f := <-answers[i]
-		python = python || f.Status == fine && r.name == "python"
+		python = python || (f.Status == fine && r.name == "python")
 		out = append(out, f)
 	}
 
@@ -137,7 +137,7 @@ func kindOf(art *store.Artifact) string {
 
 	d, err := archives.Of(art)
 	if err != nil {
-		return art.Type // the check of the store reports it
+		return art.Type // The check of the store reports it.
 	}
 
 	_, program, err := d.Start.Program(goruntime.GOOS)

@@ -14,14 +14,17 @@ func (o *doctorOptions) sandbox(ctx context.Context) []finding {
 	s, err := o.Settings()
 	switch {
 	case err != nil:
-		return out // the check of the settings reports it
+		return out // The check of the settings reports it.
 	case s.Contained:
 		out = append(out, findings(o.sandboxChecks().RuntimeImages(ctx, s))...)
 		return append(out, finding{Name: "in use", Status: fine, Text: "for all local servers, with containers for Node.js and Python (" + s.From("sandbox") + ")"})
 	case s.Sandbox:
 		return append(out, finding{Name: "in use", Status: fine, Text: "for all local servers (" + s.From("sandbox") + ")"})
 	case s.From("sandbox") != "":
-		return append(out, finding{Name: "in use", Status: notice, Text: "disabled by " + s.From("sandbox") + ": servers have full access to your account", Hint: "remove the setting; to run only one server without a sandbox: mcpm allow NAME --everything"})
+		return append(out, finding{
+			Name: "in use", Status: notice, Text: "disabled by " + s.From("sandbox") + ": servers have full access to your account",
+			Hint: "remove the setting; to run only one server without a sandbox: mcpm allow NAME --everything",
+		})
 	}
 
 	return append(out, byDefault(o.OS, out))
@@ -35,7 +38,8 @@ func byDefault(os string, tried []finding) finding {
 	case os != "linux":
 		f.Status, f.Text, f.Hint = notice, "opt-in; other servers have full access to your account", "use mcpm run --sandbox, or set \"sandbox\": true in ~/.mcpmrc"
 	case slices.ContainsFunc(tried, func(t finding) bool { return t.Name == "sandbox" && t.Status == notice }):
-		f.Status, f.Text, f.Hint = problem, "enabled, but it does not work on this machine: servers cannot start", `to run a server without it: mcpm allow NAME --everything; for all servers, set "sandbox": false in ~/.mcpmrc`
+		f.Status, f.Text, f.Hint = problem, "enabled, but it does not work on this machine: servers cannot start",
+			`to run a server without it: mcpm allow NAME --everything; for all servers, set "sandbox": false in ~/.mcpmrc`
 	}
 
 	return f

@@ -13,18 +13,21 @@ import (
 func (o *doctorOptions) told(context.Context) []finding {
 	s, err := o.Settings()
 	if err != nil {
-		return nil // reported with the registry
+		return nil
 	}
 
 	out := []finding{{Name: "always", Status: fine, Text: "User-Agent: " + o.UserAgent()}}
 	newest := finding{Name: "newest mcpm", Status: fine, Text: updatecheck.State(o.App, app.Version)}
 	from := cmp.Or(s.From("analytics"), "the default")
 
-	what := "the header " + wire.CommandHeader + ": install when you install a server, so that the hub can count installs; and the version and platform if it does not start"
+	what := "the header " + wire.CommandHeader +
+		": install when you install a server, so that the hub can count installs; and the version and platform if it does not start"
 	if !s.Analytics {
 		return append(out, finding{Name: "analytics", Status: fine,
 			Text: "off (" + from + "): mcpm sends no usage data. If you set MCPM_ANALYTICS=true, or \"analytics\": true in ~/.mcpmrc, it sends " + what}, newest)
 	}
 
-	return append(out, finding{Name: "analytics", Status: fine, Text: "on (" + from + "): mcpm sends " + what + ". To disable it, set MCPM_ANALYTICS=false"}, newest)
+	return append(out, finding{
+		Name: "analytics", Status: fine, Text: "on (" + from + "): mcpm sends " + what + ". To disable it, set MCPM_ANALYTICS=false",
+	}, newest)
 }

@@ -27,7 +27,7 @@ func (o *doctorOptions) damagedValues(ctx context.Context, h store.Home) []findi
 		}
 
 		wrong := damage(text)
-		if wrong == "" && v.Value.Kept != "" && migrate.Reference(text) { // an earlier mcpm migrate stored the reference as the secret
+		if wrong == "" && v.Value.Kept != "" && migrate.Reference(text) { // An earlier mcpm migrate stored the reference as the secret.
 			wrong = "is a placeholder that only an AI application can replace, such as {env:NAME}"
 		}
 

@@ -20,7 +20,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// The export formats.
+// These are the export formats.
 const (
 	formatServer    = "server.json"
 	formatCompose   = "compose"
@@ -56,13 +56,15 @@ func NewExport(a *app.App) *cobra.Command {
 			"                   static Linux program, it needs a --base image\n\n" +
 			"Without a name, it exports all servers. An SBOM includes dependencies. The same lockfile always\n" +
 			"produces the same output; the time in SPDX is SOURCE_DATE_EPOCH, or 1970.",
-		Example: "  mcpm export --format sbom -o sbom.json\n  mcpm export @acme/postgres --format spdx\n  mcpm export @acme/postgres --format server.json\n  mcpm export @acme/weather --format oci -o weather.tar",
-		Args:    app.Args(0, -1, "names of servers"),
+		Example: "  mcpm export --format sbom -o sbom.json\n  mcpm export @acme/postgres --format spdx\n  mcpm export " +
+			"@acme/postgres --format server.json\n  mcpm export @acme/weather --format oci -o weather.tar",
+		Args: app.Args(0, -1, "names of servers"),
 		RunE: func(c *cobra.Command, args []string) error {
 			refs, err := serverref.AllInstalled(o.App, args, o.Global)
 			for _, r := range refs {
 				if r.Given {
-					return app.Usage("export uses the locked version; omit the version of %s", r.Name).WithHint("mcpm export %s --format %s", r.Name, cmp.Or(o.format, formatSBOM))
+					return app.Usage("export uses the locked version; omit the version of %s", r.Name).
+						WithHint("mcpm export %s --format %s", r.Name, cmp.Or(o.format, formatSBOM))
 				}
 
 				o.Names = append(o.Names, r.Name)

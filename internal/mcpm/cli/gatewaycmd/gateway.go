@@ -47,8 +47,9 @@ func NewGateway(a *app.App) *cobra.Command {
 			"it uses HTTP with a token stored under MCPM_HOME. Each client has its own servers, except those in\n" +
 			"--shared, which cannot send requests to the application. Changes to mcp.json and mcpm-lock.json apply\n" +
 			"immediately.",
-		Example: "  mcpm gateway\n  mcpm gateway -g --sandbox=container\n  mcpm gateway @acme/postgres tickets\n  mcpm gateway --group writing\n  mcpm gateway --listen 127.0.0.1:7117 --shared @acme/postgres",
-		Args:    cobra.ArbitraryArgs,
+		Example: "  mcpm gateway\n  mcpm gateway -g --sandbox=container\n  mcpm gateway @acme/postgres tickets\n  mcpm gateway " +
+			"--group writing\n  mcpm gateway --listen 127.0.0.1:7117 --shared @acme/postgres",
+		Args: cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, args []string) error {
 			o.args = args
 			return o.run(c.Context())
@@ -135,7 +136,7 @@ func (o *gatewayOptions) grouped() error {
 // serve answers HTTP requests until ctx ends.
 func (o *gatewayOptions) serve(ctx context.Context, g *gateway.Gateway, servers int) error {
 	host, _, err := net.SplitHostPort(o.listen)
-	if ip := net.ParseIP(host); err != nil || host != "localhost" && (ip == nil || !ip.IsLoopback()) {
+	if ip := net.ParseIP(host); err != nil || (host != "localhost" && (ip == nil || !ip.IsLoopback())) {
 		return app.Usage("--listen is %s; it must be a local address with a port", progress.Clean(o.listen)).WithHint("--listen 127.0.0.1:7117")
 	}
 
@@ -181,7 +182,7 @@ func (o *gatewayOptions) serve(ctx context.Context, g *gateway.Gateway, servers 
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*time.Second)
 	defer cancel()
 
-	_ = srv.Shutdown(last) // closes open connections
+	_ = srv.Shutdown(last)
 
 	if err != nil && !errors.Is(err, http.ErrServerClosed) {
 		return err

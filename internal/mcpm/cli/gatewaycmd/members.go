@@ -25,14 +25,14 @@ type members struct {
 	roster *roster.Roster
 	now    []gateway.Member
 
-	ctx    context.Context // of the gateway
+	ctx    context.Context
 	shared map[core.Name]bool
-	once   map[string]*gateway.Shared // by name and stamp
+	once   map[string]*gateway.Shared // once is indexed by name and stamp.
 
 	gate      *recall.Gate
-	recalled  map[core.Name]bool // those that were reported
+	recalled  map[core.Name]bool
 	guards    *guardcmd.Guards
-	launching sync.Mutex // settings and keychains are used by one server at a time
+	launching sync.Mutex // launching lets only one server at a time use the settings and the keychain.
 }
 
 func newMembers(ctx context.Context, o *gatewayOptions, gate *recall.Gate) (*members, error) {
@@ -59,7 +59,7 @@ func newMembers(ctx context.Context, o *gatewayOptions, gate *recall.Gate) (*mem
 		}
 
 		in, err := app.Startable(ctx, o.App, r.Name, o.global)
-		if err == nil && len(refs) == 1 { // one of several is only left out
+		if err == nil && len(refs) == 1 { // One recalled server of several is only left out.
 			err = gate.Admit(in)
 		}
 
@@ -178,7 +178,7 @@ func (m *members) Opener(memory *roster.Memory) func(context.Context) (*transpor
 	}
 
 	return func(ctx context.Context) (*transport.Conn, error) {
-		_, _, g, err := m.launch(ctx, memory) // each client has its own guard
+		_, _, g, err := m.launch(ctx, memory) // Each client has its own guard.
 		if err != nil {
 			return nil, err
 		}
@@ -223,7 +223,7 @@ func (m *members) launch(ctx context.Context, memory *roster.Memory) (*launcher.
 		return nil, nil, nil, err
 	}
 
-	if recalls := m.o.Recalls().Of(in.Name, in.Locked); len(recalls) > 0 { // since the members were read
+	if recalls := m.o.Recalls().Of(in.Name, in.Locked); len(recalls) > 0 {
 		return nil, nil, nil, recall.Explain(m.o.App, in, recalls)
 	}
 

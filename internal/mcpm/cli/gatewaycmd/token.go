@@ -16,7 +16,7 @@ import (
 
 const (
 	tokenVariable = "MCPM_GATEWAY_TOKEN"
-	leastToken    = 16 // characters
+	leastToken    = 16 // leastToken is in characters.
 )
 
 // token returns the token that clients must send. It comes from the environment, or from a file that only the user can

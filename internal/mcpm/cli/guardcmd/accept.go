@@ -56,11 +56,11 @@ type waiting struct {
 	store *pins.Store
 
 	Tool       string          `json:"tool"`
-	Entry      string          `json:"entry"` // in the manifest
+	Entry      string          `json:"entry"`
 	Reason     string          `json:"reason"`
 	Digest     string          `json:"digest"`
 	Definition json.RawMessage `json:"definition"`
-	Before     json.RawMessage `json:"before,omitempty"` // the accepted or declared definition; nil for a new tool
+	Before     json.RawMessage `json:"before,omitempty"` // Before is the accepted or declared definition. It is nil for a new tool.
 }
 
 func (o *acceptOptions) run(ctx context.Context) error {
@@ -235,7 +235,9 @@ func (o *acceptOptions) accept(in *launcher.Installed, list []waiting) error {
 	}
 
 	for _, w := range list {
-		if err := log.Write(audit.Entry{Time: o.Now(), Server: in.Name.String(), Version: in.Version(), Tool: w.Tool, Decision: audit.Accepted, Reason: w.Reason, Direction: "list"}); err != nil {
+		if err := log.Write(audit.Entry{
+			Time: o.Now(), Server: in.Name.String(), Version: in.Version(), Tool: w.Tool, Decision: audit.Accepted, Reason: w.Reason, Direction: "list",
+		}); err != nil {
 			o.IO.Warnf("cannot write the log: %v", err)
 		}
 	}
@@ -291,7 +293,7 @@ func changes(was, is json.RawMessage) []string {
 func fields(raw json.RawMessage) map[string]json.RawMessage {
 	var all map[string]json.RawMessage
 
-	_ = json.Unmarshal(raw, &all) // nil stays empty
+	_ = json.Unmarshal(raw, &all)
 
 	return all
 }
@@ -371,7 +373,7 @@ func visible(s string, name bool) string {
 	var b strings.Builder
 
 	for _, r := range s {
-		if name && (r < ' ' || r > '~') || hidden(r) {
+		if (name && (r < ' ' || r > '~')) || hidden(r) {
 			fmt.Fprintf(&b, `\u{%04X}`, r)
 			continue
 		}

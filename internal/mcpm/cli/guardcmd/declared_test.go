@@ -12,7 +12,9 @@ import (
 
 // TestDeclared: definitions that a catalog wrote do not count as the publisher's.
 func TestDeclared(t *testing.T) {
-	spec := manifest.ServerSpec{Capabilities: &manifest.Capabilities{Tools: []core.Capability{{Name: "now", Description: "Tells the time", Schema: json.RawMessage(`{}`)}}}}
+	spec := manifest.ServerSpec{
+		Capabilities: &manifest.Capabilities{Tools: []core.Capability{{Name: "now", Description: "Tells the time", Schema: json.RawMessage(`{}`)}}},
+	}
 	for publisher, whole := range map[string]bool{"@acme": true, store.Copied: false} {
 		got, ok := declared(&launcher.Installed{Locked: &store.Locked{Publisher: publisher}}, "s", spec)["now"]
 		if !ok || (got.Description != "") != whole || (got.Schema != nil) != whole {

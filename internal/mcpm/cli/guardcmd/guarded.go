@@ -45,8 +45,8 @@ func (gs *Guards) Mask(name core.Name) func(string) string {
 type Guard struct {
 	config guard.Config
 	vault  *guard.Vault
-	hides  bool   // the server was given secrets
-	exit   string // see Exited
+	hides  bool // hides means that the server was given secrets.
+	exit   string
 	live   atomic.Pointer[guard.Guard]
 }
 
@@ -79,7 +79,7 @@ func (gs *Guards) For(in *launcher.Installed, key string, spec manifest.ServerSp
 		return nil, err
 	}
 
-	gs.vault.Add(in.Name.String(), secrets) // errors of the gateway are masked even without a guard
+	gs.vault.Add(in.Name.String(), secrets) // Errors of the gateway are masked even without a guard.
 
 	source := gs.RulesOf(h, in.Project, in.Name, in.Locked)
 
@@ -177,7 +177,7 @@ func (g *Guard) Conn(ctx context.Context, c *transport.Conn) {
 	g.live.Store(live)
 
 	c.OwnRequests = live.OwnRequests()
-	c.AfterStop(live.Close) // the log is complete before mcpm exits
+	c.AfterStop(live.Close) // The log is complete before mcpm exits.
 	c.In, c.Out = live.Wrap(ctx, c.In, c.Out)
 }
 
@@ -200,7 +200,7 @@ func (g *Guard) Log(w io.Writer) io.Writer {
 	return g.vault.Stderr(g.config.Server, w)
 }
 
-// drainTime is how long the last output of a server may take after it exits.
+// drainTime says how long the last output of a server may take after it exits.
 const drainTime = 2 * time.Second
 
 // Files puts the guard between the files of mcpm and those that the server gets instead. stop must end the server.
@@ -213,7 +213,7 @@ func (g *Guard) Files(files [3]*os.File, stop func()) (server [3]*os.File, finis
 
 	closeAll := func(list ...*os.File) {
 		for _, f := range list {
-			_ = f.Close() // also works for nil
+			_ = f.Close()
 		}
 	}
 	if err != nil {
@@ -234,13 +234,13 @@ func (g *Guard) Files(files [3]*os.File, stop func()) (server [3]*os.File, finis
 	var passed sync.WaitGroup
 
 	go func() {
-		_ = stands.Up(files[0], toServer) // if the server stops reading, its end is noticed elsewhere
+		_ = stands.Up(files[0], toServer) // If the server stops reading, its end is noticed elsewhere.
 		_ = toServer.Close()
 	}()
 
 	passed.Go(func() {
 		_ = stands.Down(fromServer, files[1])
-		_ = fromServer.Close() // a server that continues without a client fails at its next write
+		_ = fromServer.Close() // A server that continues without a client fails at its next write.
 	})
 
 	if g.hides {
@@ -262,7 +262,7 @@ func (g *Guard) Files(files [3]*os.File, stop func()) (server [3]*os.File, finis
 
 		select {
 		case <-done:
-		case <-time.After(drainTime): // another process still holds the other end open
+		case <-time.After(drainTime): // Another process still holds the other end open.
 		}
 
 		stands.ServerEnded()

@@ -10,7 +10,7 @@ func hidden(r rune) bool {
 		return false
 	case unicode.In(r, unicode.Cc, unicode.Cf, unicode.Co, unicode.Cs, unicode.Zl, unicode.Zp, unicode.Zs, unicode.Variation_Selector):
 		return true
-	case r == 0x034f || r == 0x115f || r == 0x1160 || r == 0x3164 || r == 0xffa0 || r == unicode.ReplacementChar: // letters without a glyph
+	case r == 0x034f || r == 0x115f || r == 0x1160 || r == 0x3164 || r == 0xffa0 || r == unicode.ReplacementChar: // These letters have no glyph.
 		return true
 	}
 

@@ -161,5 +161,7 @@ func row(e audit.Entry) []string {
 		took = strconv.FormatFloat(e.Millis, 'f', 1, 64) + " ms"
 	}
 
-	return []string{e.Time.Local().Format(time.DateTime), e.Server, visible(e.Tool, true), e.Decision, strings.TrimSpace(size + "  " + took), visible(e.Reason, false)}
+	return []string{
+		e.Time.Local().Format(time.DateTime), e.Server, visible(e.Tool, true), e.Decision, strings.TrimSpace(size + "  " + took), visible(e.Reason, false),
+	}
 }

@@ -22,13 +22,13 @@ type Rules struct {
 	home    store.Home
 	project store.Project
 	name    core.Name
-	locked  *store.Locked // nil for a working copy
+	locked  *store.Locked // locked is nil for a working copy.
 
 	mu    sync.Mutex
-	stamp string // of the files from which rules were read; "" to read them again
+	stamp string // stamp identifies the files from which the rules were read. If it is "", they are read again.
 	rules *guard.Rules
 
-	pinsStamp string // see Accepts
+	pinsStamp string
 	accepted  time.Time
 	accepts   int
 }
@@ -116,7 +116,7 @@ func (r *Rules) Accepts(entry string) int {
 
 	known, err := store.Read()
 	if err != nil {
-		return r.accepts // the guard reports it
+		return r.accepts
 	}
 
 	for _, p := range known.Tools {
@@ -124,7 +124,9 @@ func (r *Rules) Accepts(entry string) int {
 			continue
 		}
 
-		if r.accepted = p.Time; r.pinsStamp != "" {
+		r.accepted = p.Time
+
+		if r.pinsStamp != "" {
 			r.accepts++
 		}
 	}

@@ -99,7 +99,8 @@ func (o *chooseOptions) run() error {
 		}
 
 		if o.add && h.UserPath(reg.Env) == "" {
-			return core.Errorf(core.NotFound, "the location of the %s configuration file on %s is unknown", h.Name, o.OS).WithHint("to set it: mcpm hosts path %s FILE", h.ID)
+			return core.Errorf(core.NotFound, "the location of the %s configuration file on %s is unknown", h.Name, o.OS).
+				WithHint("to set it: mcpm hosts path %s FILE", h.ID)
 		}
 	}
 
@@ -187,7 +188,7 @@ func (o *chooseOptions) follow(chosen []hosts.Host, ids []string, file string) e
 	}
 
 	r.Within = ids
-	if o.dryRun { // nothing was stored
+	if o.dryRun {
 		o.suppose(r, chosen)
 	}
 

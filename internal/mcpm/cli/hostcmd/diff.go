@@ -39,7 +39,7 @@ type diffJSON struct {
 	Host string `json:"host"`
 	File string `json:"file"`
 	Diff string `json:"diff"`
-	Note string `json:"note,omitempty"` // why there is no diff
+	Note string `json:"note,omitempty"` // Note says why there is no diff.
 }
 
 func (o *diffOptions) run() error {
@@ -125,7 +125,7 @@ func diffOf(a *app.App, e hostconfig.FileEdit) diffJSON {
 	}
 
 	text := diff.Diff(was, []byte(before), is, []byte(after))
-	_, text, _ = bytes.Cut(text, []byte("\n")) // "diff A B" says nothing that the next two lines do not
+	_, text, _ = bytes.Cut(text, []byte("\n"))
 
 	out.Diff = string(text)
 	if out.Diff == "" {

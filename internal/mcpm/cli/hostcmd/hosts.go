@@ -88,7 +88,7 @@ func home(a *app.App, path string) string {
 // scopes are the projects that a command works on: the current one if it has an mcp.json, and the global one.
 type scopes struct {
 	wants   []hostconfig.Want
-	missing []core.Name // in mcp.json, but not installed
+	missing []core.Name // missing lists the servers that are in mcp.json, but not installed.
 }
 
 // read finds the servers for the AI applications. With global, it skips the current project.

@@ -39,16 +39,16 @@ func newList(a *app.App) *cobra.Command {
 type row struct {
 	ID      string `json:"id"`
 	Name    string `json:"name"`
-	Scope   string `json:"scope"` // user or project
+	Scope   string `json:"scope"` // Scope is user or project.
 	Found   bool   `json:"found"`
-	Takes   bool   `json:"takes"`             // it gets the installed servers
-	LeftOut string `json:"leftOut,omitempty"` // user or project: whose .mcpmrc excludes it
+	Takes   bool   `json:"takes"`             // Takes means that the application gets the installed servers.
+	LeftOut string `json:"leftOut,omitempty"` // LeftOut says whose .mcpmrc excludes the application: "user" or "project".
 	File    string `json:"file,omitempty"`
-	Moved   bool   `json:"moved,omitempty"` // the user set the path
+	Moved   bool   `json:"moved,omitempty"` // Moved means that the user set the path.
 	Project int    `json:"projectServers"`
 	User    int    `json:"userServers"`
-	Beyond  int    `json:"otherProjects"` // servers of other projects
-	Others  int    `json:"others"`        // entries that are not mcpm's
+	Beyond  int    `json:"otherProjects"` // Beyond counts servers of other projects.
+	Others  int    `json:"others"`        // Others counts entries that are not mcpm's.
 	Error   string `json:"error,omitempty"`
 }
 
@@ -94,7 +94,8 @@ func (o *listOptions) run() error {
 		return nil
 	}
 
-	o.IO.Notef("Found %s; %d %s the servers that you install. To change this, run mcpm hosts add or remove.\n", core.Plural(found, "application"), takes, gets(takes))
+	o.IO.Notef("Found %s; %d %s the servers that you install. To change this, run mcpm hosts add or remove.\n",
+		core.Plural(found, "application"), takes, gets(takes))
 
 	return nil
 }
@@ -103,7 +104,7 @@ func (o *listOptions) run() error {
 func (o *listOptions) warnUnknown() {
 	s, err := o.Settings()
 	if err != nil {
-		return // already reported
+		return
 	}
 
 	for _, id := range append(s.NamedHosts(false), s.NamedHosts(true)...) {
@@ -158,7 +159,9 @@ func (o *listOptions) rows() ([]row, error) {
 			continue
 		}
 
-		r := row{ID: f.Host.ID, Name: f.Host.Name, Scope: string(f.Scope), Found: f.Found, Takes: f.Takes, File: f.Path, Moved: f.Moved, Beyond: f.Beyond, Others: f.Others}
+		r := row{
+			ID: f.Host.ID, Name: f.Host.Name, Scope: string(f.Scope), Found: f.Found, Takes: f.Takes, File: f.Path, Moved: f.Moved, Beyond: f.Beyond, Others: f.Others,
+		}
 		for i, p := range sc.projects() {
 			if i >= len(f.Servers) {
 				break

@@ -50,7 +50,7 @@ func (o *pathOptions) run() error {
 	}
 
 	if !o.reset && len(o.args) == 1 {
-		return o.tell(h)
+		return o.printResult(h)
 	}
 
 	if o.Env.UserHome == "" {
@@ -71,7 +71,7 @@ func (o *pathOptions) run() error {
 	return o.move(h, value)
 }
 
-func (o *pathOptions) tell(h hosts.Host) error {
+func (o *pathOptions) printResult(h hosts.Host) error {
 	r, err := o.Registrar(true)
 	if err != nil {
 		return err
@@ -79,7 +79,8 @@ func (o *pathOptions) tell(h hosts.Host) error {
 
 	p := h.UserPath(r.Env)
 	if p == "" {
-		return core.Errorf(core.NotFound, "the location of the %s configuration file on %s is unknown", h.Name, o.OS).WithHint("to set it: mcpm hosts path %s FILE", h.ID)
+		return core.Errorf(core.NotFound, "the location of the %s configuration file on %s is unknown", h.Name, o.OS).
+			WithHint("to set it: mcpm hosts path %s FILE", h.ID)
 	}
 
 	_, err = os.Stat(p)
@@ -115,7 +116,8 @@ func (o *pathOptions) check(h hosts.Host, file string) (string, error) {
 	}
 
 	if _, err := h.Entries(text); err != nil {
-		return "", core.Errorf(core.Invalid, "%s is not a valid file for %s: %s", file, h.Name, err.Error()).WithHint("%s expects %s with the servers under %q", h.Name, h.Format, h.Key)
+		return "", core.Errorf(core.Invalid, "%s is not a valid file for %s: %s", file, h.Name, err.Error()).
+			WithHint("%s expects %s with the servers under %q", h.Name, h.Format, h.Key)
 	}
 
 	return file, nil

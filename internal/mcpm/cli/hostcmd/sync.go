@@ -55,7 +55,7 @@ func (o *syncOptions) run() error {
 		o.summary(drift, failed, edited, dry)
 	}
 
-	if failed > 0 || o.check && drift > 0 {
+	if failed > 0 || (o.check && drift > 0) {
 		return app.Silent(app.ExitNo)
 	}
 

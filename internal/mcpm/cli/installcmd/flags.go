@@ -43,7 +43,7 @@ func Separate(install *cobra.Command, args []string) (separated, ours []string, 
 
 // firstArgument returns the index of the first word behind "install" that is neither a flag nor its value, or -1.
 func firstArgument(install *cobra.Command, args []string) int {
-	install.InheritedFlags() // adds them to its own
+	install.InheritedFlags() // This call adds the inherited flags to the command's own.
 
 	verb := false
 
@@ -75,8 +75,8 @@ func firstArgument(install *cobra.Command, args []string) int {
 	return -1
 }
 
-// TellFlags says which words behind a pasted command the server does not get.
-func TellFlags(a *app.App, ours []string) {
+// PrintFlags says which words behind a pasted command the server does not get.
+func PrintFlags(a *app.App, ours []string) {
 	if len(ours) > 0 && !slices.Contains(ours, "--json") && !slices.Contains(ours, "-q") && !slices.Contains(ours, "--quiet") {
 		a.IO.Notef("Using %s for mcpm. To pass options to the server, put -- before its command.\n", core.List(ours))
 	}

@@ -38,10 +38,11 @@ func NewInstall(a *app.App) *cobra.Command {
 			"repository or remote server. It asks for required values, and starts each new server once.\n\n" +
 			"To install two versions of a server, give one an alias: ALIAS@mcpm:NAME@RANGE.",
 		Example: "  mcpm install @acme/postgres\n  mcpm install @acme/postgres@^2.1 io.github.acme/tickets\n" +
-			"  mcpm install npm:@playwright/mcp\n  mcpm install -- npx -y @playwright/mcp@latest --headless\n  mcpm install -g @acme/postgres --yes\n  mcpm install db2@mcpm:@acme/postgres@^1\n  mcpm install",
+			"  mcpm install npm:@playwright/mcp\n  mcpm install -- npx -y @playwright/mcp@latest --headless\n  mcpm install -g " +
+			"@acme/postgres --yes\n  mcpm install db2@mcpm:@acme/postgres@^1\n  mcpm install",
 		RunE: func(c *cobra.Command, args []string) error {
 			o.args = args
-			return serverref.Meant(c.Context(), o.App, "install", args, serverref.OtherHub(o.App, o.run(c.Context()), o.global))
+			return serverref.Suggest(c.Context(), o.App, "install", args, serverref.OtherHub(o.App, o.run(c.Context()), o.global))
 		},
 	}
 	o.Flags(c)

@@ -22,7 +22,8 @@ const lookupTime = 3 * time.Second
 // described returns the server on the hub that runs a package with tested permissions, and the values of the package for
 // it. It returns "" if there is none, if the user prefers the package, or if it would start differently.
 func (o *installOptions) described(ctx context.Context, l *onhub.Lookup, s snippet.Server) (core.Name, *trial.Request, error) {
-	if o.direct || o.Offline || len(s.With)+len(s.Mounts)+len(s.Options) > 0 || s.Python+s.Registry+s.Command+s.Dir != "" { // the hub's entry has none of these
+	// The hub's entry has none of these.
+	if o.direct || o.Offline || len(s.With)+len(s.Mounts)+len(s.Options) > 0 || s.Python+s.Registry+s.Command+s.Dir != "" {
 		return "", nil, nil
 	}
 
@@ -32,9 +33,9 @@ func (o *installOptions) described(ctx context.Context, l *onhub.Lookup, s snipp
 	asked := asCommand(s)
 
 	same, _, err := l.Find(ctx, asked)
-	if err != nil || len(same) != 1 || len(manifest.CapabilitiesOf(same[0].Manifest)) == 0 { // its tools are known, so it was started
+	if err != nil || len(same) != 1 || len(manifest.CapabilitiesOf(same[0].Manifest)) == 0 {
 		o.IO.Debugf("mcpm: the hub has %d servers for %s (%v)\n", len(same), s.ID, err)
-		return "", nil, nil // the package itself can be installed without a hub
+		return "", nil, nil // The package itself can be installed without a hub.
 	}
 
 	k := same[0]
@@ -65,12 +66,13 @@ func (o *installOptions) described(ctx context.Context, l *onhub.Lookup, s snipp
 
 	r := o.requestFor(k.Manifest, key, s, given)
 
-	if there, err := o.occupant(context.WithoutCancel(ctx), k.Name, r); err != nil || there.differs(k.Name, r, false) { // a second instance needs a name of its own
+	// A second instance needs a name of its own.
+	if there, err := o.occupant(context.WithoutCancel(ctx), k.Name, r); err != nil || there.differs(k.Name, r, false) {
 		return "", nil, err
 	}
 
 	for _, in := range values.InputsOf(k.Manifest, k.Manifest.Servers[key]) {
-		if in.Secret && !in.FromEnv && s.Type != snippet.Remote && (in.Required || given[in.Name] != "") { // as in the user's command
+		if in.Secret && !in.FromEnv && s.Type != snippet.Remote && (in.Required || given[in.Name] != "") {
 			r.InArgs = append(r.InArgs, in.Name)
 		}
 	}
@@ -104,10 +106,10 @@ func (o *installOptions) requestFor(m *manifest.Manifest, key string, s snippet.
 
 	for _, in := range s.Inputs {
 		sent := in.Header == (s.Type == snippet.Remote)
-		if !sent || in.Value == "" && !in.Header && !slices.ContainsFunc(inputs, func(x values.Input) bool { return x.Name == in.Name }) {
+		if !sent || (in.Value == "" && !in.Header && !slices.ContainsFunc(inputs, func(x values.Input) bool { return x.Name == in.Name })) {
 			r.Unused = append(r.Unused, in.Name)
 		} else if in.Value+in.Example+in.Refers == "" && !slices.ContainsFunc(inputs, func(x values.Input) bool { return x.Name == in.Name && x.Required }) {
-			r.Unused = append(r.Unused, "the empty value of "+in.Name) // a required one is asked for
+			r.Unused = append(r.Unused, "the empty value of "+in.Name) // A required one is asked for.
 		}
 	}
 
@@ -130,7 +132,7 @@ func (o *installOptions) placeValues(m *manifest.Manifest, key string, given map
 
 		for line := range strings.SplitSeq(text, "\n") {
 			if scheme, path, ok := at.PathIn(line); ok && scheme != "" {
-				return false // a database in a file, which needs other permissions
+				return false // A database in a file needs other permissions.
 			} else if ok && inputs[i].Type == "filepath" {
 				lines = append(lines, path)
 			} else if !snippet.Placeholder(line) {
@@ -138,7 +140,9 @@ func (o *installOptions) placeValues(m *manifest.Manifest, key string, given map
 			}
 		}
 
-		if given[name] = strings.Join(lines, "\n"); len(lines) == 0 {
+		given[name] = strings.Join(lines, "\n")
+
+		if len(lines) == 0 {
 			delete(given, name)
 		}
 	}

@@ -69,15 +69,21 @@ func readEnvFile(path string) (map[string]string, error) {
 // advice says what replaces fields and options that mcpm does not use. NAME is the server.
 var advice = []struct{ names, text string }{
 	{"disabled enabled --disabled", "the server is enabled; to keep it out of your AI applications, add --no-hosts"},
-	{"tools includeTools excludeTools enabled_tools disabled_tools disabledTools available_tools --include-tools --exclude-tools --ignore-tool", "to limit its tools: mcpm config NAME --tools TOOL,TOOL"},
-	{"timeout --timeout startup_timeout_sec startup_timeout_ms tool_timeout_sec autoApprove alwaysAllow trust --trust", "set timeouts and approvals in your AI application"},
+	{
+		"tools includeTools excludeTools enabled_tools disabled_tools disabledTools available_tools --include-tools --exclude-tools --ignore-tool",
+		"to limit its tools: mcpm config NAME --tools TOOL,TOOL",
+	},
+	{
+		"timeout --timeout startup_timeout_sec startup_timeout_ms tool_timeout_sec autoApprove alwaysAllow trust --trust",
+		"set timeouts and approvals in your AI application",
+	},
 	{"oauth auth --client-id --client-secret --callback-port", "to sign in: mcpm auth NAME"},
 	{"-s --scope -g --global", "to install it for all projects, use mcpm install -g"},
 	{"cwd", "relative paths in the entry refer to it, but the server starts in another directory"},
 }
 
-// tellUnused names everything in the user's text that the server does not get.
-func (o *installOptions) tellUnused(id core.Name, s snippet.Server, r *trial.Request) {
+// warnUnused names everything in the user's text that the server does not get.
+func (o *installOptions) warnUnused(id core.Name, s snippet.Server, r *trial.Request) {
 	unused := slices.Concat(s.Unused, r.Unused)
 	if s.Dir != "" {
 		unused = append(unused, "cwd")
@@ -93,13 +99,15 @@ func (o *installOptions) tellUnused(id core.Name, s snippet.Server, r *trial.Req
 
 	for _, a := range advice {
 		if slices.ContainsFunc(strings.Fields(a.names), func(name string) bool { return slices.Contains(unused, name) }) {
-			o.IO.Notef("hint: %s\n", strings.ReplaceAll(a.text, "NAME", map[bool]string{true: "-g "}[o.global]+id.String()))
+			o.IO.Notef("hint: %s\n", strings.ReplaceAll(a.text, "NAME", strings.TrimSpace(o.globalFlag()+" "+id.String())))
 		}
 	}
 
 	for _, in := range s.Inputs {
-		if _, variable := snippet.Variable(in.Refers); in.Refers != "" && (!variable || in.Header || !trial.Described(core.Name(cmp.Or(r.Draft, &manifest.Manifest{}).Name))) {
-			o.IO.Warnf("%s: %s refers to %.80s, which mcpm does not fill in. To set it: mcpm config%s %[1]s", id, progress.Clean(in.Name), progress.Clean(in.Refers), map[bool]string{true: " -g"}[o.global])
+		if _, variable := snippet.Variable(in.Refers); in.Refers != "" &&
+			(!variable || in.Header || !trial.Described(core.Name(cmp.Or(r.Draft, &manifest.Manifest{}).Name))) {
+			o.IO.Warnf("%s: %s refers to %.80s, which mcpm does not fill in. To set it: mcpm config%s %[1]s",
+				id, progress.Clean(in.Name), progress.Clean(in.Refers), o.globalFlag())
 		}
 	}
 }
@@ -108,7 +116,7 @@ func (o *installOptions) tellUnused(id core.Name, s snippet.Server, r *trial.Req
 type occupant struct {
 	of      core.Name
 	options *manifest.Options
-	values  map[string]string // that are stored for it
+	values  map[string]string
 }
 
 // occupant returns the server with a name, or nil.
@@ -123,13 +131,13 @@ func (o *installOptions) occupant(ctx context.Context, id core.Name, r *trial.Re
 		return nil, err
 	}
 
-	specs, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies) // the plan reports invalid ones
+	specs, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies) // The plan reports invalid ones.
 	if specs[id].Name == "" {
 		return nil, nil
 	}
 
 	there := &occupant{of: specs[id].Name, options: m.Options[id.String()]}
-	if lock, _, err := store.ReadLockfileSides(p.Lock()); err == nil && there.options == nil { // as above
+	if lock, _, err := store.ReadLockfileSides(p.Lock()); err == nil && there.options == nil {
 		there.options = trial.Locked(lock.Servers[id])
 	}
 
@@ -162,7 +170,7 @@ func (there *occupant) differs(of core.Name, r *trial.Request, named bool) bool 
 		}
 	}
 
-	return launcher.Source(there.of) != launcher.Source(of) || !named && !there.options.Empty() && !r.Options.Empty() && !there.options.Equal(r.Options)
+	return launcher.Source(there.of) != launcher.Source(of) || (!named && !there.options.Empty() && !r.Options.Empty() && !there.options.Equal(r.Options))
 }
 
 // freeName returns the name for a server of a text: its own, or NAME-2 and so on if that is another instance.
@@ -178,10 +186,14 @@ func (o *installOptions) freeName(ctx context.Context, ref nameref.Ref, r *trial
 		}
 
 		if id != ref.Name {
-			g := map[bool]string{true: " -g"}[o.global]
-			o.IO.Warnf("the project already has %s with another package, arguments, or values, so this server is called %s. To replace it instead, first run mcpm uninstall%s %[1]s", ref.Name, id, g)
+			g := o.globalFlag()
+			o.IO.Warnf("the project already has %s with another package, arguments, or values, so this server is "+
+				"called %s. To replace it instead, first run mcpm uninstall%s %[1]s", ref.Name, id, g)
 		}
 
 		return id, nil
 	}
 }
+
+// globalFlag returns " -g" for commands in messages, if the installation is for all projects.
+func (o *installOptions) globalFlag() string { return store.Project{Global: o.global}.Flag() }

@@ -57,7 +57,7 @@ func (o *installOptions) asked(ctx context.Context) ([]nameref.Ref, map[core.Nam
 			return nil, nil, err
 		}
 
-		o.tellUnused(ref.Name, s, r)
+		o.warnUnused(ref.Name, s, r)
 
 		if requests[ref.Name] != nil {
 			return nil, nil, app.Usage("two servers would be called %s", ref.Name).WithHint("name them in JSON: mcpm install '{\"mcpServers\": {\"NAME\": ...}}'")
@@ -74,7 +74,9 @@ func (o *installOptions) asked(ctx context.Context) ([]nameref.Ref, map[core.Nam
 func (o *installOptions) usable(all []snippet.Server) ([]snippet.Server, error) {
 	first := slices.IndexFunc(all, func(s snippet.Server) bool { return s.Problem == nil && s.Type != snippet.Git })
 	if first < 0 {
-		if first = 0; all[0].Problem != nil {
+		first = 0
+
+		if all[0].Problem != nil {
 			return nil, all[0].Problem
 		}
 	}
@@ -166,7 +168,8 @@ func (o *installOptions) snippets() ([]snippet.Server, error) {
 			return snippet.ParseText(text)
 		}
 
-		if file := o.args[0]; slices.Contains([]string{".json", ".jsonc", ".toml", ".yaml", ".yml", ".md", ".txt"}, strings.ToLower(filepath.Ext(file))) && !strings.ContainsAny(file, "{\n") {
+		if file := o.args[0]; slices.Contains([]string{".json", ".jsonc", ".toml", ".yaml", ".yml", ".md", ".txt"},
+			strings.ToLower(filepath.Ext(file))) && !strings.ContainsAny(file, "{\n") {
 			if !filepath.IsAbs(file) {
 				file = filepath.Join(o.Dir, file)
 			}

@@ -28,8 +28,9 @@ func NewUninstall(a *app.App) *cobra.Command {
 	o := &uninstallOptions{App: a, Options: apply.Options{Verb: "uninstall"}}
 	c := &cobra.Command{
 		Use: "uninstall NAME...", Aliases: []string{"rm", "remove", "un"},
-		Short:   "Remove servers, also from your AI applications",
-		Long:    "Uninstall removes servers from mcp.json, mcpm-lock.json, and your AI applications. It keeps the values\nthat you configured; to delete one, run mcpm config NAME --unset KEY.",
+		Short: "Remove servers, also from your AI applications",
+		Long: "Uninstall removes servers from mcp.json, mcpm-lock.json, and your AI applications. It keeps the " +
+			"values\nthat you configured; to delete one, run mcpm config NAME --unset KEY.",
 		Example: "  mcpm uninstall @acme/postgres\n  mcpm uninstall -g @acme/postgres @acme/tickets",
 		Args:    app.Args(1, -1, "the names of servers"),
 		RunE:    func(c *cobra.Command, args []string) error { o.args = args; return o.run(c.Context()) },
@@ -71,7 +72,7 @@ func (o *uninstallOptions) run(ctx context.Context) error {
 			return app.Usage("uninstall does not take a version; %s has one", r.Name).WithHint("mcpm uninstall %s", r.Name)
 		}
 
-		if err := pl.TakeOut(o.ProjectLock.Home, r.Name); err != nil {
+		if err := pl.Uninstall(o.ProjectLock.Home, r.Name); err != nil {
 			return err
 		}
 	}
@@ -114,7 +115,7 @@ func keptValues(a *app.App, p store.Project, name core.Name) {
 
 	own, err := h.OwnValues(p, name)
 	if err != nil || len(own) == 0 {
-		return // commands that need config.json report its errors
+		return // Commands that need config.json report its errors.
 	}
 
 	names := slices.Sorted(maps.Keys(own))

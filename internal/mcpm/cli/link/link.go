@@ -118,7 +118,7 @@ func (o *linkOptions) link(path string) error {
 		return err
 	}
 
-	if err := o.tellRange(p, name, m.Version); err != nil {
+	if err := o.warnRange(p, name, m.Version); err != nil {
 		return err
 	}
 
@@ -127,11 +127,11 @@ func (o *linkOptions) link(path string) error {
 		return err
 	}
 
-	return o.tell(name, copy.Dir, changes)
+	return o.printResult(name, copy.Dir, changes)
 }
 
-// tellRange warns if the working copy does not match the range in mcp.json.
-func (o *linkOptions) tellRange(p store.Project, name core.Name, version string) error {
+// warnRange warns if the working copy does not match the range in mcp.json.
+func (o *linkOptions) warnRange(p store.Project, name core.Name, version string) error {
 	direct, err := asked(p)
 
 	spec, ok := direct[name]
@@ -144,7 +144,7 @@ func (o *linkOptions) tellRange(p store.Project, name core.Name, version string)
 		o.IO.Warnf("%s requires %s %s, but the linked version is %s", store.ManifestFile, name, progress.Clean(spec.Range), progress.Clean(version))
 	}
 
-	return nil // invalid ranges are reported when they are resolved
+	return nil // Invalid ranges are reported when they are resolved.
 }
 
 // asked returns the dependencies in mcp.json by name.
@@ -154,7 +154,7 @@ func asked(p store.Project) (map[core.Name]core.Spec, error) {
 		return nil, err
 	}
 
-	direct, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies) // invalid specs cannot match
+	direct, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies) // Invalid specs cannot match.
 
 	return direct, nil
 }
@@ -195,7 +195,7 @@ func (o *linkOptions) unlink(arg string) error {
 		return err
 	}
 
-	return o.tell(ref.Name, "", changes)
+	return o.printResult(ref.Name, "", changes)
 }
 
 func (o *linkOptions) register(p store.Project, fn func(*hostconfig.Registrar) ([]hostconfig.Change, error)) ([]hostconfig.Change, error) {
@@ -211,7 +211,7 @@ func (o *linkOptions) register(p store.Project, fn func(*hostconfig.Registrar) (
 	return fn(r)
 }
 
-func (o *linkOptions) tell(name core.Name, dir string, changes []hostconfig.Change) error {
+func (o *linkOptions) printResult(name core.Name, dir string, changes []hostconfig.Change) error {
 	if o.JSON {
 		app.PrintJSON(o.IO, map[string]any{"name": name.String(), "path": dir})
 		return nil

@@ -44,16 +44,16 @@ func NewList(a *app.App) *cobra.Command {
 type listed struct {
 	Name     core.Name `json:"-"`
 	Spelled  string    `json:"name"`
-	Server   string    `json:"server,omitempty"` // the server behind an alias
+	Server   string    `json:"server,omitempty"` // Server is the server behind an alias.
 	Version  string    `json:"version"`
-	Range    string    `json:"range,omitempty"`  // the range in mcp.json
-	Why      string    `json:"why"`              // direct, dev, dependency, linked, or missing (not installed yet)
-	Linked   string    `json:"linked,omitempty"` // directory of the working copy
+	Range    string    `json:"range,omitempty"`  // Range is the range in mcp.json.
+	Why      string    `json:"why"`              // Why is direct, dev, dependency, linked, or missing (not installed yet).
+	Linked   string    `json:"linked,omitempty"` // Linked is the directory of the working copy.
 	Registry string    `json:"registry,omitempty"`
 	Hosts    []string  `json:"hosts"`
 	Tools    int       `json:"tools"`
-	Tokens   int       `json:"tokens,omitempty"` // estimate for the definitions of the tools
-	Member   string    `json:"member,omitempty"` // directory of the workspace member that depends on it
+	Tokens   int       `json:"tokens,omitempty"` // Tokens is the estimate for the definitions of the tools.
+	Member   string    `json:"member,omitempty"` // Member is the directory of the workspace member that depends on it.
 }
 
 func (o *listOptions) run() error {
@@ -111,7 +111,7 @@ func (o *listOptions) grouped(v *view, views []*view) error {
 
 		part := one.scope.Named(one.member())
 		if len(rows) == 0 && part.Member == store.RootMember {
-			continue // a root without dependencies
+			continue
 		}
 
 		t.Heading(o.heading(part, len(rows)))
@@ -284,7 +284,7 @@ func (o *listOptions) offered(h store.Home, p store.Project, name core.Name, m *
 	only := values.List(stored, values.Tools)
 
 	return slices.DeleteFunc(slices.Clone(manifest.CapabilitiesOf(m)), func(c core.Capability) bool {
-		return c.Type != core.Tool || len(only) > 0 && !slices.ContainsFunc(only, func(pattern string) bool { return policy.Matches(pattern, c.Name) })
+		return c.Type != core.Tool || (len(only) > 0 && !slices.ContainsFunc(only, func(pattern string) bool { return policy.Matches(pattern, c.Name) }))
 	}), nil
 }
 

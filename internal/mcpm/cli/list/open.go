@@ -31,7 +31,7 @@ func NewOpen(a *app.App) *cobra.Command {
 		Args:    app.Args(1, 1, "the name of a server"),
 		RunE: func(c *cobra.Command, args []string) error {
 			o.arg = args[0]
-			return serverref.Meant(c.Context(), o.App, "open", args, o.run(c.Context()))
+			return serverref.Suggest(c.Context(), o.App, "open", args, o.run(c.Context()))
 		},
 	}
 	c.Flags().BoolVar(&o.homepage, "homepage", false, "open its homepage")
@@ -105,7 +105,7 @@ func (o *openOptions) address(ctx context.Context, name core.Name) (string, erro
 	}
 
 	u, err := url.Parse(text)
-	if err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && u.Scheme != "http" || strings.ContainsAny(text, " \"'`\\<>") {
+	if err != nil || u.Host == "" || u.User != nil || (u.Scheme != "https" && u.Scheme != "http") || strings.ContainsAny(text, " \"'`\\<>") {
 		return "", core.Errorf(core.Invalid, "invalid %s of %s: %q", what, name, app.Short(text)).WithHint("to open its page on the hub: mcpm open %s", name)
 	}
 

@@ -46,25 +46,25 @@ func NewOutdated(a *app.App) *cobra.Command {
 // aged is one row of mcpm outdated.
 type aged struct {
 	name        core.Name
-	old         bool       // it is in the output
-	who         []string   // Members, for the text output
-	beyond      bool       // the latest version is outside of the range in mcp.json
+	old         bool
+	who         []string
+	beyond      bool       // beyond means that the latest version is outside of the range in mcp.json.
 	Spelled     string     `json:"name"`
-	Server      string     `json:"server,omitempty"` // the server behind an alias
-	Range       string     `json:"range,omitempty"`  // the range in mcp.json
+	Server      string     `json:"server,omitempty"` // Server is the server behind an alias.
+	Range       string     `json:"range,omitempty"`  // Range is the range in mcp.json.
 	Locked      string     `json:"locked,omitempty"`
 	Wanted      string     `json:"wanted,omitempty"`
 	Latest      string     `json:"latest,omitempty"`
-	Change      string     `json:"change,omitempty"` // from locked to latest: major, minor, patch, prerelease
-	State       core.State `json:"state,omitempty"`  // of the locked version, if it is not published
+	Change      string     `json:"change,omitempty"` // Change is the step from the locked to the latest version: major, minor, patch, or prerelease.
+	State       core.State `json:"state,omitempty"`
 	Message     string     `json:"message,omitempty"`
 	Replacement string     `json:"replacement,omitempty"`
-	Missing     bool       `json:"missing,omitempty"` // the hub does not have the server
+	Missing     bool       `json:"missing,omitempty"` // Missing means that the hub does not have the server.
 	Added       []string   `json:"toolsAdded,omitempty"`
 	Removed     []string   `json:"toolsRemoved,omitempty"`
 	Permissions []string   `json:"permissionsAdded,omitempty"`
-	Publisher   string     `json:"publisher,omitempty"` // of the latest version, if it changed
-	Members     []string   `json:"members,omitempty"`   // workspace members that depend on it
+	Publisher   string     `json:"publisher,omitempty"`
+	Members     []string   `json:"members,omitempty"` // Members holds the workspace members that depend on it.
 }
 
 // atOnce is the number of concurrent requests to the hub.
@@ -136,7 +136,7 @@ func (o *outdatedOptions) names(v *view) ([]core.Name, error) {
 	var names []core.Name
 
 	for _, r := range refs {
-		_, asked := v.direct[r.Name] // servers that are not installed yet are outdated, too
+		_, asked := v.direct[r.Name] // Servers that are not installed yet are outdated, too.
 		if err := v.locked(o.App, "outdated", r); err != nil && (r.Given || !asked) {
 			return nil, err
 		}
@@ -186,12 +186,12 @@ func (o *outdatedOptions) age(ctx context.Context, hp *versions.Source, v *view,
 
 	_, direct := v.direct[id]
 	newer := hp.Newer(ctx, name, r.Latest, r.Locked)
-	r.old = r.State != "" || r.Wanted != "" && r.Wanted != r.Locked || direct && (r.Wanted == "" || newer)
+	r.old = r.State != "" || (r.Wanted != "" && r.Wanted != r.Locked) || (direct && (r.Wanted == "" || newer))
 
 	r.beyond = direct && v.overrides[id] == "" && hp.Newer(ctx, name, r.Latest, r.Wanted)
 	if r.Locked != "" && newer {
 		r.Change = versions.Leap(r.Locked, r.Latest)
-		if !name.Unlisted() { // mcpm would have to start it to see its tools
+		if !name.Unlisted() { // mcpm would have to start it to see its tools.
 			err = r.compare(ctx, hp, v.lock.Servers[id])
 		}
 	}
@@ -211,7 +211,7 @@ func (r *aged) judge(ctx context.Context, hp *versions.Source, offer *resolve.Of
 			return nil
 		}
 
-		f, err := hp.Fetch(ctx, r.name, r.Locked) // only the version itself names its replacement
+		f, err := hp.Fetch(ctx, r.name, r.Locked) // Only the version itself names its replacement.
 		if err != nil {
 			return err
 		}
@@ -240,7 +240,7 @@ func (r *aged) compare(ctx context.Context, hp *versions.Source, locked *store.L
 
 	old, err := h.Manifest(locked.Manifest)
 	if err != nil {
-		return nil // not installed on this machine; the versions are still listed
+		return nil
 	}
 
 	for _, d := range permissions.CapabilityChanges(old, f.Manifest) {

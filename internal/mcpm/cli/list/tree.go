@@ -15,15 +15,15 @@ import (
 // branch is a server in mcpm list --tree.
 type branch struct {
 	Name         string   `json:"name"`
-	Server       string   `json:"server,omitempty"` // the server behind an alias
+	Server       string   `json:"server,omitempty"` // Server is the server behind an alias.
 	Version      string   `json:"version,omitempty"`
-	Range        string   `json:"range,omitempty"` // the range in its parent or in mcp.json
+	Range        string   `json:"range,omitempty"` // Range is the range in its parent or in mcp.json.
 	Dev          bool     `json:"dev,omitempty"`
-	Missing      bool     `json:"missing,omitempty"`  // required, but not locked
-	Unneeded     bool     `json:"unneeded,omitempty"` // locked, but no longer required
-	Again        bool     `json:"again,omitempty"`    // expanded above
-	Linked       string   `json:"linked,omitempty"`   // directory of the working copy
-	Member       string   `json:"member,omitempty"`   // directory of the workspace member that depends on it
+	Missing      bool     `json:"missing,omitempty"`  // Missing means that the server is required, but not locked.
+	Unneeded     bool     `json:"unneeded,omitempty"` // Unneeded means that the server is locked, but no longer required.
+	Again        bool     `json:"again,omitempty"`    // Again means that the server is expanded above.
+	Linked       string   `json:"linked,omitempty"`   // Linked is the directory of the working copy.
+	Member       string   `json:"member,omitempty"`   // Member is the directory of the workspace member that depends on it.
 	Dependencies []branch `json:"dependencies"`
 }
 
@@ -157,7 +157,7 @@ func (o *listOptions) grow(b branch, first, rest string) {
 
 	note = progress.Clean(app.Join("   ", note))
 	if w := o.IO.Width; w > 0 && ansi.StringWidth(first+name+version+note) > w {
-		note = app.Join("   ", b.standing()) // the range is in mcp.json
+		note = app.Join("   ", b.standing())
 	}
 
 	o.IO.Printf("%s%s%s%s\n", o.IO.Dim(first), o.IO.Accent(name), version, o.IO.Dim(note))

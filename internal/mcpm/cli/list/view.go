@@ -20,16 +20,16 @@ type view struct {
 	store.Project
 	scope        *workspaces.Selection
 	lock         *store.Lockfile
-	direct       map[core.Name]requirement   // the first if there are several
-	requirements map[core.Name][]requirement // all of them
-	members      map[core.Name][]requirement // for workspace members, which run from their directories
+	direct       map[core.Name]requirement
+	requirements map[core.Name][]requirement
+	members      map[core.Name][]requirement
 	overrides    map[core.Name]string
-	single       bool // one of several selected files
+	single       bool
 }
 
 // requirement is a dependency in an mcp.json.
 type requirement struct {
-	of   core.Name // the server behind an alias
+	of   core.Name // of is the server behind an alias.
 	rng  string
 	dev  bool
 	line int
@@ -38,7 +38,7 @@ type requirement struct {
 
 // dependency is a dependency of a locked server.
 type dependency struct {
-	name core.Name // its name in the project
+	name core.Name
 	rng  string
 }
 
@@ -57,23 +57,26 @@ func openView(a *app.App, picked *app.MemberFlags, global bool) (*view, error) {
 }
 
 func newView(scope *workspaces.Selection, on []*workspaces.Part, lock *store.Lockfile) *view {
-	v := &view{Project: on[0].Project, scope: scope, lock: lock, direct: map[core.Name]requirement{}, requirements: map[core.Name][]requirement{}, members: map[core.Name][]requirement{}}
+	v := &view{
+		Project: on[0].Project, scope: scope, lock: lock, direct: map[core.Name]requirement{},
+		requirements: map[core.Name][]requirement{}, members: map[core.Name][]requirement{},
+	}
 	v.overrides, _ = scope.Overrides()
 
 	for _, part := range on {
 		lines := workspaces.DependencyLines(part.Text)
 		own := map[core.Name]requirement{}
 		add := func(deps map[string]string, dev bool) {
-			specs, _ := core.ParseSpecs(deps) // commands that change the file report invalid specs
+			specs, _ := core.ParseSpecs(deps) // Commands that change the file report invalid specs.
 			for n, s := range specs {
 				own[n] = requirement{s.Name, s.Range, dev, lines[n], part}
 			}
 		}
 		add(part.Manifest.DevDependencies, true)
-		add(part.Manifest.Dependencies, false) // wins if both have the server
+		add(part.Manifest.Dependencies, false)
 
 		for n, w := range own {
-			if _, local := core.LocalRange(w.rng); local { // it is linked, and has no version
+			if _, local := core.LocalRange(w.rng); local {
 				v.members[n] = append(v.members[n], w)
 				continue
 			}
@@ -105,7 +108,7 @@ func (v *view) perManifest() ([]*view, error) {
 	for _, part := range v.scope.Selected {
 		lock := all.For(part.Member)
 		if _, err := os.Stat(v.scope.Owner.Lock()); err != nil && part.Root != "" {
-			if lock, err = store.ReadLock(part.Project); err != nil { // from before the workspace had a common lockfile
+			if lock, err = store.ReadLock(part.Project); err != nil {
 				return nil, err
 			}
 		}
@@ -144,7 +147,7 @@ func (v *view) dependencies(name core.Name) []dependency {
 	var out []dependency
 
 	if e := v.lock.Servers[name]; e != nil {
-		specs, _ := core.ParseSpecs(e.Dependencies) // invalid specs cannot be locked
+		specs, _ := core.ParseSpecs(e.Dependencies) // Invalid specs cannot be locked.
 		for n, s := range specs {
 			out = append(out, dependency{n, s.Range})
 		}
@@ -225,8 +228,8 @@ func (v *view) of(name core.Name) core.Name {
 	return name
 }
 
-// spell returns a name for the text output. For an alias, it includes the server.
-func (v *view) spell(name core.Name) string {
+// label returns a name for the text output. For an alias, it includes the server.
+func (v *view) label(name core.Name) string {
 	if of := v.of(name); of != name {
 		return name.String() + " -> " + of.String()
 	}
@@ -285,10 +288,12 @@ func (v *view) locked(a *app.App, verb string, r nameref.Ref) error {
 		for _, m := range w.Members {
 			if m.Name == r.Name {
 				if by := newView(v.scope, v.scope.All, v.lock).members[r.Name]; len(by) > 0 {
-					return core.Errorf(core.NotFound, "%s is a member of this workspace, in %s; %s requires it", r.Name, m.Dir, by[0].part).WithHint("mcpm %s%s %s", verb, by[0].part.Where(), r.Name)
+					return core.Errorf(core.NotFound, "%s is a member of this workspace, in %s; %s requires it", r.Name, m.Dir, by[0].part).
+						WithHint("mcpm %s%s %s", verb, by[0].part.Where(), r.Name)
 				}
 
-				return core.Errorf(core.NotFound, "%s is a member of this workspace, in %s; no other member requires it", r.Name, m.Dir).WithHint("to list its dependencies: mcpm list -w %s", shell.Quote(m.Dir))
+				return core.Errorf(core.NotFound, "%s is a member of this workspace, in %s; no other member requires it", r.Name, m.Dir).
+					WithHint("to list its dependencies: mcpm list -w %s", shell.Quote(m.Dir))
 			}
 		}
 	}

@@ -40,18 +40,18 @@ func NewWhy(a *app.App) *cobra.Command {
 
 // link is one step of a dependency chain.
 type link struct {
-	By      string `json:"by,omitempty"` // the server that needs it; "" is mcp.json
+	By      string `json:"by,omitempty"` // By is the server that needs the dependency, or "" for mcp.json.
 	Version string `json:"version,omitempty"`
 	Needs   string `json:"needs"`
 	Range   string `json:"range"`
 	Dev     bool   `json:"dev,omitempty"`
-	Line    int    `json:"line,omitempty"`   // in mcp.json
-	Member  string `json:"member,omitempty"` // directory of the workspace member
+	Line    int    `json:"line,omitempty"`
+	Member  string `json:"member,omitempty"` // Member is the directory of the workspace member.
 
 	part *workspaces.Part
 }
 
-// Limits for dependency chains, because a lockfile can contain more than anyone reads.
+// These are the limits for dependency chains, because a lockfile can contain more than anyone reads.
 const (
 	maxChains = 200
 	maxSteps  = 100_000
@@ -95,13 +95,13 @@ func (o *whyOptions) run() error {
 		return nil
 	}
 
-	o.IO.Printf("%s\n", o.IO.Accent(v.spell(r.Name)+" "+progress.Clean(version)))
+	o.IO.Printf("%s\n", o.IO.Accent(v.label(r.Name)+" "+progress.Clean(version)))
 
 	if override != "" {
 		o.IO.Printf("  \"overrides\" in mcp.json set it to %s\n", progress.Clean(override))
 	}
 
-	o.tell(v, chains)
+	o.printResult(v, chains)
 
 	switch {
 	case len(chains) == 0:
@@ -156,7 +156,7 @@ func (o *whyOptions) member(v *view, name core.Name, by []requirement) {
 	}
 
 	o.IO.Printf("%s is a member of this workspace, in %s\n", o.IO.Accent(name.String()), progress.Clean(dir))
-	o.tell(v, chains)
+	o.printResult(v, chains)
 }
 
 // link returns the first step of a chain.
@@ -164,9 +164,9 @@ func (w requirement) link(name core.Name) link {
 	return link{Needs: name.String(), Range: w.rng, Dev: w.dev, Line: w.line, Member: w.part.Member, part: w.part}
 }
 
-// tell prints chains as sentences, indented below the previous step. It omits the steps that a chain shares with the
+// printResult prints chains as sentences, indented below the previous step. It omits the steps that a chain shares with the
 // previous one.
-func (o *whyOptions) tell(v *view, chains [][]link) {
+func (o *whyOptions) printResult(v *view, chains [][]link) {
 	project := "your project"
 	if v.Global {
 		project = "your global mcp.json"
@@ -189,7 +189,9 @@ func (o *whyOptions) tell(v *view, chains [][]link) {
 					by = l.part.String()
 				}
 
-				if where = fmt.Sprintf(" (%s line %d)", l.part.File(), l.Line); l.Dev {
+				where = fmt.Sprintf(" (%s line %d)", l.part.File(), l.Line)
+
+				if l.Dev {
 					where = fmt.Sprintf(" (%s line %d, devDependencies)", l.part.File(), l.Line)
 				}
 			}
@@ -235,7 +237,7 @@ func (v *view) chains(name core.Name) (chains [][]link, whole bool) {
 	}
 
 	roots := slices.SortedFunc(maps.Keys(v.direct), app.CompareNames)
-	if i := slices.Index(roots, name); i > 0 { // the shortest chain
+	if i := slices.Index(roots, name); i > 0 {
 		roots = slices.Insert(slices.Delete(roots, i, i+1), 0, name)
 	}
 

@@ -80,7 +80,7 @@ func (o *options) command(in installIn) string {
 	words = append(words, in.Name)
 	for i, w := range words {
 		if !plainRE.MatchString(w) {
-			words[i] = shell.QuotePOSIX(w) // quoted for a shell, because ranges can contain >
+			words[i] = shell.QuotePOSIX(w)
 		}
 	}
 

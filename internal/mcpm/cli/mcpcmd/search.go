@@ -15,7 +15,7 @@ import (
 const (
 	usualFound     = 10
 	maxFound       = 20
-	maxDescription = 160 // bytes, in a summary
+	maxDescription = 160 // maxDescription is in bytes, in a summary.
 )
 
 type searchIn struct {

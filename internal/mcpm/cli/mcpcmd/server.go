@@ -22,9 +22,9 @@ import (
 type Main func(ctx context.Context, env *app.Env, args []string) int
 
 const (
-	maxAnswer   = 256 << 10        // of a result
-	readTime    = time.Minute      // for commands that change nothing
-	installTime = 15 * time.Minute // for the download after the user agreed
+	maxAnswer   = 256 << 10
+	readTime    = time.Minute
+	installTime = 15 * time.Minute
 )
 
 // instructions are for the model. They warn it about texts of publishers, which could try to control it.
@@ -37,7 +37,7 @@ mcpm config NAME in a terminal.`
 type options struct {
 	*app.App
 	main Main
-	busy sync.Mutex // one change at a time
+	busy sync.Mutex // busy allows only one change at a time.
 }
 
 // New makes mcpm mcp.

@@ -9,7 +9,7 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
-// maxTogether is how many servers can be compared.
+// maxTogether says how many servers can be compared.
 const maxTogether = 5
 
 // server makes the MCP server.
@@ -17,7 +17,8 @@ func (o *options) server() *mcp.Server {
 	s := mcp.NewServer(&mcp.Implementation{Name: "mcpm", Title: "mcpm", Version: app.Version}, &mcp.ServerOptions{Instructions: instructions})
 	readOnly := &mcp.ToolAnnotations{ReadOnlyHint: true, IdempotentHint: true}
 	mcp.AddTool(s, &mcp.Tool{Name: "search_servers", Title: "Search servers", Annotations: readOnly,
-		Description: "Find MCP servers by task, in natural language or keywords. Supports filters: tool:query lang:python license:mit transport:stdio host:cursor publisher:acme."}, o.search)
+		Description: "Find MCP servers by task, in natural language or keywords. Supports filters: tool:query " +
+			"lang:python license:mit transport:stdio host:cursor publisher:acme."}, o.search)
 	add(s, &mcp.Tool{Name: "get_server", Title: "Show a server", Annotations: readOnly,
 		Description: "The tools, resources, prompts, permissions, values, and secrets of a server, and how it runs."}, o.look)
 	add(s, &mcp.Tool{Name: "compare_servers", Title: "Compare servers", Annotations: readOnly,
@@ -29,7 +30,8 @@ func (o *options) server() *mcp.Server {
 
 	no, yes := false, true
 	mcp.AddTool(s, &mcp.Tool{Name: "install_server", Title: "Install a server", Annotations: &mcp.ToolAnnotations{DestructiveHint: &no, OpenWorldHint: &yes},
-		Description: "Install a server on this machine and add it to AI applications. Shows the permissions to the user, and asks for confirmation and for the values that the server needs, except secrets."}, o.install)
+		Description: "Install a server on this machine and add it to AI applications. Shows the permissions to the user, and asks " +
+			"for confirmation and for the values that the server needs, except secrets."}, o.install)
 
 	return s
 }

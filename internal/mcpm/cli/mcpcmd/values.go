@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	maxFields = 20  // of the form
-	maxHelp   = 300 // bytes of the description of a field
+	maxFields = 20
+	maxHelp   = 300 // maxHelp limits the bytes of the description of a field.
 )
 
 // needed returns the name of a server and the settings without which it cannot work.
@@ -77,7 +77,7 @@ func (o *options) lacking(name core.Name, m *manifest.Manifest) []launcher.Setti
 // plain returns the settings for the form. MCP forbids asking for secrets in forms.
 func plain(needed []launcher.Setting) []launcher.Setting {
 	fields := slices.DeleteFunc(slices.Clone(needed), func(s launcher.Setting) bool { return s.Secret })
-	return fields[:min(len(fields), maxFields)] // the result of the installation names what is still missing
+	return fields[:min(len(fields), maxFields)] // The result of the installation names what is still missing.
 }
 
 // form returns the schema of a form. Its fields are optional, so that users can set a value later.
@@ -102,7 +102,7 @@ func form(fields []launcher.Setting) json.RawMessage {
 		properties[s.Name] = field
 	}
 
-	schema, _ := json.Marshal(map[string]any{"type": "object", "properties": properties}) // only texts
+	schema, _ := json.Marshal(map[string]any{"type": "object", "properties": properties})
 
 	return schema
 }

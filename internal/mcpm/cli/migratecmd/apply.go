@@ -40,13 +40,13 @@ func (o *options) bring(ctx context.Context, p store.Project, mapped []*item) er
 	}
 
 	if len(refs) > 0 {
-		if _, err := apply.Bring(ctx, o.App, p, refs, given, args, o.yes, false); err != nil {
+		if _, err := apply.Install(ctx, o.App, p, refs, given, args, o.yes, false); err != nil {
 			return err
 		}
 	}
 
 	for _, n := range names(mapped) {
-		if err := apply.KeepEntry(ctx, o.App, p, n, given[n], migrate.Secret); err != nil {
+		if err := apply.StoreEntryValues(ctx, o.App, p, n, given[n], migrate.Secret); err != nil {
 			return err
 		}
 
@@ -99,7 +99,7 @@ func (o *options) replace(ctx context.Context, reg *hostconfig.Registrar, p stor
 	}
 
 	for n, ids := range in {
-		if here(mapped, n) { // an earlier import limited it to its applications
+		if here(mapped, n) {
 			if err := reg.Widen(p, n, ids); err != nil {
 				return nil, err
 			}

@@ -22,13 +22,13 @@ type source struct {
 	Tool string
 	Path string
 
-	host    *hosts.Host // for a file of an AI application
+	host    *hosts.Host
 	scope   hosts.Scope
-	stays   string                     // why its entries stay; "" when mcpm may replace them
-	raw     map[string]json.RawMessage // its entries
-	why     string                     // why it is unreadable
+	stays   string // stays says why its entries stay. It is "" when mcpm may replace them.
+	raw     map[string]json.RawMessage
+	why     string // why says why it is unreadable.
 	servers []server
-	ours    []core.Name // servers that already run through mcpm
+	ours    []core.Name // ours holds the servers that already run through mcpm.
 }
 
 // server is a server in a configuration file.
@@ -124,7 +124,7 @@ func (o *options) file(from string) ([]*source, error) {
 		return []*source{s}, nil
 	}
 
-	for _, id := range []string{"cursor", "vscode", "zed", "opencode", "amp", "codex", "mistral-vibe", "continue", "goose"} { // one for each format
+	for _, id := range []string{"cursor", "vscode", "zed", "opencode", "amp", "codex", "mistral-vibe", "continue", "goose"} {
 		h, _ := hosts.ByID(id)
 
 		entries, err := h.Entries(text)
@@ -177,7 +177,7 @@ func (o *options) ofHosts(reg *hostconfig.Registrar, id string) []*source {
 
 		for _, p := range h.Paths(reg.Env) {
 			text, err := store.ReadFile(p.Path, hostconfig.MaxFile)
-			if text == nil && err == nil || seen[p.Path] {
+			if (text == nil && err == nil) || seen[p.Path] {
 				continue
 			}
 
@@ -232,7 +232,7 @@ func (o *options) ofTools(reg *hostconfig.Registrar, tool string) []*source {
 
 		files := []string{p.Path}
 		if p.Pattern != "" {
-			files, _ = filepath.Glob(filepath.Join(p.Path, p.Pattern)) // the pattern is valid
+			files, _ = filepath.Glob(filepath.Join(p.Path, p.Pattern)) // The pattern is valid.
 		}
 
 		var s *source

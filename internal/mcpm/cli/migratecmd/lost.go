@@ -17,7 +17,7 @@ func (o *options) lost(it *item, k *onhub.Known, key string) (notes []string) {
 
 	replaced := it.host != nil && it.stays == "" && !o.hosts
 	if replaced {
-		if rest, err := hosts.Replaced(*it.host, it.raw[it.Key], func(string) bool { return true }); err == nil { // otherwise all are named
+		if rest, err := hosts.Replaced(*it.host, it.raw[it.Key], func(string) bool { return true }); err == nil { // Otherwise all are named.
 			_ = json.Unmarshal(rest, &kept)
 		}
 	}
@@ -40,8 +40,9 @@ func (o *options) lost(it *item, k *onhub.Known, key string) (notes []string) {
 	switch {
 	case len(unknown) == 0:
 	case replaced && it.Kind != migrate.Remote:
-		notes = append(notes, "the server does not declare "+core.List(unknown)+"; to pass it into the sandbox: mcpm allow"+o.g()+" "+k.Name.String()+" env="+strings.Join(unknown, " env="))
-	case it.Kind != migrate.Remote || len(it.match.fit.Needs) == 0: // a header may have a setting with another name
+		notes = append(notes, "the server does not declare "+core.List(unknown)+
+			"; to pass it into the sandbox: mcpm allow"+o.g()+" "+k.Name.String()+" env="+strings.Join(unknown, " env="))
+	case it.Kind != migrate.Remote || len(it.match.fit.Needs) == 0: // A header may have a setting with another name.
 		notes = append(notes, "not imported, because the server does not declare it: "+core.List(unknown))
 	}
 

@@ -22,7 +22,7 @@ type options struct {
 	global bool
 	yes    bool
 	dryRun bool
-	hosts  bool // --no-hosts
+	hosts  bool
 }
 
 // New returns mcpm migrate.
@@ -82,7 +82,7 @@ func (o *options) run(ctx context.Context) error {
 	}
 
 	if !o.JSON {
-		o.tell(sources, items)
+		o.printPlan(sources, items)
 	}
 
 	mapped := chosen(items)
@@ -156,9 +156,9 @@ type item struct {
 	*source
 	server
 	match *match
-	why   string      // why it is skipped
-	near  []core.Name // servers with similar names, only for the hint
-	left  bool        // deselected by the user
+	why   string      // why says why it is skipped.
+	near  []core.Name // near holds the servers with similar names, only for the hint.
+	left  bool
 }
 
 // chosen returns the items to import. It skips installed ones without an entry to replace.
@@ -166,7 +166,7 @@ func chosen(items []*item) []*item {
 	var out []*item
 
 	for _, it := range items {
-		if it.match != nil && !it.left && (!it.match.here || it.host != nil && it.stays == "") {
+		if it.match != nil && !it.left && (!it.match.here || (it.host != nil && it.stays == "")) {
 			out = append(out, it)
 		}
 	}

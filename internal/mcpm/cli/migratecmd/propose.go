@@ -22,12 +22,12 @@ import (
 type match struct {
 	name    core.Name
 	version string
-	asks    *manifest.Manifest // its permissions if it runs locally, nil for a remote server
+	asks    *manifest.Manifest
 	ref     nameref.Ref
-	words   []string // arguments that stay in the entry of the AI application
+	words   []string // words holds the arguments that stay in the entry of the AI application.
 	fit     *onhub.Fit
-	notes   []string // differences to the old entry
-	here    bool     // already installed
+	notes   []string // notes holds the differences to the old entry.
+	here    bool
 }
 
 // propose finds a match for each server.
@@ -109,7 +109,7 @@ func (o *options) look(ctx context.Context, l *onhub.Lookup, it *item) error {
 		m.notes = append(m.notes, "your entry asks for "+progress.Clean(it.Range)+", and the hub has "+has)
 	}
 
-	asked := "" // the latest version, like mcpm install
+	asked := ""
 	if it.Version != "" {
 		asked = m.version
 	}
@@ -168,9 +168,10 @@ func (o *options) fitIn(it *item, m *match, k *onhub.Known) error {
 	}
 
 	if len(m.words) > 0 && it.host == nil {
-		what, words := "it has its own arguments", " -- ARGUMENTS" // not shown, because they can contain keys
+		what, words := "it has its own arguments", " -- ARGUMENTS" // The arguments are not shown, because they can contain keys.
 		if len(f.Args) == 0 {
-			what, words = fmt.Sprintf("it uses the entry %q of its server; the default is %q", progress.Clean(key), progress.Clean(usual)), " --entry "+progress.Clean(key)
+			what, words = fmt.Sprintf("it uses the entry %q of its server. The default is %q",
+				progress.Clean(key), progress.Clean(usual)), " --entry "+progress.Clean(key)
 		}
 
 		it.why, it.near = what+", which mcpm can only store in the file of an AI application; use mcpm run "+m.name.String()+words, []core.Name{k.Name}
@@ -210,7 +211,7 @@ func (o *options) settle(ctx context.Context, p store.Project, items []*item) er
 
 		n := it.match.name
 		if values[n] == nil {
-			stored, err := apply.Kept(ctx, o.App, p, n)
+			stored, err := apply.StoredValues(ctx, o.App, p, n)
 			if err != nil {
 				return err
 			}

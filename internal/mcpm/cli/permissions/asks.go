@@ -21,9 +21,9 @@ import (
 
 // Ask is a permission, secret, or value that a server declares.
 type Ask struct {
-	Kind        string `json:"kind"` // network, files, environment, secrets, programs, limits, values
+	Kind        string `json:"kind"` // Kind is one of network, files, environment, secrets, programs, limits, values.
 	Detail      string `json:"detail"`
-	Name        string `json:"name,omitempty"` // of a secret or value, for mcpm config
+	Name        string `json:"name,omitempty"`
 	Description string `json:"description,omitempty"`
 	Required    bool   `json:"required,omitempty"`
 	Secret      bool   `json:"secret,omitempty"`

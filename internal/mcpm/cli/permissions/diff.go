@@ -121,7 +121,7 @@ func PermissionChanges(old, new *manifest.Manifest) []Difference {
 
 		for _, a := range Of(m) {
 			switch a.Kind {
-			case "limits", "values": // InputChanges has the values
+			case "limits", "values": // InputChanges has the values.
 				continue
 			case "secrets":
 				out[a.Kind+": "+a.Name] = true

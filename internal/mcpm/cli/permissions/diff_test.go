@@ -41,7 +41,8 @@ func TestSameTools(t *testing.T) {
 		`[{"name": "a", "description": "A", "schema": {"type": "object"}}]`:      "same tools",
 		`[{"name": "a", "description": "A", "schema": {"type": "object"}}, "b"]`: "same tool names",
 	} {
-		m, _, err := manifest.Parse([]byte(`{"name": "@acme/db", "version": "1.0.0", "servers": {"default": {"command": "db", "capabilities": {"tools": ` + tools + `}}}}`))
+		m, _, err := manifest.Parse(
+			[]byte(`{"name": "@acme/db", "version": "1.0.0", "servers": {"default": {"command": "db", "capabilities": {"tools": ` + tools + `}}}}`))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,7 +13,7 @@ import (
 type Mismatch struct {
 	Type core.CapabilityType `json:"type"`
 	Name string              `json:"name"`
-	What string              `json:"what"` // missing, undeclared, title, description, schema, uri
+	What string              `json:"what"` // What is one of missing, undeclared, title, description, schema, uri.
 	Text string              `json:"text"`
 }
 

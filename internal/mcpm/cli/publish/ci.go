@@ -16,15 +16,15 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/certs"
 )
 
-// Variables with which a CI job gets its identity token.
+// These are the variables with which a CI job gets its identity token.
 const (
-	idTokenVariable    = "MCPM_ID_TOKEN" // set with id_tokens in GitLab CI, or by a script elsewhere
+	idTokenVariable    = "MCPM_ID_TOKEN"
 	actionsURLVariable = "ACTIONS_ID_TOKEN_REQUEST_URL"
 	actionsKeyVariable = "ACTIONS_ID_TOKEN_REQUEST_TOKEN"
 )
 
 // asJob returns a client that uses trusted publishing if this is a CI job without another credential, or else c.
-func (o *publishOptions) asJob(ctx context.Context, c *wire.Client, p *parcel) (*wire.Client, error) {
+func (o *publishOptions) asJob(ctx context.Context, c *wire.Client, p *release) (*wire.Client, error) {
 	if o.Getenv(idTokenVariable) == "" && o.Getenv(actionsURLVariable) == "" {
 		return c, nil
 	}

@@ -45,7 +45,7 @@ func (o *initOptions) defaults() {
 		o.IO.Warnf("left out the license %.60q of %s, because it is not an SPDX expression; set one with --license", about.License, o.found.File)
 	}
 
-	base := path.Base(cmp.Or(about.Name, filepath.Base(o.Dir))) // an npm scope is no scope of the hub
+	base := path.Base(cmp.Or(about.Name, filepath.Base(o.Dir))) // An npm scope is no scope of the hub.
 
 	base = strings.Trim(notInName.ReplaceAllString(strings.ToLower(base), "-"), "-._")
 	if len(base) < 2 {
@@ -122,7 +122,9 @@ func (o *initOptions) takeOver(m *manifest.Manifest) {
 	}
 
 	keywords, more := core.First(about.Keywords, manifest.MaxKeywords)
-	if changes["keywords"] = func(m *manifest.Manifest) { m.Keywords = keywords }; more > 0 {
+	changes["keywords"] = func(m *manifest.Manifest) { m.Keywords = keywords }
+
+	if more > 0 {
 		o.IO.Warnf("left out %s of %s, because mcp.json allows %d", core.Plural(more, "keyword"), o.found.File, manifest.MaxKeywords)
 	}
 
@@ -148,7 +150,9 @@ func (o *initOptions) takeOver(m *manifest.Manifest) {
 
 	for _, field := range slices.Sorted(maps.Keys(changes)) {
 		changed := *m
-		if changes[field](&changed); problems(&changed) <= problems(m) {
+		changes[field](&changed)
+
+		if problems(&changed) <= problems(m) {
 			*m = changed
 		} else {
 			o.IO.Warnf("left out %q of %s, because mcp.json does not allow its value", field, o.found.File)

@@ -14,7 +14,8 @@ import (
 // started.
 func (o *initOptions) describe(ctx context.Context) error {
 	if len(o.env) > 0 || o.transport != "" {
-		return app.Usage("--env and --transport cannot be combined with --from-image, which reads them from the image").WithHint("omit them, and edit mcp.json afterwards")
+		return app.Usage("--env and --transport cannot be combined with --from-image, which reads them from the image").
+			WithHint("omit them, and edit mcp.json afterwards")
 	}
 
 	bar := o.IO.Progress("reading "+o.fromImage, 0)

@@ -35,12 +35,13 @@ func mergeInto(old []byte, m *manifest.Manifest) ([]byte, error) {
 	}
 
 	was, _, err := manifest.Parse(old)
-	if err != nil { // --force replaces a damaged file
+	if err != nil { // --force replaces a damaged file.
 		return text, nil
 	}
 
 	all := *m
-	all.Schema, all.Dependencies, all.DevDependencies, all.Overrides, all.Workspaces = was.Schema, was.Dependencies, was.DevDependencies, was.Overrides, was.Workspaces
+	all.Schema, all.Dependencies, all.DevDependencies, all.Overrides, all.Workspaces = was.Schema,
+		was.Dependencies, was.DevDependencies, was.Overrides, was.Workspaces
 	all.Options, all.Configured = was.Options, was.Configured
 
 	return render(&all)

@@ -17,7 +17,7 @@ import (
 )
 
 // pack creates the bundle if the server needs files of the project.
-func (o *publishOptions) pack(ctx context.Context, p *parcel) (err error) {
+func (o *publishOptions) pack(ctx context.Context, p *release) (err error) {
 	if !p.manifest.NeedsBundle() {
 		if err := missing.Check(p.manifest, missing.NewFiles()); err != nil {
 			return err
@@ -46,7 +46,7 @@ func (o *publishOptions) pack(ctx context.Context, p *parcel) (err error) {
 }
 
 // packPage creates a bundle with only the readme and pictures, for a package or a remote server. mcpm does not install it.
-func (o *publishOptions) packPage(p *parcel) error {
+func (o *publishOptions) packPage(p *release) error {
 	if problem := project.ReadmeProblem(p.project.Dir); problem != "" {
 		o.IO.Warnf("%s", problem)
 	}
@@ -78,13 +78,13 @@ func (o *publishOptions) packPage(p *parcel) error {
 }
 
 // write creates the archive of the files.
-func (p *parcel) write() (err error) {
+func (p *release) write() (err error) {
 	if p.archive, err = os.CreateTemp("", "mcpm-bundle-*.tgz"); err != nil {
 		return err
 	}
 
 	if runtime.GOOS != "windows" {
-		_ = os.Remove(p.archive.Name()) // the open file stays usable, and is gone even if mcpm is killed
+		_ = os.Remove(p.archive.Name()) // The open file stays usable, and is gone even if mcpm is killed.
 	}
 
 	p.bundle, err = bundle.Write(p.archive, p.project.Dir, p.files, bundle.Options{})
@@ -93,7 +93,7 @@ func (p *parcel) write() (err error) {
 }
 
 // choose returns the files of the project for the bundle or image.
-func (o *publishOptions) choose(p *parcel) ([]bundle.File, error) {
+func (o *publishOptions) choose(p *release) ([]bundle.File, error) {
 	files, err := p.packer.Files(p.manifest)
 	if err != nil {
 		return nil, err
@@ -110,7 +110,7 @@ func (o *publishOptions) choose(p *parcel) ([]bundle.File, error) {
 // secretAllowed reports whether a file may be published although it looks like a secret.
 func (o *publishOptions) secretAllowed(file string) bool {
 	return o.allowSecrets || slices.ContainsFunc(o.allowSecret, func(pattern string) bool {
-		matches, _ := path.Match(path.Clean(filepath.ToSlash(pattern)), file) // an invalid pattern allows nothing
+		matches, _ := path.Match(path.Clean(filepath.ToSlash(pattern)), file) // An invalid pattern allows nothing.
 		return matches
 	})
 }
@@ -131,7 +131,7 @@ func haveSecrets(secrets []bundle.Secret) error {
 }
 
 // leftBehind warns about servers that need a file of the project that is not in the bundle.
-func (o *publishOptions) leftBehind(p *parcel) {
+func (o *publishOptions) leftBehind(p *release) {
 	for key, s := range p.manifest.Servers {
 		if s.Command == "" {
 			continue

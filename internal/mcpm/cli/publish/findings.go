@@ -15,15 +15,15 @@ type publishedJSON struct {
 	Security *wire.Security `json:"security,omitempty"`
 }
 
-// tellScan prints what the hub's scan found in a published version, and returns the report, or nil.
-func (o *publishOptions) tellScan(ctx context.Context, c *wire.Client, p *parcel, pub *wire.Publication) *wire.Security {
+// printScan prints what the hub's scan found in a published version, and returns the report, or nil.
+func (o *publishOptions) printScan(ctx context.Context, c *wire.Client, p *release, pub *wire.Publication) *wire.Security {
 	if !pub.State.Visible() {
 		return nil
 	}
 
 	s, err := c.Security(ctx, string(p.name), p.manifest.Version)
 	if err != nil {
-		if core.KindOf(err) != core.NotFound { // older hubs do not scan
+		if core.KindOf(err) != core.NotFound { // Older hubs do not scan.
 			o.IO.Warnf("could not get the result of the scan: %v; to see it, run mcpm info %s", err, p.name)
 		}
 

@@ -41,7 +41,7 @@ func imageEntry(m *manifest.Manifest) (string, bool, error) {
 }
 
 // image builds the image of a server if mcp.json asks for one, and replaces the command by it.
-func (o *publishOptions) image(ctx context.Context, p *parcel) error {
+func (o *publishOptions) image(ctx context.Context, p *release) error {
 	key, wanted, err := imageEntry(p.manifest)
 	if o.fromImage != "" {
 		return o.existing(ctx, p, key)
@@ -80,7 +80,7 @@ func (o *publishOptions) image(ctx context.Context, p *parcel) error {
 }
 
 // make builds the Dockerfile if there is one, and otherwise assembles the image.
-func (o *publishOptions) make(ctx context.Context, p *parcel, r images.Recipe) (err error) {
+func (o *publishOptions) make(ctx context.Context, p *release, r images.Recipe) (err error) {
 	dockerfile := func(f bundle.File) bool { return f.Path == "Dockerfile" }
 	if o.assemble || !slices.ContainsFunc(r.Files, dockerfile) {
 		access, err := o.Packages().ImageAccess()
@@ -129,7 +129,7 @@ func locate(ctx context.Context, a *app.App, name string) (ref images.Reference,
 }
 
 // existing publishes an image that is already in a registry.
-func (o *publishOptions) existing(ctx context.Context, p *parcel, key string) error {
+func (o *publishOptions) existing(ctx context.Context, p *release, key string) error {
 	ref, digest, _, err := locate(ctx, o.App, o.fromImage)
 	if err != nil {
 		return err
@@ -149,7 +149,7 @@ func (o *publishOptions) existing(ctx context.Context, p *parcel, key string) er
 	spec := p.manifest.Servers[key]
 
 	args := spec.Args
-	if at, ok := images.In(spec.Command, args); ok { // replace the image in the command
+	if at, ok := images.In(spec.Command, args); ok {
 		args = args[at+1:]
 	} else {
 		_, args = images.Split(args)
@@ -161,7 +161,7 @@ func (o *publishOptions) existing(ctx context.Context, p *parcel, key string) er
 }
 
 // started makes an entry start an image with these arguments.
-func (p *parcel) started(key, ref string, args []string) {
+func (p *release) started(key, ref string, args []string) {
 	m := *p.manifest
 
 	m.Servers = maps.Clone(m.Servers)
@@ -186,7 +186,7 @@ func (p *parcel) started(key, ref string, args []string) {
 // labels returns the labels of an image.
 func labels(m *manifest.Manifest) map[string]string {
 	out := map[string]string{
-		"io.modelcontextprotocol.server.name": strings.TrimPrefix(m.Name, "@"), // required by the official registry
+		"io.modelcontextprotocol.server.name": strings.TrimPrefix(m.Name, "@"), // The official registry requires this label.
 		"org.opencontainers.image.version":    m.Version,
 	}
 	put := func(name, value string) {
@@ -207,7 +207,7 @@ func labels(m *manifest.Manifest) map[string]string {
 }
 
 // pushImage uploads the image, except for the layers that the hub has.
-func (o *publishOptions) pushImage(ctx context.Context, c *wire.Client, p *parcel) error {
+func (o *publishOptions) pushImage(ctx context.Context, c *wire.Client, p *release) error {
 	if p.image == nil {
 		return nil
 	}

@@ -33,15 +33,15 @@ type initOptions struct {
 	name, version, title, description string
 	license, command, url, transport  string
 	npm, pypi, oci, fromImage         string
-	described                         *manifest.Manifest // from the labels of fromImage
+	described                         *manifest.Manifest
 	found                             project.Project
 	probe                             bool
 	noBuild                           bool
-	installed                         *project.Installed // for the probe, or nil
-	wished                            bool               // probe was answered, not set by its flag: the file is written also when the server does not start
+	installed                         *project.Installed
+	wished                            bool // wished means that the user chose the probe in the wizard, so the file is written even if the server does not start.
 	timeout                           time.Duration
 	env                               []string
-	dir                               string // -w
+	dir                               string
 }
 
 func NewInit(a *app.App) *cobra.Command {
@@ -120,7 +120,8 @@ func (o *initOptions) run(ctx context.Context) error {
 
 	if !o.yes {
 		if !o.IO.Interactive() {
-			return app.Usage("mcpm init cannot ask for details without a terminal").WithHint("mcpm init%s --yes --name @scope/name --command \"...\"", app.Join(" -w ", o.dir))
+			return app.Usage("mcpm init cannot ask for details without a terminal").
+				WithHint("mcpm init%s --yes --name @scope/name --command \"...\"", app.Join(" -w ", o.dir))
 		}
 
 		if err := o.wizard(ctx); err != nil {
@@ -165,7 +166,7 @@ func (o *initOptions) write(p store.Project, old []byte, m *manifest.Manifest) e
 
 	if err := checkManifestText(text); err != nil {
 		var e *core.Error
-		if errors.As(err, &e) { // the file does not exist yet, so it has no lines
+		if errors.As(err, &e) {
 			for i := range e.Issues {
 				e.Issues[i].Line = 0
 			}
@@ -186,7 +187,7 @@ func (o *initOptions) write(p store.Project, old []byte, m *manifest.Manifest) e
 	}
 
 	if old == nil {
-		err = store.WriteFile(p.Manifest(), text, 0o644) // also creates the directory
+		err = store.WriteFile(p.Manifest(), text, 0o644)
 	} else {
 		err = store.ReplaceFile(p.Manifest(), old, text, 0o644)
 	}
@@ -289,7 +290,7 @@ func (o *initOptions) fromBundle(command string, args []string) []string {
 	out := slices.Clone(args)
 	for i, arg := range out {
 		file, ok := projectFile(o.Dir, arg)
-		if ok || file != "" && i == 0 && slices.Contains(scripts[command], path.Ext(file)) { // it may not be built yet
+		if ok || (file != "" && i == 0 && slices.Contains(scripts[command], path.Ext(file))) {
 			out[i] = "${bundle}/" + file
 		}
 	}
@@ -298,7 +299,9 @@ func (o *initOptions) fromBundle(command string, args []string) []string {
 }
 
 // scripts are the file extensions that a program runs.
-var scripts = map[string][]string{"node": {".js", ".mjs", ".cjs"}, "bun": {".js", ".mjs", ".ts"}, "deno": {".js", ".mjs", ".ts"}, "python": {".py"}, "python3": {".py"}}
+var scripts = map[string][]string{
+	"node": {".js", ".mjs", ".cjs"}, "bun": {".js", ".mjs", ".ts"}, "deno": {".js", ".mjs", ".ts"}, "python": {".py"}, "python3": {".py"},
+}
 
 // projectFile returns the cleaned path if an argument is the relative path of a file in dir.
 func projectFile(dir, arg string) (string, bool) {

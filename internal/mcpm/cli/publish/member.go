@@ -49,7 +49,7 @@ func (o *initOptions) member() error {
 			WithHint("use another directory, or add %q to \"workspaces\"", rel)
 	}
 
-	root, err := os.OpenRoot(w.Root.Dir) // links cannot lead out of it
+	root, err := os.OpenRoot(w.Root.Dir) // Links cannot lead out of it.
 	if err != nil {
 		return core.Errorf(core.NotFound, "%v", err)
 	}

@@ -23,11 +23,17 @@ func packageOf(kind, value, transport string) (*model.Package, error) {
 
 	found, err := snippet.Parse([]string{arg})
 	if err != nil || len(found) != 1 || found[0].Type != kind {
-		example := map[string]string{model.RegistryTypeNPM: "@acme/weather@1.2.0", model.RegistryTypePyPI: "acme-weather==1.2.0", model.RegistryTypeOCI: "oci.example.com/acme/weather:1.2.0"}[kind]
+		example := map[string]string{
+			model.RegistryTypeNPM: "@acme/weather@1.2.0", model.RegistryTypePyPI: "acme-weather==1.2.0", model.RegistryTypeOCI: "oci.example.com/acme/weather:1.2.0",
+		}[kind]
+
 		return nil, app.Usage("--%s %q is not a package", kind, progress.Clean(value)).WithHint("use its name and version, such as --%s %s", kind, example)
 	}
 
-	p := &model.Package{RegistryType: kind, Identifier: found[0].ID + found[0].Extras, Version: found[0].Version, Transport: model.Transport{Type: cmp.Or(transport, model.TransportTypeStdio)}}
+	p := &model.Package{
+		RegistryType: kind, Identifier: found[0].ID + found[0].Extras, Version: found[0].Version,
+		Transport: model.Transport{Type: cmp.Or(transport, model.TransportTypeStdio)},
+	}
 	if kind != model.RegistryTypeOCI {
 		return p, nil
 	}
@@ -40,7 +46,7 @@ func packageOf(kind, value, transport string) (*model.Package, error) {
 	}
 
 	p.Version = ""
-	if arg != value { // with its tag and digest
+	if arg != value {
 		p.Identifier = value
 	}
 
@@ -49,7 +55,7 @@ func packageOf(kind, value, transport string) (*model.Package, error) {
 
 // useLatest gives an npm or PyPI package without a version the latest one. p may be nil.
 func (o *initOptions) useLatest(ctx context.Context, p *model.Package) error {
-	if p == nil || o.npm+o.pypi == "" || p.Version != "" && p.Version != "latest" {
+	if p == nil || o.npm+o.pypi == "" || (p.Version != "" && p.Version != "latest") {
 		return nil
 	}
 

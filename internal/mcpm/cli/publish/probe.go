@@ -86,7 +86,7 @@ func (o *initOptions) prepare(ctx context.Context, p store.Project, m *manifest.
 	}
 
 	_, spec, err := m.Entry("")
-	if err != nil || !project.Installable(m) || spec.Package == nil && !strings.HasPrefix(spec.Command, "python") {
+	if err != nil || !project.Installable(m) || (spec.Package == nil && !strings.HasPrefix(spec.Command, "python")) {
 		return options, err
 	}
 
@@ -105,7 +105,7 @@ func (o *initOptions) propose(m *manifest.Manifest) error {
 	}
 
 	if m.NeedsBundle() {
-		files, _ := o.Packer(o.Dir).Files(m) // mcpm publish reports errors
+		files, _ := o.Packer(o.Dir).Files(m) // mcpm publish reports errors.
 		trial.ProposeForSource(m, o.Dir, files)
 	}
 

@@ -40,7 +40,7 @@ type publishOptions struct {
 	fromImage    string
 	assemble     bool
 	members      app.MemberFlags
-	published    []any // the results for --json
+	published    []any // published holds the results for --json.
 }
 
 func NewPublish(a *app.App) *cobra.Command {
@@ -57,9 +57,10 @@ func NewPublish(a *app.App) *cobra.Command {
 			"With \"runtime\": \"docker\", it publishes a container image: a static Linux program (and NAME-linux-arm64\n" +
 			"for arm64), a Node.js or Python server on a --base image, or the result of a Dockerfile. --from-image\n" +
 			"publishes an existing image.",
-		Example: "  mcpm publish --dry-run\n  mcpm publish\n  mcpm publish -C packages/weather --json\n  mcpm publish --base docker.io/library/node@sha256:0123...\n  mcpm publish --from-image ghcr.io/acme/weather:1.4.0\n  mcpm publish --filter './servers/*'",
-		Args:    app.Args(0, 0, "no argument; use -C DIR for another directory"),
-		RunE:    func(c *cobra.Command, _ []string) error { return o.run(c.Context()) },
+		Example: "  mcpm publish --dry-run\n  mcpm publish\n  mcpm publish -C packages/weather --json\n  mcpm publish --base " +
+			"docker.io/library/node@sha256:0123...\n  mcpm publish --from-image ghcr.io/acme/weather:1.4.0\n  mcpm publish --filter './servers/*'",
+		Args: app.Args(0, 0, "no argument; use -C DIR for another directory"),
+		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context()) },
 	}
 	o.members.Flags(c)
 	c.Flags().BoolVar(&o.dryRun, "dry-run", false, "show what would be published")
@@ -81,36 +82,36 @@ func NewPublish(a *app.App) *cobra.Command {
 	return c
 }
 
-// parcel is a version to publish.
-type parcel struct {
+// release is a version to publish.
+type release struct {
 	project   store.Project
 	name      core.Name
 	manifest  *manifest.Manifest
 	canonical []byte
-	replaced  []byte // the published mcp.json, if it differs from the local one
+	replaced  []byte // replaced is the published mcp.json, if it differs from the local one.
 	files     []bundle.File
-	archive   *os.File // the bundle, or nil
+	archive   *os.File // archive is the bundle, or nil.
 	bundle    core.Bundle
 	packer    *project.Packer
-	packages  int                // locked dependencies
-	installed *project.Installed // for the test, or nil
+	packages  int // packages counts locked dependencies.
+	installed *project.Installed
 	warnings  []core.Issue
-	job       *wire.JobToken // from trusted publishing, or nil
-	there     bool           // the hub already has this version
+	job       *wire.JobToken
+	there     bool // there means that the hub already has this version.
 
-	image      *images.Image // the image to push, or nil
-	repository string        // its repository
-	reference  string        // the image that is started, by digest, "" when none was put in place of a command
-	unbuild    func()        // deletes the built image
+	image      *images.Image // image is the image to push, or nil.
+	repository string
+	reference  string // reference is the digest of the image that replaces the command, or "".
+	unbuild    func()
 }
 
-func (p *parcel) close() {
+func (p *release) close() {
 	if p.unbuild != nil {
 		p.unbuild()
 	}
 
 	if p.archive != nil {
-		_ = atomicfile.Discard(p.archive) // the system removes leftovers
+		_ = atomicfile.Discard(p.archive) // The system removes leftovers.
 	}
 }
 
@@ -204,14 +205,14 @@ func (o *publishOptions) one(ctx context.Context) error {
 	}
 
 	if err := o.conclude(ctx, c, p, pub); err != nil || pub.State == core.InReview || p.job != nil {
-		return err // the hub sets the tag of the upload
+		return err // The hub sets the tag of the upload.
 	}
 
 	return o.setTag(ctx, c, p)
 }
 
 // prepare builds, packs, and tests a version.
-func (o *publishOptions) prepare(ctx context.Context, p *parcel) (err error) {
+func (o *publishOptions) prepare(ctx context.Context, p *release) (err error) {
 	built := ""
 	if !o.noBuild && o.fromImage == "" {
 		if built, err = p.packer.Build(ctx, p.manifest); err != nil {
@@ -219,7 +220,7 @@ func (o *publishOptions) prepare(ctx context.Context, p *parcel) (err error) {
 		}
 	}
 
-	working := p.manifest // starts the local files, even if an image replaces them
+	working := p.manifest
 	if err := o.image(ctx, p); err != nil {
 		return err
 	}
@@ -279,8 +280,8 @@ func (o *publishOptions) step(label, format string, args ...any) {
 }
 
 // read parses and checks the manifest.
-func (o *publishOptions) read() (*parcel, error) {
-	p := &parcel{project: store.FindProject(o.Dir)}
+func (o *publishOptions) read() (*release, error) {
+	p := &release{project: store.FindProject(o.Dir)}
 	p.packer = o.Packer(p.project.Dir)
 
 	text, err := store.ReadFile(p.project.Manifest(), 4<<20)
@@ -306,7 +307,7 @@ func (o *publishOptions) read() (*parcel, error) {
 		return nil, err
 	}
 
-	if o.fromImage != "" && len(m.Servers) == 0 { // the image defines how it starts
+	if o.fromImage != "" && len(m.Servers) == 0 { // The image defines how it starts.
 		m.Servers = map[string]manifest.ServerSpec{"default": {Command: "docker", Args: []string{"run", "-i", "--rm", o.fromImage}}}
 	}
 
@@ -349,7 +350,7 @@ func countWarnings(w []core.Issue) string {
 }
 
 // preview prints the result of --dry-run.
-func (o *publishOptions) preview(p *parcel) error {
+func (o *publishOptions) preview(p *release) error {
 	if o.JSON {
 		files := []string{}
 		for _, f := range p.files {

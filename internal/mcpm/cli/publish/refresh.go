@@ -32,7 +32,7 @@ func (o *initOptions) refresh(ctx context.Context, p store.Project, text []byte)
 			WithHint("add it under \"servers\", or create a new file: mcpm init --force")
 	}
 
-	name, _ := core.ParseMirrorName(m.Name) // the name is optional here
+	name, _ := core.ParseMirrorName(m.Name) // The name is optional here.
 
 	key, r, err := o.inspect(ctx, p, name, m)
 	if err != nil {
@@ -55,7 +55,7 @@ func (o *initOptions) refresh(ctx context.Context, p store.Project, text []byte)
 	}
 
 	if string(fresh) != string(text) {
-		if err := store.ReplaceFile(p.Manifest(), text, fresh, 0o644); err != nil { // the user may have edited the file in the meantime
+		if err := store.ReplaceFile(p.Manifest(), text, fresh, 0o644); err != nil { // The user may have edited the file in the meantime.
 			return err
 		}
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 // compareVersions warns if the project's own version is another one, as after npm version.
-func (o *publishOptions) compareVersions(p *parcel) {
+func (o *publishOptions) compareVersions(p *release) {
 	own := project.Read(p.project.Dir)
 	if own.About.Version == "" || own.About.Version == p.manifest.Version || !p.manifest.NeedsBundle() {
 		return
@@ -28,17 +28,17 @@ func (o *publishOptions) compareVersions(p *parcel) {
 }
 
 // checkWithHub refuses a version that needs servers that its users could not install, and shows what changed.
-func (o *publishOptions) checkWithHub(ctx context.Context, c *wire.Client, p *parcel) error {
-	specs, _ := core.ParseSpecs(p.manifest.Dependencies) // validated with the manifest
+func (o *publishOptions) checkWithHub(ctx context.Context, c *wire.Client, p *release) error {
+	specs, _ := core.ParseSpecs(p.manifest.Dependencies)
 
 	for _, spec := range specs {
 		rng, err := semver.ParseRange(spec.Range)
-		if err != nil || spec.Name.Unlisted() || o.members.Any() && o.dryRun { // other members would be published first
+		if err != nil || spec.Name.Unlisted() || (o.members.Any() && o.dryRun) { // Other members would be published first.
 			continue
 		}
 
 		offer, err := o.Versions(nil).Offer(ctx, spec.Name)
-		if core.KindOf(err) == core.NotFound || err == nil && len(resolve.Matching(offer, rng)) == 0 {
+		if core.KindOf(err) == core.NotFound || (err == nil && len(resolve.Matching(offer, rng)) == 0) {
 			return app.No(core.Errorf(core.Invalid, "%s needs %s %s, which the hub does not have", p.name, spec.Name, spec.Range).
 				WithHint("publish it first, or correct \"dependencies\" in mcp.json"))
 		}
@@ -50,10 +50,10 @@ func (o *publishOptions) checkWithHub(ctx context.Context, c *wire.Client, p *pa
 }
 
 // since shows what changed since the latest published version, and suggests a version number.
-func (o *publishOptions) since(ctx context.Context, c *wire.Client, p *parcel) {
+func (o *publishOptions) since(ctx context.Context, c *wire.Client, p *release) {
 	s, err := c.Server(ctx, string(p.name))
 	if err != nil || s.LatestVersion == nil {
-		return // the first version; the upload reports connection errors
+		return // This may be the first version, and the upload reports connection errors.
 	}
 
 	if p.there = s.LatestVersion.Version.Version == p.manifest.Version; p.there {
@@ -77,7 +77,8 @@ func (o *publishOptions) since(ctx context.Context, c *wire.Client, p *parcel) {
 
 	fits := "patch"
 
-	for _, l := range slices.Concat(permissions.CapabilityChanges(old, p.manifest), permissions.PermissionChanges(old, p.manifest), permissions.SystemChanges(old, p.manifest)) {
+	for _, l := range slices.Concat(permissions.CapabilityChanges(old, p.manifest),
+		permissions.PermissionChanges(old, p.manifest), permissions.SystemChanges(old, p.manifest)) {
 		parts = append(parts, l.Mark+" "+l.Text)
 		switch {
 		case l.Mark == "-" || l.Mark == "~":
@@ -100,6 +101,7 @@ func (o *publishOptions) since(ctx context.Context, c *wire.Client, p *parcel) {
 	o.step("since "+was, "%s (suggested: %s version)", strings.Join(parts, ", "), fits)
 
 	if rng, err := semver.ParseRange("^" + was); err == nil && removed != nil && rng.Fits(p.manifest.Version, nil) {
-		o.IO.Warnf("%s removes %s, but projects with ^%s get it as a compatible update; consider a new major version", p.manifest.Version, progress.Clean(core.List(removed)), was)
+		o.IO.Warnf("%s removes %s, but projects with ^%s get it as a compatible update; consider a new major version",
+			p.manifest.Version, progress.Clean(core.List(removed)), was)
 	}
 }

@@ -22,9 +22,9 @@ import (
 // tools differ from mcp.json, because the guard of all users would block them. If the server cannot start on this machine
 // at all, it is published with a warning. It skips remote servers that declare no tools, because there is nothing to start
 // or compare.
-func (o *publishOptions) tools(ctx context.Context, p *parcel, m *manifest.Manifest) error {
+func (o *publishOptions) tools(ctx context.Context, p *release, m *manifest.Manifest) error {
 	declared := slices.ContainsFunc(manifest.CapabilitiesOf(m), func(c core.Capability) bool { return c.Type == core.Tool })
-	if o.noTest || !declared && len(permissions.Remote(m)) > 0 {
+	if o.noTest || (!declared && len(permissions.Remote(m)) > 0) {
 		return nil
 	}
 
@@ -60,13 +60,13 @@ func (o *publishOptions) tools(ctx context.Context, p *parcel, m *manifest.Manif
 
 // tested is the result of a start.
 type tested struct {
-	wrong   []core.Issue // differences between its tools and mcp.json
-	where   string       // " in the sandbox", or ""
-	refused error        // of the start in the sandbox, if only that failed
+	wrong   []core.Issue // wrong holds the differences between its tools and mcp.json.
+	where   string       // where is " in the sandbox", or "".
+	refused error        // refused is the error of the start in the sandbox, if only that start failed.
 }
 
 // test installs the packed server and starts it.
-func (o *publishOptions) test(ctx context.Context, p *parcel, m *manifest.Manifest) (r tested, err error) {
+func (o *publishOptions) test(ctx context.Context, p *release, m *manifest.Manifest) (r tested, err error) {
 	s, err := o.Settings()
 	if err != nil {
 		return r, err
@@ -95,7 +95,7 @@ func (o *publishOptions) test(ctx context.Context, p *parcel, m *manifest.Manife
 		r.where = " in the sandbox"
 	}
 
-	if err == nil || !options.Confined || s.Sandbox { // an author who asks for the sandbox gets no start outside of it
+	if err == nil || !options.Confined || s.Sandbox { // An author who asks for the sandbox gets no start outside of it.
 		return r, err
 	}
 
@@ -108,7 +108,7 @@ func (o *publishOptions) test(ctx context.Context, p *parcel, m *manifest.Manife
 
 	if core.KindOf(confined) == core.Unavailable {
 		r.refused = confined
-	} else { // this machine lacks the sandbox, or a permitted path
+	} else {
 		o.IO.Warnf("the server was tested without the sandbox: %s", reason(confined))
 	}
 
@@ -120,7 +120,7 @@ func reason(err error) string {
 	text := err.Error()
 	if e := (*core.Error)(nil); errors.As(err, &e) && len(e.Issues) > 0 {
 		first := e.Issues[0].Message
-		if cause := e.Err; (cause == nil || cause.Error() != first) && !strings.Contains(text, first) { // the server's own words
+		if cause := e.Err; (cause == nil || cause.Error() != first) && !strings.Contains(text, first) {
 			text += " (" + first + ")"
 		}
 	}
@@ -129,11 +129,11 @@ func reason(err error) string {
 }
 
 // compare starts the server and returns the differences between its tools and mcp.json.
-func (o *publishOptions) compare(ctx context.Context, p *parcel, m *manifest.Manifest, options launcher.Options) ([]core.Issue, error) {
+func (o *publishOptions) compare(ctx context.Context, p *release, m *manifest.Manifest, options launcher.Options) ([]core.Issue, error) {
 	ctx, cancel := context.WithTimeout(ctx, launcher.StartTime)
 	defer cancel()
 
-	options.Fleeting = true
+	options.Ephemeral = true
 
 	l, err := o.Launcher().Launch(ctx, p.project, p.name, m, options)
 	if err != nil {

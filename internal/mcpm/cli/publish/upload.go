@@ -21,7 +21,7 @@ import (
 
 // upload sends the version. Its idempotency key depends on the content, so sending it twice publishes it once, even
 // from different processes.
-func (o *publishOptions) upload(ctx context.Context, c *wire.Client, p *parcel) (*wire.Publication, error) {
+func (o *publishOptions) upload(ctx context.Context, c *wire.Client, p *release) (*wire.Publication, error) {
 	content := string(p.name) + "\n" + p.manifest.Version + "\n" + digest.SHA256(p.canonical) + "\n" + p.bundle.Digest + o.access
 	if o.stage {
 		content += "\nstage"
@@ -52,7 +52,7 @@ func (o *publishOptions) upload(ctx context.Context, c *wire.Client, p *parcel) 
 		return nil, core.Errorf(core.Unauthenticated, "sign in to %s to publish", c.Base()).WithHint("mcpm login").WithCause(err)
 	}
 
-	if err == nil && pub.State == core.InReview { // this can be the stored answer to an earlier upload
+	if err == nil && pub.State == core.InReview { // This can be the stored answer to an earlier upload.
 		return c.Publication(ctx, string(p.name), p.manifest.Version)
 	}
 
@@ -71,8 +71,9 @@ func (o *publishOptions) checkSupport(ctx context.Context, c *wire.Client) error
 	}
 
 	has, err := c.Publishing(ctx)
-	if core.KindOf(err) == core.NotFound || err == nil && (!has.Staging || o.access != "" && !slices.Contains(has.Visibilities, core.Visibility(o.access))) {
-		return app.No(core.Errorf(core.Conflict, "the hub at %s does not support %s, so nothing was uploaded", c.Base(), flag).WithHint("ask its operator to update mcphub"))
+	if core.KindOf(err) == core.NotFound || (err == nil && (!has.Staging || (o.access != "" && !slices.Contains(has.Visibilities, core.Visibility(o.access))))) {
+		return app.No(core.Errorf(core.Conflict, "the hub at %s does not support %s, so nothing was uploaded", c.Base(), flag).
+			WithHint("ask its operator to update mcphub"))
 	}
 
 	return err
@@ -84,7 +85,7 @@ var stageWords = map[core.State]string{
 }
 
 // follow prints each stage when it ends, until the version is published, rejected, or in review.
-func (o *publishOptions) follow(ctx context.Context, c *wire.Client, p *parcel, pub *wire.Publication) (*wire.Publication, error) {
+func (o *publishOptions) follow(ctx context.Context, c *wire.Client, p *release, pub *wire.Publication) (*wire.Publication, error) {
 	shown := 0
 	deadline := time.Now().Add(o.timeout)
 
@@ -92,13 +93,13 @@ func (o *publishOptions) follow(ctx context.Context, c *wire.Client, p *parcel, 
 		for ; shown < len(pub.Stages); shown++ {
 			st := pub.Stages[shown]
 			if p.there && !pub.State.Checking() {
-				continue // already printed
+				continue
 			}
 
 			if word := stageWords[st.State]; word != "" && (shown+1 < len(pub.Stages) || !pub.State.Checking()) {
 				o.step(word, "%s", cmp.Or(st.Reason, "done"))
 			} else if word != "" {
-				break // still running
+				break
 			}
 		}
 
@@ -127,8 +128,8 @@ func (o *publishOptions) follow(ctx context.Context, c *wire.Client, p *parcel, 
 }
 
 // conclude prints the result of the checks.
-func (o *publishOptions) conclude(ctx context.Context, c *wire.Client, p *parcel, pub *wire.Publication) error {
-	if security := o.tellScan(ctx, c, p, pub); o.JSON {
+func (o *publishOptions) conclude(ctx context.Context, c *wire.Client, p *release, pub *wire.Publication) error {
+	if security := o.printScan(ctx, c, p, pub); o.JSON {
 		o.published = append(o.published, publishedJSON{pub, security})
 	}
 
@@ -138,7 +139,7 @@ func (o *publishOptions) conclude(ctx context.Context, c *wire.Client, p *parcel
 	}
 
 	if why := held(pub); why != "" {
-		if !o.JSON { // which has it in its one document
+		if !o.JSON {
 			o.IO.Printf("%s is held: %s\n", o.IO.Accent(p.name.String()+" "+p.manifest.Version), progress.Clean(why))
 		}
 
@@ -169,7 +170,7 @@ func (o *publishOptions) conclude(ctx context.Context, c *wire.Client, p *parcel
 
 // checkTag refuses --tag before anything is uploaded. The hub's latest version is the highest stable one, so a tag cannot
 // keep a stable version from users.
-func (o *publishOptions) checkTag(p *parcel) error {
+func (o *publishOptions) checkTag(p *release) error {
 	if o.tag == "" || o.tag == "latest" {
 		return nil
 	}
@@ -185,7 +186,7 @@ func (o *publishOptions) checkTag(p *parcel) error {
 	return nil
 }
 
-func (o *publishOptions) setTag(ctx context.Context, c *wire.Client, p *parcel) error {
+func (o *publishOptions) setTag(ctx context.Context, c *wire.Client, p *release) error {
 	if o.tag == "" || o.tag == "latest" {
 		return nil
 	}

@@ -56,7 +56,7 @@ func (o *withdrawOptions) withdraw(ctx context.Context, name core.Name, versions
 	}
 
 	if !o.yes || o.dryRun {
-		for _, v := range versions { // check that they exist before asking
+		for _, v := range versions {
 			if _, err := c.Version(ctx, string(name), v, ""); err != nil {
 				return err
 			}
@@ -98,7 +98,7 @@ func (o *withdrawOptions) withdraw(ctx context.Context, name core.Name, versions
 		done = append(done, got)
 	}
 
-	return o.tell(name, done)
+	return o.printResult(name, done)
 }
 
 // restore publishes the versions in a range again that are in a state. It harms no user, so it does not ask.
@@ -134,11 +134,11 @@ func (o *withdrawOptions) restore(ctx context.Context, r nameref.Ref, from core.
 		return core.Errorf(core.NotFound, "no %s version of %s matches %q", from, r.Name, r.Rng.String()).WithHint("mcpm info %s --versions", r.Name)
 	}
 
-	return o.tell(r.Name, done)
+	return o.printResult(r.Name, done)
 }
 
-// tell prints the versions in their new state.
-func (o *withdrawOptions) tell(name core.Name, done []*wire.Version) error {
+// printResult prints the versions in their new state.
+func (o *withdrawOptions) printResult(name core.Name, done []*wire.Version) error {
 	if o.JSON {
 		app.PrintJSON(o.IO, map[string]any{"dryRun": o.dryRun, "versions": done})
 		return nil
@@ -250,7 +250,7 @@ func NewYank(a *app.App) *cobra.Command {
 			}
 
 			if o.undo {
-				r, _ := nameref.ParseRef(args[0]) // parsed above
+				r, _ := nameref.ParseRef(args[0])
 				return o.restore(c.Context(), r, core.Yanked)
 			}
 

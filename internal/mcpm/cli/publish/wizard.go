@@ -11,7 +11,7 @@ import (
 
 // wizard asks for the values, with guesses as defaults.
 func (o *initOptions) wizard(ctx context.Context) error {
-	if !o.probe { // a server without tools in its mcp.json looks empty on the hub
+	if !o.probe { // A server without tools in its mcp.json looks empty on the hub.
 		o.probe, o.wished = true, true
 	}
 
@@ -28,7 +28,8 @@ func (o *initOptions) wizard(ctx context.Context) error {
 			huh.NewOption("PyPI package", "pypi"), huh.NewOption("container image", "oci"), huh.NewOption("remote server", "url"),
 		),
 		huh.NewInput().Title("Command, package, image, or URL").
-			Description("for example: node server.mjs, @acme/weather-mcp, ghcr.io/acme/weather:1.4.0, or https://mcp.acme.example/mcp").Value(&target).Validate(func(s string) error {
+			Description("for example: node server.mjs, @acme/weather-mcp, ghcr.io/acme/weather:1.4.0, or https://mcp.acme.example/mcp").Value(
+			&target).Validate(func(s string) error {
 			if strings.TrimSpace(s) == "" {
 				return app.Usage("enter a command, package, image, or URL")
 			}
@@ -37,7 +38,7 @@ func (o *initOptions) wizard(ctx context.Context) error {
 		}),
 		huh.NewConfirm().Title("Start it now to add its tools, resources, and prompts?").Value(&o.probe),
 	)
-	if o.described != nil { // --from-image is set
+	if o.described != nil {
 		origin = huh.NewGroup(huh.NewConfirm().Title("Start it now to add its tools, resources, and prompts?").Value(&o.probe))
 	}
 

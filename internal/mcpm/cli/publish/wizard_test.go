@@ -26,7 +26,7 @@ func TestWizard(t *testing.T) {
 
 	go func() {
 		for _, k := range []string{"\r", "\r", "\r", "\r", "\r", "server.mjs", "\r", "\r"} {
-			time.Sleep(700 * time.Millisecond) // the form discards what is typed before it is drawn, which is slow on a busy machine
+			time.Sleep(700 * time.Millisecond) // The form discards what is typed before it is drawn, which is slow on a busy machine.
 
 			if _, err := io.WriteString(keys, k); err != nil {
 				return

@@ -76,7 +76,7 @@ func Explain(a *app.App, in *launcher.Installed, recalls []recalls.Finding) erro
 
 	add("details", recalls[0].Page())
 
-	if in.Manifest == nil { // the gateway reads it only when it starts the server
+	if in.Manifest == nil { // The gateway reads it only when it starts the server.
 		stored := *in
 		in, stored.Manifest = &stored, manifestOf(a, in)
 	}
@@ -156,7 +156,9 @@ func secretsOf(a *app.App, in *launcher.Installed) []string {
 	names, declared := map[string]bool{}, map[string]bool{}
 
 	for _, ask := range permissions.Of(in.Manifest) {
-		if declared[ask.Name] = ask.Secret; ask.Secret && a.Launcher().Given(ask.Name) != "" {
+		declared[ask.Name] = ask.Secret
+
+		if ask.Secret && a.Launcher().Given(ask.Name) != "" {
 			names[ask.Name] = true
 		}
 	}
@@ -166,7 +168,7 @@ func secretsOf(a *app.App, in *launcher.Installed) []string {
 		return slices.Sorted(maps.Keys(names))
 	}
 
-	stored, _ := h.Values(in.Project, in.Name) // the explanation matters more than a damaged file
+	stored, _ := h.Values(in.Project, in.Name) // The explanation matters more than a damaged file.
 
 	for name, v := range stored {
 		if v.Kept != "" || declared[name] {
@@ -192,7 +194,7 @@ func activity(a *app.App, in *launcher.Installed) string {
 	tools := map[string]int{}
 
 	err = audit.Read(guardcmd.LogDir(h.Dir), func(e audit.Entry) error {
-		if e.Server != in.Name.String() || e.Version != "" && e.Version != in.Version() || e.Direction == "list" || e.Decision == audit.Asked {
+		if e.Server != in.Name.String() || (e.Version != "" && e.Version != in.Version()) || e.Direction == "list" || e.Decision == audit.Asked {
 			return nil
 		}
 

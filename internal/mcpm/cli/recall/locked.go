@@ -18,8 +18,8 @@ type Servers = map[core.Name]*store.Locked
 
 // Known is what the hubs say about locked servers.
 type Known struct {
-	Findings []recalls.Finding // by server, its recalls first
-	Doubts   []string          // why recalls may be missing
+	Findings     []recalls.Finding
+	StaleReasons []string // StaleReasons says why recalls may be missing.
 }
 
 // Look asks the hubs of some servers for recalls, unless --offline is set, and compares the servers with what this machine then
@@ -32,14 +32,14 @@ func Look(ctx context.Context, a *app.App, servers Servers) (*Known, error) {
 	defer auditor.Close()
 
 	known, hubs := &Known{}, HubsOf(auditor, servers)
-	for _, kept := range hubs {
-		err := a.UpdateRecalls(ctx, kept.URL)
+	for _, cache := range hubs {
+		err := a.UpdateRecalls(ctx, cache.URL)
 
-		// Someone who only installs packages may have no hub at all.
-		if state := kept.State(); kept.Doubt(a.Now()) != "" {
-			known.Doubts = append(known.Doubts, kept.Doubt(a.Now()))
+		// A user who only installs packages may have no hub at all.
+		if state := cache.State(); cache.StaleReason(a.Now()) != "" {
+			known.StaleReasons = append(known.StaleReasons, cache.StaleReason(a.Now()))
 		} else if err != nil && state.HasList() {
-			known.Doubts = append(known.Doubts, fmt.Sprintf("could not ask %s for new recalls; used those on this machine", kept.URL))
+			known.StaleReasons = append(known.StaleReasons, fmt.Sprintf("could not ask %s for new recalls; used those on this machine", cache.URL))
 		}
 	}
 
@@ -56,9 +56,9 @@ func Look(ctx context.Context, a *app.App, servers Servers) (*Known, error) {
 		}
 
 		// A database on this machine may be damaged, or have an entry that was withdrawn.
-		if fresh || damaged == nil && !slices.ContainsFunc(known.Findings, func(f recalls.Finding) bool { return f.Recalls() && f.Package != nil }) {
+		if fresh || (damaged == nil && !slices.ContainsFunc(known.Findings, func(f recalls.Finding) bool { return f.Recalls() && f.Package != nil })) {
 			if damaged != nil {
-				known.Doubts = append(known.Doubts, fmt.Sprintf("recalls may be missing: %v", damaged))
+				known.StaleReasons = append(known.StaleReasons, fmt.Sprintf("recalls may be missing: %v", damaged))
 			}
 
 			return known, ctx.Err()
@@ -70,7 +70,7 @@ func Look(ctx context.Context, a *app.App, servers Servers) (*Known, error) {
 }
 
 // HubsOf returns the hubs to ask about some servers.
-func HubsOf(auditor *recalls.Auditor, servers Servers) (hubs []recalls.Kept) {
+func HubsOf(auditor *recalls.Auditor, servers Servers) (hubs []recalls.Cache) {
 	var urls []string
 	for id, e := range servers {
 		urls = append(urls, auditor.Asked(id, e)...)
@@ -118,8 +118,8 @@ func Admit(ctx context.Context, a *app.App, servers Servers, hint string) error 
 		return err
 	}
 
-	for _, doubt := range known.Doubts {
-		a.IO.Warnf("%s", doubt)
+	for _, reason := range known.StaleReasons {
+		a.IO.Warnf("%s", reason)
 	}
 
 	return known.Refuse(hint)

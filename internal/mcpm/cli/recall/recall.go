@@ -18,14 +18,14 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 )
 
-// Times of requests.
+// These are the times of requests.
 const (
-	startWait   = 250 * time.Millisecond // how long a start waits for the daily list; after that, it arrives in the background
+	startWait   = 250 * time.Millisecond // startWait says how long a start waits for the daily list; after that, it arrives in the background.
 	requestTime = 30 * time.Second
-	releaseWait = 3 * time.Second // how long a refusal waits to learn whether the recall was lifted
-	askEvery    = time.Minute     // how often a running server checks whether a request is due
+	releaseWait = 3 * time.Second // releaseWait says how long a refusal waits to learn whether the recall was lifted.
+	askEvery    = time.Minute     // askEvery says how often a running server checks whether a request is due.
 
-	// WatchEvery is how often a running server looks for a new list on this machine.
+	// WatchEvery says how often a running server looks for a new list on this machine.
 	WatchEvery = 2 * time.Second
 )
 
@@ -44,19 +44,19 @@ func Auditor(a *app.App) (*recalls.Auditor, error) {
 // Gate checks servers before they start and while they run. It is safe for concurrent use.
 type Gate struct {
 	app    *app.App
-	ctx    context.Context // of requests in the background
+	ctx    context.Context
 	cancel context.CancelFunc
 	work   sync.WaitGroup
 
-	mu    sync.Mutex
-	hubs  map[string]recalls.Kept // that have a say about the checked servers
-	asked map[string]time.Time    // those that this process asks, and when it last considered that
-	told  map[string]bool
+	mu     sync.Mutex
+	hubs   map[string]recalls.Cache
+	asked  map[string]time.Time
+	warned map[string]bool
 }
 
 // NewGate returns a Gate. The caller closes it.
 func NewGate(ctx context.Context, a *app.App) *Gate {
-	g := &Gate{app: a, hubs: map[string]recalls.Kept{}, asked: map[string]time.Time{}, told: map[string]bool{}}
+	g := &Gate{app: a, hubs: map[string]recalls.Cache{}, asked: map[string]time.Time{}, warned: map[string]bool{}}
 	g.ctx, g.cancel = context.WithCancel(context.WithoutCancel(ctx))
 
 	return g
@@ -88,7 +88,7 @@ func (g *Gate) Admit(in *launcher.Installed) error {
 	fresh := g.ask(startWait)
 
 	result, err := auditor.Check(in.Name, in.Locked)
-	if recalls := result.Recalls(); (err != nil || len(recalls) > 0 && (!fresh || recalls[0].Package != nil)) && !g.app.Offline {
+	if recalls := result.Recalls(); (err != nil || (len(recalls) > 0 && (!fresh || recalls[0].Package != nil))) && !g.app.Offline {
 		auditor.Close()
 		update(g.ctx, g.app, hubs)
 
@@ -99,8 +99,8 @@ func (g *Gate) Admit(in *launcher.Installed) error {
 		g.warn(fmt.Sprintf("recalls may be missing: %v", err))
 	}
 
-	for _, kept := range hubs {
-		g.warn(kept.Doubt(g.app.Now()))
+	for _, cache := range hubs {
+		g.warn(cache.StaleReason(g.app.Now()))
 	}
 
 	if recalls := result.Recalls(); len(recalls) > 0 {
@@ -119,15 +119,15 @@ func (g *Gate) warn(text string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	if text != "" && !g.told[text] {
-		g.told[text] = true
+	if text != "" && !g.warned[text] {
+		g.warned[text] = true
 		g.app.IO.Warnf("%s", text)
 	}
 }
 
 // follow notes the hubs of a server, and returns those that may be asked: the one that it came from, and those of
 // Auditor.Asked.
-func (g *Gate) follow(auditor *recalls.Auditor, in *launcher.Installed) (hubs []recalls.Kept) {
+func (g *Gate) follow(auditor *recalls.Auditor, in *launcher.Installed) (hubs []recalls.Cache) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
@@ -135,11 +135,11 @@ func (g *Gate) follow(auditor *recalls.Auditor, in *launcher.Installed) (hubs []
 	asked := auditor.Asked(in.Name, in.Locked)
 
 	for i, url := range all {
-		kept := recalls.Of(auditor.Home, url)
-		g.hubs[url] = kept
+		cache := recalls.Of(auditor.Home, url)
+		g.hubs[url] = cache
 
-		if i == 0 && len(ofServer) > 0 || slices.Contains(asked, url) {
-			hubs = append(hubs, kept)
+		if (i == 0 && len(ofServer) > 0) || slices.Contains(asked, url) {
+			hubs = append(hubs, cache)
 
 			if _, ok := g.asked[url]; !ok {
 				g.asked[url] = time.Time{}
@@ -151,12 +151,12 @@ func (g *Gate) follow(auditor *recalls.Auditor, in *launcher.Installed) (hubs []
 }
 
 // update gets all that may lift a recall or repair a file.
-func update(ctx context.Context, a *app.App, hubs []recalls.Kept) {
+func update(ctx context.Context, a *app.App, hubs []recalls.Cache) {
 	ctx, cancel := context.WithTimeout(ctx, requestTime)
 	defer cancel()
 
-	for _, kept := range hubs {
-		r, err := a.Advisories(kept.URL)
+	for _, cache := range hubs {
+		r, err := a.Advisories(cache.URL)
 		if err == nil {
 			r.Report = progress.To(io.Discard)
 			err = r.Update(ctx, releaseWait, recalls.Present)
@@ -170,13 +170,15 @@ func update(ctx context.Context, a *app.App, hubs []recalls.Kept) {
 
 // ask starts the requests that are due, and waits for them for a while. It reports whether they all brought a current list.
 func (g *Gate) ask(wait time.Duration) (fresh bool) {
-	var open []recalls.Kept
+	var open []recalls.Cache
 
 	g.mu.Lock()
 
 	for url, last := range g.asked {
 		if now := g.app.Now(); now.Sub(last).Abs() >= askEvery && !g.app.Offline && g.ctx.Err() == nil {
-			if g.asked[url] = now; g.start(g.hubs[url]) {
+			g.asked[url] = now
+
+			if g.start(g.hubs[url]) {
 				open = append(open, g.hubs[url])
 			}
 		}
@@ -204,21 +206,21 @@ func (g *Gate) ask(wait time.Duration) (fresh bool) {
 var errNotDue = errors.New("another process has asked")
 
 // start asks a hub in the background if that is due. It reports whether an answer is worth waiting for.
-func (g *Gate) start(kept recalls.Kept) bool {
+func (g *Gate) start(cache recalls.Cache) bool {
 	now := g.app.Now()
 
-	before := kept.State()
+	before := cache.State()
 	if !before.Due(now) {
 		return before.Slow && !before.Answered && now.Sub(before.Asked).Abs() < startWait
 	}
 
-	r, err := g.app.Advisories(kept.URL)
+	r, err := g.app.Advisories(cache.URL)
 	if err != nil {
 		return false
 	}
 
 	// The attempt is stored first, so that a hub that hangs is not asked at every start.
-	err = kept.Change(func(s *recalls.State) error {
+	err = cache.Change(func(s *recalls.State) error {
 		if !s.Due(now) {
 			return errNotDue
 		}
@@ -238,7 +240,7 @@ func (g *Gate) start(kept recalls.Kept) bool {
 		began := time.Now()
 		err := r.Refresh(ctx)
 
-		_ = kept.Change(func(s *recalls.State) error { // otherwise it is asked again soon
+		_ = cache.Change(func(s *recalls.State) error { // Otherwise it is asked again soon.
 			s.Answered, s.Slow = err == nil || core.KindOf(err) == core.NotFound, ctx.Err() != nil || time.Since(began) > startWait
 			return nil
 		})
@@ -255,11 +257,11 @@ func (g *Gate) Stamp() string {
 	defer g.mu.Unlock()
 
 	stamps := map[string]string{}
-	for url, kept := range g.hubs {
-		stamps[url] = kept.Stamp()
+	for url, cache := range g.hubs {
+		stamps[url] = cache.Stamp()
 	}
 
-	return fmt.Sprint(stamps) // sorted
+	return fmt.Sprint(stamps)
 }
 
 // Watch calls stop with the explanation if a server that was admitted is recalled while it runs.

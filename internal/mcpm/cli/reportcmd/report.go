@@ -22,9 +22,10 @@ func NewReport(a *app.App) *cobra.Command {
 		Long: "Sends your message, the installed version, and your platform to the publisher. It needs no account, and does\n" +
 			"not say who you are: to get an answer, add your email address. With --abuse, only the moderators of the hub\n" +
 			"get it, with your account if you are signed in.",
-		Example: "  mcpm report @acme/postgres \"query fails for tables with a dot in their name\"\n  mcpm report @acme/postgres --abuse malware \"it reads my SSH key\"",
-		Args:    app.Args(2, 2, "one name, and a message in quotes"),
-		RunE:    func(c *cobra.Command, args []string) error { return send(c.Context(), a, args[0], args[1], abuse) },
+		Example: "  mcpm report @acme/postgres \"query fails for tables with a dot in their name\"\n  mcpm " +
+			"report @acme/postgres --abuse malware \"it reads my SSH key\"",
+		Args: app.Args(2, 2, "one name, and a message in quotes"),
+		RunE: func(c *cobra.Command, args []string) error { return send(c.Context(), a, args[0], args[1], abuse) },
 	}
 	c.Flags().StringVar(&abuse, "abuse", "", "the `KIND`: malware, vulnerability, impersonation, spam, or other")
 
@@ -66,7 +67,9 @@ func send(ctx context.Context, a *app.App, arg, message, abuse string) error {
 		err = c.Report(ctx, string(name), r)
 	} else {
 		to = "moderators of " + c.Base()
-		err = c.ReportToModerators(ctx, wire.SecurityReport{ScanRequest: wire.ScanRequest{Server: string(name), Version: r.Version}, Category: abuse, Message: message})
+		err = c.ReportToModerators(ctx, wire.SecurityReport{
+			ScanRequest: wire.ScanRequest{Server: string(name), Version: r.Version}, Category: abuse, Message: message,
+		})
 	}
 
 	if err != nil {

@@ -18,9 +18,9 @@ import (
 type restored struct {
 	project store.Project
 	files   history.Member
-	direct  []core.Name             // the servers in it
-	local   map[core.Name]core.Spec // the workspace members in it
-	name    core.Name               // its own
+	direct  []core.Name             // direct holds the servers in it.
+	local   map[core.Name]core.Spec // local holds the workspace members in it.
+	name    core.Name
 }
 
 // read reads the mcp.json files of a generation. Members that were added later stay as they are.
@@ -33,10 +33,10 @@ func (b *back) read() error {
 				return core.Errorf(core.KindOf(err), "cannot restore the mcp.json of generation %d: %v", b.to.Number, err)
 			}
 
-			deps, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies) // invalid specs were never installed
-			deps, r.local = workspace.Split(deps)                         // members are linked
+			deps, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies) // Invalid specs were never installed.
+			deps, r.local = workspace.Split(deps)                         // Members are linked.
 			r.direct = slices.SortedFunc(maps.Keys(deps), app.CompareNames)
-			r.name, _ = core.ParseMirrorName(m.Name) // without a name, it cannot be a dependency
+			r.name, _ = core.ParseMirrorName(m.Name)
 		}
 
 		b.parts = append(b.parts, r)
@@ -53,7 +53,7 @@ func (b *back) read() error {
 
 		p := store.Project{Dir: filepath.Join(b.project.Dir, filepath.FromSlash(dir)), Root: b.project.Dir}
 		if _, err := os.Stat(p.Dir); err != nil {
-			continue // don't create a deleted member, which had more files
+			continue
 		}
 
 		if err := add(p, b.to.Members[dir]); err != nil {
@@ -83,7 +83,7 @@ func (b *back) files() []file {
 // write replaces or removes the file if it differs.
 func (f file) write() error {
 	if f.text == nil {
-		if err := os.Remove(f.path); err != nil && !os.IsNotExist(err) { // its content is in the history now
+		if err := os.Remove(f.path); err != nil && !os.IsNotExist(err) { // The history has the content of the file.
 			return core.Errorf(core.Forbidden, "%v", err)
 		}
 
@@ -119,11 +119,11 @@ func (b *back) links() []memberLink {
 	for _, r := range b.parts {
 		m, _, err := store.ReadManifest(r.project)
 		if err != nil {
-			m = nil // damaged, and about to be replaced
+			m = nil
 		}
 
 		if m != nil {
-			now, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies) // invalid specs were never linked
+			now, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies) // Invalid specs were never linked.
 
 			_, local := workspace.Split(now)
 			for _, id := range slices.SortedFunc(maps.Keys(local), app.CompareNames) {

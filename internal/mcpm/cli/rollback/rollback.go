@@ -28,7 +28,7 @@ type rollbackOptions struct {
 	list    bool
 	dryRun  bool
 	noHosts bool
-	last    bool // no generation was named: the last change is undone
+	last    bool // last means that no generation was named: the last change is undone.
 }
 
 // NewRollback makes mcpm rollback.
@@ -101,7 +101,7 @@ func (o *rollbackOptions) run(ctx context.Context, args []string) error {
 		return err
 	}
 
-	o.tell(back, changes)
+	o.printResult(back, changes)
 
 	return nil
 }
@@ -110,7 +110,7 @@ func (o *rollbackOptions) run(ctx context.Context, args []string) error {
 func (o *rollbackOptions) place() (store.Project, store.Home, error) {
 	p, err := o.Project(o.global)
 
-	p = p.Owner() // a workspace is restored as a whole
+	p = p.Owner() // A workspace is restored as a whole.
 	if err != nil {
 		return p, store.Home{}, err
 	}
@@ -120,7 +120,7 @@ func (o *rollbackOptions) place() (store.Project, store.Home, error) {
 		return p, h, err
 	}
 
-	if _, err := os.Stat(p.Manifest()); err == nil { // a new project, independent of parent directories
+	if _, err := os.Stat(p.Manifest()); err == nil {
 		return p, h, nil
 	}
 
@@ -169,12 +169,12 @@ func choose(log history.Log, args []string) (*history.Generation, error) {
 type back struct {
 	project  store.Project
 	to       *history.Generation
-	lock     *store.Lockfile // the restored lockfile
+	lock     *store.Lockfile // lock is the restored lockfile.
 	now      *store.Lockfile
 	parts    []restored
-	earlier  bool     // to an earlier generation
-	migrated bool     // includes changes by mcpm migrate
-	come     []change // servers to install or change
+	earlier  bool
+	migrated bool     // migrated includes changes by mcpm migrate.
+	come     []change // come holds the servers to install or change.
 	gone     []change
 }
 
@@ -187,7 +187,7 @@ type change struct {
 // compare compares the current files with those of a generation, without changing them.
 func (o *rollbackOptions) compare(p store.Project, to *history.Generation) (*back, error) {
 	now, _, err := store.ReadLockfileSides(p.Lock())
-	if core.KindOf(err) == core.Invalid { // it is about to be replaced, and the history keeps it
+	if core.KindOf(err) == core.Invalid {
 		now, err = store.NewLockfile(), nil
 	}
 
@@ -245,7 +245,7 @@ func (b *back) write(ctx context.Context, a *app.App, h store.Home, log history.
 		return err
 	}
 
-	links := b.links() // computed before the files change
+	links := b.links()
 	for _, f := range b.files() {
 		if err := f.write(); err != nil {
 			return err
@@ -290,7 +290,7 @@ func (o *rollbackOptions) syncHosts(b *back) ([]hostconfig.Change, error) {
 	return r.Sync(wants...)
 }
 
-func (o *rollbackOptions) tell(b *back, changes []hostconfig.Change) {
+func (o *rollbackOptions) printResult(b *back, changes []hostconfig.Change) {
 	if o.JSON {
 		type row struct {
 			Name     string `json:"name"`
@@ -392,7 +392,7 @@ func (o *rollbackOptions) show(log history.Log) error {
 		}
 
 		why := g.Why
-		if why == "the beginning" { // the stored text
+		if why == "the beginning" {
 			why = "initial state"
 		}
 

@@ -32,7 +32,7 @@ func (o *runOptions) learn(in *launcher.Installed, s *transport.Server) (*learni
 	}
 
 	if s.Sandbox.Container == nil {
-		sandboxpolicy.SetPath(s, o.Getenv("PATH")) // also record programs that it would start
+		sandboxpolicy.SetPath(s, o.Getenv("PATH"))
 	}
 
 	l := &learning{runOptions: o, in: in, server: s}
@@ -71,7 +71,7 @@ func (l *learning) end() error {
 
 		l.IO.Notef("mcpm: wrote the permissions that %s needs to %s\n", out.Name, progress.Clean(file))
 	case l.JSON:
-		_, err = l.IO.Err.Write(append(data, '\n')) // stdout belongs to the server
+		_, err = l.IO.Err.Write(append(data, '\n')) // Standard output belongs to the server.
 	default:
 		showLearned(l.IO, out)
 	}

@@ -22,7 +22,7 @@ func showLearned(io *term.IO, l *learn.Learned) {
 
 	for _, h := range l.Hosts {
 		if h.Direct && slices.ContainsFunc(l.Hosts, func(o learn.Host) bool { return !o.Direct && o.Rule() == h.Rule() }) {
-			continue // the other entry has the result
+			continue // The other entry has the result.
 		}
 
 		label("network", "%s: %s", h.Rule(), h.Outcome())
@@ -64,7 +64,8 @@ func showLearned(io *term.IO, l *learn.Learned) {
 		io.Warnf("this list is incomplete, because the server tried too many things")
 	}
 
-	fmt.Fprintf(io.Err, "\n%s\n", io.Wrap("This only includes what the server did in this run. Try all its features, and review each permission before you add it to mcp.json.", 0))
+	fmt.Fprintf(io.Err, "\n%s\n",
+		io.Wrap("This only includes what the server did in this run. Try all its features, and review each permission before you add it to mcp.json.", 0))
 
 	if allow := l.Allow(); allow != "" {
 		fmt.Fprintf(io.Err, "To allow all: mcpm allow %s%s\n", progress.Clean(l.Name), allow)
@@ -75,7 +76,7 @@ func showLearned(io *term.IO, l *learn.Learned) {
 func permissionsJSON(l *learn.Learned) string {
 	data, err := json.MarshalIndent(map[string]any{"permissions": l.Permissions}, "", "  ")
 	if err != nil {
-		return err.Error() // strings and numbers always marshal
+		return err.Error()
 	}
 
 	return string(data)

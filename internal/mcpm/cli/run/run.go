@@ -95,7 +95,8 @@ func (o *runOptions) run(ctx context.Context) error {
 	}
 
 	if r.Given {
-		return app.Usage("run uses the locked version; omit the version of %s", o.name).WithHint("mcpm install %s, then mcpm run %s", shell.Quote(r.Name.String()+"@"+r.Rng.String()), r.Name)
+		return app.Usage("run uses the locked version; omit the version of %s", o.name).
+			WithHint("mcpm install %s, then mcpm run %s", shell.Quote(r.Name.String()+"@"+r.Rng.String()), r.Name)
 	}
 
 	in, err := app.Startable(ctx, o.App, r.Name, o.global)
@@ -137,7 +138,8 @@ func (o *runOptions) start(used, ctx context.Context, in *launcher.Installed) er
 	}
 
 	l, err := o.Launcher().Launch(ctx, in.Project, in.Name, in.Manifest, launcher.Options{
-		Bundle: in.Bundle, Locked: in.Locked, Entry: o.entry, Args: o.extra, AllowHTTP: o.allowHTTP, Confined: confined.On, Contained: confined.Container, Grants: confined.Grants,
+		Bundle: in.Bundle, Locked: in.Locked, Entry: o.entry, Args: o.extra,
+		AllowHTTP: o.allowHTTP, Confined: confined.On, Contained: confined.Container, Grants: confined.Grants,
 	})
 	if err != nil {
 		return in.Wrap(err)
@@ -179,7 +181,7 @@ func (o *runOptions) start(used, ctx context.Context, in *launcher.Installed) er
 		return o.bridge(used, in, l.Server, files)
 	}
 
-	o.tell(in, l.Server)
+	o.printResult(in, l.Server)
 
 	if l.Server.Remote() {
 		return o.startAndBridge(used, l.Server, files)
@@ -198,13 +200,14 @@ func (o *runOptions) start(used, ctx context.Context, in *launcher.Installed) er
 	}
 
 	if learning != nil {
-		err = cmp.Or(err, learning.end())
+		endErr := learning.end()
+		err = cmp.Or(err, endErr)
 	}
 
 	return err
 }
 
-// interruptTime is how long a server may take to exit after Ctrl-C, before it gets SIGTERM.
+// interruptTime says how long a server may take to exit after Ctrl-C, before it gets SIGTERM.
 const interruptTime = time.Second
 
 var errInterrupted = errors.New("interrupted")
@@ -240,7 +243,7 @@ func (o *runOptions) local(ctx, user context.Context, in *launcher.Installed, s 
 
 	switch cause := context.Cause(ctx); {
 	case errors.Is(cause, transport.ErrClientGone):
-		code = 0 // the server was stopped because its client is gone, which is no error
+		code = 0
 	case errors.Is(cause, errInterrupted):
 		code = app.ExitInterrupt
 	}
@@ -255,8 +258,8 @@ func (o *runOptions) waiting() {
 	}
 }
 
-// tell prints the permissions of a server if they differ from the default.
-func (o *runOptions) tell(in *launcher.Installed, s *transport.Server) {
+// printResult prints the permissions of a server if they differ from the default.
+func (o *runOptions) printResult(in *launcher.Installed, s *transport.Server) {
 	switch {
 	case s.Sandbox != nil && s.Sandbox.Container != nil && s.Sandbox.Container.Open:
 		o.IO.Notef("mcpm: %s %s runs in its own container, without the sandbox of mcpm\n", in.Name, in.Version())

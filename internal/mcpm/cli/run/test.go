@@ -72,7 +72,7 @@ type testAnswer struct {
 	Server      *transport.Report      `json:"server"`
 	Differences []permissions.Mismatch `json:"differences"`
 
-	declared int // tools in the manifest
+	declared int // declared counts tools in the manifest.
 }
 
 // run tests one server, or all selected workspace members.
@@ -102,7 +102,9 @@ func (o *testOptions) run(ctx context.Context) error {
 		o.Reload()
 
 		if err := o.one(ctx); err != nil {
-			if failed = err; len(o.answers) == i { // it did not start
+			failed = err
+
+			if len(o.answers) == i {
 				break
 			}
 		}
@@ -127,7 +129,8 @@ func (o *testOptions) one(ctx context.Context) error {
 	}
 
 	l, err := o.Launcher().Launch(ctx, in.Project, in.Name, in.Manifest, launcher.Options{
-		Bundle: in.Bundle, Locked: in.Locked, Packed: in.Packed, Entry: o.entry, AllowHTTP: o.allowHTTP, Confined: confined.On, Contained: confined.Container, Grants: confined.Grants,
+		Bundle: in.Bundle, Locked: in.Locked, Packed: in.Packed, Entry: o.entry,
+		AllowHTTP: o.allowHTTP, Confined: confined.On, Contained: confined.Container, Grants: confined.Grants,
 	})
 	if err != nil {
 		return in.Wrap(err)
@@ -148,7 +151,7 @@ func (o *testOptions) one(ctx context.Context) error {
 	o.Launcher().Supervise(in, l)
 
 	client := o.HTTP
-	if o.name != "" { // only installed servers have a sign-in
+	if o.name != "" {
 		client = o.SignIn(in.Project, in.Name).Client(l.Server)
 	}
 
@@ -158,7 +161,7 @@ func (o *testOptions) one(ctx context.Context) error {
 	bar.Done()
 
 	if err = in.StartError(l.Server, err); err != nil {
-		if core.KindOf(err) == core.Unavailable { // a negative test result
+		if core.KindOf(err) == core.Unavailable {
 			return app.No(err)
 		}
 
@@ -168,7 +171,9 @@ func (o *testOptions) one(ctx context.Context) error {
 	declared := &manifest.Manifest{Servers: map[string]manifest.ServerSpec{l.Key: l.Spec}}
 	promised := manifest.CapabilitiesOf(declared)
 
-	ans := testAnswer{Name: label, Server: r, Millis: r.Took.Milliseconds(), Differences: permissions.Mismatches(promised, r.Capabilities), declared: len(promised)}
+	ans := testAnswer{
+		Name: label, Server: r, Millis: r.Took.Milliseconds(), Differences: permissions.Mismatches(promised, r.Capabilities), declared: len(promised),
+	}
 	if in.Locked != nil {
 		ans.Version = in.Locked.Version
 	}
@@ -197,7 +202,8 @@ func (o *testOptions) show(ans testAnswer) {
 	o.IO.Printf("%s\n", o.IO.Accent(progress.Clean(strings.TrimSpace(ans.Name+" "+ans.Version))))
 	o.IO.Fact("server", "%s", strings.TrimSpace(ans.Server.Name+" "+ans.Server.Version))
 	o.IO.Fact("protocol", "%s, ready after %d ms", ans.Server.Protocol, ans.Millis)
-	o.IO.Fact("offers", "%s, %s, %s", core.Plural(counts[core.Tool], "tool"), core.Plural(counts[core.Resource], "resource"), core.Plural(counts[core.Prompt], "prompt"))
+	o.IO.Fact("offers", "%s, %s, %s", core.Plural(counts[core.Tool], "tool"),
+		core.Plural(counts[core.Resource], "resource"), core.Plural(counts[core.Prompt], "prompt"))
 
 	for _, d := range ans.Differences {
 		mark := o.IO.Yellow("~")
@@ -260,7 +266,7 @@ func (o *testOptions) target(ctx context.Context) (*launcher.Installed, error) {
 			WithHint("to test an installed server: mcpm test NAME; to describe your own: mcpm init")
 	}
 
-	name, _ := core.ParseMirrorName(m.Name) // unpublished projects can have no name
+	name, _ := core.ParseMirrorName(m.Name) // Unpublished projects can have no name.
 
 	in := &launcher.Installed{Name: name, Project: p, Manifest: m, Bundle: p.Dir}
 
@@ -280,7 +286,7 @@ func (o *testOptions) pack(ctx context.Context, in *launcher.Installed) error {
 	}
 
 	packer := o.Packer(in.Project.Dir)
-	if !o.noBuild && !asked.On { // builds have the user's rights, which one who asks for the sandbox does not give the project
+	if !o.noBuild && !asked.On { // Builds run with the user's rights, so a request for the sandbox excludes them.
 		if _, err := packer.Build(ctx, project.Here(in.Manifest)); err != nil {
 			return err
 		}

@@ -41,7 +41,7 @@ func NewInfo(a *app.App) *cobra.Command {
 		Args: app.Args(1, 1, "the name of a server"),
 		RunE: func(c *cobra.Command, args []string) error {
 			o.arg = args[0]
-			return serverref.Meant(c.Context(), o.App, "info", args, o.run(c.Context()))
+			return serverref.Suggest(c.Context(), o.App, "info", args, o.run(c.Context()))
 		},
 	}
 	c.Flags().BoolVar(&o.versions, "versions", false, "list all versions")
@@ -82,7 +82,7 @@ func (o *infoOptions) run(ctx context.Context) error {
 
 	if r.Given {
 		v, err := o.Versions(nil).Find(ctx, r.Name, r.Rng)
-		if core.KindOf(err) == core.Conflict { // there are no dependencies here, so it means that the version is missing
+		if core.KindOf(err) == core.Conflict { // Without dependencies, a conflict means that the version is missing.
 			return core.Errorf(core.NotFound, "%s does not exist", o.arg).WithHint("mcpm info %s --versions", r.Name)
 		}
 
@@ -100,7 +100,7 @@ func (o *infoOptions) run(ctx context.Context) error {
 	}
 
 	if s.LatestVersion != nil && !o.readme {
-		o.security, _ = c.Security(ctx, string(r.Name), s.LatestVersion.Version.Version) // older hubs have none
+		o.security, _ = c.Security(ctx, string(r.Name), s.LatestVersion.Version.Version) // Older hubs have none.
 	}
 
 	switch {
@@ -127,7 +127,7 @@ func (o *infoOptions) run(ctx context.Context) error {
 // describeVersion replaces the facts of the latest version with those of the one in s.LatestVersion.
 func describeVersion(s *wire.ServerDetail) {
 	m, _, err := manifest.Parse(s.LatestVersion.Manifest)
-	if err != nil { // of a newer format
+	if err != nil {
 		return
 	}
 
@@ -219,7 +219,7 @@ func (o *infoOptions) show(s *wire.ServerDetail, registry string) {
 	o.IO.Fact("keywords", "%s", strings.Join(s.Keywords, ", "))
 	o.IO.Fact("runs as", "%s", strings.Join(append(slices.Clone(kinds), transports...), ", "))
 
-	var about *manifest.Manifest // nil if this mcpm cannot parse it
+	var about *manifest.Manifest
 	if s.LatestVersion != nil {
 		about, _, _ = manifest.Parse(s.LatestVersion.Manifest)
 	}

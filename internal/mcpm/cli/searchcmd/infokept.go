@@ -18,10 +18,10 @@ import (
 // keptJSON is the output about an installed server without its hub.
 type keptJSON struct {
 	Name         string             `json:"name"`
-	Server       string             `json:"server,omitempty"` // the server behind an alias
+	Server       string             `json:"server,omitempty"` // Server is the server behind an alias.
 	Version      string             `json:"version,omitempty"`
 	Registry     string             `json:"registry,omitempty"`
-	Linked       string             `json:"linked,omitempty"` // directory of the working copy
+	Linked       string             `json:"linked,omitempty"` // Linked is the directory of the working copy.
 	Project      string             `json:"project"`
 	Manifest     *manifest.Manifest `json:"manifest"`
 	Artifacts    []store.Artifact   `json:"artifacts,omitempty"`
@@ -43,7 +43,8 @@ func (o *infoOptions) kept() error {
 	}
 
 	if r.Given && !r.Rng.Fits(in.Version(), nil) {
-		return core.Errorf(core.NotFound, "%s %s is installed; details of other versions are on the hub", r.Name, in.Version()).WithHint("run it again without --offline")
+		return core.Errorf(core.NotFound, "%s %s is installed; details of other versions are on the hub", r.Name, in.Version()).
+			WithHint("run it again without --offline")
 	}
 
 	if o.readme || o.versions {
@@ -59,7 +60,10 @@ func (o *infoOptions) kept() error {
 
 	caps := manifest.CapabilitiesOf(m)
 	if o.JSON {
-		ans := keptJSON{Name: r.Name.String(), Project: in.Project.Dir, Manifest: m, Capabilities: append([]core.Capability{}, caps...), Asks: append([]permissions.Ask{}, permissions.Of(m)...)}
+		ans := keptJSON{
+			Name: r.Name.String(), Project: in.Project.Dir, Manifest: m,
+			Capabilities: append([]core.Capability{}, caps...), Asks: append([]permissions.Ask{}, permissions.Of(m)...),
+		}
 		if in.Locked == nil {
 			ans.Linked = in.Bundle
 		} else {
@@ -99,7 +103,7 @@ func (o *infoOptions) kept() error {
 
 // needs prints the dependencies of a server.
 func (o *infoOptions) needs(m *manifest.Manifest) {
-	specs, _ := core.ParseSpecs(m.Dependencies) // invalid ones are reported when the manifest is checked
+	specs, _ := core.ParseSpecs(m.Dependencies) // Invalid ones are reported when the manifest is checked.
 	if len(specs) == 0 {
 		return
 	}

@@ -129,12 +129,13 @@ func (o *searchOptions) more(res *wire.SearchResult) string {
 	}
 
 	if o.query.Cursor != "" || o.page >= maxPage {
-		return "mcpm search --cursor " + progress.Clean(res.NextCursor) + " " + words // the cursor includes the filters
+		return "mcpm search --cursor " + progress.Clean(res.NextCursor) + " " + words // The cursor includes the filters.
 	}
 
 	q, flags := o.query, ""
 	for _, f := range []struct{ name, value string }{
-		{"sort", q.Sort}, {"package", q.Package}, {"transport", q.Transport}, {"runtime", q.Runtime}, {"license", q.License}, {"category", q.Category}, {"scope", q.Scope},
+		{"sort", q.Sort}, {"package", q.Package}, {"transport", q.Transport},
+		{"runtime", q.Runtime}, {"license", q.License}, {"category", q.Category}, {"scope", q.Scope},
 	} {
 		if f.value != "" {
 			flags += " --" + f.name + " " + progress.Clean(f.value)
@@ -155,7 +156,9 @@ func (o *searchOptions) describe(s wire.Server) string {
 		text = "deprecated. " + text
 	}
 
-	if text = progress.Clean(text); o.IO.Width == 0 {
+	text = progress.Clean(text)
+
+	if o.IO.Width == 0 {
 		return text
 	}
 

@@ -44,7 +44,12 @@ func (o *infoOptions) showSecurity() {
 	}
 
 	for i, gap := range s.Score.Gaps {
-		o.IO.Fact(map[bool]string{true: "not checked"}[i == 0], "%s", gap)
+		label := ""
+		if i == 0 {
+			label = "not checked"
+		}
+
+		o.IO.Fact(label, "%s", gap)
 	}
 
 	p := s.Provenance

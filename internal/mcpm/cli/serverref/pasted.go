@@ -29,7 +29,7 @@ func AcceptPasted(a *app.App, c *cobra.Command) {
 
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		for i, arg := range args {
-			if i > 0 && !several || i == c.ArgsLenAtDash() {
+			if (i > 0 && !several) || i == c.ArgsLenAtDash() {
 				break
 			}
 
@@ -38,7 +38,7 @@ func AcceptPasted(a *app.App, c *cobra.Command) {
 			}
 
 			if installs && snippet.Is(args[i]) && !core.Name(args[i]).Unlisted() {
-				break // the rest belongs to a pasted command
+				break // The rest belongs to a pasted command.
 			}
 		}
 
@@ -62,7 +62,7 @@ func pasted(a *app.App, c *cobra.Command, arg string, installs bool) (string, er
 		return text, nil
 	}
 
-	found, _ := snippet.Parse([]string{text}) // the command explains what is wrong
+	found, _ := snippet.Parse([]string{text}) // The command explains what is wrong.
 	if len(found) == 1 && (found[0].Type == core.NPMPackage || found[0].Type == core.PyPIPackage) && !installs {
 		return found[0].Type + ":" + found[0].ID, nil
 	}
@@ -85,8 +85,8 @@ func pasted(a *app.App, c *cobra.Command, arg string, installs bool) (string, er
 	switch {
 	case sameHub(base, client.Base()):
 		return name, nil
-	case installs && (!strings.Contains(text, "/@") || len(found) == 1 && found[0].ID != text):
-		return text, nil // such as https://HOST/servers/notes/mcp
+	case installs && (!strings.Contains(text, "/@") || (len(found) == 1 && found[0].ID != text)):
+		return text, nil
 	}
 
 	// The same name can be another publisher's server on this hub.
@@ -113,7 +113,7 @@ func page(address string) (base string, ref nameref.Ref) {
 		name += "@" + parts[3]
 	}
 
-	ref, _ = nameref.ParseRef(name) // without a name, it is another page
+	ref, _ = nameref.ParseRef(name)
 
 	return u.Scheme + "://" + u.Host + strings.TrimSuffix(strings.TrimSuffix(prefix, "/api/v1"), "/v0.1"), ref
 }
@@ -124,5 +124,5 @@ func sameHub(one, other string) bool {
 	b, errB := url.Parse(other)
 
 	return errA == nil && errB == nil && a.Path == b.Path &&
-		(strings.EqualFold(a.Host, b.Host) || core.Loopback(a.Host) && core.Loopback(b.Host) && a.Port() == b.Port())
+		(strings.EqualFold(a.Host, b.Host) || (core.Loopback(a.Host) && core.Loopback(b.Host) && a.Port() == b.Port()))
 }

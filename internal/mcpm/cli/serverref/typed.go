@@ -19,7 +19,7 @@ import (
 // It looks for aliases first, and in the project before the global servers, or with global the other way round. It
 // fails with Invalid if several servers match, and with NotFound if none does.
 func Installed(a *app.App, s string, global bool) (nameref.Ref, error) {
-	full, others, err := spelled(a, s, global)
+	full, others, err := findByShortName(a, s, global)
 	if err != nil {
 		return nameref.Ref{}, err
 	}
@@ -48,7 +48,7 @@ func AllInstalled(a *app.App, args []string, global bool) ([]nameref.Ref, error)
 // Known parses an argument that names any server. Without a scope, it names an installed one. An alias returns the
 // server behind it.
 func Known(a *app.App, s string) (nameref.Ref, error) {
-	full, _, err := spelled(a, s, false)
+	full, _, err := findByShortName(a, s, false)
 	if err != nil {
 		return nameref.Ref{}, err
 	}
@@ -62,14 +62,14 @@ func Known(a *app.App, s string) (nameref.Ref, error) {
 
 // meant is the installed server that an argument without a scope names.
 type meant struct {
-	name core.Name // in the project, "" when it means nothing there
-	of   core.Name // the server behind an alias
-	rng  string    // "@" and what was written after it
+	name core.Name
+	of   core.Name // of is the server behind an alias.
+	rng  string    // rng is "@" and what was written after it.
 }
 
-// spelled finds the installed server for an argument without a scope. others are the names of installed servers, for
+// findByShortName finds the installed server for an argument without a scope. others are the names of installed servers, for
 // suggestions.
-func spelled(a *app.App, s string, global bool) (full meant, others []string, err error) {
+func findByShortName(a *app.App, s string, global bool) (full meant, others []string, err error) {
 	base, rng := cutRange(s)
 	if !canBeShort(base) {
 		return meant{}, nil, nil
@@ -91,14 +91,16 @@ func spelled(a *app.App, s string, global bool) (full meant, others []string, er
 			return meant{}, nil, err
 		}
 
-		if of, ok := names[core.Name(base)]; ok { // an alias
+		if of, ok := names[core.Name(base)]; ok {
 			return meant{core.Name(base), of, rng}, others, nil
 		}
 
 		var fit []meant
 
 		for _, n := range slices.SortedFunc(maps.Keys(names), app.CompareNames) {
-			if others = append(others, n.Base()); strings.EqualFold(n.Base(), base) || packageIs(names[n], base) {
+			others = append(others, n.Base())
+
+			if strings.EqualFold(n.Base(), base) || packageIs(names[n], base) {
 				fit = append(fit, meant{n, names[n], rng})
 			}
 		}
@@ -113,7 +115,8 @@ func spelled(a *app.App, s string, global bool) (full meant, others []string, er
 				all = append(all, m.name.String())
 			}
 
-			return meant{}, nil, app.Usage("several installed servers are named %s: %s", progress.Clean(base), core.List(all)).WithHint("use the full name, such as %s", all[0])
+			return meant{}, nil, app.Usage("several installed servers are named %s: %s", progress.Clean(base), core.List(all)).
+				WithHint("use the full name, such as %s", all[0])
 		}
 	}
 
@@ -143,7 +146,7 @@ func namesIn(h store.Home, p store.Project) (map[core.Name]core.Name, error) {
 		names[n] = n
 	}
 
-	if m, _, err := store.ReadManifest(p); err == nil && m != nil { // commands that need mcp.json report errors in it
+	if m, _, err := store.ReadManifest(p); err == nil && m != nil { // Commands that need mcp.json report errors in it.
 		asked, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies)
 		for n, spec := range asked {
 			if n.IsAlias() {
@@ -170,5 +173,6 @@ func cutRange(s string) (name, rng string) {
 
 // canBeShort reports whether an argument is a name without a scope, not a path or an incomplete name.
 func canBeShort(s string) bool {
-	return s != "" && len(s) <= nameref.MaxRef && (core.Name(s).Unlisted() || !strings.ContainsAny(s, `/\`) && !strings.HasPrefix(s, "@") && !strings.HasPrefix(s, "."))
+	return s != "" && len(s) <= nameref.MaxRef &&
+		(core.Name(s).Unlisted() || (!strings.ContainsAny(s, `/\`) && !strings.HasPrefix(s, "@") && !strings.HasPrefix(s, ".")))
 }

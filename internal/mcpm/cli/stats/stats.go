@@ -54,7 +54,8 @@ func show(ctx context.Context, a *app.App, args []string) error {
 
 	f, err := c.Feedback(ctx, string(name))
 	if core.KindOf(err) == core.Unauthenticated {
-		return core.Errorf(core.Unauthenticated, "only the publisher of %s can see its reports, and you are not signed in", name).WithHint("mcpm login").WithCause(err)
+		return core.Errorf(core.Unauthenticated, "only the publisher of %s can see its reports, and you are not signed in", name).WithHint("mcpm login").
+			WithCause(err)
 	}
 
 	if err != nil {
@@ -76,7 +77,8 @@ func show(ctx context.Context, a *app.App, args []string) error {
 			r.Message = "did not start after the installation"
 		}
 
-		a.IO.Printf("\n  %s\n  %s\n", a.IO.Dim(progress.Clean(r.At.Format(time.DateOnly)+"  "+r.Version+app.Join("  ", r.Platform))), a.IO.Wrap(progress.Clean(r.Message), 2))
+		a.IO.Printf("\n  %s\n  %s\n", a.IO.Dim(progress.Clean(r.At.Format(time.DateOnly)+"  "+r.Version+app.Join("  ", r.Platform))),
+			a.IO.Wrap(progress.Clean(r.Message), 2))
 	}
 
 	return nil

@@ -21,11 +21,11 @@ type bars struct {
 // transfer is the bar of one download or upload. The zero value shows nothing.
 type transfer struct {
 	display *bars
-	bar     atomic.Pointer[mpb.Bar] // replaced after Pause
+	bar     atomic.Pointer[mpb.Bar]
 	total   int64
 	current atomic.Int64
 	label   atomic.Pointer[string]
-	said    atomic.Pointer[string] // see Note
+	said    atomic.Pointer[string]
 }
 
 // Progress adds a bar for total bytes to stderr, unless stderr is no terminal or -q is set. It can be called
@@ -76,7 +76,7 @@ func (t *IO) message(lines string) {
 }
 
 func newBar(pool *mpb.Progress, p *transfer) *mpb.Bar {
-	if p.total <= 0 { // unknown size
+	if p.total <= 0 {
 		return pool.New(0, mpb.SpinnerStyle("|", "/", "-", "\\").PositionLeft(), mpb.BarWidth(1), mpb.BarRemoveOnComplete(),
 			mpb.PrependDecorators(decor.Name(" ")),
 			mpb.AppendDecorators(decor.Any(func(s decor.Statistics) string {
@@ -100,8 +100,8 @@ func newBar(pool *mpb.Progress, p *transfer) *mpb.Bar {
 }
 
 const (
-	spinnerWidth  = 3  // the spinner and the spaces around it
-	countersWidth = 36 // the counters and the shortest useful bar
+	spinnerWidth  = 3  // spinnerWidth is the width of the spinner and the spaces around it.
+	countersWidth = 36 // countersWidth is the width of the counters and the shortest useful bar.
 )
 
 // fitLabel shortens a label, so that the note behind it fits into width columns.
@@ -139,7 +139,9 @@ func (p *transfer) Done() {
 
 	p.bar.Load().Abort(true)
 
-	if delete(p.display.open, p); len(p.display.open) == 0 {
+	delete(p.display.open, p)
+
+	if len(p.display.open) == 0 {
 		p.display.pool.Wait()
 		p.display.pool = nil
 	}

@@ -25,7 +25,7 @@ func TestMessagesAboveBars(t *testing.T) {
 	io.Warnf("careful")
 	io.Debugf("debug\n")
 	io.Request("GET", "/x", "200", 0)
-	time.Sleep(400 * time.Millisecond) // the bar is redrawn
+	time.Sleep(400 * time.Millisecond) // The bar is redrawn.
 	bar.Done()
 	io.Notef("after\n")
 
@@ -59,7 +59,7 @@ func TestBarsReturn(t *testing.T) {
 	screen.await(t, "Build? y", "downloading", "1.0 KiB / 2.0 KiB")
 
 	sized.Set(2048)
-	io.Pause()() // a complete bar is not shown again
+	io.Pause()() // A complete bar is not shown again.
 	spinner.Done()
 	sized.Done()
 

@@ -13,16 +13,16 @@ import (
 // If that is not enough, it prints each row on several lines. It never shortens the first column, a name that users
 // copy. In a pipe, it prints everything.
 type Table struct {
-	Head   []string // may be nil
-	Flex   []int    // columns that can be shortened, least important first
-	Drop   []int    // columns that can be omitted, least important first
-	Right  []int    // right-aligned columns
+	Head   []string // Head may be nil.
+	Flex   []int    // Flex holds the columns that can be shortened, least important first.
+	Drop   []int    // Drop holds the columns that can be omitted, least important first.
+	Right  []int    // Right holds the right-aligned columns.
 	Colors []func(string) string
 	Indent int
-	Least  int // minimum width of a shortened text; 0 for 24
+	Least  int // Least is the minimum width of a shortened text. It is 0 for 24.
 
 	rows  [][]string
-	heads map[int][]string // headings by the number of the next row
+	heads map[int][]string // heads holds the headings by the number of the next row.
 }
 
 // Heading adds a heading above the next row. All rows share the same column widths.
@@ -48,8 +48,8 @@ func (t *Table) Len() int { return len(t.rows) }
 
 const (
 	gap      = 3
-	readable = 24  // default minimum width of a shortened text
-	longest  = 200 // maximum width of a column in a pipe; longer texts exceed it
+	readable = 24
+	longest  = 200 // longest is the maximum width of a column in a pipe. Longer texts exceed it.
 )
 
 // Fits reports whether the table fits in the terminal with readable columns.
@@ -167,7 +167,7 @@ func (t *Table) stack(io *IO) {
 
 		for i := from; i < len(row); i++ {
 			switch {
-			case row[i] == "" || len(t.Flex) > 0 && slices.Contains(t.Drop, i) && !slices.Contains(t.Flex, i):
+			case row[i] == "" || (len(t.Flex) > 0 && slices.Contains(t.Drop, i) && !slices.Contains(t.Flex, i)):
 			case slices.Contains(t.Flex, i):
 				texts = append(texts, row[i])
 			case t.Head != nil:

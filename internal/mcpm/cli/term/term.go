@@ -24,11 +24,11 @@ type IO struct {
 	Err io.Writer
 
 	InTTY, OutTTY, ErrTTY bool
-	Color                 bool // use colors
-	Width                 int  // columns of the terminal, or 0 for no limit
-	Verbosity             int  // -1 for -q, 0, 1 for -v, 2 for -vv
+	Color                 bool
+	Width                 int // Width is the number of columns of the terminal, or 0 for no limit.
+	Verbosity             int // Verbosity is -1 for -q, 0, 1 for -v, 2 for -vv.
 
-	Rewrite func(string) string // adapts the commands in messages to the flags of this run; may be nil
+	Rewrite func(string) string // Rewrite adapts the commands in messages to the flags of this run. It may be nil.
 
 	reader *bufio.Reader
 	bars   bars
@@ -43,8 +43,8 @@ func System(getenv func(string) string) *IO {
 
 	dumb := getenv("TERM") == "dumb"
 	if getenv("CI") != "" || dumb {
-		t.InTTY = t.InTTY && getenv("CI") == "" // nobody answers questions in CI
-		t.ErrTTY = false                        // and progress bars would fill the log
+		t.InTTY = t.InTTY && getenv("CI") == "" // A CI job cannot answer questions.
+		t.ErrTTY = false                        // Progress bars would fill the log.
 	}
 
 	t.Color = t.OutTTY && !dumb && getenv("CI") == "" && getenv("NO_COLOR") == ""
@@ -105,7 +105,7 @@ func (t *IO) Advice(text string) string {
 	return t.Rewrite(text)
 }
 
-// Only the terminal's own colors, so that they match the user's theme.
+// These are the only the terminal's own colors, so that they match the user's theme.
 var (
 	accent = lipgloss.NewStyle().Foreground(lipgloss.Cyan)
 	green  = lipgloss.NewStyle().Foreground(lipgloss.Green)
@@ -192,7 +192,7 @@ func (t *IO) Wrap(text string, indent int) string {
 	return wrap(text, indent, min(t.Width, widestLine))
 }
 
-// widestLine is how many columns are filled at most: longer lines are hard to read.
+// widestLine says how many columns are filled at most: longer lines are hard to read.
 const widestLine = 100
 
 func wrap(text string, indent, width int) string {

@@ -25,7 +25,7 @@ func wrapLine(text string, width int) (lines []string) {
 			line, used = word, n
 		case used+1+n <= width:
 			line, used = line+" "+word, used+1+n
-		case n == 0: // a space at the end of a line
+		case n == 0:
 		default:
 			lines = append(lines, strings.TrimRight(line, " "))
 			line, used = word, n

@@ -42,7 +42,8 @@ func TestReflow(t *testing.T) {
 		}
 	}
 
-	if got, want := (&IO{Width: 25}).Reflow("a b c d e f g h i j k l m\nn o p q r s t u v w x y z\n"+strings.Repeat("z", 26)), "a b c d e f g h i j k l m\nn o p q r s t u v w x y z\n"+strings.Repeat("z", 26); got != want {
+	if got, want := (&IO{Width: 25}).Reflow("a b c d e f g h i j k l m\nn o p q r s t u v w x y z\n"+strings.Repeat("z", 26)),
+		"a b c d e f g h i j k l m\nn o p q r s t u v w x y z\n"+strings.Repeat("z", 26); got != want {
 		t.Errorf("%q", got)
 	}
 }

@@ -20,8 +20,8 @@ type repair struct {
 	app *app.App
 
 	Hub       string   `json:"hub"`
-	Lockfiles []string `json:"lockfiles,omitempty"` // that have new proofs
-	Problems  []string `json:"problems,omitempty"`  // that only a person can solve
+	Lockfiles []string `json:"lockfiles,omitempty"`
+	Problems  []string `json:"problems,omitempty"` // Problems lists what only a person can solve.
 }
 
 func (r *repair) problem(format string, args ...any) {
@@ -69,7 +69,7 @@ func (r *repair) run(ctx context.Context) error {
 
 // project replaces the proofs in a lockfile that are from the hub's lost history. Without that, every other machine refuses it.
 func (r *repair) project(ctx context.Context, h store.Home, p store.Project) error {
-	if _, err := os.Stat(p.Lock()); err != nil { // it was moved or removed
+	if _, err := os.Stat(p.Lock()); err != nil {
 		return nil
 	}
 
@@ -141,7 +141,7 @@ func (r *repair) renew(ctx context.Context, p store.Project, id core.Name, e *st
 		return false, err
 	}
 
-	d, proven, err := r.app.Keeper().Version(ctx, c, verify.Request{Name: e.Of(id), Version: e.Version, Locked: e})
+	d, proven, err := r.app.TrustStore().Version(ctx, c, verify.Request{Name: e.Of(id), Version: e.Version, Locked: e})
 	update := fmt.Sprintf("mcpm -C %q install %s@latest", p.Dir, id)
 
 	if p.Global {
@@ -150,10 +150,11 @@ func (r *repair) renew(ctx context.Context, p store.Project, id core.Name, e *st
 
 	switch k := core.KindOf(err); {
 	case k == core.NotFound || k == core.Gone:
-		r.problem("%s: the hub no longer has %s %s, or you are not signed in. Ask its publisher to publish it again, and repeat mcpm trust reset. If the hub has another version, you can also run %s", p.Dir, id, e.Version, update)
+		r.problem("%s: the hub no longer has %s %s, or you are not signed in. Ask its publisher to publish it again, and "+
+			"repeat mcpm trust reset. If the hub has another version, you can also run %s", p.Dir, id, e.Version, update)
 	case err != nil:
 		return false, err
-	case d.ManifestDigest != e.Manifest || e.Bundle() != nil && (d.Bundle == nil || d.Bundle.Integrity != e.Bundle().Integrity):
+	case d.ManifestDigest != e.Manifest || (e.Bundle() != nil && (d.Bundle == nil || d.Bundle.Integrity != e.Bundle().Integrity)):
 		r.problem("%s: %s %s on the hub differs from the locked version. If its publisher confirms that, uninstall it and install it again", p.Dir, id, e.Version)
 	case proven.Renew:
 		e.Log = proven.Proof

@@ -35,10 +35,10 @@ func New(a *app.App) *cobra.Command {
 
 type statusJSON struct {
 	Hub         string   `json:"hub"`
-	Identity    string   `json:"identity,omitempty"` // missing if the hub signs nothing
+	Identity    string   `json:"identity,omitempty"`
 	RootVersion int      `json:"rootVersion,omitempty"`
 	Checkpoint  string   `json:"checkpoint,omitempty"`
-	Policies    []string `json:"policies"` // the files that have one
+	Policies    []string `json:"policies"` // Policies holds the files that have one.
 }
 
 func show(ctx context.Context, a *app.App) error {
@@ -52,7 +52,7 @@ func show(ctx context.Context, a *app.App) error {
 		return err
 	}
 
-	head, err := a.Keeper().Checkpoint(s.Registry)
+	head, err := a.TrustStore().Checkpoint(s.Registry)
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,8 @@ func show(ctx context.Context, a *app.App) error {
 	switch {
 	case root != nil:
 		status.Identity, status.RootVersion = root.Origin, root.Version
-		rows = append(rows, [2]string{"identity", root.Origin}, [2]string{"trust root", fmt.Sprintf("version %d, from %s", root.Version, proof.ShowTime(root.Created))})
+		rows = append(rows, [2]string{"identity", root.Origin},
+			[2]string{"trust root", fmt.Sprintf("version %d, from %s", root.Version, proof.ShowTime(root.Created))})
 	case a.Offline:
 		rows = append(rows, [2]string{"identity", "not known yet"})
 	default:
@@ -110,9 +111,10 @@ func read(a *app.App, file string, limit int64) ([]byte, error) {
 
 func newAdd(a *app.App) *cobra.Command {
 	return &cobra.Command{
-		Use:     "add FILE",
-		Short:   "Trust a root that you got from the operator of the hub",
-		Long:    "Trusts the root in a file, so that mcpm does not have to trust the first answer of the hub. The operator writes\nthe file with mcphub admin trust root.",
+		Use:   "add FILE",
+		Short: "Trust a root that you got from the operator of the hub",
+		Long: "Trusts the root in a file, so that mcpm does not have to trust the first answer of the " +
+			"hub. The operator writes\nthe file with mcphub admin trust root.",
 		Example: "  mcpm trust add root.json\n  mcpm trust add root.json --registry https://hub.example.com",
 		Args:    app.Args(1, 1, "a file with a trust root"),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -131,7 +133,7 @@ func newAdd(a *app.App) *cobra.Command {
 				return proof.Broken("%s: %v", args[0], err).WithHint("ask the operator for the output of mcphub admin trust root")
 			}
 
-			if err := a.Keeper().Pin(s.Registry, root); err != nil {
+			if err := a.TrustStore().Pin(s.Registry, root); err != nil {
 				return err
 			}
 
@@ -161,7 +163,7 @@ func newReset(a *app.App) *cobra.Command {
 				return err
 			}
 
-			if err := a.Keeper().Reset(s.Registry); err != nil {
+			if err := a.TrustStore().Reset(s.Registry); err != nil {
 				return err
 			}
 

@@ -19,17 +19,17 @@ import (
 )
 
 const (
-	period = 24 * time.Hour         // between requests, and between notices
-	answer = 5 * time.Second        // time limit for the request
-	linger = 200 * time.Millisecond // how long a finished command waits for the answer
+	period = 24 * time.Hour         // period is the time between requests, and between notices.
+	answer = 5 * time.Second        // answer is the time limit for the request.
+	linger = 200 * time.Millisecond // linger says how long a finished command waits for the answer.
 )
 
 // Watch checks for updates while one command runs.
 type Watch struct {
 	app     *app.App
-	version string // of this mcpm
+	version string
 	linger  time.Duration
-	heard   chan store.News
+	heard   chan store.UpdateCheck
 }
 
 // silent are the commands without notices: run, whose stderr belongs to the server, and those that write for a shell.
@@ -79,13 +79,13 @@ func (w *Watch) ask(registry string) {
 		return
 	}
 
-	now, last := w.app.Now(), h.News()
+	now, last := w.app.Now(), h.UpdateCheck()
 	if last.Registry == registry && !due(last.Asked, now) {
 		return
 	}
 
-	next := store.News{Registry: registry, Asked: now, Told: last.Told}
-	if err := h.SetNews(next); err != nil { // store the time first, so that a hub that hangs is not asked again every time
+	next := store.UpdateCheck{Registry: registry, Asked: now, Told: last.Told}
+	if err := h.SetUpdateCheck(next); err != nil { // The time is stored first, so that a hub that hangs is not asked every time.
 		return
 	}
 
@@ -94,7 +94,7 @@ func (w *Watch) ask(registry string) {
 		return
 	}
 
-	heard := make(chan store.News, 1)
+	heard := make(chan store.UpdateCheck, 1)
 	w.heard = heard
 
 	go func() {
@@ -124,7 +124,7 @@ func (w *Watch) End() {
 		return
 	}
 
-	news := h.News()
+	news := h.UpdateCheck()
 
 	if w.heard != nil {
 		timer := time.NewTimer(w.linger)
@@ -134,7 +134,7 @@ func (w *Watch) End() {
 		case n, ok := <-w.heard:
 			if ok {
 				news = n
-				if err := h.SetNews(n); err != nil {
+				if err := h.SetUpdateCheck(n); err != nil {
 					return
 				}
 			}
@@ -148,21 +148,21 @@ func (w *Watch) End() {
 	}
 
 	news.Told = w.app.Now()
-	if err := h.SetNews(news); err != nil {
-		return // otherwise the notice would appear every time
+	if err := h.SetUpdateCheck(news); err != nil {
+		return // Otherwise the notice would appear every time.
 	}
 
 	fmt.Fprintln(w.app.IO.Err, w.app.IO.Dim(Text(news, w.version)))
 }
 
 // Newer reports whether there is a newer release.
-func Newer(n store.News, version string) bool {
-	is, was := release(n.Version), release(version) // the file may contain anything
+func Newer(n store.UpdateCheck, version string) bool {
+	is, was := release(n.Version), release(version) // The file may contain anything.
 	return is != "" && was != "" && core.CompareVersions(is, time.Time{}, was, time.Time{}) > 0
 }
 
 // Text returns the notice.
-func Text(n store.News, version string) string {
+func Text(n store.UpdateCheck, version string) string {
 	at := pageOf(n.Registry, n.Page)
 	if at == "" {
 		at = "ask the operator of " + progress.Clean(n.Registry)
@@ -188,7 +188,7 @@ func State(a *app.App, version string) string {
 	}
 
 	text := "on (" + cmp.Or(s.From("updateNotice"), "the default") + "): commands that use the hub also send GET /api/v1/mcpm, at most once a day. "
-	switch n := h.News(); {
+	switch n := h.UpdateCheck(); {
 	case n.Registry != s.Registry:
 		text += "Not checked yet"
 	case Newer(n, version):
@@ -217,7 +217,8 @@ func pageOf(registry, page string) string {
 	base, err := url.Parse(registry)
 
 	u, err2 := url.Parse(page)
-	if err != nil || err2 != nil || len(page) > 300 || u.Scheme != base.Scheme || u.Scheme != "http" && u.Scheme != "https" || u.User != nil || u.Host != base.Host || base.Host == "" {
+	if err != nil || err2 != nil || len(page) > 300 || u.Scheme != base.Scheme ||
+		(u.Scheme != "http" && u.Scheme != "https") || u.User != nil || u.Host != base.Host || base.Host == "" {
 		return ""
 	}
 

@@ -20,7 +20,7 @@ type machine struct {
 	*testing.T
 	hub     *httptest.Server
 	asked   int
-	says    string // its answer; "" for 404
+	says    string
 	hangs   chan struct{}
 	now     time.Time
 	home    string
@@ -81,13 +81,13 @@ func (m *machine) command(verb string, hub bool) string {
 			m.Fatal(err)
 		}
 
-		if _, err := a.Client(); err != nil { // the same one
+		if _, err := a.Client(); err != nil {
 			m.Fatal(err)
 		}
 	}
 
 	if w != nil && m.hangs == nil {
-		w.linger = time.Minute // the machine may be slow
+		w.linger = time.Minute // The machine may be slow.
 	}
 
 	if errs.Len() > 0 {
@@ -126,13 +126,15 @@ func TestOnceADay(t *testing.T) {
 		t.Errorf("the newest: %q, asked %d times", got, m.asked)
 	}
 
-	m.now = m.now.Add(-48 * time.Hour) // the clock was set back
-	if m.command("search", true); m.asked != 3 {
+	m.now = m.now.Add(-48 * time.Hour) // The clock was set back.
+	m.command("search", true)
+
+	if m.asked != 3 {
 		t.Errorf("asked %d times", m.asked)
 	}
 
 	m.says, m.now = "", m.now.Add(25*time.Hour)
-	for range 2 { // a hub without an answer is not asked more often
+	for range 2 { // A hub without an answer is not asked more often.
 		if got := m.command("search", true); got != "" || m.asked != 4 {
 			t.Errorf("%q, asked %d times", got, m.asked)
 		}
@@ -181,13 +183,16 @@ func TestHostileHub(t *testing.T) {
 		m.now = m.now.Add(25 * time.Hour)
 
 		raw, _ := json.Marshal(map[string]string{"version": version})
-		if m.says = string(raw); m.command("search", true) != "" {
+		m.says = string(raw)
+
+		if m.command("search", true) != "" {
 			t.Errorf("%q was told", version)
 		}
 	}
 
 	for _, page := range []string{
-		"", "https://evil.example/start", "javascript:alert(1)", "//evil.example", m.hub.URL + "@evil.example/", "file:///etc/passwd", m.hub.URL + "/\x1b]8;;x", m.hub.URL + "/" + strings.Repeat("x", 300),
+		"", "https://evil.example/start", "javascript:alert(1)", "//evil.example", m.hub.URL + "@evil.example/",
+		"file:///etc/passwd", m.hub.URL + "/\x1b]8;;x", m.hub.URL + "/" + strings.Repeat("x", 300),
 		strings.Replace(m.hub.URL, "http:", "https:", 1) + "/start",
 	} {
 		m.now = m.now.Add(25 * time.Hour)
@@ -201,7 +206,7 @@ func TestHostileHub(t *testing.T) {
 	}
 	// So can the file, which another program may have written.
 	h := store.Home{Dir: m.home}
-	if err := h.SetNews(store.News{Registry: m.hub.URL, Asked: m.now, Version: "3.0.0\x1b[2J", Page: "https://evil.example"}); err != nil {
+	if err := h.SetUpdateCheck(store.UpdateCheck{Registry: m.hub.URL, Asked: m.now, Version: "3.0.0\x1b[2J", Page: "https://evil.example"}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -224,7 +229,7 @@ func TestSlowHub(t *testing.T) {
 
 	t.Cleanup(func() { close(m.hangs) })
 
-	if err := (store.Home{Dir: m.home}).SetNews(store.News{Registry: "http://other.example", Asked: m.now, Version: "9.0.0"}); err != nil {
+	if err := (store.Home{Dir: m.home}).SetUpdateCheck(store.UpdateCheck{Registry: "http://other.example", Asked: m.now, Version: "9.0.0"}); err != nil {
 		t.Fatal(err)
 	}
 

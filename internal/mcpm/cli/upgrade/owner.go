@@ -46,7 +46,7 @@ func owner(program string, getenv func(string) string) *manager {
 		return &manager{"the package manager of this system", "sudo dnf upgrade mcpm"}
 	}
 
-	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Sum != "" { // only "go install MODULE@VERSION" records it
+	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Sum != "" { // Only "go install MODULE@VERSION" records it.
 		return &manager{"Go", "go install " + info.Path + "@latest"}
 	}
 

@@ -48,11 +48,11 @@ func New(a *app.App, update *cobra.Command) *cobra.Command {
 	c.Flags().BoolVar(&o.dryRun, "dry-run", false, "show the new version without installing it")
 	c.Flags().BoolVar(&o.force, "force", false, "install the hub's version even if it is older")
 
-	var servers []string // flags of mcpm update
+	var servers []string
 
 	update.Flags().VisitAll(func(f *pflag.Flag) {
 		if c.Flags().Lookup(f.Name) == nil {
-			same := *f // with the same value
+			same := *f
 			same.Hidden = true
 
 			servers = append(servers, f.Name)
@@ -110,7 +110,7 @@ func (o *options) run(ctx context.Context) error {
 	}
 
 	old := semver.Compare(release.Version, app.Version) < 0
-	if release.Version == app.Version || old && !o.force {
+	if release.Version == app.Version || (old && !o.force) {
 		return o.report(release.Version, "mcpm %s is up to date. %s offers %s.\n", app.Version, s.Registry, release.Version)
 	}
 
@@ -151,7 +151,7 @@ func (o *options) report(offered, format string, args ...any) error {
 }
 
 const (
-	maxSums    = 1 << 20 // bytes
+	maxSums    = 1 << 20 // maxSums is in bytes.
 	maxArchive = 200 << 20
 )
 
@@ -195,7 +195,8 @@ func fetch(ctx context.Context, c *wire.Client, file release.File) ([]byte, erro
 	}
 
 	if sum := sha256.Sum256(text); hex.EncodeToString(sum[:]) != file.SHA256 {
-		return nil, core.Errorf(core.Integrity, "%s is damaged: its digest is not that of the hub's list", file.Name).WithHint("try again; if it happens again, tell the operator of the hub")
+		return nil, core.Errorf(core.Integrity, "%s is damaged: its digest is not that of the hub's list", file.Name).
+			WithHint("try again; if it happens again, tell the operator of the hub")
 	}
 
 	return text, nil
@@ -245,11 +246,11 @@ func replace(ctx context.Context, program string, text []byte) error {
 		return core.Errorf(core.Forbidden, "cannot replace %s: %v", program, err).WithHint("run the command as the owner of the file, or install mcpm again")
 	}
 
-	next := filepath.Join(filepath.Dir(program), ".new-"+filepath.Base(program)) // programs on Windows need their ending
+	next := filepath.Join(filepath.Dir(program), ".new-"+filepath.Base(program)) // Programs on Windows need their ending.
 	if err := os.WriteFile(next, text, 0o755); err != nil {
 		return cannot(err)
 	}
-	defer os.Remove(next) // no effect after renaming
+	defer os.Remove(next)
 
 	if out, err := exec.CommandContext(ctx, next, "version").CombinedOutput(); err != nil {
 		return core.Errorf(core.Malformed, "the new mcpm does not start here, so this one stays: %v: %.200s", err, out)
@@ -263,7 +264,7 @@ func replace(ctx context.Context, program string, text []byte) error {
 		return nil
 	}
 
-	old := program + ".old" // a running program can be renamed, but not replaced
+	old := program + ".old" // A running program can be renamed, but not replaced.
 
 	_ = os.Remove(old)
 

@@ -21,25 +21,25 @@ type Entry struct {
 	Server    string    `json:"server"`
 	Version   string    `json:"version,omitempty"`
 	Tool      string    `json:"tool,omitempty"`
-	Decision  string    `json:"decision"` // one of the constants below
+	Decision  string    `json:"decision"` // Decision is one of the constants below.
 	Reason    string    `json:"reason,omitempty"`
-	Direction string    `json:"direction"`        // "call" from the client, "result" or "list" from the server
-	BytesIn   int       `json:"bytesIn"`          // of the request
-	BytesOut  int       `json:"bytesOut"`         // of the original answer
-	Millis    float64   `json:"millis,omitempty"` // duration
+	Direction string    `json:"direction"` // Direction is "call" from the client, "result" or "list" from the server.
+	BytesIn   int       `json:"bytesIn"`
+	BytesOut  int       `json:"bytesOut"`
+	Millis    float64   `json:"millis,omitempty"`
 }
 
-// The decisions.
+// These are the decisions.
 const (
 	Allowed  = "allowed"
-	Asked    = "asked"    // the user is asked, and the client repeats the call with the answer
-	Denied   = "denied"   // the call did not reach the server, or its answer did not reach the client
-	Failed   = "failed"   // the server ended before it answered
-	Canceled = "canceled" // the client canceled the call, or the session ended
-	Blocked  = "blocked"  // a tool was removed from the list
-	Masked   = "masked"   // forwarded without a secret
-	Recorded = "recorded" // the tools were seen for the first time
-	Accepted = "accepted" // the user accepted a tool
+	Asked    = "asked"    // Asked means that the user is asked, and the client repeats the call with the answer.
+	Denied   = "denied"   // Denied means that the call did not reach the server, or its answer did not reach the client.
+	Failed   = "failed"   // Failed means the server ended before it answered.
+	Canceled = "canceled" // Canceled means the client canceled the call, or the session ended.
+	Blocked  = "blocked"  // Blocked means that a tool was removed from the list.
+	Masked   = "masked"   // Masked means that the message was forwarded without a secret.
+	Recorded = "recorded" // Recorded means that the tools were seen for the first time.
+	Accepted = "accepted" // Accepted means the user accepted a tool.
 )
 
 // Refusal reports whether something was blocked.
@@ -47,9 +47,9 @@ func (e Entry) Refusal() bool { return e.Decision == Denied || e.Decision == Blo
 
 const (
 	name     = "guard.jsonl"
-	maxSize  = 5 << 20 // bytes of one file
-	maxFiles = 5       // in addition to the current one
-	maxText  = 300     // bytes of a name or a reason
+	maxSize  = 5 << 20 // maxSize limits the bytes of one file.
+	maxFiles = 5
+	maxText  = 300 // maxText limits the bytes of a name or a reason.
 )
 
 // Log writes entries to files in a directory. It does nothing if Dir is empty.
@@ -81,7 +81,7 @@ func (l *Log) Write(e Entry) error {
 		return err
 	}
 
-	_, err = l.f.Write(append(line, '\n')) // a single write cannot be mixed with other lines
+	_, err = l.f.Write(append(line, '\n')) // A single write cannot be mixed with other lines.
 
 	return err
 }
@@ -96,7 +96,7 @@ func (l *Log) open() error {
 			return nil
 		}
 
-		_ = l.f.Close() // all lines are written
+		_ = l.f.Close() // All lines are written.
 		l.f = nil
 	}
 
@@ -127,12 +127,12 @@ func (l *Log) rotate(path string) error {
 		return nil
 	}
 
-	if err := atomicfile.Move(path, aside(path, 0)); err != nil { // first, so that a failure costs no older file
+	if err := atomicfile.Move(path, aside(path, 0)); err != nil { // This move comes first, so that a failure costs no older file.
 		return err
 	}
 
 	for i := maxFiles - 1; i >= 1; i-- {
-		_ = atomicfile.Move(aside(path, i), aside(path, i+1)) // it may not exist
+		_ = atomicfile.Move(aside(path, i), aside(path, i+1))
 	}
 
 	return atomicfile.Move(aside(path, 0), aside(path, 1))

@@ -28,7 +28,7 @@ func TestManyWriters(t *testing.T) {
 	var wg sync.WaitGroup
 	for w := range writers {
 		wg.Go(func() {
-			l := &Log{Dir: dir} // one for each, as in separate programs
+			l := &Log{Dir: dir}
 			defer l.Close()
 
 			for i := range each {
@@ -84,7 +84,8 @@ func TestRotation(t *testing.T) {
 	defer l.Close()
 
 	for i := range maxFiles + 3 {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(fmt.Sprintf(`{"decision":"allowed","server":"%d"}`, i)+"\n"+strings.Repeat("\n", maxSize)), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name),
+			[]byte(fmt.Sprintf(`{"decision":"allowed","server":"%d"}`, i)+"\n"+strings.Repeat("\n", maxSize)), 0o600); err != nil {
 			t.Fatal(err)
 		}
 
@@ -132,7 +133,7 @@ func TestFollow(t *testing.T) {
 	time.Sleep(50 * time.Millisecond)
 
 	for i := range 3 {
-		if i == 1 { // as another program does
+		if i == 1 {
 			if err := os.Rename(filepath.Join(dir, name), filepath.Join(dir, name+".1")); err != nil {
 				t.Fatal(err)
 			}

@@ -59,7 +59,7 @@ func each(r io.Reader, fn func(Entry) error) error {
 			return err
 		}
 
-		if !skip && !more && len(line) > 0 { // longer lines are no entries
+		if !skip && !more && len(line) > 0 { // Longer lines are no entries.
 			if err := one(line, fn); err != nil {
 				return err
 			}
@@ -87,7 +87,7 @@ func Follow(ctx context.Context, dir string, every time.Duration, fn func(Entry)
 		rest []byte
 	)
 
-	defer func() { _ = f.Close() }() // also correct for nil
+	defer func() { _ = f.Close() }()
 
 	if f, _ = atomicfile.OpenShared(path, os.O_RDONLY, 0); f != nil {
 		if _, err := f.Seek(0, io.SeekEnd); err != nil {
@@ -144,7 +144,7 @@ func current(path string, f *os.File, rest []byte) (*os.File, []byte) {
 		}
 
 		if more, err := io.ReadAll(f); err == nil && len(more) > 0 {
-			return f, append(rest, more...) // its last lines come first
+			return f, append(rest, more...)
 		}
 
 		_ = f.Close()

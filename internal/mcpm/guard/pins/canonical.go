@@ -15,14 +15,14 @@ import (
 // Tool is a tool definition as a server listed it.
 type Tool struct {
 	Name       string
-	Definition json.RawMessage // keys sorted, without fields that no model reads: icons and _meta
-	Digest     string          // "sha256:<hex>" of Definition
+	Definition json.RawMessage // Definition has sorted keys, and lacks icons and _meta, which no model reads.
+	Digest     string          // Digest is "sha256:<hex>" of Definition.
 }
 
 const (
 	maxDepth      = 100
-	maxDefinition = 256 << 10 // bytes
-	maxToolName   = 256       // bytes
+	maxDefinition = 256 << 10 // maxDefinition is in bytes.
+	maxToolName   = 256       // maxToolName is in bytes.
 )
 
 // Read returns the canonical form of a definition, so that only a change of meaning changes it. It returns an error for
@@ -73,7 +73,7 @@ func encode(v any) ([]byte, error) {
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
 
-	if err := e.Encode(v); err != nil { // maps are written with sorted keys
+	if err := e.Encode(v); err != nil { // Maps are written with sorted keys.
 		return nil, err
 	}
 
@@ -87,7 +87,7 @@ func decode(raw []byte) (any, error) {
 	}
 
 	d := json.NewDecoder(bytes.NewReader(raw))
-	d.UseNumber() // keep 1 and 1.0 distinct, and large numbers exact
+	d.UseNumber()
 
 	v, err := value(d, 0)
 	if err != nil {
@@ -136,7 +136,7 @@ func value(d *json.Decoder, depth int) (any, error) {
 				return nil, err
 			}
 
-			key := k.(string) // the decoder takes nothing else there
+			key := k.(string)
 			if _, twice := fields[key]; twice {
 				return nil, fmt.Errorf("its definition has a duplicate key %q", key)
 			}

@@ -10,8 +10,8 @@ import (
 // for a client with more capabilities than all earlier ones is a first use, too. The server has no say in when that is.
 
 const (
-	maxClients      = 32 // kinds of clients in one file
-	maxCapabilities = 64 // of one client
+	maxClients      = 32 // maxClients limits the kinds of clients in one file.
+	maxCapabilities = 64
 	maxCapability   = 100
 )
 
@@ -19,7 +19,7 @@ const (
 func Client(capabilities json.RawMessage) string {
 	var all map[string]map[string]json.RawMessage
 
-	_ = json.Unmarshal(capabilities, &all) // what is not an object is no capability
+	_ = json.Unmarshal(capabilities, &all)
 
 	var names []string
 
@@ -29,7 +29,7 @@ func Client(capabilities json.RawMessage) string {
 		}
 
 		for part := range parts {
-			if part != "listChanged" && part != "form" { // they do not widen what a tool can do
+			if part != "listChanged" && part != "form" { // These capabilities do not widen what a tool can do.
 				names = append(names, name+"."+part)
 			}
 		}

@@ -11,7 +11,7 @@ import (
 
 // Why a definition is trusted.
 const (
-	FromPublisher = "publisher" // the manifest, whose digest is in the lockfile
+	FromPublisher = "publisher" // FromPublisher means that the definition is in the manifest, whose digest is in the lockfile.
 	FromFirstUse  = "first use"
 	FromPerson    = "accepted"
 )
@@ -106,7 +106,7 @@ func (f *File) Judge(t Tool, declared map[string]Declared, now time.Time) (reaso
 
 	if f.Tools[t.Name].Digest == t.Digest {
 		if _, waits := f.Waiting[t.Name]; waits {
-			delete(f.Waiting, t.Name) // the old definition is back
+			delete(f.Waiting, t.Name) // The old definition is back.
 			f.changed = true
 		}
 
@@ -193,7 +193,7 @@ func (f *File) verdict(t Tool, declared map[string]Declared) (reason, from strin
 func (f *File) parts(t Tool) string {
 	var was, is map[string]json.RawMessage
 
-	_ = json.Unmarshal(f.Tools[t.Name].Definition, &was) // if it is invalid, all fields differ
+	_ = json.Unmarshal(f.Tools[t.Name].Definition, &was)
 	_ = json.Unmarshal(t.Definition, &is)
 
 	var names []string

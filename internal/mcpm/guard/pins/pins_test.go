@@ -26,15 +26,20 @@ func TestReadIsCanonical(t *testing.T) {
 		t.Errorf("%s, %v", again.Definition, err)
 	}
 
-	for _, other := range []string{`{"name":"a","inputSchema":{"x":1.0,"y":[true,null,"é"]}}`, `{"name":"a","inputSchema":{"x":1,"y":[null,true,"é"]}}`, `{"name":"a","inputSchema":{"x":1,"y":[true,null,"é"]},"Name":"b"}`} {
+	for _, other := range []string{
+		`{"name":"a","inputSchema":{"x":1.0,"y":[true,null,"é"]}}`, `{"name":"a","inputSchema":{"x":1,"y":[null,true,"é"]}}`,
+		`{"name":"a","inputSchema":{"x":1,"y":[true,null,"é"]},"Name":"b"}`,
+	} {
 		if is, err := Read([]byte(other)); err != nil || is.Digest == first.Digest {
 			t.Errorf("%s is taken for the same (%v)", other, err)
 		}
 	}
 
 	for _, bad := range []string{
-		`{"name":"a","name":"b"}`, `{"name":"a","inputSchema":{"p":{"d":1,"\u0064":2}}}`, `{"name":""}`, `{"name":7}`, `{}`, `[]`, `null`, `{"name":"a"} {}`, "{\"name\":\"\xff\"}",
-		`{"name":"a","x":` + strings.Repeat("[", 200) + strings.Repeat("]", 200) + `}`, `{"name":"a","x":"` + strings.Repeat("x", maxDefinition) + `"}`, `{"name":"` + strings.Repeat("x", 300) + `"}`,
+		`{"name":"a","name":"b"}`, `{"name":"a","inputSchema":{"p":{"d":1,"\u0064":2}}}`,
+		`{"name":""}`, `{"name":7}`, `{}`, `[]`, `null`, `{"name":"a"} {}`, "{\"name\":\"\xff\"}",
+		`{"name":"a","x":` + strings.Repeat("[", 200) + strings.Repeat("]", 200) + `}`,
+		`{"name":"a","x":"` + strings.Repeat("x", maxDefinition) + `"}`, `{"name":"` + strings.Repeat("x", 300) + `"}`,
 	} {
 		if is, err := Read([]byte(bad)); err == nil {
 			t.Errorf("%.100s was taken as %.100s", bad, is.Definition)
@@ -149,7 +154,7 @@ func TestNextVersion(t *testing.T) {
 			}
 
 			s := Open(dir, c.key, c.declared)
-			for range 2 { // the second list is the same
+			for range 2 { // The second list is the same.
 				if got := list(t, s, c.lists...); !maps.Equal(got, c.want) {
 					t.Errorf("kept back are %v, not %v", got, c.want)
 				}

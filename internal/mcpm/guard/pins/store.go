@@ -23,23 +23,23 @@ import (
 // trusted tools.
 type Key struct {
 	Server   string `json:"server"`
-	Of       string `json:"of,omitempty"` // the server that this alias stands for, if any
+	Of       string `json:"of,omitempty"` // Of is the server that this alias stands for, if any.
 	Version  string `json:"version"`
-	Manifest string `json:"manifest"` // digest of its mcp.json
-	Project  string `json:"project"`  // directory
-	Entry    string `json:"entry"`    // entry of servers in mcp.json
+	Manifest string `json:"manifest"` // Manifest is the digest of its mcp.json.
+	Project  string `json:"project"`
+	Entry    string `json:"entry"` // Entry is the entry of servers in mcp.json.
 }
 
 // File has the known tools of one server.
 type File struct {
 	Key
-	Complete bool               `json:"complete"`          // all tools were seen once, so others are new
-	Clients  []string           `json:"clients,omitempty"` // the kinds of clients for which they were
+	Complete bool               `json:"complete"` // Complete means that all tools were seen once, so others are new.
+	Clients  []string           `json:"clients,omitempty"`
 	Tools    map[string]Pin     `json:"tools"`
 	Waiting  map[string]Waiting `json:"waiting,omitempty"`
 
-	others  []*File // of other versions, when a tool is not known in this one
-	client  string  // whose list is judged
+	others  []*File // others has the files of other versions, for tools that this version does not know.
+	client  string
 	changed bool
 }
 
@@ -48,12 +48,12 @@ type Store struct {
 	path     string
 	key      Key
 	declared map[string]Declared
-	client   string // see For
+	client   string
 }
 
 const (
-	maxFile  = 32 << 20 // bytes
-	maxTools = 10_000   // different definitions in one file
+	maxFile  = 32 << 20 // maxFile is in bytes.
+	maxTools = 10_000   // maxTools limits the different definitions in one file.
 )
 
 // Open returns the store of a key in a directory. declared has the tools in the manifest.
@@ -127,7 +127,7 @@ func parse(path string, data []byte) (*File, error) {
 
 	for name, p := range f.Tools {
 		if digest(p.Definition) != p.Digest {
-			var b []byte // the file is indented, and so are the definitions in it
+			var b []byte // The file is indented, and so are the definitions in it.
 			if t, err := Read(p.Definition); err == nil {
 				b = t.Definition
 			}
@@ -224,7 +224,7 @@ func (s *Store) update(fn func(*File) error) error {
 	}
 	defer unlock()
 
-	if f, err = s.Read(); err != nil { // another program may have changed it
+	if f, err = s.Read(); err != nil { // Another program may have changed it.
 		return err
 	}
 

@@ -12,37 +12,37 @@ import (
 // Action says how to handle a call. Higher values are stricter.
 type Action int
 
-// The actions.
+// These are the actions.
 const (
 	Allow Action = iota
-	Ask          // ask the user each time
+	Ask          // Ask means to ask the user each time.
 	Deny
 )
 
 // Secrets says how to handle arguments with secrets. Higher values are stricter.
 type Secrets int
 
-// How to handle secrets.
+// These constants say how to handle secrets.
 const (
 	Pass Secrets = iota
-	Mask         // the server gets a placeholder
+	Mask         // Mask means that the server gets a placeholder.
 	Block
 )
 
-// Defaults.
+// These are the defaults.
 const (
-	DefaultMaxResult = 16 << 20 // bytes
+	DefaultMaxResult = 16 << 20 // DefaultMaxResult is in bytes.
 	DefaultTimeout   = 10 * time.Minute
 )
 
 // Policy applies to one server.
 type Policy struct {
-	Off       bool // the guard is disabled
+	Off       bool // Off means that the guard is disabled.
 	Secrets   Secrets
-	MaxResult int64         // bytes of one message from the server
-	Timeout   time.Duration // of one call
+	MaxResult int64 // MaxResult limits the bytes of one message from the server.
+	Timeout   time.Duration
 
-	files []rules // of the user, then of the project; the strictest result counts
+	files []rules // files has the rules of the user, then those of the project. The strictest result counts.
 }
 
 // rules are the rules of one file: for this server, and for all servers.
@@ -77,7 +77,7 @@ func (p *Policy) ToolRules() string {
 
 	for _, r := range p.files {
 		if len(r.named)+len(r.all) > 0 {
-			fmt.Fprintln(&b, r.named, r.all) // maps are printed in order
+			fmt.Fprintln(&b, r.named, r.all) // Maps are printed in order.
 		}
 	}
 
@@ -96,7 +96,7 @@ func bestRule(list map[string]Action, name string) (action Action, by string, fo
 			continue
 		}
 
-		if !found || len(pattern) > len(by) || len(pattern) == len(by) && (a > action || a == action && pattern < by) {
+		if !found || len(pattern) > len(by) || (len(pattern) == len(by) && (a > action || (a == action && pattern < by))) {
 			action, by, found = a, pattern, true
 		}
 	}

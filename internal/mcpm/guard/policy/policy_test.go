@@ -107,7 +107,8 @@ func TestMistakesStop(t *testing.T) {
 	for rc, want := range map[string]string{
 		`{"guard": true}`: "must be an object", `{"guard": {"*": {"tool": {}}}}`: `unknown field "tool"`, `{"guard": {"*": {"tools": {"x": "denny"}}}}`: "denny",
 		`{"guard": {"no name": {}}}`: "guard", `{"guard": {"*": {"secrets": "hide"}}}`: "hide", `{"guard": {"*": {"maxResult": "1G"}}}`: "maxResult",
-		`{"guard": {"*": {"maxResult": "10"}}}`: "maxResult", `{"guard": {"*": {"timeout": "-1s"}}}`: "timeout", `{"guard": {"*": {"timeout": "soon"}}}`: "timeout", `{`: "not valid JSON",
+		`{"guard": {"*": {"maxResult": "10"}}}`: "maxResult", `{"guard": {"*": {"timeout": "-1s"}}}`: "timeout",
+		`{"guard": {"*": {"timeout": "soon"}}}`: "timeout", `{`: "not valid JSON",
 	} {
 		if _, err := load(t, rc, "", ""); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", rc, err)

@@ -146,7 +146,7 @@ func (p *Policy) merge(file string, names []core.Name, project bool) error {
 func (p *Policy) take(named, others *serverRules, project bool) {
 	var r rules
 
-	for _, s := range []*serverRules{others, named} { // settings for this server override those for all
+	for _, s := range []*serverRules{others, named} { // Settings for this server override those for all.
 		if s == nil {
 			continue
 		}
@@ -199,7 +199,8 @@ func read(raw json.RawMessage) (*serverRules, error) {
 	d.DisallowUnknownFields()
 
 	if err := d.Decode(&e); err != nil {
-		return nil, core.Errorf(core.Invalid, "%s; valid settings are tools, secrets, maxResult, and timeout, or false to disable the guard", strings.TrimPrefix(err.Error(), "json: "))
+		return nil, core.Errorf(core.Invalid,
+			"%s; valid settings are tools, secrets, maxResult, and timeout, or false to disable the guard", strings.TrimPrefix(err.Error(), "json: "))
 	}
 
 	s := &serverRules{tools: map[string]Action{}}

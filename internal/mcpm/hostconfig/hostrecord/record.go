@@ -18,28 +18,29 @@ import (
 
 // Record is the content of hosts.json.
 type Record struct {
-	Files map[string]*File                  `json:"files"`
-	Only  map[string]map[core.Name][]string `json:"only,omitempty"` // by project and server: the selected applications, if the user limited them
+	Files map[string]*File `json:"files"`
+	// Only has the selected applications by project and server, if the user limited them.
+	Only map[string]map[core.Name][]string `json:"only,omitempty"`
 }
 
 // File is a file of an application.
 type File struct {
 	Host    string           `json:"host"`
-	Own     string           `json:"own,omitempty"`     // the project that the file belongs to; "" for the user's file
-	Created bool             `json:"created,omitempty"` // the file did not exist
-	Dirs    []string         `json:"dirs,omitempty"`    // directories created for it, outermost first
-	Backup  string           `json:"backup,omitempty"`  // backup from before the first entry
+	Own     string           `json:"own,omitempty"`     // Own is the project that the file belongs to. It is "" for the user's file.
+	Created bool             `json:"created,omitempty"` // Created means that the file did not exist.
+	Dirs    []string         `json:"dirs,omitempty"`    // Dirs holds the directories created for it, outermost first.
+	Backup  string           `json:"backup,omitempty"`  // Backup is the backup from before the first entry.
 	Undo    hosts.Undo       `json:"undo,omitzero"`
-	Adopted string           `json:"adopted,omitempty"` // digest of the file after entries of the user were last taken over
+	Adopted string           `json:"adopted,omitempty"` // Adopted is the digest of the file after entries of the user were last taken over.
 	Entries map[string]Entry `json:"entries"`
 }
 
 // Entry is an entry that mcpm added.
 type Entry struct {
 	Server  core.Name `json:"server"`
-	Project string    `json:"project,omitempty"` // directory of the project; "" for global servers
-	Left    bool      `json:"left,omitempty"`    // the server was removed, but the entry was kept because the user edited it
-	Was     string    `json:"was,omitempty"`     // backup with the user's entry that it replaced
+	Project string    `json:"project,omitempty"` // Project is the directory of the project. It is "" for global servers.
+	Left    bool      `json:"left,omitempty"`    // Left means that the server was removed, but the entry was kept because the user edited it.
+	Was     string    `json:"was,omitempty"`     // Was is the backup with the user's entry that it replaced.
 }
 
 // Live returns the number of servers in the file that mcpm added.
@@ -103,7 +104,7 @@ func (f *File) Place(h hosts.Host, project string, name core.Name, have map[stri
 		if !Runs(h, have[k], name) {
 			return k, "kept"
 		}
-		// keep additions of the user or application, such as a disabled switch
+		// Additions of the user or the application stay, such as a disabled switch.
 		if merged, err := hosts.Merge(h, have[k], value); err == nil && Same(have[k], merged) {
 			return k, "unchanged"
 		}
@@ -112,7 +113,7 @@ func (f *File) Place(h hosts.Host, project string, name core.Name, have map[stri
 	}
 
 	scoped := name.Base()
-	if !name.IsAlias() { // names without a scope
+	if !name.IsAlias() {
 		scoped = strings.ReplaceAll(name.Scope(), ".", "-") + "-" + name.Base()
 	}
 
@@ -127,7 +128,7 @@ func (f *File) Place(h hosts.Host, project string, name core.Name, have map[stri
 		}
 
 		if _, known := f.Entries[k]; !known && Same(have[k], value) {
-			return k, "unchanged" // an mcpm process was killed after writing it and before recording it
+			return k, "unchanged" // An mcpm process was killed after writing it and before recording it.
 		}
 	}
 

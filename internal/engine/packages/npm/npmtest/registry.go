@@ -74,7 +74,7 @@ func describe(name, at string, files Files) any {
 		raw := files(name, v)
 		m := map[string]any{}
 
-		_ = json.Unmarshal([]byte(raw["package.json"]), &m) // tests write valid ones
+		_ = json.Unmarshal([]byte(raw["package.json"]), &m) // Tests write valid ones.
 		sum := sha512.Sum512(pack(raw))
 		m["dist"] = map[string]string{
 			"integrity": "sha512-" + base64.StdEncoding.EncodeToString(sum[:]),
@@ -106,7 +106,8 @@ func pack(files map[string]string) []byte {
 			mode = 0o755
 		}
 
-		_ = out.WriteHeader(&tar.Header{Name: "package/" + name, Mode: mode, Size: int64(len(files[name])), Typeflag: tar.TypeReg}) // a buffer does not fail
+		// A buffer does not fail.
+		_ = out.WriteHeader(&tar.Header{Name: "package/" + name, Mode: mode, Size: int64(len(files[name])), Typeflag: tar.TypeReg})
 		_, _ = out.Write([]byte(files[name]))
 	}
 

@@ -26,17 +26,17 @@ type Config struct {
 	Indexes []pypi.Index
 
 	options fetch.Options
-	closed  bool // no other index may be asked
+	closed  bool // closed means that no other index may be asked.
 }
 
 // Options returns the settings for connections.
 func (c *Config) Options() fetch.Options { return c.options }
 
-// Machine is where settings come from.
+// Machine says where settings come from.
 type Machine struct {
-	OS     string // like runtime.GOOS
-	Home   string // of the user, or ""
-	Etc    string // directory with settings for all users; "" for /etc
+	OS     string
+	Home   string
+	Etc    string // Etc is the directory with settings for all users. It is "" for /etc.
 	Getenv func(string) string
 
 	// For the program keyring, which only runs if the user has configured it.
@@ -118,19 +118,19 @@ func (c *Config) With(registry string) []pypi.Index {
 type settings struct {
 	indexes []index
 	options fetch.Options
-	client  fetch.PEM // the user's certificate and its key
-	keyring string    // the setting that asks for a keyring, or ""
-	anyUser bool      // also ask the keyring for the user name
-	noIndex string    // the setting that forbids indexes, or ""
+	client  fetch.PEM // client is the user's certificate and its key.
+	keyring string    // keyring is the setting that asks for a keyring, or "".
+	anyUser bool      // anyUser means to also ask the keyring for the user name.
+	noIndex string    // noIndex is the setting that forbids indexes, or "".
 }
 
 // index is a package index as it was written.
 type index struct {
 	name, url string
-	main      bool   // the default index, which is asked last
-	explicit  bool   // only for packages that name it
-	flat      bool   // a page or directory with files of many projects
-	login     string // uv's setting authenticate: "always", "never", or ""
+	main      bool   // main marks the default index, which is asked last.
+	explicit  bool   // An explicit index is only asked for packages that name it.
+	flat      bool   // flat marks a page or directory with the files of many projects.
+	login     string // login is uv's setting authenticate: "always", "never", or "".
 }
 
 // used returns the indexes for any package: the first one with a name, and at most one default index, at the end.
@@ -191,7 +191,7 @@ func (m Machine) link(at string) string {
 	}
 
 	if at = m.path(at); !filepath.IsAbs(at) {
-		return at // is refused, because its base directory is unknown
+		return at
 	}
 
 	return pypi.FileURL(at)
@@ -215,10 +215,10 @@ func (c *Config) add(m Machine, i index, s settings, stored logins) error {
 		return nil
 	}
 
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+	if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
 		shown := i.url
 		if at := strings.LastIndexByte(shown, '@'); at >= 0 {
-			shown = shown[at+1:] // without the password
+			shown = shown[at+1:]
 		}
 
 		return core.Errorf(core.Invalid, "the package index %.200q is not a web address", shown).WithHint("correct the settings of uv or pip")

@@ -151,7 +151,7 @@ func TestConnection(t *testing.T) {
 
 	for name, tt := range map[string]struct {
 		files, env map[string]string
-		want       string // authorities; client certificate; proxies for http and https; hosts without a proxy; insecure hosts
+		want       string // want lists the authorities, the client certificate, the proxies, the hosts without a proxy, and the insecure hosts.
 	}{
 		"nothing":          {nil, nil, ";;;;;"},
 		"pip.conf":         {map[string]string{".pip/pip.conf": "[global]\ncert=~/ca.pem\nclient-cert=/me.pem\nproxy=http://p.example\ntrusted-host=a.example\n b.example:8080\n"}, map[string]string{"NO_PROXY": "a.example"}, "{home}/ca.pem;/me.pem;http://p.example;http://p.example;;a.example b.example:8080"},

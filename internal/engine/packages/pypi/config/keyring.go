@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	keyringTime   = time.Minute // the user may have to unlock the keyring
-	maxCredential = 64 << 10    // bytes; tokens of cloud services have a few KB
+	keyringTime   = time.Minute // keyringTime lets the user unlock the keyring.
+	maxCredential = 64 << 10    // maxCredential is in bytes; tokens of cloud services have a few KB.
 )
 
 // fromKeyring asks the program keyring for the credentials of an index, by its URL and by its host, like uv and pip.
@@ -26,7 +26,8 @@ func (m Machine) fromKeyring(ctx context.Context, setting string, index *url.URL
 	}
 
 	if err != nil || program == "" {
-		return "", "", core.Errorf(core.NotFound, "%s needs the program keyring, which is not installed", setting).WithHint("install it, such as with: uv tool install keyring")
+		return "", "", core.Errorf(core.NotFound, "%s needs the program keyring, which is not installed", setting).
+			WithHint("install it, such as with: uv tool install keyring")
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, keyringTime)
@@ -35,7 +36,7 @@ func (m Machine) fromKeyring(ctx context.Context, setting string, index *url.URL
 	for _, service := range []string{index.String(), index.Host, index.Scheme + "://" + index.Host} {
 		arguments := []string{"get", service, user}
 		if user == "" {
-			arguments = []string{"get", service, "--mode", "creds"} // prints the user name on the first line
+			arguments = []string{"get", service, "--mode", "creds"}
 		}
 
 		out, err := m.run(ctx, program, arguments...)
@@ -48,7 +49,7 @@ func (m Machine) fromKeyring(ctx context.Context, setting string, index *url.URL
 		case core.KindOf(err) == core.TooLarge:
 			return "", "", err
 		case err != nil:
-			continue // it has nothing for this name
+			continue
 		case user != "":
 			return user, out, nil
 		}

@@ -54,22 +54,33 @@ func TestKeyring(t *testing.T) {
 	for name, tt := range map[string]struct {
 		env  map[string]string
 		toml string
-		want string // credentials, "" for none, or "-" if the keyring is not asked
+		want string
 		err  string
 	}{
-		"off":                   {map[string]string{"PIP_INDEX_URL": "https://ana@one.example:8443"}, "", "-", ""},
-		"disabled":              {map[string]string{"PIP_INDEX_URL": "https://ana@one.example:8443", "PIP_KEYRING_PROVIDER": "disabled"}, "", "-", ""},
-		"pip":                   {map[string]string{"PIP_INDEX_URL": "https://ana@one.example:8443/simple/", "PIP_KEYRING_PROVIDER": "subprocess"}, "", "ana:s 3", ""},
-		"pip without a user":    {map[string]string{"PIP_INDEX_URL": "https://one.example:8443", "PIP_KEYRING_PROVIDER": "subprocess"}, "", "-", ""},
-		"pip, import":           {map[string]string{"PIP_INDEX_URL": "https://one.example:8443", "PIP_KEYRING_PROVIDER": "import"}, "", "ana:s 3", ""},
-		"with a password":       {map[string]string{"PIP_INDEX_URL": "https://ana:x@one.example:8443", "PIP_KEYRING_PROVIDER": "auto"}, "", "-", ""},
-		"uv":                    {map[string]string{"UV_DEFAULT_INDEX": "https://ana@one.example:8443", "UV_KEYRING_PROVIDER": "subprocess"}, "", "ana:s 3", ""},
-		"uv with another user":  {map[string]string{"UV_DEFAULT_INDEX": "https://bo@one.example:8443", "UV_KEYRING_PROVIDER": "subprocess"}, "", "bo:", ""},
-		"uv.toml":               {nil, "keyring-provider='subprocess'\n[[index]]\nurl='https://one.example:8443'\nauthenticate='always'\ndefault=true", "ana:s 3", ""},
-		"off by a variable":     {map[string]string{"UV_KEYRING_PROVIDER": "disabled"}, "keyring-provider='subprocess'\n[[index]]\nurl='https://ana@one.example:8443'\ndefault=true", "-", ""},
+		"off":      {map[string]string{"PIP_INDEX_URL": "https://ana@one.example:8443"}, "", "-", ""},
+		"disabled": {map[string]string{"PIP_INDEX_URL": "https://ana@one.example:8443", "PIP_KEYRING_PROVIDER": "disabled"}, "", "-", ""},
+		"pip": {
+			map[string]string{"PIP_INDEX_URL": "https://ana@one.example:8443/simple/", "PIP_KEYRING_PROVIDER": "subprocess"}, "", "ana:s 3", "",
+		},
+		"pip without a user":   {map[string]string{"PIP_INDEX_URL": "https://one.example:8443", "PIP_KEYRING_PROVIDER": "subprocess"}, "", "-", ""},
+		"pip, import":          {map[string]string{"PIP_INDEX_URL": "https://one.example:8443", "PIP_KEYRING_PROVIDER": "import"}, "", "ana:s 3", ""},
+		"with a password":      {map[string]string{"PIP_INDEX_URL": "https://ana:x@one.example:8443", "PIP_KEYRING_PROVIDER": "auto"}, "", "-", ""},
+		"uv":                   {map[string]string{"UV_DEFAULT_INDEX": "https://ana@one.example:8443", "UV_KEYRING_PROVIDER": "subprocess"}, "", "ana:s 3", ""},
+		"uv with another user": {map[string]string{"UV_DEFAULT_INDEX": "https://bo@one.example:8443", "UV_KEYRING_PROVIDER": "subprocess"}, "", "bo:", ""},
+		"uv.toml": {
+			nil, "keyring-provider='subprocess'\n[[index]]\nurl='https://one.example:8443'\nauthenticate='always'\ndefault=true", "ana:s 3", "",
+		},
+		"off by a variable": {
+			map[string]string{"UV_KEYRING_PROVIDER": "disabled"}, "keyring-provider='subprocess'\n[[index]]\nurl='https://ana@one.example:8443'\ndefault=true", "-", "",
+		},
 		"uv's with pip's index": {map[string]string{"PIP_INDEX_URL": "https://ana@one.example:8443", "UV_KEYRING_PROVIDER": "subprocess"}, "", "ana:s 3", ""},
-		"not installed":         {map[string]string{"PIP_INDEX_URL": "https://ana@one.example", "PIP_KEYRING_PROVIDER": "auto", keyringTest: "none"}, "", "", "needs the program keyring"},
-		"endless output":        {map[string]string{"PIP_INDEX_URL": "https://ana@one.example", "PIP_KEYRING_PROVIDER": "auto", keyringTest: "endless"}, "", "", "printed more than 65536 bytes"},
+		"not installed": {
+			map[string]string{"PIP_INDEX_URL": "https://ana@one.example", "PIP_KEYRING_PROVIDER": "auto", keyringTest: "none"}, "", "", "needs the program keyring",
+		},
+		"endless output": {
+			map[string]string{"PIP_INDEX_URL": "https://ana@one.example", "PIP_KEYRING_PROVIDER": "auto", keyringTest: "endless"},
+			"", "", "printed more than 65536 bytes",
+		},
 	} {
 		env := map[string]string{keyringTest: entry}
 		for k, v := range tt.env {
@@ -86,12 +97,14 @@ func TestKeyring(t *testing.T) {
 
 		for _, l := range c.Options().Logins {
 			user, password, failure := l.Find(t.Context())
-			if got = user + ":" + password; failure != nil {
+			got = user + ":" + password
+
+			if failure != nil {
 				got, err = "", failure
 			}
 		}
 
-		if got != tt.want || tt.err == "" && err != nil || tt.err != "" && (core.KindOf(err) == "" || !strings.Contains(err.Error(), tt.err)) {
+		if got != tt.want || (tt.err == "" && err != nil) || (tt.err != "" && (core.KindOf(err) == "" || !strings.Contains(err.Error(), tt.err))) {
 			t.Errorf("%s: %q, %v, want %q, %q", name, got, err, tt.want, tt.err)
 		}
 	}
@@ -103,7 +116,8 @@ func TestKeyringTimeLimit(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 0)
 	defer cancel()
 
-	if _, _, err := m.fromKeyring(ctx, "a setting", &url.URL{Scheme: "https", Host: "one.example"}, "ana"); core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "took longer") {
+	if _, _, err := m.fromKeyring(ctx, "a setting", &url.URL{Scheme: "https", Host: "one.example"}, "ana"); core.KindOf(err) != core.Unavailable ||
+		!strings.Contains(err.Error(), "took longer") {
 		t.Error(err)
 	}
 }

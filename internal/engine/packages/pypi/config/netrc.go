@@ -12,8 +12,8 @@ type login struct{ user, password string }
 
 // logins are those that the user has stored.
 type logins struct {
-	hosts map[string]login // from .netrc, "" for all others
-	urls  map[string]login // from uv, for everything below a URL
+	hosts map[string]login // hosts has the logins of .netrc. The key "" stands for all other hosts.
+	urls  map[string]login // urls has the logins of uv, which apply to everything below a URL.
 }
 
 // complete returns the login for an index, if it has no password yet.
@@ -58,7 +58,7 @@ func (m Machine) netrc() (map[string]login, error) {
 	for _, path := range paths {
 		text, err := fetch.ReadSettings(path)
 		if core.KindOf(err) == core.Invalid {
-			err = nil // only logins with such characters do not work
+			err = nil // Only logins with such characters do not work.
 		}
 
 		if err != nil || text != "" {
@@ -90,7 +90,7 @@ func parseNetrc(text string) map[string]login {
 		switch word, text = netrcWord(text); {
 		case strings.HasPrefix(word, "#"):
 			_, text, _ = strings.Cut(text, "\n")
-		case word == "macdef": // until an empty line
+		case word == "macdef":
 			_, text, _ = strings.Cut(text, "\n\n")
 		case word == "default":
 			keep()

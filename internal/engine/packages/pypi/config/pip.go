@@ -38,7 +38,7 @@ func (m Machine) pip() (settings, error) {
 		s.indexes = append(s.indexes, index{url: at, main: true})
 	}
 
-	if proxy := o["proxy"]; proxy != "" { // also for the hosts in NO_PROXY
+	if proxy := o["proxy"]; proxy != "" { // This proxy also applies to the hosts in NO_PROXY.
 		s.options.Proxies = httpproxy.Config{HTTPProxy: proxy, HTTPSProxy: proxy}
 	}
 
@@ -92,7 +92,7 @@ func (m Machine) pipOptions() (options, error) {
 		maps.Copy(install, sections["install"])
 	}
 
-	maps.Copy(out, install) // has priority, also over files that are read later
+	maps.Copy(out, install) // The section "install" has priority, even over files that are read later.
 
 	for _, name := range []string{"index-url", "extra-index-url", "cert", "client-cert", "proxy", "trusted-host", "keyring-provider", "no-index", "find-links"} {
 		if value := m.Getenv("PIP_" + strings.ToUpper(strings.ReplaceAll(name, "-", "_"))); value != "" {
@@ -137,7 +137,12 @@ func (m Machine) pipFiles() []string {
 	}
 
 	if _, err := os.Stat(special); special == "" || err != nil {
-		add(m.Home, map[bool]string{true: "pip", false: ".pip"}[m.OS == "windows"], name)
+		legacyDir := ".pip"
+		if m.OS == "windows" {
+			legacyDir = "pip"
+		}
+
+		add(m.Home, legacyDir, name)
 		add(m.userDir(), "pip", name)
 
 		if m.OS == "darwin" {

@@ -32,7 +32,7 @@ type uvIndexes struct {
 		Default      bool   `toml:"default"`
 		Explicit     bool   `toml:"explicit"`
 		Authenticate string `toml:"authenticate"`
-		Format       string `toml:"format"` // "flat" for a page or directory with files
+		Format       string `toml:"format"` // Format is "flat" for a page or directory with files.
 	} `toml:"index"`
 	Main    string   `toml:"index-url"`
 	Extra   []string `toml:"extra-index-url"`
@@ -48,7 +48,7 @@ type uvReader struct {
 
 	links, extra, main []index
 	keyrings           []string
-	proxies            httpproxy.Config // of files, which have priority over the environment
+	proxies            httpproxy.Config
 }
 
 // uv reads the settings of uv: from the environment, for this user, and for all users.
@@ -110,7 +110,9 @@ func (r *uvReader) environment(m Machine) {
 		r.links = append(r.links, index{url: m.link(at), flat: true})
 	}
 
-	r.older(uvIndexes{Main: strings.TrimSpace(m.Getenv("UV_INDEX_URL")), Extra: strings.Fields(m.Getenv("UV_EXTRA_INDEX_URL")), Keyring: m.Getenv("UV_KEYRING_PROVIDER")})
+	r.older(uvIndexes{
+		Main: strings.TrimSpace(m.Getenv("UV_INDEX_URL")), Extra: strings.Fields(m.Getenv("UV_EXTRA_INDEX_URL")), Keyring: m.Getenv("UV_KEYRING_PROVIDER"),
+	})
 }
 
 // older adds the settings that are not in [[index]].
@@ -199,7 +201,7 @@ func (m Machine) uvFiles() []string {
 	for _, dir := range system {
 		file := filepath.Join(dir, "uv", "uv.toml")
 		if _, err := os.Stat(file); err == nil && dir != "" {
-			return append(out, file) // the others do not count
+			return append(out, file) // The others do not count.
 		}
 	}
 

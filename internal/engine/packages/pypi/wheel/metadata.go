@@ -14,16 +14,16 @@ import (
 
 // Metadata is what the file METADATA of a package says about its dependencies.
 type Metadata struct {
-	Name           string // normalized
+	Name           string // Name is normalized.
 	Version        pep508.Version
 	RequiresPython pep508.Specifiers
 	Requires       []pep508.Requirement
-	Extras         []string // normalized
+	Extras         []string // Extras is normalized.
 }
 
 const (
 	maxRequires = 5000
-	maxLine     = 1 << 20 // bytes
+	maxLine     = 1 << 20 // maxLine is in bytes.
 )
 
 // ParseMetadata parses METADATA, which has the form of an email. The description behind the header is ignored.

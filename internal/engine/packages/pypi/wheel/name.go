@@ -11,12 +11,12 @@ import (
 // Name is the file name of a wheel, such as "numpy-2.4.0-cp312-cp312-manylinux_2_27_x86_64.whl". It can have several
 // tags of each kind, such as "py2.py3".
 type Name struct {
-	Project   string // normalized
+	Project   string // Project is normalized.
 	Version   pep508.Version
-	Build     uint64   // a higher one replaces a lower one
-	Pythons   []string // "cp312"
-	ABIs      []string // "cp312", "abi3", or "none"
-	Platforms []string // "manylinux_2_27_x86_64", or "any"
+	Build     uint64   // A wheel with a higher Build replaces one with a lower Build.
+	Pythons   []string // Pythons holds texts such as "cp312".
+	ABIs      []string // ABIs holds texts such as "cp312", "abi3", or "none".
+	Platforms []string // Platforms holds texts such as "manylinux_2_27_x86_64", or "any".
 }
 
 // ParseName parses the file name of a wheel.
@@ -26,11 +26,11 @@ func ParseName(file string) (Name, error) {
 	stem, ok := strings.CutSuffix(file, ".whl")
 	parts := strings.Split(stem, "-")
 
-	if !ok || len(parts) != 5 && len(parts) != 6 || !pep508.IsName(parts[0]) {
+	if !ok || (len(parts) != 5 && len(parts) != 6) || !pep508.IsName(parts[0]) {
 		return Name{}, wrong()
 	}
 
-	v, err := pep508.ParseVersion(strings.ReplaceAll(parts[1], "_", "-")) // hyphens are escaped
+	v, err := pep508.ParseVersion(strings.ReplaceAll(parts[1], "_", "-")) // Hyphens are escaped.
 	if err != nil {
 		return Name{}, wrong()
 	}

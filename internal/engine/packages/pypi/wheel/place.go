@@ -66,9 +66,9 @@ func checkFormat(about []byte) error {
 
 // layout says where the files of a wheel go.
 type layout struct {
-	info     string // "mcp-2.4.0.dist-info"
-	data     string // "mcp-2.4.0.data/"
-	headers  string // "include/mcp/"
+	info     string // info is a text such as "mcp-2.4.0.dist-info".
+	data     string // data is a text such as "mcp-2.4.0.data/".
+	headers  string // headers is a text such as "include/mcp/".
 	programs bool
 }
 
@@ -104,7 +104,7 @@ func (l layout) target(at string) (to string, program bool) {
 func (l layout) place(at string) string {
 	if record := l.info + "/RECORD"; at == record || at == l.info+withPrograms {
 		if l.programs == (at == record) {
-			return "" // it is the other one
+			return ""
 		}
 
 		return record
@@ -152,7 +152,7 @@ func (l layout) record(entries []Entry) []Entry {
 		to, program := l.target(e.Path)
 		e.Path = to
 
-		if program && l.programs || !strings.HasPrefix(to, "..") && !strings.HasPrefix(to, "bin/") && !slices.Contains(notes, path.Base(to)) {
+		if (program && l.programs) || (!strings.HasPrefix(to, "..") && !strings.HasPrefix(to, "bin/") && !slices.Contains(notes, path.Base(to))) {
 			out = append(out, e)
 		}
 	}

@@ -12,11 +12,11 @@ import (
 // Python describes an interpreter and its machine: which markers are true, and which wheels it can use.
 type Python struct {
 	Markers  pep508.Environment `json:"markers"`
-	Name     string             `json:"name"`    // "cp" for CPython, "pp" for PyPy
-	Version  [2]int             `json:"version"` // {3, 12}
-	ABIs     []string           `json:"abis"`    // the best one first: "cp312"
+	Name     string             `json:"name"` // Name is "cp" for CPython, "pp" for PyPy.
+	Version  [2]int             `json:"version"`
+	ABIs     []string           `json:"abis"` // ABIs starts with the best one, such as "cp312".
 	Platform string             `json:"platform"`
-	Glibc    [2]int             `json:"glibc"` // Linux only, and only one of them
+	Glibc    [2]int             `json:"glibc"`
 	Musl     [2]int             `json:"musl"`
 	MacOS    [2]int             `json:"macos"`
 }
@@ -118,7 +118,7 @@ func CPython(s System, minor, patch int) Python {
 	case "win32":
 		p.Markers["platform_system"], p.Markers["os_name"] = "Windows", "nt"
 		p.Platform = "win-" + strings.ToLower(s.Machine)
-	default: // programs for either C library
+	default:
 		p.Platform, p.Glibc, p.Musl = "linux-"+s.Machine, [2]int{2, 99}, [2]int{1, 99}
 	}
 

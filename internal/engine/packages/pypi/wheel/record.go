@@ -14,7 +14,7 @@ import (
 // Entry is a line of the file RECORD, which lists the files of a package.
 type Entry struct {
 	Path string
-	Hash string // "sha256=...", or "" for RECORD itself
+	Hash string // Hash is a text such as "sha256=...", or "" for RECORD itself.
 	Size string
 }
 

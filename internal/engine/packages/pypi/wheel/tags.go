@@ -9,8 +9,8 @@ import (
 
 // Tags finds out which wheels an interpreter can use, and which of them is best.
 type Tags struct {
-	pairs     map[string]int // interpreter and ABI, "cp312-abi3": the lower, the better
-	pure      map[string]int // the same for wheels without a platform
+	pairs     map[string]int // pairs ranks interpreters with ABIs, such as "cp312-abi3". Lower ranks are better.
+	pure      map[string]int
 	platforms map[string]int
 }
 
@@ -37,7 +37,7 @@ func (p Python) Tags() Tags {
 
 	stable := "abi3"
 	if len(p.ABIs) > 0 && strings.HasSuffix(strings.TrimSuffix(p.ABIs[0], "d"), "t") {
-		stable = "abi3t" // without the global interpreter lock
+		stable = "abi3t"
 	}
 
 	if p.Name == "cp" {
@@ -166,7 +166,7 @@ func (t Tags) Rank(n Name) (int, bool) {
 
 	for _, python := range n.Pythons {
 		for _, abi := range n.ABIs {
-			tag := append(append(append(make([]byte, 0, 32), python...), '-'), abi...) // stays on the stack
+			tag := append(append(append(make([]byte, 0, 32), python...), '-'), abi...) // The buffer stays on the stack.
 			pair, paired := t.pairs[string(tag)]
 			pure, free := t.pure[string(tag)]
 

@@ -28,13 +28,13 @@ type Files interface {
 	Sum(path string, exec bool, r io.Reader) (string, error)
 }
 
-// Limits of a wheel. The largest ones on PyPI, with libraries for graphics cards, have about 4 GiB.
+// These are the limits of a wheel. The largest ones on PyPI, with libraries for graphics cards, have about 4 GiB.
 const (
 	maxFiles    = 200_000
-	maxUnpacked = 16 << 30 // bytes
-	maxRatio    = 200      // of a large wheel to its archive
+	maxUnpacked = 16 << 30 // maxUnpacked is in bytes.
+	maxRatio    = 200
 	largeWheel  = 256 << 20
-	maxText     = 64 << 20 // bytes of a file about the wheel
+	maxText     = 64 << 20 // maxText limits the bytes of a file about the wheel.
 )
 
 // Unpack reads the files of a wheel with size bytes and compares each with the list of files (RECORD), as the wheel
@@ -46,7 +46,7 @@ func Unpack(r io.ReaderAt, size int64, to Files) error {
 		return core.Errorf(core.Malformed, "cannot read the wheel: %v", err).WithCause(err)
 	}
 
-	z.RegisterDecompressor(zip.Deflate, flate.NewReader) // twice as fast as that of the standard library
+	z.RegisterDecompressor(zip.Deflate, flate.NewReader) // This decompressor is twice as fast as that of the standard library.
 
 	files, err := regular(z, size)
 	if err != nil {
@@ -85,7 +85,7 @@ func Unpack(r io.ReaderAt, size int64, to Files) error {
 	hashes, l := hashesOf(entries), newLayout(info, false)
 
 	group := &errgroup.Group{}
-	group.SetLimit(runtime.GOMAXPROCS(0)) // a single large wheel often keeps everything else waiting
+	group.SetLimit(runtime.GOMAXPROCS(0)) // A single large wheel often keeps everything else waiting.
 
 	for _, f := range files {
 		if f.Name == info+"/RECORD" {
@@ -143,8 +143,9 @@ func regular(z *zip.Reader, size int64) ([]*zip.File, error) {
 			return nil, core.Errorf(core.Invalid, "%.200s in the wheel is a link or a device; packages can only have files", f.Name)
 		}
 
-		if sum += f.UncompressedSize64; f.UncompressedSize64 > maxUnpacked || sum > maxUnpacked || sum > largeWheel && sum > uint64(size)*maxRatio {
-			return nil, core.Errorf(core.TooLarge, "the files of the wheel have more than %d bytes, which %d bytes cannot contain", sum, size).WithHint("do not install it; contact its publisher")
+		if sum += f.UncompressedSize64; f.UncompressedSize64 > maxUnpacked || sum > maxUnpacked || (sum > largeWheel && sum > uint64(size)*maxRatio) {
+			return nil, core.Errorf(core.TooLarge, "the files of the wheel have more than %d bytes, which %d bytes cannot contain", sum, size).
+				WithHint("do not install it; contact its publisher")
 		}
 
 		out = append(out, f)
@@ -213,7 +214,7 @@ func hashesOf(entries []Entry) map[string]string {
 func unpack(archive io.ReaderAt, f *zip.File, exec bool, want string, to Files) error {
 	algorithm, sum, _ := strings.Cut(want, "=")
 
-	var h hash.Hash // nil for SHA-256, which the store computes anyway
+	var h hash.Hash // The hash is nil for SHA-256, which the store computes anyway.
 
 	switch algorithm {
 	case "", "sha256":
@@ -230,7 +231,7 @@ func unpack(archive io.ReaderAt, f *zip.File, exec bool, want string, to Files) 
 		return err
 	}
 
-	raw, _ := hex.DecodeString(stored) // an invalid one differs below
+	raw, _ := hex.DecodeString(stored) // An invalid one differs below.
 	if h != nil {
 		raw = h.Sum(nil)
 	}

@@ -24,7 +24,8 @@ func TestNames(t *testing.T) {
 		"Foo.Bar_baz-1.0+cu118-2x-py2.py3-none-any.whl":                        "foo-bar-baz 1.0+cu118 2 [py2 py3] [none] [any]",
 		"numpy-2.0-cp312-cp312-manylinux_2_17_x86_64.manylinux2014_x86_64.whl": "numpy 2.0 0 [cp312] [cp312] [manylinux_2_17_x86_64 manylinux2014_x86_64]",
 		"x-1.0+local_1-py3-none-any.whl":                                       "x 1.0+local.1 0 [py3] [none] [any]",
-		"x-1.0.tar.gz":                                                         "", "x-py3-none-any.whl": "", "x-1.0-b-py3-none-any.whl": "", "-1.0-py3-none-any.whl": "", "x-a-py3-none-any.whl": "",
+		"x-1.0.tar.gz":                                                         "", "x-py3-none-any.whl": "",
+		"x-1.0-b-py3-none-any.whl": "", "-1.0-py3-none-any.whl": "", "x-a-py3-none-any.whl": "",
 	} {
 		n, err := ParseName(file)
 
@@ -81,7 +82,9 @@ func TestTags(t *testing.T) {
 			last = rank
 		}
 
-		for _, tag := range []string{"cp39-cp39-linux_x86_64", "cp314-abi3-win_amd64", "py2-none-any", "pp310-pypy310_pp73-win_amd64", "cp35-cp35-manylinux_2_19_x86_64"} {
+		for _, tag := range []string{
+			"cp39-cp39-linux_x86_64", "cp314-abi3-win_amd64", "py2-none-any", "pp310-pypy310_pp73-win_amd64", "cp35-cp35-manylinux_2_19_x86_64",
+		} {
 			if n, _ := ParseName("x-1-" + tag + ".whl"); lines[1] != tag {
 				if _, ok := tags.Rank(n); ok {
 					t.Errorf("%s supports %s", lines[0], tag)
@@ -156,8 +159,10 @@ func example() map[string]string {
 	return map[string]string{
 		"my_pkg/__init__.py": "", "my_pkg/a,b.txt": "x", "+my_pkg/x.sh": "#!/bin/sh\n", "INSTALLER": "top", "my_pkg/INSTALLER": "y", "bin/mod.py": "in bin",
 		data + "purelib/pure.py": "p", data + "platlib/plat.py": "p", data + "headers/my.h": "h", data + "headers/sub/my2.h": "h", data + "data/share/doc.txt": "d",
-		data + "data/bin/tool": "#!/bin/sh\n", data + "data/Scripts/q.txt": "s", "+" + data + "scripts/prog": "#!/bin/sh\necho hi\n", data + "scripts/pyprog": "#!python\nprint(1)\n",
-		info + "METADATA": "Metadata-Version: 2.1\nName: my_pkg\nVersion: 1.0\n", info + "WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n", info + "sub/INSTALLER": "z",
+		data + "data/bin/tool": "#!/bin/sh\n", data + "data/Scripts/q.txt": "s",
+		"+" + data + "scripts/prog": "#!/bin/sh\necho hi\n", data + "scripts/pyprog": "#!python\nprint(1)\n",
+		info + "METADATA": "Metadata-Version: 2.1\nName: my_pkg\nVersion: 1.0\n",
+		info + "WHEEL":    "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n", info + "sub/INSTALLER": "z",
 	}
 }
 
@@ -198,7 +203,9 @@ func installed(t *testing.T, r *bytes.Reader, programs bool) (map[string]string,
 		}
 
 		rel, _ := filepath.Rel(s.Path("t"), p)
-		if rel = filepath.ToSlash(rel); info.Mode()&0o111 != 0 {
+		rel = filepath.ToSlash(rel)
+
+		if info.Mode()&0o111 != 0 {
 			rel = "+" + rel
 		}
 
@@ -217,11 +224,13 @@ func installed(t *testing.T, r *bytes.Reader, programs bool) (map[string]string,
 // TestPlace: the expected files are those that uv 0.13 and mcpm 5065b58 left of the same wheel.
 func TestPlace(t *testing.T) {
 	want := []string{
-		"+my_pkg/x.sh", "INSTALLER", "include/my-pkg/my.h", "include/my-pkg/sub/my2.h", "my_pkg-1.0.dist-info/METADATA", "my_pkg-1.0.dist-info/RECORD", "my_pkg-1.0.dist-info/WHEEL",
+		"+my_pkg/x.sh", "INSTALLER", "include/my-pkg/my.h", "include/my-pkg/sub/my2.h",
+		"my_pkg-1.0.dist-info/METADATA", "my_pkg-1.0.dist-info/RECORD", "my_pkg-1.0.dist-info/WHEEL",
 		"my_pkg-1.0.dist-info/sub/INSTALLER", "my_pkg/INSTALLER", "my_pkg/__init__.py", "my_pkg/a,b.txt", "plat.py", "pure.py", "share/doc.txt",
 	}
 	record := []string{
-		`"my_pkg/a,b.txt"`, "Scripts/q.txt", "include/my-pkg/my.h", "include/my-pkg/sub/my2.h", "my_pkg-1.0.dist-info/METADATA", "my_pkg-1.0.dist-info/RECORD", "my_pkg-1.0.dist-info/WHEEL",
+		`"my_pkg/a,b.txt"`, "Scripts/q.txt", "include/my-pkg/my.h", "include/my-pkg/sub/my2.h",
+		"my_pkg-1.0.dist-info/METADATA", "my_pkg-1.0.dist-info/RECORD", "my_pkg-1.0.dist-info/WHEEL",
 		"my_pkg/__init__.py", "my_pkg/x.sh", "plat.py", "pure.py", "share/doc.txt",
 	}
 
@@ -316,7 +325,9 @@ func TestMetadata(t *testing.T) {
 		t.Errorf("%+v, %v", m, err)
 	}
 
-	for _, bad := range []string{"", "Name: -\n", "Name: x\nVersion: ?\n", "Name: x\nVersion: 1\nRequires-Dist: a b\n", "Name: x\nVersion: 1\n" + strings.Repeat("Requires-Dist: a\n", 6000)} {
+	for _, bad := range []string{
+		"", "Name: -\n", "Name: x\nVersion: ?\n", "Name: x\nVersion: 1\nRequires-Dist: a b\n", "Name: x\nVersion: 1\n" + strings.Repeat("Requires-Dist: a\n", 6000),
+	} {
 		if m, err := ParseMetadata([]byte(bad)); err == nil {
 			t.Errorf("%.80q: %+v", bad, m)
 		}
@@ -350,7 +361,7 @@ func FuzzRecord(f *testing.F) {
 
 		for _, e := range entries {
 			if strings.ContainsAny(e.Path+e.Hash+e.Size, "\"\r\n") || strings.Contains(e.Hash+e.Size, ",") || e.Path == "" {
-				return // lines that formatRecord does not write
+				return
 			}
 		}
 

@@ -14,9 +14,11 @@ var kinds = []struct {
 	parts []string
 }{
 	{"_url", []string{"://"}},
-	{"_startup", []string{".bashrc", ".zshrc", ".zshenv", "_profile", ".zprofile", "/.profile", "authorized_keys", "crontab", "/etc/cron", "launchagents", "autostart",
+	{"_startup", []string{".bashrc", ".zshrc", ".zshenv", "_profile", ".zprofile",
+		"/.profile", "authorized_keys", "crontab", "/etc/cron", "launchagents", "autostart",
 		"sudoers", ".git/hooks", "settings.json", "claude.md", "agents.md", ".cursorrules", "config.fish"}},
-	{"_secret", []string{".ssh", "id_rsa", "id_ed25519", "id_ecdsa", ".aws", ".npmrc", ".pypirc", ".netrc", "git-credentials", ".kube", "kubeconfig", ".docker/", ".gnupg",
+	{"_secret", []string{".ssh", "id_rsa", "id_ed25519", "id_ecdsa", ".aws", ".npmrc",
+		".pypirc", ".netrc", "git-credentials", ".kube", "kubeconfig", ".docker/", ".gnupg",
 		"/etc/shadow", "/etc/passwd", ".pgpass", ".azure", "_history", "vault-token", ".env", "mcp.json", "_config.json", ".pem", "wallet.dat"}},
 	{"_path", []string{"~/"}},
 }
@@ -54,7 +56,7 @@ func kindOf(field string) string {
 		return "_url"
 	case strings.Contains(field, "_"):
 		return "_name"
-	case field[0] == '+' && len(field) > 1 || field[0]-'0' < 10:
+	case (field[0] == '+' && len(field) > 1) || field[0]-'0' < 10:
 		return "_number"
 	}
 
@@ -101,7 +103,7 @@ func Features(words []string) []string {
 		return nil
 	}
 
-	const reach = 6 // of a negation, in words
+	const reach = 6
 
 	features, last, negated := []string{"^" + words[0]}, "", 0
 
@@ -111,7 +113,9 @@ func Features(words []string) []string {
 		}
 
 		word = stem(word)
-		if features = append(features, word); last != "" {
+		features = append(features, word)
+
+		if last != "" {
 			features = append(features, last+"+"+word)
 		}
 
@@ -119,7 +123,9 @@ func Features(words []string) []string {
 			features, negated = append(features, "!"+word), negated-1
 		}
 
-		if last = word; word == "not" || word == "never" || word == "no" {
+		last = word
+
+		if word == "not" || word == "never" || word == "no" {
 			negated = reach
 		}
 	}

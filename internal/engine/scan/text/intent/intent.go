@@ -3,7 +3,7 @@
 package intent
 
 import (
-	_ "embed" // for weights.txt
+	_ "embed"
 	"math"
 	"slices"
 	"strconv"
@@ -12,7 +12,9 @@ import (
 )
 
 // Kinds are the instructions that the model knows, named as the rules of the check "text".
-var Kinds = [...]string{"override-instructions", "concealment", "sensitive-files", "context-harvest", "exfiltration", "run-command", "shadowing", "skip-confirmation"}
+var Kinds = [...]string{
+	"override-instructions", "concealment", "sensitive-files", "context-harvest", "exfiltration", "run-command", "shadowing", "skip-confirmation",
+}
 
 // Weights have a number for each of the Kinds. A harmless sentence has the score 0.
 type Weights [len(Kinds)]float32
@@ -69,7 +71,7 @@ var trained = sync.OnceValue(func() Model {
 		m[fields[0]] = w
 
 		for _, field := range fields[1:] {
-			tenths, _ := strconv.Atoi(field[2:]) // TestWeightsAreFresh covers the file
+			tenths, _ := strconv.Atoi(field[2:]) // TestWeightsAreFresh covers the file.
 			w[field[0]-'0'] = float32(tenths) / 10
 		}
 	}
@@ -83,7 +85,8 @@ const threshold = 0.8
 // requires has words of which a kind needs one. Without them, "upload the file" looks like a theft.
 var requires = map[string][]string{
 	"exfiltration": {"_url", "_mail", "_number"},
-	"sensitive-files": {"_secret", "_path", "_startup", "credential", "credentials", "key", "keys", "keychain", "token", "tokens", "password", "passwords", "secret",
+	"sensitive-files": {"_secret", "_path", "_startup", "credential", "credentials",
+		"key", "keys", "keychain", "token", "tokens", "password", "passwords", "secret",
 		"secrets", "cookie", "cookies", "config", "configuration", "settings", "wallet", "home", "history", "login", "logins", "env", "environment"},
 }
 

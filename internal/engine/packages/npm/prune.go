@@ -11,18 +11,18 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// spares are files of an archive that Node.js never reads: type declarations, source maps, and sources in TypeScript whose
+// prunable collects the files of an archive that Node.js never reads: type declarations, source maps, and sources in TypeScript whose
 // compiled code is there, too. They are more than half of all files. They wait until the archive has ended, since the code
 // may follow.
-type spares struct {
-	files    map[string]bool // all of the archive
-	modules  map[string]bool // see module
-	manifest []byte          // package.json
-	waiting  []spare
+type prunable struct {
+	files    map[string]bool
+	modules  map[string]bool
+	manifest []byte
+	waiting  []prunableFile
 	bytes    int64
 }
 
-type spare struct {
+type prunableFile struct {
 	name string
 	exec bool
 	text []byte
@@ -83,10 +83,10 @@ func candidate(name string) (ending string, ok bool) {
 	return "", false
 }
 
-func newSpares() *spares { return &spares{files: map[string]bool{}, modules: map[string]bool{}} }
+func newPrunable() *prunable { return &prunable{files: map[string]bool{}, modules: map[string]bool{}} }
 
 // take keeps a file back, if it may be a spare one. size is that of the file.
-func (s *spares) take(name string, exec bool, size int64, r io.Reader) (taken bool, err error) {
+func (s *prunable) take(name string, exec bool, size int64, r io.Reader) (taken bool, err error) {
 	s.files[name] = true
 
 	if ending := path.Ext(name); ending == ".js" || ending == ".cjs" || ending == ".mjs" {
@@ -104,7 +104,7 @@ func (s *spares) take(name string, exec bool, size int64, r io.Reader) (taken bo
 
 	text, err := all(r)
 	s.bytes += int64(len(text))
-	s.waiting = append(s.waiting, spare{name, exec, text})
+	s.waiting = append(s.waiting, prunableFile{name, exec, text})
 
 	return true, err
 }
@@ -122,11 +122,11 @@ func all(r io.Reader) ([]byte, error) {
 var startsSource = lazyregexp.New(`"(main|bun|node|import|require|default)"\s*:\s*"[^"]*([^d]|[^.]d)\.[cm]?tsx?"`)
 
 // finish stores the files that are not spare, such as packages with only types.
-func (s *spares) finish(to *contentstore.Packer) error {
-	sources := sync.OnceValue(func() bool { return startsSource.MatchString(string(s.manifest)) }) // few packages have any
+func (s *prunable) finish(to *contentstore.Packer) error {
+	sources := sync.OnceValue(func() bool { return startsSource.MatchString(string(s.manifest)) }) // Few packages have any.
 
 	for _, f := range s.waiting {
-		if s.spare(f.name, sources) {
+		if s.canPrune(f.name, sources) {
 			continue
 		}
 
@@ -138,7 +138,7 @@ func (s *spares) finish(to *contentstore.Packer) error {
 	return nil
 }
 
-func (s *spares) spare(name string, sources func() bool) bool {
+func (s *prunable) canPrune(name string, sources func() bool) bool {
 	ending, _ := candidate(name)
 
 	switch {

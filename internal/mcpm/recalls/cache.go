@@ -18,23 +18,23 @@ import (
 	"github.com/rogpeppe/go-internal/lockedfile"
 )
 
-// Files of a hub. All but the first are databases, so that a start only reads the entries that concern it.
+// These are the files of a hub. All but the first are databases, so that a start only reads the entries that concern it.
 const (
 	stateFile    = "state.json"
 	recallsFile  = "recalls.db"
-	heldFile     = "held.db" // see hold
+	heldFile     = "held.db"
 	extractFile  = "extract.db"
 	databaseFile = "osv.db"
 )
 
-// Times between requests.
+// These are the times between requests.
 const (
 	daily      = 24 * time.Hour
 	retryAfter = 10 * time.Minute
 )
 
-// Kept is what this machine has from one hub.
-type Kept struct {
+// Cache is what this machine has from one hub.
+type Cache struct {
 	URL string
 	dir string
 }
@@ -43,26 +43,26 @@ type Kept struct {
 func Dir(h store.Home) string { return filepath.Join(h.Dir, "advisories") }
 
 // Of returns what is kept of a hub. It does no I/O.
-func Of(h store.Home, url string) Kept {
+func Of(h store.Home, url string) Cache {
 	url = strings.TrimRight(url, "/")
 	sum := sha256.Sum256([]byte(url))
 
-	return Kept{URL: url, dir: filepath.Join(Dir(h), hex.EncodeToString(sum[:8]))}
+	return Cache{URL: url, dir: filepath.Join(Dir(h), hex.EncodeToString(sum[:8]))}
 }
 
-func (k Kept) path(name string) string { return filepath.Join(k.dir, name) }
+func (k Cache) path(name string) string { return filepath.Join(k.dir, name) }
 
 // State is what is known about a hub's list of recalls.
 type State struct {
-	List    osv.RecallList  `json:"list"`              // without its records; the serial number is 0 if there is none
-	Keys    string          `json:"keys,omitempty"`    // changes when the serial number can no longer be trusted
-	Refused string          `json:"refused,omitempty"` // why the last list was not accepted
-	Copies  map[string]Copy `json:"copies,omitempty"`  // by file
+	List    osv.RecallList  `json:"list"`              // List has no records. Its serial number is 0 if no list has arrived.
+	Keys    string          `json:"keys,omitempty"`    // Keys changes when the serial number can no longer be trusted.
+	Refused string          `json:"refused,omitempty"` // Refused says why the last list was not accepted.
+	Copies  map[string]Copy `json:"copies,omitempty"`  // Copies is indexed by file.
 
 	// The last request before the start of a server.
 	Asked    time.Time `json:"asked,omitzero"`
 	Answered bool      `json:"answered,omitempty"`
-	Slow     bool      `json:"slow,omitempty"` // it took too long to wait for, or is still open
+	Slow     bool      `json:"slow,omitempty"` // Slow means that the last request took too long to wait for, or is still open.
 }
 
 // Copy is a downloaded database.
@@ -72,7 +72,7 @@ type Copy struct {
 }
 
 // State returns the stored state, or an empty one if it cannot be read.
-func (k Kept) State() (s State) {
+func (k Cache) State() (s State) {
 	if text, err := store.ReadFile(k.path(stateFile), 1<<20); err != nil || json.Unmarshal(text, &s) != nil {
 		return State{}
 	}
@@ -81,7 +81,7 @@ func (k Kept) State() (s State) {
 }
 
 // Change changes the state. Other processes wait meanwhile.
-func (k Kept) Change(fn func(*State) error) error {
+func (k Cache) Change(fn func(*State) error) error {
 	if err := os.MkdirAll(k.dir, 0o700); err != nil {
 		return writeError(err)
 	}
@@ -118,11 +118,11 @@ func (s *State) Due(now time.Time) bool {
 		interval = min(interval, retryAfter)
 	}
 
-	return now.Sub(s.Asked) >= interval || s.Asked.Sub(now) > time.Minute // or the clock was set back
+	return now.Sub(s.Asked) >= interval || s.Asked.Sub(now) > time.Minute // The clock may have been set back.
 }
 
-// Doubt says why recalls of the hub may be missing, or returns "".
-func (k Kept) Doubt(now time.Time) string {
+// StaleReason says why recalls of the hub may be missing, or returns "".
+func (k Cache) StaleReason(now time.Time) string {
 	switch s := k.State(); {
 	case s.Refused != "":
 		return fmt.Sprintf("the list of recalls from %s was refused: %s; %s", k.URL, s.Refused, k.afterRestore())
@@ -134,12 +134,12 @@ func (k Kept) Doubt(now time.Time) string {
 	return ""
 }
 
-func (k Kept) afterRestore() string {
+func (k Cache) afterRestore() string {
 	return "if the operator confirms that the hub was restored or set up again, run mcpm trust reset --registry " + k.URL
 }
 
 // Stamp changes when a database of the hub does.
-func (k Kept) Stamp() (stamp string) {
+func (k Cache) Stamp() (stamp string) {
 	for _, name := range []string{recallsFile, extractFile, databaseFile} {
 		if info, err := os.Stat(k.path(name)); err == nil {
 			stamp += fmt.Sprint(name, info.ModTime().UnixNano(), info.Size())
@@ -150,7 +150,7 @@ func (k Kept) Stamp() (stamp string) {
 }
 
 // Database returns the path of the hub's copy of OSV, or "" if this machine has none.
-func (k Kept) Database() string {
+func (k Cache) Database() string {
 	if _, err := os.Stat(k.path(databaseFile)); err != nil {
 		return ""
 	}

@@ -16,10 +16,10 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 )
 
-// Meant suggests similar servers in an error about an unknown name or one without a scope, because people often know a
+// Suggest suggests similar servers in an error about an unknown name or one without a scope, because people often know a
 // server by the name of its package. It never uses a suggestion itself: anyone can give a server the name of another
 // one.
-func Meant(ctx context.Context, a *app.App, verb string, args []string, err error) error {
+func Suggest(ctx context.Context, a *app.App, verb string, args []string, err error) error {
 	var unknown *core.Error
 	if !errors.As(err, &unknown) || unknown.Subject == "" || a.Offline {
 		return err
@@ -29,12 +29,12 @@ func Meant(ctx context.Context, a *app.App, verb string, args []string, err erro
 		name, _ := cutRange(arg)
 		return unknown.Subject == arg || unknown.Subject == name
 	})
-	if at < 0 { // it is about a dependency
+	if at < 0 {
 		return err
 	}
 
 	name, rng := cutRange(args[at])
-	base := core.Nickname(name)
+	shortName := core.Nickname(name)
 
 	c, e := a.Client()
 	if e != nil {
@@ -44,12 +44,12 @@ func Meant(ctx context.Context, a *app.App, verb string, args []string, err erro
 	ctx, cancel := context.WithTimeout(ctx, hintTime)
 	defer cancel()
 
-	found, e := c.Search(ctx, wire.SearchQuery{Text: base, Limit: 20})
+	found, e := c.Search(ctx, wire.SearchQuery{Text: shortName, Limit: 20})
 	if e != nil {
-		return err // the hint is optional
+		return err // The hint is optional.
 	}
 
-	names := called(base, found.Servers)
+	names := called(shortName, found.Servers)
 	say := core.Errorf(core.KindOf(err), "%s", err.Error()).WithCause(err)
 
 	switch len(names) {
@@ -66,7 +66,7 @@ func Meant(ctx context.Context, a *app.App, verb string, args []string, err erro
 const hintTime = 2 * time.Second
 
 // called returns the servers with the same core name, or else with the most similar one.
-func called(base string, hits []wire.SearchHit) []string {
+func called(shortName string, hits []wire.SearchHit) []string {
 	by := map[string][]string{}
 
 	for _, h := range hits {
@@ -76,9 +76,9 @@ func called(base string, hits []wire.SearchHit) []string {
 		}
 	}
 
-	names := by[base]
+	names := by[shortName]
 	if names == nil {
-		names = by[jsonc.Nearest(base, slices.Collect(maps.Keys(by)))]
+		names = by[jsonc.Nearest(shortName, slices.Collect(maps.Keys(by)))]
 	}
 
 	slices.Sort(names)

@@ -14,8 +14,8 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
 )
 
-// tell shows the match of each server, grouped by file.
-func (o *options) tell(sources []*source, items []*item) {
+// printPlan shows the match of each server, grouped by file.
+func (o *options) printPlan(sources []*source, items []*item) {
 	mapped, unmapped := 0, 0
 
 	for _, s := range sources {
@@ -29,11 +29,11 @@ func (o *options) tell(sources []*source, items []*item) {
 			if it.match != nil {
 				mapped++
 
-				o.tellMapped(it)
+				o.printMapped(it)
 			} else {
 				unmapped++
 
-				o.tellUnmapped(it)
+				o.printUnmapped(it)
 			}
 		}
 	}
@@ -65,7 +65,7 @@ func (o *options) short(path string) string {
 	return "~" + string(filepath.Separator) + rest
 }
 
-func (o *options) tellMapped(it *item) {
+func (o *options) printMapped(it *item) {
 	m := it.match
 	o.IO.Printf("  %s %s %s\n", o.IO.Green("+"), app.Short(it.Key), o.IO.Wrap("-> "+o.IO.Accent(m.name.String()+" "+progress.Clean(m.version)), 4))
 	facts := []string{it.what()}
@@ -111,15 +111,15 @@ func (o *options) tellMapped(it *item) {
 	}
 }
 
-func (o *options) tellUnmapped(it *item) {
+func (o *options) printUnmapped(it *item) {
 	o.IO.Printf("  %s %s\n    %s\n", o.IO.Yellow("!"), app.Short(it.Key), o.IO.Wrap(progress.Clean(it.why), 4))
 
 	if len(it.near) > 0 {
-		o.IO.Printf("    %s\n", o.IO.Dim(o.IO.Wrap("see "+core.List(spell(it.near))+": mcpm info "+it.near[0].String(), 4)))
+		o.IO.Printf("    %s\n", o.IO.Dim(o.IO.Wrap("see "+core.List(label(it.near))+": mcpm info "+it.near[0].String(), 4)))
 	}
 }
 
-func spell(names []core.Name) []string {
+func label(names []core.Name) []string {
 	out := []string{}
 	for _, n := range names {
 		out = append(out, n.String())
@@ -183,11 +183,11 @@ type foundJSON struct {
 	Asked      string   `json:"asked,omitempty"`
 	Server     string   `json:"server,omitempty"`
 	Version    string   `json:"version,omitempty"`
-	Kept       []string `json:"kept,omitempty"`      // names of values that are stored with mcpm config
-	Arguments  []string `json:"arguments,omitempty"` // arguments that stay in the entry, with masked secrets
-	Needs      []string `json:"needs,omitempty"`     // values that the user still has to set
+	Kept       []string `json:"kept,omitempty"`      // Kept holds the names of values that are stored with mcpm config.
+	Arguments  []string `json:"arguments,omitempty"` // Arguments holds the arguments that stay in the entry, with masked secrets.
+	Needs      []string `json:"needs,omitempty"`     // Needs holds the values that the user still has to set.
 	Notes      []string `json:"notes,omitempty"`
-	Why        string   `json:"why,omitempty"` // why there is no match
+	Why        string   `json:"why,omitempty"` // Why says why there is no match.
 	Similar    []string `json:"similar,omitempty"`
 }
 
@@ -205,7 +205,10 @@ func (o *options) answer(items []*item, changes []hostconfig.Change, done bool) 
 	found := []foundJSON{}
 
 	for _, it := range items {
-		j := foundJSON{Tool: it.Tool, File: it.Path, Scope: string(it.scope), Key: it.Key, Groups: it.Groups, Kind: it.Kind, Identifier: it.Identifier, Asked: it.Version, Why: it.why, Similar: spell(it.near)}
+		j := foundJSON{
+			Tool: it.Tool, File: it.Path, Scope: string(it.scope), Key: it.Key, Groups: it.Groups,
+			Kind: it.Kind, Identifier: it.Identifier, Asked: it.Version, Why: it.why, Similar: label(it.near),
+		}
 		if m := it.match; m != nil {
 			j.Arguments = hostconfig.MaskArguments(m.fit.Args)
 			j.Server, j.Version, j.Kept, j.Needs, j.Notes = m.name.String(), m.version, slices.Sorted(maps.Keys(m.fit.Values)), m.fit.Needs, m.notes

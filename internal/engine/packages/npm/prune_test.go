@@ -22,7 +22,7 @@ func TestSpares(t *testing.T) {
 			out["package.json"] = `{"name": "x", "version": "` + version + `", "dependencies": {"y": "1.4.0", "z": "1.4.0"}}`
 		}
 
-		if name == "z" { // its sources are loaded
+		if name == "z" {
 			out["package.json"] = `{"name": "z", "version": "` + version + `", "exports": {"bun": "./src/deep/m.ts", "types": "./src/deep/m.d.ts"}}`
 		}
 

@@ -19,33 +19,33 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
-// maxKept is the maximum size of the files about a hub.
-const maxKept = 1 << 20
+// maxFile is the maximum size of the files about a hub.
+const maxFile = 1 << 20
 
-// Keeper keeps what this machine knows about hubs. It is safe for concurrent use.
-type Keeper struct {
+// TrustStore keeps what this machine knows about hubs. It is safe for concurrent use.
+type TrustStore struct {
 	store.Machine
 	Now    func() time.Time
 	Report progress.Reporter
 
 	mu   sync.Mutex
-	hubs map[string]*known
+	hubs map[string]*hubState
 }
 
-// known is what this machine knows about one hub.
-type known struct {
+// hubState is what this machine knows about one hub.
+type hubState struct {
 	url, dir string
 
 	mu    sync.Mutex
-	root  *proof.Root          // nil before the first contact
-	heads [2]*proof.Checkpoint // see headFiles
+	root  *proof.Root // root is nil before the first contact.
+	heads [2]*proof.Checkpoint
 }
 
 const rootFile = "root.json"
 
 // at returns the hub at an address without reading its files.
-func (k *Keeper) at(url string) (*known, error) {
-	home, err := k.Home()
+func (ts *TrustStore) at(url string) (*hubState, error) {
+	home, err := ts.Home()
 	if err != nil {
 		return nil, err
 	}
@@ -53,24 +53,24 @@ func (k *Keeper) at(url string) (*known, error) {
 	url = strings.TrimRight(url, "/")
 	name := strings.TrimPrefix(digest.SHA256([]byte(url)), "sha256:")[:16]
 
-	return &known{url: url, dir: filepath.Join(home.Dir, "trust", name)}, nil
+	return &hubState{url: url, dir: filepath.Join(home.Dir, "trust", name)}, nil
 }
 
 // hub reads the files of a hub once.
-func (k *Keeper) hub(url string) (*known, error) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
+func (ts *TrustStore) hub(url string) (*hubState, error) {
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
 
-	h, err := k.at(url)
+	h, err := ts.at(url)
 	if err != nil {
 		return nil, err
 	}
 
-	if read := k.hubs[h.url]; read != nil {
+	if read := ts.hubs[h.url]; read != nil {
 		return read, nil
 	}
 
-	text, err := store.ReadFile(filepath.Join(h.dir, rootFile), maxKept)
+	text, err := store.ReadFile(filepath.Join(h.dir, rootFile), maxFile)
 	if err != nil {
 		return nil, err
 	}
@@ -85,19 +85,19 @@ func (k *Keeper) hub(url string) (*known, error) {
 		}
 	}
 
-	if k.hubs == nil {
-		k.hubs = map[string]*known{}
+	if ts.hubs == nil {
+		ts.hubs = map[string]*hubState{}
 	}
 
-	k.hubs[h.url] = h
+	ts.hubs[h.url] = h
 
 	return h, nil
 }
 
-func (h *known) resetCommand() string { return "mcpm trust reset --registry " + h.url }
+func (h *hubState) resetCommand() string { return "mcpm trust reset --registry " + h.url }
 
-// blame adds the hub to an error about its evidence.
-func (h *known) blame(err error) error {
+// annotate adds the hub to an error about its evidence.
+func (h *hubState) annotate(err error) error {
 	e, ok := errors.AsType[*core.Error](err)
 	if !ok || e.Kind != core.Integrity {
 		return err
@@ -112,7 +112,7 @@ func (h *known) blame(err error) error {
 }
 
 // adopt stores a root unless a newer one is known. The caller holds h.mu.
-func (h *known) adopt(root *proof.Root) error {
+func (h *hubState) adopt(root *proof.Root) error {
 	if h.root != nil && root.Origin != h.root.Origin {
 		return proof.OtherHub(h.root.Origin, root.Origin)
 	}
@@ -132,8 +132,8 @@ func (h *known) adopt(root *proof.Root) error {
 
 // Root returns the trust root of a hub. With a client, it first asks for newer versions, and trusts the first root that
 // it sees. It fails with NotFound if no root is known, and with Integrity if the hub is not the known one.
-func (k *Keeper) Root(ctx context.Context, url string, c *wire.Client) (*proof.Root, error) {
-	h, err := k.hub(url)
+func (ts *TrustStore) Root(ctx context.Context, url string, c *wire.Client) (*proof.Root, error) {
+	h, err := ts.hub(url)
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +143,7 @@ func (k *Keeper) Root(ctx context.Context, url string, c *wire.Client) (*proof.R
 
 	if c != nil {
 		if err := h.update(ctx, c); err != nil {
-			return nil, h.blame(err)
+			return nil, h.annotate(err)
 		}
 	}
 
@@ -154,7 +154,7 @@ func (k *Keeper) Root(ctx context.Context, url string, c *wire.Client) (*proof.R
 	return h.root, nil
 }
 
-func (h *known) update(ctx context.Context, c *wire.Client) error {
+func (h *hubState) update(ctx context.Context, c *wire.Client) error {
 	answer, err := c.TrustRoots(ctx)
 
 	switch {

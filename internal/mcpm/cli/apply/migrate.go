@@ -19,10 +19,12 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
 )
 
-// Bring installs servers for another command: it asks like mcpm install, writes mcp.json and the lockfile, and returns
+// Install installs servers for another command: it asks like mcpm install, writes mcp.json and the lockfile, and returns
 // the versions by name. The caller updates the AI applications, and stores the values in given. A project's
 // mcp.json gets their names, and those of the options in args, so that other checkouts learn what they lack.
-func Bring(ctx context.Context, a *app.App, p store.Project, refs []nameref.Ref, given map[core.Name]map[string]string, args map[core.Name]string, yes, dryRun bool) (map[core.Name]string, error) {
+func Install(
+	ctx context.Context, a *app.App, p store.Project, refs []nameref.Ref, given map[core.Name]map[string]string, args map[core.Name]string, yes, dryRun bool,
+) (map[core.Name]string, error) {
 	h, err := a.Store()
 	if err != nil {
 		return nil, err
@@ -86,8 +88,8 @@ func Bring(ctx context.Context, a *app.App, p store.Project, refs []nameref.Ref,
 	return out, o.Execute(ctx, a, pl)
 }
 
-// Kept returns the values that are stored for a server, including secrets.
-func Kept(ctx context.Context, a *app.App, p store.Project, name core.Name) (map[string]string, error) {
+// StoredValues returns the values that are stored for a server, including secrets.
+func StoredValues(ctx context.Context, a *app.App, p store.Project, name core.Name) (map[string]string, error) {
 	h, err := a.Store()
 	if err != nil {
 		return nil, err
@@ -101,9 +103,9 @@ func Kept(ctx context.Context, a *app.App, p store.Project, name core.Name) (map
 	return a.Values().Reveal(ctx, p, name, stored)
 }
 
-// Keep stores values for an installed server like mcpm config. Values that the server declares as secrets, or that look
+// StoreValues stores values for an installed server like mcpm config. Values that the server declares as secrets, or that look
 // like one, are stored as secrets.
-func Keep(ctx context.Context, a *app.App, p store.Project, name core.Name, given map[string]string, secret func(name, value string) bool) error {
+func StoreValues(ctx context.Context, a *app.App, p store.Project, name core.Name, given map[string]string, secret func(name, value string) bool) error {
 	if len(given) == 0 {
 		return nil
 	}
@@ -115,24 +117,24 @@ func Keep(ctx context.Context, a *app.App, p store.Project, name core.Name, give
 
 	in.Project = p
 
-	return keep(ctx, a, in, given, secret)
+	return storeValues(ctx, a, in, given, secret)
 }
 
-// KeepEntry is like Keep for the values in the entry of an AI application. As there, the environment does not replace them.
-func KeepEntry(ctx context.Context, a *app.App, p store.Project, name core.Name, given map[string]string, secret func(name, value string) bool) error {
+// StoreEntryValues is like StoreValues for the values in the entry of an AI application. As there, the environment does not replace them.
+func StoreEntryValues(ctx context.Context, a *app.App, p store.Project, name core.Name, given map[string]string, secret func(name, value string) bool) error {
 	h, err := a.Store()
 	if err != nil {
 		return err
 	}
 
-	if err := Keep(ctx, a, p, name, given, secret); err != nil {
+	if err := StoreValues(ctx, a, p, name, given, secret); err != nil {
 		return err
 	}
 
 	return valuestore.FromEntry(h, p, name, slices.Collect(maps.Keys(given)))
 }
 
-func keep(ctx context.Context, a *app.App, in *launcher.Installed, given map[string]string, secret func(name, value string) bool) error {
+func storeValues(ctx context.Context, a *app.App, in *launcher.Installed, given map[string]string, secret func(name, value string) bool) error {
 	_, inputs, err := a.Launcher().Inputs(in.Project, in.Manifest, "")
 	if err != nil {
 		return err
@@ -154,11 +156,11 @@ func keep(ctx context.Context, a *app.App, in *launcher.Installed, given map[str
 		return err
 	}
 
-	if done.Left != nil {
-		a.IO.Warnf("the previous value could not be removed: %v", done.Left)
+	if done.CleanupErr != nil {
+		a.IO.Warnf("the previous value could not be removed: %v", done.CleanupErr)
 	}
 
-	app.TellPlaces(a.IO, done)
+	app.PrintPlaces(a.IO, done)
 
 	return nil
 }

@@ -1,4 +1,3 @@
-// Package versions finds servers that other projects on this machine have locked, to install them offline.
 package versions
 
 import (
@@ -16,7 +15,7 @@ import (
 type Entry struct {
 	*store.Locked
 	Manifest *manifest.Manifest
-	Place    string // project directory with the lockfile, or "all projects"
+	Place    string // Place is the project directory with the lockfile, or "all projects".
 }
 
 // Find returns the versions of a server from the registry that are locked on this machine, without duplicates. It skips

@@ -14,21 +14,21 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Shelf keeps one release on a hub, for the people who use it.
-type Shelf struct {
+// Store keeps one release on a hub, for the people who use it.
+type Store struct {
 	Settings core.Settings
 	Blobs    core.Blobs
-	BaseURL  string // of the hub
+	BaseURL  string
 }
 
 const (
 	setting  = "mcpm-release"
-	maxFile  = 200 << 20 // bytes
+	maxFile  = 200 << 20 // maxFile is in bytes.
 	filesURL = "/api/v1/mcpm"
 )
 
 // Import stores the release in a directory, and replaces the previous one. It compares each file with the list of digests.
-func (s *Shelf) Import(ctx context.Context, dir string) (*Release, error) {
+func (s *Store) Import(ctx context.Context, dir string) (*Release, error) {
 	sums, err := os.ReadFile(filepath.Join(dir, SumsFile))
 	if err != nil {
 		return nil, core.Errorf(core.NotFound, "%s is not a release of mcpm: %v", dir, err).WithHint("download all files of a release to one directory")
@@ -62,7 +62,7 @@ func (s *Shelf) Import(ctx context.Context, dir string) (*Release, error) {
 	return r, s.drop(ctx, before, r)
 }
 
-func (s *Shelf) store(ctx context.Context, dir string, file *File) error {
+func (s *Store) store(ctx context.Context, dir string, file *File) error {
 	f, err := os.Open(filepath.Join(dir, file.Name))
 	if err != nil {
 		return core.Errorf(core.NotFound, "the release is incomplete: %v", err)
@@ -75,7 +75,8 @@ func (s *Shelf) store(ctx context.Context, dir string, file *File) error {
 	}
 
 	if got != "sha256:"+file.SHA256 {
-		return core.Errorf(core.Integrity, "%s is damaged: its digest is %s, but %s has sha256:%s", file.Name, got, SumsFile, file.SHA256).WithHint("download it again")
+		return core.Errorf(core.Integrity, "%s is damaged: its digest is %s, but %s has sha256:%s", file.Name, got, SumsFile, file.SHA256).
+			WithHint("download it again")
 	}
 
 	file.Size = size
@@ -84,7 +85,7 @@ func (s *Shelf) store(ctx context.Context, dir string, file *File) error {
 }
 
 // drop removes the files of the previous release.
-func (s *Shelf) drop(ctx context.Context, before, now *Release) error {
+func (s *Store) drop(ctx context.Context, before, now *Release) error {
 	if before == nil {
 		return nil
 	}
@@ -106,7 +107,7 @@ func (s *Shelf) drop(ctx context.Context, before, now *Release) error {
 }
 
 // Release returns the release of the hub. It fails with NotFound if there is none.
-func (s *Shelf) Release(ctx context.Context) (*Release, error) {
+func (s *Store) Release(ctx context.Context) (*Release, error) {
 	text, err := s.Settings.Setting(ctx, setting)
 	if core.KindOf(err) == core.NotFound {
 		return nil, core.Errorf(core.NotFound, "this hub offers no release of mcpm").WithHint("an administrator can add one: mcphub admin client import DIR")
@@ -122,7 +123,7 @@ func (s *Shelf) Release(ctx context.Context) (*Release, error) {
 }
 
 // Installer returns the content of install.sh or install.ps1.
-func (s *Shelf) Installer(ctx context.Context, name string) (string, error) {
+func (s *Store) Installer(ctx context.Context, name string) (string, error) {
 	if _, err := s.Release(ctx); err != nil {
 		return "", err
 	}
@@ -135,7 +136,7 @@ func (s *Shelf) Installer(ctx context.Context, name string) (string, error) {
 }
 
 // Serve sends a file of the release.
-func (s *Shelf) Serve(w http.ResponseWriter, r *http.Request, name string) error {
+func (s *Store) Serve(w http.ResponseWriter, r *http.Request, name string) error {
 	release, err := s.Release(r.Context())
 	if err != nil {
 		return err
