@@ -32,7 +32,7 @@ type Gateway struct {
 	Log      io.Writer     // Log gets one line for each message to the user. It may be nil.
 	Idle     time.Duration // Idle is the time after which an unused server is stopped, or 0 for never.
 	Patience time.Duration // Patience says how long a list waits for servers whose lists are not remembered. The default is 5 s.
-	CallWait time.Duration // CallWait says how long a call waits for the start of its server. The default is 45 s.
+	CallWait time.Duration // CallWait says how long a call waits for the start of its server; the default is 45 s.
 
 	mu       sync.Mutex
 	members  []Member

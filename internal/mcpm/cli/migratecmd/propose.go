@@ -170,7 +170,7 @@ func (o *options) fitIn(it *item, m *match, k *onhub.Known) error {
 	if len(m.words) > 0 && it.host == nil {
 		what, words := "it has its own arguments", " -- ARGUMENTS" // The arguments are not shown, because they can contain keys.
 		if len(f.Args) == 0 {
-			what, words = fmt.Sprintf("it uses the entry %q of its server. The default is %q",
+			what, words = fmt.Sprintf("it uses the entry %q of its server; the default is %q",
 				progress.Clean(key), progress.Clean(usual)), " --entry "+progress.Clean(key)
 		}
 
