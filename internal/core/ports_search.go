@@ -28,7 +28,7 @@ const (
 	FacetCategory   Facet = "category"
 	FacetHost       Facet = "host"
 	FacetIdentifier Facet = "identifier" // FacetIdentifier is a package or an address, such as npm:@acme/postgres.
-	FacetLanguage   Facet = "lang"       // python, javascript, go ...
+	FacetLanguage   Facet = "lang"       // FacetLanguage is a language such as python or go.
 	FacetLicense    Facet = "license"
 	FacetOrigin     Facet = "origin"     // FacetOrigin is "here" or "mirrored".
 	FacetPackage    Facet = "package"    // FacetPackage is one of npm, pypi, oci, mcpb, nuget, cargo, bundle, remote.

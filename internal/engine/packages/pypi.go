@@ -13,7 +13,7 @@ import (
 type pypiPackage struct {
 	Version string   `json:"version"`
 	Marker  string   `json:"marker,omitempty"`
-	Hashes  []string `json:"hashes"` // "sha256:..."
+	Hashes  []string `json:"hashes"` // Each hash starts with "sha256:".
 }
 
 var markerRE = lazyregexp.New(`^[A-Za-z0-9_.,'"()<>=!~ +*-]*$`)

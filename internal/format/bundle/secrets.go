@@ -20,7 +20,7 @@ import (
 type Secret struct {
 	File     string // File is the path relative to the root.
 	Line     int    // Line starts at 1. It is 0 if the whole file is the secret.
-	Rule     string // "github-token", "private-key" ...
+	Rule     string // Rule is a name such as "github-token" or "private-key".
 	Redacted string // Redacted has the first characters and the length.
 }
 

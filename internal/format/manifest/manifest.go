@@ -55,7 +55,7 @@ type Author struct {
 // Repository is the source repository.
 type Repository struct {
 	URL       string `json:"url"`
-	Source    string `json:"source,omitempty"` // "github", "gitlab" ...
+	Source    string `json:"source,omitempty"` // Source is a service such as "github" or "gitlab".
 	ID        string `json:"id,omitempty"`
 	Subfolder string `json:"subfolder,omitempty"`
 }
@@ -114,7 +114,7 @@ type NetworkPermissions struct {
 
 // PathPermission grants access to a path.
 type PathPermission struct {
-	Path   string `json:"path"`   // "${workspace}", "~/Notes" ...
+	Path   string `json:"path"`   // Path is a path such as "${workspace}" or "~/Notes".
 	Access string `json:"access"` // Access is read or write.
 }
 

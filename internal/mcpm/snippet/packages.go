@@ -234,7 +234,7 @@ func localProject(hint string) error {
 
 // pypiPackage reads PACKAGE[EXTRAS][@RANGE or ==VERSION], or a repository.
 func (d *draft) pypiPackage(spec string) error {
-	if _, address, ok := strings.Cut(spec, "@"); ok && gitLink(strings.TrimSpace(address)) && !gitLink(spec) { // name @ git+https://...
+	if _, address, ok := strings.Cut(spec, "@"); ok && gitLink(strings.TrimSpace(address)) && !gitLink(spec) { // The form is "name @ git+URL".
 		spec = strings.TrimSpace(address)
 	}
 

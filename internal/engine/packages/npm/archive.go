@@ -32,7 +32,7 @@ const (
 // archive is a package to download.
 type archive struct {
 	name, version string
-	integrity     string // "sha512-..."
+	integrity     string // integrity starts with "sha512-".
 	url           string
 	header        http.Header
 	programs      map[string]bool // programs holds the files that people start.

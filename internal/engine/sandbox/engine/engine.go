@@ -205,7 +205,7 @@ func (c *Client) Remove(ctx context.Context, id string) error {
 // Container is an entry of List.
 type Container struct {
 	ID      string `json:"Id"`
-	State   string // "created", "running", "exited", ...
+	State   string // State is a word such as "running" or "exited".
 	Created int64  // Created is in seconds since 1970.
 	Labels  map[string]string
 }

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/uptrace/bun"
-
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/engine"
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/uptrace/bun"
 )
 
 type accountRow struct {
@@ -47,7 +47,7 @@ func (s *Store) Account(ctx context.Context, ref string) (*core.Account, error) 
 		}
 	}
 
-	return nil, core.Errorf(core.NotFound, "account %s not found", shortQuote(ref))
+	return nil, core.Errorf(core.NotFound, "account %s not found", human.Quote(ref))
 }
 
 // selectAccounts returns a statement with the conditions of a query.
@@ -142,7 +142,7 @@ func (s *Store) accountTaken(ctx context.Context, row *accountRow, cause error) 
 		}
 
 		if n == 1 {
-			return core.Errorf(core.Exists, "%s %s is taken", try.what, shortQuote(try.arg)).WithHint("choose another one").WithCause(cause)
+			return core.Errorf(core.Exists, "%s %s is taken", try.what, human.Quote(try.arg)).WithHint("choose another one").WithCause(cause)
 		}
 	}
 
@@ -167,7 +167,7 @@ func (s *Store) UpdateAccount(ctx context.Context, a *core.Account, ev core.Even
 		}
 
 		if n, err := res.RowsAffected(); err != nil || n == 0 {
-			return core.Errorf(core.NotFound, "no account with the ID %s", shortQuote(a.ID)).WithCause(err)
+			return core.Errorf(core.NotFound, "no account with the ID %s", human.Quote(a.ID)).WithCause(err)
 		}
 
 		b := engine.NewBatch(tx)

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"time"
 
-	"github.com/uptrace/bun"
-
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/uptrace/bun"
 )
 
 type jobRow struct {
@@ -64,7 +64,7 @@ func (s *Store) Job(ctx context.Context, id string) (*core.Job, error) {
 
 	err := s.db.One(ctx, row, "SELECT * FROM jobs WHERE id = ?", id)
 	if errors.Is(err, sql.ErrNoRows) {
-		return nil, core.Errorf(core.NotFound, "job %s not found", shortQuote(id))
+		return nil, core.Errorf(core.NotFound, "job %s not found", human.Quote(id))
 	}
 
 	if err != nil {
@@ -124,7 +124,7 @@ func (s *Store) ParkJob(ctx context.Context, id, worker, failure string) error {
 // changeHeldJob changes a job that worker holds, or returns a Conflict error. An expired lease still counts if no other
 // worker took the job, since the work is done.
 func (s *Store) changeHeldJob(ctx context.Context, id, worker, text string, args ...any) error {
-	lost := core.Errorf(core.Conflict, "the job %s is no longer held by %s", shortQuote(id), shortQuote(worker))
+	lost := core.Errorf(core.Conflict, "the job %s is no longer held by %s", human.Quote(id), human.Quote(worker))
 	if worker == "" {
 		return lost
 	}

@@ -4,10 +4,10 @@ import (
 	"context"
 	"strings"
 
-	"github.com/uptrace/bun"
-
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/engine"
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/uptrace/bun"
 )
 
 type memberRow struct {
@@ -54,7 +54,7 @@ func explainTaken(name string, err error) error {
 		return err
 	}
 
-	return core.Errorf(core.Exists, "the name %s is taken or reserved", shortQuote(name)).WithHint("choose another one").WithCause(err)
+	return core.Errorf(core.Exists, "the name %s is taken or reserved", human.Quote(name)).WithHint("choose another one").WithCause(err)
 }
 
 // MembersOf implements core.Members.

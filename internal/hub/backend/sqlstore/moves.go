@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/uptrace/bun"
-
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/engine"
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/uptrace/bun"
 )
 
 type redirectRow struct {
@@ -106,7 +106,7 @@ func (s *Store) MoveNamespace(ctx context.Context, scope, fromID, toID string, e
 		}
 
 		if n, err := res.RowsAffected(); err != nil || n == 0 {
-			return core.Errorf(core.Conflict, "the namespace %s has another owner now", shortQuote(scope)).WithCause(err)
+			return core.Errorf(core.Conflict, "the namespace %s has another owner now", human.Quote(scope)).WithCause(err)
 		}
 
 		if err := s.changeRecords(ctx, tx, with); err != nil {

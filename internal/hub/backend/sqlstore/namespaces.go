@@ -5,10 +5,10 @@ import (
 	"database/sql"
 	"errors"
 
-	"github.com/uptrace/bun"
-
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/engine"
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/uptrace/bun"
 )
 
 type namespaceRow struct {
@@ -27,7 +27,7 @@ func (s *Store) Namespace(ctx context.Context, scope string) (*core.Namespace, e
 
 	err := s.db.One(ctx, row, "SELECT * FROM namespaces WHERE scope = ?", scope)
 	if errors.Is(err, sql.ErrNoRows) {
-		return nil, core.Errorf(core.NotFound, "the namespace %s has no owner", shortQuote(scope))
+		return nil, core.Errorf(core.NotFound, "the namespace %s has no owner", human.Quote(scope))
 	}
 
 	if err != nil {
@@ -62,7 +62,7 @@ func (s *Store) ClaimNamespace(ctx context.Context, n core.Namespace, ev core.Ev
 
 		err := b.Exec(ctx)
 		if s.db.Duplicate(err) {
-			return core.Errorf(core.Exists, "the namespace %s is taken", shortQuote(n.Scope)).WithCause(err)
+			return core.Errorf(core.Exists, "the namespace %s is taken", human.Quote(n.Scope)).WithCause(err)
 		}
 
 		return err

@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/uptrace/bun"
-
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/engine"
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/uptrace/bun"
 )
 
 // decisions are the decisions of this hub about a mirrored server. They are read from the event log: events about a
@@ -181,7 +181,7 @@ func (s *Store) Allow(ctx context.Context, serverID string, ev core.Event) (allo
 		}
 
 		if srv == nil {
-			return core.Errorf(core.NotFound, "no server with the ID %s", shortQuote(serverID))
+			return core.Errorf(core.NotFound, "no server with the ID %s", human.Quote(serverID))
 		}
 
 		d, err := s.decisionsOn(ctx, tx, serverID)

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/google/uuid"
-	"github.com/uptrace/bun"
-
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/engine"
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/uptrace/bun"
 )
 
 // Server implements core.Servers.
@@ -38,7 +38,7 @@ func (s *Store) Server(ctx context.Context, ref string) (*core.Server, error) {
 		return nil, err
 	}
 
-	return nil, core.Errorf(core.NotFound, "server %s not found", shortQuote(ref)).
+	return nil, core.Errorf(core.NotFound, "server %s not found", human.Quote(ref)).
 		WithHint("search for it; names are @scope/name or a reverse domain, such as io.github.acme/db")
 }
 
@@ -315,7 +315,7 @@ func (s *Store) SetTags(ctx context.Context, serverID string, set map[string]str
 		}
 
 		if srv == nil {
-			return core.Errorf(core.NotFound, "no server with the ID %s", shortQuote(serverID))
+			return core.Errorf(core.NotFound, "no server with the ID %s", human.Quote(serverID))
 		}
 
 		var want []string

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"time"
 
-	"github.com/uptrace/bun"
-
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/uptrace/bun"
 )
 
 type settingRow struct {
@@ -42,7 +42,7 @@ func (s *Store) Setting(ctx context.Context, key string) ([]byte, error) {
 
 	err := s.db.One(ctx, row, "SELECT * FROM settings WHERE key = ?", key)
 	if errors.Is(err, sql.ErrNoRows) {
-		return nil, core.Errorf(core.NotFound, "the setting %s is not set", shortQuote(key))
+		return nil, core.Errorf(core.NotFound, "the setting %s is not set", human.Quote(key))
 	}
 
 	return row.Value, err

@@ -7,10 +7,10 @@ import (
 	"errors"
 	"time"
 
-	"github.com/uptrace/bun"
-
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/engine"
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/uptrace/bun"
 )
 
 type tokenRow struct {
@@ -194,7 +194,7 @@ func (s *Store) RevokeToken(ctx context.Context, accountID, id string, ev core.E
 
 		err := tx.NewRaw("SELECT * FROM tokens WHERE id = ? AND (? = '' OR account_id = ?)"+s.db.RowLock, id, accountID, accountID).Scan(ctx, row)
 		if errors.Is(err, sql.ErrNoRows) {
-			return core.Errorf(core.NotFound, "no token with the ID %s", shortQuote(id))
+			return core.Errorf(core.NotFound, "no token with the ID %s", human.Quote(id))
 		}
 
 		if err != nil {

@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"github.com/uptrace/bun"
-
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/engine"
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/uptrace/bun"
 )
 
 // Transition implements core.Versions.
@@ -109,7 +109,7 @@ func (s *Store) transition(ctx context.Context, tx bun.Tx, b *engine.Batch, t co
 	}
 
 	if v == nil {
-		return nil, nil, core.Errorf(core.NotFound, "no version with the ID %s", shortQuote(t.VersionID))
+		return nil, nil, core.Errorf(core.NotFound, "no version with the ID %s", human.Quote(t.VersionID))
 	}
 
 	if err := checkSteps(t, v); err != nil {

@@ -61,7 +61,7 @@ func (s *Store) version(ctx context.Context, asked, where string, args ...any) (
 	row := new(versionRow)
 	switch err := s.db.One(ctx, row, withTexts+where, args...); {
 	case errors.Is(err, sql.ErrNoRows):
-		return nil, core.Errorf(core.NotFound, "version %s not found", shortQuote(asked)).
+		return nil, core.Errorf(core.NotFound, "version %s not found", human.Quote(asked)).
 			WithHint("list the server's versions to see which are available")
 	case err != nil:
 		return nil, err
@@ -229,11 +229,6 @@ func (s *Store) lockVersion(ctx context.Context, tx bun.Tx, id string) (*serverR
 }
 
 func versionNotFound(name core.Name, version string) error {
-	return core.Errorf(core.NotFound, "%s has no version %s", name, shortQuote(version)).
+	return core.Errorf(core.NotFound, "%s has no version %s", name, human.Quote(version)).
 		WithHint("list the server's versions to see which are available")
-}
-
-// shortQuote quotes untrusted text for messages.
-func shortQuote(s string) string {
-	return human.Quote(s)
 }

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/uptrace/bun"
-
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/engine"
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/uptrace/bun"
 )
 
 // seen returns a condition that leaves out the servers that the viewer of a request cannot see. It compares a column with the
@@ -66,7 +66,7 @@ func (s *Store) SetVisibility(ctx context.Context, serverID string, v core.Visib
 		}
 
 		if srv == nil {
-			return core.Errorf(core.NotFound, "no server with the ID %s", shortQuote(serverID))
+			return core.Errorf(core.NotFound, "no server with the ID %s", human.Quote(serverID))
 		}
 
 		b, now := engine.NewBatch(tx), s.stamp(srv.UpdatedAt)
