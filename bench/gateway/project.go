@@ -91,7 +91,7 @@ func (p *project) install(ctx context.Context) error {
 	}
 	defer os.RemoveAll(data)
 
-	hub := p.command(ctx, p.mcphub, "serve", "--addr", addr, "--data", data, "--scan=quick")
+	hub := p.command(ctx, p.mcphub, "serve", "--addr", addr, "--data", data, "--scan=quick", "--offline")
 	if err := hub.Start(); err != nil {
 		return fmt.Errorf("%w; run make build first", err)
 	}

@@ -90,7 +90,7 @@ func run(ctx context.Context, measure func(*place) error) error {
 
 	var said strings.Builder
 
-	hub := exec.CommandContext(ctx, filepath.Join(dir, "mcphub"), "serve", "--addr", addr, "--data", filepath.Join(dir, "data"), "--scan=quick")
+	hub := exec.CommandContext(ctx, filepath.Join(dir, "mcphub"), "serve", "--addr", addr, "--data", filepath.Join(dir, "data"), "--scan=quick", "--offline")
 
 	hub.Stdout, hub.Stderr = &said, &said
 	if err := hub.Start(); err != nil {

@@ -40,7 +40,7 @@ func (h *instance) start(ctx context.Context, flags ...string) error {
 	}
 	defer log.Close()
 
-	cmd := exec.Command(h.program, slices.Concat([]string{"serve", "--scan=quick"}, h.flags, flags)...)
+	cmd := exec.Command(h.program, slices.Concat([]string{"serve", "--scan=quick", "--offline"}, h.flags, flags)...)
 
 	cmd.Env, cmd.Stdout, cmd.Stderr = h.env, log, log
 	if err := cmd.Start(); err != nil {
