@@ -351,7 +351,7 @@ func TestNamesAndComments(t *testing.T) {
 	}
 }
 
-// TestArchitecture checks that docs/ARCHITECTURE.md names every package at the top of a folder, and none that is gone.
+// TestArchitecture checks that docs/ARCHITECTURE.md lists the packages of the large folders, and names none that is gone.
 func TestArchitecture(t *testing.T) {
 	text, err := os.ReadFile("docs/ARCHITECTURE.md")
 	if err != nil {
@@ -361,6 +361,25 @@ func TestArchitecture(t *testing.T) {
 	for _, m := range regexp.MustCompile("`((?:internal|cmd|bench|e2e|docs|tools)[a-z0-9/]*)/?`").FindAllStringSubmatch(string(text), -1) {
 		if _, err := os.Stat(m[1]); err != nil {
 			t.Errorf("docs/ARCHITECTURE.md names `%s`, which does not exist", m[1])
+		}
+	}
+
+	for _, table := range regexp.MustCompile("(?m)^\\| packages in `(.*)` .*\n((?:\\|.*\n)+)").FindAllStringSubmatch(string(text), -1) {
+		var named, found []string
+
+		for _, row := range strings.Split(strings.TrimSpace(table[2]), "\n")[1:] {
+			named = append(named, strings.Fields(strings.NewReplacer("`", "", ",", "").Replace(strings.Split(row, "|")[1]))...)
+		}
+
+		entries, _ := os.ReadDir(table[1]) // A missing folder was reported above.
+		for _, e := range entries {
+			found = append(found, e.Name())
+		}
+
+		slices.Sort(named)
+
+		if !slices.Equal(named, found) {
+			t.Errorf("docs/ARCHITECTURE.md lists %v for %s, which has %v", named, table[1], found)
 		}
 	}
 }

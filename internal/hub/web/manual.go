@@ -96,6 +96,10 @@ var manualFiles = []struct{ name, lede string }{
 	{"reference/http-api.md", "Generate a client, publish, and read with the JSON API."},
 	{"reference/oauth.md", "Endpoints, clients, and tokens for applications that sign in to a hub."},
 	{"ARCHITECTURE.md", "How the programs are built."},
+	{"design/how-install-works.md", "The path of mcpm install and mcpm run through the code."},
+	{"design/how-publishing-works.md", "The path of a version through checks, scans, the log, and recalls."},
+	{"design/how-search-works.md", "The path of a query through the indexes."},
+	{"design/how-access-works.md", "How the hub decides who may do and see what."},
 }
 
 // movedPages are former addresses of the manual, and the pages that have their content now.
