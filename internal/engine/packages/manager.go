@@ -30,6 +30,9 @@ type Manager struct {
 	HTTP      http.RoundTripper
 	UserAgent string
 	Engines   *Engines
+	// NamedRegistries lets an offline manager still use the registries that the settings of npm, uv, and pip name.
+	NamedRegistries bool
+
 	// Builds decides which packages may be built. If it is nil, none are.
 	Builds *build.Consent
 	// Trace tells of each request to a package registry. It may be nil.

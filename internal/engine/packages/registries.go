@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi"
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi/config"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
 // npmEngine returns the engine for npm packages with the user's settings of npm. registry is the URL that a manifest
@@ -54,11 +55,15 @@ func (pm *Manager) npmEngine(ctx context.Context, registry string) (*npm.Engine,
 		return nil, err
 	}
 
+	named := config.Named()
+
 	if registry != "" && config.Use(registry) {
 		client.HTTP = safehttp.NewClient(safehttp.Options{
 			AllowPrivate: s.PrivateDownloads, Proxy: options.Proxy(), UserAgent: pm.UserAgent, Timeout: downloadTime,
 		})
 	}
+
+	pm.confine(client, named)
 
 	e := &npm.Engine{
 		Fetch: client, Config: config, Store: h.Trees(), Host: pm.nodeHost(ctx), Show: pm.line.counter(),
@@ -155,6 +160,16 @@ func (pm *Manager) engineWith(registry string, python Python) (*pypi.Engine, Pyt
 		client.HTTP = safehttp.NewClient(safehttp.Options{AllowPrivate: s.PrivateDownloads, Proxy: options.Proxy(), UserAgent: pm.UserAgent, Timeout: downloadTime})
 	}
 
+	var named []string
+
+	for _, index := range settings.Indexes {
+		if index.URL != model.RegistryURLPyPI+"/simple" {
+			named = append(named, index.URL)
+		}
+	}
+
+	pm.confine(client, named)
+
 	if pm.pypi == nil {
 		pm.pypi = map[string]*pypi.Engine{}
 	}
@@ -162,6 +177,13 @@ func (pm *Manager) engineWith(registry string, python Python) (*pypi.Engine, Pyt
 	pm.pypi[key] = e
 
 	return e, python, nil
+}
+
+// confine limits a client to the named registries, if the manager may only use those.
+func (pm *Manager) confine(client *fetch.Client, named []string) {
+	if pm.Offline && pm.NamedRegistries {
+		client.Offline, client.HTTP.Transport = false, safehttp.OnlyHosts(client.HTTP.Transport, named...)
+	}
 }
 
 // downloadTime is the longest time for a file from a registry that a manifest asks for.

@@ -186,6 +186,15 @@ func (c *Config) registries() []string {
 	return out
 }
 
+// Named returns the registries that the settings name. Unlike the default registry, each is a choice of the user.
+func (c *Config) Named() []string {
+	if c.values["registry"] == "" {
+		return c.registries()[1:]
+	}
+
+	return c.registries()
+}
+
 // Use makes a URL the registry of all packages, and reports whether the user has not configured it. Manifests may ask for
 // a registry, so such an address is not trusted.
 func (c *Config) Use(registry string) bool {

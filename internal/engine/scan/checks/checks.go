@@ -29,6 +29,7 @@ type Options struct {
 	Clamd     string            `json:"clamd,omitempty"`
 	Previous  *findings.History `json:"previous,omitempty"`
 	Publisher string            `json:"publisher,omitempty"`
+	Offline   bool              `json:"offline,omitempty"` // Offline allows downloads only from the registries that settings name.
 }
 
 // list returns all checks in order. Behavior comes before text, which also reads what the running server said.

@@ -60,18 +60,22 @@ func (j Job) Preparer(version string) prepare.Preparer {
 	agent := "mcphub/" + version
 	options := safehttp.Options{AllowPrivate: j.AllowPrivate, UserAgent: agent, Proxy: http.ProxyFromEnvironment, Timeout: findings.CheckTime}
 	client := safehttp.NewClient(options)
+	if j.Options.Offline {
+		client.Transport = safehttp.OnlyHosts(client.Transport)
+	}
+
 	userHome, _ := os.UserHomeDir()
 
 	machine := store.Machine{
 		Settings: func() (*store.Settings, error) {
 			return &store.Settings{Sandbox: true, PrivateDownloads: j.AllowPrivate}, nil
 		},
-		Home:   func() (store.Home, error) { return store.Home{Dir: filepath.Join(j.Dir, "store")}, nil },
-		Getenv: os.Getenv, Environ: os.Environ, UserHome: userHome, Dir: j.Dir,
+		Home:    func() (store.Home, error) { return store.Home{Dir: filepath.Join(j.Dir, "store")}, nil },
+		Offline: j.Options.Offline, Getenv: os.Getenv, Environ: os.Environ, UserHome: userHome, Dir: j.Dir,
 	}
 
 	return prepare.Preparer{
-		Packages: &packages.Manager{Machine: machine, Report: progress.Silent, HTTP: client.Transport, UserAgent: agent, Engines: &packages.Engines{},
+		Packages: &packages.Manager{Machine: machine, Report: progress.Silent, HTTP: client.Transport, UserAgent: agent, Engines: &packages.Engines{}, NamedRegistries: true,
 			Token: func(context.Context, string) (string, error) { return "", nil }},
 		HTTP: client, Temp: j.Dir, Version: version, AllowPrivate: j.AllowPrivate, Layers: j.Layers,
 	}

@@ -122,6 +122,10 @@ func proxyFor(u *url.URL) (net.Listener, error) {
 func (p *Preparer) gitEnvironment() []string {
 	env := slices.DeleteFunc(p.Packages.Environ(), func(kv string) bool {
 		name, _, _ := strings.Cut(strings.ToUpper(kv), "=")
+		if p.AllowPrivate && strings.HasSuffix(name, "_PROXY") { // Otherwise, NO_PROXY would bypass the proxy of proxyFor.
+			return false
+		}
+
 		return !slices.Contains([]string{"PATH", "SYSTEMROOT", "SSL_CERT_FILE", "SSL_CERT_DIR", "GIT_SSL_CAINFO"}, name)
 	})
 
