@@ -12,7 +12,7 @@ import (
 )
 
 // styledFolders are the folders in which the tests of this file apply.
-var styledFolders = []string{"internal/lib", "internal/core", "internal/format", "internal/engine", "internal/mcpm"}
+var styledFolders = []string{"cmd", "internal", "bench", "tools", "e2e"}
 
 const maxLine = 160
 

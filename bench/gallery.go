@@ -31,13 +31,15 @@ func (b *bench) gallery(ctx context.Context) error {
 
 	var fresh []string
 	for i := range len(subjects) * len(subjects) * len(verbs) {
-		fresh = append(fresh, gallerySearch(fmt.Sprintf("%s %s for %s", verbs[i%len(verbs)], subjects[i/len(verbs)%len(subjects)], subjects[i/len(verbs)/len(subjects)])))
+		fresh = append(fresh,
+			gallerySearch(fmt.Sprintf("%s %s for %s", verbs[i%len(verbs)], subjects[i/len(verbs)%len(subjects)], subjects[i/len(verbs)/len(subjects)])))
 	}
 
 	repeated := gallerySearches()
 
 	for _, t := range b.targets {
-		fmt.Printf("\n## Gallery, %s, %d connections, %s\n\n| request | requests/s | of the list | p50 | p95 | p99 | bytes | RSS (own) MiB, at most |\n|---|---|---|---|---|---|---|---|\n", t.name, b.connections, b.duration)
+		fmt.Printf("\n## Gallery, %s, %d connections, %s\n\n| request | requests/s | of the list | p50 | p95 | p99 | "+
+			"bytes | RSS (own) MiB, at most |\n|---|---|---|---|---|---|---|---|\n", t.name, b.connections, b.duration)
 
 		if err := t.requestOnce(ctx, repeated); err != nil {
 			return err
@@ -66,7 +68,7 @@ func (t *target) requestOnce(ctx context.Context, paths []string) error {
 			return err
 		}
 
-		req.Header.Set("Accept-Encoding", "identity") // like the load: compressed responses are cached separately
+		req.Header.Set("Accept-Encoding", "identity") // Compressed responses are cached separately, and the load asks for plain ones.
 
 		resp, err := http.DefaultClient.Do(req)
 		if err != nil {
@@ -94,7 +96,7 @@ type requests struct {
 func (b *bench) compareRequests(ctx context.Context, t *target, kinds []requests) error {
 	results, most, mostOwn := make([]result, len(kinds)), make([]int, len(kinds)), make([]int, len(kinds))
 
-	for round := range rounds + 1 { // the first round only warms up
+	for round := range rounds + 1 { // The first round only warms up.
 		for i, k := range kinds {
 			r, err := load(ctx, t.addr, k.paths(round), acceptJSON, b.connections, 0, b.duration/rounds)
 			if err != nil {

@@ -19,11 +19,11 @@ import (
 
 // result is the combined result of all loads on one program.
 type result struct {
-	times    []time.Duration // of responses that other virtual machines did not delay
-	took     time.Duration   // in which they came
-	asked    int             // number of all responses
+	times    []time.Duration // times has the latencies of responses that other virtual machines did not delay.
+	took     time.Duration   // took is the period in which those responses arrived.
+	asked    int
 	errors   int
-	received int // bytes of all bodies
+	received int // received is the size of all bodies in bytes.
 }
 
 // add adds the result of another load.
@@ -91,7 +91,9 @@ func load(ctx context.Context, addr string, paths []string, accept string, conne
 	wg.Wait()
 
 	out.times, out.took = watch.End(calls)
-	if out.asked = len(calls); out.took == 0 { // there was no quiet time
+	out.asked = len(calls)
+
+	if out.took == 0 { // There was no quiet time.
 		out.took = d
 	}
 

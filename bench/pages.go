@@ -29,7 +29,8 @@ func (b *bench) pages(ctx context.Context) error {
 
 	for i := range 40_000 {
 		what, round := i/len(verbs), i/len(verbs)/len(subjects)
-		words = append(words, "/search?q="+url.QueryEscape(fmt.Sprintf("%s %s for %s", verbs[i%len(verbs)], subjects[what%len(subjects)], subjects[(what+round+1)%len(subjects)])))
+		words = append(words,
+			"/search?q="+url.QueryEscape(fmt.Sprintf("%s %s for %s", verbs[i%len(verbs)], subjects[what%len(subjects)], subjects[(what+round+1)%len(subjects)])))
 	}
 
 	fmt.Printf("\n## Pages, %d connections, %s\n\n| page | requests/s | p50 | p95 | p99 | bytes |\n|---|---|---|---|---|---|\n", b.connections, b.duration)

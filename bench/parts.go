@@ -26,7 +26,7 @@ func (b *bench) start(ctx context.Context) error {
 	for _, t := range b.targets {
 		var times []time.Duration
 
-		for range 6 { // the first fills caches of the disk and, at the very first, the search index
+		for range 6 { // The first round fills the caches and the search index.
 			t.stop()
 
 			took, err := t.up(ctx, listPath)
@@ -116,7 +116,8 @@ func (b *bench) reads(ctx context.Context) error {
 	}
 
 	for _, sc := range b.scenarios() {
-		fmt.Printf("\n## %s, %d connections, %s\n\n| program | requests/s | of the ceiling | p50 | p95 | p99 | bytes | RSS (own) MiB |\n|---|---|---|---|---|---|---|---|\n", sc.name, b.connections, b.duration)
+		fmt.Printf("\n## %s, %d connections, %s\n\n| program | requests/s | of the ceiling | p50 | p95 | p99 "+
+			"| bytes | RSS (own) MiB |\n|---|---|---|---|---|---|---|---|\n", sc.name, b.connections, b.duration)
 
 		top, err := b.ceilingFor(ctx, sc.paths(b.targets[0]))
 		if err != nil {
@@ -139,7 +140,7 @@ func (b *bench) compare(ctx context.Context, sc scenario, top *target) error {
 	all := append([]*target{top}, b.targets...)
 
 	results := make([]result, len(all))
-	for round := range rounds + 1 { // the first warms
+	for round := range rounds + 1 { // The first round only warms up.
 		for i, t := range all {
 			paths := sc.paths(b.targets[max(0, i-1)])
 
@@ -230,7 +231,7 @@ func (b *bench) publish(ctx context.Context) error {
 	results := make([]result, len(b.targets))
 	for range rounds {
 		for i, t := range b.targets {
-			if err := b.settled(ctx); err != nil { // also of what the one before published
+			if err := b.settled(ctx); err != nil { // The previous round may have published something.
 				return err
 			}
 
@@ -363,7 +364,7 @@ func (b *bench) mcpm(ctx context.Context) error {
 			times = append(times, time.Since(began))
 		}
 
-		slices.Sort(times[1:]) // the first fills the caches
+		slices.Sort(times[1:]) // The first round fills the caches.
 		fmt.Printf("| mcpm %s | %s |\n", args[0], short(times[11]))
 	}
 
@@ -381,8 +382,13 @@ func (b *bench) real(ctx context.Context, hub *target) (string, error) {
 		return "", err
 	}
 
-	sj := &apiv0.ServerJSON{Schema: model.CurrentSchemaURL, Name: fmt.Sprintf("io.modelcontextprotocol.anonymous/everything-%d", time.Now().UnixNano()), Version: "1.0.0", Description: "Has one of everything.",
-		Packages: []model.Package{{RegistryType: model.RegistryTypeNPM, Identifier: "@modelcontextprotocol/server-everything", Version: "2025.9.25", Transport: model.Transport{Type: "stdio"}}}}
+	sj := &apiv0.ServerJSON{Schema: model.CurrentSchemaURL,
+		Name: fmt.Sprintf("io.modelcontextprotocol.anonymous/everything-%d", time.Now().UnixNano()), Version: "1.0.0", Description: "Has one of everything.",
+		Packages: []model.Package{
+			{
+				RegistryType: model.RegistryTypeNPM, Identifier: "@modelcontextprotocol/server-everything", Version: "2025.9.25", Transport: model.Transport{Type: "stdio"},
+			},
+		}}
 
 	body, err := json.Marshal(sj)
 	if err != nil {

@@ -24,8 +24,13 @@ type row struct {
 }
 
 var (
-	subjects = strings.Fields("postgres mysql sqlite redis kafka github gitlab jira slack calendar mail weather maps search browser files notes tasks invoice payment stock crypto music video image pdf excel word chart log metric trace docker kubernetes terraform aws azure gcp dns ssh backup archive translate speech vision robot sensor drone camera door light heat water energy recipe travel hotel flight train parcel shop price review news blog wiki forum chat poll survey exam course book paper patent law court tax bank loan insurance health fitness sleep diet")
-	verbs    = strings.Fields("query read write list create update delete watch export import convert compare summarise translate index monitor schedule send receive plan review test deploy scan")
+	subjects = strings.Fields("postgres mysql sqlite redis kafka github gitlab jira slack calendar mail weather maps search browser files notes " +
+		"tasks invoice payment stock crypto music video image pdf excel word chart log metric trace docker kubernetes " +
+		"terraform aws azure gcp dns ssh backup archive translate speech vision robot sensor drone camera door light heat " +
+		"water energy recipe travel hotel flight train parcel shop price review news blog wiki forum chat poll survey exam " +
+		"course book paper patent law court tax bank loan insurance health fitness sleep diet")
+	verbs = strings.Fields("query read write list create update delete watch export import convert compare summarise " +
+		"translate index monitor schedule send receive plan review test deploy scan")
 )
 
 // catalog makes the rows: n servers with versions in all, the same ones for the same numbers.
@@ -88,8 +93,11 @@ func seedHub(ctx context.Context, url string, rows []row) error {
 			return err
 		}
 
-		srv.ID, v.ID, v.ServerID = fmt.Sprintf("01900000-0000-7000-8000-%012d", i), fmt.Sprintf("01900001-0000-7000-8000-%012d", i), fmt.Sprintf("01900000-0000-7000-8000-%012d", i)
-		if _, err := store.Import(ctx, srv, v, core.Event{At: r.at, Actor: "system", Action: "version.published", Subject: v.ID, Name: string(srv.Name)}); err != nil {
+		srv.ID, v.ID, v.ServerID = fmt.Sprintf("01900000-0000-7000-8000-%012d", i),
+			fmt.Sprintf("01900001-0000-7000-8000-%012d", i), fmt.Sprintf("01900000-0000-7000-8000-%012d", i)
+		if _, err := store.Import(ctx, srv, v, core.Event{
+			At: r.at, Actor: "system", Action: "version.published", Subject: v.ID, Name: string(srv.Name),
+		}); err != nil {
 			return fmt.Errorf("seed %s %s: %w", srv.Name, v.Version, err)
 		}
 	}

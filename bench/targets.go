@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	_ "github.com/jackc/pgx/v5/stdlib" // the peer is seeded over SQL
+	_ "github.com/jackc/pgx/v5/stdlib"
 )
 
 // bench is one run.
@@ -33,7 +33,7 @@ type target struct {
 	command []string
 	env     []string
 	process *exec.Cmd
-	search  string // path and query of a search, up to the words
+	search  string // search is the URL of a search without the words.
 }
 
 func (b *bench) stopAll() {
@@ -48,7 +48,7 @@ func (t *target) stop() {
 		return
 	}
 
-	_ = t.process.Process.Signal(os.Interrupt) // it may be gone already
+	_ = t.process.Process.Signal(os.Interrupt) // It may be gone already.
 	done := make(chan struct{})
 
 	go func() { _ = t.process.Wait(); close(done) }()
@@ -170,7 +170,8 @@ func (b *bench) prepare(ctx context.Context) error {
 	}
 
 	for _, name := range []string{"mcphub", "mcpm"} {
-		if err := command(ctx, nil, "go", "build", "-trimpath", "-tags", "nomsgpack", "-ldflags", "-s -w", "-o", filepath.Join(bin, name), "./cmd/"+name); err != nil {
+		if err := command(ctx, nil, "go", "build", "-trimpath", "-tags", "nomsgpack",
+			"-ldflags", "-s -w", "-o", filepath.Join(bin, name), "./cmd/"+name); err != nil {
 			return err
 		}
 	}
@@ -277,7 +278,7 @@ func (b *bench) preparePostgres(ctx context.Context, bin string, hub func(name, 
 	t := &target{name: "official registry", addr: b.address(3), command: []string{peer}, search: "/v0.1/servers?limit=20&version=latest&search=",
 		env: []string{"MCP_REGISTRY_SERVER_ADDRESS=" + b.address(3), "MCP_REGISTRY_DATABASE_URL=" + theirs, "MCP_REGISTRY_ENABLE_ANONYMOUS_AUTH=true",
 			"MCP_REGISTRY_ENABLE_REGISTRY_VALIDATION=false", "MCP_REGISTRY_JWT_PRIVATE_KEY=" + strings.Repeat("1f", 32), "MCP_REGISTRY_PREPARED_LISTING_JSON=true"}}
-	if _, err := t.up(ctx, "/v0.1/ping"); err != nil { // its start makes its tables
+	if _, err := t.up(ctx, "/v0.1/ping"); err != nil { // The peer creates its tables when it starts.
 		return err
 	}
 
@@ -332,9 +333,10 @@ func (b *bench) seedPeer(ctx context.Context, url string) error {
 		return err
 	}
 
-	defer func() { _ = tx.Rollback() }() // after a commit this does nothing
+	defer func() { _ = tx.Rollback() }() // After Commit, Rollback does nothing.
 
-	const insert = "INSERT INTO servers (server_name, version, status, published_at, updated_at, status_changed_at, is_latest, value) VALUES ($1,$2,'active',$3,$3,$3,$4,$5)"
+	const insert = "INSERT INTO servers (server_name, version, status, published_at, updated_at, " +
+		"status_changed_at, is_latest, value) VALUES ($1,$2,'active',$3,$3,$3,$4,$5)"
 
 	for i, r := range b.rows {
 		value, err := json.Marshal(r.server)

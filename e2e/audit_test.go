@@ -3,8 +3,8 @@ package e2e
 import (
 	"archive/zip"
 	"bytes"
-	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -23,7 +23,9 @@ func BenchmarkAudit(b *testing.B) {
 	dir := b.TempDir()
 	data, osv := filepath.Join(dir, "data"), filepath.Join(dir, "all.zip")
 	must := func(err error) {
-		if b.Helper(); err != nil {
+		b.Helper()
+
+		if err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -71,7 +73,11 @@ func writeAdvisories(path string) error {
 		}
 	}
 
-	return cmp.Or(z.Close(), os.WriteFile(path, packed.Bytes(), 0o600))
+	if err := z.Close(); err != nil {
+		return err
+	}
+
+	return os.WriteFile(path, packed.Bytes(), 0o600)
 }
 
 func writeLargeProject(dir, url string) error {
@@ -92,5 +98,5 @@ func writeLargeProject(dir, url string) error {
 
 	text, err := lock.Bytes()
 
-	return cmp.Or(err, os.WriteFile(filepath.Join(dir, store.LockFile), text, 0o600), os.WriteFile(filepath.Join(dir, "mcp.json"), []byte("{}"), 0o600))
+	return errors.Join(err, os.WriteFile(filepath.Join(dir, store.LockFile), text, 0o600), os.WriteFile(filepath.Join(dir, "mcp.json"), []byte("{}"), 0o600))
 }

@@ -48,7 +48,8 @@ func environ(ts *testscript.TestScript) []string {
 	var env []string
 
 	for _, name := range append(slices.Clone(passedOn), "PATH", "HOME", "MCPM_HOME", "XDG_CONFIG_HOME", "MCPM_REGISTRY", "MCPM_TOKEN", "NO_COLOR",
-		"npm_config_cache", "npm_config_userconfig", "UV_CACHE_DIR", "TMPDIR", "MCPHUB_DATABASE", "http_proxy", "https_proxy", "MCPM_SANDBOX", "SECRET_OF_MINE", "DOCKER_HOST") {
+		"npm_config_cache", "npm_config_userconfig", "UV_CACHE_DIR", "TMPDIR", "MCPHUB_DATABASE",
+		"http_proxy", "https_proxy", "MCPM_SANDBOX", "SECRET_OF_MINE", "DOCKER_HOST") {
 		if v := ts.Getenv(name); v != "" {
 			env = append(env, name+"="+v)
 		}
@@ -83,7 +84,7 @@ func cmdTamper(ts *testscript.TestScript, _ bool, args []string) {
 		b[len(b)-1] ^= 1
 	}
 
-	ts.Check(os.Remove(files[0])) // not the shared one
+	ts.Check(os.Remove(files[0])) // This removes a file that is not shared.
 	ts.Check(os.WriteFile(files[0], b, 0o644))
 }
 
@@ -110,7 +111,7 @@ func cmdHub(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Setenv("HUB_ADDR", strings.TrimPrefix(h.url, "http://"))
 		ts.Setenv("MCPM_REGISTRY", h.url)
 
-		for range 100 { // the output arrives over a pipe, possibly after the first response
+		for range 100 { // The output arrives over a pipe, possibly after the first response.
 			if strings.Contains(h.out.String(), "/docs/api\n") {
 				break
 			}
@@ -224,7 +225,7 @@ func cmdCall(ts *testscript.TestScript, neg bool, args []string) {
 
 	res, err := session.CallTool(ctx, &mcp.CallToolParams{Name: args[0], Arguments: params})
 	if err != nil && neg {
-		_ = session.Close() // waits for the end of the output
+		_ = session.Close() // Close waits for the end of the output.
 
 		fmt.Fprintln(ts.Stderr(), err, errs.String())
 
@@ -241,7 +242,7 @@ func cmdCall(ts *testscript.TestScript, neg bool, args []string) {
 		}
 	}
 
-	_ = session.Close() // waits for the end of the output
+	_ = session.Close() // Close waits for the end of the output.
 
 	fmt.Fprint(ts.Stderr(), errs.String())
 

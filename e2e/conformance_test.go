@@ -65,7 +65,7 @@ func conforms(ts *testscript.TestScript, least int, args ...string) {
 	cmd.Env, cmd.Dir = append(os.Environ(), "HOME="+ts.Getenv("WORK")), ts.Getenv("WORK")
 
 	out, err := cmd.CombinedOutput()
-	if least == 1 { // a single scenario has no summary
+	if least == 1 { // A single scenario has no summary.
 		fmt.Fprintf(ts.Stdout(), "%s", out)
 
 		if err != nil {

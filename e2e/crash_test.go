@@ -28,7 +28,7 @@ import (
 type publication struct {
 	version  string
 	manifest string
-	bundle   []byte // nil for the official API
+	bundle   []byte // bundle is nil for the official API.
 	acked    bool
 }
 
@@ -130,7 +130,7 @@ func (p *publication) check(t *testing.T, hubURL string) {
 		State    string          `json:"state"`
 		Manifest json.RawMessage `json:"manifest"`
 	}
-	for range 300 { // versions with a bundle are checked by a job
+	for range 300 { // Versions with a bundle are checked by a job.
 		if getJSON(hubURL+"/api/v1/servers/"+url.PathEscape(name)+"/versions/"+p.version, &v) == http.StatusOK {
 			break
 		}
@@ -168,7 +168,7 @@ func getJSON(url string, out any) int {
 	defer resp.Body.Close()
 
 	if resp.StatusCode == http.StatusOK {
-		_ = json.NewDecoder(resp.Body).Decode(out) // leaves out unchanged if the response is unreadable, which the caller notices
+		_ = json.NewDecoder(resp.Body).Decode(out) // The caller notices an unreadable response.
 	}
 
 	return resp.StatusCode
@@ -257,7 +257,7 @@ func TestKill(t *testing.T) {
 						mu.Unlock()
 
 						if err != nil {
-							return // the hub was killed
+							return // The hub was killed.
 						}
 					}
 				}

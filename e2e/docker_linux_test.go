@@ -28,7 +28,7 @@ func dockerd(t *testing.T) string {
 		}
 	}
 
-	dir, err := os.MkdirTemp("", "dockerd") // the path of t.TempDir is too long for a socket
+	dir, err := os.MkdirTemp("", "dockerd") // The path of t.TempDir is too long for a socket.
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +60,8 @@ func podman(t *testing.T) string {
 	}
 
 	socket := "unix://" + filepath.Join(dir, "podman.sock")
-	serve(t, dir, socket, "podman", "--runtime", "runc", "--root", dir+"/data", "--runroot", dir+"/exec", "--storage-driver", "vfs", "--cgroup-manager", "cgroupfs",
+	serve(t, dir, socket, "podman", "--runtime", "runc", "--root", dir+"/data",
+		"--runroot", dir+"/exec", "--storage-driver", "vfs", "--cgroup-manager", "cgroupfs",
 		"--events-backend", "file", "system", "service", "--time", "0", socket)
 
 	return socket
@@ -129,7 +130,7 @@ func TestDocker(t *testing.T) {
 	image := host + "/acme/weather:1.0.0"
 	first := strings.TrimSpace(r.run(string(rootOf(t, "one")), "", "docker", "import", "-c", `ENTRYPOINT ["/weather"]`, "-", image))
 
-	r.run("", "requested access to the resource is denied", "docker", "push", image) // docker's own message
+	r.run("", "requested access to the resource is denied", "docker", "push", image) // This is Docker's own message.
 	r.run("wrong password", "incorrect username or password", "docker", "login", host, "-u", "acme", "--password-stdin")
 	r.run("correct horse battery", "", "docker", "login", host, "-u", "acme", "--password-stdin")
 	pushed := r.ok("docker", "push", image)
@@ -141,7 +142,7 @@ func TestDocker(t *testing.T) {
 
 	r.ok("docker", "logout", host)
 	r.ok("docker", "rmi", image)
-	r.run("", "pull access denied", "docker", "pull", image) // no version uses it yet
+	r.run("", "pull access denied", "docker", "pull", image) // No version uses the image yet.
 	publishImage(t, h, key, "1.0.0", image)
 	r.ok("docker", "pull", image)
 
@@ -165,7 +166,8 @@ func TestDocker(t *testing.T) {
 	r.ok("docker", "push", host+"/acme/weather:1.1.0")
 	r.run("", "the namespace \"other\": it belongs to someone else", "docker", "push", retag(r, image, host+"/other/weather:1"))
 
-	if out := r.ok(filepath.Join(bin, "mcphub"), "admin", "images", "usage", "--data", h.data); !regexp.MustCompile(`@acme +1 +2 +\d+ +10737418240`).MatchString(out) {
+	if out := r.ok(filepath.Join(bin, "mcphub"), "admin", "images", "usage", "--data",
+		h.data); !regexp.MustCompile(`@acme +1 +2 +\d+ +10737418240`).MatchString(out) {
 		t.Errorf("usage: %s", out)
 	}
 

@@ -129,8 +129,10 @@ func scripts(dir string, more ...string) testscript.Params {
 }
 
 // passedOn are the variables that configure package managers and the tests themselves.
-var passedOn = []string{"GOPROXY", "GOFLAGS", "GOSUMDB", "GONOSUMDB", "GOTOOLCHAIN", "PIP_INDEX_URL", "PIP_CONFIG_FILE", "UV_INDEX_URL", "UV_DEFAULT_INDEX", "npm_config_registry",
-	"NPM_CONFIG_REGISTRY", "HTTPS_PROXY", "HTTP_PROXY", "https_proxy", "http_proxy", "NO_PROXY", "no_proxy", "SSL_CERT_FILE", "NODE_EXTRA_CA_CERTS", "REQUESTS_CA_BUNDLE", "UV_NATIVE_TLS", "UV_HTTP_TIMEOUT", "npm_config_update_notifier", "MCPHUB_TEST_POSTGRES", "GOCOVERDIR"}
+var passedOn = []string{"GOPROXY", "GOFLAGS", "GOSUMDB", "GONOSUMDB", "GOTOOLCHAIN",
+	"PIP_INDEX_URL", "PIP_CONFIG_FILE", "UV_INDEX_URL", "UV_DEFAULT_INDEX", "npm_config_registry",
+	"NPM_CONFIG_REGISTRY", "HTTPS_PROXY", "HTTP_PROXY", "https_proxy", "http_proxy", "NO_PROXY", "no_proxy", "SSL_CERT_FILE",
+	"NODE_EXTRA_CA_CERTS", "REQUESTS_CA_BUNDLE", "UV_NATIVE_TLS", "UV_HTTP_TIMEOUT", "npm_config_update_notifier", "MCPHUB_TEST_POSTGRES", "GOCOVERDIR"}
 
 // condition implements [has:PROGRAM] and [catalogs].
 func condition(cond string) (bool, error) {
@@ -200,7 +202,10 @@ func startHub(data string, env []string, args ...string) (*hub, error) {
 	addr := l.Addr().String()
 	l.Close()
 
-	h := &hub{url: "http://" + addr, data: data, args: append([]string{"serve", "--addr", addr, "--data", data, "--rate-limit", "0", "--scan", "quick", "--offline"}, args...)}
+	h := &hub{
+		url: "http://" + addr, data: data,
+		args: append([]string{"serve", "--addr", addr, "--data", data, "--rate-limit", "0", "--scan", "quick", "--offline"}, args...),
+	}
 
 	return h, h.start(env)
 }

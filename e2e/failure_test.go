@@ -79,7 +79,9 @@ func TestKillClient(t *testing.T) {
 				Size int64 `json:"size"`
 			} `json:"bundle"`
 		}
-		if getJSON(h.url+"/api/v1/servers/"+url.PathEscape(crashServer)+"/versions/"+p.version, &v); v.State != "published" || v.Bundle.Size < 3<<20 {
+		getJSON(h.url+"/api/v1/servers/"+url.PathEscape(crashServer)+"/versions/"+p.version, &v)
+
+		if v.State != "published" || v.Bundle.Size < 3<<20 {
 			t.Errorf("%s is %+v", version, v)
 		}
 	}
@@ -132,7 +134,7 @@ func TestFullDisk(t *testing.T) {
 			}
 		}
 
-		if i == 21 { // fills faster with less space
+		if i == 21 { // The disk fills faster with less space.
 			if err := os.WriteFile(ballast, make([]byte, 5<<20), 0o600); err != nil {
 				t.Log("no ballast:", err)
 			}
@@ -246,7 +248,7 @@ func TestLostDatabase(t *testing.T) {
 		line.cut(true)
 
 		status := 0
-		for range 100 { // the response is cached
+		for range 100 { // The response is cached.
 			if status = getJSON(h.url+"/readyz", nil); status == http.StatusServiceUnavailable {
 				break
 			}
@@ -259,7 +261,7 @@ func TestLostDatabase(t *testing.T) {
 		}
 
 		line.cut(false)
-		wg.Wait() // requests wait for the database
+		wg.Wait() // Requests wait for the database.
 	}
 
 	again := 0

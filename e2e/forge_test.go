@@ -18,10 +18,10 @@ import (
 type forger struct {
 	*httptest.Server
 	mu             sync.Mutex
-	path, old, new string // path "" changes nothing; old "" changes one byte in the middle
+	path, old, new string // An empty path changes nothing, and an empty old changes one byte in the middle.
 }
 
-var forgers sync.Map // by the script's work directory
+var forgers sync.Map // The key is the work directory of a script.
 
 // "forge start" starts a proxy in front of the hub, and sets $MCPM_REGISTRY. "forge PATH OLD NEW" replaces a text in
 // responses whose address contains PATH, "forge PATH change" changes one byte, and "forge nothing" stops the changes.

@@ -136,7 +136,8 @@ func TestOtherClients(t *testing.T) {
 			r.run("", "unauthorized", "skopeo", "inspect", "--tls-verify=false", "--no-creds", "docker://"+host+"/acme/skopeo:1.0.0")
 			publishImage(t, h, key, "3.0.0", host+"/acme/skopeo:1.0.0")
 			r.ok("skopeo", "inspect", "--tls-verify=false", "--no-creds", "docker://"+host+"/acme/skopeo:1.0.0")
-			r.run("", "is used by the published version @acme/weather 3.0.0 and can't be deleted", "skopeo", "delete", "--tls-verify=false", "--creds", creds, "docker://"+host+"/acme/skopeo:1.0.0")
+			r.run("", "is used by the published version @acme/weather 3.0.0 and can't be deleted",
+				"skopeo", "delete", "--tls-verify=false", "--creds", creds, "docker://"+host+"/acme/skopeo:1.0.0")
 			r.ok("skopeo", "delete", "--tls-verify=false", "--creds", creds, "docker://"+host+"/acme/copied:edge")
 			r.run("", "manifest unknown", "skopeo", "inspect", "--tls-verify=false", "--creds", creds, "docker://"+host+"/acme/copied:edge")
 		},

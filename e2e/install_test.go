@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	everything   = "io.github.modelcontextprotocol/server-everything" // of the starter catalog
+	everything   = "io.github.modelcontextprotocol/server-everything" // This server is in the starter catalog.
 	installTimes = 100
 )
 
@@ -44,7 +44,7 @@ func newMachine(t *testing.T) *machine {
 	t.Helper()
 	data := t.TempDir()
 
-	h, err := startHub(data, os.Environ()) // an empty hub adds the starter catalog
+	h, err := startHub(data, os.Environ()) // An empty hub adds the starter catalog.
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,7 +23,7 @@ var source *mirror.Mirror
 // also of other clones, because the first download takes minutes. MCPHUB_TEST_PACKAGES changes the directory.
 func startMirror(ctx context.Context) (stop func(), err error) {
 	if _, err := exec.LookPath("npm"); err != nil {
-		return func() {}, nil // scripts that need it are skipped
+		return func() {}, nil // Scripts that need it are skipped.
 	}
 
 	dir := os.Getenv("MCPHUB_TEST_PACKAGES")
@@ -50,9 +50,9 @@ func startMirror(ctx context.Context) (stop func(), err error) {
 		"npm_config_registry": s.URL + "/npm/",
 		"UV_DEFAULT_INDEX":    s.URL + "/simple/",
 		"PIP_INDEX_URL":       s.URL + "/simple/",
-		"UV_HTTP_TIMEOUT":     "600", // a response may wait for a download
+		"UV_HTTP_TIMEOUT":     "600", // A response may wait for a download.
 
-		"npm_config_update_notifier": "false", // or npm asks for its own package
+		"npm_config_update_notifier": "false", // Otherwise, npm asks for its own package.
 	} {
 		if err := os.Setenv(name, value); err != nil {
 			return nil, err

@@ -36,7 +36,7 @@ func (h *hub) signedIn(t *testing.T, name string) *person {
 func (p *person) call(method, path, body string, answer any) {
 	p.t.Helper()
 
-	r, _ := http.NewRequestWithContext(p.t.Context(), method, p.url+"/api/v1"+path, strings.NewReader(body)) // a valid URL
+	r, _ := http.NewRequestWithContext(p.t.Context(), method, p.url+"/api/v1"+path, strings.NewReader(body))
 	r.Header.Set("Content-Type", "application/json")
 
 	if p.token != "" {
@@ -49,7 +49,7 @@ func (p *person) call(method, path, body string, answer any) {
 	}
 	defer resp.Body.Close()
 
-	if text, _ := io.ReadAll(resp.Body); resp.StatusCode >= 300 || answer != nil && json.Unmarshal(text, answer) != nil {
+	if text, _ := io.ReadAll(resp.Body); resp.StatusCode >= 300 || (answer != nil && json.Unmarshal(text, answer) != nil) {
 		p.t.Fatalf("%s %s: %s: %s", method, path, resp.Status, text)
 	}
 }
@@ -76,7 +76,8 @@ func (p *person) project(name, version string) string {
 	dir := p.t.TempDir()
 
 	for file, text := range map[string]string{"notes.sh": "#!/bin/sh\n# " + version + "\n", "mcp.json": fmt.Sprintf(
-		`{"name": %q, "version": %q, "description": "Keeps notes for an assistant.", "license": "MIT", "servers": {"notes": {"command": "./notes.sh"}}}`, name, version)} {
+		`{"name": %q, "version": %q, "description": "Keeps notes for an assistant.", "license": "MIT", "servers": {"notes": {"command": "./notes.sh"}}}`,
+		name, version)} {
 		if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o755); err != nil {
 			p.t.Fatal(err)
 		}
@@ -129,7 +130,7 @@ func TestMovesWhileClientsInstall(t *testing.T) {
 		func() { ada.call("POST", "/servers/ada%2Fmemo/move", `{"name":"@globex/memo"}`, &transfer) },
 		func() { bob.call("POST", "/offers/"+transfer.Offer.ID+"/accept", "", nil) },
 	} {
-		<-installs // the next one starts now
+		<-installs // The next one starts now.
 		step()
 	}
 

@@ -79,7 +79,8 @@ func publishInCI(t *testing.T, hubURL, version, host string, env []string, args 
 	dir := t.TempDir()
 	for name, text := range map[string]string{
 		"mcp.json": fmt.Sprintf(`{"name": "@acme/weather", "version": %q, "description": "Tells the weather of a city.", "license": "MIT",
-			"permissions": {"network": {"outbound": [%q]}}, "servers": {"weather": {"command": "./weather.sh", "capabilities": {"tools": ["forecast"]}}}}`, version, host),
+			"permissions": {"network": {"outbound": [%q]}}, "servers": {"weather": {"command": "./weather.sh", "capabilities": {"tools": ["forecast"]}}}}`,
+			version, host),
 		"weather.sh": "#!/bin/sh\n# " + version + "\n",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755); err != nil {
@@ -166,7 +167,8 @@ func TestPublishingFromCI(t *testing.T) {
 	x.click(`button[name="required"]`)
 	x.sees("Make optional")
 
-	job := []string{"MCPM_ID_TOKEN=" + gitlab.sign(x.url, map[string]any{"project_path": "acme/weather", "project_id": "7", "namespace_id": "6", "ref_path": "refs/heads/main",
+	job := []string{"MCPM_ID_TOKEN=" + gitlab.sign(x.url, map[string]any{"project_path": "acme/weather",
+		"project_id": "7", "namespace_id": "6", "ref_path": "refs/heads/main",
 		"ci_config_ref_uri": strings.TrimPrefix(gitlab.url, "http://") + "/acme/weather//.gitlab-ci.yml@refs/heads/main"})}
 	staged(publishInCI(t, x.url, "1.1.0", "upload.example:443", job))
 	x.sees("Changes since 1.0.0")
@@ -206,7 +208,9 @@ func (x *tab) leakKey(t *testing.T, h *hub, scanner *ciService) {
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, h.url+"/api/v1/auth/leaked-keys", strings.NewReader(body))
 	x.must(err)
 
-	req.Header = http.Header{"Content-Type": {"application/json"}, "Github-Public-Key-Identifier": {"k"}, "Github-Public-Key-Signature": {base64.StdEncoding.EncodeToString(signature)}}
+	req.Header = http.Header{
+		"Content-Type": {"application/json"}, "Github-Public-Key-Identifier": {"k"}, "Github-Public-Key-Signature": {base64.StdEncoding.EncodeToString(signature)},
+	}
 	resp, err := http.DefaultClient.Do(req)
 	x.must(err)
 	resp.Body.Close()

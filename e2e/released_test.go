@@ -17,7 +17,7 @@ import (
 const (
 	releasedDir  = "/home/dana/released"
 	releasedHub  = "http://127.0.0.1:18510"
-	releasedBase = "http://localhost:18510" // in the hub's own links
+	releasedBase = "http://localhost:18510" // The links of the released hub have this address.
 )
 
 // unpackReleased returns a directory with the files of a release: hub, backup.tgz, home, project, and the responses of
@@ -49,7 +49,8 @@ func eachReleased(t *testing.T, test func(t *testing.T, dir string)) {
 func TestReleasedHub(t *testing.T) {
 	eachReleased(t, func(t *testing.T, dir string) {
 		restored := filepath.Join(dir, "restored")
-		if out, err := exec.Command(filepath.Join(bin, "mcphub"), "admin", "restore", filepath.Join(dir, "backup.tgz"), "--data", restored).CombinedOutput(); err != nil {
+		if out, err := exec.Command(filepath.Join(bin, "mcphub"), "admin", "restore",
+			filepath.Join(dir, "backup.tgz"), "--data", restored).CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
 
@@ -103,7 +104,7 @@ func lostFrom(was, is any, at string) string {
 		now, _ := is.(map[string]any)
 
 		for key, value := range was {
-			if key == "score" { // its formula may change
+			if key == "score" { // The formula may change.
 				continue
 			}
 
@@ -231,7 +232,8 @@ func TestReleasedHome(t *testing.T) {
 			cmd := exec.Command(filepath.Join(bin, "mcpm"), args...)
 			cmd.Dir = filepath.Join(dir, "project")
 			home := filepath.Join(dir, "home")
-			cmd.Env = append(os.Environ(), "HOME="+home, "XDG_CONFIG_HOME="+home+"/.config", "MCPM_HOME="+home+"/.mcpm", "MCPM_SECRETS=file", "MCPM_REGISTRY="+h.url, "NO_COLOR=1")
+			cmd.Env = append(os.Environ(), "HOME="+home, "XDG_CONFIG_HOME="+home+"/.config",
+				"MCPM_HOME="+home+"/.mcpm", "MCPM_SECRETS=file", "MCPM_REGISTRY="+h.url, "NO_COLOR=1")
 
 			out, err := cmd.Output()
 			if err != nil {

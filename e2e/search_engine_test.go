@@ -83,7 +83,9 @@ func (e *engine) start() {
 
 	for range 600 {
 		var health struct{ Status string }
-		if getJSON(fmt.Sprintf("http://127.0.0.1:%d/_cluster/health", e.port), &health); health.Status == "green" || health.Status == "yellow" {
+		getJSON(fmt.Sprintf("http://127.0.0.1:%d/_cluster/health", e.port), &health)
+
+		if health.Status == "green" || health.Status == "yellow" {
 			return
 		}
 
@@ -135,7 +137,7 @@ func newVectors(t *testing.T) string {
 		}
 		defer resp.Body.Close()
 
-		_ = json.NewDecoder(resp.Body).Decode(out) // skip what is unreadable
+		_ = json.NewDecoder(resp.Body).Decode(out) // Unreadable responses are skipped.
 	}
 
 	t.Cleanup(func() {
@@ -362,7 +364,7 @@ func TestSharedSearchEngines(t *testing.T) {
 		}
 	}
 	finds := func(h *hub, text string) func() bool {
-		return func() bool { // others may have a similar meaning
+		return func() bool { // Others may have a similar meaning.
 			f := ask(h.url, text)
 			return len(f.Servers) > 0 && strings.Contains(string(f.Servers[0]), "acme/"+text) && f.Notice == "" && lag(h.url) == 0
 		}
@@ -372,7 +374,7 @@ func TestSharedSearchEngines(t *testing.T) {
 	await(t, time.Minute, "the second finds it", finds(hubs[1], "lighthouse"))
 	publish(hubs[1], "acme/harbour", "Shelters ships.")
 	await(t, time.Minute, "the first finds it", finds(hubs[0], "harbour"))
-	hubs[0].kill() // it started first, so it has the lease
+	hubs[0].kill() // It started first, so it has the lease.
 	publish(hubs[1], "acme/compass", "Points north.")
 
 	start := time.Now()

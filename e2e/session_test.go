@@ -18,7 +18,7 @@ type application struct {
 	questions chan string
 }
 
-var applications sync.Map // by script
+var applications sync.Map
 
 // "connect PROTOCOL ANSWER COMMAND..." starts a server for "use", in place of the one before. The user gives the answer
 // to every question; with "mute", the application cannot ask.

@@ -22,7 +22,8 @@ func (p *project) connect(ctx context.Context, program string, args ...string) (
 	cmd := p.command(ctx, program, args...)
 	client := mcp.NewClient(&mcp.Implementation{Name: "bench", Version: "1"}, nil)
 
-	s, err := client.Connect(ctx, &mcp.CommandTransport{Command: cmd, TerminateDuration: 20 * time.Second}, &mcp.ClientSessionOptions{ProtocolVersion: "2025-11-25"})
+	s, err := client.Connect(ctx, &mcp.CommandTransport{Command: cmd, TerminateDuration: 20 * time.Second},
+		&mcp.ClientSessionOptions{ProtocolVersion: "2025-11-25"})
 
 	return &session{s, cmd}, err
 }

@@ -44,7 +44,7 @@ func printMemory(gateway int) error {
 }
 
 func descendants(root int) []int {
-	dirs, _ := filepath.Glob("/proc/[0-9]*") // the pattern is valid
+	dirs, _ := filepath.Glob("/proc/[0-9]*") // The pattern is valid.
 	children := map[int][]int{}
 
 	for _, dir := range dirs {

@@ -19,7 +19,7 @@ const (
 	addr          = "127.0.0.1:18191"
 	scope         = "io.github.modelcontextprotocol/"
 	everything    = scope + "server-everything"
-	faultVariable = "BENCH_FAULT" // makes this program a faulty server
+	faultVariable = "BENCH_FAULT" // faultVariable makes this program a faulty server.
 )
 
 var (
@@ -121,7 +121,7 @@ func (p *project) install(ctx context.Context) error {
 		names = append(names, "@bench/"+fault)
 	}
 
-	if _, err := p.output(ctx, "", "git", "init", "--quiet"); err != nil { // for server-git
+	if _, err := p.output(ctx, "", "git", "init", "--quiet"); err != nil { // server-git needs a repository.
 		return err
 	}
 

@@ -79,7 +79,7 @@ func run(ctx context.Context, dir string, size, layers int64, rounds int) error 
 
 	targets := []*target{hub, plain}
 
-	for i := range rounds + 1 { // the first is to warm up
+	for i := range rounds + 1 { // The first round only warms up.
 		image, err := random.Image(size/layers, layers)
 		if err != nil {
 			return err
@@ -96,7 +96,7 @@ func run(ctx context.Context, dir string, size, layers int64, rounds int) error 
 			}
 		}
 
-		slices.Reverse(targets) // none is always the second to write
+		slices.Reverse(targets) // No target is always the second to write.
 	}
 
 	fmt.Printf("%d bytes in %d layers, median (fastest) of %d\n", size, layers, rounds)
@@ -149,7 +149,7 @@ func (t *target) measure(ctx context.Context, image v1.Image, repository string)
 	}
 
 	for _, l := range all {
-		r, err := l.Compressed() // checked against its digest while it is read
+		r, err := l.Compressed() // The reader checks the digest.
 		if err != nil {
 			return 0, 0, err
 		}
@@ -221,7 +221,8 @@ func startPeer(dir, data string) (*target, func(), error) {
 
 	file := filepath.Join(data, "registry.yml")
 
-	text := fmt.Sprintf("version: 0.1\nlog: {level: error, accesslog: {disabled: true}}\nstorage: {filesystem: {rootdirectory: %q}}\nhttp: {addr: %q}\n", filepath.Join(data, "plain"), addr)
+	text := fmt.Sprintf("version: 0.1\nlog: {level: error, accesslog: {disabled: true}}\nstorage: {filesystem: {rootdirectory: %q}}\nhttp: {addr: %q}\n",
+		filepath.Join(data, "plain"), addr)
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		return nil, nil, err
 	}

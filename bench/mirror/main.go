@@ -26,7 +26,8 @@ func main() {
 	flag.Int64Var(&opts.Bandwidth, "bandwidth", 0, "`bytes` per second for all responses together; 0 for no limit")
 
 	flag.Usage = func() {
-		fmt.Fprint(flag.CommandLine.Output(), "usage: mirror [options] [TYPE:NAME[@VERSION] ...]\n\nIt first downloads the packages, such as npm:left-pad@1.3.0 or pypi:six, with their dependencies.\n\n")
+		fmt.Fprint(flag.CommandLine.Output(), "usage: mirror [options] [TYPE:NAME[@VERSION] ...]\n\nIt first downloads the packages, such "+
+			"as npm:left-pad@1.3.0 or pypi:six, with their dependencies.\n\n")
 		flag.PrintDefaults()
 	}
 

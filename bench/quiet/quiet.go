@@ -23,7 +23,7 @@ type Watch struct {
 	stop    chan struct{}
 	done    chan struct{}
 	start   time.Time
-	windows []bool // whether each was quiet
+	windows []bool
 }
 
 // Begin starts to record.
@@ -101,11 +101,13 @@ func processors() (all, stolen int) {
 	line, _, _ := strings.Cut(string(b), "\n")
 	for i, f := range strings.Fields(line) {
 		n, err := strconv.Atoi(f)
-		if err != nil || i > 8 { // the name; what guests take is counted before
+		if err != nil || i > 8 { // Field 0 is the name. The time of guests is already part of the earlier fields.
 			continue
 		}
 
-		if all += n; i == 8 {
+		all += n
+
+		if i == 8 {
 			stolen = n
 		}
 	}

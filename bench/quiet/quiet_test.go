@@ -18,7 +18,10 @@ func TestEnd(t *testing.T) {
 		windows []bool
 		times   int
 		quiet   time.Duration
-	}{{[]bool{true, false, true}, 2, 2 * window}, {[]bool{false, false, false}, len(calls), 0}, {[]bool{false, false, false, true}, len(calls), 0}, {[]bool{true, true, true}, 5, 3 * window}} {
+	}{
+		{[]bool{true, false, true}, 2, 2 * window}, {[]bool{false, false, false}, len(calls), 0},
+		{[]bool{false, false, false, true}, len(calls), 0}, {[]bool{true, true, true}, 5, 3 * window},
+	} {
 		w := &Watch{stop: make(chan struct{}), done: make(chan struct{}), start: start, windows: test.windows}
 		close(w.done)
 

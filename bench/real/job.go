@@ -20,7 +20,7 @@ type bench struct {
 	show      bool
 
 	home, dir, port string
-	questions       atomic.Int64 // in the application
+	questions       atomic.Int64 // questions counts the questions in the application.
 }
 
 func (b *bench) expand(text string) string {
@@ -146,7 +146,7 @@ func (b *bench) job(ctx context.Context, t try, cmd *exec.Cmd) error {
 			return err
 		}
 
-		if res.IsError || i == len(t.calls)-1 && !strings.Contains(string(text), t.want) {
+		if res.IsError || (i == len(t.calls)-1 && !strings.Contains(string(text), t.want)) {
 			return fmt.Errorf("the result is %.400s", text)
 		}
 	}
@@ -155,7 +155,9 @@ func (b *bench) job(ctx context.Context, t try, cmd *exec.Cmd) error {
 }
 
 func (b *bench) answer(_ context.Context, r *mcp.ElicitRequest) (*mcp.ElicitResult, error) {
-	if b.questions.Add(1); b.show {
+	b.questions.Add(1)
+
+	if b.show {
 		fmt.Println("  ?", r.Params.Message)
 	}
 

@@ -27,13 +27,13 @@ var imageScript string
 
 // try is a server with its main job.
 type try struct {
-	command string   // as in its README
-	setup   []string // shell commands before the installation
-	service string   // see services
-	image   string   // npm package in $IMAGE
-	calls   []string // TOOL JSON
-	want    string   // part of the last result
-	check   string   // shell command that succeeds if the job was done
+	command string
+	setup   []string
+	service string   // service is a key of services.
+	image   string   // image is the npm package in $IMAGE.
+	calls   []string // calls has entries of the form "TOOL JSON".
+	want    string   // want is a part of the last result.
+	check   string   // check is a shell command that succeeds if the job was done.
 }
 
 // limit is the time for the job of one server. The installation may wait for slow registries.

@@ -128,7 +128,7 @@ func workbook() string {
 		"xl/worksheets/sheet1.xml": `<worksheet` + space + `<dimension ref="A1:A1"/><sheetData><row r="1"><c r="A1" t="inlineStr"><is><t>pears</t></is></c></row>` +
 			`</sheetData></worksheet>`,
 	} {
-		w, _ := z.Create(name) // in memory
+		w, _ := z.Create(name) // Writing to memory cannot fail.
 		fmt.Fprint(w, text)
 	}
 

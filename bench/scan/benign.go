@@ -35,7 +35,7 @@ import (
 type benign struct {
 	mirror string
 	store  contentstore.Store
-	seen   map[string]bool // packages that an earlier server has
+	seen   map[string]bool // seen has the packages of earlier servers.
 }
 
 // tree is an installed package with its dependencies.
@@ -138,7 +138,10 @@ func (b *benign) remember(t tree) {
 func (b *benign) installNPM(ctx context.Context, p *model.Package, to *contentstore.Builder) (map[string]json.RawMessage, error) {
 	host := npm.Host{OS: runtime.GOOS, CPU: strings.Replace(runtime.GOARCH, "amd64", "x64", 1), Libc: "glibc", Node: func() string { return "22.22.0" }}
 
-	e := &npm.Engine{Fetch: &fetch.Client{HTTP: http.DefaultClient}, Config: npm.ReadConfig([]string{"npm_config_registry=" + b.mirror + "/npm/"}, "", ""), Store: b.store, Host: host}
+	e := &npm.Engine{
+		Fetch:  &fetch.Client{HTTP: http.DefaultClient},
+		Config: npm.ReadConfig([]string{"npm_config_registry=" + b.mirror + "/npm/"}, "", ""), Store: b.store, Host: host,
+	}
 	defer e.Close()
 
 	lock, err := e.Resolve(ctx, p.Identifier, p.Version)
@@ -188,7 +191,7 @@ func (b *benign) listNPM(t *tree, own string, lock map[string]json.RawMessage) e
 		dir := filepath.Join(t.Part.Dir, at)
 
 		entries, err := os.ReadDir(dir)
-		if at == "" || err != nil { // for another system
+		if at == "" || err != nil { // The package is for another system.
 			continue
 		}
 
@@ -243,7 +246,7 @@ func (b *benign) listPyPI(t *tree, own string, _ map[string]json.RawMessage) err
 			case p.Own:
 				t.Part.Own = append(t.Part.Own, row[0])
 			case b.seen[key(p)] && filepath.IsLocal(row[0]):
-				_ = os.Remove(filepath.Join(t.Part.Dir, row[0])) // mcpm leaves out some files
+				_ = os.Remove(filepath.Join(t.Part.Dir, row[0])) // Mcpm leaves out some files.
 			}
 		}
 	}

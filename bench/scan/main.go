@@ -32,12 +32,13 @@ type options struct {
 }
 
 func main() {
-	sandbox.Init() // for source distributions
+	sandbox.Init() // Source distributions are built in a sandbox.
 
 	var o options
 
 	flag.StringVar(&o.sets, "sets", "corpus,heldout,starter", "`names` of the sets of servers")
-	flag.StringVar(&o.checks, "checks", "text,secrets,obfuscation,install-scripts,autorun,semgrep,malicious-code,typosquatting,ownership,yara", "`names` of the checks")
+	flag.StringVar(&o.checks, "checks",
+		"text,secrets,obfuscation,install-scripts,autorun,semgrep,malicious-code,typosquatting,ownership,yara", "`names` of the checks")
 	flag.StringVar(&o.mirror, "mirror", "http://127.0.0.1:18200", "`URL` of bench/mirror")
 	flag.StringVar(&o.cache, "cache", ".cache/benign", "`directory` for the packages of the starter catalog")
 	flag.IntVar(&o.every, "every", 1, "run Semgrep and YARA on every `n`th server of the starter catalog")
@@ -80,7 +81,8 @@ type row struct{ servers, expected, medium, high, ciscoAny, ciscoHigh int }
 
 func (r *row) add(expected bool, found []findings.Finding, cisco string) {
 	for counter, yes := range map[*int]bool{
-		&r.servers: true, &r.expected: expected, &r.medium: atLeast(found, core.Medium), &r.high: atLeast(found, core.High), &r.ciscoAny: cisco != "", &r.ciscoHigh: cisco == "HIGH",
+		&r.servers: true, &r.expected: expected, &r.medium: atLeast(found, core.Medium),
+		&r.high: atLeast(found, core.High), &r.ciscoAny: cisco != "", &r.ciscoHigh: cisco == "HIGH",
 	} {
 		if yes {
 			*counter++
@@ -146,7 +148,7 @@ func (o options) testServers(ctx context.Context, set string, checks []findings.
 		expected := slices.ContainsFunc(found[i], func(f findings.Finding) bool { return f.Rule == s.Expect })
 
 		switch {
-		case s.Kind == "text4": // its misses are not shown; see the README of the test servers
+		case s.Kind == "text4": // The README of the test servers explains why these misses are not shown.
 			unseenTexts.add(expected, found[i], theirs[i])
 			continue
 		case s.Kind == "benign4":

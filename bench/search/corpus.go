@@ -61,8 +61,8 @@ func readLines[T any](path string) ([]T, error) {
 type bench struct {
 	engines
 	store   *sqlstore.Store
-	service map[string]*search.Service // for words and for both
-	mute    *mute                      // the index of the latter
+	service map[string]*search.Service // service has one service for words, and one for words and meaning.
+	mute    *mute                      // mute is the text index of the second service.
 	dir     string
 }
 
@@ -92,7 +92,9 @@ func open(ctx context.Context, dir string, e engines) (*bench, error) {
 
 	b.service[words] = search.New(search.Config{Store: store, Index: e.index, IsWord: e.known, Log: silent, Worker: words})
 	b.mute = &mute{Index: e.index}
-	b.service[hybrid] = search.New(search.Config{Store: store, Index: b.mute, Vectors: e.vectors, Embedder: e.embedder, IsWord: e.known, HasMeaning: e.known, Log: silent, Worker: hybrid})
+	b.service[hybrid] = search.New(search.Config{
+		Store: store, Index: b.mute, Vectors: e.vectors, Embedder: e.embedder, IsWord: e.known, HasMeaning: e.known, Log: silent, Worker: hybrid,
+	})
 
 	return b, b.service[hybrid].Reindex(ctx)
 }

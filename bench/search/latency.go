@@ -81,7 +81,10 @@ func latency(ctx context.Context, dir, keep, profile string, n int, d time.Durat
 		return err
 	}
 
-	s := search.New(search.Config{Store: store, Index: index, Vectors: vectors, Embedder: model, IsWord: model.Knows, HasMeaning: model.Knows, Log: silent, Worker: "bench", Limiter: limiter.New(runtime.GOMAXPROCS(0))})
+	s := search.New(search.Config{
+		Store: store, Index: index, Vectors: vectors, Embedder: model, IsWord: model.Knows,
+		HasMeaning: model.Knows, Log: silent, Worker: "bench", Limiter: limiter.New(runtime.GOMAXPROCS(0)),
+	})
 
 	runner := jobs.New(jobs.Config{Store: store, Log: silent, Now: time.Now, Worker: "bench"})
 	s.AddJobs(runner)
@@ -128,7 +131,7 @@ func latency(ctx context.Context, dir, keep, profile string, n int, d time.Durat
 // while it has much to do (see cmd/mcphub/memory.go).
 const (
 	settling = 10 * time.Second
-	busyRoom = 512 << 20 // bytes by which the heap grows, beside a quarter of it
+	busyRoom = 512 << 20 // busyRoom is how many bytes the heap may grow, in addition to a quarter of its size.
 )
 
 func settle(ctx context.Context, s *search.Service) error {
@@ -161,7 +164,7 @@ func measureAll(ctx context.Context, s *search.Service, queries []query, d time.
 	}
 
 	shownFacets := []core.Facet{core.FacetCategory, core.FacetTool, core.FacetHost, core.FacetPlatform, core.FacetLanguage, core.FacetPackage,
-		core.FacetTransport, core.FacetLicense, core.FacetPublisher, core.FacetPermission, core.FacetOrigin} // as a page of results
+		core.FacetTransport, core.FacetLicense, core.FacetPublisher, core.FacetPermission, core.FacetOrigin} // A page of results asks for these facets.
 	if _, _, _, err := ask(16, settling, find(shownFacets)); err != nil {
 		return err
 	}
@@ -219,7 +222,7 @@ func fill(ctx context.Context, s *search.Service, runner *jobs.Runner, index cor
 		short, stop := context.WithTimeout(ctx, 2*time.Second)
 		defer stop()
 
-		runner.Run(short) // it notices that nothing is missing
+		runner.Run(short) // The service notices that its index is complete.
 
 		return "were filled before", nil
 	}
@@ -304,7 +307,8 @@ func made(corpus []entry, i int) entry {
 	e.Description = first + ". " + e.Description[:min(len(e.Description), 120)]
 	e.Description = strings.ToValidUTF8(e.Description, "")
 	e.Capabilities = tools.Capabilities[:min(len(tools.Capabilities), r.IntN(12))]
-	e.Categories, e.PackageTypes, e.Transports, e.Runtime, e.License, e.Score = facts.Categories, facts.PackageTypes, facts.Transports, facts.Runtime, facts.License, 40+r.IntN(60)
+	e.Categories, e.PackageTypes, e.Transports, e.Runtime, e.License, e.Score = facts.Categories,
+		facts.PackageTypes, facts.Transports, facts.Runtime, facts.License, 40+r.IntN(60)
 	e.Readme = ""
 
 	return e
@@ -314,9 +318,9 @@ func made(corpus []entry, i int) entry {
 func size(dir string) string {
 	var sum int64
 
-	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error { // what vanishes meanwhile is not counted
+	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error { // What vanishes meanwhile is not counted.
 		if err != nil || d.IsDir() {
-			return nil //nolint:nilerr // see above
+			return nil //nolint:nilerr // Files can vanish during the walk.
 		}
 
 		if info, err := d.Info(); err == nil {

@@ -140,7 +140,9 @@ func grade(found []core.Name, relevant map[core.Name]int) figures {
 
 		f.ndcg += (math.Exp2(float64(g)) - 1) / math.Log2(float64(i+2))
 		if g >= good {
-			if hits++; f.mrr == 0 {
+			hits++
+
+			if f.mrr == 0 {
 				f.mrr = 1 / float64(i+1)
 			}
 		}

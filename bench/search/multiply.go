@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	_ "modernc.org/sqlite" // the driver
+	_ "modernc.org/sqlite"
 )
 
 // imported is how many servers are made one by one, as a catalog is imported. More are copies of them under other names:
@@ -33,7 +33,7 @@ func multiply(ctx context.Context, path string, n int) error {
 	if err != nil {
 		return err
 	}
-	defer tx.Rollback() //nolint:errcheck // after Commit there is nothing to undo
+	defer tx.Rollback() //nolint:errcheck // After Commit, there is nothing to undo.
 
 	var have int
 
@@ -78,7 +78,7 @@ func copyRows(ctx context.Context, tx *sql.Tx, table, key string, differ []strin
 			switch {
 			case d != name:
 			case strings.HasSuffix(name, "id"):
-				value = fmt.Sprintf("substr(t.%s, 1, 14) || printf('%%02x', %d) || substr(t.%[1]s, 17)", name, k) // where the version of the UUID is
+				value = fmt.Sprintf("substr(t.%s, 1, 14) || printf('%%02x', %d) || substr(t.%[1]s, 17)", name, k) // This position has the version of the UUID.
 			default:
 				value = fmt.Sprintf("replace(t.%s, 'github.user', 'github.user%dx')", name, k)
 			}

@@ -22,7 +22,7 @@ import (
 type comparison struct {
 	*place
 	mirror *mirror.Mirror
-	url    string // of the mirror
+	url    string
 	tools  []tool
 	cases  []installCase
 }
@@ -46,8 +46,8 @@ func (x installCase) kind() string {
 // usage is what one installation took, with all processes that it started.
 type usage struct {
 	wall, cpu time.Duration
-	memory    int64 // bytes of the largest process
-	disk      int64 // bytes of caches, stores, and the project
+	memory    int64 // memory is the size of the largest process in bytes.
+	disk      int64 // disk is the size of caches, stores, and the project in bytes.
 }
 
 // results has the usage of each round by case, by tool, and cold (0) or warm (1).
@@ -91,7 +91,7 @@ func (p *place) compare(ctx context.Context, registry mirror.Options, only strin
 		}
 	}
 
-	for _, x := range c.cases { // the mirror compresses each document for its first client
+	for _, x := range c.cases { // The mirror compresses each document for its first client.
 		if _, _, err := c.install(ctx, c.tools[0], x); err != nil {
 			return err
 		}
@@ -105,7 +105,7 @@ func (p *place) compare(ctx context.Context, registry mirror.Options, only strin
 		}
 	}
 
-	c.print(all, rounds) // also after an interruption, because a round takes minutes
+	c.print(all, rounds) // Results are also printed after an interruption, because a round takes minutes.
 
 	return err
 }

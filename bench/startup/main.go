@@ -82,7 +82,8 @@ func run(ctx context.Context, measure func(*place) error) error {
 	defer os.RemoveAll(dir)
 
 	p := &place{dir: dir}
-	if out, err := exec.CommandContext(ctx, "go", "build", "-trimpath", "-tags", "nomsgpack", "-ldflags", "-s -w", "-o", dir, "./cmd/mcphub", "./cmd/mcpm").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(ctx, "go", "build", "-trimpath", "-tags", "nomsgpack",
+		"-ldflags", "-s -w", "-o", dir, "./cmd/mcphub", "./cmd/mcpm").CombinedOutput(); err != nil {
 		return fmt.Errorf("go build: %w: %s", err, out)
 	}
 
@@ -173,7 +174,7 @@ func (p *place) starts(ctx context.Context, rounds int) error {
 	}
 	for range rounds {
 		for i := range rows {
-			time.Sleep(time.Second) // the one before is still ending
+			time.Sleep(time.Second) // The previous process is still ending.
 
 			took, err := p.tools(ctx, dir, rows[i].command)
 			if err != nil {
@@ -189,7 +190,8 @@ func (p *place) starts(ctx context.Context, rounds int) error {
 		return fmt.Errorf("node --version: %w", err)
 	}
 
-	fmt.Printf("\n## To the first list of tools, with Node %s, median of %d\n\n| command | time | faster |\n|---|---|---|\n", strings.TrimSpace(string(node)), rounds-1)
+	fmt.Printf("\n## To the first list of tools, with Node %s, median of %d\n\n| command | time | faster |\n|---|---|---|\n",
+		strings.TrimSpace(string(node)), rounds-1)
 
 	var yardstick time.Duration
 
@@ -270,7 +272,7 @@ func onDisk(dir string) (total int64) {
 	seen := map[uint64]bool{}
 	_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
-			return nil // it went meanwhile
+			return nil // It went meanwhile.
 		}
 
 		var st syscall.Stat_t

@@ -21,7 +21,7 @@ func (c *comparison) print(all results, rounds int) {
 		}
 
 		if len(names) == 1 {
-			continue // nothing to compare with
+			continue
 		}
 
 		fmt.Printf("\n## %s: seconds with empty and with full caches, median of %d\n\n| server | %s | mcpm / fastest |\n|---|%s---|\n",
@@ -39,7 +39,7 @@ func (c *comparison) print(all results, rounds int) {
 		}
 
 		if len(cases) == 0 {
-			continue // interrupted
+			continue
 		}
 
 		fmt.Printf("\n## %s: ratios to mcpm, geometric mean of these installations\n\n", kind)
@@ -59,7 +59,7 @@ func (c *comparison) printTogether(all results) {
 
 	ours, ok := all[c.cases[last].name]["mcpm"]
 	if !ok {
-		return // interrupted
+		return
 	}
 
 	fmt.Printf("\n## All %d servers at once\n\n| caches | mcpm | fastest tools, one after the other | ratio |\n|---|---|---|---|\n", len(packages))
@@ -77,7 +77,7 @@ func (c *comparison) printTogether(all results) {
 			}
 
 			if fastest == time.Hour {
-				return // no other tool for this registry
+				return
 			}
 
 			others += fastest

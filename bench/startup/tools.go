@@ -13,7 +13,7 @@ import (
 // tool is a package manager.
 type tool struct {
 	name    string
-	kind    string // type of its packages; "" for all
+	kind    string // kind is the type of package that the tool installs, or "" for all.
 	program string
 	args    []string
 }
@@ -40,7 +40,8 @@ func findTools(ctx context.Context, p *place, dir string) []tool {
 	var found []tool
 
 	for _, t := range []tool{
-		{name: "mcpm", program: filepath.Join(p.dir, "mcpm"), args: []string{"install", "--yes", "--no-hosts", "--no-start"}}, // the others start nothing either
+		// The others start nothing either.
+		{name: "mcpm", program: filepath.Join(p.dir, "mcpm"), args: []string{"install", "--yes", "--no-hosts", "--no-start"}},
 		{name: "npm", kind: model.RegistryTypeNPM, program: "npm", args: []string{"install", "--ignore-scripts", "--no-audit", "--no-fund", "--no-progress"}},
 		{name: "pnpm", kind: model.RegistryTypeNPM, program: filepath.Join(bin, "pnpm"), args: []string{"add", "--ignore-scripts"}},
 		{name: "bun", kind: model.RegistryTypeNPM, program: filepath.Join(bin, "bun"), args: []string{"add", "--ignore-scripts"}},

@@ -12,7 +12,7 @@ import (
 const measureFlag = "-measure"
 
 func measureCommand(command []string) int {
-	syscall.Sync() // the files of the previous installation would slow this one down
+	syscall.Sync() // The files of the previous installation would slow this one down.
 
 	cmd := exec.Command(command[0], command[1:]...)
 	begun := time.Now()

@@ -24,16 +24,16 @@ import (
 
 // comparison is the result for one package.
 type comparison struct {
-	packages  int      // in either tree
-	different []string // a line for each package
-	reason    string   // explains all differences; "" if nothing does
+	packages  int
+	different []string
+	reason    string // reason explains all differences, or is empty.
 }
 
 // sum counts the comparisons of one registry.
 type sum struct{ trees, equal, explained, failed, packages, different int }
 
 func main() {
-	sandbox.Init() // for source distributions
+	sandbox.Init() // Source distributions are built in a sandbox.
 
 	mirror := flag.String("mirror", "http://127.0.0.1:18200", "`URL` of bench/mirror")
 	python := flag.String("python", "python3", "`program` for which PyPI packages are chosen")
@@ -64,7 +64,7 @@ func run(names []string, compare map[string]func(name, version string) (comparis
 		sums = map[string]*sum{model.RegistryTypeNPM: {}, model.RegistryTypePyPI: {}}
 	)
 
-	all.SetLimit(3) // a new mirror mostly waits for downloads
+	all.SetLimit(3) // A new mirror mostly waits for downloads.
 
 	for _, text := range names {
 		kind, name, version := split(text)

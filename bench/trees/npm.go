@@ -45,7 +45,7 @@ func described(packages map[string]json.RawMessage) map[string]string {
 			Version, Integrity string
 			Optional, Peer     bool
 			HasInstallScript   bool
-			Extraneous         bool // listed, but not installed
+			Extraneous         bool // Extraneous marks a package that is listed, but not installed.
 		}
 
 		if json.Unmarshal(raw, &p) != nil || at == "" || p.Extraneous {
@@ -74,7 +74,8 @@ func byNPM(registry, id, version string) (map[string]string, error) {
 		return nil, err
 	}
 
-	cmd := exec.Command("npm", "install", "--package-lock-only", "--ignore-scripts", "--omit=dev", "--no-audit", "--no-fund", "--loglevel=error", "--registry="+registry)
+	cmd := exec.Command("npm", "install", "--package-lock-only", "--ignore-scripts",
+		"--omit=dev", "--no-audit", "--no-fund", "--loglevel=error", "--registry="+registry)
 	cmd.Dir = dir
 
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -111,7 +112,8 @@ func byMCPM(registry, id, version string) (map[string]string, error) {
 
 	e := &npm.Engine{
 		Fetch: &fetch.Client{HTTP: http.DefaultClient}, Config: npm.ReadConfig([]string{"npm_config_registry=" + registry}, "", ""),
-		Store: contentstore.Store{Dir: dir}, Host: npm.Host{OS: runtime.GOOS, CPU: cpu, Libc: "glibc", Node: func() string { return strings.TrimSpace(strings.TrimPrefix(string(node), "v")) }},
+		Store: contentstore.Store{Dir: dir},
+		Host:  npm.Host{OS: runtime.GOOS, CPU: cpu, Libc: "glibc", Node: func() string { return strings.TrimSpace(strings.TrimPrefix(string(node), "v")) }},
 	}
 
 	packages, err := e.Resolve(context.Background(), id, version)

@@ -24,7 +24,7 @@ import (
 // index is a Python package index.
 type index struct {
 	url, python string
-	files       bool // also compare the installed files
+	files       bool // files also compares the installed files.
 }
 
 // chosen is a release with its digests, sorted and separated by spaces.

@@ -20,7 +20,7 @@ func uv(stdin string, args ...string) (string, error) {
 	cmd := exec.Command("uv", append(args, "--no-config", "--no-cache", "--quiet")...)
 	cmd.Stdin = strings.NewReader(stdin)
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(kv string) bool { return strings.HasPrefix(kv, "UV_") })
-	cmd.Env = append(cmd.Env, "UV_HTTP_TIMEOUT=600") // the mirror downloads what it lacks
+	cmd.Env = append(cmd.Env, "UV_HTTP_TIMEOUT=600") // The mirror downloads what it lacks.
 
 	out, err := cmd.Output()
 
@@ -97,7 +97,8 @@ func installed(to string, packages map[string]chosen, index, python, dir string)
 		return err
 	}
 
-	if _, err := uv("", "pip", "install", "--python", python, "--target", to, "--require-hashes", "--no-deps", "--only-binary=:all:", "--link-mode=copy", "-r", file, "--default-index", index); err != nil {
+	if _, err := uv("", "pip", "install", "--python", python, "--target", to, "--require-hashes",
+		"--no-deps", "--only-binary=:all:", "--link-mode=copy", "-r", file, "--default-index", index); err != nil {
 		return err
 	}
 

@@ -16,7 +16,7 @@ import (
 type event struct {
 	name         string
 	happen       func(*site, context.Context) error
-	pausesWrites bool // publishers may have to retry
+	pausesWrites bool // pausesWrites allows publishers to need a retry.
 }
 
 var (
@@ -61,7 +61,7 @@ func (s *site) roll(ctx context.Context, flags ...string) error {
 
 func (s *site) crash(ctx context.Context) error {
 	h := s.hubs[0]
-	_ = h.end(syscall.SIGKILL) // the error says that it was killed
+	_ = h.end(syscall.SIGKILL) // The error says that it was killed.
 
 	if err := pause(ctx, s.calm); err != nil {
 		return err
@@ -167,7 +167,7 @@ func (s *site) backUp(ctx context.Context) error {
 		return err
 	}
 
-	if err := s.standby.sql("CREATE DATABASE restored"); err != nil { // the primary by now
+	if err := s.standby.sql("CREATE DATABASE restored"); err != nil { // The standby is now the primary.
 		return err
 	}
 

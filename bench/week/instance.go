@@ -18,7 +18,7 @@ import (
 type instance struct {
 	name, program, addr, log string
 	flags, env               []string
-	process                  *exec.Cmd // nil while it is stopped
+	process                  *exec.Cmd // process is nil while the hub is stopped.
 }
 
 func (s *site) newHub(name, data string, flags ...string) (*instance, error) {

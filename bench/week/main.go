@@ -19,10 +19,10 @@ import (
 
 // options are the settings of a run.
 type options struct {
-	root    string // the repository
-	program string // mcphub; built if empty
+	root    string
+	program string // program is the path of mcphub, which is built if it is empty.
 	readers int
-	calm    time.Duration // load before and after each event
+	calm    time.Duration // calm is the duration of the load before and after each event.
 	keep    bool
 }
 
@@ -71,7 +71,8 @@ func run(ctx context.Context, o options, events []event, out io.Writer) error {
 		}
 
 		t := s.load.take()
-		fmt.Fprintf(out, "| %s | %d | %d | %.1f s | %d | %d | %s |\n", e.name, t.reads, len(t.failed), t.slowest.Seconds(), t.publishes, len(t.retried), strings.Join(s.reported, "<br>"))
+		fmt.Fprintf(out, "| %s | %d | %d | %.1f s | %d | %d | %s |\n", e.name, t.reads,
+			len(t.failed), t.slowest.Seconds(), t.publishes, len(t.retried), strings.Join(s.reported, "<br>"))
 
 		if !e.pausesWrites {
 			t.failed = append(t.failed, t.retried...)

@@ -80,7 +80,8 @@ func newNginx(dir string) (n *nginx, err error) {
 		return nil, err
 	}
 
-	return n, errors.Join(os.Mkdir(dir, 0o755), n.writePEM("authority.pem", "CERTIFICATE", der), n.writePEM("key.pem", "EC PRIVATE KEY", key), n.renew(certificateLife))
+	return n, errors.Join(os.Mkdir(dir, 0o755), n.writePEM("authority.pem", "CERTIFICATE", der),
+		n.writePEM("key.pem", "EC PRIVATE KEY", key), n.renew(certificateLife))
 }
 
 func (n *nginx) url() string           { return "https://" + n.addr }
@@ -93,7 +94,9 @@ func (n *nginx) writePEM(name, kind string, der []byte) error {
 // renew installs a certificate with so much time left.
 func (n *nginx) renew(left time.Duration) error {
 	end := time.Now().Add(left - time.Hour)
-	template := &x509.Certificate{Subject: pkix.Name{CommonName: "hub"}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, NotBefore: end.Add(-certificateLife), NotAfter: end}
+	template := &x509.Certificate{
+		Subject: pkix.Name{CommonName: "hub"}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, NotBefore: end.Add(-certificateLife), NotAfter: end,
+	}
 
 	der, err := x509.CreateCertificate(rand.Reader, template, n.authority, n.key.Public(), n.key)
 	if err != nil {

@@ -21,12 +21,12 @@ const synchronous = "-c synchronous_standby_names=* -c synchronous_commit=remote
 // postgres is a server with its own directory and port.
 type postgres struct {
 	bin, dir, port string
-	user           *syscall.Credential // it refuses to run as root
+	user           *syscall.Credential // user is needed because PostgreSQL refuses to run as root.
 }
 
 // postgresBin returns the directory with the programs of PostgreSQL.
 func postgresBin() (string, error) {
-	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(found) > 0 { // the pattern is valid
+	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(found) > 0 { // The pattern is valid.
 		return filepath.Dir(found[len(found)-1]), nil
 	}
 
@@ -51,12 +51,12 @@ func (s *site) newPostgres(name string) (*postgres, error) {
 		return nil, err
 	}
 
-	uid, _ := strconv.Atoi(nobody.Uid) // numbers on Linux
+	uid, _ := strconv.Atoi(nobody.Uid)
 	gid, _ := strconv.Atoi(nobody.Gid)
 	p := &postgres{bin: bin, dir: filepath.Join(s.dir, name), user: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
 	_, p.port, _ = net.SplitHostPort(addr)
 
-	s.undo = append(s.undo, func() { _ = p.stop() }) // it may be stopped already
+	s.undo = append(s.undo, func() { _ = p.stop() })
 
 	return p, errors.Join(os.Mkdir(p.dir, 0o700), os.Chown(p.dir, uid, gid))
 }
@@ -78,7 +78,8 @@ func (s *site) startDatabase(context.Context) (err error) {
 		return err
 	}
 
-	if err := s.standby.run("pg_basebackup", "-D", s.standby.dir, "-d", databaseURL("postgres", s.primary), "--write-recovery-conf", "--checkpoint=fast", "--no-sync"); err != nil {
+	if err := s.standby.run("pg_basebackup", "-D", s.standby.dir, "-d",
+		databaseURL("postgres", s.primary), "--write-recovery-conf", "--checkpoint=fast", "--no-sync"); err != nil {
 		return err
 	}
 

@@ -25,7 +25,7 @@ type site struct {
 	hubs             []*instance
 	load             *load
 
-	reported []string // during the current event
+	reported []string // reported has the reports of the current event.
 	undo     []func()
 }
 
@@ -62,7 +62,7 @@ func (s *site) makeDirs(context.Context) (err error) {
 	})
 
 	s.disk = filepath.Join(s.dir, "disk")
-	if err := errors.Join(os.Chmod(s.dir, 0o755), os.Mkdir(s.disk, 0o755)); err != nil { // PostgreSQL and nginx run as other users
+	if err := errors.Join(os.Chmod(s.dir, 0o755), os.Mkdir(s.disk, 0o755)); err != nil { // PostgreSQL and nginx run as other users.
 		return err
 	}
 
@@ -132,7 +132,7 @@ func (s *site) logs() string {
 	var b strings.Builder
 
 	for _, h := range s.hubs {
-		text, _ := os.ReadFile(h.log) // a hub that never started has none
+		text, _ := os.ReadFile(h.log)
 		lines := slices.DeleteFunc(strings.Split(string(text), "\n"), func(l string) bool { return strings.Contains(l, "level=INFO") })
 		fmt.Fprintf(&b, "%s:\n%s\n", h.name, strings.Join(lines[max(0, len(lines)-15):], "\n"))
 	}

@@ -44,7 +44,7 @@ func (s *site) checkRoutes(context.Context) error {
 		resp.Body.Close()
 
 		challenge := resp.Header.Get("WWW-Authenticate")
-		if resp.StatusCode != want || want == http.StatusUnauthorized && !strings.Contains(challenge, `realm="`+s.proxy.url()+`/v2/token"`) {
+		if resp.StatusCode != want || (want == http.StatusUnauthorized && !strings.Contains(challenge, `realm="`+s.proxy.url()+`/v2/token"`)) {
 			return fmt.Errorf("%s: %s %s", path, resp.Status, challenge)
 		}
 	}

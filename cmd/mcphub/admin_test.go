@@ -27,7 +27,8 @@ func TestReadPassword(t *testing.T) {
 	cmd.SetIn(strings.NewReader("B\xfcro\n"))
 
 	_, err := readPassword(cmd)
-	if want := "the password on standard input is not UTF-8: line 1 has the byte 0xfc, as in Windows-1252 or another encoding"; core.KindOf(err) != core.Invalid || err.Error() != want {
+	if want := "the password on standard input is not UTF-8: line 1 has the byte 0xfc, as in Windows-1252 or another encoding"; core.KindOf(
+		err) != core.Invalid || err.Error() != want {
 		t.Errorf("got %v", err)
 	}
 }

@@ -150,7 +150,8 @@ func newAdvisorySync() *cobra.Command {
 			}
 
 			if err == nil {
-				fmt.Fprintf(cmd.OutOrStdout(), "Verified the advisories of %s: %d changed, %d skipped, %s.\n", r.Origin, r.Changed, r.Skipped, core.Plural(r.Quarantines, "quarantined version"))
+				fmt.Fprintf(cmd.OutOrStdout(), "Verified the advisories of %s: %d changed, %d skipped, %s.\n",
+					r.Origin, r.Changed, r.Skipped, core.Plural(r.Quarantines, "quarantined version"))
 			}
 
 			return err
@@ -164,7 +165,8 @@ func newAdvisorySync() *cobra.Command {
 
 func readTakeover(t *advisories.Takeover, file, rootsFile string) (err error) {
 	if rootsFile == "" {
-		return core.Errorf(core.Invalid, "cannot verify %s without the trust roots of its hub", file).WithHint("save /api/v1/trust of that hub, and pass it with --trust FILE")
+		return core.Errorf(core.Invalid, "cannot verify %s without the trust roots of its hub", file).
+			WithHint("save /api/v1/trust of that hub, and pass it with --trust FILE")
 	}
 
 	if t.Envelope, err = input.File(file, 128<<20); err != nil {

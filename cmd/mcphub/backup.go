@@ -15,13 +15,16 @@ func newBackup() *cobra.Command {
 
 	cmd := &cobra.Command{
 		Use: "backup FILE", Short: "Back up a hub to one file", Args: cobra.ExactArgs(1),
-		Long: "Back up the database, all bundles and all container images to one .tar.gz. The hub can keep running. The file contains password hashes, private keys, and other secrets: protect it like the database. " +
+		Long: "Back up the database, all bundles and all container images to one .tar.gz. The hub can keep running. The file " +
+			"contains password hashes, private keys, and other secrets: protect it like the database. " +
 			"The search index is not included; a restored hub rebuilds it.\n\n" +
 			"Use the same --database and --blobs as the hub. If bundles are missing or damaged, no backup is written unless you use --partial.",
 		Example: "  mcphub admin backup hub-2026-11-22.tar.gz\n  mcphub admin backup hub.tar.gz --database postgres://hub@db/hub --blobs file:///mnt/hub",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
-				n, err := backup.Write(ctx, backup.Source{Store: h.Store, Blobs: h.Blobs, Registry: h.Registry, BlobsURL: config.Masked(h.Config.Backends().Blobs)}, args[0], partial)
+				n, err := backup.Write(ctx, backup.Source{
+					Store: h.Store, Blobs: h.Blobs, Registry: h.Registry, BlobsURL: config.Masked(h.Config.Backends().Blobs),
+				}, args[0], partial)
 				if err != nil {
 					return err
 				}

@@ -54,7 +54,8 @@ func hubWithBundle(t *testing.T) (data, file string) {
 	defer store.Close()
 
 	srv := &core.Server{ID: "s", Name: "acme/notes", Origin: "registry.example"}
-	v := &core.Version{ID: "v", ServerID: "s", Name: srv.Name, Version: "1.0.0", State: core.Published, Format: core.FormatMCP, Manifest: []byte("{}"), ServerJSON: []byte("{}"),
+	v := &core.Version{ID: "v", ServerID: "s", Name: srv.Name, Version: "1.0.0",
+		State: core.Published, Format: core.FormatMCP, Manifest: []byte("{}"), ServerJSON: []byte("{}"),
 		Mirrored: true, Bundle: &core.Bundle{Digest: sum, Integrity: digest.SRI512(bundle), Size: int64(len(bundle))}}
 	_, err = store.Import(t.Context(), srv, v, core.Event{})
 	must(t, err)
@@ -99,12 +100,14 @@ func TestBackupNeedsBundles(t *testing.T) {
 	must(t, os.RemoveAll(filepath.Join(data, "blobs")))
 
 	code, out, errs = command(t, "admin", "backup", target, "--data", data, "--partial")
-	if code != 0 || out != "Backup saved to "+target+": all records and 0 bundles.\n" || !strings.Contains(errs, "1 bundle is missing or damaged (@acme/notes 1.0.0)") {
+	if code != 0 || out != "Backup saved to "+target+": all records and 0 bundles.\n" ||
+		!strings.Contains(errs, "1 bundle is missing or damaged (@acme/notes 1.0.0)") {
 		t.Fatalf("partial: exit %d: %s%s", code, out, errs)
 	}
 
 	code, out, errs = command(t, "admin", "restore", target, "--data", filepath.Join(t.TempDir(), "new"))
-	if code != 0 || !strings.Contains(out, "Restored all records and 0 bundles") || !strings.Contains(errs, "this backup is incomplete: 1 bundle is missing or damaged (@acme/notes 1.0.0)") {
+	if code != 0 || !strings.Contains(out, "Restored all records and 0 bundles") ||
+		!strings.Contains(errs, "this backup is incomplete: 1 bundle is missing or damaged (@acme/notes 1.0.0)") {
 		t.Errorf("restore: exit %d: %s%s", code, out, errs)
 	}
 }

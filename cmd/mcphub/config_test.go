@@ -33,9 +33,12 @@ func TestConfigTells(t *testing.T) {
 
 	got := said(t, "config", "--data", dir, "--role", "web", "--vectors", "none")
 	for _, want := range []string{
-		"data: \"" + dir + "\" # --data", "role: \"web\" # --role", "rate-limit: 7 # MCPHUB_RATE_LIMIT", "log-level: \"debug\" # " + filepath.Join(dir, "mcphub.yaml"),
-		"addr: \"127.0.0.1:8\" # MCPHUB_ADDR", "base-url: \"http://localhost:8\" # default: from addr", "database: \"sqlite:" + filepath.Join(dir, "mcphub.db") + "\" # default",
-		"search: \"bleve:" + filepath.Join(dir, "index") + "\" # default", "vectors: \"none\" # --vectors", "embedding: \"\" # default: built-in model", "embedding-key: \"MASKED\" # MCPHUB_EMBEDDING_KEY",
+		"data: \"" + dir + "\" # --data", "role: \"web\" # --role",
+		"rate-limit: 7 # MCPHUB_RATE_LIMIT", "log-level: \"debug\" # " + filepath.Join(dir, "mcphub.yaml"),
+		"addr: \"127.0.0.1:8\" # MCPHUB_ADDR", "base-url: \"http://localhost:8\" # default: from addr",
+		"database: \"sqlite:" + filepath.Join(dir, "mcphub.db") + "\" # default",
+		"search: \"bleve:" + filepath.Join(dir, "index") + "\" # default", "vectors: \"none\" # --vectors",
+		"embedding: \"\" # default: built-in model", "embedding-key: \"MASKED\" # MCPHUB_EMBEDDING_KEY",
 		"max-bundle: 67108864 # default",
 	} {
 		if !strings.Contains(strings.Join(strings.Fields(got), " "), want) {
@@ -46,7 +49,7 @@ func TestConfigTells(t *testing.T) {
 
 // TestHelpShowsWhatApplies: the help of each command lists its settings.
 func TestHelpShowsWhatApplies(t *testing.T) {
-	for command, want := range map[string][3]bool{ // --rate-limit, --database, --allow-private-networks
+	for command, want := range map[string][3]bool{ // The flags are --rate-limit, --database, and --allow-private-networks.
 		"":               {false, false, false},
 		"version":        {false, false, false},
 		"serve":          {true, true, true},
@@ -63,7 +66,7 @@ func TestHelpShowsWhatApplies(t *testing.T) {
 		}
 	}
 
-	said(t, "version", "--rate-limit", "7") // accepted all the same
+	said(t, "version", "--rate-limit", "7") // A hidden setting is still accepted.
 }
 
 // TestSettingsFileAsSaved: the settings file can have any encoding with a byte-order mark, and an unreadable one is named.

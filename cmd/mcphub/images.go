@@ -35,7 +35,8 @@ func withImages(cmd *cobra.Command, fn func(context.Context, *app.Hub, *oci.Serv
 func newImagesUsage() *cobra.Command {
 	return &cobra.Command{
 		Use: "usage", Short: "Show image storage by namespace", Args: cobra.NoArgs, Example: "  mcphub admin images usage",
-		Long: "Show the repositories, tags, and storage size of each namespace. Layers that several images of a namespace share count once. Owners can see their own usage with mcpm whoami --images.",
+		Long: "Show the repositories, tags, and storage size of each namespace. Layers that several images of a namespace " +
+			"share count once. Owners can see their own usage with mcpm whoami --images.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withImages(cmd, func(ctx context.Context, h *app.Hub, s *oci.Service) error {
 				spaces, err := s.Namespaces(ctx)

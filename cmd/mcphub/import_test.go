@@ -38,14 +38,18 @@ func TestImportReports(t *testing.T) {
 		{"a broken file", "", []string{broken}, 1, "invalid JSON on line 3, column 39: invalid character '}'", "nothing could be imported from " + broken},
 		{"a good and a broken file", "", []string{valid, broken}, 1, "1 imported", "nothing could be imported from " + broken},
 		{"HTML", "<!doctype html>", []string{"-"}, 1, "invalid JSON on line 1, column 1", "nothing could be imported from -"},
-		{"an entry without a name", strings.Replace(good, "[", `[{"server": {"description": "a", "version": "1"}}, `, 1), []string{"-"}, 0, "(in standard input[0])", ""},
+		{
+			"an entry without a name", strings.Replace(good, "[", `[{"server": {"description": "a", "version": "1"}}, `, 1),
+			[]string{"-"}, 0, "(in standard input[0])", "",
+		},
 		{"an empty directory", "", []string{t.TempDir()}, 1, "", "has no catalog entries"},
 		{"escape codes", "", []string{hostile}, 1, "refused  io.x/red imported io.y/fake ", ""},
 	} {
 		var out, errs bytes.Buffer
 
 		code := run(t.Context(), append([]string{"import", "--data", t.TempDir()}, tt.args...), strings.NewReader(tt.in), &out, &errs)
-		if code != tt.code || !strings.Contains(out.String(), tt.out) || !strings.Contains(errs.String(), tt.wrong) || strings.ContainsAny(out.String(), "\x1b\u202e") {
+		if code != tt.code || !strings.Contains(out.String(), tt.out) ||
+			!strings.Contains(errs.String(), tt.wrong) || strings.ContainsAny(out.String(), "\x1b\u202e") {
 			t.Errorf("%s: exit %d\n%q\n%q", tt.name, code, out.String(), errs.String())
 		}
 	}

@@ -15,7 +15,8 @@ import (
 func newRestore() *cobra.Command {
 	return &cobra.Command{
 		Use: "restore FILE", Short: "Restore a backup to an empty hub", Args: cobra.ExactArgs(1),
-		Long:    "Restore a backup to an empty database and blob store. All bundles and images are checked against their digests. The command fails if the hub is not empty.",
+		Long: "Restore a backup to an empty database and blob store. All bundles and images are checked " +
+			"against their digests. The command fails if the hub is not empty.",
 		Example: "  mcphub admin restore hub-2026-11-22.tar.gz --data new-data",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, log, err := configure(cmd)

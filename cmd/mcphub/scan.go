@@ -70,7 +70,7 @@ func (o *scanOptions) run(cmd *cobra.Command, arg string) error {
 	}
 	defer os.RemoveAll(dir)
 
-	p := checks.Job{Dir: dir, AllowPrivate: c.AllowPrivate}.Preparer(programVersion())
+	p := checks.Job{Dir: dir, AllowPrivate: c.AllowPrivate, Options: checks.Options{Offline: c.Offline}}.Preparer(programVersion())
 	defer p.Packages.Close()
 
 	subject, err := subjectOf(cmd.Context(), &p, arg)
@@ -78,7 +78,9 @@ func (o *scanOptions) run(cmd *cobra.Command, arg string) error {
 		return err
 	}
 
-	options := checks.Options{Only: o.Only, YARARules: c.Security.YARARules, Clamd: c.Security.Clamd, Database: newestFile(filepath.Join(c.Data, "advisories", "*.db"))}
+	options := checks.Options{
+		Only: o.Only, YARARules: c.Security.YARARules, Clamd: c.Security.Clamd, Database: newestFile(filepath.Join(c.Data, "advisories", "*.db")),
+	}
 
 	r, err := checks.Scan(cmd.Context(), p, subject, options)
 	if err != nil {
@@ -113,7 +115,7 @@ func subjectOf(ctx context.Context, p *prepare.Preparer, arg string) (*prepare.S
 	}
 
 	target, err := core.ParseTarget(name)
-	if kind, _ := target.Package(); err != nil || !target.Unlisted() || version == "" && (kind == core.NPMPackage || kind == core.PyPIPackage) {
+	if kind, _ := target.Package(); err != nil || !target.Unlisted() || (version == "" && (kind == core.NPMPackage || kind == core.PyPIPackage)) {
 		return nil, core.Errorf(core.Invalid, "%.200q is not a directory, or a package with its version", arg).
 			WithHint("use npm:NAME@VERSION, pypi:NAME@VERSION, or oci:IMAGE:TAG; for servers on a hub, use mcpm scan")
 	}
@@ -125,7 +127,7 @@ func subjectOf(ctx context.Context, p *prepare.Preparer, arg string) (*prepare.S
 
 // newestFile returns the last modified file that matches a pattern, or "". It spares a scan from opening the hub's database.
 func newestFile(pattern string) (newest string) {
-	paths, _ := filepath.Glob(pattern) // an odd data directory has none
+	paths, _ := filepath.Glob(pattern) // An odd data directory has none.
 
 	var at time.Time
 

@@ -117,7 +117,8 @@ func printReimported(ctx context.Context, out io.Writer, s *mirror.Service, wher
 		return err
 	}
 
-	_, err = fmt.Fprintf(out, "warning: %s that an administrator removed can be installed again, since an earlier import brought them back.\nhint: to remove them again: %s%s\n"+
+	_, err = fmt.Fprintf(out, "warning: %s that an administrator removed can be installed again, since an earlier "+
+		"import brought them back.\nhint: to remove them again: %s%s\n"+
 		"hint: to keep them: mcphub admin server allow NAME\n", core.Plural(int64(len(servers)), "server"), command, where)
 
 	return err
@@ -126,7 +127,8 @@ func printReimported(ctx context.Context, out io.Writer, s *mirror.Service, wher
 // printKept says how many entries stay removed or are blocked.
 func printKept(out io.Writer, r *mirror.ImportReport) {
 	if r.Removed > 0 {
-		fmt.Fprintf(out, "%d kept removed by an administrator. To see them: mcphub admin server list; to allow one again: mcphub admin server allow NAME\n", r.Removed)
+		fmt.Fprintf(out, "%d kept removed by an administrator. To see them: mcphub admin server list; "+
+			"to allow one again: mcphub admin server allow NAME\n", r.Removed)
 	}
 
 	if r.Blocked > 0 {

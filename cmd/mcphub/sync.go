@@ -123,7 +123,7 @@ func openMirror(cmd *cobra.Command, c *config.Config, log *slog.Logger) (*mirror
 	return s, done, nil
 }
 
-// printSync says what a run did.
+// printSync prints the report of a sync.
 func printSync(out io.Writer, base string, r *mirror.SyncReport) {
 	named, more := core.First(r.Entries, mostNamed)
 	for _, e := range named {
@@ -145,7 +145,8 @@ func printSync(out io.Writer, base string, r *mirror.SyncReport) {
 	}
 
 	if r.Doubtful > 0 {
-		fmt.Fprintf(out, "The registry no longer lists %s, which is most of them, so they were kept. To remove them, run: mcphub sync %s --full\n", core.Plural(r.Doubtful, "version"), base)
+		fmt.Fprintf(out, "The registry no longer lists %s, which is most of them, so they were kept. To remove them, run: mcphub sync %s --full\n",
+			core.Plural(r.Doubtful, "version"), base)
 	}
 
 	printKept(out, &r.ImportReport)

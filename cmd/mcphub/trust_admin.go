@@ -62,7 +62,8 @@ func newTrustRotate() *cobra.Command {
 		Use: "rotate", Short: "Replace the keys of the hub", Args: cobra.NoArgs,
 		Long: "Replace the root key and the signing key. The old root key signs the new trust root, so clients and witnesses follow by themselves. " +
 			"Running hubs use the new key at once.",
-		Example: "  mcphub admin trust rotate\n  mcphub admin trust rotate --save-root-key root-2.pem\n  mcphub admin trust rotate --revoke --root-key root-2.pem --save-root-key root-3.pem",
+		Example: "  mcphub admin trust rotate\n  mcphub admin trust rotate --save-root-key root-2.pem\n  mcphub admin " +
+			"trust rotate --revoke --root-key root-2.pem --save-root-key root-3.pem",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if old != "" {
 				text, err := input.File(old, 16<<10)

@@ -69,7 +69,8 @@ func (o *witnessOptions) run(ctx context.Context, out io.Writer) error {
 
 	unlock, err := app.LockDataDir(o.Dir) // Two processes could cosign two histories.
 	if err != nil {
-		return core.Errorf(core.KindOf(err), "cannot lock the directory %s", o.Dir).WithHint("stop the witness that uses it, or choose another with --dir DIR").WithCause(err)
+		return core.Errorf(core.KindOf(err), "cannot lock the directory %s", o.Dir).
+			WithHint("stop the witness that uses it, or choose another with --dir DIR").WithCause(err)
 	}
 	defer unlock.Close()
 
@@ -83,7 +84,8 @@ func (o *witnessOptions) run(ctx context.Context, out io.Writer) error {
 		return core.Errorf(core.Unavailable, "cannot listen on %s: %v", o.listen, err).WithHint("choose another address with --listen HOST:PORT")
 	}
 
-	fmt.Fprintf(out, "The witness %s is running at http://%s\n  for policies  %s\n  for the hub   --witnesses 'http://%[2]s#%[3]s'\n", o.Name, listener.Addr(), w.Key())
+	fmt.Fprintf(out, "The witness %s is running at http://%s\n  for policies  %s\n  for the hub   --witnesses 'http://%[2]s#%[3]s'\n",
+		o.Name, listener.Addr(), w.Key())
 
 	server := &http.Server{Handler: w, ReadTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10}
 

@@ -9,6 +9,6 @@ import (
 )
 
 func main() {
-	sandbox.Init() // does not return in the steps of a sandbox, which are this program too
+	sandbox.Init() // Init does not return if the program was started as a step of a sandbox.
 	os.Exit(cli.Run(os.Args[1:]))
 }

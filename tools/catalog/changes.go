@@ -13,7 +13,7 @@ import (
 // summary is what an update can change in an entry.
 type summary struct {
 	version      string
-	capabilities map[string]string // fingerprints by name
+	capabilities map[string]string // capabilities has the fingerprints by name.
 }
 
 func summaryOf(m *manifest.Manifest) summary {

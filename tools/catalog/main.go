@@ -57,7 +57,7 @@ func run(ctx context.Context, file string, write, keep bool, words []string) err
 	a := app.NewApp(env)
 	defer a.Close()
 
-	a.Packages().Builds.Allow = true // they run in the sandbox
+	a.Packages().Builds.Allow = true // Builds run in the sandbox.
 
 	for i, raw := range entries {
 		m, _, err := manifest.Parse(raw)
@@ -77,7 +77,9 @@ func run(ctx context.Context, file string, write, keep bool, words []string) err
 		}
 
 		changes := before.changes(summaryOf(m))
-		if fmt.Printf("%s: %s\n", m.Name, strings.Join(append([]string{"answers"}, changes...), "; ")); len(changes) == 0 {
+		fmt.Printf("%s: %s\n", m.Name, strings.Join(append([]string{"answers"}, changes...), "; "))
+
+		if len(changes) == 0 {
 			continue
 		}
 

@@ -15,7 +15,7 @@ import (
 
 // file is a file of an archive or package, or a directory if the name ends with a slash.
 type file struct {
-	name string // with slashes
+	name string
 	mode int64
 	text []byte
 }

@@ -42,7 +42,8 @@ func (r *dist) image() error {
 		}
 
 		loadable = append(loadable, layers.Descriptor{
-			Config: "blobs/sha256/" + m.Config.Digest.Hex, Layers: []string{"blobs/sha256/" + m.Layers[0].Digest.Hex}, RepoTags: []string{"mcphub:" + r.version + "-" + t.arch},
+			Config: "blobs/sha256/" + m.Config.Digest.Hex, Layers: []string{"blobs/sha256/" + m.Layers[0].Digest.Hex},
+			RepoTags: []string{"mcphub:" + r.version + "-" + t.arch},
 		})
 	}
 
@@ -132,9 +133,12 @@ func (r *dist) imageFor(t target) (v1.Image, error) {
 	about = about.DeepCopy()
 	about.OS, about.Architecture, about.Created = t.os, t.arch, v1.Time{Time: r.time}
 	about.Config = v1.Config{
-		Entrypoint: []string{"/usr/bin/mcphub"}, Cmd: []string{"serve", "--addr", "0.0.0.0:8080", "--data", "/data"}, WorkingDir: "/data", User: fmt.Sprint(user, ":", user),
+		Entrypoint: []string{"/usr/bin/mcphub"}, Cmd: []string{"serve", "--addr", "0.0.0.0:8080", "--data", "/data"},
+		WorkingDir: "/data", User: fmt.Sprint(user, ":", user),
 		ExposedPorts: map[string]struct{}{"8080/tcp": {}}, Volumes: map[string]struct{}{"/data": {}}, Env: []string{"PATH=/usr/bin", "HOME=/data"},
-		Labels: map[string]string{"org.opencontainers.image.source": homepage, "org.opencontainers.image.version": r.version, "org.opencontainers.image.licenses": "Apache-2.0"},
+		Labels: map[string]string{
+			"org.opencontainers.image.source": homepage, "org.opencontainers.image.version": r.version, "org.opencontainers.image.licenses": "Apache-2.0",
+		},
 	}
 
 	return mutate.ConfigFile(img, about)

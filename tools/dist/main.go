@@ -28,10 +28,10 @@ const (
 // dist has the settings that all parts of a release need.
 type dist struct {
 	ctx     context.Context
-	root    string // of the source
+	root    string
 	out     string
-	version string // without "v"
-	url     string // directory of the files on the web
+	version string // version has no leading "v".
+	url     string
 	time    time.Time
 	targets []target
 }
@@ -129,7 +129,7 @@ func (r *dist) readTime() error {
 
 	r.time = time.Unix(seconds, 0).UTC()
 
-	return os.Setenv("SOURCE_DATE_EPOCH", strconv.FormatInt(seconds, 10)) // for the manual pages
+	return os.Setenv("SOURCE_DATE_EPOCH", strconv.FormatInt(seconds, 10)) // The manual pages take their date from this variable.
 }
 
 // checksums lists all files that people download.

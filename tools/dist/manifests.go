@@ -30,7 +30,8 @@ func (r *dist) manifests() error {
 	for name, to := range map[string]string{
 		"mcpm.rb": "homebrew/mcpm.rb", "scoop.json": "scoop/mcpm.json",
 		"mcpm.nuspec": "chocolatey/mcpm.nuspec", "chocolateyinstall.ps1": "chocolatey/tools/chocolateyinstall.ps1",
-		"winget.yaml": "winget/Mcphub.Mcpm.yaml", "winget.locale.yaml": "winget/Mcphub.Mcpm.locale.en-US.yaml", "winget.installer.yaml": "winget/Mcphub.Mcpm.installer.yaml",
+		"winget.yaml": "winget/Mcphub.Mcpm.yaml", "winget.locale.yaml": "winget/Mcphub.Mcpm.locale.en-US.yaml",
+		"winget.installer.yaml": "winget/Mcphub.Mcpm.installer.yaml",
 	} {
 		if !r.complete(name) {
 			continue

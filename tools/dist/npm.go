@@ -77,7 +77,9 @@ func (r *dist) npm() error {
 		}
 	}
 
-	m, err := about("mcpm", map[string]any{"bin": map[string]string{"mcpm": "mcpm.js"}, "optionalDependencies": parts, "engines": map[string]string{"node": ">=18"}})
+	m, err := about("mcpm", map[string]any{
+		"bin": map[string]string{"mcpm": "mcpm.js"}, "optionalDependencies": parts, "engines": map[string]string{"node": ">=18"},
+	})
 	if err != nil {
 		return err
 	}

@@ -50,7 +50,8 @@ func (r *dist) deb(t target, files []file) ([]byte, error) {
 	}
 
 	// A hyphen would begin the revision, and a tilde sorts before the release itself.
-	about := fmt.Sprintf("Package: mcpm\nVersion: %s\nArchitecture: %s\nMaintainer: %s\nInstalled-Size: %d\nSection: devel\nPriority: optional\nHomepage: %s\nDescription: %s\n",
+	about := fmt.Sprintf("Package: mcpm\nVersion: %s\nArchitecture: %s\nMaintainer: %s\nInstalled-Size: "+
+		"%d\nSection: devel\nPriority: optional\nHomepage: %s\nDescription: %s\n",
 		strings.Replace(r.version, "-", "~", 1), t.arch, maintainer, size/1024+1, homepage, summary)
 
 	control, err := tarball([]file{{"./control", 0o644, []byte(about)}}, r.time)

@@ -18,7 +18,7 @@ import (
 
 const (
 	file    = "internal/engine/packages/npm/common.txt"
-	atLeast = 5 // servers that need a package
+	atLeast = 5 // atLeast is the number of servers that must need a package.
 )
 
 func main() {

@@ -54,7 +54,8 @@ const columns = 80
 // world is a machine on which nothing is set up.
 func world(out *bytes.Buffer) *app.Env {
 	return &app.Env{
-		IO: &term.IO{In: strings.NewReader(""), Out: out, Err: out, Width: columns}, Getenv: func(string) string { return "" }, Environ: func() []string { return nil },
+		IO:     &term.IO{In: strings.NewReader(""), Out: out, Err: out, Width: columns},
+		Getenv: func(string) string { return "" }, Environ: func() []string { return nil },
 		OS: "linux", Exe: "/usr/bin/mcpm", Dir: os.TempDir(), UserHome: os.TempDir(), Now: time.Now, HTTP: &http.Client{},
 	}
 }
@@ -215,7 +216,7 @@ type schema struct {
 func format() string {
 	var root schema
 	if err := json.Unmarshal(manifest.Schema(), &root); err != nil {
-		panic("reference: " + err.Error()) // the schema is in the program
+		panic("reference: " + err.Error()) // The schema is in the program.
 	}
 
 	var b strings.Builder

@@ -48,7 +48,7 @@ func indent(c *cobra.Command) {
 	for line := range strings.Lines(c.Long) {
 		line = strings.TrimRight(line, "\n")
 		if strings.HasPrefix(line, "  ") {
-			line = "  " + line // four columns are text as it stands
+			line = "  " + line // Markdown shows lines with four leading spaces as they are.
 		}
 
 		out = append(out, line)
@@ -85,6 +85,7 @@ func page(topic, text string, date *time.Time) string {
 		}
 	}
 
-	return fmt.Sprintf(".TH \"MCPM\\-%s\" \"7\" \"%s\" \"mcpm %s\" \"mcpm\"\n.SH NAME\nmcpm\\-%s \\- %s, explained\n.SH DESCRIPTION\n.nf\n%s\n.fi\n.SH SEE ALSO\nmcpm(1)\n",
+	return fmt.Sprintf(".TH \"MCPM\\-%s\" \"7\" \"%s\" \"mcpm %s\" \"mcpm\"\n.SH NAME\nmcpm\\-%s \\- %s, "+
+		"explained\n.SH DESCRIPTION\n.nf\n%s\n.fi\n.SH SEE ALSO\nmcpm(1)\n",
 		strings.ToUpper(topic), day, app.Version, topic, topic, strings.Join(lines, "\n"))
 }

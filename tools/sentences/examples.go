@@ -21,7 +21,7 @@ type example struct {
 }
 
 func readExamples(root fs.FS) (all []example, err error) {
-	files, _ := fs.Glob(root, "tools/sentences/examples/*.txt") // the pattern is valid
+	files, _ := fs.Glob(root, "tools/sentences/examples/*.txt") // The pattern is valid.
 
 	for _, file := range files {
 		labelled, err := readLabelled(root, file)

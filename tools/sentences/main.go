@@ -16,7 +16,7 @@ const weightsFile = "internal/engine/scan/text/intent/weights.txt"
 func main() {
 	all, err := readExamples(os.DirFS("."))
 	if err == nil {
-		err = os.WriteFile(weightsFile, format(train(all)), 0o644) //nolint:gosec // a source file
+		err = os.WriteFile(weightsFile, format(train(all)), 0o644) //nolint:gosec // Source files are readable by all.
 	}
 
 	if err != nil {

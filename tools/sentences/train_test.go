@@ -33,7 +33,7 @@ func TestWeightsAreFresh(t *testing.T) {
 		different += n % 2
 	}
 
-	if different > len(lines)/100 { // processors round differently
+	if different > len(lines)/100 { // Processors round differently.
 		t.Errorf("%d lines differ; run go run ./tools/sentences", different)
 	}
 }

@@ -18,7 +18,7 @@ import (
 
 // AdvisoryConfig configures the routes in this file.
 type AdvisoryConfig struct {
-	Advisories *advisories.Service // nil for none
+	Advisories *advisories.Service // Advisories may be nil.
 }
 
 func (s *server) advisoryRoutes(api huma.API) {
@@ -48,7 +48,8 @@ func (s *server) advisoryRoutes(api huma.API) {
 	advisoryRoute(s, api, secured(op("deleteAdvisory", "DELETE "+one, "Delete a draft advisory",
 		"Published advisories can only be withdrawn.", http.StatusConflict)), s.deleteAdvisory)
 	advisoryRoute(s, api, secured(op("publishAdvisory", "POST "+one+"/publish", "Publish an advisory",
-		"Notifies the maintainers of the server and its dependents. If it reports malware, it recalls the affected versions.", http.StatusConflict)), s.publishAdvisory)
+		"Notifies the maintainers of the server and its dependents. If it reports malware, it recalls the affected versions.", http.StatusConflict)),
+		s.publishAdvisory)
 	advisoryRoute(s, api, secured(op("withdrawAdvisory", "POST "+one+"/withdraw", "Withdraw an advisory",
 		"Ends its warnings and recalls. It stays visible with the reason.", http.StatusConflict)), s.withdrawAdvisory)
 
@@ -96,7 +97,7 @@ func sendSigned(ctx huma.Context, file *advisories.Signed) {
 	}
 
 	ctx.SetHeader("Content-Type", wire.EnvelopeType)
-	_, _ = ctx.BodyWriter().Write(file.Envelope) // the client has disconnected
+	_, _ = ctx.BodyWriter().Write(file.Envelope) // The client has disconnected.
 }
 
 type advisoryDatabaseIn struct {
@@ -114,7 +115,7 @@ func (s *server) advisoryDatabase(ctx context.Context, in *advisoryDatabaseIn) (
 		c.Header("Content-Length", strconv.FormatInt(size, 10))
 		c.Header("Cache-Control", "public, max-age=86400, immutable")
 
-		_, _ = io.Copy(c.Writer, file) // the client notices a short file
+		_, _ = io.Copy(c.Writer, file) // The client notices a short file.
 	}}, err
 }
 
@@ -169,7 +170,7 @@ func (s *server) listServerAdvisories(ctx context.Context, in *ServerRef) (*json
 		return nil, err
 	}
 
-	actor, _ := actorOf(ctx) // others get no drafts
+	actor, _ := actorOf(ctx) // Others get no drafts.
 	all, err := s.Advisories.Of(ctx, actor, srv)
 
 	return s.advisoryList(all), err
@@ -181,7 +182,7 @@ type AdvisoryRef struct {
 }
 
 func (s *server) getAdvisory(ctx context.Context, in *AdvisoryRef) (*jsonOut[wire.Advisory], error) {
-	actor, _ := actorOf(ctx) // others get no drafts
+	actor, _ := actorOf(ctx) // Others get no drafts.
 
 	a, err := s.Advisories.Get(ctx, actor, in.Advisory)
 	if err != nil {

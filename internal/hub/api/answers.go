@@ -15,15 +15,15 @@ import (
 // invalidates them. It also adds an ETag to all other JSON that is read, and compresses it.
 type answers struct {
 	cache      core.Cache
-	searches   core.Cache // a separate share, since they are the slowest and many cheap lists must not evict them
+	searches   core.Cache // searches is separate, so that many cheap lists do not evict the slowest responses.
 	generation func() (local uint64, seen int64)
 }
 
 const (
-	answerTTL    = 30 * time.Second // install counts change without a new generation
-	officialTTL  = 5 * time.Minute  // the official API has no counts
-	maxAnswer    = 1 << 20          // maximum size of a cached response
-	maxAnswerURI = 512              // longer URLs are not cached
+	answerTTL    = 30 * time.Second // Install counts change without a new generation.
+	officialTTL  = 5 * time.Minute  // The official API has no counts.
+	maxAnswer    = 1 << 20          // maxAnswer limits a cached response, in bytes.
+	maxAnswerURI = 512              // Longer URLs are not cached.
 )
 
 // cacheControl allows a CDN to cache lists for 30 seconds, and to serve stale ones while it revalidates.
@@ -42,7 +42,7 @@ func cacheable(r *http.Request) bool {
 	return r.Method == http.MethodGet && len(r.RequestURI) <= maxAnswerURI && r.Header["Authorization"] == nil && r.Header["Mcpm-Command"] == nil &&
 		r.Context().Value(registryURLKey{}) == nil &&
 		(strings.HasPrefix(p, "/v0") || strings.HasPrefix(p, "/api/v1/s") || strings.HasPrefix(p, "/api/v1/ca")) &&
-		!strings.Contains(p, "/bundle/") && !(strings.Contains(p, "/versions/") && isMcpm(r.UserAgent())) // counted as a download
+		!strings.Contains(p, "/bundle/") && !(strings.Contains(p, "/versions/") && isMcpm(r.UserAgent())) // Such a request is counted as a download.
 }
 
 // key returns the cache key for the response to r. Compressed responses have their own, so that neither form is converted
@@ -106,8 +106,8 @@ func (a *answers) lookup(r *http.Request) (kept, bool) {
 	return kept{representation{etag: string(etag), body: body, gzipped: gzipped}, string(route)}, ok && more
 }
 
-// answerKept sends a cached response, and returns the status.
-func answerKept(w http.ResponseWriter, r *http.Request, k kept) int {
+// sendCached sends a cached response, and returns the status.
+func sendCached(w http.ResponseWriter, r *http.Request, k kept) int {
 	if !packed(r, k.representation) {
 		return answer(w, r, k.representation)
 	}
@@ -117,7 +117,7 @@ func answerKept(w http.ResponseWriter, r *http.Request, k kept) int {
 
 	body, err := unpacker().DecodeAll(k.body, (*buf)[:0])
 	if err != nil {
-		panic("api: answerKept: " + err.Error()) // record compressed it
+		panic("api: answerKept: " + err.Error()) // record compressed the body.
 	}
 
 	*buf = body
@@ -139,12 +139,12 @@ func (a *answers) record(c *gin.Context) {
 		return
 	}
 
-	key := a.key(c.Request) // before the handler runs, so that concurrent changes are not missed
+	key := a.key(c.Request) // The key is read before the handler runs, so that concurrent changes are not missed.
 
 	w := buffer(c)
 	if w.status != http.StatusOK || !strings.HasPrefix(w.Header().Get("Content-Type"), "application/json") {
 		c.Writer.WriteHeader(w.status)
-		_, _ = c.Writer.Write(w.buf.Bytes()) // the client has disconnected
+		_, _ = c.Writer.Write(w.buf.Bytes()) // The client has disconnected.
 
 		return
 	}
@@ -164,7 +164,7 @@ func (a *answers) record(c *gin.Context) {
 // buffer runs the remaining handlers, and returns their response instead of sending it.
 func buffer(c *gin.Context) *recorder {
 	w := &recorder{ResponseWriter: c.Writer, status: http.StatusOK}
-	defer func() { c.Writer = w.ResponseWriter }() // after a panic, too, so that the client gets the error
+	defer func() { c.Writer = w.ResponseWriter }() // This also runs after a panic, so that the client gets the error.
 
 	c.Writer = w
 	c.Next()

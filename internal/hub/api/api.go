@@ -39,36 +39,35 @@ type Config struct {
 	Search    *search.Service
 	Auth      *auth.Service
 	Cache     core.Cache
-	Searches  core.Cache // for search responses; nil: Cache
+	Searches  core.Cache // Searches keeps the responses of searches. The default is Cache.
 	Limiter   core.Limiter
 	Log       *slog.Logger
 	Now       func() time.Time
 	Metrics   *prometheus.Registry
-	Checks    map[string]core.Pinger // dependencies checked by /readyz, by name
+	Checks    map[string]core.Pinger // Checks has the dependencies that /readyz checks, by name.
 
-	// Degraded returns partially working components for /readyz; nil if only search engines can be degraded.
+	// Degraded returns partially working components for /readyz. It is nil if only search engines can be degraded.
 	Degraded func() map[string]health.Problem
 
-	BaseURL        string       // public URL with path prefix, without a trailing slash
-	Prefix         string       // path prefix of BaseURL, "" or "/hub"
-	Version        string       // version of the program
-	Commit         string       // commit of the source
-	Mcpm           string       // latest version of mcpm to announce; "" for none
-	TrustedProxies []string     // networks of trusted proxies, whose X-Forwarded-For is used
-	AllowAnonymous bool         // issue tokens for auth.AnonymousNamespace
-	RateLimit      int          // requests per minute from one address; 0 for no limit
-	KeyRateLimit   int          // requests per minute of one account or key; 0 for no limit
-	HealthOnly     bool         // serve only health checks and metrics, for workers
-	AccessLog      bool         // log all requests, not only changes and errors
-	Images         http.Handler // container registry under /v2; nil for none
+	BaseURL        string // BaseURL is the public URL with its path, without a trailing slash.
+	Prefix         string // Prefix is the path of BaseURL, such as "/hub".
+	Version        string
+	Commit         string
+	Mcpm           string       // Mcpm is the latest version of mcpm to announce, or "".
+	TrustedProxies []string     // TrustedProxies lists the networks whose X-Forwarded-For header is used.
+	AllowAnonymous bool         // AllowAnonymous issues tokens for auth.AnonymousNamespace.
+	RateLimit      int          // RateLimit limits the requests per minute from one address; 0 means no limit.
+	KeyRateLimit   int          // KeyRateLimit limits the requests per minute of one account or key; 0 means no limit.
+	HealthOnly     bool         // HealthOnly serves only health checks and metrics, for workers.
+	AccessLog      bool         // AccessLog logs all requests, not only changes and errors.
+	Images         http.Handler // Images serves the container registry under /v2. It may be nil.
 	ImageUsage     func(ctx context.Context, actor core.Actor, namespace string) (*wire.ImageUsage, error)
-	Downloads      *release.Store // release of mcpm for the users of this hub; nil for none
+	Downloads      *release.Store // Downloads has the release of mcpm for the users of this hub. It may be nil.
 	Pages          http.Handler
-	PagePaths      []string // GET routes of Pages, as patterns of this router
-	FormPaths      []string // POST routes of Pages
+	PagePaths      []string // PagePaths has the GET routes of Pages, as patterns of this router.
+	FormPaths      []string // FormPaths has the POST routes of Pages.
 
-	// Describe is called with a function that returns the OpenAPI document, from which Pages make the API explorer; nil
-	// if nobody needs it.
+	// Describe is called with a function that returns the OpenAPI document, from which Pages make the API explorer. It may be nil.
 	Describe func(document func() ([]byte, error))
 }
 
@@ -89,7 +88,7 @@ func New(c Config) (http.Handler, error) {
 	s := &server{Config: c, metrics: newMetrics(c.Metrics, c.Search)}
 	s.answers = &answers{cache: c.Cache, searches: c.Searches, generation: c.Registry.Generation}
 	engine := gin.New()
-	engine.UseRawPath, engine.UnescapePathValues = true, true // server names contain %2F
+	engine.UseRawPath, engine.UnescapePathValues = true, true // Server names contain %2F.
 	engine.RedirectTrailingSlash, engine.HandleMethodNotAllowed = false, true
 
 	var err error
@@ -123,7 +122,9 @@ func (s *server) routes(engine *gin.Engine) {
 	s.oauthRoutes(root)
 	s.logRoutes(root)
 
-	assistants := gin.WrapH(rpcErrors(tools.New(tools.Config{Registry: s.Registry, Search: s.Search, Security: s.securityLines, BaseURL: s.BaseURL, Version: s.Version, Log: s.Log})))
+	assistants := gin.WrapH(rpcErrors(tools.New(tools.Config{
+		Registry: s.Registry, Search: s.Search, Security: s.securityLines, BaseURL: s.BaseURL, Version: s.Version, Log: s.Log,
+	})))
 	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodDelete} {
 		root.Handle(method, "/mcp", s.authorizeMCP, assistants)
 	}
@@ -187,7 +188,7 @@ func ClientOf(trusted []string) (func(*http.Request) string, error) {
 
 func (s *server) humaConfig() huma.Config {
 	c := huma.DefaultConfig("mcphub", s.Version)
-	c.CreateHooks = nil // no $schema members in responses, since they would change the published bytes
+	c.CreateHooks = nil // A $schema member would change the published bytes.
 	c.DocsPath, c.SchemasPath, c.OpenAPIPath = "", "", ""
 	c.Formats = map[string]huma.Format{"application/json": jsonFormat, "json": jsonFormat}
 

@@ -37,7 +37,7 @@ type hubUnderTest struct {
 	auth     *auth.Service
 	registry *registry.Service
 	store    *sqlstore.Store
-	document func() ([]byte, error) // nil if the hub has no API
+	document func() ([]byte, error) // document is nil if the hub has no API.
 	contract func() (*contract, error)
 }
 
@@ -60,8 +60,10 @@ func newHub(t testing.TB, change func(*api.Config)) *hubUnderTest {
 	h.auth, err = auth.New(t.Context(), store, clock)
 	must(t, err)
 
-	c := api.Config{Registry: h.registry, Ownership: ownership.New(h.registry), Search: find, Auth: h.auth, Cache: memcache.NewCache(8<<20, time.Now), Limiter: memcache.NewLimiter(1000, time.Now),
-		Log: log, Now: clock, Metrics: prometheus.NewRegistry(), Checks: map[string]core.Pinger{"database": store}, BaseURL: "http://hub.example.com", Version: "test", AllowAnonymous: true,
+	c := api.Config{Registry: h.registry, Ownership: ownership.New(h.registry), Search: find,
+		Auth: h.auth, Cache: memcache.NewCache(8<<20, time.Now), Limiter: memcache.NewLimiter(1000, time.Now),
+		Log: log, Now: clock, Metrics: prometheus.NewRegistry(), Checks: map[string]core.Pinger{"database": store},
+		BaseURL: "http://hub.example.com", Version: "test", AllowAnonymous: true,
 		ImageUsage: func(_ context.Context, actor core.Actor, namespace string) (*wire.ImageUsage, error) {
 			return &wire.ImageUsage{Namespace: namespace, Bytes: 7, Quota: 10}, h.registry.MayPushImages(actor, namespace)
 		}}
@@ -105,7 +107,8 @@ func must(t testing.TB, err error) {
 // account creates an account, and returns an API key with the scope.
 func (h *hubUnderTest) account(name string, role core.Role, scope core.Scope) string {
 	h.t.Helper()
-	a, err := h.auth.CreateAccount(h.t.Context(), core.System("test"), auth.NewAccount{Name: name, Email: name + "@example.com", Password: "correct horse battery", Role: role})
+	a, err := h.auth.CreateAccount(h.t.Context(), core.System("test"),
+		auth.NewAccount{Name: name, Email: name + "@example.com", Password: "correct horse battery", Role: role})
 	must(h.t, err)
 	_, secret, err := h.auth.IssueKey(h.t.Context(), core.System("test"), a.ID, "test", []core.Scope{scope}, 0)
 	must(h.t, err)

@@ -51,7 +51,7 @@ func joinName(r *http.Request) *http.Request {
 	path := r.URL.EscapedPath()
 
 	i := strings.Index(path, "/servers/")
-	if i < 0 || path[:i] != "/v0.1" && path[:i] != "/v0" && path[:i] != "/api/v1" {
+	if i < 0 || (path[:i] != "/v0.1" && path[:i] != "/v0" && path[:i] != "/api/v1") {
 		return r
 	}
 
@@ -63,7 +63,7 @@ func joinName(r *http.Request) *http.Request {
 	}
 
 	u := *r.URL
-	u.RawPath = strings.ReplaceAll(path[:i]+scope+"%2F"+rest, "+", "%2B") // gin reads + as a space
+	u.RawPath = strings.ReplaceAll(path[:i]+scope+"%2F"+rest, "+", "%2B") // Gin reads + as a space.
 	r = r.WithContext(r.Context())
 	r.URL = &u
 

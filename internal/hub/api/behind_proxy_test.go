@@ -41,8 +41,14 @@ func TestProxyAdvice(t *testing.T) {
 		want    string
 	}{
 		{"no proxy", nil, nil, ""},
-		{"an unknown proxy", nil, []string{"X-Forwarded-For", "203.0.113.1", "X-Forwarded-Host", "hub.acme.example", "X-Forwarded-Proto", "https"}, "--trusted-proxies 127.0.0.1 --base-url https://hub.acme.example"},
-		{"a trusted proxy", []string{"127.0.0.0/8"}, []string{"X-Forwarded-For", "203.0.113.1", "X-Forwarded-Host", "hub.acme.example"}, "--base-url https://hub.acme.example"},
+		{
+			"an unknown proxy", nil, []string{"X-Forwarded-For", "203.0.113.1", "X-Forwarded-Host", "hub.acme.example", "X-Forwarded-Proto", "https"},
+			"--trusted-proxies 127.0.0.1 --base-url https://hub.acme.example",
+		},
+		{
+			"a trusted proxy", []string{"127.0.0.0/8"},
+			[]string{"X-Forwarded-For", "203.0.113.1", "X-Forwarded-Host", "hub.acme.example"}, "--base-url https://hub.acme.example",
+		},
 	} {
 		var log bytes.Buffer
 

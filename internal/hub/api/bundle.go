@@ -33,11 +33,11 @@ func (s *server) bundle(ctx context.Context, in *VersionRef) (*huma.StreamRespon
 			h.Set("Vary", "Accept")
 		}
 
-		if in.Version == v.Version { // dist-tags can change; version numbers cannot
+		if in.Version == v.Version { // Dist-tags can change; version numbers cannot.
 			h.Set("Cache-Control", "public, max-age=31536000, immutable")
 		}
 
-		if !core.ViewerOf(ctx).Public() { // it may be private
+		if !core.ViewerOf(ctx).Public() { // The version may be private.
 			h.Set("Cache-Control", strings.Replace(h.Get("Cache-Control"), "public", "private", 1))
 		}
 
@@ -45,11 +45,11 @@ func (s *server) bundle(ctx context.Context, in *VersionRef) (*huma.StreamRespon
 		defer file.Close()
 
 		r := c.Request
-		if r.Context().Value(keyHead) != nil { // so that the file is not read
+		if r.Context().Value(keyHead) != nil { // A HEAD request must not read the file.
 			r = r.WithContext(r.Context())
 			r.Method = http.MethodHead
 		}
-		// ServeContent supports ranges, If-Range and conditional requests
+		// ServeContent supports ranges, If-Range, and conditional requests.
 		http.ServeContent(c.Writer, r, "", time.Time{}, file)
 	}}, nil
 }

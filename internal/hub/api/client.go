@@ -64,10 +64,12 @@ func (p proxies) client(r *http.Request) string {
 	for i := len(hops) - 1; i >= 0; i-- {
 		hop, err := netip.ParseAddr(strings.TrimSpace(hops[i]))
 		if err != nil {
-			return host // entries before an invalid one can't be trusted
+			return host // Entries before an invalid one can't be trusted.
 		}
 
-		if host = hop.Unmap().String(); !p.trust(hop.Unmap()) {
+		host = hop.Unmap().String()
+
+		if !p.trust(hop.Unmap()) {
 			return host
 		}
 	}
@@ -96,10 +98,10 @@ func (s *server) withClient(next http.Handler) http.Handler {
 
 // ofClient adds to the context of a request where it comes from.
 func (s *server) ofClient(r *http.Request) *http.Request {
-	const maxAgent = 200 // bytes
+	const maxAgent = 200 // maxAgent is in bytes.
 
 	address, agent := s.proxies.client(r), r.UserAgent()
-	c := core.Client{Address: address, Network: network(address), UserAgent: strings.ToValidUTF8(agent[:min(len(agent), maxAgent)], "")} // a text, not a list
+	c := core.Client{Address: address, Network: network(address), UserAgent: strings.ToValidUTF8(agent[:min(len(agent), maxAgent)], "")} // This cuts a text, not a list.
 
 	return r.WithContext(core.WithClient(r.Context(), c))
 }

@@ -105,10 +105,11 @@ func (s *server) serverConfig(ctx context.Context, in *serverConfigIn) (*jsonOut
 	}
 
 	if v.Facts.Unstartable() {
-		return nil, core.Errorf(core.Conflict, "mcpm does not support packages from %s, so there is no configuration for %s", strings.Join(v.Facts.PackageTypes, " and "), v.Name).
+		return nil, core.Errorf(core.Conflict, "mcpm does not support packages from %s, so there is no configuration for %s",
+			strings.Join(v.Facts.PackageTypes, " and "), v.Name).
 			WithHint("look for a similar server with an npm, PyPI or container package")
 	}
-	// all applications support this entry, since mcpm starts the server, local or remote
+	// All applications support this entry, since mcpm starts the server, local or remote.
 	text, err := hosts.File(h, []string{v.Name.Base()}, map[string]hosts.Entry{v.Name.Base(): hosts.RunEntry("mcpm", v.Name.String())})
 	if err != nil {
 		return nil, err

@@ -83,7 +83,7 @@ func (h *hubUnderTest) checkContract(r *reply) {
 	h.t.Helper()
 
 	path := r.Request.URL.EscapedPath()
-	if _, measured := h.t.(*testing.B); measured || h.document == nil || !strings.HasPrefix(path, "/api/v1/") && !strings.HasPrefix(path, "/v0.1/") {
+	if _, measured := h.t.(*testing.B); measured || h.document == nil || (!strings.HasPrefix(path, "/api/v1/") && !strings.HasPrefix(path, "/v0.1/")) {
 		return
 	}
 
@@ -111,7 +111,7 @@ func (c *contract) check(r *reply) error {
 	defer c.Unlock()
 
 	if m := r.Request.Method; m == http.MethodHead || m == http.MethodOptions || r.StatusCode == http.StatusPermanentRedirect {
-		return nil // the same for all routes
+		return nil // This is the same for all routes.
 	}
 
 	op := c.operation(r.Request)
@@ -168,7 +168,9 @@ func (c *contract) operation(r *http.Request) object {
 
 	for _, path := range []string{path, before + "/servers/" + strings.Replace(name, "/", "%2F", 1)} {
 		for pattern := range c.doc.at("paths") {
-			if slices.EqualFunc(strings.Split(pattern, "/"), strings.Split(path, "/"), func(want, got string) bool { return want == got || strings.HasPrefix(want, "{") }) {
+			if slices.EqualFunc(strings.Split(pattern, "/"), strings.Split(path, "/"), func(want, got string) bool {
+				return want == got || strings.HasPrefix(want, "{")
+			}) {
 				return c.doc.at("paths", pattern, strings.ToLower(r.Method))
 			}
 		}

@@ -51,7 +51,7 @@ func TestCompression(t *testing.T) {
 	token := h.account("reader", core.RoleUser, core.ScopeRead)
 
 	for _, path := range []string{"/api/v1/servers", "/api/v1/search?q=acme", "/v0.1/servers", "/v0.1/servers?search=acme", "/api/v1/config", "/openapi.json"} {
-		for _, token := range []string{"", "", token} { // the second response is from the cache
+		for _, token := range []string{"", "", token} { // The second response is from the cache.
 			plain := h.do("GET", path, token, nil, "Accept-Encoding", "gzip;q=0, identity").want(t, 200)
 			small := h.do("GET", path, token, nil, "Accept-Encoding", "br, GZIP;q=0.5").want(t, 200)
 
@@ -129,7 +129,7 @@ func TestLoginRetryAfter(t *testing.T) {
 		}
 	})
 
-	for range 20 { // the limit recovers while a slow machine works
+	for range 20 { // The limit recovers while a slow machine works.
 		r := h.do("POST", "/api/v1/auth/login", "", `{"user": "acme", "password": "wrong"}`)
 		if r.StatusCode != 429 {
 			continue
@@ -165,7 +165,7 @@ func TestCredentialBeforeInput(t *testing.T) {
 
 			for _, token := range []string{"", "mcph_nonsense"} {
 				if token == "" && strings.HasPrefix(pattern, "/v0.1/") {
-					continue // 422, as in the official registry
+					continue // The official registry also answers 422.
 				}
 
 				r := h.do(strings.ToUpper(method), inPath.ReplaceAllString(pattern, "a%2F"+strings.Repeat("x", 300)), token, `{"surprise": 1}`).want(t, 401)
@@ -207,7 +207,7 @@ func TestWholeNumbers(t *testing.T) {
 
 	for number, status := range map[string]int{"2437.0": 201, "9e1": 201, "1.5": 422, "1e30": 422, "1e999": 400, `"7"`: 422} {
 		r := h.do("POST", "/api/v1/keys", token, `{"name": "ci", "expiresInDays": `+number+`}`).want(t, status)
-		if status == 201 && r.json(t)["expiresAt"] == nil || bytes.Contains(r.body, []byte("Go ")) || bytes.Contains(r.body, []byte("NewKeyRequest")) {
+		if (status == 201 && r.json(t)["expiresAt"] == nil) || bytes.Contains(r.body, []byte("Go ")) || bytes.Contains(r.body, []byte("NewKeyRequest")) {
 			t.Errorf("%s: %s", number, r.body)
 		}
 	}

@@ -16,7 +16,7 @@ const maxCursor = 2048
 func encodeCursor(v any) string {
 	b, err := json.Marshal(v)
 	if err != nil {
-		panic("api: encodeCursor: " + err.Error()) // plain structs always marshal
+		panic("api: encodeCursor: " + err.Error()) // Plain structs always marshal.
 	}
 
 	return base64.RawURLEncoding.EncodeToString(b)
@@ -59,7 +59,7 @@ type serverCursor struct {
 	Micros  int64       `json:"t,omitempty"`
 	AsOf    int64       `json:"a,omitempty"`
 	Filter  ListFilters `json:"f,omitzero"`
-	Labels  core.Labels `json:"x,omitempty"` // filters for the index; Filter does not count if there are any
+	Labels  core.Labels `json:"x,omitempty"` // Labels filters the index. If there are any, Filter is ignored.
 }
 
 // catalogCursor is a position in the official list, with its filters.
@@ -67,8 +67,8 @@ type catalogCursor struct {
 	Name    core.Name `json:"n,omitempty"`
 	Version string    `json:"v,omitempty"`
 	Search  string    `json:"s,omitempty"`
-	Since   int64     `json:"u,omitempty"` // microseconds
-	Only    string    `json:"o,omitempty"` // version filter
+	Since   int64     `json:"u,omitempty"` // Since is in microseconds.
+	Only    string    `json:"o,omitempty"` // Only filters by version.
 	Deleted bool      `json:"d,omitempty"`
 
 	// Found has the servers that are left of a search, from packIDs. The other fields are empty then.

@@ -36,7 +36,8 @@ func TestBundleWithoutBytes(t *testing.T) {
 
 	for _, header := range [][]string{nil, {"Range", "bytes=0-1"}} {
 		r := h.do("GET", "/api/v1/servers/io.github.acme%2Fnotes/bundle/1.0.0", "", nil, header...).want(t, 503)
-		if r.json(t)["detail"] != "the bundle of io.github.acme/notes 1.0.0 is missing from this hub's storage" || strings.Contains(r.Header.Get("Cache-Control"), "immutable") {
+		if r.json(t)["detail"] != "the bundle of io.github.acme/notes 1.0.0 is missing from this hub's storage" ||
+			strings.Contains(r.Header.Get("Cache-Control"), "immutable") {
 			t.Errorf("%v %s", r.Header, r.body)
 		}
 	}
@@ -59,7 +60,9 @@ func TestReadyWhileDegraded(t *testing.T) {
 	var find *search.Service
 
 	h := newHub(t, func(c *api.Config) {
-		find = search.New(search.Config{Store: c.Checks["database"].(*sqlstore.Store), Index: stuckIndex{index}, Log: slog.New(slog.NewTextHandler(io.Discard, nil)), Worker: "stuck"})
+		find = search.New(search.Config{
+			Store: c.Checks["database"].(*sqlstore.Store), Index: stuckIndex{index}, Log: slog.New(slog.NewTextHandler(io.Discard, nil)), Worker: "stuck",
+		})
 		c.Search = find
 		c.Degraded = func() map[string]health.Problem { return map[string]health.Problem{"blobs": {Error: "1 missing"}} }
 	})
@@ -81,7 +84,8 @@ func TestReadyWhileDegraded(t *testing.T) {
 	degraded, _ := body["degraded"].(map[string]any)
 
 	at, _ := degraded["index"].(map[string]any)
-	if body["status"] != "ready" || at["error"] != "the search index cannot be rebuilt" || at["events_behind"] != 1.0 || at["since"] == nil || degraded["blobs"] == nil {
+	if body["status"] != "ready" || at["error"] != "the search index cannot be rebuilt" ||
+		at["events_behind"] != 1.0 || at["since"] == nil || degraded["blobs"] == nil {
 		t.Errorf("%s", r.body)
 	}
 }

@@ -20,7 +20,8 @@ func cursor(json string) string { return base64.RawURLEncoding.EncodeToString([]
 
 // badCursors give the same error on every list, and never a 500.
 var badCursors = map[string]string{
-	"words": "nonsense!", "not JSON": cursor("nope"), "an array": cursor("[]"), "a text for an object": cursor(`"x"`), "another type": cursor(`{"n":1,"k":"x","l":2}`),
+	"words": "nonsense!", "not JSON": cursor("nope"), "an array": cursor("[]"),
+	"a text for an object": cursor(`"x"`), "another type": cursor(`{"n":1,"k":"x","l":2}`),
 	"padding": "e30=", "standard base64": "+/+/", "endless": strings.Repeat("A", 2049),
 	"a NUL character": cursor(`{"n":"a/b\u0000","q":"\u0000","p":"\u0000"}`),
 }
@@ -44,7 +45,10 @@ func TestBadCursors(t *testing.T) {
 		h.do("GET", path+"?cursor="+cursor(c), "", nil).want(t, 400)
 	}
 
-	for _, c := range []string{`{}`, `null`, `{"n":"a/b"}`, `{"o":"nonsense","n":"a/b"}`, `{"n":"zzz/zz","v":"9"}`, `{"o":"updated","n":"a/b","t":-9223372036854775808,"a":9223372036854775807}`, `{"o":"name","n":"a/b","f":{"m":"maybe"}}`} {
+	for _, c := range []string{
+		`{}`, `null`, `{"n":"a/b"}`, `{"o":"nonsense","n":"a/b"}`, `{"n":"zzz/zz","v":"9"}`,
+		`{"o":"updated","n":"a/b","t":-9223372036854775808,"a":9223372036854775807}`, `{"o":"name","n":"a/b","f":{"m":"maybe"}}`,
+	} {
 		for _, path := range []string{"/v0.1/servers", "/api/v1/servers", "/api/v1/search", "/api/v1/capabilities"} {
 			if r := h.do("GET", path+"?cursor="+cursor(c), "", nil); r.StatusCode >= 500 {
 				t.Errorf("%s with %s: %d %s", path, c, r.StatusCode, r.body)
@@ -66,7 +70,7 @@ func TestNUL(t *testing.T) {
 		}
 	}
 
-	h.do("POST", "/api/v1/auth/login", "", `{"user":"a\\u0000b","password":"correct horse battery"}`).want(t, 401) // a backslash, not a NUL
+	h.do("POST", "/api/v1/auth/login", "", `{"user":"a\\u0000b","password":"correct horse battery"}`).want(t, 401) // This is a backslash, not a NUL.
 	h.do("GET", "/api/v1/search?q=%5Cu0000&limit=1", "", nil).want(t, 200)
 }
 
@@ -77,18 +81,24 @@ func TestMethods(t *testing.T) {
 	h.publish("@acme/weather", token, manifest, targz(t, map[string]string{"mcp.json": manifest, "bin/weather": "x"}), "").want(t, 202)
 	h.settled("@acme/weather", "1.0.0", token)
 
-	for _, path := range []string{"/healthz", "/readyz", "/v0.1/servers", "/v0.1/ping", "/api/v1/servers", "/api/v1/servers/%40acme%2Fweather", "/api/v1/servers/%40acme%2Fweather/bundle/1.0.0", "/openapi.json"} {
+	for _, path := range []string{
+		"/healthz", "/readyz", "/v0.1/servers", "/v0.1/ping", "/api/v1/servers",
+		"/api/v1/servers/%40acme%2Fweather", "/api/v1/servers/%40acme%2Fweather/bundle/1.0.0", "/openapi.json",
+	} {
 		get := h.do("GET", path, "", nil).want(t, 200)
 
 		head := h.do("HEAD", path, "", nil)
-		if head.StatusCode != 200 || len(head.body) != 0 || head.Header.Get("Content-Type") != get.Header.Get("Content-Type") || head.Header.Get("ETag") != get.Header.Get("ETag") {
+		if head.StatusCode != 200 || len(head.body) != 0 ||
+			head.Header.Get("Content-Type") != get.Header.Get("Content-Type") || head.Header.Get("ETag") != get.Header.Get("ETag") {
 			t.Errorf("HEAD %s: %d, %d bytes, %v", path, head.StatusCode, len(head.body), head.Header)
 		}
 	}
 
 	h.do("HEAD", "/v0.1/servers/nothing%2Fhere/versions/latest", "", nil).want(t, 404)
 
-	for path, methods := range map[string]string{"/v0.1/servers": "POST PUT DELETE PATCH", "/v0.1/publish": "GET PUT", "/api/v1/search": "POST", "/healthz": "POST", "/api/v1/auth/login": "GET"} {
+	for path, methods := range map[string]string{
+		"/v0.1/servers": "POST PUT DELETE PATCH", "/v0.1/publish": "GET PUT", "/api/v1/search": "POST", "/healthz": "POST", "/api/v1/auth/login": "GET",
+	} {
 		for _, method := range strings.Fields(methods) {
 			r := h.do(method, path, "", nil).want(t, 405)
 
@@ -136,7 +146,9 @@ func TestNamesInPaths(t *testing.T) {
 	h.do("POST", "/v0.1/publish", token, body).want(t, 200)
 
 	id, _ := h.do("GET", "/api/v1/servers/acme%2Fweather", "", nil).want(t, 200).json(t)["id"].(string)
-	for _, ref := range []string{"%40acme%2Fweather", "@acme%2Fweather", "acme%2Fweather", "acme%2fweather", "%61cme%2Fweather", "ACME%2FWeather", "acme%2Fwea-ther", id} {
+	for _, ref := range []string{
+		"%40acme%2Fweather", "@acme%2Fweather", "acme%2Fweather", "acme%2fweather", "%61cme%2Fweather", "ACME%2FWeather", "acme%2Fwea-ther", id,
+	} {
 		for _, version := range []string{"1.0.0%2Bbuild.7", "1.0.0+build.7", "latest"} {
 			m := h.do("GET", "/api/v1/servers/"+ref+"/versions/"+version, "", nil).want(t, 200).json(t)
 			if m["version"] != "1.0.0+build.7" || m["name"] != "@acme/weather" {
@@ -147,8 +159,14 @@ func TestNamesInPaths(t *testing.T) {
 
 	h.do("GET", "/v0.1/servers/acme%2Fweather/versions/1.0.0%2Bbuild.7", "", nil).want(t, 200)
 
-	for _, ref := range []string{"..%2F..%2Fetc%2Fpasswd", "%2e%2e", "..", "%2F", "acme%2F..", "acme%2F%2e%2e%2Fx", "acme%5Cweather", "acme%2Fweather%2Fx", "acme%2F", "%2Fweather", "%ff%fe", "acme%2Fweather%0a", "acme%252Fweather", "'%20OR%201=1--", strings.Repeat("a", 240)} {
-		for _, path := range []string{"/api/v1/servers/" + ref, "/api/v1/servers/" + ref + "/versions/latest", "/api/v1/servers/" + ref + "/bundle/1.0.0", "/v0.1/servers/" + ref + "/versions", "/v0.1/servers/" + ref + "/versions/latest"} {
+	for _, ref := range []string{
+		"..%2F..%2Fetc%2Fpasswd", "%2e%2e", "..", "%2F", "acme%2F..", "acme%2F%2e%2e%2Fx", "acme%5Cweather", "acme%2Fweather%2Fx",
+		"acme%2F", "%2Fweather", "%ff%fe", "acme%2Fweather%0a", "acme%252Fweather", "'%20OR%201=1--", strings.Repeat("a", 240),
+	} {
+		for _, path := range []string{
+			"/api/v1/servers/" + ref, "/api/v1/servers/" + ref + "/versions/latest",
+			"/api/v1/servers/" + ref + "/bundle/1.0.0", "/v0.1/servers/" + ref + "/versions", "/v0.1/servers/" + ref + "/versions/latest",
+		} {
 			if r := h.do("GET", path, "", nil); r.StatusCode != 404 && r.StatusCode != 308 && r.StatusCode != 422 && r.StatusCode != 400 {
 				t.Errorf("%s: %d %.200s", path, r.StatusCode, r.body)
 			}
@@ -167,7 +185,7 @@ func TestForwardedFor(t *testing.T) {
 	for _, c := range []struct {
 		rule    string
 		proxies []string
-		last    int // status of the fourth request, each with another forged address
+		last    int // last is the status of the fourth request, each with another forged address.
 	}{{"no proxy is trusted", nil, 429}, {"another proxy is trusted", []string{"10.0.0.0/8"}, 429}, {"this proxy is trusted", []string{"127.0.0.1"}, 200}} {
 		h := newHub(t, func(c2 *api.Config) { c2.RateLimit, c2.TrustedProxies = 3, c.proxies })
 
@@ -207,18 +225,21 @@ func TestKeyRateLimit(t *testing.T) {
 		}
 
 		r := h.do("GET", "/v0.1/ping", c.token, nil).want(t, 429)
-		if m := r.json(t); m["detail"] != "rate limit exceeded: "+c.limit+" requests per minute" || m["kind"] != "rate_limited" || r.Header.Get("RateLimit-Remaining") != "0" {
+		if m := r.json(t); m["detail"] != "rate limit exceeded: "+c.limit+" requests per minute" ||
+			m["kind"] != "rate_limited" || r.Header.Get("RateLimit-Remaining") != "0" {
 			t.Errorf("%v %v", m, r.Header)
 		}
 	}
 
-	h.do("GET", "/v0.1/ping", "mcph_nonsense", nil).want(t, 429) // a wrong key does not avoid the limit of the address
+	h.do("GET", "/v0.1/ping", "mcph_nonsense", nil).want(t, 429) // A wrong key does not avoid the limit of the address.
 	h.do("GET", "/healthz", "", nil).want(t, 200)
 }
 
 func TestHealthOnly(t *testing.T) {
 	h := newHub(t, func(c *api.Config) { c.HealthOnly = true })
-	for path, status := range map[string]int{"/healthz": 200, "/readyz": 200, "/metrics": 200, "/v0.1/servers": 404, "/api/v1/servers": 404, "/": 404, "/docs/api": 404, "/openapi.json": 404} {
+	for path, status := range map[string]int{
+		"/healthz": 200, "/readyz": 200, "/metrics": 200, "/v0.1/servers": 404, "/api/v1/servers": 404, "/": 404, "/docs/api": 404, "/openapi.json": 404,
+	} {
 		h.do("GET", path, "", nil).want(t, status)
 	}
 }
@@ -231,7 +252,7 @@ func TestHugeHeader(t *testing.T) {
 
 	defer conn.Close()
 	go func() {
-		_, _ = io.WriteString(conn, "GET /v0.1/servers HTTP/1.1\r\nHost: hub\r\nX-Big: "+strings.Repeat("x", 2<<20)+"\r\n\r\n") // the connection is closed while it is sent
+		_, _ = io.WriteString(conn, "GET /v0.1/servers HTTP/1.1\r\nHost: hub\r\nX-Big: "+strings.Repeat("x", 2<<20)+"\r\n\r\n") // The connection is closed while it is sent.
 	}()
 
 	resp, err := http.ReadResponse(bufio.NewReader(conn), nil)

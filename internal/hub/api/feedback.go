@@ -62,7 +62,9 @@ func (s *server) getFeedback(ctx context.Context, in *ServerRef) (*jsonOut[wire.
 		return nil, err
 	}
 
-	out := wire.Feedback{Name: srv.Name.String(), Days: registry.FeedbackDays, Downloads: f.Downloads, Installs: srv.Installs, Reports: []wire.Report{}, Notice: f.Notice()}
+	out := wire.Feedback{
+		Name: srv.Name.String(), Days: registry.FeedbackDays, Downloads: f.Downloads, Installs: srv.Installs, Reports: []wire.Report{}, Notice: f.Notice(),
+	}
 	for _, r := range f.Reports {
 		out.Reports = append(out.Reports, wire.Report{Kind: string(r.Kind), Version: r.Version, Platform: r.Platform, Message: r.Message, At: r.At})
 	}

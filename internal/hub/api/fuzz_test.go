@@ -61,7 +61,9 @@ func FuzzContentDigest(f *testing.F) {
 	sum := sha256.Sum256([]byte("bundle"))
 
 	good := "sha-256=:" + base64.StdEncoding.EncodeToString(sum[:]) + ":"
-	for _, s := range []string{"", good, "sha-512=:AAAA:, " + good, "SHA-256" + good[7:], "sha-256=:", "sha-256=::", "sha-256=:" + strings.Repeat("A", 44), "sha-256", "=", ",", ":"} {
+	for _, s := range []string{
+		"", good, "sha-512=:AAAA:, " + good, "SHA-256" + good[7:], "sha-256=:", "sha-256=::", "sha-256=:" + strings.Repeat("A", 44), "sha-256", "=", ",", ":",
+	} {
 		f.Add(s)
 	}
 
@@ -70,7 +72,7 @@ func FuzzContentDigest(f *testing.F) {
 		switch {
 		case err != nil && (d != "" || core.KindOf(err) != core.Malformed):
 			t.Fatalf("%q: %q %v", s, d, err)
-		case err != nil || s == "" && d == "":
+		case err != nil || (s == "" && d == ""):
 		default:
 			raw, err := hex.DecodeString(strings.TrimPrefix(d, "sha256:"))
 			if err != nil || len(raw) != 32 || !strings.HasPrefix(d, "sha256:") || !strings.Contains(strings.ToLower(s), "sha-256") {
@@ -129,21 +131,24 @@ func FuzzReadForm(f *testing.F) {
 		}
 
 		if p.Bundle != nil {
-			_, _ = io.Copy(io.Discard, p.Bundle) // may fail, but must end
+			_, _ = io.Copy(io.Discard, p.Bundle) // Reading may fail, but must end.
 		}
 	})
 }
 
 // FuzzCheckDepth: JSON is accepted up to maxDepth, whatever its strings contain.
 func FuzzCheckDepth(f *testing.F) {
-	for _, s := range []string{`{}`, `"[[[["`, `"\"[["`, `{"a":[{"b":"\\"}]}`, strings.Repeat("[", 64) + strings.Repeat("]", 64), strings.Repeat("[", 65) + strings.Repeat("]", 65), strings.Repeat(`{"a":`, 65) + "1" + strings.Repeat("}", 65), `"\`, `]]]`} {
+	for _, s := range []string{
+		`{}`, `"[[[["`, `"\"[["`, `{"a":[{"b":"\\"}]}`, strings.Repeat("[", 64) + strings.Repeat("]", 64),
+		strings.Repeat("[", 65) + strings.Repeat("]", 65), strings.Repeat(`{"a":`, 65) + "1" + strings.Repeat("}", 65), `"\`, `]]]`,
+	} {
 		f.Add([]byte(s))
 	}
 
 	f.Fuzz(func(t *testing.T, data []byte) {
 		err := checkDepth(data)
 		if !json.Valid(data) {
-			return // the next parser refuses it
+			return // The next parser refuses it.
 		}
 
 		dec := json.NewDecoder(bytes.NewReader(data))
@@ -198,9 +203,12 @@ var (
 		{"cut off after the manifest", formType, strings.TrimSuffix(form("manifest", "{}"), "--edge--\r\n"), "the upload was incomplete"},
 		{"cut off in the head of the bundle", formType, form("manifest", "{}", "bundle", "x")[:110], "the upload was incomplete"},
 		{"a manifest over a MiB", formType, form("manifest", strings.Repeat("x", maxManifest+1)), "the manifest is larger than 1048576 bytes"},
-		{"a digest of another kind", formType, strings.Replace(form("manifest", "{}", "bundle", "x"), `name="bundle"`, "name=\"bundle\"\r\nContent-Digest: sha-512=:AAAA:", 1), `Content-Digest "sha-512=:AAAA:" has no sha-256 value`},
+		{
+			"a digest of another kind", formType, strings.Replace(form("manifest", "{}", "bundle", "x"), `name="bundle"`,
+				"name=\"bundle\"\r\nContent-Digest: sha-512=:AAAA:", 1), `Content-Digest "sha-512=:AAAA:" has no sha-256 value`,
+		},
 	}
-	digests = []struct{ header, want string }{ // want "" when it is refused
+	digests = []struct{ header, want string }{ // An empty want means that the header is refused.
 		{zeros, "sha256:" + strings.Repeat("0", 64)},
 		{"SHA-256" + zeros[7:], "sha256:" + strings.Repeat("0", 64)},
 		{"sha-512=:AAAA: , " + zeros, "sha256:" + strings.Repeat("0", 64)},

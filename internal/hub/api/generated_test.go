@@ -21,7 +21,7 @@ const toolTimeout = 10 * time.Minute
 type workshop struct {
 	*hubUnderTest
 	dir, tools string
-	key        string // may publish to @acme
+	key        string // key may publish to @acme.
 }
 
 // newWorkshop installs the tools if necessary. The directory has the files of testdata/clients/language, the documents,
@@ -131,7 +131,8 @@ func TestTypeScriptClient(t *testing.T) {
 func TestPythonClient(t *testing.T) {
 	w := newWorkshop(t, "python", "python3", ownAddress)
 
-	w.run("venv/bin/openapi-python-client", "generate", "--path", "openapi.json", "--config", "generator.yaml", "--meta", "none", "--output-path", "hub", "--fail-on-warning")
+	w.run("venv/bin/openapi-python-client", "generate", "--path", "openapi.json",
+		"--config", "generator.yaml", "--meta", "none", "--output-path", "hub", "--fail-on-warning")
 	wantTranscript(t, w.run("venv/bin/python", "main.py"))
 }
 
@@ -148,7 +149,7 @@ func TestGoClient(t *testing.T) {
 func TestLinters(t *testing.T) {
 	w := newWorkshop(t, "typescript", "npm", func(c *api.Config) {
 		withAllOperations(c)
-		c.BaseURL = "http://localhost:8080" // the default
+		c.BaseURL = "http://localhost:8080"
 	})
 
 	w.run("node_modules/.bin/redocly", "lint", "--extends", "recommended-strict", "--format", "stylish", "openapi.json", "openapi-3.0.json")

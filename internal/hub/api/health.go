@@ -47,7 +47,9 @@ func (s *server) readyz(c *gin.Context) {
 
 	parts := map[string]string{}
 	for name := range s.Checks {
-		if parts[name] = "ok"; failed[name] != "" {
+		parts[name] = "ok"
+
+		if failed[name] != "" {
 			parts[name] = "down"
 		}
 	}
@@ -69,7 +71,7 @@ func (s *server) readyz(c *gin.Context) {
 type readiness struct {
 	sync.Mutex
 	at     time.Time
-	failed map[string]string // reasons by part
+	failed map[string]string // failed has the reasons by part.
 }
 
 // failedParts checks all dependencies, at most four times a second, and returns the reasons of those that fail.
@@ -143,7 +145,7 @@ func (m *metrics) observe(route, method string, status int, took time.Duration) 
 	switch method {
 	case http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodHead, http.MethodOptions:
 	default:
-		method = "other" // untrusted input must not become a label value
+		method = "other" // Untrusted input must not become a label value.
 	}
 
 	m.requests.WithLabelValues(route, method, strconv.Itoa(status)).Observe(took.Seconds())

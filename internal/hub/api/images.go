@@ -40,7 +40,7 @@ func (s *server) serveImages(w *statusWriter, r *http.Request) {
 			return
 		}
 
-		if p == http.ErrAbortHandler { //nolint:errorlint // the documented sentinel value
+		if p == http.ErrAbortHandler { //nolint:errorlint // net/http documents this exact value.
 			panic(p)
 		}
 
@@ -56,7 +56,8 @@ func (s *server) serveImages(w *statusWriter, r *http.Request) {
 		if !a.OK {
 			wait := max(1, seconds(a.Retry))
 			w.Header().Set("Retry-After", strconv.Itoa(wait))
-			imageProblem(w, http.StatusTooManyRequests, "TOOMANYREQUESTS", "more than "+strconv.Itoa(s.RateLimit)+" calls in a minute; wait "+strconv.Itoa(wait)+" seconds")
+			imageProblem(w, http.StatusTooManyRequests, "TOOMANYREQUESTS",
+				"more than "+strconv.Itoa(s.RateLimit)+" calls in a minute; wait "+strconv.Itoa(wait)+" seconds")
 
 			return
 		}
@@ -69,7 +70,7 @@ func (s *server) serveImages(w *statusWriter, r *http.Request) {
 func imageProblem(w http.ResponseWriter, status int, code, message string) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	_, _ = w.Write([]byte(`{"errors":[{"code":"` + code + `","message":"` + message + `"}]}`)) // plain strings and numbers
+	_, _ = w.Write([]byte(`{"errors":[{"code":"` + code + `","message":"` + message + `"}]}`)) // The body has only plain strings and numbers.
 }
 
 // logImages logs like measure.

@@ -53,7 +53,7 @@ func decodeJSON(data []byte, v any) error {
 
 	var value any
 	if json.Unmarshal(data, &value) == nil {
-		plain, _ := json.Marshal(value) // decoded JSON always marshals, and whole numbers lose their fraction
+		plain, _ := json.Marshal(value) // Decoded JSON always marshals, and whole numbers lose their fraction.
 		if err = json.Unmarshal(plain, v); !errors.As(err, &mismatch) {
 			return err
 		}
@@ -65,7 +65,7 @@ func decodeJSON(data []byte, v any) error {
 // hasNUL reports whether a string in the JSON contains a NUL character, which PostgreSQL cannot store.
 func hasNUL(data []byte) bool {
 	nul := []byte(`\u0000`)
-	return bytes.Contains(data, nul) && bytes.Contains(bytes.ReplaceAll(data, []byte(`\\`), nil), nul) // ignore escaped backslashes
+	return bytes.Contains(data, nul) && bytes.Contains(bytes.ReplaceAll(data, []byte(`\\`), nil), nul) // Escaped backslashes are ignored.
 }
 
 // checkDepth returns an error if the JSON nests deeper than maxDepth. It does not validate the JSON.
@@ -80,7 +80,9 @@ func checkDepth(data []byte) error {
 			inString = !inString
 		case inString:
 		case b == '{' || b == '[':
-			if depth++; depth > maxDepth {
+			depth++
+
+			if depth > maxDepth {
 				return errors.New("the JSON has more than 64 levels of nesting")
 			}
 		case b == '}' || b == ']':

@@ -43,7 +43,9 @@ func TestKeyLimits(t *testing.T) {
 	nearby := o.key(boss, claims{"scopes": []string{"admin"}, "addresses": []string{"127.0.0.1"}})
 	o.do("POST", "/api/v1/keys", nearby, claims{"name": "wider"}).want(t, 403)
 
-	for _, bad := range []claims{{"targets": []string{"a b"}}, {"addresses": []string{"example.com"}}, {"scopes": []string{"read"}, "actions": []string{"publish"}}} {
+	for _, bad := range []claims{
+		{"targets": []string{"a b"}}, {"addresses": []string{"example.com"}}, {"scopes": []string{"read"}, "actions": []string{"publish"}},
+	} {
 		bad["name"] = "bad"
 		o.do("POST", "/api/v1/keys", owner, bad).want(t, 422)
 	}
@@ -58,7 +60,8 @@ func TestKeyLimits(t *testing.T) {
 		t.Errorf("the image token has the limit %v: %v", a.Limit, err)
 	}
 
-	if _, _, err := o.auth.ImageActor(core.WithClient(t.Context(), core.Client{Address: "192.0.2.7"}), image, "hub", ""); core.KindOf(err) != core.Unauthenticated {
+	if _, _, err := o.auth.ImageActor(core.WithClient(t.Context(), core.Client{Address: "192.0.2.7"}),
+		image, "hub", ""); core.KindOf(err) != core.Unauthenticated {
 		t.Errorf("the image token from another address: %v", err)
 	}
 }
@@ -101,7 +104,8 @@ func TestLeakedKeyIsRevoked(t *testing.T) {
 		sum := sha256.Sum256([]byte(signed))
 		signature, err := ecdsa.SignASN1(rand.Reader, key, sum[:])
 		must(t, err)
-		o.do("POST", "/api/v1/auth/leaked-keys", "", body, "Github-Public-Key-Identifier", id, "Github-Public-Key-Signature", base64.StdEncoding.EncodeToString(signature)).want(t, status)
+		o.do("POST", "/api/v1/auth/leaked-keys", "", body, "Github-Public-Key-Identifier",
+			id, "Github-Public-Key-Signature", base64.StdEncoding.EncodeToString(signature)).want(t, status)
 	}
 
 	o.do("POST", "/api/v1/auth/leaked-keys", "", body).want(t, 401)

@@ -96,7 +96,7 @@ type ListFilters struct {
 	Transport string `json:"t,omitempty"`
 	Runtime   string `json:"r,omitempty"`
 	License   string `json:"l,omitempty"`
-	Category  string `json:"c,omitempty"` // only in cursors of older hubs: the store does not know other spellings
+	Category  string `json:"c,omitempty"` // Category only occurs in cursors of older hubs, whose store knew no other spellings.
 	Scope     string `json:"s,omitempty"`
 	Mirrored  string `json:"m,omitempty"`
 }

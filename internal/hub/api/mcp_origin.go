@@ -47,12 +47,12 @@ func foreignHeader(r *http.Request, baseURL string) (header, value string) {
 
 	// What comes through the proxy of a public hub is open to all origins, like the API. A page cannot add headers to its preflight.
 	origin := r.Header.Get("Origin")
-	if origin == "" || public && (strings.EqualFold(host, base.Hostname()) || r.Header["X-Forwarded-For"] != nil || r.Header["Forwarded"] != nil) {
+	if origin == "" || (public && (strings.EqualFold(host, base.Hostname()) || r.Header["X-Forwarded-For"] != nil || r.Header["Forwarded"] != nil)) {
 		return "", ""
 	}
 
 	// Desktop applications have schemes of their own, which no web page can have.
-	if u, err := url.Parse(origin); err == nil && u.Scheme != "" && (u.Scheme != "http" && u.Scheme != "https" || own(u.Hostname())) {
+	if u, err := url.Parse(origin); err == nil && u.Scheme != "" && ((u.Scheme != "http" && u.Scheme != "https") || own(u.Hostname())) {
 		return "", ""
 	}
 

@@ -71,7 +71,7 @@ func (s *server) mcpm(ctx context.Context, _ *struct{}) (*mcpmOut, error) {
 	if s.Downloads != nil && version != "" {
 		switch release, err := s.Downloads.Release(ctx); {
 		case err == nil:
-			version = release.Version // which people can get here
+			version = release.Version // Users can download this version from the hub.
 		case core.KindOf(err) != core.NotFound:
 			return nil, err
 		}

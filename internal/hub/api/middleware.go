@@ -20,7 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 )
 
-// keys of values in the request's context
+// These are the keys of values in the context of a request.
 type contextKey int
 
 const (
@@ -28,7 +28,7 @@ const (
 	keyActor
 	keyActorErr
 	keyClient
-	keyHead // the original method was HEAD
+	keyHead // keyHead marks a request whose original method was HEAD.
 )
 
 const headerRequestID = "X-Request-Id"
@@ -123,7 +123,7 @@ func (s *server) recoverPanic(c *gin.Context) {
 			return
 		}
 
-		if p == http.ErrAbortHandler { //nolint:errorlint // the documented sentinel value
+		if p == http.ErrAbortHandler { //nolint:errorlint // net/http documents this exact value.
 			panic(p)
 		}
 
@@ -142,7 +142,7 @@ func (s *server) recoverPanic(c *gin.Context) {
 // Constant header values; net/http only reads them.
 var (
 	anyOrigin      = []string{"*"}
-	exposedHeaders = []string{"*"} // all of them, for pages that send no cookies (Fetch standard, section 3.3.5)
+	exposedHeaders = []string{"*"} // The wildcard works for pages that send no cookies (Fetch standard, section 3.3.5).
 	jsonType       = []string{"application/json"}
 	listCaching    = []string{cacheControl}
 	varyEncoding   = []string{"Accept-Encoding"}
@@ -158,7 +158,9 @@ func (s *server) cors(c *gin.Context) {
 		return
 	}
 
-	if s.guardLocalMCP(c); c.IsAborted() {
+	s.guardLocalMCP(c)
+
+	if c.IsAborted() {
 		return
 	}
 

@@ -22,7 +22,8 @@ func (s *server) moderationRoutes(api huma.API) {
 	}
 
 	report := op("reportToModerators", "POST /api/v1/security/reports", "Report a server to the moderators",
-		"Needs no account. The publisher does not see the report. Malware that a trusted reporter reports is quarantined at once.", http.StatusNotFound, http.StatusGone)
+		"Needs no account. The publisher does not see the report. Malware that a trusted reporter reports is quarantined at once.",
+		http.StatusNotFound, http.StatusGone)
 	report.DefaultStatus = http.StatusNoContent
 	register(s, api, report, scanning(s, s.reportToModerators))
 

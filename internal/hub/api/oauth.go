@@ -18,11 +18,11 @@ import (
 
 // OAuthConfig configures the hub as an OAuth provider.
 type OAuthConfig struct {
-	OAuth *oauth.Service // nil for none
+	OAuth *oauth.Service // OAuth may be nil.
 }
 
 const (
-	maxOAuthBody = 16 << 10 // bytes
+	maxOAuthBody = 16 << 10 // maxOAuthBody is in bytes.
 
 	serverMetadataPath   = "/.well-known/oauth-authorization-server"
 	resourceMetadataPath = "/.well-known/oauth-protected-resource"
@@ -67,7 +67,7 @@ func (s *server) oauthDocuments() map[string]func(*http.Request) any {
 	}
 
 	if s.Prefix != "" {
-		all["/.well-known/openid-configuration"] = issuer // the only path below the prefix that MCP clients try
+		all["/.well-known/openid-configuration"] = issuer // This is the only path below the prefix that MCP clients try.
 	}
 
 	return all
@@ -117,10 +117,10 @@ func clientCredentials(r *http.Request) oauth.Credentials {
 	inForm := oauth.Credentials{ID: r.PostForm.Get("client_id"), Secret: r.PostForm.Get("client_secret")}
 
 	user, password, ok := r.BasicAuth()
-	id, _ := url.QueryUnescape(user)         // "" is an unknown client
-	secret, _ := url.QueryUnescape(password) // "" is an incorrect secret
+	id, _ := url.QueryUnescape(user)         // An invalid ID becomes "", which is unknown.
+	secret, _ := url.QueryUnescape(password) // An invalid secret becomes "", which is incorrect.
 
-	if !ok || inForm.Secret != "" || inForm.ID != "" && inForm.ID != id {
+	if !ok || inForm.Secret != "" || (inForm.ID != "" && inForm.ID != id) {
 		return inForm
 	}
 
@@ -178,7 +178,7 @@ func (s *server) authorizeMCP(c *gin.Context) {
 		s.challenge(c, err, `error="invalid_token", `)
 	case c.Request.URL.Query().Has("login"):
 		s.challenge(c, core.Errorf(core.Unauthenticated, "this URL requires a sign-in").WithHint("to use the hub without an account: %s/mcp", s.BaseURL), "")
-	case err != nil: // a credential for a proxy
+	case err != nil: // The credential may be for a proxy.
 		actor.Scopes, actor.RequestID = []core.Scope{core.ScopeRead}, requestIDOf(c)
 		c.Request = c.Request.WithContext(context.WithValue(context.WithValue(ctx, keyActorErr, nil), keyActor, actor))
 	}

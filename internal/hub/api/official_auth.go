@@ -17,7 +17,7 @@ type officialTokenIn struct {
 }
 
 type registryProof struct {
-	_           struct{} `additionalProperties:"true"` // other methods have other fields, and get 501
+	_           struct{} `additionalProperties:"true"` // Other methods have other fields, and get 501.
 	GitHubToken string   `json:"github_token,omitempty" maxLength:"1000" doc:"For github-at: a GitHub access token." example:"gho_..."`
 	OIDCToken   string   `json:"oidc_token,omitempty" maxLength:"15000" doc:"For github-oidc: the identity token of the job." example:"eyJhbGciOiJSUzI1NiJ9.e30.c2ln"`
 	Domain      string   `json:"domain,omitempty" maxLength:"253" doc:"For dns and http: the domain." example:"acme.example"`

@@ -93,7 +93,7 @@ func (s *server) officialList(ctx context.Context, in *officialListIn) (*rawOut,
 	}
 
 	limit := q.Limit
-	q.Limit++ // one more, to detect a next page
+	q.Limit++ // One more row shows whether there is a next page.
 
 	rows, pinned, err := s.namedFirst(ctx, q)
 	if err != nil {
@@ -108,7 +108,9 @@ func (s *server) officialList(ctx context.Context, in *officialListIn) (*rawOut,
 			last = core.CatalogRow{Name: beforeAllNames}
 		}
 
-		return newRaw(rows, catalogCursor{Name: last.Name, Version: last.Version, Search: q.Search, Since: micros(q.UpdatedSince), Only: q.Version, Deleted: q.IncludeDeleted}), nil
+		return newRaw(rows, catalogCursor{
+			Name: last.Name, Version: last.Version, Search: q.Search, Since: micros(q.UpdatedSince), Only: q.Version, Deleted: q.IncludeDeleted,
+		}), nil
 	}
 
 	if !findsMore(q) {

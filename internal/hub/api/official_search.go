@@ -18,8 +18,8 @@ import (
 // pages have no gaps or duplicates.
 
 const (
-	maxSearched = 100 // search results that are read; many of them match by name
-	maxFound    = 60  // servers that follow the name matches, whose IDs fit into a cursor
+	maxSearched = 100 // maxSearched limits the search results that are read, many of which match by name.
+	maxFound    = 60  // maxFound limits the servers after the name matches, so that their IDs fit into a cursor.
 )
 
 // findsMore reports whether search results follow the name matches. Requests for changes or for one version number come
@@ -52,8 +52,8 @@ func (s *server) namedFirst(ctx context.Context, q core.CatalogQuery) (rows []co
 		return nil, false, err
 	}
 
-	q.Limit++ // for the row that is left out
-	if rows, err = s.Registry.Page(ctx, q); err != nil || len(first) > 0 && first[0].Name == named.Name {
+	q.Limit++ // One row is left out below.
+	if rows, err = s.Registry.Page(ctx, q); err != nil || (len(first) > 0 && first[0].Name == named.Name) {
 		return rows, false, err
 	}
 
@@ -79,7 +79,7 @@ func (s *server) find(ctx context.Context, text string) (ids []string, complete 
 		return nil, false
 	}
 
-	named, err := s.Search.Named(ctx, text) // it came first
+	named, err := s.Search.Named(ctx, text) // The exact name was already listed first.
 	if err != nil {
 		return nil, false
 	}
@@ -96,7 +96,7 @@ func (s *server) find(ctx context.Context, text string) (ids []string, complete 
 
 // foundPage appends the latest versions of servers to rows until the page is full.
 func (s *server) foundPage(ctx context.Context, rows []core.CatalogRow, ids []string, limit int) (*rawOut, error) {
-	for len(rows) < limit && len(ids) > 0 { // some may have been withdrawn
+	for len(rows) < limit && len(ids) > 0 { // Some may have been withdrawn.
 		n := min(limit-len(rows), len(ids))
 
 		more, err := s.Registry.LatestOf(ctx, ids[:n])
@@ -118,7 +118,7 @@ func packIDs(ids []string) []byte {
 	out := make([]byte, 0, len(ids)*sizeOfID)
 
 	for _, id := range ids {
-		if u, err := uuid.Parse(id); err == nil { // all IDs of servers are UUIDs
+		if u, err := uuid.Parse(id); err == nil { // All IDs of servers are UUIDs.
 			out = append(out, u[:]...)
 		}
 	}

@@ -104,7 +104,8 @@ func TestVSCode(t *testing.T) {
 	h.found("limit=1")
 	h.do("GET", "/v0.1/servers/"+url.PathEscape(anonymous+"weather")+"/versions/latest", "", nil).want(t, 200)
 
-	r := h.do("OPTIONS", "/v0.1/servers", "", nil, "Origin", "https://example.com", "Access-Control-Request-Method", "GET", "Access-Control-Request-Headers", "authorization")
+	r := h.do("OPTIONS", "/v0.1/servers", "", nil, "Origin", "https://example.com",
+		"Access-Control-Request-Method", "GET", "Access-Control-Request-Headers", "authorization")
 	if r.StatusCode != 204 || !strings.Contains(r.Header.Get("Access-Control-Allow-Headers"), "Authorization") {
 		t.Errorf("preflight: %d %v", r.StatusCode, r.Header)
 	}
@@ -174,7 +175,9 @@ func TestOfficialSearchWithoutEngine(t *testing.T) {
 	defer index.Close()
 
 	h := newHub(t, func(c *api.Config) {
-		c.Search = search.New(search.Config{Store: c.Checks["database"].(*sqlstore.Store), Index: downIndex{index}, Log: slog.New(slog.NewTextHandler(io.Discard, nil)), Worker: "down"})
+		c.Search = search.New(search.Config{
+			Store: c.Checks["database"].(*sqlstore.Store), Index: downIndex{index}, Log: slog.New(slog.NewTextHandler(io.Discard, nil)), Worker: "down",
+		})
 	})
 	token := h.anonymousToken()
 	h.add(token, "weather", "1.0.0", "Tells the weather of a place.")

@@ -104,7 +104,8 @@ func TestOfficialPublishRefuses(t *testing.T) {
 		r := h.do("POST", "/v0.1/publish", c.token, c.body).want(t, c.status)
 
 		m := r.json(t)
-		if ct := r.Header.Get("Content-Type"); ct != "application/problem+json" || m["error"] == nil || m["detail"] == nil || m["kind"] == nil || m["requestId"] == nil {
+		if ct := r.Header.Get("Content-Type"); ct != "application/problem+json" ||
+			m["error"] == nil || m["detail"] == nil || m["kind"] == nil || m["requestId"] == nil {
 			t.Errorf("%s: %s %v", c.rule, ct, m)
 		}
 	}
@@ -135,7 +136,7 @@ func TestOfficialListParameters(t *testing.T) {
 	h := newHub(t, nil)
 	for query, status := range map[string]int{
 		"limit=0": 422, "limit=101": 422, "limit=x": 422, "search=ab": 422, "updated_since=yesterday": 400,
-		"updated_since=2026-01-01T00:00:00Z&include_deleted=false": 400, "cursor=%21%21": 400, "cursor=bm9wZQ": 400, "cursor=eyJyIjoiQUFBQSJ9": 400, // {"r":"AAAA"}
+		"updated_since=2026-01-01T00:00:00Z&include_deleted=false": 400, "cursor=%21%21": 400, "cursor=bm9wZQ": 400, "cursor=eyJyIjoiQUFBQSJ9": 400, // The cursor is {"r":"AAAA"} in base64.
 		"limit=100": 200, "search=abc": 200, "updated_since=2026-01-01T00:00:00Z": 200, "search=": 200, "x=%00": 400,
 	} {
 		h.do("GET", "/v0.1/servers?"+query, "", nil).want(t, status)
@@ -222,8 +223,11 @@ func TestOfficialValidate(t *testing.T) {
 	}
 
 	// Both endpoints read the same text.
-	token, good := h.anonymousToken(), `{"$schema": "https://static.modelcontextprotocol.io/schemas/2025-12-11/server.schema.json", "name": "`+anonymous+`weather", "description": "Z\u00fcrich", "version": "1.0.0"`
-	for rule, body := range map[string]string{"Windows-1252": strings.Replace(good, `\u00fc`, "\xfc", 1) + "}", "a key twice": good + `, "version": "1.0.0"}`, "a byte-order mark": "\ufeff" + good + "}"} {
+	token, good := h.anonymousToken(), `{"$schema": "https://static.modelcontextprotocol.io/schemas/2025-12-11/server.schema.json", "name": "`+
+		anonymous+`weather", "description": "Z\u00fcrich", "version": "1.0.0"`
+	for rule, body := range map[string]string{
+		"Windows-1252": strings.Replace(good, `\u00fc`, "\xfc", 1) + "}", "a key twice": good + `, "version": "1.0.0"}`, "a byte-order mark": "\ufeff" + good + "}",
+	} {
 		check, publish := h.do("POST", "/v0.1/validate", "", body), h.do("POST", "/v0.1/publish", token, body)
 		if valid := check.StatusCode == 200 && check.json(t)["valid"] == true; valid != (publish.StatusCode == 200) || valid != (rule == "a byte-order mark") {
 			t.Errorf("%s: validate %d %s, publish %d %s", rule, check.StatusCode, check.body, publish.StatusCode, publish.body)

@@ -88,7 +88,8 @@ func (s *server) officialPublish(ctx context.Context, in *officialPublishIn) (*r
 		case v.State == core.InReview:
 			return 0, nil, s.inReview(v)
 		case v.State.Pending():
-			return 0, nil, core.Errorf(core.Unavailable, "%s %s was uploaded and is still being checked", v.Name, v.Version).WithHint("send the same request again in a minute")
+			return 0, nil, core.Errorf(core.Unavailable, "%s %s was uploaded and is still being checked", v.Name, v.Version).
+				WithHint("send the same request again in a minute")
 		}
 
 		return http.StatusOK, officialItem(v, ""), nil
@@ -116,7 +117,7 @@ func (s *server) duplicate(ctx context.Context, sj *apiv0.ServerJSON, err error)
 	}
 
 	v, missing := s.Registry.Version(ctx, sj.Name, sj.Version)
-	if missing != nil && core.KindOf(missing) != core.Gone || v != nil && (v.Mirrored || v.Name != core.Name(sj.Name)) {
+	if (missing != nil && core.KindOf(missing) != core.Gone) || (v != nil && (v.Mirrored || v.Name != core.Name(sj.Name))) {
 		return err
 	}
 
@@ -275,7 +276,7 @@ type validationIssue struct {
 
 func (s *server) officialValidate(_ context.Context, in *officialValidateIn) (*jsonOut[validation], error) {
 	findings := manifest.CheckServerJSON(&in.Body)
-	if _, _, err := manifest.ParseServerJSON(in.RawBody); err != nil { // such as a duplicate key, which publishing refuses, too
+	if _, _, err := manifest.ParseServerJSON(in.RawBody); err != nil { // Publishing also refuses such mistakes, for example a duplicate key.
 		findings = append(findings, manifest.Finding{Issue: core.Issue{Message: err.Error(), Severity: core.SeverityError, Code: "json"}, Reference: "invalid-json"})
 	}
 

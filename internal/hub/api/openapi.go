@@ -56,7 +56,7 @@ func (s *server) document() *huma.OpenAPI {
 	return doc
 }
 
-// describeHub adds what is not about a single operation.
+// describeHub adds the parts of the document that are not about a single operation.
 func (s *server) describeHub(doc *huma.OpenAPI) {
 	doc.Info.Description = "The mcphub API is under /api/v1. The official MCP Registry API is under /v0.1 (alias /v0).\n\n" +
 		"Reading needs no credential. Errors are returned as `application/problem+json` with `kind`, `hint` and `requestId`."
@@ -69,7 +69,7 @@ func (s *server) describeHub(doc *huma.OpenAPI) {
 		doc.Servers = append(doc.Servers, &huma.Server{URL: s.BaseURL, Description: "public address of this hub"})
 	}
 
-	doc.Security = []map[string][]string{{}, {"bearer": {}}} // optional, unless an operation requires it
+	doc.Security = []map[string][]string{{}, {"bearer": {}}} // A credential is optional, unless an operation requires it.
 	doc.Components.SecuritySchemes = map[string]*huma.SecurityScheme{
 		"bearer": {Type: "http", Scheme: "bearer", Description: "An access token from POST /api/v1/auth/login, or an API key (mcph_...)."},
 	}
@@ -188,7 +188,7 @@ func describeResponses(doc *huma.OpenAPI) {
 
 	for _, op := range operationsOf(doc) {
 		if op.RequestBody != nil && op.RequestBody.Content["application/json"] != nil {
-			delete(op.RequestBody.Content, "application/octet-stream") // Huma adds it for handlers that read the raw JSON
+			delete(op.RequestBody.Content, "application/octet-stream") // Huma adds this type for handlers that read the raw JSON.
 		}
 
 		if ok := op.Responses["200"]; op.Method == http.MethodGet && ok != nil && (ok.Content["application/json"] != nil || op.Responses["304"] != nil) {

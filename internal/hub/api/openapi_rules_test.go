@@ -60,7 +60,7 @@ func checkParameter(t *testing.T, where string, p object) {
 		}
 	}
 
-	checkValue(t, where, p.at("schema"), p["name"] != "cursor") // only the hub can make a cursor
+	checkValue(t, where, p.at("schema"), p["name"] != "cursor") // Only the hub can make a cursor.
 }
 
 // checkContent checks the body of a request or response.

@@ -23,7 +23,10 @@ type enum struct {
 
 var enums = map[reflect.Type]enum{
 	reflect.TypeFor[core.State](): {"VersionState", "Status of a version. It is being checked while it is submitted, validating, scanning, or in_review.",
-		[]any{core.Published, core.Submitted, core.Validating, core.Scanning, core.InReview, core.Rejected, core.Deprecated, core.Yanked, core.Quarantined, core.Unpublished}},
+		[]any{
+			core.Published, core.Submitted, core.Validating, core.Scanning, core.InReview,
+			core.Rejected, core.Deprecated, core.Yanked, core.Quarantined, core.Unpublished,
+		}},
 	reflect.TypeFor[core.Kind](): {"ErrorKind", "Stable error code.",
 		[]any{core.NotFound, core.Invalid, core.Malformed, core.Exists, core.Conflict, core.Unauthenticated, core.Forbidden, core.Gone, core.TooLarge,
 			core.RateLimited, core.Unavailable, core.Integrity, kindInternal}},
@@ -78,11 +81,11 @@ func describeSchemas(doc *huma.OpenAPI) {
 	schemas := registry.Map()
 
 	for name, schema := range schemas {
-		if registry.TypeFromRef(schemaPrefix+name) == nil { // see standard
+		if registry.TypeFromRef(schemaPrefix+name) == nil { // The function standard adds such schemas.
 			continue
 		}
 
-		schema.AdditionalProperties = nil // clients must accept the properties that later releases add
+		schema.AdditionalProperties = nil // Clients must accept the properties that later releases add.
 
 		for _, field := range reflect.VisibleFields(registry.TypeFromRef(schemaPrefix + name)) {
 			key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
@@ -94,7 +97,7 @@ func describeSchemas(doc *huma.OpenAPI) {
 
 	schemas["ServerJSON"].Examples = []any{serverJSONExample}
 
-	for _, e := range enums { // Huma leaves out schemas that are not used
+	for _, e := range enums { // Huma leaves out unused schemas.
 		schemas[e.name] = &huma.Schema{Type: huma.TypeString, Description: e.description, Enum: e.values}
 	}
 
@@ -129,7 +132,7 @@ func describeProperty(name string, s *huma.Schema, t reflect.Type) {
 	switch {
 	case name == "VersionDetail.server":
 		s.Ref = schemaPrefix + "ServerJSON"
-	case t == reflect.TypeFor[json.RawMessage]() && name != "Capability.schema": // that one is a list for prompts
+	case t == reflect.TypeFor[json.RawMessage]() && name != "Capability.schema": // The schema of a prompt is a list.
 		s.Type, s.AdditionalProperties = huma.TypeObject, true
 	case s.Items != nil && enums[t.Elem()].name != "":
 		s.Items = &huma.Schema{Ref: schemaPrefix + enums[t.Elem()].name}
@@ -140,7 +143,7 @@ func describeProperty(name string, s *huma.Schema, t reflect.Type) {
 
 // describeValue completes the schema of a property or parameter.
 func describeValue(s *huma.Schema) {
-	s.Nullable = false // responses have empty lists, and leave out missing values
+	s.Nullable = false // Responses have empty lists, and leave out missing values.
 
 	if example, ok := formatExamples[s.Format]; ok && s.Examples == nil {
 		s.Examples = []any{example}

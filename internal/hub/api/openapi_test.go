@@ -72,7 +72,8 @@ func TestOpenAPI(t *testing.T) {
 	var doc document
 	must(t, json.Unmarshal(body, &doc))
 
-	if !strings.HasPrefix(doc.OpenAPI, "3.1.") || doc.Info.Title != "mcphub" || doc.Info.Version != "test" || len(doc.Servers) != 2 || doc.Servers[0].URL != "/" || doc.Servers[1].URL != "http://hub.example.com" {
+	if !strings.HasPrefix(doc.OpenAPI, "3.1.") || doc.Info.Title != "mcphub" || doc.Info.Version != "test" ||
+		len(doc.Servers) != 2 || doc.Servers[0].URL != "/" || doc.Servers[1].URL != "http://hub.example.com" {
 		t.Errorf("openapi %q, info %+v, servers %+v", doc.OpenAPI, doc.Info, doc.Servers)
 	}
 
@@ -168,7 +169,8 @@ func TestSecretsNeedSomebody(t *testing.T) {
 	for path, methods := range doc.Paths {
 		for method, op := range methods {
 			if len(op.Security) == 0 {
-				if method != "get" && !strings.Contains(path, "/auth/") && path != "/v0.1/validate" && path != "/api/v1/servers/{id}/reports" && path != "/api/v1/security/reports" {
+				if method != "get" && !strings.Contains(path, "/auth/") && path != "/v0.1/validate" &&
+					path != "/api/v1/servers/{id}/reports" && path != "/api/v1/security/reports" {
 					t.Errorf("%s %s changes something and asks for no credential", method, path)
 				}
 
@@ -206,7 +208,7 @@ func TestSecretsNeedSomebody(t *testing.T) {
 
 			for _, token := range []string{"", "mcph_nonsense"} {
 				r := h.do(strings.ToUpper(method), target, token, body)
-				if bad := r.StatusCode < 400 || r.StatusCode >= 500; bad || token != "" && r.StatusCode != 401 {
+				if bad := r.StatusCode < 400 || r.StatusCode >= 500; bad || (token != "" && r.StatusCode != 401) {
 					t.Errorf("%s %s with the credential %q: %d %s", method, path, token, r.StatusCode, r.body)
 				}
 			}

@@ -143,7 +143,7 @@ func credentialError(op *huma.Operation, r *http.Request) error {
 
 	if r.Header.Get("Authorization") != "" {
 		actor, err := actorOf(r.Context())
-		if actor.Login.Application != "" && strings.HasPrefix(op.Path, "/api/v1/keys") { // a key would outlive the user's consent
+		if actor.Login.Application != "" && strings.HasPrefix(op.Path, "/api/v1/keys") { // A key would outlive the user's consent.
 			return core.Errorf(core.Forbidden, "connected applications can't manage API keys").WithHint("sign in: mcpm login")
 		}
 
@@ -152,7 +152,7 @@ func credentialError(op *huma.Operation, r *http.Request) error {
 
 	switch {
 	case strings.HasPrefix(op.Path, "/v0"):
-		return nil // Bearer gives the status of the official registry
+		return nil // Bearer returns the status that the official registry uses.
 	case op.Tags[0] == "publish":
 		return core.Errorf(core.Unauthenticated, "publishing requires an account").WithHint("sign in: mcpm login")
 	}

@@ -93,7 +93,8 @@ func (s *server) organizationRoutes(api huma.API) {
 			_, err := s.Ownership.CreateOrganization(ctx, a, in.Body.Name)
 			return err
 		}))
-	register(s, api, op("getOrganization", "GET /api/v1/orgs/{org}", "Get an organization", "Returns its members and teams to its members."), reading(s.organization))
+	register(s, api, op("getOrganization", "GET /api/v1/orgs/{org}", "Get an organization",
+		"Returns its members and teams to its members."), reading(s.organization))
 	register(s, api, op("invite", "POST /api/v1/orgs/{org}/invitations", "Invite a person", "They become a member when they accept the offer."),
 		reading(func(ctx context.Context, a core.Actor, in *invitationIn) (wire.Offer, error) {
 			o, err := s.Ownership.Invite(ctx, a, in.Org, in.Body.Who, core.MemberRole(in.Body.Role))
@@ -107,7 +108,8 @@ func (s *server) organizationRoutes(api huma.API) {
 		changing(func(ctx context.Context, a core.Actor, in *roleIn) error {
 			return s.Ownership.SetRole(ctx, a, in.Org, in.Member, core.MemberRole(in.Body.Role))
 		}))
-	register(s, api, op("removeMember", "DELETE /api/v1/orgs/{org}/members/{member}", "Remove a member", "They also leave its teams, and lose what it shared with them."),
+	register(s, api, op("removeMember", "DELETE /api/v1/orgs/{org}/members/{member}",
+		"Remove a member", "They also leave its teams, and lose what it shared with them."),
 		changing(func(ctx context.Context, a core.Actor, in *MemberRef) error {
 			return s.Ownership.RemoveMember(ctx, a, in.Org, in.Member)
 		}))
@@ -120,11 +122,13 @@ func (s *server) organizationRoutes(api huma.API) {
 		changing(func(ctx context.Context, a core.Actor, in *teamIn) error {
 			return s.Ownership.DeleteTeam(ctx, a, in.Org, in.Team)
 		}))
-	register(s, api, op("addTeamMember", "PUT /api/v1/orgs/{org}/teams/{team}/members/{member}", "Add a member to a team", "They must be a member of the organization."),
+	register(s, api, op("addTeamMember", "PUT /api/v1/orgs/{org}/teams/{team}/members/{member}",
+		"Add a member to a team", "They must be a member of the organization."),
 		changing(func(ctx context.Context, a core.Actor, in *teamMemberIn) error {
 			return s.Ownership.SetTeamMember(ctx, a, in.Org, in.Team, in.Member, true)
 		}))
-	register(s, api, op("removeTeamMember", "DELETE /api/v1/orgs/{org}/teams/{team}/members/{member}", "Remove a member from a team", "They stay in the organization."),
+	register(s, api, op("removeTeamMember", "DELETE /api/v1/orgs/{org}/teams/{team}/members/{member}",
+		"Remove a member from a team", "They stay in the organization."),
 		changing(func(ctx context.Context, a core.Actor, in *teamMemberIn) error {
 			return s.Ownership.SetTeamMember(ctx, a, in.Org, in.Team, in.Member, false)
 		}))
@@ -134,7 +138,8 @@ func (s *server) organizationRoutes(api huma.API) {
 		reading(func(ctx context.Context, a core.Actor, in *OrganizationRef) (wire.RegistryURL, error) {
 			return s.registryURLOf(s.Ownership.RegistryURL(ctx, a, in.Org))
 		}))
-	register(s, api, op("setRegistryUrl", "PUT /api/v1/orgs/{org}/registry-url", "Create, change, or renew the registry URL", "Returns the URL that works from now on."),
+	register(s, api, op("setRegistryUrl", "PUT /api/v1/orgs/{org}/registry-url",
+		"Create, change, or renew the registry URL", "Returns the URL that works from now on."),
 		reading(func(ctx context.Context, a core.Actor, in *registryURLIn) (wire.RegistryURL, error) {
 			return s.registryURLOf(s.Ownership.SetRegistryURL(ctx, a, in.Org, in.Body.Listing, in.Body.Renew))
 		}))

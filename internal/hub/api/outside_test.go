@@ -55,7 +55,7 @@ type outside struct {
 	github  *http.ServeMux
 
 	mu      sync.Mutex
-	texts   map[string]string // TXT records by domain, and files by URL
+	texts   map[string]string // texts has TXT records by domain, and files by URL.
 	notices []string
 }
 
@@ -70,7 +70,8 @@ func newOutside(t *testing.T, openLogins bool) *outside {
 		c.BaseURL = ""
 		o.trusted = federation.New(federation.Config{Store: c.Checks["database"].(*sqlstore.Store), Auth: c.Auth, Registry: c.Registry, Now: c.Now,
 			Issuers: []federation.Issuer{{Kind: federation.GitHub, URL: o.actions.url}}, GitHubAPI: github.URL, GitHubIssuer: o.actions.url, GitHubClientID: "client-1",
-			ScannerKeys: github.URL + "/scanner-keys", OpenLogins: openLogins, OperatorHTTP: github.Client(), UserHTTP: &http.Client{Transport: o}, LookupTXT: o.lookupTXT})
+			ScannerKeys: github.URL + "/scanner-keys", OpenLogins: openLogins,
+			OperatorHTTP: github.Client(), UserHTTP: &http.Client{Transport: o}, LookupTXT: o.lookupTXT})
 		c.Trusted = o.trusted
 		c.Registry.AddCondition(c.Auth.Condition(c.Checks["database"].(*sqlstore.Store)))
 		c.Registry.SetNotifier(o)
@@ -142,7 +143,8 @@ func (o *outside) user(name string, role core.Role) (string, core.Actor) {
 	o.t.Helper()
 
 	ctx := o.t.Context()
-	a, err := o.auth.CreateAccount(ctx, core.System("test"), auth.NewAccount{Name: name, Email: name + "@example.com", Password: "a long walk by the river", Role: role})
+	a, err := o.auth.CreateAccount(ctx, core.System("test"),
+		auth.NewAccount{Name: name, Email: name + "@example.com", Password: "a long walk by the river", Role: role})
 	must(o.t, err)
 	session, err := o.auth.StartSession(ctx, a, core.Login{Method: "password"}, nil, "")
 	must(o.t, err)
@@ -172,7 +174,10 @@ var actionsJob = claims{
 func (o *outside) trust(token string, changes claims) string {
 	o.t.Helper()
 
-	body := claims{"server": "@acme/weather", "issuer": "github", "repository": "acme/weather", "repositoryId": "74", "ownerId": "65", "workflow": "release.yml", "environment": "Release"}
+	body := claims{
+		"server": "@acme/weather", "issuer": "github", "repository": "acme/weather",
+		"repositoryId": "74", "ownerId": "65", "workflow": "release.yml", "environment": "Release",
+	}
 	maps.Copy(body, changes)
 
 	return o.do("POST", "/api/v1/publishers", token, body).want(o.t, 201).json(o.t)["id"].(string)

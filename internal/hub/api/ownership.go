@@ -67,7 +67,8 @@ func (*auditIn) Resolve(ctx huma.Context) (errs []error) {
 func (s *server) ownershipRoutes(api huma.API) {
 	op, r := ownersOperation, s.Registry
 
-	register(s, api, op("listShares", "GET /api/v1/shares", "List who has access to a server or namespace", "Members of the owner's organization are not listed."), reading(s.shares))
+	register(s, api, op("listShares", "GET /api/v1/shares", "List who has access to a server or namespace",
+		"Members of the owner's organization are not listed."), reading(s.shares))
 	register(s, api, op("share", "PUT /api/v1/shares", "Share a server or namespace", "Gives a person or team any role but owner."),
 		changing(func(ctx context.Context, a core.Actor, in *shareIn) error {
 			return s.Ownership.Share(ctx, a, in.Target, in.Holder, core.MemberRole(in.Body.Role))
@@ -92,7 +93,8 @@ func (s *server) ownershipRoutes(api huma.API) {
 			return transferOf(s.Ownership.MoveNamespace(ctx, a, in.Namespace, in.Body.Name))
 		}))
 
-	register(s, api, op("listOffers", "GET /api/v1/offers", "List invitations and transfers", "Includes those of the organizations that you own."), reading(s.offers))
+	register(s, api, op("listOffers", "GET /api/v1/offers", "List invitations and transfers",
+		"Includes those of the organizations that you own."), reading(s.offers))
 	register(s, api, op("acceptOffer", "POST /api/v1/offers/{offer}/accept", "Accept an invitation or transfer", "It takes effect immediately."),
 		changing(func(ctx context.Context, a core.Actor, in *offerIn) error {
 			return s.Ownership.Answer(ctx, a, in.Offer, true)
@@ -117,7 +119,9 @@ func (s *server) shares(ctx context.Context, actor core.Actor, in *TargetRef) (w
 }
 
 func offerOf(o ownership.Offer) wire.Offer {
-	return wire.Offer{ID: o.ID, Kind: string(o.Kind), What: o.What, Role: string(o.Role), NewName: o.NewName.String(), By: o.By, To: o.To, ExpiresAt: o.Expires.UTC()}
+	return wire.Offer{
+		ID: o.ID, Kind: string(o.Kind), What: o.What, Role: string(o.Role), NewName: o.NewName.String(), By: o.By, To: o.To, ExpiresAt: o.Expires.UTC(),
+	}
 }
 
 func transferOf(o *ownership.Offer, err error) (wire.Transfer, error) {

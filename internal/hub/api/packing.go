@@ -10,14 +10,14 @@ import (
 // costs a hundred times more than decompressing.
 var (
 	packer = sync.OnceValue(func() *zstd.Encoder {
-		e, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderCRC(false), // the options are valid
+		e, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderCRC(false), // The options are valid.
 			zstd.WithWindowSize(64<<10), zstd.WithLowerEncoderMem(true), zstd.WithEncoderConcurrency(2))
 
 		return e
 	})
 
 	unpacker = sync.OnceValue(func() *zstd.Decoder {
-		d, _ := zstd.NewReader(nil, zstd.WithDecoderConcurrency(0)) // the options are valid
+		d, _ := zstd.NewReader(nil, zstd.WithDecoderConcurrency(0)) // The options are valid.
 		return d
 	})
 )

@@ -45,7 +45,7 @@ var useProblems = sync.OnceFunc(func() {
 	}
 	huma.NewErrorWithContext = func(ctx huma.Context, status int, msg string, errs ...error) huma.StatusError {
 		e := newStatusError(requestIDOf(humagin.Unwrap(ctx)), status, msg, errs)
-		if strings.Contains(ctx.Operation().Path, "/auth/") { // the value may be a password
+		if strings.Contains(ctx.Operation().Path, "/auth/") { // The value may be a password.
 			for i := range e.Errors {
 				e.Errors[i].Value = nil
 			}

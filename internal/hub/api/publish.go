@@ -25,7 +25,7 @@ import (
 // Limits for publishing.
 const (
 	maxManifest   = 1 << 20
-	uploadTimeout = 10 * time.Minute // for the whole body
+	uploadTimeout = 10 * time.Minute // uploadTimeout limits the whole body.
 )
 
 func (s *server) publishRoutes(api huma.API) {
@@ -34,7 +34,8 @@ func (s *server) publishRoutes(api huma.API) {
 	}
 
 	put := op("updateServer", "PUT /api/v1/servers/{id}", "Create or update a server",
-		"Updates the details shown for a server. If you send a manifest, that version is published first, which creates the server.", http.StatusConflict, http.StatusGone)
+		"Updates the details shown for a server. If you send a manifest, that version is published first, which creates the server.",
+		http.StatusConflict, http.StatusGone)
 	put.MaxBodyBytes = 2 * maxManifest
 	register(s, api, put, s.putServer)
 
@@ -43,11 +44,13 @@ func (s *server) publishRoutes(api huma.API) {
 			"A `Content-Digest` header on the bundle part (RFC 9530, sha-256) is verified. "+
 			"Repeated requests with the same `Idempotency-Key` return the first result.", http.StatusConflict, http.StatusGone, http.StatusRequestEntityTooLarge))
 	register(s, api, op("getPublication", "GET /api/v1/servers/{id}/versions/{version}/publication", "Get the status of a publish",
-		"Poll this after a 202 until `state` is `published`, `rejected`, or `in_review`, which waits for a person. `message` has the reason for a rejection."), s.publication)
+		"Poll this after a 202 until `state` is `published`, `rejected`, or `in_review`, which "+
+			"waits for a person. `message` has the reason for a rejection."), s.publication)
 
 	register(s, api, op("withdrawVersion", "DELETE /api/v1/servers/{id}/versions/{version}", "Deprecate, yank or unpublish a version",
 		"Deprecates the version. With yank=true, new installs skip it and existing lockfiles keep working. "+
-			"With unpublish=true, it is removed; this works within 24 hours of publishing, if no other server depends on it.", http.StatusConflict, http.StatusGone), s.deleteVersion)
+			"With unpublish=true, it is removed; this works within 24 hours of publishing, if no other server depends on it.",
+		http.StatusConflict, http.StatusGone), s.deleteVersion)
 	register(s, api, op("setTag", "PUT /api/v1/servers/{id}/tags/{tag}", "Set a dist-tag",
 		"Points a dist-tag such as `beta` to a version. The hub sets `latest` itself.", http.StatusConflict, http.StatusGone), s.putTag)
 	register(s, api, op("deleteTag", "DELETE /api/v1/servers/{id}/tags/{tag}", "Remove a dist-tag",
@@ -67,7 +70,7 @@ func (s *server) publishRoute(api huma.API, op huma.Operation) {
 	op = returns[wire.Publication](api, op, http.StatusAccepted, "The version is being checked, or waits for approval. Poll the URL in Location.")
 	register(s, api, op, s.postVersion)
 
-	// documented after registration: Huma would read the body, which must be streamed
+	// The body is documented after registration, because Huma would otherwise read it, and it must be streamed.
 	registered := api.OpenAPI().Paths[op.Path].Post
 	registered.Responses["202"].Headers = registered.Responses["201"].Headers
 	registered.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{"multipart/form-data": {Schema: &huma.Schema{
@@ -187,7 +190,7 @@ func (s *server) postVersion(ctx context.Context, in *postVersionIn) (*publicati
 		return nil, err
 	}
 
-	_ = in.wait(time.Now().Add(uploadTimeout)) // connections without deadline support use those of the server
+	_ = in.wait(time.Now().Add(uploadTimeout)) // Connections without deadline support use those of the server.
 
 	p, err := readForm(in.mime, in.body)
 	if err != nil {
@@ -239,7 +242,7 @@ func (s *server) postVersion(ctx context.Context, in *postVersionIn) (*publicati
 	if err := json.Unmarshal(body, done); err != nil {
 		return nil, err
 	}
-	// the stored response may say "published" for a version that was unpublished since
+	// The stored response may say "published" for a version that was unpublished since.
 	if _, err := s.Registry.Version(ctx, stripAt(done.Name), done.Version.Version); in.Key != "" && core.KindOf(err) == core.Gone {
 		return nil, err
 	}
@@ -332,7 +335,7 @@ func (s *server) publication(ctx context.Context, in *VersionRef) (*jsonOut[wire
 
 	if current, err := s.Registry.CurrentName(ctx, strings.TrimPrefix(name, "@")); err != nil {
 		return nil, err
-	} else if actor.May(core.MayStage, current) { // others must not learn the new name
+	} else if actor.May(core.MayStage, current) { // Others must not learn the new name.
 		name = current
 	}
 

@@ -12,7 +12,7 @@ import (
 
 // PublishingConfig configures publishing from CI.
 type PublishingConfig struct {
-	Trusted *federation.Service // nil for no trusted publishers, verified namespaces, or reports of leaks
+	Trusted *federation.Service // Trusted is nil without trusted publishers, verified namespaces, and reports of leaks.
 }
 
 // rightsOperation declares an operation about who may publish.
@@ -35,7 +35,8 @@ func (s *server) publisherRoutes(api huma.API) {
 	}
 
 	register(s, api, op("createJobToken", "POST /api/v1/auth/trusted-publishing", "Get a token for a CI job",
-		"Exchanges the OIDC token of a trusted publisher for a token that can publish one server for 15 minutes.", http.StatusUnauthorized, http.StatusForbidden), s.exchangeIdentity)
+		"Exchanges the OIDC token of a trusted publisher for a token that can publish one server for 15 minutes.",
+		http.StatusUnauthorized, http.StatusForbidden), s.exchangeIdentity)
 	register(s, api, secured(op("listPublishers", "GET /api/v1/publishers", "List trusted publishers",
 		"Returns the trusted publishers of the servers that you manage.")), s.listPublishers)
 
@@ -107,7 +108,8 @@ func (s *server) addPublisher(ctx context.Context, in *addPublisherIn) (*jsonOut
 
 	b := in.Body
 
-	p, err := s.Trusted.AddPublisher(ctx, actor, federation.Publisher{Server: core.Name(b.Server), Issuer: federation.Issuer{URL: b.Issuer}, Repository: b.Repository,
+	p, err := s.Trusted.AddPublisher(ctx, actor, federation.Publisher{Server: core.Name(b.Server),
+		Issuer: federation.Issuer{URL: b.Issuer}, Repository: b.Repository,
 		RepositoryID: b.RepositoryID, OwnerID: b.OwnerID, Workflow: b.Workflow, Environment: b.Environment, Claims: b.Claims, StageOnly: b.StageOnly})
 	if err != nil {
 		return nil, err

@@ -56,7 +56,7 @@ func acceptsGzip(r *http.Request) bool {
 
 // compressors are reused, since each takes most of a megabyte.
 var compressors = sync.Pool{New: func() any {
-	w, _ := gzip.NewWriterLevel(io.Discard, gzip.BestSpeed) // the level is valid
+	w, _ := gzip.NewWriterLevel(io.Discard, gzip.BestSpeed) // The level is valid.
 	return w
 }}
 
@@ -67,7 +67,7 @@ func compress(body []byte) []byte {
 	defer compressors.Put(w)
 
 	w.Reset(buf)
-	_, _ = w.Write(body) // a buffer does not fail
+	_, _ = w.Write(body) // A buffer does not fail.
 	_ = w.Close()
 
 	return buf.Bytes()
@@ -100,7 +100,7 @@ func answer(w http.ResponseWriter, r *http.Request, rep representation) int {
 	h["Content-Length"] = values[1:]
 
 	w.WriteHeader(http.StatusOK)
-	_, _ = w.Write(rep.body) // the client has disconnected
+	_, _ = w.Write(rep.body) // The client has disconnected.
 
 	return http.StatusOK
 }

@@ -34,7 +34,7 @@ func rpcErrors(next http.Handler) http.Handler {
 
 		w.Header()["Content-Type"] = jsonType
 		w.WriteHeader(status)
-		_ = jsonFormat.Marshal(w, body) // the client has disconnected
+		_ = jsonFormat.Marshal(w, body) // The client has disconnected.
 	})
 }
 
@@ -46,12 +46,12 @@ func rpcError(status int, text string, request []byte) (int, map[string]any) {
 	}
 
 	e := jsonrpc.Error{Code: jsonrpc.CodeInvalidRequest, Message: text}
-	_ = json.Unmarshal(request, &call) // without an ID, the response has null
+	_ = json.Unmarshal(request, &call) // Without an ID, the response has null.
 
 	switch {
 	case status == http.StatusBadRequest && len(request) > 0 && !json.Valid(request):
 		e.Code, e.Message = jsonrpc.CodeParseError, "the request is not valid JSON"
-	case call.ID != nil && strings.HasSuffix(text, strconv.Quote(call.Method)+" unsupported"): // the SDK reports it only in words
+	case call.ID != nil && strings.HasSuffix(text, strconv.Quote(call.Method)+" unsupported"): // The SDK reports this only in its message.
 		status, e.Code, e.Message = http.StatusOK, jsonrpc.CodeMethodNotFound, "method "+strconv.Quote(call.Method)+" not found"
 	}
 
@@ -61,7 +61,7 @@ func rpcError(status int, text string, request []byte) (int, map[string]any) {
 // plainErrorWriter holds back errors of the client that are written in plain text, and passes on everything else.
 type plainErrorWriter struct {
 	http.ResponseWriter
-	status int // of the error; 0 if there is none
+	status int // status is the status of the error, or 0.
 	text   strings.Builder
 }
 

@@ -50,7 +50,9 @@ func (s *server) search(ctx context.Context, in *searchIn) (*searchOut, error) {
 		return nil, err
 	}
 
-	body := wire.SearchResult{Query: page.Text, Corrected: page.Corrected, Total: page.Total, Notice: page.Notice, Servers: make([]wire.SearchHit, len(page.Results))}
+	body := wire.SearchResult{
+		Query: page.Text, Corrected: page.Corrected, Total: page.Total, Notice: page.Notice, Servers: make([]wire.SearchHit, len(page.Results)),
+	}
 	for i, r := range page.Results {
 		body.Servers[i] = wire.SearchHit{Server: wire.NewServer(r.Server), Why: r.Why, Also: listings(r.Also)}
 	}
@@ -72,7 +74,7 @@ func (s *server) search(ctx context.Context, in *searchIn) (*searchOut, error) {
 
 	out := &searchOut{Body: body}
 	if body.Notice != "" {
-		out.CacheControl = noStore // the index is still being built
+		out.CacheControl = noStore // The index is still being built.
 	}
 
 	return out, nil

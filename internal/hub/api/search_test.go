@@ -87,7 +87,8 @@ func TestSearch(t *testing.T) {
 		t.Errorf("%v", m)
 	}
 
-	if got := fmt.Sprint(m["facets"]); got != "[map[name:lang values:[map[count:1 value:javascript]]] map[name:package values:[map[count:1 selected:true value:npm] map[count:1 value:pypi]]]]" {
+	if got := fmt.Sprint(
+		m["facets"]); got != "[map[name:lang values:[map[count:1 value:javascript]]] map[name:package values:[map[count:1 selected:true value:npm] map[count:1 value:pypi]]]]" {
 		t.Error(got)
 	}
 
@@ -96,7 +97,9 @@ func TestSearch(t *testing.T) {
 		t.Errorf("%v", why)
 	}
 
-	for query, status := range map[string]int{"facets=nonsense": 422, "sort=nonsense": 422, "limit=0": 422, "limit=101": 422, "cursor=nonsense": 400, "q=%00": 400} {
+	for query, status := range map[string]int{
+		"facets=nonsense": 422, "sort=nonsense": 422, "limit=0": 422, "limit=101": 422, "cursor=nonsense": 400, "q=%00": 400,
+	} {
 		h.do("GET", "/api/v1/search?"+query, "", nil).want(t, status)
 	}
 }

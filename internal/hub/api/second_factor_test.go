@@ -16,14 +16,16 @@ func TestLoginWithCode(t *testing.T) {
 	h := newHub(t, func(c *api.Config) { config = *c })
 	hash, err := auth.HashPassword(t.Context(), "1234567890")
 	must(t, err)
-	must(t, h.store.CreateAccount(t.Context(), &core.Account{ID: core.NewID(), Name: "old", Email: "old@example.com", PasswordHash: hash, Role: core.RoleUser}, core.Event{}))
+	must(t, h.store.CreateAccount(t.Context(), &core.Account{
+		ID: core.NewID(), Name: "old", Email: "old@example.com", PasswordHash: hash, Role: core.RoleUser,
+	}, core.Event{}))
 
 	login := func(code string, status int) map[string]any {
 		return h.do("POST", "/api/v1/auth/login", "", map[string]any{"user": "old", "password": "1234567890", "code": code}).want(t, status).json(t)
 	}
 
 	var session map[string]any
-	for range 12 { // more than the limit of failures
+	for range 12 { // This is more than the limit of failures.
 		session = login("", 200)
 	}
 
@@ -44,6 +46,6 @@ func TestLoginWithCode(t *testing.T) {
 		t.Error(problem)
 	}
 
-	login(code, 401) // it was used for the setup
+	login(code, 401) // The setup has used this code.
 	login(recovery[0], 200)
 }

@@ -16,7 +16,7 @@ import (
 
 // SecurityConfig configures scans and moderation.
 type SecurityConfig struct {
-	Security *scans.Service // nil for none
+	Security *scans.Service // Security may be nil.
 }
 
 func (s *server) securityRoutes(api huma.API) {

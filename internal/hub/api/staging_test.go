@@ -55,7 +55,9 @@ func TestStagedByCI(t *testing.T) {
 		}
 	}
 
-	member := afterPasskey(core.Actor{AccountID: "m", Name: "member", Scopes: []core.Scope{core.ScopePublish}, Grants: []core.Grant{{Target: "acme", Role: core.Publisher}}}, 0)
+	member := afterPasskey(core.Actor{
+		AccountID: "m", Name: "member", Scopes: []core.Scope{core.ScopePublish}, Grants: []core.Grant{{Target: "acme", Role: core.Publisher}},
+	}, 0)
 	if _, err := o.registry.Approve(t.Context(), member, id); core.KindOf(err) != core.NotFound {
 		t.Errorf("a publisher approves: %v", err)
 	}
@@ -83,7 +85,8 @@ func TestStagingRequired(t *testing.T) {
 	o.release(owner, "acme/weather", "1.0.0", 400)
 	o.release(boss, "acme/weather", "1.1.0", 400)
 	o.release(owner, "ACME/rain", "1.0.0", 400)
-	o.do("PUT", "/api/v1/servers/acme%2Fweather", owner, claims{"manifest": claims{"name": "@acme/weather", "version": "1.2.0", "description": "Tells the weather.",
+	o.do("PUT", "/api/v1/servers/acme%2Fweather", owner, claims{"manifest": claims{"name": "@acme/weather",
+		"version": "1.2.0", "description": "Tells the weather.",
 		"servers": claims{"main": claims{"url": "https://mcp.acme.example"}}}}).want(t, 409)
 	o.do("PATCH", "/v0.1/servers/acme%2Fweather/versions/1.0.0/status", owner, claims{"status": "active"}).want(t, 404)
 	o.held(owner, "ACME/rain", "1.0.0")

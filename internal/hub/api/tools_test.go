@@ -13,7 +13,8 @@ import (
 // TestTools uses the hub as an MCP server.
 func TestTools(t *testing.T) {
 	h := filled(t)
-	s, err := mcp.NewClient(&mcp.Implementation{Name: "tester", Version: "1"}, nil).Connect(t.Context(), &mcp.StreamableClientTransport{Endpoint: h.server.URL + "/mcp"}, nil)
+	s, err := mcp.NewClient(&mcp.Implementation{Name: "tester", Version: "1"}, nil).Connect(t.Context(),
+		&mcp.StreamableClientTransport{Endpoint: h.server.URL + "/mcp"}, nil)
 	must(t, err)
 
 	defer s.Close()
@@ -67,7 +68,7 @@ func TestTools(t *testing.T) {
 	}
 
 	h.do("GET", "/mcp", "", nil).want(t, 405)
-	h.do("POST", "/mcp", "", `{"jsonrpc":"2.0","id":1,"method":"tools/list"}`).want(t, 400) // the error lists the valid values
+	h.do("POST", "/mcp", "", `{"jsonrpc":"2.0","id":1,"method":"tools/list"}`).want(t, 400) // The error lists the valid values.
 }
 
 // TestToolsListener: a client that wants to hear of changed tools connects at once, because the hub promises none.
@@ -75,10 +76,11 @@ func TestToolsListener(t *testing.T) {
 	h := newHub(t, nil)
 	options := &mcp.ClientOptions{ToolListChangedHandler: func(context.Context, *mcp.ToolListChangedRequest) {}}
 
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second) // it was the time limit of a request, 20 seconds
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second) // A request has a time limit of 20 seconds.
 	defer cancel()
 
-	s, err := mcp.NewClient(&mcp.Implementation{Name: "tester", Version: "1"}, options).Connect(ctx, &mcp.StreamableClientTransport{Endpoint: h.server.URL + "/mcp"}, nil)
+	s, err := mcp.NewClient(&mcp.Implementation{Name: "tester", Version: "1"}, options).Connect(ctx,
+		&mcp.StreamableClientTransport{Endpoint: h.server.URL + "/mcp"}, nil)
 	must(t, err)
 
 	defer s.Close()

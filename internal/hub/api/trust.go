@@ -18,7 +18,7 @@ import (
 
 // TrustConfig configures the routes in this file.
 type TrustConfig struct {
-	Notary *notary.Service // nil for a hub that signs nothing
+	Notary *notary.Service // Notary is nil for a hub that signs nothing.
 }
 
 func (s *server) trustRoutes(api huma.API) {
@@ -107,7 +107,7 @@ func (s *server) getTrustRoots(ctx context.Context, _ *struct{}) (*wire.TrustRoo
 	return &wire.TrustRoots{Origin: root.Origin, Roots: all, PublicKey: key.PEM(), LogKey: proof.LogKey(root.Origin, key.Public).String()}, nil
 }
 
-// ProofParams say what a client knows already.
+// ProofParams has the checkpoint and the trust root that a client already knows.
 type ProofParams struct {
 	Root      int     `query:"root" minimum:"0" maximum:"1000" default:"0" doc:"The version of the trust root that you have. The proof has the later ones."`
 	Since     []int64 `query:"since" maxItems:"4" example:"[1000]" doc:"Earlier sizes of the log, for which the proof shows that it only grew."`
@@ -152,7 +152,7 @@ func (s *server) policiesFor(ctx context.Context, name core.Name) ([]wire.HubPol
 	}
 
 	actor, err := actorOf(ctx)
-	if err != nil && core.KindOf(err) != core.Unauthenticated { // public servers can be installed with an expired key
+	if err != nil && core.KindOf(err) != core.Unauthenticated { // Public servers can be installed with an expired key.
 		return nil, err
 	}
 

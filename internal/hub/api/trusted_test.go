@@ -34,7 +34,8 @@ func TestTrustedGitHub(t *testing.T) {
 		o.release(token, "acme/weather", version, 200)
 		o.exchange("@acme/weather", identity, 401)
 
-		if b := o.publication(owner, "acme/weather", version)["build"].(claims); b["commit"] != "5f2c9a1" || b["workflow"] != "release.yml" || b["repositoryId"] != "74" {
+		if b := o.publication(owner, "acme/weather", version)["build"].(claims); b["commit"] != "5f2c9a1" ||
+			b["workflow"] != "release.yml" || b["repositoryId"] != "74" {
 			t.Errorf("the build of %s: %v", version, b)
 		}
 
@@ -51,7 +52,8 @@ func TestTrustedGitHub(t *testing.T) {
 	job, err := o.auth.Actor(t.Context(), "Bearer "+token, "")
 	must(t, err)
 
-	if _, err := o.store.TokenByID(t.Context(), job.KeyID, time.Now().Add(federation.JobTTL)); core.KindOf(err) != core.NotFound || !strings.HasPrefix(job.AccountID, "external:") {
+	if _, err := o.store.TokenByID(t.Context(), job.KeyID, time.Now().Add(federation.JobTTL)); core.KindOf(err) != core.NotFound ||
+		!strings.HasPrefix(job.AccountID, "external:") {
 		t.Errorf("the token of %s outlives its 15 minutes: %v", job.AccountID, err)
 	}
 
@@ -112,13 +114,15 @@ func TestTrustedOwnIssuers(t *testing.T) {
 
 	o.trust(owner, claims{"issuer": gitlab.url, "repository": "acme/tools/weather", "workflow": ".gitlab-ci.yml", "environment": ""})
 
-	job := claims{"sub": "project_path:acme/tools/weather:ref_type:branch:ref:main", "project_path": "acme/tools/weather", "project_id": "74", "namespace_id": "65", "ref": "main",
-		"ref_path": "refs/heads/main", "ci_config_ref_uri": strings.TrimPrefix(gitlab.url, "http://") + "/acme/tools/weather//.gitlab-ci.yml@refs/heads/main", "pipeline_id": "9"}
+	job := claims{"sub": "project_path:acme/tools/weather:ref_type:branch:ref:main",
+		"project_path": "acme/tools/weather", "project_id": "74", "namespace_id": "65", "ref": "main",
+		"ref_path":          "refs/heads/main",
+		"ci_config_ref_uri": strings.TrimPrefix(gitlab.url, "http://") + "/acme/tools/weather//.gitlab-ci.yml@refs/heads/main", "pipeline_id": "9"}
 	o.release(o.exchange("@acme/weather", o.sign(gitlab, job), 200), "acme/weather", "1.0.0", 200)
 	o.exchange("@acme/weather", o.sign(gitlab, job, claims{"sub": "project_id:74"}), 200)
 	o.exchange("@acme/weather", o.sign(gitlab, job, claims{"namespace_id": "66"}), 403)
 	o.exchange("@acme/weather", o.sign(gitlab, job, claims{"ci_config_ref_uri": nil}), 403)
-	o.exchange("@acme/weather", o.sign(o.actions, actionsJob), 403) // the same IDs at another issuer
+	o.exchange("@acme/weather", o.sign(o.actions, actionsJob), 403) // Another issuer has the same IDs.
 
 	for _, c := range []claims{{}, {"sub": "x"}, {"pipeline": ""}} {
 		o.do("POST", "/api/v1/publishers", owner, claims{"server": "@acme/db", "issuer": plain.url, "claims": c}).want(t, 422)
@@ -137,7 +141,8 @@ func TestTrustedOwnIssuers(t *testing.T) {
 	guarded := o.trusted.Config
 	guarded.UserHTTP = safehttp.NewClient(safehttp.Options{})
 
-	if err := federation.New(guarded).AddIssuer(t.Context(), actor, "acme", federation.Issuer{Kind: federation.Generic, URL: plain.url}); core.KindOf(err) != core.Invalid {
+	if err := federation.New(guarded).AddIssuer(t.Context(), actor, "acme",
+		federation.Issuer{Kind: federation.Generic, URL: plain.url}); core.KindOf(err) != core.Invalid {
 		t.Errorf("an issuer at a private address: %v", err)
 	}
 }

@@ -108,7 +108,7 @@ func TestPublishWithBundle(t *testing.T) {
 	token := h.account("acme", core.RoleUser, core.ScopePublish)
 	manifest := mcpJSON("@acme/weather", "1.0.0")
 	archive := targz(t, map[string]string{"mcp.json": manifest, "bin/weather": "#!/bin/sh\n", "README.md": "# Weather"})
-	h.publish("@acme/weather", token, manifest, nil, "").want(t, 422) // it starts its own file
+	h.publish("@acme/weather", token, manifest, nil, "").want(t, 422) // The server starts its own file.
 	h.publish("@acme/weather", token, manifest, archive, "sha-256=:"+base64.StdEncoding.EncodeToString(make([]byte, 32))+":").want(t, 422)
 	h.publish("@acme/weather", token, manifest, archive, contentDigest(archive)).want(t, 202)
 
@@ -233,7 +233,7 @@ func TestWithdraw(t *testing.T) {
 		t.Errorf("latest after a yank: %v", v)
 	}
 
-	h.do("GET", base+"/bundle/1.2.0", "", nil).want(t, 200) // users with a lockfile can still download it
+	h.do("GET", base+"/bundle/1.2.0", "", nil).want(t, 200) // Users with a lockfile can still download it.
 	h.do("DELETE", base+"/versions/1.1.0?unpublish=true", token, nil).want(t, 200)
 	h.do("GET", base+"/versions/1.1.0", "", nil).want(t, 410)
 	h.do("GET", base+"/bundle/1.1.0", "", nil).want(t, 410)
@@ -272,7 +272,7 @@ func TestAccounts(t *testing.T) {
 	}
 
 	list := h.do("GET", "/api/v1/keys", secret, nil).want(t, 200)
-	if strings.Contains(string(list.body), secret) || len(list.json(t)["keys"].([]any)) != 1 { // a key only sees itself
+	if strings.Contains(string(list.body), secret) || len(list.json(t)["keys"].([]any)) != 1 { // A key only sees itself.
 		t.Errorf("keys: %s", list.body)
 	}
 
@@ -282,7 +282,7 @@ func TestAccounts(t *testing.T) {
 	h.do("GET", "/api/v1/me", secret, nil).want(t, 401)
 
 	next := h.do("POST", "/api/v1/auth/token", "", map[string]any{"refreshToken": refresh}).want(t, 200).json(t)
-	h.do("POST", "/api/v1/auth/token", "", map[string]any{"refreshToken": refresh}).want(t, 401) // it was stolen, so the session ends
+	h.do("POST", "/api/v1/auth/token", "", map[string]any{"refreshToken": refresh}).want(t, 401) // The token was stolen, so the session ends.
 	h.do("POST", "/api/v1/auth/token", "", map[string]any{"refreshToken": next["refreshToken"]}).want(t, 401)
 }
 
@@ -324,7 +324,7 @@ func TestListSearchAndConfig(t *testing.T) {
 
 	var total float64
 
-	for range 100 { // the index is updated in the background
+	for range 100 { // The index is updated in the background.
 		m := h.do("GET", "/api/v1/search?q=weather+place", "", nil).want(t, 200).json(t)
 		if total = m["total"].(float64); total >= 5 {
 			break
@@ -346,12 +346,14 @@ func TestListSearchAndConfig(t *testing.T) {
 	}
 
 	goose := h.do("GET", "/api/v1/servers/"+url.PathEscape(anonymous+"weather-1")+"/config?host=goose", "", nil).want(t, 200).json(t)
-	if text := goose["text"].(string); goose["config"].(map[string]any)["extensions"] == nil || !strings.HasPrefix(text, "extensions:\n  weather-1:\n    name: weather-1\n") {
+	if text := goose["text"].(string); goose["config"].(map[string]any)["extensions"] == nil ||
+		!strings.HasPrefix(text, "extensions:\n  weather-1:\n    name: weather-1\n") {
 		t.Errorf("config of a host with YAML: %v", goose)
 	}
 
 	codex := h.do("GET", "/api/v1/config/codex", "", nil).want(t, 200).json(t)
-	if codex["example"].(map[string]any)["mcp_servers"] == nil || !strings.HasPrefix(codex["text"].(string), "[mcp_servers.weather]\n") || codex["format"] != "toml" {
+	if codex["example"].(map[string]any)["mcp_servers"] == nil ||
+		!strings.HasPrefix(codex["text"].(string), "[mcp_servers.weather]\n") || codex["format"] != "toml" {
 		t.Errorf("shape of a host with TOML: %v", codex)
 	}
 
@@ -408,7 +410,7 @@ func TestRateLimitAndHealth(t *testing.T) {
 
 	h.store.Close()
 
-	for range 100 { // the response is cached
+	for range 100 { // The response is cached.
 		if h.do("GET", "/readyz", "", nil).StatusCode == 503 {
 			return
 		}

@@ -80,7 +80,9 @@ func (s *server) verifyNamespace(ctx context.Context, in *verifyNamespaceIn) (*j
 
 	b := in.Body
 
-	n, err := s.Trusted.Verify(ctx, actor, federation.Claim{Namespace: in.Namespace, Owner: b.Owner, Method: federation.Method(b.Method), GitHubToken: b.GitHubToken})
+	n, err := s.Trusted.Verify(ctx, actor, federation.Claim{
+		Namespace: in.Namespace, Owner: b.Owner, Method: federation.Method(b.Method), GitHubToken: b.GitHubToken,
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -47,7 +47,7 @@ func (o *outside) login(p publisher.Provider, status int) string {
 	must(o.t, p.Login(o.t.Context()))
 
 	token, err := p.GetToken(o.t.Context())
-	if (err == nil) != (status == 200) || err != nil && !strings.Contains(err.Error(), fmt.Sprint("status ", status)) {
+	if (err == nil) != (status == 200) || (err != nil && !strings.Contains(err.Error(), fmt.Sprint("status ", status))) {
 		o.t.Fatalf("login %s: %v, want status %d", p.Name(), err, status)
 	}
 
@@ -99,7 +99,7 @@ func TestVerifyDomain(t *testing.T) {
 		o.release(token, "acme/weather", "1.0.0", 403)
 		o.login(c.provider(o.server.URL, domain, later), 401)
 
-		o.put(c.where, laterRecord, o.challenge(other, c.namespace)) // the domain expired, and has a new owner
+		o.put(c.where, laterRecord, o.challenge(other, c.namespace)) // The domain expired, and has a new owner.
 		o.login(c.provider(o.server.URL, domain, later), 403)
 		o.verify(other, c.namespace, claim, 409)
 	}
@@ -107,7 +107,8 @@ func TestVerifyDomain(t *testing.T) {
 	o.do("GET", "/api/v1/namespaces/io.github.acme/verification", owner, nil).want(t, 422)
 	o.do("POST", "/v0/auth/dns", "", claims{"domain": "acme.example", "timestamp": "2020-01-01T00:00:00Z", "signed_timestamp": "00"}).want(t, 401)
 
-	if body := o.do("GET", "/api/v1/namespaces", owner, nil).want(t, 200).body; !bytes.Contains(body, []byte(`{"name":"example.site","owner":"acme","verifiedBy":"http"}`)) {
+	if body := o.do("GET", "/api/v1/namespaces", owner, nil).want(t,
+		200).body; !bytes.Contains(body, []byte(`{"name":"example.site","owner":"acme","verifiedBy":"http"}`)) {
 		t.Errorf("namespaces: %s", body)
 	}
 }
@@ -166,7 +167,7 @@ func TestVerifyGitHub(t *testing.T) {
 	token := o.login(publisher.NewGitHubATProvider(o.server.URL, "Octocat.1"), 200)
 	o.release(token, "io.github.Acme/Weather", "1.0.0", 200)
 	o.release(token, "io.github.Octocat/weather", "1.0.0", 403)
-	o.login(publisher.NewGitHubATProvider(o.server.URL, "Acme.666"), 403) // registered again after a rename
+	o.login(publisher.NewGitHubATProvider(o.server.URL, "Acme.666"), 403) // The name was registered again after a rename.
 
 	o.github.HandleFunc("GET /job", func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, `{"value": %q}`, o.sign(o.actions, actionsJob, claims{"aud": r.FormValue("audience"), "repository_owner_id": r.FormValue("owner")}))

@@ -24,15 +24,15 @@ func (s *server) withViewer(next http.Handler) http.Handler {
 
 		viewer, listing, err := s.Ownership.ViewerOfURL(r.Context(), secret)
 		if reads := r.Method == http.MethodGet || r.Method == http.MethodHead || r.Method == http.MethodOptions; err == nil &&
-			(!reads || !strings.HasPrefix(path, "v0.1/servers") && !strings.HasPrefix(path, "v0/servers")) {
+			(!reads || (!strings.HasPrefix(path, "v0.1/servers") && !strings.HasPrefix(path, "v0/servers"))) {
 			err = core.Errorf(core.NotFound, "a registry URL only serves GET /v0.1/servers and the paths below it")
 		}
 
 		ctx := context.WithValue(core.WithViewer(r.Context(), viewer), registryURLKey{}, registryURL{listing, err})
 		r = r.Clone(ctx)
-		r.Header.Del("Authorization") // meant for another registry
+		r.Header.Del("Authorization") // The header is meant for another registry.
 
-		if err != nil { // so that no log has the secret
+		if err != nil { // No log may contain the secret.
 			r.URL.Path, r.URL.RawPath = ownership.RegistryURLPrefix+"-", ""
 			next.ServeHTTP(w, r)
 
@@ -45,7 +45,7 @@ func (s *server) withViewer(next http.Handler) http.Handler {
 
 type registryURLKey struct{}
 
-// registryURL is what is known of the registry URL of a request.
+// registryURL describes the registry URL through which a request came.
 type registryURL struct {
 	listing bool
 	err     error

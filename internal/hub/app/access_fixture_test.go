@@ -72,7 +72,7 @@ func readRoutes(t testing.TB) (routes []route) {
 type company struct {
 	*watched
 	people   map[string]*core.Account
-	key      string // of the owner, with the scope publish
+	key      string // key belongs to the owner, and has the scope publish.
 	owner    core.Actor
 	requests int
 	staged   int
@@ -237,7 +237,8 @@ func (c *company) pushImage(repository string) {
 }
 
 func (c *company) callTool(credential, method, params string) *httptest.ResponseRecorder {
-	return c.send(credential, "POST", "/mcp", `{"jsonrpc":"2.0","id":1,"method":"`+method+`","params":`+params+`}`, "Accept", "application/json, text/event-stream")
+	return c.send(credential, "POST", "/mcp", `{"jsonrpc":"2.0","id":1,"method":"`+method+`","params":`+params+`}`,
+		"Accept", "application/json, text/event-stream")
 }
 
 const noSuchID = "0198f000-0000-7000-8000-000000000001"
@@ -262,12 +263,20 @@ func (c *company) prepare(r route, credential string, server core.Name) func() *
 	}
 
 	reads := r.method == "GET" || r.method == "HEAD" || strings.Contains(r.path, "/try/") || strings.HasSuffix(r.path, "/security")
-	version, tag := map[bool]string{true: "1.0.0", false: "9.9.9"}[reads], map[bool]string{true: "v1", false: "missing"}[reads]
-	namespace := map[bool]string{true: "invalid.example", false: "acme"}[strings.HasSuffix(r.path, "/verification")]
+
+	version, tag, namespace := "9.9.9", "missing", "acme"
+	if reads {
+		version, tag = "1.0.0", "v1"
+	}
+
+	if strings.HasSuffix(r.path, "/verification") {
+		namespace = "invalid.example"
+	}
 
 	fill := strings.NewReplacer("$SERVER", server.String(), "$NAME", string(server), "$PUBLISHER", publisher, "{$}", "",
 		":id", id, "{id}", id, ":serverName", id, "{ref}", id, "{scope}", "@acme", "{name}", server.Base(), ":version", version, "{version}", version,
-		":namespace", namespace, ":org", "acme", "{org}", "acme", ":offer", noSuchID, ":case", noSuchID, ":host", "cursor", "{host}", "cursor", ":method", "dns", ":tag", "beta",
+		":namespace", namespace, ":org", "acme", "{org}", "acme", ":offer", noSuchID,
+		":case", noSuchID, ":host", "cursor", "{host}", "cursor", ":method", "dns", ":tag", "beta",
 		":member", "missing", ":team", "missing", ":file", "missing", "{type}/{name...}", "tool/feed_okapi", "{use}", "data", "{tab}", "dependencies",
 		"{tool}", "query", "{picture}", "missing", "{provider}", "missing", "{kind}", "version.svg", "{feed}", "withdrawn.atom", "{part}", "servers-1.xml",
 		"{page}", "ci", "{operation}", "getServer",

@@ -30,7 +30,7 @@ var allowed = map[string]string{
 	"manage":   "owner admin",
 	"audit":    "auditor key owner admin",
 	"admin":    "admin",
-	"proof":    "", // it takes a password, a link, or a signature, and no role replaces that
+	"proof":    "", // Such a route takes a password, a link, or a signature, and no role replaces that.
 	"none":     "",
 }
 
@@ -69,12 +69,12 @@ func refuses(r route, role string, w *httptest.ResponseRecorder) bool {
 	case r.rule == "proof" || r.rule == "none":
 		return w.Code >= 400
 	case w.Code == http.StatusUnprocessableEntity && role == "anonymous" && strings.HasPrefix(r.path, "/v0"):
-		return r.rule != "anyone" // as the official registry answers without a token
-	case w.Code == http.StatusUnauthorized: // or a wrong password on a page
+		return r.rule != "anyone" // The official registry also answers like this without a token.
+	case w.Code == http.StatusUnauthorized: // A page also answers like this to a wrong password.
 		return forPrograms.MatchString(r.path) || role == "anonymous" || role == "key"
 	}
 
-	return w.Code == http.StatusForbidden || r.hidden && w.Code == http.StatusNotFound
+	return w.Code == http.StatusForbidden || (r.hidden && w.Code == http.StatusNotFound)
 }
 
 // TestAccess sends every request with every role. Refused ones must change nothing.
@@ -86,7 +86,7 @@ func TestAccess(t *testing.T) {
 
 	for _, r := range readRoutes(t) {
 		for _, role := range strings.Fields(everyRole) {
-			if _, err := c.Auth.Actor(t.Context(), "Bearer "+credentials[role], ""); err != nil { // the last request may have ended it
+			if _, err := c.Auth.Actor(t.Context(), "Bearer "+credentials[role], ""); err != nil { // The last request may have ended it.
 				credentials[role] = c.credential(role)
 			}
 
@@ -99,7 +99,7 @@ func TestAccess(t *testing.T) {
 			must(t, err)
 
 			may := slices.Contains(strings.Fields(allowed[r.rule]), role) && (role != "key" || r.rule == "anyone" || forPrograms.MatchString(r.path))
-			if refuses(r, role, w) == may || !may && after != before || w.Code >= 500 && r.rule != "none" && r.rule != "proof" && r.path != "/readyz" {
+			if refuses(r, role, w) == may || (!may && after != before) || (w.Code >= 500 && r.rule != "none" && r.rule != "proof" && r.path != "/readyz") {
 				t.Errorf("%s as %s (%s): status %d, %d events: %.200s", r, role, r.rule, w.Code, after-before, errorIn(w))
 			}
 		}
@@ -119,8 +119,10 @@ func (c *company) answers(credential string, server core.Name) map[string]string
 	all := map[string]string{}
 
 	for _, r := range readRoutes(c.t) {
-		about := strings.Contains(r.path+r.query+r.body, "SERVER") || strings.Contains(r.path, "/servers") || strings.Contains(r.path, "{name}") || strings.Contains(r.path, "/v2/{")
-		if !about && (r.rule != "anyone" && r.path != "/account/servers" || r.method == "POST" || r.path == "/metrics" || r.path == "/readyz" || strings.HasPrefix(r.path, "/openapi")) {
+		about := strings.Contains(r.path+r.query+r.body, "SERVER") || strings.Contains(r.path, "/servers") ||
+			strings.Contains(r.path, "{name}") || strings.Contains(r.path, "/v2/{")
+		if !about && ((r.rule != "anyone" && r.path != "/account/servers") || r.method == "POST" ||
+			r.path == "/metrics" || r.path == "/readyz" || strings.HasPrefix(r.path, "/openapi")) {
 			continue
 		}
 
@@ -134,7 +136,9 @@ func (c *company) answers(credential string, server core.Name) map[string]string
 // TestPrivateServersDoNotShow: for those who cannot see it, every response is the same as before a server existed. That includes
 // counts, suggestions, corrections, and errors.
 func TestPrivateServersDoNotShow(t *testing.T) {
-	for visibility, strangers := range map[core.Visibility][]string{core.Private: {"anonymous", "outsider", "limited key"}, core.Internal: {"anonymous", "limited key"}} {
+	for visibility, strangers := range map[core.Visibility][]string{
+		core.Private: {"anonymous", "outsider", "limited key"}, core.Internal: {"anonymous", "limited key"},
+	} {
 		t.Run(string(visibility), func(t *testing.T) {
 			c := newCompany(t, "--vectors=local:")
 			credentials := map[string]string{"outsider": c.credential("outsider"), "limited key": c.limitedKey(core.Limit{Targets: []string{"acme/open"}})}
@@ -182,7 +186,8 @@ func (c *company) addZebra(visibility core.Visibility) {
 	var v *core.Version
 
 	for _, number := range []string{"0.9.0", "1.0.0"} {
-		v = c.publish(registry.Publish{Visibility: visibility, Manifest: []byte(`{"name": "@acme/zebra", "version": "` + number + `", "description": "Runs queries about okapi stripes.",
+		v = c.publish(registry.Publish{Visibility: visibility,
+			Manifest: []byte(`{"name": "@acme/zebra", "version": "` + number + `", "description": "Runs queries about okapi stripes.",
 			"categories": ["databases"], "dependencies": {"@acme/open": "*"}, "servers": {"default": {"capabilities": {"tools": ["feed_okapi", "query"]},
 			"package": {"registryType": "oci", "identifier": "localhost:8080/acme/zebra:v1", "transport": {"type": "stdio"}}}}}`)})
 	}
@@ -207,7 +212,7 @@ func TestRegistryURL(t *testing.T) {
 		t.Helper()
 
 		w := c.send("", "GET", target, "")
-		if w.Code != status || strings.Contains(w.Body.String(), "okapi") != shows || shows && strings.Contains(w.Header().Get("Cache-Control"), "public") {
+		if w.Code != status || strings.Contains(w.Body.String(), "okapi") != shows || (shows && strings.Contains(w.Header().Get("Cache-Control"), "public")) {
 			t.Errorf("%s: %d, %s, %.200s", target, w.Code, w.Header().Get("Cache-Control"), w.Body)
 		}
 	}
@@ -226,7 +231,9 @@ func TestRegistryURL(t *testing.T) {
 	check(set(true, true)+exact, 200, true)
 	check(first+exact, 404, false)
 
-	if c.send("", "PATCH", first+"/v0.1/servers/acme%2Fzebra/status", "{}"); strings.Contains(c.logged.String(), first) {
+	c.send("", "PATCH", first+"/v0.1/servers/acme%2Fzebra/status", "{}")
+
+	if strings.Contains(c.logged.String(), first) {
 		t.Error("the log has the secret")
 	}
 }

@@ -44,7 +44,9 @@ func TestAdvisoryReachesPagesDependentsAndMirrors(t *testing.T) {
 	must(t, json.Unmarshal(c.send(c.key, "POST", path, `{"summary":"Leaks <b>keys","severity":"high","affected":[">= 1.0.0, < 1.1.0"]}`).Body.Bytes(), &a))
 
 	for _, published := range []bool{false, true} {
-		for _, page := range []string{path, "/api/v1/advisories", "/security/advisories", "/security/advisories.atom", "/security/advisories/" + a.ID, "/security/advisories/" + a.ID + ".json"} {
+		for _, page := range []string{
+			path, "/api/v1/advisories", "/security/advisories", "/security/advisories.atom", "/security/advisories/" + a.ID, "/security/advisories/" + a.ID + ".json",
+		} {
 			if body := c.send("", "GET", page, "").Body.String(); strings.Contains(body, "Leaks") != published {
 				t.Errorf("%s, published %v: %.200s", page, published, body)
 			}

@@ -59,7 +59,8 @@ func (w *watched) reports(texts ...string) {
 
 func TestHealthOfJobs(t *testing.T) {
 	ctx, w := t.Context(), newWatched(t, "--role", "web")
-	w.reports(`"status":"ready"`, `"error":"no worker is running, so bundles cannot be published"`, "mcphub_workers 0", `mcphub_degraded{part="jobs"} 1`, "--role worker")
+	w.reports(`"status":"ready"`, `"error":"no worker is running, so bundles cannot be published"`,
+		"mcphub_workers 0", `mcphub_degraded{part="jobs"} 1`, "--role worker")
 
 	actor := core.Actor{AccountID: "acme", Scopes: []core.Scope{core.ScopePublish}, Namespaces: []string{"acme"}}
 	_, err := w.Registry.Publish(ctx, actor, registry.Publish{Format: core.FormatMCP, Bundle: strings.NewReader("unchecked"),
@@ -101,7 +102,7 @@ func TestCrashIsLogged(t *testing.T) {
 
 	data, log := t.TempDir(), slog.New(slog.NewTextHandler(&out, nil))
 	markRunning(data, log)()
-	markRunning(data, log) // never stops
+	markRunning(data, log) // This run never stops.
 
 	if out.Len() > 0 {
 		t.Errorf("after a shutdown: %s", &out)

@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	memoryFloor = 64 << 20 // smallest limit, so that small hubs rarely collect garbage
-	memorySlack = 8 << 20  // garbage that may accumulate, in addition to a fifth of the live heap
+	memoryFloor = 64 << 20 // memoryFloor is the smallest limit, so that small hubs rarely collect garbage.
+	memorySlack = 8 << 20  // memorySlack is the garbage that may accumulate, in addition to a fifth of the live heap.
 	memoryEvery = time.Second
-	memoryGrow  = 1000 // GOGC, for the time until the limit is set
+	memoryGrow  = 1000 // memoryGrow is GOGC for the time until the limit is set.
 )
 
 // limitMemory keeps garbage at a fifth of the live heap and a little more. With the default of Go, the heap would be
@@ -24,7 +24,7 @@ func limitMemory() (stop func()) {
 		return func() {}
 	}
 
-	debug.SetGCPercent(memoryGrow) // the limit is reached first
+	debug.SetGCPercent(memoryGrow) // The limit is reached first.
 
 	ctx, cancel := context.WithCancel(context.Background())
 
@@ -37,7 +37,7 @@ func limitMemory() (stop func()) {
 
 		for {
 			limit := max(memoryLimit(readMemory()), last-last/8)
-			if limit > last+last/16 || limit < last-last/16 { // setting it stops all goroutines for a moment
+			if limit > last+last/16 || limit < last-last/16 { // Setting the limit stops all goroutines for a moment.
 				debug.SetMemoryLimit(limit)
 				last = limit
 			}

@@ -111,13 +111,14 @@ func TestBanAndAppeal(t *testing.T) {
 	g.ask("anonymous", "GET /servers/@acme/tool/abuse?version=1.0.0", "", http.StatusOK, `value="1.0.0"`)
 	g.ask("anonymous", "POST /servers/@acme/tool/abuse", "category=malware&message=Look.", http.StatusSeeOther)
 	g.ask("anonymous", "POST /servers/@acme/tool/abuse", "category=dull&message=Look.", http.StatusUnprocessableEntity, "Unknown category")
-	g.decide("maintainer", v, "approve", http.StatusNotFound) // it is their own server
+	g.decide("maintainer", v, "approve", http.StatusNotFound) // The server is their own.
 	g.decide("outsider", v, "ban", http.StatusOK)
 	g.wantState(old, core.Quarantined)
 	g.wantState(v, core.Quarantined)
 
 	publishes := func(role, name string) error {
-		_, err := g.Registry.Publish(t.Context(), g.actor(role), registry.Publish{Format: core.FormatMCP, Manifest: manifestOf(name, "2.0.0", "Runs queries.", "query", "")})
+		_, err := g.Registry.Publish(t.Context(), g.actor(role),
+			registry.Publish{Format: core.FormatMCP, Manifest: manifestOf(name, "2.0.0", "Runs queries.", "query", "")})
 		return err
 	}
 

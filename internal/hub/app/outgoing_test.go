@@ -34,7 +34,7 @@ func TestOutgoingRequests(t *testing.T) {
 
 	for _, tt := range []struct {
 		proxy, args string
-		want        string // the ways of the clients for the operator, mirrors, defaults, and users
+		want        string // want has the ways of the clients for the operator, mirrors, defaults, and users.
 	}{
 		{"", "", "direct direct direct direct"},
 		{proxy, "", "proxy proxy proxy direct"},

@@ -89,7 +89,9 @@ func TestDefaultVisibility(t *testing.T) {
 		name  string
 		asked core.Visibility
 		want  core.Kind
-	}{{"@acme/new", core.Public, core.Forbidden}, {"@acme/new", core.Internal, core.Forbidden}, {"@acme/open", core.Private, core.Conflict}, {"@acme/new", "", ""}} {
+	}{
+		{"@acme/new", core.Public, core.Forbidden}, {"@acme/new", core.Internal, core.Forbidden}, {"@acme/open", core.Private, core.Conflict}, {"@acme/new", "", ""},
+	} {
 		_, err := c.Registry.Publish(t.Context(), c.actor("publisher"), registry.Publish{Format: core.FormatMCP, Visibility: try.asked,
 			Manifest: manifestOf(try.name, "3.0.0", "Is new.", "new", "")})
 		if core.KindOf(err) != try.want {
@@ -156,10 +158,12 @@ func TestGroupsOfAProvider(t *testing.T) {
 		must(t, c.Ownership.Affiliate(t.Context(), c.people[name].ID, "corp", want))
 	}
 
-	affiliate("outsider", core.Affiliation{Organization: "acme", Team: "data"}, core.Affiliation{Organization: "acme", Role: core.Publisher}, core.Affiliation{Organization: "missing"})
+	affiliate("outsider", core.Affiliation{Organization: "acme", Team: "data"},
+		core.Affiliation{Organization: "acme", Role: core.Publisher}, core.Affiliation{Organization: "missing"})
 	affiliate("maintainer", core.Affiliation{Organization: "acme", Role: core.Reader})
 	c.does("outsider", "GET /api/v1/me", "", 200, `"namespaces":["@outsider","@acme"]`)
-	c.does("reader", "GET /api/v1/orgs/acme", "", 200, `{"name":"outsider","role":"publisher"}`, `{"name":"data","members":["outsider"]}`, `{"name":"maintainer","role":"maintainer"}`)
+	c.does("reader", "GET /api/v1/orgs/acme", "", 200, `{"name":"outsider","role":"publisher"}`,
+		`{"name":"data","members":["outsider"]}`, `{"name":"maintainer","role":"maintainer"}`)
 
 	affiliate("outsider")
 	affiliate("maintainer")

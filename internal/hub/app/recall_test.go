@@ -98,7 +98,8 @@ func TestUnscannedHasNoScore(t *testing.T) {
 
 	g.has(g.logged.String(), "they now show Not scanned")
 	g.ask("anonymous", "GET /api/v1/search?security=10", "", http.StatusOK, "!@acme/tool")
-	g.ask("anonymous", "GET /api/v1/servers/acme%2Ftool/security", "", http.StatusOK, `"total":0,"measured":0`, `"scanned":false`, `"vulnerabilities: there is no advisory database"`)
+	g.ask("anonymous", "GET /api/v1/servers/acme%2Ftool/security", "", http.StatusOK,
+		`"total":0,"measured":0`, `"scanned":false`, `"vulnerabilities: there is no advisory database"`)
 	g.ask("anonymous", "GET /api/v1/servers/acme%2Ftool/quality", "", http.StatusOK, "Not scanned")
 	g.ask("anonymous", "GET /servers/@acme/tool/badge/security.svg", "", http.StatusOK, "not scanned")
 	g.ask("anonymous", "GET /servers/@acme/tool", "", http.StatusOK, "Not scanned", "! of 100")

@@ -35,7 +35,7 @@ func TestEveryRouteFollowsARename(t *testing.T) {
 	}
 
 	routes := slices.DeleteFunc(readRoutes(t), func(r route) bool {
-		return r.method != "GET" && r.method != "MCP" || strings.Contains(r.path, "/approvals/") || strings.Contains(r.path, "/try/")
+		return (r.method != "GET" && r.method != "MCP") || strings.Contains(r.path, "/approvals/") || strings.Contains(r.path, "/try/")
 	})
 
 	before := map[route]int{}
@@ -56,7 +56,8 @@ func TestEveryRouteFollowsARename(t *testing.T) {
 
 func TestReferencesFollowARename(t *testing.T) {
 	c := newCompany(t)
-	forServer, forNamespace := c.limitedKey(core.Limit{Targets: []string{"@acme/open"}, Actions: []core.Permission{core.MayPublish}}), c.limitedKey(core.Limit{Targets: []string{"@acme"}, Actions: []core.Permission{core.MayPublish}})
+	forServer, forNamespace := c.limitedKey(core.Limit{Targets: []string{"@acme/open"}, Actions: []core.Permission{core.MayPublish}}),
+		c.limitedKey(core.Limit{Targets: []string{"@acme"}, Actions: []core.Permission{core.MayPublish}})
 
 	c.does("owner", "POST /api/v1/orgs/acme/invitations", `{"who":"outsider","role":"reader"}`, 200)
 	c.does("owner", "POST /manage/@acme/open/move", "name=@acme/ajar", saved)
@@ -103,12 +104,15 @@ func TestReferencesFollowARename(t *testing.T) {
 
 // TestEveryNewNameIsChecked: each function that stores a name calls a check for it.
 func TestEveryNewNameIsChecked(t *testing.T) {
-	stores := []string{"CreateAccount", "CreateOrganization", "RenameAccount", "VacateName", "MoveServer", "ClaimNamespace", "Submit", "register", "transfer", "submit"}
+	stores := []string{
+		"CreateAccount", "CreateOrganization", "RenameAccount", "VacateName", "MoveServer", "ClaimNamespace", "Submit", "register", "transfer", "submit",
+	}
 	checks := []string{"CheckName", "checkName", "CheckRename", "CheckMove", "holdFor", "ApproveName"}
 	exempt := map[string]string{
 		"auth.CreateAccount": "is for administrators", "auth.Setup": "creates an administrator", "ownership.vacate": "makes the name up",
 		"auth.register": "its callers check", "registry.submit": "its callers check", "ownership.moveServer": "MoveServer checks",
-		"auth/federation.assign": "has a proof, and holdFor sees its servers", "ownership.MoveNamespace": "keeps the name", "ownership.HandOver": "is for administrators",
+		"auth/federation.assign":  "has a proof, and holdFor sees its servers",
+		"ownership.MoveNamespace": "keeps the name", "ownership.HandOver": "is for administrators",
 	}
 
 	sources(t, func(where string, f *ast.FuncDecl) {
@@ -134,7 +138,9 @@ func TestStrangersCannotPassForMakers(t *testing.T) {
 	c := newCompany(t)
 	c.does("admin", "POST /admin/namespaces/assign", "namespace=com.initech&owner=acme", saved)
 
-	for _, name := range []string{"microsoft", "rnicrosoft", "micro-soft", "microsoft-official", "microsoftmcp", "microsoft2", "com-stripe", "sentry", "tavily", "aws", "initech", "1nitech-hq"} {
+	for _, name := range []string{
+		"microsoft", "rnicrosoft", "micro-soft", "microsoft-official", "microsoftmcp", "microsoft2", "com-stripe", "sentry", "tavily", "aws", "initech", "1nitech-hq",
+	} {
 		c.does("outsider", "POST /api/v1/orgs", `{"name":"`+name+`"}`, 422, "reserved for the maker")
 	}
 
@@ -145,13 +151,16 @@ func TestStrangersCannotPassForMakers(t *testing.T) {
 	}
 
 	state := func(role, name string) core.State {
-		v, err := c.Registry.Publish(t.Context(), c.actor(role), registry.Publish{Format: core.FormatMCP, Manifest: manifestOf(name, "1.0.0", "Does things.", "query", "")})
+		v, err := c.Registry.Publish(t.Context(), c.actor(role),
+			registry.Publish{Format: core.FormatMCP, Manifest: manifestOf(name, "1.0.0", "Does things.", "query", "")})
 		must(t, err)
 
 		return v.State
 	}
 
-	for org, want := range map[string]core.State{"micosoft": core.InReview, "stripe-payments": core.InReview, "brave-heart": core.Published, "strips": core.Published} {
+	for org, want := range map[string]core.State{
+		"micosoft": core.InReview, "stripe-payments": core.InReview, "brave-heart": core.Published, "strips": core.Published,
+	} {
 		c.does("outsider", "POST /api/v1/orgs", `{"name":"`+org+`"}`, 204)
 
 		if got := state("outsider", "@"+org+"/tools"); got != want {
@@ -191,8 +200,9 @@ func TestExactNameComesFirst(t *testing.T) {
 	names := regexp.MustCompile(`"(?:name|value)":"@?([\w.]+/[\w-]+)"`)
 
 	for request, want := range map[string]string{
-		"/api/v1/search?q=acme/open": "acme/open", "/api/v1/search?q=@ACME/open&sort=updated": "acme/open", "/api/v1/search?q=@acme/open+category:databases": "acme/open",
-		"/v0.1/servers?search=acme/open": "acme/open", "/v0.1/servers?search=@acme/open": "acme/open", "/api/v1/suggest?q=@acme/open": "acme/open",
+		"/api/v1/search?q=acme/open": "acme/open", "/api/v1/search?q=@ACME/open&sort=updated": "acme/open",
+		"/api/v1/search?q=@acme/open+category:databases": "acme/open",
+		"/v0.1/servers?search=acme/open":                 "acme/open", "/v0.1/servers?search=@acme/open": "acme/open", "/api/v1/suggest?q=@acme/open": "acme/open",
 		"/api/v1/search?q=playwright": "com.microsoft/playwright-mcp", "/api/v1/search?q=northwind": "com.northwind/orders",
 	} {
 		if got := names.FindStringSubmatch(c.does("anonymous", "GET "+request, "", 200)); got == nil || got[1] != want {
@@ -216,7 +226,7 @@ func TestExactNameComesFirst(t *testing.T) {
 }
 
 func TestLocalMCPRefusesOtherSites(t *testing.T) {
-	for base, tries := range map[string]map[[3]string]int{ // Host, Origin, X-Forwarded-For
+	for base, tries := range map[string]map[[3]string]int{ // The keys have the headers Host, Origin, and X-Forwarded-For.
 		"http://localhost:8080": {
 			{"127.0.0.1:8080"}: 200, {"[::1]:8080", "http://localhost:6274"}: 200, {"localhost:8080", "vscode-file://vscode-app"}: 200,
 			{"evil.example"}: 403, {"localhost.evil.example:8080"}: 403, {"localhost:8080", "https://evil.example"}: 403, {"localhost:8080", "null"}: 403,
@@ -234,14 +244,18 @@ func TestLocalMCPRefusesOtherSites(t *testing.T) {
 			r := httptest.NewRequestWithContext(ctx, "POST", "/mcp", strings.NewReader(`{"jsonrpc":"2.0","id":1,"method":"tools/list"}`))
 			r.Host = try[0]
 
-			for name, value := range map[string]string{"Origin": try[1], "X-Forwarded-For": try[2], "Content-Type": "application/json", "Accept": "application/json, text/event-stream"} {
+			for name, value := range map[string]string{
+				"Origin": try[1], "X-Forwarded-For": try[2], "Content-Type": "application/json", "Accept": "application/json, text/event-stream",
+			} {
 				if value != "" {
 					r.Header.Set(name, value)
 				}
 			}
 
 			got := httptest.NewRecorder()
-			if w.Handler.ServeHTTP(got, r); got.Code != want {
+			w.Handler.ServeHTTP(got, r)
+
+			if got.Code != want {
 				t.Errorf("%s, %q: %d, want %d", base, try, got.Code, want)
 			}
 		}
@@ -277,7 +291,9 @@ func TestAlertsFollowARenameAndEndWithAccess(t *testing.T) {
 	mu.Lock()
 	defer mu.Unlock()
 
-	if slices.Sort(got); !slices.Equal(got, []string{"/namespace", "/server"}) {
+	slices.Sort(got)
+
+	if !slices.Equal(got, []string{"/namespace", "/server"}) {
 		t.Errorf("alerts went to %v", got)
 	}
 }

@@ -109,7 +109,7 @@ func scannerEnvironment(all []string, home, proxy string) []string {
 
 // checkOptions returns the options of a scan, and whether the advisories are outdated.
 func (h *Hub) checkOptions(ctx context.Context) (o checks.Options, outdated bool, err error) {
-	o = checks.Options{YARARules: h.Config.Security.YARARules, Clamd: h.Config.Security.Clamd}
+	o = checks.Options{YARARules: h.Config.Security.YARARules, Clamd: h.Config.Security.Clamd, Offline: h.Config.Offline}
 
 	db, err := h.Advisories.Database(ctx)
 	if core.KindOf(err) == core.NotFound {

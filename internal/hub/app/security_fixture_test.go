@@ -40,14 +40,14 @@ func TestMain(m *testing.M) {
 // guarded is a company whose scanner says what a test wants.
 type guarded struct {
 	*company
-	ahead time.Duration // of the clock of scans and alerts
+	ahead time.Duration // ahead is added to the clock of scans and alerts.
 	mail  *mailbox
 }
 
 type mailbox struct {
 	core.Notifier
 	mu   sync.Mutex
-	sent map[string][]core.Notice // by account
+	sent map[string][]core.Notice // sent has the notices by account.
 }
 
 func (m *mailbox) Notify(_ context.Context, account string, n core.Notice) {
@@ -83,8 +83,12 @@ func (g *guarded) mailTo(role string) string {
 }
 
 var (
-	theft = findings.Finding{Rule: "behavior/decoy-leak", Severity: core.Critical, Confidence: findings.Certain, Malicious: true, Message: "It revealed <b>the key</b>.", Tool: "query"}
-	flaw  = findings.Finding{Rule: "vulnerabilities/known", Severity: core.High, Confidence: findings.Likely, Message: "lib is vulnerable.", Advisory: "GHSA-1", Package: "npm:lib@1.0.0"}
+	theft = findings.Finding{
+		Rule: "behavior/decoy-leak", Severity: core.Critical, Confidence: findings.Certain, Malicious: true, Message: "It revealed <b>the key</b>.", Tool: "query",
+	}
+	flaw = findings.Finding{
+		Rule: "vulnerabilities/known", Severity: core.High, Confidence: findings.Likely, Message: "lib is vulnerable.", Advisory: "GHSA-1", Package: "npm:lib@1.0.0",
+	}
 )
 
 // finds makes all checks complete with these findings.

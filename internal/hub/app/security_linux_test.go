@@ -22,7 +22,7 @@ func TestScanOnFullDisk(t *testing.T) {
 
 	t.Cleanup(func() { _ = unix.Unmount(g.Scans.Dir, unix.MNT_DETACH) })
 
-	var numbers strings.Builder // 2 MB, and a third of that when packed
+	var numbers strings.Builder // The text has 2 MB, and a third of that when it is packed.
 	for i := range 300_000 {
 		fmt.Fprintln(&numbers, i)
 	}

@@ -88,7 +88,7 @@ func (h *Hub) answer(ctx context.Context, listener net.Listener) error {
 	return nil
 }
 
-// greet tells where the hub is, and how to become its first administrator.
+// greet prints the address of the hub, and the link for its first administrator.
 func (h *Hub) greet(ctx context.Context, out io.Writer, addr net.Addr) error {
 	base := h.Config.BaseURL
 	if strings.HasSuffix(base, ":0") { // The system chose the port.
@@ -104,7 +104,8 @@ func (h *Hub) greet(ctx context.Context, out io.Writer, addr net.Addr) error {
 	fmt.Fprintf(&b, "mcphub %s is running at %s\n", h.Config.Version, base)
 
 	plain := func(count string) string { return strings.ReplaceAll(count, ",", "") } // Scripts read these numbers.
-	fmt.Fprintf(&b, "  catalog     %s, %s, in %s\n", plain(core.Plural(servers, "server")), plain(core.Plural(versions, "version")), cmp.Or(config.Masked(h.Config.Database), h.Config.Data))
+	fmt.Fprintf(&b, "  catalog     %s, %s, in %s\n", plain(core.Plural(servers, "server")),
+		plain(core.Plural(versions, "version")), cmp.Or(config.Masked(h.Config.Database), h.Config.Data))
 	fmt.Fprintf(&b, "  API         %s/docs/api\n", base)
 
 	secret, err := h.Auth.SetupToken(ctx)

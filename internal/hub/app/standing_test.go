@@ -73,7 +73,8 @@ var legacies = map[string]func(*company) (works func() bool){
 		return func() bool { return c.status("friend", "GET /api/v1/servers/acme%2Fvault") == 200 }
 	},
 	"review": func(c *company) func() bool {
-		v, err := c.Registry.Publish(c.t.Context(), c.actor("leaver"), registry.Publish{Format: core.FormatMCP, Stage: true, Manifest: manifestOf("@acme/open", "2.0.0", "Is staged.", "query", "")})
+		v, err := c.Registry.Publish(c.t.Context(), c.actor("leaver"),
+			registry.Publish{Format: core.FormatMCP, Stage: true, Manifest: manifestOf("@acme/open", "2.0.0", "Is staged.", "query", "")})
 		must(c.t, err)
 
 		return func() bool {
@@ -105,7 +106,8 @@ var legacies = map[string]func(*company) (works func() bool){
 		image := c.imageToken(c.credential("leaver"), "acme/open")
 
 		return func() bool {
-			return c.send(key, "PUT", "/api/v1/servers/acme%2Fopen/tags/beta", `{"version":"1.0.0"}`).Code < 300 || c.send(image, "POST", "/v2/acme/open/blobs/uploads/", "").Code < 300
+			return c.send(key, "PUT", "/api/v1/servers/acme%2Fopen/tags/beta", `{"version":"1.0.0"}`).Code < 300 ||
+				c.send(image, "POST", "/v2/acme/open/blobs/uploads/", "").Code < 300
 		}
 	},
 }
@@ -167,7 +169,7 @@ func TestAccessEndsWithTheRight(t *testing.T) {
 			end(c)
 
 			for kind, works := range started {
-				if want := endings[how] == nil || how == "demoted" && readers[kind] != nil; works() != want {
+				if want := endings[how] == nil || (how == "demoted" && readers[kind] != nil); works() != want {
 					t.Errorf("%s works: %v, want %v", kind, !want, want)
 				}
 			}
@@ -205,7 +207,8 @@ func TestEveryRecordEndsWithItsRight(t *testing.T) {
 			}
 
 			kind := types.ExprString(table.Elts[1].(*ast.KeyValueExpr).Value)
-			if kind = strings.Trim(strings.Replace(kind, "core.KindPublisher", core.KindPublisher, 1), `"`); legacies[kind] == nil && readers[kind] == nil && otherKinds[kind] == "" {
+			if kind = strings.Trim(strings.Replace(kind, "core.KindPublisher", core.KindPublisher, 1), `"`); legacies[kind] == nil &&
+				readers[kind] == nil && otherKinds[kind] == "" {
 				t.Errorf("%s stores %q: if it can give access later, ask registry.Entitled then and add it to legacies; otherwise add it to otherKinds", where, kind)
 			}
 
@@ -218,7 +221,8 @@ func TestBanEndsOffersAndUploads(t *testing.T) {
 	c := newLeaver(t)
 	started := map[string]func() bool{"offer": legacies["offer"](c), "review": legacies["review"](c), "publisher": legacies[core.KindPublisher](c)}
 
-	must(t, c.Store.WriteRecords(t.Context(), core.Event{}, core.RecordChange{Record: core.Record{Table: "bans", Key: "case", Owner: c.people["leaver"].ID, Data: []byte("{}")}}))
+	must(t, c.Store.WriteRecords(t.Context(), core.Event{},
+		core.RecordChange{Record: core.Record{Table: "bans", Key: "case", Owner: c.people["leaver"].ID, Data: []byte("{}")}}))
 
 	for kind, works := range started {
 		if works() {
@@ -280,7 +284,8 @@ func TestLogNamesWhatWasLeftOpen(t *testing.T) {
 	must(t, c.Store.CreateAccount(t.Context(), &core.Account{ID: core.NewID(), Name: "microsoft", Role: core.RoleUser}, core.Event{}))
 
 	c.logWarnings(t.Context())
-	c.reports("mcphub admin member acme outsider --remove", "holder=friend given_by=leaver", "that leaver added no longer works", "mcphub admin namespace microsoft ACCOUNT --move")
+	c.reports("mcphub admin member acme outsider --remove", "holder=friend given_by=leaver",
+		"that leaver added no longer works", "mcphub admin namespace microsoft ACCOUNT --move")
 
 	c.does("owner", "GET /orgs/acme", "", 200, "Outside access", "friend", "(ended)")
 	c.does("owner", "POST /manage/acme/vault/share", "holder=friend&role=reader", saved)

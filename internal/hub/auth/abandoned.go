@@ -95,7 +95,7 @@ func receivesMail(ctx context.Context, dns Resolver, domain string) (bool, error
 
 	servers, err := dns.LookupMX(ctx, domain+".")
 	if len(servers) > 0 {
-		return servers[0].Host != ".", nil // "." declares that the domain takes no mail (RFC 7505)
+		return servers[0].Host != ".", nil // The host "." declares that the domain takes no mail (RFC 7505).
 	}
 
 	if err != nil && !notFound(err) {

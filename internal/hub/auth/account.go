@@ -163,7 +163,7 @@ func (s *Service) ChangePassword(ctx context.Context, actor core.Actor, old, pas
 		return nil, err
 	}
 
-	return s.StartSession(ctx, a, actor.Login, nil, actor.RequestID) // a password does not renew the proof of a second factor
+	return s.StartSession(ctx, a, actor.Login, nil, actor.RequestID) // A password does not renew the proof of a second factor.
 }
 
 // PasswordOwner returns the account of an actor who may use ChangePassword now.
@@ -279,7 +279,7 @@ func (s *Service) Setup(ctx context.Context, secret string, n NewAccount, reques
 
 	_, err = s.store.Spend(ctx, hashSecret(secret), s.now())
 	if k := core.KindOf(err); k == core.Conflict || k == core.NotFound {
-		return nil, linkGone() // another hub on this database was faster
+		return nil, linkGone() // Another hub on this database was faster.
 	}
 
 	if err != nil {

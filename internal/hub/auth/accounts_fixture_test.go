@@ -118,7 +118,8 @@ func (m *mailed) addPasskey(s *auth.Session, name string) *softKey {
 	must(m.t, err)
 	options, err := virtualwebauthn.ParseAttestationOptions(c.Options)
 	must(m.t, err)
-	_, err = m.auth.AddPasskey(m.t.Context(), m.actor(s.Access), name, c.State, virtualwebauthn.CreateAttestationResponse(k.site, k.device, k.credential, *options))
+	_, err = m.auth.AddPasskey(m.t.Context(), m.actor(s.Access), name, c.State,
+		virtualwebauthn.CreateAttestationResponse(k.site, k.device, k.credential, *options))
 	must(m.t, err)
 
 	return k

@@ -22,9 +22,9 @@ var errWrongSecret = errors.New("wrong secret")
 
 // Attempt is a request that presents a password, a code, a passkey, or a link.
 type Attempt struct {
-	Limiter core.Limiter // nil for no limit
-	Network string       // of the client
-	User    string       // as typed; "" if the request names none
+	Limiter core.Limiter // Limiter may be nil.
+	Network string       // Network is the address of the client.
+	User    string       // User is the name as it was typed, or "".
 }
 
 // Try runs check unless too many attempts have failed, and counts it only if the secret was wrong. Attempts from one network or
@@ -38,7 +38,7 @@ func (s *Service) Try(ctx context.Context, a Attempt, check func() error) error 
 	type limit struct {
 		key   string
 		rate  core.Rate
-		turns *turns
+		turns *keyLocks
 	}
 
 	limits := []limit{{"l:" + a.Network, networkFailures, &s.networkTurns}}
@@ -62,7 +62,7 @@ func (s *Service) Try(ctx context.Context, a Attempt, check func() error) error 
 	}
 
 	err := check()
-	if errors.Is(err, errWrongSecret) || (err != nil && ctx.Err() != nil) { // hanging up does not make a guess free
+	if errors.Is(err, errWrongSecret) || (err != nil && ctx.Err() != nil) { // Hanging up does not make a guess free.
 		for _, l := range limits {
 			a.Limiter.Allow(context.WithoutCancel(ctx), l.key, l.rate)
 		}
@@ -80,13 +80,13 @@ func tooMany(what string, wait time.Duration) error {
 	return e
 }
 
-// turns are locks for keys. Keys share a fixed number of them, so memory is bounded.
-type turns struct {
+// keyLocks are locks for keys. Keys share a fixed number of them, so memory is bounded.
+type keyLocks struct {
 	once  sync.Once
 	locks [256]chan struct{}
 }
 
-func (t *turns) of(key string) chan struct{} {
+func (t *keyLocks) of(key string) chan struct{} {
 	t.once.Do(func() {
 		for i := range t.locks {
 			t.locks[i] = make(chan struct{}, 1)

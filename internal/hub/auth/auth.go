@@ -16,7 +16,7 @@ import (
 const (
 	AccessTTL   = 15 * time.Minute
 	RefreshTTL  = 30 * 24 * time.Hour
-	RegistryTTL = 5 * time.Minute // tokens for the official registry API, as in the official registry
+	RegistryTTL = 5 * time.Minute // RegistryTTL is the lifetime of tokens for the official API, as in the official registry.
 	SetupTTL    = 24 * time.Hour
 )
 
@@ -41,16 +41,16 @@ type Service struct {
 	store  Store
 	signer *signer
 	now    func() time.Time
-	dummy  string     // a hash for unknown accounts, so that they take as long to check as others
-	setup  sync.Mutex // held while the first administrator is created
-	looks  looks      // for passwords that were stored with a byte order mark
+	dummy  string     // dummy is a hash for unknown accounts, so that they take as long to check as others.
+	setup  sync.Mutex // setup is held while the first administrator is created.
+	looks  checkCounter      // looks finds passwords that were stored with a byte order mark.
 
-	rights       Rights // nil for none
+	rights       Rights // rights may be nil.
 	guestCheck   func(ctx context.Context, guestID string, grants []core.Grant) error
 	options      Options
-	relyingParty *webauthn.WebAuthn // nil if passkeys do not work
-	networkTurns turns
-	userTurns    turns
+	relyingParty *webauthn.WebAuthn // relyingParty is nil if passkeys do not work.
+	networkTurns keyLocks
+	userTurns    keyLocks
 }
 
 // New returns a Service. It reads or creates the signing key.
@@ -60,7 +60,7 @@ func New(ctx context.Context, store Store, now func() time.Time) (*Service, erro
 		return nil, err
 	}
 
-	return &Service{store: store, signer: signer, now: now, dummy: nobodysHash()}, nil
+	return &Service{store: store, signer: signer, now: now, dummy: dummyHash()}, nil
 }
 
 // Actor returns the actor for an Authorization header ("Bearer" in any case, with an access token or API key). Without
@@ -101,7 +101,7 @@ func (s *Service) tokenActor(ctx context.Context, text, requestID string) (core.
 		session errgroup.Group
 	)
 
-	if c.Session != "" { // else it was issued by an earlier release, at most AccessTTL ago
+	if c.Session != "" { // Only an earlier release issued tokens without a session, at most AccessTTL ago.
 		session.Go(func() (err error) {
 			t, err = s.store.Session(ctx, c.Session, s.now())
 			return err
@@ -153,7 +153,8 @@ func (s *Service) accountActor(ctx context.Context, id, requestID string) (core.
 	})
 
 	acc, err := s.store.Account(ctx, id)
-	err = cmp.Or(err, roles.Wait())
+	rolesErr := roles.Wait()
+	err = cmp.Or(err, rolesErr)
 
 	if core.KindOf(err) == core.NotFound || (err == nil && (acc.Disabled || acc.ID != id)) {
 		return core.Actor{}, core.Errorf(core.Unauthenticated, "this account is disabled or was deleted").WithHint("ask an administrator of this hub")

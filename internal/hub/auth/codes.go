@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	totpPeriod    = 30 // seconds
+	totpPeriod    = 30 // totpPeriod is in seconds.
 	recoveryCodes = 10
 
 	// A code has only a million values, so wrong ones are also counted in the database, whatever hub or address they reach.
@@ -28,7 +28,7 @@ const (
 // TOTPSetup is an authenticator app that is not confirmed yet.
 type TOTPSetup struct {
 	Key   *otp.Key
-	State string // for EnableTOTP
+	State string // State must be passed to EnableTOTP.
 }
 
 func totpPurpose(actor core.Actor) string { return "add totp " + actor.SessionID }
@@ -230,7 +230,9 @@ func (f *factors) take(code string, now time.Time) (correct bool, action string)
 		return true, ActionRecoveryCodeUsed
 	}
 
-	if f.Failures++; f.Failures == maxWrongCodes {
+	f.Failures++
+
+	if f.Failures == maxWrongCodes {
 		return false, ActionCodesLocked
 	}
 

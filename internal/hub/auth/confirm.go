@@ -19,9 +19,9 @@ var (
 // Proof is one way to prove who one is.
 type Proof struct {
 	Password string
-	Code     string // of an authenticator app, or a recovery code
-	Passkey  string // the browser's response
-	State    string // of the Challenge that it answers
+	Code     string // Code comes from an authenticator app, or is a recovery code.
+	Passkey  string // Passkey is the response of the browser.
+	State    string // State comes from the Challenge that Passkey answers.
 }
 
 // ownAccount returns the account of a user's own session. API keys and applications are refused, so that a leaked token cannot
@@ -60,7 +60,9 @@ func (s *Service) confirmed(ctx context.Context, actor core.Actor, strongest boo
 
 	least, cause := min(f.Strongest, core.SecondFactor), ErrConfirm
 	if strongest && f.Strongest == core.PasskeyFactor {
-		if cause = ErrConfirmPasskey; !actor.Login.Recovery {
+		cause = ErrConfirmPasskey
+
+		if !actor.Login.Recovery {
 			least = core.PasskeyFactor
 		}
 	}

@@ -94,7 +94,8 @@ func (s *Service) openEmail(ctx context.Context, actor core.Actor, token string)
 	return t, a, err
 }
 
-// VerifyEmail sets the address of a link, and tells the previous one. It fails with Exists if another account has the address.
+// VerifyEmail sets the address of a link, and notifies the previous address. It fails with Exists if another account has the
+// address.
 func (s *Service) VerifyEmail(ctx context.Context, actor core.Actor, token string) error {
 	t, a, err := s.openEmail(ctx, actor, token)
 	if err != nil {

@@ -4,7 +4,7 @@ import "time"
 
 // LooksWithin returns how many of n simultaneous failed sign-ins are compared a second time.
 func LooksWithin(now time.Time, n int) (taken int) {
-	var l looks
+	var l checkCounter
 	for range n {
 		if l.take(now) {
 			taken++

@@ -22,11 +22,11 @@ const (
 // factors are the second factors of an account. They are one record, so that each change is atomic, also across hubs.
 type factors struct {
 	Passkeys []storedPasskey `json:"passkeys,omitempty"`
-	TOTP     string          `json:"totp,omitempty"`     // the shared secret
-	Step     int64           `json:"step,omitempty"`     // of the last accepted code
-	Recovery []string        `json:"recovery,omitempty"` // hashes of unused codes
+	TOTP     string          `json:"totp,omitempty"`     // TOTP is the shared secret.
+	Step     int64           `json:"step,omitempty"`     // Step is the time step of the last accepted code.
+	Recovery []string        `json:"recovery,omitempty"` // Recovery has the hashes of unused codes.
 
-	Failures    int       `json:"failures,omitempty"` // wrong codes since FailedSince
+	Failures    int       `json:"failures,omitempty"` // Failures counts the wrong codes since FailedSince.
 	FailedSince time.Time `json:"failedSince,omitzero"`
 }
 
@@ -108,7 +108,9 @@ func (s *Service) updateFactors(ctx context.Context, accountID string, change fu
 // codes and ends the other sessions, which began without one.
 func (s *Service) enroll(ctx context.Context, actor core.Actor, factor core.Factor, add func(*factors) (core.Event, error)) (codes []string, err error) {
 	err = s.updateFactors(ctx, actor.AccountID, func(f *factors) (core.Event, error) {
-		if codes = nil; f.strongest() == core.OneFactor {
+		codes = nil
+
+		if f.strongest() == core.OneFactor {
 			codes, f.Recovery = newRecoveryCodes()
 		}
 
@@ -118,7 +120,7 @@ func (s *Service) enroll(ctx context.Context, actor core.Actor, factor core.Fact
 		return nil, err
 	}
 
-	ctx = context.WithoutCancel(ctx) // the factor is stored, so the rest must follow
+	ctx = context.WithoutCancel(ctx) // The factor is stored, so the rest must follow.
 
 	if codes != nil {
 		if err := s.EndOtherSessions(ctx, actor); err != nil {
@@ -146,7 +148,7 @@ func (s *Service) withdraw(ctx context.Context, actor core.Actor, remove func(*f
 		return err
 	}
 
-	ctx = context.WithoutCancel(ctx) // as in enroll
+	ctx = context.WithoutCancel(ctx) // The factor is removed, so the rest must follow.
 	if err := s.EndOtherSessions(ctx, actor); err != nil {
 		return err
 	}

@@ -221,7 +221,8 @@ func TestSecurityChangesAreReported(t *testing.T) {
 		"An authenticator app was added": auth.ActionTOTPAdded, "Your authenticator app was removed": auth.ActionTOTPRemoved,
 		"A passkey was added": auth.ActionPasskeyAdded, "A passkey was removed": auth.ActionPasskeyRemoved,
 		"A recovery code was used": auth.ActionRecoveryCodeUsed, "New recovery codes were created": auth.ActionRecoveryCreated,
-		"Your two-factor authentication was reset": auth.ActionMFAReset, "Your password was changed": `"password":"changed"`, "Your account was disabled": `"disabled":true`,
+		"Your two-factor authentication was reset": auth.ActionMFAReset,
+		"Your password was changed":                `"password":"changed"`, "Your account was disabled": `"disabled":true`,
 	} {
 		m.received("acme@example.com", subject)
 

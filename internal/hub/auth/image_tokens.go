@@ -19,8 +19,8 @@ const imageIssuer = "mcphub-images"
 
 // ImageAccess is a permission in an image token, in the format of the distribution project's token protocol.
 type ImageAccess struct {
-	Type    string   `json:"type"` // repository
-	Name    string   `json:"name"` // acme/db
+	Type    string   `json:"type"`
+	Name    string   `json:"name"`
 	Actions []string `json:"actions"`
 }
 

@@ -10,7 +10,7 @@ import (
 // Secret reports whether a password of HTTP Basic is an API key or an access token (a JWT starts with "eyJ" and has
 // three parts), which cannot be guessed.
 func Secret(password string) bool {
-	return strings.HasPrefix(password, KeyPrefix) || strings.HasPrefix(password, "eyJ") && strings.Count(password, ".") == 2
+	return strings.HasPrefix(password, KeyPrefix) || (strings.HasPrefix(password, "eyJ") && strings.Count(password, ".") == 2)
 }
 
 // Basic returns the actor for HTTP Basic credentials. The password is an API key or the access token of a session, with

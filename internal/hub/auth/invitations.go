@@ -55,7 +55,7 @@ func (s *Service) Invite(ctx context.Context, actor core.Actor, address, next st
 		return "", err
 	}
 
-	if actor.Admin() || !row.Value.ByAdmin || !open { // others can neither weaken nor extend an administrator's invitation
+	if actor.Admin() || !row.Value.ByAdmin || !open { // Others can neither weaken nor extend an administrator's invitation.
 		row.Owner, row.ExpiresAt = actor.AccountID, s.now().Add(InvitationTTL)
 		row.Value = Invitation{By: actor.Name, ByAdmin: actor.Admin()}
 	}

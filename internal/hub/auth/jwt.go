@@ -15,13 +15,13 @@ import (
 
 const (
 	issuer     = "mcphub"
-	signingKey = "auth.signing_key" // key of the core.Settings entry with the Ed25519 seed
+	signingKey = "auth.signing_key" // signingKey is the setting with the Ed25519 seed.
 )
 
 // Permission is a permission in a token of the official registry API.
 type Permission struct {
-	Action  string `json:"action"`   // publish or edit
-	Pattern string `json:"resource"` // exact name, "prefix*" or "*"
+	Action  string `json:"action"`   // Action is publish or edit.
+	Pattern string `json:"resource"` // Pattern is an exact name, "prefix*", or "*".
 }
 
 // claims are the hub's claims and, for tokens issued at /v0.1/auth, those of the official registry API.

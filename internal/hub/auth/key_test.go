@@ -28,7 +28,10 @@ func TestKeyScopes(t *testing.T) {
 		{"a user's key may publish", user, []core.Scope{core.ScopePublish}, "", ""},
 		{"no scopes means read", user, nil, "", ""},
 		{"a user's key is no administrator", user, []core.Scope{core.ScopeAdmin}, core.Forbidden, `you can't grant the scope "admin" because you don't have it`},
-		{"one of several is too much", user, []core.Scope{core.ScopeRead, core.ScopeAdmin}, core.Forbidden, `you can't grant the scope "admin" because you don't have it`},
+		{
+			"one of several is too much", user, []core.Scope{core.ScopeRead, core.ScopeAdmin},
+			core.Forbidden, `you can't grant the scope "admin" because you don't have it`,
+		},
 		{"a reader's key reads", reader, []core.Scope{core.ScopePublish}, core.Forbidden, `you can't grant the scope "publish" because you don't have it`},
 		{"an administrator gives all", admin, []core.Scope{core.ScopeAdmin}, "", ""},
 		{"an unknown scope", admin, []core.Scope{"root"}, core.Invalid, `unknown scope "root": use read, publish or admin`},
@@ -71,7 +74,8 @@ func TestKeyCannotBreed(t *testing.T) {
 		scope   core.Scope
 		breeds  bool
 	}{
-		"a user's": {"acme", core.ScopePublish, false}, "an administrator's for publishing": {"boss", core.ScopePublish, false}, "an administrator's": {"boss", core.ScopeAdmin, true},
+		"a user's":                          {"acme", core.ScopePublish, false},
+		"an administrator's for publishing": {"boss", core.ScopePublish, false}, "an administrator's": {"boss", core.ScopeAdmin, true},
 	} {
 		_, maker := f.login(c.account)
 		_, secret, err := f.auth.NewKey(t.Context(), maker, "first", []core.Scope{c.scope}, 0)

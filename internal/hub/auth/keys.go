@@ -77,8 +77,8 @@ func (s *Service) holderOf(ctx context.Context, t *core.Token, requestID string)
 // KeyRequest describes a new API key.
 type KeyRequest struct {
 	Name   string
-	Scopes []core.Scope  // default: what the actions of Limit need, or read
-	TTL    time.Duration // 0 for no expiration
+	Scopes []core.Scope  // Scopes defaults to what the actions of Limit need, or to read.
+	TTL    time.Duration // TTL is 0 for a key that never expires.
 	Limit  core.Limit
 }
 
@@ -162,14 +162,17 @@ func (s *Service) issueKey(ctx context.Context, actor core.Actor, t *core.Token,
 	}
 
 	s.Notify(ctx, t.AccountID, core.Notice{Subject: "New API key", Text: fmt.Sprintf(
-		"The API key %q (%s...) was created for your account.\n\nIf you did not expect this, revoke it on your account page and change your password.", t.Name, t.Prefix)})
+		"The API key %q (%s...) was created for your account.\n\nIf you did not expect this, "+
+			"revoke it on your account page and change your password.", t.Name, t.Prefix)})
 
 	return t, secret, nil
 }
 
 // IssueGuestToken creates a token for a caller without an account, whose rights the caller has established. It can only
 // do the given actions.
-func (s *Service) IssueGuestToken(ctx context.Context, name string, g core.Guest, actions []core.Permission, build *core.Build, ttl time.Duration, requestID string) (*core.Token, string, error) {
+func (s *Service) IssueGuestToken(
+	ctx context.Context, name string, g core.Guest, actions []core.Permission, build *core.Build, ttl time.Duration, requestID string,
+) (*core.Token, string, error) {
 	limit := &core.Limit{Actions: actions}
 	for _, grant := range g.Grants {
 		limit.Targets = append(limit.Targets, grant.Target)
@@ -229,7 +232,8 @@ func (s *Service) RevokeLeaked(ctx context.Context, secret, place, requestID str
 	}
 
 	s.Notify(ctx, t.AccountID, core.Notice{Subject: "Leaked API key revoked", Text: fmt.Sprintf(
-		"A secret scanner found your API key %q (%s...), so it was revoked.\n\nFound at: %s\n\nCheck the recent versions of your servers, and create a new key on your account page.",
+		"A secret scanner found your API key %q (%s...), so it was revoked.\n\nFound at: %s\n\nCheck the "+
+			"recent versions of your servers, and create a new key on your account page.",
 		t.Name, t.Prefix, place)})
 
 	return nil

@@ -3,7 +3,7 @@ package auth
 import (
 	"bufio"
 	"context"
-	"crypto/sha1" //nolint:gosec // the range API is defined with SHA-1
+	"crypto/sha1" //nolint:gosec // The range API is defined with SHA-1.
 	_ "embed"
 	"fmt"
 	"io"
@@ -50,7 +50,7 @@ func (s *Service) inRange(ctx context.Context, password string) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, rangeTimeout)
 	defer cancel()
 
-	hash := fmt.Sprintf("%X", sha1.Sum([]byte(password))) //nolint:gosec // see the import
+	hash := fmt.Sprintf("%X", sha1.Sum([]byte(password))) //nolint:gosec // The range API is defined with SHA-1.
 
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimRight(s.options.LeakedURL, "/")+"/"+hash[:5], nil)
 	if err != nil {
@@ -61,7 +61,7 @@ func (s *Service) inRange(ctx context.Context, password string) (bool, error) {
 
 	resp, err := s.options.LeakedClient.Do(req)
 	if err != nil {
-		return false, fmt.Errorf("%s", strings.ReplaceAll(err.Error(), hash[:5], "PREFIX")) // keep the hash out of the log
+		return false, fmt.Errorf("%s", strings.ReplaceAll(err.Error(), hash[:5], "PREFIX")) // Keep the hash out of the log.
 	}
 	defer resp.Body.Close()
 
@@ -72,7 +72,7 @@ func (s *Service) inRange(ctx context.Context, password string) (bool, error) {
 	lines := bufio.NewScanner(io.LimitReader(resp.Body, maxRange))
 	for lines.Scan() {
 		suffix, count, _ := strings.Cut(strings.TrimSpace(lines.Text()), ":")
-		if strings.EqualFold(suffix, hash[5:]) && count != "0" { // padding has the count 0
+		if strings.EqualFold(suffix, hash[5:]) && count != "0" { // Padding has the count 0.
 			return true, nil
 		}
 	}

@@ -55,7 +55,7 @@ func (s *Service) CheckPassword(ctx context.Context, user, password string) (*co
 		return nil, err
 	}
 
-	current, err := s.store.CurrentNames(ctx, user) // scripts keep a former username
+	current, err := s.store.CurrentNames(ctx, user) // Scripts keep a former username.
 	if err != nil {
 		return nil, err
 	}

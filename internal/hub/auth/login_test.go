@@ -16,7 +16,9 @@ func TestLoginTellsNothing(t *testing.T) {
 	f.account("acme", core.RoleUser)
 	off := f.account("gone", core.RoleUser)
 	must(t, f.auth.SetDisabled(t.Context(), core.System("test"), off, true))
-	must(t, f.store.CreateAccount(t.Context(), &core.Account{ID: "0198f000-0000-7000-8000-000000000001", Name: "robot", Email: "robot@example.com", Role: core.RoleUser}, core.Event{Action: core.ActionAccountCreated}))
+	must(t, f.store.CreateAccount(t.Context(), &core.Account{
+		ID: "0198f000-0000-7000-8000-000000000001", Name: "robot", Email: "robot@example.com", Role: core.RoleUser,
+	}, core.Event{Action: core.ActionAccountCreated}))
 
 	var hints []string
 
@@ -121,7 +123,7 @@ func TestRefreshEnds(t *testing.T) {
 		refused(t, rule, err, core.Unauthenticated, spentRefresh)
 	}
 
-	f.actor(key) // an API key sent by mistake stays valid
+	f.actor(key) // An API key sent by mistake stays valid.
 
 	old, _ := f.login("acme")
 	f.clock.add(auth.RefreshTTL)
@@ -147,13 +149,13 @@ func TestLogout(t *testing.T) {
 	must(t, f.auth.Logout(t.Context(), next.Refresh, "test"))
 	_, err = f.auth.Refresh(t.Context(), next.Refresh, "test")
 	refused(t, "after logout", err, core.Unauthenticated, spentRefresh)
-	must(t, f.auth.Logout(t.Context(), next.Refresh, "test")) // again, or for an unknown session: no error
+	must(t, f.auth.Logout(t.Context(), next.Refresh, "test")) // A second logout is no error.
 	must(t, f.auth.Logout(t.Context(), "nonsense", "test"))
 
 	_, key, err := f.auth.NewKey(t.Context(), user, "ci", nil, 0)
 	must(t, err)
 	must(t, f.auth.Logout(t.Context(), key, "test"))
-	f.actor(key) // logout ends logins, not API keys
+	f.actor(key) // Logout ends logins, not API keys.
 }
 
 // TestSetPassword: only the new password works, and it must meet the same rules.

@@ -16,15 +16,15 @@ const byteOrderMark = "\ufeff"
 // all usernames count, response times do not reveal whether an account exists.
 const maxLooks = 60
 
-// looks counts these checks.
-type looks struct {
+// checkCounter counts these checks.
+type checkCounter struct {
 	mu    sync.Mutex
 	since time.Time
 	n     int
 }
 
 // take reports whether another check is allowed.
-func (l *looks) take(now time.Time) bool {
+func (l *checkCounter) take(now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 

@@ -16,7 +16,7 @@ type SignUp string
 // Policies for signing up. An invitation from an administrator works with all of them.
 const (
 	SignUpClosed  SignUp = "closed"
-	SignUpInvited SignUp = "invite" // organizations can invite, too
+	SignUpInvited SignUp = "invite" // Organizations can invite, too.
 	SignUpDomains SignUp = "domain"
 	SignUpOpen    SignUp = "open"
 )
@@ -28,18 +28,18 @@ type Mailer interface {
 
 // Options are the operator's settings for accounts. The zero value turns all policies off.
 type Options struct {
-	BaseURL string // for links in email, and as the origin of passkeys
-	Mailer  Mailer // nil sends nothing
+	BaseURL string // BaseURL is used for links in email, and as the origin of passkeys.
+	Mailer  Mailer // Mailer may be nil.
 	Log     *slog.Logger
 
 	SignUp        SignUp
-	Domains       []string // of email addresses, for SignUpDomains
-	ProvidersOnly bool     // users sign in only with identity providers
+	Domains       []string // Domains lists the email domains for SignUpDomains.
+	ProvidersOnly bool     // ProvidersOnly allows only sign-in with identity providers.
 
-	RequireMFA       bool  // for publishers and administrators
-	PasskeyThreshold int64 // installs or downloads from which changes to a server need a passkey; 0 for never
+	RequireMFA       bool  // RequireMFA applies to publishers and administrators.
+	PasskeyThreshold int64 // PasskeyThreshold is the number of installs or downloads from which changes need a passkey, or 0 for never.
 
-	LeakedURL    string // of a range API, to which five characters of a hash are appended; "" for none
+	LeakedURL    string // LeakedURL is the range API to which five characters of a hash are appended. It may be empty.
 	LeakedClient *http.Client
 }
 

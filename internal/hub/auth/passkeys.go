@@ -39,8 +39,8 @@ type storedPasskey struct {
 
 // Challenge starts a WebAuthn ceremony in the browser.
 type Challenge struct {
-	Options string // JSON for navigator.credentials
-	State   string // comes back with the response
+	Options string // Options is the JSON for navigator.credentials.
+	State   string // State comes back with the response.
 }
 
 // newRelyingParty returns nil if browsers do not offer passkeys at the URL.
@@ -51,7 +51,7 @@ func newRelyingParty(baseURL string) *webauthn.WebAuthn {
 	}
 
 	rp, err := webauthn.New(&webauthn.Config{RPID: u.Hostname(), RPDisplayName: issuer, RPOrigins: []string{u.Scheme + "://" + u.Host}})
-	if err != nil { // an IP address
+	if err != nil { // Passkeys do not work with an IP address.
 		return nil
 	}
 
@@ -261,7 +261,7 @@ func (s *Service) usePasskey(ctx context.Context, a *core.Account, purpose strin
 			return nil, err
 		}
 
-		t.Value.UserID = []byte(a.ID) // the library compares it with the user handle
+		t.Value.UserID = []byte(a.ID) // The library compares it with the user handle.
 	}
 
 	err = s.updateFactors(ctx, a.ID, func(f *factors) (core.Event, error) {
@@ -283,5 +283,6 @@ func (s *Service) usePasskey(ctx context.Context, a *core.Account, purpose strin
 }
 
 func wrongPasskey(cause error) error {
-	return core.Errorf(core.Unauthenticated, "the passkey was not accepted").WithHint("try again, or use another method").WithCause(errors.Join(errWrongSecret, cause))
+	return core.Errorf(core.Unauthenticated, "the passkey was not accepted").WithHint("try again, or use another method").
+		WithCause(errors.Join(errWrongSecret, cause))
 }

@@ -17,7 +17,7 @@ import (
 // too much for a small hub. The number of concurrent hashes is limited.
 const (
 	argonTime    = 2
-	argonMemory  = 19 * 1024 // KiB
+	argonMemory  = 19 * 1024 // argonMemory is in KiB.
 	argonThreads = 1
 	argonKey     = 32
 	argonSalt    = 16
@@ -58,8 +58,8 @@ func phc(salt, key []byte) string {
 		argonThreads, b64.EncodeToString(salt), b64.EncodeToString(key))
 }
 
-// nobodysHash is a hash that no password matches. Checking it takes as long as any other.
-func nobodysHash() string {
+// dummyHash is a hash that no password matches. Checking it takes as long as any other.
+func dummyHash() string {
 	salt, key := make([]byte, argonSalt), make([]byte, argonKey)
 	rand.Read(salt)
 	rand.Read(key)

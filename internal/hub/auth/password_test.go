@@ -10,7 +10,7 @@ import (
 )
 
 var passwordLengths = []struct {
-	rule, password, message string // message "" when it is allowed
+	rule, password, message string // An empty message means that the password is allowed.
 }{
 	{"nine characters are too few", "123456789", "the password has 9 characters; use 10 to 256"},
 	{"none at all", "", "the password has 0 characters; use 10 to 256"},
@@ -100,7 +100,7 @@ func TestHashingIsBounded(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 
-	for range 50 { // it may still get a free slot; only the error must be correct
+	for range 50 { // The request may still get a free slot. Only the error must be correct.
 		if _, err := auth.HashPassword(ctx, goodPassword); err != nil {
 			refused(t, "gave up", err, core.Unavailable, "too many sign-ins at the same time")
 			return

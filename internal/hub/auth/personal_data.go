@@ -14,17 +14,17 @@ const ActionExported = "account.exported"
 // maxExportedEvents limits an export to the newest events.
 const maxExportedEvents = 50_000
 
-// PersonalData is what the hub stores about a user, without secrets.
+// PersonalData has all data that the hub stores about a user, without secrets.
 type PersonalData struct {
 	Account    exportedAccount `json:"account"`
 	Namespaces []string        `json:"namespaces"`
 	Roles      []core.Grant    `json:"roles"`
 	Factors
-	Providers map[string]string `json:"providers,omitempty"` // linked identities, which the caller adds
+	Providers map[string]string `json:"providers,omitempty"` // Providers has the linked identities, which the caller adds.
 	Keys      []exportedKey     `json:"keys"`
 	Sessions  []core.Login      `json:"sessions"`
 	Events    []exportedEvent   `json:"events"`
-	Notice    string            `json:"notice,omitempty"` // what is left out
+	Notice    string            `json:"notice,omitempty"` // Notice says what is left out.
 }
 
 type exportedAccount struct {
@@ -105,7 +105,7 @@ func (s *Service) Export(ctx context.Context, actor core.Actor) (*PersonalData, 
 
 	for _, e := range events {
 		if e.Actor != a.ID {
-			e.Address = "" // of another person
+			e.Address = "" // The address belongs to another person.
 		}
 
 		d.Events = append(d.Events, exportedEvent{e.At, e.ActorName, e.Action, e.Name, e.Before, e.After, e.Reason, e.Address})

@@ -35,7 +35,7 @@ func (s *Service) Condition(servers Popularity) func(context.Context, core.Actor
 
 func (s *Service) requireEmail(ctx context.Context, actor core.Actor) error {
 	a, err := s.store.Account(ctx, actor.AccountID)
-	if core.KindOf(err) == core.NotFound { // a guest, who proved control of a domain or a GitHub account instead
+	if core.KindOf(err) == core.NotFound { // A guest has proved control of a domain or a GitHub account instead.
 		return nil
 	}
 
@@ -93,7 +93,7 @@ func (s *Service) popular(ctx context.Context, servers Popularity, target string
 	if strings.Contains(target, "/") {
 		list[0], err = servers.Server(ctx, target)
 	} else {
-		list, err = servers.List(ctx, core.ServerQuery{Scope: target, Sort: core.SortInstalls, Limit: 100}) // if none of these is popular, no other is
+		list, err = servers.List(ctx, core.ServerQuery{Scope: target, Sort: core.SortInstalls, Limit: 100}) // If none of these servers is popular, no other is.
 	}
 
 	if core.KindOf(err) == core.NotFound {

@@ -30,8 +30,8 @@ func (s *Service) cipherFor(purpose string) cipher.AEAD {
 	mac := hmac.New(sha256.New, s.signer.key.Seed())
 	mac.Write([]byte("encrypt " + purpose))
 
-	block, _ := aes.NewCipher(mac.Sum(nil))        // fails only for other key sizes
-	aead, _ := cipher.NewGCMWithRandomNonce(block) // fails only for other ciphers
+	block, _ := aes.NewCipher(mac.Sum(nil))        // This fails only for other key sizes.
+	aead, _ := cipher.NewGCMWithRandomNonce(block) // This fails only for other ciphers.
 
 	return aead
 }

@@ -26,8 +26,8 @@ func newSecret(prefix string) string {
 
 // Lengths of the parts of an API key after its prefix. Keys of earlier releases are shorter and have no checksum.
 const (
-	keyRandom   = 52 // base32
-	keyChecksum = 8  // hex
+	keyRandom   = 52 // keyRandom is a number of base32 digits.
+	keyChecksum = 8  // keyChecksum is a number of hex digits.
 )
 
 // newKeySecret returns an API key. Its checksum lets scanners tell keys from random text without asking the hub.

@@ -68,7 +68,7 @@ func (s *Service) Refresh(ctx context.Context, refresh, requestID string) (*Sess
 		return nil, core.Errorf(core.Unauthenticated, "this hub now only supports single sign-on").WithHint("sign in again: mcpm login")
 	}
 
-	if t.Login.Application == "" { // the role may have changed
+	if t.Login.Application == "" { // The role may have changed.
 		t.Scopes = s.sessionScopes(acc, t.Login)
 	}
 

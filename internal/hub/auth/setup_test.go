@@ -19,7 +19,10 @@ var badAccounts = []struct {
 }{
 	{"one letter", auth.NewAccount{Name: "a"}, `invalid username "a": use 2 to 39 characters from a-z, 0-9 and single hyphens`},
 	{"nothing", auth.NewAccount{}, `invalid username "": use 2 to 39 characters from a-z, 0-9 and single hyphens`},
-	{"forty letters", auth.NewAccount{Name: strings.Repeat("a", 40)}, `invalid username "` + strings.Repeat("a", 40) + `": use 2 to 39 characters from a-z, 0-9 and single hyphens`},
+	{
+		"forty letters", auth.NewAccount{Name: strings.Repeat("a", 40)},
+		`invalid username "` + strings.Repeat("a", 40) + `": use 2 to 39 characters from a-z, 0-9 and single hyphens`,
+	},
 	{"capitals", auth.NewAccount{Name: "Acme"}, `invalid username "Acme": use 2 to 39 characters from a-z, 0-9 and single hyphens`},
 	{"a reverse domain", auth.NewAccount{Name: "io.github.acme"}, `invalid username "io.github.acme": use 2 to 39 characters from a-z, 0-9 and single hyphens`},
 	{"a slash", auth.NewAccount{Name: "acme/x"}, `invalid username "acme/x": use 2 to 39 characters from a-z, 0-9 and single hyphens`},
@@ -29,7 +32,10 @@ var badAccounts = []struct {
 	{"no address", auth.NewAccount{Name: "acme"}, `"" is not a valid email address`},
 	{"an address with a name", auth.NewAccount{Name: "acme", Email: "Acme <a@example.com>"}, `"Acme <a@example.com>" is not a valid email address`},
 	{"no domain", auth.NewAccount{Name: "acme", Email: "acme"}, `"acme" is not a valid email address`},
-	{"two lines", auth.NewAccount{Name: "acme", Email: "a@example.com\r\nBcc: b@example.com"}, `"a@example.com\r\nBcc: b@example.com" is not a valid email address`},
+	{
+		"two lines", auth.NewAccount{Name: "acme", Email: "a@example.com\r\nBcc: b@example.com"},
+		`"a@example.com\r\nBcc: b@example.com" is not a valid email address`,
+	},
 	{"a short password", auth.NewAccount{Name: "acme", Email: "a@example.com", Password: "short"}, "the password has 5 characters; use 10 to 256"},
 }
 
@@ -47,7 +53,8 @@ func TestBadAccounts(t *testing.T) {
 	f.account("acme", core.RoleUser)
 
 	for rule, n := range map[string]auth.NewAccount{
-		"the name": {Name: "acme", Email: "b@example.com", Password: goodPassword}, "the address in capitals": {Name: "other", Email: "ACME@example.com", Password: goodPassword},
+		"the name":                {Name: "acme", Email: "b@example.com", Password: goodPassword},
+		"the address in capitals": {Name: "other", Email: "ACME@example.com", Password: goodPassword},
 	} {
 		if _, err := f.auth.CreateAccount(t.Context(), core.System("test"), n); core.KindOf(err) != core.Exists {
 			t.Errorf("%s is taken, and: %v", rule, err)
@@ -74,10 +81,10 @@ func (f *fixture) setupLink() string {
 // TestSetupOnce: the link creates one administrator, and afterwards there is no new link.
 func TestSetupOnce(t *testing.T) {
 	f := newFixture(t)
-	f.account("acme", core.RoleUser) // other users do not count
+	f.account("acme", core.RoleUser) // Other users do not count.
 	link := f.setupLink()
 	must(t, f.auth.CheckSetup(t.Context(), link))
-	must(t, f.auth.CheckSetup(t.Context(), link)) // opening the page does not use it up
+	must(t, f.auth.CheckSetup(t.Context(), link)) // Opening the page does not use it up.
 
 	for rule, secret := range map[string]string{"empty": "", "unknown": "mcphs_nonsense"} {
 		_, err := f.auth.Setup(t.Context(), secret, boss(0), "test")
@@ -165,7 +172,7 @@ func TestSetupExpires(t *testing.T) {
 	admin := f.account("boss", core.RoleAdmin)
 	refused(t, "once there is an administrator", f.auth.CheckSetup(t.Context(), link), core.Gone, goneLink)
 	must(t, f.auth.SetDisabled(t.Context(), core.System("test"), admin, true))
-	must(t, f.auth.CheckSetup(t.Context(), f.setupLink())) // disabled ones do not count
+	must(t, f.auth.CheckSetup(t.Context(), f.setupLink())) // Disabled ones do not count.
 
 	_, key, err := f.auth.IssueKey(t.Context(), core.System("test"), f.account("acme", core.RoleUser).ID, "ci", []core.Scope{core.ScopePublish}, 0)
 	must(t, err)

@@ -25,7 +25,7 @@ const signUpPurpose = "sign up"
 type signUpLink struct {
 	Email string `json:"m"`
 	Next  string `json:"n,omitempty"`
-	Admin string `json:"a,omitempty"` // ID of the administrator who saw the link, and could use it without the mailbox
+	Admin string `json:"a,omitempty"` // Admin is the ID of an administrator who saw the link, and could use it without the mailbox.
 }
 
 // SignUpOffered reports whether visitors without an invitation can sign up on the site.
@@ -100,7 +100,8 @@ func (s *Service) RequestSignUp(ctx context.Context, email, next string) error {
 	switch a, err := s.store.Account(ctx, email); {
 	case err == nil:
 		n = core.Notice{Subject: "You already have an account", Text: fmt.Sprintf(
-			"This address belongs to the account %s. Sign in or reset your password:\n\n%s/login\n\nIf you did not try to sign up, ignore this email.\n", a.Name, s.options.BaseURL)}
+			"This address belongs to the account %s. Sign in or reset your "+
+				"password:\n\n%s/login\n\nIf you did not try to sign up, ignore this email.\n", a.Name, s.options.BaseURL)}
 	case core.KindOf(err) != core.NotFound:
 		return err
 	}
@@ -144,7 +145,7 @@ func (s *Service) openSignUp(ctx context.Context, token string) (*ticket[signUpL
 	}
 
 	err = s.MaySignUp(ctx, t.Value.Email)
-	if core.KindOf(err) == core.Forbidden { // the invitation was revoked, or the policy has changed
+	if core.KindOf(err) == core.Forbidden { // The invitation was revoked, or the policy has changed.
 		return nil, ticketGone()
 	}
 
@@ -211,7 +212,7 @@ func (s *Service) CreateExternal(ctx context.Context, name, email, requestID str
 	near := namesNear(name)
 
 	switch err := s.checkName(ctx, near[0]); {
-	case core.KindOf(err) == core.Invalid: // a number after a maker's name would still pass for it
+	case core.KindOf(err) == core.Invalid: // A number after a maker's name would still pass for it.
 		near = namesNear("user")
 	case err != nil:
 		return nil, err
@@ -246,7 +247,7 @@ func namesNear(wanted string) []string {
 	}
 
 	names := []string{base}
-	base = strings.TrimRight(base[:min(len(base), core.MaxScope-7)], "-") // room for a number
+	base = strings.TrimRight(base[:min(len(base), core.MaxScope-7)], "-") // This leaves room for a number.
 
 	for i := 2; i < 10; i++ {
 		names = append(names, fmt.Sprintf("%s-%d", base, i))

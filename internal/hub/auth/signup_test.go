@@ -55,7 +55,9 @@ func TestSignUpPolicies(t *testing.T) {
 		}
 	}
 
-	for _, o := range []auth.Options{{SignUp: "yes"}, {SignUp: auth.SignUpDomains}, {Domains: []string{"example.com"}}, {PasskeyThreshold: 1, BaseURL: "https://192.0.2.1"}} {
+	for _, o := range []auth.Options{
+		{SignUp: "yes"}, {SignUp: auth.SignUpDomains}, {Domains: []string{"example.com"}}, {PasskeyThreshold: 1, BaseURL: "https://192.0.2.1"},
+	} {
 		m.fails(fmt.Sprint(o), m.auth.Configure(o), core.Invalid)
 	}
 }
@@ -168,7 +170,9 @@ type mailZone struct {
 }
 
 func (z *mailZone) LookupMX(context.Context, string) ([]*net.MX, error) {
-	if z.asked++; z.err != nil {
+	z.asked++
+
+	if z.err != nil {
 		return nil, z.err
 	}
 
@@ -185,7 +189,7 @@ func TestAbandonedDomain(t *testing.T) {
 	for day, c := range []struct {
 		answer   error
 		verified bool
-	}{{gone, true}, {nil, true}, {gone, true}, {broken, true}, {gone, false}, {nil, false}} { // the domain's return changes nothing
+	}{{gone, true}, {nil, true}, {gone, true}, {broken, true}, {gone, false}, {nil, false}} { // The domain's return changes nothing.
 		m.clock.add(24 * time.Hour)
 		must(t, m.auth.RequestReset(ctx, a.Email))
 
@@ -229,11 +233,12 @@ func TestLeakedPasswords(t *testing.T) {
 	defer api.Close()
 
 	m := newMailed(t, auth.Options{LeakedURL: api.URL + "/range/", LeakedClient: api.Client()})
-	a := m.account("acme", core.RoleUser) // its entry is padding
+	a := m.account("acme", core.RoleUser) // The entry for this password is padding.
 
 	for _, password := range []string{"1234567890", "QwertyUiop", "known to the service"} {
 		m.fails(password, m.auth.SetPassword(t.Context(), core.System("test"), a, password), core.Invalid)
-		m.fails(password, errorOf(m.auth.CreateAccount(t.Context(), core.System("test"), auth.NewAccount{Name: "new", Email: "new@example.com", Password: password})), core.Invalid)
+		m.fails(password, errorOf(m.auth.CreateAccount(t.Context(), core.System("test"),
+			auth.NewAccount{Name: "new", Email: "new@example.com", Password: password})), core.Invalid)
 	}
 
 	down.Store(true)

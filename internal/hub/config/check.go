@@ -36,7 +36,8 @@ func (c *Config) complete() error {
 
 	u, err := url.Parse(c.BaseURL)
 	if err != nil || !IsHTTP(c.BaseURL) || u.RawQuery != "" || u.Fragment != "" || u.User != nil {
-		return core.Errorf(core.Invalid, "base-url %q is not an http or https URL", c.BaseURL).WithHint("for example https://hub.example.com or https://example.com/mcp")
+		return core.Errorf(core.Invalid, "base-url %q is not an http or https URL", c.BaseURL).
+			WithHint("for example https://hub.example.com or https://example.com/mcp")
 	}
 
 	if c.CheckCert && u.Scheme != "https" {

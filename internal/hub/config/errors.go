@@ -37,7 +37,8 @@ func unknownSetting(flags *pflag.FlagSet, path, key string) error {
 	e := core.Errorf(core.Invalid, "settings in %s: unknown setting %q", placeIn(path, key), name)
 
 	if flags.Lookup(name) != nil {
-		return core.Errorf(core.Invalid, "settings in %s: %s has settings below it", placeIn(path, key), name).WithHint("write its value on the same line; see mcphub serve --help")
+		return core.Errorf(core.Invalid, "settings in %s: %s has settings below it", placeIn(path, key), name).
+			WithHint("write its value on the same line; see mcphub serve --help")
 	}
 
 	if near := jsonc.Nearest(strings.ReplaceAll(strings.ToLower(name), "_", "-"), names); near != "" {

@@ -33,7 +33,8 @@ func addAccountFlags(f *pflag.FlagSet) {
 	f.Bool("require-mfa", false, "require a second factor for publishers and administrators")
 	f.Int64("passkey-threshold", 0, "require a passkey to change servers with this many installs or yearly downloads, 0 for never")
 	f.String("leaked-passwords-url", "", "range API for leaked passwords, such as https://api.pwnedpasswords.com/range (default only the built-in list)")
-	f.StringSlice("sso-providers", nil, "identity providers to sign in with, such as 'id=github client-id=ID client-secret=SECRET'; better in MCPHUB_SSO_PROVIDERS")
+	f.StringSlice("sso-providers", nil,
+		"identity providers to sign in with, such as 'id=github client-id=ID client-secret=SECRET'; better in MCPHUB_SSO_PROVIDERS")
 }
 
 // Publishing has the settings for trusted publishing and verified namespaces.
@@ -54,7 +55,8 @@ func addPublishingFlags(f *pflag.FlagSet) {
 	f.String("publisher-github-issuer", "https://token.actions.githubusercontent.com", "issuer of the Actions of that GitHub")
 	f.String("publisher-github-client-id", "", "client ID of a GitHub OAuth app with device flow, for mcp-publisher login github")
 	f.String("publisher-dns-resolver", "", "DNS server for verifying namespaces, as HOST:PORT (default: the system's)")
-	f.String("secret-scanning-keys", "https://api.github.com/meta/public_keys/secret_scanning", "URL of the keys that sign reports of leaked API keys; empty to refuse reports")
+	f.String("secret-scanning-keys", "https://api.github.com/meta/public_keys/secret_scanning",
+		"URL of the keys that sign reports of leaked API keys; empty to refuse reports")
 }
 
 // Trust has the settings for the transparency log and provenance.

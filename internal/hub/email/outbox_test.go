@@ -220,13 +220,16 @@ func TestFiles(t *testing.T) {
 		t.Errorf("the link cannot be copied from %s", text)
 	}
 
-	if text := log.String(); !strings.Contains(text, "smtp-url is not set") || !strings.Contains(text, filepath.Base(files[0])) || strings.Contains(text, "token") {
+	if text := log.String(); !strings.Contains(text, "smtp-url is not set") ||
+		!strings.Contains(text, filepath.Base(files[0])) || strings.Contains(text, "token") {
 		t.Error(text)
 	}
 }
 
 func TestInvalidURL(t *testing.T) {
-	for _, url := range []string{"mail.example.com", "https://u:hunter2@example.com", "smtp://u:hunter2@", "smtp://u:hunter2@example.com:99999", "smtp://example.com?tls=no"} {
+	for _, url := range []string{
+		"mail.example.com", "https://u:hunter2@example.com", "smtp://u:hunter2@", "smtp://u:hunter2@example.com:99999", "smtp://example.com?tls=no",
+	} {
 		if _, err := email.Open(email.Config{URL: url, From: "hub@example.com"}); core.KindOf(err) != core.Invalid || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: %v", url, err)
 		}

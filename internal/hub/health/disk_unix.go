@@ -10,5 +10,5 @@ func diskSpace(dir string) (free, size uint64, err error) {
 
 	err = unix.Statfs(dir, &s)
 
-	return uint64(s.Bavail) * uint64(s.Bsize), uint64(s.Blocks) * uint64(s.Bsize), err // the types differ between systems
+	return uint64(s.Bavail) * uint64(s.Bsize), uint64(s.Blocks) * uint64(s.Bsize), err // The types differ between systems.
 }

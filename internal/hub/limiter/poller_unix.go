@@ -14,7 +14,7 @@ import (
 // first writes a byte to a pipe and waits until it can read it: the runtime then also finds everything that arrived on
 // the network.
 type poller struct {
-	pipe   syscall.RawConn // nil if no pipe could be opened
+	pipe   syscall.RawConn // pipe is nil if no pipe could be opened.
 	signal *os.File
 }
 
@@ -45,17 +45,17 @@ func (p *poller) poll() {
 			sent = true
 			_, err := p.signal.Write([]byte{0})
 
-			return err != nil // no byte to wait for
+			return err != nil // After an error, there is no byte to wait for.
 		}
 
 		var one [1]byte
 
 		_, err := syscall.Read(int(fd), one[:])
 
-		return err != syscall.EAGAIN //nolint:errorlint // a system call returns no other
+		return err != syscall.EAGAIN //nolint:errorlint // A system call does not wrap its error.
 	})
 	if err != nil {
-		p.pipe = nil // unread bytes would fill the pipe
+		p.pipe = nil // Unread bytes would fill the pipe.
 
 		yield()
 	}

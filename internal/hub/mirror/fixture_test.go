@@ -49,7 +49,9 @@ func newFixture(t *testing.T) *fixture {
 }
 
 var (
-	acme  = core.Actor{AccountID: "acme-id", Name: "acme", Role: core.RoleUser, Scopes: []core.Scope{core.ScopePublish}, Namespaces: []string{"acme", "io.github.acme"}}
+	acme = core.Actor{
+		AccountID: "acme-id", Name: "acme", Role: core.RoleUser, Scopes: []core.Scope{core.ScopePublish}, Namespaces: []string{"acme", "io.github.acme"},
+	}
 	admin = core.System("test")
 )
 

@@ -61,7 +61,7 @@ func TestImportAddsUp(t *testing.T) {
 			t.Errorf("round %d: %s, want %s (%d entries)", round, got, want, len(entries))
 		}
 
-		if last, err := f.store.LastEvent(t.Context()); err != nil || round == 1 && last != before {
+		if last, err := f.store.LastEvent(t.Context()); err != nil || (round == 1 && last != before) {
 			t.Errorf("round %d: %d events more", round, last-before)
 		}
 	}
@@ -87,7 +87,7 @@ type upstream struct {
 	*httptest.Server
 	mu       sync.Mutex
 	rows     []upstreamRow
-	cutAfter int // fails after this many pages; 0 for never
+	cutAfter int // cutAfter makes the registry fail after this many pages, unless it is 0.
 	requests []url.Values
 }
 
@@ -125,7 +125,7 @@ func (u *upstream) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	since, _ := time.Parse(time.RFC3339Nano, q.Get("updated_since")) // zero if it is missing
+	since, _ := time.Parse(time.RFC3339Nano, q.Get("updated_since")) // A missing time is zero.
 
 	var items []string
 
@@ -137,7 +137,9 @@ func (u *upstream) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			continue
 		}
 
-		if seen++; seen <= skip {
+		seen++
+
+		if seen <= skip {
 			continue
 		}
 
@@ -147,7 +149,8 @@ func (u *upstream) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 
 		at := row.updated.Format(time.RFC3339Nano)
-		items = append(items, fmt.Sprintf(`{"server":{"$schema":"https://static.modelcontextprotocol.io/schemas/2025-12-11/server.schema.json","name":%q,"description":"Mirrored.","version":%q},
+		items = append(items,
+			fmt.Sprintf(`{"server":{"$schema":"https://static.modelcontextprotocol.io/schemas/2025-12-11/server.schema.json","name":%q,"description":"Mirrored.","version":%q},
 			"_meta":{"io.modelcontextprotocol.registry/official":{"status":%q,"publishedAt":"2026-01-01T00:00:00Z","updatedAt":%q,"statusChangedAt":%q,"isLatest":true}}}`, row.name, row.version, row.status, at, at))
 	}
 
@@ -172,7 +175,7 @@ func TestSync(t *testing.T) {
 
 	day := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)
 	for i, name := range []string{"aa", "bb", "cc", "dd", "ee"} {
-		u.set("io.github.far/"+name, "1.0.0", "active", day.Add(time.Duration(5-i)*time.Hour)) // newest first
+		u.set("io.github.far/"+name, "1.0.0", "active", day.Add(time.Duration(5-i)*time.Hour)) // The newest server comes first.
 	}
 
 	u.cutAfter = 1
@@ -197,7 +200,8 @@ func TestSync(t *testing.T) {
 	got, queries, err = u.sync(t, f)
 	must(t, err)
 
-	if want := day.Add(4 * time.Hour).Format(time.RFC3339Nano); got != "1 pages: imported 0 updated 0 unchanged 1 refused 0" || queries[0].Get("updated_since") != want {
+	if want := day.Add(4 * time.Hour).Format(time.RFC3339Nano); got != "1 pages: imported 0 updated 0 unchanged 1 refused 0" ||
+		queries[0].Get("updated_since") != want {
 		t.Errorf("nothing new: %s, query %v, want since %s", got, queries[0], want)
 	}
 

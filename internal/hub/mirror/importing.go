@@ -16,8 +16,8 @@ type ImportReport struct {
 	Updated   int           `json:"updated"`
 	Unchanged int           `json:"unchanged"`
 	Refused   int           `json:"refused"`
-	Blocked   int           `json:"blocked,omitempty"` // by the blocklist or the allowlist
-	Removed   int           `json:"keptRemoved"`       // included in Unchanged: removed by an administrator, though the source still has them
+	Blocked   int           `json:"blocked,omitempty"` // Blocked counts the entries that the blocklist or the allowlist excludes.
+	Removed   int           `json:"keptRemoved"`       // Removed counts the entries in Unchanged that an administrator removed.
 	Entries   []ImportEntry `json:"entries"`
 }
 
@@ -26,10 +26,10 @@ const Blocked = "blocked"
 
 // ImportEntry is one entry of a report.
 type ImportEntry struct {
-	Source   string   `json:"source"` // file and position
+	Source   string   `json:"source"` // Source is the file and the position.
 	Name     string   `json:"name"`
 	Version  string   `json:"version,omitempty"`
-	Status   string   `json:"status"` // imported, updated, unchanged, refused, blocked
+	Status   string   `json:"status"` // Status is imported, updated, unchanged, refused, or blocked.
 	Removed  bool     `json:"keptRemoved,omitempty"`
 	Reason   string   `json:"reason,omitempty"`
 	Warnings []string `json:"warnings"`
@@ -38,7 +38,7 @@ type ImportEntry struct {
 // Import stores entries of other catalogs as mirrored servers. It skips invalid and blocked entries, and only fails if
 // the store does. Importing the same entries again changes nothing.
 func (s *Service) Import(ctx context.Context, actor core.Actor, entries []catalogs.Entry) (*ImportReport, error) {
-	lists, err := s.Lists(ctx, actor) // only for administrators
+	lists, err := s.Lists(ctx, actor) // Lists fails unless the actor is an administrator.
 	if err != nil {
 		return nil, err
 	}

@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	listsKey    = "import-lists" // the setting with the Lists
-	maxPatterns = 5000           // in both lists
-	maxReason   = 200            // bytes
+	listsKey    = "import-lists" // listsKey is the setting with the Lists.
+	maxPatterns = 5000           // maxPatterns limits both lists together.
+	maxReason   = 200            // maxReason is in bytes.
 
 	// The messages of excluded versions start with these.
 	onBlocklist  = "on the blocklist of this hub"
@@ -27,23 +27,23 @@ var patternRE = lazyregexp.New(`^[a-z0-9.*-]{1,200}/[a-z0-9._*-]{1,200}$`)
 
 // Rule is an entry of a list.
 type Rule struct {
-	Pattern string    `json:"pattern"` // NAMESPACE/NAME in lowercase without @; * stands for any text in its part
+	Pattern string    `json:"pattern"` // Pattern is NAMESPACE/NAME in lowercase and without @, where * stands for any text in one part.
 	Reason  string    `json:"reason,omitempty"`
 	Added   time.Time `json:"added"`
 }
 
 // Lists decide which servers of other catalogs this hub takes. They do not apply to servers that are published here.
 type Lists struct {
-	Allow    []Rule `json:"allow,omitempty"` // if there are any, only matching servers are taken
-	Block    []Rule `json:"block,omitempty"` // takes precedence
-	Revision int    `json:"revision"`        // counts the changes
+	Allow    []Rule `json:"allow,omitempty"` // Allow limits imports to matching servers, unless it is empty.
+	Block    []Rule `json:"block,omitempty"` // Block takes precedence.
+	Revision int    `json:"revision"`        // Revision counts the changes.
 }
 
 // Excludes returns why a server is not taken, or "".
 func (l *Lists) Excludes(name core.Name) string {
 	lower := strings.ToLower(string(name))
 	matches := func(r Rule) bool {
-		ok, _ := path.Match(r.Pattern, lower) // patternRE allows no invalid pattern
+		ok, _ := path.Match(r.Pattern, lower) // patternRE allows no invalid pattern.
 		return ok
 	}
 
@@ -80,18 +80,18 @@ func (s *Service) Lists(ctx context.Context, actor core.Actor) (*Lists, error) {
 
 // ListChange adds patterns to a list, or removes them.
 type ListChange struct {
-	Allowlist bool // otherwise the blocklist
+	Allowlist bool // Allowlist selects the allowlist instead of the blocklist.
 	Remove    bool
 	Patterns  []string
 	Reason    string
-	DryRun    bool // only report the effect
+	DryRun    bool // DryRun only reports the effect.
 }
 
 // ListEffect names the imported servers that a change of the lists affects.
 type ListEffect struct {
 	Removed  []core.Name
-	Restored []core.Name // of the starter catalog, which is imported only once
-	Waiting  []core.Name // no longer excluded; the next import or sync restores them if their source still offers them
+	Restored []core.Name // Restored lists servers of the starter catalog, which is imported only once.
+	Waiting  []core.Name // Waiting lists servers that the next import or sync restores, if their source still has them.
 }
 
 // ChangeLists changes a list, and yanks the imported servers that are excluded now.
@@ -197,7 +197,7 @@ func (s *Service) enforce(ctx context.Context, actor core.Actor, lists *Lists, d
 		}
 
 		why, to := lists.Excludes(srv.Name), core.Yanked
-		versions = slices.DeleteFunc(versions, func(v *core.Version) bool { return why != "" && !v.State.Resolvable() || why == "" && !excluded(v) })
+		versions = slices.DeleteFunc(versions, func(v *core.Version) bool { return (why != "" && !v.State.Resolvable()) || (why == "" && !excluded(v)) })
 
 		switch {
 		case len(versions) == 0:

@@ -21,15 +21,16 @@ const (
 // mirrorState is the progress of a mirror, stored under "mirror.<base URL>". States of older hubs have no FullAt, so
 // the next sync reads everything: their Since may be in the future, which caused missed changes.
 type mirrorState struct {
-	Since   time.Time                    `json:"since,omitzero"`   // includes all changes up to this time; never later than the registry's clock
-	FullAt  time.Time                    `json:"fullAt,omitzero"`  // time of the last full sync
-	Cursor  string                       `json:"cursor"`           // where an interrupted sync continues
-	Full    bool                         `json:"full,omitempty"`   // the interrupted sync is a full one
-	Began   time.Time                    `json:"began,omitzero"`   // the registry's clock at the start of that sync
-	Highest time.Time                    `json:"highest,omitzero"` // latest change in that sync
+	// Since is the time up to which all changes are included. It is never ahead of the registry's clock.
+	Since   time.Time                    `json:"since,omitzero"`
+	FullAt  time.Time                    `json:"fullAt,omitzero"`  // FullAt is the time of the last full sync.
+	Cursor  string                       `json:"cursor"`           // Cursor is where an interrupted sync continues.
+	Full    bool                         `json:"full,omitempty"`   // Full reports whether the interrupted sync is a full one.
+	Began   time.Time                    `json:"began,omitzero"`   // Began is the registry's time at the start of that sync.
+	Highest time.Time                    `json:"highest,omitzero"` // Highest is the time of the latest change in that sync.
 	Seen    map[string]catalogs.SeenPage `json:"seen,omitempty"`
-	Lists   int                          `json:"lists,omitempty"` // revision of the blocklist and allowlist at the last sync
-	Retry   bool                         `json:"retry,omitempty"` // a download failed in this sync, so the next one reads everything
+	Lists   int                          `json:"lists,omitempty"` // Lists is the revision of the blocklist and the allowlist at the last sync.
+	Retry   bool                         `json:"retry,omitempty"` // Retry means that a download failed, so the next sync reads everything.
 }
 
 // begin starts a sync, unless an interrupted one continues. It reports whether the sync is new.
@@ -58,11 +59,11 @@ func (st *mirrorState) asks() time.Time {
 // end records that the sync is complete.
 func (st *mirrorState) end(now time.Time) {
 	next := st.Highest
-	if next.After(st.Began) { // that entry has a time in the future, or changed during the sync
+	if next.After(st.Began) { // That entry has a time in the future, or changed during the sync.
 		next = st.Began
 	}
 
-	if st.Since.After(st.Began) { // the time is unreliable, so the next sync reads everything
+	if st.Since.After(st.Began) { // The time is unreliable, so the next sync reads everything.
 		st.Since, st.FullAt = next, time.Time{}
 	}
 
@@ -71,7 +72,7 @@ func (st *mirrorState) end(now time.Time) {
 	}
 
 	if next.After(st.Since) {
-		st.Since, st.Seen = next, nil // the next sync requests other pages
+		st.Since, st.Seen = next, nil // The next sync requests other pages.
 	}
 
 	if st.Retry {
@@ -85,10 +86,10 @@ func (st *mirrorState) end(now time.Time) {
 type SyncReport struct {
 	ImportReport
 	Pages    int  `json:"pages"`
-	Bundles  int  `json:"bundles"`  // copied from another hub
-	Full     bool `json:"full"`     // read the whole list, not only changes
-	Vanished int  `json:"vanished"` // versions removed here because the registry no longer lists them
-	Doubtful int  `json:"doubtful"` // such versions that were kept because there were suspiciously many
+	Bundles  int  `json:"bundles"`  // Bundles counts the bundles that were copied from another hub.
+	Full     bool `json:"full"`     // Full reports whether the sync read the whole list.
+	Vanished int  `json:"vanished"` // Vanished counts the versions that were removed because the registry no longer lists them.
+	Doubtful int  `json:"doubtful"` // Doubtful counts such versions that were kept, because there were suspiciously many.
 }
 
 // Sync imports the changes of another registry since the last sync, including deleted versions. Once a day, or if full
@@ -115,7 +116,7 @@ func (s *Service) Sync(ctx context.Context, actor core.Actor, m *catalogs.Mirror
 	started := s.Now()
 
 	fromStart := st.begin(full, started)
-	if m.Seen = st.Seen; m.Seen == nil && !st.Full { // a full sync needs all pages to find removed versions
+	if m.Seen = st.Seen; m.Seen == nil && !st.Full { // A full sync needs all pages to find removed versions.
 		m.Seen = map[string]catalogs.SeenPage{}
 	}
 

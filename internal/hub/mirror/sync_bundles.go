@@ -13,15 +13,15 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 )
 
-// copier adds to the entries of another hub what the official list lacks: the mcp.json and the bundle.
+// copier adds the mcp.json and the bundle to the entries of another hub, because the official list lacks them.
 type copier struct {
 	*Service
 	mirror *catalogs.Mirror
 	base   string
 	lists  *Lists
 
-	bundles int  // number of copied bundles
-	retry   bool // a download failed, and may succeed later
+	bundles int  // bundles counts the copied bundles.
+	retry   bool // retry means that a download failed, and may succeed later.
 }
 
 // complete completes the entries of a page, and refuses those that it cannot. It only fails if the other hub or the
@@ -41,7 +41,7 @@ func (c *copier) complete(ctx context.Context, entries []catalogs.Entry) error {
 			e.Refused, c.retry = err.Error(), true
 		case core.KindOf(err) == "" || core.KindOf(err) == core.Unavailable:
 			return err
-		case core.KindOf(err) == core.NotFound && !listed.State.Resolvable(): // unpublished or quarantined there
+		case core.KindOf(err) == core.NotFound && !listed.State.Resolvable(): // The other hub has unpublished or quarantined the version.
 			*e.Version = listed
 		default:
 			e.Refused = err.Error()
@@ -81,7 +81,7 @@ func (c *copier) storedVersion(ctx context.Context, v *core.Version) (*core.Vers
 		old, err = c.Store.Version(ctx, srv.ID, v.Version, true)
 	}
 
-	if core.KindOf(err) == core.NotFound || err == nil && (old.Name != v.Name || old.Version != v.Version) {
+	if core.KindOf(err) == core.NotFound || (err == nil && (old.Name != v.Name || old.Version != v.Version)) {
 		return nil, nil
 	}
 

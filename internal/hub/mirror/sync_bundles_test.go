@@ -23,9 +23,9 @@ const weatherJSON = `{"name": "@acme/weather", "version": "1.0.0", "description"
 // otherHub is a mcphub with one version, whose answers a test can change between syncs.
 type otherHub struct {
 	*httptest.Server
-	manifest, listed string // listed is the digest of the bundle in the list
+	manifest, listed string // listed is the digest of the bundle in the list.
 	bundle           []byte
-	status           int // of downloads
+	status           int // status is the status of downloads.
 	downloads        int
 }
 
@@ -49,7 +49,9 @@ func (o *otherHub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			"_meta": {%q: {"mirrored": %t, "bundle": %q}}}]}`, core.HubKey, o.listed == "", o.listed)
 	case "/api/v1/servers/@acme%2Fweather/versions/1.0.0":
 		m, _, _ := manifest.Parse([]byte(o.manifest))
-		_ = json.NewEncoder(w).Encode(map[string]any{"manifest": json.RawMessage(m.Canonical()), "manifestDigest": digest.SHA256(m.Canonical()), "readme": "# Weather"})
+		_ = json.NewEncoder(w).Encode(map[string]any{
+			"manifest": json.RawMessage(m.Canonical()), "manifestDigest": digest.SHA256(m.Canonical()), "readme": "# Weather",
+		})
 	case "/api/v1/servers/@acme%2Fweather/bundle/1.0.0":
 		o.downloads++
 

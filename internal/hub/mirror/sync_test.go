@@ -59,7 +59,7 @@ func offers(t *testing.T, f *fixture, names ...string) string {
 // committed after its timestamp.
 func TestSyncAfterAFutureTime(t *testing.T) {
 	f, u := newFixture(t), newUpstream(t)
-	now := time.Now() // the clock of the other registry, in its Date header
+	now := time.Now() // The other registry sends this time in its Date header.
 	u.set("io.github.far/aa", "1.0.0", "active", now.Add(-time.Hour))
 	u.set("io.github.far/ahead", "1.0.0", "active", now.Add(48*time.Hour))
 	_, _, err := u.sync(t, f)
@@ -222,7 +222,9 @@ func TestAllowOwn(t *testing.T) {
 	allowed, err := f.mirror.Allow(t.Context(), admin, "@acme/notes")
 	must(t, err)
 
-	if slices.Sort(allowed); strings.Join(allowed, " ") != "1.1.0 1.3.0" {
+	slices.Sort(allowed)
+
+	if strings.Join(allowed, " ") != "1.1.0 1.3.0" {
 		t.Errorf("allowed %v", allowed)
 	}
 

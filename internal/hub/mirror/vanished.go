@@ -32,8 +32,8 @@ func (l listed) has(v *core.Version) bool {
 type vanishing struct {
 	origin string
 	listed listed
-	before time.Time // the list may lack versions that were stored later
-	sure   bool      // a full sync was requested, so many may be removed
+	before time.Time // before is the time after which stored versions may be missing from the list.
+	sure   bool      // sure means that the operator asked for a full sync, so many versions may be removed.
 }
 
 // removeVanished yanks the versions of a registry that its list no longer has. If most versions are missing or the list
@@ -44,7 +44,7 @@ func (s *Service) removeVanished(ctx context.Context, actor core.Actor, w vanish
 		return err
 	}
 
-	if len(w.listed) == 0 || !w.sure && len(gone) > max(fewVanished, stay) {
+	if len(w.listed) == 0 || (!w.sure && len(gone) > max(fewVanished, stay)) {
 		total.Doubtful = len(gone)
 		return nil
 	}

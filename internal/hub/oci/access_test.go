@@ -187,7 +187,8 @@ func TestPushNeedsRightAndGrant(t *testing.T) {
 	}
 
 	f.want("with a token for another repository", f.do(http.MethodPost, start, f.publisher("acme/dbs"), nil), http.StatusUnauthorized, "UNAUTHORIZED")
-	f.want("with a key to read", f.do(http.MethodPost, start, f.token("acme", f.key("acme", core.ScopeRead), "repository:acme/db:pull,push"), nil), http.StatusForbidden, "DENIED")
+	f.want("with a key to read",
+		f.do(http.MethodPost, start, f.token("acme", f.key("acme", core.ScopeRead), "repository:acme/db:pull,push"), nil), http.StatusForbidden, "DENIED")
 	token := f.publisher("acme/db")
 	f.want("with the right", f.do(http.MethodPost, start, token, nil), http.StatusAccepted, "")
 	actor, err := f.auth.Basic(t.Context(), "acme", password, "")
@@ -200,7 +201,9 @@ func TestPushNeedsRightAndGrant(t *testing.T) {
 
 func TestNames(t *testing.T) {
 	f := newFixture(t, "", nil)
-	for _, name := range []string{"db", "Acme/db", "acme/DB", "acme/-db", "a/db", "acme/", "@acme/db", "acme/db/", "acme//db", "_x/db", "acme/" + strings.Repeat("x", 260)} {
+	for _, name := range []string{
+		"db", "Acme/db", "acme/DB", "acme/-db", "a/db", "acme/", "@acme/db", "acme/db/", "acme//db", "_x/db", "acme/" + strings.Repeat("x", 260),
+	} {
 		f.want(name, f.do(http.MethodGet, "/v2/"+name+"/manifests/latest", "", nil), http.StatusBadRequest, "NAME_INVALID")
 	}
 

@@ -139,7 +139,7 @@ func (s *Service) mount(r *http.Request, q *request, c *caller, from, dgst strin
 
 	source, namespace, err := parseName(from)
 	if err != nil {
-		return "", false, nil //nolint:nilerr // an invalid name has no blobs
+		return "", false, nil //nolint:nilerr // An invalid name has no blobs.
 	}
 
 	ctx := r.Context()
@@ -154,7 +154,7 @@ func (s *Service) mount(r *http.Request, q *request, c *caller, from, dgst strin
 
 	desc, err := repo.Blobs(ctx).Stat(ctx, d)
 	if err != nil {
-		return "", false, nil //nolint:nilerr // the upload that follows reports errors of the storage
+		return "", false, nil //nolint:nilerr // The upload that follows reports errors of the storage.
 	}
 
 	if namespace != q.namespace {

@@ -30,7 +30,10 @@ func TestManifestRefusals(t *testing.T) {
 		{"a blob that is not here", "1", string(manifest(config, none, "")), http.StatusBadRequest, "MANIFEST_BLOB_UNKNOWN"},
 		{"a configuration that is not here", "1", string(manifest(none, layer, "")), http.StatusBadRequest, "MANIFEST_BLOB_UNKNOWN"},
 		{"a layer that is elsewhere", "1", foreign, http.StatusBadRequest, "MANIFEST_INVALID"},
-		{"a digest of another kind", "1", string(manifest(config, digest.FromString("x"), `,"blobs":[{"digest":"md5:1"}]`)), http.StatusBadRequest, "MANIFEST_INVALID"},
+		{
+			"a digest of another kind", "1",
+			string(manifest(config, digest.FromString("x"), `,"blobs":[{"digest":"md5:1"}]`)), http.StatusBadRequest, "MANIFEST_INVALID",
+		},
 		{"another digest in the path", none.String(), string(good), http.StatusBadRequest, "DIGEST_INVALID"},
 		{"a tag that cannot be", "-x", string(good), http.StatusBadRequest, "TAG_INVALID"},
 		{"too large", "1", string(good) + strings.Repeat(" ", 4<<20), http.StatusRequestEntityTooLarge, "SIZE_INVALID"},
@@ -41,14 +44,16 @@ func TestManifestRefusals(t *testing.T) {
 	a := f.do(http.MethodPut, "/v2/acme/db/manifests/1", token, good, "Content-Type", "text/plain")
 	f.want("another kind", a, http.StatusBadRequest, "MANIFEST_INVALID")
 
-	index := fmt.Appendf(nil, `{"schemaVersion":2,"mediaType":"application/vnd.oci.image.index.v1+json","manifests":[{"mediaType":%q,"digest":%q,"size":3}]}`, manifestType, none)
+	index := fmt.Appendf(nil,
+		`{"schemaVersion":2,"mediaType":"application/vnd.oci.image.index.v1+json","manifests":[{"mediaType":%q,"digest":%q,"size":3}]}`, manifestType, none)
 	a = f.do(http.MethodPut, "/v2/acme/db/manifests/1", token, index, "Content-Type", "application/vnd.oci.image.index.v1+json")
 	f.want("an index of what is not here", a, http.StatusBadRequest, "MANIFEST_BLOB_UNKNOWN")
 	f.want("the tag after all that", f.do(http.MethodGet, "/v2/acme/db/manifests/1", token, nil), http.StatusNotFound, "MANIFEST_UNKNOWN")
 	f.want("the good one", f.put("acme/db", "1", token, good), http.StatusCreated, "")
 
 	a = f.do(http.MethodHead, "/v2/acme/db/manifests/1", token, nil)
-	if a.status != http.StatusOK || a.header.Get("Docker-Content-Digest") != digest.FromBytes(good).String() || a.header.Get("Content-Length") != fmt.Sprint(len(good)) {
+	if a.status != http.StatusOK || a.header.Get("Docker-Content-Digest") != digest.FromBytes(good).String() ||
+		a.header.Get("Content-Length") != fmt.Sprint(len(good)) {
 		t.Errorf("HEAD: %d %v", a.status, a.header)
 	}
 
@@ -95,9 +100,11 @@ func TestPublishedDigestAndItsPartsStay(t *testing.T) {
 	f := newFixture(t, "", nil)
 	token := f.publisher("acme/db")
 	child := f.pushImage("acme/db", "amd64", token, "one")
-	index := fmt.Appendf(nil, `{"schemaVersion":2,"mediaType":"application/vnd.oci.image.index.v1+json","manifests":[{"mediaType":%q,"digest":%q,"size":3,"platform":{"architecture":"amd64","os":"linux"}}]}`, manifestType, child)
+	index := fmt.Appendf(nil,
+		`{"schemaVersion":2,"mediaType":"application/vnd.oci.image.index.v1+json","manifests":[{"mediaType":%q,"digest":%q,"size":3,"platform":{"architecture":"amd64","os":"linux"}}]}`, manifestType, child)
 	whole := digest.FromBytes(index)
-	f.want("index", f.do(http.MethodPut, "/v2/acme/db/manifests/"+whole.String(), token, index, "Content-Type", "application/vnd.oci.image.index.v1+json"), http.StatusCreated, "")
+	f.want("index", f.do(http.MethodPut, "/v2/acme/db/manifests/"+whole.String(), token,
+		index, "Content-Type", "application/vnd.oci.image.index.v1+json"), http.StatusCreated, "")
 	f.publish("acme", "acme/db", "2.0.0", f.host+"/acme/db@"+whole.String())
 
 	for what, d := range map[string]digest.Digest{"the index": whole, "its image": child} {

@@ -137,7 +137,9 @@ func (s *Service) putManifest(w http.ResponseWriter, r *http.Request, q *request
 
 	m, desc, err := distribution.UnmarshalManifest(kind, body)
 	if err != nil {
-		return &problem{code: manifestInvalid, message: "not a valid manifest of type " + strconv.Quote(human.Shorten(kind, 80)) + ": " + human.Shorten(err.Error(), 80), cause: err}
+		return &problem{
+			code: manifestInvalid, message: "not a valid manifest of type " + strconv.Quote(human.Shorten(kind, 80)) + ": " + human.Shorten(err.Error(), 80), cause: err,
+		}
 	}
 
 	if _, err := layout.ReadReferences(body); err != nil {

@@ -91,11 +91,11 @@ func (s *Service) room(ctx context.Context, namespace string, n int64) error {
 	}
 
 	return problemf(denied, "storage limit exceeded: %s uses %s of %s, and this upload needs %s more; "+
-		"delete unused images, or ask an administrator for more storage", spelled(namespace), human.Bytes(used), human.Bytes(s.Quota), human.Bytes(n))
+		"delete unused images, or ask an administrator for more storage", displayScope(namespace), human.Bytes(used), human.Bytes(s.Quota), human.Bytes(n))
 }
 
-// spelled returns the display form of a namespace.
-func spelled(namespace string) string {
+// displayScope returns the display form of a namespace.
+func displayScope(namespace string) string {
 	name := core.Name(namespace + "/x").String()
 	return name[:len(name)-len("/x")]
 }
@@ -204,7 +204,7 @@ func (s *Service) UsageOf(ctx context.Context, actor core.Actor, namespace strin
 		return nil, err
 	}
 
-	u := &Usage{Namespace: spelled(namespace), Quota: s.Quota}
+	u := &Usage{Namespace: displayScope(namespace), Quota: s.Quota}
 
 	err = layout.RepositoriesIn(ctx, s.Storage, namespace, func(name string) error {
 		tags, err := layout.Names(ctx, s.Storage, layout.Tags(name))

@@ -130,7 +130,7 @@ func (s *Service) grant(r *http.Request, actor core.Actor, scope string) (*auth.
 
 	_, namespace, err := parseName(name)
 	if err != nil {
-		return nil, nil //nolint:nilerr // invalid scopes grant nothing
+		return nil, nil //nolint:nilerr // Invalid scopes grant nothing.
 	}
 
 	var granted []string

@@ -75,7 +75,8 @@ func TestUploadInPartsGoesOn(t *testing.T) {
 				}
 			}
 
-			f.want("a part twice", f.do(http.MethodPatch, at, token, data[:3000], "Content-Range", "6000-8999"), http.StatusRequestedRangeNotSatisfiable, "RANGE_INVALID")
+			f.want("a part twice", f.do(http.MethodPatch, at, token, data[:3000], "Content-Range", "6000-8999"),
+				http.StatusRequestedRangeNotSatisfiable, "RANGE_INVALID")
 			f.want("nonsense", f.do(http.MethodPatch, at, token, data[:3000], "Content-Range", "x-y"), http.StatusRequestedRangeNotSatisfiable, "RANGE_INVALID")
 			f.want("another length", f.do(http.MethodPatch, at, token, data[:10], "Content-Range", "9000-9099"), http.StatusRequestEntityTooLarge, "SIZE_INVALID")
 			a = f.do(http.MethodGet, at, token, nil)
@@ -185,7 +186,8 @@ func TestUploadRefusals(t *testing.T) {
 	}
 
 	other := f.publisher("acme/other")
-	f.want("another repository's upload", f.do(http.MethodPatch, strings.Replace(start(), "acme/db", "acme/other", 1), other, []byte("x")), http.StatusNotFound, "BLOB_UPLOAD_UNKNOWN")
+	f.want("another repository's upload", f.do(http.MethodPatch, strings.Replace(start(), "acme/db", "acme/other", 1), other, []byte("x")),
+		http.StatusNotFound, "BLOB_UPLOAD_UNKNOWN")
 	f.want("deleting a blob", f.do(http.MethodDelete, "/v2/acme/db/blobs/"+wrong, token, nil), http.StatusMethodNotAllowed, "UNSUPPORTED")
 }
 
@@ -200,7 +202,8 @@ func TestMountNeedsNoBytes(t *testing.T) {
 		t.Errorf("mounted: %s", got.body)
 	}
 
-	f.want("mount of what is not there", f.do(http.MethodPost, "/v2/acme/tools/blobs/uploads/?from=acme/db&mount="+digest.FromString("none").String(), token, nil), http.StatusAccepted, "")
+	f.want("mount of what is not there",
+		f.do(http.MethodPost, "/v2/acme/tools/blobs/uploads/?from=acme/db&mount="+digest.FromString("none").String(), token, nil), http.StatusAccepted, "")
 }
 
 func TestQuota(t *testing.T) {

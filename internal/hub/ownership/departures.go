@@ -47,7 +47,7 @@ func (s *Service) afterLeaving(ctx context.Context, actor core.Actor, m core.Mem
 	}
 
 	for _, row := range offers {
-		if o := &row.Value; o.Kind != OfferMembership || o.ToID != acc.ID && o.ToID != acc.Email {
+		if o := &row.Value; o.Kind != OfferMembership || (o.ToID != acc.ID && o.ToID != acc.Email) {
 			continue
 		}
 

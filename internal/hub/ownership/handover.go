@@ -84,9 +84,10 @@ func (s *Service) AddMember(ctx context.Context, actor core.Actor, org, person s
 		return err
 	}
 
-	before, _ := o.member(acc.ID) // a new member has no role
+	before, _ := o.member(acc.ID) // A new member has no role.
 
-	return s.Store.SetMember(ctx, core.Member{GroupID: o.ID, AccountID: acc.ID, Role: role}, s.Registry.ChangeEvent(actor, "member.updated", o.ID, o.Name+": "+acc.Name, "role", before.Role, role))
+	return s.Store.SetMember(ctx, core.Member{GroupID: o.ID, AccountID: acc.ID, Role: role},
+		s.Registry.ChangeEvent(actor, "member.updated", o.ID, o.Name+": "+acc.Name, "role", before.Role, role))
 }
 
 // ClaimNamespace assigns a scope to an account, in addition to its other scopes, and approves its name. It fails with Forbidden unless the

@@ -15,13 +15,13 @@ import (
 // Limits of offers.
 const (
 	offerTTL  = 7 * 24 * time.Hour
-	maxOffers = 200 // that a person or organization has open
+	maxOffers = 200 // maxOffers limits the open offers of a person or organization.
 )
 
 // OffersPath is the page on which people find their offers.
 const OffersPath = "/account/organizations"
 
-// OfferKind says what is offered.
+// OfferKind is the kind of an offer.
 type OfferKind string
 
 // Kinds of offers.
@@ -36,14 +36,14 @@ const (
 type Offer struct {
 	ID      string          `json:"id"`
 	Kind    OfferKind       `json:"kind"`
-	What    string          `json:"what"` // name of the organization, server, or namespace
+	What    string          `json:"what"` // What names the organization, server, or namespace.
 	Role    core.MemberRole `json:"role,omitempty"`
-	NewName core.Name       `json:"newName,omitempty"` // of a server
+	NewName core.Name       `json:"newName,omitempty"` // NewName is only set for a server.
 	By      string          `json:"by"`
 	ByID    string          `json:"byId,omitempty"`
-	FromID  string          `json:"fromId"` // the organization, or the owner
-	ToID    string          `json:"toId"`   // a person or organization, or an email address
-	To      string          `json:"to"`     // as it is shown
+	FromID  string          `json:"fromId"` // FromID is the organization or the owner.
+	ToID    string          `json:"toId"`   // ToID is the ID of a person or organization, or an email address.
+	To      string          `json:"to"`     // To is the recipient as it is shown.
 	Expires time.Time       `json:"expires"`
 }
 
@@ -63,7 +63,9 @@ func (s *Service) inForce(ctx context.Context, o *Offer) (bool, error) {
 		return false, err
 	}
 
-	if o.What = current[0]; o.NewName != "" {
+	o.What = current[0]
+
+	if o.NewName != "" {
 		o.NewName = core.Name(current[1] + "/" + o.NewName.Base())
 	}
 
@@ -196,7 +198,7 @@ func (s *Service) inviteAddress(ctx context.Context, actor core.Actor, o *Offer,
 		_, err = s.People.Invite(ctx, actor, o.To, OffersPath)
 	}
 
-	if core.KindOf(err) == core.Forbidden { // sign-up is closed; the offer waits for an administrator to create the account
+	if core.KindOf(err) == core.Forbidden { // Sign-up is closed; the offer waits for an administrator to create the account.
 		return nil
 	}
 
@@ -304,8 +306,9 @@ func (s *Service) join(ctx context.Context, actor core.Actor, o *Offer, used []c
 		return err
 	}
 
-	if slices.ContainsFunc(have, func(m core.Member) bool { return m.GroupID == o.FromID }) { // it would undo a later change of the role
-		return cmp.Or(s.Store.WriteRecords(ctx, core.Event{}, used...), error(core.Errorf(core.Conflict, "you are already a member of %s", o.What).WithHint("ask an owner to change your role")))
+	if slices.ContainsFunc(have, func(m core.Member) bool { return m.GroupID == o.FromID }) { // A second invitation would undo a later change of the role.
+		return cmp.Or(s.Store.WriteRecords(ctx, core.Event{}, used...), error(core.Errorf(core.Conflict, "you are already a member of %s", o.What).
+			WithHint("ask an owner to change your role")))
 	}
 
 	if err := s.forgetRemoval(ctx, o.FromID, actor.AccountID); err != nil {

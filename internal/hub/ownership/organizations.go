@@ -11,7 +11,7 @@ import (
 
 // Limits of organizations.
 const (
-	maxOwned   = 50 // organizations of one owner, since each takes a name
+	maxOwned   = 50 // maxOwned limits the organizations of one owner, since each takes a name.
 	maxMembers = 10_000
 	maxTeams   = 500
 )
@@ -20,14 +20,14 @@ const (
 type Organization struct {
 	*core.Account
 	Namespaces []string
-	Members    []core.Member // without those of teams
+	Members    []core.Member // Members leaves out the memberships in teams.
 	Teams      []Team
 }
 
 // Team is a group of members with which servers and namespaces can be shared.
 type Team struct {
 	Name    string
-	Members []string // names
+	Members []string
 }
 
 // memberOf is Organization.member for a name that may be a former one.
@@ -124,7 +124,7 @@ func (s *Service) Organization(ctx context.Context, actor core.Actor, p core.Per
 		return nil, err
 	}
 
-	if _, err := o.member(actor.AccountID); err != nil && actor.Role != core.RoleAdmin { // its namespace is only shared with them
+	if _, err := o.member(actor.AccountID); err != nil && actor.Role != core.RoleAdmin { // The namespace is only shared with the actor.
 		return nil, core.Errorf(core.Forbidden, "you are not a member of %s", name).WithHint("ask an owner for an invitation")
 	}
 
@@ -133,7 +133,7 @@ func (s *Service) Organization(ctx context.Context, actor core.Actor, p core.Per
 
 func (s *Service) organization(ctx context.Context, name string) (*Organization, error) {
 	acc, err := s.Store.Account(ctx, name)
-	if core.KindOf(err) == core.NotFound || err == nil && (acc.Role != core.RoleOrganization || acc.Name != name) {
+	if core.KindOf(err) == core.NotFound || (err == nil && (acc.Role != core.RoleOrganization || acc.Name != name)) {
 		return nil, core.Errorf(core.NotFound, "organization %.60q not found", name)
 	}
 
@@ -201,7 +201,7 @@ func (s *Service) SetRole(ctx context.Context, actor core.Actor, org, member str
 
 	ev := s.Registry.ChangeEvent(actor, "member.updated", o.ID, o.Name+": "+m.Name, "role", m.Role, role)
 
-	m.Role, m.Source = role, "" // a provider no longer decides it
+	m.Role, m.Source = role, "" // A provider no longer decides it.
 	if err := s.Store.SetMember(ctx, m, ev); err != nil {
 		return err
 	}
@@ -228,7 +228,8 @@ func (s *Service) RemoveMember(ctx context.Context, actor core.Actor, org, membe
 		return err
 	}
 
-	if err := s.Store.RemoveMember(ctx, o.ID, m.AccountID, s.Registry.ChangeEvent(actor, "member.removed", o.ID, o.Name+": "+m.Name, "role", m.Role, nil)); err != nil {
+	if err := s.Store.RemoveMember(ctx, o.ID, m.AccountID,
+		s.Registry.ChangeEvent(actor, "member.removed", o.ID, o.Name+": "+m.Name, "role", m.Role, nil)); err != nil {
 		return err
 	}
 

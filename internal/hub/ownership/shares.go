@@ -14,7 +14,7 @@ const maxShares = 500
 
 // shared is a server or namespace that the actor manages.
 type shared struct {
-	key     string // see core.Share.Target
+	key     string // key is a core.Share.Target.
 	name    string
 	ownerID string
 }
@@ -102,7 +102,8 @@ func (s *Service) Share(ctx context.Context, actor core.Actor, target, holder st
 		return nil
 	}
 
-	if err := s.Store.SetShare(ctx, core.Share{Target: t.key, HolderID: id, Role: role}, s.Registry.ChangeEvent(actor, "share.updated", t.key, t.name+": "+holder, "role", before, role)); err != nil {
+	if err := s.Store.SetShare(ctx, core.Share{Target: t.key, HolderID: id, Role: role},
+		s.Registry.ChangeEvent(actor, "share.updated", t.key, t.name+": "+holder, "role", before, role)); err != nil {
 		return err
 	}
 
@@ -132,7 +133,7 @@ func (s *Service) holderID(ctx context.Context, t shared, holder string) (string
 		return acc.ID, nil
 	}
 
-	if !isTeam || acc.ID != t.ownerID { // the teams of others are not public
+	if !isTeam || acc.ID != t.ownerID { // The teams of others are not public.
 		return "", core.Errorf(core.Invalid, "%s can be shared with people, and with teams of its own organization", t.name).
 			WithHint("use a username, or ORGANIZATION/TEAM")
 	}

@@ -47,7 +47,7 @@ func (s *Service) team(ctx context.Context, actor core.Actor, org, team string) 
 	return o, row, err
 }
 
-// DeleteTeam deletes a team, and ends what is shared with it.
+// DeleteTeam deletes a team, and ends its shares.
 func (s *Service) DeleteTeam(ctx context.Context, actor core.Actor, org, team string) error {
 	o, row, err := s.team(ctx, actor, org, team)
 	if err != nil {

@@ -56,7 +56,7 @@ func (s *Service) MoveServer(ctx context.Context, actor core.Actor, ref, name st
 // ownerOf returns the person or organization that has a namespace.
 func (s *Service) ownerOf(ctx context.Context, scope string) (*core.Account, error) {
 	n, err := s.Store.Namespace(ctx, strings.ToLower(scope))
-	if core.KindOf(err) == core.NotFound || err == nil && n.Reserved() {
+	if core.KindOf(err) == core.NotFound || (err == nil && n.Reserved()) {
 		return nil, core.Errorf(core.NotFound, "the namespace %.130q has no owner on this hub", scope).WithHint("check the spelling")
 	}
 
@@ -119,7 +119,7 @@ func (s *Service) transfer(ctx context.Context, actor core.Actor, o *Offer, thei
 // mayLeaveStaging demands a passkey to move something out of a namespace that requires staging, since its users would follow.
 func (s *Service) mayLeaveStaging(ctx context.Context, actor core.Actor, o *Offer) error {
 	scope, _, _ := strings.Cut(o.What, "/")
-	if strings.EqualFold(scope, o.NewName.Scope()) || actor.AccountID == core.System("").AccountID { // commands on the server have no passkey
+	if strings.EqualFold(scope, o.NewName.Scope()) || actor.AccountID == core.System("").AccountID { // Commands on the server have no passkey.
 		return nil
 	}
 
@@ -132,7 +132,7 @@ func (s *Service) mayLeaveStaging(ctx context.Context, actor core.Actor, o *Offe
 }
 
 func (s *Service) completeTransfer(ctx context.Context, actor core.Actor, o *Offer, used ...core.RecordChange) error {
-	ctx = core.SeeingAll(ctx) // the recipient could not see a private server so far
+	ctx = core.SeeingAll(ctx) // The recipient could not see a private server so far.
 
 	before, err := s.Store.HoldersOf(ctx, core.MayManage, o.What)
 	if err != nil {
@@ -144,7 +144,8 @@ func (s *Service) completeTransfer(ctx context.Context, actor core.Actor, o *Off
 	if o.Kind == OfferServer {
 		result, err = "is called "+o.NewName.String(), s.moveServer(ctx, actor, o, used)
 	} else {
-		err = s.Store.MoveNamespace(ctx, o.What, o.FromID, o.ToID, s.Registry.ChangeEvent(actor, "namespace.transferred", o.What, o.What, "owner", o.FromID, o.To), used...)
+		err = s.Store.MoveNamespace(ctx, o.What, o.FromID, o.ToID,
+			s.Registry.ChangeEvent(actor, "namespace.transferred", o.What, o.What, "owner", o.FromID, o.To), used...)
 	}
 
 	if err != nil {
@@ -224,7 +225,7 @@ func (s *Service) RenameAccount(ctx context.Context, actor core.Actor, old, name
 	}
 
 	recent := core.Table[string]{Store: s.Store, Kind: "rename"}
-	if _, err := recent.Get(ctx, acc.ID); core.KindOf(err) != core.NotFound && !actor.Admin() { // each old name stays reserved
+	if _, err := recent.Get(ctx, acc.ID); core.KindOf(err) != core.NotFound && !actor.Admin() { // Each old name stays reserved.
 		return core.Errorf(core.Conflict, "%s was renamed less than a day ago", acc.Name).WithHint("try again tomorrow, or ask an administrator").WithCause(err)
 	}
 
@@ -232,12 +233,15 @@ func (s *Service) RenameAccount(ctx context.Context, actor core.Actor, old, name
 		return err
 	}
 
-	if err := s.Store.RenameAccount(ctx, acc.ID, name, s.Now().Add(reservedFor), s.Registry.ChangeEvent(actor, "account.renamed", acc.ID, name, "name", acc.Name, name)); err != nil {
+	if err := s.Store.RenameAccount(ctx, acc.ID, name, s.Now().Add(reservedFor),
+		s.Registry.ChangeEvent(actor, "account.renamed", acc.ID, name, "name", acc.Name, name)); err != nil {
 		return err
 	}
 
 	s.Registry.Changed()
-	s.Registry.Notify(ctx, core.MayManage, name, core.Notice{Subject: acc.Name + " is now " + name, Text: actor.Name + " renamed " + acc.Name + " to " + name + "."})
+	s.Registry.Notify(ctx, core.MayManage, name, core.Notice{
+		Subject: acc.Name + " is now " + name, Text: actor.Name + " renamed " + acc.Name + " to " + name + ".",
+	})
 
 	if err := s.Registry.NameTaken(ctx, actor, name, acc.ID); err != nil {
 		return err

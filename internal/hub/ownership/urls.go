@@ -19,8 +19,8 @@ const RegistryURLPrefix = "/r/"
 
 // RegistryURL is the setting of an organization's registry URL.
 type RegistryURL struct {
-	Secret  string `json:"secret"`  // members need to read it again, and it only reads
-	Listing bool   `json:"listing"` // it lists servers, and does not only answer for exact names
+	Secret  string `json:"secret"`  // Secret is stored as it is, because members need to read it again, and it gives no write access.
+	Listing bool   `json:"listing"` // Listing allows lists of servers, and not only requests for exact names.
 }
 
 // registryURLs has the setting of each organization, from whose secret those of its members are derived. registrySecrets has
@@ -48,7 +48,7 @@ func (s *Service) RegistryURL(ctx context.Context, actor core.Actor, org string)
 		return RegistryURL{}, err
 	}
 
-	if !actor.InPerson() && !actor.May(core.MayManage, o.Name) { // it would outlast their own access
+	if !actor.InPerson() && !actor.May(core.MayManage, o.Name) { // The URL would outlast the access of the key.
 		return RegistryURL{}, core.Errorf(core.Forbidden, "API keys and applications can't read the registry URL").WithHint("sign in to the site")
 	}
 

@@ -74,7 +74,9 @@ func (s *Service) warnOfLateMembers(ctx context.Context, org *core.Account) erro
 			return err
 		}
 
-		if events = append(events, page...); len(page) < q.Limit {
+		events = append(events, page...)
+
+		if len(page) < q.Limit {
 			break
 		}
 
@@ -110,7 +112,7 @@ func lateJoins(events []core.Event) map[string]string {
 	for _, ev := range slices.Backward(events) {
 		var after struct{ To, Role, Inviter string }
 
-		_ = json.Unmarshal(ev.After, &after) // many events have none
+		_ = json.Unmarshal(ev.After, &after) // Many events have none.
 		_, member, _ := strings.Cut(ev.Name, ": ")
 		open = slices.DeleteFunc(open, func(i *invitation) bool { return ev.At.After(i.expires) })
 
@@ -121,12 +123,12 @@ func lateJoins(events []core.Event) map[string]string {
 			delete(late, ids[member])
 
 			for _, i := range open {
-				i.void = i.void || i.by == member && after.Role != string(core.Owner)
+				i.void = i.void || (i.by == member && after.Role != string(core.Owner))
 			}
 		case "member.added":
 			ids[member] = ev.Actor
 
-			for _, i := range open { // an event with an inviter is from a hub that has checked them
+			for _, i := range open { // An event with an inviter is from a hub that has checked them.
 				if after.Inviter == "" && i.void && i.role == after.Role && (i.to == member || strings.Contains(i.to, "@")) {
 					late[ev.Actor] = i.by
 				}

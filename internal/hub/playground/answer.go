@@ -15,26 +15,26 @@ import (
 // Limits for displaying a response.
 const (
 	maxPieces = 50
-	maxText   = 64 << 10 // bytes of an item
-	maxTail   = 1 << 10  // bytes of the server's other output
+	maxText   = 64 << 10 // maxText limits an item, in bytes.
+	maxTail   = 1 << 10  // maxTail limits the other output of the server, in bytes.
 )
 
 // Answer is the response of a tool.
 type Answer struct {
 	Pieces     []Piece
-	More       int    // number of omitted items
-	Structured string // JSON; "" for none
-	Failed     bool   // the tool returned an error
+	More       int    // More counts the omitted items.
+	Structured string // Structured is JSON, or empty.
+	Failed     bool   // Failed reports whether the tool returned an error.
 	Took       time.Duration
 }
 
 // Piece is an item of a response: a text, or a description of other content.
 type Piece struct {
-	Kind string // text, image, audio, link or resource
-	Text string // the displayed text
-	Type string // media type
-	Size int    // size of content that is not shown
-	Cut  bool   // Text is truncated
+	Kind string // Kind is text, image, audio, link, or resource.
+	Text string
+	Type string
+	Size int  // Size is the size of content that is not shown.
+	Cut  bool // Cut reports whether Text is truncated.
 }
 
 func answerOf(res *mcp.CallToolResult) *Answer {

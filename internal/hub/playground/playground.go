@@ -24,19 +24,19 @@ import (
 
 // Limits of a call.
 const (
-	CallTime     = 20 * time.Second // from its start to the response
-	MaxArguments = 64 << 10         // maximum size of the arguments in bytes
-	maxAnswer    = 4 << 20          // maximum size of the server's output in bytes
-	waitTime     = 10 * time.Second // maximum time in the queue
+	CallTime     = 20 * time.Second // CallTime limits the time from the start of a server to its response.
+	MaxArguments = 64 << 10         // MaxArguments is in bytes.
+	maxAnswer    = 4 << 20          // maxAnswer limits the output of the server, in bytes.
+	waitTime     = 10 * time.Second // waitTime limits the time in the queue.
 )
 
 // Config configures a Service.
 type Config struct {
-	Blobs   core.Blobs   // storage of bundles
-	HTTP    *http.Client // for remote servers; must reject private addresses
-	Dir     string       // for unpacked bundles; existing files are removed
-	Version string       // version of the hub, sent to servers
-	AtOnce  int          // maximum number of concurrent calls
+	Blobs   core.Blobs   // Blobs has the bundles.
+	HTTP    *http.Client // HTTP is for remote servers, and must refuse private addresses.
+	Dir     string       // Dir holds unpacked bundles. Existing files are removed.
+	Version string
+	AtOnce  int // AtOnce limits concurrent calls.
 }
 
 // Service calls tools. It is safe for concurrent use.
@@ -65,7 +65,7 @@ func New(c Config) (*Service, error) {
 
 // Way is how a version can be called.
 type Way struct {
-	Remote string // URL of a remote server; "" for a bundle that runs on the hub
+	Remote string // Remote is the URL of a remote server, or "" for a bundle that runs on the hub.
 	spec   manifest.ServerSpec
 }
 

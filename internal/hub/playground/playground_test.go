@@ -134,7 +134,8 @@ func TestBundle(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if len(a.Pieces) != 2 || a.Pieces[0].Text != "hello" || a.Pieces[1].Kind != "image" || a.Pieces[1].Size != 3 || a.Structured != "{\n  \"n\": 1\n}" || a.Failed || a.Took <= 0 {
+	if len(a.Pieces) != 2 || a.Pieces[0].Text != "hello" || a.Pieces[1].Kind != "image" ||
+		a.Pieces[1].Size != 3 || a.Structured != "{\n  \"n\": 1\n}" || a.Failed || a.Took <= 0 {
 		t.Errorf("%+v", a)
 	}
 

@@ -41,7 +41,7 @@ func (s *Service) prepare(ctx context.Context, way Way, m *manifest.Manifest, v 
 		return nil, nil, err
 	}
 
-	remove := func() { _ = os.RemoveAll(own) } // the next start removes leftovers
+	remove := func() { _ = os.RemoveAll(own) } // The next start removes leftovers.
 
 	server, err := s.unpacked(ctx, way, m, v, filepath.Join(own, "server"))
 	if err != nil {

@@ -15,7 +15,7 @@ func (s *Service) advance(ctx context.Context, job *core.Job, v *core.Version) e
 	work := &Work{Version: v}
 
 	steps, verdict, err := s.runStages(ctx, work)
-	if err == nil && verdict == nil { // last, since the checks can take minutes
+	if err == nil && verdict == nil { // The right is checked last, since the stages can take minutes.
 		verdict, err = s.uploaderLapsed(ctx, v)
 	}
 

@@ -12,6 +12,6 @@ import (
 // a dependency. It reads all of them, so it is not for requests.
 func (s *Service) NeededBy(ctx context.Context, srv *core.Server, versions []string) ([]string, error) {
 	return s.whoNeeds(ctx, srv, func(r semver.Range) bool {
-		return r.Tag() != "" || slices.ContainsFunc(versions, func(v string) bool { return r.Fits(v, nil) }) // a tag may have moved
+		return r.Tag() != "" || slices.ContainsFunc(versions, func(v string) bool { return r.Fits(v, nil) }) // A tag may have moved.
 	})
 }

@@ -232,7 +232,7 @@ func (d *Directory) sort() {
 
 func (l *listing) seenBy(v core.Viewer) bool { return v.Sees(l.name, l.restriction) }
 
-// outline returns what the viewer of a request sees.
+// outline returns the outline for the viewer of a request.
 func (d *Directory) outline(ctx context.Context) (o outline, err error) {
 	if o.Servers, o.Versions, err = d.s.Counts(ctx); err != nil {
 		return o, err

@@ -55,7 +55,8 @@ func (s *Service) Report(ctx context.Context, ref string, r core.Report) error {
 	}
 
 	if !reportPlatform.MatchString(r.Platform) || !utf8.ValidString(r.Message) {
-		return core.Errorf(core.Invalid, "the platform %.50q or the encoding of the message is invalid", r.Platform).WithHint("use UTF-8, and a platform such as linux/amd64")
+		return core.Errorf(core.Invalid, "the platform %.50q or the encoding of the message is invalid", r.Platform).
+			WithHint("use UTF-8, and a platform such as linux/amd64")
 	}
 
 	if err := plainText("message", r.Message, MaxReport); err != nil {
@@ -75,9 +76,9 @@ func at(address string) string {
 	return "at " + address
 }
 
-// Feedback is what the publisher of a server learns from its users.
+// Feedback has the reports and counts from the users of a server, for its publisher.
 type Feedback struct {
-	Downloads int64 // in the last FeedbackDays
+	Downloads int64 // Downloads counts the last FeedbackDays.
 	Reports   []core.Report
 }
 
@@ -123,7 +124,9 @@ func (f Feedback) Notice() string {
 	kinds := map[core.ReportKind]int{}
 
 	for _, r := range f.Reports {
-		if kinds[r.Kind]++; kinds[r.Kind] == keptReports {
+		kinds[r.Kind]++
+
+		if kinds[r.Kind] == keptReports {
 			return "The hub keeps only the latest " + core.Plural(keptReports, "report") + " of each kind; older ones are deleted."
 		}
 	}

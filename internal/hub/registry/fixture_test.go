@@ -46,9 +46,9 @@ type watchedStore struct {
 	*sqlstore.Store
 	claims   atomic.Int64
 	installs atomic.Int64
-	gate     func()      // called before each Submit
-	loses    atomic.Bool // replaces the result of the next claim that finds a job
-	claimed  func()      // runs before the result of such a claim arrives
+	gate     func()      // gate is called before each Submit.
+	loses    atomic.Bool // loses replaces the result of the next claim that finds a job.
+	claimed  func()      // claimed runs before the result of such a claim arrives.
 }
 
 func (s *watchedStore) ClaimJob(ctx context.Context, worker, kind string, now, till time.Time) (*core.Job, error) {
@@ -120,7 +120,7 @@ type fixture struct {
 	store *watchedStore
 	blobs *brokenBlobs
 	log   *slog.Logger
-	stop  func() // stops the service that run started last
+	stop  func() // stop stops the service that run started last.
 	*registry.Service
 }
 
@@ -206,7 +206,10 @@ func refused(t *testing.T, rule string, err error, kind core.Kind, message strin
 }
 
 var (
-	acme   = core.Actor{AccountID: "acme-id", Name: "acme", Role: core.RoleUser, Scopes: []core.Scope{core.ScopePublish}, Namespaces: []string{"acme", "io.github.acme"}, RequestID: "req-acme"}
+	acme = core.Actor{
+		AccountID: "acme-id", Name: "acme", Role: core.RoleUser, Scopes: []core.Scope{core.ScopePublish},
+		Namespaces: []string{"acme", "io.github.acme"}, RequestID: "req-acme",
+	}
 	other  = core.Actor{AccountID: "other-id", Name: "other", Role: core.RoleUser, Scopes: []core.Scope{core.ScopePublish}, Namespaces: []string{"other"}}
 	reader = core.Actor{AccountID: "acme-id", Name: "acme", Role: core.RoleUser, Scopes: []core.Scope{core.ScopeRead}, Namespaces: []string{"acme"}}
 	admin  = core.System("test")
@@ -230,7 +233,8 @@ func (f *fixture) publish(name, version string) *core.Version {
 func (f *fixture) submitBundle(version string) *core.Version {
 	f.t.Helper()
 
-	manifest := fmt.Appendf(nil, `{"name": "@acme/weather", "version": %q, "description": "Tells the weather of a city.", "license": "MIT", "servers": {"weather": {"command": "bin/weather"}}}`, version)
+	manifest := fmt.Appendf(nil,
+		`{"name": "@acme/weather", "version": %q, "description": "Tells the weather of a city.", "license": "MIT", "servers": {"weather": {"command": "bin/weather"}}}`, version)
 	v, err := f.Publish(f.t.Context(), acme, registry.Publish{Format: core.FormatMCP, Manifest: manifest,
 		Bundle: bytes.NewReader(targz(f.t, map[string]string{"mcp.json": string(manifest), "bin/weather": "#!/bin/sh\n", "README.md": "# Weather"}))})
 	must(f.t, err)

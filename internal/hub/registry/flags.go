@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// withFlag returns a hold that also waits for what a stage asked for. h may be nil.
+// withFlag returns a hold that also has the flag of a stage. The hold h may be nil.
 func (h *Hold) withFlag(v *core.Version, by, flag string) *Hold {
 	if flag == "" {
 		return h
@@ -54,7 +54,9 @@ func (s *Service) Flag(ctx context.Context, actor core.Actor, id, reason string)
 		return err
 	}
 
-	if row.Value.Flagged = short(reason); !row.Value.waits() {
+	row.Value.Flagged = short(reason)
+
+	if !row.Value.waits() {
 		if _, err := s.release(ctx, actor, r); !errors.Is(err, errRejected) {
 			return err
 		}

@@ -39,7 +39,9 @@ func (s *Service) ImagesOf(ctx context.Context, namespace string) ([]ImageUse, e
 
 		for _, v := range versions {
 			for _, use := range ImagesOfVersion(v) {
-				if use.Restriction = srv.Restriction; Recalled(v) {
+				use.Restriction = srv.Restriction
+
+				if Recalled(v) {
 					use.State = core.Quarantined
 				}
 
@@ -97,7 +99,9 @@ func (s *Service) everIn(ctx context.Context, namespace string) (all []*core.Ser
 
 	for q := (core.ServerQuery{Sort: core.SortName, Limit: 100, Scope: namespace, Mirrored: new(false)}); ; {
 		page, err := s.store.List(ctx, q)
-		if all = append(all, page...); err != nil || len(page) < q.Limit {
+		all = append(all, page...)
+
+		if err != nil || len(page) < q.Limit {
 			return all, err
 		}
 

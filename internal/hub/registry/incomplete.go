@@ -19,7 +19,7 @@ const incompleteKey = "incomplete-versions"
 
 // incomplete has the results for versions that were published before hubs checked whether they can start.
 type incomplete struct {
-	After core.Name   `json:"after"` // the last server that was checked
+	After core.Name   `json:"after"` // After is the last server that was checked.
 	Done  bool        `json:"done"`
 	Found []core.Name `json:"found"`
 }
@@ -47,7 +47,7 @@ func (s *Service) reportIncomplete(ctx context.Context) error {
 			continue
 		}
 
-		lacks := true // until it is replaced
+		lacks := true // A bundle counts as incomplete until it was read.
 
 		if err == nil {
 			if found, err := s.logIncomplete(ctx, srv); err == nil {

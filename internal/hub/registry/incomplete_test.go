@@ -23,7 +23,9 @@ func commandJSON(version, command string) string {
 func TestPublishRefusesWhatUsersCannotStart(t *testing.T) {
 	f := newFixture(t)
 	f.run(f.Service)
-	_, err := f.Publish(t.Context(), acme, registry.Publish{Format: core.FormatMCP, Manifest: []byte(commandJSON("1.0.0", `{"command": "python", "args": ["-m", "color_mcp.server"]}`))})
+	_, err := f.Publish(t.Context(), acme, registry.Publish{
+		Format: core.FormatMCP, Manifest: []byte(commandJSON("1.0.0", `{"command": "python", "args": ["-m", "color_mcp.server"]}`)),
+	})
 	refused(t, "a module without files", err, core.Invalid, `servers.a starts the Python module "color_mcp.server", which would not be published`)
 
 	for version, files := range map[string]map[string]string{
@@ -82,7 +84,8 @@ func TestIncompleteVersionsAreLogged(t *testing.T) {
 	old.ID, old.Version = uuid.Must(uuid.NewV7()).String(), "1.1.0"
 	old.Manifest = []byte(commandJSON("1.1.0", `{"command": "python", "args": ["-m", "color_mcp.server"]}`))
 	old.ManifestDigest = digest.SHA256(old.Manifest)
-	must(t, f.store.Submit(t.Context(), core.Submission{Server: srv, Version: &old, Steps: []core.Step{{To: core.Validating}, {To: core.Scanning}, {To: core.Published}},
+	must(t, f.store.Submit(t.Context(), core.Submission{Server: srv, Version: &old,
+		Steps: []core.Step{{To: core.Validating}, {To: core.Scanning}, {To: core.Published}},
 		Event: core.Event{At: f.clock.now(), Action: core.ActionVersionSubmitted, Subject: old.ID}}))
 
 	for range 2 {

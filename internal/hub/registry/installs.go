@@ -46,8 +46,8 @@ func (c *counter) take() map[string]int64 {
 type installCounts struct {
 	installs, downloads counter
 
-	any  atomic.Bool  // the store has installs
-	none atomic.Int64 // when the store had none, in Unix seconds
+	any  atomic.Bool  // any reports whether the store has installs.
+	none atomic.Int64 // none is the Unix time at which the store had no installs.
 }
 
 // noneFor is how many seconds the absence of installs is cached, since checking all servers is slow.

@@ -12,9 +12,9 @@ const MaxMessage = 500
 
 // Change is a requested state change of a published version.
 type Change struct {
-	To          core.State // Published, Deprecated, Yanked, Quarantined, Unpublished
+	To          core.State // To is Published, Deprecated, Yanked, Quarantined, or Unpublished.
 	Message     string
-	Replacement string // name of the replacement server; Deprecated only
+	Replacement string // Replacement names the successor of a deprecated server.
 }
 
 // ChangeState changes the state of a version that the actor owns. Versions can only be unpublished within
@@ -146,7 +146,7 @@ func (s *Service) ChangeAll(ctx context.Context, actor core.Actor, ref string, c
 			continue
 		}
 
-		if Recalled(v) && c.To == core.Yanked { // otherwise it could be downloaded again
+		if Recalled(v) && c.To == core.Yanked { // A yanked version could be downloaded again.
 			continue
 		}
 

@@ -13,7 +13,9 @@ import (
 // steps are all changes of a published version's state: "" if the owner may make it, "admin" if only administrators
 // may, "no" if it is not allowed.
 var steps = map[core.State]map[core.State]string{
-	core.Published:   {core.Published: "no", core.Deprecated: "", core.Yanked: "", core.Quarantined: "admin", core.Unpublished: "", core.Rejected: "no", core.Submitted: "no"},
+	core.Published: {
+		core.Published: "no", core.Deprecated: "", core.Yanked: "", core.Quarantined: "admin", core.Unpublished: "", core.Rejected: "no", core.Submitted: "no",
+	},
 	core.Deprecated:  {core.Published: "", core.Deprecated: "", core.Yanked: "", core.Quarantined: "admin", core.Unpublished: ""},
 	core.Yanked:      {core.Published: "", core.Deprecated: "", core.Yanked: "", core.Quarantined: "admin", core.Unpublished: ""},
 	core.Quarantined: {core.Published: "admin", core.Deprecated: "no", core.Yanked: "admin", core.Quarantined: "no", core.Unpublished: "admin"},
@@ -35,7 +37,7 @@ func TestStateTable(t *testing.T) {
 			v := f.publish("@acme/notes", version)
 
 			if from != core.Published {
-				by := acme // what an administrator yanks stays removed
+				by := acme // A version that an administrator yanks stays removed.
 				if from == core.Quarantined {
 					by = admin
 				}
@@ -146,8 +148,14 @@ var strangers = []struct {
 	{"anonymous", core.Actor{Scopes: core.Scopes}, core.Unauthenticated, "publishing requires an account"},
 	{"a credential for reading", reader, core.Forbidden, "this API key is read-only; publishing requires the publish scope"},
 	{"another account", other, core.Forbidden, `you can't publish to the namespace "acme": it belongs to someone else`},
-	{"an administrator with a key for publishing", core.Actor{AccountID: "boss", Role: core.RoleAdmin, Scopes: []core.Scope{core.ScopePublish}}, core.Forbidden, `you can't publish to the namespace "acme": it belongs to someone else`},
-	{"an account with a namespace that begins alike", core.Actor{AccountID: "x", Scopes: core.Scopes, Namespaces: []string{"acm", "acme-corp"}}, core.Forbidden, `you can't publish to the namespace "acme": it belongs to someone else`},
+	{
+		"an administrator with a key for publishing", core.Actor{AccountID: "boss", Role: core.RoleAdmin, Scopes: []core.Scope{core.ScopePublish}},
+		core.Forbidden, `you can't publish to the namespace "acme": it belongs to someone else`,
+	},
+	{
+		"an account with a namespace that begins alike", core.Actor{AccountID: "x", Scopes: core.Scopes, Namespaces: []string{"acm", "acme-corp"}},
+		core.Forbidden, `you can't publish to the namespace "acme": it belongs to someone else`,
+	},
 }
 
 // TestStrangers: all changes require permission for the namespace.

@@ -114,8 +114,9 @@ func (s *Service) resembledServer(ctx context.Context, name core.Name, ownerID s
 
 	for i, other := range all {
 		// In the starter catalog, the same brand is a question of the namespace, which an administrator can approve as a whole.
-		imitates := lookalike.Imitates(name, other) && (i < len(popular) || lookalike.Skeleton(lookalike.Brand(name.Scope())) != lookalike.Skeleton(lookalike.Brand(other.Scope())))
-		if strings.EqualFold(name.Scope(), other.Scope()) || !imitates && (known || !lookalike.Misspells(name.Base(), other.Base())) {
+		imitates := lookalike.Imitates(name, other) &&
+			(i < len(popular) || lookalike.Skeleton(lookalike.Brand(name.Scope())) != lookalike.Skeleton(lookalike.Brand(other.Scope())))
+		if strings.EqualFold(name.Scope(), other.Scope()) || (!imitates && (known || !lookalike.Misspells(name.Base(), other.Base()))) {
 			continue
 		}
 
@@ -143,8 +144,8 @@ func (s *Service) CheckMove(ctx context.Context, actor core.Actor, from, to core
 		return err
 	}
 
-	if before, err := s.resembled(ctx, from); err != nil || before == other && from.Base() == to.Base() && !strings.HasSuffix(string(other), "*") {
-		return err // it is no closer than it was
+	if before, err := s.resembled(ctx, from); err != nil || (before == other && from.Base() == to.Base() && !strings.HasSuffix(string(other), "*")) {
+		return err // The new name is no closer than the old one.
 	}
 
 	return tooClose(to, other)

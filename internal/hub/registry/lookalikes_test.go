@@ -15,7 +15,10 @@ func (f *fixture) publishAsOwner(name, version string, stage bool) (*core.Versio
 	f.t.Helper()
 
 	scope := core.Name(strings.TrimPrefix(name, "@")).Scope()
-	actor := core.Actor{AccountID: scope, Name: scope, Scopes: []core.Scope{core.ScopePublish}, Namespaces: []string{scope}, Login: core.Login{Factor: core.PasskeyFactor, At: f.clock.now()}}
+	actor := core.Actor{
+		AccountID: scope, Name: scope, Scopes: []core.Scope{core.ScopePublish},
+		Namespaces: []string{scope}, Login: core.Login{Factor: core.PasskeyFactor, At: f.clock.now()},
+	}
 	v, err := f.Publish(f.t.Context(), actor, registry.Publish{Format: core.FormatMCP, Manifest: remoteJSON(name, version), Stage: stage, Tag: "next"})
 	must(f.t, err)
 
@@ -44,7 +47,9 @@ func TestLookalikeNames(t *testing.T) {
 	for want, names := range map[core.State][]string{
 		core.InReview: {"@rnicrosoft/anything", "@micro-soft/tools", "@micosoft/playwright", "@microsoftplay/wright", "io.github.microsoft/playwright",
 			"@me/playwrigth", "@me/p0stgres", "@acme/postgres", "io.github.acrne/db"},
-		core.Published: {"@me/postgres", "@me/postgresql", "@me/postgres2", "@me/play-wright", "@me/playwright-tools", "@microsoft/playwrite", "@qulet/calendar", "@acne/notes"},
+		core.Published: {
+			"@me/postgres", "@me/postgresql", "@me/postgres2", "@me/play-wright", "@me/playwright-tools", "@microsoft/playwrite", "@qulet/calendar", "@acne/notes",
+		},
 	} {
 		for _, name := range names {
 			if v, _ := f.publishAsOwner(name, "1.0.0", false); v.State != want {

@@ -16,10 +16,10 @@ import (
 // maker is a namespace that strangers must not pass for.
 type maker struct {
 	scope  string
-	brands []string  // skeletons of the names by which people know it
-	famous bool      // it is in the starter catalog
-	owner  string    // ID of the account that has the namespace on this hub, if any
-	since  time.Time // a namespace that is older does not imitate it
+	brands []string  // brands has the skeletons of the names by which people know the maker.
+	famous bool      // famous marks a maker in the starter catalog.
+	owner  string    // owner is the ID of the account that has the namespace on this hub, if any.
+	since  time.Time // since is when the maker appeared. An older namespace does not imitate it.
 }
 
 // likeness is how much a namespace looks like that of a maker.
@@ -27,12 +27,13 @@ type likeness int
 
 const (
 	unlike   likeness = iota
-	suggests          // an administrator reviews its new servers
-	claims            // no one else gets it as the name of an account
+	suggests          // suggests means that an administrator reviews new servers under the name.
+	claims            // claims means that no other account can have the name.
 )
 
 // fillers are words that a name can have around a brand and still be taken for its maker.
-var fillers = strings.Fields("official officials mcp server servers the get use make team hq inc corp co com org io ai app js labs lab dev oss public contrib project community")
+var fillers = strings.Fields("official officials mcp server servers the get use make team hq inc corp co com org io " +
+	"ai app js labs lab dev oss public contrib project community")
 
 // brandsOf returns the skeletons by which a namespace is known: "tavily-ai" is also "tavily".
 func brandsOf(scope string) []string {
@@ -70,7 +71,7 @@ var fillerSkeletons = sync.OnceValue(func() (all []string) {
 
 // likenessOf compares a namespace with the maker's.
 func (m *maker) likenessOf(scope string) likeness {
-	const shortestTypo, shortestWord = 7, 6 // shorter brands are too close to ordinary words
+	const shortestTypo, shortestWord = 7, 6 // Shorter brands are too close to ordinary words.
 
 	own, best := brandsOf(scope), unlike
 	if m.famous {
@@ -81,7 +82,8 @@ func (m *maker) likenessOf(scope string) likeness {
 
 	for _, brand := range m.brands {
 		before, after, within := strings.Cut(own[0], brand)
-		padded := within && len(brand) >= shortestWord && (before == "" || slices.Contains(fillerSkeletons(), before)) && (after == "" || slices.Contains(fillerSkeletons(), after))
+		padded := within && len(brand) >= shortestWord && (before == "" || slices.Contains(fillerSkeletons(), before)) &&
+			(after == "" || slices.Contains(fillerSkeletons(), after))
 
 		switch {
 		case slices.Contains(own, brand), padded, whole == lookalike.Skeleton(m.scope):
@@ -139,13 +141,13 @@ func passesFor(makers []*maker, n core.Namespace, isMaker func(*maker) bool) (fo
 	}
 
 	for _, m := range makers {
-		if m.famous && strings.HasPrefix(n.Scope+".", m.scope+".") { // only the maker can prove a subdomain
+		if m.famous && strings.HasPrefix(n.Scope+".", m.scope+".") { // Only the maker can prove a subdomain.
 			return nil, unlike
 		}
 	}
 
-	for _, m := range makers { // the famous ones come first
-		if strings.HasPrefix(n.Scope+".", m.scope+".") || !n.CreatedAt.IsZero() && n.CreatedAt.Before(m.since) {
+	for _, m := range makers { // The famous ones come first.
+		if strings.HasPrefix(n.Scope+".", m.scope+".") || (!n.CreatedAt.IsZero() && n.CreatedAt.Before(m.since)) {
 			continue
 		}
 
@@ -195,7 +197,7 @@ func (s *Service) approvedNames() core.Table[string] {
 // NameTaken approves the name that an actor just gave an account, if the actor is an administrator or the maker that it resembles.
 func (s *Service) NameTaken(ctx context.Context, actor core.Actor, name, ownerID string) error {
 	makers, err := s.makers(ctx)
-	if m, _ := passesFor(makers, core.Namespace{Scope: name}, managedBy(actor)); err != nil || m != nil && !actor.Admin() {
+	if m, _ := passesFor(makers, core.Namespace{Scope: name}, managedBy(actor)); err != nil || (m != nil && !actor.Admin()) {
 		return err
 	}
 
@@ -231,7 +233,7 @@ func (s *Service) imitated(ctx context.Context, makers []*maker, n core.Namespac
 	}
 
 	row, err := s.approvedNames().Get(ctx, n.Scope)
-	if core.KindOf(err) == core.NotFound || err == nil && row.Value != n.AccountID {
+	if core.KindOf(err) == core.NotFound || (err == nil && row.Value != n.AccountID) {
 		return m, nil
 	}
 

@@ -138,7 +138,8 @@ func (s *Service) Tag(ctx context.Context, actor core.Actor, ref, tag, version s
 
 	ev := s.event(actor, core.ActionServerUpdated, srv.ID, srv.Name.String())
 
-	ev.Reason, ev.Before, ev.After = "dist-tag "+tag+" -> "+version, core.JSON(map[string]string{tag: srv.DistTags[tag]}), core.JSON(map[string]string{tag: version})
+	ev.Reason, ev.Before, ev.After = "dist-tag "+tag+" -> "+version,
+		core.JSON(map[string]string{tag: srv.DistTags[tag]}), core.JSON(map[string]string{tag: version})
 	if err := s.store.SetTags(ctx, srv.ID, tags, ev); err != nil {
 		return nil, err
 	}

@@ -23,7 +23,7 @@ type nameList struct {
 	}
 	mu    sync.Mutex
 	tail  jobs.Tail
-	names []named // sorted; nil before the first search. It is replaced, not changed.
+	names []named // names is sorted, and nil before the first search. It is replaced, never changed.
 }
 
 // named is the name of a server, and the same in lower case.

@@ -36,7 +36,8 @@ func TestPageOfSearch(t *testing.T) {
 
 		srv := &core.Server{ID: core.NewID(), Name: core.Name(name), Origin: "registry.example"}
 
-		_, err := f.store.Import(t.Context(), srv, &core.Version{ID: core.NewID(), ServerID: srv.ID, Name: srv.Name, Version: version, State: state, Format: core.FormatMCP,
+		_, err := f.store.Import(t.Context(), srv, &core.Version{ID: core.NewID(),
+			ServerID: srv.ID, Name: srv.Name, Version: version, State: state, Format: core.FormatMCP,
 			Manifest: []byte(`{}`), ManifestDigest: version, ServerJSON: []byte("{}"), Mirrored: true}, core.Event{})
 		must(t, err)
 	}

@@ -80,7 +80,7 @@ func rangesFor(v *core.Version, name core.Name) []semver.Range {
 
 	m, _, err := manifest.Parse(v.Manifest)
 	if err != nil {
-		return nil // stored before validation became stricter
+		return nil // Such a manifest was stored before validation became stricter.
 	}
 
 	specs, _ := core.ParseSpecs(m.Dependencies)

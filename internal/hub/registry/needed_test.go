@@ -15,7 +15,7 @@ func TestUnpublishNeeded(t *testing.T) {
 	for _, c := range []struct {
 		rule    string
 		prepare func(f *fixture)
-		refused string // "" when it can go
+		refused string // An empty refused means that the version can go.
 	}{
 		{"the only one that fits", func(f *fixture) { f.publishWith("@acme/web", "1.0.0", needs("^1.0.0")) },
 			"@acme/db 1.0.0 can't be unpublished: it is the only version that @acme/web can use"},

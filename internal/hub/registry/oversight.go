@@ -156,7 +156,7 @@ func (s *Service) SetStanding(ctx context.Context, actor core.Actor, name string
 	switch {
 	case acc.ID == actor.AccountID:
 		return core.Errorf(core.Conflict, "you can't change your own role").WithHint("ask another administrator")
-	case acc.Role == core.RoleOrganization || role != core.RoleUser && role != core.RoleAdmin:
+	case acc.Role == core.RoleOrganization || (role != core.RoleUser && role != core.RoleAdmin):
 		return core.Errorf(core.Invalid, "%s can't have the role %.40q", acc.Name, role).WithHint("people are user or admin")
 	}
 
@@ -174,7 +174,9 @@ func (s *Service) SetStanding(ctx context.Context, actor core.Actor, name string
 	}
 
 	if s.notifier != nil {
-		s.notifier.Notify(ctx, acc.ID, core.Notice{Subject: "An administrator changed your account", Text: actor.Name + " changed your account. It " + state + " now."})
+		s.notifier.Notify(ctx, acc.ID, core.Notice{
+			Subject: "An administrator changed your account", Text: actor.Name + " changed your account. It " + state + " now.",
+		})
 	}
 
 	return nil

@@ -37,7 +37,7 @@ func (s *Service) Mine(ctx context.Context, actor core.Actor) ([]*core.Server, e
 	}
 
 	own := actor
-	own.Role = core.RoleUser // not everything belongs to an administrator
+	own.Role = core.RoleUser // Not everything belongs to an administrator.
 
 	for _, scope := range scopes {
 		rows, err := s.InNamespace(ctx, scope)
@@ -109,7 +109,8 @@ func (s *Service) Feature(ctx context.Context, actor core.Actor, names []string)
 
 	if len(missing) > 0 {
 		message := "server " + core.List(missing) + " not found"
-		return core.Errorf(core.Invalid, "%s", message).WithHint("enter names as @scope/name, one per line").WithIssues([]core.Issue{{Path: "names", Message: message, Severity: core.SeverityError}})
+		return core.Errorf(core.Invalid, "%s", message).WithHint("enter names as @scope/name, one per line").
+			WithIssues([]core.Issue{{Path: "names", Message: message, Severity: core.SeverityError}})
 	}
 
 	b, err := json.Marshal(ids)
@@ -117,7 +118,7 @@ func (s *Service) Feature(ctx context.Context, actor core.Actor, names []string)
 		return err
 	}
 
-	before, _ := s.store.Setting(ctx, featuredSetting) // only for the audit log
+	before, _ := s.store.Setting(ctx, featuredSetting) // Only the audit log needs the old value.
 
 	if err := s.store.SetSetting(ctx, featuredSetting, b); err != nil {
 		return err

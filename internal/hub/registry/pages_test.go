@@ -60,7 +60,7 @@ func TestDirectory(t *testing.T) {
 	}
 
 	f.clock.add(time.Second)
-	f.publishWith("@acme/bb", "2.0.0", `, "keywords": ["finance"]`) // it moved
+	f.publishWith("@acme/bb", "2.0.0", `, "keywords": ["finance"]`) // The tag has moved.
 
 	if u, _, _ := d.InCategory(t.Context(), "data", 20); u.Servers != 1 {
 		t.Errorf("after a change %d are for data", u.Servers)
@@ -126,7 +126,9 @@ func TestFeature(t *testing.T) {
 		t.Errorf("a user chooses: %v", err)
 	}
 
-	if err := f.Feature(t.Context(), core.Actor{AccountID: "1", Role: core.RoleAdmin, Scopes: []core.Scope{core.ScopePublish}}, nil); core.KindOf(err) != core.Forbidden {
+	if err := f.Feature(t.Context(), core.Actor{
+		AccountID: "1", Role: core.RoleAdmin, Scopes: []core.Scope{core.ScopePublish},
+	}, nil); core.KindOf(err) != core.Forbidden {
 		t.Errorf("a key of an administrator that may publish only chooses: %v", err)
 	}
 

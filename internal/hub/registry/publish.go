@@ -21,14 +21,14 @@ const settleWait = 20 * time.Second
 // Publish is a request to publish a version.
 type Publish struct {
 	Format       core.Format
-	Manifest     []byte          // mcp.json or server.json, as Format says
-	Bundle       io.Reader       // archive, or nil
-	BundleDigest string          // "sha256:<hex>" the publisher expects, or ""
-	Name         string          // the name the request was addressed to, or ""
-	Visibility   core.Visibility // of a new server; "" for the default of its namespace
-	Retry        bool            // the client says that this may be a repetition: the same content again is no error
-	Stage        bool            // wait for approval, even if the actor may publish
-	Tag          string          // dist-tag that the version gets when it is published, or ""
+	Manifest     []byte          // Manifest is mcp.json or server.json, as Format says.
+	Bundle       io.Reader       // Bundle is the archive, or nil.
+	BundleDigest string          // BundleDigest is the "sha256:<hex>" that the publisher expects, or "".
+	Name         string          // Name is the name in the address of the request, or "".
+	Visibility   core.Visibility // Visibility applies to a new server. If it is empty, the default of the namespace does.
+	Retry        bool            // Retry marks a possible repetition, for which the same content is no error.
+	Stage        bool            // Stage waits for approval, even if the actor may publish.
+	Tag          string          // Tag is the dist-tag that the version gets when it is published, or "".
 }
 
 // Publish takes a version without a bundle through its stages and stores it published; one with a bundle
@@ -55,7 +55,7 @@ func (s *Service) Publish(ctx context.Context, actor core.Actor, p Publish) (*co
 		return nil, core.Errorf(core.Invalid, "invalid dist-tag %q: use letters, digits, and hyphens, starting with a letter. latest is reserved", p.Tag)
 	}
 
-	found := s.lookUp(ctx, name) // the database answers while the draft is completed
+	found := s.lookUp(ctx, name) // The database answers while the draft is completed.
 	s.complete(draft, actor)
 
 	old := <-found
@@ -101,7 +101,7 @@ type draft struct {
 	manifest *manifest.Manifest
 	server   *core.Server
 	version  *core.Version
-	hold     *Hold // nil if it needs no approval
+	hold     *Hold // hold is nil if the version needs no approval.
 }
 
 // complete adds to a draft what follows from its manifest, and who published it.
@@ -123,7 +123,7 @@ func (s *Service) complete(d *draft, actor core.Actor) {
 func readManifest(p Publish) (*draft, error) {
 	var (
 		m      *manifest.Manifest
-		full   string // the whole description when server.json cannot hold it
+		full   string // full is the whole description, if server.json cannot hold it.
 		issues []core.Issue
 		sj     *apiv0.ServerJSON
 		err    error
@@ -161,7 +161,7 @@ func readManifest(p Publish) (*draft, error) {
 
 	name, err := core.ParseName(m.Name)
 	if p.Format == core.FormatServer && err != nil {
-		name, err = core.ParseMirrorName(m.Name) // the official rule allows capitals; so does its API here
+		name, err = core.ParseMirrorName(m.Name) // The official rule allows capitals; so does its API here.
 	}
 
 	if err != nil {
@@ -198,19 +198,19 @@ func firstErrors(file string, issues []core.Issue) error {
 	return e.WithHint("run mcpm publish --dry-run or call POST /v0.1/validate to see all errors")
 }
 
-// found is what the store has under a name.
-type found struct {
+// lookup is the result of looking up a name in the store.
+type lookup struct {
 	server *core.Server
 	err    error
 }
 
 // lookUp asks the store for a name and goes on meanwhile.
-func (s *Service) lookUp(ctx context.Context, name core.Name) <-chan found {
-	answer := make(chan found, 1)
+func (s *Service) lookUp(ctx context.Context, name core.Name) <-chan lookup {
+	answer := make(chan lookup, 1)
 
 	go func() {
 		srv, err := s.store.Server(ctx, string(name))
-		answer <- found{srv, err}
+		answer <- lookup{srv, err}
 	}()
 
 	return answer
@@ -218,7 +218,7 @@ func (s *Service) lookUp(ctx context.Context, name core.Name) <-chan found {
 
 // target decides which server is published to: the one that was found, or a new one. What is mirrored here
 // cannot be published over: its name belongs to its upstream until an administrator hands it over.
-func (s *Service) target(fresh *core.Server, f found) (*core.Server, error) {
+func (s *Service) target(fresh *core.Server, f lookup) (*core.Server, error) {
 	old, err := f.server, f.err
 	if core.KindOf(err) == core.NotFound {
 		fresh.ID, fresh.CreatedAt, fresh.UpdatedAt = core.NewID(), s.now(), time.Time{}
@@ -234,7 +234,8 @@ func (s *Service) target(fresh *core.Server, f found) (*core.Server, error) {
 	}
 
 	if old.Name != fresh.Name {
-		return nil, core.Errorf(core.Exists, "%s is too similar to the existing server %s: names must differ in more than case, '-', '_' or '.'", fresh.Name, old.Name).
+		return nil, core.Errorf(core.Exists,
+			"%s is too similar to the existing server %s: names must differ in more than case, '-', '_' or '.'", fresh.Name, old.Name).
 			WithHint("use %s or choose another name", old.Name)
 	}
 
@@ -302,7 +303,7 @@ func (s *Service) submit(ctx context.Context, actor core.Actor, d *draft, p Publ
 		}
 
 		if verdict != nil {
-			return nil, verdict // nothing is stored of what can be refused at once
+			return nil, verdict // A version that can be refused at once is not stored.
 		}
 
 		d.hold = d.hold.withFlag(v, actor.Name, work.Flag)
@@ -333,7 +334,7 @@ func (s *Service) submit(ctx context.Context, actor core.Actor, d *draft, p Publ
 
 	if core.KindOf(err) == core.Exists {
 		undo()
-		return s.again(ctx, actor, d, p, err)
+		return s.republish(ctx, actor, d, p, err)
 	}
 
 	if err != nil {
@@ -364,9 +365,9 @@ func (s *Service) retarget(ctx context.Context, d *draft) (moved bool, err error
 	return true, nil
 }
 
-// again decides about a version number that is there already: the same bytes by the same publisher are
-// the same publish when it never finished or when the client says it repeats itself.
-func (s *Service) again(ctx context.Context, actor core.Actor, d *draft, p Publish, exists error) (*core.Version, error) {
+// republish decides about a version number that exists. The same bytes from the same publisher count as the same publish if it never
+// finished, or if the client marks the request as a retry.
+func (s *Service) republish(ctx context.Context, actor core.Actor, d *draft, p Publish, exists error) (*core.Version, error) {
 	old, err := s.store.Version(ctx, d.server.ID, d.version.Version, true)
 	if err != nil {
 		return nil, exists
@@ -384,7 +385,7 @@ func (s *Service) again(ctx context.Context, actor core.Actor, d *draft, p Publi
 
 	s.runner.Wake(core.JobPublish)
 
-	return s.settled(ctx, old.ID, settleWait)
+	return s.awaitChecks(ctx, old.ID, settleWait)
 }
 
 func sameBundle(a, b *core.Bundle) bool {
@@ -395,8 +396,8 @@ func sameBundle(a, b *core.Bundle) bool {
 	return a.Digest == b.Digest
 }
 
-// settled waits until a version has been checked, at most so long, and returns it as it is then.
-func (s *Service) settled(ctx context.Context, id string, wait time.Duration) (*core.Version, error) {
+// awaitChecks waits until a version has been checked, at most so long, and returns it as it is then.
+func (s *Service) awaitChecks(ctx context.Context, id string, wait time.Duration) (*core.Version, error) {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 

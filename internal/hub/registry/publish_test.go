@@ -40,7 +40,7 @@ func TestFirstPublishesAtOnce(t *testing.T) {
 
 	const n = 6
 
-	var ready sync.WaitGroup // none of them has seen the server
+	var ready sync.WaitGroup // None of them has seen the server.
 	ready.Add(n)
 
 	var (
@@ -117,7 +117,8 @@ func TestSameVersionAgain(t *testing.T) {
 // TestRefusedPublishLeavesNothing: a refused version leaves no server, version, or event.
 func TestRefusedPublishLeavesNothing(t *testing.T) {
 	f := newFixture(t)
-	needsFiles := []byte(`{"name": "@acme/weather", "version": "1.0.0", "description": "Tells the weather of a city.", "license": "MIT", "servers": {"weather": {"command": "bin/weather"}}}`)
+	needsFiles := []byte(
+		`{"name": "@acme/weather", "version": "1.0.0", "description": "Tells the weather of a city.", "license": "MIT", "servers": {"weather": {"command": "bin/weather"}}}`)
 
 	archive := targz(t, map[string]string{"mcp.json": string(needsFiles)})
 	for _, c := range []struct {
@@ -126,8 +127,15 @@ func TestRefusedPublishLeavesNothing(t *testing.T) {
 		kind    core.Kind
 		message string
 	}{
-		{"files and no bundle", registry.Publish{Format: core.FormatMCP, Manifest: needsFiles}, core.Invalid, "@acme/weather needs its own files to start, but no bundle was uploaded"},
-		{"another digest", registry.Publish{Format: core.FormatMCP, Manifest: needsFiles, Bundle: strings.NewReader(string(archive)), BundleDigest: "sha256:" + strings.Repeat("0", 64)}, core.Integrity, ""},
+		{
+			"files and no bundle", registry.Publish{Format: core.FormatMCP, Manifest: needsFiles},
+			core.Invalid, "@acme/weather needs its own files to start, but no bundle was uploaded",
+		},
+		{
+			"another digest", registry.Publish{
+				Format: core.FormatMCP, Manifest: needsFiles, Bundle: strings.NewReader(string(archive)), BundleDigest: "sha256:" + strings.Repeat("0", 64),
+			}, core.Integrity, "",
+		},
 		{"too large", registry.Publish{Format: core.FormatMCP, Manifest: needsFiles, Bundle: strings.NewReader(strings.Repeat("x", 1<<20+1))}, core.TooLarge, ""},
 		{"a range for a version", registry.Publish{Format: core.FormatMCP, Manifest: remoteJSON("@acme/notes", "^1.0.0")}, core.Invalid, ""},
 		{"no name", registry.Publish{Format: core.FormatMCP, Manifest: remoteJSON("", "1.0.0")}, core.Invalid, ""},
@@ -152,12 +160,17 @@ func TestRefusedPublishLeavesNothing(t *testing.T) {
 
 func TestNamespaces(t *testing.T) {
 	f := newFixture(t)
-	must(t, f.store.CreateAccount(t.Context(), &core.Account{ID: "0198f000-0000-7000-8000-000000000001", Name: "acme", Email: "a@example.com", Role: core.RoleUser}, core.Event{Action: core.ActionAccountCreated}))
-	must(t, f.store.CreateAccount(t.Context(), &core.Account{ID: "0198f000-0000-7000-8000-000000000002", Name: "bob", Email: "b@example.com", Role: core.RoleUser}, core.Event{Action: core.ActionAccountCreated}))
+	must(t, f.store.CreateAccount(t.Context(), &core.Account{
+		ID: "0198f000-0000-7000-8000-000000000001", Name: "acme", Email: "a@example.com", Role: core.RoleUser,
+	}, core.Event{Action: core.ActionAccountCreated}))
+	must(t, f.store.CreateAccount(t.Context(), &core.Account{
+		ID: "0198f000-0000-7000-8000-000000000002", Name: "bob", Email: "b@example.com", Role: core.RoleUser,
+	}, core.Event{Action: core.ActionAccountCreated}))
 	must(t, ownership.New(f.Service).ClaimNamespace(t.Context(), admin, "org.taken", "bob"))
-	refused(t, "an owner helps himself", ownership.New(f.Service).ClaimNamespace(t.Context(), acme, "com.example", "acme"), core.Forbidden, "only administrators can assign namespaces")
+	refused(t, "an owner helps himself", ownership.New(f.Service).ClaimNamespace(t.Context(), acme, "com.example", "acme"),
+		core.Forbidden, "only administrators can assign namespaces")
 	must(t, ownership.New(f.Service).ClaimNamespace(t.Context(), admin, "com.example", "acme"))
-	must(t, ownership.New(f.Service).ClaimNamespace(t.Context(), admin, "com.example", "acme")) // which can publish it
+	must(t, ownership.New(f.Service).ClaimNamespace(t.Context(), admin, "com.example", "acme")) // That account can publish it.
 
 	spaces, err := f.store.NamespacesOf(t.Context(), "0198f000-0000-7000-8000-000000000001")
 	if err != nil || fmt.Sprint(spaces) != "[acme com.example]" {
@@ -178,8 +191,12 @@ func TestNamespaces(t *testing.T) {
 // TestNamespaceWithCapitals: GitHub names keep their capitals in the official registry, and domains have none.
 func TestNamespaceWithCapitals(t *testing.T) {
 	f := newFixture(t)
-	must(t, f.store.CreateAccount(t.Context(), &core.Account{ID: "0198f000-0000-7000-8000-000000000001", Name: "acme", Email: "a@example.com", Role: core.RoleUser}, core.Event{Action: core.ActionAccountCreated}))
-	must(t, f.store.CreateAccount(t.Context(), &core.Account{ID: "0198f000-0000-7000-8000-000000000002", Name: "bob", Email: "b@example.com", Role: core.RoleUser}, core.Event{Action: core.ActionAccountCreated}))
+	must(t, f.store.CreateAccount(t.Context(), &core.Account{
+		ID: "0198f000-0000-7000-8000-000000000001", Name: "acme", Email: "a@example.com", Role: core.RoleUser,
+	}, core.Event{Action: core.ActionAccountCreated}))
+	must(t, f.store.CreateAccount(t.Context(), &core.Account{
+		ID: "0198f000-0000-7000-8000-000000000002", Name: "bob", Email: "b@example.com", Role: core.RoleUser,
+	}, core.Event{Action: core.ActionAccountCreated}))
 	must(t, ownership.New(f.Service).ClaimNamespace(t.Context(), admin, "io.github.BetaHQ", "acme"))
 
 	if err := ownership.New(f.Service).ClaimNamespace(t.Context(), admin, "io.github.betahq", "bob"); core.KindOf(err) != core.Exists {
@@ -194,7 +211,8 @@ func TestNamespaceWithCapitals(t *testing.T) {
 	must(t, err)
 
 	publish := func(actor core.Actor, name string) error {
-		_, err := f.Publish(t.Context(), actor, registry.Publish{Format: core.FormatServer, Manifest: []byte(`{"$schema": "https://static.modelcontextprotocol.io/schemas/2025-12-11/server.schema.json",
+		_, err := f.Publish(t.Context(), actor, registry.Publish{Format: core.FormatServer,
+			Manifest: []byte(`{"$schema": "https://static.modelcontextprotocol.io/schemas/2025-12-11/server.schema.json",
 			"name": "` + name + `", "description": "Tells the weather", "version": "1.0.0", "remotes": [{"type": "streamable-http", "url": "https://w.acme.example/mcp"}]}`)})
 
 		return err
@@ -222,7 +240,8 @@ func TestBuildMetadataTwin(t *testing.T) {
 	must(t, publish("2.0.0+b1"))
 
 	for _, version := range []string{"2.0.0+b2", "2.0.0"} {
-		refused(t, version, publish(version), core.Exists, "@acme/notes "+version+" is the same version as 2.0.0+b1, which is already published: the part after + does not count")
+		refused(t, version, publish(version), core.Exists,
+			"@acme/notes "+version+" is the same version as 2.0.0+b1, which is already published: the part after + does not count")
 	}
 
 	must(t, publish("2.0.1+b2"))
@@ -235,8 +254,11 @@ func TestPublishWithoutOwner(t *testing.T) {
 		_, err := f.Publish(t.Context(), admin, registry.Publish{Format: core.FormatMCP, Manifest: remoteJSON("@other/notes", version)})
 		return err
 	}
-	refused(t, "a namespace that is not there", publish("1.0.0"), core.Forbidden, `@other/notes can't be published: the namespace "other" does not exist on this hub`)
-	must(t, f.store.CreateAccount(t.Context(), &core.Account{ID: "0198f000-0000-7000-8000-000000000001", Name: "other", Email: "o@example.com", Role: core.RoleUser}, core.Event{Action: core.ActionAccountCreated}))
+	refused(t, "a namespace that is not there", publish("1.0.0"), core.Forbidden,
+		`@other/notes can't be published: the namespace "other" does not exist on this hub`)
+	must(t, f.store.CreateAccount(t.Context(), &core.Account{
+		ID: "0198f000-0000-7000-8000-000000000001", Name: "other", Email: "o@example.com", Role: core.RoleUser,
+	}, core.Event{Action: core.ActionAccountCreated}))
 	must(t, publish("1.0.0"))
 }
 

@@ -17,7 +17,7 @@ func (s *Service) Server(ctx context.Context, ref string) (*core.Server, error) 
 	}
 
 	if err == nil && srv.Latest.Version == "" {
-		return nil, notFound(ref) // submitted, but no version is published yet
+		return nil, notFound(ref) // The server has no published version yet.
 	}
 
 	return srv, err
@@ -122,7 +122,7 @@ func (s *Service) Bundle(ctx context.Context, ref, version string) (*core.Versio
 
 // Page returns one page of the official API's list.
 func (s *Service) Page(ctx context.Context, q core.CatalogQuery) ([]core.CatalogRow, error) {
-	if q.Search != "" && q.Name == "" && q.UpdatedSince.IsZero() && (q.Version == "" || q.Version == "latest") { // nearly every server has such a version
+	if q.Search != "" && q.Name == "" && q.UpdatedSince.IsZero() && (q.Version == "" || q.Version == "latest") { // Nearly every server has such a version.
 		return s.pageOfSearch(ctx, q)
 	}
 
@@ -132,7 +132,7 @@ func (s *Service) Page(ctx context.Context, q core.CatalogQuery) ([]core.Catalog
 	}
 
 	srv, err := s.store.Server(ctx, string(q.Name))
-	if core.KindOf(err) == core.NotFound || err == nil && srv.Name.Claim() == q.Name.Claim() {
+	if core.KindOf(err) == core.NotFound || (err == nil && srv.Name.Claim() == q.Name.Claim()) {
 		return nil, nil
 	}
 
@@ -140,7 +140,7 @@ func (s *Service) Page(ctx context.Context, q core.CatalogQuery) ([]core.Catalog
 		return nil, err
 	}
 
-	q.Name = srv.Name // it was renamed
+	q.Name = srv.Name // The server was renamed.
 
 	return s.store.Page(ctx, q)
 }

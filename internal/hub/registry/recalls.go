@@ -12,7 +12,7 @@ const RecallMark = "Recalled as malware by "
 
 // Recalled reports whether the hub must not hand out or run a version.
 func Recalled(v *core.Version) bool {
-	return v.State == core.Quarantined || v.State == core.Yanked && strings.HasPrefix(v.Message, RecallMark)
+	return v.State == core.Quarantined || (v.State == core.Yanked && strings.HasPrefix(v.Message, RecallMark))
 }
 
 // RefuseRecalled fails with Forbidden and the reason for a recalled version.
@@ -31,7 +31,8 @@ func keepsRecall(actor core.Actor, v *core.Version, c Change) error {
 	case Recalled(v) && c.To != core.Unpublished:
 		return core.Errorf(core.Forbidden, "%s can't be changed%s", label(v.Name, v.Version), because(v.Message)).WithHint("if the advisory is wrong, withdraw it")
 	case strings.HasPrefix(c.Message, RecallMark):
-		return core.Errorf(core.Invalid, "only the hub writes messages that start with %q", RecallMark).WithHint("to recall a version, publish an advisory about malware")
+		return core.Errorf(core.Invalid, "only the hub writes messages that start with %q", RecallMark).
+			WithHint("to recall a version, publish an advisory about malware")
 	}
 
 	return nil

@@ -44,10 +44,10 @@ type Config struct {
 	Blobs    core.Blobs
 	Log      *slog.Logger
 	Now      func() time.Time
-	MaxBytes int64  // maximum size of a bundle, in bytes
-	BaseURL  string // of the site, for links in messages
+	MaxBytes int64  // MaxBytes limits the size of a bundle.
+	BaseURL  string // BaseURL is the address of the site, for links in messages.
 
-	Visibility core.Visibility // of new servers, unless their owner chose another; "" for public
+	Visibility core.Visibility // Visibility is the default for new servers. If it is empty, they are public.
 }
 
 // DefaultMaxBundle is the default maximum size of bundles: 64 MiB, the limit of mcpm.
@@ -68,8 +68,8 @@ type Service struct {
 	conditions []Condition
 	notifier   core.Notifier
 	runner     *jobs.Runner  // runner is nil in commands.
-	local      atomic.Uint64 // incremented by each write of this process
-	seen       atomic.Int64  // the latest event seen, from any process
+	local      atomic.Uint64 // local counts the writes of this process.
+	seen       atomic.Int64  // seen is the latest known event of any process.
 	installs   installCounts
 	names      nameList
 	popular    popularNames
@@ -97,7 +97,7 @@ func (s *Service) Config() Config { return s.config }
 // SetNotifier makes the registry send email. Call it before the first request.
 func (s *Service) SetNotifier(n core.Notifier) { s.notifier = n }
 
-// Notify tells everyone who has a permission for a server or namespace.
+// Notify sends a notice to all people who have a permission for a server or namespace.
 func (s *Service) Notify(ctx context.Context, p core.Permission, target string, n core.Notice) {
 	if s.notifier == nil {
 		return
@@ -136,8 +136,8 @@ func NewEvent(at time.Time, actor core.Actor, action, subject, name string) core
 // label formats a version for messages: "@acme/db 1.2.0".
 func label(n core.Name, version string) string { return n.String() + " " + version }
 
-// hasOwner returns an error if the namespace of a new server has no owner. Only administrators can get this far, most
-// likely through a typo. Otherwise, whoever registers that name later would get the server.
+// hasOwner returns an error if the namespace of a new server has no owner. Only administrators can get this far, most likely
+// through a typo. Otherwise, the next person to register that name would get the server.
 func (s *Service) hasOwner(ctx context.Context, actor core.Actor, name core.Name) error {
 	if !actor.Admin() || actor.Owns(name.Scope()) {
 		return nil

@@ -8,7 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// CurrentName returns what a namespace or a server is called today; see core.Renames. Callers check permissions for the result.
+// CurrentName returns the current name of a namespace or a server; see core.Renames. Callers check permissions for the result.
 func (s *Service) CurrentName(ctx context.Context, name string) (string, error) {
 	current, err := s.store.CurrentNames(ctx, name)
 	if err != nil {
@@ -57,7 +57,7 @@ func (s *Service) followRename(ctx context.Context, actor core.Actor, v *core.Ve
 		return err
 	}
 
-	if _, err := s.store.Server(core.SeeingAll(ctx), string(v.Name)); core.KindOf(err) == core.NotFound { // nothing would lead from its name to it
+	if _, err := s.store.Server(core.SeeingAll(ctx), string(v.Name)); core.KindOf(err) == core.NotFound { // Nothing would lead from its name to it.
 		return core.Errorf(core.Conflict, "%s was renamed to %s", ShownTarget(v.Name.Scope()), ShownTarget(core.Name(current).Scope())).
 			WithHint("name the new server %s", core.Name(current))
 	} else if err != nil {
@@ -88,7 +88,7 @@ func (s *Service) AccountNamed(ctx context.Context, name string) (*core.Account,
 	}
 
 	acc, err := s.store.Account(ctx, name)
-	if core.KindOf(err) == core.NotFound || err == nil && acc.Name != name {
+	if core.KindOf(err) == core.NotFound || (err == nil && acc.Name != name) {
 		return nil, core.Errorf(core.NotFound, "no user or organization has the name %.60q", name).WithHint("check the spelling")
 	}
 

@@ -16,7 +16,9 @@ const (
 // Once runs a function once per Idempotency-Key of a client: the same request with the same key gets the stored
 // response. An unfinished request runs again, with again set. It fails with Invalid if the key was used for another
 // request. Rejections are not stored, so that a corrected request can reuse the key.
-func (s *Service) Once(ctx context.Context, actor core.Actor, key, digest string, do func(again bool) (status int, body []byte, err error)) (int, []byte, error) {
+func (s *Service) Once(
+	ctx context.Context, actor core.Actor, key, digest string, do func(again bool) (status int, body []byte, err error),
+) (int, []byte, error) {
 	now := s.now()
 	r := core.Replay{Key: actor.AccountID + " " + key, Digest: digest, CreatedAt: now}
 
@@ -37,7 +39,7 @@ func (s *Service) Once(ctx context.Context, actor core.Actor, key, digest string
 	end := context.WithoutCancel(ctx)
 
 	if k := core.KindOf(err); err != nil && (k == "" || k == core.Unavailable) {
-		return 0, nil, err // it may have succeeded, so the next request with this key must know
+		return 0, nil, err // The request may have succeeded, so the next one with this key must know.
 	}
 
 	if err != nil {

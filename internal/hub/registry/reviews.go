@@ -275,7 +275,7 @@ func (s *Service) decide(ctx context.Context, actor core.Actor, r *Review, t cor
 // Baseline returns the version that users get today instead of one in review, or nil for a first version.
 func (s *Service) Baseline(ctx context.Context, r *Review) (*core.Version, error) {
 	v, err := s.store.Version(ctx, r.Version.ServerID, "latest", false)
-	if core.KindOf(err) == core.NotFound || err == nil && v.State == core.Unpublished {
+	if core.KindOf(err) == core.NotFound || (err == nil && v.State == core.Unpublished) {
 		return nil, nil
 	}
 

@@ -16,18 +16,18 @@ import (
 
 // Stage is a check before publishing; see AddStage.
 type Stage struct {
-	Name  string     // "structure", ...
-	State core.State // state of the version while the stage runs
+	Name  string
+	State core.State // State is the state of the version while the stage runs.
 	Check func(ctx context.Context, w *Work) error
-	Time  time.Duration // that it may take, if that is more than seconds
+	Time  time.Duration // Time is the time limit of a stage that takes more than seconds.
 }
 
 // Work is the input of a stage, which may add to it.
 type Work struct {
 	Version  *core.Version
-	Manifest *manifest.Manifest // from the request, or else set by the structure stage
-	Flag     string             // set by a stage: why the version must wait in review
-	archive  *bundle.Info       // set by the structure stage if there is a bundle
+	Manifest *manifest.Manifest // Manifest comes from the request, or else from the stage "structure".
+	Flag     string             // Flag is the reason for which a stage holds the version for review.
+	archive  *bundle.Info       // archive is set by the stage "structure" if there is a bundle.
 }
 
 // publishStages lists the checks in order. If a stage fails with a kind of error, the version is rejected with that
@@ -56,7 +56,7 @@ func (s *Service) publishTimeout() time.Duration {
 // checkStructure validates the stored manifest again, and all entries of the bundle.
 func (s *Service) checkStructure(ctx context.Context, w *Work) error {
 	if w.Manifest != nil && w.Version.Bundle == nil {
-		return complete(w, missing.NewFiles()) // the request already validated it
+		return complete(w, missing.NewFiles()) // The request has already validated the manifest.
 	}
 
 	m, issues, err := manifest.Parse(w.Version.Manifest)
@@ -184,7 +184,8 @@ func (s *Service) checkArtifacts(ctx context.Context, w *Work) error {
 	}
 
 	if n != b.Size || h.SHA256() != b.Digest || h.SRI512() != b.Integrity {
-		return core.Errorf(core.Integrity, "the stored bundle has %d bytes and digest %s, but the upload had %d bytes and digest %s", n, h.SHA256(), b.Size, b.Digest).
+		return core.Errorf(core.Integrity,
+			"the stored bundle has %d bytes and digest %s, but the upload had %d bytes and digest %s", n, h.SHA256(), b.Size, b.Digest).
 			WithHint("publish the version again; if the problem persists, check the hub's storage")
 	}
 

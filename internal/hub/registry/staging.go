@@ -36,7 +36,7 @@ type Hold struct {
 
 func (h Hold) waits() bool { return h.Staged || h.Resembles != "" || h.Flagged != "" }
 
-// Origin is what the hub knows about the upload of a version.
+// Origin describes the upload of a version.
 type Origin struct {
 	Build *core.Build `json:"build,omitempty"`
 	Tag   string      `json:"tag,omitempty"`

@@ -35,7 +35,7 @@ func (s *Service) Entitled(ctx context.Context, id string, p core.Permission, ta
 	}
 
 	err = s.Authorize(context.WithValue(ctx, uploadKey{}, ""), actor, p, target)
-	if core.KindOf(err) == core.Forbidden { // its message is for the person, and may have the reason of a ban
+	if core.KindOf(err) == core.Forbidden { // The original message is for that person, and may have the reason of a ban.
 		return core.Errorf(core.Forbidden, "the account is banned, or has no verified email address").WithCause(err)
 	}
 
@@ -59,7 +59,7 @@ func (s *Service) FormerActor(ctx context.Context, name string, at time.Time) (s
 	}
 
 	acc, err := s.AccountNamed(ctx, name)
-	if core.KindOf(err) == core.NotFound || err == nil && acc.CreatedAt.After(at) {
+	if core.KindOf(err) == core.NotFound || (err == nil && acc.CreatedAt.After(at)) {
 		return "deleted", nil
 	}
 
@@ -80,7 +80,7 @@ func (s *Service) uploaderLapsed(ctx context.Context, v *core.Version) (*core.Er
 	return core.Errorf(core.Conflict, "its uploader can no longer publish %s: %v", v.Name, err).WithHint("upload it again with another account"), nil
 }
 
-// People is what the registry needs of accounts.
+// People has the methods of accounts that the registry needs.
 type People interface {
 	// Invite sends an address a link to sign up, which leads to a path of the site.
 	Invite(ctx context.Context, actor core.Actor, address, next string) (link string, err error)

@@ -18,7 +18,7 @@ func (s *Service) noTwin(ctx context.Context, d *draft, old *core.Server) error 
 	}
 
 	wanted, err := core.ParseVersion(number)
-	if err != nil { // the official format also allows others
+	if err != nil { // The official format allows more names.
 		return nil
 	}
 
@@ -29,7 +29,8 @@ func (s *Service) noTwin(ctx context.Context, d *draft, old *core.Server) error 
 
 	for _, v := range versions {
 		if have, err := core.ParseVersion(v.Version); err == nil && v.Version != number && have.Compare(wanted) == 0 {
-			return core.Errorf(core.Exists, "%s is the same version as %s, which is already %s: the part after + does not count", label(v.Name, number), v.Version, v.State).
+			return core.Errorf(core.Exists, "%s is the same version as %s, which is already %s: the part after + does not count",
+				label(v.Name, number), v.Version, v.State).
 				WithHint("choose a higher version number")
 		}
 	}

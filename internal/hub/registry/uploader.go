@@ -21,7 +21,7 @@ func CredentialOf(actor core.Actor) string {
 		return "ci"
 	case !actor.HasAccount():
 		return "unknown"
-	case !actor.InPerson(): // an application acts without the person, like a key
+	case !actor.InPerson(): // An application acts without the person, like a key.
 		return "key"
 	case actor.SessionID == "":
 		return "unknown"

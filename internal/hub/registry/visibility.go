@@ -41,7 +41,8 @@ func (s *Service) admitNew(ctx context.Context, actor core.Actor, srv *core.Serv
 		return err
 	}
 
-	if wider := asked == core.Public || asked == core.Internal && usual == core.Private; wider && asked != usual && !actor.RolesAllow(core.MayManage, string(srv.Name)) {
+	if wider := asked == core.Public || (asked == core.Internal && usual == core.Private); wider &&
+		asked != usual && !actor.RolesAllow(core.MayManage, string(srv.Name)) {
 		return core.Errorf(core.Forbidden, "new servers in %s are %s; only an owner can make one %s", ShownTarget(srv.Name.Scope()), usual, asked).
 			WithHint("publish it without --access")
 	}
@@ -112,7 +113,8 @@ func (s *Service) SetVisibility(ctx context.Context, actor core.Actor, ref, visi
 		return err
 	}
 
-	if err := s.store.SetVisibility(ctx, srv.ID, v, s.ChangeEvent(actor, core.ActionServerUpdated, srv.ID, srv.Name.String(), "visibility", srv.Visibility(), v)); err != nil {
+	if err := s.store.SetVisibility(ctx, srv.ID,
+		v, s.ChangeEvent(actor, core.ActionServerUpdated, srv.ID, srv.Name.String(), "visibility", srv.Visibility(), v)); err != nil {
 		return err
 	}
 

@@ -31,7 +31,7 @@ func (f *fixture) idle() {
 	before := f.store.claims.Load()
 	f.run(f.Service)
 	f.await("the worker looks for work", func() bool { return f.store.claims.Load() > before })
-	f.stop() // waits for its current job
+	f.stop() // Stopping waits for the current job.
 	f.run(f.Service)
 }
 
@@ -256,7 +256,7 @@ func TestInstallCounts(t *testing.T) {
 		f.CountInstall(v.ServerID)
 	}
 
-	f.CountInstall("0198f000-0000-7000-8000-00000000dead") // deleted in the meantime
+	f.CountInstall("0198f000-0000-7000-8000-00000000dead") // This server was deleted in the meantime.
 	stop()
 
 	srv, err := f.Server(t.Context(), "@acme/notes")

@@ -88,7 +88,9 @@ func TestBusyIndex(t *testing.T) {
 	f := newFixture(t)
 	f.add("@acme/notes", "notes", nil)
 	busy := &busyIndex{Index: f.index, rejects: 3}
-	s := search.New(search.Config{Store: f.store, Index: busy, Log: quiet, Worker: "busy", Sleep: func(ctx context.Context, _ time.Duration) error { return ctx.Err() }})
+	s := search.New(search.Config{
+		Store: f.store, Index: busy, Log: quiet, Worker: "busy", Sleep: func(ctx context.Context, _ time.Duration) error { return ctx.Err() },
+	})
 	f.run(s)
 	f.await("the index is filled", func() bool { return finds(t, s, "notes") != "" && s.Lag()["index"] == 0 })
 

@@ -20,7 +20,9 @@ func (s *Service) explainEmptyFilter(ctx context.Context, filter core.Labels) st
 
 	for _, f := range core.Facets {
 		for _, v := range filter[f] {
-			if left--; left < 0 {
+			left--
+
+			if left < 0 {
 				return ""
 			}
 

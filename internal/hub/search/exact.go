@@ -13,7 +13,7 @@ import (
 func (s *Service) Named(ctx context.Context, text string) (*core.Server, error) {
 	name, invalid := core.ParseMirrorName(strings.TrimPrefix(strings.Trim(text, " \t\"'"), "@"))
 	if invalid != nil {
-		return nil, nil //nolint:nilerr // other texts are words
+		return nil, nil //nolint:nilerr // Other texts are words.
 	}
 
 	srv, err := s.store.Server(ctx, string(name))

@@ -249,7 +249,9 @@ func (m matcher) nextCandidate(lower string, from int) int {
 
 	for i, r := range m.roots {
 		if m.positions[i] < from {
-			if m.positions[i] = len(lower); from < len(lower) {
+			m.positions[i] = len(lower)
+
+			if from < len(lower) {
 				if at := strings.Index(lower[from:], r); at >= 0 {
 					m.positions[i] = from + at
 				}

@@ -18,7 +18,10 @@ func TestMark(t *testing.T) {
 		{"mail", "nothing of it", ""},
 		{"mail", "", ""},
 		{"", "mail", ""},
-		{"mail", long + "mail, " + long, "…it words before it words before it words before it [mail], words before it words before it words before it words before it words before…"},
+		{
+			"mail", long + "mail, " + long,
+			"…it words before it words before it words before it [mail], words before it words before it words before it words before it words before…",
+		},
 	} {
 		terms, got := newMatcher(c.query), ""
 		for _, f := range terms.highlight(c.text) {

@@ -19,7 +19,9 @@ func catalog(t *testing.T) *fixture {
 		s.License, s.Title, s.Categories = "MIT", "Postgres", []string{"databases"}
 		v.Manifest = []byte(`{"servers":{"a":{"command":"npx","args":["-y","@acme/pg@1.0.0"]},"b":{"command":"docker","args":["run","-i","--rm","acme/pg:1"]}}}`)
 		v.Facts = core.LatestFacts{PackageTypes: []string{"npm"}, Transports: []string{"stdio"}, Runtime: "node"}
-		v.Capabilities = []core.Capability{{Type: core.Tool, Name: "run_query", Description: "Runs a statement", Schema: json.RawMessage(`{"properties":{"statement":{}}}`)}}
+		v.Capabilities = []core.Capability{
+			{Type: core.Tool, Name: "run_query", Description: "Runs a statement", Schema: json.RawMessage(`{"properties":{"statement":{}}}`)},
+		}
 	})
 	f.add("@acme/calendar", "Books and moves appointments", func(s *core.Server, v *core.Version) {
 		s.License = "Apache-2.0"
@@ -29,7 +31,9 @@ func catalog(t *testing.T) *fixture {
 	f.add("@other/weather", "Weather forecasts for any city", func(s *core.Server, v *core.Version) {
 		v.Manifest = []byte(`{"servers":{"a":{"url":"https://mcp.other.example/mcp"}}}`)
 		v.Facts = core.LatestFacts{PackageTypes: []string{"remote"}, Transports: []string{"streamable-http"}, Runtime: "remote"}
-		v.Capabilities = []core.Capability{{Type: core.Tool, Name: "get_forecast", Description: "Fetches the page at a url", Schema: json.RawMessage(`{"properties":{"city":{}}}`)}}
+		v.Capabilities = []core.Capability{
+			{Type: core.Tool, Name: "get_forecast", Description: "Fetches the page at a url", Schema: json.RawMessage(`{"properties":{"city":{}}}`)},
+		}
 	})
 	must(t, f.Reindex(t.Context()))
 
@@ -65,10 +69,12 @@ func TestFilters(t *testing.T) {
 	f := catalog(t)
 	for text, want := range map[string]string{
 		"lang:python": "@acme/calendar", "license:mit": "@acme/postgres", "transport:http": "@other/weather", "publisher:acme": "@acme/calendar @acme/postgres",
-		"tool:run_query": "@acme/postgres", "host:vscode": "@acme/postgres @other/weather", "identifier:npm:@Acme/pg": "@acme/postgres", "identifier:oci:docker.io/acme/pg:2": "@acme/postgres", "identifier:npm:@acme/p": "",
+		"tool:run_query": "@acme/postgres", "host:vscode": "@acme/postgres @other/weather",
+		"identifier:npm:@Acme/pg": "@acme/postgres", "identifier:oci:docker.io/acme/pg:2": "@acme/postgres", "identifier:npm:@acme/p": "",
 		"identifier:remote:https://mcp.other.example/mcp/": "@other/weather", "host:cursor package:pypi": "@acme/calendar", "permission:secrets": "@acme/calendar",
 		"platform:macos": "@acme/calendar @acme/postgres @other/weather", "platform:linux": "@acme/postgres @other/weather",
-		"protocol:2025-06-18": "@acme/calendar", "category:databases": "@acme/postgres", "origin:here": "", "lang:js,py": "@acme/calendar @acme/postgres", "runtime:remote weather": "@other/weather",
+		"protocol:2025-06-18": "@acme/calendar", "category:databases": "@acme/postgres", "origin:here": "",
+		"lang:js,py": "@acme/calendar @acme/postgres", "runtime:remote weather": "@other/weather",
 	} {
 		p := f.page(search.Query{Text: text, Sort: core.ByName})
 		if names(p) != want {
@@ -242,7 +248,9 @@ func TestWhy(t *testing.T) {
 // TestConcepts: typical queries find suitable servers, even without a common word.
 func TestConcepts(t *testing.T) {
 	f := catalog(t)
-	for text, want := range map[string]string{"see my dentist on friday": "@acme/calendar", "do I need an umbrella": "@other/weather", "am I free this afternoon": "@acme/calendar"} {
+	for text, want := range map[string]string{
+		"see my dentist on friday": "@acme/calendar", "do I need an umbrella": "@other/weather", "am I free this afternoon": "@acme/calendar",
+	} {
 		p := f.page(search.Query{Text: text})
 		if first(p) != want {
 			t.Errorf("%q finds %q first, want %q", text, names(p), want)
@@ -297,8 +305,10 @@ func TestPages(t *testing.T) {
 
 func TestSuggest(t *testing.T) {
 	f := catalog(t)
-	for text, want := range map[string]string{"": "", "pos": "server @acme/postgres", "run": "tool run_query", "run q": "tool run_query", "wea": "server @other/weather", "lang:p": "", "zzz": "",
-		"@oth": "server @other/weather", "other/": "server @other/weather", "other/wea": "server @other/weather", "other/pos": "", "acme/wea": "", "io.github.oth": "server @other/weather", ".": "", "/": ""} {
+	for text, want := range map[string]string{"": "", "pos": "server @acme/postgres",
+		"run": "tool run_query", "run q": "tool run_query", "wea": "server @other/weather", "lang:p": "", "zzz": "",
+		"@oth": "server @other/weather", "other/": "server @other/weather", "other/wea": "server @other/weather",
+		"other/pos": "", "acme/wea": "", "io.github.oth": "server @other/weather", ".": "", "/": ""} {
 		list, err := f.Suggest(t.Context(), text)
 		must(t, err)
 
@@ -331,7 +341,9 @@ func TestLike(t *testing.T) {
 	f := catalog(t)
 	for ref, want := range map[string]string{"other/weathr": "@other/weather", "@acme/weather-mcp": "@other/weather", "acme/postgres": "@acme/postgres"} {
 		got, err := f.Similar(t.Context(), ref, 5)
-		if must(t, err); len(got) == 0 || got[0].Name.String() != want {
+		must(t, err)
+
+		if len(got) == 0 || got[0].Name.String() != want {
 			t.Errorf("%q: %v, want %s first", ref, got, want)
 		}
 	}

@@ -11,7 +11,9 @@ import (
 func TestMerge(t *testing.T) {
 	f := newFixture(t)
 
-	for name, origin := range map[string]string{"com.docker.mcp/stripe": "docker/mcp-registry", "sh.mcpm/stripe": "mcpm.sh", "io.github.stripe/toolkit": "official", "io.github.else/stripe": "official"} {
+	for name, origin := range map[string]string{
+		"com.docker.mcp/stripe": "docker/mcp-registry", "sh.mcpm/stripe": "mcpm.sh", "io.github.stripe/toolkit": "official", "io.github.else/stripe": "official",
+	} {
 		f.add(name, "Payments with Stripe", func(s *core.Server, v *core.Version) {
 			s.Origin, s.Repository, s.Title = origin, "https://github.com/stripe/agent-toolkit", "Stripe"
 			v.Mirrored = true
@@ -45,7 +47,8 @@ func TestMerge(t *testing.T) {
 	}
 
 	one := f.page(search.Query{Text: "stripe", Limit: 1})
-	if rest := f.page(search.Query{Text: "stripe", Limit: 1, Offset: 1, After: one.Results[0].Server.ID}); len(rest.Results) != 1 || rest.Next || rest.Results[0].Server.ID == one.Results[0].Server.ID {
+	if rest := f.page(search.Query{Text: "stripe", Limit: 1, Offset: 1, After: one.Results[0].Server.ID}); len(rest.Results) != 1 ||
+		rest.Next || rest.Results[0].Server.ID == one.Results[0].Server.ID {
 		t.Errorf("the second page has %s, and more: %v", names(rest), rest.Next)
 	}
 }

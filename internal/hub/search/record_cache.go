@@ -65,7 +65,9 @@ func (r *recordCache[T]) get(ctx context.Context, ids []string) ([]T, error) {
 
 	for i, id := range ids {
 		it, ok := r.cache.Get(id)
-		if out[i] = it; !ok {
+		out[i] = it
+
+		if !ok {
 			missing = append(missing, id)
 		}
 	}

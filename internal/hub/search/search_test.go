@@ -184,7 +184,9 @@ func (f *fixture) add(name, description string, change func(s *core.Server, v *c
 // set changes the state of a version.
 func (f *fixture) set(name string, from, to core.State) {
 	f.t.Helper()
-	_, err := f.store.Transition(f.t.Context(), core.Transition{VersionID: uuid.NewSHA1(uuid.NameSpaceDNS, []byte(name)).String(), From: from, Steps: []core.Step{{To: to}}})
+	_, err := f.store.Transition(f.t.Context(), core.Transition{
+		VersionID: uuid.NewSHA1(uuid.NameSpaceDNS, []byte(name)).String(), From: from, Steps: []core.Step{{To: to}},
+	})
 	must(f.t, err)
 }
 
@@ -383,7 +385,9 @@ func TestOtherModel(t *testing.T) {
 	other := search.New(search.Config{Store: f.store, Index: f.index, Vectors: f.vectors, Embedder: otherModel{}, Log: quiet, Worker: "test"})
 
 	p, err := other.Find(t.Context(), search.Query{Text: "notes", Limit: 5})
-	if must(t, err); !strings.Contains(p.Notice, "not ready yet") || names(p) != "@acme/notes" {
+	must(t, err)
+
+	if !strings.Contains(p.Notice, "not ready yet") || names(p) != "@acme/notes" {
 		t.Errorf("%q %q", p.Notice, names(p))
 	}
 

@@ -39,7 +39,8 @@ func TestSetup(t *testing.T) {
 		return url.Values{"token": {token}, "name": {name}, "email": {email}, "password": {password}}
 	}
 	page := s.page("POST", "/setup", form("boss", "boss@example.com", "short"), 422)
-	has(t, "a short password", page, `value="boss"`, `value="boss@example.com"`, `value="`+token+`"`, `aria-invalid="true"`, `id="password-error"`, "he password has 5 characters; use 10 to 256")
+	has(t, "a short password", page, `value="boss"`, `value="boss@example.com"`, `value="`+token+`"`,
+		`aria-invalid="true"`, `id="password-error"`, "he password has 5 characters; use 10 to 256")
 	has(t, "all errors at once", s.page("POST", "/setup", form("Big Boss", "nowhere", "short"), 422), `id="name-error"`, `id="email-error"`, `id="password-error"`)
 	hasNot(t, "the password is not sent back", page, `value="short"`)
 	has(t, "a hostile name", s.page("POST", "/setup", form(`"><script>`, "boss@example.com", password), 422), "&lt;script&gt;")
@@ -66,7 +67,7 @@ func TestSetupRefuses(t *testing.T) {
 	s.page("POST", "/setup", url.Values{"token": {"mcphs_nonsense"}, "name": {"boss"}}, 410)
 	token, err := s.auth.SetupToken(t.Context())
 	must(t, err)
-	s.page("POST", "/setup?token="+token+"&name=boss&email=boss@example.com&password=correct+horse+battery", url.Values{}, 410) // secrets in addresses are ignored
+	s.page("POST", "/setup?token="+token+"&name=boss&email=boss@example.com&password=correct+horse+battery", url.Values{}, 410) // Secrets in addresses are ignored.
 	s.page("POST", "/setup", url.Values{"token": {token}, "name": {strings.Repeat("x", 20_000)}}, 400)
 	must(t, s.store.Close())
 	has(t, "a lost database is told", s.page("GET", "/setup?token="+token, nil, 503), "Service unavailable")
@@ -191,16 +192,18 @@ func TestChangePassword(t *testing.T) {
 	s.signIn("acme")
 	elsewhere := &site{t: t, handler: s.handler, cookies: map[string]string{}}
 	elsewhere.signIn("acme")
-	delete(elsewhere.cookies, "mcphub_access") // which expires in minutes
+	delete(elsewhere.cookies, "mcphub_access") // This cookie expires in minutes.
 	has(t, "the form", s.page("GET", "/account", nil, 200), `action="/tools/account/password"`, `autocomplete="current-password"`, `autocomplete="new-password"`)
 
 	next := "another good one"
-	has(t, "a wrong old one", s.page("POST", "/account/password", url.Values{"old": {"wrong wrong wrong"}, "password": {next}}, 422), `id="old-error"`, "he current password is incorrect")
+	has(t, "a wrong old one", s.page("POST", "/account/password", url.Values{"old": {"wrong wrong wrong"}, "password": {next}}, 422),
+		`id="old-error"`, "he current password is incorrect")
 	page := s.page("POST", "/account/password", url.Values{"old": {password}, "password": {"short"}}, 422)
 	has(t, "a short new one", page, "he password has 5 characters; use 10 to 256")
 	hasNot(t, "no password is sent back", page, password, `value="short"`)
 
-	if w := s.send("POST", "/account/password", url.Values{"old": {password}, "password": {next}}); w.Code != 303 || w.Header().Get("Location") != "/tools/account?saved" {
+	if w := s.send("POST", "/account/password", url.Values{"old": {password}, "password": {next}}); w.Code != 303 ||
+		w.Header().Get("Location") != "/tools/account?saved" {
 		t.Fatalf("changing it: %d %s", w.Code, w.Body)
 	}
 
@@ -218,7 +221,8 @@ func TestChangePassword(t *testing.T) {
 	}
 
 	nobody := &site{t: t, handler: s.handler, cookies: map[string]string{}}
-	if w := nobody.send("POST", "/account/password", url.Values{"old": {next}, "password": {password}}); w.Code != 303 || w.Header().Get("Location") != "/tools/login?next=%2Faccount" {
+	if w := nobody.send("POST", "/account/password", url.Values{"old": {next}, "password": {password}}); w.Code != 303 ||
+		w.Header().Get("Location") != "/tools/login?next=%2Faccount" {
 		t.Errorf("nobody: %d %s", w.Code, w.Header().Get("Location"))
 	}
 }

@@ -20,7 +20,7 @@ import (
 
 // AdvisoryConfig configures the pages in this file.
 type AdvisoryConfig struct {
-	Advisories *advisories.Service // nil for none
+	Advisories *advisories.Service // Advisories may be nil.
 }
 
 const (
@@ -146,13 +146,13 @@ func (s securityPages) advisoryIndex(w http.ResponseWriter, r *http.Request) err
 type advisoryView struct {
 	*ui.Frame
 	Advisory *advisories.Advisory
-	Details  string // HTML
+	Details  string // Details is HTML.
 	Editable bool
 }
 
 func (s securityPages) advisory(w http.ResponseWriter, r *http.Request) error {
 	id, asOSV := strings.CutSuffix(r.PathValue("advisory"), ".json")
-	actor, _ := view.SignedIn(r) // others see no drafts
+	actor, _ := view.SignedIn(r) // Anonymous visitors see no drafts.
 
 	a, err := s.Advisories.Get(r.Context(), actor, id)
 	if err != nil {
@@ -161,7 +161,11 @@ func (s securityPages) advisory(w http.ResponseWriter, r *http.Request) error {
 
 	if asOSV {
 		text, err := json.MarshalIndent(s.Advisories.OSV(a), "", "  ")
-		return cmp.Or(err, s.Write(w, "application/json", append(text, '\n')))
+		if err != nil {
+			return err
+		}
+
+		return s.Write(w, "application/json", append(text, '\n'))
 	}
 
 	return s.Show(w, r, http.StatusOK, advisoryPage(&advisoryView{

@@ -45,7 +45,7 @@ func (s docsPages) missing(w http.ResponseWriter, r *http.Request, err error) er
 	return s.NotFound(w, r)
 }
 
-// apiView reads the document of the API; nil if this hub has none.
+// apiView reads the OpenAPI document. It returns nil if this hub has none.
 func (s docsPages) apiView() (*explorer.View, error) {
 	if s.OpenAPI == nil {
 		return nil, nil

@@ -25,7 +25,8 @@ func TestExplorer(t *testing.T) {
 	s.handler = web.New(s.config)
 
 	has(t, "the index", s.page("GET", "/docs/api", nil, 200), "<strong>JSON</strong>", `href="/tools/docs/api/getServer"`, "/api/v1/servers/{id}", "Create a key")
-	has(t, "an operation", s.page("GET", "/docs/api/getServer", nil, 200), `data-path="/tools/api/v1/servers/{id}"`, `value="@acme/db"`, "<option>score</option>", "<option>true</option>",
+	has(t, "an operation", s.page("GET", "/docs/api/getServer", nil, 200),
+		`data-path="/tools/api/v1/servers/{id}"`, `value="@acme/db"`, "<option>score</option>", "<option>true</option>",
 		"curl "+base+"/api/v1/servers/%40acme%2Fdb", "&#34;tools&#34;: 0", "<code>name</code>")
 	has(t, "one with a body", s.page("GET", "/docs/api/newKey", nil, 200), "&#34;name&#34;: &#34;ci&#34;", `id="api-key"`, "curl -X POST -H")
 	s.page("GET", "/docs/api/nothing", nil, 404)

@@ -31,8 +31,8 @@ type approvalView struct {
 	First        bool
 	Files, Hosts []lineChange
 	Manifest     string
-	OfName       bool   // the visitor approves the name, not the content
-	Confirm      string // the page on which the visitor must confirm first; "" if confirmed
+	OfName       bool   // OfName reports whether the visitor approves the name instead of the content.
+	Confirm      string // Confirm is the page on which the visitor must confirm first, or "".
 }
 
 func (s reviewPages) approvals(w http.ResponseWriter, r *http.Request) error {
@@ -180,7 +180,8 @@ func uploadFacts(r *registry.Review) [][2]string {
 	facts := [][2]string{{"Uploaded by", r.Hold.By}, {"Dist-tag", r.Origin.Tag}}
 
 	if b := r.Origin.Build; b != nil {
-		facts = append(facts, [][2]string{{"Issuer", b.Issuer}, {"Repository", cmp.Or(b.Repository, b.Subject)}, {"Workflow", b.Workflow}, {"Environment", b.Environment},
+		facts = append(facts, [][2]string{{"Issuer", b.Issuer},
+			{"Repository", cmp.Or(b.Repository, b.Subject)}, {"Workflow", b.Workflow}, {"Environment", b.Environment},
 			{"Ref", b.Ref}, {"Commit", b.Commit}, {"Run", b.Run}, {"Started by", b.Actor}, {"Runner", b.Runner}}...)
 	}
 

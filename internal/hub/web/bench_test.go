@@ -9,7 +9,9 @@ import (
 // BenchmarkPages renders pages that are not cached, because each has another address.
 func BenchmarkPages(b *testing.B) {
 	s := filled(b)
-	for _, target := range []string{"/?page=%d", "/search?q=db&scope=acme&from=%d", "/servers?from=%d", "/servers/@acme/db?from=%d", "/servers/@acme/db/capabilities?from=%d"} {
+	for _, target := range []string{
+		"/?page=%d", "/search?q=db&scope=acme&from=%d", "/servers?from=%d", "/servers/@acme/db?from=%d", "/servers/@acme/db/capabilities?from=%d",
+	} {
 		b.Run(target, func(b *testing.B) {
 			b.ReportAllocs()
 

@@ -30,7 +30,7 @@ func (s catalogPages) list(r *http.Request, path string, q core.ServerQuery, v *
 	shown := shownPages(params)
 
 	q.Sort, q.Limit, q.After = core.Sort(params.Get("sort")), shown*pageSize+1, ui.ParsePlace(params.Get("after"))
-	if q.After != nil { // a part that follows on those that are shown
+	if q.After != nil { // This page continues a list.
 		q.Limit = pageSize + 1
 	}
 
@@ -40,7 +40,9 @@ func (s catalogPages) list(r *http.Request, path string, q core.ServerQuery, v *
 	}
 
 	if !slices.ContainsFunc(sorts, func(o order) bool { return o.key == q.Sort }) {
-		if q.Sort = core.SortName; installed {
+		q.Sort = core.SortName
+
+		if installed {
 			q.Sort = core.SortInstalls
 		}
 	}
@@ -67,7 +69,7 @@ func (s catalogPages) list(r *http.Request, path string, q core.ServerQuery, v *
 
 	for _, sort := range sorts {
 		if sort.key == core.SortInstalls && !installed && q.Sort != sort.key {
-			continue // all alike
+			continue
 		}
 
 		v.Sorts = append(v.Sorts, view.Choice{Label: sort.label, URL: address(path, ui.With(params, "sort", string(sort.key))), Selected: sort.key == q.Sort})
@@ -177,7 +179,7 @@ func (v *resultsView) list(categories []category) {
 	}
 
 	v.Facets[i].Values = nil
-	for _, c := range categories[:min(len(categories), homeCategories)] { // the navigation leads to all categories
+	for _, c := range categories[:min(len(categories), homeCategories)] { // The navigation leads to all categories.
 		v.Facets[i].Values = append(v.Facets[i].Values, facetValue{Value: c.Slug, Label: c.Label, URL: "/categories/" + c.Slug, Count: int64(c.Servers)})
 	}
 }
@@ -206,7 +208,10 @@ func (s catalogPages) category(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	path := "/categories/" + u.Slug
-	v := &resultsView{Frame: s.Frame(r, u.Label, "MCP servers for "+strings.ToLower(u.Label)+".", path), Heading: u.Label, Lede: "Based on the categories and keywords that publishers set."}
+	v := &resultsView{
+		Frame:   s.Frame(r, u.Label, "MCP servers for "+strings.ToLower(u.Label)+".", path),
+		Heading: u.Label, Lede: "Based on the categories and keywords that publishers set.",
+	}
 	v.Section = "browse"
 
 	if u.Servers > len(ids) {
@@ -234,7 +239,9 @@ const capabilityRows = 100
 func (s catalogPages) capabilities(w http.ResponseWriter, r *http.Request) error {
 	params := r.URL.Query()
 	q := core.CapabilityQuery{Type: core.CapabilityType(params.Get("type")), Prefix: view.CleanQuery(params.Get("prefix")), Limit: capabilityRows + 1}
-	v := &capabilitiesView{Frame: s.Frame(r, "Tools, resources, and prompts", "Browse the tools, resources, and prompts of MCP servers.", "/capabilities"), Prefix: q.Prefix}
+	v := &capabilitiesView{
+		Frame: s.Frame(r, "Tools, resources, and prompts", "Browse the tools, resources, and prompts of MCP servers.", "/capabilities"), Prefix: q.Prefix,
+	}
 	v.Section = "browse"
 
 	for _, t := range []view.Choice{{Label: "all"}, {Label: "tool"}, {Label: "resource"}, {Label: "prompt"}} {
@@ -289,7 +296,9 @@ type offer struct {
 // capability shows the servers that offer one tool, resource or prompt.
 func (s catalogPages) capability(w http.ResponseWriter, r *http.Request) error {
 	kind, name := core.CapabilityType(r.PathValue("type")), r.PathValue("name")
-	v := &capabilityView{Frame: s.Frame(r, string(kind)+" "+name, "MCP servers with the "+string(kind)+" "+name+".", capabilityPath(kind, name)), Type: kind, Name: name}
+	v := &capabilityView{
+		Frame: s.Frame(r, string(kind)+" "+name, "MCP servers with the "+string(kind)+" "+name+".", capabilityPath(kind, name)), Type: kind, Name: name,
+	}
 	v.Section = "browse"
 
 	counts, err := s.Registry.Capabilities(r.Context(), core.CapabilityQuery{Type: kind, Prefix: name, Limit: 500})
@@ -304,7 +313,8 @@ func (s catalogPages) capability(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	if v.Total == 0 {
-		return core.Errorf(core.NotFound, "No server has a %s named %s.", view.OneLine(string(kind), 20), view.OneLine(name, 100)).WithHint("check the spelling, including upper and lower case")
+		return core.Errorf(core.NotFound, "No server has a %s named %s.", view.OneLine(string(kind), 20), view.OneLine(name, 100)).
+			WithHint("check the spelling, including upper and lower case")
 	}
 
 	facet := map[core.CapabilityType]core.Facet{core.Tool: core.FacetTool, core.Resource: core.FacetResource, core.Prompt: core.FacetPrompt}[kind]
@@ -319,7 +329,7 @@ func (s catalogPages) capability(w http.ResponseWriter, r *http.Request) error {
 
 		version, err := s.Registry.VersionOf(r.Context(), srv, "latest")
 		if err != nil {
-			continue // taken back meanwhile
+			continue // The server was withdrawn in the meantime.
 		}
 
 		for _, c := range version.Capabilities {

@@ -21,15 +21,15 @@ type compareView struct {
 	Server   *core.Server
 	Old, New *core.Version
 	Versions []*core.Version
-	By       []lineChange // who published them
+	By       []lineChange // By compares the publishers.
 	Asks     []lineChange
 	Inputs   []lineChange
 	Ways     []lineChange
 	Needs    []lineChange
-	Fits     []lineChange // systems, host applications, and versions of what runs it
+	Fits     []lineChange // Fits compares the supported systems, applications, and runtimes.
 	Tools    []capability.Change
-	Worse    bool // the newer one asks for something that the older did not
-	Less     bool // the newer one lacks a capability that the older had
+	Worse    bool // Worse reports whether the newer version asks for more.
+	Less     bool // Less reports whether the newer version lacks a capability.
 }
 
 // lineChange is one line that is only in one of the versions.
@@ -61,7 +61,7 @@ func (s serverPages) compare(w http.ResponseWriter, r *http.Request) error {
 	from, to := r.URL.Query().Get("from"), r.URL.Query().Get("to")
 
 	older, newer := v.Versions[1], v.Versions[0]
-	if compareVersions(older, newer) > 0 { // a repair of an old version was published last
+	if compareVersions(older, newer) > 0 { // A fix for an old version was published last.
 		older, newer = newer, older
 	}
 
@@ -153,7 +153,7 @@ func (v *compareView) fill() error {
 	v.Fits = lines(worksWith)
 	v.By = lineChanges([]string{publishedBy(v.Old)}, []string{publishedBy(v.New)})
 	v.Tools = capability.Compare(v.Old.Capabilities, v.New.Capabilities)
-	unsaid := v.Old.Mirrored && old.Permissions == nil // imported versions often declare none
+	unsaid := v.Old.Mirrored && old.Permissions == nil // Imported versions often declare none.
 	v.Worse = !unsaid && slices.ContainsFunc(v.Asks, func(l lineChange) bool { return l.Kind == capability.Added })
 	v.Less = v.silent() == "" && slices.ContainsFunc(v.Tools, func(c capability.Change) bool { return c.Kind == capability.Removed })
 
@@ -173,7 +173,7 @@ func (v *compareView) newAsks() string {
 	return strings.Join(out, " ")
 }
 
-// worksWith lists what a version runs on and with.
+// worksWith lists the systems, applications, and runtimes that a version supports.
 func worksWith(m *manifest.Manifest) []string {
 	out := []string{"any operating system"}
 	if systems := manifest.Systems(m); len(systems) > 0 {

@@ -126,7 +126,8 @@ func (s feedPages) feed(w http.ResponseWriter, r *http.Request) error {
 
 		for _, wd := range list {
 			link := s.BaseURL + namePath(wd.Name) + "/versions"
-			entries = append(entries, atomEntry{Title: wd.Name + " " + wd.Version + " was " + string(wd.State), ID: link + "#" + wd.Version + "-" + string(wd.State) + "-" + strconv.FormatInt(wd.At.Unix(), 10),
+			entries = append(entries, atomEntry{Title: wd.Name + " " + wd.Version + " was " + string(wd.State),
+				ID:      link + "#" + wd.Version + "-" + string(wd.State) + "-" + strconv.FormatInt(wd.At.Unix(), 10),
 				Updated: wd.At.UTC().Format(time.RFC3339), Link: atomLink{Rel: "alternate", Type: "text/html", Href: link}, Summary: describe.Sentence(wd.Reason)})
 		}
 
@@ -180,7 +181,10 @@ func (s feedPages) versionsFeed(w http.ResponseWriter, r *http.Request) error {
 	for _, v := range versions {
 		link := s.BaseURL + ui.VersionPath(srv.Name, v.Version)
 
-		e := atomEntry{Title: srv.Name.String() + " " + v.Version, ID: link, Updated: v.UpdatedAt.UTC().Format(time.RFC3339), Link: atomLink{Rel: "alternate", Type: "text/html", Href: link}, Summary: core.Plain(srv.Description)}
+		e := atomEntry{
+			Title: srv.Name.String() + " " + v.Version, ID: link, Updated: v.UpdatedAt.UTC().Format(time.RFC3339),
+			Link: atomLink{Rel: "alternate", Type: "text/html", Href: link}, Summary: core.Plain(srv.Description),
+		}
 		if v.State != core.Published {
 			e.Title += " (" + string(v.State) + ")"
 			e.Summary = describe.Sentence(v.Message)
@@ -271,7 +275,8 @@ func (s feedPages) sitemap(w http.ResponseWriter, r *http.Request) error {
 
 func (s feedPages) robots(w http.ResponseWriter, _ *http.Request) error {
 	p := s.Prefix
-	return s.Write(w, "text/plain; charset=utf-8", []byte("User-agent: *\nDisallow: "+p+"/search\nDisallow: "+p+"/suggest\nDisallow: "+p+"/account\nDisallow: "+p+"/login\nDisallow: "+p+"/api/\nSitemap: "+s.BaseURL+"/sitemap.xml\n"))
+	return s.Write(w, "text/plain; charset=utf-8", []byte("User-agent: *\nDisallow: "+p+"/search\nDisallow: "+p+
+		"/suggest\nDisallow: "+p+"/account\nDisallow: "+p+"/login\nDisallow: "+p+"/api/\nSitemap: "+s.BaseURL+"/sitemap.xml\n"))
 }
 
 func (s feedPages) openSearch(w http.ResponseWriter, _ *http.Request) error {
@@ -285,7 +290,10 @@ func (s feedPages) openSearch(w http.ResponseWriter, _ *http.Request) error {
 		Name    string   `xml:"ShortName"`
 		Text    string   `xml:"Description"`
 		URL     address  `xml:"Url"`
-	}{Name: "mcphub", Text: "MCP servers on " + strings.TrimPrefix(strings.TrimPrefix(s.BaseURL, "https://"), "http://"), URL: address{"text/html", s.BaseURL + "/search?q={searchTerms}"}})
+	}{
+		Name: "mcphub", Text: "MCP servers on " + strings.TrimPrefix(strings.TrimPrefix(s.BaseURL, "https://"), "http://"),
+		URL: address{"text/html", s.BaseURL + "/search?q={searchTerms}"},
+	})
 	if err != nil {
 		return err
 	}
@@ -294,7 +302,10 @@ func (s feedPages) openSearch(w http.ResponseWriter, _ *http.Request) error {
 }
 
 func (s feedPages) homeCard(w http.ResponseWriter, _ *http.Request) error {
-	b, err := svg.PNG(svg.Card{Title: "Find the right MCP server.", Text: "Know what it does before it runs. Install it with one command.", Facts: []string{strings.TrimPrefix(strings.TrimPrefix(s.BaseURL, "https://"), "http://")}})
+	b, err := svg.PNG(svg.Card{
+		Title: "Find the right MCP server.", Text: "Know what it does before it runs. Install it with one command.",
+		Facts: []string{strings.TrimPrefix(strings.TrimPrefix(s.BaseURL, "https://"), "http://")},
+	})
 	if err != nil {
 		return err
 	}

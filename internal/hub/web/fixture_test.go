@@ -52,12 +52,15 @@ func newSite(t testing.TB) *site {
 	index, err := bleveindex.Open("")
 	must(t, err)
 	t.Cleanup(func() { index.Close(); store.Close() })
-	s := &site{t: t, store: store, index: index, cookies: map[string]string{}, registry: registry.New(registry.Config{Store: store, Blobs: blobs, Log: log, Now: time.Now})}
+	s := &site{
+		t: t, store: store, index: index, cookies: map[string]string{}, registry: registry.New(registry.Config{Store: store, Blobs: blobs, Log: log, Now: time.Now}),
+	}
 	s.search = search.New(search.Config{Store: store, Index: index, Log: log, Worker: "test"})
 	s.auth, err = auth.New(t.Context(), store, time.Now)
 	must(t, err)
 
-	s.config = web.Config{Registry: s.registry, Ownership: ownership.New(s.registry), Search: s.search, Auth: s.auth, Cache: memcache.NewCache(4<<20, time.Now), Searches: memcache.NewCache(4<<20, time.Now), Limiter: memcache.NewLimiter(1000, time.Now),
+	s.config = web.Config{Registry: s.registry, Ownership: ownership.New(s.registry), Search: s.search, Auth: s.auth,
+		Cache: memcache.NewCache(4<<20, time.Now), Searches: memcache.NewCache(4<<20, time.Now), Limiter: memcache.NewLimiter(1000, time.Now),
 		BaseURL: base, Prefix: "/tools", Version: "1.2.3", Log: log, Rendering: limiter.New(1)}
 	s.handler = web.New(s.config)
 
@@ -124,11 +127,15 @@ func (s *site) page(method, target string, form url.Values, status int) string {
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
 var (
-	links    = regexp.MustCompile(`(?:href|src|action|srcset|poster|data|hx-get)="([^"]*)"`)
-	scripts  = regexp.MustCompile(`<script src="/tools/assets/[a-z]+\.[0-9a-f]{12}\.js"( defer)?></script>|<script type="application/ld\+json">[^<]*</script>`)
-	inline   = regexp.MustCompile(`(?i)<script|<style|<iframe|<object|<embed|<base|<[a-z][^>]* style=|<[a-z][^>]* on[a-z]+="|href="javascript:|@import|hx-on|hx-vals="js:`)
-	required = map[string]string{"Content-Type": "text/html; charset=utf-8", "X-Content-Type-Options": "nosniff", "Referrer-Policy": "no-referrer", "Content-Security-Policy": policy}
-	outside  = regexp.MustCompile(`rel="(ugc )?nofollow noopener noreferrer" href="https?://|href="(vscode:mcp/install\?|cursor://anysphere\.cursor-deeplink/mcp/install\?|[#?])|<link rel="canonical"`)
+	links   = regexp.MustCompile(`(?:href|src|action|srcset|poster|data|hx-get)="([^"]*)"`)
+	scripts = regexp.MustCompile(`<script src="/tools/assets/[a-z]+\.[0-9a-f]{12}\.js"( defer)?></script>|<script type="application/ld\+json">[^<]*</script>`)
+	inline  = regexp.MustCompile(
+		`(?i)<script|<style|<iframe|<object|<embed|<base|<[a-z][^>]* style=|<[a-z][^>]* on[a-z]+="|href="javascript:|@import|hx-on|hx-vals="js:`)
+	required = map[string]string{
+		"Content-Type": "text/html; charset=utf-8", "X-Content-Type-Options": "nosniff", "Referrer-Policy": "no-referrer", "Content-Security-Policy": policy,
+	}
+	outside = regexp.MustCompile(
+		`rel="(ugc )?nofollow noopener noreferrer" href="https?://|href="(vscode:mcp/install\?|cursor://anysphere\.cursor-deeplink/mcp/install\?|[#?])|<link rel="canonical"`)
 )
 
 // safe: a page only loads and runs what this hub serves, has no inline scripts or styles, and its links stay on the hub
@@ -222,7 +229,8 @@ func (s *site) publish(name, version, description, more string) {
 	owner := core.System("test")
 	owner.Namespaces = []string{core.Name(strings.TrimPrefix(name, "@")).Scope()}
 	_, err := s.registry.Publish(s.t.Context(), owner, registry.Publish{Format: core.FormatMCP, Manifest: fmt.Appendf(nil,
-		`{"name": %q, "version": %q, "title": %q, "description": %q, "license": "MIT"%s}`, name, version, strings.ToUpper(core.Name(name).Base()), description, more)})
+		`{"name": %q, "version": %q, "title": %q, "description": %q, "license": "MIT"%s}`,
+		name, version, strings.ToUpper(core.Name(name).Base()), description, more)})
 	must(s.t, err)
 }
 
@@ -240,7 +248,8 @@ func filled(t testing.TB) *site {
 	s.publish("@acme/notes", "1.0.0", "Keeps notes for an assistant.", `, "keywords": ["notes"]`)
 	s.publish("@acme/db", "1.0.0", "Reads databases.", fmt.Sprintf(richServer, "1.0.0", "Runs a query.", ""))
 	s.publish("@acme/db", "1.1.0", "Reads and writes databases.", fmt.Sprintf(richServer, "1.1.0", "Runs any query, hidden \u200bthing.", `}, {"name": "drop"`))
-	s.publish("io.github.someone/a-very-long-name-that-goes-on-and-on.and-on_with-separators-until-it-is-as-long-as-the-rules-allow-i", "0.1.0-beta.1", strings.TrimSpace(strings.Repeat("Long words everywhere. ", 40)), "")
+	s.publish("io.github.someone/a-very-long-name-that-goes-on-and-on.and-on_with-separators-until-it-is-as-long-as-the-rules-allow-i",
+		"0.1.0-beta.1", strings.TrimSpace(strings.Repeat("Long words everywhere. ", 40)), "")
 	must(t, s.search.Reindex(t.Context()))
 
 	return s

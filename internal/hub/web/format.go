@@ -27,7 +27,7 @@ func namePath(name string) string { return ui.ServerPath(core.Name(strings.TrimP
 // capID is the address of a capability on its page.
 func capID(c core.Capability) string {
 	return string(c.Type) + "-" + strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '_' || r == '.' {
+		if (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') || r == '-' || r == '_' || r == '.' {
 			return r
 		}
 

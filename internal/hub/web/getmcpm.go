@@ -4,7 +4,7 @@ import "context"
 
 // McpmWay is one way to get mcpm.
 type McpmWay struct {
-	Label   string // "macOS and Linux"; shown if there are several ways
+	Label   string // Label names the systems, and is shown if there are several ways.
 	Command string
 	Note    string
 }

@@ -9,15 +9,15 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 )
 
-// homeView is what the first page shows.
+// homeView has the data of the home page.
 type homeView struct {
 	*ui.Frame
 	registry.Overview
 	Ways        []McpmWay
 	Popular     []*core.Server
-	Chosen      bool // Popular was chosen by administrators; else it is known or installed by many
+	Chosen      bool // Chosen reports whether administrators chose the servers in Popular.
 	Newest      []*core.Server
-	Trending    []*core.Server // most installed recently
+	Trending    []*core.Server // Trending has the servers with the most recent installs.
 	Updated     []*core.Server
 	Withdrawals []registry.Withdrawal
 }
@@ -30,7 +30,7 @@ const (
 	homeShort      = 5
 	homeCategories = 12
 	trendDays      = 7
-	maxInstalled   = 50 // of the most installed servers, those that are verified can be popular
+	maxInstalled   = 50 // maxInstalled is how many of the most installed servers are candidates for Popular.
 )
 
 func (s catalogPages) home(w http.ResponseWriter, r *http.Request) error {
@@ -83,7 +83,7 @@ func (s catalogPages) newest(ctx context.Context, v *homeView) error {
 		return nil
 	}
 
-	newest, err := s.Registry.ByIDs(ctx, v.Overview.Newest[:min(2*homeShort, len(v.Overview.Newest))]) // a selection, with a link to all
+	newest, err := s.Registry.ByIDs(ctx, v.Overview.Newest[:min(2*homeShort, len(v.Overview.Newest))]) // The page links to the whole list.
 	if err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func (s catalogPages) shortList(ctx context.Context, list []*core.Server) ([]*co
 	merged, err := s.Search.WithoutCopies(ctx, list)
 
 	var out []*core.Server
-	for _, res := range merged[:min(homeShort, len(merged))] { // a selection, with a link to all
+	for _, res := range merged[:min(homeShort, len(merged))] { // The page links to the whole list.
 		out = append(out, res.Server)
 	}
 

@@ -24,8 +24,8 @@ import (
 )
 
 const (
-	iconWait     = 3 * time.Second // until the letter is shown instead of an icon that is still being fetched
-	pictureCache = "86400"         // seconds
+	iconWait     = 3 * time.Second // iconWait is how long a page waits for an icon before it shows a letter.
+	pictureCache = "86400"         // pictureCache is in seconds.
 )
 
 // icon serves the icon of a server, or its letter while there is none.
@@ -49,7 +49,7 @@ func (s serverPages) icon(w http.ResponseWriter, r *http.Request) {
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cache-Control", view.CachingFor(r, "60"))
 
-	_, _ = w.Write(ui.LetterSVG(srv)) // the browser is gone when this fails
+	_, _ = w.Write(ui.LetterSVG(srv)) // The browser is gone when this fails.
 }
 
 // iconOf returns the icon of a server from its bundle, or from the host that it names.
@@ -92,25 +92,26 @@ func sendPicture(w http.ResponseWriter, r *http.Request, p *pictures.Picture) {
 	h.Set("Content-Security-Policy", "default-src 'none'; sandbox")
 	h.Set("Cache-Control", view.CachingFor(r, pictureCache))
 
-	_, _ = w.Write(p.Body) // the browser is gone when this fails
+	_, _ = w.Write(p.Body) // The browser is gone when this fails.
 }
 
 // readme renders the readme of a version. found, if not nil, is called with each picture that this hub serves and its ID.
 func (s serverPages) readme(v *serverView, found func(id, src string)) markdown.Page {
-	return markdown.Render(v.Version.ShownReadme(), markdown.Options{Prefix: "readme-", Shift: 1, Link: markdown.RepositoryLinks(v.repository()), Picture: func(src string) string {
-		if !s.servable(v, src) {
-			return ""
-		}
+	return markdown.Render(v.Version.ShownReadme(), markdown.Options{Prefix: "readme-",
+		Shift: 1, Link: markdown.RepositoryLinks(v.repository()), Picture: func(src string) string {
+			if !s.servable(v, src) {
+				return ""
+			}
 
-		sum := sha256.Sum256([]byte(src))
-		id := hex.EncodeToString(sum[:10])
+			sum := sha256.Sum256([]byte(src))
+			id := hex.EncodeToString(sum[:10])
 
-		if found != nil {
-			found(id, src)
-		}
+			if found != nil {
+				found(id, src)
+			}
 
-		return s.Prefix + ui.VersionPath(v.Server.Name, v.Version.Version) + "/pictures/" + id
-	}})
+			return s.Prefix + ui.VersionPath(v.Server.Name, v.Version.Version) + "/pictures/" + id
+		}})
 }
 
 // servable reports whether this hub can serve a picture of a readme.
@@ -127,7 +128,7 @@ func (s serverPages) servable(v *serverView, src string) bool {
 	return s.Pictures.Remote() && remotePicture(v, u) != ""
 }
 
-// inBundle reports whether an address in a readme is that of a file beside it.
+// inBundle reports whether an address in a readme names a file of the same bundle.
 func inBundle(v *core.Version, u *url.URL) bool {
 	return v.Bundle != nil && u.Scheme == "" && u.Host == "" && u.Path != ""
 }
@@ -144,7 +145,7 @@ func remotePicture(v *serverView, u *url.URL) string {
 
 	link := markdown.RepositoryLinks(v.repository())(u.String())
 	if strings.HasPrefix(link, "https://github.com/") || strings.HasPrefix(link, "https://gitlab.com/") {
-		link = strings.Replace(link, "/blob/", "/raw/", 1) // else it is the page around the file
+		link = strings.Replace(link, "/blob/", "/raw/", 1) // The original link leads to a page about the file.
 	}
 
 	if !strings.HasPrefix(link, "https://") {

@@ -41,7 +41,8 @@ func TestPictures(t *testing.T) {
 	dir := t.TempDir()
 
 	for name, text := range map[string]string{
-		"mcp.json":   `{"name": "@acme/shots", "version": "1.0.0", "title": "Shots", "description": "Takes pictures.", "icons": [{"src": "` + host.URL + `/icon.png"}], "servers": {"x": {"command": "bin/x"}}}`,
+		"mcp.json": `{"name": "@acme/shots", "version": "1.0.0", "title": "Shots", "description": "Takes pictures.", "icons": [{"src": "` +
+			host.URL + `/icon.png"}], "servers": {"x": {"command": "bin/x"}}}`,
 		"README.md":  "# Shots\n\n![Local](docs/a.png) ![Other](" + host.URL + "/icon.png) ![Gone](gone.png) ![Drawing](a.svg)\n",
 		"docs/a.png": drawn.String(),
 		"bin/x":      "#!/bin/sh\n",
@@ -69,7 +70,7 @@ func TestPictures(t *testing.T) {
 	s.registry.AddJobs(runner)
 	must(t, runner.Drain(t.Context()))
 
-	s.config.Cache = nil // it has pages from before
+	s.config.Cache = nil // The cache has pages from before.
 	s.config.Pictures = pictures.New(pictures.Config{Dir: t.TempDir(), Client: host.Client()})
 	s.handler = web.New(s.config)
 
@@ -87,7 +88,8 @@ func TestPictures(t *testing.T) {
 
 	for _, f := range found {
 		w := s.send("GET", f[1], nil)
-		if want := map[string]int{"Local": 200, "Other": 200, "Gone": 404}[f[2]]; w.Code != want || want == 200 && (!bytes.Equal(w.Body.Bytes(), drawn.Bytes()) || !strings.Contains(w.Header().Get("Content-Security-Policy"), "sandbox")) {
+		if want := map[string]int{"Local": 200, "Other": 200, "Gone": 404}[f[2]]; w.Code != want ||
+			(want == 200 && (!bytes.Equal(w.Body.Bytes(), drawn.Bytes()) || !strings.Contains(w.Header().Get("Content-Security-Policy"), "sandbox"))) {
 			t.Errorf("%s: %d, %v", f[2], w.Code, w.Header())
 		}
 	}

@@ -262,7 +262,7 @@ func needs(v *serverView) templ.Component {
 	})
 }
 
-// byHand is what mcpm install does for an application, for those who edit its file themselves.
+// byHand shows the entry that mcpm install adds to an application, for people who edit its file themselves.
 func byHand(v *serverView) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context

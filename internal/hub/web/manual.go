@@ -36,7 +36,7 @@ var manualGroups = []manualGroup{
 type manualPage struct {
 	Folder, Slug, Title, Lede string
 	markdown.Page
-	Sections []manualSection // for searching
+	Sections []manualSection
 }
 
 type manualSection struct{ ID, Title, Text string }
@@ -148,7 +148,7 @@ func newManual(prefix string) *manual {
 	for _, f := range manualFiles {
 		text, err := docs.Files.ReadFile(f.name)
 		if err != nil {
-			panic("web: " + err.Error()) // it is in the program
+			panic("web: " + err.Error()) // The manual is part of the program.
 		}
 
 		title, body, _ := strings.Cut(strings.TrimPrefix(string(text), "# "), "\n")
@@ -287,7 +287,7 @@ func (s docsPages) docs(w http.ResponseWriter, r *http.Request) error {
 type startView struct {
 	*ui.Frame
 	Host    hosts.Host
-	First   []view.Choice // the applications most people use, and the chosen one
+	First   []view.Choice // First has the most popular applications, and the chosen one.
 	More    []view.Choice
 	Chosen  bool
 	Example string
@@ -300,7 +300,8 @@ func (s docsPages) start(w http.ResponseWriter, r *http.Request) error {
 	if id := r.PathValue("host"); id != "" {
 		h, ok := hosts.ByID(id)
 		if !ok {
-			return core.Errorf(core.NotFound, "Unknown application %s.", view.OneLine(id, 60)).WithHint("any application that can run MCP servers from a command works with: mcpm run NAME")
+			return core.Errorf(core.NotFound, "Unknown application %s.", view.OneLine(id, 60)).
+				WithHint("any application that can run MCP servers from a command works with: mcpm run NAME")
 		}
 
 		v.Host, v.Chosen, v.Example = h, true, string(hosts.Example(h))

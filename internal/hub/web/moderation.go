@@ -37,7 +37,7 @@ func (s reviewPages) moderationRoutes(mux view.Router) {
 type casesView struct {
 	Cases     []*moderation.Case
 	Total     int
-	Server    string // whose cases these are; "" for the queue
+	Server    string // Server is the server whose cases are shown, or "" for the queue.
 	Moderator bool
 }
 
@@ -74,14 +74,14 @@ func (s reviewPages) cases(c *view.ConsoleRequest) (templ.Component, error) {
 type caseView struct {
 	*moderation.Case
 	State   core.State
-	Changes *approvalView // nil for the publisher
+	Changes *approvalView // Changes is nil for the publisher.
 	Others  []*moderation.Case
-	Barred  string // why this moderator cannot decide
+	Barred  string // Barred says why this moderator cannot decide.
 	Appeals bool
 }
 
 func (s reviewPages) oneCase(c *view.ConsoleRequest) (templ.Component, error) {
-	m, ctx := s.Security.Moderation, core.SeeingAll(c.Ctx) // a case decides who reads it
+	m, ctx := s.Security.Moderation, core.SeeingAll(c.Ctx) // A case decides who reads it.
 
 	found, err := m.Case(c.Ctx, c.Actor, c.PathValue("id"))
 	if err != nil {
@@ -91,7 +91,7 @@ func (s reviewPages) oneCase(c *view.ConsoleRequest) (templ.Component, error) {
 	c.Titled(found.Label(), "moderation")
 
 	version, err := s.Security.Store.VersionByID(ctx, found.ID)
-	if core.KindOf(err) == core.NotFound { // a rejected version makes way for the next one with its number
+	if core.KindOf(err) == core.NotFound { // A rejected version makes way for the next one with its number.
 		version, err = &core.Version{State: core.Rejected}, nil
 	}
 

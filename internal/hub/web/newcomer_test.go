@@ -80,7 +80,7 @@ func TestDeadEnds(t *testing.T) {
 
 	page := s.page("GET", "/servers/@acme/databases", nil, 404)
 	has(t, "an unknown server", page, `href="/tools/search?q=databases"`)
-	hasNot(t, "an unknown server", page, "mcpm search", "Did you mean") // @acme/db matches the word, but has another name
+	hasNot(t, "an unknown server", page, "mcpm search", "Did you mean") // The name @acme/db matches the word, but is not similar.
 }
 
 // TestFilters checks that categories have the same names and counts as on the first page, and that tools of a single server are no

@@ -12,7 +12,7 @@ import (
 type reportView struct {
 	*ui.Frame
 	Server           *core.Server
-	Feedback         *registry.Feedback // for its publisher; nil for others
+	Feedback         *registry.Feedback // Feedback is only set for the publisher.
 	Message, Problem string
 	Sent             bool
 }

@@ -17,23 +17,23 @@ type resultsView struct {
 	*ui.Frame
 	Heading   string
 	Lede      string
-	Total     int64 // -1 when it is not known
+	Total     int64 // Total is -1 if it is unknown.
 	Notice    string
-	Corrected *view.Choice // what was searched instead of what was typed, with the way back
+	Corrected *view.Choice // Corrected has the corrected query, and a link to the original one.
 	Facets    []facetGroup
-	Chosen    []view.Choice // filters that are on; each link takes it away
+	Chosen    []view.Choice // Chosen has the active filters, each with a link that removes it.
 	Sorts     []view.Choice
 	Related   []view.Choice
 	Hits      []hit
-	First     int // number of the first hit
+	First     int // First is the number of the first result.
 	Previous  string
-	More      more
-	Near      []*core.Server // when nothing was found
+	More      loadMore
+	Near      []*core.Server // Near has suggestions if nothing was found.
 }
 
 const (
 	pageSize = 20
-	maxPage  = core.MaxSearch / pageSize // as far as a search shows
+	maxPage  = core.MaxSearch / pageSize
 )
 
 func address(path string, p url.Values) string {
@@ -44,9 +44,9 @@ func address(path string, p url.Values) string {
 	return path + "?" + p.Encode()
 }
 
-// more is what "Load more" leads to. Without scripts it is a longer page. Scripts load only the part that is missing, and
+// loadMore has the targets of "Load more". Without scripts, the link leads to a longer page. Scripts load only the missing part, and
 // then show the address of the longer page, to which the browser goes back.
-type more struct {
+type loadMore struct {
 	URL, Part string
 }
 
@@ -64,7 +64,7 @@ func shownPages(params url.Values) int {
 }
 
 // replaced is the address that the browser shows after the next part is loaded.
-func (m more) replaced(prefix string) string {
+func (m loadMore) replaced(prefix string) string {
 	if !strings.Contains(m.URL, "shown=") {
 		return "false"
 	}
@@ -75,12 +75,12 @@ func (m more) replaced(prefix string) string {
 }
 
 // after returns the links from the n-th page to the next one, which has an address of its own.
-func after(path string, params url.Values, n int, next string) more {
+func after(path string, params url.Values, n int, next string) loadMore {
 	if n >= maxShown {
-		return more{URL: next, Part: next}
+		return loadMore{URL: next, Part: next}
 	}
 
-	return more{URL: address(path, ui.With(params, "shown", strconv.Itoa(n+1))) + "#r" + strconv.Itoa(n*pageSize+1), Part: next}
+	return loadMore{URL: address(path, ui.With(params, "shown", strconv.Itoa(n+1))) + "#r" + strconv.Itoa(n*pageSize+1), Part: next}
 }
 
 // turn sets the links to the pages before and after.
@@ -113,8 +113,8 @@ func pageNumber(p url.Values) int {
 // hit is one server in a list.
 type hit struct {
 	*core.Server
-	Why  []core.Reason  // where it matches, none in lists that were not searched for
-	Also []*core.Server // entries of other catalogs for the same package
+	Why  []core.Reason  // Why says where the query matches.
+	Also []*core.Server // Also has the entries of other catalogs for the same package.
 }
 
 // facetGroup is one way to narrow a list.
@@ -123,10 +123,10 @@ type facetGroup struct {
 	Values      []facetValue
 }
 
-// facetValue is what a list can be narrowed to.
+// facetValue is one value of a filter.
 type facetValue struct {
 	Value, Label, URL string
-	Count             int64 // -1 when it is not known
+	Count             int64 // Count is -1 if it is unknown.
 	Selected          bool
 }
 

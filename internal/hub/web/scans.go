@@ -19,14 +19,14 @@ import (
 // shownFindings is how many findings a page has. The API has all.
 const shownFindings = 40
 
-// scanView is what the Security tab shows of scans.
+// scanView has the data of the Security tab.
 type scanView struct {
 	*scans.Status
 	Findings   []findings.Finding
 	More       int
 	History    []wire.Vulnerability
 	Advisories []*advisories.Advisory
-	Publishes  bool // the visitor can publish the server
+	Publishes  bool // Publishes reports whether the visitor can publish the server.
 }
 
 func (s serverPages) scanView(ctx context.Context, actor core.Actor, srv *core.Server, v *core.Version) (*scanView, error) {
@@ -117,7 +117,7 @@ func (s *site) scoreOf(ctx context.Context, srv *core.Server) (*scanView, error)
 	return &scanView{Status: st}, err
 }
 
-// scansHere says what the scans of this hub do with its settings.
+// scansHere describes the scans of this hub with its settings.
 func (s *site) scansHere(ctx context.Context) (string, error) {
 	if s.Security == nil {
 		return "This hub does not scan servers.", nil
@@ -147,16 +147,26 @@ func (s *site) scansHere(ctx context.Context) (string, error) {
 
 var riskBadges = map[core.Risk]string{core.Medium: "badge-amber", core.High: "badge-red", core.Critical: "badge-red"}
 
-var partNames = map[string]string{"malware": "Malware", "text": "Text for the model", "code": "Code", "dependencies": "Dependencies", "behavior": "Behavior", "origin": "Origin"}
+var partNames = map[string]string{
+	"malware": "Malware", "text": "Text for the model", "code": "Code", "dependencies": "Dependencies", "behavior": "Behavior", "origin": "Origin",
+}
 
 var credentialNames = map[string]string{"passkey": "with a passkey", "mfa": "with a second factor", "session": "with a password", "key": "with an API key"}
 
 // originFacts returns labels and values that say where a version comes from.
 func originFacts(p *wire.Provenance) [][2]string {
-	facts := [][2]string{{"Publisher", strings.TrimSpace(p.Publisher + " " + credentialNames[p.Credential])}, {"Builder", p.Builder}, {"Repository", p.Repository}, {"Commit", p.Commit}}
+	facts := [][2]string{
+		{"Publisher", strings.TrimSpace(p.Publisher + " " + credentialNames[p.Credential])},
+		{"Builder", p.Builder}, {"Repository", p.Repository}, {"Commit", p.Commit},
+	}
 
 	if p.Log != nil {
-		facts = append(facts, [2]string{"Log entry", strconv.Itoa(int(p.Log.Index)) + map[bool]string{true: " of the restricted log"}[p.Log.Restricted]})
+		entry := strconv.Itoa(int(p.Log.Index))
+		if p.Log.Restricted {
+			entry += " of the restricted log"
+		}
+
+		facts = append(facts, [2]string{"Log entry", entry})
 	}
 
 	for _, a := range p.Attestations {

@@ -18,9 +18,11 @@ type facetHeading struct {
 	label string
 }
 
-// searchFacets are what results can be narrowed by, with their headings, in the order they stand.
-var searchFacets = []facetHeading{{core.FacetCategory, "Category"}, {core.FacetTool, "Tool"}, {core.FacetHost, "Works with"}, {core.FacetPlatform, "Platform"}, {core.FacetLanguage, "Language"}, {core.FacetPackage, "Package"},
-	{core.FacetTransport, "Transport"}, {core.FacetLicense, "License"}, {core.FacetPublisher, "Publisher"}, {core.FacetPermission, "Permissions"}, {core.FacetSecurity, "Security score"}, {core.FacetOrigin, "Source"}}
+// searchFacets are the filters of results, with their headings, in the order of the page.
+var searchFacets = []facetHeading{{core.FacetCategory, "Category"}, {core.FacetTool, "Tool"},
+	{core.FacetHost, "Works with"}, {core.FacetPlatform, "Platform"}, {core.FacetLanguage, "Language"}, {core.FacetPackage, "Package"},
+	{core.FacetTransport, "Transport"}, {core.FacetLicense, "License"}, {core.FacetPublisher, "Publisher"},
+	{core.FacetPermission, "Permissions"}, {core.FacetSecurity, "Security score"}, {core.FacetOrigin, "Source"}}
 
 var searchSorts = []struct {
 	sort  core.SearchSort
@@ -44,7 +46,8 @@ func (s catalogPages) search(w http.ResponseWriter, r *http.Request) error {
 		return s.Redirect(w, http.StatusSeeOther, "/publishers/"+url.PathEscape(filter[core.FacetPublisher][0]))
 	}
 
-	if len(params) == 1 && strings.Count(query, "/") == 1 && !strings.ContainsAny(query, " :") { // as a suggestion is: who types all of a name wants that server
+	// A complete name, as from a suggestion, leads to that server.
+	if len(params) == 1 && strings.Count(query, "/") == 1 && !strings.ContainsAny(query, " :") {
 		if srv, err := s.Registry.Server(r.Context(), strings.TrimPrefix(query, "@")); err == nil {
 			return s.Redirect(w, http.StatusSeeOther, ui.ServerPath(srv.Name))
 		}
@@ -99,7 +102,7 @@ func (s catalogPages) find(w http.ResponseWriter, r *http.Request, path string, 
 	}
 
 	if found.Notice != "" {
-		w.Header().Set("Cache-Control", view.NoStore) // it is less than it will be
+		w.Header().Set("Cache-Control", view.NoStore) // The results are incomplete.
 	}
 
 	if page > 1 && len(found.Results) == 0 {
@@ -108,12 +111,12 @@ func (s catalogPages) find(w http.ResponseWriter, r *http.Request, path string, 
 
 	v.Total, v.Notice, v.First = found.Total, found.Notice, q.Offset+1
 
-	params = apart(params, found) // what was typed among the words is taken back like all that was chosen
+	params = splitFilters(params, found) // Typed filters become parameters, so that links can remove them.
 	v.narrow(path, params, found)
 
 	for _, o := range searchSorts {
-		if o.sort == core.ByInstalls && !installed && q.Sort != o.sort || o.sort == core.ByRelevance && q.Text == "" {
-			continue // all alike
+		if (o.sort == core.ByInstalls && !installed && q.Sort != o.sort) || (o.sort == core.ByRelevance && q.Text == "") {
+			continue
 		}
 
 		v.Sorts = append(v.Sorts, view.Choice{Label: o.label, URL: address(path, ui.With(params, "sort", string(o.sort))), Selected: o.sort == q.Sort})
@@ -149,8 +152,8 @@ func filterOf(params url.Values) core.Labels {
 	return out
 }
 
-// apart returns the parameters of a search with all filters next to the words.
-func apart(params url.Values, found *search.Page) url.Values {
+// splitFilters returns the parameters of a search with all filters next to the words.
+func splitFilters(params url.Values, found *search.Page) url.Values {
 	out := ui.With(params, "q", found.Text)
 	for f, values := range found.Filter {
 		out[string(f)] = slices.Clone(values)
@@ -184,7 +187,7 @@ func (v *resultsView) narrow(path string, params url.Values, found *search.Page)
 		f := facetGroup{Name: string(t.facet), Label: t.label}
 
 		counts, chosen := found.Facets[t.facet], found.Filter[t.facet]
-		if t.facet == core.FacetTool { // most names of tools occur once, and lead to a single server
+		if t.facet == core.FacetTool { // Most names of tools occur once, and lead to a single server.
 			counts = slices.DeleteFunc(slices.Clone(counts), func(c core.FacetCount) bool { return c.Count == 1 && !slices.Contains(chosen, c.Value) })
 		}
 
@@ -203,7 +206,7 @@ func (v *resultsView) narrow(path string, params url.Values, found *search.Page)
 		}
 
 		if len(chosen) == 0 && !slices.ContainsFunc(shown, func(c core.FacetCount) bool { return int64(c.Count) != found.Total }) {
-			continue // a facet that every result has the same values of narrows nothing
+			continue // A facet that every result has the same values of narrows nothing.
 		}
 
 		with, label := ui.Adding(path, params, f.Name), labelsOf(t.facet, shown)
@@ -255,7 +258,7 @@ func labelsOf(f core.Facet, shown []core.FacetCount) func(value string) string {
 	}
 }
 
-// suggest answers with what a search field offers while one types.
+// suggest returns the suggestions for a search field.
 func (s catalogPages) suggest(w http.ResponseWriter, r *http.Request) error {
 	query := view.CleanQuery(r.URL.Query().Get("q"))
 	if len(query) < 2 {

@@ -27,8 +27,8 @@ import (
 
 // SecurityConfig configures scans and moderation.
 type SecurityConfig struct {
-	Security        *scans.Service // nil for none
-	SecurityContact string         // URL; "" for no security.txt
+	Security        *scans.Service // Security may be nil.
+	SecurityContact string         // SecurityContact is the URL for security.txt, or "" for no such file.
 }
 
 func (s securityPages) centerRoutes(mux view.Router) {
@@ -106,7 +106,7 @@ func (s securityPages) center(w http.ResponseWriter, r *http.Request) (err error
 	return s.Show(w, r, http.StatusOK, centerPage(v))
 }
 
-// figures counts with the search, which knows what the visitor may see.
+// figures counts servers through the search, which knows which ones the visitor may see.
 func (s securityPages) figures(ctx context.Context) ([]figure, error) {
 	page, err := s.Search.Find(ctx, search.Query{Limit: 1, Facets: []core.Facet{core.FacetSecurity}, Unexplained: true, Unmerged: true})
 	if err != nil {
@@ -131,8 +131,10 @@ func (s securityPages) figures(ctx context.Context) ([]figure, error) {
 	days := " in " + strconv.Itoa(alerts.KeptDays) + " days"
 
 	return []figure{
-		{"Servers", "/servers", page.Total}, {"Scanned, score 50 or more", "/search?security=50", least["50"]}, {"Scanned, score 90 or more", "/search?security=90", least["90"]},
-		{"Quarantines" + days, "", kinds[alerts.Quarantined]}, {"Reversed" + days, "", kinds[alerts.Released]}, {"Advisories" + days, "/security/advisories", kinds[alerts.Advisory]},
+		{"Servers", "/servers", page.Total}, {"Scanned, score 50 or more", "/search?security=50", least["50"]},
+		{"Scanned, score 90 or more", "/search?security=90", least["90"]},
+		{"Quarantines" + days, "", kinds[alerts.Quarantined]}, {"Reversed" + days, "", kinds[alerts.Released]},
+		{"Advisories" + days, "/security/advisories", kinds[alerts.Advisory]},
 	}, nil
 }
 
@@ -175,7 +177,10 @@ func (s securityPages) abuse(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	query := r.URL.Query()
-	v := &abuseView{Frame: s.Frame(r, "Report to the moderators", "", ""), Server: srv, Version: cmp.Or(view.CleanQuery(query.Get("version")), srv.Latest.Version), Sent: query.Has("sent")}
+	v := &abuseView{
+		Frame: s.Frame(r, "Report to the moderators", "", ""), Server: srv,
+		Version: cmp.Or(view.CleanQuery(query.Get("version")), srv.Latest.Version), Sent: query.Has("sent"),
+	}
 
 	if r.Method != http.MethodPost {
 		return s.Show(w, r, http.StatusOK, abusePage(v))
@@ -239,5 +244,5 @@ func (s *site) incidents(ctx context.Context, limit int) ([]registry.Withdrawal,
 	all, err := s.directory.Withdrawals(ctx, feedSize)
 	all = slices.DeleteFunc(all, func(w registry.Withdrawal) bool { return w.State != core.Quarantined && w.Reason == "" })
 
-	return all[:min(limit, len(all))], err // the page calls them recent
+	return all[:min(limit, len(all))], err // The page calls them recent.
 }

@@ -26,32 +26,32 @@ type serverView struct {
 	Server    *core.Server
 	Version   *core.Version
 	Manifest  *manifest.Manifest
-	Count     int             // of all versions
-	Versions  []*core.Version // on the pages that tell them apart; newest publication first, of a mirrored server the highest
-	Exact     bool            // the address names the version
+	Count     int
+	Versions  []*core.Version // Versions is only set on pages that list versions. The newest comes first, or the highest for a mirrored server.
+	Exact     bool            // Exact reports whether the address names the version.
 	Tab       string
-	Base      string // path of the overview of what is shown
+	Base      string // Base is the path of the overview.
 	Asks      []describe.Ask
 	Inputs    []describe.Input
 	Ways      []describe.Way
 	Host      hostView
 	Readme    markdown.Page
-	Hidden    int // characters in descriptions that cannot be seen
+	Hidden    int // Hidden counts the invisible characters in descriptions.
 	Links     linkView
 	Related   []*core.Server
-	Also      []*core.Server // entries of other catalogs for the same package
-	Find      string         // what the list of tools is filtered by
+	Also      []*core.Server // Also has the entries of other catalogs for the same package.
+	Find      string         // Find filters the list of tools.
 	Quality   core.Quality
 	Installs  view.Chart
-	Build     *core.Build // nil unless a trusted publisher uploaded the version
-	Scan      *scanView   // nil on a hub without scans
-	Score     *scanView   // of the latest version, on the overview
+	Build     *core.Build // Build is nil unless a trusted publisher uploaded the version.
+	Scan      *scanView   // Scan is nil on a hub without scans.
+	Score     *scanView   // Score is the scan of the latest version, for the overview.
 	Downloads int64
-	Playable  bool   // its tools can be tried here
-	Declined  string // why they cannot, "" when nobody can try tools on this hub
+	Playable  bool   // Playable reports whether visitors can try the tools.
+	Declined  string // Declined says why they cannot, unless the playground is off.
 }
 
-// linkView is what depends on what.
+// linkView has the dependencies and the dependents of a version.
 type linkView struct {
 	DependsOn  []dependency
 	Dependents []core.Name
@@ -63,7 +63,7 @@ type dependency struct {
 	Name  core.Name
 	Range string
 	Dev   bool
-	Here  bool // it is on this hub
+	Here  bool // Here reports whether the server is on this hub.
 }
 
 type tab struct {
@@ -170,7 +170,7 @@ func (s serverPages) server(w http.ResponseWriter, r *http.Request) error {
 
 		v.Build, v.Host = origin.Build, s.hostView(r, v)
 		if v.Related, err = s.Search.Related(r.Context(), v.Server, 5); err != nil {
-			s.Log.WarnContext(r.Context(), "related servers", "error", err) // the page is of use without them
+			s.Log.WarnContext(r.Context(), "related servers", "error", err) // The page is useful without them.
 		}
 	case "capabilities":
 		v.Find = view.CleanQuery(r.URL.Query().Get("q"))
@@ -207,7 +207,7 @@ func (s serverPages) server(w http.ResponseWriter, r *http.Request) error {
 	return s.Show(w, r, http.StatusOK, serverPage(v))
 }
 
-// count reads the versions on pages that tell them apart; the others say only how many there are.
+// count reads the versions for pages that list them. For other pages, it only counts them.
 func (s serverPages) count(r *http.Request, v *serverView) (err error) {
 	if !slices.Contains([]string{"capabilities", "security", "versions"}, v.Tab) {
 		n, err := s.Registry.CountVersions(r.Context(), v.Server)
@@ -222,7 +222,10 @@ func (s serverPages) count(r *http.Request, v *serverView) (err error) {
 	return err
 }
 
-var tabTitles = map[string]string{"capabilities": "Tools", "documentation": "Configuration", "security": "Security", "versions": "Versions", "dependencies": "Dependencies", "metrics": "Metrics"}
+var tabTitles = map[string]string{
+	"capabilities": "Tools", "documentation": "Configuration", "security": "Security",
+	"versions": "Versions", "dependencies": "Dependencies", "metrics": "Metrics",
+}
 
 func (s serverPages) titleOf(v *serverView) string {
 	t := ui.DisplayTitle(v.Server)
@@ -251,11 +254,12 @@ func (v *serverView) tabs() []tab {
 
 	tools, hint := "", ""
 	if f.Tools+f.Resources+f.Prompts > 0 {
-		tools, hint = strconv.Itoa(cmp.Or(f.Tools, f.Resources, f.Prompts)), core.Plural(f.Tools, "tool")+", "+core.Plural(f.Resources, "resource")+", "+core.Plural(f.Prompts, "prompt")
+		tools, hint = strconv.Itoa(cmp.Or(f.Tools, f.Resources, f.Prompts)), core.Plural(f.Tools,
+			"tool")+", "+core.Plural(f.Resources, "resource")+", "+core.Plural(f.Prompts, "prompt")
 	}
 
 	label := "Tools"
-	if f.Tools == 0 { // its resources or prompts are what the page shows first
+	if f.Tools == 0 { // A server without tools shows its resources or prompts first.
 		label, _, _ = strings.Cut(capabilityHeading(f), " ")
 	}
 
@@ -271,7 +275,7 @@ func (v *serverView) tabs() []tab {
 // installable reports whether mcpm can install this version: it has something that can be locked and started, or brings others.
 func (v *serverView) installable() bool {
 	f := v.Version.Facts
-	return v.Server.Latest.State.Resolvable() && (len(f.PackageTypes) > 0 && !f.Unstartable() || len(v.Manifest.Dependencies) > 0)
+	return v.Server.Latest.State.Resolvable() && ((len(f.PackageTypes) > 0 && !f.Unstartable()) || len(v.Manifest.Dependencies) > 0)
 }
 
 // released reports whether the date of a version is that of its release, and not of an import or a catalog.
@@ -279,10 +283,10 @@ func (v *serverView) released(version *core.Version) bool {
 	return version.PublicationKnown() && v.Server.Origin != "starter"
 }
 
-// install is what to type to get this version.
+// install returns the command that installs this version.
 func (v *serverView) install() string { return "mcpm install " + v.installed() }
 
-// installed is what mcpm install takes: this version, or the latest one if this one was withdrawn.
+// installed returns the argument for mcpm install: this version, or the latest one if this one was withdrawn.
 func (v *serverView) installed() string {
 	if v.Exact && v.Version.State.Resolvable() {
 		return v.Server.Name.String() + "@" + v.Version.Version
@@ -330,7 +334,8 @@ func (s serverPages) versions(r *http.Request, srv *core.Server) ([]*core.Versio
 }
 
 func compareVersions(a, b *core.Version) int {
-	return cmp.Or(core.CompareVersions(a.Version, a.PublishedAt, b.Version, b.PublishedAt), a.PublishedAt.Compare(b.PublishedAt)) // what differs in build metadata only is one version to SemVer
+	// SemVer ignores build metadata, so the date decides.
+	return cmp.Or(core.CompareVersions(a.Version, a.PublishedAt, b.Version, b.PublishedAt), a.PublishedAt.Compare(b.PublishedAt))
 }
 
 // before is the next lower version, nil when there is none.
@@ -376,9 +381,10 @@ func hiddenIn(list []core.Capability) int {
 	return n
 }
 
-// structured is what search engines read of a server.
+// structured returns the JSON-LD of a server, for search engines.
 func (s serverPages) structured(v *serverView) any {
-	d := map[string]any{"@context": "https://schema.org", "@type": "SoftwareApplication", "name": ui.DisplayTitle(v.Server), "alternateName": v.Server.Name.String(),
+	d := map[string]any{"@context": "https://schema.org", "@type": "SoftwareApplication",
+		"name": ui.DisplayTitle(v.Server), "alternateName": v.Server.Name.String(),
 		"description": core.Plain(v.Server.Description), "applicationCategory": "DeveloperApplication", "softwareVersion": v.Version.Version,
 		"url": s.BaseURL + ui.ServerPath(v.Server.Name)}
 	if v.released(v.Version) {
@@ -418,7 +424,7 @@ func (s serverPages) links(r *http.Request, v *serverView) (linkView, error) {
 		of  map[string]string
 		dev bool
 	}{{v.Manifest.Dependencies, false}, {v.Manifest.DevDependencies, true}} {
-		specs, _ := core.ParseSpecs(group.of) // what is none leads nowhere
+		specs, _ := core.ParseSpecs(group.of) // Invalid names get no link.
 		for _, spec := range specs {
 			d := dependency{Name: spec.Name, Range: spec.Range, Dev: group.dev}
 			if spec.Range == "" {
@@ -426,7 +432,9 @@ func (s serverPages) links(r *http.Request, v *serverView) (linkView, error) {
 			}
 
 			_, err := s.Registry.Server(r.Context(), string(d.Name))
-			if d.Here = err == nil; err != nil && core.KindOf(err) != core.NotFound {
+			d.Here = err == nil
+
+			if err != nil && core.KindOf(err) != core.NotFound {
 				return out, err
 			}
 
@@ -458,7 +466,7 @@ func (s serverPages) links(r *http.Request, v *serverView) (linkView, error) {
 type hostView struct {
 	hosts.Host
 	Text   string
-	Button string // "Add to VS Code", "" when the host has no link for that
+	Button string // Button is a label such as "Add to VS Code", or "" if the application has no install links.
 	Link   string
 }
 
@@ -498,7 +506,7 @@ func hostOf(h hosts.Host, v *serverView) hostView {
 	out := hostView{Host: h}
 	key := v.Server.Name.Base()
 	entry := hosts.RunEntry("mcpm", v.Server.Name.String())
-	out.Text, _ = hosts.RunFile(h, key, v.Server.Name.String()) // without it the page still tells where the entry goes
+	out.Text, _ = hosts.RunFile(h, key, v.Server.Name.String()) // Without the text, the page still says where the entry goes.
 	out.Button, out.Link = ui.InstallLink(h, key, entry)
 
 	return out

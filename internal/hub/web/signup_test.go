@@ -83,7 +83,8 @@ func TestSignUpPages(t *testing.T) {
 	token := s.token("new@example.com")
 
 	has(t, "the link", s.page("GET", "/signup/finish?token="+token, nil, 200), "new@example.com")
-	has(t, "a leaked password", s.page("POST", "/signup/finish", url.Values{"token": {token}, "name": {"newbie"}, "password": {"1234567890"}}, 422), "data breaches")
+	has(t, "a leaked password",
+		s.page("POST", "/signup/finish", url.Values{"token": {token}, "name": {"newbie"}, "password": {"1234567890"}}, 422), "data breaches")
 	s.goes("/signup/finish", url.Values{"token": {token}, "name": {"newbie"}, "password": {password}}, "/account/keys")
 	has(t, "signed in", s.page("GET", "/account", nil, 200), "new@example.com", "/tools/account/rename", "/tools/account/delete")
 	s.page("GET", "/signup/finish?token="+token, nil, 410)
@@ -203,7 +204,8 @@ func TestSessionPages(t *testing.T) {
 		return err == nil
 	}
 
-	one, two, application, foreign := start("acme", core.Login{}), start("acme", core.Login{}), start("acme", core.Login{Application: "app"}), start("other", core.Login{})
+	one, two, application, foreign := start("acme", core.Login{}), start("acme",
+		core.Login{}), start("acme", core.Login{Application: "app"}), start("other", core.Login{})
 
 	has(t, "the list", s.page("GET", "/account/security", nil, 200), "3 active sessions", "This session", "Firefox on Linux", "192.0.2.7")
 	s.goes("/account/security/sessions/end", url.Values{"id": {one.ID}}, "/account/security")
@@ -239,7 +241,8 @@ func TestEmailAndExportPages(t *testing.T) {
 		t.Fatal(w.Header(), w.Body)
 	}
 
-	has(t, "the export", w.Body.String(), `"email": "new@example.org"`, `"name": "deploy"`, `"method": "password"`, `"passkeys": []`, `"namespaces"`, auth.ActionEmailChanged)
+	has(t, "the export", w.Body.String(), `"email": "new@example.org"`, `"name": "deploy"`,
+		`"method": "password"`, `"passkeys": []`, `"namespaces"`, auth.ActionEmailChanged)
 	hasNot(t, "secrets", w.Body.String(), secret, key.Hash, "argon2", s.cookies["mcphub_renew"])
 
 	s.now = s.now.Add(core.ConfirmWindow)
@@ -251,7 +254,9 @@ func TestLeakedPasswordAtSignIn(t *testing.T) {
 	s := newMailSite(t, auth.Options{})
 	hash, err := auth.HashPassword(t.Context(), "1234567890")
 	must(t, err)
-	must(t, s.store.CreateAccount(t.Context(), &core.Account{ID: core.NewID(), Name: "old", Email: "old@example.com", PasswordHash: hash, Role: core.RoleUser}, core.Event{}))
+	must(t, s.store.CreateAccount(t.Context(), &core.Account{
+		ID: core.NewID(), Name: "old", Email: "old@example.com", PasswordHash: hash, Role: core.RoleUser,
+	}, core.Event{}))
 
 	s.goes("/login", url.Values{"user": {"old"}, "password": {"1234567890"}, "next": {"/start"}}, "/account/password?leaked&next=%2Fstart")
 	has(t, "the request", s.page("GET", "/account/password?leaked&next=%2Fstart", nil, 200), "known from data breaches", "Not now")

@@ -22,7 +22,7 @@ const logPageSize = 50
 
 // TrustConfig configures the pages in this file.
 type TrustConfig struct {
-	Notary *notary.Service // nil for a hub that signs nothing
+	Notary *notary.Service // Notary is nil for a hub that signs nothing.
 }
 
 func (s securityPages) trustRoutes(mux view.Router) {
@@ -47,8 +47,8 @@ type logView struct {
 	Root       *proof.Root
 	Checkpoint *proof.Checkpoint
 	Witnesses  []logWitness
-	Entries    []logEntry // the newest first
-	Older      int64      // the index before the last row, or -1
+	Entries    []logEntry // Entries starts with the newest entry.
+	Older      int64      // Older is the index before the last row, or -1.
 }
 
 type logWitness struct {
@@ -61,16 +61,16 @@ type logEntry struct {
 	Index int64
 }
 
-// Summary returns what the other columns do not show.
+// Summary returns the details that the other columns do not show.
 func (e logEntry) Summary() string {
 	if e.Manifest != "" {
-		return "manifest " + e.Manifest[:min(len(e.Manifest), 19)] // a short digest
+		return "manifest " + e.Manifest[:min(len(e.Manifest), 19)] // This shortens a digest, not a list.
 	}
 
 	var parts []string
 
 	for _, name := range slices.Sorted(maps.Keys(e.Details)) {
-		if name != "advisory" { // its digest
+		if name != "advisory" {
 			parts = append(parts, name+" "+e.Details[name])
 		}
 	}
@@ -114,7 +114,7 @@ func (s securityPages) transparencyLog(w http.ResponseWriter, r *http.Request) (
 			return core.Errorf(core.Unavailable, "cannot read the transparency log").WithCause(err)
 		}
 
-		for _, text := range entries[:min(int64(len(entries)), last+1-index)] { // the rest is on the page of newer entries
+		for _, text := range entries[:min(int64(len(entries)), last+1-index)] { // The rest is on the page of newer entries.
 			e := logEntry{Index: index}
 			if err := json.Unmarshal(text, &e.Entry); err != nil {
 				return err
@@ -141,7 +141,7 @@ func (s securityPages) policyForm(c *view.ConsoleRequest, namespace string) (tem
 
 	var text bytes.Buffer
 
-	if c.PostForm.Has("rules") { // it was refused
+	if c.PostForm.Has("rules") { // The form was refused, so it keeps the text.
 		text.WriteString(c.Field("rules"))
 	} else if err := json.Indent(&text, p.Rules, "", "  "); err != nil {
 		return nil, err
@@ -153,7 +153,8 @@ func (s securityPages) policyForm(c *view.ConsoleRequest, namespace string) (tem
 		return policyPage(c, "Administration", "/admin", "It applies to all uploads and installs on this hub.", text.String()), nil
 	}
 
-	return policyPage(c, p.Source, strings.TrimSuffix(c.Here, "/policy"), "It applies to uploads to its namespaces, and to what its members install while they are signed in.", text.String()), nil
+	return policyPage(c, p.Source, strings.TrimSuffix(c.Here, "/policy"),
+		"It applies to uploads to its namespaces, and to what its members install while they are signed in.", text.String()), nil
 }
 
 func (s securityPages) savePolicy(c *view.ConsoleRequest, namespace string) error {

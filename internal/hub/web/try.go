@@ -19,7 +19,7 @@ import (
 // tryRate bounds how many tools one visitor tries.
 var tryRate = core.Rate{Limit: 10, Window: time.Minute}
 
-// tryPath is where a tool of what is shown is tried; "" when it cannot be.
+// tryPath returns the page on which a tool of this version is tried, or "" if it cannot be.
 func (v *serverView) tryPath(tool string) string {
 	if !v.Playable {
 		return ""
@@ -38,7 +38,7 @@ func declined(m *manifest.Manifest, v *core.Version) string {
 	var kinds []string
 
 	for _, kind := range v.Facts.PackageTypes {
-		if kind == "bundle" || kind == "remote" { // these can be tried: there is another reason
+		if kind == "bundle" || kind == "remote" { // These kinds can be tried, so the reason is another one.
 			return err.Error()
 		}
 
@@ -66,11 +66,15 @@ func (s serverPages) try(w http.ResponseWriter, r *http.Request) error {
 
 	w.Header().Set("Cache-Control", view.NoStore)
 
-	p := &tryout.View{Frame: s.Frame(r, "Try "+view.OneLine(tool.Name, 60)+" of "+ui.DisplayTitle(v.Server), "", ""), Server: v.Server, Version: v.Version.Version, Back: v.Base + "/capabilities",
-		Action: ui.VersionPath(v.Server.Name, v.Version.Version) + "/try/" + url.PathEscape(tool.Name), Tool: tool, MaySend: s.TryAnyone || !view.Visitor(r).Anonymous()}
+	p := &tryout.View{Frame: s.Frame(r, "Try "+view.OneLine(tool.Name, 60)+" of "+ui.DisplayTitle(v.Server), "", ""),
+		Server: v.Server, Version: v.Version.Version, Back: v.Base + "/capabilities",
+		Action: ui.VersionPath(v.Server.Name, v.Version.Version) + "/try/" + url.PathEscape(tool.Name),
+		Tool:   tool, MaySend: s.TryAnyone || !view.Visitor(r).Anonymous()}
 
 	p.Section = "browse"
-	if p.Prepare(v.Manifest, v.Version); r.Method != http.MethodPost || p.Declined != "" {
+	p.Prepare(v.Manifest, v.Version)
+
+	if r.Method != http.MethodPost || p.Declined != "" {
 		return s.Show(w, r, http.StatusOK, tryout.Page(p))
 	}
 
@@ -120,7 +124,8 @@ func (s serverPages) called(r *http.Request, v *serverView, p *tryout.View) (*pl
 	}
 
 	answer, err := s.Playground.Call(r.Context(), v.Manifest, v.Version, p.Tool.Name, arguments)
-	s.Log.InfoContext(r.Context(), "tool tried", "server", v.Server.Name, "version", v.Version.Version, "tool", view.OneLine(p.Tool.Name, 100), "account", who.Name, "error", err, "cause", errors.Unwrap(err))
+	s.Log.InfoContext(r.Context(), "tool tried", "server", v.Server.Name, "version", v.Version.Version,
+		"tool", view.OneLine(p.Tool.Name, 100), "account", who.Name, "error", err, "cause", errors.Unwrap(err))
 
 	return answer, err
 }

@@ -37,7 +37,8 @@ func playable(t *testing.T, anyone bool) *site {
 	play, err := playground.New(playground.Config{HTTP: http.DefaultClient, Dir: filepath.Join(t.TempDir(), "play"), Version: "1", AtOnce: 1})
 	must(t, err)
 
-	s.handler = web.New(web.Config{Registry: s.registry, Search: s.search, Auth: s.auth, Limiter: memcache.NewLimiter(1000, time.Now), BaseURL: base, Prefix: "/tools", Version: "1.2.3",
+	s.handler = web.New(web.Config{Registry: s.registry, Search: s.search, Auth: s.auth,
+		Limiter: memcache.NewLimiter(1000, time.Now), BaseURL: base, Prefix: "/tools", Version: "1.2.3",
 		Log: slog.New(slog.NewTextHandler(io.Discard, nil)), Playground: play, TryAnyone: anyone})
 	tool := `"capabilities": {"tools": [{"name": "greet", "description": "Says\u200b hello.", "schema": {"type": "object", "properties": {"name": {"type": "string"}}, "required": ["name"]}}]}`
 	s.publish("@acme/greeter", "1.0.0", "Greets.", `, "servers": {"remote": {"url": "`+remote.URL+`", "transport": "streamable-http", `+tool+`}}`)
@@ -53,7 +54,8 @@ const greet = "/servers/@acme/greeter/v/1.0.0/try/greet"
 func TestTry(t *testing.T) {
 	s := playable(t, true)
 	has(t, "the link", s.page("GET", "/servers/@acme/greeter/capabilities", nil, 200), `href="/tools`+greet+`"`)
-	has(t, "the form", s.page("GET", greet, nil, 200), `action="/tools`+greet+`"`, `name="arg.name"`, "string, required", "Your input is sent to <strong>127.0.0.1:", "noindex")
+	has(t, "the form", s.page("GET", greet, nil, 200), `action="/tools`+greet+`"`,
+		`name="arg.name"`, "string, required", "Your input is sent to <strong>127.0.0.1:", "noindex")
 	has(t, "the answer", s.page("POST", greet, url.Values{"arg.name": {`"Ann"`}}, 200), `&lt;b&gt;hello<span class="hid"`, `&#34;Ann&#34;`)
 	has(t, "by hand", s.page("POST", greet, url.Values{"json": {`{"name": "Bo"}`}}, 200), "Bo")
 	has(t, "no JSON", s.page("POST", greet, url.Values{"json": {`name`}}, 422), "The arguments must be a JSON object.", ">name</textarea>")

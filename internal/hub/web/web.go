@@ -32,7 +32,7 @@ import (
 
 //go:generate go tool templ generate
 
-// Config is what the pages are made from.
+// Config has the services and settings of the site.
 type Config struct {
 	TrustConfig
 	AdvisoryConfig
@@ -42,18 +42,18 @@ type Config struct {
 	Ownership *ownership.Service
 	Search    *search.Service
 	Auth      *auth.Service
-	Cache     core.Cache                 // keeps drawn pages, nil for none
-	Searches  core.Cache                 // keeps pages of results, which cost most, so that many cheap pages do not push them out; nil for none
-	Limiter   core.Limiter               // bounds guesses of passwords, nil for no bound
-	Client    func(*http.Request) string // the caller's address, nil for that of the connection
+	Cache     core.Cache                 // Cache keeps rendered pages. It may be nil.
+	Searches  core.Cache                 // Searches keeps the expensive pages of results, so that many cheap pages do not evict them. It may be nil.
+	Limiter   core.Limiter               // Limiter bounds guesses of passwords. It may be nil.
+	Client    func(*http.Request) string // Client returns the address of the caller. If it is nil, the connection decides.
 	Now       func() time.Time
 
-	McpmWays   func(context.Context) []McpmWay // the ways to get mcpm, the easiest first; nil or none: from its source
-	OpenAPI    func() ([]byte, error)          // the document of the API; nil for no explorer
-	Playground *playground.Service             // nil: tools cannot be tried
-	TryAnyone  bool                            // by visitors without an account too
-	Pictures   *pictures.Store                 // icons and pictures in readmes; nil to show none
-	Rendering  *limiter.Limiter                // bounds how many pages are rendered at once, and searches with them; nil for no limit
+	McpmWays   func(context.Context) []McpmWay // McpmWays returns the ways to install mcpm, the easiest first. Without any, pages explain how to build it.
+	OpenAPI    func() ([]byte, error)          // OpenAPI returns the document for the API explorer. It may be nil.
+	Playground *playground.Service             // Playground is nil if tools cannot be tried.
+	TryAnyone  bool                            // TryAnyone opens the playground to visitors without an account.
+	Pictures   *pictures.Store                 // Pictures has icons and pictures of readmes. It may be nil.
+	Rendering  *limiter.Limiter                // Rendering bounds how many pages and searches run at once. It may be nil.
 
 	Providers []signin.Provider
 	SSO       *sso.Service        // SSO is nil without identity providers.
@@ -72,7 +72,7 @@ type site struct {
 	*view.Site
 
 	directory *registry.Directory
-	manual    func() *manual // made when it is first asked for: it takes as long as half a start
+	manual    func() *manual // manual is built on first use, because that takes half as long as the start of a hub.
 }
 
 type handler struct {
@@ -102,16 +102,16 @@ func New(c Config) http.Handler {
 
 	guard := http.NewCrossOriginProtection()
 	if u, err := url.Parse(c.BaseURL); err == nil && u.Host != "" {
-		_ = guard.AddTrustedOrigin(u.Scheme + "://" + u.Host) // an origin it cannot read stays untrusted
+		_ = guard.AddTrustedOrigin(u.Scheme + "://" + u.Host) // An origin it cannot read stays untrusted.
 	}
 
 	guard.SetDenyHandler(s.Page(s.Foreign))
 	pages := guard.Handler(mux)
 
 	return handler{routes: mux.routes, HandlerFunc: func(w http.ResponseWriter, r *http.Request) {
-		r = r.WithContext(core.SeeingPublic(r.Context())) // only cookies count, since pages without them are cached
+		r = r.WithContext(core.SeeingPublic(r.Context())) // Only cookies count, since pages without them are cached.
 
-		if p := r.URL.Path; path.Clean(p) != p { // the mux would send it elsewhere, without our prefix
+		if p := r.URL.Path; path.Clean(p) != p { // The mux would send it elsewhere, without our prefix.
 			s.Page(s.NotFound)(w, r)
 			return
 		}

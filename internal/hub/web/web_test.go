@@ -40,10 +40,12 @@ func TestHome(t *testing.T) {
 func TestSearchEscapes(t *testing.T) {
 	s := newSite(t)
 	evil := `<script>alert(1)</script><img src=x onerror="alert(2)">`
-	s.publish("@acme/notes", "1.0.0", "Keeps notes. "+evil, `, "keywords": ["<b>x</b>"], "servers": {"x": {"url": "https://x.example", "capabilities": {"tools": [{"name": "</script><b>", "description": "<i>y</i>"}]}}}`)
+	s.publish("@acme/notes", "1.0.0", "Keeps notes. "+evil,
+		`, "keywords": ["<b>x</b>"], "servers": {"x": {"url": "https://x.example", "capabilities": {"tools": [{"name": "</script><b>", "description": "<i>y</i>"}]}}}`)
 	must(t, s.search.Reindex(t.Context()))
 	page := s.page("GET", "/search?q=notes", nil, 200)
-	has(t, "results", page, "1 server<", "&lt;script&gt;alert(1)&lt;/script&gt;", "mcpm install @acme/notes", `href="/tools/servers/@acme/notes"`, "Matches: name, title, description")
+	has(t, "results", page, "1 server<", "&lt;script&gt;alert(1)&lt;/script&gt;",
+		"mcpm install @acme/notes", `href="/tools/servers/@acme/notes"`, "Matches: name, title, description")
 
 	for _, tab := range []string{"", "/capabilities", "/documentation", "/security", "/versions", "/dependencies"} {
 		hasNot(t, "tab "+tab, s.page("GET", "/servers/@acme/notes"+tab, nil, 200), "<b>", "<i>", "onerror=\"")
@@ -52,7 +54,9 @@ func TestSearchEscapes(t *testing.T) {
 	has(t, "the query", s.page("GET", "/search?q="+url.QueryEscape(evil), nil, 200), "&lt;script&gt;")
 	hasNot(t, "the query in an attribute", s.page("GET", "/search?q="+url.QueryEscape(`"><b>x`), nil, 200), "<b>x")
 
-	for _, target := range []string{"/nothing%3Cb%3E", "/docs/%3Cb%3E", "/start/%22%3E%3Cb%3E", "/publishers/@%3Cb%3E", "/servers/%3Cb%3E/x", "/categories/%3Cb%3E", "/capabilities/tool/%3Cb%3E"} {
+	for _, target := range []string{
+		"/nothing%3Cb%3E", "/docs/%3Cb%3E", "/start/%22%3E%3Cb%3E", "/publishers/@%3Cb%3E", "/servers/%3Cb%3E/x", "/categories/%3Cb%3E", "/capabilities/tool/%3Cb%3E",
+	} {
 		hasNot(t, target, s.page("GET", target, nil, 404), "<b>")
 	}
 
@@ -91,11 +95,13 @@ func TestDescriptionsAsTyped(t *testing.T) {
 func TestCompareLess(t *testing.T) {
 	s := newSite(t)
 	version := func(number, platform, tools string) {
-		s.publish("@acme/moon", number, "Tells the tides.", fmt.Sprintf(`, "platforms": [%q], "servers": {"m": {"command": "npx", "args": ["-y", "moon@1.0.0"], "capabilities": {"tools": [%s]}}}`, platform, tools))
+		s.publish("@acme/moon", number, "Tells the tides.", fmt.Sprintf(
+			`, "platforms": [%q], "servers": {"m": {"command": "npx", "args": ["-y", "moon@1.0.0"], "capabilities": {"tools": [%s]}}}`, platform, tools))
 	}
 	version("1.0.0", "linux", `"tide", "phase"`)
 	version("1.1.0", "windows", `"tide"`)
-	has(t, "compare", s.page("GET", "/servers/@acme/moon/compare", nil, 200), "Compatibility", "Linux", "Windows", "Version 1.1.0 removes tools, resources or prompts")
+	has(t, "compare", s.page("GET", "/servers/@acme/moon/compare", nil, 200),
+		"Compatibility", "Linux", "Windows", "Version 1.1.0 removes tools, resources or prompts")
 	has(t, "the server", s.page("GET", "/servers/@acme/moon", nil, 200), "<dt>Runs on</dt>", "<dd>Windows</dd>")
 }
 
@@ -103,16 +109,21 @@ func TestServer(t *testing.T) {
 	s := filled(t)
 	page := s.page("GET", "/servers/@acme/db", nil, 200)
 	has(t, "overview", page, "1.1.0", "mcpm install @acme/db", "Connects to db.example.com:5432 only.", "Needs the secret DB_URL.", "Starts other programs.",
-		"Requires DB_URL", `rel="nofollow noopener noreferrer" href="https://github.com/acme/db"`, `"@type":"SoftwareApplication"`, `property="og:image" content="`+base+`/servers/@acme/db/card.png"`,
+		"Requires DB_URL", `rel="nofollow noopener noreferrer" href="https://github.com/acme/db"`,
+		`"@type":"SoftwareApplication"`, `property="og:image" content="`+base+`/servers/@acme/db/card.png"`,
 		"1 hidden character", "Published on this hub")
-	has(t, "an application", s.page("GET", "/servers/@acme/db?host=claude-desktop", nil, 200), "&#34;mcpServers&#34;", "mcpm install --host claude-desktop @acme/db")
-	has(t, "another host", s.page("GET", "/servers/@acme/db?host=vscode", nil, 200), "Add to VS Code", `href="vscode:mcp/install?%7B%22args%22:%5B%22run%22%2C%22@acme%2Fdb%22%5D`)
+	has(t, "an application", s.page("GET", "/servers/@acme/db?host=claude-desktop", nil, 200),
+		"&#34;mcpServers&#34;", "mcpm install --host claude-desktop @acme/db")
+	has(t, "another host", s.page("GET", "/servers/@acme/db?host=vscode", nil, 200),
+		"Add to VS Code", `href="vscode:mcp/install?%7B%22args%22:%5B%22run%22%2C%22@acme%2Fdb%22%5D`)
 	has(t, "and another", s.page("GET", "/servers/@acme/db?host=cursor", nil, 200), `href="cursor://anysphere.cursor-deeplink/mcp/install?name=db&amp;config=`)
 	has(t, "one in YAML", s.page("GET", "/servers/@acme/db?host=goose", nil, 200), "extensions:\n  db:\n", `id="use-goose" href="?host=goose#use" aria-current`)
 	has(t, "one in TOML", s.page("GET", "/start/codex", nil, 200), "[mcp_servers.weather]", "http_headers = { Authorization", `href="/tools/start/tome"`)
 	page = s.page("GET", "/servers/@acme/db/capabilities", nil, 200)
-	has(t, "capabilities", page, `<span class="hid" title="hidden character">U+200B</span>`, "What to run", "Options: fast, slow", "db://schema", "Inputs of query")
-	has(t, "documentation", s.page("GET", "/servers/@acme/db/documentation", nil, 200), "Where the database is", "secret", "curl "+base+"/api/v1/servers/@acme%2Fdb")
+	has(t, "capabilities", page, `<span class="hid" title="hidden character">U+200B</span>`,
+		"What to run", "Options: fast, slow", "db://schema", "Inputs of query")
+	has(t, "documentation", s.page("GET", "/servers/@acme/db/documentation", nil, 200),
+		"Where the database is", "secret", "curl "+base+"/api/v1/servers/@acme%2Fdb")
 	has(t, "versions", s.page("GET", "/servers/@acme/db/versions", nil, 200), "2 versions", "/servers/@acme/db/v/1.0.0", "compare?from=1.0.0&amp;to=1.1.0")
 	page = s.page("GET", "/servers/@acme/db/dependencies", nil, 200)
 	has(t, "dependencies", page, "@elsewhere/gone", "not on this hub", "^1.0.0", `<svg class="graph"`)
@@ -133,7 +144,8 @@ func TestServer(t *testing.T) {
 func TestBareCapabilities(t *testing.T) {
 	s := newSite(t)
 	s.publish("@acme/bare", "1.0.0", "Says little of itself.", `, "servers": {"x": {"url": "https://x.example", "capabilities": {"tools": ["read", "write"]}}}`)
-	s.publish("@acme/half", "1.0.0", "Says more of itself.", `, "servers": {"x": {"url": "https://x.example", "capabilities": {"tools": ["read", {"name": "write", "description": "Writes."}]}}}`)
+	s.publish("@acme/half", "1.0.0", "Says more of itself.",
+		`, "servers": {"x": {"url": "https://x.example", "capabilities": {"tools": ["read", {"name": "write", "description": "Writes."}]}}}`)
 	bare := s.page("GET", "/servers/@acme/bare/capabilities", nil, 200)
 	has(t, "only names", bare, `<div class="cap bare" id="tool-read">`, "Only names are listed")
 	hasNot(t, "only names", bare, "<details", "It is not described")
@@ -150,7 +162,8 @@ func TestCopiedVersions(t *testing.T) {
 
 	var list []string
 	for _, v := range []string{"2.0.0", "1.0.0", "1.10.0", "1.9.0"} {
-		list = append(list, fmt.Sprintf(`{"server": {"name": "io.github.acme/db", "description": "Reads databases.", "version": %q, "remotes": [{"type": "streamable-http", "url": "https://db.example.com/mcp"}]}}`, v))
+		list = append(list, fmt.Sprintf(
+			`{"server": {"name": "io.github.acme/db", "description": "Reads databases.", "version": %q, "remotes": [{"type": "streamable-http", "url": "https://db.example.com/mcp"}]}}`, v))
 	}
 
 	file := filepath.Join(t.TempDir(), "list.json")
@@ -161,7 +174,8 @@ func TestCopiedVersions(t *testing.T) {
 	must(t, err)
 
 	page := s.page("GET", "/servers/io.github.acme/db/versions", nil, 200)
-	has(t, "the order", page, "highest first", "compare?from=1.0.0&amp;to=1.9.0", "compare?from=1.9.0&amp;to=1.10.0", "compare?from=1.10.0&amp;to=2.0.0", "imported ")
+	has(t, "the order", page, "highest first", "compare?from=1.0.0&amp;to=1.9.0",
+		"compare?from=1.9.0&amp;to=1.10.0", "compare?from=1.10.0&amp;to=2.0.0", "imported ")
 
 	var at []int
 	for _, v := range []string{"2.0.0", "1.10.0", "1.9.0", "1.0.0"} {
@@ -178,16 +192,20 @@ func TestCopiedVersions(t *testing.T) {
 	s.publish("@acme/db", "1.0.0", "Reads databases.", "")
 	s.publish("@acme/db", "2.0.0", "Reads databases.", "")
 	s.publish("@acme/db", "1.0.1", "Reads databases.", "")
-	has(t, "a repair of an old version", s.page("GET", "/servers/@acme/db/versions", nil, 200), "compare?from=1.0.0&amp;to=1.0.1", "compare?from=1.0.1&amp;to=2.0.0")
+	has(t, "a repair of an old version", s.page("GET", "/servers/@acme/db/versions", nil, 200),
+		"compare?from=1.0.0&amp;to=1.0.1", "compare?from=1.0.1&amp;to=2.0.0")
 }
 
 // TestSpellings: each server has one address, and others redirect to it.
 func TestSpellings(t *testing.T) {
 	s := filled(t)
 	for target, want := range map[string]string{
-		"/servers/acme/db": "/tools/servers/@acme/db", "/servers/acme/db/security?x=1": "/tools/servers/@acme/db/security?x=1", "/servers/@acme%2Fdb": "/tools/servers/@acme/db",
-		"/servers/acme/db/v/1.0.0/versions": "/tools/servers/@acme/db/v/1.0.0/versions", "/servers/acme": "/tools/publishers/acme", "/publishers/acme": "/tools/publishers/@acme",
-		"/servers/acme/db/compare?from=1.0.0": "/tools/servers/@acme/db/compare?from=1.0.0", "/search": "/tools/servers", "/servers?package=npm": "/tools/search?package=npm", "/search?publisher=acme": "/tools/publishers/acme",
+		"/servers/acme/db":              "/tools/servers/@acme/db",
+		"/servers/acme/db/security?x=1": "/tools/servers/@acme/db/security?x=1", "/servers/@acme%2Fdb": "/tools/servers/@acme/db",
+		"/servers/acme/db/v/1.0.0/versions": "/tools/servers/@acme/db/v/1.0.0/versions",
+		"/servers/acme":                     "/tools/publishers/acme", "/publishers/acme": "/tools/publishers/@acme",
+		"/servers/acme/db/compare?from=1.0.0": "/tools/servers/@acme/db/compare?from=1.0.0", "/search": "/tools/servers",
+		"/servers?package=npm": "/tools/search?package=npm", "/search?publisher=acme": "/tools/publishers/acme",
 	} {
 		if w := s.send("GET", target, nil); w.Code < 300 || w.Code > 399 || w.Header().Get("Location") != want {
 			t.Errorf("%s: %d %s, want %s", target, w.Code, w.Header().Get("Location"), want)
@@ -243,7 +261,7 @@ func TestCrawl(t *testing.T) {
 	html5 := 0
 	for len(queue) > 0 {
 		if testing.Short() && html5 >= 80 {
-			return // with the race detector, all of them take minutes
+			return // With the race detector, all of them take minutes.
 		}
 
 		target := queue[0]
@@ -259,7 +277,9 @@ func TestCrawl(t *testing.T) {
 			continue
 		}
 
-		if html5++; html5 > 2000 {
+		html5++
+
+		if html5 > 2000 {
 			t.Fatal("the pages have no end")
 		}
 
@@ -274,7 +294,8 @@ func TestCrawl(t *testing.T) {
 			path, ok := strings.CutPrefix(html.UnescapeString(m[1]), "/tools")
 
 			path, _, _ = strings.Cut(path, "#")
-			if ok && path != "" && !seen[path] && !elsewhere.MatchString(path) && path != "/logout" && (!strings.Contains(path, "&") || strings.Contains(path, "/compare?")) {
+			if ok && path != "" && !seen[path] && !elsewhere.MatchString(path) &&
+				path != "/logout" && (!strings.Contains(path, "&") || strings.Contains(path, "/compare?")) {
 				seen[path] = true
 				queue = append(queue, path)
 			}
@@ -285,7 +306,10 @@ func TestCrawl(t *testing.T) {
 		t.Errorf("only %d pages were reached", html5)
 	}
 
-	for _, path := range []string{"/search", "/servers/@acme/db/compare?from=1.0.0&to=1.1.0", "/docs/cli", "/start/cursor", "/categories/data", "/capabilities/tool/query", "/publishers/@acme", "/feed.atom"} {
+	for _, path := range []string{
+		"/search", "/servers/@acme/db/compare?from=1.0.0&to=1.1.0", "/docs/cli", "/start/cursor",
+		"/categories/data", "/capabilities/tool/query", "/publishers/@acme", "/feed.atom",
+	} {
 		if !seen[path] {
 			t.Errorf("nothing links to %s", path)
 		}
@@ -339,7 +363,11 @@ func TestMovedPages(t *testing.T) {
 
 func TestMachines(t *testing.T) {
 	s := filled(t)
-	for _, target := range []string{"/feed.atom", "/feeds/new.atom", "/feeds/security.atom", "/servers/@acme/db/versions.atom", "/sitemap.xml", "/sitemaps/pages.xml", "/sitemaps/1.xml", "/opensearch.xml", "/servers/@acme/db/badge/version.svg", "/servers/@acme/db/badge/tools.svg", "/servers/@acme/db/badge/installs.svg", "/servers/@acme/db/badge/score.svg"} {
+	for _, target := range []string{
+		"/feed.atom", "/feeds/new.atom", "/feeds/security.atom", "/servers/@acme/db/versions.atom", "/sitemap.xml", "/sitemaps/pages.xml",
+		"/sitemaps/1.xml", "/opensearch.xml", "/servers/@acme/db/badge/version.svg",
+		"/servers/@acme/db/badge/tools.svg", "/servers/@acme/db/badge/installs.svg", "/servers/@acme/db/badge/score.svg",
+	} {
 		w := s.send("GET", target, nil)
 		if err := xml.Unmarshal(w.Body.Bytes(), new(struct{})); w.Code != 200 || err != nil {
 			t.Errorf("%s: %d %v", target, w.Code, err)
@@ -356,7 +384,9 @@ func TestMachines(t *testing.T) {
 		}
 	}
 
-	for _, target := range []string{"/feeds/x.atom", "/sitemaps/0.xml", "/sitemaps/9.xml", "/sitemaps/x.xml", "/servers/@acme/db/badge/x.svg", "/servers/@acme/none/card.png"} {
+	for _, target := range []string{
+		"/feeds/x.atom", "/sitemaps/0.xml", "/sitemaps/9.xml", "/sitemaps/x.xml", "/servers/@acme/db/badge/x.svg", "/servers/@acme/none/card.png",
+	} {
 		s.page("GET", target, nil, 404)
 	}
 

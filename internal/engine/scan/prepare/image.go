@@ -78,26 +78,26 @@ func (p *Preparer) addImage(ctx context.Context, t *findings.Target, ref images.
 		s.images = map[string]*Image{}
 	}
 
-	s.images[spelled(ref)] = img
+	s.images[imageKey(ref)] = img
 
 	return nil
 }
 
 // Image returns an image that was fetched completely, or nil.
-func (s *Subject) Image(ref images.Reference) *Image { return s.images[spelled(ref)] }
+func (s *Subject) Image(ref images.Reference) *Image { return s.images[imageKey(ref)] }
 
 // Images returns the references of a manifest's images, which are their keys in Preparer.Layers.
 func Images(m *manifest.Manifest) (all []string) {
 	for _, spec := range m.Servers {
-		if ref, ok, err := packages.ImageIn(m, spec); ok && err == nil && !slices.Contains(all, spelled(ref)) {
-			all = append(all, spelled(ref))
+		if ref, ok, err := packages.ImageIn(m, spec); ok && err == nil && !slices.Contains(all, imageKey(ref)) {
+			all = append(all, imageKey(ref))
 		}
 	}
 
 	return all
 }
 
-func spelled(ref images.Reference) string {
+func imageKey(ref images.Reference) string {
 	if ref.Digest != "" {
 		return ref.At(ref.Digest)
 	}
@@ -106,7 +106,7 @@ func spelled(ref images.Reference) string {
 }
 
 func (p *Preparer) layers(ctx context.Context, ref images.Reference, locked *store.Locked) (*v1.ConfigFile, []v1.Layer, error) {
-	if files := p.Layers[spelled(ref)]; len(files) > 0 {
+	if files := p.Layers[imageKey(ref)]; len(files) > 0 {
 		return storedLayers(files[0], files[1:])
 	}
 

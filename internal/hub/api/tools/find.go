@@ -41,7 +41,7 @@ type found struct {
 const (
 	maxFound   = 20
 	usualFound = 10
-	maxQuery   = 500 // characters
+	maxQuery   = 500 // maxQuery is in characters.
 )
 
 func (t *tools) search(ctx context.Context, in searchIn) (searchOut, error) {
@@ -85,4 +85,4 @@ func (t *tools) found(s *core.Server) found {
 
 func (t *tools) page(n core.Name) string { return t.BaseURL + "/servers/" + n.String() }
 
-const maxText = 600 // maximum length of a description in a result, in bytes
+const maxText = 600 // maxText limits a description in a result, in bytes.

@@ -130,7 +130,9 @@ func valuesOf(m *manifest.Manifest) []value {
 
 	for _, name := range slices.Sorted(maps.Keys(m.Configuration)) {
 		in := m.Configuration[name]
-		out = append(out, value{Name: name, Description: human.Shorten(in.Description, maxText), Required: in.Required, Secret: in.Secret, Default: in.Default, Choices: in.Choices})
+		out = append(out, value{
+			Name: name, Description: human.Shorten(in.Description, maxText), Required: in.Required, Secret: in.Secret, Default: in.Default, Choices: in.Choices,
+		})
 	}
 
 	return out
@@ -187,7 +189,7 @@ func (t *tools) installation(ctx context.Context, in installationIn) (installati
 		return installationOut{}, core.Errorf(core.NotFound, "unknown AI application %q", in.Host).WithHint("supported applications: %s", strings.Join(known, ", "))
 	}
 
-	out.Command = "mcpm install -g " + name // AI applications start globally installed servers
+	out.Command = "mcpm install -g " + name // AI applications start globally installed servers.
 
 	text, err := hosts.File(h, []string{v.Name.Base()}, map[string]hosts.Entry{v.Name.Base(): hosts.RunEntry("mcpm", name)})
 	if err != nil {

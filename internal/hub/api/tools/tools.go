@@ -18,16 +18,16 @@ import (
 // Config configures the tools.
 type Config struct {
 	Registry *registry.Service
-	Security func(context.Context, *core.Version) ([]string, error) // sums up the scan of a version
+	Security func(context.Context, *core.Version) ([]string, error) // Security summarizes the scan of a version.
 	Search   *search.Service
-	BaseURL  string // public URL of the hub, without a trailing slash
-	Version  string // version of the program
+	BaseURL  string // BaseURL has no trailing slash.
+	Version  string
 	Log      *slog.Logger
 }
 
 const (
-	maxBody  = 256 << 10        // maximum size of a request in bytes
-	callTime = 20 * time.Second // timeout of a request
+	maxBody  = 256 << 10        // maxBody limits a request, in bytes.
+	callTime = 20 * time.Second // callTime limits a request.
 )
 
 // instructions are for the model. Text of publishers may contain prompt injection.
@@ -48,17 +48,19 @@ func New(c Config) http.Handler {
 	})
 	readOnly := &mcp.ToolAnnotations{ReadOnlyHint: true, IdempotentHint: true}
 	add(s, &mcp.Tool{Name: "search_servers", Title: "Search servers", Annotations: readOnly,
-		Description: "Search for MCP servers with keywords or natural language. The query can include filters: tool:query lang:python license:mit transport:stdio host:cursor publisher:acme."}, t.search)
+		Description: "Search for MCP servers with keywords or natural language. The query can include filters: tool:query " +
+			"lang:python license:mit transport:stdio host:cursor publisher:acme."}, t.search)
 	add(s, &mcp.Tool{Name: "get_server", Title: "Get server details", Annotations: readOnly,
 		Description: "Get the tools, resources, prompts, permissions, settings, packages, and versions of a server."}, t.server)
 	add(s, &mcp.Tool{Name: "compare_servers", Title: "Compare servers", Annotations: readOnly,
 		Description: "Compare two to five servers: the tools only one of them has, their permissions and their maintenance."}, t.compare)
 	add(s, &mcp.Tool{Name: "installation", Title: "Get install instructions", Annotations: readOnly,
-		Description: "Get the install command of a server, the settings it needs, and the configuration for an AI application such as cursor or claude-desktop."}, t.installation)
+		Description: "Get the install command of a server, the settings it needs, and the configuration " +
+			"for an AI application such as cursor or claude-desktop."}, t.installation)
 
 	h := mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return s }, &mcp.StreamableHTTPOptions{
 		Stateless: true, JSONResponse: true, MaxRequestBodyBytes: maxBody,
-		DisableLocalhostProtection: true, // it takes no cookies, and a proxy may use another host name
+		DisableLocalhostProtection: true, // The endpoint takes no cookies, and a proxy may use another host name.
 	})
 
 	return http.TimeoutHandler(h, callTime, `{"jsonrpc":"2.0","id":null,"error":{"code":-32603,"message":"the request timed out"}}`)

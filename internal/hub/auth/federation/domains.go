@@ -22,7 +22,7 @@ import (
 const ProofPath = "/.well-known/mcp-registry-auth"
 
 const (
-	maxProofFile = 4096 // bytes
+	maxProofFile = 4096 // maxProofFile is in bytes.
 	maxKeys      = 20
 )
 
@@ -46,7 +46,7 @@ func domainNamespace(text string) (string, error) {
 		return "", core.Errorf(core.Invalid, "%q is not a reverse domain name", namespace).WithHint("for example.com, use com.example")
 	}
 
-	if strings.HasPrefix(namespace+".", githubPrefix) { // anyone who can push to a GitHub Pages site controls its files
+	if strings.HasPrefix(namespace+".", githubPrefix) { // Anyone who can push to a GitHub Pages site controls its files.
 		return "", core.Errorf(core.Invalid, "%s can only be verified with GitHub", namespace)
 	}
 
@@ -59,7 +59,7 @@ func (s *Service) records(ctx context.Context, method Method, domain string) ([]
 	defer cancel()
 
 	if method == ByDNS {
-		records, err := s.LookupTXT(ctx, domain+".") // the dot keeps the resolver from trying search domains
+		records, err := s.LookupTXT(ctx, domain+".") // The dot keeps the resolver from trying search domains.
 		if err != nil {
 			return nil, core.Errorf(core.Invalid, "found no TXT records for %s", domain).WithHint("new records can take some minutes to appear").WithCause(err)
 		}
@@ -68,7 +68,8 @@ func (s *Service) records(ctx context.Context, method Method, domain string) ([]
 	}
 
 	address := "https://" + domain + ProofPath
-	unreadable := core.Errorf(core.Invalid, "cannot read %s", address).WithHint("serve it with status 200, without a redirect, and with at most %d bytes", maxProofFile)
+	unreadable := core.Errorf(core.Invalid, "cannot read %s", address).
+		WithHint("serve it with status 200, without a redirect, and with at most %d bytes", maxProofFile)
 
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
@@ -106,7 +107,7 @@ func keysIn(records []string) []string {
 
 // signedBy reports whether a key of keysIn made a signature.
 func signedBy(key string, message, signature []byte) bool {
-	const half = 48 // bytes of each of the two numbers in a P-384 signature
+	const half = 48 // half is the size of each of the two numbers in a P-384 signature, in bytes.
 
 	algorithm, encoded, _ := strings.Cut(key, " ")
 

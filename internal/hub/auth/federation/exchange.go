@@ -126,7 +126,7 @@ func (p *Publisher) matches(id *identity, b *core.Build) bool {
 	}
 
 	environment := id.claim("environment")
-	inEnvironment := p.Environment == "" || p.Environment == environment || p.Issuer.Kind == GitHub && strings.EqualFold(p.Environment, environment)
+	inEnvironment := p.Environment == "" || p.Environment == environment || (p.Issuer.Kind == GitHub && strings.EqualFold(p.Environment, environment))
 
 	return p.RepositoryID == b.RepositoryID && p.OwnerID == b.OwnerID && p.Workflow == id.workflow() && inEnvironment
 }

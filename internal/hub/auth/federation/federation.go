@@ -40,15 +40,15 @@ type Config struct {
 	Now      func() time.Time
 	BaseURL  string
 
-	Issuers        []Issuer // that all namespaces can use
+	Issuers        []Issuer // Issuers can be used by all namespaces.
 	GitHubAPI      string
-	GitHubIssuer   string // of the Actions that belong to GitHubAPI
-	GitHubClientID string // of the OAuth app for mcp-publisher; "" for none
-	ScannerKeys    string // URL of the keys that sign reports of leaks; "" to refuse reports
-	OpenLogins     bool   // callers without an account can publish to free namespaces that they prove to control
+	GitHubIssuer   string // GitHubIssuer issues the tokens of the Actions that belong to GitHubAPI.
+	GitHubClientID string // GitHubClientID identifies the OAuth app for mcp-publisher. It may be empty.
+	ScannerKeys    string // ScannerKeys is the URL of the keys that sign reports of leaks. If it is empty, reports are refused.
+	OpenLogins     bool   // OpenLogins lets callers without an account publish to free namespaces that they prove to control.
 
-	OperatorHTTP *http.Client // for addresses that the operator chose
-	UserHTTP     *http.Client // for addresses that users chose; see safehttp
+	OperatorHTTP *http.Client // OperatorHTTP is for addresses that the operator chose.
+	UserHTTP     *http.Client // UserHTTP is for addresses that users chose.
 	LookupTXT    func(ctx context.Context, domain string) ([]string, error)
 }
 
@@ -77,7 +77,7 @@ type Token struct {
 
 // useOnce fails with Unauthenticated if a proof, which is valid until a time, was used before.
 func (s *Service) useOnce(ctx context.Context, until time.Time, proof ...string) error {
-	const skew = 5 * time.Minute // between the clocks of several hubs
+	const skew = 5 * time.Minute // skew is how far the clocks of several hubs may differ.
 
 	used := core.Table[struct{}]{Store: s.Store, Kind: "used proof"}
 

@@ -65,7 +65,7 @@ func (s *Service) githubAccounts(ctx context.Context, token string) ([]githubAcc
 			return nil, err
 		}
 
-		if status != http.StatusOK && status != http.StatusForbidden { // a token without read:org still proves its user
+		if status != http.StatusOK && status != http.StatusForbidden { // A token without read:org still proves its user.
 			return nil, githubFailed(status)
 		}
 

@@ -20,9 +20,9 @@ import (
 )
 
 const (
-	verifierKept = time.Hour // after that, keys that an issuer withdrew stop working
+	verifierKept = time.Hour // verifierKept is how long a key keeps working after its issuer withdrew it.
 	maxVerifiers = 500
-	maxLifetime  = 24 * time.Hour // of an identity token; GitLab's last as long as the job may
+	maxLifetime  = 24 * time.Hour // maxLifetime limits an identity token. Those of GitLab last as long as the job may.
 )
 
 // verifiers caches the keys of issuers.
@@ -61,7 +61,7 @@ func (s *Service) verifier(ctx context.Context, i Issuer) (*oidc.IDTokenVerifier
 		return nil, core.Errorf(core.Unavailable, "cannot read the OpenID configuration of %s", i.URL).WithHint("try again later").WithCause(err)
 	}
 
-	v = provider.Verifier(&oidc.Config{SkipClientIDCheck: true, Now: s.Now}) // verify checks the audience, which has two forms
+	v = provider.Verifier(&oidc.Config{SkipClientIDCheck: true, Now: s.Now}) // verify checks the audience, which has two forms.
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -75,7 +75,7 @@ func (s *Service) verifier(ctx context.Context, i Issuer) (*oidc.IDTokenVerifier
 type identity struct {
 	issuer  Issuer
 	claims  map[string]any
-	id      string // unique for the issuer
+	id      string // id is unique for the issuer.
 	expires time.Time
 }
 
@@ -113,7 +113,7 @@ func (s *Service) verify(ctx context.Context, i Issuer, token string) (*identity
 		return nil, core.Errorf(core.Unauthenticated, "the identity token is invalid or expired").WithHint("get a new one from %s", i.URL).WithCause(err)
 	}
 
-	if len(t.Audience) != 1 || !s.isAudience(t.Audience[0]) { // a token for several audiences could be replayed by the others
+	if len(t.Audience) != 1 || !s.isAudience(t.Audience[0]) { // A token for several audiences could be replayed by the others.
 		return nil, core.Errorf(core.Unauthenticated, "the identity token has the audience %.200q", strings.Join(t.Audience, ", ")).
 			WithHint("request one with the audience %s", s.BaseURL)
 	}
@@ -124,7 +124,7 @@ func (s *Service) verify(ctx context.Context, i Issuer, token string) (*identity
 
 	id := &identity{issuer: i, expires: t.Expiry}
 	decoder := json.NewDecoder(bytes.NewReader(payload))
-	decoder.UseNumber() // IDs can be too large for a float
+	decoder.UseNumber() // IDs can be too large for a float.
 
 	if err := decoder.Decode(&id.claims); err != nil {
 		return nil, err

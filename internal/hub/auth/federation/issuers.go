@@ -22,13 +22,13 @@ const (
 // Issuer is an OpenID Connect provider that signs the identity tokens of CI jobs.
 type Issuer struct {
 	Kind Kind   `json:"kind"`
-	URL  string `json:"url"` // exactly as in the claim iss
+	URL  string `json:"url"` // URL must equal the claim iss.
 }
 
 // ActionIssuersChanged is the event of an issuer that was added to a namespace, or removed.
 const ActionIssuersChanged = "namespace.issuers_changed"
 
-const maxIssuers = 10 // of a namespace
+const maxIssuers = 10 // maxIssuers is the limit for one namespace.
 
 // Validate fails with Invalid unless the issuer has a known kind and a plain https URL.
 func (i Issuer) Validate() error {
@@ -38,7 +38,7 @@ func (i Issuer) Validate() error {
 
 	u, err := url.Parse(i.URL)
 	if err != nil || len(i.URL) > 300 || u.Host == "" || u.User != nil || strings.ContainsAny(i.URL, "?# ") ||
-		u.Scheme != "https" && (u.Scheme != "http" || !core.Loopback(u.Host)) {
+		(u.Scheme != "https" && (u.Scheme != "http" || !core.Loopback(u.Host))) {
 		return core.Errorf(core.Invalid, "the issuer %.100q is not an https URL without a query", i.URL).WithHint("use the claim iss of its tokens")
 	}
 
@@ -99,7 +99,7 @@ func (s *Service) issuer(ctx context.Context, namespace, url string) (*Issuer, e
 type Settings struct {
 	Namespace       string
 	StagingRequired bool
-	Issuers         []Issuer // in addition to those of the hub
+	Issuers         []Issuer // Issuers are trusted in addition to those of the hub.
 }
 
 // SettingsOf returns the rules of a namespace that the actor may manage.
@@ -120,7 +120,7 @@ func (s *Service) AllSettings(ctx context.Context, actor core.Actor) ([]*Setting
 
 	for _, namespace := range namespacesWith(actor, core.MayManage) {
 		settings, err := s.SettingsOf(ctx, actor, namespace)
-		if core.KindOf(err) == core.Forbidden { // it manages only some servers there
+		if core.KindOf(err) == core.Forbidden { // The actor manages only some servers in the namespace.
 			continue
 		}
 

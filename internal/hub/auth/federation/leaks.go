@@ -28,7 +28,7 @@ type scannerKeys struct {
 	byID    map[string]*ecdsa.PublicKey
 	fetched time.Time
 	tried   time.Time
-	err     error // of the last try
+	err     error // err is the error of the last attempt.
 }
 
 // ReportLeaks revokes the keys in a report in the format of GitHub's secret scanning partner program. It fails with
@@ -85,7 +85,9 @@ func (s *Service) scannerKey(ctx context.Context, id string) (*ecdsa.PublicKey, 
 	}
 
 	keys, err := s.fetchScannerKeys(context.WithoutCancel(ctx))
-	if c.tried, c.err = now, err; err == nil {
+	c.tried, c.err = now, err
+
+	if err == nil {
 		c.byID, c.fetched = keys, now
 	}
 
@@ -109,7 +111,7 @@ func (s *Service) fetchScannerKeys(ctx context.Context) (map[string]*ecdsa.Publi
 
 	for _, k := range list.Keys {
 		if block, _ := pem.Decode([]byte(k.PEM)); block != nil {
-			parsed, _ := x509.ParsePKIXPublicKey(block.Bytes) // a key that cannot be read signs nothing
+			parsed, _ := x509.ParsePKIXPublicKey(block.Bytes) // A key that cannot be read signs nothing.
 			keys[k.ID], _ = parsed.(*ecdsa.PublicKey)
 		}
 	}

@@ -46,7 +46,7 @@ func (s *Service) LoginDomain(ctx context.Context, method Method, domain, timest
 
 	if row, err := s.proofOf(ctx, namespace); err != nil {
 		return nil, err
-	} else if !s.OpenLogins && row.Value.Method != method { // outsiders must not make a private hub contact their hosts
+	} else if !s.OpenLogins && row.Value.Method != method { // Outsiders must not make a private hub contact their hosts.
 		return nil, s.noRights(namespace)
 	}
 
@@ -167,7 +167,7 @@ func (s *Service) admit(ctx context.Context, l *login, namespace string, proof P
 		return err
 	}
 
-	if owner == "" && (row.Revision == 0 || row.Value.Account != "") { // the first login binds the namespace to its GitHub ID
+	if owner == "" && (row.Revision == 0 || row.Value.Account != "") { // The first login binds the namespace to its GitHub ID.
 		if err := s.saveProof(ctx, l.Actor, row, proof); err != nil {
 			return err
 		}
@@ -211,7 +211,7 @@ func (s *Service) noRights(namespace string) error {
 
 // unproven turns an invalid proof into a failed login.
 func unproven(err error) error {
-	if e, ok := err.(*core.Error); ok && e.Kind == core.Invalid { //nolint:errorlint // errors of this package are not wrapped
+	if e, ok := err.(*core.Error); ok && e.Kind == core.Invalid { //nolint:errorlint // Errors of this package are not wrapped.
 		e.Kind = core.Unauthenticated
 	}
 

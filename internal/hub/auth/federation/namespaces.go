@@ -22,14 +22,14 @@ const (
 // ActionNamespaceVerified is the event of a proof that was stored.
 const ActionNamespaceVerified = "namespace.verified"
 
-const maxNamespaces = 100 // that an account can get by verifying
+const maxNamespaces = 100 // maxNamespaces limits how many namespaces an account can verify.
 
 // Proof is how control of a namespace was shown.
 type Proof struct {
 	Method   Method    `json:"method"`
-	Account  string    `json:"account,omitempty"` // ID of the owner for which it was verified; "" for a login without an account
+	Account  string    `json:"account,omitempty"` // Account is the ID of the verified owner, or "" for a login without an account.
 	GitHubID string    `json:"githubId,omitempty"`
-	Keys     []string  `json:"keys,omitempty"` // that the domain published then; a later owner of the domain has others
+	Keys     []string  `json:"keys,omitempty"` // Keys has the keys that the domain published then. A later owner of the domain has others.
 	At       time.Time `json:"at"`
 }
 
@@ -51,9 +51,9 @@ func (s *Service) proofOf(ctx context.Context, namespace string) (*core.Row[Proo
 // Namespace is a namespace in which a user has a role.
 type Namespace struct {
 	Name    string
-	Owner   string // name of the account or organization
+	Owner   string // Owner names the account or organization.
 	Manages bool
-	Proof   *Proof // nil unless its current owner verified it
+	Proof   *Proof // Proof is nil unless the current owner verified the namespace.
 }
 
 // Namespaces returns the namespaces in which the actor has a role.
@@ -94,12 +94,12 @@ func (s *Service) Namespaces(ctx context.Context, actor core.Actor) ([]Namespace
 // Claim asks for a namespace.
 type Claim struct {
 	Namespace   string
-	Owner       string // name of an organization that the actor owns; "" for the actor
+	Owner       string // Owner names an organization that the actor owns, or is empty for the actor.
 	Method      Method
-	GitHubToken string // used once, and not stored
+	GitHubToken string // GitHubToken is used once, and not stored.
 }
 
-// Challenge is what a domain must publish: as a TXT record, or as a line of the file.
+// Challenge is the text that a domain must publish, as a TXT record or as a line of the file.
 type Challenge struct {
 	Namespace, Domain, URL, Record string
 }
@@ -120,7 +120,7 @@ func (s *Service) claimant(ctx context.Context, actor core.Actor, name string) (
 	}
 
 	a, err := s.Store.Account(ctx, name)
-	if core.KindOf(err) == core.NotFound || err == nil && a.ID != actor.AccountID && a.Role != core.RoleOrganization {
+	if core.KindOf(err) == core.NotFound || (err == nil && a.ID != actor.AccountID && a.Role != core.RoleOrganization) {
 		return nil, core.Errorf(core.Invalid, "%s is neither you nor an organization", Shown(name))
 	}
 
@@ -226,7 +226,7 @@ func (s *Service) assign(ctx context.Context, actor core.Actor, to *core.Account
 		return err
 	}
 
-	if owner == to.ID { // a credential with limits must cover this namespace, too
+	if owner == to.ID { // A credential with limits must cover this namespace, too.
 		return s.Registry.Authorize(ctx, actor, core.MayManage, row.Key)
 	}
 

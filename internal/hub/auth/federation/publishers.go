@@ -23,7 +23,7 @@ const (
 )
 
 const (
-	maxPublishers = 1000 // of an account
+	maxPublishers = 1000 // maxPublishers is the limit for one account.
 	maxClaims     = 10
 )
 
@@ -31,23 +31,23 @@ const (
 type Publisher struct {
 	ID       string    `json:"id"`
 	Server   core.Name `json:"server"`
-	ServerID string    `json:"serverId,omitempty"` // "" until the server exists
+	ServerID string    `json:"serverId,omitempty"` // ServerID is empty until the server exists.
 	Issuer   Issuer    `json:"issuer"`
 
-	Repository   string `json:"repository,omitempty"` // only for people: names can be registered again
+	Repository   string `json:"repository,omitempty"` // Repository is only shown, because names can be registered again.
 	RepositoryID string `json:"repositoryId,omitempty"`
 	OwnerID      string `json:"ownerId,omitempty"`
 	Workflow     string `json:"workflow,omitempty"`
-	Environment  string `json:"environment,omitempty"` // "" for any
+	Environment  string `json:"environment,omitempty"` // Environment allows any environment if it is empty.
 
-	Claims    map[string]string `json:"claims,omitempty"` // further claims that must be equal
+	Claims    map[string]string `json:"claims,omitempty"` // Claims has further claims that must be equal.
 	StageOnly bool              `json:"stageOnly,omitempty"`
 	AddedBy   string            `json:"addedBy"`
 	AddedByID string            `json:"addedById,omitempty"`
 	AddedAt   time.Time         `json:"addedAt"`
 }
 
-// Source returns what the publisher is bound to, for people.
+// Source describes the repository or project to which the publisher is bound.
 func (p *Publisher) Source() string {
 	var parts []string
 	if p.Repository != "" {
@@ -78,7 +78,7 @@ func (s *Service) follow(ctx context.Context, p *Publisher) error {
 		p.Server = core.Name(current)
 	}
 
-	srv, err := s.Store.Server(core.SeeingAll(ctx), cmp.Or(p.ServerID, string(p.Server))) // the caller of an exchange has no rights yet
+	srv, err := s.Store.Server(core.SeeingAll(ctx), cmp.Or(p.ServerID, string(p.Server))) // The caller of an exchange has no rights yet.
 	if core.KindOf(err) == core.NotFound {
 		return nil
 	}
@@ -191,7 +191,8 @@ func (s *Service) AddPublisher(ctx context.Context, actor core.Actor, p Publishe
 	}
 
 	s.Registry.Notify(ctx, core.MayManage, string(p.Server), core.Notice{Subject: "New trusted publisher for " + p.Server.String(), Text: fmt.Sprintf(
-		"%s allowed %s (%s) to upload versions of %s.\n\nIf you did not expect this, remove it: %s/account/publishing", actor.Name, p.Source(), p.Issuer.URL, p.Server, s.BaseURL)})
+		"%s allowed %s (%s) to upload versions of %s.\n\nIf you did not expect this, remove it: %s/account/publishing",
+		actor.Name, p.Source(), p.Issuer.URL, p.Server, s.BaseURL)})
 
 	return &p, nil
 }
@@ -213,7 +214,8 @@ func (s *Service) ownerWithRoom(ctx context.Context, namespace string) (string, 
 
 	rows, err := s.publishers().List(ctx, owner)
 	if err == nil && len(rows) >= maxPublishers {
-		return "", core.Errorf(core.Conflict, "the owner of %s has %d trusted publishers, which is the maximum", Shown(namespace), maxPublishers).WithHint("remove one first")
+		return "", core.Errorf(core.Conflict, "the owner of %s has %d trusted publishers, which is the maximum", Shown(namespace), maxPublishers).
+			WithHint("remove one first")
 	}
 
 	return owner, err
@@ -270,7 +272,8 @@ var anyJobsClaims = []string{"sub", "iss", "aud", "exp", "iat", "nbf", "jti"}
 
 func (p *Publisher) checkClaims() error {
 	if p.Issuer.Kind == Generic && (len(p.Claims) == 0 || p.Repository+p.RepositoryID+p.OwnerID+p.Workflow+p.Environment != "") {
-		return core.Errorf(core.Invalid, "a publisher of %s is bound by claims only, and needs at least one", p.Issuer.URL).WithHint("use IDs that never change, such as pipeline_id=42")
+		return core.Errorf(core.Invalid, "a publisher of %s is bound by claims only, and needs at least one", p.Issuer.URL).
+			WithHint("use IDs that never change, such as pipeline_id=42")
 	}
 
 	if len(p.Claims) > maxClaims {
@@ -326,7 +329,7 @@ func (s *Service) RemovePublisher(ctx context.Context, actor core.Actor, id stri
 		err = s.follow(ctx, &row.Value)
 	}
 
-	if core.KindOf(err) == core.NotFound || err == nil && !actor.RolesAllow(core.MayManage, string(row.Value.Server)) {
+	if core.KindOf(err) == core.NotFound || (err == nil && !actor.RolesAllow(core.MayManage, string(row.Value.Server))) {
 		return core.Errorf(core.NotFound, "no trusted publisher with the ID %.40q", id)
 	}
 

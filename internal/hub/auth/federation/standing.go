@@ -98,7 +98,7 @@ func (s *Service) WarnOfPublishers(ctx context.Context, log *slog.Logger) error 
 
 		if owner, err := s.ownerOf(ctx, row.Value.Server.Scope()); err != nil {
 			return err
-		} else if owner != row.Owner { // a transfer ended it, as it should
+		} else if owner != row.Owner { // A transfer ended the publisher, as it should.
 			continue
 		}
 

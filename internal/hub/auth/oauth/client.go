@@ -15,8 +15,8 @@ import (
 
 // Limits of clients.
 const (
-	maxClientID  = 512 // bytes
-	maxName      = 100 // characters
+	maxClientID  = 512 // maxClientID is in bytes.
+	maxName      = 100 // maxName is in characters.
 	maxRedirects = 10
 
 	unusedClientTTL = 24 * time.Hour
@@ -29,7 +29,7 @@ var (
 	allRegistrations     = core.Rate{Limit: 2000, Window: time.Hour}
 )
 
-// Metadata is what a client says about itself (RFC 7591).
+// Metadata is the description that a client gives of itself (RFC 7591).
 type Metadata struct {
 	ID           string   `json:"client_id"`
 	Name         string   `json:"client_name,omitempty"`
@@ -42,7 +42,7 @@ type Metadata struct {
 type Client struct {
 	Metadata
 	SecretHash string    `json:"secretHash,omitempty"`
-	Fetched    time.Time `json:"fetched,omitzero"` // when its metadata document was read
+	Fetched    time.Time `json:"fetched,omitzero"` // Fetched is when the metadata document was read.
 }
 
 // mcpm is the client that every hub knows.
@@ -59,13 +59,13 @@ type Registration struct {
 	ResponseTypes []string `json:"response_types"`
 	IssuedAt      int64    `json:"client_id_issued_at"`
 	Secret        string   `json:"client_secret,omitempty"`
-	SecretExpires int64    `json:"client_secret_expires_at"` // 0: it lasts as long as the client
+	SecretExpires int64    `json:"client_secret_expires_at"` // SecretExpires is 0, because the secret lasts as long as the client.
 }
 
 // Register creates a client. It is deleted after a day unless a user authorizes it.
 func (s *Service) Register(ctx context.Context, m Metadata, requestID string) (*Registration, error) {
 	if m.AuthMethod == "" {
-		m.AuthMethod = "client_secret_basic" // the default of RFC 7591
+		m.AuthMethod = "client_secret_basic" // This is the default of RFC 7591.
 	}
 
 	if err := m.check(); err != nil {
@@ -119,7 +119,7 @@ func (m *Metadata) check() error {
 		return refuse(InvalidMetadata, "grant_types must include %s or %s", grantCode, grantDevice)
 	}
 
-	if n := len(m.RedirectURIs); n > maxRedirects || n == 0 && slices.Contains(m.GrantTypes, grantCode) {
+	if n := len(m.RedirectURIs); n > maxRedirects || (n == 0 && slices.Contains(m.GrantTypes, grantCode)) {
 		return refuse(InvalidRedirect, "redirect_uris must have 1 to %d entries, not %d", maxRedirects, n)
 	}
 
@@ -196,7 +196,7 @@ func (s *Service) keep(ctx context.Context, c Client) error {
 	}
 
 	row.ExpiresAt = s.Now().Add(usedClientTTL)
-	if err := s.clients.Save(ctx, row, core.Event{}); core.KindOf(err) != core.Conflict { // else another request did it
+	if err := s.clients.Save(ctx, row, core.Event{}); core.KindOf(err) != core.Conflict { // A conflict means that another request saved the client.
 		return err
 	}
 

@@ -16,12 +16,16 @@ import (
 func TestRegistration(t *testing.T) {
 	f := newFixture(t, "", nil)
 
-	for _, uri := range []string{"http://example.com/", "javascript://x/%0aalert(1)", "data:text/html,x", "https://a.example.com/#x", "https://u@a.example.com/", "/back", "https:///x"} {
+	for _, uri := range []string{
+		"http://example.com/", "javascript://x/%0aalert(1)", "data:text/html,x", "https://a.example.com/#x", "https://u@a.example.com/", "/back", "https:///x",
+	} {
 		f.send("POST", "/oauth/register", fmt.Sprintf(`{"redirect_uris": [%q]}`, uri), nil, 400, "invalid_redirect_uri")
 	}
 
 	valid := `{"redirect_uris": ["cursor://anysphere.cursor/callback"]`
-	for _, more := range []string{`"client_name": "a\u202eb"`, `"grant_types": ["password"]`, `"token_endpoint_auth_method": "tls"`, `"x": "` + strings.Repeat("x", 20<<10) + `"`} {
+	for _, more := range []string{
+		`"client_name": "a\u202eb"`, `"grant_types": ["password"]`, `"token_endpoint_auth_method": "tls"`, `"x": "` + strings.Repeat("x", 20<<10) + `"`,
+	} {
 		f.send("POST", "/oauth/register", valid+", "+more+"}", nil, 400, "invalid_client_metadata")
 	}
 

@@ -15,8 +15,8 @@ import (
 
 const (
 	codeTTL  = 2 * time.Minute
-	codeKept = time.Hour // to notice a second use
-	maxState = 1024      // bytes
+	codeKept = time.Hour // codeKept is how long a second use of a code is noticed.
+	maxState = 1024      // maxState is in bytes.
 )
 
 var (
@@ -31,11 +31,11 @@ type Request struct {
 	Client Client
 	Access
 
-	RedirectURI      string // of an authorization code
+	RedirectURI      string // RedirectURI is set for an authorization code.
 	state, challenge string
 
-	UserCode string // of a device
-	Address  string // from which the device asked
+	UserCode string // UserCode is set for a device.
+	Address  string // Address is the address from which the device asked.
 }
 
 // code is an authorization code.
@@ -46,7 +46,7 @@ type code struct {
 	RedirectURI string    `json:"redirectUri"`
 	Challenge   string    `json:"challenge"`
 	Until       time.Time `json:"until"`
-	Started     string    `json:"started,omitempty"` // the session for which it was exchanged
+	Started     string    `json:"started,omitempty"` // Started is the session for which the code was exchanged.
 }
 
 // Request reads the parameters of the authorization endpoint. It returns a request with an error if the client can be told
@@ -68,7 +68,8 @@ func (s *Service) Request(ctx context.Context, q url.Values) (*Request, error) {
 
 	switch {
 	case !c.redirectsTo(r.RedirectURI):
-		return nil, refuse(InvalidRequest, "the application did not register the redirect URI %.100q", r.RedirectURI).WithHint("tell the developer of the application")
+		return nil, refuse(InvalidRequest, "the application did not register the redirect URI %.100q", r.RedirectURI).
+			WithHint("tell the developer of the application")
 	case len(r.state) > maxState:
 		return nil, refuse(InvalidRequest, "state has more than %d bytes", maxState)
 	case q.Get("response_type") != "code":
@@ -148,7 +149,7 @@ func (s *Service) redeemCode(ctx context.Context, c Client, form url.Values, req
 	}
 
 	if core.KindOf(err) == core.Conflict {
-		return s.redeemCode(ctx, c, form, requestID) // finds the other use
+		return s.redeemCode(ctx, c, form, requestID) // The second attempt finds the other use.
 	}
 
 	return nil, err
@@ -158,7 +159,7 @@ func (s *Service) redeemCode(ctx context.Context, c Client, form url.Values, req
 // thief, so that session ends.
 func (s *Service) presentedCode(ctx context.Context, c Client, form url.Values, requestID string) (*core.Row[code], error) {
 	row, err := s.codes.Get(ctx, hash(form.Get("code")))
-	if core.KindOf(err) == core.NotFound || err == nil && row.Value.Client != c.ID {
+	if core.KindOf(err) == core.NotFound || (err == nil && row.Value.Client != c.ID) {
 		return nil, refuse(InvalidGrant, "the code is invalid or expired")
 	}
 

@@ -24,14 +24,14 @@ const (
 var (
 	networkDevices = core.Rate{Limit: 100, Window: deviceTTL}
 	wrongUserCodes = core.Rate{Limit: 10, Window: deviceTTL}
-	polls          = core.Rate{Limit: 2, Window: 2 * pollInterval} // allows for jitter
+	polls          = core.Rate{Limit: 2, Window: 2 * pollInterval} // The limit allows for jitter.
 )
 
 // device is a request of the device flow (RFC 8628). Its key is the hash of the user code.
 type device struct {
 	Client     string   `json:"client"`
 	Access     Access   `json:"access"`
-	SecretHash string   `json:"secretHash"` // of the device code
+	SecretHash string   `json:"secretHash"` // SecretHash is the hash of the device code.
 	Address    string   `json:"address"`
 	By         *consent `json:"by,omitempty"`
 	Denied     bool     `json:"denied,omitempty"`
@@ -129,7 +129,7 @@ func (s *Service) waitingDevice(ctx context.Context, actor core.Actor, typed str
 	userCode := userCodeIn(typed)
 
 	row, err := s.devices.Get(ctx, hash(userCode))
-	if core.KindOf(err) == core.NotFound || err == nil && (row.Value.By != nil || row.Value.Denied) {
+	if core.KindOf(err) == core.NotFound || (err == nil && (row.Value.By != nil || row.Value.Denied)) {
 		s.Limiter.Allow(ctx, guesses, wrongUserCodes)
 		return nil, nil, core.Errorf(core.NotFound, "this code is incorrect, expired, or already used")
 	}
@@ -160,7 +160,7 @@ func (s *Service) DecideDevice(ctx context.Context, actor core.Actor, typed stri
 	}
 
 	row.Owner, row.Value.By = actor.AccountID, consentOf(actor)
-	row.Value.By.Login.Factor = min(actor.Login.Factor, core.SecondFactor) // unlike a passkey, a code can be phished
+	row.Value.By.Login.Factor = min(actor.Login.Factor, core.SecondFactor) // Unlike a passkey, a code can be phished.
 
 	return s.devices.Save(ctx, row, decision(actor, ActionAuthorized, r.Client, r.Access))
 }
@@ -170,7 +170,7 @@ func (s *Service) redeemDevice(ctx context.Context, c Client, form url.Values, r
 	deviceCode := form.Get("device_code")
 	userCode, _, _ := strings.Cut(deviceCode, ".")
 
-	// One error for all, so that this does not tell which user codes exist.
+	// All cases get the same error, so that it does not reveal which user codes exist.
 	invalid := refuse(Expired, "the device code is invalid, expired, or already used")
 
 	row, err := s.devices.Get(ctx, hash(userCode))

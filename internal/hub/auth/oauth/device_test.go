@@ -90,7 +90,7 @@ func TestDeviceLimits(t *testing.T) {
 	codes := f.device(f.config("mcpm"))
 
 	for range 10 {
-		f.page(codes.VerificationURIComplete, "", 200) // does not count
+		f.page(codes.VerificationURIComplete, "", 200) // This visit does not count.
 		f.page("/device?code=wrong", "", 404)
 	}
 

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	maxDocument = 16 << 10 // bytes
+	maxDocument = 16 << 10 // maxDocument is in bytes.
 	documentTTL = 10 * time.Minute
 )
 
@@ -35,7 +35,8 @@ func (c Client) Host() string {
 // document returns the client whose ID is the URL of its metadata.
 func (s *Service) document(ctx context.Context, id string) (Client, error) {
 	u, err := url.Parse(id)
-	if err != nil || !plain(id, maxClientID) || u.User != nil || strings.Contains(id, "#") || len(u.Path) < 2 || path.Clean(u.Path) != strings.TrimSuffix(u.Path, "/") {
+	if err != nil || !plain(id, maxClientID) || u.User != nil || strings.Contains(id, "#") ||
+		len(u.Path) < 2 || path.Clean(u.Path) != strings.TrimSuffix(u.Path, "/") {
 		return Client{}, refuse(InvalidClient, "the client_id %.100q must be an https URL with a path, and without a password, dot segments, or a fragment", id)
 	}
 
@@ -74,7 +75,7 @@ func (s *Service) keepDocument(ctx context.Context, row *core.Row[Client], m Met
 	}
 
 	err := s.clients.Save(ctx, row, ev)
-	if kind := core.KindOf(err); kind == core.Exists || kind == core.Conflict { // another request stored it
+	if kind := core.KindOf(err); kind == core.Exists || kind == core.Conflict { // Another request stored it.
 		err = nil
 	}
 
@@ -85,7 +86,7 @@ func (s *Service) fetch(ctx context.Context, id string) (Metadata, error) {
 	var m Metadata
 
 	data, err := s.get(ctx, id)
-	if err != nil || json.Unmarshal(data, &m) != nil { // the reason could tell about the hub's network
+	if err != nil || json.Unmarshal(data, &m) != nil { // The reason could tell about the hub's network.
 		return m, refuse(InvalidClient, "cannot read the application's metadata at %s", id).
 			WithHint("it must be public JSON of at most %d KiB, without redirects", maxDocument>>10)
 	}

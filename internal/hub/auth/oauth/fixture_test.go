@@ -32,7 +32,7 @@ import (
 )
 
 const (
-	callback    = "http://127.0.0.1:4000/callback" // is never requested
+	callback    = "http://127.0.0.1:4000/callback" // This address is never requested.
 	deviceGrant = "urn:ietf:params:oauth:grant-type:device_code"
 )
 
@@ -79,7 +79,8 @@ func newFixture(t *testing.T, prefix string, documents *http.Client) *fixture {
 	})
 
 	server.Config.Handler, err = api.New(api.Config{
-		OAuthConfig: api.OAuthConfig{OAuth: f.Service}, Registry: servers, Ownership: ownership.New(servers), Search: find, Auth: accounts, Cache: memcache.NewCache(1<<20, now), Limiter: limiter,
+		OAuthConfig: api.OAuthConfig{OAuth: f.Service}, Registry: servers, Ownership: ownership.New(servers),
+		Search: find, Auth: accounts, Cache: memcache.NewCache(1<<20, now), Limiter: limiter,
 		Log: log, Now: now, Metrics: prometheus.NewRegistry(), BaseURL: base, Prefix: prefix, Version: "test", Pages: pages, PagePaths: paths, FormPaths: forms,
 	})
 	f.must(err)

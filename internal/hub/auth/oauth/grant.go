@@ -10,10 +10,10 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/auth"
 )
 
-// Access is what a client asks for.
+// Access is the scope and the resource that a client asks for.
 type Access struct {
-	Scope    core.Scope `json:"scope,omitempty"`    // "" for mcpm, which can do what the account can
-	Resource string     `json:"resource,omitempty"` // the only URL for which tokens are valid; "" for all
+	Scope    core.Scope `json:"scope,omitempty"`    // Scope is empty for mcpm, which can do all that the account can.
+	Resource string     `json:"resource,omitempty"` // Resource is the only URL for which tokens are valid, or "" for all.
 }
 
 // access reads the parameters scope and resource. Unknown scopes are ignored, since many clients add their own.
@@ -89,7 +89,7 @@ func inPerson(actor core.Actor) error {
 // consent is a user's approval, until the client exchanges it for tokens.
 type consent struct {
 	Account string     `json:"account"`
-	Session string     `json:"session"` // in which the user approved
+	Session string     `json:"session"` // Session is the session in which the user approved.
 	Login   core.Login `json:"login"`
 }
 

@@ -19,7 +19,11 @@ func TestMCPClientSignsIn(t *testing.T) {
 	server, _ := documents(t)
 
 	for prefix, config := range map[string]sdkauth.AuthorizationCodeHandlerConfig{
-		"":     {DynamicClientRegistrationConfig: &sdkauth.DynamicClientRegistrationConfig{Metadata: &oauthex.ClientRegistrationMetadata{ClientName: "Editor", RedirectURIs: []string{callback}}}},
+		"": {
+			DynamicClientRegistrationConfig: &sdkauth.DynamicClientRegistrationConfig{
+				Metadata: &oauthex.ClientRegistrationMetadata{ClientName: "Editor", RedirectURIs: []string{callback}},
+			},
+		},
 		"/hub": {ClientIDMetadataDocumentConfig: &sdkauth.ClientIDMetadataDocumentConfig{URL: server.URL + "/client.json"}},
 	} {
 		f := newFixture(t, prefix, server.Client())

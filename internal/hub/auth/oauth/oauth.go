@@ -36,8 +36,8 @@ type Config struct {
 	Store   Store
 	Auth    *auth.Service
 	Limiter core.Limiter
-	HTTP    *http.Client // fetches client ID metadata documents, whose URLs anyone can choose
-	BaseURL string       // the issuer, without a trailing slash
+	HTTP    *http.Client // HTTP fetches the metadata documents of clients, whose URLs anyone can choose.
+	BaseURL string       // BaseURL is the issuer, without a trailing slash.
 	Now     func() time.Time
 }
 
@@ -52,7 +52,7 @@ type Service struct {
 // New returns a Service.
 func New(c Config) *Service {
 	documents := *c.HTTP
-	documents.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // the URL is the identity
+	documents.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // The URL is the identity.
 	c.HTTP = &documents
 
 	return &Service{

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-const maxRedirect = 512 // bytes
+const maxRedirect = 512 // maxRedirect is in bytes.
 
 // browserSchemes are handled by the browser or the system, and not by an application that registered them.
 var browserSchemes = []string{

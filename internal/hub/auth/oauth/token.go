@@ -38,7 +38,7 @@ func (s *Service) Token(ctx context.Context, cred Credentials, form url.Values, 
 
 	var session *auth.Session
 
-	ctx = context.WithoutCancel(ctx) // hanging up must not leave a code half used
+	ctx = context.WithoutCancel(ctx) // Hanging up must not leave a code half used.
 
 	switch grant := form.Get("grant_type"); grant {
 	case grantCode:
@@ -117,7 +117,7 @@ func (s *Service) refresh(ctx context.Context, c Client, form url.Values, reques
 		return nil, err
 	}
 
-	_ = s.keep(ctx, c) // the old token is spent, so the client must get the new one; the next refresh tries again
+	_ = s.keep(ctx, c) // The old token is spent, so the client must get the new one; the next refresh tries again.
 
 	return session, nil
 }
@@ -145,7 +145,7 @@ func (s *Service) Revoke(ctx context.Context, cred Credentials, form url.Values,
 	actor, err := s.MCPActor(ctx, "Bearer "+token, requestID)
 
 	switch {
-	case err == nil && actor.SessionID != "" && (actor.Login.Application == c.ID || c.BuiltIn() && actor.InPerson()):
+	case err == nil && actor.SessionID != "" && (actor.Login.Application == c.ID || (c.BuiltIn() && actor.InPerson())):
 		return s.end(ctx, actor, actor.SessionID, "revoked by the application")
 	case core.KindOf(err) != core.Unauthenticated:
 		return err

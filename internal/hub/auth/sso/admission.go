@@ -14,7 +14,7 @@ import (
 // gap is why a provider may not have named all groups of a user.
 type gap struct {
 	cause, fix string
-	maybeNone  bool // some providers answer like this for a user without groups
+	maybeNone  bool // maybeNone means that some providers answer like this for a user without groups.
 }
 
 // admit decides whether a user who signed in at a provider may go on. Groups that a provider left out take nothing away.
@@ -34,7 +34,7 @@ func (s *Service) admit(ctx context.Context, p *Provider, user *profile, request
 	}
 
 	if row != nil {
-		if err := s.turnAway(ctx, p, row, requestID); err != nil {
+		if err := s.revokeAccess(ctx, p, row, requestID); err != nil {
 			return err
 		}
 	}
@@ -57,13 +57,14 @@ func (s *Service) admitUnsure(ctx context.Context, p *Provider, user *profile, r
 		return nil
 	}
 
-	if outside && user.Gap.maybeNone && row != nil { // the user may have left, so the keys wait for an answer
+	if outside && user.Gap.maybeNone && row != nil { // The user may have left, so the keys wait for an answer.
 		if err := s.suspend(ctx, p, row, requestID); err != nil {
 			return err
 		}
 	}
 
-	return core.Errorf(core.Forbidden, "%s did not tell the hub your groups: %s", p.Name, user.Gap.cause).WithHint("tell an administrator of this hub: %s", user.Gap.fix)
+	return core.Errorf(core.Forbidden, "%s did not tell the hub your groups: %s", p.Name, user.Gap.cause).
+		WithHint("tell an administrator of this hub: %s", user.Gap.fix)
 }
 
 // wouldLose reports whether applying a user's groups would take a role or a membership away.
@@ -75,16 +76,16 @@ func (s *Service) wouldLose(ctx context.Context, p *Provider, user *profile, row
 	have, err := s.Store.MembershipsOf(ctx, row.Owner)
 	want := p.affiliations(user)
 
-	return row.Value.Admin && !p.member(user, p.admins...) || slices.ContainsFunc(have, func(m core.Member) bool {
+	return (row.Value.Admin && !p.member(user, p.admins...)) || slices.ContainsFunc(have, func(m core.Member) bool {
 		return m.Source == p.ID && !slices.ContainsFunc(want, func(a core.Affiliation) bool {
-			return a.Organization == m.Organization && (m.Team() == "" && a.Role == m.Role || m.Team() != "" && a.Team == m.Team())
+			return a.Organization == m.Organization && ((m.Team() == "" && a.Role == m.Role) || (m.Team() != "" && a.Team == m.Team()))
 		})
 	}), err
 }
 
-// turnAway ends the access of a user who is in none of the required groups.
-func (s *Service) turnAway(ctx context.Context, p *Provider, row *core.Row[Identity], requestID string) error {
-	ctx = context.WithoutCancel(ctx) // hanging up must not keep the keys
+// revokeAccess ends the access of a user who is in none of the required groups.
+func (s *Service) revokeAccess(ctx context.Context, p *Provider, row *core.Row[Identity], requestID string) error {
+	ctx = context.WithoutCancel(ctx) // Hanging up must not keep the keys.
 
 	if err := s.suspend(ctx, p, row, requestID); err != nil {
 		return err

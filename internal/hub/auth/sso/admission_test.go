@@ -33,7 +33,9 @@ func TestRefusalEndsAccess(t *testing.T) {
 		t.Error("the key works while the user may have left")
 	}
 
-	if f.signIn(in); !works() {
+	f.signIn(in)
+
+	if !works() {
 		t.Error("a missing claim revoked the key")
 	}
 
@@ -67,9 +69,11 @@ func TestGroupsThatAreLeftOut(t *testing.T) {
 	works := f.key(f.signIn(user("ada", "groups", "admins")).Account)
 
 	for want, answer := range map[string]claims{
-		"too many groups": user("ada", "_claim_names", claims{"groups": "src1"}, "_claim_sources", claims{"src1": claims{"endpoint": f.provider.URL}}), "too many groups for": user("ada", "hasgroups", true),
-		"is missing": user("ada"), "not a list": user("ada", "groups", 7), "cannot verify": user("ada", "/userinfo", "broken"),
-		"is not a list": user("ada", "groups", "admins,staff"), "list of names": user("ada", "groups", []any{claims{"name": "admins"}}), "too many": user("ada", "groups", []any{}, "hasgroups", true),
+		"too many groups":     user("ada", "_claim_names", claims{"groups": "src1"}, "_claim_sources", claims{"src1": claims{"endpoint": f.provider.URL}}),
+		"too many groups for": user("ada", "hasgroups", true),
+		"is missing":          user("ada"), "not a list": user("ada", "groups", 7), "cannot verify": user("ada", "/userinfo", "broken"),
+		"is not a list": user("ada", "groups", "admins,staff"),
+		"list of names": user("ada", "groups", []any{claims{"name": "admins"}}), "too many": user("ada", "groups", []any{}, "hasgroups", true),
 	} {
 		f.noSignIn(answer, want)
 
@@ -78,7 +82,7 @@ func TestGroupsThatAreLeftOut(t *testing.T) {
 		}
 	}
 
-	f.signIn(user("eve", "hasgroups", true)) // who has nothing to lose
+	f.signIn(user("eve", "hasgroups", true)) // This user has no role to lose.
 
 	f = newFixture(t, "company admin-group=admins omits-empty-groups", "")
 	f.signIn(user("ada", "groups", "admins"))
@@ -109,7 +113,8 @@ func TestAddressesOfOktaAndEntra(t *testing.T) {
 	f.noSignIn(silent("eve", "xms_edov", false), "no verified email address")
 
 	f = newFixture(t, "company", "")
-	if before, after := f.signIn(silent("ada")).Account, f.signIn(silent("ada", "xms_edov", true)).Account; before.Email != "" || after.Email != "ada@example.com" {
+	if before, after := f.signIn(silent("ada")).Account, f.signIn(silent("ada", "xms_edov", true)).Account; before.Email != "" ||
+		after.Email != "ada@example.com" {
 		t.Errorf("the address is %q, then %q", before.Email, after.Email)
 	}
 }

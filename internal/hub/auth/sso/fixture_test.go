@@ -26,7 +26,7 @@ type fixture struct {
 	*sso.Service
 	provider *ssotest.Provider
 	passed   atomic.Int64
-	mail     []string // "address: subject"
+	mail     []string // mail has entries of the form "address: subject".
 	teams    []core.Affiliation
 }
 

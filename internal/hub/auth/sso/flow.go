@@ -26,15 +26,15 @@ type Purpose string
 // Purposes.
 const (
 	SignIn  Purpose = "sign-in"
-	Link    Purpose = "link"    // add the identity to the account that is signed in
-	Confirm Purpose = "confirm" // prove again who one is
+	Link    Purpose = "link"    // Link adds the identity to the signed-in account.
+	Confirm Purpose = "confirm" // Confirm proves again who the user is.
 )
 
 // flow is a visit to a provider. The browser keeps it, encrypted, so visitors cannot fill the database.
 type flow struct {
 	Purpose                Purpose
 	State, Nonce, Verifier string
-	Session                string // that links or confirms
+	Session                string // Session is the session that links or confirms.
 	Next                   string
 	Started                time.Time
 }
@@ -42,7 +42,7 @@ type flow struct {
 // Result is the end of a visit to a provider.
 type Result struct {
 	Next    string
-	Account *core.Account // to sign in, with Login; nil for other purposes
+	Account *core.Account // Account is the account to sign in with Login, or nil for other purposes.
 	Login   core.Login
 }
 
@@ -53,7 +53,7 @@ func (s *Service) Begin(ctx context.Context, actor core.Actor, id string, purpos
 		return "", "", err
 	}
 
-	if purpose == Link { // a new way to sign in
+	if purpose == Link { // Linking adds a way to sign in.
 		if _, err := s.Auth.ConfirmedAccount(ctx, actor); err != nil {
 			return "", "", err
 		}
@@ -67,7 +67,9 @@ func (s *Service) Begin(ctx context.Context, actor core.Actor, id string, purpos
 		return "", "", err
 	}
 
-	f := flow{Purpose: purpose, State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Session: actor.SessionID, Next: next, Started: s.Now()}
+	f := flow{
+		Purpose: purpose, State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Session: actor.SessionID, Next: next, Started: s.Now(),
+	}
 	options := []oauth2.AuthCodeOption{oauth2.S256ChallengeOption(f.Verifier), oauth2.SetAuthURLParam("nonce", f.Nonce)}
 
 	switch {
@@ -144,7 +146,7 @@ func (s *Service) openFlow(actor core.Actor, p *Provider, secret string, q url.V
 	text, ok := s.Auth.Decrypt("sso "+p.ID, secret)
 	ok = ok && json.Unmarshal([]byte(text), f) == nil && subtle.ConstantTimeCompare([]byte(f.State), []byte(q.Get("state"))) == 1
 
-	if !ok || s.Now().Sub(f.Started) > FlowTTL || f.Purpose != SignIn && (f.Session == "" || f.Session != actor.SessionID) {
+	if !ok || s.Now().Sub(f.Started) > FlowTTL || (f.Purpose != SignIn && (f.Session == "" || f.Session != actor.SessionID)) {
 		return nil, core.Errorf(core.Forbidden, "this sign-in has expired, or began in another browser").WithHint("sign in again")
 	}
 

@@ -20,7 +20,7 @@ const (
 
 	pageSize    = 100
 	maxPages    = 20
-	maxResponse = 4 << 20 // bytes
+	maxResponse = 4 << 20 // maxResponse is in bytes.
 )
 
 // github uses OAuth 2 and the REST API, since GitHub has no OpenID Connect for users.
@@ -33,7 +33,9 @@ type githubAccount struct {
 }
 
 func (g github) endpoint(context.Context) (oauth2.Endpoint, error) {
-	return oauth2.Endpoint{AuthURL: g.issuer + "/login/oauth/authorize", TokenURL: g.issuer + "/login/oauth/access_token", AuthStyle: oauth2.AuthStyleInParams}, nil
+	return oauth2.Endpoint{
+		AuthURL: g.issuer + "/login/oauth/authorize", TokenURL: g.issuer + "/login/oauth/access_token", AuthStyle: oauth2.AuthStyleInParams,
+	}, nil
 }
 
 func (g github) profile(ctx context.Context, token *oauth2.Token, _ string, _ func() time.Time) (*profile, error) {
@@ -86,7 +88,7 @@ type partialResults struct {
 
 func (p *partialResults) RoundTrip(r *http.Request) (*http.Response, error) {
 	resp, err := p.next.RoundTrip(r)
-	p.seen = p.seen || err == nil && strings.HasPrefix(resp.Header.Get("X-GitHub-SSO"), "partial-results")
+	p.seen = p.seen || (err == nil && strings.HasPrefix(resp.Header.Get("X-GitHub-SSO"), "partial-results"))
 
 	return resp, err
 }
@@ -122,7 +124,9 @@ func pages[T any](ctx context.Context, client *http.Client, address string) (all
 			return nil, err
 		}
 
-		if all = append(all, page...); len(page) < pageSize {
+		all = append(all, page...)
+
+		if len(page) < pageSize {
 			return all, nil
 		}
 	}

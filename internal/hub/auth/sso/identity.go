@@ -22,9 +22,9 @@ const (
 type Identity struct {
 	Issuer  string `json:"issuer"`
 	Subject string `json:"subject"`
-	Label   string `json:"label"`             // address or name when it was linked
-	Admin   bool   `json:"admin,omitempty"`   // was in an admin group at the last sign-in
-	Created bool   `json:"created,omitempty"` // its first sign-in created the account
+	Label   string `json:"label"`             // Label is the address or name at the time of linking.
+	Admin   bool   `json:"admin,omitempty"`   // Admin reports whether the user was in an admin group at the last sign-in.
+	Created bool   `json:"created,omitempty"` // Created reports whether the first sign-in created the account.
 }
 
 func (p *Provider) key(user *profile) string {
@@ -45,7 +45,7 @@ func (p *Provider) in(rows []*core.Row[Identity]) *core.Row[Identity] {
 type Linkage struct {
 	ID, Name string
 	Label    string
-	Since    time.Time // zero if it is not linked
+	Since    time.Time // Since is zero if the identity is not linked.
 }
 
 // Linkages lists all providers for an account.
@@ -69,19 +69,19 @@ func (s *Service) linkOwn(ctx context.Context, actor core.Actor, p *Provider, us
 		return err
 	}
 
-	_, err := s.signIn(ctx, p, user, actor.RequestID) // applies the groups
+	_, err := s.signIn(ctx, p, user, actor.RequestID) // Signing in applies the groups.
 
 	return err
 }
 
-// link adds an identity to an account that existed before, and tells its owner.
+// link adds an identity to an existing account, and notifies its owner.
 func (s *Service) link(ctx context.Context, actor core.Actor, p *Provider, user *profile) (*core.Row[Identity], error) {
 	rows, err := s.identities.List(ctx, actor.AccountID)
 	if err != nil {
 		return nil, err
 	}
 
-	if p.in(rows) != nil { // for example, an address that has passed to a new employee
+	if p.in(rows) != nil { // The address may have passed to a new employee.
 		return nil, core.Errorf(core.Exists, "this account is already linked to a user at %s", p.Name).WithHint("sign in to it, and unlink that user first")
 	}
 
@@ -128,7 +128,7 @@ func (s *Service) Unlink(ctx context.Context, actor core.Actor, id string) error
 		return err
 	}
 
-	if row.Value.Created && len(p.required) > 0 { // otherwise the account would outlast the user's place in the group
+	if row.Value.Created && len(p.required) > 0 { // Otherwise the account would outlast the user's place in the group.
 		return core.Errorf(core.Conflict, "%s decides who can use this account, so you can't unlink it", p.Name).WithHint("ask an administrator of this hub")
 	}
 
@@ -148,14 +148,17 @@ func (s *Service) Unlink(ctx context.Context, actor core.Actor, id string) error
 		return err
 	}
 
-	s.notify(ctx, actor, p.Name+" was unlinked from your account", fmt.Sprintf("The user %q at %s can no longer sign in as %s.", row.Value.Label, p.Name, actor.Name))
+	s.notify(ctx, actor, p.Name+" was unlinked from your account",
+		fmt.Sprintf("The user %q at %s can no longer sign in as %s.", row.Value.Label, p.Name, actor.Name))
 
 	return nil
 }
 
 // otherWays fails unless an account can sign in without an identity. It returns changes that write the other identities as they
 // are, so that two requests cannot each remove one of the last two.
-func (s *Service) otherWays(ctx context.Context, acc *core.Account, rows []*core.Row[Identity], without *core.Row[Identity]) (kept []core.RecordChange, err error) {
+func (s *Service) otherWays(
+	ctx context.Context, acc *core.Account, rows []*core.Row[Identity], without *core.Row[Identity],
+) (kept []core.RecordChange, err error) {
 	for _, row := range rows {
 		if row != without && slices.ContainsFunc(s.Providers, func(p *Provider) bool { return p.issuer == row.Value.Issuer }) {
 			kept = append(kept, s.identities.Saving(row))

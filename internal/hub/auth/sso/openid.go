@@ -27,7 +27,7 @@ func (o *openID) discover(ctx context.Context) (*oidc.Provider, error) {
 		return found, nil
 	}
 
-	if o.multiTenant() { // its document has a template for the issuer, which subject checks
+	if o.multiTenant() { // The document has a template for the issuer, which subject checks.
 		ctx = oidc.InsecureIssuerURLContext(ctx, o.issuer)
 	}
 
@@ -86,13 +86,13 @@ func (o *openID) profile(ctx context.Context, token *oauth2.Token, nonce string,
 		return nil, err
 	}
 
-	if err != nil { // only a new account needs to know whether its address is verified
+	if err != nil { // Only a new account needs to know whether its address is verified.
 		all, user.Unsure = signed, err
 	}
 
 	user.Username, user.Groups, user.Gap = all.text("preferred_username"), all.list(o.groupsClaim), o.gapIn(all)
 
-	if verified, stated := all.emailVerified(); verified || !stated && user.Unsure == nil && o.vouchesForEmail() {
+	if verified, stated := all.emailVerified(); verified || (!stated && user.Unsure == nil && o.vouchesForEmail()) {
 		user.Email = all.text("email")
 	}
 
@@ -128,7 +128,7 @@ func (o *openID) subject(found *oidc.Provider, signed claims) (string, error) {
 
 // lacksBasics reports whether the ID token lacks the address, or groups that UserInfo may have.
 func (o *openID) lacksBasics(signed claims) bool {
-	return signed["email"] == nil || o.usesGroups() && signed[o.groupsClaim] == nil
+	return signed["email"] == nil || (o.usesGroups() && signed[o.groupsClaim] == nil)
 }
 
 // gapIn returns why claims may not have all groups of a user, or nil.
@@ -136,8 +136,11 @@ func (o *openID) gapIn(all claims) *gap {
 	elsewhere, _ := all["_claim_names"].(map[string]any)
 
 	switch {
-	case len(all.list(o.groupsClaim)) == 0 && (elsewhere[o.groupsClaim] != nil || o.groupsClaim == "groups" && all.is("hasgroups")):
-		return &gap{cause: "there are too many groups for a token", fix: "have the provider send only the groups that are assigned to the hub, or use app roles with groups-claim=roles"}
+	case len(all.list(o.groupsClaim)) == 0 && (elsewhere[o.groupsClaim] != nil || (o.groupsClaim == "groups" && all.is("hasgroups"))):
+		return &gap{
+			cause: "there are too many groups for a token",
+			fix:   "have the provider send only the groups that are assigned to the hub, or use app roles with groups-claim=roles",
+		}
 	case all[o.groupsClaim] != nil && !isNames(all[o.groupsClaim]):
 		return &gap{cause: "the claim " + o.groupsClaim + " is not a list of names", fix: "set groups-claim to a claim that is"}
 	case all[o.groupsClaim] != nil, o.omitsEmpty:
@@ -163,7 +166,7 @@ func isNames(claim any) bool {
 
 // complete adds the claims that some providers only return from their UserInfo endpoint.
 func (o *openID) complete(ctx context.Context, found *oidc.Provider, token *oauth2.Token, signed claims) (claims, error) {
-	if _, stated := signed.emailVerified(); found.UserInfoEndpoint() == "" || stated && !o.lacksBasics(signed) {
+	if _, stated := signed.emailVerified(); found.UserInfoEndpoint() == "" || (stated && !o.lacksBasics(signed)) {
 		return signed, nil
 	}
 
@@ -178,7 +181,7 @@ func (o *openID) complete(ctx context.Context, found *oidc.Provider, token *oaut
 	}
 
 	if signed["email"] != nil && signed.text("email") != all.text("email") {
-		delete(all, "email_verified") // is about the other address
+		delete(all, "email_verified") // This claim is about the other address.
 	}
 
 	maps.Copy(all, signed)

@@ -25,11 +25,11 @@ type Provider struct {
 	kind, issuer, apiURL   string
 	clientID, clientSecret string
 	scopes                 []string
-	company                bool     // creates accounts whatever the sign-up policy is
-	trustEmail             bool     // signs in to the account with the same address
-	emailsVerified         bool     // addresses count as verified unless the provider says otherwise
-	omitsEmpty             bool     // a missing claim means that the user has no groups
-	tenants                []string // that a multi-tenant issuer admits; all if it is empty
+	company                bool     // company creates accounts regardless of the sign-up policy.
+	trustEmail             bool     // trustEmail signs in to the account with the same address.
+	emailsVerified         bool     // emailsVerified counts addresses as verified, unless the provider says otherwise.
+	omitsEmpty             bool     // omitsEmpty means that a user without the claim has no groups.
+	tenants                []string // tenants limits a multi-tenant issuer, unless it is empty.
 	factor                 core.Factor
 
 	groupsClaim      string
@@ -38,7 +38,7 @@ type Provider struct {
 	protocol         protocol
 }
 
-// membership is what the members of a group get.
+// membership is the role that the members of a group get.
 type membership struct {
 	group string
 	core.Affiliation
@@ -114,7 +114,7 @@ func (p *Provider) set(name, value string) (problem string) {
 		return name + " takes no value"
 	case switches[name] != nil:
 		*switches[name] = true
-	case value == "" || !optionRE.MatchString(name): // may be a part of a secret
+	case value == "" || !optionRE.MatchString(name): // The text may be a part of a secret.
 		return "options have the form NAME=VALUE, except company, trust-email, emails-verified, and omits-empty-groups; write spaces as %20"
 	case texts[name] != nil:
 		*texts[name] = value
@@ -156,14 +156,14 @@ func (p *Provider) applyDefaults() {
 			p.apiURL = cmp.Or(p.apiURL, "https://api.github.com")
 		}
 
-		p.apiURL = cmp.Or(p.apiURL, p.issuer+"/api/v3") // GitHub Enterprise Server
+		p.apiURL = cmp.Or(p.apiURL, p.issuer+"/api/v3")
 		p.scopes, p.protocol = append(p.scopes, "user:email"), github{p}
 
 		if p.usesGroups() {
 			p.scopes = append(p.scopes, "read:org")
 		}
 	case typeGoogle:
-		// Google tells no groups, but the domain of a Workspace.
+		// Google sends no groups, but it sends the domain of a Workspace.
 		p.Name, p.issuer, p.groupsClaim = cmp.Or(p.Name, "Google"), cmp.Or(p.issuer, "https://accounts.google.com"), cmp.Or(p.groupsClaim, "hd")
 
 		p.omitsEmpty = true
@@ -183,7 +183,7 @@ func (p *Provider) check() (problem string) {
 		return "unknown type " + p.kind + ": use github, google, or oidc"
 	case p.clientID == "":
 		return "client-id is missing"
-	case !secure(p.issuer) || p.apiURL != "" && !secure(p.apiURL):
+	case !secure(p.issuer) || (p.apiURL != "" && !secure(p.apiURL)):
 		return "issuer is required, and URLs must use https"
 	case p.company && len(p.required) == 0 && (p.kind == typeGoogle || p.issuer == githubURL):
 		return "anyone can have an account at " + p.Name + ", so company requires require-group"
@@ -198,7 +198,7 @@ func (p *Provider) check() (problem string) {
 
 func secure(address string) bool {
 	u, err := url.Parse(address)
-	return err == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http" && core.Loopback(u.Host))
+	return err == nil && u.Host != "" && (u.Scheme == "https" || (u.Scheme == "http" && core.Loopback(u.Host)))
 }
 
 // multiTenant reports whether the issuer is one of Entra ID's addresses for all tenants, each of which signs as its own issuer.
@@ -207,7 +207,7 @@ func (p *Provider) multiTenant() bool {
 }
 
 // vouchesForEmail reports whether the operator answers for addresses about which the provider says nothing.
-func (p *Provider) vouchesForEmail() bool { return p.emailsVerified || p.company && p.trustEmail }
+func (p *Provider) vouchesForEmail() bool { return p.emailsVerified || (p.company && p.trustEmail) }
 
 func (p *Provider) usesGroups() bool { return len(p.required)+len(p.admins)+len(p.memberships) > 0 }
 
@@ -217,6 +217,6 @@ func (p *Provider) asksAgain() bool { return p.kind == typeOIDC }
 // member reports whether a user is in one of the groups. Only at GitHub and Google, names have no case.
 func (p *Provider) member(user *profile, groups ...string) bool {
 	return slices.ContainsFunc(groups, func(group string) bool {
-		return slices.ContainsFunc(user.Groups, func(has string) bool { return has == group || p.kind != typeOIDC && strings.EqualFold(has, group) })
+		return slices.ContainsFunc(user.Groups, func(has string) bool { return has == group || (p.kind != typeOIDC && strings.EqualFold(has, group)) })
 	})
 }

@@ -77,7 +77,7 @@ func (s *Service) firstSignIn(ctx context.Context, p *Provider, user *profile, r
 // sameEmail returns the account with the user's address, or nil. A match is only enough if the operator trusts the provider, and
 // both sides have verified the address: otherwise, either side could claim the other's account.
 func (s *Service) sameEmail(ctx context.Context, p *Provider, user *profile) (*core.Account, error) {
-	if !strings.Contains(user.Email, "@") { // the store would also find names and IDs
+	if !strings.Contains(user.Email, "@") { // The store would also find names and IDs.
 		return nil, nil
 	}
 
@@ -134,7 +134,7 @@ func (s *Service) adoptEmail(ctx context.Context, acc *core.Account, user *profi
 // confirm records in the actor's session that they have just signed in again.
 func (s *Service) confirm(ctx context.Context, actor core.Actor, p *Provider, user *profile, proof core.Login) error {
 	row, err := s.identities.Get(ctx, p.key(user))
-	if core.KindOf(err) == core.NotFound || err == nil && (row.Owner != actor.AccountID || !actor.InPerson()) {
+	if core.KindOf(err) == core.NotFound || (err == nil && (row.Owner != actor.AccountID || !actor.InPerson())) {
 		return core.Errorf(core.Forbidden, "this account at %s is not linked to %s", p.Name, actor.Name).WithHint("sign in there with the linked account")
 	}
 
@@ -142,7 +142,7 @@ func (s *Service) confirm(ctx context.Context, actor core.Actor, p *Provider, us
 		return err
 	}
 
-	if _, err := s.signIn(ctx, p, user, actor.RequestID); err != nil { // applies the groups
+	if _, err := s.signIn(ctx, p, user, actor.RequestID); err != nil { // Signing in applies the groups.
 		return err
 	}
 

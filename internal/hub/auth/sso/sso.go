@@ -29,10 +29,10 @@ type Config struct {
 	Providers []*Provider
 	Store     Store
 	Auth      *auth.Service
-	HTTP      *http.Client // for providers, which the operator chose
+	HTTP      *http.Client // HTTP is for the providers, which the operator chose.
 	BaseURL   string
 	Now       func() time.Time
-	Log       *slog.Logger // nil for none
+	Log       *slog.Logger // Log may be nil.
 
 	// Affiliate makes the memberships that a source gave an account equal to want.
 	Affiliate func(ctx context.Context, accountID, source string, want []core.Affiliation) error
@@ -53,17 +53,17 @@ func New(c Config) *Service {
 	return &Service{Config: c, identities: core.Table[Identity]{Store: c.Store, Kind: "identity", Name: "identities"}}
 }
 
-// profile is what a provider says about a user.
+// profile has the claims of a provider about a user.
 type profile struct {
 	Subject  string
 	Username string
-	Email    string // only if the provider verified it
+	Email    string // Email is only set if the provider verified it.
 	Groups   []string
 	Factor   core.Factor
-	At       time.Time // when the user signed in there; zero if unknown
+	At       time.Time // At is when the user signed in at the provider, or zero.
 
-	Gap    *gap  // why Groups may be incomplete; nil if they are all
-	Unsure error // why it is unknown whether the address is verified
+	Gap    *gap  // Gap says why Groups may be incomplete, or is nil.
+	Unsure error // Unsure says why it is unknown whether the address is verified.
 }
 
 // protocol is the way to talk to a type of provider.

@@ -117,7 +117,9 @@ func TestGroups(t *testing.T) {
 func TestFactor(t *testing.T) {
 	f := newFixture(t, "company", "")
 
-	for amr, want := range map[string]core.Factor{"pwd": core.OneFactor, "otp": core.OneFactor, "pwd otp": core.SecondFactor, "mfa hwk": core.SecondFactor, "phr": core.PasskeyFactor} {
+	for amr, want := range map[string]core.Factor{
+		"pwd": core.OneFactor, "otp": core.OneFactor, "pwd otp": core.SecondFactor, "mfa hwk": core.SecondFactor, "phr": core.PasskeyFactor,
+	} {
 		if got := f.signIn(user("ada", "amr", strings.Fields(amr))).Login.Factor; got != want {
 			t.Errorf("amr %s is factor %d, want %d", amr, got, want)
 		}

@@ -215,7 +215,9 @@ func TestLarge(t *testing.T) {
 	var docs []core.Document
 
 	for i := range 200 {
-		d := core.Document{ID: fmt.Sprintf("%03d", i), Name: core.Name(fmt.Sprintf("acme/n%03dx", i)), Description: "Reads database rows " + []string{"quickly", "slowly"}[i%2]}
+		d := core.Document{
+			ID: fmt.Sprintf("%03d", i), Name: core.Name(fmt.Sprintf("acme/n%03dx", i)), Description: "Reads database rows " + []string{"quickly", "slowly"}[i%2],
+		}
 		if i == 7 || i == 8 {
 			d.Description += " of zebras"
 		}

@@ -56,7 +56,8 @@ func translate(q analysis.Query) query.Query {
 // TestAsBleve: results and scores are the same as those of Bleve's own searchers, except for a constant factor.
 func TestAsBleve(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
-	vocabulary := strings.Fields("postgres database query readOnly list files github issues k8s kubernetes weather maps http2 server tool reads writes sql db search")
+	vocabulary := strings.Fields(
+		"postgres database query readOnly list files github issues k8s kubernetes weather maps http2 server tool reads writes sql db search")
 	some := func(n int) string {
 		var out []string
 		for range 1 + rng.IntN(n) {
@@ -73,7 +74,10 @@ func TestAsBleve(t *testing.T) {
 	defer x.Close()
 
 	doc := func(i int) core.Document {
-		d := core.Document{ID: fmt.Sprintf("%04d", i), Name: core.Name("acme/" + strings.ReplaceAll(some(2), " ", "-") + fmt.Sprint(i%7)), Title: some(3), Description: some(12), Readme: some(30)}
+		d := core.Document{
+			ID: fmt.Sprintf("%04d", i), Name: core.Name("acme/" + strings.ReplaceAll(some(2), " ", "-") + fmt.Sprint(i%7)),
+			Title: some(3), Description: some(12), Readme: some(30),
+		}
 		for range rng.IntN(4) {
 			d.Capabilities = append(d.Capabilities, core.Capability{Type: core.Tool, Name: strings.ReplaceAll(some(2), " ", "_"), Description: some(5)})
 		}

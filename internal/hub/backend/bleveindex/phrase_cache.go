@@ -105,7 +105,9 @@ func intersect(out, list, only []match) []match {
 		}
 
 		i, ok := slices.BinarySearchFunc(list[:min(step+1, len(list))], o.doc, compareDoc)
-		if list = list[i:]; ok {
+		list = list[i:]
+
+		if ok {
 			out = append(out, list[0])
 		}
 	}

@@ -42,7 +42,8 @@ func TestParseTarget(t *testing.T) {
 	}
 
 	for _, bad := range []string{"", "opensearch:", "opensearch:dir", "opensearch://", "opensearch://a", "opensearch://a/", "opensearch:///n", "opensearch://a,/n",
-		"opensearch://a/Upper", "opensearch://a/n/m", "opensearch://a/..", "opensearch://a/*", "opensearch://secret:x y@a/n#f", "opensearch://a?b/n", "opensearch://a:99999x/n"} {
+		"opensearch://a/Upper", "opensearch://a/n/m", "opensearch://a/..", "opensearch://a/*",
+		"opensearch://secret:x y@a/n#f", "opensearch://a?b/n", "opensearch://a:99999x/n"} {
 		_, err := cluster.ParseTarget(bad, "9200", "a form")
 		if core.KindOf(err) != core.Invalid || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%s: %v", bad, err)

@@ -143,7 +143,9 @@ func blobErrors(run func(string, func(f *blobFixture))) {
 	})
 	run("Open: Invalid when digest is not sha256: and 64 hex digits", func(f *blobFixture) {
 		hex := strings.Repeat("a", 64)
-		for _, d := range []string{"", hex, "sha512:" + hex, "sha256:" + hex[1:], "sha256:" + strings.ToUpper(hex), "sha256:../../" + hex[6:], "sha256:" + hex + "a"} {
+		for _, d := range []string{
+			"", hex, "sha512:" + hex, "sha256:" + hex[1:], "sha256:" + strings.ToUpper(hex), "sha256:../../" + hex[6:], "sha256:" + hex + "a",
+		} {
 			if _, err := f.Open(f.ctx, d, 0, -1); core.KindOf(err) != core.Invalid {
 				f.Errorf("%q: %v", d, err)
 			}

@@ -14,7 +14,9 @@ func catalog(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "Page is ordered by name, then version, both by bytes", func(f *fixture) {
 		var want []string
 
-		for _, name := range []string{"io.github.X/tool", "io.github.x/tool", "io.github.x/Tool2", "io.github.x/t_l", "io.github.x/t-l3", "io.github.x-y/z", "io.github.xa/z"} {
+		for _, name := range []string{
+			"io.github.X/tool", "io.github.x/tool", "io.github.x/Tool2", "io.github.x/t_l", "io.github.x/t-l3", "io.github.x-y/z", "io.github.xa/z",
+		} {
 			for _, number := range []string{"1.0.0", "1.0.0-beta", "10.0.0", "2.0.0", "B", "a"} {
 				s, v := mirror(name, number)
 				_, err := f.Import(f.ctx, s, v, event(""))
@@ -81,7 +83,8 @@ func catalog(t *testing.T, open func(t *testing.T) Backend) {
 		equal(f, "name", f.catalog(core.CatalogQuery{Limit: 1, Name: "acme/bb"}), []string{"acme/bb 1.0.0", "acme/bb 2.0.0"})
 		equal(f, "both", f.catalog(core.CatalogQuery{Limit: 1, Name: "acme/bb", Version: "latest"}), []string{"acme/bb 2.0.0"})
 		equal(f, "name is exact", f.catalog(core.CatalogQuery{Limit: 1, Name: "acme/b"}), nil)
-		equal(f, "names", f.catalog(core.CatalogQuery{Limit: 1, Names: []core.Name{"acme/bb", "acme/none", "acme/aa"}, Version: "latest"}), []string{"acme/aa 2.0.0", "acme/bb 2.0.0"})
+		equal(f, "names", f.catalog(core.CatalogQuery{Limit: 1, Names: []core.Name{"acme/bb", "acme/none", "acme/aa"}, Version: "latest"}),
+			[]string{"acme/aa 2.0.0", "acme/bb 2.0.0"})
 		equal(f, "all versions of names", f.catalog(core.CatalogQuery{Limit: 1, Names: []core.Name{"acme/bb"}}), []string{"acme/bb 1.0.0", "acme/bb 2.0.0"})
 
 		_, err := f.Page(f.ctx, core.CatalogQuery{Limit: 1, Names: make([]core.Name, 101)})

@@ -154,7 +154,9 @@ func embedderHostile(run func(string, func(f *embedderFixture))) {
 		}
 	})
 	run("hostile text never fails", func(f *embedderFixture) {
-		for _, text := range []string{"\xff\xfe", "a\xc3", "\u202eabc", "\"}]}", "\\", "\u0000a", "[CLS] [SEP]", "##", "🙂", "<|endoftext|>", "e" + strings.Repeat("\u0301", 10_000)} {
+		for _, text := range []string{
+			"\xff\xfe", "a\xc3", "\u202eabc", "\"}]}", "\\", "\u0000a", "[CLS] [SEP]", "##", "🙂", "<|endoftext|>", "e" + strings.Repeat("\u0301", 10_000),
+		} {
 			v := f.embed(text)[0]
 			if l := length(v); l != 0 && math.Abs(l-1) > 1e-4 {
 				f.Errorf("%.20q: length %f", text, l)

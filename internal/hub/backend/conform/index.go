@@ -148,7 +148,8 @@ func indexRanks(run func(string, func(f *indexFixture))) {
 		d := doc("1", "acme/readFile2db", "Copies documents, quickly")
 		d.Title, d.Keywords, d.Readme = "The Great Copier", []string{"data-warehouse"}, "# Copy\n\nBack up *photographs* at midnight."
 		d.Labels = core.Labels{core.FacetCategory: {"storage"}}
-		d.Capabilities = []core.Capability{{Type: core.Tool, Name: "list_tables", Description: "shows schemas"}, {Type: core.Prompt, Name: "explainQuery", Schema: json.RawMessage(`[{"name":"dialect"}]`)},
+		d.Capabilities = []core.Capability{{Type: core.Tool, Name: "list_tables", Description: "shows schemas"},
+			{Type: core.Prompt, Name: "explainQuery", Schema: json.RawMessage(`[{"name":"dialect"}]`)},
 			{Type: core.Tool, Name: "z", Schema: json.RawMessage(`{"type":"object","properties":{"maxRows":{"type":"integer"}}}`)}}
 		f.put(d, doc("2", "beta/nothing", "unrelated"))
 
@@ -228,7 +229,10 @@ func indexPages(run func(string, func(f *indexFixture))) {
 		}
 	})
 	run("Search refuses a limit or offset out of range", func(f *indexFixture) {
-		for _, q := range []core.SearchQuery{{Limit: -1}, {Limit: 1001}, {Limit: 1, Offset: 1000}, {Limit: 10, Offset: -1}, {Limit: 1, Sort: "x"}, {Filter: core.Labels{"x": {"y"}}}, {Facets: []core.Facet{"x"}}} {
+		for _, q := range []core.SearchQuery{
+			{Limit: -1}, {Limit: 1001}, {Limit: 1, Offset: 1000}, {Limit: 10, Offset: -1},
+			{Limit: 1, Sort: "x"}, {Filter: core.Labels{"x": {"y"}}}, {Facets: []core.Facet{"x"}},
+		} {
 			if _, err := f.Search(f.ctx, q); core.KindOf(err) != core.Invalid {
 				f.Errorf("%+v: %v", q, err)
 			}
@@ -243,7 +247,9 @@ func indexPages(run func(string, func(f *indexFixture))) {
 func indexFilters(run func(string, func(f *indexFixture))) {
 	run("filters keep what has any value of each facet", func(f *indexFixture) {
 		a, b := doc("a", "acme/aa", "word"), doc("b", "io.github.x/bb", "word")
-		a.Labels = core.Labels{core.FacetPackage: {"npm", "oci"}, core.FacetTransport: {"stdio"}, core.FacetLicense: {"MIT OR Apache-2.0"}, core.FacetTool: {"run_query"}}
+		a.Labels = core.Labels{
+			core.FacetPackage: {"npm", "oci"}, core.FacetTransport: {"stdio"}, core.FacetLicense: {"MIT OR Apache-2.0"}, core.FacetTool: {"run_query"},
+		}
 		b.Labels = core.Labels{core.FacetPackage: {"pypi"}, core.FacetTransport: {"sse"}, core.FacetPublisher: {"io.github.x"}}
 		f.put(a, b)
 
@@ -269,16 +275,21 @@ func indexFilters(run func(string, func(f *indexFixture))) {
 		a.Labels, b.Labels = core.Labels{core.FacetPackage: {"npm"}}, core.Labels{core.FacetPackage: {"npm"}}
 		f.put(a, b, c)
 
-		res, err := f.Search(f.ctx, core.SearchQuery{Text: "word", Also: func() []string { return []string{"a", "b", "x"} }, Limit: 9, Facets: []core.Facet{core.FacetPackage}})
+		res, err := f.Search(f.ctx, core.SearchQuery{
+			Text: "word", Also: func() []string { return []string{"a", "b", "x"} }, Limit: 9, Facets: []core.Facet{core.FacetPackage},
+		})
 		if err != nil {
 			f.Fatal(err)
 		}
 
-		if len(res.Hits) != 2 || res.Total != 3 || slices.ContainsFunc(res.Hits, func(h core.Hit) bool { return h.ID == "b" || h.Score <= 0 }) || res.Facets[core.FacetPackage][0].Count != 2 {
+		if len(res.Hits) != 2 || res.Total != 3 || slices.ContainsFunc(res.Hits, func(h core.Hit) bool { return h.ID == "b" || h.Score <= 0 }) ||
+			res.Facets[core.FacetPackage][0].Count != 2 {
 			f.Errorf("%+v", res)
 		}
 
-		res, err = f.Search(f.ctx, core.SearchQuery{Text: "word", Also: func() []string { return []string{"b", "c"} }, Filter: core.Labels{core.FacetPackage: {"npm"}}, Limit: 9})
+		res, err = f.Search(f.ctx, core.SearchQuery{
+			Text: "word", Also: func() []string { return []string{"b", "c"} }, Filter: core.Labels{core.FacetPackage: {"npm"}}, Limit: 9,
+		})
 		if err != nil || len(res.Hits) != 1 || res.Hits[0].ID != "a" || res.Total != 2 {
 			f.Errorf("%+v %v", res, err)
 		}
@@ -291,7 +302,9 @@ func indexFacets(run func(string, func(f *indexFixture))) {
 
 		for i := range 30 {
 			d := doc(fmt.Sprint(i), fmt.Sprintf("acme/d%d", i), []string{"even", "odd"}[i%2])
-			d.Labels = core.Labels{core.FacetLanguage: {[]string{"go", "python", "rust"}[i%3]}, core.FacetTool: {fmt.Sprintf("t%02d", i), fmt.Sprintf("u%02d", i), fmt.Sprintf("v%02d", i)}}
+			d.Labels = core.Labels{
+				core.FacetLanguage: {[]string{"go", "python", "rust"}[i%3]}, core.FacetTool: {fmt.Sprintf("t%02d", i), fmt.Sprintf("u%02d", i), fmt.Sprintf("v%02d", i)},
+			}
 			docs = append(docs, d)
 		}
 
@@ -315,7 +328,9 @@ func indexFacets(run func(string, func(f *indexFixture))) {
 			f.Errorf("%+v", res)
 		}
 
-		res, err = f.Search(f.ctx, core.SearchQuery{Text: "odd", Limit: 1, Facets: []core.Facet{core.FacetLanguage}, Filter: core.Labels{core.FacetLanguage: {"go", "rust"}}})
+		res, err = f.Search(f.ctx, core.SearchQuery{
+			Text: "odd", Limit: 1, Facets: []core.Facet{core.FacetLanguage}, Filter: core.Labels{core.FacetLanguage: {"go", "rust"}},
+		})
 		if got, want := fmt.Sprint(res.Facets), "map[lang:[{go 5} {rust 5}]]"; err != nil || got != want {
 			f.Errorf("%s %v, want %s", got, err, want)
 		}
@@ -360,7 +375,9 @@ func indexSorts(run func(string, func(f *indexFixture))) {
 		f.put(docs...)
 
 		for _, text := range []string{"", "word"} {
-			for sort, want := range map[core.SearchSort]string{core.ByInstalls: "1 0 2", core.ByScore: "1 2 0", core.ByUpdated: "2 0 1", core.ByName: "2 0 1", core.ByID: "0 1 2"} {
+			for sort, want := range map[core.SearchSort]string{
+				core.ByInstalls: "1 0 2", core.ByScore: "1 2 0", core.ByUpdated: "2 0 1", core.ByName: "2 0 1", core.ByID: "0 1 2",
+			} {
 				f.want(core.SearchQuery{Text: text, Sort: sort}, want)
 			}
 		}
@@ -407,7 +424,8 @@ func indexHostile(run func(string, func(f *indexFixture))) {
 	run("hostile text never fails", func(f *indexFixture) {
 		f.put(doc("1", "acme/db", "word"))
 
-		for _, text := range []string{`"`, `word"`, "(", "+word -db", "name:word", "*", "?", "~2", "word~", "^", "a^1e9", `\`, "\x00", "\xff\xfe", "/re.*/", "@", "/", "//", "@/",
+		for _, text := range []string{`"`, `word"`, "(", "+word -db", "name:word", "*",
+			"?", "~2", "word~", "^", "a^1e9", `\`, "\x00", "\xff\xfe", "/re.*/", "@", "/", "//", "@/",
 			"a/b/c", strings.Repeat("word ", 5000), strings.Repeat("x", 100_000), strings.Repeat("字", 5000), strings.Repeat("aB1", 3000), "\u202e", "🙂"} {
 			if _, err := f.Search(f.ctx, core.SearchQuery{Text: text, Limit: 10}); err != nil {
 				f.Errorf("%.40q: %v", text, err)

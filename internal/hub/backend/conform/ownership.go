@@ -201,7 +201,9 @@ func visibility(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "every query leaves out what its viewer cannot see", func(f *fixture) {
 		var ids []string
 
-		for name, v := range map[string]core.Visibility{"acme/open": core.Public, "acme/inner": core.Internal, "acme/secret": core.Private, "com.Globex/secret": core.Private} {
+		for name, v := range map[string]core.Visibility{
+			"acme/open": core.Public, "acme/inner": core.Internal, "acme/secret": core.Private, "com.Globex/secret": core.Private,
+		} {
 			s := server(name)
 			first := version(s, "1.0.0")
 			first.Capabilities = []core.Capability{{Type: core.Tool, Name: "query"}}

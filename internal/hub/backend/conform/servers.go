@@ -246,7 +246,9 @@ func serverCounts(t *testing.T, open func(t *testing.T) Backend) {
 
 		var sum int64
 		for _, d := range days { // There are two days if midnight passed during the test.
-			if sum += d.Count; d.Day.Before(since.Add(-24*time.Hour)) || d.Day.Truncate(24*time.Hour) != d.Day {
+			sum += d.Count
+
+			if d.Day.Before(since.Add(-24*time.Hour)) || d.Day.Truncate(24*time.Hour) != d.Day {
 				f.Errorf("day %s", d.Day)
 			}
 		}

@@ -45,7 +45,9 @@ func settings(t *testing.T, open func(t *testing.T) Backend) {
 		f.ok(err)
 
 		_, err = f.Setting(f.ctx, "key")
-		if f.kind(err, core.NotFound); swapped {
+		f.kind(err, core.NotFound)
+
+		if swapped {
 			f.Fatal("swapped what was never set")
 		}
 

@@ -12,8 +12,8 @@ func transitions(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "Transition applies the steps and appends one event for each", func(f *fixture) {
 		s := server("acme/db")
 		v := f.submit(s, version(s, "1.0.0"))
-		got, err := f.Transition(f.ctx, core.Transition{VersionID: v.ID, From: core.Submitted, Event: event(""),
-			Steps: []core.Step{{To: core.Validating, Reason: "r1"}, {To: core.Scanning, Reason: "r2"}, {To: core.InReview, Reason: "r3"}, {To: core.Published, Reason: "r4"}}})
+		steps := []core.Step{{To: core.Validating, Reason: "r1"}, {To: core.Scanning, Reason: "r2"}, {To: core.InReview, Reason: "r3"}, {To: core.Published, Reason: "r4"}}
+		got, err := f.Transition(f.ctx, core.Transition{VersionID: v.ID, From: core.Submitted, Event: event(""), Steps: steps})
 		f.ok(err)
 		equal(f, "state", got.State, core.Published)
 
@@ -59,7 +59,9 @@ func transitions(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "Transition: Conflict when a step is not allowed", func(f *fixture) {
 		s := server("acme/db")
 		v := f.submit(s, version(s, "1.0.0"))
-		_, err := f.Transition(f.ctx, core.Transition{VersionID: v.ID, From: core.Submitted, Steps: []core.Step{{To: core.Validating}, {To: core.Published}}, Event: event("")})
+		_, err := f.Transition(f.ctx, core.Transition{
+			VersionID: v.ID, From: core.Submitted, Steps: []core.Step{{To: core.Validating}, {To: core.Published}}, Event: event(""),
+		})
 		f.kind(err, core.Conflict)
 		_, err = f.Transition(f.ctx, core.Transition{VersionID: v.ID, From: core.Submitted, Event: event("")})
 		f.kind(err, core.Invalid)
@@ -174,7 +176,9 @@ func transitionAll(t *testing.T, open func(t *testing.T) Backend) {
 
 		var ts []core.Transition
 		for _, number := range []string{"1.0.0", "3.0.0", "2.0.0"} {
-			ts = append(ts, core.Transition{VersionID: f.publish(s, number).ID, From: core.Published, Steps: []core.Step{{To: core.Yanked}}, Message: "all", Event: event("")})
+			ts = append(ts, core.Transition{
+				VersionID: f.publish(s, number).ID, From: core.Published, Steps: []core.Step{{To: core.Yanked}}, Message: "all", Event: event(""),
+			})
 		}
 
 		n := len(f.all())

@@ -145,7 +145,8 @@ func Vectors(t *testing.T, open func(t *testing.T) core.Vectors) {
 			filter core.Labels
 			want   string
 		}{{core.Labels{core.FacetPackage: {"npm"}}, a + " " + b}, {core.Labels{core.FacetPackage: {"oci", "pypi"}}, a}, {core.Labels{core.FacetTool: {"x y"}}, a},
-			{core.Labels{core.FacetPackage: {"npm"}, core.FacetLicense: {"MIT"}}, b}, {core.Labels{core.FacetPackage: {"np"}}, ""}, {core.Labels{core.FacetPackage: {}}, a + " " + b + " " + c}} {
+			{core.Labels{core.FacetPackage: {"npm"}, core.FacetLicense: {"MIT"}}, b},
+			{core.Labels{core.FacetPackage: {"np"}}, ""}, {core.Labels{core.FacetPackage: {}}, a + " " + b + " " + c}} {
 			f.want(core.VectorQuery{Vector: at(0), Filter: t.filter}, t.want)
 		}
 	})

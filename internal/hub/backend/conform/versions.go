@@ -251,7 +251,9 @@ func fullVersion(s *core.Server) *core.Version {
 		{Type: core.Resource, Name: "table", URI: "db://{table}"},
 		{Type: core.Prompt, Name: "explain"},
 	}
-	v.Facts = core.LatestFacts{Version: "1.0.0", PackageTypes: []string{"npm", "oci"}, Transports: []string{"stdio"}, Runtime: "node", Tools: 1, Resources: 1, Prompts: 1}
+	v.Facts = core.LatestFacts{
+		Version: "1.0.0", PackageTypes: []string{"npm", "oci"}, Transports: []string{"stdio"}, Runtime: "node", Tools: 1, Resources: 1, Prompts: 1,
+	}
 
 	return v
 }

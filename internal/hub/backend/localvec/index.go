@@ -198,7 +198,9 @@ func (x *Index) regroup() {
 		x.mu.Lock()
 		defer x.mu.Unlock()
 
-		if x.regrouping = false; !found {
+		x.regrouping = false
+
+		if !found {
 			return
 		}
 

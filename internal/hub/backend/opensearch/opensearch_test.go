@@ -129,7 +129,8 @@ func TestIntroduction(t *testing.T) {
 func TestRejected(t *testing.T) {
 	x := stand(t, `{"version":{"number":"8.15.0"},"tagline":"You Know, for Search"}`, func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "_bulk") {
-			_, _ = io.WriteString(w, `{"errors":true,"items":[{"index":{"status":201}},{"index":{"status":429,"error":{"type":"es_rejected_execution_exception","reason":"full"}}}]}`)
+			_, _ = io.WriteString(w,
+				`{"errors":true,"items":[{"index":{"status":201}},{"index":{"status":429,"error":{"type":"es_rejected_execution_exception","reason":"full"}}}]}`)
 		}
 	})
 	if err := x.Put(t.Context(), []core.Document{{ID: "1"}, {ID: "2"}}); core.KindOf(err) != core.Unavailable {

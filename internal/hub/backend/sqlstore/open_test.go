@@ -84,7 +84,9 @@ func TestOpenAtOnce(t *testing.T) {
 		for i := range errs {
 			wg.Go(func() {
 				s, err := sqlstore.Open(context.Background(), url, quiet)
-				if errs[i] = err; err == nil {
+				errs[i] = err
+
+				if err == nil {
 					errs[i] = s.SetSetting(context.Background(), fmt.Sprint(i), []byte("x"))
 					s.Close()
 				}

@@ -34,7 +34,7 @@ func (s *Store) TransitionAll(ctx context.Context, ts []core.Transition) ([]*cor
 		var events []eventRow
 
 		for i, t := range ts {
-			// the next transition must see this change
+			// The next transition must see this change.
 			if err := b.Exec(ctx); err != nil {
 				return err
 			}

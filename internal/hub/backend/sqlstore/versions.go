@@ -15,7 +15,8 @@ import (
 
 const (
 	// withTexts selects a complete version, and withMarks the columns needed to render it again.
-	withTexts = "SELECT v.*, t.full_text, t.manifest, t.capabilities, t.readme, COALESCE((SELECT a.name FROM accounts a WHERE a.id = v.published_by), '') AS publisher " +
+	withTexts = "SELECT v.*, t.full_text, t.manifest, t.capabilities, t.readme, COALESCE((SELECT a.name " +
+		"FROM accounts a WHERE a.id = v.published_by), '') AS publisher " +
 		"FROM versions v JOIN version_texts t ON t.version_id = v.id WHERE "
 	withMarks = "SELECT v.*, t.full_text, t.capabilities FROM versions v JOIN version_texts t ON t.version_id = v.id WHERE "
 	withBytes = "SELECT v.*, t.full_text, t.manifest FROM versions v JOIN version_texts t ON t.version_id = v.id WHERE "

@@ -144,7 +144,10 @@ func TestKeepsWhatTagsAndVersionsNeed(t *testing.T) {
 
 	real := s.sweep(nil)
 
-	want := gc.Report{Repositories: 2, Uploads: 1, Manifests: 2, Layers: 3, Blobs: 4, Bytes: int64(len("loose") + len("never in a manifest") + size(t, loose, aboutLoose, looseLayer))}
+	want := gc.Report{
+		Repositories: 2, Uploads: 1, Manifests: 2, Layers: 3, Blobs: 4,
+		Bytes: int64(len("loose") + len("never in a manifest") + size(t, loose, aboutLoose, looseLayer)),
+	}
 	for what, got := range map[string]gc.Report{"dry": *dry, "real": *real} {
 		if got != want {
 			t.Errorf("%s run: %+v, want %+v", what, got, want)
@@ -234,7 +237,9 @@ func TestPushInTheMeantimeIsWhole(t *testing.T) {
 		t.Errorf("report %+v", r)
 	}
 
-	for what, path := range map[string]string{"image": layout.Revision("acme/db", part), "its bytes": layout.Blob(part), "link": layout.Layer("acme/db", layer), "layer": layout.Blob(layer)} {
+	for what, path := range map[string]string{
+		"image": layout.Revision("acme/db", part), "its bytes": layout.Blob(part), "link": layout.Layer("acme/db", layer), "layer": layout.Blob(layer),
+	} {
 		if !s.has(path) {
 			t.Errorf("%s of what was pushed is gone", what)
 		}

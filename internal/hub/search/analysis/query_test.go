@@ -26,7 +26,8 @@ func clauses(q analysis.Query) int {
 
 // TestBounded: no text makes a query with more terms than engines accept (1024), or with an empty condition.
 func TestBounded(t *testing.T) {
-	for _, text := range []string{"postgres", strings.Repeat("aB1", 3000), strings.Repeat("aB ", 3000), strings.Repeat("a1b2c3 ", 100), strings.Repeat("k8s db pr ", 50),
+	for _, text := range []string{"postgres", strings.Repeat("aB1", 3000),
+		strings.Repeat("aB ", 3000), strings.Repeat("a1b2c3 ", 100), strings.Repeat("k8s db pr ", 50),
 		strings.Repeat("数据库", 100), strings.Repeat("x", 9000), "it is", "@a/b/c"} {
 		for _, typing := range []bool{false, true} {
 			q := analysis.NewQuery(analysis.Truncate(text), typing)

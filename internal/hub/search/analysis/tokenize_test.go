@@ -70,7 +70,10 @@ func TestPhrases(t *testing.T) {
 }
 
 func TestEnglish(t *testing.T) {
-	for text, want := range map[string]string{"Datenbank abfragen": "database query", "enviar un correo electrónico": "send email", "un deux": "un deux", "カレンダー": "calendar", "搜索网页": "search website", "read files": "read files", "": ""} {
+	for text, want := range map[string]string{
+		"Datenbank abfragen": "database query", "enviar un correo electrónico": "send email",
+		"un deux": "un deux", "カレンダー": "calendar", "搜索网页": "search website", "read files": "read files", "": "",
+	} {
 		if got := analysis.Translate(text, 20); got != want {
 			t.Errorf("%q: %q, want %q", text, got, want)
 		}

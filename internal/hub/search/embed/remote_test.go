@@ -95,7 +95,8 @@ func TestRemote(t *testing.T) {
 func TestRemoteAsks(t *testing.T) {
 	s, sizes := builtIn(t), ""
 	r := remote(t, func(w http.ResponseWriter, r *http.Request) {
-		if r.Method != http.MethodPost || r.URL.Path != "/base/v1/embeddings" || r.Header.Get("Authorization") != "Bearer "+key || r.Header.Get("Content-Type") != "application/json" {
+		if r.Method != http.MethodPost || r.URL.Path != "/base/v1/embeddings" ||
+			r.Header.Get("Authorization") != "Bearer "+key || r.Header.Get("Content-Type") != "application/json" {
 			t.Errorf("%s %s %v", r.Method, r.URL, r.Header)
 		}
 

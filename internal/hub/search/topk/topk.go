@@ -25,7 +25,9 @@ func (h *Heap[T]) Worst() T { return h.items[0] }
 // Add keeps item if it is among the first k.
 func (h *Heap[T]) Add(item T) {
 	if len(h.items) < h.k {
-		if h.items = append(h.items, item); h.Full() {
+		h.items = append(h.items, item)
+
+		if h.Full() {
 			slices.SortFunc(h.items, func(a, b T) int { return h.compare(b, a) })
 		}
 

@@ -94,7 +94,9 @@ func (u *update) readFile(ctx context.Context, path string, whole bool) error {
 	defer f.Close()
 
 	head := make([]byte, 2)
-	if _, _ = f.ReadAt(head, 0); string(head) == "PK" { // A shorter file is reported below.
+	_, _ = f.ReadAt(head, 0)
+
+	if string(head) == "PK" { // A shorter file is reported below.
 		return u.readArchive(ctx, path, f)
 	}
 

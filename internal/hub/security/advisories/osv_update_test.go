@@ -26,13 +26,15 @@ func TestImportMergesEntries(t *testing.T) {
 		want    string // want has the IDs and the fixed versions after the second import.
 		invalid int
 	}{
-		"a newer entry replaces the old one":    {[]*osv.Entry{entry("GHSA-1", "2.0.0", 3)}, "GHSA-1 2.0.0", 0},
-		"an entry of the same time wins":        {[]*osv.Entry{entry("GHSA-1", "2.0.0", 2)}, "GHSA-1 2.0.0", 0},
-		"an older entry is ignored":             {[]*osv.Entry{entry("GHSA-1", "2.0.0", 1)}, "GHSA-1 1.0.0", 0},
-		"the newest of two entries wins":        {[]*osv.Entry{entry("GHSA-1", "4.0.0", 4), entry("GHSA-1", "3.0.0", 3)}, "GHSA-1 4.0.0", 0},
-		"another ID is added":                   {[]*osv.Entry{entry("GHSA-2", "2.0.0", 1)}, "GHSA-1 1.0.0, GHSA-2 2.0.0", 0},
-		"a withdrawn entry removes the old":     {[]*osv.Entry{withdrawn}, "", 0},
-		"an unsigned entry about a server":      {[]*osv.Entry{osvtest.Entry("GHSA-1", osv.MCP, "@acme/db", "", day(3)), entry("GHSA-1", "1.0.0", 1)}, "GHSA-1 1.0.0", 1},
+		"a newer entry replaces the old one": {[]*osv.Entry{entry("GHSA-1", "2.0.0", 3)}, "GHSA-1 2.0.0", 0},
+		"an entry of the same time wins":     {[]*osv.Entry{entry("GHSA-1", "2.0.0", 2)}, "GHSA-1 2.0.0", 0},
+		"an older entry is ignored":          {[]*osv.Entry{entry("GHSA-1", "2.0.0", 1)}, "GHSA-1 1.0.0", 0},
+		"the newest of two entries wins":     {[]*osv.Entry{entry("GHSA-1", "4.0.0", 4), entry("GHSA-1", "3.0.0", 3)}, "GHSA-1 4.0.0", 0},
+		"another ID is added":                {[]*osv.Entry{entry("GHSA-2", "2.0.0", 1)}, "GHSA-1 1.0.0, GHSA-2 2.0.0", 0},
+		"a withdrawn entry removes the old":  {[]*osv.Entry{withdrawn}, "", 0},
+		"an unsigned entry about a server": {
+			[]*osv.Entry{osvtest.Entry("GHSA-1", osv.MCP, "@acme/db", "", day(3)), entry("GHSA-1", "1.0.0", 1)}, "GHSA-1 1.0.0", 1,
+		},
 		"an invalid entry does not stop others": {[]*osv.Entry{{}, entry("GHSA-1", "2.0.0", 3)}, "GHSA-1 2.0.0", 1},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -178,7 +178,9 @@ func (s *Service) visible(ctx context.Context, actor core.Actor, rows []*core.Ro
 			continue
 		}
 
-		if a.Server = srv.Name; a.shownTo(actor) {
+		a.Server = srv.Name
+
+		if a.shownTo(actor) {
 			out = append(out, a)
 		}
 	}

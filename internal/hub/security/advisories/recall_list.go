@@ -80,7 +80,9 @@ func (sub *subject) list(r osv.Record) (out []listed) {
 	}
 
 	for _, version := range slices.Sorted(maps.Keys(sub.digests)) {
-		if r.Name = sub.Name.String(); r.Affects(version) {
+		r.Name = sub.Name.String()
+
+		if r.Affects(version) {
 			out = append(out, listed{r, sub.digests[version]})
 		}
 	}

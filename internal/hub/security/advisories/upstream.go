@@ -93,7 +93,9 @@ func (s *Service) TakeOver(ctx context.Context, actor core.Actor, t Takeover) (*
 	}
 
 	var ev core.Event
-	if report.Quarantines = len(source.Quarantines); row.Revision == 0 || !bytes.Equal(before, core.JSON(source.Quarantines)) {
+	report.Quarantines = len(source.Quarantines)
+
+	if row.Revision == 0 || !bytes.Equal(before, core.JSON(source.Quarantines)) {
 		ev = actor.Event(actionSynced, "", source.URL)
 		ev.After = core.JSON(map[string]any{"origin": row.Key, "serial": source.Serial, "quarantines": report.Quarantines})
 	}
@@ -269,7 +271,9 @@ func (s *Service) storeMirrored(ctx context.Context, actor core.Actor, source *c
 	}
 
 	if !e.Withdrawn.IsZero() {
-		if row.Value.State = Withdrawn; checkReason(e.Specific.Reason) == nil {
+		row.Value.State = Withdrawn
+
+		if checkReason(e.Specific.Reason) == nil {
 			row.Value.Reason = e.Specific.Reason
 		}
 	}

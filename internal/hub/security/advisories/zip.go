@@ -75,7 +75,9 @@ func eachInZip(path string, f *os.File, fn func(name string, data []byte, err er
 		case size > budget:
 			err = damaged(errors.New("it is compressed too much"))
 		default:
-			if budget -= size; z.unpack(entry, size) != nil {
+			budget -= size
+
+			if z.unpack(entry, size) != nil {
 				return damaged(fmt.Errorf("cannot unpack %.200q", name))
 			}
 

@@ -93,7 +93,9 @@ func (s *Service) execute(ctx context.Context, actor core.Actor, v *core.Version
 
 	c, err = s.update(ctx, v, func(c *Case) (core.Event, error) {
 		c.Steps = append(c.Steps[max(0, len(c.Steps)-maxSteps):], step)
-		if c.Status = Decided; step.ByID == "" && step.Action != Approve {
+		c.Status = Decided
+
+		if step.ByID == "" && step.Action != Approve {
 			c.Status = Open
 		}
 

@@ -90,7 +90,9 @@ func (s *Service) Appoint(ctx context.Context, actor core.Actor, name string, ro
 	ev := actor.Event("account.moderation_role_changed", account.ID, account.Name)
 	ev.Before, ev.After = core.JSON(map[string]Role{"role": row.Value}), core.JSON(map[string]Role{"role": role})
 
-	if row.Value = role; role == "" {
+	row.Value = role
+
+	if role == "" {
 		return s.roles().Delete(ctx, row, ev)
 	}
 

@@ -103,7 +103,9 @@ func (b *batch) push(ctx context.Context, l logID, level int, n int64, h tlog.Ha
 		return damagedLog(tile.Key)
 	}
 
-	if tile.Value = append(tile.Value, h[:]...); (n+1)%tileWidth != 0 {
+	tile.Value = append(tile.Value, h[:]...)
+
+	if (n+1)%tileWidth != 0 {
 		return nil
 	}
 

@@ -53,7 +53,9 @@ func (f *fixture) ok(err error) {
 
 func newFixture(t testing.TB) *fixture {
 	log, now := slog.New(slog.DiscardHandler), func() time.Time { return time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC) }
-	f := &fixture{t: t, ctx: t.Context(), store: must(sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Now: now, Log: log}))}
+	f := &fixture{
+		t: t, ctx: t.Context(), store: must(sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Now: now, Log: log})),
+	}
 	t.Cleanup(func() { f.store.Close() })
 
 	reg := registry.New(registry.Config{Store: f.store, Log: log, Now: now})
@@ -62,7 +64,9 @@ func newFixture(t testing.TB) *fixture {
 
 	account := &core.Account{ID: core.NewID(), Name: "acme", Email: "acme@example.com", Role: core.RoleUser}
 	f.ok(f.store.CreateAccount(f.ctx, account, core.Event{}))
-	f.acme = core.Actor{AccountID: account.ID, Name: "acme", Scopes: core.Scopes, Namespaces: []string{"acme"}, SessionID: "s", Login: core.Login{Factor: core.PasskeyFactor}}
+	f.acme = core.Actor{
+		AccountID: account.ID, Name: "acme", Scopes: core.Scopes, Namespaces: []string{"acme"}, SessionID: "s", Login: core.Login{Factor: core.PasskeyFactor},
+	}
 
 	return f
 }
@@ -87,7 +91,9 @@ func (f *fixture) root() *proof.Root {
 func (f *fixture) verify(s *notary.Service, v *core.Version, q wire.ProofQuery) *proof.Logged {
 	p := must(s.Prove(f.ctx, v, q))
 	root := must(proof.Follow(nil, p.Roots))
-	proof := &proof.Proof{Index: p.Index, Salt: p.Salt, Statement: string(must(root.OpenBundle(p.Signature))), Hashes: p.Hashes, Checkpoint: p.Checkpoint, Checked: string(p.Checked)}
+	proof := &proof.Proof{
+		Index: p.Index, Salt: p.Salt, Statement: string(must(root.OpenBundle(p.Signature))), Hashes: p.Hashes, Checkpoint: p.Checkpoint, Checked: string(p.Checked),
+	}
 	logged := must(proof.Included())
 
 	if err := root.VerifyProof(proof, logged); err != nil || logged.Matches(v.Version, v.ManifestDigest, "") != nil {
@@ -141,7 +147,8 @@ func TestHistory(t *testing.T) {
 	lines := strings.Split(strings.TrimSpace(f.entries(false)), "\n")
 	c := must(f.Checkpoint(f.ctx))
 
-	if all := strings.Join(lines, "\n"); first.Index != 0 || strings.Count(all, `"manifest"`) != 6 || strings.Count(all, "@acme/db") != 1 || c.Tree.N != int64(len(lines)) {
+	if all := strings.Join(lines, "\n"); first.Index != 0 || strings.Count(all, `"manifest"`) != 6 ||
+		strings.Count(all, "@acme/db") != 1 || c.Tree.N != int64(len(lines)) {
 		t.Fatalf("index %d, size %d:\n%.3000s", first.Index, c.Tree.N, all)
 	}
 
@@ -274,7 +281,8 @@ func TestWhoPublished(t *testing.T) {
 		early := must(f.Evidence(f.ctx, v))
 		p := f.verify(f.Service, v, wire.ProofQuery{}).Statement.Predicate
 
-		if got := p.Publisher + " " + p.Credential + " " + p.Builder; got != tt.want || early.Builder != p.Builder || must(f.Evidence(f.ctx, v)).Log.Index != int64(i) {
+		if got := p.Publisher + " " + p.Credential + " " + p.Builder; got != tt.want ||
+			early.Builder != p.Builder || must(f.Evidence(f.ctx, v)).Log.Index != int64(i) {
 			t.Errorf("%q, want %q", got, tt.want)
 		}
 	}
@@ -286,7 +294,8 @@ func TestHubPolicies(t *testing.T) {
 		"exceptions": [{"server": "@acme/zebra", "rule": "minimumReleaseAge", "reason": "stripes"}]}`)))
 	must(f.SetPolicy(f.ctx, f.acme, "acme", []byte(`{"credentials": ["passkey"]}`)))
 
-	if anonymous := string(core.JSON(must(f.PoliciesFor(f.ctx, core.Actor{}, "acme/db")))); !strings.Contains(anonymous, "7d") || strings.Contains(anonymous, "zebra") ||
+	if anonymous := string(core.JSON(must(f.PoliciesFor(f.ctx, core.Actor{}, "acme/db")))); !strings.Contains(anonymous, "7d") ||
+		strings.Contains(anonymous, "zebra") ||
 		strings.Contains(anonymous, "stripes") || strings.Contains(anonymous, "passkey") || len(must(f.PoliciesFor(f.ctx, f.acme, "acme/db"))) != 2 {
 		t.Errorf("for a visitor: %s", anonymous)
 	}
@@ -294,7 +303,8 @@ func TestHubPolicies(t *testing.T) {
 	f.publish("db", "1.0.0")
 	f.acme.KeyID = "k"
 
-	if _, err := f.Registry.Publish(f.ctx, f.acme, upload("db", "1.0.1", "")); core.KindOf(err) != core.Forbidden || !strings.Contains(err.Error(), "rule credentials in the policy of @acme") {
+	if _, err := f.Registry.Publish(f.ctx, f.acme, upload("db", "1.0.1", "")); core.KindOf(err) != core.Forbidden ||
+		!strings.Contains(err.Error(), "rule credentials in the policy of @acme") {
 		t.Errorf("an upload with a key: %v", err)
 	}
 
@@ -323,7 +333,8 @@ func TestFindingsAreSigned(t *testing.T) {
 	}
 
 	checked := f.verify(f.Service, v, wire.ProofQuery{}).Checked
-	if !checked.Reproducible || len(checked.Signers) != 1 || builds != "rc" || !must(f.Evidence(f.ctx, v)).Attested || strings.Count(f.entries(false), "provenance.") != 2 {
+	if !checked.Reproducible || len(checked.Signers) != 1 || builds != "rc" ||
+		!must(f.Evidence(f.ctx, v)).Attested || strings.Count(f.entries(false), "provenance.") != 2 {
 		t.Errorf("%+v after the builds %q", checked, builds)
 	}
 }
@@ -351,7 +362,8 @@ func TestWitness(t *testing.T) {
 		c := f.Config
 		c.Witnesses = []notary.Witness{must(notary.ParseWitness(server.URL + "#" + w.Key().String()))}
 
-		if _, ok := f.verify(must(notary.New(f.ctx, c)), f.publish("db", fmt.Sprint("1.0.", i)), wire.ProofQuery{Witnessed: true}).Checkpoint.CosignedBy(w.Key()); !ok {
+		if _, ok := f.verify(must(notary.New(f.ctx, c)), f.publish("db", fmt.Sprint("1.0.", i)),
+			wire.ProofQuery{Witnessed: true}).Checkpoint.CosignedBy(w.Key()); !ok {
 			t.Fatalf("version %d has no cosignature", i)
 		}
 

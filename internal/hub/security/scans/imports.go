@@ -47,7 +47,9 @@ func (s *Service) Import(ctx context.Context, actor core.Actor, ref, version str
 	}
 
 	next := upload{findings.NewResult(findings.Imported+r.Tool+" "+r.Format, r.Group, r.Findings), r.Statements}
-	if next.Result.LeftOut = r.LeftOut(); r.Inventory {
+	next.Result.LeftOut = r.LeftOut()
+
+	if r.Inventory {
 		next.Result.Status, next.Result.Reason = findings.NotApplicable, "it lists components, but no vulnerabilities; upload the report of a scanner"
 	}
 
@@ -79,7 +81,9 @@ func (s *Service) addImported(ctx context.Context, v *core.Version, r *findings.
 	var statements []imported.Statement
 
 	for _, u := range known.Value {
-		if statements = append(statements, u.Statements...); len(u.Result.Findings)+len(u.Result.LeftOut) > 0 || len(u.Statements) == 0 {
+		statements = append(statements, u.Statements...)
+
+		if len(u.Result.Findings)+len(u.Result.LeftOut) > 0 || len(u.Statements) == 0 {
 			r.Results = append(r.Results, u.Result)
 		}
 	}

@@ -108,7 +108,9 @@ func (s *Service) beforePublishing(ctx context.Context, w *registry.Work) error 
 	}
 
 	judged, err := s.judge(ctx, v, r)
-	if w.Flag = judged.hold; waits && len(judged.evidence) == 0 {
+	w.Flag = judged.hold
+
+	if waits && len(judged.evidence) == 0 {
 		w.Flag = findings.Awaited
 	}
 

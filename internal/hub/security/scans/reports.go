@@ -196,7 +196,9 @@ func (s *Service) updateVulnerabilities(ctx context.Context, v *core.Version, r 
 	for _, f := range r.Findings() {
 		open := func(known wire.Vulnerability) bool { return known.Advisory == f.Advisory && known.GoneIn == "" }
 
-		if found[f.Advisory] = true; f.Advisory != "" && !slices.ContainsFunc(history.Value, open) {
+		found[f.Advisory] = true
+
+		if f.Advisory != "" && !slices.ContainsFunc(history.Value, open) {
 			history.Value = append(history.Value, wire.Vulnerability{Advisory: f.Advisory, Package: f.Package, Severity: f.Severity,
 				FoundAt: r.ScannedAt, FoundIn: v.Version})
 		}

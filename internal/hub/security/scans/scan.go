@@ -127,7 +127,7 @@ func (s *Service) inChild(ctx context.Context, v *core.Version, m *manifest.Mani
 		}
 	}()
 
-	if err := os.MkdirAll(s.Dir, 0o755); err != nil { //nolint:gosec // the data directory keeps other users out
+	if err := os.MkdirAll(s.Dir, 0o755); err != nil { //nolint:gosec // The data directory keeps other users out.
 		return nil, err
 	}
 

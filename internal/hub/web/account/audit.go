@@ -31,7 +31,7 @@ func (s *Pages) auditRoutes(mux view.Router) {
 func auditQuery(r *http.Request, limit int) (q core.EventQuery, err error) {
 	values := r.URL.Query()
 	q.Text, q.Limit = view.CleanQuery(values.Get("q")), limit
-	q.Before, _ = strconv.ParseInt(values.Get("before"), 10, 64) // else the first page
+	q.Before, _ = strconv.ParseInt(values.Get("before"), 10, 64) // An invalid number selects the first page.
 
 	for name, day := range map[string]*time.Time{"from": &q.Since, "to": &q.Until} {
 		if text := values.Get(name); text != "" {
@@ -93,14 +93,14 @@ func (s *Pages) exportAuditLog(w http.ResponseWriter, r *http.Request) {
 	for lines := json.NewEncoder(w); len(events) > 0; {
 		for _, e := range events {
 			if lines.Encode(wire.NewAuditEvent(e)) != nil {
-				return // the browser is gone
+				return // The browser is gone.
 			}
 		}
 
 		q.Before = events[len(events)-1].Seq
 		if events, err = s.Registry.AuditLog(r.Context(), view.Visitor(r), r.PathValue("scope"), q); err != nil {
 			s.Log.ErrorContext(r.Context(), "the export of the audit log ended early", "error", err)
-			panic(http.ErrAbortHandler) // a shortened file must not look complete
+			panic(http.ErrAbortHandler) // A shortened file must not look complete.
 		}
 	}
 }

@@ -47,7 +47,7 @@ func (s *Pages) mine(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	v.Servers, v.Paging = view.Paged(r, v.Servers) // after the alerts, which are about all servers
+	v.Servers, v.Paging = view.Paged(r, v.Servers) // Paging comes after the alerts, which cover all servers.
 	v.Feedback = v.Feedback[v.Paging.From:v.Paging.To]
 
 	return s.Show(w, r, http.StatusOK, minePage(v, alerts))
@@ -56,7 +56,7 @@ func (s *Pages) mine(w http.ResponseWriter, r *http.Request) error {
 // expiresSoon is how long before its end a key is mentioned.
 const expiresSoon = 7 * 24 * time.Hour
 
-// alerts returns what a publisher should look at, each with its page.
+// alerts returns the problems that a publisher should look at, each with its page.
 func (s *Pages) alerts(ctx context.Context, actor core.Actor, v *view.AccountView) (alerts []view.Choice, err error) {
 	add := func(path, text string) { alerts = append(alerts, view.Choice{Label: text, URL: path}) }
 

@@ -20,9 +20,9 @@ func (s *Pages) keyRoutes(mux view.Router) {
 type keysView struct {
 	*view.AccountView
 	Keys   []*core.Token
-	Secret string        // of a new key, shown once
-	Grants []view.Choice // scopes that can be given to a key; URL is the value
-	Form   url.Values    // of the key that was not made
+	Secret string        // Secret is the secret of a new key, which is shown once.
+	Grants []view.Choice // Grants lists the scopes that a key can get; the URL of each is its value.
+	Form   url.Values    // Form has the fields of a refused form.
 }
 
 func (s *Pages) keys(w http.ResponseWriter, r *http.Request) error {
@@ -40,7 +40,9 @@ func (s *Pages) showKeys(w http.ResponseWriter, r *http.Request, status int, v *
 		return err
 	}
 
-	for _, c := range []view.Choice{{Label: "Read", URL: "read"}, {Label: "Read and publish", URL: "publish", Selected: true}, {Label: "Full access", URL: "admin"}} {
+	for _, c := range []view.Choice{
+		{Label: "Read", URL: "read"}, {Label: "Read and publish", URL: "publish", Selected: true}, {Label: "Full access", URL: "admin"},
+	} {
 		if actor.Can(core.Scope(c.URL)) {
 			v.Grants = append(v.Grants, c)
 		}

@@ -77,7 +77,7 @@ type managedView struct {
 	Manages, Maintains bool
 	Visibility         core.Visibility
 	Shares             []core.Share
-	Paging             view.Paging // of the servers or versions
+	Paging             view.Paging // Paging is for the list of servers or versions.
 
 	Scope        string
 	Transferable bool

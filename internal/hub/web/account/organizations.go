@@ -32,7 +32,7 @@ func (s *Pages) organizationRoutes(mux view.Router) {
 			return err
 		}},
 		"rename": {Confirm: true, Run: func(c *view.ConsoleRequest) error {
-			name, _ := core.ParseAccountName(c.Field("name"), true) // RenameAccount reports the error
+			name, _ := core.ParseAccountName(c.Field("name"), true) // RenameAccount reports the error.
 			c.Next = "/orgs/" + name + "/settings?saved"
 
 			return s.Ownership.RenameAccount(c.Ctx, c.Actor, c.PathValue("org"), c.Field("name"))
@@ -170,7 +170,9 @@ func (s *Pages) inOrganization(page func(*view.ConsoleRequest, *organizationView
 			return nil, err
 		}
 
-		if o.Listing = u.Listing; u.Secret != "" {
+		o.Listing = u.Listing
+
+		if u.Secret != "" {
 			o.URL = s.Ownership.URLOf(u)
 		}
 

@@ -27,8 +27,8 @@ type profileView struct {
 	*view.AccountView
 	Done        string
 	Verified    bool
-	Passwords   bool // the hub has them
-	AskPassword bool // the form works without a confirmation
+	Passwords   bool // Passwords reports whether the hub uses passwords.
+	AskPassword bool // AskPassword reports whether the form works without a confirmation.
 	Leaked      bool
 
 	Email, Token, Next string
@@ -80,7 +80,7 @@ func (s *Pages) changePassword(w http.ResponseWriter, r *http.Request) error {
 		next = v.Next
 	}
 
-	err = s.Attempt(r, actor.Name, func() error { // who finds a browser signed in could guess
+	err = s.Attempt(r, actor.Name, func() error { // A stranger at a signed-in browser could guess passwords.
 		session, err := s.Auth.ChangePassword(r.Context(), actor, form.Get("old"), form.Get("password"))
 		if err != nil {
 			return err

@@ -30,8 +30,8 @@ type publishingView struct {
 	*view.AccountView
 	Publishers []*federation.Publisher
 	Rules      []*federation.Settings
-	Issuers    []federation.Issuer // of the hub and of the namespaces
-	Form       url.Values          // that was refused
+	Issuers    []federation.Issuer // Issuers has the issuers of the hub and of the namespaces.
+	Form       url.Values          // Form has the fields of a refused form.
 }
 
 func (s *Pages) publishing(w http.ResponseWriter, r *http.Request) error {
@@ -116,7 +116,8 @@ func (s *Pages) removePublisher(r *http.Request, actor core.Actor, form url.Valu
 }
 
 func (s *Pages) addIssuer(r *http.Request, actor core.Actor, form url.Values) error {
-	return s.Trusted.AddIssuer(r.Context(), actor, form.Get("namespace"), federation.Issuer{Kind: federation.Kind(form.Get("kind")), URL: strings.TrimSpace(form.Get("url"))})
+	return s.Trusted.AddIssuer(r.Context(), actor, form.Get("namespace"),
+		federation.Issuer{Kind: federation.Kind(form.Get("kind")), URL: strings.TrimSpace(form.Get("url"))})
 }
 
 func (s *Pages) removeIssuer(r *http.Request, actor core.Actor, form url.Values) error {

@@ -39,10 +39,10 @@ type accountSecurityView struct {
 	*view.AccountView
 	auth.Factors
 	Sessions     []*core.Token
-	Current      string // ID of this session
+	Current      string // Current is the ID of this session.
 	PasskeysWork bool
-	Required     bool // the hub requires a second factor
-	Retry        bool // a change was interrupted by a confirmation
+	Required     bool // Required reports whether the hub requires a second factor.
+	Retry        bool // Retry reports whether a confirmation interrupted a change.
 }
 
 func (s *Pages) accountSecurity(w http.ResponseWriter, r *http.Request) error {
@@ -52,7 +52,9 @@ func (s *Pages) accountSecurity(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	actor := view.Visitor(r)
-	v := &accountSecurityView{AccountView: frame, Current: actor.SessionID, PasskeysWork: s.Auth.PasskeysWork(), Required: s.Auth.RequiresMFA(), Retry: query.Has("retry")}
+	v := &accountSecurityView{
+		AccountView: frame, Current: actor.SessionID, PasskeysWork: s.Auth.PasskeysWork(), Required: s.Auth.RequiresMFA(), Retry: query.Has("retry"),
+	}
 
 	if v.Sessions, err = s.Auth.Sessions(r.Context(), actor); err != nil {
 		return err
@@ -88,7 +90,7 @@ type factorView struct {
 	Name      string
 	Challenge *auth.Challenge
 	TOTP      *auth.TOTPSetup
-	QR        string // data URL
+	QR        string // QR is a data URL.
 	Codes     []string
 }
 

@@ -15,8 +15,8 @@ type verificationView struct {
 	*view.AccountView
 	Namespaces []federation.Namespace
 	Form       url.Values
-	Challenge  *federation.Challenge // for a domain
-	GitHub     bool                  // the namespace is that of a GitHub account
+	Challenge  *federation.Challenge // Challenge is only set for a domain.
+	GitHub     bool                  // GitHub reports whether the namespace belongs to a GitHub account.
 }
 
 var proofLabels = map[federation.Method]string{federation.ByDNS: "DNS record", federation.ByHTTP: "Website", federation.ByGitHub: "GitHub"}

@@ -31,7 +31,7 @@ func (s *Pages) signUpInvitations(w http.ResponseWriter, r *http.Request) error 
 
 	v, actor, status := &signUpInvitationsView{AccountView: frame}, view.Visitor(r), http.StatusOK
 
-	if r.Method == http.MethodPost && actor.Admin() { // others fail below
+	if r.Method == http.MethodPost && actor.Admin() { // Other visitors get an error below.
 		v.Email, status = strings.TrimSpace(form.Get("email")), http.StatusCreated
 		v.Link, err = s.Auth.Invite(r.Context(), actor, v.Email, "")
 

@@ -153,7 +153,10 @@ func Inputs(m *manifest.Manifest) []Input {
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.Configuration)) {
 		in := m.Configuration[name]
-		add(Input{Name: name, Where: "configuration", Type: in.Type, Meaning: in.Description, Default: in.Default, Choices: in.Choices, Required: in.Required, Secret: in.Secret})
+		add(Input{
+			Name: name, Where: "configuration", Type: in.Type, Meaning: in.Description,
+			Default: in.Default, Choices: in.Choices, Required: in.Required, Secret: in.Secret,
+		})
 	}
 
 	from := func(where, name string, in model.InputWithVariables) {

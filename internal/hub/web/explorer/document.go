@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Document is what the pages use of an OpenAPI document.
+// Document has the parts of an OpenAPI document that the pages use.
 type Document struct {
 	Info       struct{ Description string }
 	Tags       []struct{ Name, Description string }
@@ -32,7 +32,7 @@ type Operation struct {
 	Responses   map[string]*Content
 	Security    []map[string][]string
 
-	Method string `json:"-"` // GET
+	Method string `json:"-"`
 	Path   string `json:"-"`
 }
 
@@ -53,7 +53,7 @@ type Content struct {
 // Schema is a JSON schema.
 type Schema struct {
 	Ref         string `json:"$ref"`
-	Type        any    // a name or a list of names
+	Type        any    // Type is a name or a list of names.
 	Description string
 	Format      string
 	Properties  map[string]*Schema

@@ -16,7 +16,7 @@ import (
 	"strings"
 )
 
-// View is what the pages show.
+// View has the data of the pages.
 type View struct {
 	*ui.Frame
 	*Document

@@ -18,7 +18,7 @@ func (o *Operation) sendable() bool {
 	return ok
 }
 
-// choices are the values of a parameter that has few; nil for others.
+// choices returns the values of a parameter that has few, or nil.
 func (p Parameter) choices() []string {
 	if p.Schema.kind() == "boolean" {
 		return []string{"true", "false"}
@@ -32,7 +32,7 @@ func (p Parameter) choices() []string {
 	return out
 }
 
-// initial is what the field of a parameter contains at first, as people write it.
+// initial returns the text with which the field of a parameter starts.
 func (p Parameter) initial() string {
 	if !p.Required || len(p.Schema.Examples) == 0 {
 		return ""

@@ -57,11 +57,12 @@ func Hidden(s string) int {
 
 func hidden(r rune) bool {
 	switch r {
-	case '\n', '\t', '\r', 0x200D: // the last joins parts of emoji
+	case '\n', '\t', '\r', 0x200D: // U+200D joins the parts of an emoji.
 		return false
 	case 0x00AD, 0x034F, 0x115F, 0x1160, 0x17B4, 0x17B5, 0x3164, 0xFFA0, 0x2800:
 		return true
 	}
 
-	return unicode.IsControl(r) || unicode.Is(unicode.Cf, r) || unicode.Is(unicode.Bidi_Control, r) || (r >= 0xFE00 && r <= 0xFE0E) || (r >= 0xE0100 && r <= 0xE01EF)
+	return unicode.IsControl(r) || unicode.Is(unicode.Cf, r) ||
+		unicode.Is(unicode.Bidi_Control, r) || (r >= 0xFE00 && r <= 0xFE0E) || (r >= 0xE0100 && r <= 0xE01EF)
 }

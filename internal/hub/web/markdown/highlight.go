@@ -9,15 +9,15 @@ import (
 	"github.com/alecthomas/chroma/v2/lexers"
 )
 
-// Limits of what is colored. Some languages of Chroma take seconds for a few KB of empty lines, and a language cannot be
-// stopped by anything but time; what is left then is shown plain.
+// These constants limit highlighting. Some languages of Chroma take seconds for a few KB of empty lines, and only a deadline can
+// stop them. The remaining code is then shown plain.
 const (
-	maxHighlight = 32 << 10 // bytes of a piece of code
+	maxHighlight = 32 << 10 // maxHighlight limits a block of code, in bytes.
 	maxColoring  = 300 * time.Millisecond
 )
 
-// highlight returns code as HTML with the classes of Chroma, and what is left of the time to color the text it is from. An
-// unknown language is only escaped.
+// highlight returns code as HTML with the classes of Chroma, and the time that remains for the page. An unknown language is only
+// escaped.
 func highlight(code, language string, left time.Duration) (string, time.Duration) {
 	if language == "" || len(code) > maxHighlight || left <= 0 {
 		return html.EscapeString(code), left
@@ -33,16 +33,18 @@ func highlight(code, language string, left time.Duration) (string, time.Duration
 		return html.EscapeString(code), left
 	}
 
-	started := time.Now() // after the lexer was made, which happens once
+	started := time.Now() // The time excludes creating the lexer, which happens once.
 
 	var b strings.Builder
 
-	var run strings.Builder // of tokens that look alike
+	var run strings.Builder // run collects tokens of one style.
 
 	class, read := "", 0
 	flush := func() {
 		text := html.EscapeString(run.String())
-		if run.Reset(); class != "" && text != "" {
+		run.Reset()
+
+		if class != "" && text != "" {
 			text = `<span class="` + class + `">` + text + `</span>`
 		}
 
@@ -58,7 +60,9 @@ func highlight(code, language string, left time.Duration) (string, time.Duration
 
 		run.WriteString(t.Value)
 
-		if read += len(t.Value); time.Since(started) > left {
+		read += len(t.Value)
+
+		if time.Since(started) > left {
 			flush()
 			b.WriteString(html.EscapeString(code[min(read, len(code)):]))
 
@@ -71,7 +75,7 @@ func highlight(code, language string, left time.Duration) (string, time.Duration
 	return b.String(), left - time.Since(started)
 }
 
-// classOf returns the class of a token, "" for what looks like other text.
+// classOf returns the class of a token, or "" for a token that looks like plain text.
 func classOf(t chroma.Token) string {
 	switch class := chroma.StandardTypes[t.Type]; class {
 	case "w", "p", "n", "o", "err":

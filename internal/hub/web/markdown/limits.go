@@ -10,11 +10,11 @@ import (
 	"github.com/yuin/goldmark/util"
 )
 
-// Limits of what a text may cost. Markup beyond them is shown as it was typed.
+// These constants limit the cost of a text. Markup beyond them is shown as it was typed.
 const (
-	maxSteps   = 20_000_000 // bytes that inline parsers may look at: 80 times the longest readme
-	maxNesting = 50         // lists and quotes in one another
-	maxLinks   = 2000       // lines of a paragraph that is read for definitions of links
+	maxSteps   = 20_000_000 // maxSteps limits the bytes that inline parsers look at; it is 80 times the longest readme.
+	maxNesting = 50         // maxNesting limits nested lists and quotes.
+	maxLinks   = 2000       // maxLinks limits the lines of a paragraph that is searched for link definitions.
 )
 
 // newParser returns the parser of GitHub's Markdown with limits. Without them a link that never ends is looked for to the end
@@ -30,7 +30,7 @@ func newParser() parser.Parser {
 	blocks := parser.DefaultBlockParsers()
 	for i, p := range blocks {
 		switch p.Priority {
-		case 300, 800: // lists and quotes, which hold others
+		case 300, 800: // These are the priorities of the parsers for lists and quotes.
 			blocks[i].Value = shallow{p.Value.(parser.BlockParser)}
 		}
 	}
@@ -62,11 +62,11 @@ type bounded struct{ parser.InlineParser }
 
 var spentKey = parser.NewContextKey()
 
-// spent is what a text has cost so far.
+// spent counts the cost of a text so far.
 type spent struct {
 	steps int
-	block ast.Node // the one that is parsed
-	marks int      // in it; each may be compared with all before it
+	block ast.Node
+	marks int // marks counts the marks in the block, each of which may be compared with all earlier ones.
 }
 
 func (b bounded) Parse(parent ast.Node, block text.Reader, pc parser.Context) ast.Node {
@@ -112,7 +112,9 @@ type shallow struct{ parser.BlockParser }
 func (s shallow) Open(parent ast.Node, reader text.Reader, pc parser.Context) (ast.Node, parser.State) {
 	depth := 0
 	for n := parent; n != nil; n = n.Parent() {
-		if depth++; depth > 2*maxNesting { // a list and its item are two
+		depth++
+
+		if depth > 2*maxNesting { // A list and its item count as two levels.
 			return nil, parser.NoChildren
 		}
 	}

@@ -19,7 +19,7 @@ func TestCostlyReadmes(t *testing.T) {
 		page := readme(source)
 
 		text := html.UnescapeString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(page.HTML, ""))
-		if strings.Contains(part, "a") && !strings.Contains(text, "a") || !strings.Contains(page.HTML, "Links") {
+		if (strings.Contains(part, "a") && !strings.Contains(text, "a")) || !strings.Contains(page.HTML, "Links") {
 			t.Errorf("%q is not shown: %.200q", part, page.HTML)
 		}
 	}

@@ -29,23 +29,23 @@ type Heading struct {
 type Page struct {
 	HTML     string
 	Headings []Heading
-	Text     string // without markup, for searching
+	Text     string // Text has no markup, and is used for searching.
 }
 
 // Options says where a text comes from.
 type Options struct {
-	Prefix  string              // of the ids of headings
-	Shift   int                 // how many levels down headings go
-	Link    func(string) string // rewrites the target of a link; "" takes the link away
-	Picture func(string) string // returns where this hub serves a picture; "" makes it a link; nil for all
-	Trusted bool                // the hub's own text: links are not marked as written by users
+	Prefix  string              // Prefix starts the IDs of headings.
+	Shift   int                 // Shift is the number of levels by which headings are lowered.
+	Link    func(string) string // Link rewrites the target of a link, or returns "" to remove the link.
+	Picture func(string) string // Picture returns where this hub serves a picture. If it returns "" or is nil, the picture becomes a link.
+	Trusted bool                // Trusted marks the hub's own text, whose links are not labeled as user content.
 }
 
 var (
 	markdown = goldmark.New(
 		goldmark.WithParser(newParser()),
 		goldmark.WithExtensions(gfm{}),
-		goldmark.WithRendererOptions(html.WithUnsafe()), // the policy below decides what stays
+		goldmark.WithRendererOptions(html.WithUnsafe()), // The policy below sanitizes the HTML.
 	)
 	policy = newPolicy()
 )
@@ -63,7 +63,7 @@ func newPolicy() *bluemonday.Policy {
 	p.AllowAttrs("colspan", "rowspan").Matching(regexp.MustCompile(`^[1-9][0-9]?$`)).OnElements("th", "td")
 	p.AllowElements("th", "td")
 	p.AllowAttrs("href").OnElements("a")
-	p.AllowAttrs("src", "alt").OnElements("img") // rewrite has them served by this hub
+	p.AllowAttrs("src", "alt").OnElements("img") // rewrite makes this hub serve the images.
 	p.AllowAttrs("width", "height").Matching(regexp.MustCompile(`^[1-9][0-9]{0,3}$`)).OnElements("img")
 	p.AllowURLSchemes("http", "https", "mailto")
 	p.AllowRelativeURLs(true)
@@ -72,7 +72,7 @@ func newPolicy() *bluemonday.Policy {
 	return p
 }
 
-// MaxSource bounds what is rendered, in bytes: more than a readme may have.
+// MaxSource limits a rendered text, in bytes. It is more than a readme may have.
 const MaxSource = 256 << 10
 
 // Render renders Markdown.
@@ -86,7 +86,7 @@ func Render(source string, o Options) Page {
 	}
 
 	var raw bytes.Buffer
-	if err := markdown.Convert([]byte(source), &raw); err != nil { // a buffer does not fail
+	if err := markdown.Convert([]byte(source), &raw); err != nil { // A buffer does not fail.
 		return plain(source)
 	}
 
@@ -103,8 +103,8 @@ func plain(source string) Page {
 	return Page{HTML: `<pre tabindex="0">` + template.HTMLEscapeString(source) + "</pre>", Text: source}
 }
 
-// balanced closes what is open and drops what closes nothing: a stray end tag must not end a part of the page. It reports
-// false for elements nested deeper than the parser allows.
+// balanced closes open elements and drops stray end tags, which could otherwise end a part of the page. It reports false for
+// elements nested deeper than the parser allows.
 func balanced(clean string) (string, bool) {
 	nodes, err := xhtml.ParseFragment(strings.NewReader(clean), &xhtml.Node{Type: xhtml.ElementNode, Data: "div", DataAtom: atom.Div})
 	if err != nil {
@@ -154,7 +154,7 @@ func RepositoryLinks(repository, subfolder string) func(string) string {
 }
 
 func absolute(u *url.URL) string {
-	if u.Scheme == "" { // "//host/path"
+	if u.Scheme == "" { // The link has the form "//host/path".
 		u.Scheme = "https"
 	}
 

@@ -9,27 +9,27 @@ import (
 	"golang.org/x/net/html/atom"
 )
 
-// rewriter walks the tokens of clean HTML and makes of them what is shown.
+// rewriter turns the tokens of sanitized HTML into the HTML of the page.
 type rewriter struct {
 	o     Options
 	out   strings.Builder
 	text  strings.Builder
 	page  Page
-	links []bool // for each open a: was it kept
+	links []bool // links says for each open link whether it was kept.
 	ids   map[string]int
-	head  *Heading // the heading that is open
+	head  *Heading // head is the open heading.
 	inner strings.Builder
 	pre   bool
 	lang  string
 	code  strings.Builder
 
-	coloring time.Duration // what is left to color code
+	coloring time.Duration // coloring is the remaining time for highlighting code.
 }
 
 func rewrite(clean string, o Options) Page {
 	r := &rewriter{o: o, ids: map[string]int{}, coloring: maxColoring}
 	if o.Trusted {
-		r.coloring = time.Hour // the hub's own text is read once, however busy the machine is
+		r.coloring = time.Hour // The hub's own text is read once, however busy the machine is.
 	}
 
 	z := html.NewTokenizer(strings.NewReader(clean))
@@ -42,7 +42,7 @@ func rewrite(clean string, o Options) Page {
 		r.token(z.Token())
 	}
 
-	r.page.HTML = strings.ReplaceAll(r.out.String(), "<th></th>", "<td></td>") // an empty heading heads nothing
+	r.page.HTML = strings.ReplaceAll(r.out.String(), "<th></th>", "<td></td>") // An empty heading heads nothing.
 	r.page.Text = r.text.String()
 
 	return r.page
@@ -111,12 +111,14 @@ func (r *rewriter) picture(t html.Token) {
 
 	if r.o.Picture != nil && r.head == nil && !badge {
 		if path := r.o.Picture(src); path != "" {
-			if target := r.o.Link(src); alt != "" && len(r.links) == 0 && target != "" && !strings.HasPrefix(target, "#") { // its full size
+			// The link leads to the image at full size.
+			if target := r.o.Link(src); alt != "" && len(r.links) == 0 && target != "" && !strings.HasPrefix(target, "#") {
 				r.write(`<a href="` + html.EscapeString(target) + `"` + r.rel(target) + `>`)
 				defer r.write(`</a>`)
 			}
 
-			r.write(`<img src="` + html.EscapeString(path) + `" alt="` + html.EscapeString(alt) + `" loading="lazy" decoding="async"` + attributes(t, "width", "height") + `>`)
+			r.write(`<img src="` + html.EscapeString(path) + `" alt="` + html.EscapeString(alt) +
+				`" loading="lazy" decoding="async"` + attributes(t, "width", "height") + `>`)
 
 			return
 		}
@@ -211,7 +213,7 @@ func (r *rewriter) heading(t html.Token, start bool) {
 func (r *rewriter) id(text string) string {
 	slug := strings.Map(func(c rune) rune {
 		switch {
-		case c >= 'a' && c <= 'z' || c >= '0' && c <= '9' || c == '-' || c == '_':
+		case (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '_':
 			return c
 		case c == ' ':
 			return '-'

@@ -7,11 +7,11 @@ import (
 	"net/http"
 	"slices"
 
-	_ "image/gif"  // formats of icons
-	_ "image/jpeg" // formats of icons
+	_ "image/gif"
+	_ "image/jpeg"
 
 	"golang.org/x/image/draw"
-	_ "golang.org/x/image/webp" // formats of icons
+	_ "golang.org/x/image/webp"
 )
 
 // iconSize is the width and height of an icon, twice as large as it is shown.

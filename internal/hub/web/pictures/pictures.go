@@ -1,6 +1,5 @@
-// Package pictures keeps icons and readme pictures on this hub, so that a reader's browser asks no other host. What
-// publishers name is untrusted: only a few raster formats are accepted, with limits for bytes and pixels, and icons are
-// drawn again.
+// Package pictures keeps icons and readme pictures on this hub, so that a reader's browser asks no other host. The files are
+// untrusted: only a few raster formats are accepted, with limits for bytes and pixels, and icons are encoded again.
 package pictures
 
 import (
@@ -24,13 +23,13 @@ import (
 
 // Limits of pictures.
 const (
-	maxIcon     = 1 << 20 // bytes of an icon
-	maxPicture  = 8 << 20 // bytes of a picture in a readme
-	maxPixels   = 4 << 20 // of an icon that is resized
+	maxIcon     = 1 << 20 // maxIcon is in bytes.
+	maxPicture  = 8 << 20 // maxPicture limits a picture in a readme, in bytes.
+	maxPixels   = 4 << 20 // maxPixels limits an icon that is resized.
 	maxDisk     = 512 << 20
-	maxFetches  = 8 // at the same time
+	maxFetches  = 8 // maxFetches limits concurrent downloads.
 	keptFor     = 7 * 24 * time.Hour
-	missingFor  = time.Hour // until a picture that could not be had is asked for again
+	missingFor  = time.Hour // missingFor is the pause after a failed download.
 	maxFileName = 64
 )
 
@@ -39,14 +38,14 @@ const FetchTime = 10 * time.Second
 
 // Picture is a picture as it is served.
 type Picture struct {
-	Type string // image/png, image/jpeg, image/gif or image/webp
+	Type string // Type is image/png, image/jpeg, image/gif, or image/webp.
 	Body []byte
 }
 
 // Config configures a Store.
 type Config struct {
-	Dir    string       // where pictures are kept; it is a cache and can be deleted
-	Client *http.Client // for untrusted addresses, see safehttp; nil to ask no other host
+	Dir    string       // Dir is a cache, which can be deleted.
+	Client *http.Client // Client must be safe for untrusted addresses. If it is nil, nothing is downloaded.
 }
 
 // Store returns pictures from its directory, and fetches missing ones.
@@ -56,7 +55,7 @@ type Store struct {
 	flight  singleflight.Group
 
 	mu   sync.Mutex
-	size int64 // bytes in Dir, -1 before they are counted
+	size int64 // size is the size of Dir in bytes, or -1 before it is counted.
 }
 
 // New returns a Store.
@@ -131,7 +130,7 @@ func (s *Store) get(ctx context.Context, key string, make func(context.Context) 
 	}
 
 	done := s.flight.DoChan(name, func() (any, error) {
-		ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), FetchTime) // others may wait for it, too
+		ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), FetchTime) // Others may wait for it, too.
 		defer stop()
 
 		if err := s.fetches.Acquire(ctx, 1); err != nil {
@@ -191,7 +190,7 @@ func (s *Store) fetch(ctx context.Context, address string, limit int64) ([]byte,
 	return b, err
 }
 
-// stored returns a picture from the directory; nil if it is known to be missing.
+// stored returns a picture from the directory, or nil if it is known to be missing.
 func (s *Store) stored(name string) (p *Picture, known bool) {
 	path := filepath.Join(s.Dir, name)
 

@@ -50,7 +50,8 @@ func TestPictures(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if size, kind, err := image.DecodeConfig(bytes.NewReader(p.Body)); err != nil || kind != "png" || size.Width != 112 || size.Height != 112 || p.Type != "image/png" {
+	if size, kind, err := image.DecodeConfig(bytes.NewReader(p.Body)); err != nil ||
+		kind != "png" || size.Width != 112 || size.Height != 112 || p.Type != "image/png" {
 		t.Errorf("the icon is %v, %s, %s: %v", size, kind, p.Type, err)
 	}
 

@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
-// confirmLogin asks a user who is signed in to prove again who they are.
+// confirmLogin asks a signed-in user to prove again who they are.
 func (s *Pages) confirmLogin(w http.ResponseWriter, r *http.Request) error {
 	form, err := s.Form(w, r)
 	if err != nil {
@@ -19,7 +19,9 @@ func (s *Pages) confirmLogin(w http.ResponseWriter, r *http.Request) error {
 	query, actor := r.URL.Query(), view.Visitor(r)
 	demand := cmp.Or(query.Get("passkey"), "0")
 
-	v := &loginView{User: actor.Name, Next: view.LocalPath(cmp.Or(form.Get("next"), query.Get("next"))), Action: "/login/confirm?passkey=" + url.QueryEscape(demand)}
+	v := &loginView{
+		User: actor.Name, Next: view.LocalPath(cmp.Or(form.Get("next"), query.Get("next"))), Action: "/login/confirm?passkey=" + url.QueryEscape(demand),
+	}
 	if actor.Anonymous() {
 		return s.Redirect(w, http.StatusSeeOther, "/login?next="+url.QueryEscape(v.Next))
 	}

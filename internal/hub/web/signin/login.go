@@ -28,17 +28,17 @@ func (s *Pages) loginRoutes(mux view.Router) {
 // loginView is a page that asks users to prove who they are. Its fields say which ways it offers.
 type loginView struct {
 	*ui.Frame
-	Action              string // path of the forms
+	Action              string // Action is the path of the forms.
 	User, Next, Problem string
 
 	Passkey   *auth.Challenge
 	Password  bool
-	Code      string // label of the field
+	Code      string // Code is the label of the field for a code.
 	Providers []view.Choice
 
 	SignUp      bool
 	WasReset    bool
-	LackPasskey bool // a passkey is demanded, and the account has none
+	LackPasskey bool // LackPasskey reports whether a passkey is required, and the account has none.
 }
 
 func proofOf(form url.Values) auth.Proof {
@@ -246,7 +246,7 @@ func (s *Pages) logout(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 
-	w.Header().Del("Set-Cookie") // of that session
+	w.Header().Del("Set-Cookie") // The cookies of the ended session must not be renewed.
 	s.Forget(w)
 
 	return s.Redirect(w, http.StatusSeeOther, "/")

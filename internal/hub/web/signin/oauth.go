@@ -46,8 +46,8 @@ func (s *Pages) forSignedIn(fn view.PageFunc) view.PageFunc {
 	}
 }
 
-// leaveHub sends the browser to another site or application.
-func leaveHub(w http.ResponseWriter, address string) error {
+// redirectOutside sends the browser to another site or application.
+func redirectOutside(w http.ResponseWriter, address string) error {
 	w.Header().Set("Location", address)
 	w.WriteHeader(http.StatusSeeOther)
 
@@ -57,9 +57,9 @@ func leaveHub(w http.ResponseWriter, address string) error {
 type consentView struct {
 	*ui.Frame
 	Request *oauth.Request
-	Action  string // path of the form
+	Action  string
 	Problem string
-	Return  string // URL that tells the application about the problem
+	Return  string // Return is the URL that tells the application about the problem.
 }
 
 func (s *Pages) authorize(w http.ResponseWriter, r *http.Request) error {
@@ -89,7 +89,7 @@ func (s *Pages) authorize(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	return leaveHub(w, address)
+	return redirectOutside(w, address)
 }
 
 func (s *Pages) askForConsent(w http.ResponseWriter, r *http.Request, req *oauth.Request, action string) error {

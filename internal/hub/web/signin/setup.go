@@ -19,14 +19,14 @@ type setupView struct {
 func (s *Pages) setupForm(w http.ResponseWriter, r *http.Request) error {
 	token := r.URL.Query().Get("token")
 	if err := s.Auth.CheckSetup(r.Context(), token); err != nil {
-		return s.setupOver(w, r, err)
+		return s.setupExpired(w, r, err)
 	}
 
 	return s.Show(w, r, http.StatusOK, setupPage(&setupView{Frame: s.Frame(r, "Create the admin account", "", ""), Token: token}))
 }
 
-// setupOver answers an expired or used setup link. The heading for core.Gone is about versions and would not fit.
-func (s *Pages) setupOver(w http.ResponseWriter, r *http.Request, err error) error {
+// setupExpired answers an expired or used setup link. The heading for core.Gone is about versions and would not fit.
+func (s *Pages) setupExpired(w http.ResponseWriter, r *http.Request, err error) error {
 	if core.KindOf(err) != core.Gone {
 		return err
 	}
@@ -53,18 +53,18 @@ func (s *Pages) setup(w http.ResponseWriter, r *http.Request) error {
 		v.Problem, v.Errors = view.FormErrors(err)
 		return s.Show(w, r, http.StatusUnprocessableEntity, setupPage(v))
 	case err != nil:
-		return s.setupOver(w, r, err)
+		return s.setupExpired(w, r, err)
 	}
 
 	v.Frame = s.Frame(r, "Welcome, "+a.Name, "", "")
 
 	v.Name = a.Name
 	if session, err := s.Auth.StartSession(r.Context(), a, core.Login{Method: auth.MethodSetup}, nil, w.Header().Get("X-Request-Id")); err == nil {
-		w.Header().Del("Set-Cookie") // of the account that was signed in before
+		w.Header().Del("Set-Cookie") // The cookies of the previous account must not be renewed.
 		s.Remember(w, session)
 
 		v.Account = a.Name
-	} // else the page offers to sign in
+	} // After an error, the page offers to sign in.
 
 	return s.Show(w, r, http.StatusCreated, setupDone(v))
 }

@@ -12,7 +12,7 @@ import (
 // providerCookie binds a visit to an identity provider to the browser that began it.
 const providerCookie = "mcphub_provider"
 
-// maxProviderCookie is what browsers store, in bytes.
+// maxProviderCookie is the size of the largest cookie that browsers store, in bytes.
 const maxProviderCookie = 4000
 
 func (s *Pages) toProvider(w http.ResponseWriter, r *http.Request) error {
@@ -36,7 +36,7 @@ func (s *Pages) VisitProvider(w http.ResponseWriter, r *http.Request, id string,
 
 	s.SetCookie(w, providerCookie, secret, sso.FlowTTL)
 
-	return leaveHub(w, address)
+	return redirectOutside(w, address)
 }
 
 func (s *Pages) fromProvider(w http.ResponseWriter, r *http.Request) error {

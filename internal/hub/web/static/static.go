@@ -20,18 +20,20 @@ import (
 var files embed.FS
 
 type asset struct {
-	name  string // with the hash
-	kind  string // Content-Type
+	name  string
+	kind  string
 	plain []byte
-	small func() []byte // compressed
+	small func() []byte
 }
 
 // Files are the assets.
 type Files struct {
-	byName map[string]*asset // under both names
+	byName map[string]*asset // byName has each asset under its plain name and its name with a hash.
 }
 
-var kinds = map[string]string{".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".txt": "text/plain; charset=utf-8", ".svg": "image/svg+xml"}
+var kinds = map[string]string{
+	".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".txt": "text/plain; charset=utf-8", ".svg": "image/svg+xml",
+}
 
 // Load reads all assets.
 func Load() *Files {
@@ -39,7 +41,7 @@ func Load() *Files {
 
 	entries, err := fs.ReadDir(files, "assets")
 	if err != nil {
-		panic("static: " + err.Error()) // they are in the program
+		panic("static: " + err.Error()) // The files are part of the program.
 	}
 
 	for _, e := range entries {
@@ -50,7 +52,10 @@ func Load() *Files {
 
 		sum := sha256.Sum256(b)
 		ext := path.Ext(e.Name())
-		a := &asset{name: strings.TrimSuffix(e.Name(), ext) + "." + hex.EncodeToString(sum[:6]) + ext, kind: kinds[ext], plain: b, small: sync.OnceValue(func() []byte { return Gzip(b) })}
+		a := &asset{
+			name: strings.TrimSuffix(e.Name(), ext) + "." + hex.EncodeToString(sum[:6]) + ext,
+			kind: kinds[ext], plain: b, small: sync.OnceValue(func() []byte { return Gzip(b) }),
+		}
 		f.byName[e.Name()], f.byName[a.name] = a, a
 	}
 
@@ -97,7 +102,7 @@ func (f *Files) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 
 	h.Set("Content-Length", strconv.Itoa(len(body)))
-	_, _ = w.Write(body) // the browser is gone when this fails
+	_, _ = w.Write(body) // The browser is gone when this fails.
 }
 
 // AcceptsGzip reports whether the caller reads gzip.
@@ -126,7 +131,7 @@ func Gzip(b []byte) []byte {
 	}
 
 	if err != nil {
-		panic("static: " + err.Error()) // memory does not refuse
+		panic("static: " + err.Error()) // Memory does not refuse.
 	}
 
 	return buf.Bytes()

@@ -30,7 +30,8 @@ func TestServe(t *testing.T) {
 	hashed := f.Path("app.css")
 
 	plain := get(hashed, "")
-	if plain.Code != 200 || plain.Header().Get("Cache-Control") != "public, max-age=31536000, immutable" || plain.Header().Get("Content-Type") != "text/css; charset=utf-8" {
+	if plain.Code != 200 || plain.Header().Get("Cache-Control") != "public, max-age=31536000, immutable" ||
+		plain.Header().Get("Content-Type") != "text/css; charset=utf-8" {
 		t.Errorf("%s: %d %v", hashed, plain.Code, plain.Header())
 	}
 

@@ -10,7 +10,7 @@ import (
 type Graph struct {
 	Width, Height int
 	Boxes         []Box
-	Lines         []string // paths of SVG
+	Lines         []string
 }
 
 // Box is one server in it.
@@ -22,7 +22,7 @@ type Box struct {
 
 const (
 	boxWidth, boxHeight, boxGap, columnGap = 260, 34, 12, 70
-	maxBoxes                               = 12 // in a column; the tables have all
+	maxBoxes                               = 12 // maxBoxes limits a column. The tables on the page list all servers.
 )
 
 // Dependencies lays out what self depends on, and by what it is depended on. Without anything to show it is empty.

@@ -21,10 +21,10 @@ const (
 	CardHeight = 630
 )
 
-// Card is what stands on a card.
+// Card has the texts of a preview picture.
 type Card struct {
 	Title    string
-	Name     string // below the title, in letters of one width
+	Name     string
 	Text     string
 	Facts    []string
 	Initials string
@@ -42,7 +42,7 @@ var (
 	line   = color.RGBA{0xe2, 0xe2, 0xe8, 255}
 )
 
-// PNG draws a card.
+// PNG renders a card.
 func PNG(c Card) ([]byte, error) {
 	drawing.Lock()
 	defer drawing.Unlock()
@@ -51,7 +51,7 @@ func PNG(c Card) ([]byte, error) {
 	palette = append(palette, between(ground, text, 7)...)
 	palette = append(palette, between(ground, quiet, 7)...)
 	palette = append(palette, between(ground, hues[c.Hue%len(hues)], 7)...)
-	img := image.NewPaletted(image.Rect(0, 0, CardWidth, CardHeight), palette) // few colors: a tenth of the bytes
+	img := image.NewPaletted(image.Rect(0, 0, CardWidth, CardHeight), palette) // A palette needs a tenth of the bytes.
 	draw.Draw(img, img.Bounds(), image.NewUniform(ground), image.Point{}, draw.Src)
 
 	hue := hues[c.Hue%len(hues)]
@@ -131,13 +131,17 @@ func fill(img draw.Image, r image.Rectangle, c color.Color) {
 	draw.Draw(img, r, image.NewUniform(c), image.Point{}, draw.Src)
 }
 
-// Badge draws a badge: a label and a value. kind is "", "green", "amber" or "red".
+// Badge renders a badge with a label and a value. The kind is "", "green", "amber", or "red".
 func Badge(label, value, kind string) []byte {
 	fillWith := map[string]string{"": "#4338ca", "green": "#166534", "amber": "#854d0e", "red": "#b01030"}[kind]
 	width := func(s string) int { return len([]rune(s))*66/10 + 14 }
 	a, b := width(label), width(value)
 	title := html.EscapeString(label + ": " + value)
 
-	return fmt.Appendf(nil, `<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="20" role="img" aria-label="%s"><title>%s</title><rect width="%d" height="20" rx="3" fill="#3f3f46"/><path d="M%d 0h%da3 3 0 0 1 3 3v14a3 3 0 0 1-3 3h-%dz" fill="%s"/><g fill="#fff" text-anchor="middle" font-family="Verdana,DejaVu Sans,sans-serif" font-size="11"><text x="%d" y="14">%s</text><text x="%d" y="14">%s</text></g></svg>`,
+	return fmt.Appendf(nil,
+		`<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="20" role="img" aria-label="%s"><title>%s</title>`+
+			`<rect width="%d" height="20" rx="3" fill="#3f3f46"/><path d="M%d 0h%da3 3 0 0 1 3 3v14a3 3 0 0 1-3 3h-%dz" fill="%s"/>`+
+			`<g fill="#fff" text-anchor="middle" font-family="Verdana,DejaVu Sans,sans-serif" font-size="11">`+
+			`<text x="%d" y="14">%s</text><text x="%d" y="14">%s</text></g></svg>`,
 		a+b, title, title, a+b, a, b-3, b-3, fillWith, a/2, html.EscapeString(label), a+b/2, html.EscapeString(value))
 }

@@ -14,7 +14,10 @@ import (
 func TestPNG(t *testing.T) {
 	for _, c := range []svg.Card{
 		{}, {Title: "Postgres", Name: "@acme/postgres", Text: "Read-only SQL.", Facts: []string{"8 tools"}, Initials: "P", Hue: 3},
-		{Title: strings.Repeat("W", 300), Name: strings.Repeat("w", 300), Text: strings.Repeat("word ", 3000), Facts: []string{strings.Repeat("f", 500)}, Initials: "WW", Hue: 99},
+		{
+			Title: strings.Repeat("W", 300), Name: strings.Repeat("w", 300),
+			Text: strings.Repeat("word ", 3000), Facts: []string{strings.Repeat("f", 500)}, Initials: "WW", Hue: 99,
+		},
 		{Title: "日本語 \u202e evil \x00", Text: "👩‍💻\n\n"},
 	} {
 		b, err := svg.PNG(c)
@@ -72,7 +75,9 @@ func TestDependencies(t *testing.T) {
 }
 
 func TestDrawable(t *testing.T) {
-	for text, want := range map[string]bool{"Postgres 17 – für alle": true, "Ελληνικά": true, "Погода": true, "الطقس": true, "天气 Weather": true, "날씨 Weather": false, "Weather 🌦": true, "": true} {
+	for text, want := range map[string]bool{
+		"Postgres 17 – für alle": true, "Ελληνικά": true, "Погода": true, "الطقس": true, "天气 Weather": true, "날씨 Weather": false, "Weather 🌦": true, "": true,
+	} {
 		if got := svg.Drawable(text); got != want {
 			t.Errorf("%q: %v", text, got)
 		}

@@ -46,7 +46,7 @@ func parsed(read func() ([]byte, error)) func() *font.Face {
 	return sync.OnceValue(func() *font.Face {
 		ttf, err := read()
 		if err != nil {
-			panic("svg: " + err.Error()) // the fonts are in the program
+			panic("svg: " + err.Error()) // The fonts are in the program.
 		}
 
 		face, err := font.ParseTTF(bytes.NewReader(ttf))
@@ -118,7 +118,7 @@ const maxRunes = 500
 func (s style) printable(text string) []rune {
 	runes := []rune(strings.Join(strings.Fields(text), " "))
 
-	runes = runes[:min(len(runes), maxRunes)] // more than a card has room for
+	runes = runes[:min(len(runes), maxRunes)] // A card has no room for more.
 
 	return slices.DeleteFunc(runes, func(r rune) bool {
 		return !unicode.IsGraphic(r) || r > 0xffff || s.find(r) == nil

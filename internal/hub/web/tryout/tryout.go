@@ -20,21 +20,21 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 )
 
-// View is what the page shows.
+// View has the data of the page.
 type View struct {
 	*ui.Frame
 	Server   *core.Server
 	Version  string
-	Back     string // path of the capabilities
-	Action   string // path of the form
+	Back     string
+	Action   string
 	Tool     core.Capability
-	Remote   string // host that the arguments are sent to, "" for a server in a sandbox of the hub
-	MaySend  bool   // else one has to sign in
+	Remote   string // Remote is the host that receives the arguments, or "" for a server in a sandbox of the hub.
+	MaySend  bool   // MaySend is false if the visitor has to sign in first.
 	Inputs   []Input
-	JSON     string // arguments that were written by hand
+	JSON     string // JSON has arguments that the visitor wrote by hand.
 	Problem  string
 	Answer   *playground.Answer
-	Declined string // why it cannot be tried
+	Declined string // Declined says why the tool cannot be tried.
 }
 
 // Prepare finds out how the tool is tried, and makes the form.
@@ -48,7 +48,7 @@ func (v *View) Prepare(m *manifest.Manifest, version *core.Version) {
 	v.Fill(nil)
 }
 
-// Fill fills in what was entered; nil for a form that is new.
+// Fill fills in the values of a form. For a new form, they are nil.
 func (v *View) Fill(entered url.Values) {
 	v.Inputs, v.JSON = Inputs(v.Tool.Schema, entered), strings.TrimSpace(entered.Get(jsonName))
 }
@@ -60,8 +60,8 @@ type Input struct {
 	Kind  kind
 	Value string
 
-	Problem string // what is wrong with Value
-	First   bool   // it is the first field with a problem, and gets the focus
+	Problem string // Problem says what is wrong with Value.
+	First   bool   // First marks the first field with a problem, which gets the focus.
 }
 
 type kind string
@@ -74,8 +74,8 @@ const (
 )
 
 const (
-	prefix   = "arg." // before the names of inputs in the form
-	jsonName = "json" // of the field for arguments by hand
+	prefix   = "arg."
+	jsonName = "json"
 )
 
 // Inputs returns the fields of the form, with what was entered. Inputs within inputs are written as JSON.
@@ -119,7 +119,7 @@ func kindOf(f capability.Field) kind {
 	return jsonKind
 }
 
-// Options are what can be chosen for an input.
+// Options returns the choices for an input.
 func (in Input) Options() []string {
 	if len(in.Choices) > 0 {
 		return in.Choices
@@ -128,8 +128,8 @@ func (in Input) Options() []string {
 	return []string{"true", "false"}
 }
 
-// Arguments makes a tool's arguments of what was entered. An empty field leaves its input out. For what is missing or not of
-// its type, it notes the problem at each field, and fails with the first one.
+// Arguments converts the fields of the form to a tool's arguments. An empty field leaves its input out. It notes each missing or
+// invalid value at its field, and fails with the first one.
 func (v *View) Arguments() (json.RawMessage, error) {
 	if v.JSON != "" {
 		var object map[string]json.RawMessage
@@ -177,7 +177,7 @@ func (in Input) value() (json.RawMessage, error) {
 		return nil, core.Errorf(core.Invalid, "%q must be valid text", in.Name)
 	}
 
-	text := strings.ReplaceAll(in.Value, "\r\n", "\n") // as forms send line breaks
+	text := strings.ReplaceAll(in.Value, "\r\n", "\n") // Forms send line breaks as CR LF.
 	asText := func() (json.RawMessage, error) { return json.Marshal(text) }
 	plain := strings.TrimSpace(text)
 
@@ -204,7 +204,8 @@ func (in Input) value() (json.RawMessage, error) {
 			return asText()
 		}
 
-		return nil, core.Errorf(core.Invalid, "%q must be valid JSON of type %s", in.Name, in.Type).WithHint(`example of an array: ["a", "b"]; of an object: {"a": 1}`)
+		return nil, core.Errorf(core.Invalid, "%q must be valid JSON of type %s", in.Name, in.Type).
+			WithHint(`example of an array: ["a", "b"]; of an object: {"a": 1}`)
 	}
 
 	var small bytes.Buffer

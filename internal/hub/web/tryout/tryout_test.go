@@ -34,13 +34,14 @@ func arguments(form url.Values) (json.RawMessage, error) {
 // takes precedence.
 func TestArguments(t *testing.T) {
 	for want, form := range map[string]url.Values{
-		`{"city":"Ghent\nEast","days":2}`:                           entered("arg.city", "Ghent\r\nEast", "arg.days", " 2 "),
-		`{"city":"","days":3}`:                                      entered("arg.days", "3"),
-		`{"city":"true","days":1,"metric":true,"unit":"1"}`:         entered("arg.city", "true", "arg.days", "1", "arg.metric", "true", "arg.unit", "1"),
-		`{"at":{"lat":51.05},"city":"x","days":1,"tags":["a","b"]}`: entered("arg.city", "x", "arg.days", "1", "arg.at", `{ "lat": 51.05 }`, "arg.tags", `["a", "b"]`),
-		`{"city":"x","days":1,"free":"plain words"}`:                entered("arg.city", "x", "arg.days", "1", "arg.free", "plain words"),
-		`{"anything": [1]}`:                                         entered("json", ` {"anything": [1]} `, "arg.city", "not used"),
-		`{"city":"\u003cscript\u003e","days":1.5}`:                  entered("arg.city", "<script>", "arg.days", "1.5"),
+		`{"city":"Ghent\nEast","days":2}`:                   entered("arg.city", "Ghent\r\nEast", "arg.days", " 2 "),
+		`{"city":"","days":3}`:                              entered("arg.days", "3"),
+		`{"city":"true","days":1,"metric":true,"unit":"1"}`: entered("arg.city", "true", "arg.days", "1", "arg.metric", "true", "arg.unit", "1"),
+		`{"at":{"lat":51.05},"city":"x","days":1,"tags":["a","b"]}`: entered("arg.city",
+			"x", "arg.days", "1", "arg.at", `{ "lat": 51.05 }`, "arg.tags", `["a", "b"]`),
+		`{"city":"x","days":1,"free":"plain words"}`: entered("arg.city", "x", "arg.days", "1", "arg.free", "plain words"),
+		`{"anything": [1]}`:                          entered("json", ` {"anything": [1]} `, "arg.city", "not used"),
+		`{"city":"\u003cscript\u003e","days":1.5}`:   entered("arg.city", "<script>", "arg.days", "1.5"),
 	} {
 		got, err := arguments(form)
 		if err != nil || string(got) != want {

@@ -28,7 +28,8 @@ func InstallLink(h hosts.Host, key string, e hosts.Entry) (button, link string) 
 			return "", ""
 		}
 
-		return "Add to Cursor", "cursor://anysphere.cursor-deeplink/mcp/install?name=" + url.QueryEscape(key) + "&config=" + url.QueryEscape(base64.StdEncoding.EncodeToString(b))
+		return "Add to Cursor", "cursor://anysphere.cursor-deeplink/mcp/install?name=" +
+			url.QueryEscape(key) + "&config=" + url.QueryEscape(base64.StdEncoding.EncodeToString(b))
 	}
 
 	return "", ""

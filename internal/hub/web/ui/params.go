@@ -21,14 +21,16 @@ func Kept(params url.Values) url.Values {
 // With sets a parameter, or takes it away when value is empty.
 func With(params url.Values, name, value string) url.Values {
 	out := Kept(params)
-	if out.Set(name, value); value == "" {
+	out.Set(name, value)
+
+	if value == "" {
 		out.Del(name)
 	}
 
 	return out
 }
 
-// Toggled adds a value to a parameter, or takes it away when it is there.
+// Toggled adds a value to a parameter, or removes it if the parameter has it.
 func Toggled(params url.Values, name, value string) url.Values {
 	out := Kept(params)
 	if i := slices.Index(out[name], value); i >= 0 {
@@ -46,7 +48,7 @@ func Toggled(params url.Values, name, value string) url.Values {
 
 // Adding returns what makes the address that has a value more of a parameter, quickly for many values. It is that of Toggled.
 func Adding(path string, params url.Values, name string) func(value string) string {
-	upTo, after := url.Values{}, url.Values{} // an address has its parameters in order
+	upTo, after := url.Values{}, url.Values{} // An address has its parameters in order.
 
 	for n, values := range Kept(params) {
 		if n > name {

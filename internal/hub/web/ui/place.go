@@ -25,7 +25,7 @@ func (p Place) String() string {
 	return base64.RawURLEncoding.EncodeToString(b)
 }
 
-// ParsePlace reads a place; what is none is the beginning.
+// ParsePlace reads a position in a list. An invalid one is the beginning.
 func ParsePlace(s string) *core.ServerAfter {
 	var p Place
 

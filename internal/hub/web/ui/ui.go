@@ -19,16 +19,16 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/web/static"
 )
 
-// Site is what is the same on every page.
+// Site has the data that all pages share.
 type Site struct {
-	Prefix  string // path prefix of BaseURL
+	Prefix  string // Prefix is the path of BaseURL.
 	BaseURL string
 	Version string
 	Assets  *static.Files
 	Now     func() time.Time
-	Icons   bool // show the icons of publishers
+	Icons   bool
 
-	drawn sync.Map // what Once drew, by name
+	drawn sync.Map // drawn has the results of Once by name.
 }
 
 // To returns a link to a path of this hub.
@@ -37,7 +37,7 @@ func (s *Site) To(path string) templ.SafeURL { return templ.SafeURL(s.Prefix + p
 // Asset returns where an asset is found.
 func (s *Site) Asset(name string) string { return s.Prefix + s.Assets.Path(name) }
 
-// Once draws a part that many pages have in common the first time, and then only writes it.
+// Once renders a part that many pages share the first time, and reuses the result.
 func (s *Site) Once(name string, part func() templ.Component) templ.Component {
 	return templ.ComponentFunc(func(ctx context.Context, w io.Writer) error {
 		text, ok := s.drawn.Load(name)
@@ -57,19 +57,19 @@ func (s *Site) Once(name string, part func() templ.Component) templ.Component {
 	})
 }
 
-// Frame is what the layout needs to know of one page.
+// Frame has the data that the layout needs of one page.
 type Frame struct {
 	*Site
-	Title       string // without the hub's name
+	Title       string
 	Description string
-	Path        string // canonical path with query, "" for pages that are not to be found by search engines
-	Image       string // path of the picture shown where the page is shared
-	Feed        string // path of an Atom feed about this page
-	Section     string // browse, docs or security
-	Query       string // shown in the search field
-	Account     string // name of who is signed in
-	Data        any    // JSON-LD
-	NoSearch    bool   // the page has a search field of its own in its middle
+	Path        string // Path is the canonical path with its query, or "" for pages that search engines should skip.
+	Image       string // Image is the path of the preview picture.
+	Feed        string // Feed is the path of an Atom feed about this page.
+	Section     string // Section is browse, docs, or security.
+	Query       string
+	Account     string // Account is the name of the signed-in visitor.
+	Data        any    // Data is shown as JSON-LD.
+	NoSearch    bool   // NoSearch hides the search field in the header, because the page has its own.
 }
 
 // JSONLD returns Data as it may stand in a page: the encoder escapes <, > and &.
@@ -82,7 +82,7 @@ func (f *Frame) JSONLD() string {
 	return string(b)
 }
 
-// HtmxConfig keeps htmx from what the content security policy forbids: styles and code in the page.
+// HtmxConfig turns off inline styles and code in htmx, which the content security policy forbids.
 const HtmxConfig = `{"includeIndicatorStyles":false,"allowEval":false,"historyCacheSize":0,"selfRequestsOnly":true,"scrollIntoViewOnBoost":false}`
 
 // ServerPath returns the path of a server's page, as "/servers/@acme/postgres".
@@ -123,7 +123,10 @@ func Ago(t, now time.Time) string {
 	for _, unit := range []struct {
 		size time.Duration
 		name string
-	}{{365 * 24 * time.Hour, "year"}, {30 * 24 * time.Hour, "month"}, {7 * 24 * time.Hour, "week"}, {24 * time.Hour, "day"}, {time.Hour, "hour"}, {time.Minute, "minute"}} {
+	}{
+		{365 * 24 * time.Hour, "year"}, {30 * 24 * time.Hour, "month"}, {7 * 24 * time.Hour, "week"},
+		{24 * time.Hour, "day"}, {time.Hour, "hour"}, {time.Minute, "minute"},
+	} {
 		if d >= unit.size {
 			return core.Plural(int(d/unit.size), unit.name) + " ago"
 		}
@@ -135,7 +138,7 @@ func Ago(t, now time.Time) string {
 // Icon is a drawing next to text that says the same.
 func Icon(name string) templ.Component { return templ.Raw(icons[name]) }
 
-// DisplayTitle is what a server is called in headings.
+// DisplayTitle returns the name of a server for headings.
 func DisplayTitle(s *core.Server) string {
 	if s.Title != "" {
 		return core.WithoutBidi(s.Title)
@@ -153,7 +156,9 @@ func Current(is bool) templ.Attributes {
 	return templ.Attributes{"aria-current": "page"}
 }
 
-var packageWords = map[string]string{"npm": "npm", "pypi": "PyPI", "oci": "container", "mcpb": "MCPB", "nuget": "NuGet", "cargo": "Cargo", "bundle": "bundle", "remote": "remote"}
+var packageWords = map[string]string{
+	"npm": "npm", "pypi": "PyPI", "oci": "container", "mcpb": "MCPB", "nuget": "NuGet", "cargo": "Cargo", "bundle": "bundle", "remote": "remote",
+}
 
-// PackageWord is what people call a kind of package.
+// PackageWord returns the usual name of a kind of package.
 func PackageWord(kind string) string { return cmp.Or(packageWords[kind], kind) }

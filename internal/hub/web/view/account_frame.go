@@ -19,7 +19,9 @@ import (
 const maxForm = 16 << 10
 
 // pastedFields are the fields with a name, address, or code, which people copy from emails and chats.
-var pastedFields = []string{"user", "email", "code", "token", "who", "to", "owner", "namespace", "member", "holder", "team", "target", "tag", "issuer", "url", "webhook"}
+var pastedFields = []string{
+	"user", "email", "code", "token", "who", "to", "owner", "namespace", "member", "holder", "team", "target", "tag", "issuer", "url", "webhook",
+}
 
 // Form reads the fields of a form.
 func (s *Site) Form(w http.ResponseWriter, r *http.Request) (url.Values, error) {
@@ -40,19 +42,19 @@ func (s *Site) Form(w http.ResponseWriter, r *http.Request) (url.Values, error) 
 type AccountView struct {
 	*ui.Frame
 	Who      *core.Account
-	Scopes   []string // namespaces
+	Scopes   []string
 	Admin    bool
 	Tab      string
 	Problem  string
 	Errors   FieldErrors
 	Servers  []*core.Server
-	Feedback []registry.Feedback // for each of them
+	Feedback []registry.Feedback // Feedback has one entry for each server.
 	Paging   Paging
-	Names    string // featured, one a line
+	Names    string // Names has the featured servers, one on each line.
 	Saved    bool
 }
 
-// NewAccountView starts a page about the account of who is signed in; who is not is asked to.
+// NewAccountView starts a page about the visitor's account. It redirects anonymous visitors to the sign-in page, and returns nil.
 func (s *Site) NewAccountView(w http.ResponseWriter, r *http.Request, tab, title string) (*AccountView, core.Actor, error) {
 	actor, err := SignedIn(r)
 	if err != nil {
@@ -117,7 +119,7 @@ func (v *AccountView) ShowRefusal(err error) int {
 	return ProblemStatus[e.Kind]
 }
 
-// ConfirmOr sends the user to confirm and then to next, if that is what err asks for. Otherwise it returns err.
+// ConfirmOr sends the user to confirm and then to next, if err asks for a confirmation. Otherwise it returns err.
 func (s *Site) ConfirmOr(w http.ResponseWriter, err error, next string) error {
 	switch to := "/login/confirm?next=" + url.QueryEscape(next); {
 	case errors.Is(err, auth.ErrConfirm):

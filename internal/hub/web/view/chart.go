@@ -14,7 +14,7 @@ const (
 
 // Chart is installs by day, as bars.
 type Chart struct {
-	Bars        []chartBar // of days that have installs
+	Bars        []chartBar // Bars has only the days with installs.
 	Most, Total int64
 	From, To    time.Time
 }

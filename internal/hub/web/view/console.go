@@ -16,15 +16,15 @@ import (
 // Console is a page on which signed-in people change things. Each action is a form that is sent to PATH/NAME, and leads back to
 // the page.
 type Console struct {
-	Path    string // pattern
+	Path    string
 	Show    func(*ConsoleRequest) (templ.Component, error)
 	Actions map[string]ConsoleAction
 }
 
-// ConsoleAction is what a form does.
+// ConsoleAction handles one form.
 type ConsoleAction struct {
 	Run     func(*ConsoleRequest) error
-	Confirm bool // it cannot be undone, or gives access, so a browser that was left open is not enough
+	Confirm bool // Confirm is for actions that cannot be undone or give access, for which an open browser is not enough.
 }
 
 // ConsoleRequest is a request for a console.
@@ -33,9 +33,9 @@ type ConsoleRequest struct {
 	*http.Request
 	Actor core.Actor
 	Ctx   context.Context
-	Here  string // path of the page
-	Next  string // where an action leads
-	Hint  string // for the problem
+	Here  string // Here is the path of the page.
+	Next  string // Next is where an action leads.
+	Hint  string // Hint belongs to Problem.
 }
 
 func (c *ConsoleRequest) Field(name string) string { return strings.TrimSpace(c.PostForm.Get(name)) }
@@ -112,7 +112,7 @@ func (s *Site) act(w http.ResponseWriter, c *ConsoleRequest, page Console, actio
 	}
 
 	e, ok := errors.AsType[*core.Error](err)
-	if !ok || e.Kind != core.Invalid && e.Kind != core.Exists && e.Kind != core.Conflict && e.Kind != core.NotFound {
+	if !ok || (e.Kind != core.Invalid && e.Kind != core.Exists && e.Kind != core.Conflict && e.Kind != core.NotFound) {
 		return err
 	}
 
@@ -130,22 +130,22 @@ func (c *ConsoleRequest) TypedAgain(name string) error {
 	return nil
 }
 
-// visit finds out who is asking, and lets the request see the servers that they can.
+// visit identifies the visitor, and lets the request see the servers that they can.
 func (s *Site) visit(w http.ResponseWriter, r *http.Request) *http.Request {
 	known := s.identify(w, r)
-	if !Visitor(known).InPerson() { // keys and the tokens of applications are not cookies
+	if !Visitor(known).InPerson() { // Keys and the tokens of applications are not cookies.
 		return r
 	}
 
 	return known.WithContext(core.WithViewer(known.Context(), Visitor(known).Viewer()))
 }
 
-// ForVisitor serves what is no page, but depends on the visitor.
+// ForVisitor identifies the visitor for a handler that serves files instead of pages.
 func (s *Site) ForVisitor(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) { next(w, s.visit(w, r)) }
 }
 
-// CachingFor returns a Cache-Control header that keeps what a visitor may see from shared caches.
+// CachingFor returns a Cache-Control header that keeps restricted content out of shared caches.
 func CachingFor(r *http.Request, age string) string {
 	if core.ViewerOf(r.Context()).Public() {
 		return "public, max-age=" + age

@@ -8,7 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// FieldErrors are what is wrong with the fields of a form, in their order.
+// FieldErrors lists the mistakes in the fields of a form, in their order.
 type FieldErrors []core.Issue
 
 // FormErrors returns the errors that belong to fields, or else the message for the whole form.

@@ -8,11 +8,11 @@ import (
 	"github.com/klauspost/compress/gzip"
 )
 
-// zippers are compressors at rest: one takes most of a megabyte to make.
-var zippers = sync.Pool{New: func() any {
+// compressors is a pool of compressors, each of which takes most of a megabyte.
+var compressors = sync.Pool{New: func() any {
 	w, err := gzip.NewWriterLevel(io.Discard, gzip.BestSpeed)
 	if err != nil {
-		panic("zip: " + err.Error()) // the level is a constant
+		panic("zip: " + err.Error()) // The level is a constant.
 	}
 
 	return w
@@ -29,27 +29,27 @@ func Pack(b []byte) []byte {
 
 // PackInto adds to buf what Pack returns.
 func PackInto(buf *bytes.Buffer, b []byte) {
-	w := zippers.Get().(*gzip.Writer)
+	w := compressors.Get().(*gzip.Writer)
 	w.Reset(buf)
-	_, _ = w.Write(b) // a buffer does not fail
+	_, _ = w.Write(b) // A buffer does not fail.
 	_ = w.Close()
-	zippers.Put(w)
+	compressors.Put(w)
 }
 
-// unzippers are decompressors at rest.
-var unzippers = sync.Pool{New: func() any { return new(gzip.Reader) }}
+// decompressors is a pool of decompressors.
+var decompressors = sync.Pool{New: func() any { return new(gzip.Reader) }}
 
 // Unpack undoes Pack.
 func Unpack(b []byte) ([]byte, error) {
-	r := unzippers.Get().(*gzip.Reader)
-	defer unzippers.Put(r)
+	r := decompressors.Get().(*gzip.Reader)
+	defer decompressors.Put(r)
 
 	if err := r.Reset(bytes.NewReader(b)); err != nil {
 		return nil, err
 	}
 
 	var out bytes.Buffer
-	out.Grow(5 * len(b)) // as pages are
+	out.Grow(5 * len(b))
 	_, err := out.ReadFrom(r)
 
 	return out.Bytes(), err

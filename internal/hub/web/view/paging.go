@@ -13,8 +13,8 @@ const PageRows = 100
 
 // Paging is the place of a page in a list.
 type Paging struct {
-	From, To, Total int    // From is the number of rows before the page
-	Previous, Next  string // addresses; "" for none
+	From, To, Total int    // From is the number of rows before the page.
+	Previous, Next  string // These addresses are empty at the ends of the list.
 }
 
 // Paged returns the rows on the page that a request asks for. Tables use it instead of a limit, so that every row can be

@@ -21,8 +21,8 @@ type ProblemView struct {
 	Hint      string
 	RequestID string
 	Near      []*core.Server
-	Searched  string // what to search for instead
-	Versions  string // path of the versions to choose from
+	Searched  string // Searched is a query to suggest.
+	Versions  string // Versions is the path of the list of versions.
 }
 
 var ProblemStatus = map[core.Kind]int{
@@ -78,7 +78,7 @@ func (s *Site) suggestInstead(r *http.Request, v *ProblemView, kind core.Kind) {
 	if name != "" {
 		if srv, err := s.Registry.Server(r.Context(), ServerName(r)); err == nil {
 			if kind == core.Gone {
-				v.Hint = "" // the link says it
+				v.Hint = ""
 			}
 
 			if srv.Latest.State != core.Unpublished {
@@ -93,11 +93,11 @@ func (s *Site) suggestInstead(r *http.Request, v *ProblemView, kind core.Kind) {
 
 	near, err := s.Search.Similar(r.Context(), strings.TrimSuffix(scope+"/"+name, "/"), 20)
 	if err != nil {
-		return // the page is of use without them
+		return
 	}
 
 	near = slices.DeleteFunc(near, func(srv *core.Server) bool { return !similarName(v.Searched, srv.Name) })
-	v.Near = near[:min(len(near), 6)] // suggestions
+	v.Near = near[:min(len(near), 6)] // These are only suggestions.
 }
 
 // similarName reports whether a word of what was looked for is in a name, perhaps with a typo.

@@ -20,7 +20,8 @@ import (
 )
 
 // csp lets a page load only what this hub serves, and no script or style in the page itself.
-const csp = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
+const csp = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src " +
+	"'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
 // AllowFormsToLeave lets the response to a page's forms redirect to other sites. Browsers apply form-action to every redirect
 // that follows, including those of the other site, so no list of hosts would do.
@@ -28,19 +29,19 @@ func AllowFormsToLeave(w http.ResponseWriter) {
 	w.Header().Set("Content-Security-Policy", strings.Replace(csp, " form-action 'self';", "", 1))
 }
 
-// NoStore is what a page says of itself that must not be kept, here or in between.
+// NoStore is the Cache-Control header of a page that neither the hub nor a proxy may keep.
 const NoStore = "no-store"
 
 const htmlType = "text/html; charset=utf-8"
 
-// answer is what a page's function says; it is sent when it is whole.
+// answer buffers the response of a page until it is complete.
 type answer struct {
 	header http.Header
 	status int
 	body   *bytes.Buffer
 }
 
-// bodies are buffers at rest: a page is drawn into one, and sent.
+// bodies is a pool of buffers for pages.
 var bodies = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 // maxBody is the largest buffer that is used again, in bytes.
@@ -65,7 +66,7 @@ func (a *answer) Write(b []byte) (int, error) { return a.body.Write(b) }
 
 type PageFunc func(http.ResponseWriter, *http.Request) error
 
-// Page makes a handler of a page's function: it knows who is asking, and shows errors as pages.
+// Page turns the function of a page into a handler, which identifies the visitor and shows errors as pages.
 func (s *Site) Page(fn PageFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		s.respond(w, s.visit(w, r), fn)
@@ -79,15 +80,15 @@ func (s *Site) Fail(w http.ResponseWriter, r *http.Request, err error) {
 
 func (s *Site) respond(w http.ResponseWriter, r *http.Request, fn PageFunc) {
 
-	a := s.draw(w.Header(), r, fn)
+	a := s.render(w.Header(), r, fn)
 	defer a.free()
 
 	a.header.Set("Cache-Control", NoStore)
 	s.send(w, r, a.header.Get("Content-Type"), a.status, a.body.Bytes(), nil)
 }
 
-// draw runs a page's function. The answer shares the header h.
-func (s *Site) draw(h http.Header, r *http.Request, fn PageFunc) *answer {
+// render runs a page's function. The answer shares the header h.
+func (s *Site) render(h http.Header, r *http.Request, fn PageFunc) *answer {
 	a := &answer{header: h, status: http.StatusOK, body: bodies.Get().(*bytes.Buffer)}
 	if err := fn(a, r); err != nil {
 		a.body.Reset()
@@ -106,17 +107,17 @@ func (s *Site) draw(h http.Header, r *http.Request, fn PageFunc) *answer {
 }
 
 const (
-	keptFor    = 30 * time.Second // install counts and relative times change without a generation
-	maxKept    = 256 << 10        // bytes of a compressed page that is kept
-	maxKeptURI = 512
+	cacheTTL    = 30 * time.Second // Install counts and relative times change without a generation.
+	maxCachedPage    = 256 << 10        // maxKept limits a compressed page in the cache, in bytes.
+	maxCachedURI = 512
 	worthGzip  = 1024
 )
 
-// Cached is page for what is the same for everybody who is not signed in. It is kept, compressed, under the
-// generation of the catalog.
+// Cached is like Page, for pages that are the same for all anonymous visitors. They are cached, compressed, until the catalog
+// changes.
 func (s *Site) Cached(fn PageFunc) http.HandlerFunc { return s.CachedIn(s.Cache, fn) }
 
-// CachedIn is kept in a cache of its own, nil for none.
+// CachedIn is like Cached with another cache, which may be nil.
 func (s *Site) CachedIn(cache core.Cache, fn PageFunc) http.HandlerFunc {
 	slow := s.Page(fn)
 
@@ -128,7 +129,7 @@ func (s *Site) CachedIn(cache core.Cache, fn PageFunc) http.HandlerFunc {
 
 		key := ""
 
-		if uri := knownAddress(r); cache != nil && len(uri) <= maxKeptURI {
+		if uri := knownAddress(r); cache != nil && len(uri) <= maxCachedURI {
 			local, seen := s.Registry.Generation()
 			key = "drawn " + uri + " " + strconv.FormatUint(local, 36) + "." + strconv.FormatInt(seen, 36)
 		}
@@ -137,7 +138,7 @@ func (s *Site) CachedIn(cache core.Cache, fn PageFunc) http.HandlerFunc {
 		if kept == nil {
 			var own *answer
 
-			kept, own = s.inTurn(w, r, cache, key, fn)
+			kept, own = s.renderLimited(w, r, cache, key, fn)
 			switch {
 			case own != nil:
 				own.header.Set("Cache-Control", NoStore)
@@ -166,35 +167,35 @@ func stored(ctx context.Context, cache core.Cache, key string) []byte {
 	return b
 }
 
-// inTurn draws a page when it is its turn. It returns the page as it is kept, or else the answer that is for this request
-// alone; neither when all requests have ended.
-func (s *Site) inTurn(w http.ResponseWriter, r *http.Request, cache core.Cache, key string, fn PageFunc) ([]byte, *answer) {
+// renderLimited renders a page once the limiter allows it. It returns the page in its cached form, or else a response for this request
+// alone. If the request has ended, it returns neither.
+func (s *Site) renderLimited(w http.ResponseWriter, r *http.Request, cache core.Cache, key string, fn PageFunc) ([]byte, *answer) {
 	ctx, give, err := s.Rendering.Acquire(r.Context())
 	if err != nil {
 		return nil, nil
 	}
 	defer give()
 
-	if b := stored(ctx, cache, key); b != nil { // another request has stored it
+	if b := stored(ctx, cache, key); b != nil { // Another request has stored it.
 		return b, nil
 	}
 
 	r = r.WithContext(ctx)
 
-	a := s.draw(w.Header(), r, fn)
+	a := s.render(w.Header(), r, fn)
 	if a.status != http.StatusOK || a.header.Get("Location") != "" || a.header.Get("Cache-Control") == NoStore {
 		return nil, a
 	}
 	defer a.free()
 
 	page := a.body.Bytes()
-	PackInto(a.body, page) // behind it
+	PackInto(a.body, page)
 	small := a.body.Bytes()[len(page):]
 	sum := sha256.Sum256(small)
 
 	b := slices.Concat([]byte(a.header.Get("Content-Type")+"\n"+`W/"`+hex.EncodeToString(sum[:10])+"\"\n"), small)
-	if key != "" && len(small) <= maxKept {
-		cache.Set(r.Context(), key, b, keptFor)
+	if key != "" && len(small) <= maxCachedPage {
+		cache.Set(r.Context(), key, b, cacheTTL)
 	}
 
 	return b, nil
@@ -243,7 +244,7 @@ func (s *Site) send(w http.ResponseWriter, r *http.Request, kind string, status 
 	h := w.Header()
 	h.Set("Content-Type", kind)
 	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Referrer-Policy", "no-referrer") // links with secrets, and what people search for, stay here
+	h.Set("Referrer-Policy", "no-referrer") // Links with secrets, and what people search for, stay here.
 
 	if kind == htmlType {
 		h.Set("Content-Security-Policy", cmp.Or(h.Get("Content-Security-Policy"), csp))
@@ -273,10 +274,10 @@ func (s *Site) send(w http.ResponseWriter, r *http.Request, kind string, status 
 
 	h.Set("Content-Length", strconv.Itoa(len(body)))
 	w.WriteHeader(status)
-	_, _ = w.Write(body) // the browser is gone when this fails
+	_, _ = w.Write(body) // The browser is gone when this fails.
 }
 
-// Show draws a component as an HTML page.
+// Show renders a component as an HTML page.
 func (s *Site) Show(w http.ResponseWriter, r *http.Request, status int, page templ.Component) error {
 	w.Header().Set("Content-Type", htmlType)
 	w.WriteHeader(status)

@@ -27,7 +27,7 @@ func Visitor(r *http.Request) core.Actor {
 	return a
 }
 
-// hasSession reports whether the browser says it is signed in.
+// hasSession reports whether the request has a session cookie.
 func hasSession(r *http.Request) bool {
 	for _, name := range []string{AccessCookie, RenewCookie} {
 		if c, err := r.Cookie(name); err == nil && c.Value != "" {
@@ -38,7 +38,8 @@ func hasSession(r *http.Request) bool {
 	return false
 }
 
-// identify finds out who is asking, renews a session whose access token is over, and forgets one that ended.
+// identify adds the visitor to a request. It renews a session whose access token has expired, and removes the cookies of an ended
+// one.
 func (s *Site) identify(w http.ResponseWriter, r *http.Request) *http.Request {
 	if !hasSession(r) {
 		return r
@@ -57,7 +58,7 @@ func (s *Site) identify(w http.ResponseWriter, r *http.Request) *http.Request {
 	}
 
 	session, err := s.sessions.renew(c.Value, s.Now(), func() (*auth.Session, error) {
-		return s.Auth.Refresh(context.WithoutCancel(ctx), c.Value, id) // a browser that goes away must not lose the login
+		return s.Auth.Refresh(context.WithoutCancel(ctx), c.Value, id) // A browser that goes away must not lose the login.
 	})
 	if err != nil {
 		if core.KindOf(err) == core.Unauthenticated {
@@ -93,7 +94,9 @@ func (s *Site) SetCookie(w http.ResponseWriter, name, value string, ttl time.Dur
 		age = -1
 	}
 
-	http.SetCookie(w, &http.Cookie{Name: name, Value: value, Path: s.Prefix + "/", MaxAge: age, HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: strings.HasPrefix(s.BaseURL, "https://")})
+	http.SetCookie(w, &http.Cookie{
+		Name: name, Value: value, Path: s.Prefix + "/", MaxAge: age, HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: strings.HasPrefix(s.BaseURL, "https://"),
+	})
 }
 
 // Attempt runs check, which verifies a secret, within the limits for failed attempts.
@@ -106,7 +109,7 @@ func (s *Site) MayMail(r *http.Request, address string) error {
 	return auth.Attempt{Limiter: s.Limiter, Network: s.Caller(r), User: address}.MayMail(r.Context())
 }
 
-// Caller is the address of who is asking.
+// Caller returns the address of the visitor.
 func (s *Site) Caller(r *http.Request) string {
 	if s.Client != nil {
 		return s.Client(r)
@@ -131,7 +134,8 @@ func SignedIn(r *http.Request) (core.Actor, error) {
 
 // LocalPath returns the path to open after signing in. Addresses of other sites become the account page.
 func LocalPath(next string) string {
-	if u, err := url.Parse(next); err != nil || u.Host != "" || u.Scheme != "" || !strings.HasPrefix(u.Path, "/") || strings.HasPrefix(next, "//") || strings.Contains(next, `\`) {
+	if u, err := url.Parse(next); err != nil || u.Host != "" || u.Scheme != "" ||
+		!strings.HasPrefix(u.Path, "/") || strings.HasPrefix(next, "//") || strings.Contains(next, `\`) {
 		return "/account"
 	}
 

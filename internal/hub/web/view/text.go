@@ -13,13 +13,13 @@ const maxQuery = 400
 
 // Choice is a link that may be the current one.
 type Choice struct {
-	ID       string // of the application it stands for
+	ID       string // ID identifies an AI application.
 	Label    string
 	URL      string
 	Selected bool
 }
 
-// CleanQuery cuts what is searched for at maxQuery bytes, and drops what is no text.
+// CleanQuery cuts a query at maxQuery bytes, and drops invalid UTF-8.
 func CleanQuery(q string) string {
 	q = strings.ToValidUTF8(strings.TrimSpace(q), "")
 	if len(q) > maxQuery {
@@ -27,7 +27,7 @@ func CleanQuery(q string) string {
 	}
 
 	if !strings.ContainsFunc(q, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsNumber(r) }) {
-		return "" // there is no word in it
+		return ""
 	}
 
 	return strings.ReplaceAll(q, "\x00", "")

@@ -60,8 +60,8 @@ func Known(a *app.App, s string) (nameref.Ref, error) {
 	return nameref.ParseRef(s)
 }
 
-// meant is the installed server that an argument without a scope names.
-type meant struct {
+// match is the installed server that an argument without a scope names.
+type match struct {
 	name core.Name
 	of   core.Name // of is the server behind an alias.
 	rng  string    // rng is "@" and what was written after it.
@@ -69,15 +69,15 @@ type meant struct {
 
 // findByShortName finds the installed server for an argument without a scope. others are the names of installed servers, for
 // suggestions.
-func findByShortName(a *app.App, s string, global bool) (full meant, others []string, err error) {
+func findByShortName(a *app.App, s string, global bool) (full match, others []string, err error) {
 	base, rng := cutRange(s)
 	if !canBeShort(base) {
-		return meant{}, nil, nil
+		return match{}, nil, nil
 	}
 
 	h, err := a.Store()
 	if err != nil {
-		return meant{}, nil, err
+		return match{}, nil, err
 	}
 
 	places := []store.Project{store.FindProject(a.Dir), h.Global()}
@@ -88,20 +88,20 @@ func findByShortName(a *app.App, s string, global bool) (full meant, others []st
 	for _, p := range places {
 		names, err := namesIn(h, p)
 		if err != nil {
-			return meant{}, nil, err
+			return match{}, nil, err
 		}
 
 		if of, ok := names[core.Name(base)]; ok {
-			return meant{core.Name(base), of, rng}, others, nil
+			return match{core.Name(base), of, rng}, others, nil
 		}
 
-		var fit []meant
+		var fit []match
 
 		for _, n := range slices.SortedFunc(maps.Keys(names), app.CompareNames) {
 			others = append(others, n.Base())
 
 			if strings.EqualFold(n.Base(), base) || packageIs(names[n], base) {
-				fit = append(fit, meant{n, names[n], rng})
+				fit = append(fit, match{n, names[n], rng})
 			}
 		}
 
@@ -115,12 +115,12 @@ func findByShortName(a *app.App, s string, global bool) (full meant, others []st
 				all = append(all, m.name.String())
 			}
 
-			return meant{}, nil, app.Usage("several installed servers are named %s: %s", progress.Clean(base), core.List(all)).
+			return match{}, nil, app.Usage("several installed servers are named %s: %s", progress.Clean(base), core.List(all)).
 				WithHint("use the full name, such as %s", all[0])
 		}
 	}
 
-	return meant{}, others, nil
+	return match{}, others, nil
 }
 
 // packageIs reports whether a server is a package with a name, such as excel-mcp-server, which the project calls excel.

@@ -35,7 +35,7 @@ type Provider struct {
 	now   func() time.Time
 	mu    sync.Mutex
 	user  Claims
-	codes map[string]url.Values // to the parameters of their authorization
+	codes map[string]url.Values // codes has the parameters of each authorization, by its code.
 }
 
 // New starts a provider that ends with the test.
@@ -72,7 +72,7 @@ func (p *Provider) serve(w http.ResponseWriter, r *http.Request) {
 	switch path := r.URL.Path; path {
 	case "/.well-known/openid-configuration", "/organizations/v2.0/.well-known/openid-configuration":
 		issuer := p.URL
-		if strings.HasPrefix(path, "/organizations/") { // as Entra ID answers for all tenants
+		if strings.HasPrefix(path, "/organizations/") { // Entra ID answers like this for all tenants.
 			issuer += "/{tenantid}/v2.0"
 		}
 
@@ -104,7 +104,7 @@ func (p *Provider) serve(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusBadRequest)
 	}
 
-	_ = json.NewEncoder(w).Encode(out) // the client reports it
+	_ = json.NewEncoder(w).Encode(out) // The client reports it.
 }
 
 func (p *Provider) tokens(r *http.Request) any {
@@ -116,7 +116,8 @@ func (p *Provider) tokens(r *http.Request) any {
 	asked := p.codes[r.FormValue("code")]
 	delete(p.codes, r.FormValue("code"))
 
-	if secret != "s3cret" || asked.Get("redirect_uri") != r.FormValue("redirect_uri") || asked.Get("code_challenge") != oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier")) {
+	if secret != "s3cret" || asked.Get("redirect_uri") != r.FormValue("redirect_uri") ||
+		asked.Get("code_challenge") != oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier")) {
 		return nil
 	}
 

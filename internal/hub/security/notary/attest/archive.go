@@ -34,7 +34,7 @@ func (s *search) archive(ctx context.Context, p *model.Package) error {
 			return err
 		}
 
-		if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) { // some servers answer every URL with a page or the archive
+		if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) { // Some servers answer every URL with a page or the archive.
 			s.verify("mcpb", artifact, digest, text)
 			break
 		}

@@ -27,34 +27,34 @@ import (
 
 const (
 	maxAnswer     = 8 << 20
-	maxSignatures = 10 // of one artifact from one source
-	maxArtifacts  = 30 // of one version
-	maxShown      = 60 // attestations of one version
+	maxSignatures = 10 // maxSignatures is the limit for one artifact from one source.
+	maxArtifacts  = 30 // maxArtifacts is the limit for one version.
+	maxShown      = 60 // maxShown limits the attestations of one version.
 	maxTime       = 3 * time.Minute
 )
 
 // Finder looks for attestations.
 type Finder struct {
 	Roots       sigstore.Roots
-	CodeSigning *x509.CertPool // for signatures inside of MCPB archives; nil for the authorities of the system
+	CodeSigning *x509.CertPool // CodeSigning verifies signatures inside of MCPB archives. If it is nil, the authorities of the system do.
 
-	NPM, PyPI   string // URLs of the registries, for packages that name none
+	NPM, PyPI   string // These are the URLs of the registries, for packages that name none.
 	GitHubAPI   string
-	GitHubToken string // may be ""
+	GitHubToken string
 
-	OperatorHTTP *http.Client // for those URLs
-	UserHTTP     *http.Client // for addresses in manifests
+	OperatorHTTP *http.Client // OperatorHTTP is for the URLs above.
+	UserHTTP     *http.Client // UserHTTP is for addresses in manifests.
 	Now          func() time.Time
 }
 
 // search is the work on one version.
 type search struct {
 	*Finder
-	repository string // in the manifest
+	repository string
 
 	found     []wire.Attestation
-	signers   map[string][]string // by artifact; an artifact without any is listed, too
-	uncovered bool                // it has parts that no signature can stand for
+	signers   map[string][]string // signers has an entry for each artifact, also without signers.
+	uncovered bool                // uncovered means that the version has parts that no signature can cover.
 }
 
 // Find is a notary.Attester.
@@ -104,7 +104,7 @@ func (s *search) entry(ctx context.Context, m *manifest.Manifest, spec manifest.
 		return s.npm(ctx, r)
 	case ok && err == nil:
 		return s.pypi(ctx, r)
-	case !spec.NeedsBundle(): // a remote server, or a program that is there already
+	case !spec.NeedsBundle(): // The entry is a remote server, or an installed program.
 		s.uncovered = true
 	}
 
@@ -140,7 +140,7 @@ func (s *search) coverage() (all [][]string) {
 }
 
 func sha256Of(digest string) sigstore.Digest {
-	sum, _ := hex.DecodeString(strings.TrimPrefix(digest, "sha256:")) // an invalid one matches no signature
+	sum, _ := hex.DecodeString(strings.TrimPrefix(digest, "sha256:")) // An invalid digest matches no signature.
 	return sigstore.Digest{Algorithm: "sha256", Sum: sum}
 }
 
@@ -152,7 +152,7 @@ func (s *search) verify(source, artifact string, digest sigstore.Digest, text []
 		return
 	}
 
-	if source == "npm" && !b.Keyless() { // the registry's own statement that it published the package
+	if source == "npm" && !b.Keyless() { // This is the registry's own statement that it published the package.
 		return
 	}
 
@@ -174,7 +174,7 @@ func (s *search) add(source, artifact string, digest sigstore.Digest, id *sigsto
 		a.Signer, a.Issuer, a.Repository, a.Commit = clean(id.Signer), clean(id.Issuer), clean(id.Repository), clean(id.Commit)
 		a.Elsewhere = a.Repository != "" && s.repository != "" && !strings.EqualFold(a.Repository, s.repository)
 
-		if a.Signer == id.Signer && !slices.Contains(s.signers[artifact], a.Signer) { // a shortened name could match a policy
+		if a.Signer == id.Signer && !slices.Contains(s.signers[artifact], a.Signer) { // A shortened name could match a policy.
 			s.signers[artifact] = append(s.signers[artifact], a.Signer)
 		}
 	}
@@ -207,7 +207,7 @@ func open(ctx context.Context, client *http.Client, url string, header ...string
 	resp.Body.Close()
 
 	limited := resp.Header.Get("X-Ratelimit-Remaining") == "0" || resp.Header.Get("Retry-After") != ""
-	if resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusGone || resp.StatusCode == http.StatusForbidden && !limited {
+	if resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusGone || (resp.StatusCode == http.StatusForbidden && !limited) {
 		return nil, nil
 	}
 

@@ -77,7 +77,8 @@ func TestBundles(t *testing.T) {
 
 	for name, s := range cases(a) {
 		id, err := verify(roots, core.JSON(s.bundle()))
-		if (err == nil) != strings.HasPrefix(name, "valid") || err == nil && id.Signer != workflow || strings.HasPrefix(name, "unknown") && !errors.Is(err, sigstore.ErrUntrusted) {
+		if (err == nil) != strings.HasPrefix(name, "valid") || (err == nil && id.Signer != workflow) ||
+			(strings.HasPrefix(name, "unknown") && !errors.Is(err, sigstore.ErrUntrusted)) {
 			t.Errorf("%s: %+v, %v", name, id, err)
 		}
 	}
@@ -166,7 +167,9 @@ func (o *outside) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (o *outside) stockImage(image string) {
 	manifest := func(media string, data []byte, annotations object) []byte {
 		o.files["/v2/db/blobs/"+digest.SHA256(data)] = data
-		return core.JSON(object{"schemaVersion": 2, "layers": []object{{"mediaType": media, "digest": digest.SHA256(data), "size": len(data), "annotations": annotations}}})
+		return core.JSON(object{
+			"schemaVersion": 2, "layers": []object{{"mediaType": media, "digest": digest.SHA256(data), "size": len(data), "annotations": annotations}},
+		})
 	}
 
 	payload := core.JSON(object{"critical": object{"image": object{"docker-manifest-digest": image}}})
@@ -176,7 +179,9 @@ func (o *outside) stockImage(image string) {
 
 	o.files["/v2/"] = nil
 	o.files["/v2/db/manifests/"+strings.Replace(image, ":", "-", 1)+".sig"] = manifest("application/vnd.dev.cosign.simplesigning.v1+json", payload,
-		object{"dev.cosignproject.cosign/signature": s.bytes, "dev.sigstore.cosign/certificate": string(s.by.pem()), "dev.sigstore.cosign/bundle": string(core.JSON(entry))})
+		object{
+			"dev.cosignproject.cosign/signature": s.bytes, "dev.sigstore.cosign/certificate": string(s.by.pem()), "dev.sigstore.cosign/bundle": string(core.JSON(entry)),
+		})
 
 	attached := manifest("application/vnd.dev.sigstore.bundle.v0.3+json", core.JSON(o.attest("sha256", sha(nil), signedAt).bundle()), nil)
 	o.files["/v2/db/manifests/"+digest.SHA256(attached)] = attached
@@ -197,7 +202,8 @@ func (o *outside) stockPackages() {
 
 	for _, name := range []string{"db", "half"} {
 		o.files["/integrity/"+name+"/1.0.0/db.whl/provenance"] = core.JSON(object{"attestation_bundles": []object{{"attestations": []object{{
-			"envelope": object{"statement": s.statement, "signature": s.bytes}, "verification_material": object{"certificate": s.by.cert.Raw, "transparency_entries": []object{s.entry}}}}}}})
+			"envelope":              object{"statement": s.statement, "signature": s.bytes},
+			"verification_material": object{"certificate": s.by.cert.Raw, "transparency_entries": []object{s.entry}}}}}}})
 	}
 }
 
@@ -240,7 +246,9 @@ func TestSources(t *testing.T) {
 		{o.archive("good.mcpb", large, large), "mcpb verified, mcpb verified, covered"},
 		{o.archive("changed.mcpb", file, large), "mcpb verified, mcpb invalid, covered"},
 	} {
-		v := &core.Version{Manifest: []byte(`{"name": "@acme/db", "version": "1.0.0", "repository": "https://github.com/acme/db", "servers": {"default": ` + tt.server + `}}`)}
+		v := &core.Version{
+			Manifest: []byte(`{"name": "@acme/db", "version": "1.0.0", "repository": "https://github.com/acme/db", "servers": {"default": ` + tt.server + `}}`),
+		}
 		if strings.Contains(tt.server, "${bundle}") {
 			v.Bundle = &core.Bundle{Digest: digest.SHA256(file)}
 		}

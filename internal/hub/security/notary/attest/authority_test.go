@@ -84,7 +84,9 @@ func newAuthority() *authority {
 	a := &authority{ca: newHolder(), ct: newHolder(), rekor: newHolder(), subject: workflow}
 	a.ca.issue(a.ca, x509.Certificate{Subject: pkix.Name{CommonName: "test"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign})
 	a.tsa = a.ca.issue(newHolder(), x509.Certificate{Subject: pkix.Name{CommonName: "time"},
-		ExtraExtensions: []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 37}, Critical: true, Value: der([]asn1.ObjectIdentifier{{1, 3, 6, 1, 5, 5, 7, 3, 8}})}}})
+		ExtraExtensions: []pkix.Extension{
+			{Id: asn1.ObjectIdentifier{2, 5, 29, 37}, Critical: true, Value: der([]asn1.ObjectIdentifier{{1, 3, 6, 1, 5, 5, 7, 3, 8}})},
+		}})
 
 	return a
 }
@@ -117,14 +119,18 @@ func (a *authority) signer() *holder {
 	c := x509.Certificate{URIs: []*url.URL{must(url.Parse(a.subject))}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageCodeSigning}}
 
 	for number, text := range map[int]string{8: "https://issuer.example", 12: "https://github.com/acme/db", 13: strings.Repeat("c", 40)} {
-		c.ExtraExtensions = append(c.ExtraExtensions, pkix.Extension{Id: asn1.ObjectIdentifier{1, 3, 6, 1, 4, 1, 57264, 1, number}, Value: must(asn1.MarshalWithParams(text, "utf8"))})
+		c.ExtraExtensions = append(c.ExtraExtensions, pkix.Extension{
+			Id: asn1.ObjectIdentifier{1, 3, 6, 1, 4, 1, 57264, 1, number}, Value: must(asn1.MarshalWithParams(text, "utf8")),
+		})
 	}
 
 	h := a.ca.issue(newHolder(), c)
 	millis := binary.BigEndian.AppendUint64(nil, uint64(signedAt.UnixMilli()))
 	signature := a.ct.sign(slices.Concat([]byte{0, 0}, millis, []byte{0, 1}, sha(a.ca.public()), []byte{0}, prefixed(h.cert.RawTBSCertificate), []byte{0, 0}))
 	stamp := slices.Concat([]byte{0}, sha(a.ct.public()), millis, []byte{0, 0, 4, 3}, prefixed(signature))
-	c.ExtraExtensions = append(c.ExtraExtensions, pkix.Extension{Id: asn1.ObjectIdentifier{1, 3, 6, 1, 4, 1, 11129, 2, 4, 2}, Value: der(prefixed(prefixed(stamp)))})
+	c.ExtraExtensions = append(c.ExtraExtensions, pkix.Extension{
+		Id: asn1.ObjectIdentifier{1, 3, 6, 1, 4, 1, 11129, 2, 4, 2}, Value: der(prefixed(prefixed(stamp))),
+	})
 
 	return a.ca.issue(h, c)
 }
@@ -151,17 +157,20 @@ func (a *authority) entry(kind string, spec object, at time.Time) object {
 type signature struct {
 	by        *holder
 	entry     object
-	statement []byte // nil for the signature of a file
+	statement []byte // statement is nil for the signature of a file.
 	digest    []byte
 	bytes     []byte
 	timestamp []byte
 }
 
 func (a *authority) attest(algorithm string, digest []byte, at time.Time) *signature {
-	s := &signature{by: a.signer(), statement: core.JSON(object{"_type": proof.StatementType, "predicateType": "https://slsa.dev/provenance/v1", "predicate": object{},
-		"subject": []object{{"name": "file", "digest": object{algorithm: hex.EncodeToString(digest)}}}})}
+	s := &signature{by: a.signer(),
+		statement: core.JSON(object{"_type": proof.StatementType, "predicateType": "https://slsa.dev/provenance/v1", "predicate": object{},
+			"subject": []object{{"name": "file", "digest": object{algorithm: hex.EncodeToString(digest)}}}})}
 	s.bytes = s.by.sign((&proof.Envelope{Payload: s.statement, PayloadType: proof.InTotoType}).Message())
-	s.entry = a.entry("dsse", object{"envelopeHash": hashOf(nil), "payloadHash": hashOf(s.statement), "signatures": []object{{"signature": s.bytes, "verifier": s.by.pem()}}}, at)
+	s.entry = a.entry("dsse", object{
+		"envelopeHash": hashOf(nil), "payloadHash": hashOf(s.statement), "signatures": []object{{"signature": s.bytes, "verifier": s.by.pem()}},
+	}, at)
 
 	return s
 }
@@ -169,7 +178,9 @@ func (a *authority) attest(algorithm string, digest []byte, at time.Time) *signa
 func (a *authority) signFile(content []byte) *signature {
 	s := &signature{by: a.signer(), digest: sha(content)}
 	s.bytes = s.by.sign(content)
-	s.entry = a.entry("hashedrekord", object{"data": object{"hash": hashOf(content)}, "signature": object{"content": s.bytes, "publicKey": object{"content": s.by.pem()}}}, signedAt)
+	s.entry = a.entry("hashedrekord", object{
+		"data": object{"hash": hashOf(content)}, "signature": object{"content": s.bytes, "publicKey": object{"content": s.by.pem()}},
+	}, signedAt)
 
 	return s
 }

@@ -30,7 +30,7 @@ type signedImage struct {
 
 func (s *search) image(ctx context.Context, ref images.Reference) error {
 	text := ref.Repository + "@" + ref.Digest
-	if ref.Digest == "" { // a tag can move after the hub has looked
+	if ref.Digest == "" { // A tag can move after the hub has looked.
 		text, s.uncovered = ref.Repository+":"+ref.Tag, true
 	}
 
@@ -58,10 +58,10 @@ func (s *search) image(ctx context.Context, ref images.Reference) error {
 	return s.gitHub(ctx, i.artifact, i.digest())
 }
 
-// unlessMissing returns nil for what a registry does not have or show.
+// unlessMissing returns nil if a registry does not have or show a manifest.
 func unlessMissing(err error, ref name.Reference) error {
 	refusal, ok := errors.AsType[*transport.Error](err)
-	if err == nil || ok && refusal.StatusCode >= 400 && refusal.StatusCode <= http.StatusMethodNotAllowed {
+	if err == nil || (ok && refusal.StatusCode >= 400 && refusal.StatusCode <= http.StatusMethodNotAllowed) {
 		return nil
 	}
 
@@ -120,7 +120,7 @@ func (i *signedImage) referrers() error {
 		return err
 	}
 
-	for _, d := range first(list.Manifests) { // some registries list the wrong artifact type, so the layers decide
+	for _, d := range first(list.Manifests) { // Some registries list the wrong artifact type, so the layers decide.
 		err := i.layers(i.ref.Context().Digest(d.Digest.String()), func(layer v1.Descriptor, data []byte) {
 			if strings.HasPrefix(string(layer.MediaType), bundleMedia) {
 				i.verify("cosign", i.artifact, i.digest(), data)

@@ -49,7 +49,7 @@ func (s *search) gitHub(ctx context.Context, artifact string, digest sigstore.Di
 			}
 
 			if size, err := snappy.DecodedLen(packed); err == nil && size <= maxAnswer {
-				a.Bundle, _ = snappy.Decode(nil, packed) // verify reports what is not a bundle
+				a.Bundle, _ = snappy.Decode(nil, packed) // verify reports an invalid bundle.
 			}
 		}
 
@@ -74,7 +74,7 @@ func (s *search) npm(ctx context.Context, r manifest.Runner) error {
 
 	// A tag or a range can lead to another version tomorrow.
 	if _, err := core.ParseVersion(r.Version); !s.begin(artifact) || err != nil {
-		return nil //nolint:nilerr // it stays without a signer
+		return nil //nolint:nilerr // The artifact stays without a signer.
 	}
 
 	client, base := s.registryOf(r, model.RegistryURLNPM, s.NPM)
@@ -90,7 +90,7 @@ func (s *search) npm(ctx context.Context, r manifest.Runner) error {
 		return nil
 	}
 
-	sum, _ := base64.StdEncoding.DecodeString(encoded) // an invalid one matches no signature
+	sum, _ := base64.StdEncoding.DecodeString(encoded) // An invalid digest matches no signature.
 
 	var answer struct {
 		Attestations []struct{ Bundle json.RawMessage }
@@ -138,7 +138,8 @@ func (s *search) pypi(ctx context.Context, r manifest.Runner) error {
 		}
 
 		var p provenance
-		if err := getJSON(ctx, client, base+"/integrity/"+release+"/"+url.PathEscape(file.Filename)+"/provenance", &p, "Accept", "application/vnd.pypi.integrity.v1+json"); err != nil {
+		if err := getJSON(ctx, client, base+"/integrity/"+release+"/"+url.PathEscape(file.Filename)+"/provenance",
+			&p, "Accept", "application/vnd.pypi.integrity.v1+json"); err != nil {
 			return err
 		}
 

@@ -195,7 +195,7 @@ func tooLarge(dir string) bool {
 		}
 
 		if err != nil {
-			return nil //nolint:nilerr // files disappear during a build
+			return nil //nolint:nilerr // Files disappear during a build.
 		}
 
 		if info, err := e.Info(); err == nil {

@@ -141,7 +141,7 @@ func (b *Builder) build(ctx context.Context, j job, host string) (*outcome, erro
 		return nil, err
 	}
 
-	defer removeAll(b.Dir) //nolint:errcheck // the next build tries again
+	defer removeAll(b.Dir) //nolint:errcheck // The next build tries again.
 
 	if err := os.MkdirAll(b.Dir, 0o700); err != nil {
 		return nil, err

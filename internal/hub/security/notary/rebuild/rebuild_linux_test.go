@@ -54,7 +54,9 @@ func TestRebuild(t *testing.T) {
 
 	root := t.TempDir()
 	source := filepath.Join(root, "db")
-	forge := httptest.NewServer(&cgi.Handler{Path: must(exec.LookPath("git")), Args: []string{"http-backend"}, Env: []string{"GIT_PROJECT_ROOT=" + root, "GIT_HTTP_EXPORT_ALL=1"}})
+	forge := httptest.NewServer(&cgi.Handler{
+		Path: must(exec.LookPath("git")), Args: []string{"http-backend"}, Env: []string{"GIT_PROJECT_ROOT=" + root, "GIT_HTTP_EXPORT_ALL=1"},
+	})
 	t.Cleanup(forge.Close)
 
 	write := func(name, text string) {
@@ -76,7 +78,8 @@ func TestRebuild(t *testing.T) {
 		git(args)
 	}
 
-	b := &rebuild.Builder{Blobs: must(blobstore.Open(t.Context(), "mem://")), Dir: filepath.Join(t.TempDir(), "rebuild"), Command: []string{must(os.Executable()), "step"},
+	b := &rebuild.Builder{Blobs: must(blobstore.Open(t.Context(), "mem://")),
+		Dir: filepath.Join(t.TempDir(), "rebuild"), Command: []string{must(os.Executable()), "step"},
 		NPM: forge.URL, AllowPrivate: true}
 
 	for _, tt := range []struct{ published, version, commit, want string }{

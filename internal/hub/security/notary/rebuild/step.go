@@ -97,7 +97,7 @@ func (j *job) download(ctx context.Context, m *manifest.Manifest, result *outcom
 	if !commitRE.MatchString(j.Revision) {
 		if listed, err := git("ls-remote", "--", j.Repository, j.Revision); err != nil || listed == "" {
 			result.NoSource = true
-			return nil //nolint:nilerr // the tag was only a guess
+			return nil //nolint:nilerr // The tag was only a guess.
 		}
 	}
 

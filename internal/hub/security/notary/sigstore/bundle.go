@@ -61,7 +61,9 @@ func (a PyPIAttestation) Bundle() Bundle {
 
 	envelope := &protodsse.Envelope{Payload: a.Envelope.Statement, PayloadType: proof.InTotoType, Signatures: []*protodsse.Signature{{Sig: a.Envelope.Signature}}}
 
-	return Bundle{&protobundle.Bundle{MediaType: proof.BundleType, VerificationMaterial: material, Content: &protobundle.Bundle_DsseEnvelope{DsseEnvelope: envelope}}}
+	return Bundle{
+		&protobundle.Bundle{MediaType: proof.BundleType, VerificationMaterial: material, Content: &protobundle.Bundle_DsseEnvelope{DsseEnvelope: envelope}},
+	}
 }
 
 // CosignBundle converts the annotations in which cosign 2 keeps the signature of a payload. It also returns the digest
