@@ -45,6 +45,7 @@ func buildAndRun(m *testing.M) (int, error) {
 	defer os.RemoveAll(dir)
 
 	bin = dir
+
 	if err := build(); err != nil {
 		return 1, err
 	}

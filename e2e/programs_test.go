@@ -15,6 +15,7 @@ import (
 func cmdGoInstall(ts *testscript.TestScript, _ bool, args []string) {
 	dir, err := installed(path.Base(args[0])+"-"+args[1], func(dir string) *exec.Cmd {
 		cmd := exec.Command("go", "install", "-ldflags=-s -w", args[0]+"@"+args[1])
+
 		cmd.Env = append(os.Environ(), "GOBIN="+dir, "CGO_ENABLED=0")
 
 		return cmd
