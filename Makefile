@@ -72,7 +72,9 @@ lint-go: ## gofmt, vet, staticcheck, and blank lines between steps
 lint-scripts: ## ShellCheck, Ruff, mypy, ESLint, and tsc
 	@scripts/lint-scripts.sh
 
-bench: services ## load against the hub, a bare net/http handler and the official registry, in one run
+bench: ## load against the hub, a bare net/http handler and the official registry, in one run
+	@# The benchmark of publishing needs a PostgreSQL that waits for the disk, unlike that of the tests.
+	@scripts/services.sh stop postgres && MCPHUB_POSTGRES_FSYNC=on scripts/services.sh start postgres
 	@eval "$$(scripts/services.sh env)"; go run ./bench $(BENCH)
 
 bench-security: ## what verification, an audit, and a scan cost, in one run; needs `go run ./bench/mirror`

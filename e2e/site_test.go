@@ -389,7 +389,7 @@ var sitePages = []string{"/", "/search?q=database", "/search?q=zzzqqq", "/server
 	"/servers/@acme/db/v/1.0.0", "/servers/io.github.modelcontextprotocol/server-everything/capabilities",
 	"/servers/" + longName, "/servers/io.github.acme/arabic", "/search?q=" + url.QueryEscape("天气"),
 	"/servers/@acme/db?host=vscode", "/categories/data", "/docs/api", "/docs/api/get-api-v1-search",
-	"/docs", "/docs?q=lockfile", "/docs/cli", "/docs/mcp-json", "/docs/hub", "/start", "/start/vscode", "/security", "/login", "/servers/@acme/nothing"}
+	"/docs", "/docs?q=lockfile", "/docs/cli", "/docs/mcp-json", "/docs/deploy", "/start", "/start/vscode", "/security", "/login", "/servers/@acme/nothing"}
 
 // TestSiteAccessible checks all kinds of pages with axe-core, in both themes, on a phone, a tablet, and a wide screen,
 // signed out and signed in.

@@ -14,7 +14,7 @@ dir=$root/.cache/services
 pgdata=$dir/postgres
 pgport=${MCPHUB_POSTGRES_PORT:-15432}
 uvdir=$dir/uv
-nosync='-c fsync=off -c full_page_writes=off' # Tests kill processes, but never the machine.
+durable=${MCPHUB_POSTGRES_FSYNC:-off} # Tests kill processes, but never the machine.
 
 # shellcheck source=scripts/programs.sh
 . "$root/scripts/programs.sh"
@@ -77,7 +77,7 @@ start_postgres() {
 	fi
 	chown -R "$pguser" "$pgdata" 2>/dev/null
 	if ! (cd / && aspg "$bin/pg_ctl" -D "$pgdata/data" -l "$pgdata/log" -w -t 60 \
-		-o "-p $pgport -c listen_addresses=127.0.0.1 -c unix_socket_directories='$pgdata/socket' -c max_connections=300 $nosync" start) >"$dir/pg_ctl.log" 2>&1; then
+		-o "-p $pgport -c listen_addresses=127.0.0.1 -c unix_socket_directories='$pgdata/socket' -c max_connections=300 -c fsync=$durable -c full_page_writes=$durable" start) >"$dir/pg_ctl.log" 2>&1; then
 		note "PostgreSQL did not start, see $pgdata/log"
 		return 1
 	fi

@@ -25,10 +25,10 @@ func cluster(t *testing.T) string {
 	hosts := strings.ReplaceAll(os.Getenv("MCPHUB_TEST_OPENSEARCH"), "http://", "")
 	if hosts == "" {
 		if os.Getenv("MCPHUB_TEST_ALL") == "1" {
-			t.Fatal("MCPHUB_TEST_OPENSEARCH is not set: run make services")
+			t.Fatal("MCPHUB_TEST_OPENSEARCH is not set: run make test-opensearch")
 		}
 
-		t.Skip("MCPHUB_TEST_OPENSEARCH is not set: run make services")
+		t.Skip("MCPHUB_TEST_OPENSEARCH is not set: run make test-opensearch")
 	}
 
 	return hosts

@@ -26,10 +26,10 @@ func open(t *testing.T) *weaviate.Vectors {
 	base := os.Getenv("MCPHUB_TEST_WEAVIATE")
 	if base == "" {
 		if os.Getenv("MCPHUB_TEST_ALL") == "1" {
-			t.Fatal("MCPHUB_TEST_WEAVIATE is not set: run make services")
+			t.Fatal("MCPHUB_TEST_WEAVIATE is not set: run make test-weaviate")
 		}
 
-		t.Skip("MCPHUB_TEST_WEAVIATE is not set: run make services")
+		t.Skip("MCPHUB_TEST_WEAVIATE is not set: run make test-weaviate")
 	}
 
 	name := "test" + strings.ReplaceAll(uuid.NewString(), "-", "")
