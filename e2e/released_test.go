@@ -45,33 +45,61 @@ func eachReleased(t *testing.T, test func(t *testing.T, dir string)) {
 	}
 }
 
-// TestReleasedHub opens the data directory of an earlier release, and restores its backup. Nothing is missing.
+// TestReleasedHub opens the data directory of an earlier release, and restores its backup to both databases. Nothing is missing.
 func TestReleasedHub(t *testing.T) {
 	eachReleased(t, func(t *testing.T, dir string) {
-		restored := filepath.Join(dir, "restored")
-		if out, err := exec.Command(filepath.Join(bin, "mcphub"), "admin", "restore",
-			filepath.Join(dir, "backup.tgz"), "--data", restored).CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
-		}
+		t.Run("data directory", func(t *testing.T) { checkReleasedHub(t, dir, filepath.Join(dir, "hub"), os.Environ()) })
+		t.Run("backup on SQLite", func(t *testing.T) { restoreReleased(t, dir, os.Environ()) })
+		t.Run("backup on PostgreSQL", func(t *testing.T) {
+			if os.Getenv("MCPHUB_TEST_POSTGRES") == "" {
+				missing(t, "PostgreSQL (MCPHUB_TEST_POSTGRES)")
+			}
 
-		for _, data := range []string{filepath.Join(dir, "hub"), restored} {
-			h, err := startHub(data, os.Environ(), "--starter=false", "--base-url", releasedBase)
+			address, drop, err := newDatabase("released")
 			if err != nil {
 				t.Fatal(err)
 			}
 
-			t.Cleanup(func() { h.kill() })
+			t.Cleanup(func() {
+				if err := drop(); err != nil {
+					t.Error(err)
+				}
+			})
 
-			sameAnswer(t, filepath.Join(dir, "v1.json"), h.url+"/api/v1/servers?limit=100")
-			sameAnswer(t, filepath.Join(dir, "v01.json"), h.url+"/v0.1/servers?limit=100")
-			signedIn(t, h.url, dir)
-			sameRecorded(t, h.url, dir)
-
-			if err := h.stop(); err != nil {
-				t.Error(err)
-			}
-		}
+			restoreReleased(t, dir, append(os.Environ(), "MCPHUB_DATABASE="+address))
+		})
 	})
+}
+
+func restoreReleased(t *testing.T, dir string, env []string) {
+	data := filepath.Join(t.TempDir(), "restored")
+
+	restore := exec.Command(filepath.Join(bin, "mcphub"), "admin", "restore", filepath.Join(dir, "backup.tgz"), "--data", data)
+	restore.Env = env
+
+	if out, err := restore.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+
+	checkReleasedHub(t, dir, data, env)
+}
+
+func checkReleasedHub(t *testing.T, dir, data string, env []string) {
+	h, err := startHub(data, env, "--starter=false", "--base-url", releasedBase)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	t.Cleanup(func() { h.kill() })
+
+	sameAnswer(t, filepath.Join(dir, "v1.json"), h.url+"/api/v1/servers?limit=100")
+	sameAnswer(t, filepath.Join(dir, "v01.json"), h.url+"/v0.1/servers?limit=100")
+	signedIn(t, h.url, dir)
+	sameRecorded(t, h.url, dir)
+
+	if err := h.stop(); err != nil {
+		t.Error(err)
+	}
 }
 
 // sameAnswer compares a response with that of the release. It may contain more, but not less.
@@ -193,7 +221,7 @@ func sameRecorded(t *testing.T, hubURL, dir string) {
 	t.Helper()
 
 	files, _ := filepath.Glob(filepath.Join(dir, "recorded", "*.json"))
-	if len(files) == 0 && !strings.HasSuffix(t.Name(), "/5065b58") {
+	if len(files) == 0 && !strings.Contains(t.Name(), "/5065b58/") {
 		t.Error("the archive has no recorded answers")
 	}
 
