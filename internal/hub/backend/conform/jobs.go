@@ -197,7 +197,9 @@ func queuedJobs(t *testing.T, open func(t *testing.T) Backend) {
 
 		f.claim("w1", jobNow, jobTill)
 		f.ok(f.ParkJob(f.ctx, "j", "w1", "down"))
-		f.enqueue(core.Job{ID: "j", Kind: core.JobPublish, RunAt: jobNow})
+
+		again := core.RecordChange{Job: &core.Job{ID: "j", Kind: core.JobPublish, RunAt: jobNow}}
+		f.ok(f.WriteRecords(f.ctx, core.Event{}, again, again))
 		equal(f, "attempts", f.claim("w1", jobNow, jobTill).Attempts, 1)
 	})
 	each(t, open, "RenewJob extends only the lease of its holder", func(f *fixture) {

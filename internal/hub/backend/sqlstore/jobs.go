@@ -1,9 +1,11 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -49,9 +51,17 @@ func (r *jobRow) hub() *core.Job {
 		LastError: r.LastError, CreatedAt: instant(r.CreatedAt)}
 }
 
-// enqueue stores a job; see core.RecordChange.
-func enqueue(ctx context.Context, tx bun.Tx, job *jobRow) error {
-	_, err := tx.NewInsert().Model(job).On("CONFLICT (id) DO UPDATE").
+// enqueue stores jobs with one statement; see core.RecordChange.
+func enqueue(ctx context.Context, tx bun.Tx, jobs ...*jobRow) error {
+	if len(jobs) == 0 {
+		return nil
+	}
+
+	// A fixed order prevents deadlocks, and PostgreSQL refuses a statement that has an ID twice.
+	slices.SortFunc(jobs, func(a, b *jobRow) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.RunAt, b.RunAt)) })
+	jobs = slices.CompactFunc(jobs, func(a, b *jobRow) bool { return a.ID == b.ID })
+
+	_, err := tx.NewInsert().Model(&jobs).On("CONFLICT (id) DO UPDATE").
 		Set("run_at = excluded.run_at, parked = FALSE, attempts = CASE WHEN j.parked THEN 0 ELSE j.attempts END").
 		Where("j.parked OR j.run_at > excluded.run_at").Exec(ctx)
 

@@ -205,21 +205,17 @@ func (s *Store) finish(ctx context.Context, b *engine.Batch, ev core.Event) erro
 }
 
 func (s *Store) changeRecords(ctx context.Context, tx bun.Tx, changes []core.RecordChange) error {
+	var jobs []*jobRow
+
 	for _, c := range changes {
-		var err error
-
 		if c.Job != nil {
-			err = enqueue(ctx, tx, newJobRow(*c.Job, s.stamp(0)))
-		} else {
-			err = changeRecord(ctx, tx, c, s.stamp(0))
-		}
-
-		if err != nil {
+			jobs = append(jobs, newJobRow(*c.Job, s.stamp(0)))
+		} else if err := changeRecord(ctx, tx, c, s.stamp(0)); err != nil {
 			return err
 		}
 	}
 
-	return nil
+	return enqueue(ctx, tx, jobs...)
 }
 
 func changeRecord(ctx context.Context, tx bun.Tx, c core.RecordChange, now int64) error {
