@@ -12,7 +12,8 @@ func transitions(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "Transition applies the steps and appends one event for each", func(f *fixture) {
 		s := server("acme/db")
 		v := f.submit(s, version(s, "1.0.0"))
-		steps := []core.Step{{To: core.Validating, Reason: "r1"}, {To: core.Scanning, Reason: "r2"}, {To: core.InReview, Reason: "r3"}, {To: core.Published, Reason: "r4"}}
+		steps := []core.Step{{To: core.Validating, Reason: "r1"}, {To: core.Scanning, Reason: "r2"},
+			{To: core.InReview, Reason: "r3"}, {To: core.Published, Reason: "r4"}}
 		got, err := f.Transition(f.ctx, core.Transition{VersionID: v.ID, From: core.Submitted, Event: event(""), Steps: steps})
 		f.ok(err)
 		equal(f, "state", got.State, core.Published)
