@@ -96,7 +96,7 @@ func RiskOf(score float64) core.Risk {
 	return core.Low
 }
 
-// CVSS returns the base score of a vector of version 3 or 4.
+// CVSS returns the base score of a vector of version 3, or the score of version 4, which includes the maturity of exploits.
 func CVSS(vector string) (float64, bool) {
 	switch version, metrics, _ := strings.Cut(vector, "/"); version {
 	case "CVSS:3.0", "CVSS:3.1": // Both versions have the same formula for the base score.
@@ -104,8 +104,10 @@ func CVSS(vector string) (float64, bool) {
 			return v.BaseScore(), true
 		}
 	case "CVSS:4.0":
-		if v, err := cvss40.ParseVector("CVSS:4.0/" + baseMetrics(metrics, "AV AC AT PR UI VC VI VA SC SI SA")); err == nil {
-			return v.Score(), true
+		for _, text := range []string{vector, "CVSS:4.0/" + baseMetrics(metrics, "AV AC AT PR UI VC VI VA SC SI SA")} {
+			if v, err := cvss40.ParseVector(text); err == nil {
+				return v.Score(), true
+			}
 		}
 	}
 
