@@ -75,7 +75,8 @@ func (j Job) Preparer(version string) prepare.Preparer {
 	}
 
 	return prepare.Preparer{
-		Packages: &packages.Manager{Machine: machine, Report: progress.Silent, HTTP: client.Transport, UserAgent: agent, Engines: &packages.Engines{}, NamedRegistries: true,
+		Packages: &packages.Manager{Machine: machine, Report: progress.Silent,
+			HTTP: client.Transport, UserAgent: agent, Engines: &packages.Engines{}, NamedRegistries: true,
 			Token: func(context.Context, string) (string, error) { return "", nil }},
 		HTTP: client, Temp: j.Dir, Version: version, AllowPrivate: j.AllowPrivate, Layers: j.Layers,
 	}

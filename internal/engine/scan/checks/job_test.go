@@ -56,7 +56,8 @@ func TestOfflineScansOnlyUseNamedRegistries(t *testing.T) {
 				t.Setenv(tt.variable, outside.URL)
 			}
 
-			m, _, err := manifest.Parse(fmt.Appendf(nil, `{"name": "@acme/db", "version": "1.0.0", "repository": "%s/db.git", "servers": {"db": %s}}`, outside.URL, tt.entry))
+			m, _, err := manifest.Parse(fmt.Appendf(nil,
+				`{"name": "@acme/db", "version": "1.0.0", "repository": "%s/db.git", "servers": {"db": %s}}`, outside.URL, tt.entry))
 			if err != nil {
 				t.Fatal(err)
 			}
