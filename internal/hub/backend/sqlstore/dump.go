@@ -6,8 +6,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
+	"io/fs"
+	"regexp"
 	"slices"
 	"time"
 
@@ -15,7 +15,6 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
 
 // A dump consists of lines of JSON: a header, then [table, row] for each row, then a footer with the number of rows,
@@ -157,30 +156,6 @@ func (s *Store) Dump(ctx context.Context, w io.Writer) error {
 	return enc.Encode(dumpFooter{Rows: n})
 }
 
-// Backup writes a dump to a new file that only its owner can read. It returns an Exists error if the file exists. The
-// file appears when it is complete.
-func (s *Store) Backup(ctx context.Context, path string) (err error) {
-	if _, err := os.Lstat(path); err == nil {
-		return core.Errorf(core.Exists, "the file %q already exists", path).WithHint("choose another name")
-	}
-
-	f, err := os.CreateTemp(filepath.Dir(path), ".mcphub-backup-*") // The file has the mode 0600.
-	if err != nil {
-		return core.Errorf(core.Unavailable, "cannot write the backup %q", path).WithCause(err)
-	}
-	defer atomicfile.Discard(f)
-
-	if err := s.Dump(ctx, f); err != nil {
-		return err
-	}
-
-	if err := atomicfile.Commit(f, path, filepath.Dir(path)); err != nil {
-		return core.Errorf(core.Unavailable, "cannot write the backup %q", path).WithCause(err)
-	}
-
-	return nil
-}
-
 // Load restores a dump into an empty store, completely or not at all. It returns a Conflict error if the store has
 // records or the dump has a newer schema, and an Invalid error if it is incomplete or not a dump.
 func (s *Store) Load(ctx context.Context, r io.Reader) error {
@@ -218,6 +193,10 @@ func (s *Store) Load(ctx context.Context, r io.Reader) error {
 			return err
 		}
 
+		if err := fillNewColumns(ctx, tx, h.Schema); err != nil {
+			return err
+		}
+
 		if h.Schema < tablesSchema {
 			if err := s.upgrade(ctx, tx); err != nil {
 				return err
@@ -232,6 +211,35 @@ func (s *Store) Load(ctx context.Context, r io.Reader) error {
 
 		return err
 	})
+}
+
+var updateRE = regexp.MustCompile(`(?ms)^UPDATE .*?;$`)
+
+// fillNewColumns repeats the UPDATE statements of the migrations after a schema, which found no rows in the empty store.
+func fillNewColumns(ctx context.Context, tx bun.Tx, schema int64) error {
+	files, err := fs.Glob(migrations, "migrations/*.sql")
+	if err != nil {
+		return err
+	}
+
+	for _, name := range files {
+		if name < fmt.Sprintf("migrations/%04d", schema+1) {
+			continue
+		}
+
+		text, err := migrations.ReadFile(name)
+		if err != nil {
+			return err
+		}
+
+		for _, statement := range updateRE.FindAllString(string(text), -1) {
+			if _, err := tx.ExecContext(ctx, statement); err != nil {
+				return err
+			}
+		}
+	}
+
+	return nil
 }
 
 // These constants limit the groups in which rows are inserted.

@@ -198,39 +198,6 @@ func TestUpdatedAtGrowsWhateverTheClockSays(t *testing.T) {
 	}
 }
 
-func TestBackup(t *testing.T) {
-	s := openSQLite(t)
-	if err := publishOne(s, newServer(1), "1.0.0"); err != nil {
-		t.Fatal(err)
-	}
-
-	path := filepath.Join(t.TempDir(), "backup")
-	if err := s.Backup(context.Background(), path); err != nil {
-		t.Fatal(err)
-	}
-
-	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("%v %v", info, err)
-	}
-
-	if err := s.Backup(context.Background(), path); core.KindOf(err) != core.Exists {
-		t.Errorf("a second backup of the same name: %v", err)
-	}
-
-	if err := s.Backup(context.Background(), filepath.Join(path, "x", "y")); core.KindOf(err) != core.Unavailable {
-		t.Errorf("a backup to nowhere: %v", err)
-	}
-
-	b, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	if err := openSQLite(t).Load(context.Background(), bytes.NewReader(b)); err != nil {
-		t.Error(err)
-	}
-}
-
 // TestDumpBetweenDatabases: nothing is lost when a hub moves from SQLite to PostgreSQL and back.
 func TestDumpBetweenDatabases(t *testing.T) {
 	ctx := context.Background()

@@ -115,3 +115,30 @@ func TestOldRecordsMoveToTheirTables(t *testing.T) {
 		})
 	}
 }
+
+func TestOldBackupGetsTheGiversOfShares(t *testing.T) {
+	ctx, old := t.Context(), openSQLite(t)
+	ada, bob := conform.Person(t, old, "ada"), conform.Person(t, old, "bob")
+
+	share := core.Share{Target: "ada", HolderID: bob.AccountID, Role: core.Reader}
+	ok(t, old.SetShare(ctx, share, core.Event{Actor: ada.AccountID, Action: "share.updated", Subject: "ada", Name: "@ada: bob"}))
+
+	var dump bytes.Buffer
+
+	ok(t, old.Dump(ctx, &dump))
+
+	text := regexp.MustCompile(`"schema":\d+`).ReplaceAll(dump.Bytes(), []byte(`"schema":10`))
+
+	withoutGiver := regexp.MustCompile(`(?i)"given_?by":"[^"]+",?`).ReplaceAll(text, nil)
+	if bytes.Equal(withoutGiver, text) {
+		t.Fatalf("the dump has no giver: %s", text)
+	}
+
+	for _, restored := range []*sqlstore.Store{openSQLite(t), openAt(t, postgresURL(t))} {
+		ok(t, restored.Load(ctx, bytes.NewReader(bytes.ReplaceAll(withoutGiver, []byte(",}"), []byte("}")))))
+
+		if shares, err := restored.OutsideShares(ctx, ""); err != nil || len(shares) != 1 || shares[0].GivenBy != "ada" {
+			t.Errorf("%+v, %v", shares, err)
+		}
+	}
+}
