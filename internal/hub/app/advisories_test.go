@@ -37,6 +37,7 @@ func TestAdvisoryReachesPagesDependentsAndMirrors(t *testing.T) {
 	c.Registry.SetNotifier(mail)
 
 	path := "/api/v1/servers/acme%2Fopen/advisories"
+
 	must(t, c.Jobs.Drain(t.Context(), "advisories.notices"))
 
 	var a struct{ ID string }

@@ -119,6 +119,7 @@ func TestBanAndAppeal(t *testing.T) {
 	publishes := func(role, name string) error {
 		_, err := g.Registry.Publish(t.Context(), g.actor(role),
 			registry.Publish{Format: core.FormatMCP, Manifest: manifestOf(name, "2.0.0", "Runs queries.", "query", "")})
+
 		return err
 	}
 

@@ -109,6 +109,7 @@ func (s *Service) Feature(ctx context.Context, actor core.Actor, names []string)
 
 	if len(missing) > 0 {
 		message := "server " + core.List(missing) + " not found"
+
 		return core.Errorf(core.Invalid, "%s", message).WithHint("enter names as @scope/name, one per line").
 			WithIssues([]core.Issue{{Path: "names", Message: message, Severity: core.SeverityError}})
 	}

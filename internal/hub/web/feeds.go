@@ -275,6 +275,7 @@ func (s feedPages) sitemap(w http.ResponseWriter, r *http.Request) error {
 
 func (s feedPages) robots(w http.ResponseWriter, _ *http.Request) error {
 	p := s.Prefix
+
 	return s.Write(w, "text/plain; charset=utf-8", []byte("User-agent: *\nDisallow: "+p+"/search\nDisallow: "+p+
 		"/suggest\nDisallow: "+p+"/account\nDisallow: "+p+"/login\nDisallow: "+p+"/api/\nSitemap: "+s.BaseURL+"/sitemap.xml\n"))
 }

@@ -59,6 +59,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, version string) err
 func (j Job) Preparer(version string) prepare.Preparer {
 	agent := "mcphub/" + version
 	options := safehttp.Options{AllowPrivate: j.AllowPrivate, UserAgent: agent, Proxy: http.ProxyFromEnvironment, Timeout: findings.CheckTime}
+
 	client := safehttp.NewClient(options)
 	if j.Options.Offline {
 		client.Transport = safehttp.OnlyHosts(client.Transport)

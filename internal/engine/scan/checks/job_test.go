@@ -26,6 +26,7 @@ func TestOfflineScansOnlyUseNamedRegistries(t *testing.T) {
 	pkg := func(kind, identifier, more string) string {
 		return fmt.Sprintf(`{"package": {"registryType": %q, "identifier": %q, "transport": {"type": "stdio"}%s}}`, kind, identifier, more)
 	}
+
 	const version = `, "version": "1.0.0"`
 
 	for name, tt := range map[string]struct {

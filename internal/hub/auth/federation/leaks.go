@@ -85,8 +85,8 @@ func (s *Service) scannerKey(ctx context.Context, id string) (*ecdsa.PublicKey, 
 	}
 
 	keys, err := s.fetchScannerKeys(context.WithoutCancel(ctx))
-	c.tried, c.err = now, err
 
+	c.tried, c.err = now, err
 	if err == nil {
 		c.byID, c.fetched = keys, now
 	}

@@ -93,6 +93,7 @@ func (s *Service) TakeOver(ctx context.Context, actor core.Actor, t Takeover) (*
 	}
 
 	var ev core.Event
+
 	report.Quarantines = len(source.Quarantines)
 
 	if row.Revision == 0 || !bytes.Equal(before, core.JSON(source.Quarantines)) {

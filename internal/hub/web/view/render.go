@@ -79,7 +79,6 @@ func (s *Site) Fail(w http.ResponseWriter, r *http.Request, err error) {
 }
 
 func (s *Site) respond(w http.ResponseWriter, r *http.Request, fn PageFunc) {
-
 	a := s.render(w.Header(), r, fn)
 	defer a.free()
 
@@ -107,10 +106,10 @@ func (s *Site) render(h http.Header, r *http.Request, fn PageFunc) *answer {
 }
 
 const (
-	cacheTTL    = 30 * time.Second // Install counts and relative times change without a generation.
-	maxCachedPage    = 256 << 10        // maxKept limits a compressed page in the cache, in bytes.
-	maxCachedURI = 512
-	worthGzip  = 1024
+	cacheTTL      = 30 * time.Second // Install counts and relative times change without a generation.
+	maxCachedPage = 256 << 10        // maxKept limits a compressed page in the cache, in bytes.
+	maxCachedURI  = 512
+	worthGzip     = 1024
 )
 
 // Cached is like Page, for pages that are the same for all anonymous visitors. They are cached, compressed, until the catalog

@@ -48,6 +48,7 @@ func Noun(n int64, one, many string) string {
 	if n == 1 {
 		return one
 	}
+
 	return many
 }
 

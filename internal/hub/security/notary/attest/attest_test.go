@@ -167,6 +167,7 @@ func (o *outside) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (o *outside) stockImage(image string) {
 	manifest := func(media string, data []byte, annotations object) []byte {
 		o.files["/v2/db/blobs/"+digest.SHA256(data)] = data
+
 		return core.JSON(object{
 			"schemaVersion": 2, "layers": []object{{"mediaType": media, "digest": digest.SHA256(data), "size": len(data), "annotations": annotations}},
 		})

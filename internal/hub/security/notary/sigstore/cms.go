@@ -158,6 +158,7 @@ func signedDigest(key crypto.PublicKey, digest, signature []byte) bool {
 		return ecdsa.VerifyASN1(key, digest, signature)
 	case *rsa.PublicKey:
 		bits := key.N.BitLen()
+
 		return bits >= 2048 && bits <= 8192 &&
 			(rsa.VerifyPKCS1v15(key, crypto.SHA256, digest, signature) == nil || rsa.VerifyPSS(key, crypto.SHA256, digest, signature, nil) == nil)
 	}
