@@ -16,6 +16,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 )
 
 const module = "github.com/mcphub/mcphub"
@@ -378,8 +380,8 @@ func TestArchitecture(t *testing.T) {
 
 		slices.Sort(named)
 
-		if !slices.Equal(named, found) {
-			t.Errorf("docs/ARCHITECTURE.md lists %v for %s, which has %v", named, table[1], found)
+		if diff := cmp.Diff(named, found); diff != "" {
+			t.Errorf("the table in docs/ARCHITECTURE.md (-) and the packages in %s (+) differ:\n%s", table[1], diff)
 		}
 	}
 }

@@ -98,7 +98,7 @@ func TestStatusesAreExplained(t *testing.T) {
 			bare := slices.ContainsFunc(c.Args, func(arg ast.Expr) bool {
 				return slices.Contains([]string{"resp.Status", "res.Status"}, types.ExprString(arg))
 			})
-			if bare && len(f.callsOf("neterr.Status")) == 0 && !strings.HasPrefix(f.dir, "internal/engine/sandbox") { // it imports nothing of this module
+			if bare && len(f.callsOf("neterr.Status")) == 0 && !strings.HasPrefix(f.dir, "internal/engine/sandbox") { // The sandbox cannot import neterr.
 				f.report(t, c, "use neterr.Describe or neterr.Status")
 			}
 		}

@@ -61,6 +61,24 @@ func TestEveryRouteHasARule(t *testing.T) {
 	}
 }
 
+// The API is the outer router, and passes only the patterns of web.Paths to the site.
+func TestEveryRouteIsReached(t *testing.T) {
+	c := newCompany(t)
+
+	unrouted := func(w *httptest.ResponseRecorder) bool {
+		return w.Code == http.StatusMethodNotAllowed || (w.Code == http.StatusNotFound && strings.Contains(w.Body.String(), "see the API documentation"))
+	}
+	if !unrouted(c.send("", "GET", "/no-such-page", "")) {
+		t.Fatal("this test no longer recognizes the answer for an unknown route")
+	}
+
+	for _, r := range readRoutes(t) {
+		if !forPrograms.MatchString(r.path) && r.method != "MCP" && unrouted(c.prepare(r, "", "acme/open")()) {
+			t.Errorf("%s never reaches the site: add a pattern for it to Paths in internal/hub/web/routes.go", r)
+		}
+	}
+}
+
 // refuses reports whether a response turns its sender away, and does not complain about what they sent.
 func refuses(r route, role string, w *httptest.ResponseRecorder) bool {
 	switch to := w.Header().Get("Location"); {

@@ -30,15 +30,15 @@ func (pl *Plan) Fix(ctx context.Context, want FixRequest, force bool) error {
 // avoiding hides the affected versions of some servers from the solver.
 type avoiding struct {
 	resolve.Provider
-	avoid func(name core.Name, version string, lastResort bool) bool
-	of    map[core.Name]bool // of says for each server whether the search is at its last resort.
+	avoid      func(name core.Name, version string, lastResort bool) bool
+	lastResort map[core.Name]bool // lastResort says for each server whether the search is at its last resort.
 }
 
 // Offer implements resolve.Provider.
 func (p *avoiding) Offer(ctx context.Context, name core.Name) (*resolve.Offer, error) {
 	offer, err := p.Provider.Offer(ctx, name)
 
-	lastResort, wanted := p.of[name]
+	lastResort, wanted := p.lastResort[name]
 	if err != nil || !wanted {
 		return offer, err
 	}
@@ -51,7 +51,7 @@ func (p *avoiding) Offer(ctx context.Context, name core.Name) (*resolve.Offer, e
 
 // chooseFixes solves with one more server at a time, so that one without a fix does not block the others.
 func (pl *Plan) chooseFixes(ctx context.Context, want FixRequest, force bool) error {
-	provider := &avoiding{Provider: pl.Solver.Provider, avoid: want.AvoidServer, of: map[core.Name]bool{}}
+	provider := &avoiding{Provider: pl.Solver.Provider, avoid: want.AvoidServer, lastResort: map[core.Name]bool{}}
 	pl.Solver.Provider, pl.Forceable = provider, map[core.Name]string{}
 	fresh, ask := map[core.Name]bool{}, map[*Part]map[core.Name]string{}
 
@@ -76,8 +76,8 @@ func (pl *Plan) chooseFixes(ctx context.Context, want FixRequest, force bool) er
 				return err
 			}
 
-			before := maps.Clone(provider.of)
-			fresh[id], provider.of[name] = true, try.lastResort
+			before := maps.Clone(provider.lastResort)
+			fresh[id], provider.lastResort[name] = true, try.lastResort
 
 			solution, err := pl.resolve(ctx, fresh, next)
 			c, _ := solution.Find(id)
@@ -100,7 +100,7 @@ func (pl *Plan) chooseFixes(ctx context.Context, want FixRequest, force bool) er
 				return err
 			}
 
-			provider.of = before
+			provider.lastResort = before
 
 			if !settled {
 				delete(fresh, id)

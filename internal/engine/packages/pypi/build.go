@@ -218,7 +218,7 @@ func (w *workshop) equip(ctx context.Context, requires []string) error {
 	}
 
 	// The user of the sandbox may be another one.
-	return errors.Join(os.Chmod(w.site, 0o755), w.environment()) //nolint:gosec // it has only public files
+	return errors.Join(os.Chmod(w.site, 0o755), w.environment()) //nolint:gosec // The directory has only public files.
 }
 
 // explain says that an error is about the build tools.

@@ -29,11 +29,11 @@ type view struct {
 
 // requirement is a dependency in an mcp.json.
 type requirement struct {
-	of   core.Name // of is the server behind an alias.
-	rng  string
-	dev  bool
-	line int
-	part *workspaces.Part
+	aliasOf core.Name // aliasOf is the server behind an alias.
+	rng     string
+	dev     bool
+	line    int
+	part    *workspaces.Part
 }
 
 // dependency is a dependency of a locked server.
@@ -222,7 +222,7 @@ func (v *view) of(name core.Name) core.Name {
 	}
 
 	if w, ok := v.direct[name]; ok {
-		return w.of
+		return w.aliasOf
 	}
 
 	return name

@@ -145,7 +145,7 @@ func (o *whyOptions) member(v *view, name core.Name, by []requirement) {
 	dir := ""
 
 	for _, part := range v.scope.All {
-		if n, err := core.ParseMirrorName(part.Manifest.Name); err == nil && n == by[0].of {
+		if n, err := core.ParseMirrorName(part.Manifest.Name); err == nil && n == by[0].aliasOf {
 			dir = part.Member
 		}
 	}

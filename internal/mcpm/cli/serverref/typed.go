@@ -54,7 +54,7 @@ func Known(a *app.App, s string) (nameref.Ref, error) {
 	}
 
 	if full.name != "" {
-		return nameref.ParseRef(full.of.String() + full.rng)
+		return nameref.ParseRef(full.aliasOf.String() + full.rng)
 	}
 
 	return nameref.ParseRef(s)
@@ -62,9 +62,9 @@ func Known(a *app.App, s string) (nameref.Ref, error) {
 
 // match is the installed server that an argument without a scope names.
 type match struct {
-	name core.Name
-	of   core.Name // of is the server behind an alias.
-	rng  string    // rng is "@" and what was written after it.
+	name    core.Name
+	aliasOf core.Name // aliasOf is the server behind an alias.
+	rng     string    // rng is "@" and what was written after it.
 }
 
 // findByShortName finds the installed server for an argument without a scope. others are the names of installed servers, for
