@@ -229,6 +229,9 @@ func TestKill(t *testing.T) {
 		retry := open
 		open = nil
 
+		answered := make(chan struct{})
+		firstAnswer := sync.OnceFunc(func() { close(answered) })
+
 		for range 4 {
 			wg.Go(func() {
 				for ctx.Err() == nil {
@@ -246,6 +249,9 @@ func TestKill(t *testing.T) {
 					mu.Unlock()
 
 					status, body, err := p.send(ctx, h.url, token)
+
+					firstAnswer()
+
 					if err == nil && status/100 != 2 {
 						t.Errorf("publish %s: %d %s", p.version, status, body)
 					}
@@ -264,7 +270,8 @@ func TestKill(t *testing.T) {
 			})
 		}
 
-		time.Sleep(time.Duration(20+rand.IntN(280)) * time.Millisecond)
+		<-answered // On a busy machine, the kill would otherwise come before any publish.
+		time.Sleep(time.Duration(rand.IntN(280)) * time.Millisecond)
 		h.kill()
 
 		kills++

@@ -43,7 +43,11 @@ func newMailSite(t *testing.T, o auth.Options) *mailSite {
 	return s
 }
 
-func (s *mailSite) Mail(_ context.Context, address string, n core.Notice) { s.last[address] = n.Text }
+func (s *mailSite) Mail(_ context.Context, address string, n core.Notice) {
+	if address != "" {
+		s.last[address] = n.Text
+	}
+}
 
 func (s *mailSite) find(pattern, text string) string {
 	s.t.Helper()
