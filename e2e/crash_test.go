@@ -216,8 +216,6 @@ func TestKill(t *testing.T) {
 
 	var all, open []*publication
 
-	next, kills := 0, 0
-
 	for range rounds {
 		ctx, cancel := context.WithCancel(t.Context())
 
@@ -241,9 +239,7 @@ func TestKill(t *testing.T) {
 					if len(retry) > 0 {
 						p, retry = retry[0], retry[1:]
 					} else {
-						p = newPublication(next)
-						next++
-
+						p = newPublication(len(all))
 						all = append(all, p)
 					}
 					mu.Unlock()
@@ -273,9 +269,6 @@ func TestKill(t *testing.T) {
 		<-answered // On a busy machine, the kill would otherwise come before any publish.
 		time.Sleep(time.Duration(rand.IntN(280)) * time.Millisecond)
 		h.kill()
-
-		kills++
-
 		cancel()
 		wg.Wait()
 
@@ -292,18 +285,18 @@ func TestKill(t *testing.T) {
 		}
 	}
 
-	acked := 0
-	for _, p := range all {
-		if p.acked {
-			acked++
+	t.Logf("%d kills, %d publishes, %d sent again at the end", rounds, len(all), len(open))
 
-			p.check(t, h.url)
-		}
+	if len(all) < rounds {
+		t.Errorf("only %d publishes began in %d rounds", len(all), rounds)
 	}
 
-	t.Logf("%d kills, %d publishes, %d acknowledged, %d sent again at the end", kills, len(all), acked, len(open))
+	for _, p := range all {
+		if !p.acked {
+			t.Errorf("%s was never acknowledged", p.version)
+			continue
+		}
 
-	if acked != len(all) || acked < rounds {
-		t.Errorf("%d of %d publishes were acknowledged in the end", acked, len(all))
+		p.check(t, h.url)
 	}
 }
