@@ -58,11 +58,13 @@ run() {
 # run_light is run without the tests of the suites.
 run_light() { run "$1" "$2" -skip "^($skip)\$" "${@:3}"; }
 
-# SQLite is translated C with its own memory, where the detector finds nothing and takes most of the time. Its driver must not be
-# left out: the linker could take its copy of sync.Map for the whole program, and the detector would miss what that orders.
+# SQLite is translated C with its own memory, and scrypt only computes, so the detector finds nothing there and takes most of
+# the time. SQLite's driver must not be left out: the linker could take its copy of sync.Map for the whole program, and the
+# detector would miss what that orders.
 run_race() {
 	CGO_ENABLED=1 run_light "race tests" 480 -race -short \
-		-gcflags='modernc.org/sqlite/lib=-race=false' -gcflags='modernc.org/libc/...=-race=false' "$@" $(concurrent)
+		-gcflags='modernc.org/sqlite/lib=-race=false' -gcflags='modernc.org/libc/...=-race=false' \
+		-gcflags='golang.org/x/crypto/scrypt=-race=false' "$@" $(concurrent)
 }
 
 run_suite() {

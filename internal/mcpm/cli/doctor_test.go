@@ -236,10 +236,6 @@ func TestDoctorNeeds(t *testing.T) {
 
 // TestDoctorNeverHangs: a program that does not exit, or whose child keeps its output open, only costs its time limit.
 func TestDoctorNeverHangs(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it waits for a limit of time")
-	}
-
 	w := healthy(t)
 	w.program("docker", "#!/bin/sh\n/bin/sleep 60 &\n/bin/sleep 60\n")
 	w.program("node", "#!/bin/sh\n/usr/bin/yes\n")

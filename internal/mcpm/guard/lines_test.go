@@ -10,6 +10,10 @@ import (
 // TestHugeLine reads a message of 256 MB on one line. The response has its ID, which is at the end, and the message is
 // never in memory.
 func TestHugeLine(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it has one goroutine, and is slow with the race detector")
+	}
+
 	part := strings.Repeat(`{"id":7,"text":"\"id\":8"},`, 1<<15)
 	n := 256 << 20 / len(part)
 

@@ -29,7 +29,9 @@ func (in *Installer) Add(ctx context.Context, server core.Name, f *versions.Fetc
 
 	var saving errgroup.Group
 
-	saving.Go(func() error { return save(h, e.Of(server), f) })
+	published := *f // The download replaces the manifest.
+
+	saving.Go(func() error { return save(h, e.Of(server), &published) })
 
 	err = in.download(ctx, h, server, f, e, previous)
 
