@@ -37,7 +37,7 @@ type Lockfile struct {
 type Locked struct {
 	Name      string     `json:"name,omitempty"` // Name is the name of the server, if the key is an alias.
 	Version   string     `json:"version"`
-	Registry  string     `json:"registry"`
+	Registry  string     `json:"registry"`            // Registry is the URL of a hub, Starter, or Official. It is "" for a package.
 	Publisher string     `json:"publisher,omitempty"` // Publisher is "@account" or Copied. It is "" if the registry does not say.
 	Manifest  string     `json:"manifest"`            // Manifest is "sha256:<hex>" of the canonical mcp.json.
 	Artifacts []Artifact `json:"artifacts,omitempty"`
@@ -46,7 +46,7 @@ type Locked struct {
 	Tools        string                `json:"tools,omitempty"` // Tools is the fingerprint of the declared tools.
 	Dependencies map[string]string     `json:"dependencies,omitempty"`
 	Dev          bool                  `json:"dev,omitempty"`       // Dev means that only devDependencies require the server.
-	Described    json.RawMessage       `json:"described,omitempty"` // Described is the canonical mcp.json that mcpm wrote for a package without a hub.
+	Described    json.RawMessage       `json:"described,omitempty"` // Described is the canonical mcp.json of a server without a hub.
 	Options      *manifest.Options     `json:"options,omitempty"`   // Options are those that mcp.json had when the server was locked.
 	Members      []string              `json:"members,omitempty"`   // Members lists the sorted directories of the members that require the server. The root is ".".
 	Log          *proof.Proof          `json:"log,omitempty"`       // Log proves that the version is in the transparency log of Registry. It is nil if the hub has no log.

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -15,9 +16,6 @@ import (
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
-
-// DefaultRegistry is the default registry: a hub on this machine.
-const DefaultRegistry = "http://localhost:8080"
 
 // Settings are the merged settings of .mcpmrc and MCPM_* variables.
 type Settings struct {
@@ -42,6 +40,7 @@ type Settings struct {
 	Unknown []string // Unknown holds the warnings about unknown settings.
 
 	hostchoice.Choices
+	Sources
 
 	from         map[string]string // from maps a key to the file or variable that set it.
 	userRegistry string            // userRegistry is the registry in the user's own file.
@@ -54,13 +53,17 @@ var rcKeys = map[string]string{
 	"dockerRuntime": "MCPM_DOCKER_RUNTIME", "analytics": "MCPM_ANALYTICS", "privateDownloads": "MCPM_PRIVATE_DOWNLOADS", "sandbox": "MCPM_SANDBOX",
 	"minimumReleaseAge": "MCPM_MINIMUM_RELEASE_AGE", "minimumReleaseAgeExclude": "MCPM_MINIMUM_RELEASE_AGE_EXCLUDE",
 	"updateNotice": "MCPM_UPDATE_NOTICE", "runtimeImage.node": "MCPM_RUNTIME_IMAGE_NODE", "runtimeImage.python": "MCPM_RUNTIME_IMAGE_PYTHON",
+	"localHub": "MCPM_LOCAL_HUB", "officialRegistry": "MCPM_OFFICIAL_REGISTRY", "osv": "MCPM_OSV",
 }
 
 // switches are the boolean keys of .mcpmrc.
 var switches = []string{"analytics", "privateDownloads", "sandbox", "updateNotice"}
 
 func newSettings() *Settings {
-	return &Settings{Registry: DefaultRegistry, UpdateNotice: true, Scopes: map[string]string{}, RuntimeImages: map[string]string{}, from: map[string]string{}}
+	return &Settings{
+		Registry: DefaultRegistry, Sources: Sources{LocalHub: DefaultRegistry, OfficialRegistry: defaultOfficialRegistry, OSV: defaultOSV},
+		UpdateNotice: true, Scopes: map[string]string{}, RuntimeImages: map[string]string{}, from: map[string]string{},
+	}
 }
 
 // LoadSettings merges the user's ~/.mcpmrc, the project's .mcpmrc and MCPM_* variables; later ones override earlier
@@ -94,7 +97,7 @@ func LoadSettings(userHome, projectDir string, getenv func(string) string) (*Set
 			return nil, err
 		}
 
-		if i == 0 {
+		if i == 0 && s.Configured() {
 			s.userRegistry = s.Registry
 		}
 	}
@@ -105,6 +108,10 @@ func LoadSettings(userHome, projectDir string, getenv func(string) string) (*Set
 				return nil, err
 			}
 		}
+	}
+
+	if !s.Configured() {
+		s.Registry = s.LocalHub
 	}
 
 	if err := s.readPolicy(getenv(policyVariable)); err != nil {
@@ -203,7 +210,7 @@ func (s *Settings) merge(data []byte, file string, project bool) error {
 			continue // Projects can request a stricter setting, but not another one.
 		}
 
-		if project && (key == "privateDownloads" || strings.HasPrefix(key, "runtimeImage.")) {
+		if project && (key == "privateDownloads" || s.source(key) != nil || strings.HasPrefix(key, "runtimeImage.")) {
 			return core.Errorf(core.Forbidden, "%s contains %s, which is not allowed in projects", file, key).
 				WithHint("remove it, and set %s or use ~/.mcpmrc", rcKeys[key])
 		}
@@ -279,13 +286,13 @@ func (s *Settings) set(key, value, from string) error {
 	}
 
 	switch key {
-	case "registry":
-		u, err := Registry(value, from, key)
+	case "registry", "localHub", "officialRegistry", "osv":
+		u, err := address(value, from, key)
 		if err != nil {
 			return err
 		}
 
-		s.Registry = u
+		*cmp.Or(s.source(key), &s.Registry) = u
 	case "authToken":
 		if strings.ContainsAny(value, " \t\r\n") {
 			return core.Errorf(core.Invalid, "%s: %s contains spaces", from, key)
@@ -348,7 +355,7 @@ func (s *Settings) set(key, value, from string) error {
 func (s *Settings) TokenFor(registry string) string {
 	own := s.userRegistry
 	if own == "" {
-		own = DefaultRegistry
+		own = s.LocalHub
 	}
 
 	if s.from["authToken"] == rcKeys["authToken"] && s.from["registry"] == rcKeys["registry"] {
@@ -375,7 +382,7 @@ func (s *Settings) RegistryFor(name core.Name) string {
 	return s.Registry
 }
 
-// ParseRegistry validates the URL of a hub. from is its source for messages, such as "--registry".
+// ParseRegistry validates the URL of a hub, or None. from is its source for messages, such as "--registry".
 func ParseRegistry(value, from string) (string, error) {
-	return Registry(value, from, "the hub")
+	return address(value, from, "the hub")
 }

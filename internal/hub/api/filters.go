@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 )
 
 // Filters are the filters of lists and searches. Several values of a filter are alternatives, separated by commas or in
@@ -46,7 +46,7 @@ func (in *Filters) labels() core.Labels {
 
 	for facet, values := range given {
 		for _, v := range values {
-			search.AddFilter(out, facet, v)
+			analysis.AddFilter(out, facet, v)
 		}
 	}
 

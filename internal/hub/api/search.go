@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/search"
 )
@@ -38,7 +39,7 @@ func (s *server) search(ctx context.Context, in *searchIn) (*searchOut, error) {
 		}
 	}
 
-	facets, err := search.FacetsNamed(in.Facets)
+	facets, err := analysis.FacetsNamed(in.Facets)
 	if err != nil {
 		return nil, err
 	}

@@ -7,7 +7,7 @@ import (
 	"unicode"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/hub/search/analysis"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 )
 
 // correct returns the text with unknown words replaced by the most similar known ones, or "" if nothing changes. It

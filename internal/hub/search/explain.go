@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/hub/search/analysis"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 )
 
 const (

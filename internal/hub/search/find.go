@@ -11,7 +11,7 @@ import (
 	"sync"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/hub/search/analysis"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 )
 
 // How results are ranked. The values were chosen with the evaluation in bench/search.
@@ -70,10 +70,10 @@ func (s *Service) Find(ctx context.Context, q Query) (*Page, error) {
 
 	s.markUsed()
 
-	text, filter := ParseFilters(q.Text)
+	text, filter := analysis.ParseFilters(q.Text)
 
 	p := &Page{Text: text, Filter: mergeFilters(filter, q.Filter)}
-	if err := checkFilter(p.Filter); err != nil {
+	if err := analysis.CheckFilter(p.Filter); err != nil {
 		return nil, err
 	}
 

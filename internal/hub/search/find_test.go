@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 	"github.com/mcphub/mcphub/internal/hub/search"
 )
 
@@ -148,7 +149,7 @@ func TestComma(t *testing.T) {
 	}
 
 	filter := core.Labels{}
-	search.AddFilter(filter, core.FacetCategory, counts[0].Value)
+	analysis.AddFilter(filter, core.FacetCategory, counts[0].Value)
 
 	if p := f.page(search.Query{Filter: filter}); first(p) != "@acme/charts" {
 		t.Errorf("%v finds %q", filter, names(p))

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 )
 
 // maxScanned is how many servers List reads from the store for one page.
@@ -19,7 +20,7 @@ func (s *Service) List(ctx context.Context, q core.ServerQuery, filter core.Labe
 		return nil, nil, core.Errorf(core.Unavailable, "these filters need the search index, which is being built").WithHint("try again in a minute")
 	}
 
-	if err := checkFilter(filter); err != nil {
+	if err := analysis.CheckFilter(filter); err != nil {
 		return nil, nil, err
 	}
 

@@ -16,6 +16,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 	"github.com/mcphub/mcphub/internal/hub/backend/bleveindex"
 	"github.com/mcphub/mcphub/internal/hub/backend/localvec"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
@@ -429,7 +430,7 @@ func TestParse(t *testing.T) {
 		`license:"`:                             `license:"|map[]`,
 		"lang:go,,rust":                         "|map[lang:[go rust]]",
 	} {
-		rest, filter := search.ParseFilters(text)
+		rest, filter := analysis.ParseFilters(text)
 		if got := rest + "|" + fmt.Sprint(filter); got != want {
 			t.Errorf("%q: %s, want %s", text, got, want)
 		}
@@ -439,14 +440,14 @@ func TestParse(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add(`tool:query "a b" lang:"x,y`)
 	f.Fuzz(func(t *testing.T, text string) {
-		rest, filter := search.ParseFilters(text)
+		rest, filter := analysis.ParseFilters(text)
 		for facet, values := range filter {
 			if !slices.Contains(core.Facets, facet) || len(values) == 0 || slices.Contains(values, "") {
 				t.Errorf("%q: %v", text, filter)
 			}
 		}
 
-		if again, more := search.ParseFilters(rest); again != rest || len(more) > 0 {
+		if again, more := analysis.ParseFilters(rest); again != rest || len(more) > 0 {
 			t.Errorf("%q leaves %q, which leaves %q and %v", text, rest, again, more)
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 )
 
 const (
@@ -96,7 +97,7 @@ const extraRelated = 10
 func suggestQuery(text string) core.SearchQuery {
 	q := core.SearchQuery{Text: text, Typing: true, Limit: maxSuggestServers}
 	if scope, base, ok := strings.Cut(strings.TrimPrefix(text, "@"), "/"); ok {
-		q.Text, q.Filter = base, core.Labels{core.FacetPublisher: {NormalizeValue(core.FacetPublisher, scope)}}
+		q.Text, q.Filter = base, core.Labels{core.FacetPublisher: {analysis.NormalizeValue(core.FacetPublisher, scope)}}
 		return q
 	}
 

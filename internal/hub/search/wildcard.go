@@ -5,12 +5,8 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 )
-
-// wildcardLabel is the label of a server that works with every host application or on every platform, because its
-// publisher names none. The engines index only this label. A label for each value would be on nearly every server, and
-// would be counted for every page.
-const wildcardLabel = "any"
 
 // platforms are the values of the platform facet, the most common one first.
 var platforms = []string{"linux", "darwin", "windows"}
@@ -34,7 +30,7 @@ func (s *Service) facetValues(f core.Facet) []string {
 func (s *Service) withWildcard(filter core.Labels) core.Labels {
 	for _, f := range wildcardFacets {
 		if slices.ContainsFunc(filter[f], func(v string) bool { return slices.Contains(s.facetValues(f), v) }) {
-			with := append([]string{wildcardLabel}, filter[f]...)
+			with := append([]string{analysis.Wildcard}, filter[f]...)
 			filter = withoutFacet(filter, f)
 			filter[f] = with
 		}
@@ -51,7 +47,7 @@ func (s *Service) expandWildcard(f core.Facet, counts []core.FacetCount) []core.
 		return counts
 	}
 
-	if i := slices.IndexFunc(counts, func(c core.FacetCount) bool { return c.Value == wildcardLabel }); i >= 0 {
+	if i := slices.IndexFunc(counts, func(c core.FacetCount) bool { return c.Value == analysis.Wildcard }); i >= 0 {
 		wildcard := counts[i].Count
 
 		counts = slices.Grow(slices.Delete(counts, i, i+1), len(choices))

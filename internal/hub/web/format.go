@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 	"github.com/mcphub/mcphub/internal/format/hosts"
-	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 )
 
@@ -56,7 +56,7 @@ func sorted(m map[string]string) [][2]string {
 func labels(f core.Facet, values []string) string {
 	out := make([]string, len(values))
 	for i, v := range values {
-		out[i] = ui.FacetLabel(f, search.NormalizeValue(f, v))
+		out[i] = ui.FacetLabel(f, analysis.NormalizeValue(f, v))
 	}
 
 	return strings.Join(out, ", ")

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
@@ -145,7 +146,7 @@ func filterOf(params url.Values) core.Labels {
 
 	for _, f := range core.Facets {
 		for _, v := range params[string(f)] {
-			search.AddFilter(out, f, view.CleanQuery(v))
+			analysis.AddFilter(out, f, view.CleanQuery(v))
 		}
 	}
 

@@ -9,7 +9,7 @@ import (
 	index "github.com/blevesearch/bleve_index_api"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/hub/search/analysis"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 )
 
 // These are the fields for sorting. The others are those of package analysis.

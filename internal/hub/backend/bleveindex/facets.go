@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/hub/search/analysis"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 	"github.com/mcphub/mcphub/internal/hub/search/topk"
 )
 

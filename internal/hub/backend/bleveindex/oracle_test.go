@@ -12,7 +12,7 @@ import (
 	"github.com/blevesearch/bleve/v2/search/query"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/hub/search/analysis"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 )
 
 // translate converts a query to one of Bleve.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/hub/search/analysis"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 )
 
 // The boosts of name matches are so far apart that no sum of lower scores reaches the next level.

@@ -8,8 +8,8 @@ import (
 	"net/http"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 	"github.com/mcphub/mcphub/internal/hub/backend/cluster"
-	"github.com/mcphub/mcphub/internal/hub/search/analysis"
 )
 
 // object is JSON.

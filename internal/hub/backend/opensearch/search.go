@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/hub/search/analysis"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 )
 
 // Boosts of name matches. The engine scores with 32-bit floats, so higher boosts would leave fewer digits for the

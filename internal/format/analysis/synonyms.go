@@ -28,7 +28,13 @@ type thesaurus struct {
 	longestUnspaced                  int               // longestUnspaced is a length in characters.
 }
 
-var loadThesaurus = sync.OnceValue(func() thesaurus {
+var (
+	loadEnglish   = sync.OnceValue(newThesaurus)
+	loadThesaurus = sync.OnceValue(func() thesaurus { return newThesaurus().withLanguages() })
+)
+
+// newThesaurus returns the English synonyms.
+func newThesaurus() thesaurus {
 	t := thesaurus{synonyms: map[string][][]string{}, translations: map[string][][]string{}, unspaced: map[string][][]string{},
 		english: map[string]string{}, foreignStopwords: map[string]bool{}, phraseLengths: map[string]int{}}
 	add := func(from, to []string) {
@@ -59,6 +65,11 @@ var loadThesaurus = sync.OnceValue(func() thesaurus {
 		}
 	}
 
+	return t
+}
+
+// withLanguages adds the words of other languages.
+func (t thesaurus) withLanguages() thesaurus {
 	for line := range strings.Lines(languageText) {
 		line, _, _ = strings.Cut(line, "#")
 		english, others, _ := strings.Cut(line, ":")
@@ -98,7 +109,7 @@ var loadThesaurus = sync.OnceValue(func() thesaurus {
 	}
 
 	return t
-})
+}
 
 // notePhrase updates phraseLengths for a phrase of several words.
 func (t thesaurus) notePhrase(phrase string) {
@@ -126,9 +137,10 @@ type Phrase struct {
 }
 
 // Phrases tokenizes a query and groups the words that have synonyms together.
-func Phrases(text string, limit int) []Phrase {
+func Phrases(text string, limit int) []Phrase { return loadThesaurus().phrases(text, limit) }
+
+func (t thesaurus) phrases(text string, limit int) []Phrase {
 	list := Tokenize(text, limit)
-	t := loadThesaurus()
 
 	var out []Phrase
 

@@ -68,7 +68,7 @@ func NewQuery(text string, typing bool) *Query {
 	if typing {
 		words.All = prefixQueries(text)
 	} else {
-		words.Any = phraseQueries(text)
+		words.Any = PhraseQueries(text, true)
 	}
 
 	if len(words.All)+len(words.Any) == 0 {
@@ -115,11 +115,16 @@ func prefixQueries(text string) []Query {
 	return out
 }
 
-// phraseQueries returns a query for each phrase of a text, without those that consist of stopwords unless there are no
-// others.
-func phraseQueries(text string) []Query {
+// PhraseQueries returns a query for each phrase of a text, without those that consist of stopwords unless there are no
+// others. Only with foreign does it know other languages than English, whose words take milliseconds to load.
+func PhraseQueries(text string, foreign bool) []Query {
+	load := loadEnglish
+	if foreign {
+		load = loadThesaurus
+	}
+
 	b := queryBuilder{remaining: maxClauses}
-	found := Phrases(text, maxTerms)
+	found := load().phrases(text, maxTerms)
 
 	out := make([]Query, 0, len(found))
 	for _, p := range found {

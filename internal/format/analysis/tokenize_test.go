@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub/search/analysis"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 )
 
 func termsOf(list []analysis.Word) string {
