@@ -194,7 +194,7 @@ func serveNetwork(control *os.File, st *setup) error {
 	d.serve(st.proxyAt)
 
 	if st.Container == nil {
-		go d.reportRefused()
+		go d.reportRefused(st.Inside)
 	}
 
 	return nil

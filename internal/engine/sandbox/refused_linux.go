@@ -42,8 +42,9 @@ var refusals = []bpf.Instruction{
 }
 
 // reportRefused tells the proxy about connections to localhost that fail because the sandbox has its own, so that it
-// reports them like other refused hosts. Without the necessary capability, they are not reported.
-func (d *directPorts) reportRefused() {
+// reports them like other refused hosts. Without the necessary capability, they are not reported. own is the port of a
+// server that listens, which refuses mcpm's connections until it has started.
+func (d *directPorts) reportRefused(own int) {
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return
@@ -82,7 +83,7 @@ func (d *directPorts) reportRefused() {
 		port := refusedPort(packet[:n])
 
 		last, known := seen[port]
-		if port == 0 || (!known && len(seen) >= maxRefused) || time.Since(last) < 2*refusedTime {
+		if port == 0 || int(port) == own || (!known && len(seen) >= maxRefused) || time.Since(last) < 2*refusedTime {
 			continue
 		}
 
