@@ -74,7 +74,8 @@ func InputsOf(m *manifest.Manifest, spec manifest.ServerSpec) []Input {
 		c.add(name, in, true)
 	}
 
-	c.texts(slices.Concat([]string{spec.Command, spec.URL}, spec.Args, slices.Collect(maps.Values(spec.Env)), slices.Collect(maps.Values(spec.Headers)))...)
+	c.texts(spec.Command, spec.URL, spec.Listen)
+	c.texts(slices.Concat(spec.Args, slices.Collect(maps.Values(spec.Env)), slices.Collect(maps.Values(spec.Headers)))...)
 
 	if p, ok := m.PackageOf(spec); ok {
 		c.archive = p.RegistryType == model.RegistryTypeMCPB

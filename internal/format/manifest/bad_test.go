@@ -132,7 +132,12 @@ var invalid = []struct{ name, patch, path, message string }{
 		"platform unknown", `"platforms":["plan9"]`, "platforms[0]",
 		`unknown platform "plan9"; use linux, darwin or windows, or add an architecture as in linux/arm64`,
 	},
-	{"command over http", `"servers":{"a":{"command":"x","transport":"sse"}}`, "servers.a.transport", "a command uses stdio, not sse"},
+	{"command over http", `"servers":{"a":{"command":"x","transport":"sse"}}`, "servers.a.transport", "a command uses stdio, not sse, unless listen has its URL"},
+	{"listen with stdio", `"servers":{"a":{"command":"bin/x","listen":"http://127.0.0.1:1"}}`, "servers.a.listen", "listen requires the transport streamable-http or sse"},
+	{
+		"listen elsewhere", `"servers":{"a":{"command":"bin/x","transport":"sse","listen":"http://acme.example"}}`, "servers.a.listen",
+		"listen must be an http URL on this machine, such as http://127.0.0.1:3000/mcp",
+	},
 	{"words in the command", `"servers":{"a":{"command":"npx -y x"}}`, "servers.a.command", `"npx -y x" contains a space; put the arguments into args`},
 	{
 		"path of one machine", `"servers":{"a":{"command":"/home/me/server"}}`, "servers.a.command",

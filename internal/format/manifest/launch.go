@@ -96,6 +96,7 @@ func (f *filler) command(l *Launched, s ServerSpec) {
 	}
 
 	f.extraEnv(l, s.Env)
+	l.URL = f.expand(s.Listen)
 }
 
 func isOption(arg string) bool {

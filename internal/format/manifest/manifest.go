@@ -67,6 +67,7 @@ type ServerSpec struct {
 	Command   string            `json:"command,omitempty"`
 	Args      []string          `json:"args,omitempty"`
 	Env       map[string]string `json:"env,omitempty"`
+	Listen    string            `json:"listen,omitempty"` // Listen is the URL on this machine at which a command with an HTTP transport answers.
 
 	Platforms map[string]PlatformCommand `json:"platforms,omitempty"` // Platforms is indexed by "windows", or "linux/arm64" for one architecture.
 

@@ -66,6 +66,7 @@ var words = map[string]string{
 	"PlatformCommand.args":     "Arguments on this platform. Default: those of the entry.",
 	"ServerSpec.package":       "Package to run, in the format of server.json.",
 	"ServerSpec.remote":        "Remote server with inputs, in the format of server.json.",
+	"ServerSpec.listen":        "URL on this machine at which a command with the transport streamable-http or sse answers.",
 	"ServerSpec.url":           "URL of a remote server.",
 	"Permissions.network":      "Hosts the server may connect to, as host:port. *.example.com:443 includes subdomains.",
 }

@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"maps"
+	"net/url"
 	"path"
 	"slices"
 	"strings"
@@ -46,6 +47,7 @@ func (v *validator) entry(key string, s ServerSpec) {
 	}
 
 	v.transport(at, s)
+	v.listen(at+".listen", s)
 	v.command(at, s)
 	v.platformCommands(at, s)
 	v.environment(at, s)
@@ -115,13 +117,34 @@ func (v *validator) transport(at string, s ServerSpec) {
 
 	stdio := s.Transport == model.TransportTypeStdio
 	switch {
-	case s.Command != "" && !stdio:
-		v.fail(CodeValue, at, "a command uses stdio, not %s", s.Transport)
+	case s.Command != "" && !stdio && s.Listen == "":
+		v.fail(CodeValue, at, "a command uses stdio, not %s, unless listen has its URL", s.Transport)
 	case (s.URL != "" || s.Remote != nil) && stdio:
 		v.fail(CodeValue, at, "a url uses streamable-http or sse, not stdio")
 	case s.Package != nil && s.Package.Transport.Type != "" && s.Package.Transport.Type != s.Transport,
 		s.Remote != nil && s.Remote.Type != "" && s.Remote.Type != s.Transport:
 		v.fail(CodeValue, at, "the transport %s differs from that of the package or remote", s.Transport)
+	}
+}
+
+// listen checks the address of a server in a bundle. Packages and images have theirs in the format of server.json.
+func (v *validator) listen(at string, s ServerSpec) {
+	if s.Listen == "" {
+		return
+	}
+
+	v.url(at, s.Listen)
+	v.variables(at, s.Listen)
+
+	u, err := url.Parse(Expand(s.Listen, func(string) string { return "0" }))
+
+	switch {
+	case !s.NeedsBundle() || v.m.Runtime == "docker":
+		v.fail(CodeStart, at, "listen requires a command that starts a file of the bundle; for a package or an image, use package.transport")
+	case s.transportOf() == model.TransportTypeStdio:
+		v.fail(CodeValue, at, "listen requires the transport streamable-http or sse")
+	case err == nil && (u.Scheme != "http" || !core.Loopback(u.Hostname())):
+		v.fail(CodeURL, at, "listen must be an http URL on this machine, such as http://127.0.0.1:3000/mcp")
 	}
 }
 

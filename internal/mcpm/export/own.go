@@ -31,6 +31,11 @@ func (o *Exporter) ownFiles(in *launcher.Installed) (spec manifest.ServerSpec, r
 			continue
 		}
 
+		if spec.Listen != "" {
+			return spec, r, core.Errorf(core.Invalid, "%s listens on a port, but this format starts servers on stdio", in.Name).
+				WithHint("install it with mcpm where it should run")
+		}
+
 		if art, err := packages.Bundled(in.Locked); err != nil || art != nil {
 			return spec, r, cmp.Or(err, error(core.Errorf(core.Invalid, "%s needs packages that are not in its bundle, so this format cannot hold it", in.Name).
 				WithHint("install it with mcpm where it should run")))
