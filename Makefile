@@ -34,7 +34,7 @@ build: ## build bin/mcphub and bin/mcpm
 test: ## unit, conformance, and end-to-end tests, with PostgreSQL and S3 where they can be installed
 	@scripts/test.sh test $(TESTFLAGS)
 
-test-%: ## a suite with a heavy program: browser, containers, api-clients, scanners, failover, opensearch, weaviate
+test-%: ## a suite with a heavy program: browser, containers, api-clients, scanners, templates, failover, opensearch, weaviate
 	@scripts/test.sh suite $* $(TESTFLAGS)
 
 test-all: test ## test, and then all suites
@@ -93,7 +93,7 @@ dist: ## build a release in dist/: archives, packages, installers, and manifests
 
 catalog: ## update the servers of the starter catalog, and report what changed
 	go run ./tools/catalog -write $(SERVERS)
-	go generate ./internal/format/catalogs
+	go generate ./internal/format/catalogs ./internal/mcpm/catalog
 	go run ./tools/npmcommon
 
 man: ## write the manual pages of mcpm into bin/man, for packages

@@ -40,6 +40,8 @@ func commands() map[string]func(*testscript.TestScript, bool, []string) {
 		"tamper":        cmdTamper,
 		"forge":         cmdForge,
 		"files":         cmdFiles,
+		"address":       cmdAddress,
+		"readme":        cmdReadme,
 		"archive":       cmdArchive,
 	}
 }

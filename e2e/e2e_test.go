@@ -46,6 +46,12 @@ func buildAndRun(m *testing.M) (int, error) {
 
 	bin = dir
 
+	for _, name := range isolated {
+		if err := os.Setenv(name, "none"); err != nil {
+			return 1, err
+		}
+	}
+
 	if err := build(); err != nil {
 		return 1, err
 	}
@@ -130,10 +136,11 @@ func scripts(dir string, more ...string) testscript.Params {
 }
 
 // passedOn are the variables that configure package managers and the tests themselves.
-var passedOn = []string{"GOPROXY", "GOFLAGS", "GOSUMDB", "GONOSUMDB", "GOTOOLCHAIN",
+var passedOn = append([]string{"GOPROXY", "GOFLAGS", "GOSUMDB", "GONOSUMDB", "GOTOOLCHAIN",
 	"PIP_INDEX_URL", "PIP_CONFIG_FILE", "UV_INDEX_URL", "UV_DEFAULT_INDEX", "npm_config_registry",
 	"NPM_CONFIG_REGISTRY", "HTTPS_PROXY", "HTTP_PROXY", "https_proxy", "http_proxy", "NO_PROXY", "no_proxy", "SSL_CERT_FILE",
-	"NODE_EXTRA_CA_CERTS", "REQUESTS_CA_BUNDLE", "UV_NATIVE_TLS", "UV_HTTP_TIMEOUT", "npm_config_update_notifier", "MCPHUB_TEST_POSTGRES", "GOCOVERDIR"}
+	"NODE_EXTRA_CA_CERTS", "REQUESTS_CA_BUNDLE", "UV_NATIVE_TLS", "UV_HTTP_TIMEOUT", "npm_config_update_notifier", "MCPHUB_TEST_POSTGRES", "GOCOVERDIR"},
+	isolated...)
 
 // condition implements [has:PROGRAM] and [catalogs].
 func condition(cond string) (bool, error) {

@@ -68,6 +68,7 @@ var needs = map[string][]struct{ kind, name, version string }{
 	"npx": {
 		{"npm", "@modelcontextprotocol/server-everything", ""},
 		{"npm", "@modelcontextprotocol/server-filesystem", ""},
+		{"npm", "@modelcontextprotocol/server-memory", ""},
 		{"npm", "@modelcontextprotocol/inspector", "1.0.2"},
 		{"npm", "@modelcontextprotocol/conformance", suiteVersion},
 	},

@@ -100,8 +100,8 @@ func languages(f core.LatestFacts) []string {
 	return out
 }
 
-// identifiers returns the packages that a server runs, without versions, and its addresses.
-func identifiers(m *manifest.Manifest) []string {
+// Identifiers returns the packages that a server runs, without versions, and its addresses.
+func Identifiers(m *manifest.Manifest) []string {
 	var out []string
 
 	for _, spec := range m.Servers {
@@ -134,7 +134,7 @@ func manifestLabels(l core.Labels, m *manifest.Manifest) {
 	}
 
 	l[core.FacetProtocol] = listOf(m.Engines["mcp"])
-	l[core.FacetIdentifier] = identifiers(m)
+	l[core.FacetIdentifier] = Identifiers(m)
 
 	p := m.Permissions
 	if p == nil {

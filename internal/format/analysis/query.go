@@ -68,7 +68,7 @@ func NewQuery(text string, typing bool) *Query {
 	if typing {
 		words.All = prefixQueries(text)
 	} else {
-		words.Any = PhraseQueries(text, true)
+		words.Any = phraseQueries(Phrases(text, maxTerms))
 	}
 
 	if len(words.All)+len(words.Any) == 0 {
@@ -115,16 +115,19 @@ func prefixQueries(text string) []Query {
 	return out
 }
 
-// PhraseQueries returns a query for each phrase of a text, without those that consist of stopwords unless there are no
-// others. Only with foreign does it know other languages than English, whose words take milliseconds to load.
+// PhraseQueries returns a query for each phrase of a text, for a program that only searches once. With foreign, it also knows the
+// words of other languages.
 func PhraseQueries(text string, foreign bool) []Query {
-	load := loadEnglish
 	if foreign {
-		load = loadThesaurus
+		return phraseQueries(thesaurusFor(text).phrases(text, maxTerms))
 	}
 
+	return phraseQueries(newThesaurus().phrases(text, maxTerms))
+}
+
+// phraseQueries returns a query for each phrase, without those that consist of stopwords unless there are no others.
+func phraseQueries(found []Phrase) []Query {
 	b := queryBuilder{remaining: maxClauses}
-	found := load().phrases(text, maxTerms)
 
 	out := make([]Query, 0, len(found))
 	for _, p := range found {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 	"unicode/utf8"
+
+	"golang.org/x/text/unicode/norm"
 )
 
 //go:embed synonyms.txt
@@ -28,10 +30,20 @@ type thesaurus struct {
 	longestUnspaced                  int               // longestUnspaced is a length in characters.
 }
 
-var (
-	loadEnglish   = sync.OnceValue(newThesaurus)
-	loadThesaurus = sync.OnceValue(func() thesaurus { return newThesaurus().withLanguages() })
-)
+var loadThesaurus = sync.OnceValue(func() thesaurus { return newThesaurus().withLanguages(func(string) bool { return true }) })
+
+// thesaurusFor returns the part of the thesaurus that can matter for a text. Loading all of it takes a tenth of a second.
+func thesaurusFor(text string) thesaurus {
+	text = strings.ToLower(norm.NFKC.String(text))
+
+	return newThesaurus().withLanguages(func(phrase string) bool {
+		if end := strings.IndexAny(phrase, " -'"); end >= 0 {
+			phrase = phrase[:end]
+		}
+
+		return strings.Contains(text, phrase)
+	})
+}
 
 // newThesaurus returns the English synonyms.
 func newThesaurus() thesaurus {
@@ -68,15 +80,24 @@ func newThesaurus() thesaurus {
 	return t
 }
 
-// withLanguages adds the words of other languages.
-func (t thesaurus) withLanguages() thesaurus {
+// withLanguages adds the words of other languages that are wanted. They are written in lower case.
+func (t thesaurus) withLanguages(wanted func(phrase string) bool) thesaurus {
 	for line := range strings.Lines(languageText) {
 		line, _, _ = strings.Cut(line, "#")
 		english, others, _ := strings.Cut(line, ":")
-		means := [][]string{termsOf(english)}
+
+		var means [][]string
 
 		for from := range strings.SplitSeq(others, ",") {
-			from = strings.ToLower(strings.TrimSpace(from))
+			if from = strings.TrimSpace(from); !wanted(from) {
+				continue
+			}
+
+			if means == nil {
+				means = [][]string{termsOf(english)}
+			}
+
+			from = strings.ToLower(from)
 			if english == "-" {
 				t.foreignStopwords[from] = true
 				continue

@@ -66,6 +66,7 @@ func cmds(lines ...string) [][]string {
 
 func TestFind(t *testing.T) {
 	w := newWorld(t)
+	w.withoutPackages()
 	w.stock()
 	golden(t, "find.txt", w.transcript(cmds("search sql", "search --json tickets", "search nothing-like-it", "info @acme/postgres",
 		"info @acme/postgres@1.4.0", "info @acme/reports", "info @acme/postgres --versions", "info @acme/nothing", "info postgres", "search")...))

@@ -176,7 +176,7 @@ func suggest(ctx context.Context, a *app.App, text string) [][2]string {
 
 // begunBy returns the hub's suggestions for the start of a name.
 func begunBy(ctx context.Context, a *app.App, text string) (out [][2]string) {
-	c, err := a.Client()
+	c, err := a.Catalog()
 	if err != nil {
 		return nil
 	}
@@ -205,7 +205,7 @@ func ofScope(ctx context.Context, a *app.App, spelled string) (out [][2]string) 
 		return nil
 	}
 
-	c, err := a.ClientFor(core.Name(scope + "/any"))
+	c, err := a.CatalogFor(core.Name(scope + "/any"))
 	if err != nil {
 		return nil
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/spf13/cobra"
@@ -24,7 +23,7 @@ func newHelp(a *app.App) *cobra.Command {
 			}
 
 			if t, ok := topics[args[0]]; ok {
-				text := t.text + "\nManual: " + manualAddress(a) + t.page + "\n"
+				text := t.text + "\nManual: " + manualAddress(a, t.page) + "\n"
 				if a.JSON {
 					app.PrintJSON(a.IO, map[string]string{"topic": args[0], "text": text})
 				} else {
@@ -58,14 +57,15 @@ func topicNames() []string { return slices.Sorted(maps.Keys(topics)) }
 // Topics returns the topics of mcpm help.
 func Topics() []string { return topicNames() }
 
-// manualAddress returns the address of the hub's manual. If the settings are invalid, it is that of the default hub.
-func manualAddress(a *app.App) string {
-	registry := store.DefaultRegistry
-	if s, err := a.Settings(); err == nil {
-		registry = s.Registry
+// manualAddress returns the address of a page in the hub's manual, or else where to find it.
+func manualAddress(a *app.App, page string) string {
+	s, err := a.Settings()
+	if err != nil || a.WithoutHub() {
+		name, _, _ := strings.Cut(page, "#")
+		return name + ".md in the docs folder of the source, or /docs/" + page + " on a hub"
 	}
 
-	return strings.TrimSuffix(registry, "/") + "/docs/"
+	return s.Registry + "/docs/" + page
 }
 
 // topic is a summary with at most 80 columns, and the page of the manual with the details.

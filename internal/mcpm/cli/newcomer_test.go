@@ -115,6 +115,7 @@ func TestHostBegun(t *testing.T) {
 // TestMeant: servers are suggested for the name of their package, and for misspelled names and flags.
 func TestMeant(t *testing.T) {
 	w := newWorld(t)
+	w.withoutPackages()
 	w.stock()
 
 	for args, want := range map[string]string{

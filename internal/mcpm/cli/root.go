@@ -94,6 +94,7 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 	begin := root.PersistentPreRunE
 	root.PersistentPreRunE = func(c *cobra.Command, args []string) error {
 		from := a.Dir
+		a.Everywhere, _ = c.Flags().GetBool("global")
 
 		err := begin(c, args)
 		if err == nil {
@@ -120,7 +121,7 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 	}
 
 	if err != nil {
-		app.Report(env.IO, err, a.JSON)
+		app.Report(env.IO, serverref.OtherHub(a, err), a.JSON)
 	}
 
 	watch.End()

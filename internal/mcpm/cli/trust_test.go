@@ -252,7 +252,7 @@ func TestDishonestHub(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLoggingHub(t)
-			l.expect(0, "Verified: log entry 1, published by @acme with a passkey.", "install @acme/one")
+			l.expect(0, "Verified: published by @acme with a passkey.", "install @acme/one")
 			lock := l.read("shop/mcpm-lock.json")
 
 			tt.lie(l)
@@ -323,7 +323,7 @@ func TestLockedProof(t *testing.T) {
 func TestHubWithoutLog(t *testing.T) {
 	l := newLoggingHub(t)
 	l.forge = func(d *wire.VersionDetail) { d.Proof = nil }
-	l.expect(0, "Not verified: the hub has no transparency log.", "install @acme/one")
+	l.expect(0, "Not verified: the hub does not sign what it offers.", "install @acme/one")
 	l.expect(0, "Not verified in a transparency log: @acme/one.", "ci")
 	lock := l.read("shop/mcpm-lock.json")
 

@@ -25,7 +25,12 @@ func serverRef(name core.Name, version string) string {
 
 // server adds a server with its artifacts and dependencies.
 func (w *writer) server(name core.Name, e *store.Locked, about *manifest.Manifest, lock *store.Lockfile) error {
-	purl := packageurl.NewPackageURL(packageurl.TypeGeneric, name.Scope(), name.Base(), e.Version, qualifiers("repository_url", e.Registry), "").String()
+	hub := e.Registry
+	if !store.IsHub(hub) {
+		hub = ""
+	}
+
+	purl := packageurl.NewPackageURL(packageurl.TypeGeneric, name.Scope(), name.Base(), e.Version, qualifiers("repository_url", hub), "").String()
 
 	p := part{ref: serverRef(name, e.Version), server: true, name: name.String(), version: e.Version, purl: purl,
 		facts: map[string]string{"mcpm:registry": e.Registry, "mcpm:manifest": e.Manifest}}

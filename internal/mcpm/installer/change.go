@@ -37,6 +37,12 @@ func (pl *Plan) Add(ctx context.Context, refs []nameref.Ref, o AddOptions) error
 				}
 			}
 
+			if r.Local == "" && !r.Given {
+				if err := pl.Versions.PreferTested(server); err != nil {
+					return err
+				}
+			}
+
 			if r.Local == "" {
 				fresh[r.Name], ask[pt][r.Name] = true, r.Rng.String()
 			}

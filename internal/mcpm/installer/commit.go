@@ -68,6 +68,7 @@ func (pl *Plan) Commit(ctx context.Context, now time.Time, reason string) error 
 
 	writes.Go(func() error { return h.Remember(pl.Owner) })
 	writes.Go(func() error { return h.AcceptOptions(pl.Next) })
+	writes.Go(func() error { return pl.moveGrants(h) })
 
 	_, err = log.Note(pl.Owner, now, reason)
 	writeErr := writes.Wait()

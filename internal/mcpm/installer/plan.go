@@ -37,6 +37,7 @@ type Plan struct {
 	OutOfRange  []OutOfRange       // OutOfRange holds the versions outside of the ranges in mcp.json.
 	NestedLocks []*workspaces.Part // NestedLocks holds the members with their own lockfile.
 	imported    map[core.Name]bool
+	fresh       map[core.Name]bool // fresh has the servers whose locked versions do not count.
 
 	Merged   bool                            // Merged means that the lockfile has merge conflicts.
 	mixed    map[core.Name]bool              // mixed holds the entries in which a merge combined lines of both sides.
@@ -133,6 +134,8 @@ func (pl *Plan) Solve(ctx context.Context, fresh map[core.Name]bool, ask map[*Pa
 		return err
 	}
 
+	pl.fresh = fresh
+
 	return pl.compare(ctx)
 }
 
@@ -181,7 +184,15 @@ func (pl *Plan) resolve(ctx context.Context, fresh map[core.Name]bool, ask map[*
 		}
 	}
 
-	return pl.Solver.Resolve(ctx, roots, locked)
+	provider, err := pl.keeping(roots, locked)
+	if err != nil {
+		return nil, err
+	}
+
+	solver := pl.Solver
+	solver.Provider = provider
+
+	return solver.Resolve(ctx, roots, locked)
 }
 
 // sameRegistry reports whether a locked server came from the hub that would be asked now.
@@ -284,6 +295,10 @@ func (pl *Plan) compare(ctx context.Context) error {
 
 		old, options, err := pl.reusable(c)
 		if err != nil {
+			return err
+		}
+
+		if old, err = pl.rehome(ctx, c, old); err != nil {
 			return err
 		}
 

@@ -109,7 +109,7 @@ func (in *Installer) ask(ctx context.Context, h store.Home, name core.Name, e *s
 	}
 
 	lacking := h.Lacking(e, store.Platform)
-	if in.Offline {
+	if in.Offline && !store.IsCatalog(e.Registry) {
 		if lacking != "" && e.Bundle() != nil && !h.HasBundle(*e.Bundle()) {
 			return nil, launcher.Lost(name, e.Version, lacking)
 		}
@@ -117,12 +117,13 @@ func (in *Installer) ask(ctx context.Context, h store.Home, name core.Name, e *s
 		return nil, nil
 	}
 
-	c, err := in.Versions.Client(e.Of(name))
+	s, err := in.Settings()
 	if err != nil {
 		return nil, err
 	}
 
-	if in.silent[c.Base()] && lacking == "" {
+	hub := s.RegistryFor(e.Of(name))
+	if in.silent[hub] && lacking == "" {
 		return nil, nil
 	}
 
@@ -133,7 +134,15 @@ func (in *Installer) ask(ctx context.Context, h store.Home, name core.Name, e *s
 	}
 
 	if err == nil {
+		if f.Detail.State == core.Yanked && f.Registry == store.Official {
+			in.Report.Warnf("%s %s was removed from the official MCP Registry, which also removes malware; see mcpm info %s --versions", name, e.Version, e.Of(name))
+		}
+
 		return f, in.compareHub(h, e.Of(name), e, f)
+	}
+
+	if core.KindOf(err) == core.NotFound && lacking == "" && hub == store.None {
+		return nil, nil
 	}
 
 	if core.KindOf(err) != core.Unavailable || lacking != "" {
@@ -144,7 +153,7 @@ func (in *Installer) ask(ctx context.Context, h store.Home, name core.Name, e *s
 		in.silent = map[string]bool{}
 	}
 
-	in.silent[c.Base()] = true
+	in.silent[hub] = true
 	in.Report.Debugf("mcpm: %v; all of %s %s is kept here\n", err, name, e.Version)
 
 	return nil, nil

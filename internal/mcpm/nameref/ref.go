@@ -44,7 +44,7 @@ func ParseAsked(s string) (Ref, error) {
 		return Ref{Name: n, Local: core.LocalPrefix + rng, Given: true}, nil
 	}
 
-	alias, value := core.Nickname(s), s
+	alias, value := Alias(s), s
 	if !core.Name(s).Unlisted() || strings.Contains(s, "@"+core.AliasPrefix) {
 		var ok bool
 		if alias, value, ok = strings.Cut(s, "@"+core.AliasPrefix); !ok || len(s) > MaxRef {

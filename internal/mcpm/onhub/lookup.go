@@ -1,8 +1,10 @@
-// Package onhub finds the server on a hub that runs a package, image, or address, and checks that it can replace a command.
+// Package onhub finds the server on a hub or in the starter catalog that runs a package, image, or address, and checks that it can
+// replace a command.
 package onhub
 
 import (
 	"context"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -13,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/catalog"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -35,12 +38,10 @@ type Lookup struct {
 	noticed  bool
 }
 
-// Hubs returns the clients of hubs.
+// Hubs returns the sources of servers.
 type Hubs interface {
-	// ClientAt returns the client of the hub with a URL.
-	ClientAt(registry string) (*wire.Client, error)
-	// ClientFor returns the client of the hub that has a server's scope.
-	ClientFor(name core.Name) (*wire.Client, error)
+	// CatalogFor returns the source that has a server's scope. For "", it returns the default one.
+	CatalogFor(name core.Name) (catalog.Source, error)
 }
 
 // New returns a lookup that has not asked anything yet.
@@ -170,19 +171,22 @@ func (l *Lookup) search(ctx context.Context, text string) ([]core.Name, error) {
 		return hits, nil
 	}
 
-	registries := []string{l.settings.Registry}
-	for _, r := range l.settings.Scopes {
-		if !slices.Contains(registries, r) {
-			registries = append(registries, r)
-		}
+	registries := map[string]core.Name{l.settings.Registry: ""}
+	for scope, r := range l.settings.Scopes {
+		registries[r] = core.Name(scope + "/any")
 	}
 
 	var out []core.Name
 
-	for _, r := range registries {
-		c, err := l.hubs.ClientAt(r)
+	for _, r := range slices.Sorted(maps.Keys(registries)) {
+		c, err := l.hubs.CatalogFor(registries[r])
 		if err != nil {
 			return nil, err
+		}
+
+		// The starter catalog knows all its packages, and the official registry has no tested permissions.
+		if !store.IsHub(c.Base()) && !strings.HasPrefix(text, "identifier:") {
+			continue
 		}
 
 		res, err := c.Search(ctx, wire.SearchQuery{Text: text, Limit: maxHits})
@@ -214,7 +218,7 @@ func (l *Lookup) server(ctx context.Context, n core.Name) (*Known, error) {
 		return k, nil
 	}
 
-	c, err := l.hubs.ClientFor(n)
+	c, err := l.hubs.CatalogFor(n)
 	if err != nil {
 		return nil, err
 	}
@@ -236,7 +240,7 @@ func (l *Lookup) server(ctx context.Context, n core.Name) (*Known, error) {
 
 // Exact returns the version of a server that has the exact package version, or nil.
 func (l *Lookup) Exact(ctx context.Context, n core.Name, s migrate.Server) (*Known, error) {
-	c, err := l.hubs.ClientFor(n)
+	c, err := l.hubs.CatalogFor(n)
 	if err != nil {
 		return nil, err
 	}

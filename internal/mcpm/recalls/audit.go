@@ -49,8 +49,23 @@ func (f *Finding) Page() string {
 type Auditor struct {
 	Home     store.Home
 	Settings *store.Settings
+	NoHub    bool // NoHub means that the default hub only has a say about servers whose entry names it.
+	WithOSV  bool // WithOSV means that the answers of OSV say which packages were checked.
 
-	hubs map[string]*source
+	hubs  map[string]*source
+	asked map[string]time.Time
+}
+
+// NewAuditor returns an auditor that needs no request to know its hubs: one that is not configured counts if it has answered before.
+func NewAuditor(h store.Home, s *store.Settings) *Auditor {
+	a := &Auditor{Home: h, Settings: s}
+
+	if !s.Configured() {
+		state := Of(h, s.Registry).State()
+		a.NoHub = !state.HasList()
+	}
+
+	return a
 }
 
 // source has the open databases of a hub.
@@ -71,7 +86,7 @@ func (a *Auditor) Close() {
 		}
 	}
 
-	a.hubs = nil
+	a.hubs, a.asked = nil, nil
 }
 
 func (a *Auditor) source(url string) *source {
@@ -104,7 +119,7 @@ func (a *Auditor) source(url string) *source {
 // which may be a mirror. After them, the default hub has a say about its packages.
 func (a *Auditor) Hubs(id core.Name, e *store.Locked) (ofServer, ofPackages []string) {
 	add := func(urls []string, url string) []string {
-		if url = strings.TrimRight(url, "/"); url == "" || slices.Contains(urls, url) {
+		if url = strings.TrimRight(url, "/"); !store.IsHub(url) || slices.Contains(urls, url) || (a.NoHub && url == a.Settings.Registry && url != e.Registry) {
 			return urls
 		}
 
@@ -140,6 +155,7 @@ type Result struct {
 	Packages int       // Packages says how many were compared.
 
 	Listed    bool           // Listed means that a list of recalls covers the server, or no hub has the server.
+	OfHub     bool           // OfHub means that a hub has a say about the server itself.
 	Unchecked map[string]int // Unchecked counts, by ecosystem, the packages for which no complete database exists.
 	Opaque    bool           // Opaque means that the server has an image or an archive, whose content is not in the lockfile.
 	Unordered []string       // Unordered holds the packages that have advisories, and a version that cannot be compared with them.
@@ -154,7 +170,12 @@ func (r *Result) Recalls() []Finding {
 // Check returns what is known about a server. If a file is damaged, it returns an error and what the others say.
 func (a *Auditor) Check(id core.Name, e *store.Locked) (*Result, error) {
 	ofServer, ofPackages := a.Hubs(id, e)
-	r := &Result{Listed: len(ofServer) == 0, Unchecked: map[string]int{}}
+	r := &Result{Listed: len(ofServer) == 0, OfHub: len(ofServer) > 0, Unchecked: map[string]int{}}
+
+	// Malware that an audit has found stays blocked, unless a hub decides that now.
+	if a.WithOSV || !a.Settings.Configured() || a.Settings.Registry == store.None {
+		ofPackages = append(ofPackages, OSV)
+	}
 
 	var failed error
 
@@ -216,16 +237,21 @@ func urgency(f *Finding) int {
 func (a *Auditor) checkTree(r *Result, t *tree, ecosystem string, hubs []string, about Finding) {
 	r.Packages += len(t.packages)
 
-	if date := a.dateOf(hubs, ecosystem); date.IsZero() {
-		r.Unchecked[ecosystem] += len(t.packages)
-	} else if r.AsOf.IsZero() || date.Before(r.AsOf) {
-		r.AsOf = date
-	}
-
-	seen := map[[3]string]bool{}
+	ofHubs, seen := a.dateOf(hubs, ecosystem), map[[3]string]bool{}
 
 	for i := range t.packages {
 		p := &t.packages[i]
+
+		date := ofHubs
+		if answered := a.answered(p); answered.After(date) {
+			date = answered
+		}
+
+		if date.IsZero() {
+			r.Unchecked[ecosystem]++
+		} else if r.AsOf.IsZero() || date.Before(r.AsOf) {
+			r.AsOf = date
+		}
 
 		records := a.About(hubs, p.Ecosystem, p.Name)
 
@@ -242,6 +268,19 @@ func (a *Auditor) checkTree(r *Result, t *tree, ecosystem string, hubs []string,
 			}
 		}
 	}
+}
+
+// answered returns when OSV was asked about a package, or zero.
+func (a *Auditor) answered(p *Package) time.Time {
+	if !a.WithOSV || a.source(OSV).extract == nil {
+		return time.Time{}
+	}
+
+	if a.asked == nil {
+		a.asked = a.source(OSV).asked()
+	}
+
+	return a.asked[askedKey(p.Ecosystem, p.Name, p.Version)]
 }
 
 // dateOf returns until when the most current whole database knows an ecosystem, or zero.

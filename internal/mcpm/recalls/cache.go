@@ -1,5 +1,5 @@
 // Package recalls keeps what hubs say about vulnerabilities and recalls on a user's machine, and compares lockfiles with it.
-// Nothing about installed servers leaves the machine.
+// A hub learns nothing about installed servers. Without one, an audit asks OSV about their packages.
 package recalls
 
 import (

@@ -20,7 +20,7 @@ func (l Local) Of(name core.Name, locked *store.Locked) []Finding {
 		return nil
 	}
 
-	auditor := &Auditor{Home: h, Settings: s}
+	auditor := NewAuditor(h, s)
 	defer auditor.Close()
 
 	result, _ := auditor.Check(name, locked) // The command mcpm run reports and replaces damaged files.

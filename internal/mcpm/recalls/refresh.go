@@ -27,6 +27,7 @@ type Remote struct {
 	Cache
 	Client *wire.Client
 	Root   func(ctx context.Context, online bool) (*proof.Root, error)
+	Absent func(url string) error // Absent returns an error if another program has the address. It may be nil.
 	Now    func() time.Time
 	Report progress.Reporter
 }
@@ -34,6 +35,12 @@ type Remote struct {
 // Refresh downloads the list of recalls if it has changed. It fails with NotFound if the hub has none, and with Integrity if the
 // list is forged or older than the kept one, which then stays.
 func (r *Remote) Refresh(ctx context.Context) error {
+	if r.Absent != nil {
+		if err := r.Absent(r.URL); err != nil {
+			return err
+		}
+	}
+
 	before := r.State()
 
 	serial := before.List.Serial

@@ -21,6 +21,9 @@ type Result struct {
 	Renew     bool            // Renew means that the proof in the lockfile is from a history that the user gave up.
 	Published time.Time       // Published is the date that the hub states without proof.
 	Policies  []*proof.Policy // Policies lists the policies that the hub sent.
+
+	Catalog  string // Catalog is store.Starter or store.Official for a version without a hub.
+	Untested bool   // Untested means that the version is newer than the one in the starter catalog.
 }
 
 // Request asks a hub for a version.
@@ -87,6 +90,15 @@ func (ts *TrustStore) Version(ctx context.Context, c *wire.Client, r Request) (*
 
 	if err := x.verify(ctx, d, result); err != nil {
 		return nil, nil, h.annotate(err)
+	}
+
+	if logged := result.Logged; logged != nil && ts.Report != nil {
+		log := "the transparency log"
+		if logged.Checkpoint.Restricted() {
+			log = "the log of restricted servers"
+		}
+
+		ts.Report.Debugf("mcpm: %s %s is entry %d in %s of %s\n", r.Name, r.Version, logged.Index, log, h.url)
 	}
 
 	return d, result, nil
@@ -287,6 +299,10 @@ func included(name core.Name, e *store.Locked) (*proof.Logged, error) {
 // machine, nothing is proven, but that is no error.
 func (ts *TrustStore) Locked(name core.Name, e *store.Locked) (*Result, error) {
 	result := &Result{Proof: e.Log}
+	if store.IsCatalog(e.Registry) {
+		result.Catalog = e.Registry
+	}
+
 	if e.Log == nil {
 		return result, nil
 	}
@@ -339,23 +355,25 @@ var credentialWords = map[string]string{
 // Label says what is proven, for people. It can contain text from the hub.
 func (r *Result) Label() string {
 	switch {
-	case r.Logged == nil && r.Live:
-		return "Not verified: the hub has no transparency log."
-	case r.Logged == nil:
+	case r.Logged != nil:
+	case r.Untested:
+		return "Not verified: its publisher and its code. Its permissions were tested with an older version."
+	case r.Catalog == store.Starter:
+		return "Its permissions were tested. Not verified: its publisher and its code."
+	case r.Catalog == store.Official:
+		return "Not verified: its publisher and its code. Its permissions were not tested."
+	case r.Live:
+		return "Not verified: the hub does not sign what it offers."
+	default:
 		return "Not verified: the lockfile has no proof that this machine can check."
 	}
 
-	entry, p := fmt.Sprintf("Verified: log entry %d", r.Logged.Index), r.Logged.Statement.Predicate
-	if r.Logged.Checkpoint.Restricted() {
-		entry = fmt.Sprintf("Verified: entry %d in the log of restricted servers", r.Logged.Index)
-	}
-
-	switch {
+	switch p := r.Logged.Statement.Predicate; {
 	case p.Imported:
-		return entry + ". It is a copy, so the hub does not certify its publisher."
+		return "Signed by the hub. Its publisher is not verified."
 	case p.Publisher == "":
-		return entry + ". Its publisher is unknown."
+		return "Signed by the hub. Its publisher is unknown."
+	default:
+		return "Verified: published by " + p.Publisher + credentialWords[p.Credential] + "."
 	}
-
-	return entry + ", published by " + p.Publisher + credentialWords[p.Credential] + "."
 }

@@ -30,7 +30,7 @@ func (f *Fetched) Entry() *store.Locked {
 		Permissions: f.Manifest.Permissions, Tools: capability.Fingerprint(manifest.CapabilitiesOf(f.Manifest)),
 		Dependencies: f.Manifest.Dependencies,
 	}
-	if name := core.Name(f.Manifest.Name); name.Unlisted() {
+	if name := core.Name(f.Manifest.Name); name.Unlisted() || store.IsCatalog(f.Registry) {
 		e.Described = f.Canonical // No hub has it.
 	}
 

@@ -18,9 +18,9 @@ type Entry struct {
 	Place    string // Place is the project directory with the lockfile, or "all projects".
 }
 
-// Find returns the versions of a server from the registry that are locked on this machine, without duplicates. It skips
+// Find returns the versions of a server from some registries that are locked on this machine, without duplicates. It skips
 // unreadable lockfiles.
-func Find(h store.Home, name core.Name, registry, platform string) ([]Entry, error) {
+func Find(h store.Home, name core.Name, registries []string, platform string) ([]Entry, error) {
 	projects, err := h.Projects()
 	if err != nil {
 		return nil, err
@@ -38,7 +38,7 @@ func Find(h store.Home, name core.Name, registry, platform string) ([]Entry, err
 			e := lock.Servers[id]
 
 			known := slices.ContainsFunc(out, func(x Entry) bool { return x.Version == e.Version })
-			if known || e.Of(id) != name || e.Registry != registry || h.Lacking(e, platform) != "" {
+			if known || e.Of(id) != name || !slices.Contains(registries, e.Registry) || h.Lacking(e, platform) != "" {
 				continue
 			}
 

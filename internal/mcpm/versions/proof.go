@@ -31,8 +31,14 @@ func (p *Source) anyLocked(name core.Name, version string) *store.Locked {
 		return e
 	}
 
-	if e := p.Lock.Servers[name]; e.Of(name) == name {
+	if e := p.Lock.Servers[name]; e != nil && e.Of(name) == name {
 		return e
+	}
+
+	for _, id := range p.Lock.Names() { // Under an alias, only its source matters.
+		if e := p.Lock.Servers[id]; e.Of(id) == name && store.IsCatalog(e.Registry) {
+			return e
+		}
 	}
 
 	return nil

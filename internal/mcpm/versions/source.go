@@ -1,11 +1,10 @@
-// Package versions provides the versions of servers and their dependencies: from their hub, from the lockfile, or
-// offline from other projects on this machine.
+// Package versions provides the versions of servers and their dependencies: from their hub or the public catalogs, from
+// the lockfile, or offline from other projects on this machine.
 package versions
 
 import (
 	"context"
 	"encoding/json"
-	"io"
 	"sync"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/catalog"
 	"github.com/mcphub/mcphub/internal/mcpm/verify"
 )
 
@@ -32,6 +32,9 @@ type Source struct {
 	UseLocalCache bool   // With --offline, UseLocalCache allows versions that other projects on this machine have locked.
 
 	Unlisted Unlisted // Unlisted describes the packages that no hub has.
+
+	WithoutHub func() bool // WithoutHub reports whether Public takes the place of the default hub. It may be nil.
+	Public     func() *catalog.Public
 
 	mu      sync.Mutex
 	offers  map[core.Name]*resolve.Offer
@@ -74,7 +77,12 @@ func (p *Source) fromLocalCache(name core.Name) ([]Entry, error) {
 		return nil, err
 	}
 
-	return Find(h, name, s.RegistryFor(name), store.Platform)
+	registries := []string{s.RegistryFor(name)}
+	if p.IsPublic(name, p.anyLocked(name, "")) {
+		registries = append(registries, store.Starter, store.Official)
+	}
+
+	return Find(h, name, registries, store.Platform)
 }
 
 // Offer implements resolve.Provider.
@@ -95,6 +103,20 @@ func (p *Source) Offer(ctx context.Context, name core.Name) (*resolve.Offer, err
 		return p.Unlisted.Offer(ctx, name)
 	}
 
+	list, err := p.list(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+
+	o, err := p.offerOf(name, list)
+	if err != nil {
+		return nil, err
+	}
+
+	return p.keepOffer(o), nil
+}
+
+func (p *Source) hubList(ctx context.Context, name core.Name) (*wire.VersionList, error) {
 	c, err := p.Client(name)
 	if err != nil {
 		return nil, err
@@ -109,6 +131,11 @@ func (p *Source) Offer(ctx context.Context, name core.Name) (*resolve.Offer, err
 		return nil, p.NotFound(err, name)
 	}
 
+	return list, nil
+}
+
+// offerOf marks the versions of a list that are too new for the settings and policies.
+func (p *Source) offerOf(name core.Name, list *wire.VersionList) (*resolve.Offer, error) {
 	s, err := p.Settings()
 	if err != nil {
 		return nil, err
@@ -142,6 +169,11 @@ func (p *Source) Offer(ctx context.Context, name core.Name) (*resolve.Offer, err
 		o.Versions = append(o.Versions, rv)
 	}
 
+	return o, nil
+}
+
+// keepOffer remembers the versions of a server for the next request.
+func (p *Source) keepOffer(o *resolve.Offer) *resolve.Offer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
@@ -149,9 +181,9 @@ func (p *Source) Offer(ctx context.Context, name core.Name) (*resolve.Offer, err
 		p.offers = map[core.Name]*resolve.Offer{}
 	}
 
-	p.offers[name] = o
+	p.offers[o.Name] = o
 
-	return o, nil
+	return o
 }
 
 // Needs implements resolve.Provider. Locked versions were already accepted on this machine, so their required runtimes
@@ -218,7 +250,7 @@ func (p *Source) FetchLocked(ctx context.Context, name core.Name, version string
 			return nil, err
 		}
 
-		return &Fetched{Detail: e.Detail(name), Manifest: e.Manifest, Registry: e.Registry, LocalCopy: &e, Trust: *proven}, nil
+		return &Fetched{Detail: e.Detail(name), Canonical: e.Described, Manifest: e.Manifest, Registry: e.Registry, LocalCopy: &e, Trust: *proven}, nil
 	}
 
 	if name.Unlisted() {
@@ -230,6 +262,16 @@ func (p *Source) FetchLocked(ctx context.Context, name core.Name, version string
 		return p.keep(name, version, Described(m, packages)), nil
 	}
 
+	f, err := p.fetch(ctx, name, version, locked)
+	if err != nil {
+		return nil, err
+	}
+
+	return p.keep(name, version, f), nil
+}
+
+// fromHub returns a version that is verified with the log of its hub.
+func (p *Source) fromHub(ctx context.Context, name core.Name, version string, locked *store.Locked) (*Fetched, error) {
 	c, err := p.Client(name)
 	if err != nil {
 		return nil, err
@@ -255,7 +297,7 @@ func (p *Source) FetchLocked(ctx context.Context, name core.Name, version string
 		return nil, err
 	}
 
-	return p.keep(name, version, f), nil
+	return f, nil
 }
 
 // keep remembers a version for the next request.
@@ -360,7 +402,7 @@ func (alone) Needs(context.Context, core.Name, string) (resolve.Needs, error) {
 
 // NotFound adds a hint to an error about a server that its registry does not have.
 func (p *Source) NotFound(err error, name core.Name) error {
-	if core.KindOf(err) != core.NotFound {
+	if core.KindOf(err) != core.NotFound || p.IsPublic(name, nil) {
 		return err
 	}
 
@@ -372,47 +414,4 @@ func (p *Source) NotFound(err error, name core.Name) error {
 	}
 
 	return core.Errorf(core.NotFound, "%s is not on this hub", name).About(name.String()).WithHint("mcpm search %s", name.Base()).WithCause(err)
-}
-
-// FetchBundle downloads the bundle of a server into the store.
-func (p *Source) FetchBundle(ctx context.Context, h store.Home, name core.Name, version string, b store.Artifact) error {
-	if kind, _ := name.Package(); kind == core.GitPackage {
-		if _, _, err := p.Unlisted.Describe(ctx, name, version); err != nil || h.HasBundle(b) {
-			return err
-		}
-
-		return core.Errorf(core.Integrity, "the files of the commit %s do not match the lockfile", version).WithHint("restore mcpm-lock.json from version control")
-	}
-
-	c, err := p.Client(name)
-	if err != nil {
-		return err
-	}
-
-	bar := p.Report.Progress(name.String(), b.Size)
-	defer bar.Done()
-
-	return h.SaveBundle(b, func(from int64) (io.ReadCloser, error) {
-		body, _, err := c.Bundle(ctx, string(name), version, from)
-		if err != nil {
-			return nil, err
-		}
-
-		return &meter{ReadCloser: body, n: from, report: bar.Set}, nil
-	})
-}
-
-// meter is a reader that reports progress.
-type meter struct {
-	io.ReadCloser
-	n      int64
-	report func(int64)
-}
-
-func (m *meter) Read(p []byte) (int, error) {
-	n, err := m.ReadCloser.Read(p)
-	m.n += int64(n)
-	m.report(m.n)
-
-	return n, err
 }

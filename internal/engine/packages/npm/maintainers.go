@@ -2,17 +2,12 @@ package npm
 
 import (
 	"context"
-	"net/url"
 	"slices"
-
-	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
 )
 
 // Maintainers returns the sorted accounts that could publish a package when a version was published.
 func (e *Engine) Maintainers(ctx context.Context, name, version string) ([]string, error) {
-	at := e.Config.For(name)
-
-	raw, err := e.Fetch.Get(ctx, fetch.Request{URL: at.URL + "/" + escaped(name) + "/" + url.PathEscape(version), Accept: "application/json", Header: at.header()})
+	raw, err := e.versionDocument(ctx, name, version)
 	if err != nil {
 		return nil, err
 	}

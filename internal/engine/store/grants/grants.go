@@ -126,6 +126,15 @@ func (d Decision) about(of string) Decision {
 	return d
 }
 
+// Move gives the decisions about a server in a project to the same server with another identity.
+func Move(h store.Home, p store.Project, name core.Name, from, to string) error {
+	if f, err := read(h); err != nil || f[key(p)][name].Of != from {
+		return err
+	}
+
+	return Change(h, p, name, from, func(d *Decision) { d.Of = to })
+}
+
 // Change calls fn to change the decisions about a server in a project, or in all projects for the global one. Only the
 // owner can read the file.
 func Change(h store.Home, p store.Project, name core.Name, of string, fn func(*Decision)) error {

@@ -32,13 +32,15 @@ func (a *App) Advisories(url string) (*recalls.Remote, error) {
 		return nil, err
 	}
 
-	return &recalls.Remote{Cache: recalls.Of(h, url), Client: c, Now: a.Now, Report: a.IO, Root: func(ctx context.Context, online bool) (*proof.Root, error) {
+	root := func(ctx context.Context, online bool) (*proof.Root, error) {
 		if online {
 			return a.TrustStore().Root(ctx, url, c)
 		}
 
 		return a.TrustRoot(ctx, url, false)
-	}}, nil
+	}
+
+	return &recalls.Remote{Cache: recalls.Of(h, url), Client: c, Now: a.Now, Report: a.IO, Root: root, Absent: a.notAHub}, nil
 }
 
 // UpdateRecalls gets the recalls of a hub, and enough advisories to warn of vulnerabilities. It asks once in a command, and
@@ -72,7 +74,7 @@ func (a *App) UpdateRecalls(ctx context.Context, url string) error {
 
 // beforeTrial gets the recalls of the default hub, which has a say about packages, before one is started for the first time.
 func (a *App) beforeTrial(ctx context.Context) {
-	if s, err := a.Settings(); err == nil {
+	if s, err := a.Settings(); err == nil && !a.WithoutHub() {
 		_ = a.UpdateRecalls(ctx, s.Registry) // An unreachable hub prevents no installation.
 	}
 }

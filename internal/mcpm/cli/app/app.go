@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/catalog"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/mcphub/mcphub/internal/mcpm/installer"
 	"github.com/mcphub/mcphub/internal/mcpm/trial"
@@ -33,14 +34,15 @@ const goos = runtime.GOOS
 // touches no disk or network that it does not need.
 type App struct {
 	*Env
-	JSON     bool
-	Registry string
-	Offline  bool
-	DirFlag  string
-	Quiet    bool
-	Verbose  int
-	OnHub    func(registry string) // OnHub is called before a request to a hub. It may be nil.
-	Advised  sync.Map              // Advised has the URLs of hubs whose advisories this command has updated.
+	JSON       bool
+	Registry   string
+	Offline    bool
+	DirFlag    string
+	Everywhere bool // Everywhere means that the command is about the servers for all projects.
+	Quiet      bool
+	Verbose    int
+	OnHub      func(registry string) // OnHub is called before a request to a hub. It may be nil.
+	Advised    sync.Map              // Advised has the URLs of hubs whose advisories this command has updated.
 
 	Settings func() (*store.Settings, error)
 	Store    func() (store.Home, error)
@@ -48,6 +50,9 @@ type App struct {
 	mu         sync.Mutex
 	clients    map[string]*wire.Client
 	wsl        func() hosts.WSL
+	withoutHub func() bool
+	probed     func() error
+	public     func() *catalog.Public
 	engines    packages.Engines
 	builds     build.Consent
 	packages   *packages.Manager
@@ -69,6 +74,7 @@ func NewApp(env *Env) *App {
 	a.Store = sync.OnceValues(func() (store.Home, error) { return store.OpenHome(a.Getenv, a.Env.UserHome) })
 	a.engines.Installed = func(name string) []string { return env.programs().All(name) }
 	a.wsl = sync.OnceValue(func() hosts.WSL { return hostconfig.FindWSL(a.Machine()) })
+	a.withoutHub, a.probed, a.public = sync.OnceValue(a.findNoHub), sync.OnceValue(a.probe), sync.OnceValue(a.newPublic)
 	a.builds.Home, a.builds.Ask = a.Store, a.askToBuild
 
 	return a
@@ -125,6 +131,7 @@ func (a *App) Reload() {
 	a.Close()
 
 	a.Settings, a.trustStore = sync.OnceValues(a.loadSettings), nil
+	a.withoutHub = sync.OnceValue(a.findNoHub)
 }
 
 // Close ends what is still being downloaded.
@@ -184,6 +191,7 @@ func (a *App) Launcher() *launcher.Launcher {
 func (a *App) Versions(lock *store.Lockfile) *versions.Source {
 	return &versions.Source{
 		Machine: a.Machine(), Client: a.ClientFor, Report: a.IO, TrustStore: a.TrustStore(), Lock: lock, Unlisted: a.Trial(store.FindProject(a.Dir), lock),
+		WithoutHub: a.WithoutHub, Public: a.public,
 	}
 }
 
@@ -265,9 +273,17 @@ func (a *App) ClientFor(name core.Name) (*wire.Client, error) {
 
 // ClientAt returns the client of a hub, always the same one. It fails with Unavailable if --offline is set.
 func (a *App) ClientAt(registry string) (*wire.Client, error) {
+	if !store.IsHub(registry) {
+		return nil, a.errNoHub()
+	}
+
 	if a.Offline {
 		return nil, core.Errorf(core.Unavailable, "this command needs the hub at %s and cannot run with --offline", registry).
 			WithHint("run it again without --offline")
+	}
+
+	if err := a.notAHub(registry); err != nil {
+		return nil, err
 	}
 
 	a.mu.Lock()

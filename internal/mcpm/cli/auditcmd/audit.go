@@ -40,7 +40,8 @@ func New(a *app.App) *cobra.Command {
 		Use:   "audit",
 		Short: "Check servers for known vulnerabilities",
 		Long: "Compares the locked servers and all their packages with the hub's advisories, its recalls, and its copy of\n" +
-			"OSV. The comparison runs on this machine and works with --offline; the hub does not learn what is installed.\n\n" +
+			"OSV. The comparison runs on this machine and works with --offline; the hub does not learn what is installed.\n" +
+			"Without a hub, it sends the names and versions of the packages to OSV, and keeps the answers for --offline.\n\n" +
 			"--fix moves affected servers and packages to versions without the problem, within the ranges in mcp.json.\n" +
 			"The exit code is 1 if something at or above --audit-level remains, and 5 if nothing could be checked.",
 		Example: "  mcpm audit\n  mcpm audit --fix\n  mcpm audit --audit-level high --omit dev --json",
@@ -101,6 +102,7 @@ func (o *options) run(ctx context.Context) error {
 		return err
 	}
 
+	auditor.WithOSV = o.WithoutHub()
 	hubs := recall.HubsOf(auditor, lock.Servers)
 	stale := o.update(ctx, hubs)
 
@@ -108,11 +110,11 @@ func (o *options) run(ctx context.Context) error {
 		return err
 	}
 
-	if err := o.haveData(hubs, stale); err != nil {
+	if err := o.haveData(hubs, stale); err != nil && !auditor.WithOSV {
 		return err
 	}
 
-	out, err := o.check(auditor, project, lock, hubs)
+	out, err := o.check(ctx, auditor, project, lock, hubs)
 	if err == nil && o.fix && len(out.findings) > 0 {
 		out, err = o.repair(ctx, auditor, out, lock, hubs)
 	}

@@ -1,6 +1,7 @@
 package auditcmd
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,8 +15,12 @@ import (
 )
 
 // check compares all servers with what is kept, and names what it could not compare.
-func (o *options) check(auditor *recalls.Auditor, project store.Project, lock *store.Lockfile, hubs []recalls.Cache) (*outcome, error) {
+func (o *options) check(ctx context.Context, auditor *recalls.Auditor, project store.Project, lock *store.Lockfile, hubs []recalls.Cache) (*outcome, error) {
 	out := &outcome{project: project, Servers: len(lock.Servers), Gaps: []string{}}
+	if err := o.askOSV(ctx, auditor, lock, out); err != nil {
+		return nil, err
+	}
+
 	unchecked, ofHubs := map[string]int{}, 0
 
 	var unlisted, unordered, unknown, remote []string
@@ -42,7 +47,7 @@ func (o *options) check(auditor *recalls.Auditor, project store.Project, lock *s
 		switch {
 		case !r.Listed:
 			unlisted = append(unlisted, id.String())
-		case !e.Of(id).Unlisted():
+		case r.OfHub:
 			ofHubs++
 
 			if slices.ContainsFunc(e.Artifacts, func(a store.Artifact) bool { return a.Type == core.RemotePackage }) && r.Packages == 0 && !r.Opaque {
@@ -59,13 +64,8 @@ func (o *options) check(auditor *recalls.Auditor, project store.Project, lock *s
 
 	out.Nothing = out.Servers+o.omitted > 0 && out.Packages == 0 && (len(unchecked) > 0 || ofHubs == 0)
 
-	remedy := "its operator can set --osv-url, or run mcphub admin advisories import FILE"
-	if o.Offline {
-		remedy = "run mcpm audit once without --offline"
-	}
-
 	for _, ecosystem := range slices.Sorted(maps.Keys(unchecked)) {
-		out.gap("%s not checked: there is no advisory database for %s from the hub; %s", core.Plural(unchecked[ecosystem], "package"), ecosystem, remedy)
+		out.gap("%s not checked: %s", core.Plural(unchecked[ecosystem], "package"), o.whyUnchecked(auditor, ecosystem))
 	}
 
 	out.gapAbout(unlisted, "no advisories are known from the hub of %s")
@@ -86,6 +86,42 @@ func (o *options) check(auditor *recalls.Auditor, project store.Project, lock *s
 	o.staleReason(out, hubs)
 
 	return out, err
+}
+
+// askOSV gets the advisories about the packages if there is no hub. If that fails, earlier answers are used.
+func (o *options) askOSV(ctx context.Context, auditor *recalls.Auditor, lock *store.Lockfile, out *outcome) error {
+	if !auditor.WithOSV || o.Offline {
+		return nil
+	}
+
+	auditor.Close() // Its files are about to be replaced.
+
+	c, err := o.OSV()
+	if err == nil {
+		err = recalls.AskOSV(ctx, auditor.Home, c, lock.Servers, o.fix, o.Now())
+	}
+
+	if err != nil {
+		out.gap("no answer from OSV: %v", err)
+		return ctx.Err()
+	}
+
+	out.OSV = c.Base
+
+	return nil
+}
+
+func (o *options) whyUnchecked(auditor *recalls.Auditor, ecosystem string) string {
+	why, remedy := "there is no advisory database for "+ecosystem+" from the hub", "its operator can set --osv-url, or run mcphub admin advisories import FILE"
+	if auditor.WithOSV {
+		why, remedy = "this machine has no answer from OSV about these "+ecosystem+" packages", "check your connection and MCPM_OSV"
+	}
+
+	if o.Offline {
+		remedy = "run mcpm audit once without --offline"
+	}
+
+	return why + "; " + remedy
 }
 
 // staleReason adds the gaps in the advisories themselves.

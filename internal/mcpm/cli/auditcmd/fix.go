@@ -19,6 +19,10 @@ func wanted(auditor *recalls.Auditor, before *outcome, lock *store.Lockfile, hub
 		j.hubs = append(j.hubs, kept.URL)
 	}
 
+	if auditor.WithOSV {
+		j.hubs = append(j.hubs, recalls.OSV)
+	}
+
 	want := installer.FixRequest{AvoidServer: j.avoidServer, AvoidPackage: j.avoidPackage, Servers: map[core.Name]bool{}}
 
 	for i := range before.findings {
@@ -41,7 +45,7 @@ func (o *options) repair(ctx context.Context, auditor *recalls.Auditor, before *
 		return nil, err
 	}
 
-	after, err := o.check(auditor, before.project, lock, hubs)
+	after, err := o.check(ctx, auditor, before.project, lock, hubs)
 	if err == nil {
 		after.Changes, after.Fixed = changes, max(len(before.findings)-len(after.findings), 0)
 	}

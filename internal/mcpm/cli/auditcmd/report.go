@@ -27,7 +27,8 @@ type outcome struct {
 	Servers         int               `json:"servers"`
 	Packages        int               `json:"packages"`
 	AsOf            time.Time         `json:"asOf,omitzero"`
-	Gaps            []string          `json:"gaps"` // Gaps says why something may be missing.
+	OSV             string            `json:"osv,omitempty"` // OSV is the address that was asked about the packages, without a hub.
+	Gaps            []string          `json:"gaps"`          // Gaps says why something may be missing.
 	Nothing         bool              `json:"nothingChecked"`
 	Opaque          []string          `json:"opaque,omitempty"` // Opaque holds the servers with images or archives.
 
@@ -149,6 +150,12 @@ func (o *options) sum(out *outcome) {
 	checked := core.Plural(out.Servers, "server")
 	if out.Packages > 0 {
 		checked += " and " + core.Plural(out.Packages, "package")
+	}
+
+	if out.OSV != "" && out.Packages > 0 {
+		o.IO.Printf("%s\n", o.IO.Wrap("There is no hub, so mcpm asked OSV at "+out.OSV+" about the packages. The servers' own code was not scanned.", 0))
+	} else if o.WithoutHub() && out.Packages > 0 {
+		o.IO.Printf("Used the advisories on this machine, from %s.\n", out.AsOf.UTC().Format(time.DateOnly))
 	}
 
 	if out.Fixed > 0 {

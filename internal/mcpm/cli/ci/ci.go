@@ -10,7 +10,6 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/apply"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
 	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
 	"github.com/spf13/cobra"
 )
@@ -33,7 +32,7 @@ func NewCI(a *app.App) *cobra.Command {
 		Example: "  mcpm ci\n  mcpm ci --offline\n  mcpm -C services/assistant ci --json",
 		Args:    app.Args(0, 0, "no argument"),
 		RunE: func(c *cobra.Command, _ []string) error {
-			return serverref.OtherHub(o.App, o.run(c.Context()), o.global)
+			return o.run(c.Context())
 		},
 	}
 	a.BuildFlag(c.Flags())

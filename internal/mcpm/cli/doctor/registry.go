@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
@@ -43,7 +44,14 @@ func (o *doctorOptions) registries(ctx context.Context) []finding {
 	answers := make([]chan []finding, len(urls))
 	for i, u := range urls {
 		answers[i] = make(chan []finding, 1)
-		go func() { answers[i] <- o.registry(ctx, u) }()
+
+		go func() {
+			if u == s.Registry && len(hubs[u]) == 0 && o.WithoutHub() {
+				answers[i] <- o.withoutHub(ctx, s)
+			} else {
+				answers[i] <- o.registry(ctx, u)
+			}
+		}()
 	}
 
 	var out []finding
@@ -63,10 +71,32 @@ func (o *doctorOptions) registries(ctx context.Context) []finding {
 	return out
 }
 
+// withoutHub checks the sources that take the place of a hub. The starter catalog always works, so none is a problem.
+func (o *doctorOptions) withoutHub(ctx context.Context, s *store.Settings) []finding {
+	official := finding{Name: "official", Status: absent, Text: "not checked (--offline)"}
+
+	switch public := o.Versions(nil).Public(); {
+	case s.OfficialRegistry == store.None:
+		official.Text = "turned off by " + s.From("officialRegistry")
+	case !o.Offline:
+		official.Status, official.Text = fine, s.OfficialRegistry+", reachable"
+
+		if err := public.Ping(ctx); err != nil {
+			official.Status, official.Text, official.Hint = notice, err.Error(), "the starter catalog and npm and PyPI packages still work"
+		}
+	}
+
+	return []finding{{Name: "hub", Status: fine, Text: "none; mcpm uses the starter catalog and the official MCP Registry"}, official}
+}
+
 // registry checks whether a hub is ready, and compares the clocks.
 func (o *doctorOptions) registry(ctx context.Context, base string) []finding {
 	if o.Offline {
 		return []finding{{Name: "hub", Status: absent, Text: base + ": not checked (--offline)"}}
+	}
+
+	if !store.IsHub(base) {
+		return []finding{{Name: "hub", Status: problem, Text: "mcpm-lock.json uses " + o.LockedHub(), Hint: "if you trust this hub, set MCPM_REGISTRY"}}
 	}
 
 	bad := func(format string, args ...any) []finding {

@@ -42,7 +42,7 @@ func NewInstall(a *app.App) *cobra.Command {
 			"@acme/postgres --yes\n  mcpm install db2@mcpm:@acme/postgres@^1\n  mcpm install",
 		RunE: func(c *cobra.Command, args []string) error {
 			o.args = args
-			return serverref.Suggest(c.Context(), o.App, "install", args, serverref.OtherHub(o.App, o.run(c.Context()), o.global))
+			return serverref.Suggest(c.Context(), o.App, "install", args, o.run(c.Context()))
 		},
 	}
 	o.Flags(c)

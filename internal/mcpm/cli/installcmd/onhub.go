@@ -77,12 +77,14 @@ func (o *installOptions) described(ctx context.Context, l *onhub.Lookup, s snipp
 		}
 	}
 
+	offer := o.CatalogName("The") + " has this package as " + k.Name.String() + ", with tested permissions. "
+
 	if o.Yes || !o.IO.Interactive() {
-		o.IO.Notef("%s\n", o.IO.Wrap("The hub has this package as "+k.Name.String()+", with tested permissions. To install the package itself, add --direct.", 0))
+		o.IO.Notef("%s\n", o.IO.Wrap(offer+"To install the package itself, add --direct.", 0))
 		return k.Name, r, nil
 	}
 
-	answer, err := o.IO.Choose(context.WithoutCancel(ctx), "The hub has this package as "+k.Name.String()+", with tested permissions. Use that? [Y/n]", "yn")
+	answer, err := o.IO.Choose(context.WithoutCancel(ctx), offer+"Use that? [Y/n]", "yn")
 	if err != nil || answer != 'y' {
 		return "", nil, err
 	}

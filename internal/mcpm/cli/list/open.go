@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
 	"github.com/spf13/cobra"
@@ -81,7 +82,7 @@ func (o *openOptions) run(ctx context.Context) error {
 // address returns the address to open. It fails with NotFound if the server declares none, and with Invalid if it is no
 // web address.
 func (o *openOptions) address(ctx context.Context, name core.Name) (string, error) {
-	c, err := o.ClientFor(name)
+	c, err := o.CatalogFor(name)
 	if err != nil {
 		return "", err
 	}
@@ -96,17 +97,25 @@ func (o *openOptions) address(ctx context.Context, name core.Name) (string, erro
 	switch {
 	case o.repository:
 		what, text = "repository", s.Repository
-	case !o.homepage:
+	case o.homepage:
+	case store.IsHub(c.Base()):
 		return c.Base() + "/servers/" + name.String(), nil
+	case text == "":
+		what, text = "homepage or repository", s.Repository
+	}
+
+	hint := "to open its page on the hub: mcpm open " + name.String()
+	if !store.IsHub(c.Base()) {
+		hint = "mcpm info " + name.String()
 	}
 
 	if text == "" {
-		return "", core.Errorf(core.NotFound, "%s has no %s", name, what).WithHint("to open its page on the hub: mcpm open %s", name)
+		return "", core.Errorf(core.NotFound, "%s has no %s", name, what).WithHint("%s", hint)
 	}
 
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.User != nil || (u.Scheme != "https" && u.Scheme != "http") || strings.ContainsAny(text, " \"'`\\<>") {
-		return "", core.Errorf(core.Invalid, "invalid %s of %s: %q", what, name, app.Short(text)).WithHint("to open its page on the hub: mcpm open %s", name)
+		return "", core.Errorf(core.Invalid, "invalid %s of %s: %q", what, name, app.Short(text)).WithHint("%s", hint)
 	}
 
 	return u.String(), nil

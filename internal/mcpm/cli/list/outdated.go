@@ -31,7 +31,7 @@ func NewOutdated(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "outdated [NAME...]",
 		Short: "List servers with newer versions",
-		Long: "Compares the lockfile with the hub. \"Wanted\" is the highest version that matches mcp.json; mcpm update\n" +
+		Long: "Compares the lockfile with the registries. \"Wanted\" is the highest version that matches mcp.json; mcpm update\n" +
 			"installs it. \"Latest\" is the version that the publisher recommends. The list includes changed\n" +
 			"permissions, and deprecated and yanked versions. The exit code is 1 if any server is outdated.",
 		Example: "  mcpm outdated\n  mcpm outdated @acme/postgres\n  mcpm outdated -g --json",
@@ -47,6 +47,7 @@ func NewOutdated(a *app.App) *cobra.Command {
 type aged struct {
 	name        core.Name
 	old         bool
+	public      bool // public means that no hub was asked.
 	who         []string
 	beyond      bool       // beyond means that the latest version is outside of the range in mcp.json.
 	Spelled     string     `json:"name"`
@@ -119,6 +120,10 @@ func (o *outdatedOptions) run(ctx context.Context) error {
 
 	o.sum(v, rows, len(all))
 
+	if slices.ContainsFunc(names, func(id core.Name) bool { return hp.IsPublic(v.of(id), v.lock.Servers[id]) }) {
+		o.IO.Notef("No hub is configured; the versions are from %s.\n", hp.Public().Sources())
+	}
+
 	if len(rows) > 0 {
 		return app.Silent(app.ExitNo)
 	}
@@ -164,7 +169,7 @@ func (o *outdatedOptions) age(ctx context.Context, hp *versions.Source, v *view,
 
 	offer, err := hp.Offer(ctx, name)
 	if core.KindOf(err) == core.NotFound {
-		r.Missing, r.old = true, true
+		r.Missing, r.old, r.public = true, true, name.Unlisted() || hp.IsPublic(name, v.lock.Servers[id])
 		return r, nil
 	}
 
@@ -293,6 +298,8 @@ func (r aged) change() string {
 	var parts []string
 
 	switch {
+	case r.Missing && r.public:
+		return "no longer listed"
 	case r.Missing:
 		return "not on this hub"
 	case r.State == core.Deprecated && r.Replacement != "":

@@ -38,6 +38,7 @@ type summary struct {
 		Packages    []string   `json:"packageTypes,omitempty"`
 		Tools       int        `json:"tools"`
 		Installs    int64      `json:"installs"`
+		Origin      string     `json:"origin,omitempty"`
 	} `json:"servers"`
 }
 

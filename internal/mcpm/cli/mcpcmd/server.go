@@ -47,7 +47,7 @@ func New(a *app.App, main Main) *cobra.Command {
 	return &cobra.Command{
 		Use:   "mcp",
 		Short: "Run mcpm as an MCP server",
-		Long: "Lets an AI application search the hub, compare servers, and install them. It uses MCP on stdin and\n" +
+		Long: "Lets an AI application search for servers, compare them, and install them. It uses MCP on stdin and\n" +
 			"stdout. Before it installs a server, it shows you the permissions and asks; if the application does not\n" +
 			"support this, it shows you the command to run.\n\n" +
 			"It installs servers for all projects, or with -C DIR for one project.",

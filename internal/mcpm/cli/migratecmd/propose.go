@@ -67,6 +67,15 @@ func (o *options) propose(ctx context.Context, p store.Project, sources []*sourc
 	return items, o.settle(ctx, p, items)
 }
 
+// where says where matches are looked for.
+func (o *options) where() string {
+	if o.WithoutHub() {
+		return "in the starter catalog"
+	}
+
+	return "on the hub"
+}
+
 // look finds the match for one server, or the reason why there is none.
 func (o *options) look(ctx context.Context, l *onhub.Lookup, it *item) error {
 	same, near, err := l.Find(ctx, it.Server)
@@ -76,7 +85,7 @@ func (o *options) look(ctx context.Context, l *onhub.Lookup, it *item) error {
 
 	switch len(same) {
 	case 0:
-		it.why, it.near = "the hub has no "+it.what(), near
+		it.why, it.near = o.CatalogName("the")+" has no "+it.what(), near
 		return nil
 	case 1:
 	default:
@@ -84,7 +93,7 @@ func (o *options) look(ctx context.Context, l *onhub.Lookup, it *item) error {
 			it.near = append(it.near, k.Name)
 		}
 
-		it.why = fmt.Sprintf("%d servers on the hub match; install one with mcpm install", len(same))
+		it.why = fmt.Sprintf("%d servers %s match; install one with mcpm install", len(same), o.where())
 
 		return nil
 	}
@@ -101,12 +110,12 @@ func (o *options) look(ctx context.Context, l *onhub.Lookup, it *item) error {
 		if older != nil {
 			k, m.version = older, older.Version
 		} else {
-			m.notes = append(m.notes, "the hub does not have your version "+it.Version)
+			m.notes = append(m.notes, o.CatalogName("the")+" does not have your version "+it.Version)
 		}
 	}
 
 	if has := onhub.PackageVersion(k.Manifest, it.Server); it.Range != "" && !within(has, it.Range) {
-		m.notes = append(m.notes, "your entry asks for "+progress.Clean(it.Range)+", and the hub has "+has)
+		m.notes = append(m.notes, "your entry asks for "+progress.Clean(it.Range)+", and "+o.CatalogName("the")+" has "+has)
 	}
 
 	asked := ""

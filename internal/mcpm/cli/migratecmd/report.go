@@ -39,7 +39,7 @@ func (o *options) printPlan(sources []*source, items []*item) {
 	}
 
 	if mapped+unmapped > 0 {
-		o.IO.Notef("Found %s: %d with a match on the hub, %d without.\n", core.Plural(mapped+unmapped, "server"), mapped, unmapped)
+		o.IO.Notef("Found %s: %d with a match %s, %d without.\n", core.Plural(mapped+unmapped, "server"), mapped, o.where(), unmapped)
 	}
 }
 

@@ -143,6 +143,10 @@ func Print(t *term.IO, w io.Writer, list []Ask) {
 // SourceOf describes where a version comes from, so that users can decide whether to trust it. publisher comes from
 // versions.Publisher.
 func SourceOf(registry, publisher, origin string) string {
+	if store.IsCatalog(registry) {
+		return "from " + core.OriginName(registry)
+	}
+
 	if publisher == store.Copied {
 		if origin == "" {
 			return "imported by " + registry

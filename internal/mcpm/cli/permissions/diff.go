@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/capability"
@@ -158,7 +159,7 @@ func PermissionChanges(old, new *manifest.Manifest) []Difference {
 func PublisherChanges(old, new *store.Locked) []Difference {
 	var lines []Difference
 	if old.Registry != new.Registry && old.Registry != "" && new.Registry != "" {
-		lines = append(lines, Difference{"registry", "!", new.Registry + "; " + old.Version + " came from " + old.Registry})
+		lines = append(lines, Difference{"registry", "!", core.OriginName(new.Registry) + "; " + old.Version + " came from " + core.OriginName(old.Registry)})
 	}
 
 	if old.Publisher != new.Publisher && old.Publisher != "" {

@@ -3,6 +3,7 @@ package recall
 import (
 	"context"
 
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
@@ -12,7 +13,7 @@ import (
 // it first updates the copy, if the hub can be reached.
 func Database(ctx context.Context, a *app.App) (string, error) {
 	s, err := a.Settings()
-	if err != nil {
+	if err != nil || (a.WithoutHub() && !a.Offline) || !store.IsHub(s.Registry) {
 		return "", err
 	}
 

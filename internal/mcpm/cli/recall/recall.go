@@ -31,14 +31,27 @@ const (
 
 // Auditor returns the auditor of this machine. The caller closes it.
 func Auditor(a *app.App) (*recalls.Auditor, error) {
+	auditor, err := keptAuditor(a)
+	if err == nil && !a.Offline {
+		auditor.NoHub = a.WithoutHub()
+	}
+
+	return auditor, err
+}
+
+// keptAuditor is Auditor for the start of a server, which does not wait to learn whether a hub runs on this machine.
+func keptAuditor(a *app.App) (*recalls.Auditor, error) {
 	s, err := a.Settings()
 	if err != nil {
 		return nil, err
 	}
 
 	h, err := a.Store()
+	if err != nil {
+		return nil, err
+	}
 
-	return &recalls.Auditor{Home: h, Settings: s}, err
+	return recalls.NewAuditor(h, s), nil
 }
 
 // Gate checks servers before they start and while they run. It is safe for concurrent use.
@@ -78,7 +91,7 @@ func (g *Gate) Admit(in *launcher.Installed) error {
 		return nil
 	}
 
-	auditor, err := Auditor(g.app)
+	auditor, err := keptAuditor(g.app)
 	if err != nil {
 		return err
 	}
@@ -100,7 +113,10 @@ func (g *Gate) Admit(in *launcher.Installed) error {
 	}
 
 	for _, cache := range hubs {
-		g.warn(cache.StaleReason(g.app.Now()))
+		// A hub that once ran on this machine is not missed by servers that are not from it.
+		if reason := cache.StaleReason(g.app.Now()); reason != "" && (cache.URL == in.Locked.Registry || !g.app.WithoutHub()) {
+			g.warn(reason)
+		}
 	}
 
 	if recalls := result.Recalls(); len(recalls) > 0 {

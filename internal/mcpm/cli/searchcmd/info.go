@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/catalog"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/permissions"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
@@ -27,15 +28,17 @@ type infoOptions struct {
 	versions bool
 	readme   bool
 	security *wire.Security
+	release  *catalog.Release // release is the version that was asked for, without a hub.
 }
 
 func NewInfo(a *app.App) *cobra.Command {
 	o := &infoOptions{App: a}
 	c := &cobra.Command{
-		Use: "info NAME[@VERSION]", Aliases: []string{"view", "show"},
+		Use: "info NAME[@VERSION]|PACKAGE", Aliases: []string{"view", "show"},
 		Short: "Show details of a server",
 		Long: "Shows the description, tools, permissions, and values of a server. With --offline, it shows what is\n" +
-			"stored on this machine about an installed server. You can omit the scope of an installed server.",
+			"stored on this machine about an installed server. You can omit the scope of an installed server.\n" +
+			"For npm:NAME or pypi:NAME, it shows what the package registry says.",
 		Example: "  mcpm info @acme/postgres\n  mcpm info @acme/postgres@2.3.1\n" +
 			"  mcpm info io.github.acme/postgres --versions",
 		Args: app.Args(1, 1, "the name of a server"),
@@ -52,7 +55,13 @@ func NewInfo(a *app.App) *cobra.Command {
 
 func (o *infoOptions) run(ctx context.Context) error {
 	if o.Offline {
-		return o.kept()
+		if err := o.kept(); core.KindOf(err) != core.NotFound || !o.WithoutHub() {
+			return err
+		}
+	}
+
+	if ref, ok := serverref.Package(o.App, o.arg); ok {
+		return o.showPackage(ctx, ref)
 	}
 
 	r, err := serverref.Known(o.App, o.arg)
@@ -60,7 +69,7 @@ func (o *infoOptions) run(ctx context.Context) error {
 		return err
 	}
 
-	c, err := o.ClientFor(r.Name)
+	c, err := o.CatalogFor(r.Name)
 	if err != nil {
 		return err
 	}
@@ -97,10 +106,18 @@ func (o *infoOptions) run(ctx context.Context) error {
 
 			describeVersion(s)
 		}
+
+		if public, ok := c.(*catalog.Public); ok {
+			if o.release, err = public.Release(ctx, r.Name, v); err != nil {
+				return err
+			}
+
+			s.Origin = o.release.Registry
+		}
 	}
 
-	if s.LatestVersion != nil && !o.readme {
-		o.security, _ = c.Security(ctx, string(r.Name), s.LatestVersion.Version.Version) // Older hubs have none.
+	if hub, ok := c.(*wire.Client); ok && s.LatestVersion != nil && !o.readme {
+		o.security, _ = hub.Security(ctx, string(r.Name), s.LatestVersion.Version.Version) // Older hubs have none.
 	}
 
 	switch {
@@ -136,12 +153,16 @@ func describeVersion(s *wire.ServerDetail) {
 	s.Keywords, s.Categories, s.Icon = f.Keywords, f.Categories, f.Icon
 }
 
-func (o *infoOptions) listVersions(ctx context.Context, c *wire.Client, name core.Name) error {
+func (o *infoOptions) listVersions(ctx context.Context, c catalog.Source, name core.Name) error {
 	list, err := c.Versions(ctx, string(name))
 	if err != nil {
 		return o.Versions(nil).NotFound(err, name)
 	}
 
+	return o.printVersions(list)
+}
+
+func (o *infoOptions) printVersions(list *wire.VersionList) error {
 	if o.JSON {
 		app.PrintJSON(o.IO, list)
 		return nil
@@ -198,7 +219,7 @@ func (o *infoOptions) show(s *wire.ServerDetail, registry string) {
 			o.IO.Fact("state", "%s", app.StateWord(v.State)+app.Join(": ", v.Message)+app.Join("; use ", v.Replacement))
 		}
 
-		if v.PublishedAt != nil {
+		if v.PublishedAt != nil && (store.IsHub(registry) || s.Origin != store.Starter) { // The starter catalog only has its own date.
 			o.IO.Fact(dated(v), "%s", v.PublishedAt.Format("2006-01-02"))
 		}
 	}
@@ -210,6 +231,10 @@ func (o *infoOptions) show(s *wire.ServerDetail, registry string) {
 		publisher = store.Copied
 	case s.LatestVersion != nil:
 		publisher = versions.Publisher(s.LatestVersion)
+	}
+
+	if !store.IsHub(registry) {
+		registry = s.Origin
 	}
 
 	o.IO.Fact("source", "%s", permissions.SourceOf(registry, publisher, s.Origin))
@@ -230,9 +255,7 @@ func (o *infoOptions) show(s *wire.ServerDetail, registry string) {
 		o.IO.Fact("runs on", "%s", strings.Join(manifest.Systems(about), ", "))
 	}
 
-	o.IO.Fact("installs", "%d", s.Installs)
-	o.IO.Fact("metadata", "%d%%", s.Score)
-	o.showSecurity()
+	o.showChecks(s, registry)
 
 	if len(s.DistTags) > 0 {
 		o.IO.Fact("tags", "%s", tagList(s.DistTags))

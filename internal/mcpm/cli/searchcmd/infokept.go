@@ -1,6 +1,7 @@
 package searchcmd
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -85,7 +86,7 @@ func (o *infoOptions) kept() error {
 	if in.Locked == nil {
 		o.IO.Fact("linked", "%s", in.Bundle)
 	} else {
-		o.IO.Fact("installed", "in %s, from %s", in.Project.Dir, in.Locked.Registry)
+		o.IO.Fact("installed", "in %s, from %s", in.Project.Dir, cmp.Or(core.OriginName(in.Locked.Registry), of.String()))
 	}
 
 	o.IO.Fact("license", "%s", m.License)
@@ -96,7 +97,7 @@ func (o *infoOptions) kept() error {
 	o.capabilities(caps)
 	o.needs(m)
 	o.asks(m)
-	o.IO.Notef("\nThis is the installed version. For details from the hub, omit --offline.\n")
+	o.IO.Notef("\nThis is the installed version. For current details, omit --offline.\n")
 
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
@@ -27,7 +28,9 @@ func NewSearch(a *app.App) *cobra.Command {
 		Use: "search TEXT...", Aliases: []string{"s", "find"},
 		Short: "Search for servers",
 		Long: "Searches the hub by keywords or in natural language. You can add filters, such as tool:query lang:python\n" +
-			"license:mit transport:stdio host:cursor publisher:acme.",
+			"license:mit transport:stdio host:cursor publisher:acme.\n\n" +
+			"Without a hub, it searches the starter catalog, which also works offline, and the names in the official\n" +
+			"MCP Registry.",
 		Example: "  mcpm search query a postgres database\n" +
 			"  mcpm search --transport stdio --package npm browser\n" +
 			"  mcpm search a tool that takes a url and returns markdown lang:python\n" +
@@ -84,12 +87,13 @@ func (o *searchOptions) run(ctx context.Context) error {
 		o.IO.Notef("No results for %q. Showing results for %q.\n", progress.Clean(res.Query), progress.Clean(res.Corrected))
 	}
 
-	t := term.Table{Flex: []int{2}, Least: 36, Drop: []int{5, 4, 3}, Colors: []func(string) string{o.IO.Accent, nil, nil, o.IO.Dim, o.IO.Dim, o.IO.Dim}}
+	t := term.Table{Flex: []int{2}, Least: 36, Drop: []int{5, 3, 4}, Colors: []func(string) string{o.IO.Accent, nil, nil, o.IO.Dim, o.IO.Dim, o.IO.Dim}}
 	for _, s := range res.Servers {
-		t.Row(s.Name, s.Version, o.describe(s.Server), counted(s.Tools, "tool"), scored(s.Server), installs(s.Installs))
+		t.Row(s.Name, s.Version, o.describe(s.Server), counted(s.Tools, "tool"), o.remark(s.Server), installs(s.Installs))
 	}
 
 	t.Print(o.IO)
+	o.printSources(res)
 
 	if len(res.Servers) == 0 {
 		with := ""
@@ -173,12 +177,38 @@ func counted(n int, noun string) string {
 	return core.Plural(n, noun)
 }
 
-func scored(s wire.Server) string {
-	if s.Score == 0 {
+// remark names the source of a server without a hub, and with -v says how completely a hub's server is described.
+func (o *searchOptions) remark(s wire.Server) string {
+	switch {
+	case o.WithoutHub():
+		return s.Origin
+	case s.Score == 0 || o.IO.Verbosity < 1:
 		return ""
 	}
 
-	return fmt.Sprintf("metadata %d%%", s.Score)
+	return fmt.Sprintf("description %d%% complete", s.Score)
+}
+
+// printSources says what was searched without a hub, and what that means for the results.
+func (o *searchOptions) printSources(res *wire.SearchResult) {
+	if !o.WithoutHub() {
+		return
+	}
+
+	text := "No hub is configured. Searched the starter catalog, whose permissions were tested"
+
+	s, _ := o.Settings() // The search has read them.
+	if o.Offline || s.OfficialRegistry == store.None {
+		text += "."
+	} else {
+		text += ", and the names in the official MCP Registry, where anyone can publish."
+	}
+
+	if len(res.Servers) > 0 {
+		text += " The servers were not scanned."
+	}
+
+	o.IO.Notef("%s\n", o.IO.Wrap(text, 0))
 }
 
 // installs formats a number in short form: 950, 41k, 1.2M.
@@ -207,7 +237,7 @@ func (o *searchOptions) find(ctx context.Context) (*wire.SearchResult, error) {
 		return nil, app.Usage("--page is %d; it must be 1 to %d", o.page, maxPage)
 	}
 
-	c, err := o.Client()
+	c, err := o.Catalog()
 	if err != nil {
 		return nil, err
 	}

@@ -6,8 +6,29 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/mcpm/verify"
 )
+
+// showChecks prints what is known about the use and the safety of a server.
+func (o *infoOptions) showChecks(s *wire.ServerDetail, registry string) {
+	if !store.IsHub(registry) {
+		o.IO.Fact("security", "%s", (&verify.Result{Catalog: registry, Untested: o.release != nil && o.release.Untested}).Label())
+		o.IO.Fact("", "%s. To scan it: mcpm scan %s", findings.NotScanned, s.Name)
+
+		return
+	}
+
+	o.IO.Fact("installs", "%d", s.Installs)
+
+	if o.IO.Verbosity > 0 {
+		o.IO.Fact("description", "%d%% complete", s.Score)
+	}
+
+	o.showSecurity()
+}
 
 // showSecurity prints the score, the worst findings, and where the version comes from.
 func (o *infoOptions) showSecurity() {
@@ -54,7 +75,11 @@ func (o *infoOptions) showSecurity() {
 
 	p := s.Provenance
 	if by := cmp.Or(p.Builder, p.Publisher); by != "" && p.Log != nil {
-		o.IO.Fact("signed", "published by %s, log entry %d", by, p.Log.Index)
+		if o.IO.Verbosity > 0 {
+			by += fmt.Sprintf(", log entry %d", p.Log.Index)
+		}
+
+		o.IO.Fact("signed", "published by %s", by)
 	}
 
 	for _, a := range p.Attestations {

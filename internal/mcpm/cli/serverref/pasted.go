@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/lib/shell"
@@ -42,7 +43,15 @@ func AcceptPasted(a *app.App, c *cobra.Command) {
 			}
 		}
 
-		return run(c, args)
+		for {
+			if err = run(c, args); err == nil {
+				return nil
+			}
+
+			if err = resolve(c.Context(), a, err, args, c.Name() == "info"); err != nil {
+				return err
+			}
+		}
 	}
 }
 
@@ -72,7 +81,7 @@ func pasted(a *app.App, c *cobra.Command, arg string, installs bool) (string, er
 		return text, nil
 	}
 
-	client, err := a.ClientFor(ref.Name)
+	client, err := a.CatalogFor(ref.Name)
 	if err != nil {
 		return "", err
 	}
@@ -89,8 +98,13 @@ func pasted(a *app.App, c *cobra.Command, arg string, installs bool) (string, er
 		return text, nil
 	}
 
+	other := "another hub than " + client.Base()
+	if !store.IsHub(client.Base()) {
+		other = "a hub, and none is configured"
+	}
+
 	// The same name can be another publisher's server on this hub.
-	return "", app.Usage("%s is a page of another hub than %s", progress.Clean(text), client.Base()).
+	return "", app.Usage("%s is a page of %s", progress.Clean(text), other).
 		WithHint("%s %s --registry %s", c.CommandPath(), shell.Quote(name), shell.Quote(base))
 }
 

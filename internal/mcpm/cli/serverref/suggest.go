@@ -3,8 +3,11 @@ package serverref
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
+	"sync"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -16,12 +19,21 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 )
 
-// Suggest suggests similar servers in an error about an unknown name or one without a scope, because people often know a
-// server by the name of its package. It never uses a suggestion itself: anyone can give a server the name of another
-// one.
+// These are the time limits for finding suggestions.
+const (
+	hintTime    = 2 * time.Second
+	packageTime = 5 * time.Second
+)
+
+// maxServers is the number of similar servers that are offered.
+const maxServers = 3
+
+// Suggest suggests similar servers and the npm and PyPI packages of that name in an error about an unknown name or one without a
+// scope, because people often know a server by the name of its package. It never uses a suggestion itself: anyone can give a
+// server or a package the name of another one.
 func Suggest(ctx context.Context, a *app.App, verb string, args []string, err error) error {
 	var unknown *core.Error
-	if !errors.As(err, &unknown) || unknown.Subject == "" || a.Offline {
+	if !errors.As(err, &unknown) || unknown.Subject == "" || (a.Offline && !a.WithoutHub()) {
 		return err
 	}
 
@@ -33,86 +45,119 @@ func Suggest(ctx context.Context, a *app.App, verb string, args []string, err er
 		return err
 	}
 
-	name, rng := cutRange(args[at])
-	shortName := core.Nickname(name)
+	var (
+		wg       sync.WaitGroup
+		packages []choice
+	)
 
-	c, e := a.Client()
-	if e != nil {
+	name, rng := cutRange(args[at])
+
+	if verb != "open" { // A package has no page.
+		wg.Go(func() { packages = packagesNamed(ctx, a, name, rng) })
+	}
+
+	servers := serversNamed(ctx, a, name, rng)
+
+	wg.Wait()
+
+	if len(packages) > 0 {
+		shown, more := core.First(servers, maxServers)
+		return (&choices{at: at, name: name, list: append(shown, packages...), more: more}).error(verb, err)
+	}
+
+	say := core.Errorf(core.KindOf(err), "%s", err.Error()).WithCause(err)
+
+	switch len(servers) {
+	case 0:
 		return err
+	case 1:
+		return say.WithHint("did you mean mcpm %s %s?", verb, shell.Quote(servers[0].arg))
+	}
+
+	var names []string
+	for _, c := range servers {
+		names = append(names, strings.TrimSuffix(c.arg, rng))
+	}
+
+	return say.WithHint("use the full name: %s", core.Some(names, maxServers))
+}
+
+// serversNamed returns the servers with the same core name, or else with the most similar one.
+func serversNamed(ctx context.Context, a *app.App, name, rng string) []choice {
+	c, err := a.Catalog()
+	if err != nil {
+		return nil
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, hintTime)
 	defer cancel()
 
-	found, e := c.Search(ctx, wire.SearchQuery{Text: shortName, Limit: 20})
-	if e != nil {
-		return err // The hint is optional.
+	shortName := core.Nickname(name)
+
+	found, err := c.Search(ctx, wire.SearchQuery{Text: shortName, Limit: 20})
+	if err != nil {
+		return nil // The hint is optional.
 	}
 
-	names := called(shortName, found.Servers)
-	say := core.Errorf(core.KindOf(err), "%s", err.Error()).WithCause(err)
+	by := map[string][]choice{}
 
-	switch len(names) {
-	case 0:
-		return err
-	case 1:
-		return say.WithHint("did you mean mcpm %s %s?", verb, shell.Quote(names[0]+rng))
-	}
-
-	return say.WithHint("use the full name: %s", core.Some(names, 3))
-}
-
-// hintTime is the time limit for finding suggestions.
-const hintTime = 2 * time.Second
-
-// called returns the servers with the same core name, or else with the most similar one.
-func called(shortName string, hits []wire.SearchHit) []string {
-	by := map[string][]string{}
-
-	for _, h := range hits {
+	for _, h := range found.Servers {
 		if n, err := core.ParseMirrorName(h.Name); err == nil {
-			key := core.Nickname(n.String())
-			by[key] = append(by[key], n.String())
+			key, about := core.Nickname(n.String()), "a server on the hub"
+			if !store.IsHub(c.Base()) {
+				about = "a server in " + core.OriginName(h.Origin)
+			}
+
+			by[key] = append(by[key], choice{arg: n.String() + rng, about: about, tested: h.Origin == store.Starter && !store.IsHub(c.Base())})
 		}
 	}
 
-	names := by[shortName]
-	if names == nil {
-		names = by[jsonc.Nearest(shortName, slices.Collect(maps.Keys(by)))]
+	list := by[shortName]
+	if list == nil {
+		list = by[jsonc.Nearest(shortName, slices.Collect(maps.Keys(by)))]
 	}
 
-	slices.Sort(names)
+	// Tested servers come first, and among equals the one with exactly this name.
+	order := func(c choice) string { return fmt.Sprint(!c.tested, !strings.HasSuffix(c.arg, "/"+name+rng), c.arg) }
 
-	return names
+	slices.SortFunc(list, func(a, b choice) int { return strings.Compare(order(a), order(b)) })
+
+	return list
 }
 
 // OtherHub suggests the hub of the lockfile when the configured hub cannot be reached. After cloning a project, users
 // often have none configured.
-func OtherHub(a *app.App, err error, global bool) error {
+func OtherHub(a *app.App, err error) error {
+	unreachable, ok := errors.AsType[*wire.UnreachableError](err)
+	if !ok {
+		return err
+	}
+
 	s, serr := a.Settings()
-	h, herr := a.Store()
-
-	var unreachable *wire.UnreachableError
-	if !errors.As(err, &unreachable) || serr != nil || herr != nil || unreachable.Hub != s.Registry {
+	if serr != nil || unreachable.Hub != s.Registry {
 		return err
 	}
 
-	p := h.Global()
-	if !global {
-		p = store.FindProject(a.Dir)
-	}
+	var hints []string
 
-	lock, lerr := store.ReadLock(p)
-	if lerr != nil {
+	at := progress.Clean(a.LockedHub())
+
+	switch {
+	case at != "" && at != s.Registry:
+		hints = append(hints, "mcpm-lock.json uses "+at+`; if you trust this hub, set MCPM_REGISTRY, or "registry" in the project's .mcpmrc`)
+	case at != "" && !s.Configured():
+		hints = append(hints, "mcpm-lock.json uses this hub; start it, and try again")
+	case !s.Configured():
+		return core.Errorf(core.Unavailable, "this command needs a hub, and none is configured").WithCause(err).
+			WithHint("name one with --registry URL or MCPM_REGISTRY, or start one at %s", s.Registry)
+	default:
 		return err
 	}
 
-	for _, name := range lock.Names() {
-		if at := lock.Servers[name].Registry; at != "" && at != s.Registry {
-			return core.Errorf(core.Unavailable, "%s", err.Error()).WithCause(err).
-				WithHint("mcpm-lock.json uses %s; if you trust this hub, set MCPM_REGISTRY, or \"registry\" in the project's .mcpmrc", progress.Clean(at))
-		}
+	if !s.Configured() {
+		update := "mcpm update" + store.Project{Global: a.Everywhere}.Flag() + " --registry none"
+		hints = append(hints, "to move the project to the starter catalog and the official registry: "+update)
 	}
 
-	return err
+	return core.Errorf(core.Unavailable, "%s", err.Error()).WithCause(err).WithHint("%s", strings.Join(hints, "\n"))
 }

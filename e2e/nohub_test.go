@@ -1,0 +1,42 @@
+package e2e
+
+import (
+	"net"
+	"os"
+	"regexp"
+	"strings"
+
+	"github.com/rogpeppe/go-internal/testscript"
+)
+
+// isolated turns off the addresses that mcpm uses without a hub. Tests that need one start a server for it.
+var isolated = []string{"MCPM_LOCAL_HUB", "MCPM_OFFICIAL_REGISTRY", "MCPM_OSV"}
+
+// "address VARIABLE" sets a variable to a free address on this machine.
+func cmdAddress(ts *testscript.TestScript, _ bool, args []string) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	ts.Check(err)
+	ts.Setenv(args[0], l.Addr().String())
+	ts.Check(l.Close())
+}
+
+// "readme" runs the first commands of README.md, with the mcpm that the tests have built in place of the one that the first
+// command builds.
+func cmdReadme(ts *testscript.TestScript, _ bool, _ []string) {
+	text, err := os.ReadFile("../README.md")
+	ts.Check(err)
+
+	commands := strings.Split(strings.TrimSpace(regexp.MustCompile(`(?m)(^    .*\n)+`).FindString(string(text))), "\n")
+	if len(commands) != 3 || commands[0] != "go install ./cmd/mcpm" {
+		ts.Fatalf("README.md should get mcpm and a server in three commands: %q", commands)
+	}
+
+	for _, command := range commands[1:] {
+		words := strings.Fields(command)
+		if words[1] == "install" {
+			words = append(words, "--yes") // There is no terminal.
+		}
+
+		ts.Check(ts.Exec(words[0], words[1:]...))
+	}
+}

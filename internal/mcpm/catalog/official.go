@@ -1,0 +1,184 @@
+package catalog
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+const (
+	requestTime = 10 * time.Second
+	maxEntries  = 10_000 // maxEntries is the number of versions that the official registry allows for a server.
+)
+
+// official returns the versions of a server in the official registry. Its names all have a domain, so others are not sent to it.
+func (p *Public) official(ctx context.Context, name core.Name) ([]*Release, error) {
+	if p.Official == nil || !name.ReverseDNS() {
+		return nil, nil
+	}
+
+	once, _ := p.listed.LoadOrStore(name, sync.OnceValues(func() ([]*Release, error) {
+		entries, _, err := p.page(ctx, "/"+url.PathEscape(string(name))+"/versions?include_deleted=true")
+		if core.KindOf(err) == core.NotFound {
+			return nil, nil
+		}
+
+		var all []*Release
+
+		for _, e := range entries {
+			if e.Version.Name == name {
+				all = append(all, &Release{Entry: e, Registry: store.Official})
+			}
+		}
+
+		return all, err
+	}))
+
+	return once.(func() ([]*Release, error))()
+}
+
+// page requests a list of versions. more reports whether the registry has further ones.
+func (p *Public) page(ctx context.Context, path string) (entries []catalogs.Entry, more bool, err error) {
+	if err := p.failure(nil); err != nil {
+		return nil, false, err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	defer cancel()
+
+	data, err := p.Official.Do(ctx, "/v0.1/servers"+path, nil)
+	if core.KindOf(err) == core.Unavailable {
+		return nil, false, p.failure(err)
+	} else if err != nil {
+		return nil, false, err
+	}
+
+	if entries, more, err = readPage(data); err != nil {
+		return nil, false, p.Official.Invalid(err)
+	}
+
+	return slices.DeleteFunc(entries, func(e catalogs.Entry) bool {
+		if e.Refused != "" {
+			p.Report.Debugf("mcpm: skipped %s of the official registry: %s\n", progress.Clean(e.Name), progress.Clean(e.Refused))
+		}
+
+		return e.Refused != ""
+	}), more, nil
+}
+
+// Ping returns why the official registry cannot be used, or nil.
+func (p *Public) Ping(ctx context.Context) error {
+	_, _, err := p.page(ctx, "?limit=1")
+	return err
+}
+
+// failure remembers err if it is the first one, and returns the first one.
+func (p *Public) failure(err error) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	if p.down == nil {
+		p.down = err
+	}
+
+	return p.down
+}
+
+func readPage(data []byte) (entries []catalogs.Entry, more bool, err error) {
+	var list struct {
+		Servers  []json.RawMessage
+		Metadata *struct{ NextCursor string }
+	}
+	if err := json.Unmarshal(data, &list); err != nil {
+		return nil, false, err
+	}
+
+	if (list.Servers == nil && list.Metadata == nil) || len(list.Servers) > maxEntries {
+		return nil, false, core.Errorf(core.Invalid, "it is not a list of at most %d servers", maxEntries)
+	}
+
+	if len(list.Servers) == 0 {
+		return nil, false, nil
+	}
+
+	entries, err = catalogs.ReadStream(bytes.NewReader(data), "the response", catalogs.FormatOfficial)
+
+	return entries, list.Metadata != nil && list.Metadata.NextCursor != "", err
+}
+
+// withTested merges the version of the starter catalog with those of the official registry. These declare no permissions, so a
+// newer version of the same package keeps those that were tested.
+func withTested(tested *Release, official []*Release) []*Release {
+	all := []*Release{tested}
+
+	for _, r := range official {
+		switch {
+		case r.Version.Version == tested.Version.Version:
+		case compare(r, tested) < 0:
+			all = append(all, r)
+		default:
+			if next := successor(tested, r); next != nil {
+				all = append(all, next)
+			}
+		}
+	}
+
+	return all
+}
+
+// successor returns a version with a higher number than the tested one, or nil if its package is no newer: publishers number their
+// entries as they like.
+func successor(tested, r *Release) *Release {
+	m, _, err := manifest.Parse(tested.Version.Manifest)
+	theirs, _, theirErr := manifest.Parse(r.Version.Manifest)
+
+	if err != nil || theirErr != nil {
+		return nil
+	}
+
+	for key, spec := range m.Servers {
+		version := packageVersion(theirs, spec)
+		if version == "" {
+			return r
+		}
+
+		if core.CompareVersions(version, r.Version.PublishedAt, spec.Package.Version, tested.Version.PublishedAt) <= 0 {
+			return nil
+		}
+
+		spec.Package.Version, spec.Capabilities = version, nil
+		m.Servers[key] = spec
+	}
+
+	m.Version = r.Version.Version
+
+	version := *r.Version
+	next := &Release{Entry: catalogs.Entry{Server: tested.Server, Version: &version}, Registry: store.Starter, Untested: true}
+	next.UseManifest(m, core.FormatServer, false)
+
+	return next
+}
+
+// packageVersion returns the version in which a manifest has the package of spec, or "".
+func packageVersion(m *manifest.Manifest, spec manifest.ServerSpec) string {
+	for _, key := range slices.Sorted(maps.Keys(m.Servers)) {
+		if p := m.Servers[key].Package; p != nil && spec.Package != nil &&
+			p.RegistryType == spec.Package.RegistryType && strings.EqualFold(p.Identifier, spec.Package.Identifier) {
+			return p.Version
+		}
+	}
+
+	return ""
+}

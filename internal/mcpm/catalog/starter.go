@@ -1,0 +1,114 @@
+package catalog
+
+import (
+	"archive/zip"
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+)
+
+// starter is the starter catalog with a file for each server, and a list of their search terms. Reading the whole catalog would
+// take longer than a search may.
+//
+//go:generate go run ../../../tools/starter starter.zip
+//go:embed starter.zip
+var starter string
+
+const indexFile = "index.json"
+
+var openStarter = sync.OnceValues(func() (*zip.Reader, error) { return zip.NewReader(strings.NewReader(starter), int64(len(starter))) })
+
+// stored is the file of a server.
+type stored struct {
+	Manifest, ServerJSON json.RawMessage
+	PublishedAt          time.Time
+}
+
+func fileOf(name core.Name) string { return string(name) + ".json" }
+
+func readStarter(file string, into any) error {
+	archive, err := openStarter()
+	if err != nil {
+		return fmt.Errorf("starter catalog: %w", err)
+	}
+
+	data, err := fs.ReadFile(archive, file) // WriteStarter wrote the file.
+	if err != nil {
+		return err
+	}
+
+	return json.Unmarshal(data, into)
+}
+
+// starterIndex returns the search terms of the starter catalog. Callers must not change them.
+var starterIndex = sync.OnceValues(func() (all []*listing, err error) {
+	err = readStarter(indexFile, &all)
+	return all, err
+})
+
+// Tested returns the version of a server that the starter catalog has, or nil.
+func Tested(name core.Name) (*Release, error) {
+	var file stored
+
+	if err := readStarter(fileOf(name), &file); errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrInvalid) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+
+	m, _, err := manifest.Parse(file.Manifest)
+	if err != nil {
+		return nil, err
+	}
+
+	r := &Release{Registry: store.Starter, Entry: catalogs.Entry{
+		Server:  &core.Server{Name: name, Origin: catalogs.OriginStarter},
+		Version: &core.Version{Name: name, Version: m.Version, State: core.Published, Mirrored: true, ServerJSON: file.ServerJSON, PublishedAt: file.PublishedAt},
+	}}
+	r.UseManifest(m, core.FormatServer, false)
+
+	return r, nil
+}
+
+// WriteStarter writes the archive that mcpm contains.
+func WriteStarter(to io.Writer, entries []catalogs.Entry) error {
+	archive := zip.NewWriter(to)
+	add := func(name string, v any) error {
+		w, err := archive.Create(name)
+		if err != nil {
+			return err
+		}
+
+		return json.NewEncoder(w).Encode(v)
+	}
+
+	var index []*listing
+
+	for _, e := range entries {
+		index = append(index, listingOf(&e))
+
+		if err := add(fileOf(e.Version.Name), stored{e.Version.Manifest, e.Version.ServerJSON, e.Version.PublishedAt}); err != nil {
+			return err
+		}
+	}
+
+	slices.SortFunc(index, func(a, b *listing) int { return strings.Compare(a.Server.Name, b.Server.Name) })
+
+	if err := add(indexFile, index); err != nil {
+		return err
+	}
+
+	return archive.Close()
+}

@@ -1,0 +1,191 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/safehttp"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/catalog"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
+	"github.com/mcphub/mcphub/internal/mcpm/webapi"
+)
+
+// probeTime is how long a program on this machine has to show that it is a hub.
+const probeTime = time.Second
+
+// WithoutHub reports whether the command uses the starter catalog, the official registry, and OSV. That is so if the settings ask
+// for it, or if neither they nor the lockfile name a hub, and none runs on this machine.
+func (a *App) WithoutHub() bool { return a.withoutHub() }
+
+func (a *App) findNoHub() bool {
+	s, err := a.Settings()
+
+	switch {
+	case err != nil:
+		return false // The command reports it.
+	case s.Configured():
+		return s.Registry == store.None
+	case a.LockedHub() != "":
+		return false
+	}
+
+	return s.Registry == store.None || a.Offline || !a.hasLocalHub(s.Registry)
+}
+
+// LockedHub returns the first hub in the project's lockfile that is not just the hub of a scope, or "".
+func (a *App) LockedHub() string {
+	s, err := a.Settings()
+	if err != nil {
+		return ""
+	}
+
+	p := store.FindProject(a.Dir)
+	if a.Everywhere {
+		if p, err = a.Project(true); err != nil {
+			return ""
+		}
+	}
+
+	var theirs *store.Lockfile
+
+	ours, err := recalls.ReadLockfile(p.Lock())
+	if err != nil {
+		ours, theirs, _ = store.ReadLockfileSides(p.Lock()) // Commands that need the lockfile report its errors.
+	}
+
+	for _, lock := range []*store.Lockfile{ours, theirs} {
+		if lock == nil {
+			continue
+		}
+
+		for _, id := range lock.Names() {
+			if e := lock.Servers[id]; store.IsHub(e.Registry) && s.Scopes[e.Of(id).Scope()] == "" {
+				return e.Registry
+			}
+		}
+	}
+
+	return ""
+}
+
+// probe returns why there is no hub at the address that is used if none is configured. Any other program may listen there.
+func (a *App) probe() error {
+	s, err := a.Settings()
+	if err != nil {
+		return err
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), probeTime)
+	defer cancel()
+
+	return catalog.Probe(ctx, a.transport(), s.Registry)
+}
+
+// notAHub returns an error if a command would take another program on this machine for a hub, and send it a token.
+func (a *App) notAHub(url string) error {
+	if s, err := a.Settings(); err != nil || s.Configured() || url != s.Registry || !errors.Is(a.probed(), catalog.ErrNotAHub) {
+		return nil
+	}
+
+	return core.Errorf(core.Unavailable, "cannot reach the hub at %s: %v", url, catalog.ErrNotAHub).
+		WithCause(&wire.UnreachableError{Hub: url, Err: catalog.ErrNotAHub})
+}
+
+func (a *App) hasLocalHub(url string) bool {
+	err := a.probed()
+	if err == nil {
+		return true
+	}
+
+	if h, herr := a.Store(); herr == nil && errors.Is(err, context.DeadlineExceeded) {
+		if state := recalls.Of(h, url).State(); state.HasList() {
+			return true // A hub that this machine knows is only slow.
+		}
+	}
+
+	a.IO.Debugf("mcpm: no hub at %s: %s\n", url, progress.Clean(err.Error()))
+
+	return false
+}
+
+// Catalog returns what finds servers: the configured hub, or else the public sources.
+func (a *App) Catalog() (catalog.Source, error) { return a.CatalogFor("") }
+
+// CatalogFor returns what describes a server: the hub of its scope, or else as Catalog.
+func (a *App) CatalogFor(name core.Name) (catalog.Source, error) {
+	s, err := a.Settings()
+	if err != nil {
+		return nil, err
+	}
+
+	if s.Scopes[name.Scope()] == "" && a.WithoutHub() {
+		return a.public(), nil
+	}
+
+	c, err := a.ClientFor(name)
+	if err != nil {
+		return nil, err
+	}
+
+	return c, nil
+}
+
+// CatalogName names what has tested servers, after an article: "the hub" or "the starter catalog".
+func (a *App) CatalogName(article string) string {
+	if a.WithoutHub() {
+		return article + " starter catalog"
+	}
+
+	return article + " hub"
+}
+
+func (a *App) newPublic() *catalog.Public {
+	p := &catalog.Public{Report: a.IO}
+
+	if s, err := a.Settings(); err == nil && s.OfficialRegistry != store.None {
+		if p.Offline = a.Offline; !a.Offline {
+			p.Official = a.service(core.OriginName(store.Official), s.OfficialRegistry, "MCPM_OFFICIAL_REGISTRY")
+		}
+	}
+
+	return p
+}
+
+// OSV returns the client of OSV. It fails with Unavailable if the settings turn it off.
+func (a *App) OSV() (*webapi.Client, error) {
+	s, err := a.Settings()
+	if err != nil {
+		return nil, err
+	}
+
+	if s.OSV == store.None {
+		return nil, core.Errorf(core.Unavailable, "there is no hub, and %s turns OSV off", s.From("osv")).
+			WithHint("remove this setting, or use a hub: --registry URL")
+	}
+
+	return a.service("OSV", s.OSV, "MCPM_OSV"), nil
+}
+
+func (a *App) service(name, base, setting string) *webapi.Client {
+	c := &webapi.Client{Name: name, Base: base, Setting: setting, HTTP: a.HTTP, Trace: a.IO.Request}
+	if c.HTTP == nil { // Only the user can choose the address, so it may be private.
+		c.HTTP = safehttp.NewClient(safehttp.Options{AllowPrivate: true, UserAgent: a.UserAgent(), Proxy: http.ProxyFromEnvironment})
+	}
+
+	return c
+}
+
+// errNoHub is the error of a command that needs a hub, if the settings turn hubs off.
+func (a *App) errNoHub() error {
+	if s, err := a.Settings(); err == nil && !s.Configured() && a.LockedHub() != "" {
+		return core.Errorf(core.Unavailable, "no hub is configured").WithCause(&wire.UnreachableError{Hub: store.None, Err: errors.ErrUnsupported})
+	}
+
+	return core.Errorf(core.Unavailable, "this command needs a hub, and none is configured").WithHint("name one with --registry URL or MCPM_REGISTRY")
+}
