@@ -5,8 +5,8 @@
 #   scripts/services.sh stop [NAME...]    stops what start started, by its process ID; by default everything
 #   scripts/services.sh env               prints shell lines that tell the tests what is running
 #
-# The other names are opensearch, weaviate, engines, oras, and nginx. A service that cannot be installed or started gets a
-# note on stderr and is no error: the tests that need it skip, or fail with MCPHUB_TEST_ALL=1.
+# The other names are opensearch, weaviate, engines, oras, actionlint, and nginx. A service that cannot be installed or started
+# gets a note on stderr and is no error: the tests that need it skip, or fail with MCPHUB_TEST_ALL=1.
 set -u
 
 root=$(cd "$(dirname "$0")/.." && pwd)
@@ -135,6 +135,8 @@ start_nginx() { lacking nginx:nginx; }
 
 # ORAS pushes artifacts that are not images. Debian does not have it.
 start_oras() { command -v oras >/dev/null || from_conda oras 1.2.3 || from_source oras.land/oras/cmd/oras v1.2.3; }
+
+start_actionlint() { command -v actionlint >/dev/null || from_conda actionlint 1.7.12 || from_source github.com/rhysd/actionlint/cmd/actionlint v1.7.12; }
 
 # versitygw is an S3 server that keeps a bucket in a directory. Neither Debian nor conda-forge has it.
 s3dir=$dir/s3

@@ -2,7 +2,7 @@
 # The suites that need a heavy outside program. `make test` leaves them out, `make test-NAME` runs one, and .ci/run runs
 # those whose paths changed recently.
 
-suites="browser containers api-clients scanners failover opensearch weaviate"
+suites="browser containers api-clients scanners templates failover opensearch weaviate"
 
 # suite NAME sets these variables:
 #
@@ -35,6 +35,12 @@ suite() {
 		tests='TestCorpusWithPrograms|TestSemgrepReadsWhatPackagesHide|TestOperatorsSignatures'
 		services=tools
 		covers='internal/engine/scan internal/format/findings scripts/scan-tools.sh'
+		;;
+	templates)
+		tests=TestTemplates
+		services='tools actionlint'
+		covers='internal/mcpm/templates internal/mcpm/cli/publish/template.go internal/engine/project e2e/testdata/templates'
+		budget=360
 		;;
 	failover)
 		packages=bench/week

@@ -27,6 +27,10 @@ const (
 // TypeScript source.
 func (k *Packer) Build(ctx context.Context, m *manifest.Manifest) (string, error) {
 	if p := Read(k.Dir); p.buildScript && k.stale(m) {
+		if err := k.installTools(ctx, p); err != nil {
+			return "", err
+		}
+
 		return "npm run build", k.run(ctx, "npm run build", nil, "npm", "run", "build")
 	}
 
@@ -60,6 +64,20 @@ func (k *Packer) Build(ctx context.Context, m *manifest.Manifest) (string, error
 	}
 
 	return "go build for " + core.List(built), nil
+}
+
+// installTools installs the packages that the build of a new checkout needs, unless the project uses another package manager.
+func (k *Packer) installTools(ctx context.Context, p Project) error {
+	missing := func(name string) bool {
+		return filepath.IsLocal(name) && nearest(k.Dir, "node_modules/"+name+"/package.json") == nil
+	}
+	other := func(lockfile string) bool { return nearest(k.Dir, lockfile) != nil }
+
+	if k.Offline || !slices.ContainsFunc(p.tools, missing) || slices.ContainsFunc([]string{"pnpm-lock.yaml", "yarn.lock", "bun.lock", "bun.lockb"}, other) {
+		return nil
+	}
+
+	return k.run(ctx, "npm install", nil, "npm", "install", "--include=dev", "--ignore-scripts", "--no-audit", "--no-fund")
 }
 
 // stale reports whether a script that the server starts has to be compiled.

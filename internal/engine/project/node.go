@@ -21,6 +21,7 @@ type packageJSON struct {
 	Name, Version, Description, Homepage, Main string
 	Keywords                                   []string
 	License, Bin, Repository                   any
+	DevDependencies                            map[string]string
 	Engines, Scripts                           map[string]string
 	Dependencies, OptionalDependencies         map[string]string
 }
@@ -36,6 +37,7 @@ func readNode(dir string) (Project, bool) {
 		About:        manifest.Manifest{Name: file.Name, Version: file.Version, Description: file.Description, Homepage: file.Homepage, Keywords: file.Keywords},
 		dependencies: packages.Dependencies{Type: model.RegistryTypeNPM, NPM: file.Dependencies, Optional: file.OptionalDependencies},
 		buildScript:  file.Scripts["build"] != "",
+		tools:        slices.Collect(maps.Keys(file.DevDependencies)),
 	}
 
 	p.About.License, _ = file.License.(string)

@@ -29,6 +29,7 @@ type Project struct {
 
 	dependencies packages.Dependencies
 	buildScript  bool
+	tools        []string // tools holds the names of the devDependencies.
 }
 
 // Read reads the project in a directory.

@@ -45,20 +45,25 @@ func (o *initOptions) defaults() {
 		o.IO.Warnf("left out the license %.60q of %s, because it is not an SPDX expression; set one with --license", about.License, o.found.File)
 	}
 
-	base := path.Base(cmp.Or(about.Name, filepath.Base(o.Dir))) // An npm scope is no scope of the hub.
+	usual := nameFor(o.account(), path.Base(cmp.Or(about.Name, filepath.Base(o.Dir)))) // An npm scope is no scope of the hub.
+	o.name = cmp.Or(o.name, usual)
 
-	base = strings.Trim(notInName.ReplaceAllString(strings.ToLower(base), "-"), "-._")
+	if o.command+o.npm+o.pypi+o.oci+o.url == "" && o.described == nil {
+		o.command = cmp.Or(commandLine(o.found.Start), usualCommand(o.Dir, path.Base(usual)))
+	}
+}
+
+// unknownScope takes the place of the account of a user who is not signed in.
+const unknownScope = "my-scope"
+
+// nameFor proposes the name of an account's server in a directory.
+func nameFor(account, dir string) string {
+	base := strings.Trim(notInName.ReplaceAllString(strings.ToLower(dir), "-"), "-._")
 	if len(base) < 2 {
 		base = "server"
 	}
 
-	if o.name == "" {
-		o.name = "@" + cmp.Or(o.account(), "my-scope") + "/" + base
-	}
-
-	if o.command+o.npm+o.pypi+o.oci+o.url == "" && o.described == nil {
-		o.command = cmp.Or(commandLine(o.found.Start), usualCommand(o.Dir, base))
-	}
+	return "@" + cmp.Or(account, unknownScope) + "/" + base
 }
 
 // account returns the name of the account that is signed in, or "".

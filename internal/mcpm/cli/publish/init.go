@@ -21,6 +21,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/templates"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 	"github.com/spf13/cobra"
 )
@@ -42,29 +43,46 @@ type initOptions struct {
 	timeout                           time.Duration
 	env                               []string
 	dir                               string
+	template                          string
 }
 
 func NewInit(a *app.App) *cobra.Command {
 	o := &initOptions{App: a}
 	c := &cobra.Command{
-		Use:   "init",
-		Short: "Create an mcp.json for your server",
+		Use:   "init [DIR]",
+		Short: "Create a server, or an mcp.json for yours",
 		Long: "Creates an mcp.json that describes your server. It asks for the details; with --yes, it uses the flags\n" +
 			"and files such as package.json and pyproject.toml.\n\n" +
 			"--probe starts the server and adds its tools, resources, and prompts. Without other flags, it updates\n" +
 			"them in an existing mcp.json. --from-image reads the labels of a container image. -w creates a member of\n" +
-			"a workspace.",
-		Example: "  mcpm init\n  mcpm init --yes --name @acme/weather --description \"Weather forecasts\" --command \"node dist/index.js\" --probe\n" +
+			"a workspace.\n\n" +
+			"--template writes a new server with tests and a workflow that publishes it, here or in DIR. It asks nothing,\n" +
+			"and runs nothing.",
+		Example: "  mcpm init\n  mcpm init --template typescript weather\n  mcpm init --template python --transport http\n" +
+			"  mcpm init --yes --name @acme/weather --description \"Weather forecasts\" --command \"node dist/index.js\" --probe\n" +
 			"  mcpm init --yes --name @acme/weather --description \"Weather forecasts\" --npm @acme/weather-mcp@1.2.0\n" +
 			"  mcpm init --yes --name @acme/weather --description \"Weather forecasts\" --url https://mcp.acme.example/mcp\n" +
 			"  mcpm init --yes --from-image ghcr.io/acme/weather:1.4.0\n" +
 			"  mcpm init -w servers/weather",
-		Args: app.Args(0, 0, "no argument"),
-		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context()) },
+		Args: func(c *cobra.Command, args []string) error {
+			if o.template != "" && o.dir == "" {
+				return app.Args(0, 1, "at most one directory")(c, args)
+			}
+
+			return app.Args(0, 0, "no argument")(c, args)
+		},
+		RunE: func(c *cobra.Command, args []string) error {
+			if c.Flags().Changed("template") {
+				return o.fromTemplate(c.Context(), strings.Join(args, ""))
+			}
+
+			return o.run(c.Context())
+		},
 	}
 	f := c.Flags()
 	f.BoolVarP(&o.yes, "yes", "y", false, "use flags and defaults without asking")
-	f.BoolVar(&o.force, "force", false, "replace an existing mcp.json, except its dependencies")
+	f.StringVar(&o.template, "template", "", "write a new server from a `TEMPLATE`: typescript, python, go, or a Git URL")
+	f.BoolVar(&o.force, "force", false, "replace existing files, except the dependencies in mcp.json")
 	f.BoolVar(&o.dryRun, "dry-run", false, "print the file instead of writing it")
 	f.StringVar(&o.name, "name", "", "name of the server, `@scope/name`")
 	f.StringVar(&o.version, "version", "", "version (default from package.json or pyproject.toml, or 0.1.0)")
@@ -77,13 +95,19 @@ func NewInit(a *app.App) *cobra.Command {
 	f.StringVar(&o.oci, "oci", "", "container `IMAGE` of the server")
 	f.StringVar(&o.fromImage, "from-image", "", "read the details from the labels of this `IMAGE`")
 	f.StringVar(&o.url, "url", "", "`URL` of a remote server")
-	f.StringVar(&o.transport, "transport", "", "transport: stdio, streamable-http, or sse")
+	f.StringVar(&o.transport, "transport", "", "transport: stdio, streamable-http, or sse; for a template, stdio or http")
 	f.StringArrayVar(&o.env, "env", nil, "environment variable `NAME` that the server reads; repeatable")
 	f.BoolVar(&o.probe, "probe", false, "start the server and add its tools, resources, and prompts")
 	f.BoolVar(&o.noBuild, "no-build", false, "do not run npm run build or go build for --probe")
 	f.DurationVar(&o.timeout, "timeout", time.Minute, "time limit for --probe")
 	f.StringVarP(&o.dir, "workspace", "w", "", "create a workspace member in `DIR`, such as servers/new")
 	c.MarkFlagsMutuallyExclusive("command", "npm", "pypi", "oci", "url", "from-image")
+
+	for _, other := range []string{"command", "npm", "pypi", "oci", "url", "from-image", "env", "probe"} {
+		c.MarkFlagsMutuallyExclusive("template", other)
+	}
+
+	_ = c.RegisterFlagCompletionFunc("template", cobra.FixedCompletions(templates.Languages, cobra.ShellCompDirectiveNoFileComp)) // The flag exists.
 
 	return c
 }
@@ -164,16 +188,7 @@ func (o *initOptions) write(p store.Project, old []byte, m *manifest.Manifest) e
 		return err
 	}
 
-	if err := checkManifestText(text); err != nil {
-		var e *core.Error
-		if errors.As(err, &e) {
-			for i := range e.Issues {
-				e.Issues[i].Line = 0
-			}
-
-			return core.Errorf(e.Kind, "the mcp.json would be invalid and was not created").WithIssues(e.Issues).WithHint("use other values; see mcpm init --help")
-		}
-
+	if err := checkNewManifest(text); err != nil {
 		return err
 	}
 
@@ -327,6 +342,22 @@ func render(m *manifest.Manifest) ([]byte, error) {
 	}
 
 	return []byte(b.String()), nil
+}
+
+// checkNewManifest is checkManifestText for a file that does not exist yet, and so has no lines.
+func checkNewManifest(text []byte) error {
+	err := checkManifestText(text)
+
+	e, ok := errors.AsType[*core.Error](err)
+	if !ok {
+		return err
+	}
+
+	for i := range e.Issues {
+		e.Issues[i].Line = 0
+	}
+
+	return core.Errorf(e.Kind, "the mcp.json would be invalid and was not created").WithIssues(e.Issues).WithHint("use other values; see mcpm init --help")
 }
 
 // checkManifestText applies the rules for publishing to a text.
