@@ -46,8 +46,9 @@ type Bridge struct {
 	arguments map[string][]argumentHeader // arguments is indexed by tool.
 	rawNames  atomic.Bool                 // rawNames means that the server wants names in headers unencoded.
 
-	session mcpSession
-	breaker breaker
+	session  mcpSession
+	breaker  breaker
+	fallback atomic.Pointer[sseStream] // fallback is set when the server turns out to have the older transport.
 }
 
 // maxOpen says how many requests may wait for the server at once.
@@ -66,12 +67,7 @@ func (b *Bridge) Run(ctx context.Context) error {
 	lines := make(chan []byte)
 	go b.read(ctx, lines)
 
-	var err error
-	if b.Server.Transport == "sse" {
-		err = b.runSSE(ctx, cancel, lines)
-	} else {
-		err = b.runStreamable(ctx, cancel, lines)
-	}
+	err := b.runEither(ctx, cancel, lines)
 
 	b.out.Lock()
 	defer b.out.Unlock()

@@ -73,6 +73,7 @@ func TestBridgeSpeaksForRealServers(t *testing.T) {
 	}{
 		{"streamable", "streamable-http", streamable}, {"json", "streamable-http", asJSON},
 		{"stateless", "streamable-http", stateless}, {"sse", "sse", legacy},
+		{"declared as streamable", "streamable-http", legacy}, {"declared as sse", "sse", streamable}, {"stateless declared as sse", "sse", stateless},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			auth := make(chan string, 100)

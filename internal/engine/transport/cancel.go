@@ -3,6 +3,8 @@ package transport
 import (
 	"context"
 	"encoding/json"
+
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 // openRequest is a request whose answer has not arrived.
@@ -19,7 +21,7 @@ func (b *Bridge) begin(ctx context.Context, m message) (context.Context, context
 	}
 
 	key := string(m.ID)
-	r := &openRequest{cancel: cancel, modern: b.versionFor(m) >= methodHeadersSince}
+	r := &openRequest{cancel: cancel, modern: b.versionFor(m) >= jsonrpc.StatelessVersion}
 
 	b.mu.Lock()
 	b.open[key] = r

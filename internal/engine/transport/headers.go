@@ -4,14 +4,12 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
+	"maps"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 )
-
-// methodHeadersSince is the protocol version from which requests also have their method, the name of their tool, and
-// some arguments in headers, and from which closing a stream cancels its request.
-const methodHeadersSince = "2026-07-28"
 
 // argumentHeader says that an argument of a tool is also sent in a header.
 type argumentHeader struct {
@@ -99,24 +97,31 @@ func (b *Bridge) setMethodHeaders(req *http.Request, m message, line []byte) {
 	wanted := b.arguments[m.Params.Name]
 	b.mu.Unlock()
 
-	if len(wanted) == 0 {
-		return
+	for name, value := range argumentHeaders(line, wanted) {
+		req.Header.Set(name, headerValue(value))
 	}
+}
 
+// argumentHeaders returns the headers that repeat arguments of a call, with values that are not encoded.
+func argumentHeaders(line []byte, wanted []argumentHeader) map[string]string {
 	var call struct {
 		Params struct {
 			Arguments json.RawMessage `json:"arguments"`
 		} `json:"params"`
 	}
-	if json.Unmarshal(line, &call) != nil {
-		return
+
+	headers := map[string]string{}
+	if len(wanted) == 0 || json.Unmarshal(line, &call) != nil {
+		return headers
 	}
 
 	for _, w := range wanted {
 		if value, ok := argumentAt(call.Params.Arguments, w.path); ok && !strings.ContainsAny(w.header, " \t\r\n:") {
-			req.Header.Set("Mcp-Param-"+w.header, headerValue(value))
+			headers["Mcp-Param-"+w.header] = value
 		}
 	}
+
+	return headers
 }
 
 // argumentAt returns a text, a boolean, or an integer in the arguments as text.
@@ -161,12 +166,38 @@ func (b *Bridge) repeatsName(m message, status int) bool {
 
 // headerValue encodes a text that headers cannot have as it is. Some servers take an empty header for a missing one.
 func headerValue(text string) string {
-	const front, back = "=?base64?", "?="
-
-	plain := text != "" && strings.TrimSpace(text) == text && !(strings.HasPrefix(text, front) && strings.HasSuffix(text, back))
+	plain := text != "" && strings.TrimSpace(text) == text && !(strings.HasPrefix(text, base64Front) && strings.HasSuffix(text, base64Back))
 	if plain && strings.IndexFunc(text, func(r rune) bool { return r < ' ' || r > '~' }) < 0 {
 		return text
 	}
 
-	return front + base64.StdEncoding.EncodeToString([]byte(text)) + back
+	return encodedValue(text)
+}
+
+const base64Front, base64Back = "=?base64?", "?="
+
+func encodedValue(text string) string {
+	return base64Front + base64.StdEncoding.EncodeToString([]byte(text)) + base64Back
+}
+
+// HeaderMismatch returns the first header of a request in [jsonrpc.StatelessVersion] that differs from its message, or "".
+// schema is the input schema of the tool that it calls, if that is known.
+func HeaderMismatch(h http.Header, line []byte, schema json.RawMessage) string {
+	m, _ := parseMessage(line)
+
+	want := argumentHeaders(line, headersIn(schema, nil))
+	want["Mcp-Method"], want["Mcp-Protocol-Version"] = m.Method, m.Params.Meta.Version
+
+	if name := m.name(); name != "" {
+		want["Mcp-Name"] = name
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(want)) {
+		got := h.Values(name)
+		if len(got) != 1 || !slices.Contains([]string{want[name], encodedValue(want[name])}, strings.TrimSpace(got[0])) {
+			return name
+		}
+	}
+
+	return ""
 }

@@ -31,6 +31,7 @@ type Report struct {
 	Instructions string            `json:"instructions,omitempty"`
 	Capabilities []core.Capability `json:"capabilities"`
 	Took         time.Duration     `json:"-"`
+	LastLine     string            `json:"-"` // LastLine is the last error or line on stderr when the lists were complete.
 }
 
 // Inspect starts or reaches a server, lists its tools, resources (with templates) and prompts, and stops it. ctx limits
@@ -86,6 +87,7 @@ func Explore(ctx context.Context, s *Server, h *http.Client, client, version str
 		return nil, noAnswerError(ctx, s, err, tail)
 	}
 
+	r.LastLine = tail.cause(func(s string) string { return s })
 	visit(session, r)
 
 	return r, nil

@@ -22,16 +22,17 @@ type sseStream struct {
 
 // runSSE uses the transport of 2024-11-05: all messages of the server arrive on one stream, whose first event has the
 // URL for messages to the server. A broken stream is opened again.
-func (b *Bridge) runSSE(ctx context.Context, cancel context.CancelCauseFunc, lines <-chan []byte) error {
-	stream, err := b.openSSE(ctx, "")
-	if err != nil || stream == nil {
-		return err
-	}
+// first is a line that was read already, or nil.
+func (b *Bridge) runSSE(ctx context.Context, cancel context.CancelCauseFunc, stream *sseStream, first []byte, lines <-chan []byte) error {
 	defer func() { stream.body.Close() }()
 
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	defer cancel(nil)
+
+	if first != nil {
+		b.postSSE(ctx, &wg, stream.target, first)
+	}
 
 	for {
 		select {
@@ -70,7 +71,7 @@ func (b *Bridge) runSSE(ctx context.Context, cancel context.CancelCauseFunc, lin
 
 // openSSE opens the stream and waits for the URL. It returns nil without an error if ctx is done. If hello is not
 // empty, the answer to the request with that ID is not forwarded, since the host already has one.
-func (b *Bridge) openSSE(ctx context.Context, hello string) (*sseStream, error) {
+func (b *Bridge) openSSE(ctx context.Context, hello string, patience time.Duration) (*sseStream, error) {
 	req, err := b.request(ctx, http.MethodGet, b.base.String(), nil)
 	if err != nil {
 		return nil, err
@@ -92,7 +93,12 @@ func (b *Bridge) openSSE(ctx context.Context, hello string) (*sseStream, error) 
 
 		resp.Body.Close()
 
-		return nil, core.Errorf(core.Unavailable, "%s", text).WithHint("check its URL and credentials: mcpm config NAME")
+		err = core.Errorf(core.Unavailable, "%s", text).WithHint("check its URL and credentials: mcpm config NAME")
+		if resp.StatusCode == http.StatusOK || suggestsOtherTransport(resp.StatusCode) {
+			err = &otherTransportError{err}
+		}
+
+		return nil, err
 	}
 
 	s := &sseStream{body: resp.Body, ended: make(chan error, 1), hello: make(chan struct{})}
@@ -128,9 +134,9 @@ func (b *Bridge) openSSE(ctx context.Context, hello string) (*sseStream, error) 
 			return s, nil
 		}
 	case cause := <-s.ended:
-		err = core.Errorf(core.Unavailable, "%s closed its stream before sending the URL for messages", b.base.Host).WithCause(cause)
-	case <-time.After(30 * time.Second):
-		err = core.Errorf(core.Unavailable, "%s did not send the URL for messages within 30 s", b.base.Host)
+		err = &otherTransportError{core.Errorf(core.Unavailable, "%s closed its stream before sending the URL for messages", b.base.Host).WithCause(cause)}
+	case <-time.After(patience):
+		err = &otherTransportError{core.Errorf(core.Unavailable, "%s did not send the URL for messages within %s", b.base.Host, patience)}
 	case <-ctx.Done():
 	}
 
@@ -153,7 +159,7 @@ func (b *Bridge) reopenSSE(ctx context.Context) *sseStream {
 			return nil
 		}
 
-		s, err := b.openSSE(ctx, id)
+		s, err := b.openSSE(ctx, id, endpointTime)
 		if err != nil || s == nil {
 			continue
 		}

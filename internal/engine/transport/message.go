@@ -15,6 +15,7 @@ type message struct {
 	Params struct {
 		Name string `json:"name"`
 		URI  string `json:"uri"`
+		Task string `json:"taskId"`
 		Meta struct {
 			Version string `json:"io.modelcontextprotocol/protocolVersion"`
 		} `json:"_meta"`
@@ -79,6 +80,8 @@ func (m *message) name() string {
 		return m.Params.Name
 	case "resources/read":
 		return m.Params.URI
+	case "tasks/get", "tasks/update", "tasks/cancel":
+		return m.Params.Task
 	}
 
 	return ""

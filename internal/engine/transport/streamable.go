@@ -14,20 +14,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/jsonrpc"
-	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
-
-// mcpSession is the session with a streamable HTTP server.
-type mcpSession struct {
-	mu          sync.Mutex
-	id          string
-	version     string
-	initLine    []byte // initLine is the initialize request of the host, to repeat it if the server lost the session.
-	initID      string
-	initialized []byte
-	generation  int
-	stopListen  context.CancelFunc
-}
 
 func (b *Bridge) runStreamable(ctx context.Context, cancel context.CancelCauseFunc, lines <-chan []byte) error {
 	var wg sync.WaitGroup
@@ -50,10 +37,10 @@ func (b *Bridge) runStreamable(ctx context.Context, cancel context.CancelCauseFu
 		wg.Go(func() {
 			defer func() { <-slots; close(done) }()
 
-			ctx, end := b.begin(ctx, m)
+			request, end := b.begin(ctx, m)
 			defer end()
 
-			b.post(ctx, line, m, ids, sync.OnceFunc(func() { close(sent) }))
+			b.post(ctx, request, line, m, ids, sync.OnceFunc(func() { close(sent) }))
 		})
 		// Messages must stay in order, so each is written before the next is read. The first messages of a session must
 		// be answered, since all others need the session ID.
@@ -65,6 +52,12 @@ func (b *Bridge) runStreamable(ctx context.Context, cancel context.CancelCauseFu
 		select {
 		case <-wait:
 		case <-ctx.Done():
+		}
+
+		if stream := b.fallback.Load(); stream != nil {
+			defer wg.Wait()
+
+			return b.runSSE(ctx, cancel, stream, line, lines)
 		}
 
 		if m.Method == "notifications/initialized" {
@@ -90,22 +83,8 @@ func next(ctx context.Context, lines <-chan []byte) ([]byte, bool) {
 	}
 }
 
-// rememberInit stores the messages that initialize the session.
-func (b *Bridge) rememberInit(m message, line []byte) {
-	s := &b.session
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	switch m.Method {
-	case "initialize":
-		s.initLine, s.initID, s.id, s.version = line, string(m.ID), "", ""
-	case "notifications/initialized":
-		s.initialized = line
-	}
-}
-
-// post sends one line and forwards the answer. It calls sent when the line was written.
-func (b *Bridge) post(ctx context.Context, line []byte, m message, ids []json.RawMessage, sent func()) {
+// post sends one line and forwards the answer. It calls sent when the line was written. session outlives ctx.
+func (b *Bridge) post(session, ctx context.Context, line []byte, m message, ids []json.RawMessage, sent func()) {
 	defer sent()
 
 	resp, generation, err := b.exchange(ctx, line, m, sent)
@@ -114,10 +93,15 @@ func (b *Bridge) post(ctx context.Context, line []byte, m message, ids []json.Ra
 		return
 	}
 
+	if b.fallBack(session, m, resp.StatusCode) {
+		drain(resp)
+		return
+	}
+
 	if resp.StatusCode == http.StatusNotFound && b.hasSession() && m.Method != "initialize" {
 		drain(resp)
 
-		if err := b.restart(ctx, generation); err != nil {
+		if err := b.restart(session, generation); err != nil {
 			b.failRequests(ids, "the session at "+b.base.Host+" ended and a new one was refused: "+err.Error())
 			return
 		}
@@ -178,7 +162,7 @@ func (b *Bridge) roundTrip(ctx context.Context, line []byte, m message, sent fun
 		req.Header.Set("MCP-Protocol-Version", m.Params.Meta.Version)
 	}
 
-	if req.Header.Get("MCP-Protocol-Version") >= methodHeadersSince && m.Method != "" {
+	if req.Header.Get("MCP-Protocol-Version") >= jsonrpc.StatelessVersion && m.Method != "" {
 		b.setMethodHeaders(req, m, line)
 	}
 
@@ -204,29 +188,6 @@ func traceWritten(ctx context.Context, sent func()) (context.Context, *atomic.Bo
 	}}
 
 	return httptrace.WithClientTrace(ctx, trace), written
-}
-
-func (b *Bridge) sessionHeaders(req *http.Request) int {
-	s := &b.session
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	if s.id != "" {
-		req.Header.Set("Mcp-Session-Id", s.id)
-	}
-
-	if s.version != "" {
-		req.Header.Set("MCP-Protocol-Version", s.version)
-	}
-
-	return s.generation
-}
-
-func (b *Bridge) hasSession() bool {
-	b.session.mu.Lock()
-	defer b.session.mu.Unlock()
-
-	return b.session.id != ""
 }
 
 // receive forwards the answer to a POST: JSON, or a stream, which is resumed if it breaks before all answers have
@@ -298,21 +259,6 @@ func (b *Bridge) forwardEvent(e event, at *streamPosition) error {
 	defer b.out.Unlock()
 
 	return b.outErr
-}
-
-// readVersion stores the protocol version from the answer to initialize.
-func (b *Bridge) readVersion(data []byte) {
-	s := &b.session
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	if s.version != "" || s.initID == "" {
-		return
-	}
-
-	if m, _ := parseMessage(data); m.IsResponse() && string(m.ID) == s.initID && jsonrpc.Present(m.Result) {
-		s.version = m.protocolVersion()
-	}
 }
 
 // resume reopens a broken stream after its last event, while answers are missing.
@@ -421,92 +367,6 @@ func (b *Bridge) listen(ctx context.Context) {
 			_ = core.Sleep(ctx, max(at.retry, min(b.Backoff<<min(try, 6), 30*time.Second)))
 		}
 	}()
-}
-
-// restart initializes a new session, once for all requests that found the old one expired. The host does not see the
-// answer, since it already has one.
-func (b *Bridge) restart(ctx context.Context, generation int) error {
-	s := &b.session
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	if s.generation != generation {
-		return nil // Another request has already restarted it.
-	}
-
-	if s.initLine == nil {
-		return errors.New("initialize was not called")
-	}
-
-	send := func(line []byte, id, version string) (*http.Response, error) {
-		req, err := b.request(ctx, http.MethodPost, b.base.String(), line)
-		if err != nil {
-			return nil, err
-		}
-
-		req.Header.Set("Content-Type", "application/json")
-		req.Header.Set("Accept", "application/json, text/event-stream")
-
-		if id != "" {
-			req.Header.Set("Mcp-Session-Id", id)
-		}
-
-		if version != "" {
-			req.Header.Set("MCP-Protocol-Version", version)
-		}
-
-		resp, err := b.HTTP.Do(req)
-		if err == nil && resp.StatusCode >= 300 {
-			drain(resp)
-			return nil, errors.New(neterr.Describe(resp))
-		}
-
-		return resp, err
-	}
-
-	resp, err := send(s.initLine, "", "")
-	if err != nil {
-		return err
-	}
-
-	id := resp.Header.Get("Mcp-Session-Id")
-	drain(resp)
-
-	if s.initialized != nil {
-		if resp, err = send(s.initialized, id, s.version); err != nil {
-			return err
-		}
-
-		drain(resp)
-	}
-
-	s.id = id
-	s.generation++
-
-	go b.listen(ctx)
-
-	return nil
-}
-
-// deleteSession tells the server that the session has ended.
-func (b *Bridge) deleteSession() {
-	if !b.hasSession() {
-		return
-	}
-
-	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
-	defer cancel()
-
-	req, err := b.request(ctx, http.MethodDelete, b.base.String(), nil)
-	if err != nil {
-		return
-	}
-
-	b.sessionHeaders(req)
-
-	if resp, err := b.HTTP.Do(req); err == nil {
-		drain(resp)
-	}
 }
 
 func drain(resp *http.Response) {

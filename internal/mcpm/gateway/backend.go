@@ -32,7 +32,8 @@ type backend struct {
 	member Member
 	sess   *session
 
-	starting sync.Mutex // starting is held while the server starts or stops.
+	starting  sync.Mutex // starting is held while the server starts or stops.
+	skipProbe bool       // skipProbe means that the server failed at server/discover. It is used while starting is held.
 
 	// Closed when Open has returned for the first time, and when the first start has succeeded or failed.
 	opened, greeted         chan struct{}
@@ -44,20 +45,22 @@ type backend struct {
 	instructions []json.RawMessage // instructions is nil before the first start.
 	rules        string
 	missed       bool // missed means that the server did not answer in time.
-	capabilities map[string]json.RawMessage
+	capabilities object
 	lists        map[string][]json.RawMessage // lists is indexed by method.
 	last         map[string][]json.RawMessage // last has the latest lists, even if they may have changed since.
 	listings     map[string]*listing
 	retries      int
-	changes      int             // changes is the number of changes of its lists.
-	subscribed   map[string]bool // subscribed holds the resources that the client subscribed to.
+	changes      int            // changes is the number of changes of its lists.
+	watchers     map[string]int // watchers counts the subscriptions to each resource or task.
+	busyUntil    time.Time      // busyUntil is when the tasks of the server expire.
+	pageRead     bool           // pageRead means that the client has read the page of an app.
 	failure      error
 	retryAt      time.Time
 	pause        time.Duration
 }
 
 func newBackend(s *session, m Member) *backend {
-	b := &backend{member: m, sess: s, subscribed: map[string]bool{}, opened: make(chan struct{}), greeted: make(chan struct{})}
+	b := &backend{member: m, sess: s, watchers: map[string]int{}, opened: make(chan struct{}), greeted: make(chan struct{})}
 	b.markOpened = sync.OnceFunc(func() { close(b.opened) })
 	b.markGreeted = sync.OnceFunc(func() { close(b.greeted) })
 
@@ -141,6 +144,11 @@ func (b *backend) connect(ctx context.Context) (*serverConn, error) {
 	defer cancel()
 
 	r, told, err := b.start(ctx)
+	if errors.Is(err, errProbe) && ctx.Err() == nil {
+		b.skipProbe = true
+		r, told, err = b.start(ctx)
+	}
+
 	defer b.markGreeted()
 
 	b.mu.Lock()
@@ -154,7 +162,7 @@ func (b *backend) connect(ctx context.Context) (*serverConn, error) {
 		b.pause = min(max(2*b.pause, firstPause), lastPause)
 		b.retryAt = time.Now().Add(b.pause)
 
-		if !known {
+		if !known && b.sess.ctx.Err() == nil { // A client may leave before the server has started.
 			b.sess.g.logf("%s: %v", b.member.Name, err)
 		}
 
@@ -216,7 +224,7 @@ func (b *backend) start(ctx context.Context) (*serverConn, *greeting, error) {
 	b.newest = conn
 	b.mu.Unlock()
 
-	r := &serverConn{conn: conn, out: make(chan []byte, maxQueued), closed: make(chan struct{}), pending: map[int64]*pendingCall{}, lastUsed: time.Now()}
+	r := newServerConn(conn)
 	go r.write()
 	go b.read(r)
 
@@ -226,11 +234,12 @@ func (b *backend) start(ctx context.Context) (*serverConn, *greeting, error) {
 		return nil, nil, err
 	}
 
-	if level := b.sess.logLevel(); level != nil && told.Capabilities["logging"] != nil {
+	if level := b.sess.logLevel(); level != nil && r.meta == nil && told.Capabilities["logging"] != nil {
 		_, _ = r.sendRequest("logging/setLevel", level, &pendingCall{answer: func(*jsonrpc.Message) {}})
 	}
 
 	b.record(instructionsKey, instructionsOf(told.Instructions))
+	b.record(extensionsKey, extensionsOf(told.Capabilities))
 
 	return r, told, nil
 }
@@ -244,7 +253,7 @@ func (b *backend) read(r *serverConn) {
 	}
 
 	r.stop()
-	b.sess.cancelRequestsOf(b)
+	b.sess.withdraw(func(_ string, q *serverRequest) bool { return q.run == r }, b.member.Name+" ended")
 }
 
 func (b *backend) readAll(r *serverConn) error {
@@ -264,5 +273,28 @@ func (b *backend) readAll(r *serverConn) error {
 				return err
 			}
 		}
+	}
+}
+
+// supports reports whether the server declared a capability when it last started.
+func (b *backend) supports(capability string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	return b.capabilities[capability] != nil
+}
+
+// stop stops the server if it runs.
+func (b *backend) stop() {
+	b.starting.Lock()
+	defer b.starting.Unlock()
+
+	b.mu.Lock()
+	r := b.conn
+	b.conn = nil
+	b.mu.Unlock()
+
+	if r != nil {
+		r.stop()
 	}
 }

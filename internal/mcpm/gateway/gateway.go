@@ -16,7 +16,7 @@ import (
 // Member is a server that the gateway can start.
 type Member struct {
 	Name   string
-	Prefix string // Prefix is the prefix of its tools and prompts, unique among the members. It is "" for a single member.
+	Prefix string // Prefix is the prefix of its tools and prompts, unique among the members. Lists omit it for a single member.
 	Stamp  string // Stamp changes when the server has to be restarted.
 
 	// Open starts or reaches the server, which ends with ctx.
@@ -70,7 +70,7 @@ func (g *Gateway) ApplyRules() {
 		}
 
 		s.mu.Lock()
-		listed := s.names[0] != nil
+		listed := s.names["tools/list"] != nil
 		s.mu.Unlock()
 
 		if changed && listed {
@@ -87,6 +87,8 @@ func (g *Gateway) open(ctx context.Context, write func(outgoing)) *session {
 	s := &session{
 		g: g, ctx: ctx, cancel: cancel, send: write, starts: make(chan struct{}, maxConcurrentStarts), batches: map[string]*batch{},
 		backends: map[string]*backend{}, clientRequests: map[string]*clientRequest{}, serverRequests: map[string]*serverRequest{},
+		names: map[string]*directory{}, links: map[string]*backend{}, watches: map[string]func(){},
+		listeners: map[string]*listener{}, suspended: map[string]*exchange{},
 	}
 	g.mu.Lock()
 	if g.sessions == nil {

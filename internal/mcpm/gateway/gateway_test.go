@@ -28,6 +28,8 @@ import (
 type told struct {
 	tools, updated, progress atomic.Int32
 	question                 atomic.Value
+
+	version string // version is that of MCP which the client speaks, or "" for the newest.
 }
 
 func client(n *told) *mcp.Client {
@@ -60,7 +62,7 @@ func overLines(t *testing.T, g *gateway.Gateway, n *told) *mcp.ClientSession {
 	ended := make(chan error, 1)
 	go func() { ended <- g.ServeLines(context.Background(), fromClient, toClient); toClient.Close() }()
 
-	s, err := client(n).Connect(within(t), &mcp.IOTransport{Reader: fromGateway, Writer: toGateway}, nil)
+	s, err := client(n).Connect(within(t), &mcp.IOTransport{Reader: fromGateway, Writer: toGateway}, &mcp.ClientSessionOptions{ProtocolVersion: n.version})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +88,9 @@ func overHTTP(t *testing.T, g *gateway.Gateway, n *told) *mcp.ClientSession {
 
 	t.Cleanup(func() { h.Close(); srv.CloseClientConnections(); srv.Close() })
 
-	s, err := client(n).Connect(within(t), &mcp.StreamableClientTransport{Endpoint: srv.URL, HTTPClient: &http.Client{Transport: bearer("secret")}}, nil)
+	through := &mcp.StreamableClientTransport{Endpoint: srv.URL, HTTPClient: &http.Client{Transport: bearer("secret")}}
+
+	s, err := client(n).Connect(within(t), through, &mcp.ClientSessionOptions{ProtocolVersion: n.version})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,18 +122,25 @@ func call(t *testing.T, s *mcp.ClientSession, tool, arg string) string {
 
 func TestGateway(t *testing.T) {
 	for name, connect := range map[string]func(*testing.T, *gateway.Gateway, *told) *mcp.ClientSession{"lines": overLines, "http": overHTTP} {
-		t.Run(name, func(t *testing.T) { speaks(t, connect) })
+		for _, version := range []string{"2025-11-25", "2026-07-28"} {
+			t.Run(name+" "+version, func(t *testing.T) { speaks(t, connect, version) })
+		}
 	}
 }
 
 // speaks uses all of the protocol with two servers whose capabilities have the same names, and a third one that does
 // not start.
-func speaks(t *testing.T, connect func(*testing.T, *gateway.Gateway, *told) *mcp.ClientSession) {
+func speaks(t *testing.T, connect func(*testing.T, *gateway.Gateway, *told) *mcp.ClientSession, version string) {
 	g := &gateway.Gateway{Version: "1", Log: testWriter{t}}
 	g.SetMembers(members(t, "one", "two", "broken"))
 
-	n := &told{}
+	n := &told{version: version}
+
 	s := connect(t, g, n)
+	if got := s.InitializeResult().ProtocolVersion; got != version {
+		t.Fatalf("the gateway speaks %s", got)
+	}
+
 	ctx := within(t)
 
 	if got := call(t, s, "two__echo", "before any list"); got != "two before any list" {
@@ -207,8 +218,8 @@ func notifications(t *testing.T, s *mcp.ClientSession, n *told) {
 		t.Error(err)
 	}
 
-	call(t, s, "one__touch", "")
-	eventually(t, "the resource was changed", func() bool { return n.updated.Load() == 1 })
+	// Without initialize, the client does not wait until a subscription has begun.
+	eventually(t, "the resource was changed", func() bool { call(t, s, "one__touch", ""); return n.updated.Load() > 0 })
 
 	call(t, s, "one__grow", "")
 	eventually(t, "the tools changed", func() bool { return n.tools.Load() > 0 })
@@ -320,6 +331,8 @@ func raw() {
 		case "initialize":
 			fmt.Printf("a line that is none\n"+
 				`{"jsonrpc":"2.0","id":%s,"result":{"protocolVersion":"2025-06-18","capabilities":{"tools":{}},"serverInfo":{"name":"raw","version":"1"}}}`+"\n", m.ID)
+		case "tools/list", "unheard/of":
+			fmt.Printf(`{"jsonrpc":"2.0","id":%s,"result":{"heard":true}}`+"\n", m.ID)
 		case "tools/call":
 			fmt.Printf(`{"jsonrpc":"2.0","id":%s,"result":{"content":[{"type":"hologram","a":"<&>"}],"structuredContent":{"n":12345678901234567890.10},"unknown": [1, 2],"asked":%s}}`+"\n", m.ID, m.Params)
 		}
@@ -347,7 +360,7 @@ not json
 	for _, want := range []string{
 		`{"jsonrpc":"2.0","id":"two","result":{"content":[{"type":"hologram","a":"<&>"}],"structuredContent":{"n":12345678901234567890.10},"unknown": [1, 2],"asked":{"arguments":{"n":1.10,"html":"<b>"},"name":"x"}}}`,
 		`{"jsonrpc":"2.0","id":null,"error":{"code":-32700,`,
-		`{"jsonrpc":"2.0","id":3,"error":{"code":-32601,`,
+		`{"jsonrpc":"2.0","id":3,"result":{"heard":true}}`,
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no %s in\n%s", want, out.String())
@@ -357,7 +370,9 @@ not json
 
 // TestEndWhileStarting: the gateway can exit while a server does not respond to initialize.
 func TestEndWhileStarting(t *testing.T) {
-	g := &gateway.Gateway{Version: "1", Log: testWriter{t}}
+	var log strings.Builder
+
+	g := &gateway.Gateway{Version: "1", Log: &log}
 	g.SetMembers(members(t, "hang"))
 	ctx, cancel := context.WithCancel(t.Context())
 
@@ -373,8 +388,8 @@ func TestEndWhileStarting(t *testing.T) {
 
 	select {
 	case err := <-ended:
-		if err != nil {
-			t.Error(err)
+		if err != nil || log.Len() > 0 {
+			t.Error(err, log.String())
 		}
 	case <-time.After(20 * time.Second):
 		t.Fatal("it still waits for the server")

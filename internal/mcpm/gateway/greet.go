@@ -4,30 +4,50 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
-// statelessVersion is the protocol version without initialize: each request says who sends it (SEP-2575).
-const statelessVersion = "2026-07-28"
+// probeTime is the time for a server to answer server/discover. Some older servers ignore methods that they do not know.
+const probeTime = 10 * time.Second
 
 // greeting is what a server says about itself.
 type greeting struct {
-	Capabilities map[string]json.RawMessage `json:"capabilities"`
-	Instructions json.RawMessage            `json:"instructions"`
+	Capabilities object          `json:"capabilities"`
+	Instructions json.RawMessage `json:"instructions"`
+	Versions     []string        `json:"supportedVersions"`
 }
 
-// greet begins a session with a server. Servers that only know the newest protocol reject
-// initialize. They get no capabilities of the client, since they cannot send requests.
+// errProbe means that a server ended or stayed silent after server/discover, so it has to start again.
+var errProbe = errors.New("it did not answer server/discover")
+
+// greet begins a session with a server. It tries initialize first, since some servers fail at anything else, and since the
+// gateway can translate for a stateless client. Only the extension for tasks needs both sides to be stateless.
 func (b *backend) greet(ctx context.Context, r *serverConn) (*greeting, error) {
-	var told greeting
+	probed := b.sess.isStateless() && b.sess.clientExtensions()[tasksExtension] != nil && !b.skipProbe
+	if probed {
+		probe, cancel := context.WithTimeout(ctx, probeTime)
+		defer cancel()
+
+		told, err := b.discover(probe, r)
+		if err != nil {
+			return nil, errProbe
+		}
+
+		if told != nil {
+			return told, nil
+		}
+	}
 
 	answer, err := r.call(ctx, "initialize", b.sess.serverInitParams())
 	if err != nil {
 		return nil, err
 	}
 
-	if len(answer.Error) == 0 {
+	if errorOf(answer) == nil {
+		var told greeting
 		if err := json.Unmarshal(answer.Result, &told); err != nil {
 			return nil, err
 		}
@@ -35,43 +55,37 @@ func (b *backend) greet(ctx context.Context, r *serverConn) (*greeting, error) {
 		return &told, r.send(&jsonrpc.Message{Method: "notifications/initialized"})
 	}
 
-	rejected := errors.New("it rejected initialize: " + string(answer.Error))
-
-	r.meta = map[string]any{
-		"io.modelcontextprotocol/protocolVersion":    statelessVersion,
-		"io.modelcontextprotocol/clientInfo":         map[string]string{"name": "mcpm-gateway", "version": b.sess.g.Version},
-		"io.modelcontextprotocol/clientCapabilities": map[string]any{},
+	if !probed {
+		if told, _ := b.discover(ctx, r); told != nil { // The first error says more.
+			return told, nil
+		}
 	}
 
-	answer, err = r.call(ctx, "server/discover", nil)
-	if err != nil || len(answer.Error) > 0 || json.Unmarshal(answer.Result, &told) != nil {
-		return nil, rejected
-	}
-
-	return &told, nil
+	return nil, errors.New("it rejected initialize: " + string(answer.Error))
 }
 
-// withMeta adds what the newest protocol needs to the params of a request.
-func withMeta(params json.RawMessage, add map[string]any) json.RawMessage {
-	var p struct {
-		Meta json.RawMessage `json:"_meta"`
+// discover begins a session without initialize. It returns nil if the server does not support that.
+func (b *backend) discover(ctx context.Context, r *serverConn) (*greeting, error) {
+	hello := objectOf(b.sess.serverInitParams())
+	meta := object{
+		jsonrpc.MetaVersion: quoted(jsonrpc.StatelessVersion), jsonrpc.MetaClient: hello["clientInfo"], jsonrpc.MetaCapabilities: hello["capabilities"],
 	}
 
-	_ = json.Unmarshal(params, &p)
-
-	meta := p.Meta
-	for key, value := range add {
-		next, err := withField(meta, key, value)
-		if err != nil {
-			return params
-		}
-
-		meta = next
+	answer, err := r.call(ctx, "server/discover", jsonrpc.Encode(map[string]any{"_meta": meta}))
+	if err != nil {
+		return nil, err
 	}
 
-	if out, err := withField(params, "_meta", meta); err == nil {
-		return out
+	var told greeting
+	if json.Unmarshal(answer.Result, &told) != nil || !slices.Contains(told.Versions, jsonrpc.StatelessVersion) {
+		return nil, nil
 	}
 
-	return params
+	r.meta = meta
+
+	// The guard also announces changes of the tools, whatever the server supports.
+	changes := subscriptionFilter{Tools: true, Prompts: told.Capabilities["prompts"] != nil, Resources: told.Capabilities["resources"] != nil}
+	_, err = r.listen(changes, func(*jsonrpc.Message) {})
+
+	return &told, err
 }

@@ -112,10 +112,6 @@ func (h *Handler) rejection(r *http.Request) (status int, text string) {
 		return http.StatusUnauthorized, "the bearer token is missing or wrong"
 	}
 
-	if v := r.Header.Get(versionHeader); v != "" && !slices.Contains(versions, v) {
-		return http.StatusBadRequest, "the MCP version " + quotedText(v) + " is not supported"
-	}
-
 	return 0, ""
 }
 
@@ -123,6 +119,11 @@ func quotedText(s string) string { return string(jsonrpc.Encode(s[:min(len(s), 4
 
 // find returns the session of a request, and sends an error if there is none.
 func (h *Handler) find(w http.ResponseWriter, r *http.Request) *httpSession {
+	if v := r.Header.Get(versionHeader); v != "" && !slices.Contains(versions, v) {
+		http.Error(w, "the MCP version "+quotedText(v)+" has no sessions or is not supported", http.StatusBadRequest)
+		return nil
+	}
+
 	id := r.Header.Get(sessionHeader)
 	if id == "" {
 		http.Error(w, "the header "+sessionHeader+" is missing", http.StatusBadRequest)
@@ -133,7 +134,7 @@ func (h *Handler) find(w http.ResponseWriter, r *http.Request) *httpSession {
 	c := h.sessions[id]
 	h.mu.Unlock()
 
-	if c == nil {
+	if c == nil || c.session.isStateless() {
 		http.Error(w, "the session has ended; start a new one", http.StatusNotFound)
 		return nil
 	}
@@ -165,10 +166,15 @@ func (h *Handler) post(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
+	if v := r.Header.Get(versionHeader); !in.batch && usesStateless(v, in.messages[0]) {
+		h.postStateless(w, r, in.messages[0], body)
+		return
+	}
+
 	var c *httpSession
 	if !in.batch && in.messages[0].Method == "initialize" && r.Header.Get(sessionHeader) == "" {
-		if c = h.newSession(); c == nil {
-			answerError(w, http.StatusServiceUnavailable, failed(jsonrpc.InternalError, "the limit of %d sessions is reached", maxSessions))
+		if c = h.session(rand.Text()); c == nil {
+			answerError(w, http.StatusServiceUnavailable, tooManySessions())
 			return
 		}
 
@@ -185,29 +191,13 @@ func (h *Handler) post(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	c.serveRequest(w, r, in)
+	c.serveRequest(w, r, in.id(), func() *rpcError { return c.session.receive(in) })
 }
 
 func answerError(w http.ResponseWriter, status int, e *rpcError) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
 	_, _ = w.Write(e.Line()) // The client is gone when this fails.
-}
-
-// newSession starts a session, or returns nil if there are too many.
-func (h *Handler) newSession() *httpSession {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-
-	if len(h.sessions) >= maxSessions {
-		return nil
-	}
-
-	c := &httpSession{id: rand.Text(), streams: map[string]*stream{}, stream: newStream(), used: time.Now()}
-	c.session = h.Gateway.open(h.ctx, c.write)
-	h.sessions[c.id] = c
-
-	return c
 }
 
 // expire ends unused sessions.
@@ -234,133 +224,22 @@ func (h *Handler) expire() {
 	}
 }
 
-// serveRequest answers a request: with JSON if there is only the response, otherwise with a stream of events.
-func (c *httpSession) serveRequest(w http.ResponseWriter, r *http.Request, in incoming) {
-	st := newStream()
-	key := string(in.id())
-
-	c.mu.Lock()
-
-	_, again := c.streams[key]
-	if !again {
-		c.streams[key] = st
-	}
-	c.mu.Unlock()
-
-	if again {
-		answerError(w, http.StatusBadRequest, inProgress(key))
-		return
-	}
-
-	defer c.removeStream(key, st)
-
-	if e := c.session.receive(in); e != nil {
-		answerError(w, http.StatusBadRequest, e)
-		return
-	}
-
-	c.writeStream(w, r, st, acceptsJSON(r))
+func tooManySessions() *rpcError {
+	return failed(jsonrpc.InternalError, "the limit of %d sessions is reached", maxSessions)
 }
 
-func acceptsJSON(r *http.Request) bool {
-	accept := r.Header.Get("Accept")
-	return accept == "" || strings.Contains(accept, "application/json") || strings.Contains(accept, "*/*")
-}
+// session returns the session with an ID, and starts it if necessary. It returns nil if there are too many.
+func (h *Handler) session(id string) *httpSession {
+	h.mu.Lock()
+	defer h.mu.Unlock()
 
-// listen serves the stream of messages that belong to no request.
-func (c *httpSession) listen(w http.ResponseWriter, r *http.Request) {
-	if !strings.Contains(r.Header.Get("Accept"), "text/event-stream") {
-		http.Error(w, "accept text/event-stream", http.StatusNotAcceptable)
-		return
+	if c := h.sessions[id]; c != nil || len(h.sessions) >= maxSessions {
+		return c
 	}
 
-	c.mu.Lock()
-	if c.listening {
-		c.mu.Unlock()
-		http.Error(w, "this session already has a stream", http.StatusConflict)
+	c := &httpSession{id: id, streams: map[string]*stream{}, stream: newStream(), used: time.Now()}
+	c.session = h.Gateway.open(h.ctx, c.write)
+	h.sessions[id] = c
 
-		return
-	}
-
-	c.listening = true
-
-	c.mu.Unlock()
-	defer func() {
-		c.mu.Lock()
-		c.listening = false
-		c.mu.Unlock()
-	}()
-
-	c.writeStream(w, r, c.stream, false)
-}
-
-// writeStream writes the messages of a stream until the last one, or until the session or the client ends.
-func (c *httpSession) writeStream(w http.ResponseWriter, r *http.Request, st *stream, json bool) {
-	control := http.NewResponseController(w)
-	begun := false
-
-	begin := func() {
-		if !begun {
-			begun = true
-
-			w.Header().Set("Content-Type", "text/event-stream")
-			w.Header().Set("Cache-Control", "no-store")
-		}
-	}
-	if !json {
-		begin()
-
-		_ = control.Flush()
-	}
-
-	alive := time.NewTicker(keepAlive)
-	defer alive.Stop()
-
-	for {
-		var text []byte
-
-		last := false
-
-		select {
-		case <-r.Context().Done():
-			return
-		case <-c.session.ctx.Done():
-			return
-		case <-alive.C:
-			text = []byte(": still here\n\n")
-		case <-st.ready:
-			o, ok := st.take()
-			if !ok {
-				continue
-			}
-
-			last = o.last
-			if last && !begun {
-				answerWhole(w, o)
-				return
-			}
-
-			if len(o.line) > 0 {
-				text = slices.Concat([]byte("event: message\ndata: "), o.line, []byte("\n\n"))
-			}
-		}
-
-		begin()
-
-		_ = control.SetWriteDeadline(time.Now().Add(writeTime))
-		if _, err := w.Write(text); err != nil || control.Flush() != nil || last {
-			return
-		}
-	}
-}
-
-// answerWhole sends a response as JSON. A canceled request has none.
-func answerWhole(w http.ResponseWriter, o outgoing) {
-	if len(o.line) == 0 {
-		w.WriteHeader(http.StatusAccepted)
-		return
-	}
-
-	w.Header().Set("Content-Type", "application/json")
-	_, _ = w.Write(o.line) // The client is gone when this fails.
+	return c
 }

@@ -1,6 +1,10 @@
 package gateway
 
 import (
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -106,4 +110,140 @@ func (s *stream) take() (outgoing, bool) {
 	}
 
 	return o, true
+}
+
+// serveRequest answers a request: with JSON if there is only the response, otherwise with a stream of events.
+func (c *httpSession) serveRequest(w http.ResponseWriter, r *http.Request, id json.RawMessage, begin func() *rpcError) {
+	st := newStream()
+	key := string(id)
+
+	c.mu.Lock()
+
+	_, again := c.streams[key]
+	if !again {
+		c.streams[key] = st
+	}
+	c.mu.Unlock()
+
+	if again {
+		answerError(w, http.StatusBadRequest, inProgress(key))
+		return
+	}
+
+	defer c.removeStream(key, st)
+
+	if e := begin(); e != nil {
+		answerError(w, http.StatusBadRequest, e)
+		return
+	}
+
+	c.writeStream(w, r, st, acceptsJSON(r))
+}
+
+func acceptsJSON(r *http.Request) bool {
+	accept := r.Header.Get("Accept")
+	return accept == "" || strings.Contains(accept, "application/json") || strings.Contains(accept, "*/*")
+}
+
+// listen serves the stream of messages that belong to no request.
+func (c *httpSession) listen(w http.ResponseWriter, r *http.Request) {
+	if !strings.Contains(r.Header.Get("Accept"), "text/event-stream") {
+		http.Error(w, "accept text/event-stream", http.StatusNotAcceptable)
+		return
+	}
+
+	c.mu.Lock()
+	if c.listening {
+		c.mu.Unlock()
+		http.Error(w, "this session already has a stream", http.StatusConflict)
+
+		return
+	}
+
+	c.listening = true
+
+	c.mu.Unlock()
+	defer func() {
+		c.mu.Lock()
+		c.listening = false
+		c.mu.Unlock()
+	}()
+
+	c.writeStream(w, r, c.stream, false)
+}
+
+// writeStream writes the messages of a stream until the last one, or until the session or the client ends.
+func (c *httpSession) writeStream(w http.ResponseWriter, r *http.Request, st *stream, json bool) {
+	control := http.NewResponseController(w)
+	begun := false
+
+	begin := func() {
+		if !begun {
+			begun = true
+
+			w.Header().Set("Content-Type", "text/event-stream")
+			w.Header().Set("Cache-Control", "no-store")
+		}
+	}
+	if !json {
+		begin()
+
+		_ = control.Flush()
+	}
+
+	alive := time.NewTicker(keepAlive)
+	defer alive.Stop()
+
+	for {
+		var text []byte
+
+		last := false
+
+		select {
+		case <-r.Context().Done():
+			return
+		case <-c.session.ctx.Done():
+			return
+		case <-alive.C:
+			text = []byte(": still here\n\n")
+		case <-st.ready:
+			o, ok := st.take()
+			if !ok {
+				continue
+			}
+
+			last = o.last
+			if last && !begun {
+				c.answerWhole(w, o)
+				return
+			}
+
+			if len(o.line) > 0 {
+				text = slices.Concat([]byte("event: message\ndata: "), o.line, []byte("\n\n"))
+			}
+		}
+
+		begin()
+
+		_ = control.SetWriteDeadline(time.Now().Add(writeTime))
+		if _, err := w.Write(text); err != nil || control.Flush() != nil || last {
+			return
+		}
+	}
+}
+
+// answerWhole sends a response as JSON. A canceled request has none.
+func (c *httpSession) answerWhole(w http.ResponseWriter, o outgoing) {
+	if len(o.line) == 0 {
+		w.WriteHeader(http.StatusAccepted)
+		return
+	}
+
+	w.Header().Set("Content-Type", "application/json")
+
+	if c.session.isStateless() {
+		w.WriteHeader(statusOf(o.code))
+	}
+
+	_, _ = w.Write(o.line) // The client is gone when this fails.
 }

@@ -54,7 +54,7 @@ func (s *session) instructions(ctx context.Context) string {
 // introduce returns the instructions of a server under its name, with the names that its tools have here.
 func (b *backend) introduce(instructions []json.RawMessage) string {
 	var text string
-	if len(instructions) == 0 || json.Unmarshal(instructions[0], &text) != nil || b.member.Prefix == "" {
+	if len(instructions) == 0 || json.Unmarshal(instructions[0], &text) != nil || b.sess.single() != nil {
 		return text
 	}
 

@@ -168,7 +168,7 @@ func (b *backend) completeList(k kind, l *listing) {
 
 // retryList gets a list after a failure or a restart, and notifies the client if it changed.
 func (b *backend) retryList(k kind) {
-	if b.sess.ctx.Err() != nil || !slices.Contains(b.sess.all(), b) {
+	if b.sess.ctx.Err() != nil || !b.sess.has(b) {
 		return
 	}
 
@@ -196,15 +196,15 @@ func sameItems(a, b []json.RawMessage) bool {
 
 // listChanged tells the client to request a list again.
 func (s *session) listChanged(k kind) {
-	s.write(outgoing{line: (&jsonrpc.Message{Method: "notifications/" + k.capability + "/list_changed"}).Line()})
+	s.notify(&jsonrpc.Message{Method: "notifications/" + k.capability + "/list_changed"}, nil)
 }
 
 // reportFailure tells the client and the user that a server is left out.
 func (s *session) reportFailure(b *backend, err error) {
 	s.g.logf("%s is omitted: %v", b.member.Name, err)
-	s.write(outgoing{line: (&jsonrpc.Message{Method: "notifications/message", Params: jsonrpc.Encode(map[string]any{
+	s.notify(&jsonrpc.Message{Method: "notifications/message", Params: jsonrpc.Encode(map[string]any{
 		"level": "error", "logger": "mcpm", "data": b.member.Name + " is omitted: " + err.Error(),
-	})}).Line()})
+	})}, nil)
 }
 
 // waitForList waits until the server has given a list, for a request that needs it.

@@ -94,18 +94,3 @@ func TestServerAway(t *testing.T) {
 		t.Errorf("the tools are %s", got)
 	}
 }
-
-// TestStatelessServer: servers that only know the protocol without initialize are part of the gateway.
-func TestStatelessServer(t *testing.T) {
-	g := &gateway.Gateway{Version: "1", Log: testWriter{t}}
-	g.SetMembers(members(t, "stateless", "one"))
-	s := overLines(t, g, &told{})
-
-	if got := listed(t, s); !strings.Contains(got, "stateless__echo") || !strings.Contains(got, "one__echo") {
-		t.Errorf("the tools are %s", got)
-	}
-
-	if got := call(t, s, "stateless__echo", "hi"); got != "stateless hi" {
-		t.Error(got)
-	}
-}

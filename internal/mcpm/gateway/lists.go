@@ -50,79 +50,6 @@ func (s *session) list(ctx context.Context, m *jsonrpc.Message) (any, error) {
 	return map[string]any{k.field: items}, nil
 }
 
-// mergeLists merges the lists of all servers, and stores the destination of each name.
-func (s *session) mergeLists(ctx context.Context, k kind) []json.RawMessage {
-	all := s.all()
-	lists := s.lists(ctx, k, all)
-
-	items := []json.RawMessage{}
-	known, aliases := map[string]destination{}, map[string]destination{}
-
-	for i, b := range all {
-		for _, item := range lists[i] {
-			var (
-				named map[string]json.RawMessage
-				name  string
-			)
-			if json.Unmarshal(item, &named) != nil || json.Unmarshal(named[k.key], &name) != nil {
-				continue
-			}
-
-			here := b.exposedKey(k, name, known)
-			if _, taken := known[here]; taken {
-				continue
-			}
-
-			known[here] = destination{b, name}
-			if former := formerName(b.member.Prefix, name); k.key == "name" && former != here {
-				aliases[former] = destination{b, name}
-			}
-
-			if here != name {
-				named[k.key] = jsonrpc.Encode(here)
-				item = jsonrpc.Encode(named)
-			}
-
-			items = append(items, item)
-		}
-	}
-
-	for name, to := range aliases {
-		if _, taken := known[name]; !taken {
-			known[name] = to
-		}
-	}
-
-	s.mu.Lock()
-	switch k.method {
-	case "tools/list":
-		s.names[0] = known
-	case "prompts/list":
-		s.names[1] = known
-	case "resources/list":
-		s.uris = known
-	}
-	s.mu.Unlock()
-
-	return items
-}
-
-// exposedKey returns the name or URI of an item in the merged list. URIs change only if another server has the same.
-func (b *backend) exposedKey(k kind, name string, known map[string]destination) string {
-	if k.key == "name" {
-		return exposedName(b.member.Prefix, name)
-	}
-
-	if other, taken := known[name]; taken && other.backend != b {
-		return uriScheme + b.member.Prefix + ":" + name
-	}
-
-	return name
-}
-
-// uriScheme is the prefix of a URI that two servers have: "mcpm:PREFIX:URI".
-const uriScheme = "mcpm:"
-
 // list returns one list of the server, from the cache if possible.
 func (b *backend) list(ctx context.Context, k kind) ([]json.RawMessage, error) {
 	b.mu.Lock()
@@ -179,9 +106,8 @@ func (r *serverConn) pages(ctx context.Context, k kind) ([]json.RawMessage, erro
 			return nil, err
 		}
 
-		var e rpcError
-		if len(m.Error) > 0 {
-			if json.Unmarshal(m.Error, &e) == nil && e.Code == jsonrpc.MethodNotFound {
+		if e := errorOf(m); e != nil {
+			if e.Code == jsonrpc.MethodNotFound {
 				return items, nil // Templates are optional.
 			}
 

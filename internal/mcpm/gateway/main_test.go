@@ -26,6 +26,13 @@ func TestMain(m *testing.M) {
 		raw()
 	case "stateless":
 		s := newServer(mode)
+		mcp.AddTool(s, &mcp.Tool{Name: "confirm"}, func(_ context.Context, r *mcp.CallToolRequest, _ in) (*mcp.CallToolResult, any, error) {
+			if answer, ok := r.Params.InputResponses["sure"].(*mcp.ElicitResult); ok {
+				return text("%s %s", r.Params.RequestState, answer.Action), nil, nil
+			}
+
+			return &mcp.CallToolResult{RequestState: "asked", InputRequests: mcp.InputRequestMap{"sure": &mcp.ElicitParams{Message: "sure?"}}}, nil, nil
+		})
 		s.AddReceivingMiddleware(func(next mcp.MethodHandler) mcp.MethodHandler {
 			return func(ctx context.Context, method string, r mcp.Request) (mcp.Result, error) {
 				if method == "initialize" {

@@ -16,17 +16,6 @@ type Memory interface {
 	Missed()
 }
 
-// clientCapabilities returns the capabilities that the client declared, or nil.
-func (s *session) clientCapabilities() json.RawMessage {
-	var hello struct {
-		Capabilities json.RawMessage `json:"capabilities"`
-	}
-
-	_ = json.Unmarshal(s.serverInitParams(), &hello) // loadFile has already reported an unreadable file.
-
-	return hello.Capabilities
-}
-
 func (b *backend) recall(method string) []json.RawMessage {
 	if b.member.Memory == nil {
 		return nil

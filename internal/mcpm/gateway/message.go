@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 
@@ -18,28 +19,11 @@ func quoted(s string) json.RawMessage {
 	return jsonrpc.Encode(s)
 }
 
-// withField returns a JSON object with one field set. null counts as an empty object.
-func withField(object json.RawMessage, key string, v any) (json.RawMessage, error) {
-	fields := map[string]json.RawMessage{}
-	if len(object) > 0 {
-		if err := json.Unmarshal(object, &fields); err != nil {
-			return nil, err
-		}
-	}
-
-	if fields == nil {
-		fields = map[string]json.RawMessage{}
-	}
-
-	fields[key] = jsonrpc.Encode(v)
-
-	return jsonrpc.Encode(fields), nil
-}
-
 // rpcError is the error of a response.
 type rpcError struct {
-	Code    int    `json:"code"`
-	Message string `json:"message"`
+	Code    int             `json:"code"`
+	Message string          `json:"message"`
+	Data    json.RawMessage `json:"data,omitempty"`
 }
 
 func (e *rpcError) Error() string { return e.Message }
@@ -54,3 +38,90 @@ func inProgress(id string) *rpcError {
 
 // Line returns the error as a response to no particular request.
 func (e *rpcError) Line() []byte { return jsonrpc.ErrorLine(nil, e.Code, e.Message) }
+
+// errorOf returns the error of a response, or nil.
+func errorOf(m *jsonrpc.Message) *rpcError {
+	if !jsonrpc.Present(m.Error) {
+		return nil
+	}
+
+	e := &rpcError{Code: jsonrpc.InternalError}
+	_ = json.Unmarshal(m.Error, e) // An unreadable error is still an error.
+
+	return e
+}
+
+// object is a JSON object whose values stay encoded.
+type object map[string]json.RawMessage
+
+// objectOf returns the fields of a JSON object. Other values have none.
+func objectOf(raw json.RawMessage) object {
+	var fields object
+	if json.Unmarshal(raw, &fields) != nil || fields == nil {
+		return object{}
+	}
+
+	return fields
+}
+
+// text returns a field that is a string, or "".
+func (o object) text(key string) string {
+	var s string
+
+	_ = json.Unmarshal(o[key], &s) // Other values count as missing.
+
+	return s
+}
+
+// addMissing sets a field unless it exists.
+func (o object) addMissing(key string, v any) {
+	if o[key] == nil {
+		o[key] = jsonrpc.Encode(v)
+	}
+}
+
+// edit changes the object in a field, and creates it if necessary.
+func (o object) edit(key string, change func(object)) {
+	inner := objectOf(o[key])
+	change(inner)
+
+	o[key] = jsonrpc.Encode(inner)
+	if len(inner) == 0 {
+		delete(o, key)
+	}
+}
+
+// edited returns a changed copy of a JSON object.
+func edited(raw json.RawMessage, change func(object)) json.RawMessage {
+	fields := objectOf(raw)
+	change(fields)
+
+	return jsonrpc.Encode(fields)
+}
+
+// withField returns a JSON object with one field set.
+func withField(raw json.RawMessage, key string, v any) json.RawMessage {
+	return edited(raw, func(o object) { o[key] = jsonrpc.Encode(v) })
+}
+
+// withMeta returns params or a result with a changed _meta.
+func withMeta(raw json.RawMessage, change func(object)) json.RawMessage {
+	return edited(raw, func(o object) { o.edit("_meta", change) })
+}
+
+// metaOf returns the _meta of params or of a result.
+func metaOf(raw json.RawMessage) object {
+	var outer struct {
+		Meta object `json:"_meta"`
+	}
+	if mentions(raw, "_meta") {
+		_ = json.Unmarshal(raw, &outer) // The receiver reports invalid params.
+	}
+
+	return outer.Meta
+}
+
+// mentions reports whether JSON has a string. Most messages need no change, and this check spares decoding them.
+func mentions(raw json.RawMessage, text string) bool {
+	return bytes.Contains(raw, []byte(`"`+text+`"`))
+}

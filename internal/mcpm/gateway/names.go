@@ -86,10 +86,6 @@ func exposedName(prefix, name string) string { return shortened(prefix, name, ma
 func formerName(prefix, name string) string { return shortened(prefix, name, maxFormerName) }
 
 func shortened(prefix, name string, most int) string {
-	if prefix == "" {
-		return name
-	}
-
 	whole := prefix + separator + name
 	if len(whole) <= most {
 		return whole

@@ -17,9 +17,10 @@ import (
 // serverConn is a connection to a running server.
 type serverConn struct {
 	conn   *transport.Conn
-	meta   map[string]any // meta is sent with each request to servers without initialize.
+	meta   object // meta is sent with each request to servers without initialize.
 	out    chan []byte
 	closed chan struct{}
+	asked  chan struct{} // asked has a value if there may be questions.
 
 	mu       sync.Mutex
 	next     int64
@@ -27,14 +28,27 @@ type serverConn struct {
 	ended    bool
 	cause    error // cause says why the connection ended. It is set before closed is closed.
 	lastUsed time.Time
+
+	questions  []*jsonrpc.Message // questions holds the requests of the server for a stateless client.
+	lacksRoots bool               // lacksRoots means that the server gave up waiting for the roots.
+	taskTokens map[string]bool    // taskTokens holds the progress tokens of calls that continue as tasks.
+}
+
+func newServerConn(conn *transport.Conn) *serverConn {
+	return &serverConn{
+		conn: conn, out: make(chan []byte, maxQueued), closed: make(chan struct{}), asked: make(chan struct{}, 1),
+		pending: map[int64]*pendingCall{}, taskTokens: map[string]bool{}, lastUsed: time.Now(),
+	}
 }
 
 // pendingCall is a request to a server without a response.
 type pendingCall struct {
-	id       int64
-	clientID json.RawMessage // clientID is the request of the client that it belongs to, or nil.
-	token    json.RawMessage // token is the progress token.
-	answer   func(*jsonrpc.Message)
+	id           int64
+	clientID     json.RawMessage // clientID is the request of the client that it belongs to, or nil.
+	token        json.RawMessage // token is the progress token.
+	acknowledged bool
+	stream       bool // stream marks a subscription, which stays pending without keeping the server busy.
+	answer       func(*jsonrpc.Message)
 }
 
 var errStopped = errors.New("the server was stopped")
@@ -98,7 +112,11 @@ func (r *serverConn) sendRequest(method string, params json.RawMessage, c *pendi
 	r.mu.Unlock()
 
 	if r.meta != nil {
-		params = withMeta(params, r.meta)
+		params = withMeta(params, func(meta object) {
+			for key, value := range r.meta {
+				meta.addMissing(key, value)
+			}
+		})
 	}
 
 	err := r.send(&jsonrpc.Message{ID: json.RawMessage(strconv.FormatInt(c.id, 10)), Method: method, Params: params})
@@ -127,6 +145,11 @@ func (r *serverConn) call(ctx context.Context, method string, params json.RawMes
 		return m, nil
 	case <-ctx.Done():
 		r.takePending(id)
+
+		if errors.Is(ctx.Err(), context.Canceled) {
+			return nil, errStopped
+		}
+
 		return nil, r.conn.Explain(fmt.Sprintf("the server did not answer %s within %s", method, time.Since(begun).Round(time.Second)))
 	}
 }
@@ -193,7 +216,13 @@ func (r *serverConn) idle(d time.Duration) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	return len(r.pending) == 0 && time.Since(r.lastUsed) > d
+	for _, c := range r.pending {
+		if !c.stream {
+			return false
+		}
+	}
+
+	return time.Since(r.lastUsed) > d
 }
 
 // latestRequest returns the newest request of the client that the server is working on, or nil. Messages of the server
@@ -216,16 +245,30 @@ func (r *serverConn) latestRequest() json.RawMessage {
 	return newest.clientID
 }
 
-// requestOfToken returns the request with a progress token.
-func (r *serverConn) requestOfToken(token json.RawMessage) json.RawMessage {
+// requestOfToken returns the request of the client with a progress token, and whether the token is still in use.
+func (r *serverConn) requestOfToken(token json.RawMessage) (json.RawMessage, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	for _, c := range r.pending {
 		if c.token != nil && string(c.token) == string(token) {
-			return c.clientID
+			return c.clientID, c.clientID != nil
 		}
 	}
 
-	return nil
+	return nil, r.taskTokens[string(token)]
+}
+
+// cancelCall tells the server that its response is no longer needed.
+func (r *serverConn) cancelCall(id int64, reason string) {
+	if r.takePending(id) == nil {
+		return
+	}
+
+	params := map[string]any{"requestId": id}
+	if reason != "" {
+		params["reason"] = reason
+	}
+
+	_ = r.send(&jsonrpc.Message{Method: "notifications/cancelled", Params: jsonrpc.Encode(params)})
 }

@@ -29,9 +29,9 @@ type Shared struct {
 
 // sharedServer is a running server of several sessions.
 type sharedServer struct {
-	conn       *transport.Conn
-	out        chan []byte
-	initResult json.RawMessage
+	conn     *transport.Conn
+	out      chan []byte
+	greeting *jsonrpc.Message // greeting is the response to initialize. A server that rejects it may be stateless.
 
 	over    sync.Once
 	closed  chan struct{}
@@ -107,17 +107,15 @@ func (s *Shared) start(ctx context.Context) (*sharedServer, error) {
 	if err == nil {
 		select {
 		case m := <-answered:
-			if m == nil {
+			if x.greeting = m; m == nil {
 				err = x.cause
-			} else if x.initResult = m.Result; len(m.Error) > 0 {
-				err = fmt.Errorf("it rejected initialize: %s", m.Error)
 			}
 		case <-ctx.Done():
 			err = conn.Explain(fmt.Sprintf("the server did not answer initialize within %s", startTime))
 		}
 	}
 
-	if err == nil {
+	if err == nil && errorOf(x.greeting) == nil {
 		err = x.send(&jsonrpc.Message{Method: "notifications/initialized"})
 	}
 
@@ -225,13 +223,7 @@ func (x *sharedServer) sendRequest(a pendingRequest, method string, params json.
 	x.mu.Unlock()
 
 	if a.token != nil {
-		var p, meta map[string]json.RawMessage
-
-		_ = json.Unmarshal(params, &p)
-		_ = json.Unmarshal(p["_meta"], &meta)
-		meta["progressToken"] = jsonrpc.Encode(id)
-		p["_meta"] = jsonrpc.Encode(meta)
-		params = jsonrpc.Encode(p)
+		params = withMeta(params, func(meta object) { meta["progressToken"] = jsonrpc.Encode(id) })
 	}
 
 	err := x.send(&jsonrpc.Message{ID: json.RawMessage(strconv.FormatInt(id, 10)), Method: method, Params: params})
@@ -331,15 +323,19 @@ func (x *sharedServer) handleNotification(m *jsonrpc.Message) {
 	var to []*sharedClient
 
 	x.mu.Lock()
-	switch m.Method {
-	case "notifications/progress":
+	stream, _ := strconv.ParseInt(string(metaOf(m.Params)[jsonrpc.MetaSubscription]), 10, 64)
+
+	switch a := x.pending[stream]; {
+	case stream != 0:
+		if a.client != nil {
+			m.Params, to = withMeta(m.Params, func(meta object) { meta[jsonrpc.MetaSubscription] = a.id }), []*sharedClient{a.client}
+		}
+	case m.Method == "notifications/progress":
 		id, _ := strconv.ParseInt(string(p.Token), 10, 64)
 		if a := x.pending[id]; a.client != nil && a.token != nil {
-			if params, err := withField(m.Params, "progressToken", a.token); err == nil {
-				m.Params, to = params, []*sharedClient{a.client}
-			}
+			m.Params, to = withField(m.Params, "progressToken", a.token), []*sharedClient{a.client}
 		}
-	case "notifications/resources/updated":
+	case m.Method == "notifications/resources/updated":
 		for g := range x.subscribers[p.URI] {
 			to = append(to, g)
 		}

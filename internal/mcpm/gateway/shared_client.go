@@ -78,21 +78,14 @@ func (x *sharedServer) handleClient(g *sharedClient, m *jsonrpc.Message) {
 		x.cancel(g, m)
 	case !m.IsRequest(): // The server is initialized already and sends no requests.
 	case m.Method == "initialize":
-		g.queue(&jsonrpc.Message{ID: m.ID, Result: x.initResult})
+		g.queue(&jsonrpc.Message{ID: m.ID, Result: x.greeting.Result, Error: x.greeting.Error})
+	case m.Method == "server/discover" && errorOf(x.greeting) == nil:
+		g.queue(&jsonrpc.Message{ID: m.ID, Error: jsonrpc.Encode(failed(jsonrpc.MethodNotFound, "the server is initialized"))})
 	case !x.updateSubscription(g, m):
 		g.queue(&jsonrpc.Message{ID: m.ID, Result: json.RawMessage("{}")})
 	default:
-		a := pendingRequest{client: g, id: m.ID}
-		params := m.Params
-
-		var of struct {
-			Meta map[string]json.RawMessage `json:"_meta"`
-		}
-		if json.Unmarshal(params, &of) == nil {
-			a.token = of.Meta["progressToken"]
-		}
-
-		if err := x.sendRequest(a, m.Method, params); err != nil {
+		a := pendingRequest{client: g, id: m.ID, token: metaOf(m.Params)["progressToken"]}
+		if err := x.sendRequest(a, m.Method, m.Params); err != nil {
 			g.queue(&jsonrpc.Message{ID: m.ID, Error: jsonrpc.Encode(failed(jsonrpc.InternalError, "%v", err))})
 		}
 	}
@@ -157,7 +150,7 @@ func (x *sharedServer) cancel(g *sharedClient, m *jsonrpc.Message) {
 	}
 	x.mu.Unlock()
 
-	if params, err := withField(m.Params, "requestId", found); err == nil && found > 0 {
-		_ = x.send(&jsonrpc.Message{Method: m.Method, Params: params})
+	if found > 0 {
+		_ = x.send(&jsonrpc.Message{Method: m.Method, Params: withField(m.Params, "requestId", found)})
 	}
 }

@@ -112,6 +112,7 @@ func TestSharedResources(t *testing.T) {
 		s [3]*mcp.ClientSession
 	)
 	for i := range s {
+		n[i].version = "2025-11-25" // Later clients do not wait until a subscription has begun.
 		s[i] = overLines(t, g, &n[i])
 		call(t, s[i], "one__echo", "")
 	}

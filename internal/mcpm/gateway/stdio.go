@@ -84,7 +84,7 @@ func (s *session) waitForAnswers(ctx context.Context) {
 
 	for {
 		s.mu.Lock()
-		open := len(s.clientRequests) + s.writing
+		open := len(s.clientRequests) - len(s.listeners) + s.writing
 		s.mu.Unlock()
 
 		if open == 0 {

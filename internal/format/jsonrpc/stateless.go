@@ -1,0 +1,22 @@
+package jsonrpc
+
+// StatelessVersion is the first version of MCP without initialize, in which each request says who sends it (SEP-2575).
+const StatelessVersion = "2026-07-28"
+
+// These are the keys of _meta that MCP reserves.
+const (
+	MetaVersion      = "io.modelcontextprotocol/protocolVersion"
+	MetaClient       = "io.modelcontextprotocol/clientInfo"
+	MetaCapabilities = "io.modelcontextprotocol/clientCapabilities"
+	MetaLogLevel     = "io.modelcontextprotocol/logLevel"
+	MetaServer       = "io.modelcontextprotocol/serverInfo"
+	MetaSubscription = "io.modelcontextprotocol/subscriptionId"
+	MetaRelatedTask  = "io.modelcontextprotocol/related-task"
+)
+
+// These are the error codes that StatelessVersion adds.
+const (
+	HeaderMismatch     = -32020
+	MissingCapability  = -32021
+	UnsupportedVersion = -32022
+)

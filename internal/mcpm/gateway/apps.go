@@ -1,0 +1,76 @@
+package gateway
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
+)
+
+// With MCP Apps (SEP-1865), a tool points to a page, and the page calls the tools of its server by their own names.
+
+// flatPageKeys are the keys of _meta in which earlier drafts and ChatGPT have the page of a tool.
+var flatPageKeys = []string{"ui/resourceUri", "openai/outputTemplate"}
+
+// claimPages records the pages of a tool, and renames those that an earlier server has. It reports whether the tool changed.
+func (s *session) claimPages(d *directory, b *backend, tool object) (changed bool) {
+	if tool["_meta"] == nil {
+		return false
+	}
+
+	claim := func(o object, key string) {
+		uri := o.text(key)
+		if uri == "" {
+			return
+		}
+
+		switch owner := cmp.Or(s.parseRenamedURI(uri).backend, d.pages[uri]); owner {
+		case nil:
+			d.pages[uri] = b
+		case b:
+		default:
+			o[key], changed = jsonrpc.Encode(b.renamedURI(uri)), true
+		}
+	}
+
+	tool.edit("_meta", func(meta object) {
+		if meta["ui"] != nil {
+			meta.edit("ui", func(ui object) { claim(ui, "resourceUri") })
+		}
+
+		for _, key := range flatPageKeys {
+			claim(meta, key)
+		}
+	})
+
+	return changed
+}
+
+// onlyForPages reports whether a tool is hidden from the model. Applications let a page call only tools that are listed,
+// so such a tool keeps its name if possible.
+func onlyForPages(tool object) bool {
+	var meta struct {
+		UI struct {
+			Visibility []string `json:"visibility"`
+		} `json:"ui"`
+	}
+
+	return json.Unmarshal(tool["_meta"], &meta) == nil && slices.Equal(meta.UI.Visibility, []string{"app"})
+}
+
+// noteRead records that the client has read a resource.
+func (b *backend) noteRead(uri string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	b.pageRead = b.pageRead || strings.HasPrefix(uri, pageScheme)
+}
+
+func (b *backend) hasShownPage() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	return b.pageRead
+}

@@ -1,0 +1,182 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
+)
+
+// These are the prefixes of a URI that two servers have. The prefix of the server and the URI follow. The page of an MCP App
+// has to keep its scheme.
+const (
+	uriScheme  = "mcpm:"
+	pageScheme = "ui://"
+	pagePrefix = pageScheme + "mcpm/"
+)
+
+// maxLinks limits the URIs from results whose server is remembered.
+const maxLinks = 10_000
+
+// renamedURI returns the URI of a resource that another server has, too.
+func (b *backend) renamedURI(uri string) string {
+	if rest, ok := strings.CutPrefix(uri, pageScheme); ok {
+		return pagePrefix + b.member.Prefix + "/" + rest
+	}
+
+	return uriScheme + b.member.Prefix + ":" + uri
+}
+
+// parseRenamedURI reverses renamedURI. The server is nil for other URIs.
+func (s *session) parseRenamedURI(uri string) destination {
+	if rest, ok := strings.CutPrefix(uri, pagePrefix); ok {
+		prefix, rest, _ := strings.Cut(rest, "/")
+		return destination{s.backendWithPrefix(prefix), pageScheme + rest}
+	}
+
+	if rest, ok := strings.CutPrefix(uri, uriScheme); ok {
+		prefix, rest, _ := strings.Cut(rest, ":")
+		return destination{s.backendWithPrefix(prefix), rest}
+	}
+
+	return destination{}
+}
+
+// exposedURI returns the URI of a server's resource in the merged lists.
+func (s *session) exposedURI(b *backend, uri string) string {
+	if owner := s.ownerOf(uri); owner != nil && owner != b {
+		return b.renamedURI(uri)
+	}
+
+	return uri
+}
+
+// ownerOf returns the server to which a URI leads as far as the lists are known, or nil.
+func (s *session) ownerOf(uri string) *backend {
+	if t := s.parseRenamedURI(uri); t.backend != nil {
+		return t.backend
+	}
+
+	if b := s.directory("tools/list").pages[uri]; s.has(b) {
+		return b
+	}
+
+	t, _ := s.directory("resources/list").find(s, uri)
+
+	return t.backend
+}
+
+// routeByURI returns the server of the resource in params, and changes the URI to that of the server.
+func (s *session) routeByURI(ctx context.Context, params object) (destination, error) {
+	t, err := s.resource(ctx, params.text("uri"))
+	params["uri"] = jsonrpc.Encode(t.name)
+
+	return t, err
+}
+
+// resource returns the server of a URI: the one that lists it, linked to it, or has the longest matching template.
+func (s *session) resource(ctx context.Context, uri string) (destination, error) {
+	if t := s.parseRenamedURI(uri); t.backend != nil {
+		return t, nil
+	}
+
+	b := cmp.Or(s.single(), s.ownerOf(uri))
+	if b == nil {
+		if strings.HasPrefix(uri, pageScheme) {
+			s.mergeLists(ctx, kinds["tools/list"])
+		}
+
+		s.mergeLists(ctx, kinds["resources/list"])
+		b = cmp.Or(s.ownerOf(uri), s.linkOwner(uri))
+	}
+
+	if b == nil {
+		b = s.templateOwner(ctx, uri)
+	}
+
+	if b == nil {
+		e := failed(jsonrpc.ResourceMissing, "no server has the resource %q", uri)
+		e.Data = jsonrpc.Encode(map[string]string{"uri": uri})
+
+		return destination{}, e
+	}
+
+	return destination{b, uri}, nil
+}
+
+func (s *session) templateOwner(ctx context.Context, uri string) (best *backend) {
+	all, most := s.all(), 0
+	for i, templates := range s.lists(ctx, kinds["resources/templates/list"], all) {
+		for _, raw := range templates {
+			template := objectOf(raw).text("uriTemplate")
+			if fixed, _, _ := strings.Cut(template, "{"); (len(fixed) > most && strings.HasPrefix(uri, fixed)) || template == uri {
+				best, most = all[i], max(len(fixed), 1)
+			}
+		}
+	}
+
+	return best
+}
+
+func (s *session) linkOwner(uri string) *backend {
+	s.mu.Lock()
+	b := s.links[uri]
+	s.mu.Unlock()
+
+	if !s.has(b) {
+		return nil
+	}
+
+	return b
+}
+
+// rememberLinks notes the resources to which the result of a tool links. Servers need not list them.
+func (s *session) rememberLinks(b *backend, result json.RawMessage) {
+	var r struct {
+		Content []struct {
+			URI string `json:"uri"`
+		} `json:"content"`
+	}
+	if !mentions(result, "resource_link") || json.Unmarshal(result, &r) != nil {
+		return
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for _, c := range r.Content {
+		if len(s.links) >= maxLinks {
+			clear(s.links)
+		}
+
+		if c.URI != "" && len(c.URI) <= maxURI {
+			s.links[c.URI] = b
+		}
+	}
+}
+
+const maxURI = 4096
+
+// withExposedURI returns the result of resources/read with the URI that the client asked for.
+func withExposedURI(result json.RawMessage, own, asked string) json.RawMessage {
+	if own == asked {
+		return result
+	}
+
+	return edited(result, func(r object) {
+		var contents []object
+		if json.Unmarshal(r["contents"], &contents) != nil {
+			return
+		}
+
+		for _, c := range contents {
+			if c.text("uri") == own {
+				c["uri"] = jsonrpc.Encode(asked)
+			}
+		}
+
+		r["contents"] = jsonrpc.Encode(contents)
+	})
+}
