@@ -84,7 +84,7 @@ func TestEveryVerdictKnowsItsGaps(t *testing.T) {
 
 // TestEveryPathChecksRecalls: a command that fetches or starts a locked server asks the package recall first.
 func TestEveryPathChecksRecalls(t *testing.T) {
-	found := filesWith(t, `Launcher\(\)\.(Launch|Try)\(|app\.Startable\(|\.Installer\(\)|\.FetchBundle\(`)
+	found := filesWith(t, `Launcher\(\)\.(Launch|Try|Diagnose)\(|confined\.Launch\(|app\.Startable\(|\.Installer\(\)|\.FetchBundle\(`)
 	checks := regexp.MustCompile(`recall\.(NewGate|Gate|Admit|Look)\b|[rR]efuseRecalls\(`)
 
 	maps.DeleteFunc(found, func(name, text string) bool {
@@ -93,6 +93,8 @@ func TestEveryPathChecksRecalls(t *testing.T) {
 
 	onlyIn(t, found, map[string]string{
 		"internal/mcpm/cli/app/app.go":        "defines Startable, whose callers check",
+		"internal/mcpm/cli/allow/flags.go":    "defines Launch, whose callers check",
+		"internal/mcpm/cli/apply/tools.go":    "runs after the check in execute",
 		"internal/mcpm/cli/apply/apply.go":    "only makes the plan",
 		"internal/mcpm/cli/cache/cache.go":    "only repairs stored files",
 		"internal/mcpm/cli/apply/hostsync.go": "only asks which values are missing",

@@ -36,6 +36,7 @@ func commands() map[string]func(*testscript.TestScript, bool, []string) {
 		"subst":         cmdSubst,
 		"install":       cmdGoInstall,
 		"npminstall":    cmdNpmInstall,
+		"npmregistry":   cmdNpmRegistry,
 		"database":      cmdDatabase,
 		"tamper":        cmdTamper,
 		"forge":         cmdForge,

@@ -2,11 +2,13 @@ package e2e
 
 import (
 	"fmt"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
 
+	"github.com/mcphub/mcphub/internal/engine/packages/npm/npmtest"
 	"github.com/rogpeppe/go-internal/lockedfile"
 	"github.com/rogpeppe/go-internal/testscript"
 )
@@ -76,4 +78,22 @@ func installed(name string, command func(dir string) *exec.Cmd) (string, error) 
 	}
 
 	return dir, os.Rename(work, dir)
+}
+
+// "npmregistry DIR" starts the npm registry of the script. Each package NAME has the file DIR/NAME.js as its program, behind
+// the code in DIR/common.js.
+func cmdNpmRegistry(ts *testscript.TestScript, _ bool, args []string) {
+	dir := ts.MkAbs(args[0])
+	registry := httptest.NewServer(npmtest.Handler(func(name, version string) map[string]string {
+		common, _ := os.ReadFile(filepath.Join(dir, "common.js")) // The script notices a program that does nothing.
+		own, _ := os.ReadFile(filepath.Join(dir, name+".js"))
+
+		return map[string]string{
+			"package.json": fmt.Sprintf(`{"name": %q, "version": %q, "bin": "cli.js"}`, name, version),
+			"cli.js":       "#!/usr/bin/env node\n" + string(common) + string(own),
+		}
+	}))
+
+	ts.Defer(registry.Close)
+	ts.Setenv("npm_config_registry", registry.URL)
 }

@@ -69,15 +69,10 @@ func (ln *Launcher) Fits(p store.Project, name core.Name, m *manifest.Manifest, 
 
 // Place returns the directories on this machine that permissions refer to.
 func (ln *Launcher) Place(h store.Home, in *Installed) sandboxpolicy.Machine {
-	at := sandboxpolicy.Machine{
-		Home: ln.UserHome, Workspace: in.Project.Dir, Store: h.Dir,
+	return sandboxpolicy.Machine{
+		Home: ln.UserHome, Workspace: ln.Workspace(in.Project), Store: h.Dir,
 		Config: "mcpm config" + in.Project.Flag() + " " + in.Name.String(), Allow: "mcpm allow" + in.Project.Flag() + " " + in.Name.String(),
 	}
-	if in.Project.Global {
-		at.Workspace = ln.Dir
-	}
-
-	return at
 }
 
 // maxDenials limits how many refused hosts are reported, so that a server cannot fill a log.
@@ -252,11 +247,7 @@ func (ln *Launcher) LearnPlace(p store.Project, s *transport.Server) (learn.Plac
 		return learn.Place{}, err
 	}
 
-	at := learn.Place{Home: ln.UserHome, Workspace: ln.Dir, Store: h.Dir, Program: s.Command, Own: append(slices.Clone(s.Reads), s.Writes...)}
-	if !p.Global {
-		at.Workspace = p.Dir
-	}
-
+	at := learn.Place{Home: ln.UserHome, Workspace: ln.Workspace(p), Store: h.Dir, Program: s.Command, Own: append(slices.Clone(s.Reads), s.Writes...)}
 	if path, err := ln.LookPath(at.Program); err == nil {
 		at.Program = path
 	}

@@ -40,6 +40,48 @@ func (in *Installed) Version() string {
 // Find returns a server from the project's lockfile, or else the global one, and opens its files in the store. It uses
 // no network: the lockfile of a cloned repository cannot start anything that was not installed on this machine.
 func (ln *Launcher) Find(name core.Name, global bool) (*Installed, error) {
+	in, err := ln.Locate(name, global)
+	if err != nil || in.Locked == nil {
+		return in, err
+	}
+
+	h, err := ln.Home()
+	if err != nil {
+		return nil, err
+	}
+
+	e := in.Locked
+	if in.Manifest, err = h.ManifestOf(name, e); err != nil {
+		return nil, in.Wrap(err)
+	}
+
+	if err := CheckLocked(name, in.Manifest, e); err != nil {
+		return nil, in.Wrap(err)
+	}
+
+	in.Published = in.Manifest
+	if in.Manifest, err = ln.Packages.Ready(in.Published, e); err != nil {
+		return nil, in.Wrap(err)
+	}
+
+	if b := e.Bundle(); b != nil {
+		dir, added, err := h.OpenBundle(*b)
+		if err != nil {
+			return nil, in.Wrap(err)
+		}
+
+		in.Bundle = dir
+
+		for _, f := range added {
+			ln.Report.Debugf("mcpm: %s is in the directory of %s, but not in its bundle\n", f, name)
+		}
+	}
+
+	return in, nil
+}
+
+// Locate is like Find, but does not open the files, which may be damaged or missing. Only a linked server has a manifest.
+func (ln *Launcher) Locate(name core.Name, global bool) (*Installed, error) {
 	h, err := ln.Home()
 	if err != nil {
 		return nil, err
@@ -71,34 +113,7 @@ func (ln *Launcher) Find(name core.Name, global bool) (*Installed, error) {
 			continue
 		}
 
-		in := &Installed{Name: name, Project: p, Locked: e}
-		if in.Manifest, err = h.ManifestOf(name, e); err != nil {
-			return nil, in.Wrap(err)
-		}
-
-		if err := CheckLocked(name, in.Manifest, e); err != nil {
-			return nil, in.Wrap(err)
-		}
-
-		in.Published = in.Manifest
-		if in.Manifest, err = ln.Packages.Ready(in.Published, e); err != nil {
-			return nil, in.Wrap(err)
-		}
-
-		if b := e.Bundle(); b != nil {
-			dir, added, err := h.OpenBundle(*b)
-			if err != nil {
-				return nil, in.Wrap(err)
-			}
-
-			in.Bundle = dir
-
-			for _, f := range added {
-				ln.Report.Debugf("mcpm: %s is in the directory of %s, but not in its bundle\n", f, name)
-			}
-		}
-
-		return in, nil
+		return &Installed{Name: name, Project: p, Locked: e}, nil
 	}
 
 	e := core.Errorf(core.NotFound, "%s is not installed", name)

@@ -76,6 +76,7 @@ type Launched struct {
 	Key     string // Key is the key of the chosen entry in the manifest.
 	Spec    manifest.ServerSpec
 	Secrets map[string]string // Secrets holds the secrets among its values, by name.
+	Setup   string            // Setup changes with the user's values, arguments, and permissions for the server.
 
 	options Options
 }
@@ -146,8 +147,11 @@ func (ln *Launcher) Launch(ctx context.Context, p store.Project, name core.Name,
 		return nil, inArgs(p, name, in)
 	}
 
+	chosen = slices.Concat(chosen, values.List(stored, values.Arguments), o.Args)
+	out.Setup = setupOf(inputs, vars, chosen, o)
+
 	out.Server = &transport.Server{
-		Command: l.Command, Args: slices.Concat(l.Args, chosen, values.List(stored, values.Arguments), o.Args), Dir: l.Dir, Env: ln.serverEnv(l.Env, o.Bundle != ""),
+		Command: l.Command, Args: slices.Concat(l.Args, chosen), Dir: l.Dir, Env: ln.serverEnv(l.Env, o.Bundle != ""),
 		Transport: l.Transport, URL: l.URL, Headers: l.Headers, AllowHTTP: o.AllowHTTP,
 	}
 	if err := ln.useLocked(spec, out.Server, o); err != nil {
@@ -168,7 +172,7 @@ func (ln *Launcher) Launch(ctx context.Context, p store.Project, name core.Name,
 
 	if sandboxpolicy.IsContainer(out.Server) || (o.Confined && (!remote(spec) || out.Server.Command != "")) {
 		at := sandboxpolicy.Machine{Home: ln.UserHome, Getenv: ln.Getenv, Runtime: s.DockerRuntime,
-			Workspace: workspace, Bundle: o.Bundle, LookPath: exec.LookPath, Values: vars,
+			Workspace: workspace, NoProject: p.Global && ln.Wide(workspace), Bundle: o.Bundle, LookPath: exec.LookPath, Values: vars,
 			Config: "mcpm config" + p.Flag() + " " + name.String(), Allow: "mcpm allow" + p.Flag() + " " + name.String()}
 
 		if err := ln.confine(ctx, ln.withData(at, p, name, m, o), m, out.Server, l.Env, o); err != nil {
@@ -181,14 +185,6 @@ func (ln *Launcher) Launch(ctx context.Context, p store.Project, name core.Name,
 	}
 
 	return out, ln.provideAuthor(ctx, out.Server)
-}
-
-func (ln *Launcher) workspaceOf(p store.Project, o Options) string {
-	if p.Global {
-		return cmp.Or(o.workspace, ln.Dir)
-	}
-
-	return cmp.Or(o.workspace, p.Dir)
 }
 
 // addPlaces adds the variables that mcpm sets. Remote servers get none.

@@ -1,8 +1,10 @@
 package launcher
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -85,4 +87,25 @@ func (ln *Launcher) reveal(ctx context.Context, p store.Project, name core.Name,
 	}
 
 	return plain, nil
+}
+
+func (ln *Launcher) workspaceOf(p store.Project, o Options) string {
+	return cmp.Or(o.workspace, ln.Workspace(p))
+}
+
+// setupOf returns a digest of what the user has chosen for a start. The server has no say in it, and secrets only count by name.
+func setupOf(inputs []values.Input, vars map[string]string, args []string, o Options) string {
+	parts := slices.Concat(args, slices.Sorted(slices.Values(o.Grants)), []string{strconv.FormatBool(o.Confined)})
+
+	for _, in := range inputs {
+		switch {
+		case vars[in.Name] == "":
+		case in.Secret:
+			parts = append(parts, in.Name)
+		default:
+			parts = append(parts, in.Name+"="+vars[in.Name])
+		}
+	}
+
+	return store.ShortHash(strings.Join(parts, "\x00"))
 }

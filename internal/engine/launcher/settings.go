@@ -1,7 +1,6 @@
 package launcher
 
 import (
-	"path/filepath"
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -38,10 +37,6 @@ func (ln *Launcher) Unset(p store.Project, name core.Name, m *manifest.Manifest)
 		return nil, err
 	}
 
-	// A project in or above the home directory is too much to give away by default.
-	toHome, err := filepath.Rel(p.Dir, ln.UserHome)
-	narrow := !p.Global && (err != nil || !filepath.IsLocal(toHome))
-
 	var out []Setting
 
 	for _, in := range inputs {
@@ -57,8 +52,8 @@ func (ln *Launcher) Unset(p store.Project, name core.Name, m *manifest.Manifest)
 		case in.Type == "filepath" && in.Default == "" && workDirectory.MatchString(in.Name) && (in.Required || opens(m, in.Name)):
 			s.Needed = true
 
-			if narrow {
-				s.Proposal = p.Dir
+			if !p.Global && !ln.Wide(ln.Workspace(p)) {
+				s.Proposal = ln.Workspace(p)
 			}
 		}
 

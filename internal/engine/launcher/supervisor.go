@@ -24,6 +24,7 @@ type Supervisor struct {
 
 	mu      sync.Mutex
 	server  *transport.Server
+	setup   string
 	applied []string        // applied holds the grants of its sandbox.
 	decided map[string]bool // decided holds the answers until the server ends, by permission.
 	lacking map[string]bool // lacking holds the permissions without which calls failed, and that need a new sandbox.
@@ -47,7 +48,9 @@ func (ln *Launcher) Supervise(in *Installed, l *Launched) *Supervisor {
 		return nil
 	}
 
-	sv := &Supervisor{ln: ln, in: in, options: l.options, server: s, applied: l.options.Grants, decided: map[string]bool{}, lacking: map[string]bool{}}
+	sv := &Supervisor{
+		ln: ln, in: in, options: l.options, server: s, setup: l.Setup, applied: l.options.Grants, decided: map[string]bool{}, lacking: map[string]bool{},
+	}
 	stored := sv.stored()
 	sv.options.Grants = slices.DeleteFunc(slices.Clone(sv.applied), func(g string) bool { return slices.Contains(stored, g) })
 
@@ -128,7 +131,7 @@ func (sv *Supervisor) Restart(ctx context.Context) error {
 	sv.watch(l.Server)
 
 	sv.mu.Lock()
-	sv.server = l.Server
+	sv.server, sv.setup = l.Server, l.Setup
 	sv.mu.Unlock()
 
 	return sv.replacer.Replace(l.Server)
@@ -137,4 +140,12 @@ func (sv *Supervisor) Restart(ctx context.Context) error {
 // allowCommand returns the command that gives a server a permission.
 func (in *Installed) allowCommand(permission string) string {
 	return "mcpm allow" + in.Project.Flag() + " " + in.Name.String() + " " + shell.Quote(permission)
+}
+
+// Setup returns [Launched.Setup] of the current process.
+func (sv *Supervisor) Setup() string {
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+
+	return sv.setup
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/engine/values"
+	"github.com/mcphub/mcphub/internal/format/manifest"
 )
 
 // StartTime is the time that a new server has to start and to list its tools.
@@ -52,10 +53,8 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 		}
 	}
 
-	o := Options{
-		Bundle: in.Bundle, Locked: in.Locked, Confined: c.On, Contained: c.Container,
-		Grants: c.Grants, Values: a.Values, InArgs: a.InArgs, CheckOnly: true, Chosen: in.Locked.Options,
-	}
+	o := a.options(in, c)
+	o.CheckOnly = true
 
 	l, err := ln.Launch(ctx, in.Project, in.Name, in.Manifest, o)
 	if err != nil || len(l.Missing) > 0 || remote(l.Spec) {
@@ -63,7 +62,7 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 	}
 
 	mark := answeredMark(h, in.Locked)
-	if _, err := os.Stat(mark); err == nil && onlyProject(a.Values, in.Project) {
+	if _, err := os.Stat(mark); err == nil && onlyProject(a.Values, in.Project) && !lacksTools(h, in) {
 		return true, nil
 	}
 
@@ -152,4 +151,17 @@ func onlyProject(given map[string]string, p store.Project) bool {
 	}
 
 	return true
+}
+
+// lacksTools reports whether a server had fewer tools at its last start than it may have in this project.
+func lacksTools(h store.Home, in *Installed) bool {
+	n := len(Answered(h, in.Locked))
+	return n == 0 || n < len(ToolNames(manifest.CapabilitiesOf(in.Manifest))) || (in.Locked.Of(in.Name).Unlisted() && opens(in.Manifest, "workspace"))
+}
+
+func (a Attempt) options(in *Installed, c Confinement) Options {
+	return Options{
+		Bundle: in.Bundle, Locked: in.Locked, Confined: c.On, Contained: c.Container,
+		Grants: c.Grants, Values: a.Values, InArgs: a.InArgs, Chosen: in.Locked.Options,
+	}
 }

@@ -21,6 +21,37 @@ type Machine struct {
 	UserHome string // UserHome is the home directory of the user, or "".
 	Dir      string // Dir is the working directory.
 	Offline  bool
+	Visit    *Visit // Visit is nil unless servers are tried without installing them.
+}
+
+// Visit says where the user is while servers are tried. They are locked in a project in MCPM_HOME, which is then Machine.Dir.
+type Visit struct{ Dir, Workspace string }
+
+// Cwd returns the directory to which the paths that the user types refer.
+func (m Machine) Cwd() string {
+	if m.Visit != nil {
+		return m.Visit.Dir
+	}
+
+	return m.Dir
+}
+
+// Workspace returns the value of ${workspace} for the servers of a project.
+func (m Machine) Workspace(p Project) string {
+	switch {
+	case m.Visit != nil:
+		return m.Visit.Workspace
+	case p.Global:
+		return m.Dir
+	}
+
+	return p.Dir
+}
+
+// Wide reports whether a directory is the home directory or above it, which is too much to give away as a project.
+func (m Machine) Wide(dir string) bool {
+	toHome, err := filepath.Rel(dir, m.UserHome)
+	return filepath.Dir(dir) == dir || (err == nil && filepath.IsLocal(toHome))
 }
 
 // LookPath finds a program on PATH. It ignores relative entries, since others may control the working directory.

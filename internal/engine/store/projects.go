@@ -44,7 +44,9 @@ func (h Home) Projects() ([]Project, error) {
 
 	all := []Project{h.Global()}
 	for _, dir := range dirs {
-		all = append(all, Project{Dir: dir})
+		if filepath.Dir(dir) != h.TriedDir() { // What was only tried does not keep files in the cache.
+			all = append(all, Project{Dir: dir})
+		}
 	}
 
 	return slices.DeleteFunc(all, func(p Project) bool { return !isFile(p.Lock()) }), nil
@@ -152,4 +154,12 @@ func (h Home) sweep(freed *contentstore.Freed, dir string, keep func(id string) 
 func abandoned(e fs.DirEntry) bool {
 	info, err := e.Info()
 	return err == nil && strings.HasPrefix(e.Name(), partPrefix) && time.Since(info.ModTime()) > 24*time.Hour
+}
+
+// TriedDir returns the directory with the projects of servers that were tried without installing them.
+func (h Home) TriedDir() string { return h.Path("tried") }
+
+// Tried returns the project of the servers that were tried in a workspace.
+func (h Home) Tried(workspace string) Project {
+	return Project{Dir: filepath.Join(h.TriedDir(), ShortHash(workspace))}
 }

@@ -41,13 +41,14 @@ type Host struct {
 	List      bool   // List means that the servers are a list with names, not a mapping.
 	AfterEdit string // AfterEdit is what the user has to do after an edit, or "".
 
-	folder string // folder is the reference to the project directory in project files. It is "" if servers start there.
-	named  bool
-	fresh  string // fresh is the initial content of a new file, if an empty file is not valid.
-	files  []file
-	shape  shape
-	detect []file // detect holds the paths that exist if the application is installed. The default is the directories of its files.
-	newer  []newer
+	folder  string // folder is the reference to the project directory in project files. It is "" if servers start there.
+	named   bool
+	program string // program is the command of an application that creates its files only when it first starts.
+	fresh   string // fresh is the initial content of a new file, if an empty file is not valid.
+	files   []file
+	shape   shape
+	detect  []file // detect holds the paths that exist if the application is installed. The default is the directories of its files.
+	newer   []newer
 }
 
 // newer is the place of a user file in some versions of an application, which have the directory. It can be a pattern.
@@ -206,6 +207,9 @@ func (h Host) Traces(env Env) []string {
 
 	return out
 }
+
+// Program returns the command by which the application can be found before its first start, or "".
+func (h Host) Program() string { return h.program }
 
 // Places returns the files of the application on all systems in the form for documentation: "~/.cursor/mcp.json".
 func (h Host) Places() []Path {

@@ -19,7 +19,7 @@ var table = []Host{
 		newer:     []newer{{"windows", "{localappdata}/Packages/Claude_*/LocalCache/Roaming/Claude", "claude_desktop_config.json"}},
 	},
 	{
-		ID: "claude-code", Name: "Claude Code", Format: JSON, Key: "mcpServers",
+		ID: "claude-code", Name: "Claude Code", Format: JSON, Key: "mcpServers", program: "claude",
 		AfterEdit: "start a new Claude Code session",
 		files: []file{
 			{"any", User, "{$CLAUDE_CONFIG_DIR}/.claude.json"},
@@ -60,7 +60,7 @@ var table = []Host{
 		shape: shape{remote: untyped("url")},
 	},
 	{
-		ID: "codex", Name: "Codex", Format: TOML, Key: "mcp_servers",
+		ID: "codex", Name: "Codex", Format: TOML, Key: "mcp_servers", program: "codex",
 		AfterEdit: "start a new Codex session",
 		files:     []file{{"any", User, "{$CODEX_HOME}/config.toml"}, {"any", User, "{home}/.codex/config.toml"}},
 		shape: shape{
@@ -68,7 +68,7 @@ var table = []Host{
 		},
 	},
 	{
-		ID: "gemini-cli", Name: "Gemini CLI", Format: JSON, Key: "mcpServers",
+		ID: "gemini-cli", Name: "Gemini CLI", Format: JSON, Key: "mcpServers", program: "gemini",
 		AfterEdit: "restart Gemini CLI",
 		files:     []file{{"any", User, "{home}/.gemini/settings.json"}, {"any", Project, "{project}/.gemini/settings.json"}},
 		detect:    []file{{"any", User, "{home}/.gemini/tmp"}}, // Antigravity also uses ~/.gemini.
@@ -107,7 +107,7 @@ var table = []Host{
 		},
 	},
 	{
-		ID: "opencode", Name: "opencode", Format: JSONC, Key: "mcp",
+		ID: "opencode", Name: "opencode", Format: JSONC, Key: "mcp", program: "opencode",
 		AfterEdit: "restart opencode",
 		files: []file{
 			{"linux", User, "{config}/opencode/opencode.json"},
@@ -215,13 +215,13 @@ var table = []Host{
 		shape:  shape{remote: untyped("url")},
 	},
 	{
-		ID: "qwen-code", Name: "Qwen Code", Format: JSON, Key: "mcpServers",
+		ID: "qwen-code", Name: "Qwen Code", Format: JSON, Key: "mcpServers", program: "qwen",
 		AfterEdit: "restart Qwen Code",
 		files:     []file{{"any", User, "{home}/.qwen/settings.json"}},
 		shape:     shape{remote: gemini},
 	},
 	{
-		ID: "crush", Name: "Crush", Format: JSON, Key: "mcp",
+		ID: "crush", Name: "Crush", Format: JSON, Key: "mcp", program: "crush",
 		files: []file{
 			{"linux", User, "{config}/crush/crush.json"},
 			{"darwin", User, "{home}/.config/crush/crush.json"},
@@ -236,12 +236,12 @@ var table = []Host{
 		shape: shape{kind: "transport", stdio: "stdio", remote: map[string]remote{"streamable-http": {"streamable-http", "url"}}},
 	},
 	{
-		ID: "kimi-cli", Name: "Kimi CLI", Format: JSON, Key: "mcpServers",
+		ID: "kimi-cli", Name: "Kimi CLI", Format: JSON, Key: "mcpServers", program: "kimi",
 		files: []file{{"any", User, "{home}/.kimi/mcp.json"}},
 		shape: shape{remote: untyped("url")},
 	},
 	{
-		ID: "factory", Name: "Factory Droid", Format: JSON, Key: "mcpServers",
+		ID: "factory", Name: "Factory Droid", Format: JSON, Key: "mcpServers", program: "droid",
 		files: []file{{"any", User, "{home}/.factory/mcp.json"}},
 		shape: shape{stdio: "stdio", remote: map[string]remote{"streamable-http": {"http", "url"}}},
 	},

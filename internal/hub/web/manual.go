@@ -53,6 +53,7 @@ var manualFiles = []struct{ name, lede string }{
 	{"use/hosts.md", "Add servers to Claude, Cursor, VS Code, and other AI applications."},
 	{"use/migrate.md", "Import servers that you set up by hand or with other tools."},
 	{"use/secrets.md", "Set the values and secrets that servers need."},
+	{"use/tools.md", "Try a server, call its tools from a shell, and check that everything works."},
 	{"use/running.md", "How mcpm starts servers, and how to sign in to remote servers."},
 	{"use/gateway.md", "Use all servers of a project as one MCP server."},
 	{"use/assistants.md", "Search for and install servers from a conversation."},

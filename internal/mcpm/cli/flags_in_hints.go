@@ -19,7 +19,7 @@ var (
 	withoutProject = []string{"help", "version", "upgrade", "completion", "search", "login", "logout", "whoami", "cache", "mcp"}
 	// withHub are the commands that ask the configured hub.
 	withHub = []string{
-		"install", "update", "outdated", "info", "search", "audit", "trust", "login", "whoami", "publish", "deprecate", "yank", "unpublish", "stats",
+		"install", "try", "update", "outdated", "info", "search", "audit", "trust", "login", "whoami", "publish", "deprecate", "yank", "unpublish", "stats",
 	}
 )
 

@@ -40,6 +40,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/searchcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/stats"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/toolcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/trustcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/updatecheck"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/upgrade"
@@ -52,10 +53,18 @@ to AI applications.`
 
 // These are the groups in which help lists the commands.
 const (
-	groupUse     = "use"
-	groupPublish = "publish"
-	groupAccount = "account"
+	groupEveryday = "everyday"
+	groupUse      = "use"
+	groupSecurity = "security"
+	groupPublish  = "publish"
+	groupAccount  = "account"
 )
+
+// everyday is the order of the first group, in which people come to need its commands. The others are sorted by name.
+var everyday = []string{"search", "try", "install", "status", "tools", "call", "update", "uninstall"}
+
+// withTried are the commands that also take a server which was only tried.
+var withTried = []string{"tools", "call", "allow", "accept", "auth", "config", "test"}
 
 // Main runs mcpm with the given arguments and returns its exit code.
 func Main(ctx context.Context, env *app.Env, args []string) int {
@@ -69,7 +78,7 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 		defer debug.SetGCPercent(debug.SetGCPercent(400)) // This saves a tenth of the time, for some more memory.
 	}
 
-	if err == nil && c.Name() == "install" {
+	if err == nil && (c.Name() == "install" || c.Name() == "try") {
 		separated, ours, err := installcmd.Separate(c, args)
 		if err != nil {
 			app.Report(env.IO, err, slices.Contains(args, "--json"))
@@ -151,7 +160,7 @@ func newRoot(a *app.App) *cobra.Command {
 	version := false
 	root := &cobra.Command{
 		Use: "mcpm", Short: "The package manager for MCP servers", Long: intro,
-		Example:           "  mcpm search \"query a postgres database\"\n  mcpm install @acme/postgres\n  mcpm run @acme/postgres",
+		Example:           "  mcpm search \"query a postgres database\"\n  mcpm install @acme/postgres\n  mcpm status",
 		SilenceErrors:     true,
 		SilenceUsage:      true,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
@@ -202,7 +211,9 @@ func newRoot(a *app.App) *cobra.Command {
 
 func addCommands(root *cobra.Command, a *app.App) {
 	root.AddGroup(
-		&cobra.Group{ID: groupUse, Title: "Find and use servers:"},
+		&cobra.Group{ID: groupEveryday, Title: "Everyday commands:"},
+		&cobra.Group{ID: groupUse, Title: "Manage and run servers:"},
+		&cobra.Group{ID: groupSecurity, Title: "Security:"},
 		&cobra.Group{ID: groupPublish, Title: "Create and publish servers:"},
 		&cobra.Group{ID: groupAccount, Title: "Account and settings:"},
 	)
@@ -211,45 +222,31 @@ func addCommands(root *cobra.Command, a *app.App) {
 		for _, c := range cmds {
 			c.GroupID = group
 			root.AddCommand(c)
+
+			if slices.Contains(withTried, c.Name()) {
+				serverref.AcceptTried(a, c)
+			}
 		}
 	}
-
 	update := installcmd.NewUpdate(a)
-
+	add(groupEveryday,
+		searchcmd.NewSearch(a), toolcmd.NewTry(a), installcmd.NewInstall(a), toolcmd.NewStatus(a),
+		toolcmd.NewTools(a), toolcmd.NewCall(a), update, installcmd.NewUninstall(a),
+	)
 	add(groupUse,
-		searchcmd.NewSearch(a),
-		searchcmd.NewInfo(a),
-		installcmd.NewInstall(a),
-		installcmd.NewUninstall(a),
-		update,
-		rollback.NewRollback(a),
-		reportcmd.NewReport(a),
-		list.NewList(a),
-		list.NewOutdated(a),
-		auditcmd.New(a),
-		scancmd.New(a),
-		list.NewWhy(a),
-		list.NewOpen(a),
-		run.NewRun(a),
-		gatewaycmd.NewGateway(a),
-		authcmd.NewAuth(a),
-		guardcmd.NewAccept(a),
-		allow.NewAllow(a),
-		guardcmd.NewLog(a),
-		mcpcmd.New(a, Main),
-		run.NewTest(a),
-		config.NewConfig(a),
-		hostcmd.New(a),
-		migratecmd.New(a),
-		link.NewLink(a),
-		link.NewUnlink(a),
-		ci.NewCI(a),
-		cache.NewCache(a),
-		exportcmd.NewExport(a),
+		searchcmd.NewInfo(a), list.NewList(a), list.NewOutdated(a), list.NewWhy(a), list.NewOpen(a),
+		config.NewConfig(a), authcmd.NewAuth(a), hostcmd.NewDisable(a), hostcmd.NewEnable(a), rollback.NewRollback(a),
+		run.NewRun(a), run.NewTest(a), gatewaycmd.NewGateway(a), mcpcmd.New(a, Main),
+		hostcmd.New(a), migratecmd.New(a), ci.NewCI(a), cache.NewCache(a), exportcmd.NewExport(a),
+	)
+	add(groupSecurity,
+		auditcmd.New(a), scancmd.New(a), allow.NewAllow(a), guardcmd.NewAccept(a), guardcmd.NewLog(a), trustcmd.New(a), reportcmd.NewReport(a),
 	)
 	add(groupPublish,
 		publish.NewInit(a),
 		publish.NewPublish(a),
+		link.NewLink(a),
+		link.NewUnlink(a),
 		stats.NewStats(a), publish.NewDeprecate(a),
 		publish.NewYank(a),
 		publish.NewUnpublish(a),
@@ -258,7 +255,6 @@ func addCommands(root *cobra.Command, a *app.App) {
 		newLogin(a),
 		newLogout(a),
 		newWhoami(a),
-		trustcmd.New(a),
 		doctor.NewDoctor(a),
 		upgrade.New(a, update),
 		newVersion(a),

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
@@ -48,10 +49,14 @@ func usage(c *cobra.Command, width int) string {
 		fmt.Fprintf(&b, "\n\nExamples:\n%s", c.Example)
 	}
 
+	commands := slices.SortedStableFunc(slices.Values(c.Commands()), func(a, b *cobra.Command) int {
+		return slices.Index(everyday, a.Name()) - slices.Index(everyday, b.Name())
+	})
+
 	for _, group := range c.Groups() {
 		fmt.Fprintf(&b, "\n\n%s", group.Title)
 
-		for _, sub := range c.Commands() {
+		for _, sub := range commands {
 			if sub.GroupID == group.ID && (sub.IsAvailableCommand() || sub.Name() == "help") {
 				fmt.Fprintf(&b, "\n  %-*s %s", sub.NamePadding(), sub.Name(), sub.Short)
 			}

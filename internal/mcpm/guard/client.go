@@ -182,12 +182,12 @@ func (g *Guard) readCapabilities(e *envelope) {
 }
 
 // metaKeys are what a client sends about itself with each request if there is no initialize (MCP 2026-07-28, SEP-2575).
-var metaKeys = []string{"io.modelcontextprotocol/protocolVersion", "io.modelcontextprotocol/clientInfo", "io.modelcontextprotocol/clientCapabilities"}
+var metaKeys = []string{jsonrpc.MetaVersion, jsonrpc.MetaClient, jsonrpc.MetaCapabilities}
 
 // rememberMeta stores what the client sends about itself, for requests of the guard.
 func (g *Guard) rememberMeta(meta json.RawMessage) {
 	var all map[string]json.RawMessage
-	if len(meta) == 0 || json.Unmarshal(meta, &all) != nil || all[metaKeys[0]] == nil {
+	if len(meta) == 0 || json.Unmarshal(meta, &all) != nil || all[jsonrpc.MetaVersion] == nil {
 		return
 	}
 
@@ -202,7 +202,7 @@ func (g *Guard) rememberMeta(meta json.RawMessage) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	g.clientMeta, g.clientKind = said, pins.Client(said[metaKeys[2]])
+	g.clientMeta, g.clientKind = said, pins.Client(said[jsonrpc.MetaCapabilities])
 }
 
 // callTool checks a tool call.
@@ -236,12 +236,13 @@ func (g *Guard) callTool(ctx context.Context, e *envelope, r *request) error {
 	line := e.line
 
 	if state := stringValue(top["requestState"]); strings.HasPrefix(state, g.clientPrefix) { // The client repeats the call with the user's answer.
-		if top = g.consentedParams(state, r.tool, top); top == nil {
+		var settled bool
+		if top, settled = g.consentedParams(state, r.tool, top); top == nil {
 			g.refuse(r, "the user did not allow it", "")
 			return nil
 		}
 
-		if action == policy.Ask {
+		if action == policy.Ask && settled {
 			action = policy.Allow
 		}
 
@@ -276,13 +277,8 @@ func (g *Guard) callTool(ctx context.Context, e *envelope, r *request) error {
 
 	r.params = top
 
-	if action == policy.Ask || g.outdated() || (g.Pins != nil && !g.hasCurrentTools()) {
+	if action == policy.Ask || g.outdated() || (g.Pins != nil && !g.hasCurrentTools()) || g.blockReason(r.tool) != "" || g.carriesQuestion() {
 		go g.checkAndSend(ctx, line, r, action, by, top)
-		return nil
-	}
-
-	if reason := g.blockReason(r.tool); reason != "" {
-		g.block(r, reason)
 		return nil
 	}
 
@@ -296,11 +292,16 @@ func (g *Guard) checkAndSend(ctx context.Context, line []byte, r *request, actio
 		return
 	}
 
-	if g.Pins != nil && !g.hasCurrentTools() {
-		if err := g.refreshTools(ctx); err != nil {
-			g.refuse(r, "its definition cannot be compared: "+err.Error(), "")
-			return
-		}
+	if err := g.settleTools(ctx, r.tool); err != nil {
+		g.refuse(r, "its definition cannot be compared: "+err.Error(), "")
+		return
+	}
+
+	if g.carriesQuestion() {
+		tools := g.unaskedTools()
+		g.requestConsent(r, g.toolsForm(tools), pendingConsent{newTools: tools})
+
+		return
 	}
 
 	if reason := g.blockReason(r.tool); reason != "" {
@@ -309,7 +310,7 @@ func (g *Guard) checkAndSend(ctx context.Context, line []byte, r *request, actio
 	}
 
 	if action == policy.Ask && g.retriesWithInput() {
-		g.requestConsent(r, g.consentForm(r.tool, params["arguments"]), "")
+		g.requestConsent(r, g.consentForm(r.tool, params["arguments"]), pendingConsent{})
 		return
 	}
 

@@ -35,6 +35,7 @@ type Config struct {
 	Accept          string                   // Accept is the command that accepts a tool, without the tool's name.
 	Learn           string                   // Learn is the command that shows what the sandbox of the server blocks, or "".
 	Sandbox         Sandbox                  // Sandbox is nil if the server has none.
+	Setup           string                   // Setup changes with the user's values, arguments, and permissions for the server.
 	Shared          bool                     // Shared means that the server does not learn the capabilities of the client.
 
 	// All three are optional. Reload returns the current rules, which replace Policy and Only. Exit says how a server
@@ -68,24 +69,28 @@ type Guard struct {
 	canElicit   bool                      // canElicit means that the client can ask the user.
 	clientKind  string
 	// clientMeta lists what the client sends about itself with each request. It is nil if it used initialize.
-	clientMeta   map[string]json.RawMessage
-	toolChanges  int  // toolChanges is the number of tools/list_changed notifications.
-	rejectsNew   bool // rejectsNew means that new tools are not trusted.
-	toolsCurrent bool // toolsCurrent means that the tools were listed and have not changed since.
-	blocked      map[string]string
-	listed       map[string]bool  // listed holds the tools that were listed.
-	pageOf       map[string]*page // pageOf is indexed by cursor.
-	notified     map[string]bool
-	watching     bool
-	refusals     []string // refusals lists what the sandbox refused since the last failed call.
-	listedAt     time.Time
-	notifyRates  map[string]*rateWindow // notifyRates is indexed by method.
-	setup        map[string]setupRequest
+	clientMeta    map[string]json.RawMessage
+	toolChanges   int  // toolChanges is the number of tools/list_changed notifications.
+	rejectsNew    bool // rejectsNew means that new tools are not trusted.
+	toolsCurrent  bool // toolsCurrent means that the tools were listed and have not changed since.
+	blocked       map[string]string
+	toolAnswers   map[string]bool // toolAnswers has the user's answers about new tools, by digest.
+	toolQuestions int
+	digests       map[string]string // digests has the definitions that were listed last, or "" for an ambiguous one.
+	listed        map[string]bool   // listed holds the tools that were listed.
+	pageOf        map[string]*page  // pageOf is indexed by cursor.
+	notified      map[string]bool
+	watching      bool
+	refusals      []string // refusals lists what the sandbox refused since the last failed call.
+	listedAt      time.Time
+	notifyRates   map[string]*rateWindow // notifyRates is indexed by method.
+	setup         map[string]setupRequest
 
-	restarting sync.RWMutex // restarting is held for reading while a message of the client is forwarded.
-	listing    sync.Mutex   // listing is held while the guard lists the tools.
-	done       chan struct{}
-	end        sync.Once
+	restarting  sync.RWMutex // restarting is held for reading while a message of the client is forwarded.
+	askingTools sync.Mutex   // askingTools is held during a question about new tools.
+	listing     sync.Mutex   // listing is held while the guard lists the tools.
+	done        chan struct{}
+	end         sync.Once
 }
 
 // request is a request of the client without an answer.
@@ -134,6 +139,7 @@ func New(c Config) *Guard {
 		clientPrefix: "mcpm-guard-" + rand.Text() + "-", done: make(chan struct{}), setup: map[string]setupRequest{},
 		consents: map[string]pendingConsent{}, pending: map[string]*request{}, ownRequests: map[string]chan *envelope{},
 		blocked: map[string]string{}, listed: map[string]bool{}, notified: map[string]bool{}, notifyRates: map[string]*rateWindow{},
+		toolAnswers: map[string]bool{}, digests: map[string]string{},
 	}
 	g.rules.Store(&Rules{Policy: c.Policy, Only: c.Only})
 

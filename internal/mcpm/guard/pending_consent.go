@@ -10,6 +10,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
 )
 
 // pendingConsent is a call that the client repeats with the user's answer: in the newest protocol, servers cannot send
@@ -19,7 +20,8 @@ type pendingConsent struct {
 	params  map[string]json.RawMessage
 	expires time.Time
 
-	permission string // permission is what the question is about. It is "" for a question about the call itself.
+	permission string      // permission is what the question is about. It is "" for a question about the call itself.
+	newTools   []pins.Tool // newTools is set if the call only carries a question about these tools.
 }
 
 const (
@@ -38,11 +40,11 @@ func (g *Guard) retriesWithInput() bool {
 		Elicitation json.RawMessage `json:"elicitation"`
 	}
 
-	return g.clientMeta != nil && json.Unmarshal(g.clientMeta[metaKeys[2]], &can) == nil && len(can.Elicitation) > 0 && string(can.Elicitation) != "null"
+	return json.Unmarshal(g.clientMeta[jsonrpc.MetaCapabilities], &can) == nil && jsonrpc.Present(can.Elicitation)
 }
 
 // requestConsent answers a call with the question whether it, or a permission that it needs, is allowed.
-func (g *Guard) requestConsent(r *request, form map[string]any, permission string) {
+func (g *Guard) requestConsent(r *request, form map[string]any, q pendingConsent) {
 	if r.size > maxConsentBytes {
 		g.refuse(r, fmt.Sprintf("it has %d bytes; consent requests can have at most %d", r.size, maxConsentBytes), "")
 		return
@@ -56,8 +58,10 @@ func (g *Guard) requestConsent(r *request, form map[string]any, permission strin
 	g.next++
 
 	state := fmt.Sprint(g.clientPrefix, g.next)
+
 	if !full {
-		g.consents[state] = pendingConsent{tool: r.tool, params: r.params, permission: permission, expires: now.Add(consentTimeout)}
+		q.tool, q.params, q.expires = r.tool, r.params, now.Add(consentTimeout)
+		g.consents[state] = q
 	}
 	g.mu.Unlock()
 
@@ -81,8 +85,8 @@ func (g *Guard) requestConsent(r *request, form map[string]any, permission strin
 }
 
 // consentedParams returns the original params of a call that the user allowed. It returns nil if the user did not allow
-// it, or if the repeated call differs. Each consent is valid once.
-func (g *Guard) consentedParams(state, tool string, params map[string]json.RawMessage) map[string]json.RawMessage {
+// it, or if the repeated call differs. Each consent is valid once. settled is false if the question was not about the call.
+func (g *Guard) consentedParams(state, tool string, params map[string]json.RawMessage) (_ map[string]json.RawMessage, settled bool) {
 	g.mu.Lock()
 	q, known := g.consents[state]
 	delete(g.consents, state)
@@ -91,11 +95,16 @@ func (g *Guard) consentedParams(state, tool string, params map[string]json.RawMe
 	var answers map[string]consentAnswer
 
 	if !known || time.Now().After(q.expires) || q.tool != tool || !sameJSON(q.params["arguments"], params["arguments"]) {
-		return nil
+		return nil, false
 	}
 
 	if json.Unmarshal(params["inputResponses"], &answers) != nil {
-		return nil
+		return nil, false
+	}
+
+	if q.newTools != nil {
+		g.decideTools(q.newTools, answers[consentKey].choice())
+		return q.params, false
 	}
 
 	allowed := answers[consentKey].allowed()
@@ -104,10 +113,10 @@ func (g *Guard) consentedParams(state, tool string, params map[string]json.RawMe
 	}
 
 	if !allowed {
-		return nil
+		return nil, false
 	}
 
-	return q.params
+	return q.params, true
 }
 
 // sameJSON reports whether two JSON values are equal, ignoring their formatting.

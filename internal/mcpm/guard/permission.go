@@ -19,6 +19,8 @@ type Sandbox interface {
 	Outdated() bool
 	// Restart replaces the process of the server, and keeps its streams.
 	Restart(context.Context) error
+	// Setup replaces [Config.Setup], since a restart changes it.
+	Setup() string
 }
 
 // Need is a permission that a running server lacks.
@@ -50,7 +52,7 @@ func (g *Guard) needOf(r *request, response []byte) Need {
 // askAndRepeat asks for a permission, and repeats the failed call if the user gives it. Otherwise it forwards the failure.
 func (g *Guard) askAndRepeat(r *request, need Need, forward func() error) error {
 	if g.retriesWithInput() {
-		g.requestConsent(r, permissionForm(need.Question), need.Permission)
+		g.requestConsent(r, permissionForm(need.Question), pendingConsent{permission: need.Permission})
 		return nil
 	}
 
@@ -92,6 +94,11 @@ func (g *Guard) AskPermission(question string) string {
 		return ""
 	}
 
+	return g.elicitChoice(permissionForm(question))
+}
+
+// elicitChoice sends a permissionForm to the client, and returns the answer.
+func (g *Guard) elicitChoice(form map[string]any) string {
 	ctx, cancel := context.WithTimeout(context.Background(), consentTime)
 	defer cancel()
 
@@ -99,7 +106,7 @@ func (g *Guard) AskPermission(question string) string {
 		Result consentAnswer `json:"result"`
 	}
 
-	e, err := g.call(ctx, &g.client, g.clientPrefix, "elicitation/create", permissionForm(question))
+	e, err := g.call(ctx, &g.client, g.clientPrefix, "elicitation/create", form)
 	if err != nil || json.Unmarshal(e.line, &told) != nil {
 		return "no"
 	}

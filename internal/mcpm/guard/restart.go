@@ -83,6 +83,8 @@ func (g *Guard) restart() error {
 		return err
 	}
 
+	_ = g.toolsChanged() // The reading side notices if the client has disconnected.
+
 	for _, r := range others {
 		if err := g.server.line(r.line); err != nil {
 			return err
@@ -111,7 +113,7 @@ func (g *Guard) unanswered() (calls, others []*request) {
 func (g *Guard) repeatSetup(ctx context.Context) error {
 	g.mu.Lock()
 	setup := maps.Clone(g.setup)
-	g.toolsCurrent = false // The new process may have other tools.
+	g.toolsCurrent, g.rejectsNew = false, false // The new process may have other tools.
 	g.toolChanges++
 	g.mu.Unlock()
 

@@ -6,9 +6,6 @@ import (
 	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
-// subscription marks a notification that belongs to a subscriptions/listen request (MCP 2026-07-28).
-const subscription = "io.modelcontextprotocol/subscriptionId"
-
 // listens returns whether a request subscribes to changes of the tools.
 func listens(line []byte) bool {
 	var p struct {
@@ -36,7 +33,7 @@ func (g *Guard) toolsChanged() error {
 
 	for _, r := range g.pending {
 		if g.clientMeta != nil && r.listens {
-			params := jsonrpc.Encode(map[string]any{"_meta": map[string]any{subscription: r.id}})
+			params := jsonrpc.Encode(map[string]any{"_meta": map[string]any{jsonrpc.MetaSubscription: r.id}})
 			lines = append(lines, (&jsonrpc.Message{Method: method, Params: params}).Line())
 		}
 	}

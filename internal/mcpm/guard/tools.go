@@ -113,28 +113,30 @@ func (g *Guard) checkTools(raw []json.RawMessage, complete bool) (map[int]string
 
 	readable = withoutTools(readable, twice)
 
-	blocked, first, err := g.Pins.For(g.kindOfClient()).Judge(readable, complete, time.Now())
+	blocked, first, err := g.pinsNow().Judge(readable, complete, time.Now())
 	if err != nil {
 		return nil, err
 	}
 
 	for name := range twice {
-		blocked[name] = "it has two different definitions"
+		blocked[name], byName[name] = "it has two different definitions", ""
 	}
 
 	for i, reason := range bad {
+		byName[named[i]] = ""
+
 		if blocked[named[i]] == "" {
 			blocked[named[i]] = reason
 		}
 	}
+
+	g.storeVerdicts(named, blocked, byName, complete)
 
 	for i, name := range named {
 		if blocked[name] != "" {
 			bad[i] = blocked[name]
 		}
 	}
-
-	g.storeVerdicts(named, blocked, complete)
 
 	if first {
 		g.logEntry(audit.Entry{Decision: audit.Recorded, Reason: fmt.Sprintf("tools seen for the first time: %d", len(named)), Direction: "list"})
@@ -184,8 +186,8 @@ func toolName(raw []byte) string {
 	return name
 }
 
-// storeVerdicts stores the results, and reports newly blocked tools.
-func (g *Guard) storeVerdicts(named []string, blocked map[string]string, complete bool) {
+// storeVerdicts stores the results, and reports newly blocked tools. It removes those from blocked that the user allowed.
+func (g *Guard) storeVerdicts(named []string, blocked, digests map[string]string, complete bool) {
 	g.mu.Lock()
 	if complete {
 		g.listed = map[string]bool{}
@@ -194,7 +196,10 @@ func (g *Guard) storeVerdicts(named []string, blocked map[string]string, complet
 	var fresh []string
 
 	for _, name := range named {
-		g.listed[name] = true
+		g.listed[name], g.digests[name] = true, digests[name]
+		if g.toolAnswers[digests[name]] {
+			delete(blocked, name)
+		}
 
 		reason := blocked[name]
 		if reason != "" && g.blocked[name] != reason {
@@ -263,6 +268,10 @@ func (g *Guard) filterTools(e *envelope, r *request) error {
 			g.mu.Unlock()
 		}
 
+		if len(bad) > 0 {
+			defer func() { go g.askAboutTools() }() // The client gets its list first.
+		}
+
 		if bad = g.hideTools(tools, bad); len(bad) > 0 {
 			e.line = encodeWithout(top, result, tools, bad)
 		}
@@ -297,7 +306,7 @@ func (g *Guard) blocksNewTools() bool {
 	}
 
 	if !g.Pins.Closed() {
-		if f, err := g.Pins.Read(); err != nil || !f.Covers(g.kindOfClient()) {
+		if f, err := g.pinsNow().Read(); err != nil || !f.Covers(g.kindOfClient()) || f.NewSetup() {
 			return false
 		}
 	}

@@ -37,6 +37,7 @@ type Registrar struct {
 	Now    func() time.Time                   // Now is the clock for the names of backups. It is nil for the system clock.
 
 	wsl      hosts.WSL
+	disabled Disabled                               // disabled is nil until it is needed.
 	choices  map[string]map[string]hostchoice.Place // choices holds the settings in each project's .mcpmrc.
 	narrowed hostrecord.Record                      // narrowed has the restrictions from Narrow, saved with the next edit.
 	copied   map[string]bool                        // copied holds the files with a backup from before these edits.
@@ -55,7 +56,7 @@ type Change struct {
 	Twice  string // Twice names another project that added the same server to the file. See hostrecord.File.Elsewhere.
 }
 
-// Found returns the installed applications: those whose file or directory exists.
+// Found returns the installed applications: those whose file, directory, or program exists.
 func (r *Registrar) Found() []hosts.Host {
 	var out []hosts.Host
 
@@ -74,7 +75,17 @@ func (r *Registrar) Taking() []hosts.Host {
 }
 
 func (r *Registrar) found(h hosts.Host) bool {
-	return slices.ContainsFunc(h.Traces(r.Env), exists)
+	if slices.ContainsFunc(h.Traces(r.Env), exists) {
+		return true
+	}
+
+	if h.Program() == "" || r.Env.Getenv == nil {
+		return false
+	}
+
+	_, err := store.Machine{Getenv: r.Env.Getenv}.LookPath(h.Program())
+
+	return err == nil
 }
 
 // Register adds the servers of a project to all applications that get servers. If a file cannot be edited, its Change

@@ -228,9 +228,12 @@ func (r *Registrar) wanted(rec *hostrecord.Record, h hosts.Host, path string, f 
 
 	only := rec.Only[w.Project.Key()]
 
-	return slices.DeleteFunc(slices.Clone(w.Servers), func(n core.Name) bool {
-		return len(only[n]) > 0 && !slices.Contains(only[n], h.ID)
-	}), nil
+	names := slices.DeleteFunc(slices.Clone(w.Servers), func(n core.Name) bool { return len(only[n]) > 0 && !slices.Contains(only[n], h.ID) })
+	if f.Own != "" {
+		return names, nil
+	}
+
+	return r.withoutDisabled(w.Project, names)
 }
 
 // choiceOf returns a project's settings for applications, which are read once.

@@ -117,9 +117,9 @@ func (pl *Plan) version(ctx context.Context, c resolve.Choice, old *store.Locked
 
 // Place returns the directories that the paths of a project refer to.
 func Place(m store.Machine, p store.Project) trial.Place {
-	at := trial.Place{Dir: m.Dir, Home: m.UserHome}
+	at := trial.Place{Dir: m.Cwd(), Home: m.UserHome}
 	if !p.Global {
-		at.Workspace = p.Dir
+		at.Workspace = m.Workspace(p)
 	}
 
 	return at

@@ -18,6 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/gateway"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/policy"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 )
 
 // Roster has the servers of one gateway.
@@ -28,6 +29,7 @@ type Roster struct {
 	Only     []core.Name // If Only is nil, the gateway has all servers of mcp.json.
 	Servers  Servers
 	Report   progress.Reporter
+	Disabled int // Disabled is above 0 if servers were left out because they are switched off.
 
 	seen string // This is the state of the files when they were last read.
 }
@@ -89,11 +91,13 @@ func (r *Roster) read() ([]gateway.Member, error) {
 	}
 
 	prefixes := gateway.Prefixes(texts)
-	if len(r.Only) == 1 {
-		prefixes = nil
-	}
 
 	memories, err := r.memories(names)
+	if err != nil {
+		return nil, err
+	}
+
+	disabled, err := hostconfig.ReadDisabled(r.Home)
 	if err != nil {
 		return nil, err
 	}
@@ -102,6 +106,11 @@ func (r *Roster) read() ([]gateway.Member, error) {
 
 	for i, n := range names {
 		memory := memories[n]
+		if disabled.Has(memory.project, n) {
+			r.Disabled++
+			continue
+		}
+
 		if memory.locked != nil && !r.Servers.Admits(&launcher.Installed{Name: n, Project: memory.project, Locked: memory.locked}) {
 			continue
 		}
@@ -198,7 +207,7 @@ func (r *Roster) Follow(ctx context.Context, g *gateway.Gateway) {
 func (r *Roster) files() string {
 	text := r.Servers.RecallStamp()
 
-	for _, path := range append(policy.Files(r.UserHome, r.Project), r.Project.Manifest(), r.Project.Lock()) {
+	for _, path := range append(policy.Files(r.UserHome, r.Project), r.Project.Manifest(), r.Project.Lock(), hostconfig.DisabledPath(r.Home)) {
 		if st, err := os.Stat(path); err == nil {
 			text += fmt.Sprint(st.ModTime().UnixNano(), " ", st.Size(), "\n")
 		} else {

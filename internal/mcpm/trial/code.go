@@ -53,6 +53,7 @@ type uses struct {
 	hosts    []string
 	programs bool
 	browser  bool
+	workDir  bool
 }
 
 // These are the words in code that starts programs, and in code that starts a browser.
@@ -70,6 +71,7 @@ var (
 func (u *uses) read(code string) {
 	has := func(word string) bool { return strings.Contains(code, word) }
 
+	u.workDir = u.workDir || usesWorkDir(code)
 	u.programs = u.programs || slices.ContainsFunc(programWords, has)
 	u.browser = u.browser || slices.ContainsFunc(browserWords, func(word string) bool {
 		return has(word) && (strings.Contains(word, ".launch") || has("from "+word) || has("require("+word))

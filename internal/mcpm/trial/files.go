@@ -67,7 +67,7 @@ func projectFiles(tools []core.Capability) manifest.Permissions {
 		return manifest.Permissions{}
 	}
 
-	return manifest.Permissions{Filesystem: []manifest.PathPermission{{Path: "${workspace}", Access: "write"}}}
+	return theProject()
 }
 
 func takesFiles(c core.Capability) bool {

@@ -4,6 +4,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -103,7 +104,12 @@ func (t *Trial) readCode(name core.Name, m *manifest.Manifest, e *store.Locked) 
 			return err
 		}
 
-		usesIn(tree.Dir, name).addTo(m)
+		u := usesIn(tree.Dir, name)
+		u.addTo(m)
+
+		if u.workDir && !namesFiles(m) {
+			t.proposeProject(m)
+		}
 	}
 
 	return nil
@@ -177,6 +183,9 @@ func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest,
 	}
 
 	m.Permissions = widest(m.Permissions, first.needs)
+	if first.looksAround || (first.report != nil && slices.ContainsFunc(first.report.Capabilities, speaksOfProject)) {
+		t.proposeProject(m)
+	}
 
 	if len(first.refused) > 0 {
 		t.Report.Warnf("%s also tried to use %s. mcpm does not propose this; if the server needs it, use mcpm allow",
@@ -210,7 +219,15 @@ func (t *Trial) before(m *manifest.Manifest) *manifest.Permissions {
 		return nil
 	}
 
-	return readOnly(m.Permissions)
+	p := readOnly(m.Permissions)
+	if p != nil { // What mcpm only proposes is not among them.
+		named := cmp.Or(t.Request.Draft.Permissions, &manifest.Permissions{}).Filesystem
+		p.Filesystem = slices.DeleteFunc(p.Filesystem, func(f manifest.PathPermission) bool {
+			return !slices.ContainsFunc(named, func(n manifest.PathPermission) bool { return n.Path == f.Path })
+		})
+	}
+
+	return p
 }
 
 // existing removes the permissions for new directories, which are only created after the user agrees.
@@ -250,12 +267,13 @@ func (t *Trial) getenv(m *manifest.Manifest) func(string) string {
 
 // outcome is what one start shows.
 type outcome struct {
-	key     string
-	missing []manifest.Missing
-	report  *transport.Report // report is nil if it did not answer.
-	failure error             // failure says why it did not answer.
-	needs   manifest.Permissions
-	refused []string // refused lists what it tried to use, and is never proposed.
+	key         string
+	missing     []manifest.Missing
+	report      *transport.Report // report is nil if it did not answer.
+	failure     error             // failure says why it did not answer.
+	needs       manifest.Permissions
+	looksAround bool     // looksAround means that the server searched its working directory.
+	refused     []string // refused lists what it tried to use, and is never proposed.
 }
 
 // once starts a server with the permissions in its manifest.
@@ -284,6 +302,18 @@ func (t *Trial) once(ctx context.Context, name core.Name, m *manifest.Manifest, 
 
 	sandboxpolicy.SetPath(l.Server, ln.Getenv("PATH"))
 
+	h, err := ln.Home()
+	if err != nil {
+		return nil, err
+	}
+
+	dir, err := emptyWorkDir(h, l.Server)
+	defer os.RemoveAll(dir)
+
+	if err != nil {
+		return nil, err
+	}
+
 	var seen learn.Recorder
 
 	seen.Into(l.Server.Sandbox, l.Server.Reads, l.Server.Sandbox.Container == nil)
@@ -301,7 +331,7 @@ func (t *Trial) once(ctx context.Context, name core.Name, m *manifest.Manifest, 
 	place.Server = string(name)
 	learned := seen.Learned(place, nil)
 
-	o.needs, o.refused = withoutProbes(learned.Permissions), notProposed(learned)
+	o.needs, o.refused, o.looksAround = withoutProbes(learned.Permissions), notProposed(learned), looksAround(&seen, dir)
 	o.needs.Filesystem = append(o.needs.Filesystem, ownDirs(name, place.Home, seen.Written())...)
 
 	return o, nil
@@ -364,65 +394,4 @@ func ask(m *manifest.Manifest, key string, names []string) {
 
 	spec.Package = &p
 	m.Servers[key] = spec
-}
-
-// covers reports whether one permission includes another.
-func covers(o, f manifest.PathPermission) bool {
-	return (o.Access == f.Access || o.Access == "write") && (o.Path == f.Path || strings.HasPrefix(f.Path, strings.TrimRight(o.Path, "/")+"/"))
-}
-
-// readOnly returns permissions that change nothing: files can only be read, and there is no network.
-func readOnly(p *manifest.Permissions) *manifest.Permissions {
-	if p == nil {
-		return nil
-	}
-
-	out := *p
-	out.Network, out.Filesystem = nil, slices.Clone(p.Filesystem)
-
-	for i := range out.Filesystem {
-		out.Filesystem[i].Access = "read"
-	}
-
-	return &out
-}
-
-// widest returns the permissions of both.
-func widest(old *manifest.Permissions, seen manifest.Permissions) *manifest.Permissions {
-	out := seen
-
-	if old == nil {
-		old = &manifest.Permissions{}
-	}
-
-	hosts := []string{}
-
-	for _, p := range []*manifest.Permissions{old, &seen} {
-		if p.Network != nil {
-			hosts = append(hosts, p.Network.Outbound...)
-		}
-	}
-
-	slices.Sort(hosts)
-
-	if len(hosts) > 0 {
-		out.Network = &manifest.NetworkPermissions{Outbound: slices.Compact(hosts)}
-	}
-
-	out.Filesystem = slices.Clone(old.Filesystem)
-
-	for _, f := range seen.Filesystem {
-		if !slices.ContainsFunc(old.Filesystem, func(o manifest.PathPermission) bool { return covers(o, f) }) {
-			out.Filesystem = append(out.Filesystem, f)
-		}
-	}
-
-	out.Subprocess = out.Subprocess || old.Subprocess
-	out.Environment, out.Secrets, out.Resources = old.Environment, old.Secrets, old.Resources
-
-	if out.Network == nil && len(out.Filesystem) == 0 && !out.Subprocess && len(out.Environment)+len(out.Secrets) == 0 && out.Resources == nil {
-		return nil
-	}
-
-	return &out
 }

@@ -101,10 +101,12 @@ func TestBeforeConsent(t *testing.T) {
 		t.Errorf("a project gets %+v and %q", tr.before(m), get("CLOUD_KEY"))
 	}
 
-	tr.Request = &Request{}
+	named := *m
+	tr.Request = &Request{Draft: &named}
+	m.Permissions = widest(m.Permissions, theProject())
 
 	p := tr.before(m)
-	if p == nil || p.Network != nil || p.Filesystem[0].Access != "read" || tr.getenv(m)("CLOUD_KEY") == "" {
+	if p == nil || len(p.Filesystem) != 1 || p.Network != nil || p.Filesystem[0].Access != "read" || tr.getenv(m)("CLOUD_KEY") == "" {
 		t.Errorf("the user gets %+v", p)
 	}
 }

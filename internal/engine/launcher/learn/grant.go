@@ -1,12 +1,15 @@
 package learn
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox/mask"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/trace"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
 // Grant returns the path to propose to the user for a file that a server cannot use, or "" if there is none. That is the
@@ -46,3 +49,28 @@ func (r *Recorder) Written() (paths []string) {
 
 	return paths
 }
+
+// Sought returns the entries of a directory that the server looked for or read, and did not write.
+func (r *Recorder) Sought(dir string) []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	sought, written := map[string]bool{}, map[string]bool{}
+
+	for _, a := range r.seen {
+		rest, below := strings.CutPrefix(a.Path, dir+"/")
+		if name, _, _ := strings.Cut(rest, "/"); below && dir != "" && name != "" && nameable(name) {
+			sought[name], written[name] = true, written[name] || a.Kind == trace.Write
+		}
+	}
+
+	maps.DeleteFunc(sought, func(name string, _ bool) bool { return written[name] })
+
+	return slices.Sorted(maps.Keys(sought))
+}
+
+var incidental = lazyregexp.New(`(?i)^(\.env.*|.*\.env|node_modules|package\.json|[jt]sconfig.*|pyproject\.toml|pyvenv\.cfg|setup\.cfg|__pycache__|` +
+	`\.?(config|settings)(\..*)?|\.npmrc|\.pnp\..*|bunfig\.toml|openssl\.cnf|logs?|<.*>|.*\.(log|py[cwi]?|pth|so|node|zip|egg|pem|crt))$`)
+
+// Incidental reports whether runtimes and libraries look for a file in any working directory.
+func Incidental(name string) bool { return incidental.MatchString(name) }

@@ -51,7 +51,7 @@ func (at Machine) granted(m *manifest.Manifest, grants Grants) (manifest.Permiss
 
 	for _, f := range p.Filesystem {
 		text, ok := at.fill(f.Path)
-		if !ok {
+		if !ok || (at.NoProject && f.Path == "${workspace}") {
 			continue
 		}
 
@@ -108,7 +108,7 @@ func (at Machine) given(m *manifest.Manifest, grants Grants) (manifest.Permissio
 		mounts = append(mounts, mount)
 	}
 
-	return p, mounts, nil
+	return p, withRepositories(mounts), nil
 }
 
 // Permits checks the values and permissions of a server before it starts.

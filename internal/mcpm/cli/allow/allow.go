@@ -171,7 +171,7 @@ func (o *allowOptions) absolute(g string) string {
 		return g
 	}
 
-	return kind + "=" + filepath.Join(o.Dir, value)
+	return kind + "=" + filepath.Join(o.Machine().Cwd(), value)
 }
 
 // state is the output of mcpm allow --json.

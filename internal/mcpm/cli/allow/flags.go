@@ -3,6 +3,8 @@
 package allow
 
 import (
+	"context"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
@@ -43,7 +45,7 @@ func (f *Flags) For(a *app.App, in *launcher.Installed) (launcher.Confinement, e
 	f.Learn = f.Learn || f.LearnTo != ""
 
 	asked := launcher.Asked{Sandbox: f.Learn || len(f.allow) > 0, Allow: f.allow}
-	if f.cmd.Flags().Changed("sandbox") {
+	if f.cmd != nil && f.cmd.Flags().Changed("sandbox") {
 		asked.Flag = &f.sandbox
 	}
 
@@ -70,4 +72,26 @@ func (f *Flags) check(os string, c launcher.Confinement) error {
 	}
 
 	return nil
+}
+
+// Launch prepares the start of a server as the flags say. It fails if values are missing.
+func (f *Flags) Launch(ctx context.Context, a *app.App, in *launcher.Installed, o launcher.Options) (*launcher.Launched, error) {
+	confined, err := f.For(a, in)
+	if err != nil {
+		return nil, err
+	}
+
+	o.Bundle, o.Locked, o.Packed = in.Bundle, in.Locked, in.Packed
+	o.Confined, o.Contained, o.Grants = confined.On, confined.Container, confined.Grants
+
+	l, err := a.Launcher().Launch(ctx, in.Project, in.Name, in.Manifest, o)
+	if err != nil {
+		return nil, in.Wrap(err)
+	}
+
+	if len(l.Missing) > 0 {
+		return nil, in.Needs(l.Missing, l.Spec)
+	}
+
+	return l, nil
 }

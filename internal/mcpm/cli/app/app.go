@@ -47,6 +47,7 @@ type App struct {
 	Settings func() (*store.Settings, error)
 	Store    func() (store.Home, error)
 
+	visit      *store.Visit
 	mu         sync.Mutex
 	clients    map[string]*wire.Client
 	wsl        func() hosts.WSL
@@ -123,7 +124,7 @@ func (a *App) loadSettings() (*store.Settings, error) {
 		}
 	}
 
-	return store.LoadSettings(a.Env.UserHome, store.FindProject(a.Dir).Dir, get)
+	return store.LoadSettings(a.Env.UserHome, store.FindProject(a.Machine().Cwd()).Dir, get)
 }
 
 // Reload reads .mcpmrc again after a command changed it.
@@ -158,7 +159,7 @@ func (a *App) Project(global bool) (store.Project, error) {
 // Machine describes this computer to the packages that install and start servers.
 func (a *App) Machine() store.Machine {
 	return store.Machine{
-		Settings: a.Settings, Home: a.Store, Getenv: a.Getenv, Environ: a.Environ, UserHome: a.Env.UserHome, Dir: a.Dir, Offline: a.Offline,
+		Settings: a.Settings, Home: a.Store, Getenv: a.Getenv, Environ: a.Environ, UserHome: a.Env.UserHome, Dir: a.Dir, Offline: a.Offline, Visit: a.visit,
 	}
 }
 
@@ -399,7 +400,7 @@ func (a *App) Registrar(dryRun bool) (*hostconfig.Registrar, error) {
 		r.OnPath = sameFile(path, a.Exe)
 	}
 
-	if a.Getenv("MCPM_HOME") != "" { // AI applications don't set this variable.
+	if h.Dir != filepath.Join(a.Env.UserHome, ".mcpm") { // AI applications don't set this variable.
 		r.EnvVars = map[string]string{"MCPM_HOME": h.Dir}
 	}
 

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig/hostrecord"
@@ -101,4 +103,19 @@ func duplicateAdvice(name core.Name, twice string) string {
 	}
 
 	return fmt.Sprintf("To use one server for all projects, run mcpm install -g %s", name)
+}
+
+// RefuseDisabled returns an error for a server that the user has switched off.
+func (a *App) RefuseDisabled(in *launcher.Installed) error {
+	h, err := a.Store()
+	if err != nil {
+		return err
+	}
+
+	disabled, err := hostconfig.ReadDisabled(h)
+	if err != nil || !disabled.Has(in.Project, in.Name) {
+		return err
+	}
+
+	return store.Refused("%s is switched off", in.Name).WithHint("mcpm enable%s %s", in.Project.Flag(), in.Name)
 }

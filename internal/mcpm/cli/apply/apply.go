@@ -28,12 +28,13 @@ type Plan struct {
 	Hosts []string // Hosts are the AI applications in --host.
 
 	setups map[core.Name]*setup
+	listed map[core.Name]int // listed counts the tools of the servers that were started.
 }
 
 // NewPlan reads the selected mcp.json files. The hub counts downloads under command, if the user has enabled analytics.
 func NewPlan(a *app.App, scope *workspaces.Selection, command string) (*Plan, error) {
 	plan, err := a.Installer().NewPlan(scope, command, func(lock *store.Lockfile) *trial.Trial { return a.Trial(scope.Owner, lock) })
-	return &Plan{Plan: plan, setups: map[core.Name]*setup{}}, err
+	return &Plan{Plan: plan, setups: map[core.Name]*setup{}, listed: map[core.Name]int{}}, err
 }
 
 // LockProject waits until no other command changes the project.
@@ -63,7 +64,7 @@ func (o *Options) Prepare(ctx context.Context, a *app.App, pl *Plan) error {
 
 	var err error
 
-	pl.Solver.Env, err = environment(ctx, a, !o.noHosts)
+	pl.Solver.Env, err = environment(ctx, a, !o.noHosts && !o.Trying)
 
 	return err
 }
@@ -81,6 +82,7 @@ type Options struct {
 	ProjectLock  *projectlock.Lock
 
 	noStart      bool
+	Trying       bool // Trying means that the caller starts the server itself, and that no project of the user changes.
 	everySetting bool // everySetting means that the user wants to be asked for optional settings, too.
 }
 

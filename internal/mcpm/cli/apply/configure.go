@@ -118,7 +118,7 @@ func askValue(ctx context.Context, a *app.App, s launcher.Setting) (v string, er
 		}
 
 		if err = s.Check(v); err == nil {
-			v, _ = s.Path(v, a.Dir, a.Env.UserHome)
+			v, _ = s.Path(v, a.Machine().Cwd(), a.Env.UserHome)
 			return v, nil
 		}
 

@@ -90,7 +90,12 @@ func (o *Options) decide(ctx context.Context, a *app.App, pl *Plan, asking []ins
 			names = append(names, st.ID().String())
 		}
 
-		return app.Usage("Confirmation needed to install %s", core.List(names)).WithHint("check the permissions, then run again with --yes")
+		verb := "install"
+		if o.Trying {
+			verb = "try"
+		}
+
+		return app.Usage("Confirmation needed to %s %s", verb, core.List(names)).WithHint("check the permissions, then run again with --yes")
 	}
 
 	return o.ProjectLock.Ask(ctx, pl.Sources(), func() error { return o.ask(ctx, a, asking) })
@@ -99,9 +104,13 @@ func (o *Options) decide(ctx context.Context, a *app.App, pl *Plan, asking []ins
 // ask asks the user, and shows details as often as they want.
 func (o *Options) ask(ctx context.Context, a *app.App, asking []installer.Step) error {
 	question, answers := "  Install? [y/N/d for details]", "nyd"
-	if o.Verb == "update" {
+
+	switch {
+	case o.Trying:
+		question = "  Try it? [y/N/d for details]"
+	case o.Verb == "update":
 		question = "  Update? [y/N/d for details]"
-	} else if o.Verb == "install" {
+	case o.Verb == "install":
 		question, answers = "  Install? [y/N/d for details/c to customize]", "nydc"
 	}
 

@@ -142,7 +142,7 @@ func (o *Options) Report(ctx context.Context, a *app.App, pl *Plan, begun time.T
 	}
 
 	for _, st := range pl.Steps {
-		a.IO.Printf("%s %s%s\n", a.IO.Green("+"), a.IO.Accent(stepLabel(st)), counts(a, st))
+		a.IO.Printf("%s %s%s\n", a.IO.Green("+"), a.IO.Accent(stepLabel(st)), pl.counts(a, st))
 	}
 
 	for _, name := range pl.Remove {
@@ -175,7 +175,7 @@ func stepLabel(st installer.Step) string {
 	return st.ID().String() + " " + st.Version
 }
 
-func counts(a *app.App, st installer.Step) string {
+func (pl *Plan) counts(a *app.App, st installer.Step) string {
 	d := st.New.Detail
 
 	var parts []string
@@ -183,12 +183,12 @@ func counts(a *app.App, st installer.Step) string {
 	for _, c := range []struct {
 		n    int
 		noun string
-	}{{d.Tools, "tool"}, {d.Resources, "resource"}, {d.Prompts, "prompt"}} {
+	}{{pl.toolCount(st), "tool"}, {d.Resources, "resource"}, {d.Prompts, "prompt"}} {
 		if c.n > 0 {
 			parts = append(parts, core.Plural(c.n, c.noun))
 		}
 
-		if c.noun == "tool" && c.n > 0 && st.New.Manifest != nil {
+		if c.noun == "tool" && c.n > 0 && c.n == d.Tools && st.New.Manifest != nil {
 			parts[len(parts)-1] += app.TokensText(app.Tokens(manifest.CapabilitiesOf(st.New.Manifest)))
 		}
 	}
@@ -272,7 +272,7 @@ func (pl *Plan) answer(changes []hostconfig.Change, dryRun bool, seconds float64
 	for _, st := range pl.Steps {
 		j := installedJSON{
 			Name: st.ID().String(), Version: st.Version, By: pl.Next.Servers[st.ID()].Publisher,
-			Asks: permissions.Of(st.New.Manifest), Tools: st.New.Detail.Tools, Members: pl.Next.Servers[st.ID()].Members,
+			Asks: permissions.Of(st.New.Manifest), Tools: pl.toolCount(st), Members: pl.Next.Servers[st.ID()].Members,
 		}
 		j.Verified, j.Security = st.New.Trust.Logged != nil, st.New.Security
 

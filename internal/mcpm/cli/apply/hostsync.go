@@ -2,6 +2,7 @@ package apply
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -33,7 +34,7 @@ func (o *Options) hostFiles(a *app.App, pl *Plan) ([]hostconfig.Change, error) {
 			return nil, err
 		}
 
-		if err := r.Withhold(pt.Project, names); err != nil {
+		if err := errors.Join(r.Enable(pt.Project, names), r.Withhold(pt.Project, names)); err != nil {
 			return nil, err
 		}
 	}
@@ -65,7 +66,11 @@ func syncHosts(a *app.App, pl *Plan, dryRun bool) ([]hostconfig.Change, error) {
 			return nil, err
 		}
 
-		r.Narrow(pt.Project, added, nil) // The choice from an earlier installation does not apply.
+		r.Narrow(pt.Project, added, nil) // The choices from an earlier installation do not apply.
+
+		if err := r.Enable(pt.Project, added); err != nil {
+			return nil, err
+		}
 
 		if len(pl.Hosts) > 0 {
 			named, err := pl.Named(pt)

@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"runtime"
-	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
-	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
@@ -32,17 +30,20 @@ func (o *Options) setUp(ctx context.Context, a *app.App, pl *Plan) error {
 
 	group.SetLimit(runtime.GOMAXPROCS(0))
 
+	installed, attempts := make([]*launcher.Installed, len(pl.Steps)), make([]launcher.Attempt, len(pl.Steps))
+
 	for i := range pl.Steps {
 		st := &pl.Steps[i]
 		if !o.starts(*st) {
 			continue
 		}
 
-		in := &launcher.Installed{Name: st.ID(), Project: pl.PartOf(st.ID()).Project, Locked: pl.Next.Servers[st.ID()], Manifest: st.New.Manifest}
 		s := pl.setupOf(st.ID())
+		installed[i] = &launcher.Installed{Name: st.ID(), Project: pl.PartOf(st.ID()).Project, Locked: pl.Next.Servers[st.ID()], Manifest: st.New.Manifest}
+		attempts[i] = launcher.Attempt{Values: s.values, InArgs: s.inArgs, Unconfined: o.Asks(a), Version: app.Version}
 
 		group.Go(func() error {
-			st.Started, st.Failure = a.Launcher().Try(ctx, in, launcher.Attempt{Values: s.values, InArgs: s.inArgs, Unconfined: o.Asks(a), Version: app.Version})
+			st.Started, st.Failure = a.Launcher().Try(ctx, installed[i], attempts[i])
 			return ctx.Err()
 		})
 	}
@@ -51,7 +52,11 @@ func (o *Options) setUp(ctx context.Context, a *app.App, pl *Plan) error {
 		return err
 	}
 
-	for _, st := range pl.Steps {
+	for i, st := range pl.Steps {
+		if err := pl.explainTools(ctx, a, st, installed[i], attempts[i]); err != nil {
+			return err
+		}
+
 		if err := o.judgeStart(ctx, a, pl, st); err != nil {
 			return err
 		}
@@ -61,14 +66,14 @@ func (o *Options) setUp(ctx context.Context, a *app.App, pl *Plan) error {
 }
 
 func (o *Options) starts(st installer.Step) bool {
-	return !o.noStart && (st.Previous == nil || st.Previous.Version != st.Version)
+	return !o.noStart && !o.Trying && (st.Previous == nil || st.Previous.Version != st.Version)
 }
 
 // judgeStart decides about a server that does not start. Scripts rely on installing servers from a hub before their
 // databases run, so for them it is a warning.
 func (o *Options) judgeStart(ctx context.Context, a *app.App, pl *Plan, st installer.Step) error {
 	if st.Failure == nil {
-		return printNewTools(a, pl, st)
+		return nil
 	}
 
 	e := core.Errorf(core.Unavailable, "%s does not start: %s", st.ID(), st.Failure).WithCause(st.Failure)
@@ -129,29 +134,6 @@ func reportFailure(ctx context.Context, a *app.App, st installer.Step) {
 	if c, err := a.ClientFor(st.Name); err == nil { // Older hubs take no reports, and the installation does not depend on it.
 		_ = c.Report(ctx, string(st.Name), wire.NewReport{Kind: string(core.ReportFailure), Version: st.Version, Platform: runtime.GOOS + "/" + runtime.GOARCH})
 	}
-}
-
-// printNewTools names the tools that an update brings without declaring them. Otherwise, they would just be missing in the
-// AI application, because the guard holds them back.
-func printNewTools(a *app.App, pl *Plan, st installer.Step) error {
-	h, err := a.Store()
-	if err != nil || !st.Started || st.Previous == nil {
-		return err
-	}
-
-	known := append(launcher.Answered(h, st.Previous), launcher.ToolNames(manifest.CapabilitiesOf(st.New.Manifest))...)
-	slices.Sort(known)
-
-	added := slices.DeleteFunc(launcher.Answered(h, pl.Next.Servers[st.ID()]), func(name string) bool {
-		_, found := slices.BinarySearch(known, name)
-		return found
-	})
-	if len(known) > 0 && len(added) > 0 {
-		a.IO.Warnf("%s %s has %s that it does not declare: %.300s. After its first run, review them: mcpm accept%s %[1]s",
-			st.ID(), st.Version, core.Plural(len(added), "new tool"), progress.Clean(core.List(added)), pl.Owner.Flag())
-	}
-
-	return nil
 }
 
 // failing returns the servers that did not start.

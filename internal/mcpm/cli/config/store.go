@@ -132,7 +132,7 @@ func (o *configOptions) check(in values.Input, v string) (string, error) {
 		return "", err
 	}
 
-	v, isPath := in.Path(v, o.Dir, o.Env.UserHome)
+	v, isPath := in.Path(v, o.Machine().Cwd(), o.Env.UserHome)
 	if !isPath {
 		return v, nil
 	}

@@ -2,7 +2,6 @@ package gatewaycmd
 
 import (
 	"context"
-	"io"
 	"slices"
 	"sync"
 
@@ -10,7 +9,6 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/transport"
-	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/guardcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
@@ -82,7 +80,7 @@ func newMembers(ctx context.Context, o *gatewayOptions, gate *recall.Gate) (*mem
 		return nil, core.Errorf(app.RecalledKind, "all servers of this gateway were recalled")
 	}
 
-	if len(m.now) == 0 {
+	if len(m.now) == 0 && m.roster.Disabled == 0 {
 		scope := ""
 		if o.global {
 			scope = " -g"
@@ -200,17 +198,9 @@ func (m *members) open(ctx context.Context, memory *roster.Memory) (*transport.C
 		return nil, nil, err
 	}
 
-	s.Name = memory.Name.String()
-	log := &transport.Lines{Prefix: memory.Name.String() + ": ", To: cleaned{m.o.IO.Err}}
+	c, err := m.guards.Open(ctx, in, s, g, m.o.IO.Err)
 
-	c, err := transport.Open(ctx, s, g.Log(log), "mcpm/"+app.Version, m.o.SignIn(in.Project, in.Name).Client(s))
-	if err != nil {
-		return nil, nil, in.StartError(s, err)
-	}
-
-	c.Mask = m.guards.Mask(memory.Name)
-
-	return c, g, nil
+	return c, g, err
 }
 
 // launch prepares the start of a server and its guard, which is nil if it is disabled.
@@ -227,34 +217,15 @@ func (m *members) launch(ctx context.Context, memory *roster.Memory) (*launcher.
 		return nil, nil, nil, recall.Explain(m.o.App, in, recalls)
 	}
 
-	confined, err := m.o.confined.For(m.o.App, in)
+	l, err := m.o.confined.Launch(ctx, m.o.App, in, launcher.Options{AllowHTTP: m.o.allowHTTP})
 	if err != nil {
 		return nil, nil, nil, err
 	}
 
-	l, err := m.o.Launcher().Launch(ctx, in.Project, in.Name, in.Manifest, launcher.Options{
-		Bundle: in.Bundle, Locked: in.Locked, AllowHTTP: m.o.allowHTTP, Confined: confined.On, Contained: confined.Container, Grants: confined.Grants,
-	})
-	if err != nil {
-		return nil, nil, nil, in.Wrap(err)
-	}
-
-	if len(l.Missing) > 0 {
-		return nil, nil, nil, in.Needs(l.Missing, l.Spec)
-	}
-
 	memory.Started(l.Key)
 
-	g, err := m.guards.For(in, l.Key, l.Spec, l.Secrets)
+	g, err := m.guards.For(in, l)
 	g.Confined(m.o.Launcher().Supervise(in, l))
 
 	return in, l.Server, g, err
-}
-
-// cleaned escapes control characters in the output of servers.
-type cleaned struct{ to io.Writer }
-
-func (c cleaned) Write(p []byte) (int, error) {
-	_, err := io.WriteString(c.to, progress.Clean(string(p[:len(p)-1]))+"\n")
-	return len(p), err
 }

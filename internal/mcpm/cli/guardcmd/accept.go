@@ -53,7 +53,8 @@ func NewAccept(a *app.App) *cobra.Command {
 
 // waiting is a blocked tool.
 type waiting struct {
-	store *pins.Store
+	store    *pins.Store
+	declined bool
 
 	Tool       string          `json:"tool"`
 	Entry      string          `json:"entry"`
@@ -148,7 +149,9 @@ func (o *acceptOptions) waits(in *launcher.Installed) ([]waiting, error) {
 				before = told.Definition(name)
 			}
 
-			list = append(list, waiting{store: s, Tool: name, Entry: f.Entry, Reason: w.Reason, Digest: w.Digest, Definition: w.Definition, Before: before})
+			list = append(list, waiting{
+				store: s, declined: w.Declined, Tool: name, Entry: f.Entry, Reason: w.Reason, Digest: w.Digest, Definition: w.Definition, Before: before,
+			})
 		}
 	}
 
@@ -382,4 +385,15 @@ func visible(s string, name bool) string {
 	}
 
 	return b.String()
+}
+
+// Blocked returns how many tools of a server wait for mcpm accept, without those that the user has declined.
+func Blocked(a *app.App, in *launcher.Installed) int {
+	if in.Locked == nil {
+		return 0
+	}
+
+	list, _ := (&acceptOptions{App: a}).waits(in) // The guard reports a damaged file.
+
+	return len(slices.DeleteFunc(list, func(w waiting) bool { return w.declined }))
 }

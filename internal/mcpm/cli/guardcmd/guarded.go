@@ -36,11 +36,6 @@ type Guards struct {
 // New returns the Guards of a command.
 func New(a *app.App) *Guards { return &Guards{App: a} }
 
-// Mask returns a function that removes secrets from the text of a server.
-func (gs *Guards) Mask(name core.Name) func(string) string {
-	return func(text string) string { return gs.vault.Mask(name.String(), text) }
-}
-
 // Guard checks the messages of one server. It is nil if .mcpmrc disables it.
 type Guard struct {
 	config guard.Config
@@ -72,14 +67,14 @@ func pinsDir(home string) string { return filepath.Join(home, "guard") }
 // LogDir returns the directory of the guard's log.
 func LogDir(home string) string { return filepath.Join(home, "log") }
 
-// For creates the guard of a server that is about to start. key is its entry in the manifest.
-func (gs *Guards) For(in *launcher.Installed, key string, spec manifest.ServerSpec, secrets map[string]string) (*Guard, error) {
+// For creates the guard of a server that is about to start.
+func (gs *Guards) For(in *launcher.Installed, l *launcher.Launched) (*Guard, error) {
 	h, err := gs.Store()
 	if err != nil {
 		return nil, err
 	}
 
-	gs.vault.Add(in.Name.String(), secrets) // Errors of the gateway are masked even without a guard.
+	gs.vault.Add(in.Name.String(), l.Secrets) // Errors of the gateway are masked even without a guard.
 
 	source := gs.RulesOf(h, in.Project, in.Name, in.Locked)
 
@@ -92,7 +87,7 @@ func (gs *Guards) For(in *launcher.Installed, key string, spec manifest.ServerSp
 
 	c := guard.Config{
 		Server: in.Name.String(), Policy: rules.Policy, Only: rules.Only, Reload: source.Current, Vault: &gs.vault, Log: &gs.log,
-		FindSecret: bundle.FindSecret, Tell: gs.warn, Print: printed{gs},
+		FindSecret: bundle.FindSecret, Tell: gs.warn, Print: printed{gs}, Setup: l.Setup,
 	}
 
 	if in.Locked != nil {
@@ -101,10 +96,10 @@ func (gs *Guards) For(in *launcher.Installed, key string, spec manifest.ServerSp
 			c.Accept = "mcpm accept -g " + in.Name.String()
 		}
 
-		c.Pins = pins.Open(pinsDir(h.Dir), source.pinsKey(key), declared(in, key, spec))
+		c.Pins = pins.Open(pinsDir(h.Dir), source.pinsKey(l.Key), declared(in, l.Key, l.Spec))
 	}
 
-	g := &Guard{config: c, vault: &gs.vault, hides: len(secrets) > 0}
+	g := &Guard{config: c, vault: &gs.vault, hides: len(l.Secrets) > 0}
 	in.Client = g
 
 	return g, nil
@@ -268,4 +263,27 @@ func (g *Guard) Files(files [3]*os.File, stop func()) (server [3]*os.File, finis
 		stands.ServerEnded()
 		closeAll(toServer, said)
 	}, nil
+}
+
+// Open starts a local server or connects to a remote one, and writes its log to log. The guard is not in front of it yet.
+func (gs *Guards) Open(ctx context.Context, in *launcher.Installed, s *transport.Server, g *Guard, log io.Writer) (*transport.Conn, error) {
+	s.Name = in.Name.String()
+	lines := &transport.Lines{Prefix: s.Name + ": ", To: cleaned{log}}
+
+	c, err := transport.Open(ctx, s, g.Log(lines), "mcpm/"+app.Version, gs.SignIn(in.Project, in.Name).Client(s))
+	if err != nil {
+		return nil, in.StartError(s, err)
+	}
+
+	c.Mask = func(text string) string { return gs.vault.Mask(s.Name, text) }
+
+	return c, nil
+}
+
+// cleaned escapes control characters in the output of servers.
+type cleaned struct{ to io.Writer }
+
+func (c cleaned) Write(p []byte) (int, error) {
+	_, err := io.WriteString(c.to, progress.Clean(string(p[:len(p)-1]))+"\n")
+	return len(p), err
 }

@@ -30,7 +30,7 @@ func Separate(install *cobra.Command, args []string) (separated, ours []string, 
 		word := args[end-1]
 		if isYes(word) && !slices.ContainsFunc(args[start:end-1], isYes) && !slices.ContainsFunc(args[:start], isYes) {
 			return nil, nil, app.Usage("%s after a command can be an option of that command, so it does not accept permissions", word).
-				WithHint("mcpm install --yes -- %s ...", progress.Clean(args[start]))
+				WithHint("%s --yes -- %s ...", install.CommandPath(), progress.Clean(args[start]))
 		}
 
 		if !isYes(word) && !slices.Contains(afterCommand, word) {

@@ -4,12 +4,15 @@ package installcmd
 
 import (
 	"context"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/apply"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
 	"github.com/mcphub/mcphub/internal/mcpm/installer"
+	"github.com/mcphub/mcphub/internal/mcpm/nameref"
+	"github.com/mcphub/mcphub/internal/mcpm/trial"
 	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
 	"github.com/spf13/cobra"
 )
@@ -60,6 +63,27 @@ func NewInstall(a *app.App) *cobra.Command {
 	return c
 }
 
+// Try locks and downloads the server that the arguments describe, outside of the user's project, and returns its name. The App
+// then visits the project of tried servers.
+func Try(ctx context.Context, a *app.App, args []string, yes bool) (core.Name, error) {
+	if _, err := a.Visit(); err != nil {
+		return "", err
+	}
+
+	o := &installOptions{App: a, Options: apply.Options{Verb: "install", Trying: true, Yes: yes, PreferLocked: true}, args: args}
+
+	refs, requests, err := o.asked(ctx)
+	if err != nil {
+		return "", err
+	}
+
+	if len(refs) != 1 {
+		return "", app.Usage("mcpm tries one server at a time; these are %d", len(refs)).WithHint("to pass arguments: mcpm try -- npx -y PACKAGE ARGUMENT")
+	}
+
+	return refs[0].Name, o.install(ctx, refs, requests, a.Now())
+}
+
 func (o *installOptions) run(ctx context.Context) error {
 	begun := o.Now()
 
@@ -68,13 +92,17 @@ func (o *installOptions) run(ctx context.Context) error {
 		return err
 	}
 
+	return o.install(ctx, refs, requests, begun)
+}
+
+func (o *installOptions) install(ctx context.Context, refs []nameref.Ref, requests map[core.Name]*trial.Request, begun time.Time) (err error) {
 	if o.ProjectLock, err = apply.LockProject(ctx, o.App, o.global); err != nil {
 		return err
 	}
 	defer o.ProjectLock.Release()
 
 	command := "install"
-	if o.DryRun {
+	if o.DryRun || o.Trying {
 		command = ""
 	}
 
@@ -116,7 +144,7 @@ func (o *installOptions) run(ctx context.Context) error {
 		return err
 	}
 
-	if err := o.Execute(ctx, o.App, pl); err != nil {
+	if err := o.Execute(ctx, o.App, pl); err != nil || o.Trying {
 		return err
 	}
 

@@ -68,7 +68,7 @@ func readEnvFile(path string) (map[string]string, error) {
 
 // advice says what replaces fields and options that mcpm does not use. NAME is the server.
 var advice = []struct{ names, text string }{
-	{"disabled enabled --disabled", "the server is enabled; to keep it out of your AI applications, add --no-hosts"},
+	{"disabled enabled --disabled", "the server is enabled; to switch it off: mcpm disable NAME"},
 	{
 		"tools includeTools excludeTools enabled_tools disabled_tools disabledTools available_tools --include-tools --exclude-tools --ignore-tool",
 		"to limit its tools: mcpm config NAME --tools TOOL,TOOL",
@@ -122,7 +122,7 @@ type occupant struct {
 // occupant returns the server with a name, or nil.
 func (o *installOptions) occupant(ctx context.Context, id core.Name, r *trial.Request) (*occupant, error) {
 	p, err := o.Project(o.global)
-	if err != nil {
+	if err != nil || o.Trying { // Each try replaces the one before.
 		return nil, err
 	}
 

@@ -171,7 +171,7 @@ func (o *installOptions) snippets() ([]snippet.Server, error) {
 		if file := o.args[0]; slices.Contains([]string{".json", ".jsonc", ".toml", ".yaml", ".yml", ".md", ".txt"},
 			strings.ToLower(filepath.Ext(file))) && !strings.ContainsAny(file, "{\n") {
 			if !filepath.IsAbs(file) {
-				file = filepath.Join(o.Dir, file)
+				file = filepath.Join(o.Machine().Cwd(), file)
 			}
 
 			text, err := store.ReadFile(file, snippet.MaxText)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/allow"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/guardcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
 	"github.com/spf13/cobra"
@@ -29,6 +31,7 @@ type runOptions struct {
 	entry     string
 	allowHTTP bool
 	recalled  bool
+	yes       bool
 	confined  allow.Flags
 	name      string
 	extra     []string
@@ -70,11 +73,44 @@ func NewRun(a *app.App) *cobra.Command {
 	c.Flags().StringVar(&o.entry, "entry", "", "the `KEY` in \"servers\" of its mcp.json, if there are several")
 	c.Flags().BoolVar(&o.allowHTTP, "allow-http", false, "allow remote servers without https")
 	c.Flags().BoolVar(&o.recalled, "allow-recalled", false, "start the server even if it is quarantined or known as malware")
+	c.Flags().BoolVarP(&o.yes, "yes", "y", false, "run a server that is not installed, as with mcpm try")
 	o.confined.SandboxFlag(c)
 	o.confined.AllowFlag(c)
 	o.confined.LearnFlags(c)
 
 	return c
+}
+
+// Serve runs an installed server on stdin and stdout.
+func Serve(ctx context.Context, a *app.App, name core.Name, confined allow.Flags, allowHTTP bool) error {
+	return (&runOptions{App: a, name: name.String(), confined: confined, allowHTTP: allowHTTP}).run(ctx)
+}
+
+// find returns the server to run. An entry of an AI application must not start one that was uninstalled, so only a user
+// can make it try a package.
+func (o *runOptions) find(ctx context.Context) (*launcher.Installed, error) {
+	r, err := serverref.Installed(o.App, o.name, o.global)
+
+	switch foreign := !o.global && strings.ContainsAny(o.name, ":/") && !serverref.Exists(o.App, o.name); {
+	case foreign && (o.yes || (o.IO.Interactive() && strings.Contains(o.name, ":"))):
+		r.Name, err = installcmd.Try(ctx, o.App, []string{o.name}, o.yes)
+	case foreign && core.KindOf(err) == core.NotFound:
+		err = core.Errorf(core.NotFound, "%v", err).WithHint("to run it without installing it, add --yes; to keep it: mcpm install %s", shell.Quote(o.name))
+	case r.Given:
+		err = app.Usage("run uses the locked version; omit the version of %s", o.name).
+			WithHint("mcpm install %s, then mcpm run %s", shell.Quote(r.Name.String()+"@"+r.Rng.String()), r.Name)
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	in, err := app.Startable(ctx, o.App, r.Name, o.global)
+	if err != nil {
+		return nil, err
+	}
+
+	return in, o.RefuseDisabled(in)
 }
 
 func (o *runOptions) run(ctx context.Context) error {
@@ -89,17 +125,7 @@ func (o *runOptions) run(ctx context.Context) error {
 		return err
 	}
 
-	r, err := serverref.Installed(o.App, o.name, o.global)
-	if err != nil {
-		return err
-	}
-
-	if r.Given {
-		return app.Usage("run uses the locked version; omit the version of %s", o.name).
-			WithHint("mcpm install %s, then mcpm run %s", shell.Quote(r.Name.String()+"@"+r.Rng.String()), r.Name)
-	}
-
-	in, err := app.Startable(ctx, o.App, r.Name, o.global)
+	in, err := o.find(ctx)
 	if err != nil {
 		return err
 	}
@@ -132,21 +158,9 @@ func (o *runOptions) start(used, ctx context.Context, in *launcher.Installed) er
 	used, abort := context.WithCancel(used)
 	defer abort()
 
-	confined, err := o.confined.For(o.App, in)
+	l, err := o.confined.Launch(ctx, o.App, in, launcher.Options{Entry: o.entry, Args: o.extra, AllowHTTP: o.allowHTTP})
 	if err != nil {
 		return err
-	}
-
-	l, err := o.Launcher().Launch(ctx, in.Project, in.Name, in.Manifest, launcher.Options{
-		Bundle: in.Bundle, Locked: in.Locked, Entry: o.entry, Args: o.extra,
-		AllowHTTP: o.allowHTTP, Confined: confined.On, Contained: confined.Container, Grants: confined.Grants,
-	})
-	if err != nil {
-		return in.Wrap(err)
-	}
-
-	if len(l.Missing) > 0 {
-		return in.Needs(l.Missing, l.Spec)
 	}
 
 	learning, err := o.learn(in, l.Server)
@@ -154,7 +168,7 @@ func (o *runOptions) start(used, ctx context.Context, in *launcher.Installed) er
 		return err
 	}
 
-	g, err := guardcmd.New(o.App).For(in, l.Key, l.Spec, l.Secrets)
+	g, err := guardcmd.New(o.App).For(in, l)
 	if err != nil {
 		return err
 	}

@@ -123,21 +123,9 @@ func (o *testOptions) one(ctx context.Context) error {
 		return err
 	}
 
-	confined, err := o.confined.For(o.App, in)
+	l, err := o.confined.Launch(ctx, o.App, in, launcher.Options{Entry: o.entry, AllowHTTP: o.allowHTTP})
 	if err != nil {
 		return err
-	}
-
-	l, err := o.Launcher().Launch(ctx, in.Project, in.Name, in.Manifest, launcher.Options{
-		Bundle: in.Bundle, Locked: in.Locked, Packed: in.Packed, Entry: o.entry,
-		AllowHTTP: o.allowHTTP, Confined: confined.On, Contained: confined.Container, Grants: confined.Grants,
-	})
-	if err != nil {
-		return in.Wrap(err)
-	}
-
-	if len(l.Missing) > 0 {
-		return in.Needs(l.Missing, l.Spec)
 	}
 
 	label := in.Name.String()

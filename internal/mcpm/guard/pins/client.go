@@ -11,6 +11,7 @@ import (
 
 const (
 	maxClients      = 32 // maxClients limits the kinds of clients in one file.
+	maxSetups       = 64
 	maxCapabilities = 64
 	maxCapability   = 100
 )
@@ -41,10 +42,10 @@ func Client(capabilities json.RawMessage) string {
 	return strings.Join(names[:min(len(names), maxCapabilities)], " ")
 }
 
-// For returns the store for the lists that a kind of client gets.
-func (s *Store) For(client string) *Store {
+// For returns the store for the lists that a kind of client gets with a setup: the user's values, arguments, and permissions.
+func (s *Store) For(client, setup string) *Store {
 	c := *s
-	c.client = client
+	c.client, c.setup = client, setup
 
 	return &c
 }
@@ -68,4 +69,10 @@ func (f *File) newClient() bool {
 
 	return slices.ContainsFunc(all, func(o *File) bool { return len(o.Clients) > 0 }) &&
 		!slices.ContainsFunc(all, func(o *File) bool { return o.Covers(f.client) })
+}
+
+// NewSetup reports whether the user has changed the server's setup since all tools were seen. Tools that appear then are the
+// result of that change. It is false for files that do not say which setups they had.
+func (f *File) NewSetup() bool {
+	return f.setup != "" && len(f.Setups) > 0 && len(f.Setups) < maxSetups && !slices.Contains(f.Setups, f.setup)
 }

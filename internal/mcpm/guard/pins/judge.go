@@ -3,6 +3,8 @@ package pins
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,6 +32,7 @@ type Waiting struct {
 	Digest     string          `json:"digest"`
 	Definition json.RawMessage `json:"definition"`
 	Time       time.Time       `json:"time"`
+	Declined   bool            `json:"declined,omitempty"` // Declined means that the user does not want to be asked about it.
 }
 
 // Declared is a tool in a manifest. It is a definition only if it has a schema; otherwise it is a summary, which only
@@ -181,7 +184,7 @@ func (f *File) verdict(t Tool, declared map[string]Declared) (reason, from strin
 		return "it differs from what its publisher declared", ""
 	case closed(declared):
 		return "its publisher did not declare it", ""
-	case !waits && f.newClient():
+	case !waits && (f.newClient() || f.NewSetup()):
 	case f.Complete, len(f.others) > 0 && !named:
 		return "it is new since the first use", ""
 	}
@@ -225,4 +228,24 @@ func suspicious(t Tool) string {
 	}
 
 	return ""
+}
+
+// Questions returns the blocked tools that a short question can settle, by name. A changed definition needs a comparison, and a
+// suspicious one a close look.
+func (s *Store) Questions() ([]Tool, error) {
+	f, err := s.Read()
+	if err != nil {
+		return nil, err
+	}
+
+	var tools []Tool
+
+	for _, name := range slices.Sorted(maps.Keys(f.Waiting)) {
+		w := f.Waiting[name]
+		if t := (Tool{name, w.Definition, w.Digest}); !w.Declined && !f.knows(t) && !s.declared[name].whole() && suspicious(t) == "" {
+			tools = append(tools, t)
+		}
+	}
+
+	return tools, nil
 }

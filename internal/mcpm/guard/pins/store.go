@@ -35,20 +35,21 @@ type File struct {
 	Key
 	Complete bool               `json:"complete"` // Complete means that all tools were seen once, so others are new.
 	Clients  []string           `json:"clients,omitempty"`
+	Setups   []string           `json:"setups,omitempty"` // Setups holds the user's choices with which all tools were seen.
 	Tools    map[string]Pin     `json:"tools"`
 	Waiting  map[string]Waiting `json:"waiting,omitempty"`
 
-	others  []*File // others has the files of other versions, for tools that this version does not know.
-	client  string
-	changed bool
+	others        []*File // others has the files of other versions, for tools that this version does not know.
+	client, setup string
+	changed       bool
 }
 
 // Store reads and writes the file of one key.
 type Store struct {
-	path     string
-	key      Key
-	declared map[string]Declared
-	client   string
+	path          string
+	key           Key
+	declared      map[string]Declared
+	client, setup string
 }
 
 const (
@@ -101,7 +102,7 @@ func (s *Store) Read() (*File, error) {
 		f = &File{}
 	}
 
-	f.Key, f.client = s.key, s.client
+	f.Key, f.client, f.setup = s.key, s.client, s.setup
 
 	return f, nil
 }
@@ -191,6 +192,10 @@ func (s *Store) Judge(tools []Tool, complete bool, now time.Time) (blocked map[s
 func (f *File) seen(tools []Tool) {
 	if !f.Complete || !f.Covers(f.client) {
 		f.Complete, f.Clients, f.changed = true, append(f.Clients, f.client), true
+	}
+
+	if f.setup != "" && len(f.Setups) < maxSetups && !slices.Contains(f.Setups, f.setup) {
+		f.Setups, f.changed = append(f.Setups, f.setup), true
 	}
 
 	for name := range f.Waiting {
@@ -341,4 +346,18 @@ func files(dir string, fits func(Key) bool) ([]*File, error) {
 	}
 
 	return out, nil
+}
+
+// Decline records that the user does not want to be asked about blocked definitions again.
+func (s *Store) Decline(shown map[string]string) error {
+	return s.update(func(f *File) error {
+		for name, digest := range shown {
+			if w, waits := f.Waiting[name]; waits && w.Digest == digest {
+				w.Declined = true
+				f.Waiting[name], f.changed = w, true
+			}
+		}
+
+		return nil
+	})
 }

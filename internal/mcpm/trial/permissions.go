@@ -1,0 +1,69 @@
+package trial
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/format/manifest"
+)
+
+// covers reports whether one permission includes another.
+func covers(o, f manifest.PathPermission) bool {
+	return (o.Access == f.Access || o.Access == "write") && (o.Path == f.Path || strings.HasPrefix(f.Path, strings.TrimRight(o.Path, "/")+"/"))
+}
+
+// readOnly returns permissions that change nothing: files can only be read, and there is no network.
+func readOnly(p *manifest.Permissions) *manifest.Permissions {
+	if p == nil {
+		return nil
+	}
+
+	out := *p
+	out.Network, out.Filesystem = nil, slices.Clone(p.Filesystem)
+
+	for i := range out.Filesystem {
+		out.Filesystem[i].Access = "read"
+	}
+
+	return &out
+}
+
+// widest returns the permissions of both.
+func widest(old *manifest.Permissions, seen manifest.Permissions) *manifest.Permissions {
+	out := seen
+
+	if old == nil {
+		old = &manifest.Permissions{}
+	}
+
+	hosts := []string{}
+
+	for _, p := range []*manifest.Permissions{old, &seen} {
+		if p.Network != nil {
+			hosts = append(hosts, p.Network.Outbound...)
+		}
+	}
+
+	slices.Sort(hosts)
+
+	if len(hosts) > 0 {
+		out.Network = &manifest.NetworkPermissions{Outbound: slices.Compact(hosts)}
+	}
+
+	out.Filesystem = slices.Clone(old.Filesystem)
+
+	for _, f := range seen.Filesystem {
+		if !slices.ContainsFunc(old.Filesystem, func(o manifest.PathPermission) bool { return covers(o, f) }) {
+			out.Filesystem = append(out.Filesystem, f)
+		}
+	}
+
+	out.Subprocess = out.Subprocess || old.Subprocess
+	out.Environment, out.Secrets, out.Resources = old.Environment, old.Secrets, old.Resources
+
+	if out.Network == nil && len(out.Filesystem) == 0 && !out.Subprocess && len(out.Environment)+len(out.Secrets) == 0 && out.Resources == nil {
+		return nil
+	}
+
+	return &out
+}

@@ -1,0 +1,95 @@
+package trial
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher/learn"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+// Many servers work on the directory in which they start, without any argument that says so. They are proposed the project
+// if they look into that directory, if their tools speak of it, or if their own code asks for it.
+
+var (
+	// aboutProject matches descriptions of tools that work on the project.
+	aboutProject = lazyregexp.New(`(?i)\b(current|working) (working )?(directory|folder|repo(sitory)?|codebase)\b|` +
+		`\b(project|workspace|repo(sitory)?) root\b|\bcwd\b`)
+	// asksForDir matches code that asks for the working directory.
+	asksForDir = lazyregexp.New(`process\.cwd\(\)|os\.getcwd\(\)|Path\.cwd\(\)|os\.Getwd\(\)`)
+	// notForWork matches lines in which that only serves settings or logs.
+	notForWork = lazyregexp.New(`(?i)\.env\b|dotenv|\blogs?\b|log(ger|_?file|_?dir|_?path)|config|package\.json|^\s*(//|/?\*|#)`)
+	// bundled matches code that includes its dependencies, which all ask for the working directory.
+	bundled = lazyregexp.New(`__commonJS|__webpack_require__|__nccwpck_require__|// (\.\./)*node_modules/|#region (\.\./)*node_modules/`)
+)
+
+// maxLine is the length of a line of code above which the file was minified, in bytes.
+const maxLine = 1000
+
+// usesWorkDir reports whether code works in the directory in which it starts.
+func usesWorkDir(code string) bool {
+	if !asksForDir.MatchString(code) || bundled.MatchString(code) {
+		return false
+	}
+
+	for line := range strings.Lines(code) {
+		if len(line) < maxLine && asksForDir.MatchString(line) && !notForWork.MatchString(line) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// emptyWorkDir makes a server start in a directory of its own, so that a trace tells it apart from the home directory. It
+// returns "" if the server has a working directory already.
+func emptyWorkDir(h store.Home, s *transport.Server) (string, error) {
+	if s.Dir != "" || s.Sandbox.Container != nil {
+		return "", nil
+	}
+
+	if err := os.MkdirAll(h.Path("cache"), 0o700); err != nil {
+		return "", err
+	}
+
+	dir, err := os.MkdirTemp(h.Path("cache"), "start-")
+	if err != nil {
+		return "", err
+	}
+
+	s.Dir, s.Sandbox.Mounts = dir, append(s.Sandbox.Mounts, sandbox.Mount{Path: dir, Write: true})
+
+	return dir, os.Chmod(dir, 0o777) // The server may run as another user, and only the user can enter the parent.
+}
+
+// looksAround reports whether a server searched its working directory for something other than what it saves there itself.
+func looksAround(seen *learn.Recorder, dir string) bool {
+	return slices.ContainsFunc(seen.Sought(dir), func(name string) bool { return !learn.Incidental(name) })
+}
+
+// theProject is the permission for the project. It also makes the project the working directory.
+func theProject() manifest.Permissions {
+	return manifest.Permissions{Filesystem: []manifest.PathPermission{{Path: "${workspace}", Access: "write"}}}
+}
+
+// proposeProject adds the project to the permissions of a server that seems to work in it. The user sees it before agreeing.
+func (t *Trial) proposeProject(m *manifest.Manifest) {
+	if t.Project.Global || !t.Launcher.Wide(t.Launcher.Workspace(t.Project)) {
+		m.Permissions = widest(m.Permissions, theProject())
+	}
+}
+
+func speaksOfProject(c core.Capability) bool {
+	return c.Type == core.Tool && aboutProject.MatchString(c.Description+" "+string(c.Schema))
+}
+
+// namesFiles reports whether the user has told a server where its files are. Its code then only falls back to the working directory.
+func namesFiles(m *manifest.Manifest) bool {
+	return m.Permissions != nil && len(m.Permissions.Filesystem) > 0
+}
