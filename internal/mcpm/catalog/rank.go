@@ -15,8 +15,11 @@ import (
 type listing struct {
 	Server wire.Server
 	Labels core.Labels
-	Terms  map[string]string // Terms has the terms of each field, each between two spaces of its own.
+	Terms  map[string]string `json:"-"` // Terms has the terms of each field, each between two spaces of its own.
 }
+
+// fields are the fields that a search reads.
+var fields = []string{analysis.Name, analysis.Text, analysis.Tools, analysis.Spell}
 
 // maxRepeats is how often a term is kept in a field. More would hardly change its score.
 const maxRepeats = 3
@@ -26,7 +29,7 @@ func listingOf(e *catalogs.Entry) *listing {
 	l := &listing{Server: summary(e), Labels: d.Labels, Terms: map[string]string{}}
 
 	for _, f := range analysis.Fields(d) {
-		if !slices.Contains([]string{analysis.Name, analysis.Text, analysis.Tools, analysis.Spell}, f.Name) {
+		if !slices.Contains(fields, f.Name) {
 			continue
 		}
 

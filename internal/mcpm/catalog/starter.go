@@ -26,7 +26,12 @@ import (
 //go:embed starter.zip
 var starter string
 
-const indexFile = "index.json"
+// The terms are not in the index, because decoding them as JSON would take most of the time of a search. Their file has a line
+// for each server and field.
+const (
+	indexFile = "index.json"
+	termsFile = "terms.txt"
+)
 
 var openStarter = sync.OnceValues(func() (*zip.Reader, error) { return zip.NewReader(strings.NewReader(starter), int64(len(starter))) })
 
@@ -54,7 +59,22 @@ func readStarter(file string, into any) error {
 
 // starterIndex returns the search terms of the starter catalog. Callers must not change them.
 var starterIndex = sync.OnceValues(func() (all []*listing, err error) {
-	err = readStarter(indexFile, &all)
+	if err := readStarter(indexFile, &all); err != nil {
+		return nil, err
+	}
+
+	archive, _ := openStarter() // It was just read.
+
+	terms, err := fs.ReadFile(archive, termsFile)
+	rest := string(terms)
+
+	for _, l := range all {
+		l.Terms = map[string]string{}
+		for _, field := range fields {
+			l.Terms[field], rest, _ = strings.Cut(rest, "\n")
+		}
+	}
+
 	return all, err
 })
 
@@ -108,6 +128,19 @@ func WriteStarter(to io.Writer, entries []catalogs.Entry) error {
 
 	if err := add(indexFile, index); err != nil {
 		return err
+	}
+
+	terms, err := archive.CreateHeader(&zip.FileHeader{Name: termsFile, Method: zip.Store})
+	if err != nil {
+		return err
+	}
+
+	for _, l := range index {
+		for _, field := range fields {
+			if _, err := fmt.Fprintln(terms, l.Terms[field]); err != nil {
+				return err
+			}
+		}
 	}
 
 	return archive.Close()

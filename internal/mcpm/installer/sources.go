@@ -24,8 +24,8 @@ type keeping struct {
 // keeping returns the provider for a solution in which the servers in locked should keep their versions.
 func (pl *Plan) keeping(roots []resolve.Root, locked map[core.Name]string) (resolve.Provider, error) {
 	h, err := pl.Versions.Home()
-	if err != nil {
-		return nil, err
+	if err != nil || pl.Solver.Prefer != resolve.PreferLocked {
+		return pl.Solver.Provider, err
 	}
 
 	k := &keeping{Provider: pl.Solver.Provider, report: pl.installer.Report, kept: map[core.Name][]string{}, settled: map[core.Name]bool{}}
@@ -42,7 +42,7 @@ func (pl *Plan) keeping(roots []resolve.Root, locked map[core.Name]string) (reso
 
 		if !moves && h.Lacking(e, store.Platform) == "" {
 			k.kept[name] = append(k.kept[name], version)
-			k.settled[name] = store.IsCatalog(e.Registry) && pl.Solver.Prefer == resolve.PreferLocked && pl.Versions.IsPublic(name, e)
+			k.settled[name] = store.IsCatalog(e.Registry) && pl.Versions.IsPublic(name, e)
 		}
 	}
 
