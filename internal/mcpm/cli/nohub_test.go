@@ -52,6 +52,23 @@ func TestStarterNeedsNoRegistry(t *testing.T) {
 	}
 }
 
+func TestAssistantWithoutHub(t *testing.T) {
+	w := newWorld(t)
+	w.withoutHub().publish("com.acme/weather", "1.0.0", "acme-weather")
+
+	s := w.asHost(nil)
+
+	if text, _, _ := w.call(s, "search_servers", map[string]any{"query": "weather"}); !strings.Contains(text, `"origin":"official"`) {
+		t.Error(text)
+	}
+
+	for name, want := range map[string]string{"com.acme/weather": "From the official MCP Registry. Not verified", memory: "From the starter catalog."} {
+		if text, _, _ := w.call(s, "installation", map[string]any{"name": name}); !strings.Contains(text, want) {
+			t.Error(text)
+		}
+	}
+}
+
 func TestAuditAsksOSV(t *testing.T) {
 	w := newWorld(t)
 	p := w.withoutHub()

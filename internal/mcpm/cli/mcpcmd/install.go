@@ -16,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/nameref"
+	"github.com/mcphub/mcphub/internal/mcpm/versions"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
@@ -56,7 +57,8 @@ func (o *options) plan(ctx context.Context, in installIn) (*plan, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTime)
 	defer cancel()
 
-	if _, err := nameref.ParseRef(in.Name); err != nil {
+	ref, err := nameref.ParseRef(in.Name)
+	if err != nil {
 		return nil, err
 	}
 
@@ -67,7 +69,32 @@ func (o *options) plan(ctx context.Context, in installIn) (*plan, error) {
 
 	changes := cmp.Or(strings.TrimSpace(told.out+"\n"+told.err), noChanges)
 
+	if changes != noChanges {
+		changes += o.provenance(ctx, ref)
+	}
+
 	return &plan{Changes: changes, Command: o.command(in)}, nil
+}
+
+// provenance returns a line with the source of a server without a hub, and what was not verified. A quiet install omits both.
+func (o *options) provenance(ctx context.Context, ref nameref.Ref) string {
+	source := o.Versions(nil)
+	if !source.IsPublic(ref.Name, nil) || (!ref.Given && source.PreferTested(ref.Name) != nil) {
+		return ""
+	}
+
+	var f *versions.Fetched
+
+	version, err := source.Find(ctx, ref.Name, ref.Rng)
+	if err == nil {
+		f, err = source.Fetch(ctx, ref.Name, version)
+	}
+
+	if err != nil {
+		return "\nIt is not from a hub. Not verified: its publisher and its code."
+	}
+
+	return "\nFrom " + core.OriginName(f.Registry) + ". " + f.Trust.Label()
 }
 
 // command returns the command that installs it in a terminal.

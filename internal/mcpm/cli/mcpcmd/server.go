@@ -58,6 +58,8 @@ func New(a *app.App, main Main) *cobra.Command {
 }
 
 func (o *options) run(ctx context.Context) error {
+	o.Everywhere = o.DirFlag == ""
+
 	ctx, stop := transport.WithClient(ctx, o.Files[0], o.Files[1])
 	defer stop()
 

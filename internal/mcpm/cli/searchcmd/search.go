@@ -89,7 +89,7 @@ func (o *searchOptions) run(ctx context.Context) error {
 
 	t := term.Table{Flex: []int{2}, Least: 36, Drop: []int{5, 3, 4}, Colors: []func(string) string{o.IO.Accent, nil, nil, o.IO.Dim, o.IO.Dim, o.IO.Dim}}
 	for _, s := range res.Servers {
-		t.Row(s.Name, s.Version, o.describe(s.Server), counted(s.Tools, "tool"), o.remark(s.Server), installs(s.Installs))
+		t.Row(s.Name, o.version(s.Server), o.describe(s.Server), counted(s.Tools, "tool"), o.remark(s.Server), installs(s.Installs))
 	}
 
 	t.Print(o.IO)
@@ -177,12 +177,18 @@ func counted(n int, noun string) string {
 	return core.Plural(n, noun)
 }
 
-// remark names the source of a server without a hub, and with -v says how completely a hub's server is described.
+// version returns the version of a server, and without a hub its source, which narrow terminals must not drop.
+func (o *searchOptions) version(s wire.Server) string {
+	if o.WithoutHub() {
+		return s.Version + " (" + s.Origin + ")"
+	}
+
+	return s.Version
+}
+
+// remark says with -v how completely a server is described.
 func (o *searchOptions) remark(s wire.Server) string {
-	switch {
-	case o.WithoutHub():
-		return s.Origin
-	case s.Score == 0 || o.IO.Verbosity < 1:
+	if s.Score == 0 || o.IO.Verbosity < 1 {
 		return ""
 	}
 

@@ -83,7 +83,7 @@ func packagesNamed(ctx context.Context, a *app.App, name, rng string) []choice {
 
 // error returns the error for scripts, which names the command for each choice.
 func (c *choices) error(verb string, cause error) error {
-	e := core.Errorf(core.KindOf(cause), "%q is the name of a package, not of a listed server. Anyone can publish a package, so you must choose", c.name)
+	e := core.Errorf(core.KindOf(cause), "no server has the full name %q, but a package does. Anyone can publish one, so you must choose", c.name)
 
 	var hints []string
 
