@@ -96,7 +96,7 @@ func (s *session) await(ctx context.Context, x *exchange, m *jsonrpc.Message) (_
 
 	for {
 		if asked != nil {
-			if questions := x.run.takeQuestions(); len(questions) > 0 {
+			if questions := x.run.takeQuestions(x.call); len(questions) > 0 {
 				answer, err := s.suspend(x, m, questions)
 				return answer, true, err
 			}
@@ -143,7 +143,7 @@ func (x *exchange) relate(clientID json.RawMessage) {
 	defer x.run.mu.Unlock()
 
 	if x.call != nil {
-		x.call.clientID = clientID
+		x.call.clientID, x.call.suspended = clientID, clientID == nil
 	}
 }
 
@@ -169,7 +169,7 @@ func (s *session) prepareRepeat(ctx context.Context, x *exchange, m *jsonrpc.Mes
 		return task != nil, nil
 	}
 
-	if x.run.meta == nil || s.isStateless() || !mentions(result, inputRequired) {
+	if s.isStateless() || !(mentions(result, inputRequired) || mentions(result, "inputRequests")) {
 		return false, nil
 	}
 

@@ -31,6 +31,27 @@ func takesInput(method string) bool {
 	return method == "tools/call" || method == "prompts/get" || method == "resources/read"
 }
 
+// question is a request of a server for a stateless client.
+type question struct {
+	*jsonrpc.Message
+	of *pendingCall // of is the suspended call that it belongs to, or nil if any call can carry it.
+}
+
+// suspendedCall returns the newest call if the server has only suspended ones, or nil. The caller holds r.mu.
+func (r *serverConn) suspendedCall() (newest *pendingCall) {
+	for _, c := range r.pending {
+		if c.clientID != nil {
+			return nil
+		}
+
+		if c.suspended && (newest == nil || c.id > newest.id) {
+			newest = c
+		}
+	}
+
+	return newest
+}
+
 // addQuestion keeps a request of the server until a request of the client can carry it.
 func (r *serverConn) addQuestion(m *jsonrpc.Message) error {
 	if !slices.Contains([]string{"elicitation/create", "sampling/createMessage", "roots/list"}, m.Method) {
@@ -44,7 +65,7 @@ func (r *serverConn) addQuestion(m *jsonrpc.Message) error {
 		return errTooManyRequests
 	}
 
-	r.questions = append(r.questions, m)
+	r.questions = append(r.questions, question{m, r.suspendedCall()})
 
 	select {
 	case r.asked <- struct{}{}:
@@ -59,18 +80,27 @@ func (r *serverConn) dropQuestion(id json.RawMessage) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	if i := slices.IndexFunc(r.questions, func(q *jsonrpc.Message) bool { return bytes.Equal(q.ID, id) }); i >= 0 {
+	if i := slices.IndexFunc(r.questions, func(q question) bool { return bytes.Equal(q.ID, id) }); i >= 0 {
 		r.lacksRoots = r.lacksRoots || r.questions[i].Method == "roots/list"
 		r.questions = slices.Delete(r.questions, i, i+1)
 	}
 }
 
-// takeQuestions removes and returns the questions. Servers ask for the roots at their start, and may have given up long
-// before the first call, so such a server is told to ask again.
-func (r *serverConn) takeQuestions() []*jsonrpc.Message {
+// takeQuestions removes and returns the questions that a call can carry. Servers ask for the roots at their start, and may have
+// given up long before the first call, so such a server is told to ask again.
+func (r *serverConn) takeQuestions(call *pendingCall) (questions []*jsonrpc.Message) {
 	r.mu.Lock()
-	questions, remind := r.questions, r.lacksRoots
-	r.questions, r.lacksRoots = nil, false
+	r.questions = slices.DeleteFunc(r.questions, func(q question) bool {
+		if q.of == nil || q.of == call {
+			questions = append(questions, q.Message)
+			return true
+		}
+
+		return r.pending[q.of.id] == nil // Its call has ended.
+	})
+
+	remind := r.lacksRoots
+	r.lacksRoots = false
 	r.mu.Unlock()
 
 	if remind {
@@ -202,15 +232,20 @@ func (s *session) askAll(ctx context.Context, b *backend, related json.RawMessag
 	return responses, nil
 }
 
-// signInputs is signed for the input requests in a result. The state of those that mcpm adds has its prefix.
+// signInputs is signed for the input requests in a result. The state of those that mcpm adds has its prefix. Servers
+// of the Go SDK also return input requests after initialize, from the second round on, and then without a type.
 func (b *backend) signInputs(r *serverConn, result json.RawMessage) json.RawMessage {
-	if r.meta == nil || !(mentions(result, "inputRequests") || bytes.Contains(result, []byte(`\u00`))) {
+	if !(mentions(result, "inputRequests") || bytes.Contains(result, []byte(`\u00`))) {
 		return result
 	}
 
 	fields := objectOf(result)
-	if fields["inputRequests"] == nil || r.isOwn(fields["requestState"]) {
+	if !jsonrpc.Present(fields["inputRequests"]) || r.isOwn(fields["requestState"]) {
 		return result
+	}
+
+	if fields["taskId"] == nil {
+		fields.addMissing("resultType", inputRequired)
 	}
 
 	fields.edit("inputRequests", func(requests object) {

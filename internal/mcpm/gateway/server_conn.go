@@ -29,9 +29,9 @@ type serverConn struct {
 	cause    error // cause says why the connection ended. It is set before closed is closed.
 	lastUsed time.Time
 
-	questions  []*jsonrpc.Message // questions holds the requests of the server for a stateless client.
-	lacksRoots bool               // lacksRoots means that the server gave up waiting for the roots.
-	taskTokens map[string]bool    // taskTokens holds the progress tokens of calls that continue as tasks.
+	questions  []question      // questions holds the requests of the server for a stateless client.
+	lacksRoots bool            // lacksRoots means that the server gave up waiting for the roots.
+	taskTokens map[string]bool // taskTokens holds the progress tokens of calls that continue as tasks.
 }
 
 func newServerConn(conn *transport.Conn) *serverConn {
@@ -47,6 +47,7 @@ type pendingCall struct {
 	clientID     json.RawMessage // clientID is the request of the client that it belongs to, or nil.
 	token        json.RawMessage // token is the progress token.
 	acknowledged bool
+	suspended    bool // suspended means that the client has yet to repeat the request.
 	stream       bool // stream marks a subscription, which stays pending without keeping the server busy.
 	answer       func(*jsonrpc.Message)
 }

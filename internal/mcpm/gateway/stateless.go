@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
@@ -31,6 +32,11 @@ func checkStateless(method string, meta object) *rpcError {
 		return unsupportedVersion(version)
 	case slices.Contains(sessionMethods, method):
 		return failed(jsonrpc.MethodNotFound, "MCP %s has no method %q", version, method)
+	case strings.HasPrefix(method, "tasks/") && objectOf(objectOf(meta[jsonrpc.MetaCapabilities])["extensions"])[tasksExtension] == nil:
+		e := failed(jsonrpc.MissingCapability, "%s needs the extension %s among the capabilities of the client", method, tasksExtension)
+		e.Data = jsonrpc.Encode(map[string]any{"requiredCapabilities": map[string]any{"extensions": map[string]object{tasksExtension: {}}}})
+
+		return e
 	}
 
 	return nil

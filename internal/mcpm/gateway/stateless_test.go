@@ -113,6 +113,7 @@ func TestStatelessHTTP(t *testing.T) {
 		{"tools/call", `"name":"x",` + meta, "2026-07-28", "tools/call", 400, "Mcp-Name"},
 		{"tools/list", "", "2026-07-28", "tools/list", 400, "-32602"},
 		{"tools/list", strings.ReplaceAll(meta, "2026", "2099"), "2099-07-28", "tools/list", 400, `"requested":"2099-07-28"`},
+		{"tasks/get", meta, "2026-07-28", "tasks/get", 400, "-32021"},
 		{"ping", meta, "2026-07-28", "ping", 404, "-32601"},
 		{"unheard/of", meta, "2026-07-28", "unheard/of", 404, "-32601"},
 	} {
@@ -129,4 +130,12 @@ func TestStatelessHTTP(t *testing.T) {
 			t.Errorf("%+v: %d %s", c, w.Code, got)
 		}
 	}
+}
+
+// TestInputRequestsAfterInitialize: a server that knows both versions may ask in a result although it was initialized.
+func TestInputRequestsAfterInitialize(t *testing.T) {
+	c := dialogWith(t, scripted("both", `{"tools":{}}`, func(*jsonrpc.Message, func(string)) string {
+		return `{"requestState":"second","inputRequests":{"a":{"method":"elicitation/create","params":{"message":"sure?"}}}}`
+	}))
+	c.ask("tools/call", `"name":"x",`+statelessMeta("{}"), `"resultType":"input_required"`, `"requestState":"second"`, "both asks: sure?")
 }
