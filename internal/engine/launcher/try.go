@@ -165,3 +165,9 @@ func (a Attempt) options(in *Installed, c Confinement) Options {
 		Grants: c.Grants, Values: a.Values, InArgs: a.InArgs, Chosen: in.Locked.Options,
 	}
 }
+
+// ExpectsTools reports whether a server should have tools. Only a publisher can say that resources or prompts are all it has.
+func (in *Installed) ExpectsTools() bool {
+	declared := manifest.CapabilitiesOf(in.Manifest)
+	return len(declared) == 0 || len(ToolNames(declared)) > 0 || in.Locked.Of(in.Name).Unlisted()
+}

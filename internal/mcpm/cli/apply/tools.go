@@ -42,7 +42,7 @@ func (pl *Plan) explainTools(ctx context.Context, a *app.App, st installer.Step,
 	}
 
 	switch {
-	case len(listed) == 0 && len(declared) == len(capabilities):
+	case len(listed) == 0 && in.ExpectsTools():
 		a.IO.Warnf("%s starts, but offers no tools", st.ID())
 	case len(listed) < len(declared):
 		a.IO.Warnf("%s offers only %d of its %d tools. It lacks %s", st.ID(), len(listed), len(declared),

@@ -27,6 +27,8 @@ import (
 // Guards creates the guards of one command, which share their secrets.
 type Guards struct {
 	*app.App
+	Silent bool // Silent hides the output of servers that is not a message.
+
 	vault   guard.Vault
 	log     audit.Log
 	findLog sync.Once
@@ -155,6 +157,10 @@ type printed struct{ *Guards }
 
 // Write implements [io.Writer]; p is one line.
 func (p printed) Write(line []byte) (int, error) {
+	if p.Silent {
+		return len(line), nil
+	}
+
 	p.tell.Lock()
 	defer p.tell.Unlock()
 

@@ -84,7 +84,7 @@ func (o *installOptions) described(ctx context.Context, l *onhub.Lookup, s snipp
 		return k.Name, r, nil
 	}
 
-	answer, err := o.IO.Choose(context.WithoutCancel(ctx), offer+"Use that? [Y/n]", "yn")
+	answer, err := o.IO.Choose(context.WithoutCancel(ctx), o.IO.Wrap(offer+"Use that? [Y/n]", 0), "yn")
 	if err != nil || answer != 'y' {
 		return "", nil, err
 	}

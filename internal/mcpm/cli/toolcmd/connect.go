@@ -77,6 +77,7 @@ func (o *target) connect(ctx context.Context, in *launcher.Installed, ask func(j
 	}
 
 	guards := guardcmd.New(o.App)
+	guards.Silent = o.IO.Verbosity <= 0
 
 	g, err := guards.For(in, l)
 	if err != nil {

@@ -11,7 +11,6 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/store"
-	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/guardcmd"
@@ -202,10 +201,10 @@ func (s *serverStatus) start(ctx context.Context, o *target, in *launcher.Instal
 		return err
 	}
 
-	n, capabilities := len(tools), manifest.CapabilitiesOf(in.Manifest)
+	n := len(tools)
 	s.State, s.Tools = working, &n
 
-	if n == 0 && len(launcher.ToolNames(capabilities)) == len(capabilities) {
+	if n == 0 && in.ExpectsTools() {
 		s.State, s.Problem, s.Hint = attention, "it offers no tools", "check its values and its choice of tools: mcpm config"+s.project.Flag()+" "+s.Name
 	}
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
@@ -103,7 +104,7 @@ func (o *target) showTool(in *launcher.Installed, t tool) {
 			facts, example = facts+", required", example+" "+shell.Quote(name+"=VALUE")
 		}
 
-		facts += app.Join(", one of ", strings.Join(p.choices(), " ")) + app.Join(", default ", string(p.Default))
+		facts += app.Join(", one of ", strings.Trim(string(jsonrpc.Encode(append([]any{}, p.Enum...))), "[]")) + app.Join(", default ", string(p.Default))
 		o.IO.Printf("\n  %s  %s\n", o.IO.Accent(progress.Clean(name)), o.IO.Dim(o.IO.Wrap(progress.Clean(facts), 4)))
 
 		if p.Description != "" {
