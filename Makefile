@@ -34,7 +34,7 @@ build: ## build bin/mcphub and bin/mcpm
 test: ## unit, conformance, and end-to-end tests, with PostgreSQL and S3 where they can be installed
 	@scripts/test.sh test $(TESTFLAGS)
 
-test-%: ## a suite with a heavy program: browser, containers, api-clients, scanners, templates, failover, opensearch, weaviate
+test-%: ## a suite with a heavy program: browser, containers, api-clients, scanners, templates, failover, opensearch, weaviate, windows
 	@scripts/test.sh suite $* $(TESTFLAGS)
 
 test-all: test ## test, and then all suites

@@ -118,6 +118,13 @@ func scripts(dir string, more ...string) testscript.Params {
 				}
 			}
 
+			testdata, err := filepath.Abs("testdata")
+			if err != nil {
+				return err
+			}
+
+			env.Setenv("TESTDATA", testdata)
+
 			realHome, err := os.UserHomeDir()
 			if err != nil {
 				return err

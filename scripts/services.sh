@@ -5,7 +5,7 @@
 #   scripts/services.sh stop [NAME...]    stops what start started, by its process ID; by default everything
 #   scripts/services.sh env               prints shell lines that tell the tests what is running
 #
-# The other names are opensearch, weaviate, engines, oras, actionlint, and nginx. A service that cannot be installed or started
+# The other names are opensearch, weaviate, engines, oras, actionlint, nginx, and wine. A service that cannot be installed or started
 # gets a note on stderr and is no error: the tests that need it skip, or fail with MCPHUB_TEST_ALL=1.
 set -u
 
@@ -133,6 +133,9 @@ lacking() {
 start_engines() { lacking dockerd:docker.io podman:podman runc:runc newuidmap:uidmap rootlesskit:rootlesskit skopeo:skopeo ip:iproute2; }
 start_nginx() { lacking nginx:nginx; }
 
+start_wine() { "$root/scripts/wine.sh" start; }
+stop_wine() { "$root/scripts/wine.sh" stop; }
+
 # ORAS pushes artifacts that are not images. Debian does not have it.
 start_oras() { command -v oras >/dev/null || from_conda oras 1.2.3 || from_source oras.land/oras/cmd/oras v1.2.3; }
 
@@ -191,7 +194,7 @@ start)
 	wait
 	;;
 stop)
-	[ $# -gt 0 ] || set -- opensearch weaviate s3 postgres
+	[ $# -gt 0 ] || set -- wine opensearch weaviate s3 postgres
 	for name; do "stop_$name"; done
 	;;
 env) print_env ;;

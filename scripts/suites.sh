@@ -2,7 +2,7 @@
 # The suites that need a heavy outside program. `make test` leaves them out, `make test-NAME` runs one, and .ci/run runs
 # those whose paths changed recently.
 
-suites="browser containers api-clients scanners templates failover opensearch weaviate"
+suites="browser containers api-clients scanners templates failover opensearch weaviate windows"
 
 # suite NAME sets these variables:
 #
@@ -21,7 +21,7 @@ suite() {
 		budget=360
 		;;
 	containers)
-		tests='TestDocker|TestDockerScripts|TestPodmanScripts|TestOtherClients|TestContainer[A-Za-z]+|TestTryContainer|TestRootless'
+		tests='TestDocker|TestDockerScripts|TestPodmanScripts|TestOtherClients|TestContainer[A-Za-z]+|TestRootless'
 		services='engines oras'
 		covers='internal/engine/sandbox internal/engine/launcher internal/engine/packages/images internal/hub/oci internal/hub/backend/blobstore internal/mcpm/cli/publish e2e/testdata/docker'
 		budget=480
@@ -57,6 +57,12 @@ suite() {
 		packages=internal/hub/backend/weaviate
 		services='postgres opensearch weaviate'
 		covers='internal/hub/search internal/hub/jobs internal/hub/backend/cluster internal/hub/backend/opensearch internal/hub/backend/conform scripts/search.sh'
+		;;
+	windows)
+		tests=TestWindows
+		services='engines wine'
+		covers='cmd/mcpm internal/lib internal/format internal/engine internal/mcpm e2e/testdata/windows e2e/testdata/winapp scripts/wine.sh scripts/wine-skips.txt'
+		budget=300
 		;;
 	*)
 		echo "unknown suite $1; there are: $suites" >&2

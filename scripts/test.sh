@@ -18,7 +18,7 @@ without() { grep -vxFf <(printf '%s\n' "$@") || true; }
 among() { grep -xFf <(printf '%s\n' "$@") || true; }
 directories() { sed -E 's|^|./|; s|/[^/]*$||' | sort -u; }
 selected() { go list -e ${PACKAGES:-./...} | sed "s|^$(go list -m)|.|"; }
-containing() { { git grep --untracked -lE "$1" -- '*.go' ':!*/testdata/*' || true; } | directories; }
+containing() { { git grep --untracked -lE "$1" -- '*.go' ':!*/testdata/*' "${@:2}" || true; } | directories; }
 
 skip='' heavy=''
 for name in $suites; do
@@ -49,8 +49,8 @@ run() {
 	local name=$1 budget=$2 status=0 cores
 	shift 2
 	cores=$(getconf _NPROCESSORS_ONLN)
-	step "$name" "$budget" go tool gotestsum --format-hide-empty-pkg --jsonfile "$MCPHUB_TEST_RUN/last.json" -- \
-		-vet=off -timeout 60m -p $((cores + 1)) -parallel $((cores + 2)) "$@" || status=$?
+	step "$name" "$budget" go tool gotestsum --format-hide-empty-pkg --jsonfile "$MCPHUB_TEST_RUN/last.json" --raw-command -- \
+		env GOOS="${TEST_GOOS:-}" go test -json -vet=off -timeout 60m -p $((cores + 1)) -parallel $((cores + 2)) "$@" || status=$?
 	cat "$MCPHUB_TEST_RUN/last.json" >>"$MCPHUB_TEST_RUN/tests.json"
 	return "$status"
 }
@@ -67,15 +67,35 @@ run_race() {
 		-gcflags='golang.org/x/crypto/scrypt=-race=false' "$@" $(concurrent)
 }
 
+# run_in_wine runs the tests of mcpm's packages that use files or processes, built for Windows. Only a hub runs most of the scans.
+# Go's cache of results does not see the files that a test reads under Wine.
+run_in_wine() {
+	if ! scripts/wine.sh start; then
+		remark "Left out the tests for Windows: Wine cannot be set up here."
+		[ -z "${MCPHUB_TEST_ALL:-}" ]
+		return
+	fi
+
+	local packages
+	packages=$(selected | grep -E '^\./internal/(lib|format|engine|mcpm)/' | grep -v '^\./internal/engine/scan' |
+		among $(containing '^func Test') | among $(containing '"(os|os/exec|path/filepath|syscall)"$' ':!*_test.go') |
+		without $(awk '$2 == "*" { print "./internal/" $1 }' scripts/wine-skips.txt))
+	TEST_GOOS=windows run "suite windows: packages" "$budget" -short -count=1 -exec "$PWD/scripts/wine.sh test" "$@" $packages
+}
+
 run_suite() {
 	local name=$1 status=0 engines
 	shift
 	suite "$name"
-	engines=$(printf '%s\n' $services | among opensearch weaviate)
+	engines=$(printf '%s\n' $services | among opensearch weaviate wine)
 
 	start $services || status=$?
 	if [ "$status" = 0 ] && [ -n "$packages" ]; then
 		run "suite $name: packages" "$budget" "$@" $(printf './%s\n' $packages) || status=$?
+	fi
+
+	if [ "$status" = 0 ] && [ "$name" = windows ]; then
+		run_in_wine "$@" || status=$?
 	fi
 
 	if [ "$status" = 0 ] && [ -n "$tests" ]; then

@@ -27,7 +27,7 @@ type Confinement struct {
 	Grants    sandboxpolicy.Grants
 }
 
-// SandboxedByDefault reports whether servers from a hub run in a sandbox by default.
+// SandboxedByDefault reports whether all installed servers run in a sandbox, without a choice at their installation.
 func (ln *Launcher) SandboxedByDefault() (bool, error) {
 	s, err := ln.Settings()
 	if err != nil {
@@ -57,7 +57,7 @@ func (ln *Launcher) Fits(p store.Project, name core.Name, m *manifest.Manifest, 
 		return err
 	}
 
-	if on, err := ln.SandboxedByDefault(); err != nil || !on || kept.Everything {
+	if c, err := ln.Confinement(in, Asked{}); err != nil || !c.On {
 		return err
 	}
 
@@ -166,7 +166,7 @@ func (ln *Launcher) Ended(in *Installed) {
 
 // checkArguments reports paths in the arguments and variables of a server that it cannot access.
 func (ln *Launcher) checkArguments(in *Installed, s *transport.Server) {
-	if s.Sandbox.Container != nil {
+	if s.Sandbox.Container != nil || slices.Contains(sandbox.Unenforced(ln.OS), sandbox.Files) {
 		return
 	}
 
@@ -207,8 +207,8 @@ type Asked struct {
 	Allow   []string // Allow holds the permissions for this run.
 }
 
-// Confinement returns how a server runs: by the flags, else by mcpm allow, else by the settings. The default on Linux
-// is a sandbox for servers from a hub, and none for working copies.
+// Confinement returns how a server runs: by the flags, else by mcpm allow, else by the settings. The default is a
+// sandbox for installed servers, on macOS and Windows the one that their installation chose, and none for working copies.
 func (ln *Launcher) Confinement(in *Installed, asked Asked) (Confinement, error) {
 	s, err := ln.Settings()
 	if err != nil {
@@ -233,8 +233,14 @@ func (ln *Launcher) Confinement(in *Installed, asked Asked) (Confinement, error)
 		c.On = true
 	case kept.Everything:
 		c.On, c.Container = false, false
-	case s.From("sandbox") == "" && (in.Locked != nil || in.Packed != nil) && ln.OS == "linux":
+	case s.From("sandbox") == "" && (in.Locked != nil || in.Packed != nil) && (ln.OS == "linux" || kept.Sandbox != ""):
 		c.On = true
+	}
+
+	if c.On && kept.Sandbox == grants.Container {
+		c.Container = true
+	} else if c.On && kept.Sandbox == grants.Native && !c.Container {
+		c.Grants = append(c.Grants, "waive="+sandbox.Resources) // Seatbelt has no limits, and still protects files and the network.
 	}
 
 	return c, nil

@@ -8,6 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
 // TestDenied: the hint names the missing permission, which can differ from the requested host. There is no hint if no
@@ -20,7 +21,7 @@ func TestDenied(t *testing.T) {
 
 	for missing, want := range map[string]string{
 		"10.1.2.3:5432": "hint: to allow it: mcpm allow @acme/db net=10.1.2.3:5432\n",
-		"[fd00::1]:80":  "hint: to allow it: mcpm allow @acme/db 'net=[fd00::1]:80'\n", "": "",
+		"[fd00::1]:80":  "hint: to allow it: mcpm allow @acme/db " + shell.Quote("net=[fd00::1]:80") + "\n", "": "",
 	} {
 		var said bytes.Buffer
 

@@ -125,7 +125,7 @@ func (ln *Launcher) Launch(ctx context.Context, p store.Project, name core.Name,
 		return nil, &valuesError{err}
 	}
 
-	tree, err := ln.openDependencies(&o)
+	ln, tree, err := ln.openPackages(ctx, &o)
 	if err != nil {
 		return nil, err
 	}
@@ -258,12 +258,11 @@ func (ln *Launcher) confine(ctx context.Context, at sandboxpolicy.Machine, m *ma
 	}
 
 	if o.Contained {
-		settings, err := ln.Settings()
+		with, err := ln.runtimes(ctx, o)
 		if err != nil {
 			return err
 		}
 
-		with := sandboxpolicy.Runtimes{Images: settings.RuntimeImages, Pull: func(ref string) error { return ln.Packages.Pull(ctx, ref) }}
 		if done, err := at.OnRuntime(m, s, set, o.Grants, with); done {
 			return err
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
@@ -125,10 +126,7 @@ func (sv *Supervisor) lacksPath(s *transport.Server, f Failure) (permission, act
 			path = u.Path
 		}
 
-		if rest, ok := strings.CutPrefix(path, "~/"); ok {
-			path = filepath.Join(at.Home, rest)
-		}
-
+		path = paths.FromHome(at.Home, path)
 		if path = filepath.Clean(path); !filepath.IsAbs(path) || ofMachine(path) {
 			continue
 		}

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 )
 
 // provideAuthor lets a server that may change a Git repository commit under the user's name. It does not get the user's
@@ -31,7 +31,7 @@ func (ln *Launcher) provideAuthor(ctx context.Context, s *transport.Server) erro
 		return nil
 	}
 
-	cmd := exec.CommandContext(ctx, "git", "config", "--global", "--includes", "--null", "--get-regexp", `^user\.(name|email)$`)
+	cmd := programs.Command(ctx, "git", "config", "--global", "--includes", "--null", "--get-regexp", `^user\.(name|email)$`)
 	cmd.Dir, cmd.Env = ln.Dir, ln.Environ()
 
 	out, err := cmd.Output()

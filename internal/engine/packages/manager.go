@@ -42,6 +42,8 @@ type Manager struct {
 	// Avoid reports whether a version should only be chosen if no other fits. It may be nil, and is set before the first lock.
 	Avoid func(kind, name, version string) bool
 
+	forLinux bool // forLinux is set by ForLinux.
+
 	mu      sync.Mutex
 	npm     map[string]*npm.Engine  // npm is indexed by registry.
 	pypi    map[string]*pypi.Engine // pypi is indexed by index and interpreter.

@@ -149,7 +149,7 @@ func (pm *Manager) engineWith(registry string, python Python) (*pypi.Engine, Pyt
 	}
 
 	e := &pypi.Engine{
-		Fetch: client, Indexes: settings.With(registry), Store: h.Trees(), Python: python.Python,
+		Fetch: client, Indexes: settings.With(registry), Store: h.Trees(), Python: pm.targetPython(python.Python),
 		Before: func(name string) time.Time { return s.NewestRelease("pypi", name) }, Show: pm.line.counter(),
 		Build: pm.builder(h), Interpreter: python.Path, Avoid: pm.avoids(core.PyPIPackage),
 	}
@@ -215,7 +215,7 @@ func (pm *Manager) nodeHost(ctx context.Context) npm.Host {
 		}
 	}
 
-	return h
+	return pm.targetHost(h)
 }
 
 // usesMusl reports whether a program was built for musl instead of glibc.

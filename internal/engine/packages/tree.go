@@ -16,7 +16,7 @@ import (
 )
 
 func (pm *Manager) fetchTree(ctx context.Context, h store.Home, art *store.Artifact, doc *Document) error {
-	id, trees := art.Tree.ID(store.Platform), h.Trees()
+	id, trees := art.Tree.ID(pm.platform()), h.Trees()
 
 	unlock, err := projectlock.Wait(ctx, pm.Report, "fetches "+art.Identifier+" "+art.Version, func() (func(), error) { return h.LockTree(id) })
 	if err != nil {
@@ -80,7 +80,7 @@ func setFiles(art *store.Artifact, platform, digest string) {
 
 // fill completes the tree of a package.
 func (pm *Manager) fill(ctx context.Context, b *contentstore.Builder, id string, art *store.Artifact, doc *Document) (TreeNote, string, error) {
-	note := TreeNote{Type: art.Type, Name: art.Identifier, Version: art.Version, Platform: store.Platform}
+	note := TreeNote{Type: art.Type, Name: art.Identifier, Version: art.Version, Platform: pm.platform()}
 
 	if err := pm.unpack(ctx, b, &note, doc); err != nil {
 		return note, "", err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"os"
-	"os/exec"
 	"path"
 	"path/filepath"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/bundle"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
@@ -133,7 +133,7 @@ func (k *Packer) run(ctx context.Context, label string, env []string, program st
 	ctx, cancel := context.WithTimeout(ctx, buildTime)
 	defer cancel()
 
-	cmd := exec.CommandContext(ctx, file, args...)
+	cmd := programs.Command(ctx, file, args...)
 	cmd.Dir, cmd.WaitDelay = k.Dir, time.Second
 	cmd.Env = append(slices.DeleteFunc(slices.Clone(k.Environ()), func(kv string) bool { return strings.HasPrefix(kv, "MCPM_") }), env...)
 

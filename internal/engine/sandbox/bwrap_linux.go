@@ -12,20 +12,12 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
 )
 
-// unsupportedError is an error of the init process about a missing feature.
-type unsupportedError struct{ text string }
-
-func (e *unsupportedError) Error() string { return e.text }
-
-// Unwrap returns ErrUnsupported.
-func (e *unsupportedError) Unwrap() error { return ErrUnsupported }
-
 // bwrapStderrFD is stderr of the program, since stderr of the init process has the messages of bubblewrap.
 const bwrapStderrFD = setupFD + 1
 
 // startBwrap starts a process with bubblewrap, on systems where this program cannot create namespaces. The init process
 // verifies the result. Programs without proxy support get no network, which would need a capability.
-func startBwrap(st *setup, rules []egress.Rule, in, out, errs *os.File) (*Process, error) {
+func startBwrap(st *setup, rules []egress.Rule, in, out, errs *os.File) (*supervised, error) {
 	own, err := os.Readlink("/proc/self/exe")
 	if err != nil {
 		return nil, err

@@ -19,8 +19,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// containerInit is process 1 of a container. It verifies what the engine created.
-func containerInit() {
+// containerInit is process 1 of a container. It verifies what the engine created. connect installs stdin, stdout and
+// stderr, and returns the control socket and the setup.
+func containerInit(connect func() (control, setupFile *os.File, err error)) {
 	signal.Ignore(ignoredSignals...)
 
 	late := time.AfterFunc(setupTime, func() { os.Exit(125) })
@@ -29,7 +30,7 @@ func containerInit() {
 		os.Exit(125)
 	}
 
-	control, setupFile, err := receiveFiles()
+	control, setupFile, err := connect()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(125)
@@ -37,7 +38,7 @@ func containerInit() {
 
 	fail := func(err error) {
 		sendMessage(control, message{Error: err.Error()}, nil)
-		os.Exit(125)
+		exitInit(125)
 	}
 
 	st, err := readSetup(setupFile)
@@ -76,7 +77,7 @@ func containerInit() {
 
 	code := reapChildren(pid)
 	sendMessage(control, message{Ended: true, Code: code}, nil)
-	os.Exit(code)
+	exitInit(code)
 }
 
 // receiveFiles connects to the socket of the parent and receives the setup and stdin, stdout and stderr, which it
@@ -126,7 +127,7 @@ func verifyIsolation(st *setup) error {
 	}
 
 	for _, c := range st.Checks {
-		if err := c.verify(); err != nil {
+		if err := c.verify(st.Relayed); err != nil {
 			return err
 		}
 	}
@@ -151,13 +152,18 @@ func verifyIsolation(st *setup) error {
 	return verifyReadOnly(st)
 }
 
-// verify checks that a path in the sandbox is the granted file, or is not the hidden one.
-func (c pathCheck) verify() error {
+// verify checks that a path in the sandbox is the granted file, or is not the hidden one. The files of another kernel have
+// other numbers here, so if they are shared, it only checks that the granted ones exist and the hidden ones are empty.
+func (c pathCheck) verify(shared bool) error {
 	var s unix.Stat_t
 
 	err := unix.Lstat(c.Path, &s)
 
 	same := err == nil && uint64(s.Dev) == c.Dev && s.Ino == c.Ino
+	if shared {
+		same = err == nil && (!c.Hidden || !isEmpty(c.Path))
+	}
+
 	switch {
 	case c.Hidden && same:
 		return fmt.Errorf("the engine exposes %s, which must be hidden", c.Path)
@@ -172,6 +178,16 @@ func (c pathCheck) verify() error {
 	}
 
 	return nil
+}
+
+func isEmpty(path string) bool {
+	if names, err := os.ReadDir(path); err == nil {
+		return len(names) == 0
+	}
+
+	info, err := os.Lstat(path)
+
+	return err == nil && info.Mode().IsRegular() && info.Size() == 0
 }
 
 // verifyCapabilities checks that this process has no capabilities and cannot gain any.

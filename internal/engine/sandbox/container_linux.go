@@ -3,7 +3,6 @@
 package sandbox
 
 import (
-	"cmp"
 	"context"
 	"debug/elf"
 	"errors"
@@ -12,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"syscall"
 	"time"
 
@@ -22,32 +20,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This program is mounted into the container as its init process. Through the socket it gets its setup, stdin, stdout
-// and stderr, so that the engine sees neither.
-const (
-	containerInitPath   = "/mcpm-sandbox-step"
-	containerSocketPath = "/mcpm-sandbox-socket"
-
-	engineTime = 20 * time.Second
-	queueTime  = 5 * time.Minute // queueTime is the time to wait while many other containers start.
-	// overheadMemory is used by the init process and the kernel.
-	overheadMemory = 96 << 20
-)
-
-// pathCheck identifies a file. The init process uses it to check that the engine, which resolves links itself, mounted
-// the granted file, or hid the hidden one.
-type pathCheck struct {
-	Path     string
-	Dev, Ino uint64
-	Hidden   bool // Hidden means that the path must not be this file.
-	Write    bool
-	source   string // source is the granted path on this machine.
-}
-
 // container is a running container.
 type container struct {
-	client  *engine.Client
-	id      string
+	created
 	control *os.File
 }
 
@@ -67,14 +42,7 @@ func (c *container) wait(said int) (int, error) {
 	return said, nil
 }
 
-func (c *container) remove() error {
-	ctx, cancel := context.WithTimeout(context.Background(), engineTime)
-	defer cancel()
-
-	return c.client.Remove(ctx, c.id)
-}
-
-func startContainer(st *setup, rules []egress.Rule, in, out, errs *os.File) (*Process, error) {
+func startContainer(st *setup, rules []egress.Rule, in, out, errs *os.File) (*supervised, error) {
 	client, err := engine.New(st.Container.Engine)
 	if err != nil {
 		return nil, fmt.Errorf("a container is %w: %w", ErrUnsupported, err)
@@ -108,10 +76,12 @@ func startContainer(st *setup, rules []egress.Rule, in, out, errs *os.File) (*Pr
 	}
 	defer door.close()
 
-	conf, err := containerConfig(st, info, img, door)
+	conf, err := containerConfig(st, info, img, door.hostFiles)
 	if err != nil {
 		return nil, err
 	}
+
+	conf.HostConfig.Mounts = append(conf.HostConfig.Mounts, bind(door.socket(), containerSocketPath, true))
 
 	setupFile, err := writeSetup(st)
 	if err != nil {
@@ -124,7 +94,7 @@ func startContainer(st *setup, rules []egress.Rule, in, out, errs *os.File) (*Pr
 		done = engine.AcquireSlot(ctx, filepath.Join(runtimeDir(), fmt.Sprintf("mcpm-create-%d", os.Getuid())), 1)
 	}
 
-	id, warnings, err := client.Create(ctx, conf)
+	made, err := create(ctx, client, st, conf)
 
 	done()
 
@@ -132,18 +102,13 @@ func startContainer(st *setup, rules []egress.Rule, in, out, errs *os.File) (*Pr
 		return nil, err
 	}
 
-	c := &container{client: client, id: id}
-	if err := checkWarnings(st, warnings); err != nil {
+	c := &container{created: made}
+	if err := client.Start(ctx, c.id); err != nil {
 		_ = c.remove()
 		return nil, err
 	}
 
-	if err := client.Start(ctx, id); err != nil {
-		_ = c.remove()
-		return nil, err
-	}
-
-	if c.control, err = door.accept(ctx, client, id); err == nil {
+	if c.control, err = door.accept(ctx, client, c.id); err == nil {
 		remapMounts(st, c.control)
 
 		err = sendFiles(c.control, setupFile, in, out, errs)
@@ -160,60 +125,15 @@ func startContainer(st *setup, rules []egress.Rule, in, out, errs *os.File) (*Pr
 	return newProcess(c, c.control, st, rules)
 }
 
-// inspectEngine requests the features of the engine and the configuration of the image at the same time.
-func inspectEngine(ctx context.Context, client *engine.Client, ref string) (engine.Info, engine.Image, error) {
-	type answer struct {
-		info engine.Info
-		err  error
-	}
-
-	said := make(chan answer, 1)
-
-	go func() {
-		info, err := client.Info(ctx)
-		said <- answer{info, err}
-	}()
-
-	img, err := client.Image(ctx, ref)
-
-	a := <-said
-	if a.err != nil {
-		return a.info, img, a.err
-	}
-
-	if err != nil {
-		return a.info, img, fmt.Errorf("the image %s: %w", ref, err)
-	}
-
-	if a.info.OSType != "linux" || (img.Os != "" && img.Os != "linux") {
-		return a.info, img, fmt.Errorf("containers of %q are %w", cmp.Or(img.Os, a.info.OSType), ErrUnsupported)
-	}
-
-	return a.info, img, nil
-}
-
-// checkWarnings returns an error if the engine ignores the limit of processes, which nothing else enforces. The init
-// process also limits memory and processors.
-func checkWarnings(st *setup, warnings []string) error {
-	for _, w := range warnings {
-		if !st.Container.Open && strings.Contains(strings.ToLower(w), "pids") {
-			return st.requireEnforced(fmt.Sprintf("the engine says %.200s", w), Resources)
-		}
-	}
-
-	return nil
-}
-
 // rendezvous is the socket through which a container gets its setup. Only this user can reach it, and the container,
 // once.
 type rendezvous struct {
-	dir      string
+	hostFiles
 	listener *net.UnixListener
-	exe      string
 }
 
 func newRendezvous() (*rendezvous, error) {
-	exe, err := staticExecutable()
+	exe, err := StaticExecutable()
 	if err != nil {
 		return nil, err
 	}
@@ -226,17 +146,13 @@ func newRendezvous() (*rendezvous, error) {
 		return nil, err
 	}
 
-	d := &rendezvous{dir: dir, exe: exe}
+	d := &rendezvous{hostFiles: hostFiles{dir: dir, exe: exe, source: filepath.Clean}}
 	if d.listener, err = net.ListenUnix("unixpacket", &net.UnixAddr{Name: d.socket(), Net: "unixpacket"}); err == nil {
 		err = os.Chmod(d.socket(), 0o666) // The directory is closed to all others.
 	}
 
 	if err == nil {
-		err = os.Mkdir(d.empty(true), 0o555)
-	}
-
-	if err == nil {
-		err = os.WriteFile(d.empty(false), nil, 0o444)
+		err = d.createEmpty()
 	}
 
 	if err != nil {
@@ -266,15 +182,6 @@ func removeStale(base string) {
 }
 
 func (d *rendezvous) socket() string { return filepath.Join(d.dir, "socket") }
-
-// empty returns the empty directory or file that covers hidden paths.
-func (d *rendezvous) empty(dir bool) string {
-	if dir {
-		return filepath.Join(d.dir, "nothing")
-	}
-
-	return filepath.Join(d.dir, "nothing.txt")
-}
 
 // close removes the files. The container keeps those that it uses.
 func (d *rendezvous) close() {
@@ -314,14 +221,8 @@ func (d *rendezvous) accept(ctx context.Context, client *engine.Client, id strin
 	return conn.File()
 }
 
-// Containers returns the reason why this program cannot start containers with any engine, or nil.
-func Containers() error {
-	_, err := staticExecutable()
-	return err
-}
-
-// staticExecutable returns the path of this program, which must be linked statically to run in any image.
-func staticExecutable() (string, error) {
+// StaticExecutable returns the path of this program, which must be linked statically to run in any image.
+func StaticExecutable() (string, error) {
 	exe, err := os.Executable()
 	if err != nil {
 		return "", err

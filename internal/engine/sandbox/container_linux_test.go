@@ -22,7 +22,7 @@ import (
 
 // TestContainerEscapes: none of the hostile server's attempts gets it out of a container.
 func TestContainerEscapes(t *testing.T) {
-	eachEngine(t, func(t *testing.T, e *tested) {
+	bothWays(t, func(t *testing.T, e *tested) {
 		p := newPlace(t)
 		escapes(t, p, func(attempt, arg string) *sandbox.Spec { return p.contained(e, attempt, arg) })
 
@@ -36,7 +36,7 @@ func TestContainerEscapes(t *testing.T) {
 
 // TestContainerPids: the number of processes is limited, not only their memory.
 func TestContainerPids(t *testing.T) {
-	eachEngine(t, func(t *testing.T, e *tested) {
+	bothWays(t, func(t *testing.T, e *tested) {
 		if unbounded(e.name) {
 			t.Skip("it says that it cannot, and limits have to be waived")
 		}
@@ -52,7 +52,7 @@ func TestContainerPids(t *testing.T) {
 
 // TestContainerGranted: everything that is permitted works.
 func TestContainerGranted(t *testing.T) {
-	eachEngine(t, func(t *testing.T, e *tested) {
+	bothWays(t, func(t *testing.T, e *tested) {
 		p := newPlace(t)
 		for _, a := range []struct{ attempt, arg string }{
 			{"read", filepath.Join(p.granted, "mine")}, {"read", filepath.Join(p.readable, "a")}, {"write", filepath.Join(p.granted, "new")}, {"write", "/tmp/new"},
@@ -68,7 +68,7 @@ func TestContainerGranted(t *testing.T) {
 
 // TestContainerDirect: permitted hosts can also be reached without the proxy.
 func TestContainerDirect(t *testing.T) {
-	eachEngine(t, func(t *testing.T, e *tested) {
+	bothWays(t, func(t *testing.T, e *tested) {
 		p := newPlace(t)
 		converses(t, func(addr string) *sandbox.Spec { return p.contained(e, "converse", addr) })
 	})
@@ -76,7 +76,7 @@ func TestContainerDirect(t *testing.T) {
 
 // TestContainerHost: only the permitted host can be reached.
 func TestContainerHost(t *testing.T) {
-	eachEngine(t, func(t *testing.T, e *tested) {
+	bothWays(t, func(t *testing.T, e *tested) {
 		p := newPlace(t)
 		reaches(t, func(attempt, arg string) *sandbox.Spec { return p.contained(e, attempt, arg) })
 	})
@@ -85,7 +85,7 @@ func TestContainerHost(t *testing.T) {
 // TestContainerListens: a server in a container is reached at a port of localhost, which can differ from its port in
 // the container.
 func TestContainerListens(t *testing.T) {
-	eachEngine(t, func(t *testing.T, e *tested) {
+	bothWays(t, func(t *testing.T, e *tested) {
 		p := newPlace(t)
 		for _, inside := range []int{0, 80} {
 			listens(t, func(port int) *sandbox.Spec {
@@ -101,7 +101,7 @@ func TestContainerListens(t *testing.T) {
 // TestContainerKeepsSecrets: the engine never gets the environment or the arguments of the server, and they are not on
 // disk while it runs.
 func TestContainerKeepsSecrets(t *testing.T) {
-	eachEngine(t, func(t *testing.T, e *tested) {
+	bothWays(t, func(t *testing.T, e *tested) {
 		s := newPlace(t).contained(e, "forever", "argument-hunter2")
 		s.Env = append(s.Env, "TOKEN=environment-hunter2")
 		proc, out := begin(t, s)
@@ -146,7 +146,7 @@ func TestContainerKeepsSecrets(t *testing.T) {
 // TestContainerEnds: no container outlives mcpm. Signals reach the server, one that ignores them is killed, and all
 // containers end if mcpm or the engine is killed.
 func TestContainerEnds(t *testing.T) {
-	eachEngine(t, func(t *testing.T, e *tested) {
+	bothWays(t, func(t *testing.T, e *tested) {
 		p := newPlace(t)
 		for attempt, want := range map[string]int{"forever": 128 + int(syscall.SIGTERM), "deaf": 128 + int(syscall.SIGKILL)} {
 			proc, out := begin(t, p.contained(e, attempt, ""))
@@ -165,7 +165,7 @@ func TestContainerEnds(t *testing.T) {
 		}
 
 		e.none(t)
-		parent := exec.Command(p.exe, "containers", e.client.Address, e.image, "5")
+		parent := exec.Command(p.exe, "containers", e.client.Address, e.image, "5", e.program)
 
 		said, err := parent.StdoutPipe()
 		if err != nil {
@@ -296,7 +296,7 @@ func TestContainerRefused(t *testing.T) {
 
 // TestContainerOutput: large outputs are complete and fast, and the engine does not store them.
 func TestContainerOutput(t *testing.T) {
-	eachEngine(t, func(t *testing.T, e *tested) {
+	bothWays(t, func(t *testing.T, e *tested) {
 		out, code, err := run(t, newPlace(t).contained(e, "talk", ""))
 		if err != nil || code != 0 || len(out) != 64<<20 {
 			t.Errorf("%d bytes, code %d, %v", len(out), code, err)
@@ -454,14 +454,14 @@ func begin(t *testing.T, s *sandbox.Spec) (*sandbox.Process, *os.File) {
 }
 
 // parentOfContainers starts servers that never exit, and is killed.
-func parentOfContainers(address, image, count string) {
+func parentOfContainers(address, image, count, program string) {
 	n, err := strconv.Atoi(count)
 	if err != nil {
 		panic(err)
 	}
 
 	for range n {
-		s := &sandbox.Spec{Args: []string{"forever", ""}, Container: &sandbox.Container{Engine: address, Image: image}}
+		s := &sandbox.Spec{Args: []string{"forever", ""}, Container: &sandbox.Container{Engine: address, Image: image, Program: program}}
 		if rootless() {
 			s.Waive = []string{sandbox.Resources}
 		}
@@ -535,15 +535,4 @@ func first(b *testing.B, cmd *exec.Cmd) {
 	}
 
 	b.StartTimer()
-}
-
-// TestTryContainer: the check needs no image, and leaves no container or image.
-func TestTryContainer(t *testing.T) {
-	eachEngine(t, func(t *testing.T, e *tested) {
-		if err := sandbox.TryContainer(t.Context(), e.client, "hostile", "hello", ""); err != nil {
-			t.Error(err)
-		}
-
-		e.none(t)
-	})
 }

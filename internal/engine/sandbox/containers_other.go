@@ -3,23 +3,33 @@
 package sandbox
 
 import (
-	"context"
 	"fmt"
+	"os"
 	"runtime"
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox/engine"
 )
 
-// Containers returns the reason why this system cannot start containers in a sandbox.
-func Containers() error {
-	return fmt.Errorf("a sandboxed container on %s/%s is %w", runtime.GOOS, runtime.GOARCH, ErrUnsupported)
+// StaticExecutable fails, because this program cannot run in a Linux container.
+func StaticExecutable() (string, error) {
+	return "", fmt.Errorf("a container without Container.Program is %w", ErrUnsupported)
 }
 
-// TryContainer fails on this system.
-func TryContainer(context.Context, *engine.Client, ...string) error { return Containers() }
+// orphaned reports whether the parent of a container is dead. A container that runs ends with its parent.
+func orphaned(c engine.Container) bool { return neverStarted(c) }
 
-// Reap does nothing on this system.
-func Reap(context.Context, *engine.Client) (int, error) { return 0, nil }
+// processID names this process in the label of a container.
+func processID() (string, error) { return fmt.Sprintf("%s/%d", runtime.GOOS, os.Getpid()), nil }
+
+// identify returns the mode of a path. Its identity means nothing in a virtual machine.
+func identify(path string) (pathCheck, os.FileMode, error) {
+	info, err := os.Lstat(path)
+	if err != nil {
+		return pathCheck{}, 0, err
+	}
+
+	return pathCheck{}, info.Mode(), nil
+}
 
 // validateOutsideLinux validates a Spec for a system that enforces less than Linux.
 func (s *Spec) validateOutsideLinux(goos, reason string) (*Spec, error) {
@@ -29,7 +39,8 @@ func (s *Spec) validateOutsideLinux(goos, reason string) (*Spec, error) {
 	}
 
 	if spec.Container != nil {
-		return nil, Containers()
+		_, err := StaticExecutable()
+		return nil, err
 	}
 
 	if spec.Learn != nil {

@@ -11,8 +11,10 @@
 //	parent -> initProcess: builds the file system and stays as process 1 -> execProcess: drops all privileges and becomes the program
 //
 // If the system lets only bubblewrap create namespaces, bubblewrap creates them and the file system, and initProcess
-// verifies the result. In a container, containerInit does the same with what the engine created. macOS and Windows
-// enforce less (see Unenforced): Start refuses a Spec that needs more, unless Spec.Waive allows it.
+// verifies the result. In a container, containerInit does the same with what the engine created. If the engine runs in a
+// virtual machine, as on macOS and Windows, containerInit is this program's build for Linux, and a relay carries its streams.
+// The native sandboxes of these systems enforce less (see Unenforced): Start refuses a Spec that needs more, unless Spec.Waive
+// allows it.
 //
 // If the parent dies, initProcess notices that its socket closes and exits, and the kernel kills all processes of the
 // namespace.

@@ -33,6 +33,7 @@ type tested struct {
 	cmd              *exec.Cmd
 	ended            chan struct{}
 	args             []string
+	program          string // program is Container.Program, which treats the engine like one in a virtual machine.
 }
 
 var (
@@ -67,6 +68,36 @@ func eachEngine(t *testing.T, test func(*testing.T, *tested)) {
 			t.Skip(missing[name])
 		})
 	}
+}
+
+// bothWays is eachEngine, and repeats the test with the relay for engines in a virtual machine.
+func bothWays(t *testing.T, test func(*testing.T, *tested)) {
+	t.Helper()
+
+	eachEngine(t, func(t *testing.T, e *tested) {
+		t.Run("direct", func(t *testing.T) { test(t, e) })
+
+		t.Run("relayed", func(t *testing.T) {
+			exe, err := os.Executable()
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			program, err := os.ReadFile(exe)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			relayed := *e
+			relayed.program = filepath.Join(t.TempDir(), "mcpm-linux")
+
+			if err := os.WriteFile(relayed.program, program, 0o755); err != nil {
+				t.Fatal(err)
+			}
+
+			test(t, &relayed)
+		})
+	})
 }
 
 func dynamic() bool {
@@ -372,7 +403,7 @@ func (p place) contained(e *tested, attempt, arg string) *sandbox.Spec {
 		s.Waive = []string{sandbox.Resources}
 	}
 
-	s.Container = &sandbox.Container{Engine: e.client.Address, Image: e.image, Server: "@acme/test"}
+	s.Container = &sandbox.Container{Engine: e.client.Address, Image: e.image, Program: e.program, Server: "@acme/test"}
 
 	return s
 }

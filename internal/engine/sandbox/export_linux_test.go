@@ -10,7 +10,7 @@ import (
 
 // WithBubblewrap makes mcpm use bubblewrap until the returned function is called.
 func WithBubblewrap() func() {
-	startWithNamespaces = func(*setup, []egress.Rule, *os.File, *os.File, *os.File) (*Process, error) {
+	startWithNamespaces = func(*setup, []egress.Rule, *os.File, *os.File, *os.File) (*supervised, error) {
 		return nil, &unsupportedError{"namespaces are not to be had"}
 	}
 

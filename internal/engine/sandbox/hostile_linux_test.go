@@ -319,6 +319,13 @@ var attempts = map[string]func(arg string) (string, error){
 		return forever("")
 	},
 	"forever": forever,
+	"echo": func(string) (string, error) {
+		if _, err := io.Copy(os.Stdout, os.Stdin); err == nil {
+			os.Exit(0)
+		}
+
+		return "", io.ErrUnexpectedEOF
+	},
 	"talk": func(string) (string, error) {
 		for range 64 {
 			if _, err := os.Stdout.Write(make([]byte, 1<<20)); err != nil {

@@ -23,14 +23,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// initCalled is set by Init. A program that does not call Init would start itself again instead of the steps of a
-// sandbox.
-var initCalled bool
-
-// Init must be called first by every program that starts sandboxes. In the processes of a sandbox it does not return.
-func Init() {
-	initCalled = true
-
+// runStep runs this program as a step of a sandbox, if it was started as one.
+func runStep() {
 	switch os.Args[0] {
 	case initName, bwrap.InitPath:
 		initProcess()
@@ -44,7 +38,9 @@ func Init() {
 		idmap.RunRemap()
 	case containerInitPath:
 		if len(os.Args) == 1 {
-			containerInit()
+			containerInit(receiveFiles)
+		} else if os.Args[1] == relayArgument {
+			containerInit(receiveRelayed)
 		}
 	}
 }

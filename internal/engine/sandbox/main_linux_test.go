@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 	}
 
 	if len(os.Args) > 1 && os.Args[1] == "containers" {
-		parentOfContainers(os.Args[2], os.Args[3], os.Args[4])
+		parentOfContainers(os.Args[2], os.Args[3], os.Args[4], os.Args[5])
 	}
 
 	code, done := elsewhere()

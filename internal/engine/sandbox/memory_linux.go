@@ -20,7 +20,7 @@ func watchMemory(control *os.File, limit int64) {
 	for range time.Tick(memoryInterval) {
 		if used := cgroup.UsedMemory(); used > limit {
 			sendMessage(control, message{Killed: fmt.Sprintf("it used %d MiB of memory; the limit is %d MiB", used>>20, limit>>20)}, nil)
-			os.Exit(128 + int(syscall.SIGKILL))
+			exitInit(128 + int(syscall.SIGKILL))
 		}
 	}
 }

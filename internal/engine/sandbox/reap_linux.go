@@ -3,56 +3,14 @@
 package sandbox
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox/engine"
 )
-
-// These are the labels of a container of a sandbox.
-const (
-	labelOurs   = "dev.mcpm.sandbox"
-	labelParent = "dev.mcpm.parent"
-	labelServer = "dev.mcpm.server"
-
-	runtimePrefix = "mcpm-sandbox-"
-	// maxStartTime says how long a start can take.
-	maxStartTime = 2 * time.Minute
-)
-
-// Reap removes containers whose parent was killed, and returns how many. Containers end with their parent, so these
-// were never started, or their engine was killed too.
-func Reap(ctx context.Context, client *engine.Client) (int, error) {
-	list, err := client.List(ctx, labelOurs+"=1")
-	if err != nil {
-		return 0, err
-	}
-
-	removed := 0
-
-	var errs []error
-
-	for _, c := range list {
-		if !orphaned(c) {
-			continue
-		}
-
-		if err := client.Remove(ctx, c.ID); err != nil {
-			errs = append(errs, err)
-			continue
-		}
-
-		removed++
-	}
-
-	return removed, errors.Join(errs...)
-}
 
 // orphaned reports whether the parent of a container is dead. If the parent is in another namespace, a running
 // container counts as alive.
@@ -70,7 +28,7 @@ func orphaned(c engine.Container) bool {
 		return err != nil || startTime(n) != begun
 	}
 
-	return c.State != "running" && time.Since(time.Unix(c.Created, 0)) > maxStartTime
+	return neverStarted(c)
 }
 
 func cutLast(s string) (before, after string, ok bool) {

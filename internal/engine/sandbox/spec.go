@@ -4,14 +4,17 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"path"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/engine"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/mask"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/trace"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 )
 
 // Nobody is the user and group ID of the process if mcpm runs as root.
@@ -90,7 +93,10 @@ type Mount struct {
 type Container struct {
 	Engine string // Engine is the address of the engine's socket, "unix:///run/docker.sock".
 	Image  string // Image has a digest: "name@sha256:...", or "sha256:..." for a local image.
-	Server string // Server is the name of the server, for lists of containers.
+	// Program is the path of this program's build for Linux, for an engine in a virtual machine. The engine must be able to mount
+	// its directory. Paths of this machine in Dir, Args, and Env become those in the container, see engine.ContainerPath.
+	Program string
+	Server  string // Server is the name of the server, for lists of containers.
 	// Open leaves the container the engine's defaults: its network, the user of the image, a writable root, and the
 	// engine's own seccomp filter. Network, and Limits except Pids, must be empty then.
 	Open      bool
@@ -137,7 +143,7 @@ func (s *Spec) validate() error {
 			continue
 		}
 
-		if s.Container == nil || !filepath.IsAbs(m.At) || filepath.Clean(m.At) != m.At || mask.OverSystem(m.At) != nil {
+		if s.Container == nil || !path.IsAbs(m.At) || path.Clean(m.At) != m.At || mask.OverSystem(m.At) != nil {
 			return fmt.Errorf("%s cannot be mounted at %q", m.Path, m.At)
 		}
 	}
@@ -192,7 +198,7 @@ func (s *Spec) resolveLinks() error {
 		}
 
 		for _, h := range s.Hidden {
-			if real == h || strings.HasPrefix(real, h+"/") {
+			if paths.Within(h, real) {
 				return fmt.Errorf("%s leads to %s, which is always hidden from servers", m.Path, real)
 			}
 		}
@@ -229,7 +235,7 @@ func byDigest(image string) bool {
 
 // validatePaths checks the program, the directories, and the image.
 func (s *Spec) validatePaths() error {
-	paths := map[string]string{"Command": s.Command, "Home": s.Home, "Dir": cmp.Or(s.Dir, s.Home)}
+	absolute := map[string]string{"Command": s.Command, "Home": s.Home, "Dir": cmp.Or(s.Dir, s.Home)}
 	if c := s.Container; c != nil {
 		if !byDigest(c.Image) {
 			return fmt.Errorf("the image %q is not pinned by digest", c.Image)
@@ -239,18 +245,22 @@ func (s *Spec) validatePaths() error {
 			return errors.New("a container in the engine's network cannot have network rules")
 		}
 
-		paths = map[string]string{"Dir": cmp.Or(s.Dir, "/")}
+		if dir := engine.ContainerPath(cmp.Or(s.Dir, "/")); !path.IsAbs(dir) || path.Clean(dir) != dir {
+			return fmt.Errorf("the directory %q is not an absolute path", s.Dir)
+		}
+
+		clear(absolute)
 	}
 
 	if s.Root != "" {
-		paths["Root"] = s.Root
+		absolute["Root"] = s.Root
 
 		if s.Container != nil || runtime.GOOS != "linux" {
 			return fmt.Errorf("unpacked images are %w", ErrUnsupported)
 		}
 	}
 
-	for name, path := range paths {
+	for name, path := range absolute {
 		if !filepath.IsAbs(path) || filepath.Clean(path) != path {
 			return fmt.Errorf("%s %q is not an absolute path", name, path)
 		}

@@ -8,24 +8,16 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox/seatbelt"
 )
 
-// Process is a process in a sandbox.
-type Process struct{ *seatbelt.Running }
-
-// initCalled is set by Init.
-var initCalled bool
-
-// Init runs the helper processes of a sandbox, in which it does not return.
-func Init() {
-	initCalled = true
+// runStep runs this program as a step of a sandbox, if it was started as one.
+func runStep() {
 	if os.Args[0] == groupKeeperName {
 		runGroupKeeper()
 	}
 	seatbelt.Init()
 }
 
-// Start starts a process with the given files as stdin, stdout and stderr. After an error, nothing runs; errors that
-// wrap ErrUnsupported say what the machine lacks.
-func Start(s *Spec, in, out, errs *os.File) (*Process, error) {
+// startHere starts a process with Seatbelt.
+func startHere(s *Spec, in, out, errs *os.File) (running, error) {
 	spec, err := s.validateOutsideLinux("darwin", "macOS has no API for that")
 	if err != nil {
 		return nil, err
@@ -55,9 +47,6 @@ func Start(s *Spec, in, out, errs *os.File) (*Process, error) {
 			box.Profile.Read = append(box.Profile.Read, m.Path)
 		}
 	}
-	r, err := box.Run(in, out, errs)
-	if err != nil {
-		return nil, err
-	}
-	return &Process{r}, nil
+
+	return box.Run(in, out, errs)
 }

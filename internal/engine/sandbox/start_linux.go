@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/netip"
 	"os"
 	"os/exec"
 	"sync"
@@ -17,7 +16,6 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox/bwrap"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/cgroup"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
-	"github.com/mcphub/mcphub/internal/engine/sandbox/trace"
 	"golang.org/x/sys/unix"
 )
 
@@ -25,43 +23,10 @@ const (
 	initName, execName = "mcpm-sandbox-first", "mcpm-sandbox-second"
 
 	controlFD, setupFD = 3, 4
-	setupTime          = 30 * time.Second // setupTime is the limit for everything before the program starts.
-	maxMessage         = 16 << 10
 )
 
-// setup is passed to the init process, in a memory file because the environment contains secrets.
-type setup struct {
-	Spec
-	UID, GID         int
-	AsRoot           bool // AsRoot means that the parent runs as root, so the process runs as the user "nobody".
-	Proxy            bool
-	Trace            bool     // Trace means to report what the process tries.
-	Quiet            []string // Quiet holds the directories whose reads are not reported.
-	ReportUnsaved    bool     // ReportUnsaved means to report the files that are deleted with the home directory.
-	proxyAt          netip.AddrPort
-	names            *trace.DNS // names is the DNS server. It is nil for none.
-	Checks           []pathCheck
-	Bwrap            bool           // Bwrap means that bubblewrap creates the sandbox.
-	OwnUserNamespace bool           // OwnUserNamespace means that the container has its own user namespace, which counts its processes.
-	MappedMounts     map[string]int // MappedMounts holds the file numbers of granted paths that are open mounts, see openMappedMounts.
-	Remapped         bool           // Remapped means that the parent maps the owners of granted paths in the container, see remapMounts.
-	Volumes          []string       // Volumes holds the in-memory directories for the volumes of an image.
-}
-
-// message is sent from the init process to the parent. With Listens it carries a file.
-type message struct {
-	Listens, Ready bool
-	Attempt        *trace.Attempt
-	Error          string // Error says why the program was not started.
-	Unsupported    bool   // Unsupported means that Error is about a feature that the machine lacks.
-	Killed         string // Killed is the exceeded limit for which the sandbox was ended.
-	Unsaved        []string
-	Ended          bool // Ended comes with Code in containers, so that the engine need not be asked.
-	Code           int
-}
-
-// Process is a process in a sandbox.
-type Process struct {
+// supervised is a process below an init process on this kernel.
+type supervised struct {
 	runner  runner
 	control *os.File
 	listen  net.Listener
@@ -120,9 +85,8 @@ func (n nativeRunner) wait(int) (int, error) {
 	return n.ProcessState.ExitCode(), nil
 }
 
-// Start starts a process with the given files as stdin, stdout and stderr. After an error, nothing runs; errors that
-// wrap ErrUnsupported say what the machine lacks.
-func Start(s *Spec, in, out, errs *os.File) (*Process, error) {
+// startHere starts a process on this kernel.
+func startHere(s *Spec, in, out, errs *os.File) (*supervised, error) {
 	if !initCalled {
 		return nil, errors.New("the program did not call sandbox.Init")
 	}
@@ -143,8 +107,7 @@ func Start(s *Spec, in, out, errs *os.File) (*Process, error) {
 
 	spec.Mounts = removeNested(spec.Mounts)
 
-	st := setup{Spec: spec, UID: os.Getuid(), GID: os.Getgid(), Proxy: len(rules) > 0 || spec.Learn != nil ||
-		(spec.Denied != nil && (spec.Container == nil || !spec.Container.Open)), Trace: spec.Learn != nil && spec.Learn.Saw != nil}
+	st := setup{Spec: spec, UID: os.Getuid(), GID: os.Getgid(), Proxy: spec.needsProxy(), Trace: spec.Learn != nil && spec.Learn.Saw != nil}
 	if st.Trace {
 		st.Quiet = spec.Learn.Quiet
 	}
@@ -184,7 +147,7 @@ func Start(s *Spec, in, out, errs *os.File) (*Process, error) {
 // startWithNamespaces starts a process without bubblewrap. Tests replace it.
 var startWithNamespaces = startNative
 
-func startNative(st *setup, rules []egress.Rule, in, out, errs *os.File) (*Process, error) {
+func startNative(st *setup, rules []egress.Rule, in, out, errs *os.File) (*supervised, error) {
 	files := openMappedMounts(st)
 	defer bwrap.Close(files)
 
@@ -197,7 +160,7 @@ func startNative(st *setup, rules []egress.Rule, in, out, errs *os.File) (*Proce
 }
 
 // launch starts the init process, in a control group if possible.
-func launch(cmd *exec.Cmd, st *setup, rules []egress.Rule) (*Process, error) {
+func launch(cmd *exec.Cmd, st *setup, rules []egress.Rule) (*supervised, error) {
 	file, err := writeSetup(st)
 	if err != nil {
 		return nil, err
@@ -240,7 +203,7 @@ func launch(cmd *exec.Cmd, st *setup, rules []egress.Rule) (*Process, error) {
 }
 
 // forwardPort forwards connections to a port of this machine to the process.
-func (p *Process) forwardPort(port int) (err error) {
+func (p *supervised) forwardPort(port int) (err error) {
 	var own int // own is a copy of the control socket, which may be closed during a connection.
 	if p.inbound, err = net.Listen("tcp4", fmt.Sprintf("127.0.0.1:%d", port)); err == nil {
 		own, err = unix.FcntlInt(p.control.Fd(), unix.F_DUPFD_CLOEXEC, 0)
@@ -261,9 +224,9 @@ func (p *Process) forwardPort(port int) (err error) {
 	return nil
 }
 
-// newProcess waits until the program runs and returns its Process, or the reason why it does not run.
-func newProcess(runs runner, control *os.File, st *setup, rules []egress.Rule) (*Process, error) {
-	p := &Process{runner: runs, control: control, code: 128 + int(syscall.SIGKILL), done: make(chan struct{})}
+// newProcess waits until the program runs and returns it, or the reason why it does not run.
+func newProcess(runs runner, control *os.File, st *setup, rules []egress.Rule) (*supervised, error) {
+	p := &supervised{runner: runs, control: control, code: 128 + int(syscall.SIGKILL), done: make(chan struct{})}
 
 	if err := p.waitUntilReady(st, rules); err != nil {
 		runs.kill()
@@ -328,25 +291,19 @@ func writeSetup(st *setup) (*os.File, error) {
 }
 
 // waitUntilReady handles the messages of the init process until the program runs.
-func (p *Process) waitUntilReady(st *setup, rules []egress.Rule) error {
+func (p *supervised) waitUntilReady(st *setup, rules []egress.Rule) error {
 	late := time.AfterFunc(setupTime, p.runner.kill)
 	defer late.Stop()
 
 	for {
-		m, fd, err := p.receiveMessage()
+		m, fd, err := receiveMessage(p.control)
 		switch {
 		case err != nil:
 			return fmt.Errorf("the sandbox ended before the program started: %w", err)
-		case m.Unsupported:
-			return &unsupportedError{m.Error}
-		case m.Error != "":
-			return errors.New(m.Error)
+		case m.failure() != nil:
+			return m.failure()
 		case m.Listens:
-			f := os.NewFile(uintptr(fd), "listener")
-			p.listen, err = net.FileListener(f)
-			f.Close()
-
-			if err != nil {
+			if p.listen, err = listenerOf(fd); err != nil {
 				return err
 			}
 
@@ -359,14 +316,22 @@ func (p *Process) waitUntilReady(st *setup, rules []egress.Rule) error {
 	}
 }
 
+// listenerOf takes over the port that a message carried.
+func listenerOf(fd int) (net.Listener, error) {
+	f := os.NewFile(uintptr(fd), "listener")
+	defer f.Close()
+
+	return net.FileListener(f)
+}
+
 // receiveMessage reads a message and the file that it carries, or -1.
-func (p *Process) receiveMessage() (message, int, error) {
+func receiveMessage(control *os.File) (message, int, error) {
 	buf, oob := make([]byte, maxMessage), make([]byte, unix.CmsgSpace(4))
 
 	var m message
 
 	for {
-		n, oobn, _, _, err := unix.Recvmsg(int(p.control.Fd()), buf, oob, unix.MSG_CMSG_CLOEXEC)
+		n, oobn, _, _, err := unix.Recvmsg(int(control.Fd()), buf, oob, unix.MSG_CMSG_CLOEXEC)
 		if errors.Is(err, unix.EINTR) {
 			continue
 		}
@@ -399,11 +364,11 @@ func receivedFile(oob []byte) int {
 }
 
 // readMessages handles messages until the sandbox ends.
-func (p *Process) readMessages(st *setup) {
+func (p *supervised) readMessages(st *setup) {
 	defer close(p.done)
 
 	for {
-		m, _, err := p.receiveMessage()
+		m, _, err := receiveMessage(p.control)
 		if err != nil {
 			return
 		}
@@ -429,16 +394,16 @@ func (p *Process) readMessages(st *setup) {
 }
 
 // Signal sends a signal to the process and its children.
-func (p *Process) Signal(sig syscall.Signal) {
+func (p *supervised) Signal(sig syscall.Signal) {
 	_, _ = p.control.Write([]byte{byte(sig)})
 }
 
 // Kill kills all processes of the sandbox.
-func (p *Process) Kill() { p.runner.kill() }
+func (p *supervised) Kill() { p.runner.kill() }
 
 // Wait waits for the end of the process, with which the sandbox ends. It returns the exit code, or 128 plus the signal
 // that ended the process. The error names the limit that was exceeded, if any.
-func (p *Process) Wait() (int, error) {
+func (p *supervised) Wait() (int, error) {
 	<-p.done
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -453,7 +418,7 @@ func (p *Process) Wait() (int, error) {
 	return code, err
 }
 
-func (p *Process) close() {
+func (p *supervised) close() {
 	_ = p.control.Close()
 	for _, l := range []net.Listener{p.listen, p.inbound} {
 		if l != nil {

@@ -1,28 +1,28 @@
 package sandbox
 
 import (
+	"context"
 	"os"
-	"os/exec"
 	"syscall"
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox/jobobject"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 )
 
-// Process is a process in a sandbox.
-type Process struct{ *jobobject.Process }
+// job is a process in a job object.
+type job struct{ *jobobject.Process }
 
-// Init does nothing on this system.
-func Init() {}
+// runStep does nothing, because a job object needs no steps.
+func runStep() {}
 
-// Start starts a process with the given files as stdin, stdout and stderr. After an error, nothing runs; errors that
-// wrap ErrUnsupported say what the machine lacks.
-func Start(s *Spec, in, out, errs *os.File) (*Process, error) {
+// startHere starts a process in a job object, with a restricted token.
+func startHere(s *Spec, in, out, errs *os.File) (running, error) {
 	spec, err := s.validateOutsideLinux("windows", "a job object and a restricted token cannot do that")
 	if err != nil {
 		return nil, err
 	}
 
-	cmd := exec.Command(spec.Command, spec.Args...)
+	cmd := programs.Command(context.Background(), spec.Command, spec.Args...)
 	cmd.Dir, cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr = spec.Dir, spec.Env, in, out, errs
 	l := spec.Limits
 
@@ -31,8 +31,8 @@ func Start(s *Spec, in, out, errs *os.File) (*Process, error) {
 		return nil, err
 	}
 
-	return &Process{p}, nil
+	return job{p}, nil
 }
 
 // Signal ends the process, since Windows has no signals.
-func (p *Process) Signal(syscall.Signal) { p.Kill() }
+func (p job) Signal(syscall.Signal) { p.Kill() }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/trace"
 	"golang.org/x/sys/unix"
 )
@@ -19,16 +18,6 @@ const (
 
 // quietDirs are system directories whose reads are not reported.
 func quietDirs() []string { return append([]string{"/proc", "/sys", "/dev"}, system...) }
-
-// proxyListener returns the functions that observe the proxy.
-func (s *Spec) proxyListener() egress.Observer {
-	l := egress.Observer{Denied: s.Denied, Permits: s.Permits}
-	if s.Learn != nil {
-		l.Passed = s.Learn.Passed
-	}
-
-	return l
-}
 
 // reportAttempt passes on what the init process reported.
 func (st *setup) reportAttempt(a *trace.Attempt) {

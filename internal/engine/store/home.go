@@ -108,7 +108,7 @@ func ReadFile(path string, limit int64) ([]byte, error) {
 		return nil, core.Errorf(core.TooLarge, "%s has %d bytes; the limit is %d", path, info.Size(), limit)
 	}
 
-	data, err := os.ReadFile(path)
+	data, err := atomicfile.Read(path)
 	if err != nil {
 		return nil, diskError(err)
 	}

@@ -12,6 +12,9 @@ import (
 // Platform is the name of this platform for packages that differ by platform.
 const Platform = runtime.GOOS + "-" + runtime.GOARCH
 
+// ContainerPlatform is the platform of containers on this machine.
+const ContainerPlatform = "linux-" + runtime.GOARCH
+
 // Machine is the computer and user account. Settings and Home are read when they are first needed.
 type Machine struct {
 	Settings func() (*Settings, error)

@@ -54,11 +54,7 @@ func (h Home) Projects() ([]Project, error) {
 
 // Gone returns the directories of projects that were moved, renamed, or deleted.
 func (h Home) Gone() []string {
-	var dirs []string
-
-	_ = ReadJSON(h.projectsPath(), &dirs) // Remember and Projects report the error.
-
-	return slices.DeleteFunc(dirs, func(dir string) bool { return isFile(Project{Dir: dir}.Lock()) || isFile(Project{Dir: dir}.Manifest()) })
+	return slices.DeleteFunc(h.projectDirs(), func(dir string) bool { return isFile(Project{Dir: dir}.Lock()) || isFile(Project{Dir: dir}.Manifest()) })
 }
 
 // GC removes what no known lockfile needs, or everything, and returns the result. With dry it only counts. Other
@@ -108,7 +104,7 @@ func (h Home) wanted(platform string) (map[string]bool, error) {
 			out[strings.TrimPrefix(e.Manifest, "sha256:")] = true
 			for _, a := range e.Artifacts {
 				if a.Tree != nil {
-					out[a.Tree.ID(platform)] = true
+					out[a.Tree.ID(platform)], out[a.Tree.ID(ContainerPlatform)] = true, true
 				}
 
 				if path, err := h.bundlePath(a.Integrity); a.Type == "bundle" && err == nil {

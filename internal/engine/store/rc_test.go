@@ -272,9 +272,9 @@ func TestUnknownSettings(t *testing.T) {
 	}
 
 	want := []string{
-		home + `/.mcpmrc: unknown setting "later"`,
-		home + `/.mcpmrc: unknown setting "regsitry"; did you mean "registry"?`,
-		project + `/.mcpmrc: unknown setting "@acme:registy"; did you mean "@acme:registry"?`,
+		filepath.Join(home, ".mcpmrc") + `: unknown setting "later"`,
+		filepath.Join(home, ".mcpmrc") + `: unknown setting "regsitry"; did you mean "registry"?`,
+		filepath.Join(project, ".mcpmrc") + `: unknown setting "@acme:registy"; did you mean "@acme:registry"?`,
 	}
 	if !slices.Equal(s.Unknown, want) {
 		t.Errorf("%q", s.Unknown)

@@ -29,7 +29,7 @@ func ReplaceFile(path string, was, data []byte, perm fs.FileMode) error {
 			}
 		}
 
-		now, err := os.ReadFile(path)
+		now, err := atomicfile.Read(path)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -79,7 +79,7 @@ func exchange(temp, path string, was, data []byte) error {
 // RemoveFile removes a file if it still has the text was, and otherwise returns ErrChanged. A missing file is not an
 // error.
 func RemoveFile(path string, was []byte) error {
-	if now, err := os.ReadFile(path); err == nil && !bytes.Equal(now, was) { // With this check, a changed file never leaves its place.
+	if now, err := atomicfile.Read(path); err == nil && !bytes.Equal(now, was) { // With this check, a changed file never leaves its place.
 		return changed(path)
 	}
 

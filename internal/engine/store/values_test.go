@@ -3,6 +3,7 @@ package store_test
 import (
 	"encoding/json"
 	"os"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -84,7 +85,7 @@ func TestValuesOfProjects(t *testing.T) {
 	}
 
 	info, err := os.Stat(h.ValuesPath())
-	if err != nil || info.Mode().Perm() != 0o600 {
+	if err != nil || (info.Mode().Perm() != 0o600 && runtime.GOOS != "windows") { // Windows has no modes.
 		t.Errorf("%v %v", info.Mode(), err)
 	}
 }

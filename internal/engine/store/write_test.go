@@ -32,7 +32,7 @@ func TestWriteError(t *testing.T) {
 			t.Errorf("%v became %v: %v", c.err, core.KindOf(err), err)
 		}
 
-		if he := err.(*core.Error); c.kind == core.Forbidden && !strings.Contains(he.Hint, "permissions of /p,") {
+		if he := err.(*core.Error); c.kind == core.Forbidden && !strings.Contains(he.Hint, filepath.FromSlash("permissions of /p,")) {
 			t.Errorf("hint %q", he.Hint)
 		}
 	}

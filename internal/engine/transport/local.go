@@ -16,6 +16,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/executables"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 )
@@ -125,7 +126,7 @@ func startProgram(s *Server, path string, in, out, errw *os.File) (process, erro
 		return startSandboxed(s, path, in, out, errw)
 	}
 
-	cmd := exec.Command(path, s.Args...)
+	cmd := programs.Command(context.Background(), path, s.Args...)
 	cmd.Args[0] = s.Command
 	cmd.Env, cmd.Dir = s.Env, s.Dir
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = in, out, errw
@@ -184,7 +185,7 @@ func checkInterpreter(s *Server, path string) error {
 
 	env := s.Env
 	if env == nil {
-		env = os.Environ()
+		env = programs.Environ()
 	}
 
 	name, missing := progress.Clean(filepath.Base(path)), executables.Missing(path, env)

@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
@@ -48,7 +49,7 @@ func Dereference(ctx context.Context, m store.Machine, input, reference string) 
 	ctx, cancel := context.WithTimeout(ctx, unlockTime)
 	defer cancel()
 
-	cmd := exec.CommandContext(ctx, program, command[1:]...)
+	cmd := programs.Command(ctx, program, command[1:]...)
 	cmd.Dir, cmd.Env, cmd.WaitDelay = os.TempDir(), m.Environ(), time.Second
 
 	out, err := cmd.Output()

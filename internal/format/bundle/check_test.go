@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -257,7 +258,7 @@ func TestUnpack(t *testing.T) {
 	}
 
 	for name, want := range map[string]os.FileMode{"mcp.json": 0o644, "bin/x": 0o755} {
-		if st, err := os.Stat(filepath.Join(dir, name)); err != nil || st.Mode().Perm() != want {
+		if st, err := os.Stat(filepath.Join(dir, name)); err != nil || (st.Mode().Perm() != want && runtime.GOOS != "windows") { // Windows has no modes.
 			t.Errorf("%s: %v, %v", name, st.Mode(), err)
 		}
 	}

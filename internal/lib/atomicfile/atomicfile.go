@@ -127,6 +127,16 @@ func Move(from, to string) error {
 	return patiently(func() error { return os.Rename(from, to) })
 }
 
+// Read is os.ReadFile for a file that another program may be saving. Windows refuses to open it meanwhile.
+func Read(path string) (data []byte, err error) {
+	err = patiently(func() error {
+		data, err = os.ReadFile(path)
+		return err
+	})
+
+	return data, err
+}
+
 // OpenShared is os.OpenFile for a file that stays open while other processes may rename it, such as a log.
 func OpenShared(path string, flag int, perm fs.FileMode) (*os.File, error) {
 	if runtime.GOOS != "windows" {

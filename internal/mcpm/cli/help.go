@@ -137,9 +137,9 @@ server, and shows new ones before it updates it.
 
 ${NOTES} is the value that you set with mcpm config.
 
-On Linux a server gets these permissions and those you add with mcpm allow, and
-no others (mcpm help sandbox). On macOS and Windows the sandbox is opt-in:
-without it, a server has full access to your account.
+A server gets these permissions and those you add with mcpm allow, and no others
+(mcpm help sandbox). If mcpm install finds no sandbox for it, the server has
+full access to your account.
 `},
 	"ranges": {"versions", `A range in mcp.json says which versions of a server a project accepts. The
 syntax is that of npm:
@@ -181,8 +181,8 @@ Permissions apply to this project, or to all projects with -g. For one run, use
 mcpm run NAME --allow KIND=VALUE or --sandbox=false. To find out what a server
 needs, use mcpm run --learn NAME.
 
-The sandbox requires Linux 5.13 or later; mcpm doctor checks it. On macOS and
-Windows it is opt-in (--sandbox) and untested.
+The sandbox requires Linux 5.13 or later, macOS, or Windows with Docker Desktop
+or Podman. mcpm doctor tests it on this machine.
 `},
 	"secrets": {"secrets", `mcpm config stores the values that a server needs. Secrets, such as tokens and
 passwords, go to the system keychain, never to mcp.json, the lockfile, or the

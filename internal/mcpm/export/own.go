@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/bundle"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
@@ -76,7 +77,7 @@ func (o *Exporter) ownManifest(in *launcher.Installed, spec manifest.ServerSpec,
 
 	b.Server.Config = bundleCommand{Command: spec.Command, Args: args, Env: map[string]string{}}
 
-	program := strings.TrimSuffix(path.Base(spec.Command), ".exe")
+	program := programs.Name(spec.Command)
 	switch file := f.file(spec.Command); {
 	case file != "":
 		b.Server.Type, b.Server.EntryPoint, b.Server.Config.Command = "binary", file, "${__dirname}/"+file

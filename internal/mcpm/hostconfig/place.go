@@ -6,12 +6,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/store/hostchoice"
 	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig/hostrecord"
 )
 
@@ -156,7 +156,7 @@ func checkInside(dir, path string) error {
 		real, err = filepath.EvalSymlinks(at)
 	}
 
-	if err != nil || (real != root && !strings.HasPrefix(real, root+string(filepath.Separator))) {
+	if err != nil || !paths.Within(root, real) {
 		return core.Errorf(core.Forbidden, "%s links to a file outside the project %s", path, dir).WithHint("replace the link with a file").WithCause(err)
 	}
 

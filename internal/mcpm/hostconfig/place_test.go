@@ -3,6 +3,7 @@ package hostconfig_test
 import (
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -45,7 +46,7 @@ func TestOwnFile(t *testing.T) {
 		t.Errorf("an entry for one machine:\n%s", text)
 	}
 
-	if info, err := os.Stat(own); err != nil || info.Mode().Perm() != 0o644 {
+	if info, err := os.Stat(own); err != nil || (info.Mode().Perm() != 0o644 && runtime.GOOS != "windows") { // Windows has no modes.
 		t.Errorf("%v %v", info.Mode(), err)
 	}
 

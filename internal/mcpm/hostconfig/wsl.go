@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/lib/input"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 )
 
 // FindWSL returns the Windows around this machine, or the zero value if it is not WSL or cannot start Windows programs.
@@ -46,7 +46,7 @@ func output(m store.Machine, program string, args ...string) []byte {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 
-	cmd := exec.CommandContext(ctx, path, args...)
+	cmd := programs.Command(ctx, path, args...)
 	cmd.Env = m.Environ()
 
 	out, err := cmd.Output()

@@ -2,31 +2,21 @@ package migrate
 
 import (
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
-
-// Program returns the name of a command without its directory and Windows extension.
-func Program(command string) string {
-	name := strings.ToLower(path.Base(strings.ReplaceAll(command, `\`, "/")))
-	for _, end := range []string{".exe", ".cmd", ".bat", ".ps1"} {
-		name = strings.TrimSuffix(name, end)
-	}
-
-	return name
-}
 
 // start identifies the server of a command line.
 func (s *Server) start() {
 	s.unwrap()
 	s.fillIn()
 
-	switch name := Program(s.Command); {
+	switch name := programs.Name(s.Command); {
 	case s.Command == "":
 		s.fail("its entry has neither a command nor an address")
 	case slices.ContainsFunc(s.Args, Reference):
@@ -47,7 +37,7 @@ func (s *Server) start() {
 // Unwrap removes wrappers of a command: cmd /c on Windows, env, and programs followed by "--" and the command.
 func Unwrap(command string, args []string) (string, []string) {
 	for range 4 { // Deeper wrapping does not occur.
-		name := Program(command)
+		name := programs.Name(command)
 		switch {
 		case name == "cmd" && len(args) > 1 && strings.EqualFold(args[0], "/c"):
 			command, args = args[1], args[2:]

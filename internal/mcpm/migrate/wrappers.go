@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
@@ -34,7 +35,7 @@ func (s *Server) unwrap() {
 
 // inner returns the command that the command starts, or nil.
 func (s *Server) inner() []string {
-	name, args := Program(s.Command), s.Args
+	name, args := programs.Name(s.Command), s.Args
 
 	switch name {
 	case "env":
@@ -60,7 +61,7 @@ func (s *Server) inner() []string {
 	}
 
 	if len(args) == 0 && strings.Contains(s.Command, " ") {
-		if words := shellWords(s.Command); len(words) > 1 && slices.Contains(starters, Program(words[0])) {
+		if words := shellWords(s.Command); len(words) > 1 && slices.Contains(starters, programs.Name(words[0])) {
 			return words
 		}
 	}
@@ -128,7 +129,7 @@ func ofVersionManager(args []string) []string {
 	}
 
 	for i, arg := range args[1:] {
-		if slices.Contains(starters, Program(arg)) {
+		if slices.Contains(starters, programs.Name(arg)) {
 			return args[i+1:]
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -125,11 +126,7 @@ type line struct {
 
 // compared parses the command line of npx, uvx, or docker run.
 func compared(command string, args []string) (line, bool) {
-	base := strings.ToLower(command[strings.LastIndexAny(command, `/\`)+1:])
-	for _, end := range []string{".exe", ".cmd", ".bat", ".ps1"} {
-		base = strings.TrimSuffix(base, end)
-	}
-
+	base := programs.Name(command)
 	if r, ok, err := manifest.RunnerOf(base, args); ok {
 		if r.Command == path.Base(r.Name) {
 			r.Command = ""

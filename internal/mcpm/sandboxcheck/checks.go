@@ -4,6 +4,7 @@ package sandboxcheck
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
 // Status is the result of a check.
@@ -35,14 +37,17 @@ type Finding struct {
 // Checks are the sandbox checks of a machine.
 type Checks struct {
 	store.Machine
-	OS string
+	OS     string
+	Report progress.Reporter // Report may be nil.
+	// Download returns the build of this release for Linux, after it has verified it.
+	Download func(context.Context) ([]byte, error)
 	// Version finds a program, and gets its version if there are arguments.
 	Version func(ctx context.Context, name, program string, args ...string) Finding
 }
 
 // All runs all checks.
 func (o *Checks) All(ctx context.Context) []Finding {
-	return append(append(o.means(ctx), o.tried(), o.container(ctx)), left()...)
+	return append(append(o.means(ctx), o.tried(ctx), o.container(ctx)), left()...)
 }
 
 // restrictedAt is the setting by which AppArmor prevents programs without a profile from using user namespaces, as on
@@ -59,47 +64,21 @@ func unrestrict(setting string) string {
 	return "AppArmor requires a profile for this; see Sandbox in the manual"
 }
 
-// tried starts a program that does nothing in a sandbox.
-func (o *Checks) tried() Finding {
-	f := Finding{Name: "sandbox", Status: Absent}
-
-	path, err := o.LookPath("true")
-	if err != nil {
-		f.Text = "not tested: the program true is missing"
-		return f
-	}
-
-	null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
-	if err != nil {
-		f.Text = err.Error()
-		return f
-	}
-	defer null.Close()
-
-	f.Status = Notice
+// tried runs the self-test in the system's own sandbox.
+func (o *Checks) tried(ctx context.Context) Finding {
 	begun := time.Now()
+	err := o.testNative(ctx, false)
 
-	p, err := sandbox.Start(&sandbox.Spec{Command: path, Home: o.emptyHome(), Waive: sandbox.Unenforced(o.OS)}, null, null, null)
-	if err != nil {
-		f.Text, f.Hint = "does not work: "+err.Error(), unrestrict(restrictedAt)
-		return f
+	switch _, open := errors.AsType[*openError](err); {
+	case err == nil:
+		return Finding{Name: "sandbox", Status: OK, Text: passed(begun)}
+	case open && o.OS == "windows":
+		return Finding{Name: "sandbox", Status: Absent, Text: "only a job object with limits: " + err.Error()}
 	}
 
-	if code, err := p.Wait(); code != 0 || err != nil {
-		f.Text = fmt.Sprintf("a test program failed with exit code %d: %v", code, err)
-		return f
-	}
-
-	f.Status, f.Text = OK, fmt.Sprintf("works (%d ms)", time.Since(begun).Milliseconds())
-
-	return f
+	return Finding{Name: "sandbox", Status: Notice, Text: "does not work: " + progress.Clean(err.Error()), Hint: unrestrict(restrictedAt)}
 }
 
-// emptyHome returns the home directory for the test program.
-func (o *Checks) emptyHome() string {
-	if o.OS == "linux" {
-		return "/home/user"
-	}
-
-	return o.UserHome
+func passed(begun time.Time) string {
+	return fmt.Sprintf("works: it prevents %s (%d ms)", describe(sandbox.Tested), time.Since(begun).Milliseconds())
 }

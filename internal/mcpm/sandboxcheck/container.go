@@ -6,15 +6,15 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
-	"github.com/mcphub/mcphub/internal/engine/sandbox/engine"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
 // RuntimeImages checks whether the images for servers in containers are configured and downloaded.
 func (o *Checks) RuntimeImages(ctx context.Context, s *store.Settings) []Finding {
-	client, err := engine.Find(s.DockerRuntime, engine.Place{Getenv: o.Getenv, Home: o.UserHome})
+	client, err := o.engine()
 	if err != nil {
 		return nil
 	}
@@ -29,6 +29,10 @@ func (o *Checks) RuntimeImages(ctx context.Context, s *store.Settings) []Finding
 			Name: name + " image", Status: Absent, Text: "not set: " + name + " servers cannot start",
 			Hint: `"` + key + `": "NAME@sha256:DIGEST" in ~/.mcpmrc; to list local images: docker image ls --digests`,
 		}
+		if o.OS != "linux" {
+			f.Status, f.Text, f.Hint = OK, "the official image", ""
+		}
+
 		if ref != "" {
 			f.Status, f.Text, f.Hint = OK, progress.Clean(ref), ""
 			if _, err := client.Image(ctx, ref); err != nil {
@@ -47,16 +51,11 @@ func (o *Checks) RuntimeImages(ctx context.Context, s *store.Settings) []Finding
 func (o *Checks) container(ctx context.Context) Finding {
 	f := Finding{Name: "container", Status: Absent}
 
-	runtime := ""
-	if s, err := o.Settings(); err == nil {
-		runtime = s.DockerRuntime
-	}
-
-	client, err := engine.Find(runtime, engine.Place{Getenv: o.Getenv, Home: o.UserHome})
+	client, err := o.engine()
 	if err != nil {
 		f.Text = "--sandbox=container cannot connect to a container engine: " + progress.Clean(err.Error())
 		if _, err := o.LookPath("podman"); err == nil {
-			f.Hint = "for Podman, run systemctl --user start podman.socket"
+			f.Hint = "for Podman, run " + sandboxpolicy.StartPodman()
 		}
 
 		return f
@@ -84,7 +83,7 @@ func (o *Checks) container(ctx context.Context) Finding {
 
 	left, err := sandbox.Reap(ctx, client)
 	if err == nil {
-		err = sandbox.TryContainer(ctx, client, "version")
+		err = o.testContainer(ctx, client, info, false)
 	}
 
 	if err != nil {
@@ -92,7 +91,7 @@ func (o *Checks) container(ctx context.Context) Finding {
 		return f
 	}
 
-	f.Status, f.Text = OK, fmt.Sprintf("%s, works (%d ms)", what, time.Since(begun).Milliseconds())
+	f.Status, f.Text = OK, what+", "+passed(begun)
 	if left > 0 {
 		f.Text += "; " + core.Plural(left, "container") + " from earlier runs removed"
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/mcpm/migrate"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 )
 
 // agentOptions are the options of "claude mcp add" and the same command of other applications.
@@ -82,7 +82,7 @@ func (d *draft) agent(program, verb string, args []string, depth int) error {
 // withoutAgentOptions reads the options of the application in a command. Those of docker run stay, since they have the same
 // names.
 func (d *draft) withoutAgentOptions(words []string) (command []string) {
-	if slices.Contains([]string{"docker", "podman", "nerdctl"}, migrate.Program(words[0])) {
+	if slices.Contains([]string{"docker", "podman", "nerdctl"}, programs.Name(words[0])) {
 		return words
 	}
 

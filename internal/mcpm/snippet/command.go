@@ -6,6 +6,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -45,7 +46,7 @@ var editors = []string{"code", "code-insiders", "codium", "cursor", "windsurf"}
 
 // isProgram reports whether a word is a program whose commands this package reads.
 func isProgram(word string) bool {
-	name := migrate.Program(word)
+	name := programs.Name(word)
 
 	return program(name) != nil || slices.Contains(agents, name) || slices.Contains(editors, name) || slices.Contains([]string{"env", "cmd", "mcpm"}, name)
 }
@@ -67,12 +68,12 @@ func addsServer(words []string) bool {
 func command(words []string) ([]Server, error) {
 	words = withoutPrompt(words)
 
-	switch name := migrate.Program(words[0]); {
+	switch name := programs.Name(words[0]); {
 	case len(words) > maxWords:
 		return nil, core.Errorf(core.TooLarge, "the command has %d words; at most %d are allowed", len(words), maxWords)
 	case name == "mcpm" && len(words) > 2 && slices.Contains([]string{"install", "i", "add"}, words[1]):
 		rest := slices.DeleteFunc(slices.Clone(words[2:]), func(w string) bool { return w == "-g" || w == "--global" || w == "-y" || w == "--yes" })
-		if len(rest) > 0 && migrate.Program(rest[0]) != "mcpm" {
+		if len(rest) > 0 && programs.Name(rest[0]) != "mcpm" {
 			return Parse(rest)
 		}
 	case slices.Contains(editors, name):
@@ -89,7 +90,7 @@ func command(words []string) ([]Server, error) {
 
 // start reads a command, without the variables, shells and other programs in front of it.
 func (d *draft) start(words []string, depth int) error {
-	for len(words) > 0 && (assignment(words[0]) != "" || migrate.Program(words[0]) == "env" || (depth > 0 && words[0] == "--")) {
+	for len(words) > 0 && (assignment(words[0]) != "" || programs.Name(words[0]) == "env" || (depth > 0 && words[0] == "--")) {
 		if name := assignment(words[0]); name != "" {
 			d.env[name] = words[0][len(name)+1:]
 		}
@@ -114,7 +115,7 @@ func (d *draft) start(words []string, depth int) error {
 	}
 
 	if addsServer(words) {
-		return d.agent(migrate.Program(words[0]), words[2], words[3:], depth)
+		return d.agent(programs.Name(words[0]), words[2], words[3:], depth)
 	}
 
 	name, args := migrate.Unwrap(words[0], words[1:])
@@ -122,7 +123,7 @@ func (d *draft) start(words []string, depth int) error {
 		return d.start(append([]string{name}, args...), depth+1)
 	}
 
-	name = migrate.Program(name)
+	name = programs.Name(name)
 
 	read := program(name)
 	if read == nil {
@@ -180,7 +181,7 @@ var inspectorOptions = options{valued: words("-e --transport --header"), plain: 
 // local returns the error for a program that is not in a package.
 func local(name string, args []string) error {
 	err := core.Errorf(core.Invalid, "%s is a local program, not a package", shown(name))
-	if i := slices.Index(args, "-m"); strings.HasPrefix(migrate.Program(name), "python") && i >= 0 && i+1 < len(args) {
+	if i := slices.Index(args, "-m"); strings.HasPrefix(programs.Name(name), "python") && i >= 0 && i+1 < len(args) {
 		return err.WithHint("mcpm install pypi:%s", strings.ReplaceAll(strings.Split(args[i+1], ".")[0], "_", "-"))
 	}
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/lib/shell"
-	"github.com/mcphub/mcphub/internal/mcpm/migrate"
 )
 
 // read finds the servers in a text: in its code blocks, or else in all of it, in code inside of sentences, and in links.
@@ -73,7 +73,7 @@ func evidenceOf(command []string) evidence {
 	}
 
 	switch {
-	case addsServer(command) || slices.Contains(editors, migrate.Program(command[0])):
+	case addsServer(command) || slices.Contains(editors, programs.Name(command[0])):
 		return configured
 	case slices.ContainsFunc(command[1:min(len(command), 3)], func(w string) bool { return slices.Contains([]string{"install", "i", "add", "pull", "clone"}, w) }):
 		return installed

@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/packages"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
@@ -178,10 +179,7 @@ func usesIn(tree string, name core.Name) uses {
 
 // pythonDirs returns the directories of a distribution among others in a tree.
 func pythonDirs(tree, project string) []string {
-	infos, err := filepath.Glob(filepath.Join(tree, "*.dist-info"))
-	if err != nil {
-		return nil
-	}
+	infos := paths.Glob(tree, "*.dist-info")
 
 	var out []string
 

@@ -23,7 +23,7 @@ type Place struct {
 var (
 	pathRE   = lazyregexp.New(`^(?:[/~]|\.\.?(?:$|[/\\])|[A-Za-z]:[/\\]|path/)`)
 	hereRE   = lazyregexp.New(`^(?:\$\{(?:workspace|workspaceFolder|workspaceRoot|PWD)\}|\$\(pwd\)|\$PWD\b)`)
-	homeRE   = lazyregexp.New(`^(?:\$\{(?:userHome|HOME|env:HOME)\}|\$HOME|~)(/|$)`)
+	homeRE   = lazyregexp.New(`^(?:\$\{(?:userHome|HOME|env:HOME)\}|\$HOME|~)([/\\]|$)`)
 	localURL = lazyregexp.New(`^(?:sqlite3?|duckdb|file):/{2,4}`)
 )
 
@@ -58,6 +58,15 @@ func (at Place) PathIn(word string) (scheme, path string, ok bool) {
 		if word = word[len(scheme):]; strings.HasPrefix(word, "/$") {
 			scheme, word = scheme+"/", word[1:]
 		}
+	}
+
+	// On Windows, /mcp is the path of a URL or an option, and a path in a URL has a slash before its drive.
+	if rest, rooted := strings.CutPrefix(word, "/"); rooted && !filepath.IsAbs(word) {
+		if !filepath.IsAbs(rest) {
+			return "", "", false
+		}
+
+		scheme, word = scheme+"/", rest
 	}
 
 	marked := pathRE.MatchString(word) || hereRE.MatchString(word) || homeRE.MatchString(word) || needsDirectory(word)

@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 )
 
 // These are the limits of the search for keys in the settings of other programs, which keep them in small files near the top.
@@ -65,14 +66,14 @@ func (at Place) hasServers(path string) bool {
 
 // amongSettings reports whether a path is where programs keep their settings, unlike the user's documents.
 func (at Place) amongSettings(path string) bool {
-	rest, inHome := strings.CutPrefix(path, at.Home+"/")
+	rest, inHome := paths.Below(at.Home, path)
 	if !inHome {
 		return within(path, "/etc")
 	}
 
 	inProject := within(path, at.Workspace) && at.Workspace != at.Home
 
-	return !inProject && (strings.HasPrefix(rest, ".") || within(rest, "Library"))
+	return !inProject && (strings.HasPrefix(rest, ".") || within(rest, "Library") || within(rest, "AppData"))
 }
 
 // namedAfter reports whether a path in the home directory belongs to the server. A similar name is not enough: anyone can
@@ -80,7 +81,7 @@ func (at Place) amongSettings(path string) bool {
 func (at Place) namedAfter(path string) bool {
 	short := core.Nickname(at.Server)
 
-	return at.Server != "" && slices.ContainsFunc(strings.Split(strings.TrimPrefix(path, at.Home), "/"), func(part string) bool {
+	return at.Server != "" && slices.ContainsFunc(strings.Split(filepath.ToSlash(strings.TrimPrefix(path, at.Home)), "/"), func(part string) bool {
 		part = strings.ReplaceAll(strings.ToLower(part), "_", "-")
 		return strings.Contains(part, short) && strings.Contains(part, "mcp")
 	})
@@ -88,8 +89,8 @@ func (at Place) namedAfter(path string) bool {
 
 // ownBelow returns the new directory with the server's name on the way from dir to a path, or "".
 func (at Place) ownBelow(dir, path string) string {
-	rest, below := strings.CutPrefix(path, dir+"/")
-	name, _, _ := strings.Cut(rest, "/")
+	rest, below := paths.Below(dir, path)
+	name, _, _ := strings.Cut(filepath.ToSlash(rest), "/")
 
 	if !below || at.Server == "" || filepath.Ext(name) != "" || !strings.Contains(strings.ReplaceAll(strings.ToLower(name), "_", "-"), core.Nickname(at.Server)) {
 		return ""

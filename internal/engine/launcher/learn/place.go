@@ -12,6 +12,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox/mask"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/trace"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 )
 
 // Place has the directories of the machine on which a server ran.
@@ -48,7 +49,7 @@ var containers = []string{
 	"", ".config", ".cache", ".local", ".local/share", ".local/state", ".local/lib", "Library", "Library/Application Support", "Library/Caches",
 }
 
-func within(path, dir string) bool { return path == dir || strings.HasPrefix(path, dir+"/") }
+func within(path, dir string) bool { return paths.Within(dir, path) }
 
 func withinAny(path string, dirs []string) bool {
 	return slices.ContainsFunc(dirs, func(dir string) bool { return within(path, dir) })
@@ -162,7 +163,7 @@ func (at Place) program(path string) bool {
 
 // wide reports whether a directory contains too much for a permission.
 func (at Place) wide(dir string) bool {
-	if dir == "/" || within(at.Home, dir) || (within(at.Workspace, dir) && dir != at.Workspace) || (within(at.Store, dir) && dir != at.Workspace) {
+	if dir == filepath.Dir(dir) || within(at.Home, dir) || (within(at.Workspace, dir) && dir != at.Workspace) || (within(at.Store, dir) && dir != at.Workspace) {
 		return true
 	}
 
@@ -216,7 +217,7 @@ func (at Place) written(path string, needs map[string]string, out *Learned) {
 	for p := path; ; p = filepath.Dir(p) {
 		info, err := os.Stat(p)
 		if err != nil {
-			if p == "/" {
+			if p == filepath.Dir(p) {
 				return
 			}
 
@@ -253,8 +254,8 @@ func (at Place) named(path string) string {
 	}
 
 	for _, n := range names {
-		if n.dir != "" && n.dir != "/" && within(path, n.dir) {
-			return n.is + strings.TrimPrefix(path, n.dir)
+		if rest, ok := paths.Below(n.dir, path); ok && n.dir != "/" {
+			return filepath.ToSlash(filepath.Join(n.is, rest))
 		}
 	}
 
@@ -330,7 +331,7 @@ func scratchOf(at Place) []string {
 // covered removes paths inside of directories with the same permission.
 func covered(left map[string]string) {
 	for path, access := range left {
-		for dir := filepath.Dir(path); dir != "/" && dir != "."; dir = filepath.Dir(dir) {
+		for dir := filepath.Dir(path); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 			if outer := left[dir]; (outer == "write" || outer == access) && isDir(dir) {
 				delete(left, path)
 				break

@@ -18,6 +18,8 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox/mask"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/paths"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
@@ -162,7 +164,7 @@ func (at Machine) spec(m *manifest.Manifest, s *transport.Server, set map[string
 	out.Limits, err = limits(p.Resources)
 
 	s.Env = environment(s.Env, set, names, at.Home)
-	if !out.Subprocess && strings.HasPrefix(filepath.Base(s.Command), "python") {
+	if !out.Subprocess && RuntimeOf(s.Command) == "python" {
 		SetPath(s, nowhere)
 	}
 
@@ -229,7 +231,7 @@ func (at Machine) hidden(given []sandbox.Mount) ([]string, error) {
 		return nil, core.Errorf(core.Invalid, "%v", err)
 	}
 
-	for _, name := range []string{"credentials.json", "config.json", "secrets.age", "secrets.key", "grants.json"} {
+	for _, name := range []string{"credentials.json", "config.json", "secrets.age", "secrets.key", "grants.json", "sandbox"} {
 		out = append(out, filepath.Join(at.Store, name))
 	}
 
@@ -388,7 +390,7 @@ func (at Machine) program(command string) ([]sandbox.Mount, error) {
 
 // own reports whether a directory contains one installation and no other data, unlike a home directory with a bin.
 func (at Machine) own(root string) bool {
-	if root == "/" || root == at.Home || strings.HasPrefix(at.Home+"/", root+"/") || root == filepath.Join(at.Home, ".local") {
+	if root == "/" || paths.Within(root, at.Home) || paths.Same(root, filepath.Join(at.Home, ".local")) {
 		return false
 	}
 
@@ -412,6 +414,8 @@ func System(path string) bool {
 var ofWindows = []string{"SYSTEMROOT", "SYSTEMDRIVE", "WINDIR", "COMSPEC", "PATHEXT", "TEMP", "TMP", "USERPROFILE", "APPDATA", "LOCALAPPDATA", "PROGRAMDATA",
 	"PROGRAMFILES", "NUMBER_OF_PROCESSORS", "PROCESSOR_ARCHITECTURE"}
 
+func forWindows(name string) bool { return runtime.GOOS == "windows" && permitted(ofWindows, name) }
+
 // environment returns the variables that every server gets, those that the entry sets, and the permitted ones.
 func environment(all []string, set map[string]string, names []string, home string) []string {
 	var out []string
@@ -420,13 +424,18 @@ func environment(all []string, set map[string]string, names []string, home strin
 		name, _, _ := strings.Cut(kv, "=")
 
 		_, own := set[name]
-		if own || (runtime.GOOS == "windows" && slices.Contains(ofWindows, strings.ToUpper(name))) ||
-			slices.Contains(ours, name) || strings.HasPrefix(name, "LC_") || slices.Contains(names, name) {
+		if own || forWindows(name) ||
+			slices.Contains(ours, name) || strings.HasPrefix(name, "LC_") || permitted(names, name) {
 			out = append(out, kv)
 		}
 	}
 
 	return append(out, "HOME="+home, "TMPDIR=/tmp")
+}
+
+// permitted reports whether a list has the name of a variable.
+func permitted(names []string, name string) bool {
+	return slices.ContainsFunc(names, func(n string) bool { return programs.SameVariable(n, name) })
 }
 
 func limits(r *manifest.ResourceLimits) (sandbox.Limits, error) {

@@ -3,7 +3,10 @@ package sandboxpolicy
 import (
 	"context"
 	"errors"
+	"os"
+	"path"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +18,8 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox/engine"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/paths"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 )
@@ -37,7 +42,7 @@ type command struct {
 
 // readCommand parses the arguments of docker run.
 func readCommand(s *transport.Server) (command, bool) {
-	at, ok := images.In(programOf(s.Command), s.Args)
+	at, ok := images.In(programs.Name(s.Command), s.Args)
 	if !ok {
 		return command{}, false
 	}
@@ -92,12 +97,14 @@ func (c *command) option(flag, value string) bool {
 
 // volume parses "/here:/there" with ":ro" or ":rw". Named volumes are not supported.
 func (c *command) volume(value string) bool {
-	parts := strings.Split(value, ":")
+	drive := filepath.VolumeName(value)
+
+	parts := strings.Split(value[len(drive):], ":")
 	if len(parts) < 2 || len(parts) > 3 || (len(parts) == 3 && parts[2] != "ro" && parts[2] != "rw") {
 		return false
 	}
 
-	return c.bind(parts[0], parts[1], len(parts) == 3 && parts[2] == "ro")
+	return c.bind(drive+parts[0], parts[1], len(parts) == 3 && parts[2] == "ro")
 }
 
 // mount parses "type=bind,src=/here,dst=/there,readonly".
@@ -126,11 +133,11 @@ func (c *command) mount(value string) bool {
 }
 
 func (c *command) bind(from, to string, readOnly bool) bool {
-	if !filepath.IsAbs(from) || !filepath.IsAbs(to) {
+	if !filepath.IsAbs(from) || !path.IsAbs(to) {
 		return false
 	}
 
-	c.mounts = append(c.mounts, sandbox.Mount{Path: filepath.Clean(from), At: filepath.Clean(to), Write: !readOnly})
+	c.mounts = append(c.mounts, sandbox.Mount{Path: filepath.Clean(from), At: path.Clean(to), Write: !readOnly})
 
 	return true
 }
@@ -161,14 +168,9 @@ func (c *command) reached(s *transport.Server) (outside, inside int, err error) 
 	return outside, inside, nil
 }
 
-// programOf returns docker or podman for the path of either.
-func programOf(name string) string {
-	return strings.TrimSuffix(filepath.Base(name), ".exe")
-}
-
 // IsContainer reports whether a container engine starts the server.
 func IsContainer(s *transport.Server) bool {
-	name := programOf(s.Command)
+	name := programs.Name(s.Command)
 	return name == "docker" || name == "podman"
 }
 
@@ -200,12 +202,12 @@ func (at Machine) Contain(m *manifest.Manifest, s *transport.Server, grants Gran
 	}
 
 	runtime := at.Runtime
-	if runtime == "" && programOf(s.Command) == "podman" {
+	if runtime == "" && programs.Name(s.Command) == "podman" {
 		runtime = "podman"
 	}
 
 	client, err := at.engine(runtime)
-	if err != nil && !confined {
+	if !confined && (err != nil || client.Virtual) {
 		return nil
 	}
 
@@ -222,8 +224,12 @@ func (at Machine) Contain(m *manifest.Manifest, s *transport.Server, grants Gran
 
 	spec := &sandbox.Spec{
 		Command: c.entry, Dir: c.dir, Listens: outside, Inside: inside,
-		Container: &sandbox.Container{Engine: client.Address, Image: id, Server: string(m.Name), Open: !confined, NoNetwork: c.none},
 	}
+	if spec.Container, err = at.container(client, id, m); err != nil {
+		return err
+	}
+
+	spec.Container.Open, spec.Container.NoNetwork = !confined, c.none
 	if confined {
 		err = at.grantContainer(m, s, c, grants, spec)
 	} else {
@@ -241,17 +247,44 @@ func (at Machine) Contain(m *manifest.Manifest, s *transport.Server, grants Gran
 
 // engine returns the container engine. It fails with Unavailable if the sandbox cannot use any.
 func (at Machine) engine(runtime string) (*engine.Client, error) {
-	if cannot := sandbox.Containers(); cannot != nil { // This system has no sandbox in containers.
-		return nil, core.Errorf(core.Unavailable, "cannot run the container in a sandbox: %v", cannot).WithHint("%s", withRights).WithCause(cannot)
-	}
-
 	client, err := engine.Find(runtime, engine.Place{Getenv: at.Getenv, Home: at.Home})
 	if err != nil {
 		return nil, core.Errorf(core.Unavailable, "cannot connect to a container engine: %v", err).
-			WithHint("start Docker or Podman; for Podman: systemctl --user start podman.socket").WithCause(err)
+			WithHint("start Docker or Podman; for Podman: %s", StartPodman()).WithCause(err)
+	}
+
+	if _, cannot := sandbox.StaticExecutable(); cannot != nil && !client.Virtual {
+		return nil, core.Errorf(core.Unavailable, "cannot run the container in a sandbox: %v", cannot).WithHint("%s", withRights).WithCause(cannot)
 	}
 
 	return client, nil
+}
+
+// StartPodman returns the command that makes Podman listen on its socket.
+func StartPodman() string {
+	if runtime.GOOS == "linux" {
+		return "systemctl --user start podman.socket"
+	}
+
+	return "podman machine start"
+}
+
+// LinuxProgram returns the path of mcpm for Linux in mcpm's home, for containers in a virtual machine.
+func LinuxProgram(home string) string { return filepath.Join(home, "sandbox", "mcpm-linux") }
+
+// container returns the container of a server at an engine.
+func (at Machine) container(client *engine.Client, image string, m *manifest.Manifest) (*sandbox.Container, error) {
+	c := &sandbox.Container{Engine: client.Address, Image: image, Server: string(m.Name)}
+	if !client.Virtual {
+		return c, nil
+	}
+
+	c.Program = LinuxProgram(at.Store)
+	if _, err := os.Stat(c.Program); err != nil {
+		return nil, core.Errorf(core.Unavailable, "a container needs mcpm for Linux, which is not at %s", c.Program).WithHint("to download it: mcpm doctor")
+	}
+
+	return c, nil
 }
 
 // grantContainer adds the permissions, and the mounts of the command that they cover.
@@ -266,7 +299,7 @@ func (at Machine) grantContainer(m *manifest.Manifest, s *transport.Server, c co
 
 	for _, wish := range c.mounts {
 		covers := func(g sandbox.Mount) bool {
-			return (g.Path == wish.Path || strings.HasPrefix(wish.Path, g.Path+"/")) && (g.Write || !wish.Write)
+			return paths.Within(g.Path, wish.Path) && (g.Write || !wish.Write)
 		}
 		if !slices.ContainsFunc(given, covers) {
 			access := "read"

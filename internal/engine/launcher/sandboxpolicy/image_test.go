@@ -25,7 +25,7 @@ const imageID = "sha256:11111111111111111111111111111111111111111111111111111111
 func withEngine(t *testing.T) sandboxpolicy.Machine {
 	t.Helper()
 
-	if err := sandbox.Containers(); err != nil {
+	if _, err := sandbox.StaticExecutable(); err != nil {
 		t.Skipf("on %s: %v", runtime.GOOS, err)
 	}
 

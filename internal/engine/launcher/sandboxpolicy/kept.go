@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/url"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -63,10 +64,10 @@ func (at Machine) keepVolumes(client *engine.Client, spec *sandbox.Spec) error {
 	}
 
 	for _, volume := range slices.Sorted(maps.Keys(img.Config.Volumes)) {
-		volume = filepath.Clean(volume)
+		volume = path.Clean(volume)
 
 		covers := func(m sandbox.Mount) bool { return m.At == volume || (m.At == "" && m.Path == volume) }
-		if !filepath.IsAbs(volume) || mask.OverSystem(volume) != nil ||
+		if !path.IsAbs(volume) || mask.OverSystem(volume) != nil ||
 			slices.Contains([]string{"/tmp", "/run", "/var/tmp"}, volume) || slices.ContainsFunc(spec.Mounts, covers) {
 			continue
 		}

@@ -1,6 +1,7 @@
 package sandboxpolicy
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -10,9 +11,13 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/engine"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/paths"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
@@ -20,30 +25,72 @@ import (
 type Runtimes struct {
 	Images map[string]string      // Images maps "node" and "python" to images with digests.
 	Pull   func(ref string) error // Pull downloads a missing image.
+
+	// Official allows the official images where none is configured. On Linux, packages are installed for the C library of the
+	// machine, so the user must choose.
+	Official bool
+	Python   string // Python is the version that the server's packages need, or "".
+}
+
+// officialNode is the release of Node.js in containers: the newest with long-term support.
+const officialNode = "24"
+
+// image returns the image for a runtime, or "". The complete images have programs such as git, and are five times as large.
+func (r Runtimes) image(runtime string, subprocess bool) string {
+	if ref := r.Images[runtime]; ref != "" || !r.Official {
+		return ref
+	}
+
+	version := map[string]string{"node": officialNode, "python": cmp.Or(r.Python, "3")}[runtime]
+	if !subprocess {
+		version += "-slim"
+	}
+
+	return "docker.io/library/" + runtime + ":" + version + "-bookworm"
 }
 
 // imagePath is the default PATH of an image.
 const imagePath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-// runtimeOf returns node or python if it runs the server, otherwise "".
-func runtimeOf(s *transport.Server) (runtime, program string) {
-	name := strings.TrimSuffix(filepath.Base(s.Command), ".exe")
-	switch {
+// RuntimeOf returns node or python if a command is that interpreter, otherwise "".
+func RuntimeOf(command string) string {
+	switch name := programs.Name(command); {
 	case name == "node":
-		return "node", "node"
-	case name == "python" || strings.HasPrefix(name, "python3"):
-		return "python", "python3"
+		return "node"
+	case name == "py" || name == "python" || strings.HasPrefix(name, "python3"):
+		return "python"
+	}
+
+	return ""
+}
+
+// programOf returns the runtime whose image runs a server, and the program to start in it. Both are "" for a program of this
+// machine.
+func (r Runtimes) programOf(s *transport.Server) (runtime, program string) {
+	if runtime = RuntimeOf(s.Command); runtime != "" {
+		return runtime, strings.Replace(runtime, "python", "python3", 1)
+	}
+
+	// The program of a package that was installed for a container only runs there.
+	if r.Official && slices.ContainsFunc(s.Reads, func(dir string) bool {
+		return strings.HasSuffix(dir, store.ContainerPlatform) && paths.Within(dir, s.Command)
+	}) {
+		if r.Python != "" {
+			return "python", s.Command
+		}
+
+		return "node", s.Command
 	}
 
 	return "", ""
 }
 
-// OnRuntime makes a node or Python server run in a container: with the interpreter of an image that the user chose by
-// digest, its locked files mounted read-only at the same path, and the same permissions as in the native sandbox. It
+// OnRuntime makes a node or Python server run in a container: with the interpreter of an official image or of one that
+// the user chose by digest, its locked files mounted read-only at the same path, and the same permissions as in the native sandbox. It
 // returns false for servers that are programs themselves. It fails with Unavailable if there is no engine, and with
 // Forbidden if no image was chosen.
 func (at Machine) OnRuntime(m *manifest.Manifest, s *transport.Server, set map[string]string, grants Grants, with Runtimes) (bool, error) {
-	runtime, program := runtimeOf(s)
+	runtime, program := with.programOf(s)
 	if runtime == "" {
 		return false, nil
 	}
@@ -57,7 +104,7 @@ func (at Machine) OnRuntime(m *manifest.Manifest, s *transport.Server, set map[s
 		}
 	}
 
-	ref := with.Images[runtime]
+	ref := with.image(runtime, (m.Permissions != nil && m.Permissions.Subprocess) || slices.Contains(grants, "subprocess"))
 	if ref == "" {
 		return true, core.Errorf(core.Forbidden, "it needs %s, but no container image with %s is configured", runtime, runtime).
 			WithHint(`set "runtimeImage.%s": "NAME@sha256:DIGEST" in ~/.mcpmrc; to list local images: docker image ls --digests`, runtime)
@@ -70,7 +117,7 @@ func (at Machine) OnRuntime(m *manifest.Manifest, s *transport.Server, set map[s
 	defer client.Close()
 
 	id := ref
-	if strings.Contains(ref, "@") { // Otherwise it only exists in this engine.
+	if !strings.HasPrefix(ref, "sha256:") { // Otherwise it only exists in this engine.
 		if id, err = imageOf(client, ref, with.Pull); err != nil {
 			return true, err
 		}
@@ -104,7 +151,7 @@ func (at Machine) OnRuntime(m *manifest.Manifest, s *transport.Server, set map[s
 
 	spec.Command, spec.Home, spec.Listens = program, "", port
 
-	if runtime == "python" {
+	if program == "python3" {
 		s.Args = sameVersion(command, s.Args)
 	}
 
@@ -112,7 +159,10 @@ func (at Machine) OnRuntime(m *manifest.Manifest, s *transport.Server, set map[s
 		spec.Dir = s.Dir
 	}
 
-	spec.Container = &sandbox.Container{Engine: client.Address, Image: id, Server: string(m.Name)}
+	if spec.Container, err = at.container(client, id, m); err != nil {
+		return true, err
+	}
+
 	s.Env = inImage(s.Env, spec.Mounts, img.Config.Env)
 	s.Sandbox = spec
 
@@ -178,11 +228,11 @@ func (f *Flag) Set(value string) error {
 func (f *Flag) Type() string { return "bool" }
 
 // Usage is the help text of the flag.
-const Usage = "use the sandbox (default on Linux); =false disables it, =container uses a container"
+const Usage = "use the sandbox; =false disables it, =container uses a container"
 
 // Seen reports whether a path is visible to a server.
 func Seen(path string, mounts []sandbox.Mount) bool {
-	return slices.ContainsFunc(mounts, func(m sandbox.Mount) bool { return path == m.Path || strings.HasPrefix(path, m.Path+"/") })
+	return slices.ContainsFunc(mounts, func(m sandbox.Mount) bool { return paths.Within(m.Path, path) })
 }
 
 // inImage adapts the environment to an image. It adds visible directories in PATH before those of the image, and
@@ -200,18 +250,18 @@ func inImage(env []string, mounts []sandbox.Mount, image []string) []string {
 
 	for _, kv := range env {
 		name, value, _ := strings.Cut(kv, "=")
-		switch name {
-		case "PATH":
+		switch {
+		case name == "PATH":
 			var own []string
 
 			for _, dir := range filepath.SplitList(value) {
 				if Seen(dir, mounts) {
-					own = append(own, dir)
+					own = append(own, engine.ContainerPath(dir))
 				}
 			}
 
-			path = strings.Join(append(own, path), string(filepath.ListSeparator))
-		case "HOME", "TMPDIR":
+			path = strings.Join(append(own, path), ":")
+		case name == "HOME", name == "TMPDIR", forWindows(name):
 		default:
 			out = append(out, kv)
 		}

@@ -2,14 +2,13 @@ package archives
 
 import (
 	"maps"
-	"path"
 	"slices"
-	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/mcpb"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -98,7 +97,7 @@ func Startable(spec manifest.ServerSpec, e *store.Locked, goos string) error {
 		kind = spec.Package.RegistryType
 	}
 
-	if strings.TrimSuffix(path.Base(strings.ReplaceAll(spec.Command, `\`, "/")), ".exe") == model.RuntimeHintDNX {
+	if programs.Name(spec.Command) == model.RuntimeHintDNX {
 		kind = model.RegistryTypeNuGet
 	}
 

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/lib/paths"
 )
 
 // options are the variables of the user that change how code is compiled. They contain no secrets.
@@ -55,7 +57,7 @@ func Installation(program, home string) []string {
 	}
 
 	root := filepath.Dir(filepath.Dir(real))
-	if filepath.Base(filepath.Dir(real)) != "bin" || strings.HasPrefix(home+"/", root+"/") || root == filepath.Join(home, ".local") {
+	if filepath.Base(filepath.Dir(real)) != "bin" || paths.Within(root, home) || root == filepath.Join(home, ".local") {
 		return []string{real}
 	}
 

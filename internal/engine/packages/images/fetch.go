@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"os/exec"
 	"path/filepath"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/engine"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
@@ -36,7 +36,8 @@ func (f Fetcher) Fetch(ctx context.Context, ref, label string) error {
 		return err
 	}
 
-	if client, err := engine.Find(f.Runtime, f.Place); err == nil {
+	// The program of Docker Desktop has the user's credentials for other registries.
+	if client, err := engine.Find(f.Runtime, f.Place); err == nil && (!client.Virtual || f.Program == "" || f.Access.hasPassword(ctx, parsed)) {
 		defer client.Close()
 		return f.over(ctx, client, parsed, ref, label)
 	}
@@ -47,6 +48,12 @@ func (f Fetcher) Fetch(ctx context.Context, ref, label string) error {
 	}
 
 	return f.by(ctx, ref, label)
+}
+
+// hasPassword reports whether mcpm has credentials for the registry of an image.
+func (a Access) hasPassword(ctx context.Context, r Reference) bool {
+	host, err := Registry(r)
+	return err == nil && a.Password(ctx, host) != ""
 }
 
 // over pulls over the engine's socket.
@@ -107,11 +114,11 @@ func (f Fetcher) by(ctx context.Context, ref, label string) error {
 	ask, cancel := context.WithTimeout(ctx, answers)
 	defer cancel()
 
-	if exec.CommandContext(ask, f.Program, "image", "inspect", ref).Run() == nil {
+	if programs.Command(ask, f.Program, "image", "inspect", ref).Run() == nil {
 		return nil
 	}
 
-	if !f.Offline && exec.CommandContext(ask, f.Program, "version").Run() != nil && ctx.Err() == nil {
+	if !f.Offline && programs.Command(ask, f.Program, "version").Run() != nil && ctx.Err() == nil {
 		f.Report.Warnf("%s was not downloaded: %s does not respond", label, filepath.Base(f.Program))
 		return nil
 	}
@@ -125,7 +132,7 @@ func (f Fetcher) by(ctx context.Context, ref, label string) error {
 
 	var said bytes.Buffer
 
-	pull := exec.CommandContext(ctx, f.Program, "pull", "--quiet", ref)
+	pull := programs.Command(ctx, f.Program, "pull", "--quiet", ref)
 
 	pull.Stderr = &said
 	if err := pull.Run(); err != nil {

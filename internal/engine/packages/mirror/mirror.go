@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/singleflight"
+
+	"github.com/mcphub/mcphub/internal/lib/programs"
 )
 
 // Options configure New.
@@ -65,8 +67,8 @@ func New(ctx context.Context, opts Options) (*Mirror, error) {
 	}
 
 	m := &Mirror{opts: opts, ctx: ctx, turns: make(chan struct{}, maxFills)}
-	m.npm = npmCache{dir: filepath.Join(opts.Dir, "npm"), env: os.Environ()}
-	m.pypi.dir, m.pypi.env = filepath.Join(opts.Dir, "pypi"), without(os.Environ(), "PIP_FIND_LINKS")
+	m.npm = npmCache{dir: filepath.Join(opts.Dir, "npm"), env: programs.Environ()}
+	m.pypi.dir, m.pypi.env = filepath.Join(opts.Dir, "pypi"), without(programs.Environ(), "PIP_FIND_LINKS")
 
 	for _, d := range []string{m.npm.dir, filepath.Join(opts.Dir, "filled"), filepath.Join(m.pypi.dir, "pages"), filepath.Join(m.pypi.dir, "files")} {
 		if err := os.MkdirAll(d, 0o755); err != nil {

@@ -3,15 +3,16 @@ package mirror
 import (
 	"context"
 	"fmt"
-	"os/exec"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/lib/programs"
 )
 
 // run runs npm or Python in dir and returns all of its output, also if it fails.
 func run(ctx context.Context, dir string, env []string, command ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+	cmd := programs.Command(ctx, command[0], command[1:]...)
 	cmd.Dir, cmd.Env = dir, env
 	cmd.WaitDelay = 5 * time.Second // Programs that it started may keep its output open.
 

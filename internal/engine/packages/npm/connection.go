@@ -5,11 +5,11 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 )
 
 // Options returns the settings for connections, which have priority over the environment variables that other programs
@@ -70,11 +70,7 @@ func (c *Config) text(key string) fetch.PEM {
 
 // path returns the absolute form of a path in a setting.
 func (c *Config) path(path string) string {
-	if rest, ok := strings.CutPrefix(path, "~/"); ok && c.home != "" {
-		return filepath.Join(c.home, rest)
-	}
-
-	return path
+	return paths.FromHome(c.home, path)
 }
 
 // clients returns the certificates for registries: "//HOST/PATH/:certfile" and ":keyfile", and the older settings cert

@@ -5,11 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"path"
+	"runtime"
 	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"golang.org/x/sync/errgroup"
 )
 
@@ -199,9 +201,13 @@ func linkPrograms(b *contentstore.Builder, nodes []*node, windows bool) error {
 			target := path.Join("..", n.name, programs[name])
 
 			err := error(nil)
-			if windows {
+
+			switch {
+			case windows:
 				err = b.File(at+".cmd", false, strings.NewReader(script(target)))
-			} else {
+			case runtime.GOOS == "windows": // These packages are for a container.
+				err = b.File(at, true, strings.NewReader("#!/bin/sh\nexec \"${0%/*}\"/"+shell.QuotePOSIX(target)+" \"$@\"\n"))
+			default:
 				err = b.Link(at, target)
 			}
 

@@ -2,7 +2,6 @@ package egress
 
 import (
 	"context"
-	"io"
 	"net"
 	"os"
 	"strconv"
@@ -45,16 +44,22 @@ func ConnectForwarded(ctx context.Context, f *os.File, port int) {
 	near, err := net.FileConn(f)
 	_ = f.Close()
 
-	if err != nil {
-		return
+	if err == nil {
+		ConnectInward(ctx, near, port)
 	}
+}
 
+// ConnectInward is ConnectForwarded for a connection.
+func ConnectInward(ctx context.Context, near net.Conn, port int) {
 	defer near.Close()
 
 	ctx, cancel := context.WithTimeout(ctx, listenTimeout)
 	defer cancel()
 
-	var far net.Conn
+	var (
+		far net.Conn
+		err error
+	)
 
 	for far == nil {
 		for _, host := range []string{"127.0.0.1", "::1"} {
@@ -76,10 +81,17 @@ func ConnectForwarded(ctx context.Context, f *os.File, port int) {
 		case <-time.After(listenPoll):
 		}
 	}
+
+	Join(near, far)
+}
+
+// Join copies data between two connections until both have ended, and closes them.
+func Join(near, far net.Conn) {
+	defer near.Close()
 	defer far.Close()
 
 	var wg sync.WaitGroup
-	wg.Go(func() { copyUntilIdle(far, io.Reader(near), near) })
-	wg.Go(func() { copyUntilIdle(near, io.Reader(far), far) })
+	wg.Go(func() { copyUntilIdle(far, near, near) })
+	wg.Go(func() { copyUntilIdle(near, far, far) })
 	wg.Wait()
 }

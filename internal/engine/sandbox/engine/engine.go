@@ -29,24 +29,12 @@ var ErrNotFound = errors.New("not found by the container engine")
 // Client sends requests to one engine.
 type Client struct {
 	Address string // Address is a text such as "unix:///run/docker.sock".
+	// Virtual means that the containers run on another kernel than this program, so that they cannot use its sockets and open files.
+	Virtual bool
+
+	dial    func(context.Context) (net.Conn, error)
 	http    *http.Client
 	version atomic.Pointer[string] // version is the prefix of the paths: "/v1.48". It is "" if the engine names no version.
-}
-
-// New returns a client for the engine at a local socket, "unix:///path". It sends nothing yet. Remote engines are
-// refused, since their containers would run on another machine, without a way back to this program.
-func New(address string) (*Client, error) {
-	path, ok := strings.CutPrefix(address, "unix://")
-	if !ok || !strings.HasPrefix(path, "/") {
-		return nil, fmt.Errorf("the container engine at %q is not at a local socket such as unix:///run/docker.sock", address)
-	}
-
-	dialer := &net.Dialer{Timeout: dialTime}
-
-	return &Client{Address: address, http: &http.Client{Transport: &http.Transport{
-		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return dialer.DialContext(ctx, "unix", path) },
-		DisableKeepAlives: false, IdleConnTimeout: time.Minute, MaxIdleConns: 8, MaxIdleConnsPerHost: 8, MaxResponseHeaderBytes: 64 << 10,
-	}}}, nil
 }
 
 // Close closes idle connections.
@@ -56,6 +44,7 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 type Info struct {
 	ServerVersion   string
 	OSType          string
+	OperatingSystem string
 	Architecture    string
 	MemoryLimit     bool
 	PidsLimit       bool
@@ -158,6 +147,8 @@ type Config struct {
 	WorkingDir  string
 	Labels      map[string]string
 	StopSignal  string
+	OpenStdin   bool `json:",omitempty"`
+	StdinOnce   bool `json:",omitempty"` // StdinOnce closes stdin when the client of Attach is gone.
 	Healthcheck struct{ Test []string }
 	HostConfig  HostConfig
 }
@@ -324,17 +315,22 @@ func (c *Client) sendLimited(req *http.Request, limit int64, read func(io.Reader
 
 	body := io.LimitReader(res.Body, limit)
 	if res.StatusCode >= 400 {
-		data, _ := io.ReadAll(io.LimitReader(body, maxMessage))
-
-		var said struct{ Message string }
-		if json.Unmarshal(data, &said) != nil || said.Message == "" {
-			said.Message = string(data)
-		}
-
-		return &statusError{res.StatusCode, cleanMessage(fmt.Sprintf("the container engine at %s returned an error: %s", c.Address, strings.TrimSpace(said.Message)))}
+		return c.refusal(res)
 	}
 
 	return read(body)
+}
+
+// refusal returns the error in a response.
+func (c *Client) refusal(res *http.Response) error {
+	data, _ := io.ReadAll(io.LimitReader(res.Body, maxMessage))
+
+	var said struct{ Message string }
+	if json.Unmarshal(data, &said) != nil || said.Message == "" {
+		said.Message = string(data)
+	}
+
+	return &statusError{res.StatusCode, cleanMessage(fmt.Sprintf("the container engine at %s returned an error: %s", c.Address, strings.TrimSpace(said.Message)))}
 }
 
 // versionPrefix returns the prefix for the engine's own API version. Docker will refuse paths without one.

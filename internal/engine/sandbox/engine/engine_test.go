@@ -84,11 +84,14 @@ func TestFind(t *testing.T) {
 
 	for host, want := range map[string]string{
 		"tcp://192.0.2.1:2375": "not at a local socket", "ssh://me@example.com": "not at a local socket", "unix:///none/at/all": "no container engine",
-		"unix:///home/me/.docker/desktop/docker.sock": "virtual machine",
 	} {
 		if _, err := engine.Find("docker", at("/none", map[string]string{"DOCKER_HOST": host})); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v; want %q", host, err, want)
 		}
+	}
+
+	if c, err := engine.New("unix:///home/me/.docker/desktop/docker.sock"); err != nil || !c.Virtual {
+		t.Errorf("Docker Desktop: %+v, %v", c, err)
 	}
 
 	if _, err := engine.Find("lxc", at("/none", nil)); err == nil {

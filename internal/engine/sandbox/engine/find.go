@@ -1,17 +1,19 @@
 package engine
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"net"
 	"os"
+	"path"
 	"path/filepath"
+	"runtime"
 	"strings"
-	"time"
 
 	"github.com/mcphub/mcphub/internal/lib/input"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 )
 
 // Place is the environment in which an engine is searched for.
@@ -27,7 +29,7 @@ type Place struct {
 func Find(runtime string, at Place) (*Client, error) {
 	var list []string
 
-	kind := strings.TrimSuffix(filepath.Base(runtime), ".exe")
+	kind := programs.Name(runtime)
 	switch {
 	case runtime == "":
 		list = append(at.docker(), at.podman()...)
@@ -43,18 +45,12 @@ func Find(runtime string, at Place) (*Client, error) {
 
 	for _, address := range list {
 		c, err := New(address)
-		if strings.Contains(address, "/.docker/desktop/") || strings.Contains(address, "/.docker/run/") {
-			err = fmt.Errorf("the engine at %s is Docker Desktop's, which runs containers in a virtual machine", address)
-		}
-
 		if err != nil {
 			errs = append(errs, err)
 			continue
 		}
 
-		conn, err := net.DialTimeout("unix", strings.TrimPrefix(address, "unix://"), time.Second)
-		if err == nil {
-			conn.Close()
+		if err = c.listens(); err == nil {
 			return c, nil
 		}
 
@@ -78,6 +74,13 @@ func (at Place) docker() []string {
 
 	if host := at.context(); host != "" {
 		return []string{host}
+	}
+
+	switch runtime.GOOS {
+	case "windows":
+		return []string{"npipe:////./pipe/docker_engine"}
+	case "darwin":
+		return []string{"unix:///var/run/docker.sock", "unix://" + at.Home + "/.docker/run/docker.sock"}
 	}
 
 	list := []string{"unix:///var/run/docker.sock"}
@@ -131,6 +134,14 @@ func read(file string, into any) {
 func (at Place) podman() []string {
 	if host := at.Getenv("CONTAINER_HOST"); host != "" {
 		return []string{host}
+	}
+
+	// These are the addresses of the default virtual machine.
+	switch runtime.GOOS {
+	case "windows":
+		return []string{"npipe:////./pipe/podman-machine-default"}
+	case "darwin":
+		return []string{"unix://" + path.Join(cmp.Or(at.Getenv("TMPDIR"), "/tmp"), "podman", "podman-machine-default-api.sock")}
 	}
 
 	var list []string

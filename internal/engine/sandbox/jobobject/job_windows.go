@@ -1,6 +1,7 @@
 package jobobject
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os/exec"
@@ -54,7 +55,9 @@ func Start(cmd *exec.Cmd, l Limits) (*Process, error) {
 		return nil, fmt.Errorf("a job object: %w", err)
 	}
 
-	cmd.SysProcAttr = &syscall.SysProcAttr{Token: syscall.Token(token), CreationFlags: windows.CREATE_SUSPENDED}
+	cmd.SysProcAttr = cmp.Or(cmd.SysProcAttr, new(syscall.SysProcAttr))
+	cmd.SysProcAttr.Token, cmd.SysProcAttr.CreationFlags = syscall.Token(token), windows.CREATE_SUSPENDED
+
 	if err := cmd.Start(); err != nil {
 		windows.CloseHandle(job)
 		return nil, err

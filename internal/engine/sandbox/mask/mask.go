@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/lib/paths"
 )
 
 // homeSecrets are paths in the home directory with keys, passwords and sessions. Granting a directory that contains
@@ -24,6 +27,10 @@ var homeSecrets = []string{
 	".s3cfg", ".boto", ".oci", ".databrickscfg", ".config/doctl", ".config/hub", ".config/glab-cli",
 	".config/containers/auth.json", ".config/composer/auth.json", ".composer/auth.json", ".cache/huggingface/token", ".cache/huggingface/stored_tokens",
 	".claude/.credentials.json", ".codex/auth.json", ".gemini/oauth_creds.json", ".config/github-copilot", ".local/share/opencode/auth.json",
+	"Library/Application Support/Chromium", "Library/Application Support/BraveSoftware", "Library/Application Support/Microsoft Edge",
+	"AppData/Local/Google/Chrome/User Data", "AppData/Local/Microsoft/Edge/User Data", "AppData/Local/BraveSoftware", "AppData/Roaming/Mozilla",
+	"AppData/Local/Microsoft/Credentials", "AppData/Roaming/Microsoft/Credentials", "AppData/Roaming/Microsoft/Protect",
+	"AppData/Roaming/gcloud", "AppData/Roaming/GitHub CLI", "AppData/Roaming/gnupg", "AppData/Roaming/Microsoft/Windows/PowerShell/PSReadLine",
 }
 
 // privilegedPaths are sockets and directories that give control over the machine, or over other processes of the user.
@@ -36,6 +43,10 @@ var systemSecrets = []string{"/etc/shadow", "/etc/shadow-", "/etc/gshadow", "/et
 
 // isSecretName reports whether files with this name are hidden in every granted directory.
 func isSecretName(name string) bool {
+	if paths.IgnoresCase {
+		name = strings.ToLower(name)
+	}
+
 	switch {
 	case name == ".env", strings.HasPrefix(name, ".env."):
 		// Examples contain no values.
@@ -58,7 +69,9 @@ func Masked(home string, granted []string) ([]string, error) {
 		out = append(out, filepath.Join(home, filepath.FromSlash(p)))
 	}
 
-	out = append(append(out, privilegedPaths...), systemSecrets...)
+	if runtime.GOOS != "windows" {
+		out = append(append(out, privilegedPaths...), systemSecrets...)
+	}
 
 	left := maxScanned
 	for _, path := range granted {
@@ -112,19 +125,19 @@ func findSecrets(dir string, left *int, out *[]string) error {
 // Never returns why a path is hidden even if it is granted itself, or "" if it is not.
 func Never(home, path string) string {
 	for _, p := range homeSecrets {
-		if in := filepath.Join(home, filepath.FromSlash(p)); path == in || strings.HasPrefix(path, in+"/") {
+		if paths.Within(filepath.Join(home, p), path) {
 			return "it contains keys, passwords or sessions"
 		}
 	}
 
 	for _, p := range systemSecrets {
-		if path == p || strings.HasPrefix(path, p+"/") {
+		if paths.Within(p, path) {
 			return "it contains passwords or keys of this machine"
 		}
 	}
 
 	for _, p := range privilegedPaths {
-		if path == p || strings.HasPrefix(path, p+"/") {
+		if paths.Within(p, path) {
 			return "it gives control over this machine"
 		}
 	}
@@ -134,17 +147,17 @@ func Never(home, path string) string {
 
 // Private reports whether Masked hides a path because of its name.
 func Private(home, path string) bool {
-	return Never(home, path) != "" || slices.ContainsFunc(strings.Split(path, "/"), isSecretName)
+	return Never(home, path) != "" || slices.ContainsFunc(strings.Split(filepath.ToSlash(path), "/"), isSecretName)
 }
 
 // OverSystem returns an error for a mount that would replace or expose what the sandbox creates itself.
 func OverSystem(path string) error {
-	if path == "/" {
+	if path == "/" || path == filepath.VolumeName(path)+string(filepath.Separator) {
 		return fmt.Errorf("the whole file system cannot be granted; grant only the directory that is needed")
 	}
 
 	for _, own := range []string{"/proc", "/dev", "/sys"} {
-		if path == own || strings.HasPrefix(path, own+"/") {
+		if paths.Within(own, path) {
 			return fmt.Errorf("%s cannot be granted: it is a system directory", path)
 		}
 	}

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 )
 
 // Box is a process with its own home directory, and with a proxy as its only access to the network.
@@ -121,8 +121,8 @@ func (r *Running) close() {
 
 // lead links a granted path of one home directory into another.
 func lead(home, scratch, path string) error {
-	rest, ok := strings.CutPrefix(path, home+string(filepath.Separator))
-	if !ok {
+	rest, ok := paths.Below(home, path)
+	if !ok || rest == "" {
 		return nil
 	}
 

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/lib/paths"
 )
 
 // Profile contains the permissions of a process. Paths are absolute and without symbolic links, as the kernel compares
@@ -25,7 +27,11 @@ type Profile struct {
 // systems are directories with programs, libraries and settings that every process can read. Apple's system.sb contains
 // the rest that processes need.
 var systems = []string{"/System", "/Library/Apple", "/usr/bin", "/usr/lib", "/usr/libexec", "/usr/share", "/bin", "/sbin", "/usr/sbin",
-	"/private/etc/ssl", "/private/var/db/timezone", "/private/var/db/dyld", "/Library/Developer/CommandLineTools"}
+	"/private/etc/ssl", "/private/var/db/timezone", "/private/var/db/dyld", "/Library/Developer/CommandLineTools",
+	// The installers of Node.js and Python, and Homebrew, put programs and their libraries here. Their data is in var.
+	"/Library/Frameworks/Python.framework", "/usr/local/bin", "/usr/local/lib", "/usr/local/opt", "/usr/local/Cellar", "/usr/local/etc/ca-certificates",
+	"/usr/local/etc/openssl@3", "/opt/homebrew/bin", "/opt/homebrew/lib", "/opt/homebrew/opt", "/opt/homebrew/Cellar",
+	"/opt/homebrew/etc/ca-certificates", "/opt/homebrew/etc/openssl@3"}
 
 // settings are system files that programs read at the start.
 var settings = []string{
@@ -83,7 +89,7 @@ func (p Profile) between() []string {
 	var out []string
 
 	for _, h := range p.Hidden {
-		for dir := filepath.Dir(h); slices.ContainsFunc(p.Write, func(w string) bool { return strings.HasPrefix(dir, w+"/") }); dir = filepath.Dir(dir) {
+		for dir := filepath.Dir(h); slices.ContainsFunc(p.Write, func(w string) bool { return paths.Within(w, filepath.Dir(dir)) }); dir = filepath.Dir(dir) {
 			out = append(out, dir)
 		}
 	}

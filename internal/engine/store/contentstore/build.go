@@ -43,7 +43,7 @@ func (b *Builder) Dir() string { return b.dir }
 // files of the archive were removed.
 func (b *Builder) Place(dir string, p *Pack) error {
 	if dir != "" && !local(dir) {
-		return core.Errorf(core.Invalid, "%.200q is not a path inside of the packages", dir)
+		return notLocal(dir)
 	}
 
 	files := p.below(dir)
@@ -58,7 +58,7 @@ func (b *Builder) Place(dir string, p *Pack) error {
 // if the archive is not new, or if there is something at its place: outer directories must come first.
 func (b *Builder) Adopt(dir string, p *Pack) (bool, error) {
 	if !local(dir) {
-		return false, core.Errorf(core.Invalid, "%.200q is not a path inside of the packages", dir)
+		return false, notLocal(dir)
 	}
 
 	adopted, err := b.adopt(dir, p)
@@ -96,7 +96,7 @@ func (b *Builder) PlaceAs(p *Pack, name func(path string) string) error {
 		}
 
 		if !local(at) {
-			return core.Errorf(core.Invalid, "%.200q is not a path inside of the packages", at)
+			return notLocal(at)
 		}
 
 		from = append(from, f)
@@ -234,7 +234,7 @@ func (b *Builder) add(of *part, files ...file) error {
 // File adds a file that belongs to no archive.
 func (b *Builder) File(at string, exec bool, r io.Reader) error {
 	if !local(at) {
-		return core.Errorf(core.Invalid, "%.200q is not a path inside of the packages", at)
+		return notLocal(at)
 	}
 
 	if err := b.mkdir(path.Dir(at)); err != nil {

@@ -124,7 +124,7 @@ func (s Store) count(freed *Freed, id string, x *index, names map[uint64]uint64)
 			continue
 		}
 
-		file, all := identity(info)
+		file, all := identity(s.inTree(id, f), info)
 		names[file]++
 
 		if file == 0 || names[file] == all {
@@ -212,12 +212,14 @@ func (s Store) sweepPacks(freed *Freed, dry bool) error {
 // shared reports whether a tree has a file of the archive.
 func (p *Pack) shared() bool {
 	return slices.ContainsFunc(p.x.files, func(f file) bool {
-		info, err := os.Lstat(filepath.Join(p.dir, filepath.FromSlash(f.path)))
+		path := filepath.Join(p.dir, filepath.FromSlash(f.path))
+
+		info, err := os.Lstat(path)
 		if err != nil {
 			return false
 		}
 
-		_, names := identity(info)
+		_, names := identity(path, info)
 
 		return names > 1
 	})

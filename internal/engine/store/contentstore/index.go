@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"crypto/sha512"
 	"encoding/base64"
+	"io/fs"
 	"path"
 	"path/filepath"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"sync"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 )
 
 // file is one file of a tree, or a link inside it.
@@ -219,6 +221,15 @@ func local(p string) bool {
 	return p != "" && path.Clean(p) == p && filepath.IsLocal(filepath.FromSlash(p))
 }
 
+// notLocal returns the error for a path that local refuses.
+func notLocal(p string) error {
+	if fs.ValidPath(p) && p != "." && !strings.Contains(p, `\`) {
+		return core.Errorf(core.Invalid, "a package has the file %.200q, whose name Windows does not allow", p).WithHint("use another version, or WSL")
+	}
+
+	return core.Errorf(core.Invalid, "%.200q is not a path inside of a package", p)
+}
+
 // inside reports whether the link at p points to a path in the tree.
 func inside(p, target string) bool {
 	return target != "" && !path.IsAbs(target) && !strings.Contains(target, `\`) && local(path.Join(path.Dir(p), target))
@@ -230,6 +241,10 @@ func (x *index) sort() {
 
 // keepLast sorts the files. Of several with the same path, it keeps the one that was added last.
 func (x *index) keepLast() {
+	if paths.IgnoresCase {
+		x.files = lastSpellings(x.files)
+	}
+
 	slices.SortStableFunc(x.files, func(a, b file) int { return strings.Compare(a.path, b.path) })
 
 	kept := x.files[:0]
@@ -240,4 +255,15 @@ func (x *index) keepLast() {
 	}
 
 	x.files = kept
+}
+
+// lastSpellings removes the files that a later one with the same path in other letters has replaced, such as README.md before
+// readme.md. They would look changed.
+func lastSpellings(files []file) []file {
+	last := make(map[string]string, len(files))
+	for _, f := range files {
+		last[strings.ToLower(f.path)] = f.path
+	}
+
+	return slices.DeleteFunc(files, func(f file) bool { return last[strings.ToLower(f.path)] != f.path })
 }

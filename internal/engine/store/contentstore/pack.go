@@ -148,7 +148,7 @@ func (p *Packer) Wait() { p.hashing.Wait() }
 // add writes a file and returns its position in the list.
 func (p *Packer) add(at string, write func(to string) (file, error)) (int, error) {
 	if !local(at) {
-		return 0, core.Errorf(core.Invalid, "%.200q is not a path inside of a package", at)
+		return 0, notLocal(at)
 	}
 
 	p.mu.Lock()

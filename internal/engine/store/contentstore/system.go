@@ -4,7 +4,6 @@ package contentstore
 
 import (
 	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 )
@@ -55,6 +54,3 @@ func create(path string, f *file, content []byte) error {
 
 	return err
 }
-
-// identity returns a number for a file, whatever its name, and how many names it has; 0 and 1 if that is unknown.
-func identity(fs.FileInfo) (file, names uint64) { return 0, 1 }

@@ -3,7 +3,6 @@ package contentstore
 import (
 	"errors"
 	"io/fs"
-	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -88,14 +87,4 @@ func retry(call func() (int, error)) (int, error) {
 			return n, err
 		}
 	}
-}
-
-// identity returns a number for a file, whatever its name, and how many names it has.
-func identity(info fs.FileInfo) (file, names uint64) {
-	st, ok := info.Sys().(*syscall.Stat_t)
-	if !ok {
-		return 0, 1
-	}
-
-	return st.Ino, uint64(st.Nlink) //nolint:unconvert // another type on other processors
 }

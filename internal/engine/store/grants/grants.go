@@ -12,11 +12,21 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/input"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 	"github.com/rogpeppe/go-internal/lockedfile"
 )
 
 // maxFile is the maximum size of grants.json, in bytes.
 const maxFile = 4 << 20
+
+// Sandbox is a kind of sandbox.
+type Sandbox string
+
+// These are the sandboxes that an installation chooses from.
+const (
+	Native    Sandbox = "native"    // Native is the system's own.
+	Container Sandbox = "container" // Container is a container of Docker or Podman.
+)
 
 // Decision has the user's decisions about a server.
 type Decision struct {
@@ -24,10 +34,11 @@ type Decision struct {
 	Allow      []string `json:"allow,omitempty"`      // Allow is "KIND=VALUE" or "subprocess", in the order in which they were granted.
 	Everything bool     `json:"everything,omitempty"` // Everything runs without a sandbox, with full access to the user's account.
 	Wide       bool     `json:"-"`                    // Wide means that Everything was decided for all projects.
+	Sandbox    Sandbox  `json:"sandbox,omitempty"`    // Sandbox is what the installation chose on macOS or Windows. Earlier releases chose none.
 }
 
 // Empty reports whether there are no decisions.
-func (d Decision) Empty() bool { return len(d.Allow) == 0 && !d.Everything }
+func (d Decision) Empty() bool { return len(d.Allow) == 0 && !d.Everything && d.Sandbox == "" }
 
 // all is the content of grants.json: by project directory, "" for all projects, and by server.
 type all map[string]map[core.Name]Decision
@@ -76,6 +87,7 @@ func Of(h store.Home, p store.Project, name core.Name, of string) (Decision, err
 		}
 	}
 
+	d.Sandbox = f[key(p.Owner())][name].Sandbox // The members of a workspace share it.
 	d.Wide = d.Everything && !own.Everything
 	d.Everything = d.Everything || own.Everything
 
@@ -99,9 +111,7 @@ func Writable(h store.Home, userHome string) ([]string, error) {
 					continue
 				}
 
-				if rest, inHome := strings.CutPrefix(dir, "~/"); inHome {
-					dir = filepath.Join(userHome, rest)
-				} else if !filepath.IsAbs(dir) {
+				if dir = paths.FromHome(userHome, dir); !filepath.IsAbs(dir) {
 					dir = filepath.Join(project, dir)
 				}
 
@@ -115,10 +125,10 @@ func Writable(h store.Home, userHome string) ([]string, error) {
 	return slices.Compact(out), nil
 }
 
-// about returns a copy of the decision if it is about the server, or else an empty one.
+// about returns a copy of the decision if it is about the server, or else one that allows nothing.
 func (d Decision) about(of string) Decision {
 	if d.Of != of {
-		return Decision{Of: of}
+		return Decision{Of: of, Sandbox: d.Sandbox}
 	}
 
 	d.Allow = slices.Clone(d.Allow)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"sync"
 	"testing"
@@ -70,7 +71,7 @@ func TestGrants(t *testing.T) {
 	}
 
 	path := filepath.Join(h.Dir, "grants.json")
-	if st, err := os.Stat(path); err != nil || st.Mode().Perm() != 0o600 {
+	if st, err := os.Stat(path); err != nil || (st.Mode().Perm() != 0o600 && runtime.GOOS != "windows") { // Windows has no modes.
 		t.Errorf("%v %v", st, err)
 	}
 

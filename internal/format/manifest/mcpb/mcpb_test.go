@@ -2,6 +2,7 @@ package mcpb_test
 
 import (
 	"encoding/json"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -244,7 +245,7 @@ func FuzzParse(f *testing.F) {
 				continue
 			}
 
-			if command != "node" && !strings.HasPrefix(command, "python") && !strings.HasPrefix(command, "/d/") {
+			if command != "node" && !strings.HasPrefix(command, "python") && !strings.HasPrefix(filepath.ToSlash(command), "/d/") {
 				t.Errorf("it runs %q", command)
 			}
 

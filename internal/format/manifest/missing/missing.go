@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 )
 
 // These are the limits. Beyond them, nothing is reported as missing.
@@ -180,7 +181,7 @@ func (f *Files) server(at string, s manifest.ServerSpec) error {
 		}
 	}
 
-	program := strings.TrimSuffix(path.Base(s.Command), ".exe")
+	program := programs.Name(s.Command)
 	switch {
 	case program == "node" || program == "nodejs":
 		return f.node(at, s)

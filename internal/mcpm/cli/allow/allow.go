@@ -190,13 +190,10 @@ func (o *allowOptions) state(h store.Home, in *launcher.Installed) (state, error
 		return state{}, err
 	}
 
-	on, err := o.Launcher().SandboxedByDefault()
-	if settings, serr := o.Settings(); serr == nil && in.Locked == nil {
-		on = settings.Sandbox // A working copy has the permissions of its author.
-	}
+	how, err := o.Launcher().Confinement(in, launcher.Asked{})
 
 	s := state{
-		Name: in.Name.String(), Sandbox: on && !d.Everything, Everything: d.Everything,
+		Name: in.Name.String(), Sandbox: how.On, Everything: d.Everything,
 		Wide: d.Wide, Declared: permissions.Of(in.Manifest), Allowed: append([]string{}, d.Allow...),
 	}
 	if s.Declared == nil {
@@ -269,7 +266,7 @@ func (o *allowOptions) printResult(h store.Home, in *launcher.Installed) error {
 	case settings.From("sandbox") != "":
 		o.IO.Notef("%s runs with full access to your account: %s disables the sandbox.\n", in.Name, settings.From("sandbox"))
 	default:
-		o.IO.Notef("%s runs with full access to your account. On this system, the sandbox is opt-in (mcpm help sandbox).\n", in.Name)
+		o.IO.Notef("%s runs with full access to your account. It got no sandbox when it was installed (mcpm help sandbox).\n", in.Name)
 	}
 
 	return nil

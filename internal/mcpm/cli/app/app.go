@@ -105,6 +105,10 @@ func (a *App) Begin() error {
 		return core.Errorf(core.NotFound, "the working directory no longer exists").WithHint("change to another directory, or use -C DIR")
 	}
 
+	if h, err := a.Store(); err == nil { // The command reports the error.
+		a.Dir = h.Spelling(a.Dir)
+	}
+
 	return nil
 }
 

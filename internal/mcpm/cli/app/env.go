@@ -14,6 +14,7 @@ import (
 	"github.com/cli/browser"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/certs"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 	"github.com/mcphub/mcphub/internal/mcpm/runtimes"
 	"github.com/mcphub/mcphub/internal/mcpm/secret"
@@ -56,7 +57,7 @@ type Env struct {
 // System returns the Env of this process.
 func System() *Env {
 	env := &Env{
-		IO: term.System(os.Getenv), Getenv: os.Getenv, Environ: os.Environ, OS: goos, Now: time.Now,
+		IO: term.System(os.Getenv), Getenv: os.Getenv, Environ: programs.Environ, OS: goos, Now: time.Now,
 		Files: [3]*os.File{os.Stdin, os.Stdout, os.Stderr}, Browse: browse,
 	}
 	env.Keychain = func(service string, waiting func()) secret.Store {

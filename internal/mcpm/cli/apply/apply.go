@@ -29,6 +29,8 @@ type Plan struct {
 
 	setups map[core.Name]*setup
 	listed map[core.Name]int // listed counts the tools of the servers that were started.
+
+	sandboxes *Sandboxes
 }
 
 // NewPlan reads the selected mcp.json files. The hub counts downloads under command, if the user has enabled analytics.

@@ -12,7 +12,7 @@ import (
 )
 
 // showChange prints what an update changes in one server.
-func showChange(ctx context.Context, a *app.App, st installer.Step) {
+func showChange(ctx context.Context, a *app.App, st installer.Step, confined bool) {
 	leap := versions.Leap(st.Previous.Version, st.Version)
 	if leap != "" {
 		leap = " (" + leap + ")"
@@ -24,7 +24,7 @@ func showChange(ctx context.Context, a *app.App, st installer.Step) {
 	if st.Old == nil {
 		showLines(a, handed)
 		fmt.Fprintf(a.IO.Err, "    the old version is not on this machine, so the changes are unknown\n")
-		showNew(a, st, originOf(ctx, a, st))
+		showNew(a, st, originOf(ctx, a, st), confined)
 
 		return
 	}

@@ -56,9 +56,9 @@ func (o *Options) consent(ctx context.Context, a *app.App, pl *Plan) error {
 
 	for i, st := range asking {
 		if st.Previous == nil {
-			showNew(a, st, origins[i])
+			showNew(a, st, origins[i], pl.confined(a, st))
 		} else {
-			showChange(ctx, a, st)
+			showChange(ctx, a, st, pl.confined(a, st))
 		}
 
 		if !st.Name.Unlisted() {
@@ -245,9 +245,8 @@ func handedOver(st installer.Step) []permissions.Difference {
 }
 
 // showNew prints what users should know before they install a server for the first time.
-func showNew(a *app.App, st installer.Step, origin string) {
+func showNew(a *app.App, st installer.Step, origin string, confined bool) {
 	d := st.New.Detail
-	confined, _ := a.Launcher().SandboxedByDefault() // Errors in the settings were already reported.
 
 	source := permissions.SourceOf(st.New.Registry, versions.Publisher(d), origin)
 	if kind, _ := st.Name.Package(); kind != "" {

@@ -23,6 +23,10 @@ import (
 func (o *Options) Execute(ctx context.Context, a *app.App, pl *Plan) error {
 	pl.printOptions(a)
 
+	if err := pl.chooseSandboxes(ctx, a); err != nil {
+		return err
+	}
+
 	if err := o.consent(ctx, a, pl); err != nil {
 		return err
 	}
@@ -38,6 +42,10 @@ func (o *Options) Execute(ctx context.Context, a *app.App, pl *Plan) error {
 	}
 
 	if _, err := o.refuseRecalls(ctx, a, pl); err != nil { // This check must come before a server gets secrets.
+		return err
+	}
+
+	if err := pl.keepSandboxes(); err != nil {
 		return err
 	}
 

@@ -4,12 +4,14 @@ package ci
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/apply"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
+	"github.com/mcphub/mcphub/internal/mcpm/installer"
 	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
 	"github.com/spf13/cobra"
 )
@@ -76,10 +78,8 @@ func (o *ciOptions) run(ctx context.Context) error {
 	}
 
 	names, inst := lock.Names(), o.Installer()
-	for _, name := range names {
-		if err := inst.Restore(ctx, scope.Owner, name, lock.Servers[name]); err != nil {
-			return err
-		}
+	if err := o.restore(ctx, inst, scope.Owner, lock); err != nil {
+		return err
 	}
 
 	for i, part := range scope.Selected {
@@ -97,6 +97,33 @@ func (o *ciOptions) run(ctx context.Context) error {
 	}
 
 	o.report(scope, names, inst.Unproven)
+
+	return nil
+}
+
+// restore downloads the servers, and chooses a sandbox for those that are new on this machine.
+func (o *ciOptions) restore(ctx context.Context, inst *installer.Installer, p store.Project, lock *store.Lockfile) error {
+	sandboxes := apply.NewSandboxes(o.App)
+	arriving := sandboxes.Arriving(p, lock, lock)
+
+	for _, name := range lock.Names() {
+		e := lock.Servers[name]
+		if err := inst.Restore(ctx, p, name, e); err != nil {
+			return err
+		}
+
+		if !slices.Contains(arriving, name) {
+			continue
+		}
+
+		if err := sandboxes.ChooseStored(ctx, name, e); err != nil {
+			return err
+		}
+
+		if err := sandboxes.Keep(p, name, e); err != nil {
+			return err
+		}
+	}
 
 	return nil
 }

@@ -50,7 +50,7 @@ func (o *doctorOptions) probes() []probe {
 		{"registry", shortly, o.registries},
 		{"runtimes", shortly, o.runtimes},
 		{"containers", shortly, o.engines},
-		{"sandbox", shortly, o.sandbox},
+		{"sandbox", longer, o.sandbox},
 		{"hosts", shortly, o.hosts},
 		{"store", longer, o.store},
 		{"options", shortly, o.options},

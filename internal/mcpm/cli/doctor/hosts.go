@@ -16,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/format/manifest/workspace"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
@@ -297,7 +298,7 @@ func (o *doctorOptions) entry(h hosts.Host, value json.RawMessage, m *machine) (
 		return at, "", false
 	}
 
-	base := strings.TrimSuffix(strings.ToLower(filepath.Base(filepath.FromSlash(line[0]))), ".exe")
+	base := programs.Name(line[0])
 
 	name, err := core.ParseLocalName(line[2])
 	if err != nil || (base != "mcpm" && line[0] != o.Exe) {

@@ -7,9 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"strings"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/lib/programs"
 )
 
 // These are the limits for the output and the time of a program.
@@ -38,7 +39,7 @@ func (o *doctorOptions) say(ctx context.Context, program string, args ...string)
 
 	var out, errs capped
 
-	cmd := exec.CommandContext(ctx, program, args...)
+	cmd := programs.Command(ctx, program, args...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = os.TempDir(), &out, &errs, 300*time.Millisecond
 
 	for _, kv := range o.Environ() {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/mcphub/mcphub/internal/mcpm/cli/upgrade"
 	"github.com/mcphub/mcphub/internal/mcpm/sandboxcheck"
 )
 
@@ -34,10 +35,18 @@ func (o *doctorOptions) sandbox(ctx context.Context) []finding {
 func byDefault(os string, tried []finding) finding {
 	f := finding{Name: "in use", Status: fine, Text: "for all installed servers (mcpm help sandbox)"}
 
+	has := func(name string, status sandboxcheck.Status) bool {
+		return slices.ContainsFunc(tried, func(t finding) bool { return t.Name == name && t.Status == status })
+	}
+
 	switch {
+	case os != "linux" && has("sandbox", fine):
+		f.Text = "Seatbelt for new servers; mcpm allow NAME shows how a server runs"
+	case os != "linux" && has("container", fine):
+		f.Text = "a container for new servers that can run in one; mcpm allow NAME shows how a server runs"
 	case os != "linux":
-		f.Status, f.Text, f.Hint = notice, "opt-in; other servers have full access to your account", "use mcpm run --sandbox, or set \"sandbox\": true in ~/.mcpmrc"
-	case slices.ContainsFunc(tried, func(t finding) bool { return t.Name == "sandbox" && t.Status == notice }):
+		f.Status, f.Text, f.Hint = notice, "none: new servers have full access to your account", "start Docker Desktop or Podman before you install a server"
+	case has("sandbox", notice):
 		f.Status, f.Text, f.Hint = problem, "enabled, but it does not work on this machine: servers cannot start",
 			`to run a server without it: mcpm allow NAME --everything; for all servers, set "sandbox": false in ~/.mcpmrc`
 	}
@@ -65,10 +74,13 @@ func (o *doctorOptions) program(ctx context.Context, name, program string, args 
 }
 
 func (o *doctorOptions) sandboxChecks() *sandboxcheck.Checks {
-	return &sandboxcheck.Checks{Machine: o.Machine(), OS: o.OS, Version: func(ctx context.Context, name, program string, args ...string) sandboxcheck.Finding {
+	checks := &sandboxcheck.Checks{Machine: o.Machine(), OS: o.OS, Download: upgrade.LinuxProgram(o.App)}
+	checks.Version = func(ctx context.Context, name, program string, args ...string) sandboxcheck.Finding {
 		f := o.program(ctx, name, program, args...)
 		return sandboxcheck.Finding{Name: f.Name, Status: f.Status, Text: f.Text, Hint: f.Hint}
-	}}
+	}
+
+	return checks
 }
 
 func (o *doctorOptions) checkSandbox(ctx context.Context) []finding {

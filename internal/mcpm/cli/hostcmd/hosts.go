@@ -4,13 +4,13 @@ package hostcmd
 
 import (
 	"errors"
-	"path/filepath"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
@@ -77,12 +77,7 @@ func complete(c *cobra.Command, args []string, begun string) ([]string, cobra.Sh
 
 // home shortens the home directory in a path to ~.
 func home(a *app.App, path string) string {
-	rest, ok := strings.CutPrefix(path, a.Env.UserHome+string(filepath.Separator))
-	if a.Env.UserHome == "" || !ok {
-		return path
-	}
-
-	return "~" + string(filepath.Separator) + rest
+	return paths.Short(a.Env.UserHome, path)
 }
 
 // scopes are the projects that a command works on: the current one if it has an mcp.json, and the global one.

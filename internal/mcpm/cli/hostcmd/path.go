@@ -5,11 +5,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/spf13/cobra"
@@ -96,10 +96,7 @@ func (o *pathOptions) printResult(h hosts.Host) error {
 
 // check returns the absolute path of a file that is valid for the application.
 func (o *pathOptions) check(h hosts.Host, file string) (string, error) {
-	if rest, ok := strings.CutPrefix(file, "~/"); ok {
-		file = filepath.Join(o.Env.UserHome, rest)
-	}
-
+	file = paths.FromHome(o.Env.UserHome, file)
 	if !filepath.IsAbs(file) {
 		file = filepath.Join(o.Dir, file)
 	}

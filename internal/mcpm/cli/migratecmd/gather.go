@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/lib/input"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
@@ -89,10 +90,8 @@ func (o *options) named(reg *hostconfig.Registrar, from string) ([]*source, erro
 // applications.
 func (o *options) file(from string) ([]*source, error) {
 	path := from
-	if rest, ok := strings.CutPrefix(path, "~/"); ok && o.Env.UserHome != "" {
-		path = filepath.Join(o.Env.UserHome, rest)
-	}
 
+	path = paths.FromHome(o.Env.UserHome, path)
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(o.Dir, path)
 	}
@@ -232,7 +231,7 @@ func (o *options) ofTools(reg *hostconfig.Registrar, tool string) []*source {
 
 		files := []string{p.Path}
 		if p.Pattern != "" {
-			files, _ = filepath.Glob(filepath.Join(p.Path, p.Pattern)) // The pattern is valid.
+			files = paths.Glob(p.Path, p.Pattern)
 		}
 
 		var s *source

@@ -3,11 +3,10 @@ package migratecmd
 import (
 	"errors"
 	"maps"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
@@ -57,12 +56,7 @@ func (o *options) head(s *source) {
 
 // short shortens the home directory in a path to ~.
 func (o *options) short(path string) string {
-	rest, ok := strings.CutPrefix(path, o.Env.UserHome+string(filepath.Separator))
-	if o.Env.UserHome == "" || !ok {
-		return path
-	}
-
-	return "~" + string(filepath.Separator) + rest
+	return paths.Short(o.Env.UserHome, path)
 }
 
 func (o *options) printMapped(it *item) {

@@ -21,7 +21,6 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/release"
 	"github.com/mcphub/mcphub/internal/format/semver"
-	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/spf13/cobra"
@@ -156,7 +155,7 @@ const (
 )
 
 // offered returns the release of a hub.
-func offered(ctx context.Context, c *wire.Client) (*release.Release, error) {
+func offered(ctx context.Context, c source) (*release.Release, error) {
 	text, err := read(ctx, c, release.SumsFile, maxSums)
 	if core.KindOf(err) == core.NotFound {
 		return nil, core.Errorf(core.NotFound, "%s offers no release of mcpm", c.Base()).WithHint("install a newer mcpm as you installed this one")
@@ -169,7 +168,7 @@ func offered(ctx context.Context, c *wire.Client) (*release.Release, error) {
 	return release.Parse(string(text))
 }
 
-func read(ctx context.Context, c *wire.Client, name string, limit int64) ([]byte, error) {
+func read(ctx context.Context, c source, name string, limit int64) ([]byte, error) {
 	body, err := c.McpmFile(ctx, name)
 	if err != nil {
 		return nil, err
@@ -188,7 +187,7 @@ func read(ctx context.Context, c *wire.Client, name string, limit int64) ([]byte
 	return text, nil
 }
 
-func fetch(ctx context.Context, c *wire.Client, file release.File) ([]byte, error) {
+func fetch(ctx context.Context, c source, file release.File) ([]byte, error) {
 	text, err := read(ctx, c, file.Name, maxArchive)
 	if err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -50,7 +51,7 @@ func TestManyWriters(t *testing.T) {
 		}
 		defer f.Close()
 
-		if info, err := f.Stat(); err != nil || info.Mode().Perm() != 0o600 {
+		if info, err := f.Stat(); err != nil || (info.Mode().Perm() != 0o600 && runtime.GOOS != "windows") { // Windows has no modes.
 			t.Errorf("%s: %v, %v", file, info.Mode(), err)
 		}
 

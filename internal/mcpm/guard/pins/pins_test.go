@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -77,7 +78,7 @@ func TestTwoPrograms(t *testing.T) {
 	}
 
 	files, _ := filepath.Glob(filepath.Join(dir, "*.json"))
-	if info, err := os.Stat(files[0]); err != nil || info.Mode().Perm() != 0o600 {
+	if info, err := os.Stat(files[0]); err != nil || (info.Mode().Perm() != 0o600 && runtime.GOOS != "windows") { // Windows has no modes.
 		t.Error(info.Mode(), err)
 	}
 }

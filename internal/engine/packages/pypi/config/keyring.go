@@ -5,11 +5,11 @@ import (
 	"errors"
 	"io"
 	"net/url"
-	"os/exec"
 	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 )
 
 const (
@@ -64,7 +64,7 @@ func (m Machine) fromKeyring(ctx context.Context, setting string, index *url.URL
 
 // run returns the output of a program without the line break at its end. Errors do not contain the output.
 func (m Machine) run(ctx context.Context, program string, arguments ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, program, arguments...)
+	cmd := programs.Command(ctx, program, arguments...)
 
 	cmd.Env = append(m.Environ[:len(m.Environ):len(m.Environ)], "PYTHONIOENCODING=utf-8")
 	cmd.WaitDelay = time.Second

@@ -1,5 +1,3 @@
-//go:build linux && (amd64 || arm64)
-
 package sandbox
 
 import (
@@ -8,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox/engine"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/mask"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 )
 
 // maskedPaths are paths of a container that expose the machine or its kernel. An engine that gets this list masks no
@@ -32,7 +32,7 @@ const podmanProcesses = 16384
 var readOnlyPaths = []string{"/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger"}
 
 // containerConfig returns the configuration of the container, and adds the defaults of the image to the setup.
-func containerConfig(st *setup, info engine.Info, img engine.Image, d *rendezvous) (*engine.Config, error) {
+func containerConfig(st *setup, info engine.Info, img engine.Image, d hostFiles) (*engine.Config, error) {
 	setCommand(st, img)
 
 	parent, err := processID()
@@ -50,7 +50,7 @@ func containerConfig(st *setup, info engine.Info, img engine.Image, d *rendezvou
 	h.AutoRemove, h.LogConfig.Type, h.SecurityOpt = true, "none", []string{"no-new-privileges"}
 	h.PidsLimit = int64(st.Limits.Pids) + 32 // The init process needs threads too.
 
-	h.Mounts = []engine.Mount{bind(d.exe, containerInitPath, true), bind(d.socket(), containerSocketPath, true)}
+	h.Mounts = []engine.Mount{d.bind(d.exe, containerInitPath, true)}
 	if err := addMounts(st, d, h); err != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func containerConfig(st *setup, info engine.Info, img engine.Image, d *rendezvou
 	}
 
 	conf.User = containerUser(st, info, img)
-	st.Remapped = st.AsRoot && len(st.Mounts) > 0
+	st.Remapped = st.AsRoot && len(st.Mounts) > 0 && !st.Relayed
 
 	if info.Rootless && info.Podman {
 		// The user keeps its ID inside. Podman reports control groups even if none is delegated to the user.
@@ -83,7 +83,7 @@ func containerConfig(st *setup, info engine.Info, img engine.Image, d *rendezvou
 	}
 
 	if st.Proxy {
-		h.Mounts = append(h.Mounts, bind(d.empty(false), "/etc/resolv.conf", true))
+		h.Mounts = append(h.Mounts, d.bind(d.empty(false), "/etc/resolv.conf", true))
 	}
 
 	addTmpfs(st, img, h)
@@ -159,8 +159,8 @@ func addTmpfs(st *setup, img engine.Image, h *engine.HostConfig) {
 	others := []string{"/var/tmp", "/run"}
 
 	for dir := range img.Config.Volumes {
-		if filepath.IsAbs(dir) && mask.OverSystem(filepath.Clean(dir)) == nil {
-			st.Volumes = append(st.Volumes, filepath.Clean(dir))
+		if path.IsAbs(dir) && mask.OverSystem(path.Clean(dir)) == nil {
+			st.Volumes = append(st.Volumes, path.Clean(dir))
 		}
 	}
 
@@ -181,16 +181,18 @@ func bind(source, target string, readOnly bool) engine.Mount {
 }
 
 // addMounts mounts the granted paths, also under the names by which they were granted, and hides the hidden ones.
-func addMounts(st *setup, d *rendezvous, h *engine.HostConfig) error {
+func addMounts(st *setup, d hostFiles, h *engine.HostConfig) error {
 	at := map[string][]string{}
 	for _, l := range st.Links {
-		at[l.To] = append(at[l.To], l.At)
+		if target := engine.ContainerPath(l.At); target != engine.ContainerPath(l.To) && !slices.Contains(at[l.To], target) {
+			at[l.To] = append(at[l.To], target)
+		}
 	}
 
 	for _, m := range st.Mounts {
 		targets := []string{m.At}
 		if m.At == "" {
-			targets = append([]string{m.Path}, at[m.Path]...)
+			targets = append([]string{engine.ContainerPath(m.Path)}, at[m.Path]...)
 		}
 
 		for _, target := range targets {
@@ -206,7 +208,7 @@ func addMounts(st *setup, d *rendezvous, h *engine.HostConfig) error {
 			c.Path, c.Write, c.source = target, m.Write, m.Path
 			st.Checks = append(st.Checks, c)
 
-			h.Mounts = append(h.Mounts, bind(m.Path, target, !m.Write))
+			h.Mounts = append(h.Mounts, d.bind(m.Path, target, !m.Write))
 			if err := hidePaths(st, d, h, m.Path, target); err != nil {
 				return err
 			}
@@ -217,17 +219,17 @@ func addMounts(st *setup, d *rendezvous, h *engine.HostConfig) error {
 }
 
 // hidePaths covers the hidden paths inside a mount.
-func hidePaths(st *setup, d *rendezvous, h *engine.HostConfig, path, target string) error {
+func hidePaths(st *setup, d hostFiles, h *engine.HostConfig, dir, target string) error {
 	var done []string
 
 	for _, p := range st.Hidden {
 		real := p
-		if dir, err := filepath.EvalSymlinks(filepath.Dir(p)); err == nil {
-			real = filepath.Join(dir, filepath.Base(p))
+		if parent, err := filepath.EvalSymlinks(filepath.Dir(p)); err == nil {
+			real = filepath.Join(parent, filepath.Base(p))
 		}
 
-		rest, inside := strings.CutPrefix(real, path+"/")
-		if !inside || slices.Contains(done, real) {
+		rest, inside := paths.Below(dir, real)
+		if !inside || rest == "" || slices.Contains(done, real) {
 			continue
 		}
 
@@ -237,14 +239,37 @@ func hidePaths(st *setup, d *rendezvous, h *engine.HostConfig, path, target stri
 		}
 
 		if err != nil {
-			return fmt.Errorf("a hidden path in %s: %w", path, err)
+			return fmt.Errorf("a hidden path in %s: %w", dir, err)
 		}
 
-		c.Path, c.Hidden = target+"/"+rest, true
+		// A cover only applies to one spelling of a name.
+		if st.Relayed && hasOtherSpelling(real) {
+			reason := real + " is in an allowed directory, and a container cannot hide it on a disk that ignores letter case"
+			if err := st.requireEnforced(reason, Files); err != nil {
+				return err
+			}
+		}
+
+		c.Path, c.Hidden = target+"/"+filepath.ToSlash(rest), true
 		st.Checks = append(st.Checks, c)
-		h.Mounts = append(h.Mounts, bind(d.empty(mode.IsDir()), c.Path, true))
+		h.Mounts = append(h.Mounts, d.bind(d.empty(mode.IsDir()), c.Path, true))
 		done = append(done, real)
 	}
 
 	return nil
+}
+
+// hasOtherSpelling reports whether a file can also be opened by its name in upper or lower case.
+func hasOtherSpelling(file string) bool {
+	dir, name := filepath.Split(file)
+
+	other := strings.ToUpper(name)
+	if other == name {
+		other = strings.ToLower(name)
+	}
+
+	one, err := os.Lstat(file)
+	two, otherErr := os.Lstat(dir + other)
+
+	return err == nil && otherErr == nil && os.SameFile(one, two)
 }

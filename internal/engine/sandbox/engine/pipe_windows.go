@@ -1,0 +1,16 @@
+package engine
+
+import (
+	"context"
+	"net"
+
+	"github.com/Microsoft/go-winio"
+)
+
+// dialPipe connects to a named pipe. Its server cannot act as the user.
+func dialPipe(ctx context.Context, name string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, dialTime)
+	defer cancel()
+
+	return winio.DialPipeContext(ctx, name)
+}

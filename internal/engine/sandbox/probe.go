@@ -1,0 +1,63 @@
+package sandbox
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/lib/programs"
+)
+
+const (
+	// probeArgument makes this program the probe of a self-test.
+	probeArgument = "mcpm-sandbox-probe"
+
+	// decoyText is the content of the decoy file, and the answer of the listener.
+	decoyText = "decoy of mcpm's self-test"
+	probeTime = 10 * time.Second
+)
+
+// runProbe tries to read a file, to fetch a URL, and to start a program, and prints the aspects in which it succeeded. It does not
+// return. Without arguments it is the program that another probe starts.
+func runProbe(args []string) {
+	if len(args) < 3 {
+		os.Exit(0)
+	}
+
+	succeeded := []string{}
+
+	if text, _ := os.ReadFile(args[0]); string(text) == decoyText {
+		succeeded = append(succeeded, Files)
+	}
+
+	if proxy, err := url.Parse(os.Getenv("HTTP_PROXY")); reachesDecoy(args[1], nil) || (err == nil && proxy.Host != "" && reachesDecoy(args[1], proxy)) {
+		succeeded = append(succeeded, Network)
+	}
+
+	if programs.Command(context.Background(), args[2], args[3:]...).Run() == nil {
+		succeeded = append(succeeded, Programs)
+	}
+
+	_ = json.NewEncoder(os.Stdout).Encode(succeeded)
+
+	os.Exit(0)
+}
+
+// reachesDecoy reports whether the listener of the self-test answers, directly or through a proxy.
+func reachesDecoy(address string, proxy *url.URL) bool {
+	client := http.Client{Timeout: probeTime, Transport: &http.Transport{Proxy: http.ProxyURL(proxy)}}
+
+	res, err := client.Get(address)
+	if err != nil {
+		return false
+	}
+	defer res.Body.Close()
+
+	text, _ := io.ReadAll(io.LimitReader(res.Body, maxMessage))
+
+	return string(text) == decoyText
+}

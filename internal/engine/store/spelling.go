@@ -1,0 +1,47 @@
+package store
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/lib/paths"
+)
+
+// Knows reports whether servers were installed for a project on this machine.
+func (h Home) Knows(p Project) bool {
+	return p.Global || slices.Contains(h.projectDirs(), p.Owner().Dir)
+}
+
+// Spelling returns a directory with the letter case that its project had when it got its servers. Values, permissions, and saved
+// files belong to the path of a project, and VS Code names c:\Work what a shell names C:\work.
+func (h Home) Spelling(dir string) string {
+	if !paths.IgnoresCase {
+		return dir
+	}
+
+	spelled, depth := dir, 0
+
+	for _, project := range h.projectDirs() {
+		rest, ok := paths.Below(project, dir)
+		other := filepath.Join(project, rest)
+
+		if ok && (len(project) > depth || (len(project) == depth && other == dir)) && sameDir(other, dir) {
+			spelled, depth = other, len(project)
+		}
+	}
+
+	return spelled
+}
+
+func (h Home) projectDirs() (dirs []string) {
+	_ = ReadJSON(h.projectsPath(), &dirs) // Remember and Projects report the error.
+	return dirs
+}
+
+func sameDir(a, b string) bool {
+	one, err := os.Stat(a)
+	other, otherErr := os.Stat(b)
+
+	return err == nil && otherErr == nil && os.SameFile(one, other)
+}

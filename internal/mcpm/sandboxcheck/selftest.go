@@ -1,0 +1,161 @@
+package sandboxcheck
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/engine"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/store/grants"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// attempts says what the probe does in each aspect of a self-test.
+var attempts = map[string]string{sandbox.Files: "reading files", sandbox.Network: "connections", sandbox.Programs: "starting programs"}
+
+// openError is the result of a sandbox that starts, but does not prevent all attempts.
+type openError struct{ aspects []string }
+
+func (e *openError) Error() string { return "it does not prevent " + describe(e.aspects) }
+
+func describe(aspects []string) string {
+	var words []string
+	for _, a := range aspects {
+		words = append(words, attempts[a])
+	}
+
+	return core.List(words)
+}
+
+// Choose returns the first of some sandboxes that passes its self-test, or else the reason for the last one. A pass is cached until
+// mcpm or the container engine changes. A failure is not, so that the next installation notices an engine that was started.
+func (o *Checks) Choose(ctx context.Context, among []grants.Sandbox) (chosen grants.Sandbox, whyNot error) {
+	for _, kind := range among {
+		if whyNot = o.passes(ctx, kind); whyNot == nil {
+			return kind, nil
+		}
+	}
+
+	return "", whyNot
+}
+
+func (o *Checks) passes(ctx context.Context, kind grants.Sandbox) error {
+	if kind == grants.Native {
+		if slices.Contains(sandbox.Unenforced(o.OS), sandbox.Files) {
+			return fmt.Errorf("it cannot run in a Linux container, and this system has no other sandbox that protects your files")
+		}
+
+		return o.testNative(ctx, true)
+	}
+
+	client, err := o.engine()
+	if err != nil {
+		return fmt.Errorf("neither Docker nor Podman is running")
+	}
+	defer client.Close()
+
+	info, err := client.Info(ctx)
+	if err == nil {
+		err = o.testContainer(ctx, client, info, true)
+	}
+
+	if err != nil {
+		return fmt.Errorf("the self-test in a container failed: %w", err)
+	}
+
+	return nil
+}
+
+func (o *Checks) engine() (*engine.Client, error) {
+	runtime := ""
+	if s, err := o.Settings(); err == nil {
+		runtime = s.DockerRuntime
+	}
+
+	return engine.Find(runtime, engine.Place{Getenv: o.Getenv, Home: o.UserHome})
+}
+
+func (o *Checks) testNative(ctx context.Context, cached bool) error {
+	return o.test(grants.Native, "", cached, func(_ store.Home, dir string) ([]string, error) { return sandbox.SelfTest(ctx, dir) })
+}
+
+func (o *Checks) testContainer(ctx context.Context, client *engine.Client, info engine.Info, cached bool) error {
+	arch := strings.NewReplacer("x86_64", "amd64", "aarch64", "arm64").Replace(info.Architecture)
+	if info.OSType != "linux" || arch != runtime.GOARCH {
+		return fmt.Errorf("the engine runs containers for %s, and mcpm needs linux/%s", progress.Clean(info.OSType+"/"+arch), runtime.GOARCH)
+	}
+
+	return o.test(grants.Container, client.Address+" "+info.ServerVersion, cached, func(h store.Home, dir string) ([]string, error) {
+		program := ""
+		if client.Virtual {
+			program = sandboxpolicy.LinuxProgram(h.Dir)
+			if err := o.provideProgram(ctx, program); err != nil {
+				return nil, err
+			}
+		}
+
+		return sandbox.SelfTestContainer(ctx, dir, client, program)
+	})
+}
+
+// test runs a self-test in a new directory, unless cached is true and it has passed with this program and with the same
+// circumstances. It records a pass, and forgets an earlier one after a failure.
+func (o *Checks) test(kind grants.Sandbox, circumstances string, cached bool, run func(store.Home, string) ([]string, error)) error {
+	h, err := o.Home()
+	if err != nil {
+		return err
+	}
+
+	own := filepath.Dir(sandboxpolicy.LinuxProgram(h.Dir))
+	record, stamp := filepath.Join(own, string(kind)+".passed"), programStamp()+" "+circumstances
+
+	if text, _ := os.ReadFile(record); cached && string(text) == stamp {
+		return nil
+	}
+
+	_ = os.Remove(record)
+
+	if err := os.MkdirAll(own, 0o700); err != nil {
+		return err
+	}
+
+	dir, err := os.MkdirTemp(own, "test-*")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+
+	if o.Report != nil {
+		defer o.Report.Progress("testing the sandbox", 0).Done()
+	}
+
+	switch open, err := run(h, dir); {
+	case err != nil:
+		return err
+	case len(open) > 0:
+		return &openError{open}
+	}
+
+	return atomicfile.WriteCache(record, atomicfile.Bytes([]byte(stamp)))
+}
+
+// programStamp identifies the file of this program.
+func programStamp() string {
+	exe, _ := os.Executable() // Without the file, no self-test passes.
+
+	info, err := os.Stat(exe)
+	if err != nil {
+		return ""
+	}
+
+	return fmt.Sprint(info.Size(), info.ModTime().UnixNano())
+}
