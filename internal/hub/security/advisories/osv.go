@@ -25,6 +25,8 @@ type mirror struct {
 	Latest   []osv.Record      `json:"latest,omitempty"` // Latest has the newest malware, for the list of recalls.
 	ETags    map[string]string `json:"etags,omitempty"`  // ETags has the ETag of the last download of each ecosystem.
 
+	Exports map[string]time.Time `json:"exports,omitempty"` // Exports has the time of the last whole export of each ecosystem.
+
 	Lifted map[string]time.Time `json:"lifted,omitempty"` // Lifted has the IDs of entries about malware that were withdrawn or narrowed.
 }
 

@@ -150,6 +150,10 @@ func (s *Service) Download(ctx context.Context, actor core.Actor) (*ImportReport
 
 	report, err := s.update(ctx, actor, func(u *update) error {
 		for _, ecosystem := range s.Ecosystems {
+			if s.readChanges(ctx, u, ecosystem) {
+				continue
+			}
+
 			f, discard, err := s.temp()
 			if err != nil {
 				return err
@@ -189,18 +193,26 @@ func (u *update) readDownload(ctx context.Context, ecosystem string, f *os.File,
 		return err
 	}
 
-	// An export is current when it is made, even if none of its advisories is new.
-	if at, err := http.ParseTime(header.Get("Last-Modified")); err == nil {
-		for known := range u.asOf {
-			if osv.Family(known) == osv.Family(ecosystem) {
-				u.knownUntil(known, at)
-			}
+	u.etags[ecosystem], u.exports[ecosystem] = header.Get("ETag"), u.exportedAt(ecosystem, header)
+
+	return nil
+}
+
+// exportedAt notes and returns when an export was made, or the zero time. It is current then, even if none of its advisories
+// is new.
+func (u *update) exportedAt(ecosystem string, header http.Header) time.Time {
+	at, err := http.ParseTime(header.Get("Last-Modified"))
+	if err != nil {
+		return time.Time{}
+	}
+
+	for known := range u.asOf {
+		if osv.Family(known) == osv.Family(ecosystem) {
+			u.knownUntil(known, at)
 		}
 	}
 
-	u.etags[ecosystem] = header.Get("ETag")
-
-	return nil
+	return at
 }
 
 const downloadTime = 30 * time.Minute

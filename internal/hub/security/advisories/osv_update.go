@@ -20,10 +20,11 @@ const actionImported = "osv.imported"
 
 // update merges advisories into the database. In memory, it has only a number for each.
 type update struct {
-	now    time.Time
-	report ImportReport
-	asOf   map[string]time.Time
-	etags  map[string]string
+	now     time.Time
+	report  ImportReport
+	asOf    map[string]time.Time
+	etags   map[string]string
+	exports map[string]time.Time
 
 	added *osv.Writer // added has the records that were read.
 	seed  maphash.Seed
@@ -139,7 +140,7 @@ func (s *Service) update(ctx context.Context, actor core.Actor, read func(*updat
 	defer discard()
 
 	u := &update{now: s.now(), asOf: map[string]time.Time{}, etags: map[string]string{}, added: osv.NewWriter(f), seed: maphash.MakeSeed(),
-		best: map[uint64]int64{}}
+		best: map[uint64]int64{}, exports: map[string]time.Time{}}
 
 	u.lifted = map[string]time.Time{}
 	maps.Copy(u.lifted, row.Value.Lifted)
@@ -207,6 +208,7 @@ func (s *Service) startFrom(ctx context.Context, m *mirror, u *update) (*osv.Dat
 
 	maps.Copy(u.asOf, m.Meta.AsOf)
 	maps.Copy(u.etags, m.ETags)
+	maps.Copy(u.exports, m.Exports)
 	u.report.Meta = m.Meta
 
 	return old, nil
@@ -240,7 +242,7 @@ func (s *Service) merge(ctx context.Context, u *update, old, added *osv.Database
 		return nil
 	}
 
-	next := &mirror{Meta: osv.Meta{AsOf: u.asOf}, ETags: u.etags}
+	next := &mirror{Meta: osv.Meta{AsOf: u.asOf}, ETags: u.etags, Exports: u.exports}
 
 	var (
 		malware latest

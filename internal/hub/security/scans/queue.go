@@ -120,7 +120,7 @@ func (s *Service) rescan(ctx context.Context, id string, reuse bool) error {
 		return err
 	}
 
-	attestErr := s.Notary.Attest(ctx, v)
+	attestErr := s.attest(ctx, v)
 	rebuildErr := s.Notary.Rebuild(ctx, v)
 
 	if err := errors.Join(attestErr, rebuildErr); err != nil && ctx.Err() == nil {

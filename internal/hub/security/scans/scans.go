@@ -87,6 +87,7 @@ func (s *Service) AddJobs(r *jobs.Runner) {
 	retries := jobs.Backoff(time.Minute, 4, 4)
 
 	r.AddQueue(jobs.Queue{Kind: scanKind, Handle: s.scanJob, Retries: retries, Workers: s.Workers, MaxAge: 24 * time.Hour})
+	r.AddQueue(jobs.Queue{Kind: attestKind, Handle: s.attestJob, Retries: jobs.Backoff(2*attestPause, 2, 6)})
 	r.Follow(jobs.Follower{Name: "security", Handle: s.handleEvents})
 	r.Every("score-corrections", 24*time.Hour, s.CorrectScores)
 
