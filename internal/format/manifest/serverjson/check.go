@@ -104,8 +104,15 @@ func Check(sj *apiv0.ServerJSON) []Finding {
 
 	c.meta(sj.Meta)
 
+	if text, err := json.Marshal(sj); err == nil && len(text) > maxOfficial {
+		c.warn(TypeLinter, "", "too-large-for-official-registry", "the entry has %d bytes; the official MCP Registry refuses more than %d", len(text), maxOfficial)
+	}
+
 	return c.found
 }
+
+// maxOfficial is the size in bytes of the largest entry that the official registry takes.
+const maxOfficial = 128 << 10
 
 // CheckPackage checks one package. path is its path in the findings.
 func CheckPackage(path string, p *model.Package) []Finding {

@@ -106,6 +106,12 @@ func (c *checker) pkg(path string, p *model.Package) {
 		c.semantic(path+".version", "package-version-invalid", "%s is not the version of a package", human.Quote(p.Version))
 	}
 
+	if _, exact := core.ParseSemVer(p.Version); p.RegistryType == model.RegistryTypeNPM && !exact &&
+		versionRE.MatchString(p.Version) && p.Version != "latest" && !LooksLikeRange(p.Version) {
+		c.warn(TypeLinter, path+".version", "npm-dist-tag", "%s looks like a dist-tag, which the official MCP Registry refuses; use an exact version",
+			human.Quote(p.Version))
+	}
+
 	if p.FileSHA256 != "" && !sha256RE.MatchString(p.FileSHA256) {
 		c.schema(path+".fileSha256", "file-sha256-pattern", "%s is not a SHA-256 of 64 lower case hex digits", human.Quote(p.FileSHA256))
 	}
