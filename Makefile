@@ -34,7 +34,7 @@ build: ## build bin/mcphub and bin/mcpm
 test: ## unit, conformance, and end-to-end tests, with PostgreSQL and S3 where they can be installed
 	@scripts/test.sh test $(TESTFLAGS)
 
-test-%: ## a suite with a heavy program: browser, containers, api-clients, scanners, templates, failover, opensearch, weaviate, windows
+test-%: ## a suite with a heavy program: browser, containers, api-clients, registries, scanners, templates, failover, opensearch, weaviate, windows
 	@scripts/test.sh suite $* $(TESTFLAGS)
 
 test-all: test ## test, and then all suites
@@ -89,7 +89,7 @@ generate: ## regenerate files: pages, schema, references, and with Node the styl
 	else echo "no npm: internal/hub/web/static/assets stay as they are"; fi
 
 dist: ## build a release in dist/: archives, packages, installers, and manifests for all systems
-	go run ./tools/dist -version '$(VERSION)' -targets '$(TARGETS)' -out dist
+	go run ./tools/dist -version '$(VERSION)' -targets '$(TARGETS)' -out dist $(DIST)
 
 catalog: ## update the servers of the starter catalog, and report what changed
 	go run ./tools/catalog -write $(SERVERS)

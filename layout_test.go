@@ -258,6 +258,7 @@ func codeLines(fset *token.FileSet, node ast.Node) int {
 var small = map[string]string{
 	"docs":                          "embeds the manual, which is next to it",
 	"internal/hub/backend/memcache": "an implementation of a port",
+	"internal/lib/checkout":         "cmd/mcphub imports it, too",
 }
 
 // TestSmallPackages finds packages that would be easier to read as part of their only importer.

@@ -31,8 +31,8 @@ get() { if has curl; then curl -fsSL "$1"; else wget -qO- "$1"; fi; }
 works() { "$1" version | grep -qF "$VERSION"; }
 
 script() { get "$HUB/install.sh" | sh && works ~/.local/bin/mcpm && grep -qF "$HUB" ~/.mcpmrc; }
-deb() { dpkg -i /dist/mcpm_*_"$ARCH".deb && works /usr/bin/mcpm && dpkg -r mcpm && [ ! -e /usr/bin/mcpm ]; }
-rpm_() { rpm -i /dist/mcpm_*_"$ARCH".rpm && works /usr/bin/mcpm && rpm -V mcpm && rpm -e mcpm && [ ! -e /usr/bin/mcpm ]; }
+deb() { dpkg -i /dist/mcpm_*_"$ARCH".deb && works /usr/bin/mcpm && dpkg -r "$(dpkg-deb -f /dist/mcpm_*_"$ARCH".deb Package)" && [ ! -e /usr/bin/mcpm ]; }
+rpm_() { rpm -i /dist/mcpm_*_"$ARCH".rpm && works /usr/bin/mcpm && rpm -Vf /usr/bin/mcpm && rpm -e "$(rpm -qf /usr/bin/mcpm)" && [ ! -e /usr/bin/mcpm ]; }
 
 npm_() {
 	npm install -g --offline --ignore-scripts --prefix ~/npm "/dist/npm/mcpm-$VERSION.tgz" "/dist/npm/mcpm-linux-$(node -p process.arch)-$VERSION.tgz" &&
@@ -54,7 +54,7 @@ try() { # NAME FUNCTION
 if has curl || has wget; then try install.sh script; fi
 if has dpkg-query; then try deb deb; fi
 if has rpmkeys; then try rpm rpm_; fi
-if has npm; then try npm npm_; fi
+if has npm && [ -d /dist/npm ]; then try npm npm_; fi
 if has pwsh; then try install.ps1 powershell; fi
 exit $failed
 END

@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"strings"
 	"syscall"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/config"
+	"github.com/mcphub/mcphub/internal/lib/checkout"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
 	_ "golang.org/x/crypto/x509roots/fallback" // Some containers have no certificate authorities.
@@ -129,13 +129,14 @@ func newVersion() *cobra.Command {
 var version, commit = "", ""
 
 func programVersion() string {
+	v, _ := versionAndCommit()
+	return v
+}
+
+func versionAndCommit() (string, string) {
 	if version != "" {
-		return version
+		return version, commit
 	}
 
-	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" && info.Main.Version != "(devel)" {
-		return info.Main.Version
-	}
-
-	return "0.1.0-dev"
+	return checkout.Version()
 }

@@ -40,7 +40,7 @@ func loadConfig(cmd *cobra.Command) (*config.Config, error) {
 		return nil, err
 	}
 
-	c.Version, c.Commit = programVersion(), commit
+	c.Version, c.Commit = versionAndCommit()
 
 	return c, nil
 }

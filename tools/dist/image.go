@@ -20,6 +20,10 @@ import (
 // image builds a container image of the hub for Linux, as an archive with an OCI layout. It contains nothing but the
 // program, which has certificate authorities of its own.
 func (r *dist) image() error {
+	if !r.hub {
+		return nil
+	}
+
 	index := mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
 
 	var loadable layers.Manifest
@@ -137,7 +141,7 @@ func (r *dist) imageFor(t target) (v1.Image, error) {
 		WorkingDir: "/data", User: fmt.Sprint(user, ":", user),
 		ExposedPorts: map[string]struct{}{"8080/tcp": {}}, Volumes: map[string]struct{}{"/data": {}}, Env: []string{"PATH=/usr/bin", "HOME=/data"},
 		Labels: map[string]string{
-			"org.opencontainers.image.source": homepage, "org.opencontainers.image.version": r.version, "org.opencontainers.image.licenses": "Apache-2.0",
+			"org.opencontainers.image.source": r.homepage, "org.opencontainers.image.version": r.version, "org.opencontainers.image.licenses": "Apache-2.0",
 		},
 	}
 

@@ -19,11 +19,7 @@ import (
 	"time"
 )
 
-// Where releases are published, unless -url says otherwise.
-const (
-	homepage = "https://github.com/mcphub/mcphub"
-	summary  = "The package manager for MCP servers"
-)
+const summary = "The package manager for MCP servers"
 
 // dist has the settings that all parts of a release need.
 type dist struct {
@@ -31,9 +27,10 @@ type dist struct {
 	root    string
 	out     string
 	version string // version has no leading "v".
-	url     string
+	settings
 	time    time.Time
 	targets []target
+	hub     bool // hub means that the release has mcphub, too.
 }
 
 // target is a system and processor in the words of Go.
@@ -66,15 +63,19 @@ func main() {
 func run(ctx context.Context) error {
 	version := flag.String("version", "", "version of the release, such as 1.2.0")
 	out := flag.String("out", "dist", "`directory` for the files; it must be empty or missing")
-	at := flag.String("url", "", "where the files will be published; default: the release on "+homepage)
+	hub := flag.Bool("hub", true, "also build mcphub and its image")
 	targets := flag.String("targets", "linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64", "systems")
 
+	var s settings
+
+	s.flags(flag.CommandLine)
 	flag.Parse()
 
-	r := &dist{ctx: ctx, root: ".", out: *out, version: number(*version), url: strings.TrimRight(*at, "/")}
-	if r.url == "" {
-		r.url = homepage + "/releases/download/v" + r.version
+	if err := s.check(); err != nil {
+		return err
 	}
+
+	r := &dist{ctx: ctx, root: ".", out: *out, version: number(*version), settings: s, hub: *hub}
 
 	for _, t := range strings.Fields(*targets) {
 		system, arch, _ := strings.Cut(t, "/")
@@ -89,7 +90,7 @@ func run(ctx context.Context) error {
 		return err
 	}
 
-	for _, step := range []func() error{r.programs, r.npm, r.image, r.manifests, r.checksums} {
+	for _, step := range []func() error{r.programs, r.npmPackages, r.image, r.manifests, r.checksums} {
 		if err := step(); err != nil {
 			return err
 		}

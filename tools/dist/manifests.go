@@ -3,10 +3,12 @@ package main
 import (
 	"embed"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"text/template"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/format/release"
 )
@@ -17,27 +19,39 @@ var templates embed.FS
 // manifests writes what Homebrew, Scoop, Chocolatey, and winget need to know, and the installers.
 func (r *dist) manifests() error {
 	all, err := template.New("").Funcs(template.FuncMap{
-		"archive": func(system, arch string) string { return r.archiveName("mcpm", target{system, arch}) },
-		"sum":     func(system, arch string) (string, error) { return r.sum(r.archiveName("mcpm", target{system, arch})) },
-		"upper":   strings.ToUpper,
+		"archive":   func(system, arch string) string { return r.archiveName("mcpm", target{system, arch}) },
+		"sum":       func(system, arch string) (string, error) { return r.sum(r.archiveName("mcpm", target{system, arch})) },
+		"upper":     strings.ToUpper,
+		"publisher": func(id string) string { return id[:strings.IndexByte(id, '.')] },
+		"class":     rubyClass,
 	}).ParseFS(templates, "templates/*.tmpl")
 	if err != nil {
 		return err
 	}
 
-	about := map[string]any{"Version": r.version, "URL": r.url, "Homepage": homepage, "Summary": summary, "Date": r.time.Format("2006-01-02")}
-
-	for name, to := range map[string]string{
-		"mcpm.rb": "homebrew/mcpm.rb", "scoop.json": "scoop/mcpm.json",
-		"mcpm.nuspec": "chocolatey/mcpm.nuspec", "chocolateyinstall.ps1": "chocolatey/tools/chocolateyinstall.ps1",
-		"winget.yaml": "winget/Mcphub.Mcpm.yaml", "winget.locale.yaml": "winget/Mcphub.Mcpm.locale.en-US.yaml",
-		"winget.installer.yaml": "winget/Mcphub.Mcpm.installer.yaml",
+	for _, m := range []struct{ template, name, file string }{
+		{"mcpm.rb", r.homebrew, "homebrew/NAME.rb"},
+		{"scoop.json", r.scoop, "scoop/NAME.json"},
+		{"mcpm.nuspec", r.chocolatey, "chocolatey/NAME.nuspec"},
+		{"chocolateyinstall.ps1", r.chocolatey, "chocolatey/tools/chocolateyinstall.ps1"},
+		{"winget.yaml", r.winget, "winget/NAME.yaml"},
+		{"winget.locale.yaml", r.winget, "winget/NAME.locale.en-US.yaml"},
+		{"winget.installer.yaml", r.winget, "winget/NAME.installer.yaml"},
 	} {
-		if !r.complete(name) {
+		if m.name == "" {
 			continue
 		}
 
-		to = filepath.Join(r.out, filepath.FromSlash(to))
+		if !r.complete(m.template) {
+			return fmt.Errorf("%s needs the archives for amd64 and arm64; add them to -targets", m.name)
+		}
+
+		about := map[string]any{
+			"Name": last(m.name), "Version": r.version, "URL": r.url, "Homepage": r.homepage, "Maintainer": r.maintainer, "Summary": summary,
+			"Date": r.time.Format(time.DateOnly),
+		}
+
+		to := filepath.Join(r.out, filepath.FromSlash(strings.Replace(m.file, "NAME", last(m.name), 1)))
 		if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 			return err
 		}
@@ -47,7 +61,7 @@ func (r *dist) manifests() error {
 			return err
 		}
 
-		if err := errors.Join(all.ExecuteTemplate(f, name+".tmpl", about), f.Close()); err != nil {
+		if err := errors.Join(all.ExecuteTemplate(f, m.template+".tmpl", about), f.Close()); err != nil {
 			return err
 		}
 	}
@@ -74,4 +88,13 @@ func (r *dist) complete(name string) bool {
 	}
 
 	return true
+}
+
+// rubyClass returns the name that Homebrew expects for the class of a formula: AcmeMcpm for acme-mcpm.
+func rubyClass(formula string) (class string) {
+	for word := range strings.FieldsFuncSeq(formula, func(r rune) bool { return r == '-' }) {
+		class += strings.ToUpper(word[:1]) + word[1:]
+	}
+
+	return class
 }

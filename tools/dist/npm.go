@@ -10,9 +10,13 @@ import (
 //go:embed templates/mcpm.js
 var launcher []byte
 
-// npm builds the npm package mcpm. npm installs the package with the program for the machine beside it, so that no script
-// has to run.
-func (r *dist) npm() error {
+// npmPackages builds the npm package of mcpm. npm installs the package with the program for the machine next to it, so
+// that no script has to run.
+func (r *dist) npmPackages() error {
+	if r.npm == "" {
+		return nil
+	}
+
 	dir := filepath.Join(r.out, "npm")
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -25,8 +29,7 @@ func (r *dist) npm() error {
 
 	about := func(name string, more map[string]any) (file, error) {
 		m := map[string]any{
-			"name": name, "version": r.version, "description": summary, "license": "Apache-2.0", "homepage": homepage,
-			"repository": map[string]string{"type": "git", "url": "git+" + homepage + ".git"},
+			"name": name, "version": r.version, "description": summary, "license": "Apache-2.0", "homepage": r.homepage,
 		}
 		for key, value := range more {
 			m[key] = value
@@ -64,20 +67,20 @@ func (r *dist) npm() error {
 			return err
 		}
 
-		name := "mcpm-" + system + "-" + arch
-		parts["@mcphub/"+name] = r.version
+		name := r.npm + "-" + system + "-" + arch
+		parts[name] = r.version
 
-		m, err := about("@mcphub/"+name, map[string]any{"os": []string{system}, "cpu": []string{arch}})
+		m, err := about(name, map[string]any{"os": []string{system}, "cpu": []string{arch}})
 		if err != nil {
 			return err
 		}
 
-		if err := write(name, m, file{"package/bin/" + t.program("mcpm"), 0o755, text}); err != nil {
+		if err := write("mcpm-"+system+"-"+arch, m, file{"package/bin/" + t.program("mcpm"), 0o755, text}); err != nil {
 			return err
 		}
 	}
 
-	m, err := about("mcpm", map[string]any{
+	m, err := about(r.npm, map[string]any{
 		"bin": map[string]string{"mcpm": "mcpm.js"}, "optionalDependencies": parts, "engines": map[string]string{"node": ">=18"},
 	})
 	if err != nil {

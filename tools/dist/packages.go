@@ -11,8 +11,6 @@ import (
 	"github.com/google/rpmpack"
 )
 
-const maintainer = "mcphub maintainers <mcphub@users.noreply.github.com>"
-
 // packages builds the packages of mcpm for Linux distributions.
 func (r *dist) packages(t target, files []file) error {
 	var inside []file
@@ -50,9 +48,9 @@ func (r *dist) deb(t target, files []file) ([]byte, error) {
 	}
 
 	// A hyphen would begin the revision, and a tilde sorts before the release itself.
-	about := fmt.Sprintf("Package: mcpm\nVersion: %s\nArchitecture: %s\nMaintainer: %s\nInstalled-Size: "+
+	about := fmt.Sprintf("Package: %s\nVersion: %s\nArchitecture: %s\nMaintainer: %s\nInstalled-Size: "+
 		"%d\nSection: devel\nPriority: optional\nHomepage: %s\nDescription: %s\n",
-		strings.Replace(r.version, "-", "~", 1), t.arch, maintainer, size/1024+1, homepage, summary)
+		r.linux, strings.Replace(r.version, "-", "~", 1), t.arch, r.maintainer, size/1024+1, r.homepage, summary)
 
 	control, err := tarball([]file{{"./control", 0o644, []byte(about)}}, r.time)
 	if err != nil {
@@ -83,8 +81,9 @@ func (r *dist) deb(t target, files []file) ([]byte, error) {
 // rpm returns a package for Fedora, Red Hat, and SUSE.
 func (r *dist) rpm(t target, files []file) ([]byte, error) {
 	out, err := rpmpack.NewRPM(rpmpack.RPMMetaData{
-		Name: "mcpm", Version: strings.Replace(r.version, "-", "~", 1), Release: "1", Summary: summary, Description: summary, URL: homepage, Licence: "Apache-2.0",
-		Arch: map[string]string{"amd64": "x86_64", "arm64": "aarch64"}[t.arch], OS: "linux", BuildTime: r.time, BuildHost: "localhost", Compressor: "gzip",
+		Name: r.linux, Version: strings.Replace(r.version, "-", "~", 1), Release: "1", Summary: summary, Description: summary, URL: r.homepage,
+		Licence: "Apache-2.0",
+		Arch:    map[string]string{"amd64": "x86_64", "arm64": "aarch64"}[t.arch], OS: "linux", BuildTime: r.time, BuildHost: "localhost", Compressor: "gzip",
 	})
 	if err != nil {
 		return nil, err

@@ -25,7 +25,7 @@ func (r *dist) programs() error {
 		return err
 	}
 
-	passwords, err := os.ReadFile(filepath.Join(r.root, "internal", "auth", "leaked", "LICENSE"))
+	passwords, err := os.ReadFile(filepath.Join(r.root, "internal", "hub", "auth", "leaked", "LICENSE"))
 	if err != nil {
 		return err
 	}
@@ -33,8 +33,13 @@ func (r *dist) programs() error {
 	license = append(append(license, "\n\nmcphub contains a list of leaked passwords under these terms:\n\n"...), passwords...)
 	extras = append(extras, file{"LICENSE", 0o644, license})
 
+	names := []string{"mcpm"}
+	if r.hub {
+		names = append(names, "mcphub")
+	}
+
 	for _, t := range r.targets {
-		for _, name := range []string{"mcpm", "mcphub"} {
+		for _, name := range names {
 			fmt.Printf("%s for %s\n", name, t)
 
 			path, err := r.build(name, t)
@@ -79,7 +84,8 @@ func (r *dist) built(name string, t target) string {
 }
 
 func (r *dist) build(name string, t target) (string, error) {
-	flags := "-s -w -X github.com/mcphub/mcphub/internal/mcpm/cli/app.version=" + r.version
+	flags := "-s -w -X github.com/mcphub/mcphub/internal/mcpm/cli/app.version=" + r.version +
+		" -X github.com/mcphub/mcphub/internal/mcpm/cli/upgrade.published=" + r.published()
 	if name == "mcphub" {
 		flags = "-s -w -X main.version=" + r.version
 	}
@@ -118,8 +124,17 @@ func (r *dist) archive(name string, t target, files []file) error {
 		return err
 	}
 
+	fmt.Printf("  %s: %.1f MB\n", r.archiveName(name, t), float64(len(text))/1e6)
+
+	if name == "mcpm" && len(text) > maxArchive {
+		return fmt.Errorf("%s has %d bytes; the limit is %d", r.archiveName(name, t), len(text), maxArchive)
+	}
+
 	return os.WriteFile(filepath.Join(r.out, r.archiveName(name, t)), text, 0o644)
 }
+
+// maxArchive is the size in bytes below which a download of mcpm must stay.
+const maxArchive = 15_000_000
 
 // extras returns the manual pages and the completions of mcpm.
 func (r *dist) extras() ([]file, error) {

@@ -3,17 +3,15 @@
 package app
 
 import (
-	"cmp"
 	"io"
 	"net/http"
 	"os"
-	"runtime/debug"
-	"strings"
 	"time"
 
 	"github.com/cli/browser"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/certs"
+	"github.com/mcphub/mcphub/internal/lib/checkout"
 	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 	"github.com/mcphub/mcphub/internal/mcpm/runtimes"
@@ -23,16 +21,16 @@ import (
 var version string
 
 // Version of mcpm.
-var Version = cmp.Or(version, builtVersion())
+var Version = builtVersion()
 
-// builtVersion returns the version that "go install" recorded, without "v".
 func builtVersion() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok || !strings.HasPrefix(info.Main.Version, "v") || info.Main.Path != "github.com/mcphub/mcphub" {
-		return "0.1.0-dev"
+	if version != "" {
+		return version
 	}
 
-	return info.Main.Version[1:]
+	built, _ := checkout.Version()
+
+	return built
 }
 
 // Env is what a command sees of its process: streams, variables, directories, and the clock.

@@ -1,49 +1,66 @@
 package upgrade
 
 import (
+	"cmp"
+	"net/url"
 	"os"
 	"path/filepath"
 	"runtime/debug"
 	"strings"
 )
 
+// published is set by the linker. It has the names of this release in package managers, and its homepage, in the form of a
+// URL query. There is no default, because the name mcpm belongs to other programs on npm, PyPI, and Homebrew.
+var published string
+
 // manager is a package manager that installed mcpm.
 type manager struct{ name, command string }
 
-// places are parts of paths that tell who put a program there.
+// places are parts of paths that tell who put a program there. NAME stands for the published name.
 var places = []struct {
-	part string
-	by   manager
+	part, key string
+	by        manager
 }{
-	{"/node_modules/", manager{"npm", "npm install -g mcpm@latest"}},
-	{"/Cellar/", manager{"Homebrew", "brew upgrade mcpm"}},
-	{"/linuxbrew/", manager{"Homebrew", "brew upgrade mcpm"}},
-	{"/scoop/apps/", manager{"Scoop", "scoop update mcpm"}},
-	{"/chocolatey/", manager{"Chocolatey", "choco upgrade mcpm"}},
-	{"/WinGet/Packages/", manager{"winget", "winget upgrade Mcphub.Mcpm"}},
-	{"/nix/store/", manager{"Nix", "nix profile upgrade mcpm"}},
+	{"/node_modules/", "npm", manager{"npm", "npm install -g NAME@latest"}},
+	{"/Cellar/", "homebrew", manager{"Homebrew", "brew upgrade NAME"}},
+	{"/linuxbrew/", "homebrew", manager{"Homebrew", "brew upgrade NAME"}},
+	{"/scoop/apps/", "scoop", manager{"Scoop", "scoop update NAME"}},
+	{"/chocolatey/", "chocolatey", manager{"Chocolatey", "choco upgrade NAME"}},
+	{"/WinGet/Packages/", "winget", manager{"winget", "winget upgrade --exact --id NAME"}},
+	{"/nix/store/", "", manager{name: "Nix"}},
 }
 
-// owner returns the package manager that installed the program, or nil.
-func owner(program string, getenv func(string) string) *manager {
+// owner returns the package manager that installed the program, or nil. names is in the form of published.
+func owner(program, names string, getenv func(string) string) *manager {
 	path := filepath.ToSlash(program)
+	known, _ := url.ParseQuery(names)
 
 	for _, p := range places {
-		if strings.Contains(path, p.part) {
-			return &p.by
-		}
-	}
-
-	if getenv("MCPM_INSTALLED_BY") == "npm" {
-		return &places[0].by
-	}
-
-	if path == "/usr/bin/mcpm" {
-		if _, err := os.Stat("/var/lib/dpkg/info/mcpm.list"); err == nil {
-			return &manager{"the package manager of this system", "sudo apt install --only-upgrade mcpm"}
+		if !strings.Contains(path, p.part) && (p.key != "npm" || getenv("MCPM_INSTALLED_BY") != "npm") {
+			continue
 		}
 
-		return &manager{"the package manager of this system", "sudo dnf upgrade mcpm"}
+		name := known.Get(p.key)
+		if p.key == "scoop" { // An installed app remembers its bucket.
+			name = name[strings.IndexByte(name, '/')+1:]
+		}
+
+		if name == "" {
+			return &manager{p.by.name, "upgrade the package that contains " + program}
+		}
+
+		return &manager{p.by.name, strings.Replace(p.by.command, "NAME", name, 1)}
+	}
+
+	if path == "/usr/bin/mcpm" { // Releases have packages, but no repository that apt or dnf could ask.
+		file, command := ".rpm", "sudo rpm -U FILE"
+		if _, err := os.Stat("/var/lib/dpkg/status"); err == nil {
+			file, command = ".deb", "sudo dpkg -i FILE"
+		}
+
+		from := cmp.Or(known.Get("homepage"), "where you got this one")
+
+		return &manager{"the package manager of this system", "download the new " + file + " file from " + from + ", then run: " + command}
 	}
 
 	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Sum != "" { // Only "go install MODULE@VERSION" records it.

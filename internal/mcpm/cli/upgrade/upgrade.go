@@ -89,7 +89,7 @@ func (o *options) run(ctx context.Context) error {
 		return core.Errorf(core.Unavailable, "cannot find the file of this program: %v", err)
 	}
 
-	if by := owner(program, o.Getenv); by != nil {
+	if by := owner(program, published, o.Getenv); by != nil {
 		return core.Errorf(core.Forbidden, "%s installed mcpm, and must upgrade it", by.name).WithHint("%s", by.command)
 	}
 
