@@ -53,28 +53,41 @@ type usage struct {
 // results has the usage of each round by case, by tool, and cold (0) or warm (1).
 type results map[string]map[string][2][]usage
 
-func (p *place) compare(ctx context.Context, registry mirror.Options, only string, rounds int) error {
+// withMirror starts the mirror.
+func (p *place) withMirror(ctx context.Context, registry mirror.Options) (c *comparison, stop func() error, err error) {
+	m, err := mirror.New(ctx, registry)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, nil, err
+	}
+
+	s := &http.Server{Handler: m.Handler(), ReadHeaderTimeout: time.Minute}
+
+	go func() { _ = s.Serve(l) }()
+
+	return &comparison{place: p, mirror: m, url: "http://" + l.Addr().String()}, s.Close, nil
+}
+
+func (p *place) compare(ctx context.Context, registry mirror.Options, only, other string, rounds int) error {
 	dir, err := filepath.Abs(registry.Dir)
 	if err != nil {
 		return err
 	}
 
-	m, err := mirror.New(ctx, registry)
+	c, stop, err := p.withMirror(ctx, registry)
 	if err != nil {
 		return err
 	}
+	defer stop()
 
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return err
+	if c.tools = findTools(ctx, p, filepath.Join(dir, "tools")); other != "" {
+		c.tools = append(c.tools, tool{name: "other mcpm", program: other, args: c.tools[0].args})
 	}
 
-	s := &http.Server{Handler: m.Handler(), ReadHeaderTimeout: time.Minute}
-	defer s.Close()
-
-	go func() { _ = s.Serve(l) }()
-
-	c := &comparison{place: p, mirror: m, url: "http://" + l.Addr().String(), tools: findTools(ctx, p, filepath.Join(dir, "tools"))}
 	c.tools = slices.DeleteFunc(c.tools, func(t tool) bool {
 		return only != "" && t.kind != "" && !slices.Contains(strings.Split(only, ","), t.name)
 	})
@@ -85,7 +98,7 @@ func (p *place) compare(ctx context.Context, registry mirror.Options, only strin
 
 	for _, x := range c.cases {
 		for _, p := range x.packages {
-			if err := m.Fill(p.RegistryType, p.Identifier, p.Version); err != nil {
+			if err := c.mirror.Fill(p.RegistryType, p.Identifier, p.Version); err != nil {
 				return err
 			}
 		}

@@ -20,7 +20,6 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/engine/packages/mirror"
-	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
 const (
@@ -40,6 +39,9 @@ func main() {
 
 	compare := flag.Int("compare", 0, "only compare installations with npm, pnpm, bun, and uv; the number of `rounds`")
 	only := flag.String("tools", "", "compare only with these `tools`, such as bun,uv")
+	first := flag.Int("first", 0, "only compare the installation and first start of PyPI packages with uvx; the number of `rounds`")
+	names := flag.String("packages", "mcp-server-calculator,mcp-server-time", "PyPI `packages` for -first")
+	other := flag.String("other", "", "another mcpm `program` for -first and -compare, such as an earlier release")
 	registry := mirror.Options{Log: os.Stderr}
 
 	flag.StringVar(&registry.Dir, "cache", ".cache/registries", "`directory` with the packages for -compare")
@@ -51,8 +53,12 @@ func main() {
 	defer stop()
 
 	err := run(ctx, func(p *place) error {
+		if *first > 0 {
+			return p.firstStarts(ctx, registry, *names, *other, *first)
+		}
+
 		if *compare > 0 {
-			return p.compare(ctx, registry, *only, *compare)
+			return p.compare(ctx, registry, *only, *other, *compare)
 		}
 
 		if err := p.starts(ctx, *rounds); err != nil || !*ten {
@@ -216,19 +222,10 @@ func (p *place) tools(ctx context.Context, dir string, command []string) (time.D
 
 	cmd := exec.Command(command[0], command[1:]...)
 	cmd.Dir, cmd.Env = dir, p.env
-	begun := time.Now()
 
-	s, err := mcp.NewClient(&mcp.Implementation{Name: "startup", Version: "1"}, nil).Connect(ctx, &mcp.CommandTransport{Command: cmd}, nil)
-	if err != nil {
-		return 0, err
-	}
-	defer s.Close()
+	u, err := listTools(ctx, cmd)
 
-	if _, err := s.ListTools(ctx, nil); err != nil {
-		return 0, err
-	}
-
-	return time.Since(begun), nil
+	return u.wall, err
 }
 
 // packages are ten servers of the starter catalog, of npm and PyPI.

@@ -102,5 +102,5 @@ func pythonWith(tree, bundle string, args []string) []string {
 	code := fmt.Sprintf("import sys; dirs = %s; sys.path[:] = dirs[:1] + [p for p in sys.path if p]; import site, "+
 		"runpy; site.setquit(); site.addsitedir(dirs[1]); del sys.argv[0]; %s", dirs, run)
 
-	return slices.Concat(options, []string{"-S", "-s", "-c", code}, rest)
+	return slices.Concat(options, []string{"-S", "-s", "-c", useShippedBytecode() + code}, rest)
 }

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
@@ -43,6 +44,25 @@ func (k CompileCache) Python(s *transport.Server) {
 	s.Env = slices.DeleteFunc(slices.Clone(s.Env), func(kv string) bool { return strings.HasPrefix(kv, "PYTHONPYCACHEPREFIX=") })
 	k.keep(s, "python", "PYTHONPYCACHEPREFIX")
 }
+
+// shippedBytecode makes Python read the standard library from the compiled files that came with it. With a directory for
+// the cache, it would compile the library again for each server, which is a third of a first start.
+const shippedBytecode = `
+import encodings, os, sys
+loader, library = sys.modules.get("_frozen_importlib_external"), os.path.dirname(encodings.__path__[0]) + os.sep
+usual = getattr(loader, "cache_from_source", None)
+def cache(source, *more, **named):
+    own = usual(source, *more, **named)
+    if isinstance(source, str) and source.startswith(library):
+        shipped = os.path.join(os.path.dirname(source), "__pycache__", os.path.basename(own))
+        return shipped if os.path.exists(shipped) else own
+    return own
+if usual:
+    loader.cache_from_source = cache
+`
+
+// useShippedBytecode returns a statement of Python on one line that runs shippedBytecode.
+func useShippedBytecode() string { return "exec(" + strconv.Quote(shippedBytecode) + ", {}); " }
 
 func (k CompileCache) keep(s *transport.Server, language, variable string) {
 	dir := k.dir(language)

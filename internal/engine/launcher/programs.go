@@ -214,7 +214,7 @@ func Python(dir, at string, r manifest.Runner) ([]string, error) {
 		"site.setquit(); site.addsitedir(%s); sys.argv[0] = %s; "+
 		"sys.exit(functools.reduce(getattr, %s.split('.'), importlib.import_module(%s))())", literal(at), literal(program), literal(function), literal(module))
 
-	return []string{"-S", "-s", "-c", code}, nil
+	return []string{"-S", "-s", "-c", useShippedBytecode() + code}, nil
 }
 
 // entryOf finds a program in the entry points of all packages in a directory.

@@ -2,9 +2,11 @@ package launcher_test
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
@@ -43,5 +45,44 @@ func TestPython(t *testing.T) {
 
 	if _, err := launcher.Python(dir, "/app", manifest.Runner{Name: "acme-weather", Command: "other"}); core.KindOf(err) != core.NotFound {
 		t.Errorf("a program that is not there: %v", err)
+	}
+}
+
+// TestStandardLibraryIsNotCompiledAgain: only the packages of a server end up in its cache.
+func TestStandardLibraryIsNotCompiledAgain(t *testing.T) {
+	if exec.Command("python3", "-c", "import decimal, os, sys; sys.exit(not os.path.exists(decimal.__cached__))").Run() != nil {
+		t.Skip("needs a Python with a compiled standard library")
+	}
+
+	dir, cache := t.TempDir(), t.TempDir()
+
+	err := os.CopyFS(dir, fstest.MapFS{
+		"shop-1.dist-info/entry_points.txt": {Data: []byte("[console_scripts]\nshop = shop:main\n")}, "shop.py": {Data: []byte("import decimal\ndef main(): pass\n")},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	args, err := launcher.Python(dir, dir, manifest.Runner{Name: "shop"})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	cmd := exec.Command("python3", args...)
+	cmd.Env = append(os.Environ(), "PYTHONPYCACHEPREFIX="+cache, "PYTHONDONTWRITEBYTECODE=")
+
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+
+	var compiled string
+
+	_ = filepath.WalkDir(cache, func(_ string, d os.DirEntry, _ error) error {
+		compiled += " " + d.Name()
+		return nil
+	})
+
+	if !strings.Contains(compiled, " shop.") || strings.Contains(compiled, " decimal.") {
+		t.Error(compiled)
 	}
 }
