@@ -2,7 +2,7 @@
 # The suites that need a heavy outside program. `make test` leaves them out, `make test-NAME` runs one, and .ci/run runs
 # those whose paths changed recently.
 
-suites="browser containers api-clients scanners templates failover opensearch weaviate windows"
+suites="browser containers api-clients registries scanners templates failover opensearch weaviate windows"
 
 # suite NAME sets these variables:
 #
@@ -30,6 +30,11 @@ suite() {
 		tests='TestTypeScriptClient|TestPythonClient|TestGoClient|TestLinters|TestSchemathesis'
 		services=tools
 		covers='internal/hub/api internal/format/wire scripts/api-tools.sh'
+		;;
+	registries)
+		tests='TestVerdaccio|TestDevpi|TestDownloadedRuntimes'
+		services=tools
+		covers='internal/engine/packages internal/engine/launcher/runtime.go internal/engine/store/runtimes.go scripts/registry-tools.sh'
 		;;
 	scanners)
 		tests='TestCorpusWithPrograms|TestSemgrepReadsWhatPackagesHide|TestOperatorsSignatures'

@@ -162,8 +162,8 @@ func (ln *Launcher) Launch(ctx context.Context, p store.Project, name core.Name,
 		return nil, err
 	}
 
-	if !o.Contained {
-		ln.chooseRuntime(ctx, name, m, out.Server)
+	if err := ln.useRuntime(ctx, name, m, out.Server, o); err != nil {
+		return nil, err
 	}
 
 	if s.DockerRuntime != "" && (l.Command == "docker" || l.Command == "podman") {

@@ -1,10 +1,7 @@
 package launcher
 
 import (
-	"cmp"
-	"context"
 	"fmt"
-	"path/filepath"
 	"runtime"
 	"strings"
 
@@ -55,26 +52,6 @@ func (ln *Launcher) startPinned(e *store.Locked, s *transport.Server, confined b
 	return startPyPI(r, s, kept)
 }
 
-// chooseRuntime uses another installed Node.js or Python if a server does not support the one on PATH. Without one, the
-// server starts anyway, as with npx: many ask for more than they need.
-func (ln *Launcher) chooseRuntime(ctx context.Context, name core.Name, m *manifest.Manifest, s *transport.Server) {
-	engine := strings.TrimSuffix(s.Command, "3")
-
-	rng := cmp.Or(m.Engines[engine], s.Runtime)
-	if rng == "" || (engine != "node" && engine != "python") {
-		return
-	}
-
-	path, version, fits := ln.Packages.Engines.Choose(ctx, engine, rng)
-	if !fits {
-		ln.Report.Warnf("%s needs %s %s, but this machine has %s; %s", name, engine, progress.Clean(rng), version, packages.HowToGet[engine])
-	}
-
-	if path != "" {
-		s.Command, s.Env = path, withPath(s.Env, filepath.Dir(path))
-	}
-}
-
 // startArchive makes a server start from the verified files of its archive.
 func (ln *Launcher) startArchive(e *store.Locked, p *model.Package, s *transport.Server, confined bool) error {
 	d, art, err := archives.Locked(e, p)
@@ -109,15 +86,10 @@ func (ln *Launcher) startArchive(e *store.Locked, p *model.Package, s *transport
 	case program == "node":
 		kept.Node(s)
 	case strings.HasPrefix(program, "python"):
-		if _, err := ln.LookPath(program); err != nil {
-			other := map[string]string{"python": "python3", "python3": "python"}[program]
-			if _, err := ln.LookPath(other); other != "" && err == nil {
-				s.Command = other
-			}
-		}
-
 		kept.Python(s)
 	}
+
+	s.Runtime = d.Start.Runtimes[packages.RuntimeIn(program)]
 
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/engine/packages/build"
 	"github.com/mcphub/mcphub/internal/engine/packages/npm"
+	"github.com/mcphub/mcphub/internal/engine/packages/toolchain"
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/engine/store"
 )
@@ -24,11 +25,16 @@ func (pm *Manager) builder(h store.Home) *build.Builder {
 	}
 }
 
-// nodePrograms finds the programs that install scripts of npm packages need.
-func (pm *Manager) nodePrograms(ctx context.Context) (npm.Programs, error) {
-	var out npm.Programs
+// nodePrograms finds the programs that install scripts of npm packages need. r is the locked Node.js, or nil.
+func (pm *Manager) nodePrograms(ctx context.Context, r *store.Runtime) (out npm.Programs, err error) {
+	var node string
 
-	node, err := pm.tools().Interpreter(ctx, "node")
+	if r != nil {
+		node, err = pm.fetchRuntime(ctx, r)
+	} else {
+		node, err = pm.tools().Interpreter(ctx, "node")
+	}
+
 	if err != nil {
 		return out, err
 	}
@@ -65,6 +71,8 @@ func (pm *Manager) nodePrograms(ctx context.Context) (npm.Programs, error) {
 
 	if python, err := pm.python(ctx, ""); err == nil {
 		out.Python = python.Path
+	} else if stored := pm.stored(need{name: toolchain.Python, fits: func(string) bool { return true }}); stored != nil {
+		out.Python, _ = pm.fetchRuntime(ctx, stored) // Without it, the build says what is missing.
 	}
 
 	return out, nil

@@ -65,7 +65,7 @@ func (pm *Manager) LockDependencies(ctx context.Context, deps Dependencies) (tex
 func (pm *Manager) resolveDependencies(ctx context.Context, d *Document, deps Dependencies) error {
 	if d.Type == model.RegistryTypeNPM {
 		for _, name := range slices.Sorted(maps.Keys(deps.NPM)) {
-			if from := deps.NPM[name]; strings.ContainsAny(from, ":/") && !strings.HasPrefix(from, "npm:") {
+			if from := deps.NPM[name]; strings.ContainsAny(from, ":/") && !strings.HasPrefix(from, "npm:") && !npm.IsArchiveURL(from) {
 				return core.Errorf(core.Invalid, "cannot lock the dependency %.80q from %.120q, which is not a registry", name, from).WithHint(oneFile)
 			}
 		}

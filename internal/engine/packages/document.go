@@ -15,6 +15,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -31,6 +32,9 @@ type Package struct {
 	Registry string   // Registry is a registry URL. It is "" for the configured one.
 
 	SupportedPython string
+
+	runtime *store.Runtime // runtime is the locked Python, or nil.
+	offer   bool           // offer allows asking the user to download Python.
 }
 
 // Document is a package with all its dependencies, each with version and digest. Lockfiles store its canonical form.
@@ -143,6 +147,15 @@ func (d *Document) check() error {
 	}
 
 	return d.checkPyPI()
+}
+
+// request returns the package that a document locks. r is its runtime, or nil.
+func (d *Document) request(r *store.Runtime) Package {
+	if d.OfBundle() {
+		return Package{Type: d.Type, SupportedPython: d.SupportedPython, runtime: r}
+	}
+
+	return Package{Type: d.Type, Name: d.Name, Version: d.Version, Extras: d.Extras, With: d.With, Python: d.Python, Registry: d.Registry, runtime: r}
 }
 
 // Is reports whether a document locks the requested package.

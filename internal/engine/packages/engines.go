@@ -3,7 +3,9 @@ package packages
 import (
 	"context"
 	"os/exec"
+	"path/filepath"
 	"runtime"
+	"strings"
 	"sync"
 	"time"
 
@@ -24,8 +26,8 @@ type Engines struct {
 
 // HowToGet says how to install another version of "node" or "python". It need not be the one on PATH.
 var HowToGet = map[string]string{
-	"node":   "install it from https://nodejs.org, or with nvm, fnm, or mise",
-	"python": "install it from https://www.python.org, or with uv, pyenv, or mise",
+	"node":   "mcpm install --yes downloads an official build; or install it from https://nodejs.org, or with nvm, fnm, or mise",
+	"python": "mcpm install --yes downloads an official build; or install it from https://www.python.org, or with uv, pyenv, or mise",
 }
 
 // engineTime is the timeout for a program to print its version.
@@ -35,26 +37,40 @@ var engineRE = lazyregexp.New(`\d+\.\d+\.\d+`)
 
 // Version returns the installed version of "node" or "python", or "" if it is unknown.
 func (e *Engines) Version(ctx context.Context, name string) string {
-	command := map[string]string{"node": "node", "python": "python3"}[name]
-	if command == "" {
-		return ""
+	_, version := e.Program(ctx, name)
+	return version
+}
+
+// Program returns the first command for "node" or "python" that works, with its version, or "" for both.
+func (e *Engines) Program(ctx context.Context, name string) (command, version string) {
+	first := func(commands []string) (string, string) {
+		for _, command := range commands {
+			if version := e.versionOf(ctx, command); version != "" && (name == "node" || !strings.HasPrefix(version, "2.")) {
+				return command, version
+			}
+		}
+
+		return "", ""
 	}
 
-	if name == "python" && runtime.GOOS == "windows" {
-		command = "python"
+	names := map[string][]string{"node": {"node"}, "python": pythonNames}[name]
+	if command, version = first(names); command != "" || names == nil {
+		return command, version
 	}
 
-	return e.versionOf(ctx, command)
+	return first(e.all(name))
 }
 
 // Choose returns the version of "node" or "python" for a range. That is the one on PATH, unless only another installed one
 // fits; path is then its program.
 func (e *Engines) Choose(ctx context.Context, name, rng string) (path, version string, fits bool) {
-	version = e.Version(ctx, name)
+	if path, version = e.Program(ctx, name); !filepath.IsAbs(path) {
+		path = ""
+	}
 
 	r, err := semver.ParseRange(rng)
 	if version == "" || err != nil || r.Tag() != "" || r.Fits(version, nil) {
-		return "", version, true
+		return path, version, true
 	}
 
 	for _, path := range e.all(name) {
@@ -63,7 +79,7 @@ func (e *Engines) Choose(ctx context.Context, name, rng string) (path, version s
 		}
 	}
 
-	return "", version, false
+	return path, version, false
 }
 
 func (e *Engines) all(name string) []string {

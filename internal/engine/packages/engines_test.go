@@ -46,4 +46,7 @@ func TestEngineVersion(t *testing.T) {
 	e = &Engines{}
 	ask(e, "node", "")
 	ask(e, "python", "")
+	script("python", "echo Python 2.7.18")
+	script("py", "echo Python 3.12.4")
+	ask(&Engines{}, "python", "3.12.4")
 }

@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/lib/programs"
 )
 
 // itself has the arguments that make an interpreter print its path, by its name without version.
@@ -19,7 +21,7 @@ var itself = map[string][]string{
 // in a sandbox. It returns other commands unchanged without starting anything.
 func (t Tools) Interpreter(ctx context.Context, command string) (string, error) {
 	for language, args := range itself {
-		if strings.TrimRight(filepath.Base(command), "0123456789.") != language {
+		if strings.TrimRight(programs.Name(command), "0123456789.") != language {
 			continue
 		}
 
@@ -55,7 +57,7 @@ func standsIn(path, language string) bool {
 		return false // The start reports the error.
 	}
 
-	if !strings.HasPrefix(filepath.Base(real), language) {
+	if !strings.HasPrefix(programs.Name(real), language) {
 		return true
 	}
 

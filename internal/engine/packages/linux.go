@@ -34,7 +34,7 @@ func (pm *Manager) platform() string {
 
 // FetchTrees is Fetch for only the npm and PyPI packages of a server.
 func (pm *Manager) FetchTrees(ctx context.Context, e *store.Locked) error {
-	var trees store.Locked
+	trees := store.Locked{Runtimes: e.Runtimes} // A locked Python decides the version of the container.
 
 	for _, art := range e.Artifacts {
 		if art.Tree != nil {

@@ -35,6 +35,10 @@ type Manager struct {
 
 	// Builds decides which packages may be built. If it is nil, none are.
 	Builds *build.Consent
+	// Downloads decides whether Node.js and Python may be downloaded. If it is nil, only those in lockfiles are.
+	Downloads DownloadConsent
+	// UserAges applies the waiting times that the user has set for npm, uv, and other package managers.
+	UserAges bool
 	// Trace tells of each request to a package registry. It may be nil.
 	Trace func(method, url, answer string, took time.Duration)
 	// Token returns the user's token for a hub, or "".
@@ -47,9 +51,12 @@ type Manager struct {
 	mu      sync.Mutex
 	npm     map[string]*npm.Engine  // npm is indexed by registry.
 	pypi    map[string]*pypi.Engine // pypi is indexed by index and interpreter.
-	pythons map[string]Python       // pythons is indexed by requested version.
+	pythons map[string]foundPython  // pythons is indexed by requested version, or by path.
 
-	line line
+	ages   sync.Map // ages has the result of releaseAges by the type of package.
+	offers offers
+	noted  sync.Map
+	line   line
 }
 
 // Close ends downloads that were begun ahead of need.
@@ -139,35 +146,43 @@ func (pm *Manager) Lock(ctx context.Context, m *manifest.Manifest, e, old *store
 		}
 
 		r, ok, err := manifest.RunnerIn(m, m.Servers[key])
+		if err == nil && ok {
+			err = pm.lockPackage(ctx, PackageOf(r), e, old)
+		}
+
 		if err != nil {
 			return err
 		}
+	}
 
-		if !ok {
-			continue
+	if err := pm.anyStartable(m, e, refused); err != nil {
+		return err
+	}
+
+	return pm.lockRuntimes(ctx, m, e, old)
+}
+
+// lockPackage adds an npm or PyPI package to an entry, unless that has it.
+func (pm *Manager) lockPackage(ctx context.Context, p Package, e, old *store.Locked) error {
+	if doc, _ := pinnedAs(e, p); doc != nil {
+		return nil
+	}
+
+	if old != nil && old.Version == e.Version {
+		if doc, art := pinnedAs(old, p); doc != nil {
+			put(e, *art)
+			return nil
 		}
+	}
 
-		p := PackageOf(r)
-		if doc, _ := pinnedAs(e, p); doc != nil {
-			continue
-		}
+	p.offer = true
 
-		if old != nil && old.Version == e.Version {
-			if doc, art := pinnedAs(old, p); doc != nil {
-				put(e, *art)
-				continue
-			}
-		}
-
-		art, err := pm.pin(ctx, p)
-		if err != nil {
-			return err
-		}
-
+	art, err := pm.pin(ctx, p)
+	if err == nil {
 		put(e, art)
 	}
 
-	return pm.anyStartable(m, e, refused)
+	return err
 }
 
 // anyStartable returns why no entry of a server can start here: the refusal, if there is one, or the reason for each
@@ -203,8 +218,14 @@ func (pm *Manager) anyStartable(m *manifest.Manifest, e *store.Locked, refused e
 func (pm *Manager) pin(ctx context.Context, p Package) (store.Artifact, error) {
 	defer pm.progress("resolving the dependencies of " + p.Name)()
 
+	ages, err := pm.releaseAges(p.Type)
+	if err != nil {
+		return store.Artifact{}, err
+	}
+
 	t := pm.tools()
 
+	t.Limits = ages.String()
 	t.NPM = func() (*npm.Engine, error) { return pm.npmEngine(ctx, p.Registry) }
 	t.PyPI = func() (*pypi.Engine, error) {
 		e, _, err := pm.engineFor(ctx, p)
@@ -288,6 +309,12 @@ func (pm *Manager) Fetch(ctx context.Context, e *store.Locked) error {
 		return err
 	}
 
+	for _, r := range e.RuntimesHere() {
+		if _, err := pm.fetchRuntime(ctx, r); err != nil {
+			return err
+		}
+	}
+
 	for i := range e.Artifacts {
 		art := &e.Artifacts[i]
 		if art.Type == model.RegistryTypeOCI && art.Integrity != "" {
@@ -313,7 +340,7 @@ func (pm *Manager) Fetch(ctx context.Context, e *store.Locked) error {
 			return err
 		}
 
-		if err := pm.fetchTree(ctx, h, art, doc); err != nil {
+		if err := pm.fetchTree(ctx, h, art, doc, e.RuntimeOf(art.Tree)); err != nil {
 			return err
 		}
 	}
@@ -328,6 +355,12 @@ func (pm *Manager) Verify(e *store.Locked) error { return pm.lookAtTrees(e, true
 func (pm *Manager) Check(e *store.Locked) error { return pm.lookAtTrees(e, false) }
 
 func (pm *Manager) lookAtTrees(e *store.Locked, whole bool) error {
+	for _, r := range e.RuntimesHere() {
+		if _, err := pm.OpenRuntime(r, whole); err != nil {
+			return err
+		}
+	}
+
 	for i := range e.Artifacts {
 		art := &e.Artifacts[i]
 		if art.Tree == nil {

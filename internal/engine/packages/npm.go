@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/npm"
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi"
 	"github.com/mcphub/mcphub/internal/format/pep508"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -117,7 +118,7 @@ func (t Tools) resolveNPM(ctx context.Context, d *Document) error {
 	return nil
 }
 
-// checkNPM rejects packages that are not a registry tarball with a digest, in their own directory.
+// checkNPM rejects packages that are not an archive with a digest, in their own directory.
 func (d *Document) checkNPM() error {
 	if !d.OfBundle() && !npmName.MatchString(d.Name) {
 		return core.Errorf(core.Invalid, "%.80q is not a valid package name", d.Name)
@@ -133,7 +134,7 @@ func (d *Document) checkNPM() error {
 		switch {
 		case !ok:
 			return core.Errorf(core.Invalid, "%.120q is not a valid package path", path)
-		case p.Link || p.Resolved != "" || (p.Integrity == "" && !p.InBundle):
+		case p.Link || (p.Resolved != "" && !npm.IsArchiveURL(p.Resolved)) || (p.Integrity == "" && !p.InBundle):
 			return core.Errorf(core.Invalid, "cannot lock %s: it needs %s, which has no digest from a registry", d.Name, name).
 				WithHint("use another version of %s", d.Name)
 		case p.Integrity != "" && !isIntegrity(p.Integrity):

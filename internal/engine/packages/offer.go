@@ -2,6 +2,8 @@ package packages
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -69,12 +71,17 @@ func (pm *Manager) offerNPM(ctx context.Context, o *resolve.Offer, identifier st
 
 	o.DistTags = tags
 
+	var held error
+
 	for _, r := range list {
 		v := resolve.Version{Version: r.Version, State: core.Published, PublishedAt: r.Published}
 
 		switch {
-		case r.TooNew:
+		case r.TooNew != nil:
 			v.State = resolve.TooNew
+			if r.Version == tags["latest"] {
+				held = r.TooNew
+			}
 		case r.Deprecated:
 			v.State = core.Deprecated
 		}
@@ -82,11 +89,13 @@ func (pm *Manager) offerNPM(ctx context.Context, o *resolve.Offer, identifier st
 		o.Versions = append(o.Versions, v)
 	}
 
-	return nil
+	return pm.explainHeld(o, held)
 }
 
 func (pm *Manager) offerPyPI(ctx context.Context, o *resolve.Offer, identifier string) error {
-	e, _, err := pm.pypiEngine(ctx, "", "")
+	python, _ := pm.python(ctx, "") // The list of versions needs none.
+
+	e, _, err := pm.engineWith("", python)
 	if err != nil {
 		return err
 	}
@@ -98,12 +107,17 @@ func (pm *Manager) offerPyPI(ctx context.Context, o *resolve.Offer, identifier s
 		return err
 	}
 
-	for _, r := range list {
+	var held error
+
+	for i, r := range list {
 		v := resolve.Version{Version: r.Version, State: core.Published}
 
 		switch {
-		case r.TooNew:
+		case r.TooNew != nil:
 			v.State = resolve.TooNew
+			if i == 0 {
+				held = r.TooNew
+			}
 		case r.Yanked:
 			v.State = core.Yanked
 		}
@@ -114,6 +128,19 @@ func (pm *Manager) offerPyPI(ctx context.Context, o *resolve.Offer, identifier s
 
 		o.Versions = append(o.Versions, v)
 	}
+
+	return pm.explainHeld(o, held)
+}
+
+// explainHeld says why the latest version is not offered, since the setting may belong to another program. held is the
+// reason, or nil. It is the result if no version is left.
+func (pm *Manager) explainHeld(o *resolve.Offer, held error) error {
+	known, ok := errors.AsType[*core.Error](held)
+	if !ok || !slices.ContainsFunc(o.Versions, func(v resolve.Version) bool { return v.State != resolve.TooNew }) {
+		return held
+	}
+
+	pm.noteOnce(known.Message + ": " + known.Hint + ".")
 
 	return nil
 }

@@ -1,12 +1,15 @@
 package packages
 
 import (
+	"bytes"
 	"encoding/json"
 	"maps"
+	"net/url"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
@@ -16,6 +19,7 @@ type Part struct {
 	Name     string
 	Version  string
 	Hashes   []string // Hashes has one digest for npm, or none for a bundled package. For PyPI, each machine uses one of several.
+	URL      string   // URL is the address of an npm package that is in no registry.
 	Optional bool     // Optional packages are skipped on machines that do not support them.
 	Marker   string   // Marker describes the environments that need a PyPI package.
 	Needs    []string // Needs has the keys of the dependencies. They are unknown for PyPI.
@@ -67,7 +71,7 @@ func (d *Document) npmPart(key string) Part {
 
 	_ = json.Unmarshal(d.Packages[key], &p) // ParseDocument has validated the text.
 
-	out := Part{Key: key, Name: p.Name, Version: p.Version, Optional: p.Optional}
+	out := Part{Key: key, Name: p.Name, Version: p.Version, URL: p.Resolved, Optional: p.Optional}
 	if name, _ := nameIn(key); !npmName.MatchString(out.Name) {
 		out.Name = name
 	}
@@ -110,4 +114,34 @@ func (d *Document) find(key, name string) (string, bool) {
 
 		at = strings.TrimSuffix(at[:i], "/")
 	}
+}
+
+// Outside lists the packages of a server that are in no registry, such as "jq-web from github.com". e may be nil.
+func Outside(e *store.Locked) (list []string) {
+	for i := 0; e != nil && i < len(e.Artifacts); i++ {
+		art := &e.Artifacts[i]
+		if art.Type != model.RegistryTypeNPM || art.Tree == nil {
+			continue
+		}
+
+		doc, err := ParseDocument(art.Tree.Document)
+		if err != nil {
+			continue // Installing it fails.
+		}
+
+		for key, raw := range doc.Packages {
+			if !bytes.Contains(raw, []byte("://")) && !bytes.Contains(raw, []byte(`\`)) { // Parsing all of them would take milliseconds.
+				continue
+			}
+
+			part := doc.npmPart(key)
+			if u, err := url.Parse(part.URL); err == nil && u.Host != "" {
+				list = append(list, part.Name+" from "+u.Host)
+			}
+		}
+	}
+
+	slices.Sort(list)
+
+	return slices.Compact(list)
 }

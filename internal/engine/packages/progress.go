@@ -19,6 +19,13 @@ type line struct {
 // count is a number of packages.
 type count struct{ done, total int }
 
+// noteOnce shows a sentence, unless this command has shown it.
+func (pm *Manager) noteOnce(text string) {
+	if _, known := pm.noted.LoadOrStore(text, true); !known {
+		pm.Report.Notef("  %s\n", progress.Clean(text))
+	}
+}
+
 // progress shows what is being done until the result is called.
 func (pm *Manager) progress(label string) (done func()) { return pm.line.begin(pm.Report, label) }
 

@@ -3,6 +3,8 @@ package packages
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,12 +12,16 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi"
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
+	"github.com/mcphub/mcphub/internal/engine/packages/toolchain"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/pep508"
 )
 
 // Python is an installed interpreter.
 type Python struct {
 	wheel.Python
-	Path string
+	Path    string
+	Runtime *store.Runtime // Runtime is set if mcpm downloaded it.
 }
 
 // Tag names the interpreter as its cache directories do: "cpython-311".
@@ -23,73 +29,222 @@ func (p Python) Tag() string {
 	return p.Markers["implementation_name"] + "-" + strings.ReplaceAll(p.Markers["python_version"], ".", "")
 }
 
-// Python returns the interpreter for PyPI packages: the first one on PATH with the requested version, or else one that uv
-// installed. "" accepts any version.
+func (p Python) version() string { return p.Markers["python_full_version"] }
+
+// pythonNames are the programs that may be Python 3. Any of them may not work: Windows has a python3.exe that only
+// advertises its store, and python can be Python 2. py is the launcher that Python installs on Windows.
+var pythonNames = []string{"python3", "python", "py"}
+
+// Python returns the interpreter for PyPI packages: the first one on PATH that works and has the requested version, or
+// else one that uv installed. "" accepts any version.
 func (t Tools) Python(ctx context.Context, version string) (Python, error) {
-	path, err := t.find("a PyPI package", "python"+cmp.Or(version, "3"), "python")
-	if version != "" && (err != nil || filepath.Base(path) == "python") { // Python can have any version.
-		path, err = t.managed(ctx, version)
+	var broken error
+
+	names := pythonNames
+	if version != "" {
+		names = append([]string{"python" + version}, names...)
 	}
 
-	if err != nil {
-		return Python{}, err
+	for _, name := range names {
+		path, err := t.find("", name)
+		if err != nil {
+			continue
+		}
+
+		command := []string{t.behindShim(path)}
+		if name == "py" {
+			command = append(command, "-"+cmp.Or(version, "3"))
+		}
+
+		p, err := t.pythonAt(ctx, command...)
+		if ctx.Err() != nil || (err == nil && (version == "" || pythonFits("=="+version+".*", p.version()))) {
+			return p, cmp.Or(ctx.Err(), err)
+		}
+
+		broken = cmp.Or(broken, err)
 	}
 
-	return t.pythonAt(ctx, path)
+	if uv, err := t.find("", "uv"); err == nil && version != "" {
+		if out, err := t.run(ctx, "looking for Python", os.TempDir(), uv, "python", "find", "--quiet", version); err == nil {
+			return t.pythonAt(ctx, strings.TrimSpace(string(out)))
+		}
+	}
+
+	e := core.Errorf(core.NotFound, "a PyPI package needs %s, which is not installed", strings.TrimSpace("Python "+version)).WithHint("%s", HowToGet["python"])
+	if known, ok := errors.AsType[*core.Error](broken); ok {
+		e.Issues = append([]core.Issue{{Message: known.Message}}, known.Issues...)
+	}
+
+	return Python{}, e
 }
 
-func (t Tools) pythonAt(ctx context.Context, path string) (Python, error) {
-	out, err := t.run(ctx, "asking Python for its version", os.TempDir(), t.behindShim(path), "-I", "-S", "-c", wheel.Script+"\nprint(sys.executable)\n")
+func (t Tools) pythonAt(ctx context.Context, command ...string) (Python, error) {
+	script := wheel.Script + "\nprint(json.dumps(sys.executable))\n" // JSON keeps the path apart from the encoding of the console.
+
+	out, err := t.run(ctx, "asking "+command[0]+" for its version", os.TempDir(), append(command, "-I", "-S", "-B", "-c", script)...)
 	if err != nil {
 		return Python{}, err
 	}
 
-	about, real, _ := strings.Cut(strings.TrimSpace(string(out)), "\n")
+	about, quoted, _ := strings.Cut(strings.TrimSpace(string(out)), "\n")
 
-	p := Python{Path: path}
+	p := Python{Path: command[0]}
 	if p.Python, err = wheel.ParsePython([]byte(about)); err != nil {
 		return p, err
 	}
 
-	if real = strings.TrimSpace(real); filepath.IsAbs(real) {
+	if real := ""; json.Unmarshal([]byte(quoted), &real) == nil && filepath.IsAbs(real) {
 		p.Path = real // The program may be a wrapper script of pyenv or asdf.
 	}
 
 	return p, nil
 }
 
-// managed returns an interpreter that uv installed.
-func (t Tools) managed(ctx context.Context, version string) (string, error) {
-	if uv, err := t.find("", "uv"); err == nil {
-		if out, err := t.run(ctx, "looking for Python", os.TempDir(), uv, "python", "find", "--quiet", version); err == nil {
-			return strings.TrimSpace(string(out)), nil
-		}
-	}
-
-	return "", core.Errorf(core.NotFound, "a PyPI package needs Python %s, which is not installed", version).WithHint("%s", HowToGet["python"])
+// foundPython is the result of a search for an interpreter.
+type foundPython struct {
+	Python
+	err error
 }
 
-// engineFor returns the engine for a PyPI package. If the package does not support the Python on PATH, it uses another
-// installed one.
+// onePython searches for an interpreter once.
+func (pm *Manager) onePython(ctx context.Context, key string, find func(Tools) (Python, error)) (Python, error) {
+	pm.mu.Lock()
+	defer pm.mu.Unlock()
+
+	found, ok := pm.pythons[key]
+	if ok {
+		return found.Python, found.err
+	}
+
+	if pm.pythons == nil {
+		pm.pythons = map[string]foundPython{}
+	}
+
+	if found.Python, found.err = find(pm.tools()); ctx.Err() == nil {
+		pm.pythons[key] = found
+	}
+
+	return found.Python, found.err
+}
+
+// python returns the machine's usual interpreter with a version, or with any for "".
+func (pm *Manager) python(ctx context.Context, version string) (Python, error) {
+	return pm.onePython(ctx, version, func(t Tools) (Python, error) { return t.Python(ctx, version) })
+}
+
+func (pm *Manager) pythonAt(ctx context.Context, path string) (Python, error) {
+	return pm.onePython(ctx, path, func(t Tools) (Python, error) { return t.pythonAt(ctx, t.behindShim(path)) })
+}
+
+// downloadedPython returns the interpreter of a runtime, which it downloads if necessary.
+func (pm *Manager) downloadedPython(ctx context.Context, r *store.Runtime) (Python, error) {
+	path, err := pm.fetchRuntime(ctx, r)
+	if err != nil {
+		return Python{}, err
+	}
+
+	p, err := pm.pythonAt(ctx, path)
+	p.Path, p.Runtime = path, r
+
+	return p, err
+}
+
+// engineFor returns the engine for a PyPI package, and the interpreter that will run it.
 func (pm *Manager) engineFor(ctx context.Context, p Package) (*pypi.Engine, Python, error) {
-	e, python, err := pm.pypiEngine(ctx, p.Registry, p.Python)
-
-	needs := "==" + p.Python + ".*"
-	if p.Name == "" {
-		needs = p.SupportedPython
-	} else if p.Python == "" && err == nil {
-		needs = e.RequiresPython(ctx, p.Name, p.Version)
+	python, err := pm.pythonFor(ctx, p)
+	if err != nil {
+		return nil, python, err
 	}
 
-	if (err == nil && (p.Python != "" || pypi.Supports(python.Python, needs))) || (err != nil && p.Python == "") {
-		return e, python, err
+	return pm.engineWith(p.Registry, python)
+}
+
+// sdkPython has the versions of Python that the SDK of MCP supports. Many servers claim to support older ones.
+const sdkPython = ">=3.10"
+
+// pythonFor returns the interpreter for a PyPI package: the locked one, the one on PATH, another installed one, or a
+// download, whichever fits first.
+func (pm *Manager) pythonFor(ctx context.Context, p Package) (Python, error) {
+	if p.runtime != nil {
+		return pm.downloadedPython(ctx, p.runtime)
 	}
 
-	for _, path := range pm.Engines.all("python") {
-		if other, err := pm.tools().pythonAt(ctx, path); err == nil && pypi.Supports(other.Python, needs) {
-			return pm.engineWith(p.Registry, other)
+	usual, missing := pm.python(ctx, p.Python)
+
+	versions, err := pm.pythonVersions(ctx, p, usual)
+	if err != nil {
+		return usual, err
+	}
+
+	n := need{name: toolchain.Python, of: p.Name, versions: versions, have: usual.version()}
+	n.fits = func(version string) bool {
+		return pythonFits(versions, version) && (p.Python != "" || pythonFits(sdkPython, version))
+	}
+
+	if missing == nil && n.fits(usual.version()) {
+		return usual, nil
+	}
+
+	fallback, ok := usual, missing == nil && pythonFits(versions, usual.version())
+
+	for _, path := range pm.Engines.all(toolchain.Python) {
+		other, err := pm.pythonAt(ctx, path)
+		if err == nil && n.fits(other.version()) {
+			return other, nil
+		}
+
+		if err == nil && !ok && pythonFits(versions, other.version()) {
+			fallback, ok = other, true
 		}
 	}
 
-	return e, python, err // Locking explains what is missing.
+	if p.offer && pm.Downloads != nil {
+		if ok {
+			n.versions = sdkPython
+		}
+
+		r, err := pm.provide(ctx, n)
+		if err == nil {
+			return pm.downloadedPython(ctx, r)
+		}
+
+		if !ok && (missing != nil || p.Version != "") {
+			return usual, err
+		}
+	}
+
+	if ok {
+		return fallback, nil
+	}
+
+	return usual, missing // With an interpreter, locking explains what does not fit.
+}
+
+// pythonVersions returns the versions of Python that a package asks for, or "" for any.
+func (pm *Manager) pythonVersions(ctx context.Context, p Package, usual Python) (string, error) {
+	switch {
+	case p.Python != "":
+		return "==" + p.Python + ".*", nil
+	case p.Name == "":
+		return p.SupportedPython, nil
+	}
+
+	e, _, err := pm.engineWith(p.Registry, usual)
+	if err != nil {
+		return "", err
+	}
+
+	return e.RequiresPython(ctx, p.Name, p.Version), nil
+}
+
+// pythonFits reports whether a range such as ">=3.12" has a version. Invalid ranges count as no limit, like for pip.
+func pythonFits(versions, version string) bool {
+	v, err := pep508.ParseVersion(version)
+	if err != nil {
+		return false
+	}
+
+	s, err := pep508.ParseOldSpecifiers(versions)
+
+	return err != nil || s.Contains(v)
 }

@@ -80,3 +80,24 @@ func TestInterpreter(t *testing.T) {
 		t.Error("a script that finds no node is no error")
 	}
 }
+
+// TestBrokenPython: the python3.exe of the Microsoft Store, or a Python with another version, hides no other.
+func TestBrokenPython(t *testing.T) {
+	python, err := exec.LookPath("python3")
+	if err != nil || runtime.GOOS == "windows" {
+		t.Skip("needs Python and a shell")
+	}
+
+	const alias = "echo 'Python was not found; run without arguments to install from the Microsoft Store' >&2; exit 49"
+
+	for name, script := range map[string]string{"python": `exec ` + python + ` "$@"`, "py": `test "$1" = -3 && shift && exec ` + python + ` "$@"`} {
+		tools := fake(t, map[string]string{"python3": alias, name: script})
+		if _, err := tools.Python(t.Context(), ""); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+
+		if p, err := tools.Python(t.Context(), "3.1"); core.KindOf(err) != core.NotFound {
+			t.Errorf("%s as Python 3.1: %s, %v", name, p.Tag(), err)
+		}
+	}
+}

@@ -40,7 +40,7 @@ func (t Tools) recentPath(p Package) string {
 
 	slices.Sort(set)
 
-	key, err := json.Marshal([]any{p, set})
+	key, err := json.Marshal([]any{p, set, t.Limits})
 	if err != nil {
 		return ""
 	}

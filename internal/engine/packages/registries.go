@@ -1,9 +1,8 @@
 package packages
 
 import (
+	"cmp"
 	"context"
-	"debug/elf"
-	"io"
 	"net/http"
 	"path/filepath"
 	"runtime"
@@ -18,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/packages/npm"
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi"
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi/config"
+	"github.com/mcphub/mcphub/internal/engine/packages/releaseage"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -47,28 +47,30 @@ func (pm *Manager) npmEngine(ctx context.Context, registry string) (*npm.Engine,
 		return nil, err
 	}
 
-	options := config.Options(pm.Environ())
-	options.UserAgent = pm.UserAgent
+	options, named := config.Options(pm.Environ()), config.Named()
 
-	client := &fetch.Client{HTTP: &http.Client{}, Dir: Documents(h), Offline: pm.Offline, Trace: pm.Trace}
-	if client.HTTP.Transport, err = fetch.NewTransport(options); err != nil {
+	client, err := pm.client(h, options)
+	if err != nil {
 		return nil, err
 	}
 
-	named := config.Named()
-
+	outside := pm.guarded(h, s, options)
 	if registry != "" && config.Use(registry) {
-		client.HTTP = safehttp.NewClient(safehttp.Options{
-			AllowPrivate: s.PrivateDownloads, Proxy: options.Proxy(), UserAgent: pm.UserAgent, Timeout: downloadTime,
-		})
+		client = pm.guarded(h, s, options)
 	}
 
 	pm.confine(client, named)
 
+	wait, err := pm.waits(s, core.NPMPackage)
+	if err != nil {
+		return nil, err
+	}
+
 	e := &npm.Engine{
-		Fetch: client, Config: config, Store: h.Trees(), Host: pm.nodeHost(ctx), Show: pm.line.counter(),
-		Before: func(name string) time.Time { return s.NewestRelease("npm", name) },
-		Build:  pm.builder(h), Programs: pm.nodePrograms, Avoid: pm.avoids(core.NPMPackage),
+		Fetch: client, Outside: outside, Config: config, Store: h.Trees(), Host: pm.nodeHost(ctx), Show: pm.line.counter(),
+		Before: func(name string) time.Time { return s.NewestRelease("npm", name) }, Wait: wait,
+		Build: pm.builder(h), Avoid: pm.avoids(core.NPMPackage),
+		Programs: func(ctx context.Context) (npm.Programs, error) { return pm.nodePrograms(ctx, nil) },
 	}
 
 	if pm.npm == nil {
@@ -80,40 +82,7 @@ func (pm *Manager) npmEngine(ctx context.Context, registry string) (*npm.Engine,
 	return e, nil
 }
 
-// python returns the interpreter for PyPI packages, and asks for it once.
-func (pm *Manager) python(ctx context.Context, version string) (Python, error) {
-	pm.mu.Lock()
-	defer pm.mu.Unlock()
-
-	if p, ok := pm.pythons[version]; ok {
-		return p, nil
-	}
-
-	p, err := pm.tools().Python(ctx, version)
-	if err != nil {
-		return p, err
-	}
-
-	if pm.pythons == nil {
-		pm.pythons = map[string]Python{}
-	}
-
-	pm.pythons[version] = p
-
-	return p, nil
-}
-
-// pypiEngine returns the engine for PyPI packages with the user's settings of pip and uv, and the interpreter that will run
-// them.
-func (pm *Manager) pypiEngine(ctx context.Context, registry, version string) (*pypi.Engine, Python, error) {
-	python, err := pm.python(ctx, version)
-	if err != nil {
-		return nil, python, err
-	}
-
-	return pm.engineWith(registry, python)
-}
-
+// engineWith returns the engine for PyPI packages with the user's settings of pip and uv, for an interpreter.
 func (pm *Manager) engineWith(registry string, python Python) (*pypi.Engine, Python, error) {
 	pm.mu.Lock()
 	defer pm.mu.Unlock()
@@ -133,31 +102,35 @@ func (pm *Manager) engineWith(registry string, python Python) (*pypi.Engine, Pyt
 		return nil, python, err
 	}
 
-	settings, err := config.Read(config.Machine{
-		OS: runtime.GOOS, Home: pm.UserHome, Getenv: pm.Getenv, LookPath: pm.LookPath, Environ: pm.tools().Environ,
-	})
+	settings, err := pm.pypiConfig()
 	if err != nil {
 		return nil, python, err
 	}
 
-	options := settings.Options()
-	options.UserAgent = pm.UserAgent
+	client, err := pm.client(h, settings.Options())
+	if err != nil {
+		return nil, python, err
+	}
 
-	client := &fetch.Client{HTTP: &http.Client{}, Dir: Documents(h), Offline: pm.Offline, Trace: pm.Trace}
-	if client.HTTP.Transport, err = fetch.NewTransport(options); err != nil {
+	wait, err := pm.waits(s, core.PyPIPackage)
+	if err != nil {
 		return nil, python, err
 	}
 
 	e := &pypi.Engine{
 		Fetch: client, Indexes: settings.With(registry), Store: h.Trees(), Python: pm.targetPython(python.Python),
-		Before: func(name string) time.Time { return s.NewestRelease("pypi", name) }, Show: pm.line.counter(),
+		Before: func(name string) time.Time { return s.NewestRelease("pypi", name) }, Wait: wait, Show: pm.line.counter(),
 		Build: pm.builder(h), Interpreter: python.Path, Avoid: pm.avoids(core.PyPIPackage),
+	}
+
+	if e.Build != nil && python.Runtime != nil { // These builds remember Clang as their compiler, which few machines have.
+		e.Build.Environ = append([]string{"CC=cc", "CXX=c++"}, e.Build.Environ...)
 	}
 
 	if registry != "" && !slices.ContainsFunc(settings.Indexes, func(i pypi.Index) bool {
 		return strings.TrimRight(i.URL, "/") == strings.TrimRight(registry, "/")
 	}) {
-		client.HTTP = safehttp.NewClient(safehttp.Options{AllowPrivate: s.PrivateDownloads, Proxy: options.Proxy(), UserAgent: pm.UserAgent, Timeout: downloadTime})
+		client.HTTP = pm.guarded(h, s, settings.Options()).HTTP
 	}
 
 	var named []string
@@ -177,6 +150,67 @@ func (pm *Manager) engineWith(registry string, python Python) (*pypi.Engine, Pyt
 	pm.pypi[key] = e
 
 	return e, python, nil
+}
+
+func (pm *Manager) pypiConfig() (*config.Config, error) {
+	return config.Read(config.Machine{OS: runtime.GOOS, Home: pm.UserHome, Getenv: pm.Getenv, LookPath: pm.LookPath, Environ: pm.tools().Environ})
+}
+
+// client returns a client for addresses that the user chose.
+func (pm *Manager) client(h store.Home, options fetch.Options) (*fetch.Client, error) {
+	options.UserAgent = pm.UserAgent
+	transport, err := fetch.NewTransport(options)
+
+	return pm.clientWith(h, &http.Client{Transport: transport}), err
+}
+
+// guarded returns a client for addresses that a manifest or a package chose.
+func (pm *Manager) guarded(h store.Home, s *store.Settings, options fetch.Options) *fetch.Client {
+	return pm.clientWith(h, safehttp.NewClient(safehttp.Options{
+		AllowPrivate: s.PrivateDownloads, Proxy: options.Proxy(), UserAgent: pm.UserAgent, Timeout: downloadTime,
+	}))
+}
+
+func (pm *Manager) clientWith(h store.Home, c *http.Client) *fetch.Client {
+	return &fetch.Client{HTTP: c, Dir: Documents(h), Offline: pm.Offline, Trace: pm.Trace, Warnf: pm.Report.Warnf}
+}
+
+// releaseAges returns the waiting times that the user has set in the package managers for a type of package.
+func (pm *Manager) releaseAges(kind string) (rules releaseage.Rules, err error) {
+	if known, ok := pm.ages.Load(kind); ok || !pm.UserAges {
+		rules, _ = known.(releaseage.Rules)
+		return rules, nil
+	}
+
+	if kind == core.NPMPackage {
+		rules, err = npm.ReadConfig(pm.Environ(), pm.UserHome, "").ReleaseAges(pm.Environ(), time.Now())
+	} else if settings, wrong := pm.pypiConfig(); wrong == nil {
+		rules = settings.ReleaseAges
+	} else {
+		err = wrong
+	}
+
+	if err == nil {
+		pm.ages.Store(kind, rules)
+	}
+
+	return rules, err
+}
+
+// waits returns the limit of releaseAges for each package, or nil without any. mcpm's own exceptions apply, too.
+func (pm *Manager) waits(s *store.Settings, kind string) (func(name, index string) releaseage.Limit, error) {
+	rules, err := pm.releaseAges(kind)
+	if len(rules) == 0 {
+		return nil, err
+	}
+
+	return func(name, index string) releaseage.Limit {
+		if s.AnyAge(kind, name) {
+			return releaseage.Limit{}
+		}
+
+		return rules.For(name, index)
+	}, nil
 }
 
 // confine limits a client to the named registries, if the manager may only use those.
@@ -210,28 +244,10 @@ func (pm *Manager) nodeHost(ctx context.Context) npm.Host {
 	if h.OS == "linux" {
 		h.Libc = "glibc"
 
-		if path, err := pm.LookPath("node"); err == nil && usesMusl(path) {
+		if path, _ := pm.LookPath("node"); store.UsesMusl(cmp.Or(path, "/bin/sh")) {
 			h.Libc = "musl"
 		}
 	}
 
 	return pm.targetHost(h)
-}
-
-// usesMusl reports whether a program was built for musl instead of glibc.
-func usesMusl(path string) bool {
-	f, err := elf.Open(path)
-	if err != nil {
-		return false
-	}
-	defer f.Close()
-
-	for _, p := range f.Progs {
-		if p.Type == elf.PT_INTERP {
-			name, err := io.ReadAll(io.LimitReader(p.Open(), 4096))
-			return err == nil && strings.Contains(string(name), "ld-musl")
-		}
-	}
-
-	return false
 }

@@ -38,9 +38,7 @@ func (pm *Manager) Relock(ctx context.Context, e *store.Locked) (changed bool, e
 			continue
 		}
 
-		next, err := pm.pin(ctx, Package{
-			Type: old.Type, Name: old.Name, Version: old.Version, Extras: old.Extras, With: old.With, Python: old.Python, Registry: old.Registry,
-		})
+		next, err := pm.pin(ctx, old.request(e.RuntimeOf(art.Tree)))
 		if err != nil {
 			return false, err
 		}
@@ -51,6 +49,7 @@ func (pm *Manager) Relock(ctx context.Context, e *store.Locked) (changed bool, e
 		}
 
 		if pm.avoided(doc) < before && sameRoot(old, doc) {
+			next.Tree.Runtime = art.Tree.Runtime
 			*art, changed = next, true
 		}
 	}

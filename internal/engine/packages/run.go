@@ -21,6 +21,7 @@ type Tools struct {
 	Offline  bool                         // With Offline, packages that the caches lack are Unavailable.
 	Recent   string                       // Recent is the directory that caches resolutions for an hour, to speed up other projects. It is "" for none.
 	Fresh    bool                         // Fresh means to replace those resolutions instead of using them.
+	Limits   string                       // Limits describes the settings in files that those resolutions depend on.
 
 	// The engines of npm and PyPI packages. They take time to start: one asks Python for its version.
 	NPM  func() (*npm.Engine, error)
@@ -58,7 +59,10 @@ func (t Tools) run(ctx context.Context, what, dir string, command ...string) ([]
 
 	cmd.Dir, cmd.Env = dir, t.Environ
 	cmd.WaitDelay = 5 * time.Second
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+
+	if runtime.GOOS != "windows" { // Windows has no such signal, and the default kills the program.
+		cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+	}
 
 	var out, errs head
 

@@ -24,7 +24,7 @@ func (pm *Manager) Archives(ctx context.Context) (archives.Manager, error) {
 		Project: func() string { return store.FindProject(pm.Dir).Owner().Dir },
 		Client:  func() *http.Client { return archives.NewClient(pm.UserAgent, err == nil && s.PrivateDownloads) },
 		Begin:   func(label string) func() { return pm.Report.Progress(label, 0).Done }, Warnf: pm.Report.Warnf,
-		Engine: func(name string) string { return pm.Engines.Version(ctx, name) },
+		Engine: func(name, rng string) string { return pm.VersionFor(ctx, name, rng) },
 	}, err
 }
 

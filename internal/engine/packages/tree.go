@@ -9,13 +9,14 @@ import (
 	"os"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/npm"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
 	"github.com/mcphub/mcphub/internal/engine/store/projectlock"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
-func (pm *Manager) fetchTree(ctx context.Context, h store.Home, art *store.Artifact, doc *Document) error {
+func (pm *Manager) fetchTree(ctx context.Context, h store.Home, art *store.Artifact, doc *Document, r *store.Runtime) error {
 	id, trees := art.Tree.ID(pm.platform()), h.Trees()
 
 	unlock, err := projectlock.Wait(ctx, pm.Report, "fetches "+art.Identifier+" "+art.Version, func() (func(), error) { return h.LockTree(id) })
@@ -40,7 +41,7 @@ func (pm *Manager) fetchTree(ctx context.Context, h store.Home, art *store.Artif
 		return err
 	}
 
-	note, digest, err := pm.fill(ctx, b, id, art, doc)
+	note, digest, err := pm.fill(ctx, b, id, art, doc, r)
 	if err != nil {
 		return errors.Join(err, b.Discard())
 	}
@@ -79,10 +80,12 @@ func setFiles(art *store.Artifact, platform, digest string) {
 }
 
 // fill completes the tree of a package.
-func (pm *Manager) fill(ctx context.Context, b *contentstore.Builder, id string, art *store.Artifact, doc *Document) (TreeNote, string, error) {
+func (pm *Manager) fill(
+	ctx context.Context, b *contentstore.Builder, id string, art *store.Artifact, doc *Document, r *store.Runtime,
+) (TreeNote, string, error) {
 	note := TreeNote{Type: art.Type, Name: art.Identifier, Version: art.Version, Platform: pm.platform()}
 
-	if err := pm.unpack(ctx, b, &note, doc); err != nil {
+	if err := pm.unpack(ctx, b, &note, doc, r); err != nil {
 		return note, "", err
 	}
 
@@ -109,12 +112,9 @@ func variant(digest string) string {
 	return hex.EncodeToString(sum[:4])
 }
 
-func (pm *Manager) unpack(ctx context.Context, b *contentstore.Builder, note *TreeNote, doc *Document) error {
+func (pm *Manager) unpack(ctx context.Context, b *contentstore.Builder, note *TreeNote, doc *Document, r *store.Runtime) error {
 	if doc.Type == model.RegistryTypePyPI {
-		p := Package{Name: doc.Name, Version: doc.Version, Registry: doc.Registry, Python: doc.Python}
-		if doc.OfBundle() {
-			p = Package{SupportedPython: doc.SupportedPython}
-		}
+		p := doc.request(r)
 
 		engine, python, err := pm.engineFor(ctx, p)
 		if err != nil {
@@ -139,6 +139,10 @@ func (pm *Manager) unpack(ctx context.Context, b *contentstore.Builder, note *Tr
 
 	if err != nil {
 		return err
+	}
+
+	if r != nil {
+		engine = engine.WithNode(r.Version, func(ctx context.Context) (npm.Programs, error) { return pm.nodePrograms(ctx, r) })
 	}
 
 	skipped, err := engine.RunScripts(ctx, doc.Packages, b)
@@ -166,6 +170,8 @@ type TreeNote struct {
 	Platform string `json:"platform"`
 	Python   string `json:"python,omitempty"` // Python is the interpreter for which it was installed.
 	Digest   string `json:"digest,omitempty"` // Digest identifies the files, so that another project need not read their list. Older notes lack it.
+
+	Runtime *store.Runtime `json:"runtime,omitempty"` // Runtime is set if the tree is Node.js or Python itself.
 }
 
 // usable reports whether a tree can still start, according to its note.

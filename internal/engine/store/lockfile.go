@@ -41,6 +41,7 @@ type Locked struct {
 	Publisher string     `json:"publisher,omitempty"` // Publisher is "@account" or Copied. It is "" if the registry does not say.
 	Manifest  string     `json:"manifest"`            // Manifest is "sha256:<hex>" of the canonical mcp.json.
 	Artifacts []Artifact `json:"artifacts,omitempty"`
+	Runtimes  []*Runtime `json:"runtimes,omitempty"`
 	// Permissions and the following fields record the manifest at the time of the installation.
 	Permissions  *manifest.Permissions `json:"permissions,omitempty"`
 	Tools        string                `json:"tools,omitempty"` // Tools is the fingerprint of the declared tools.
@@ -70,9 +71,10 @@ type Artifact struct {
 
 // Tree is a package with all its dependencies.
 type Tree struct {
-	Integrity string            `json:"integrity"` // Integrity is "sha512-..." of the canonical document.
-	Files     map[string]string `json:"files"`     // Files is "sha512-..." of the installed files, by platform.
-	Document  json.RawMessage   `json:"document"`  // Document lists each package with its version and digest.
+	Integrity string            `json:"integrity"`         // Integrity is "sha512-..." of the canonical document.
+	Files     map[string]string `json:"files"`             // Files is "sha512-..." of the installed files, by platform.
+	Document  json.RawMessage   `json:"document"`          // Document lists each package with its version and digest.
+	Runtime   string            `json:"runtime,omitempty"` // Runtime names the one of the server's runtimes for which it is installed, or is "".
 }
 
 // Of returns the server name on the hub for an id in the lockfile.
@@ -284,6 +286,10 @@ func parseLocked(raw json.RawMessage) (*Locked, error) {
 		if a.Tree != nil && !digest.IsSHA512(a.Tree.Integrity) {
 			return nil, core.Errorf(core.Invalid, "artifacts[%d].tree.integrity %.120q is not sha512-...", i, a.Tree.Integrity)
 		}
+	}
+
+	if slices.Contains(e.Runtimes, nil) {
+		return nil, core.Errorf(core.Invalid, "runtimes contains null")
 	}
 
 	if err := json.Unmarshal(raw, &e.extra); err != nil {

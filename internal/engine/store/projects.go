@@ -102,6 +102,10 @@ func (h Home) wanted(platform string) (map[string]bool, error) {
 
 		for _, e := range lock.Servers {
 			out[strings.TrimPrefix(e.Manifest, "sha256:")] = true
+			for _, r := range e.RuntimesHere() {
+				out[r.ID()] = true
+			}
+
 			for _, a := range e.Artifacts {
 				if a.Tree != nil {
 					out[a.Tree.ID(platform)], out[a.Tree.ID(ContainerPlatform)] = true, true

@@ -24,7 +24,7 @@ func parseAge(value, from, key string) (time.Duration, error) {
 // "npm", "pypi", or "" for servers. Names in minimumReleaseAgeExclude are patterns such as "@acme/*" or "npm:zod".
 func (s *Settings) NewestRelease(kind, name string) time.Time {
 	now, age := time.Now(), s.MinimumReleaseAge
-	if age > 0 && s.excludes(kind, name) {
+	if age > 0 && s.AnyAge(kind, name) {
 		age = 0
 	}
 
@@ -41,7 +41,8 @@ func (s *Settings) NewestRelease(kind, name string) time.Time {
 	return now.Add(-age)
 }
 
-func (s *Settings) excludes(kind, name string) bool {
+// AnyAge reports whether minimumReleaseAgeExclude has a package or server.
+func (s *Settings) AnyAge(kind, name string) bool {
 	name = strings.TrimPrefix(name, "@")
 
 	for _, pattern := range s.MinimumReleaseAgeExclude {
@@ -50,7 +51,7 @@ func (s *Settings) excludes(kind, name string) bool {
 			of, rest = "", pattern
 		}
 
-		if ok, err := path.Match(strings.TrimPrefix(rest, "@"), name); err == nil && ok && of == kind {
+		if ok, err := path.Match(strings.TrimPrefix(rest, "@"), name); of == kind && ((err == nil && ok) || pattern == kind+":*") {
 			return true
 		}
 	}
@@ -60,7 +61,7 @@ func (s *Settings) excludes(kind, name string) bool {
 
 // Excepted reports whether a version of a server is only allowed because of minimumReleaseAgeExclude.
 func (s *Settings) Excepted(name string, published time.Time) bool {
-	return s.MinimumReleaseAge > 0 && time.Since(published) < s.MinimumReleaseAge && s.excludes("", name)
+	return s.MinimumReleaseAge > 0 && time.Since(published) < s.MinimumReleaseAge && s.AnyAge("", name)
 }
 
 // TooNew returns an error of RefusedKind for a version that was published after the allowed time.

@@ -117,6 +117,12 @@ func (h Home) Lacking(l *Locked, platform string) string {
 		}
 	}
 
+	for _, r := range l.RuntimesHere() {
+		if !h.Trees().Has(r.ID()) {
+			return "its runtime " + r.Name
+		}
+	}
+
 	if _, err := h.Manifest(l.Manifest); err != nil {
 		return "its manifest"
 	}

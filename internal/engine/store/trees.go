@@ -15,9 +15,14 @@ func (h Home) Trees() contentstore.Store {
 	return contentstore.Store{Dir: h.Path("store", "packages"), Saved: h.SavedDir()}
 }
 
-// ID returns the name of a tree in the store, from its content and platform.
+// ID returns the name of a tree in the store, from its content, runtime, and platform.
 func (t *Tree) ID(platform string) string {
 	sum, _ := base64.StdEncoding.DecodeString(strings.TrimPrefix(t.Integrity, "sha512-"))
+	if t.Runtime != "" {
+		both := sha256.Sum256(append(sum, t.Runtime...))
+		sum = both[:]
+	}
+
 	return hex.EncodeToString(sum[:min(len(sum), 20)]) + "-" + platform
 }
 
@@ -35,6 +40,10 @@ func (l *Locked) Fingerprint() string {
 		if art.Tree != nil {
 			fmt.Fprintf(sum, "%q", art.Tree.Integrity)
 		}
+	}
+
+	for _, r := range l.RuntimesHere() {
+		fmt.Fprintf(sum, " %q", r.ID())
 	}
 
 	return hex.EncodeToString(sum.Sum(nil))

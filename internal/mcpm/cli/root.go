@@ -104,6 +104,7 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 	root.PersistentPreRunE = func(c *cobra.Command, args []string) error {
 		from := a.Dir
 		a.Everywhere, _ = c.Flags().GetBool("global")
+		a.AcceptDownloads(c.Flags())
 
 		err := begin(c, args)
 		if err == nil {

@@ -69,3 +69,13 @@ func save(h store.Home, server core.Name, f *versions.Fetched) error {
 
 	return h.SaveName(f.Detail.ManifestDigest, server, f.Manifest)
 }
+
+// lacking returns what a locked server lacks on this machine, or "".
+func (pl *Plan) lacking(h store.Home, e *store.Locked) string {
+	what := h.Lacking(e, store.Platform)
+	if what == "" && !pl.Removing && !pl.Versions.Offline && pl.installer.Packages.LostRuntime(e) {
+		return "its runtime"
+	}
+
+	return what
+}

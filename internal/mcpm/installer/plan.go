@@ -304,7 +304,7 @@ func (pl *Plan) compare(ctx context.Context) error {
 
 		lacking := ""
 		if old != nil && old.Version == c.Version {
-			lacking = h.Lacking(old, store.Platform)
+			lacking = pl.lacking(h, old)
 		}
 
 		if old != nil && old.Version == c.Version && lacking == "" {

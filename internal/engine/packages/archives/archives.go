@@ -33,7 +33,7 @@ type Manager struct {
 	Project func() string // Project returns the directory for relative paths.
 	Client  func() *http.Client
 	Begin   func(label string) (done func()) // Begin reports slow operations.
-	Engine  func(name string) string         // Engine returns the version of node or python, or "".
+	Engine  func(name, rng string) string    // Engine returns the best version of node or python for a range, or "".
 	Warnf   func(format string, args ...any)
 }
 
@@ -123,8 +123,13 @@ func (k Manager) Pin(ctx context.Context, p *model.Package, e, old *store.Locked
 // checkRuntimes compares the installed node or Python with the requirements of an archive.
 func (k Manager) checkRuntimes(s *mcpb.Start) error {
 	for _, name := range []string{"node", "python"} {
-		want, have := s.Runtimes[name], k.Engine(name)
-		if want == "" || have == "" {
+		want := s.Runtimes[name]
+		if want == "" {
+			continue
+		}
+
+		have := k.Engine(name, want)
+		if have == "" {
 			continue // Doctor and the start report missing runtimes.
 		}
 
@@ -136,7 +141,7 @@ func (k Manager) checkRuntimes(s *mcpb.Start) error {
 
 		if !r.Fits(have, nil) {
 			return core.Errorf(core.Forbidden, "it needs %s %s, but this machine has %s", name, progress.Clean(want), have).
-				WithHint("install another version of %s, or use another version of the server", name)
+				WithHint("mcpm install --yes downloads an official build; or install another version of %s yourself", name)
 		}
 	}
 

@@ -7,9 +7,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -28,6 +29,14 @@ type Client struct {
 
 	// Sleep waits before another attempt. The default is core.Sleep.
 	Sleep func(ctx context.Context, d time.Duration) error
+
+	// Stall is the time without data after which an answer counts as interrupted. The default is a minute.
+	Stall time.Duration
+
+	// Warnf tells the user why a request takes long. It may be nil.
+	Warnf func(format string, args ...any)
+
+	warned sync.Map
 }
 
 // Request is a request for a document or a file.
@@ -43,17 +52,17 @@ type Request struct {
 // These are the limits of requests.
 const (
 	attempts     = 4
+	busyAttempts = 9 // busyAttempts add up to pauses of 76 seconds.
 	firstPause   = 300 * time.Millisecond
-	longestPause = 30 * time.Second
-	maxDocument  = 128 << 20 // maxDocument is in bytes; the longest known document of npm has 60 MB.
+	longPause    = 4 * time.Second // longPause is the shortest pause of which the user is told.
+	longestWait  = 2 * time.Minute // longestWait limits the sum of the pauses for one request.
+	maxDocument  = 128 << 20       // maxDocument is in bytes; the longest known document of npm has 60 MB.
 )
 
 // send sends a request, and repeats it while the registry is busy or does not respond. The answer has one of the wanted
 // statuses.
 func (c *Client) send(ctx context.Context, r Request, header http.Header, wanted ...int) (res *http.Response, err error) {
-	policy := retry.Policy{Attempts: attempts, FirstPause: firstPause, MaxPause: longestPause, Sleep: c.Sleep}
-
-	err = policy.Do(ctx, func() error {
+	err = c.repeat(ctx, r, func() error {
 		res, err = c.once(ctx, r, header, wanted)
 		return err
 	})
@@ -61,9 +70,13 @@ func (c *Client) send(ctx context.Context, r Request, header http.Header, wanted
 	return res, err
 }
 
+// once sends a request. The body of the answer fails when it stalls.
 func (c *Client) once(ctx context.Context, r Request, header http.Header, wanted []int) (*http.Response, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, r.URL, nil)
+	own, cancel := context.WithCancelCause(ctx)
+
+	req, err := http.NewRequestWithContext(own, http.MethodGet, r.URL, nil)
 	if err != nil {
+		cancel(nil)
 		return nil, core.Errorf(core.Invalid, "%.200q is not a valid URL", r.URL)
 	}
 
@@ -81,20 +94,20 @@ func (c *Client) once(ctx context.Context, r Request, header http.Header, wanted
 
 	res, err := c.HTTP.Do(req)
 	if err != nil {
+		cancel(nil)
 		c.trace(req, err.Error(), began)
+
 		return nil, unreachable(ctx, req.URL, err)
 	}
 
 	c.trace(req, res.Status, began)
 
-	for _, status := range wanted {
-		if res.StatusCode == status {
-			return res, nil
-		}
+	res.Body = watchStalls(own, cancel, res.Body, cmp.Or(c.Stall, time.Minute))
+	if slices.Contains(wanted, res.StatusCode) {
+		return res, nil
 	}
 
-	_, _ = io.Copy(io.Discard, io.LimitReader(res.Body, 64<<10)) // Reading the body lets the connection be used again.
-	res.Body.Close()
+	discard(res)
 
 	return nil, refused(req.URL, res)
 }
@@ -129,27 +142,36 @@ func unreachable(ctx context.Context, at *url.URL, err error) error {
 		WithHint("check your connection, proxy, and registry settings").WithCause(&retry.Temporary{Err: err})
 }
 
+// status is the cause of errors about an answer.
+type status int
+
+func (s status) Error() string { return fmt.Sprintf("status %d", int(s)) }
+
+// Status returns the HTTP status that caused an error, or 0.
+func Status(err error) int {
+	code, _ := errors.AsType[status](err)
+	return int(code)
+}
+
 // refused converts the status of an answer.
 func refused(at *url.URL, res *http.Response) error {
-	what := at.Host + at.EscapedPath()
+	what, cause := at.Host+at.EscapedPath(), status(res.StatusCode)
 
 	switch code := res.StatusCode; {
 	case code == http.StatusNotFound || code == http.StatusGone:
-		return core.Errorf(core.NotFound, "the registry does not have %s", what)
+		return core.Errorf(core.NotFound, "the registry does not have %s", what).WithCause(cause)
 	case code == http.StatusUnauthorized:
 		return core.Errorf(core.Unauthenticated, "the registry asks for a password or token for %s", what).
-			WithHint("for npm, run npm login or put the token into .npmrc; for PyPI, use the configuration of uv or pip, or .netrc")
+			WithHint("for npm, run npm login or put the token into .npmrc; for PyPI, use the configuration of uv or pip, or .netrc").WithCause(cause)
 	case code == http.StatusForbidden:
-		return core.Errorf(core.Forbidden, "the registry does not allow access to %s", what).WithHint("check the token in your configuration")
+		return core.Errorf(core.Forbidden, "the registry does not allow access to %s", what).WithHint("check the token in your configuration").WithCause(cause)
 	case code == http.StatusTooManyRequests || code >= http.StatusInternalServerError:
-		cause := fmt.Errorf("status %d", code)
-
 		return core.Errorf(core.Unavailable, "the registry %s does not work at the moment (status %d)", at.Host, code).WithHint("try again later").
 			WithCause(retry.Busy(res, cause))
 	default:
 		_, hint := neterr.Status(res)
 
 		return core.Errorf(core.Unavailable, "the registry answered the request for %s with %s", what, neterr.Describe(res)).
-			WithHint("%s", cmp.Or(hint, "check your registry settings"))
+			WithHint("%s", cmp.Or(hint, "check your registry settings")).WithCause(cause)
 	}
 }

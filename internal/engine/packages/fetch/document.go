@@ -2,6 +2,7 @@ package fetch
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -23,6 +24,7 @@ import (
 // kept is the first line of a cached document. The document follows.
 type kept struct {
 	URL          string    `json:"url"`
+	Final        string    `json:"final,omitempty"` // Final is the URL after redirects.
 	ETag         string    `json:"etag,omitempty"`
 	LastModified string    `json:"lastModified,omitempty"`
 	Until        time.Time `json:"until"` // No request is needed before Until.
@@ -37,17 +39,45 @@ const maxFresh = 10 * time.Minute
 // Get returns a document. It asks the registry only if the cached one is out of date, and downloads it only if it has
 // changed. It fails with NotFound if the registry does not have it.
 func (c *Client) Get(ctx context.Context, r Request) ([]byte, error) {
+	body, _, err := c.Page(ctx, r)
+	return body, err
+}
+
+// Page is like Get, and also returns the URL after redirects, from which relative links start.
+func (c *Client) Page(ctx context.Context, r Request) (body []byte, final string, err error) {
 	path := c.path(r)
-	have, body := load(path)
+	have, cached := load(path)
 
 	if have != nil && (c.Offline || time.Now().Before(have.Until)) {
-		return body, nil
+		return cached, cmp.Or(have.Final, r.URL), nil
 	}
 
 	if c.Offline {
-		return nil, core.Errorf(core.Unavailable, "%s is not on this machine, and --offline is set", withoutUser(r.URL)).WithHint("run it again without --offline")
+		return nil, "", core.Errorf(core.Unavailable, "%s is not on this machine, and --offline is set", withoutUser(r.URL)).
+			WithHint("run it again without --offline")
 	}
 
+	var next *kept
+
+	err = c.repeat(ctx, r, func() error {
+		next, body, err = c.refresh(ctx, r, have, cached)
+		return err
+	})
+	if err != nil {
+		return nil, "", err
+	}
+
+	if len(body) > maxDocument {
+		return nil, "", core.Errorf(core.TooLarge, "%s is larger than %d MB", withoutUser(r.URL), maxDocument>>20)
+	}
+
+	save(path, next)
+
+	return body, cmp.Or(next.Final, r.URL), nil
+}
+
+// refresh requests a document once. have is the cached one with its text, or nil.
+func (c *Client) refresh(ctx context.Context, r Request, have *kept, text []byte) (*kept, []byte, error) {
 	known, wanted := http.Header{"Accept-Encoding": {"gzip"}}, []int{http.StatusOK}
 
 	if have != nil && have.ETag+have.LastModified != "" {
@@ -60,37 +90,33 @@ func (c *Client) Get(ctx context.Context, r Request) ([]byte, error) {
 		}
 	}
 
-	res, err := c.send(ctx, r, known, wanted...)
+	res, err := c.once(ctx, r, known, wanted)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer res.Body.Close()
 
 	next := &kept{URL: withoutUser(r.URL), ETag: res.Header.Get("ETag"), LastModified: res.Header.Get("Last-Modified"), Until: freshUntil(res.Header)}
+	if final := withoutUser(res.Request.URL.String()); final != next.URL {
+		next.Final = final
+	}
+
 	if res.StatusCode == http.StatusNotModified {
 		next.ETag, next.LastModified, next.Gzip, next.raw = have.ETag, have.LastModified, have.Gzip, have.raw
-		save(path, next)
-
-		return body, nil
+		return next, text, nil
 	}
 
 	received := bufferFor(res.ContentLength)
 	if _, err = received.ReadFrom(io.LimitReader(res.Body, maxDocument+1)); err == nil {
 		next.raw, next.Gzip = received.Bytes(), res.Header.Get("Content-Encoding") == "gzip"
-		body, err = next.text()
+		text, err = next.text()
 	}
 
 	if err != nil {
-		return nil, unreachable(ctx, res.Request.URL, err)
+		return nil, nil, unreachable(ctx, res.Request.URL, err)
 	}
 
-	if len(body) > maxDocument {
-		return nil, core.Errorf(core.TooLarge, "%s is larger than %d MB", withoutUser(r.URL), maxDocument>>20)
-	}
-
-	save(path, next)
-
-	return body, nil
+	return next, text, nil
 }
 
 // text returns the document, which is compressed if the registry can do that. Package http would take longer.
@@ -150,6 +176,17 @@ func load(path string) (*kept, []byte) {
 	}
 
 	return k, body
+}
+
+// Recall returns the text that Remember stored for a key, or "".
+func (c *Client) Recall(key string) string {
+	_, text := load(c.path(Request{Accept: key}))
+	return string(text)
+}
+
+// Remember caches a fact about a download, such as its strong digest.
+func (c *Client) Remember(key, text string) {
+	save(c.path(Request{Accept: key}), &kept{raw: []byte(text)})
 }
 
 // save caches a document. Errors are ignored, since it can be downloaded again.

@@ -100,7 +100,7 @@ func TestStatus(t *testing.T) {
 		asked int32
 	}{
 		http.StatusNotFound: {core.NotFound, 1}, http.StatusUnauthorized: {core.Unauthenticated, 1}, http.StatusForbidden: {core.Forbidden, 1},
-		http.StatusTeapot: {core.Unavailable, 1}, http.StatusTooManyRequests: {core.Unavailable, 4}, http.StatusBadGateway: {core.Unavailable, 4},
+		http.StatusTeapot: {core.Unavailable, 1}, http.StatusTooManyRequests: {core.Unavailable, 9}, http.StatusInternalServerError: {core.Unavailable, 4},
 	} {
 		var asked atomic.Int32
 

@@ -2,6 +2,7 @@ package fetch
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -40,7 +41,11 @@ type file struct {
 	size int64  // size is the size that the registry states, or -1 if unknown.
 	at   int64  // at counts bytes read.
 	left int    // left counts interruptions that are still accepted.
+	last int64  // last is the position of the last interruption.
 }
+
+// headway is the number of bytes after which earlier interruptions no longer count. Some proxies end every long transfer.
+const headway = 1 << 20
 
 // Read implements io.Reader.
 func (f *file) Read(b []byte) (int, error) {
@@ -60,10 +65,19 @@ func (f *file) Read(b []byte) (int, error) {
 			return 0, f.ctx.Err()
 		}
 
-		f.left--
+		if f.at-f.last >= headway {
+			f.left = attempts - 1
+		}
+
+		f.left, f.last = f.left-1, f.at
 
 		if f.left < 0 {
-			return 0, core.Errorf(core.Unavailable, "the download of %s stopped after %d bytes: %v", withoutUser(f.r.URL), f.at, err).WithHint("try again")
+			return 0, core.Errorf(core.Unavailable, "the download of %s stopped after %d bytes: %v", withoutUser(f.r.URL), f.at, err).
+				WithHint("try again; if a proxy scans downloads, ask its operator about this address")
+		}
+
+		if errors.Is(err, errStalled) {
+			f.c.warn(f.r, stalled)
 		}
 
 		if err := f.resume(); err != nil {
@@ -97,12 +111,21 @@ func (f *file) resume() error {
 		return nil
 	}
 
-	if _, err := io.CopyN(io.Discard, f.body, f.at); err != nil {
-		return unreachable(f.ctx, res.Request.URL, err)
+	if _, err := io.CopyN(io.Discard, f.body, f.at); errors.Is(err, io.EOF) {
+		return core.Errorf(core.Unavailable, "%s changed during the download", withoutUser(f.r.URL)).WithHint("try again")
+	} else if err != nil {
+		f.body.Close()
+		f.body = io.NopCloser(broken{err}) // It counts as the next interruption.
 	}
 
 	return nil
 }
+
+// broken is a reader that fails.
+type broken struct{ err error }
+
+// Read implements io.Reader.
+func (b broken) Read([]byte) (int, error) { return 0, b.err }
 
 // Close implements io.Closer.
 func (f *file) Close() error { return f.body.Close() }

@@ -211,7 +211,7 @@ func closest[T any](u *url.URL, list []T, address func(T) string) int {
 
 	for i, one := range list {
 		at, err := url.Parse(address(one))
-		if err != nil || at.Scheme != u.Scheme || !strings.EqualFold(at.Hostname(), u.Hostname()) || port(at) != port(u) {
+		if err != nil || !SameOrigin(at, u) {
 			continue
 		}
 
@@ -226,6 +226,29 @@ func closest[T any](u *url.URL, list []T, address func(T) string) int {
 	}
 
 	return found
+}
+
+// SameOrigin reports whether two URLs have the same scheme, host, and port. Some registries spell out the default port.
+func SameOrigin(a, b *url.URL) bool {
+	return a.Scheme == b.Scheme && strings.EqualFold(a.Hostname(), b.Hostname()) && port(a) == port(b)
+}
+
+// Secured returns the URL of a file with HTTPS if its registry has that on the same host. Registries behind a proxy that
+// ends TLS often write their own address with http.
+func Secured(file, registry *url.URL) *url.URL {
+	secure := *file
+	secure.Scheme = "https"
+
+	if file.Scheme == "http" && file.Port() == "80" {
+		secure.Host = strings.TrimSuffix(file.Host, ":80")
+	}
+
+	if SameOrigin(&secure, registry) {
+		secure.Host = registry.Host
+		return &secure
+	}
+
+	return file
 }
 
 func port(u *url.URL) string {

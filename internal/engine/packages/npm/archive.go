@@ -32,7 +32,9 @@ const (
 // archive is a package to download.
 type archive struct {
 	name, version string
-	integrity     string // integrity starts with "sha512-".
+	integrity     string // integrity starts with "sha512-". It is "" until the archive is measured, if the registry states none.
+	stated        fetch.Digest
+	outside       bool // outside means that a package chose the address.
 	url           string
 	header        http.Header
 	programs      map[string]bool // programs holds the files that people start.
@@ -50,11 +52,20 @@ func (x archive) key() string {
 
 // start begins to download a package and to unpack it into the store.
 func (e *Engine) start(ctx context.Context, x archive) {
+	if x.integrity == "" {
+		e.digests().Start(ctx, x.url, func(ctx context.Context) (string, error) { return e.measure(ctx, x, true) })
+		return
+	}
+
 	e.archives().Start(ctx, x.key(), func(ctx context.Context) (*contentstore.Pack, error) { return e.load(ctx, x) })
 }
 
 // get returns the files of a package.
-func (e *Engine) get(ctx context.Context, x archive) (*contentstore.Pack, error) {
+func (e *Engine) get(ctx context.Context, x archive) (pack *contentstore.Pack, err error) {
+	if x.integrity, err = e.integrity(ctx, x, true); err != nil {
+		return nil, err
+	}
+
 	for {
 		pack, err := e.archives().Get(ctx, x.key(), func(ctx context.Context) (*contentstore.Pack, error) { return e.load(ctx, x) })
 		if err != nil || !pack.Gone() {
@@ -71,11 +82,7 @@ func (e *Engine) load(ctx context.Context, x archive) (*contentstore.Pack, error
 		return nil, core.Errorf(core.Invalid, "%s %s has no strong digest", x.name, x.version).WithHint("use another version")
 	}
 
-	id := hex.EncodeToString(want[:20])
-	if !x.whole {
-		id += "-code3"
-	}
-
+	id := x.id(want)
 	if p := e.Store.Pack(id); p != nil {
 		return p, nil
 	}
@@ -85,6 +92,11 @@ func (e *Engine) load(ctx context.Context, x archive) (*contentstore.Pack, error
 	body, err := e.download(ctx, x, want, early.arrived)
 	if err != nil {
 		early.finish(nil)
+
+		if other, ok := e.described(ctx, x, err); ok {
+			return e.load(ctx, other)
+		}
+
 		return nil, err
 	}
 	defer body.Close()
@@ -93,6 +105,39 @@ func (e *Engine) load(ctx context.Context, x archive) (*contentstore.Pack, error
 		return p, nil
 	}
 
+	return e.store(id, body, x)
+}
+
+// id names the files of an archive with a digest in the store.
+func (x archive) id(sum []byte) string {
+	if x.whole {
+		return hex.EncodeToString(sum[:20])
+	}
+
+	return hex.EncodeToString(sum[:20]) + "-code3"
+}
+
+// described returns the archive at the address that its registry describes, after the usual address failed with err.
+// Lockfiles have no addresses, and GitHub Packages, GitLab, and JSR use others. The digest still decides.
+func (e *Engine) described(ctx context.Context, x archive, err error) (archive, bool) {
+	if x.outside || (fetch.Status(err)/100 != 4 && core.KindOf(err) != core.Integrity) {
+		return x, false
+	}
+
+	r := e.registry("")
+
+	p, err := r.packument(ctx, x.name)
+	if err != nil || p.manifest(x.version) == nil {
+		return x, false
+	}
+
+	tried := x.url
+	x.url, x.header = r.address(p.manifest(x.version))
+
+	return x, x.url != tried
+}
+
+func (e *Engine) store(id string, body *fetch.Archive, x archive) (*contentstore.Pack, error) {
 	return e.Store.UnpackNew(id, func(to *contentstore.Packer) error {
 		if err := unpack(body, to, x); err != nil {
 			return core.Errorf(core.Invalid, "%s %s cannot be unpacked: %v", x.name, x.version, err).WithCause(err).WithHint("use another version")
@@ -104,11 +149,16 @@ func (e *Engine) load(ctx context.Context, x archive) (*contentstore.Pack, error
 
 // download returns an archive that has the digest.
 func (e *Engine) download(ctx context.Context, x archive, want []byte, arrived func([]byte, int)) (*fetch.Archive, error) {
-	sum := sha512.New()
-
-	body, err := e.Fetch.Download(ctx, fetch.Request{URL: x.url, Header: x.header, Arrived: arrived}, sum, maxUnpacked)
+	client, err := e.client(x)
 	if err != nil {
 		return nil, err
+	}
+
+	sum := sha512.New()
+
+	body, err := client.Download(ctx, fetch.Request{URL: x.url, Header: x.header, Arrived: arrived}, sum, maxUnpacked)
+	if err != nil {
+		return nil, x.explain(err)
 	}
 
 	if got := sum.Sum(nil); !bytes.Equal(got, want) {

@@ -63,6 +63,7 @@ func TestLargeArchives(t *testing.T) {
 
 			sum := sha512.Sum512(c.raw)
 			e := &Engine{Store: contentstore.Store{Dir: t.TempDir()}, Fetch: &fetch.Client{HTTP: s.Client()}}
+			e.Config = ReadConfig([]string{"npm_config_registry=" + s.URL}, "", "")
 
 			pack, err := e.load(t.Context(), archive{url: s.URL, integrity: "sha512-" + base64.StdEncoding.EncodeToString(sum[:])})
 			if (err == nil) != c.valid {

@@ -1,6 +1,7 @@
 package npm
 
 import (
+	"cmp"
 	"encoding/base64"
 	"errors"
 	"io/fs"
@@ -239,35 +240,26 @@ func (c *Config) For(name string) Registry {
 	return Registry{URL: address, auth: c.auth(address)}
 }
 
-// auth returns the credentials for a registry: those set for the longest part of its address.
+// auth returns the credentials for a URL: those set for the longest part of it, with or without the default port.
 func (c *Config) auth(address string) string {
 	u, err := url.Parse(address)
 	if err != nil {
 		return ""
 	}
 
-	for at := "//" + u.Host + strings.TrimRight(u.Path, "/"); ; {
-		for _, key := range []string{at + "/", at} {
-			if token := c.values[key+":_authToken"]; token != "" {
-				return "Bearer " + token
-			}
+	usual := map[string]string{"http": ":80", "https": ":443"}[u.Scheme]
+	host := strings.TrimSuffix(u.Host, usual)
 
-			if basic := c.values[key+":_auth"]; basic != "" {
-				return "Basic " + basic
-			}
-
-			user, password := c.values[key+":username"], c.values[key+":_password"]
-			if clear, err := base64.StdEncoding.DecodeString(password); err == nil && user != "" && password != "" {
-				return "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":"+string(clear)))
+	for dir := strings.TrimRight(u.Path, "/"); ; dir = dir[:max(strings.LastIndexByte(dir, '/'), 0)] {
+		for _, at := range []string{host + dir, strings.ToLower(host) + dir, host + usual + dir} {
+			if found := cmp.Or(c.authAt("//"+at+"/"), c.authAt("//"+at)); found != "" {
+				return found
 			}
 		}
 
-		i := strings.LastIndexByte(at, '/')
-		if i <= 1 {
+		if dir == "" {
 			break
 		}
-
-		at = at[:i]
 	}
 
 	if u.User != nil {
@@ -276,6 +268,34 @@ func (c *Config) auth(address string) string {
 	}
 
 	return ""
+}
+
+// authAt returns the credentials in the settings that start with a key, such as "//acme.example/npm/".
+func (c *Config) authAt(key string) string {
+	if token := c.values[key+":_authToken"]; token != "" {
+		return "Bearer " + token
+	}
+
+	if basic := c.values[key+":_auth"]; basic != "" {
+		return "Basic " + basic
+	}
+
+	user, password := c.values[key+":username"], c.values[key+":_password"]
+	if clear, err := base64.StdEncoding.DecodeString(password); err == nil && user != "" && password != "" {
+		return "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":"+string(clear)))
+	}
+
+	return ""
+}
+
+// hasRegistryAt reports whether a URL is on the host of a registry that the user has configured.
+func (c *Config) hasRegistryAt(address string) bool {
+	u, err := url.Parse(address)
+
+	return err == nil && slices.ContainsFunc(c.Named(), func(registry string) bool {
+		at, err := url.Parse(registry)
+		return err == nil && fetch.SameOrigin(at, u)
+	})
 }
 
 // isDefault reports whether a URL belongs to the public registry.

@@ -12,18 +12,23 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/build"
 	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
+	"github.com/mcphub/mcphub/internal/engine/packages/releaseage"
 	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
 // Engine chooses and installs packages.
 type Engine struct {
-	Fetch  *fetch.Client
-	Config *Config
-	Store  contentstore.Store
-	Host   Host
-	Before func(name string) time.Time // Before returns the date by which versions must be published. Nil or the zero time allows all.
-	Show   func(done, total int)       // Show reports downloads. It may be nil.
+	Fetch   *fetch.Client
+	Outside *fetch.Client // Outside downloads from addresses that packages choose. If it is nil, such packages cannot be used.
+	Config  *Config
+	Store   contentstore.Store
+	Host    Host
+	Before  func(name string) time.Time // Before returns the date by which versions must be published. Nil or the zero time allows all.
+	Show    func(done, total int)       // Show reports downloads. It may be nil.
+
+	// Wait returns the waiting time of other package managers, which only limits the choice of versions. It may be nil.
+	Wait func(name, index string) releaseage.Limit
 
 	// Avoid reports whether a version should only be chosen if no other fits. It may be nil.
 	Avoid func(name, version string) bool
@@ -32,8 +37,10 @@ type Engine struct {
 	Build    *build.Builder
 	Programs func(context.Context) (Programs, error)
 
-	once  sync.Once
-	files *fetch.Queue[*contentstore.Pack]
+	once    sync.Once
+	files   *fetch.Queue[*contentstore.Pack]
+	sums    *fetch.Queue[string] // sums has the digests that registries do not state.
+	undated sync.Once
 
 	mu        sync.Mutex
 	documents *fetch.Queue[*packument]
@@ -41,8 +48,13 @@ type Engine struct {
 }
 
 func (e *Engine) archives() *fetch.Queue[*contentstore.Pack] {
-	e.once.Do(func() { e.files = fetch.NewQueue[*contentstore.Pack](e.Show) })
+	e.once.Do(func() { e.files, e.sums = fetch.NewQueue[*contentstore.Pack](e.Show), fetch.NewQueue[string](nil) })
 	return e.files
+}
+
+func (e *Engine) digests() *fetch.Queue[string] {
+	e.archives()
+	return e.sums
 }
 
 // fresh says how long descriptions of packages are used again, for example for all servers of an installation.
@@ -61,6 +73,7 @@ func (e *Engine) descriptions() *fetch.Queue[*packument] {
 
 // Close ends downloads that were begun ahead of need, and keeps what arrived for the next time.
 func (e *Engine) Close() {
+	e.digests().Close()
 	e.archives().Close()
 
 	for _, p := range e.archives().Results() {
@@ -69,10 +82,21 @@ func (e *Engine) Close() {
 }
 
 func (e *Engine) registry(server string) *registry {
-	return &registry{
-		server: server, fetch: e.Fetch, config: e.Config, by: preferences{node: e.Host.Node, before: e.Before, avoid: e.Avoid},
+	r := &registry{
+		server: server, fetch: e.Fetch, config: e.Config, by: preferences{node: e.Host.Node, before: e.Before, wait: e.Wait, avoid: e.Avoid},
 		documents: e.descriptions(), ahead: map[string]bool{}, expected: map[string]bool{},
 	}
+
+	r.atURL = func(ctx context.Context, s spec) (*Manifest, error) { return e.atURL(ctx, r, s) }
+	r.undated = func(limit releaseage.Limit) {
+		if e.Fetch.Warnf != nil {
+			e.undated.Do(func() {
+				e.Fetch.Warnf("your setting %s does not apply to some packages: their registry has no dates", limit.Setting)
+			})
+		}
+	}
+
+	return r
 }
 
 // Resolve chooses all packages that a version of a package needs, "latest" or another tag included. The result has the
@@ -91,7 +115,7 @@ func (e *Engine) resolve(ctx context.Context, name string, own *Manifest, tested
 	defer cancel()
 
 	r.chosen = func(m *Manifest) {
-		if e.Host.supports(m) && m.Dist.Integrity != "" {
+		if e.Host.supports(m) && !e.Host.probablyForeign(m) {
 			e.start(whole, r.archive(m))
 		}
 	}
@@ -101,11 +125,16 @@ func (e *Engine) resolve(ctx context.Context, name string, own *Manifest, tested
 		return nil, err
 	}
 
+	if err := e.complete(ctx, r, root); err != nil {
+		return nil, err
+	}
+
 	return lock(root)
 }
 
 func (r *registry) archive(m *Manifest) archive {
-	a := archive{name: m.Name, version: m.Version, integrity: m.Dist.Integrity, programs: map[string]bool{}, whole: m.Name == r.server}
+	a := archive{name: m.Name, version: m.Version, integrity: m.Dist.Integrity, stated: m.Dist.other, outside: m.source != "", programs: map[string]bool{}}
+	a.whole = m.Name == r.server || r.typed.Load() || a.outside
 	a.url, a.header = r.address(m)
 
 	for _, file := range m.programs() {
@@ -181,19 +210,20 @@ func (e *Engine) install(ctx context.Context, name string, needs []string, packa
 
 	r, in := e.registry(name), wanted(root, all, needs, e.Host)
 	for n := range in {
-		if n.m != nil && !n.inBundle {
+		if n.m != nil && readsTypes(n.m.Name) {
+			r.typed.Store(true)
+		}
+
+		if n.m != nil && !n.inBundle && n.m.source == "" {
 			if err := r.check(ctx, n.m.Name, n.m.Version); err != nil {
 				return err
 			}
 		}
 	}
 
-	find := func(l *locked) archive {
-		m := l.Manifest
-		m.Dist.Integrity = l.Integrity
-
-		return r.archive(&m)
+	if err := e.place(ctx, b, root, in, r.archive); err != nil || name == "" {
+		return err
 	}
 
-	return e.place(ctx, b, root, all, in, find)
+	return checkSources(b.Dir(), in)
 }

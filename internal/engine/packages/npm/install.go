@@ -54,6 +54,7 @@ func listed(list []string, value string) bool {
 type locked struct {
 	Manifest
 	Integrity string `json:"integrity"`
+	Resolved  string `json:"resolved"`
 	InBundle  bool   `json:"inBundle"`
 	Maybe     bool   `json:"optional"`
 }
@@ -83,6 +84,8 @@ func parse(packages map[string]json.RawMessage) (*node, map[*node]*locked, error
 		if l.Name == "" {
 			l.Name = name
 		}
+
+		l.Dist.Integrity, l.source = l.Integrity, l.Resolved
 
 		n := newNode(name, &l.Manifest)
 		n.inBundle = l.InBundle
@@ -121,7 +124,7 @@ func wanted(root *node, all map[*node]*locked, needs []string, h Host) map[*node
 }
 
 // place puts the files of all packages into a tree, and links their programs.
-func (e *Engine) place(ctx context.Context, b *contentstore.Builder, root *node, all map[*node]*locked, in map[*node]bool, find func(*locked) archive) error {
+func (e *Engine) place(ctx context.Context, b *contentstore.Builder, root *node, in map[*node]bool, find func(*Manifest) archive) error {
 	var nodes []*node
 
 	root.walk(func(n *node) {
@@ -143,7 +146,7 @@ func (e *Engine) place(ctx context.Context, b *contentstore.Builder, root *node,
 			defer close(done)
 
 			if !n.inBundle {
-				e.start(ctx, find(all[n]))
+				e.start(ctx, find(n.m))
 			}
 
 			if outer != nil {
@@ -154,7 +157,12 @@ func (e *Engine) place(ctx context.Context, b *contentstore.Builder, root *node,
 				return nil
 			}
 
-			return e.put(ctx, b, n.location(), find(all[n]))
+			err := e.put(ctx, b, n.location(), find(n.m))
+			if core.KindOf(err) == core.NotFound {
+				return n.neededBy(err)
+			}
+
+			return err
 		})
 	}
 
@@ -163,6 +171,15 @@ func (e *Engine) place(ctx context.Context, b *contentstore.Builder, root *node,
 	}
 
 	return linkPrograms(b, nodes, e.Host.OS == "win32")
+}
+
+// neededBy adds a package that needs n to an error.
+func (n *node) neededBy(err error) error {
+	if users := n.users(); len(users) > 0 {
+		return users[0].neededBy(err)
+	}
+
+	return err
 }
 
 // put adds the files of a package to a tree. It fetches them again if they were removed in the meantime.

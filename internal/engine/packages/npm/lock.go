@@ -27,7 +27,7 @@ type entry struct {
 	Name             string            `json:"name,omitempty"` // Name is set if the directory has another name.
 	Version          string            `json:"version"`
 	Integrity        string            `json:"integrity,omitempty"`
-	Resolved         string            `json:"resolved,omitempty"` // Resolved is set only for archives that the rules of the registry do not find.
+	Resolved         string            `json:"resolved,omitempty"` // Resolved is set only for archives outside of registries.
 	Dependencies     map[string]string `json:"dependencies,omitempty"`
 	Optionals        map[string]string `json:"optionalDependencies,omitempty"`
 	Peers            map[string]string `json:"peerDependencies,omitempty"`
@@ -93,9 +93,9 @@ func (n *node) entry(optional, peer bool) entry {
 	m := n.m
 
 	e := entry{
-		Version: m.Version, Integrity: m.Dist.Integrity, Dependencies: m.Dependencies.strings(m.Optional), Optionals: m.Optional.strings(nil),
-		Peers: m.Peers.strings(nil), Bin: m.programs(), OS: m.OS, CPU: m.CPU, Libc: m.Libc, Engines: m.Engines,
-		HasInstallScript: m.HasInstallScript, InBundle: n.inBundle, Optional: optional, Peer: peer,
+		Version: m.Version, Integrity: m.Dist.Integrity, Resolved: m.source, Dependencies: m.Dependencies.strings(m.Optional),
+		Optionals: m.Optional.strings(nil), Peers: m.Peers.strings(nil), Bin: m.programs(), OS: m.OS, CPU: m.CPU, Libc: m.Libc, Engines: m.Engines,
+		HasInstallScript: m.HasInstallScript || bool(m.Scripts), InBundle: n.inBundle, Optional: optional, Peer: peer,
 	}
 	if m.Name != n.name {
 		e.Name = m.Name

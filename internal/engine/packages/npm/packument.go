@@ -2,11 +2,15 @@ package npm
 
 import (
 	"bytes"
+	"encoding/base64"
+	"encoding/hex"
 	"encoding/json"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
 	fastjson "github.com/segmentio/encoding/json"
 )
 
@@ -26,29 +30,80 @@ type packument struct {
 
 // Manifest is one version of a package, as in its package.json.
 type Manifest struct {
-	Name             string       `json:"name"`
-	Version          string       `json:"version"`
-	Dependencies     dependencies `json:"dependencies"`
-	Optional         dependencies `json:"optionalDependencies"`
-	Peers            dependencies `json:"peerDependencies"`
-	PeersMeta        peersMeta    `json:"peerDependenciesMeta"`
-	Bin              bins         `json:"bin"`
-	OS               words        `json:"os"`
-	CPU              words        `json:"cpu"`
-	Libc             words        `json:"libc"`
-	Engines          engines      `json:"engines"`
-	Bundle           bundle       `json:"bundleDependencies"`
-	BundleOld        bundle       `json:"bundledDependencies"`
-	HasInstallScript bool         `json:"hasInstallScript"`
-	HasShrinkwrap    bool         `json:"_hasShrinkwrap"`
-	Deprecated       deprecated   `json:"deprecated"`
-	Dist             dist         `json:"dist"`
+	Name             string         `json:"name"`
+	Version          string         `json:"version"`
+	Dependencies     dependencies   `json:"dependencies"`
+	Optional         dependencies   `json:"optionalDependencies"`
+	Peers            dependencies   `json:"peerDependencies"`
+	PeersMeta        peersMeta      `json:"peerDependenciesMeta"`
+	Bin              bins           `json:"bin"`
+	OS               words          `json:"os"`
+	CPU              words          `json:"cpu"`
+	Libc             words          `json:"libc"`
+	Engines          engines        `json:"engines"`
+	Bundle           bundle         `json:"bundleDependencies"`
+	BundleOld        bundle         `json:"bundledDependencies"`
+	HasInstallScript bool           `json:"hasInstallScript"`
+	HasShrinkwrap    bool           `json:"_hasShrinkwrap"`
+	Deprecated       deprecated     `json:"deprecated"`
+	Dist             dist           `json:"dist"`
+	Scripts          installScripts `json:"scripts"` // The long form has Scripts instead of HasInstallScript.
+
+	source string // source is the URL of an archive outside of registries.
 }
 
 // dist is the archive of a version.
 type dist struct {
-	Tarball   string `json:"tarball"`
-	Integrity string `json:"integrity"`
+	Tarball   string
+	Integrity string       // Integrity starts with "sha512-", or is "".
+	other     fetch.Digest // other is the strongest of the remaining digests.
+}
+
+// UnmarshalJSON implements json.Unmarshaler. GitLab and Azure Artifacts only state a SHA-1.
+func (d *dist) UnmarshalJSON(raw []byte) error {
+	var all struct{ Tarball, Integrity, Shasum string }
+
+	lenient(raw, &all)
+
+	if d.Tarball, d.Integrity = all.Tarball, strongIn(all.Integrity); d.Integrity != "" {
+		return nil
+	}
+
+	for one := range strings.FieldsSeq(all.Integrity) {
+		algorithm, text, _ := strings.Cut(one, "-")
+		sum, _ := base64.StdEncoding.DecodeString(text)
+		d.other = d.other.Or(algorithm, sum)
+	}
+
+	sum, _ := hex.DecodeString(all.Shasum)
+	d.other = d.other.Or("sha1", sum)
+
+	return nil
+}
+
+// strongIn returns the SHA-512 in a list of digests, or "".
+func strongIn(integrity string) string {
+	for one := range strings.FieldsSeq(integrity) {
+		if strings.HasPrefix(one, "sha512-") {
+			return one
+		}
+	}
+
+	return ""
+}
+
+// installScripts says whether a package has scripts that npm runs when it installs it.
+type installScripts bool
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (s *installScripts) UnmarshalJSON(raw []byte) error {
+	var all struct{ Preinstall, Install, Postinstall string }
+
+	lenient(raw, &all)
+
+	*s = all.Preinstall+all.Install+all.Postinstall != ""
+
+	return nil
 }
 
 // dependency is one entry of dependencies.

@@ -5,13 +5,15 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/releaseage"
 	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
 // preferences decide between versions that fit.
 type preferences struct {
-	node   func() string               // node is the version of Node.js, or "" if unknown. It is nil for unknown.
-	before func(name string) time.Time // before returns the date by which versions must be published, or the zero time.
+	node   func() string                             // node is the version of Node.js, or "" if unknown. It is nil for unknown.
+	before func(name string) time.Time               // before returns the date by which versions must be published, or the zero time.
+	wait   func(name, index string) releaseage.Limit // wait is like before, but accepts versions without a date, as npm does.
 	avoid  func(name, version string) bool
 }
 
@@ -25,6 +27,16 @@ func (by preferences) limit(name string) time.Time {
 	}
 
 	return by.before(name)
+}
+
+// strictest returns the earlier one of mcpm's own limit and those of the other package managers.
+func (by preferences) strictest(name string) releaseage.Limit {
+	own := releaseage.Limit{Before: by.limit(name)}
+	if by.wait == nil {
+		return own
+	}
+
+	return releaseage.Rules{{Limit: own}, {Limit: by.wait(name, "")}}.For(name, "")
 }
 
 // pick is like best, and remembers the answer: many packages have the same dependency. The preferences must stay the same.
@@ -45,7 +57,16 @@ func (p *packument) pick(s spec, by preferences) (*Manifest, error) {
 // highest. Versions that are deprecated, need another Node.js, or are avoided come last.
 func (p *packument) best(s spec, by preferences) (*Manifest, error) {
 	missing := func() error {
-		return core.Errorf(core.NotFound, "the registry has no version of %s that fits %q", s.name, s.text).WithHint("use another version")
+		if by.strictest(p.Name).Before.IsZero() {
+			return core.Errorf(core.NotFound, "the registry has no version of %s that fits %q", s.name, s.text).WithHint("use another version")
+		}
+
+		newer, err := p.best(s, preferences{node: by.node})
+		if err != nil {
+			return err
+		}
+
+		return p.tooNew(newer.Version, by.strictest(p.Name))
 	}
 
 	if tag := s.rng.Tag(); tag != "" && !s.any {
@@ -137,12 +158,27 @@ func (m *Manifest) runsOn(node func() string) bool {
 
 // oldEnough reports whether a version was published early enough.
 func (p *packument) oldEnough(version string, by preferences) bool {
-	before := by.limit(p.Name)
+	before := by.strictest(p.Name).Before
 	if before.IsZero() || (!p.Modified.IsZero() && p.Modified.Before(before)) {
 		return true
 	}
 
-	at, ok := p.Time[version]
+	at, known := p.Time[version]
+	if !known {
+		return by.limit(p.Name).IsZero()
+	}
 
-	return ok && at.Before(before)
+	return at.Before(before)
+}
+
+// tooNew returns the error for a version that a limit does not allow.
+func (p *packument) tooNew(version string, limit releaseage.Limit) error {
+	when := "has no date in the registry, so its age is unknown"
+	if at, known := p.Time[version]; known {
+		when = "was published on " + at.UTC().Format("2006-01-02 15:04") + ", which is too new"
+	} else {
+		limit.Setting = ""
+	}
+
+	return core.Errorf(core.Forbidden, "npm:%s %s %s", p.Name, version, when).WithHint("%s", limit.Hint("npm:"+p.Name))
 }

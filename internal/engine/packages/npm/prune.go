@@ -28,6 +28,12 @@ type prunableFile struct {
 	text []byte
 }
 
+// readsTypes reports whether a package is a TypeScript compiler. Servers that have one check code against the declarations
+// of their dependencies, so nothing is left out of their trees.
+func readsTypes(name string) bool {
+	return name == "typescript" || name == "ts-morph" || name == "@ts-morph/common"
+}
+
 // maxSpares is the size in bytes of the files that wait. Others are stored.
 const maxSpares = 64 << 20
 

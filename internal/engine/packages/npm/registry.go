@@ -1,15 +1,19 @@
 package npm
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
+	"github.com/mcphub/mcphub/internal/engine/packages/releaseage"
 )
 
 // shortForm is the media type of package descriptions without texts and dates, which are a tenth of the size.
@@ -25,7 +29,13 @@ type registry struct {
 	// chosen is called once for each version that is probably installed; it must not block.
 	chosen func(m *Manifest)
 
+	// atURL describes the package in an archive outside of registries.
+	atURL func(context.Context, spec) (*Manifest, error)
+	// undated is called when a waiting time cannot be applied.
+	undated func(releaseage.Limit)
+
 	documents *fetch.Queue[*packument]
+	typed     atomic.Bool // typed means that a package of the tree reads type declarations.
 
 	mu       sync.Mutex
 	ahead    map[string]bool // ahead has the versions whose dependencies were prefetched.
@@ -49,8 +59,10 @@ func (r *registry) request(ctx context.Context, name string) (*packument, error)
 		return nil, err
 	}
 
-	before := r.by.limit(name)
-	if before.IsZero() || (!p.Modified.IsZero() && p.Modified.Before(before)) {
+	p.Name = cmp.Or(p.Name, name)
+
+	limit := r.by.strictest(name)
+	if limit.Before.IsZero() || (!p.Modified.IsZero() && p.Modified.Before(limit.Before)) {
 		return p, nil
 	}
 
@@ -64,6 +76,10 @@ func (r *registry) request(ctx context.Context, name string) (*packument, error)
 
 	lenient(raw, &dates)
 	p.setTimes(dates.Time)
+
+	if len(p.Time) == 0 && r.by.limit(name).IsZero() {
+		r.undated(limit)
+	}
 
 	return p, nil
 }
@@ -79,19 +95,18 @@ func (r *registry) document(ctx context.Context, name, form string) ([]byte, err
 	return raw, err
 }
 
-// check returns an error for a version that was published after the allowed time.
+// check returns an error for a locked version that was published after the time that mcpm's own settings allow.
 func (r *registry) check(ctx context.Context, name, version string) error {
 	if r.by.limit(name).IsZero() {
 		return nil
 	}
 
 	p, err := r.packument(ctx, name)
-	if err != nil || p.oldEnough(version, r.by) {
+	if err != nil || p.oldEnough(version, preferences{before: r.by.before}) {
 		return err
 	}
 
-	return core.Errorf(core.Forbidden, "npm:%s %s was published on %s, which is too new", name, version, p.Time[version].UTC().Format("2006-01-02 15:04")).
-		WithHint("your setting minimumReleaseAge does not allow it yet; to except this package, add npm:%s to minimumReleaseAgeExclude", name)
+	return p.tooNew(version, releaseage.Limit{})
 }
 
 // escaped returns the name of a package for a URL: "@scope%2fname".
@@ -100,7 +115,17 @@ func escaped(name string) string { return strings.Replace(name, "/", "%2f", 1) }
 // pick implements source.
 func (r *registry) pick(ctx context.Context, s spec) (*Manifest, error) {
 	if s.bad {
-		return nil, core.Errorf(core.Invalid, "%s is needed from %.120q, which is not in a registry", s.name, s.text).WithHint("use another version")
+		return nil, core.Errorf(core.Invalid, "%s is needed from %.120q, which is not in a registry", s.name, s.text).
+			WithHint("mcpm also locks archives at https addresses, but not Git repositories or directories; use another version")
+	}
+
+	if s.url != "" {
+		m, err := r.atURL(ctx, s)
+		if err == nil {
+			r.prepare(ctx, m)
+		}
+
+		return m, err
 	}
 
 	p, err := r.packument(ctx, s.name)
@@ -119,13 +144,17 @@ func (r *registry) pick(ctx context.Context, s spec) (*Manifest, error) {
 // prepare asks for the dependencies of a version, and theirs.
 func (r *registry) prepare(ctx context.Context, m *Manifest) {
 	r.mu.Lock()
-	key := m.Name + "@" + m.Version
+	key := m.Name + "@" + m.Version + m.source
 	known := r.ahead[key]
 	r.ahead[key] = true
 	r.mu.Unlock()
 
 	if known || ctx.Err() != nil {
 		return
+	}
+
+	if slices.ContainsFunc(m.Dependencies, func(d dependency) bool { return readsTypes(d.name) }) {
+		r.typed.Store(true)
 	}
 
 	if r.chosen != nil {
@@ -145,7 +174,7 @@ func (r *registry) prepare(ctx context.Context, m *Manifest) {
 			s := parseSpec(d.name, d.spec)
 			s.rare = i == 2 // The parent often has another version.
 
-			if s.bad || inside[d.name] || m.PeersMeta[d.name] {
+			if s.bad || s.url != "" || inside[d.name] || m.PeersMeta[d.name] {
 				continue
 			}
 
@@ -172,31 +201,38 @@ func (r *registry) expect(ctx context.Context, needs []spec) {
 	}
 }
 
-// address returns where the archive of a version is. Registries that copy others often give the address of the
-// original, which is replaced by their own.
+// address returns where the archive of a version is, and the credentials for that address. Registries that copy others
+// often give the address of the original, which is replaced by their own.
 func (r *registry) address(m *Manifest) (string, http.Header) {
 	at := r.config.For(m.Name)
+	if m.source != "" {
+		return m.source, Registry{auth: r.config.auth(m.source)}.header()
+	}
 
 	base := m.Name[strings.LastIndexByte(m.Name, '/')+1:]
 	own := at.URL + "/" + m.Name + "/-/" + base + "-" + m.Version + ".tgz"
 
-	given, err := url.Parse(m.Dist.Tarball)
-	if err != nil || given.Host == "" || (given.Scheme != "https" && given.Scheme != "http") {
+	registry, err := url.Parse(at.URL + "/")
+	if err != nil || m.Dist.Tarball == "" {
 		return own, at.header()
 	}
 
-	registry, err := url.Parse(at.URL)
-	if err != nil {
+	given, err := registry.Parse(m.Dist.Tarball)
+	if err != nil || (given.Scheme != "https" && given.Scheme != "http") {
 		return own, at.header()
 	}
 
-	if given.Host == registry.Host {
-		return m.Dist.Tarball, at.header()
-	}
+	given = fetch.Secured(given, registry)
+	found := Registry{auth: r.config.auth(given.String())}
 
-	if isDefault(given) {
+	switch {
+	case fetch.SameOrigin(given, registry):
+		found.auth = cmp.Or(found.auth, at.auth)
+	case isDefault(given):
 		return own, at.header()
+	case given.Scheme == "http" && registry.Scheme == "https":
+		found.auth = "" // Anyone on the way could read it.
 	}
 
-	return m.Dist.Tarball, nil // Another host gets no credentials.
+	return given.String(), found.header()
 }

@@ -53,7 +53,10 @@ func (e *Engine) RunScripts(ctx context.Context, packages map[string]json.RawMes
 			continue
 		}
 
-		s, err := e.scripted(filepath.Join(b.Dir(), filepath.FromSlash(at)), l.HasInstallScript)
+		dir := filepath.Join(b.Dir(), filepath.FromSlash(at))
+		l.HasInstallScript = l.HasInstallScript || hasScripts(dir)
+
+		s, err := e.scripted(dir, l.HasInstallScript)
 		if err != nil {
 			return nil, err
 		}
@@ -73,6 +76,28 @@ func (e *Engine) RunScripts(ctx context.Context, packages map[string]json.RawMes
 	})
 
 	return skipped, e.build(ctx, missing, b)
+}
+
+// hasScripts reports whether the package in a directory has install scripts. Not all registries say so.
+func hasScripts(dir string) bool {
+	raw, err := os.ReadFile(filepath.Join(dir, "package.json"))
+	if err != nil || !bytes.Contains(raw, []byte(`install"`)) {
+		return false
+	}
+
+	var m struct{ Scripts installScripts }
+
+	lenient(input.Decoded(raw), &m)
+
+	return bool(m.Scripts)
+}
+
+// WithNode returns an engine that only runs scripts, with another Node.js than that of the machine.
+func (e *Engine) WithNode(version string, programs func(context.Context) (Programs, error)) *Engine {
+	host := e.Host
+	host.Node = func() string { return version }
+
+	return &Engine{Store: e.Store, Host: host, Build: e.Build, Programs: programs}
 }
 
 // digestOf returns the digest of a package, or that of the package whose archive contains it.

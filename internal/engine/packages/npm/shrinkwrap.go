@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 
@@ -17,10 +18,10 @@ const shrinkwrapFile = "npm-shrinkwrap.json"
 
 // pin is a package of a shrinkwrap file.
 type pin struct {
-	Name, Version, Integrity        string
-	Dev, Optional, Extraneous, Link bool
-	InBundle                        bool
-	Bundled                         bool
+	Name, Version, Integrity, Resolved string
+	Dev, Optional, Extraneous, Link    bool
+	InBundle                           bool
+	Bundled                            bool
 }
 
 // oldPin is a pin of npm 6, with the packages inside of it.
@@ -32,7 +33,10 @@ type oldPin struct {
 // parseShrinkwrap returns the packages that an installation downloads, by path.
 func parseShrinkwrap(raw []byte) (map[string]pin, error) {
 	var file struct {
-		Packages     map[string]pin
+		Packages map[string]struct {
+			pin
+			Dependencies, OptionalDependencies dependencies
+		}
 		Dependencies map[string]oldPin
 	}
 
@@ -44,10 +48,23 @@ func parseShrinkwrap(raw []byte) (map[string]pin, error) {
 		return nil, err
 	}
 
-	pins := file.Packages
-	if pins == nil {
-		pins = map[string]pin{}
+	pins, urls := map[string]pin{}, map[string]bool{}
 
+	for _, p := range file.Packages {
+		for _, d := range slices.Concat(p.Dependencies, p.OptionalDependencies) {
+			urls[d.spec] = IsArchiveURL(d.spec)
+		}
+	}
+
+	for at, p := range file.Packages {
+		if urls[p.Resolved] { // A package in a registry with this name and version would be another one.
+			p.Version = p.Resolved
+		}
+
+		pins[at] = p.pin
+	}
+
+	if file.Packages == nil {
 		if err := flatten(pins, "", file.Dependencies); err != nil {
 			return nil, err
 		}
@@ -158,6 +175,9 @@ func (w *withBundles) describe(ctx context.Context, of *Manifest, at string, p p
 		return nil, nil
 	case err != nil:
 		return nil, err
+	case m.Dist.Integrity == "":
+		m = new(*m)
+		m.Dist.Integrity = strongIn(p.Integrity)
 	case strings.Contains(p.Integrity, "sha512-") && !strings.Contains(p.Integrity, m.Dist.Integrity):
 		return nil, core.Errorf(core.Integrity, "%s %s in the registry is not the one in the %s of %s %s", m.Name, m.Version, shrinkwrapFile, of.Name, of.Version).
 			WithHint("check your registry settings, and tell the publisher")

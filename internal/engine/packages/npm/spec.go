@@ -1,6 +1,7 @@
 package npm
 
 import (
+	"net/url"
 	"strings"
 	"sync"
 
@@ -15,8 +16,9 @@ type spec struct {
 	alias bool
 	any   bool // any is set for "*", which also accepts installed prereleases.
 	rng   semver.Range
-	bad   bool // bad marks a URL, a repository, or a directory, which come from no registry.
-	rare  bool // rare means that the package is hardly ever installed, so it is not downloaded ahead of need.
+	url   string // url is set for an archive outside of registries.
+	bad   bool   // bad marks a repository or a directory, which cannot be locked.
+	rare  bool   // rare means that the package is hardly ever installed, so it is not downloaded ahead of need.
 }
 
 var nameRE = lazyregexp.New(`^(@[A-Za-z0-9~][A-Za-z0-9._~-]*/)?[A-Za-z0-9~_][A-Za-z0-9._~-]*$`)
@@ -41,6 +43,11 @@ func newSpec(name, text string) spec {
 	s := spec{text: text, name: name}
 	text = strings.TrimSpace(text)
 
+	if IsArchiveURL(text) && nameRE.MatchString(name) {
+		s.url = text
+		return s
+	}
+
 	if target, ok := strings.CutPrefix(text, "npm:"); ok {
 		s.alias, s.name, text = true, target, ""
 		if i := strings.LastIndexByte(target, '@'); i > 0 {
@@ -60,9 +67,27 @@ func newSpec(name, text string) spec {
 	return s
 }
 
+// repositoryRE matches the addresses that npm takes for Git repositories.
+var repositoryRE = lazyregexp.New(`(?i)#|\.git/?$|^https://(www\.)?(github\.com|gitlab\.com|bitbucket\.org|gist\.github\.com)/[^/]+/[^/]+(/?$|/tree/)`)
+
+// IsArchiveURL reports whether a dependency is an archive that can be locked: at an https address without credentials.
+func IsArchiveURL(text string) bool {
+	if !strings.HasPrefix(text, "https://") || len(text) > 2048 || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return false
+	}
+
+	u, err := url.Parse(text)
+
+	return err == nil && u.Hostname() != "" && u.User == nil && !repositoryRE.MatchString(text)
+}
+
 // fits reports whether a version of a package is what the dependency asks for. Any version fits a tag, which was looked
 // up when the version was chosen.
 func (s spec) fits(m *Manifest) bool {
+	if m != nil && s.url != "" {
+		return m.source == s.url
+	}
+
 	if m == nil || s.bad || m.Name != s.name {
 		return false
 	}

@@ -61,7 +61,7 @@ func (b *builder) get(ctx context.Context, e *edge) (*node, error) {
 		return newNode(e.name, m).follow(e.rules), nil
 	}
 
-	if k := core.KindOf(err); !e.kind.isOptional() || (k != core.NotFound && k != core.Invalid) {
+	if k := core.KindOf(err); !e.kind.isOptional() || (k != core.NotFound && k != core.Invalid && !isTooNew(err)) {
 		return nil, e.neededBy(err)
 	}
 
@@ -70,6 +70,9 @@ func (b *builder) get(ctx context.Context, e *edge) (*node, error) {
 
 	return n, nil
 }
+
+// isTooNew reports whether a waiting time is the reason for an error, and not the answer of a registry.
+func isTooNew(err error) bool { return core.KindOf(err) == core.Forbidden && errors.Unwrap(err) == nil }
 
 // neededBy adds the package that asks for a dependency to an error, because users have often never heard of the dependency.
 func (e *edge) neededBy(err error) error {

@@ -11,7 +11,7 @@ import (
 type Release struct {
 	Version    string
 	Deprecated bool
-	TooNew     bool      // TooNew means that the version was published after the allowed time.
+	TooNew     error     // TooNew says why the version is not allowed yet, or is nil.
 	Published  time.Time // Published is zero if it was not asked for.
 }
 
@@ -26,7 +26,12 @@ func (e *Engine) Releases(ctx context.Context, name string) (tags map[string]str
 
 	for _, version := range slices.Sorted(maps.Keys(p.Versions)) {
 		if m := p.manifest(version); m != nil {
-			list = append(list, Release{Version: version, Deprecated: bool(m.Deprecated), TooNew: !p.oldEnough(version, r.by), Published: p.Time[version]})
+			release := Release{Version: version, Deprecated: bool(m.Deprecated), Published: p.Time[version]}
+			if !p.oldEnough(version, r.by) {
+				release.TooNew = p.tooNew(version, r.by.strictest(name))
+			}
+
+			list = append(list, release)
 		}
 	}
 

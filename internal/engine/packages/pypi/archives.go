@@ -5,25 +5,38 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
 	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
 )
 
 // packed is the start of the IDs of unpacked wheels in the store. Count it up if package wheel unpacks them differently.
 const packed = "wheel2-"
 
+// key identifies a download.
+func (f *file) key() string {
+	if f.unhashed {
+		return f.url
+	}
+
+	return f.sha256
+}
+
 // start begins to download a wheel and to unpack it into the store.
 func (e *Engine) start(ctx context.Context, f *file) {
-	e.begin().archives.Start(ctx, f.sha256, func(ctx context.Context) (*contentstore.Pack, error) { return e.load(ctx, f) })
+	e.begin().archives.Start(ctx, f.key(), func(ctx context.Context) (*contentstore.Pack, error) { return e.load(ctx, f) })
 }
 
 // get returns the files of a wheel.
 func (e *Engine) get(ctx context.Context, f *file) (*contentstore.Pack, error) {
-	return e.begin().archives.Get(ctx, f.sha256, func(ctx context.Context) (*contentstore.Pack, error) { return e.load(ctx, f) })
+	return e.begin().archives.Get(ctx, f.key(), func(ctx context.Context) (*contentstore.Pack, error) { return e.load(ctx, f) })
 }
 
 func (e *Engine) load(ctx context.Context, f *file) (*contentstore.Pack, error) {
-	id := packed + f.sha256
-	if p := e.Store.Pack(id); p != nil {
+	if err := e.indexes.measure(ctx, f, true); err != nil {
+		return nil, err
+	}
+
+	if p := e.Store.Pack(packed + f.sha256); p != nil {
 		return p, nil
 	}
 
@@ -33,7 +46,20 @@ func (e *Engine) load(ctx context.Context, f *file) (*contentstore.Pack, error) 
 	}
 	defer w.Close()
 
-	return e.Store.Unpack(id, func(to *contentstore.Packer) error { return about(f, f.unpack(w, to)) })
+	return e.store(f, w)
+}
+
+// keep stores a file that was downloaded for its digest, so that it is not downloaded twice.
+func (e *Engine) keep(f *file, w *fetch.Archive) (err error) {
+	if e.Store.Pack(packed+f.sha256) == nil {
+		_, err = e.store(f, w)
+	}
+
+	return err
+}
+
+func (e *Engine) store(f *file, w *fetch.Archive) (*contentstore.Pack, error) {
+	return e.Store.Unpack(packed+f.sha256, func(to *contentstore.Packer) error { return about(f, f.unpack(w, to)) })
 }
 
 // about adds the name of a wheel to an error about it.

@@ -40,6 +40,10 @@ func (e *Engine) agree(ctx context.Context, files ...*file) error {
 	var list []build.Package
 
 	for _, f := range files {
+		if err := e.indexes.measure(ctx, f, true); err != nil {
+			return err
+		}
+
 		if e.Store.Pack(e.builtID(f)) == nil {
 			list = append(list, *f.source)
 		}
@@ -60,6 +64,10 @@ func (e *Engine) builtID(f *file) string {
 func (e *Engine) unpacked(ctx context.Context, f *file) (*contentstore.Pack, error) {
 	if f.source == nil {
 		return e.get(ctx, f)
+	}
+
+	if err := e.indexes.measure(ctx, f, true); err != nil {
+		return nil, err
 	}
 
 	e.building.Lock() // Compilers use all processors.

@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/packages/build"
 	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
+	"github.com/mcphub/mcphub/internal/engine/packages/releaseage"
 	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
 )
 
@@ -28,6 +29,9 @@ type Engine struct {
 	Python  wheel.Python                // Python runs the packages.
 	Before  func(name string) time.Time // Before returns the date by which files must be published. Nil or the zero time allows all.
 	Show    func(done, total int)       // Show reports downloads. It may be nil.
+
+	// Wait returns the waiting time of uv and pip, which only limits the choice of versions. It may be nil.
+	Wait func(name, index string) releaseage.Limit
 
 	// Avoid reports whether a version should only be chosen if no other fits. It may be nil.
 	Avoid func(name, version string) bool
@@ -45,10 +49,10 @@ type Engine struct {
 func (e *Engine) begin() *Engine {
 	e.once.Do(func() {
 		e.indexes, e.archives = newIndexes(e.Fetch, e.Indexes, e.Before), fetch.NewQueue[*contentstore.Pack](e.Show)
-		e.indexes.avoid = e.Avoid
+		e.indexes.avoid, e.indexes.wait = e.Avoid, e.Wait
 
 		if e.Store.Dir != "" {
-			e.indexes.inside = e.metadata
+			e.indexes.inside, e.indexes.keep = e.metadata, e.keep
 		}
 	})
 

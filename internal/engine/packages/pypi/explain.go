@@ -134,3 +134,16 @@ func requires(what string, r pep508.Requirement, none bool) error {
 
 	return core.Errorf(core.Conflict, "%s needs %s", what, titleOf(r))
 }
+
+// withUser adds the package that asks for a dependency to an error, because users have often never heard of the dependency.
+func withUser(err error, user string) error {
+	known, ok := errors.AsType[*core.Error](err)
+	if !ok || user == "" {
+		return err
+	}
+
+	named := *known
+	named.Message += " (needed by " + user + ")"
+
+	return &named
+}

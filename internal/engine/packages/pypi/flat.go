@@ -23,19 +23,19 @@ func (x *indexes) listed(ctx context.Context, index Index, name string) ([]*file
 		return filesIn(dir, name)
 	}
 
-	raw, err := x.get(ctx, fetch.Request{URL: index.URL, Accept: accepted, Header: index.Header})
+	raw, at, err := x.get(ctx, fetch.Request{URL: index.URL, Accept: accepted, Header: index.Header})
 	if err != nil {
 		return nil, err
 	}
 
-	all, err := parseFiles(name, index.URL, raw)
+	all, err := readPage(name, at, raw)
 	if err != nil {
 		return nil, err
 	}
 
 	var out []*file
 
-	for _, f := range all {
+	for _, f := range all.files {
 		if isOf(name, f.name) {
 			out = append(out, f)
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
+	"github.com/mcphub/mcphub/internal/engine/packages/releaseage"
 	"github.com/mcphub/mcphub/internal/format/pep508"
 )
 
@@ -22,6 +24,7 @@ type Index struct {
 	URL    string      // URL has no credentials.
 	Header http.Header // Header has the credentials.
 	Flat   bool        // Flat marks a single page or a local directory with the files of many projects.
+	Absent []int       // Absent holds the statuses besides 404 with which the index says that it lacks a project.
 }
 
 const (
@@ -38,19 +41,22 @@ type indexes struct {
 	client *fetch.Client
 	list   []Index
 	before func(name string) time.Time
+	wait   func(name, index string) releaseage.Limit
 	avoid  func(name, version string) bool
 	turns  chan struct{}
 	inside func(context.Context, *file) ([]byte, error) // inside reads the metadata in a wheel and keeps it. It is nil without a store.
+	keep   func(*file, *fetch.Archive) error            // keep unpacks a download. It is nil without a store.
 
 	mu       sync.Mutex
 	projects map[string]*answer[*project]
 	metadata map[*release]*answer[*wheel.Metadata]
+	measured map[*file]*answer[bool]
 }
 
 func newIndexes(client *fetch.Client, list []Index, before func(name string) time.Time) *indexes {
 	return &indexes{
 		client: client, list: list, before: before, turns: make(chan struct{}, requests),
-		projects: map[string]*answer[*project]{}, metadata: map[*release]*answer[*wheel.Metadata]{},
+		projects: map[string]*answer[*project]{}, metadata: map[*release]*answer[*wheel.Metadata]{}, measured: map[*file]*answer[bool]{},
 	}
 }
 
@@ -110,7 +116,7 @@ func (x *indexes) project(ctx context.Context, name string) (*project, error) {
 	}
 
 	return ask(ctx, x, x.projects, name, func() (*project, error) {
-		files, err := x.files(ctx, name)
+		all, err := x.pages(ctx, name)
 		if err != nil {
 			return nil, err
 		}
@@ -120,82 +126,114 @@ func (x *indexes) project(ctx context.Context, name string) (*project, error) {
 			limit = x.before(name)
 		}
 
-		return newProject(name, files, limit), nil
+		return newProject(name, all, limit), nil
 	})
 }
 
-func (x *indexes) files(ctx context.Context, name string) ([]*file, error) {
-	var all []*file
-
-	found := false
+// pages returns the page of a project in the first index that has it, with the files of all flat ones.
+func (x *indexes) pages(ctx context.Context, name string) (*page, error) {
+	all, found := &page{}, false
 
 	for _, index := range x.list {
-		if index.Flat {
-			files, err := x.listed(ctx, index, name)
-			if err != nil {
-				return nil, err
-			}
-
-			all = append(all, files...)
-
+		if found && !index.Flat {
 			continue
 		}
 
-		if found {
-			continue
-		}
-
-		at := strings.TrimSuffix(index.URL, "/") + "/" + name + "/"
-
-		raw, err := x.get(ctx, fetch.Request{URL: at, Accept: accepted, Header: index.Header})
-		if core.KindOf(err) == core.NotFound {
-			continue
-		}
-
+		one, err := x.page(ctx, index, name)
 		if err != nil {
 			return nil, err
 		}
 
-		files, err := parseFiles(name, at, raw)
-		if err != nil {
-			return nil, err
+		if one == nil {
+			continue
 		}
 
-		all, found = append(all, files...), true
+		if x.wait != nil {
+			one.hold(x.wait(name, index.URL))
+		}
+
+		if all.files = append(all.files, one.files...); !index.Flat {
+			all.status, all.reason, found = one.status, one.reason, true
+		}
 	}
 
-	if len(all) == 0 && !found {
+	switch {
+	case all.status == "quarantined":
+		return nil, core.Errorf(core.NotFound, "%s", all.notice(name)).WithHint("the package index considers it unsafe; do not install it")
+	case len(all.files) == 0 && !found:
 		return nil, core.Errorf(core.NotFound, "there is no PyPI package %s", name).WithHint("check the name and the configured package indexes")
 	}
 
 	return all, nil
 }
 
-func (x *indexes) get(ctx context.Context, r fetch.Request) ([]byte, error) {
+// page returns the page of a project in one index, or nil if that does not have it.
+func (x *indexes) page(ctx context.Context, index Index, name string) (*page, error) {
+	if index.Flat {
+		files, err := x.listed(ctx, index, name)
+		return &page{files: files}, err
+	}
+
+	raw, at, err := x.get(ctx, fetch.Request{URL: strings.TrimSuffix(index.URL, "/") + "/" + name + "/", Accept: accepted, Header: index.Header})
+
+	switch known, _ := errors.AsType[*core.Error](err); {
+	case core.KindOf(err) == core.NotFound || slices.Contains(index.Absent, fetch.Status(err)):
+		return nil, nil
+	case fetch.Status(err) == http.StatusForbidden && len(x.list) > 1:
+		// Going on could take a stranger's package instead of a private one, so only the user can allow it.
+		return nil, known.WithHint("check the token in your configuration; if this index answers so for projects that it lacks, " +
+			"set ignore-error-codes = [403] for it in uv.toml")
+	case err != nil:
+		return nil, err
+	}
+
+	return readPage(name, at, raw)
+}
+
+func (x *indexes) get(ctx context.Context, r fetch.Request) (text []byte, final string, err error) {
 	select {
 	case x.turns <- struct{}{}:
 		defer func() { <-x.turns }()
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return nil, "", ctx.Err()
 	}
 
-	return x.client.Get(ctx, r)
+	return x.client.Page(ctx, r)
 }
 
-// headerFor returns the credentials for a file, which may be on the same host as its index.
-func headerFor(list []Index, at string) http.Header {
-	u, err := url.Parse(at)
+// requestFor returns the request for a file, with the credentials of an index on the same host. Of several, that is the one
+// with most of the file's path: GitLab and Azure Artifacts have a token for each feed.
+func requestFor(list []Index, at string) fetch.Request {
+	r := fetch.Request{URL: at}
+
+	given, err := url.Parse(at)
 	if err != nil {
-		return nil
+		return r
 	}
 
+	longest := -1
+
 	for _, index := range list {
-		if home, err := url.Parse(index.URL); err == nil && home.Host == u.Host && home.Scheme == u.Scheme {
-			return index.Header
+		home, err := url.Parse(index.URL)
+		if err != nil {
+			continue
+		}
+
+		u, shared := fetch.Secured(given, home), 0
+		for shared < min(len(u.Path), len(home.Path)) && u.Path[shared] == home.Path[shared] {
+			shared++
+		}
+
+		if fetch.SameOrigin(home, u) && shared > longest {
+			r.Header, longest = index.Header, shared
+
+			if u != given {
+				r.URL = u.String()
+			}
 		}
 	}
 
-	return nil
+	return r
 }
 
 // needs returns what a release needs. All of its wheels need the same, so the one that is probably installed is read.
@@ -217,10 +255,8 @@ func (x *indexes) needs(ctx context.Context, p *project, r *release, f *file) (*
 
 // text returns the metadata of a wheel. Older indexes only have it in the wheel.
 func (x *indexes) text(ctx context.Context, f *file) ([]byte, error) {
-	header := headerFor(x.list, f.url)
-
 	if f.metadata {
-		raw, err := x.get(ctx, fetch.Request{URL: f.url + ".metadata", Header: header})
+		raw, _, err := x.get(ctx, requestFor(x.list, f.url+".metadata"))
 		if err == nil && len(raw) > maxMetadata {
 			return nil, core.Errorf(core.TooLarge, "the metadata of %s has %d bytes; the limit is %d", f.name, len(raw), maxMetadata)
 		}
@@ -232,6 +268,10 @@ func (x *indexes) text(ctx context.Context, f *file) ([]byte, error) {
 
 	if x.inside != nil {
 		return x.inside(ctx, f)
+	}
+
+	if err := x.measure(ctx, f, false); err != nil {
+		return nil, err
 	}
 
 	a, err := download(ctx, x.client, x.list, f)

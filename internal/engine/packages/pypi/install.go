@@ -32,7 +32,7 @@ func (e *Engine) Install(ctx context.Context, name string, packages map[string]j
 		return err
 	}
 
-	t.builds = e.canBuild()
+	t.builds, t.locked = e.canBuild(), true
 
 	parts, err := needed(packages, t)
 	if err != nil {
@@ -52,6 +52,10 @@ func (e *Engine) Install(ctx context.Context, name string, packages map[string]j
 			err := e.begin().indexes.locate(ctx, p, t)
 
 			located.Done()
+
+			if core.KindOf(err) == core.NotFound && name != "" && p.name != pep508.Normalize(name) {
+				return withUser(err, name)
+			}
 
 			if err != nil {
 				return err
@@ -160,23 +164,35 @@ func (x *indexes) locate(ctx context.Context, p *part, t *target) error {
 			WithHint("update the package, or use the index for which it was locked")
 	}
 
-	// Files that were added later do not count.
-	known := &release{version: project.releases[i].version}
-	for _, f := range project.releases[i].wheels {
-		if slices.Contains(p.locked.Hashes, "sha256:"+f.sha256) {
-			known.wheels = append(known.wheels, f)
+	return x.lockedFile(ctx, p, project, project.releases[i], t)
+}
+
+// lockedFile finds the best file of a release among the locked ones. Files that were added later do not count.
+func (x *indexes) lockedFile(ctx context.Context, p *part, project *project, r *release, t *target) (err error) {
+	isLocked := func(f *file) bool { return slices.Contains(p.locked.Hashes, "sha256:"+f.sha256) }
+	wrong := map[*file]bool{} // Without a digest in the index, only a download tells.
+	other := func(f *file) bool { return f == nil || wrong[f] || (!f.unhashed && !isLocked(f)) }
+
+	for {
+		known := &release{version: r.version, wheels: slices.DeleteFunc(slices.Clone(r.wheels), other)}
+		if !other(r.source) {
+			known.source = r.source
 		}
+
+		p.file, err = t.wheel(project, known, true)
+		if known.first() == nil || (err != nil && len(wrong) > 0) {
+			return core.Errorf(core.Integrity, "the package index has other files of %s %s than the lockfile", p.name, p.locked.Version).
+				WithHint("do not install it; contact the publisher")
+		}
+
+		if err != nil {
+			return err
+		}
+
+		if err := x.measure(ctx, p.file, true); err != nil || isLocked(p.file) {
+			return err
+		}
+
+		wrong[p.file] = true
 	}
-
-	if f := project.releases[i].source; f != nil && slices.Contains(p.locked.Hashes, "sha256:"+f.sha256) {
-		known.source = f
-	}
-
-	if known.first() == nil && project.releases[i].first() != nil {
-		return core.Errorf(core.Integrity, "the package index has other files of %s than the lockfile", what).WithHint("do not install it; contact the publisher")
-	}
-
-	p.file, err = t.wheel(project, known, true)
-
-	return err
 }

@@ -33,12 +33,40 @@ type cell struct {
 	minor, patch int
 	python       pep508.Environment
 	found        map[string]pick
+	target       *target
+}
+
+// file returns the file that the interpreter installs. That is the source distribution if it has no wheel.
+func (c cell) file(p pick) *file {
+	if f, err := c.target.wheel(p.project, p.release, true); err == nil {
+		return f
+	}
+
+	return p.release.source
+}
+
+// hashes returns the digests of a release: all that the index states, and those that were measured for an interpreter.
+func (g *grid) hashes(name string, r *release) []string {
+	hashes := make([]string, len(r.sums))
+	for i, sum := range r.sums {
+		hashes[i] = "sha256:" + sum
+	}
+
+	for _, c := range g.cells {
+		if p := c.found[name]; p.release == r && r.unhashed && c.file(p) != nil {
+			hashes = append(hashes, "sha256:"+c.file(p).sha256)
+		}
+	}
+
+	slices.Sort(hashes)
+
+	return slices.Compact(hashes)
 }
 
 func (g *grid) add(t *target, found map[string]pick) {
 	minor, patch, _ := t.version.Patch()
 	env := t.python.Markers
-	g.cells = append(g.cells, cell{wheel.System{OS: env["sys_platform"], Machine: env["platform_machine"]}, minor, patch, env, found})
+	g.cells = append(g.cells, cell{wheel.System{OS: env["sys_platform"], Machine: env["platform_machine"]}, minor, patch, env, found, t})
 }
 
 // chosen returns all chosen releases by project, those for this machine first.
@@ -95,14 +123,7 @@ func (g *grid) lock(version string) (*Lock, error) {
 				key += " " + r.version.String()
 			}
 
-			hashes := make([]string, len(r.sums))
-			for i, sum := range r.sums {
-				hashes[i] = "sha256:" + sum
-			}
-
-			slices.Sort(hashes)
-
-			raw, err := plain(locked{slices.Compact(hashes), g.marker(name, r), r.version.String()})
+			raw, err := plain(locked{g.hashes(name, r), g.marker(name, r), r.version.String()})
 			if err != nil {
 				return nil, err
 			}

@@ -3,6 +3,9 @@ package pypi
 import (
 	"bytes"
 	"cmp"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -11,8 +14,11 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/build"
+	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
+	"github.com/mcphub/mcphub/internal/engine/packages/releaseage"
 	"github.com/mcphub/mcphub/internal/format/pep508"
+	"github.com/mcphub/mcphub/internal/lib/progress"
 	"golang.org/x/net/html"
 )
 
@@ -20,6 +26,7 @@ import (
 type project struct {
 	name     string
 	releases []*release // releases has final versions before prereleases, and the highest first.
+	notice   string     // notice says that the project is no longer maintained, or is "".
 
 	mu     sync.Mutex
 	ranges map[string][]bool
@@ -27,12 +34,13 @@ type project struct {
 
 // release is a version of a project.
 type release struct {
-	version pep508.Version
-	place   int
-	wheels  []*file
-	source  *file // source is nil if there is none.
-	sums    []string
-	yanked  bool // yanked means that all files were withdrawn.
+	version  pep508.Version
+	place    int
+	wheels   []*file
+	source   *file // source is nil if there is none.
+	sums     []string
+	yanked   bool // yanked means that all files were withdrawn.
+	unhashed bool // unhashed means that sums lacks some files.
 
 	parse sync.Once
 	names []wheel.Name
@@ -43,61 +51,91 @@ type file struct {
 	name     string
 	url      string
 	sha256   string
+	unhashed bool // unhashed means that the index states no SHA-256, so indexes.measure has to set it.
+	stated   fetch.Digest
 	python   string // python has the supported versions of Python, or is "" for all.
 	yanked   bool
 	metadata bool   // metadata can be downloaded without the wheel.
 	uploaded string // uploaded is a time, or "" if the index does not say it.
 	late     bool   // late means that the file is too new, or of unknown age.
+	heldBy   string // heldBy is the setting of uv or pip for which the file is too new, or "".
 	local    bool
 
 	source *build.Package
 }
 
-const maxProjectFiles = 200_000
-
-// parsePage parses the page of a project.
-func parsePage(name, at string, raw []byte, before time.Time) (*project, error) {
-	files, err := parseFiles(name, at, raw)
-	if err != nil {
-		return nil, err
+// addDigest adds a digest in hex.
+func (f *file) addDigest(algorithm, sum string) {
+	if algorithm == "sha256" && len(sum) == 64 {
+		f.sha256 = lowerHex(sum)
+	} else if f.sha256 == "" {
+		raw, _ := hex.DecodeString(sum)
+		f.stated = f.stated.Or(algorithm, raw)
 	}
-
-	return newProject(name, files, before), nil
 }
 
+// page is what an index says about a project.
+type page struct {
+	files          []*file
+	status, reason string // The values of status are those of PEP 792.
+}
+
+// hold marks the files that a waiting time does not allow. Like for uv and pip, those without a date are among them.
+func (p *page) hold(limit releaseage.Limit) {
+	for _, f := range p.files {
+		if !limit.Before.IsZero() && !f.local && !published(f.uploaded, limit.Before) {
+			f.heldBy = limit.Setting
+		}
+	}
+}
+
+// notice returns what users should know about the status of a project, or "".
+func (p *page) notice(name string) string {
+	if !slices.Contains([]string{"archived", "deprecated", "quarantined"}, p.status) {
+		return ""
+	}
+
+	return progress.Clean(strings.TrimSuffix(fmt.Sprintf("the PyPI project %s is %s: %.200s", name, p.status, p.reason), ": "))
+}
+
+const maxProjectFiles = 200_000
+
 // newProject returns a project with its files. Those that were not published before a time are marked, unless it is zero.
-func newProject(name string, files []*file, before time.Time) *project {
-	for _, f := range files {
+func newProject(name string, from *page, before time.Time) *project {
+	for _, f := range from.files {
 		f.late = !before.IsZero() && !f.local && !published(f.uploaded, before)
 	}
 
-	return collect(name, files)
+	p := collect(name, from.files)
+	p.notice = from.notice(name)
+
+	return p
 }
 
-// parseFiles parses a page with files, in JSON or HTML, which private indexes send.
-func parseFiles(name, at string, raw []byte) ([]*file, error) {
+// readPage parses a page with files, in JSON or HTML, which private indexes send.
+func readPage(name, at string, raw []byte) (*page, error) {
 	base, err := url.Parse(at)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "%.200q is not a valid URL", at)
 	}
 
-	var files []*file
+	p := &page{}
 
 	if head := bytes.TrimSpace(raw); bytes.HasPrefix(head, []byte("{")) {
-		files, err = readJSON(base, raw)
+		err = p.readJSON(base, raw)
 	} else {
-		files, err = readHTML(base, raw)
+		err = p.readHTML(base, raw)
 	}
 
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "the index has an invalid page for %s: %v", name, err).WithHint("check the URL of the package index")
 	}
 
-	if len(files) > maxProjectFiles {
-		return nil, core.Errorf(core.TooLarge, "%s has %d files; the limit is %d", name, len(files), maxProjectFiles)
+	if len(p.files) > maxProjectFiles {
+		return nil, core.Errorf(core.TooLarge, "%s has %d files; the limit is %d", name, len(p.files), maxProjectFiles)
 	}
 
-	return files, nil
+	return p, nil
 }
 
 // published reports whether a time is known and before another one.
@@ -107,12 +145,7 @@ func published(text string, before time.Time) bool {
 }
 
 // readJSON reads a page by PEP 691.
-func readJSON(base *url.URL, raw []byte) ([]*file, error) {
-	var (
-		files []*file
-		err   error
-	)
-
+func (p *page) readJSON(base *url.URL, raw []byte) (err error) {
 	s := &scanner{text: string(raw)}
 	given := func() bool { v := s.value(); return v != "false" && v != "null" }
 
@@ -129,11 +162,7 @@ func readJSON(base *url.URL, raw []byte) ([]*file, error) {
 		case "core-metadata", "dist-info-metadata":
 			f.metadata = given() || f.metadata
 		case "hashes":
-			s.object(func(name string) {
-				if sum := s.string(); name == "sha256" {
-					f.sha256 = lowerHex(sum)
-				}
-			})
+			s.object(func(name string) { f.addDigest(name, s.string()) })
 		case "upload-time":
 			f.uploaded = s.string()
 		default:
@@ -142,6 +171,15 @@ func readJSON(base *url.URL, raw []byte) ([]*file, error) {
 	}
 
 	s.object(func(name string) {
+		if name == "project-status" {
+			var stated struct{ Status, Reason string }
+
+			_ = json.Unmarshal([]byte(s.value()), &stated) // Another form counts as none.
+			p.status, p.reason = stated.Status, stated.Reason
+
+			return
+		}
+
 		if name != "files" {
 			s.value()
 			return
@@ -158,15 +196,15 @@ func readJSON(base *url.URL, raw []byte) ([]*file, error) {
 				f.url = at
 			}
 
-			files = append(files, f)
+			p.files = append(p.files, f)
 		})
 	})
 
 	if s.bad {
-		return nil, core.Errorf(core.Invalid, "it is not valid JSON")
+		return core.Errorf(core.Invalid, "it is not valid JSON")
 	}
 
-	return files, err
+	return err
 }
 
 // lowerHex is like strings.ToLower for hexadecimal digits. Digits and small letters have the same bit set, which is faster
@@ -202,18 +240,16 @@ func resolve(base *url.URL, at string) (string, error) {
 	return u.String(), nil
 }
 
-func readHTML(base *url.URL, raw []byte) ([]*file, error) {
-	var files []*file
-
+func (p *page) readHTML(base *url.URL, raw []byte) error {
 	z := html.NewTokenizer(bytes.NewReader(raw))
 	for {
 		kind := z.Next()
 		if kind == html.ErrorToken {
-			return files, nil
+			return nil
 		}
 
 		t := z.Token()
-		if (kind != html.StartTagToken && kind != html.SelfClosingTagToken) || (t.Data != "a" && t.Data != "base") {
+		if (kind != html.StartTagToken && kind != html.SelfClosingTagToken) || (t.Data != "a" && t.Data != "base" && t.Data != "meta") {
 			continue
 		}
 
@@ -222,9 +258,17 @@ func readHTML(base *url.URL, raw []byte) ([]*file, error) {
 			attr[a.Key] = a.Val
 		}
 
+		if t.Data == "meta" {
+			if to := map[string]*string{"pypi:project-status": &p.status, "pypi:project-status-reason": &p.reason}[attr["name"]]; to != nil {
+				*to = attr["content"]
+			}
+
+			continue
+		}
+
 		at, err := base.Parse(attr["href"])
 		if err != nil {
-			return nil, err
+			return err
 		}
 
 		if t.Data == "base" {
@@ -232,8 +276,10 @@ func readHTML(base *url.URL, raw []byte) ([]*file, error) {
 			continue
 		}
 
-		f := &file{name: at.Path[strings.LastIndexByte(at.Path, '/')+1:], python: attr["data-requires-python"]}
-		f.sha256 = strings.ToLower(strings.TrimPrefix(at.Fragment, "sha256="))
+		f := &file{name: at.Path[strings.LastIndexByte(at.Path, '/')+1:], python: attr["data-requires-python"], uploaded: attr["data-upload-time"]}
+		algorithm, sum, _ := strings.Cut(at.Fragment, "=")
+		f.addDigest(algorithm, sum)
+
 		_, f.yanked = attr["data-yanked"]
 		_, older := attr["data-dist-info-metadata"]
 		_, f.metadata = attr["data-core-metadata"]
@@ -242,19 +288,19 @@ func readHTML(base *url.URL, raw []byte) ([]*file, error) {
 		f.url = at.String()
 
 		if at.Scheme == "http" || at.Scheme == "https" {
-			files = append(files, f)
+			p.files = append(p.files, f)
 		}
 	}
 }
 
-// collect groups files by version. It ignores files without a version or a usable digest, which no lockfile can have.
+// collect groups files by version. It ignores files without a version.
 func collect(name string, files []*file) *project {
 	p := &project{name: name, ranges: map[string][]bool{}}
 	known := map[string]*release{}
 
 	for _, f := range files {
 		text, isWheel := versionIn(name, f.name)
-		if text == "" || len(f.sha256) != 64 {
+		if text == "" {
 			continue
 		}
 
@@ -274,7 +320,12 @@ func collect(name string, files []*file) *project {
 		}
 
 		r.yanked = r.yanked && f.yanked
-		r.sums = append(r.sums, f.sha256)
+
+		if f.unhashed = f.sha256 == ""; f.unhashed {
+			r.unhashed = true
+		} else {
+			r.sums = append(r.sums, f.sha256)
+		}
 
 		if isWheel {
 			r.wheels = append(r.wheels, f)

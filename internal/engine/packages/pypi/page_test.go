@@ -39,7 +39,7 @@ func TestPages(t *testing.T) {
 			`{"x":"\"}","files":[{"filename":"a-1.0.t\u0061r.gz","url":"http:\/\/127.0.0.1\/a","hashes":{"sha256":"` +
 				sum + `"},"yanked":"a \"reason\"","requires-python":null}]}`, "!1.0:0/1",
 		},
-		"no sha256": {`{"files":[{"filename":"a-1.0.tar.gz","url":"x","hashes":{"md5":"x"}}]}`, ""},
+		"no sha256": {`{"files":[{"filename":"a-1.0.tar.gz","url":"x","hashes":{"md5":"x"}}]}`, "1.0:0/0"},
 		"other files": {
 			`{"files":[{"filename":"a-1.0.exe","url":"x","hashes":{"sha256":"` + sum + `"}},{"filename":"b-1.0.zip","url":"x","hashes":{"sha256":"` + sum + `"}}]}`, "",
 		},
@@ -79,7 +79,10 @@ func FuzzPage(f *testing.F) {
 			} `json:"files"`
 		}
 
-		p, err := readJSON(&url.URL{Scheme: "http", Host: "127.0.0.1"}, []byte(text))
+		var read page
+
+		err := read.readJSON(&url.URL{Scheme: "http", Host: "127.0.0.1"}, []byte(text))
+		p := read.files
 
 		low := strings.ToLower(text) // Package encoding/json ignores the case of names.
 		if !json.Valid([]byte(text)) || strings.Count(low, "files") != strings.Count(text, `"files"`) ||
@@ -124,4 +127,13 @@ func BenchmarkPage(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
+}
+
+func parsePage(name, at string, raw []byte, before time.Time) (*project, error) {
+	p, err := readPage(name, at, raw)
+	if err != nil {
+		return nil, err
+	}
+
+	return newProject(name, p, before), nil
 }

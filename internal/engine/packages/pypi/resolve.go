@@ -123,6 +123,10 @@ func (e *Engine) resolve(ctx context.Context, root []pep508.Requirement, name st
 			return nil, core.Errorf(core.NotFound, "%s is not in its own packages", name)
 		}
 
+		if notice := found[root[0].Name].project.notice; notice != "" && e.Fetch.Warnf != nil {
+			e.Fetch.Warnf("%s", notice)
+		}
+
 		s.root, version = slices.Clone(root), own.version.String()
 
 		if s.root[0].Range, err = pep508.ParseSpecifiers("==" + version); err != nil {
@@ -130,11 +134,20 @@ func (e *Engine) resolve(ctx context.Context, root []pep508.Requirement, name st
 		}
 	}
 
+	return s.everywhere(g, others, version)
+}
+
+// everywhere completes the solution for this machine to a lock for all targets.
+func (s *search) everywhere(g *grid, others []*target, version string) (*Lock, error) {
 	if err := s.elsewhere(g, others); err != nil {
 		return nil, err
 	}
 
 	if err := s.elsewhere(g, s.patches(g)); err != nil {
+		return nil, err
+	}
+
+	if err := s.x.measureAll(s.ctx, g); err != nil {
 		return nil, err
 	}
 

@@ -227,7 +227,7 @@ func (s *search) require(this pubgrub.Term, what string, all []pep508.Requiremen
 
 		for _, extra := range append([]string{""}, r.Extras...) {
 			dep, err := s.node(r.Name, extra)
-			if core.KindOf(err) == core.NotFound {
+			if err = withUser(err, what); core.KindOf(err) == core.NotFound {
 				s.forbid(this, err)
 				return nil, nil
 			}

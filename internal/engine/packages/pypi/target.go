@@ -7,6 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
+	"github.com/mcphub/mcphub/internal/engine/packages/releaseage"
 	"github.com/mcphub/mcphub/internal/format/pep508"
 )
 
@@ -16,6 +17,7 @@ type target struct {
 	version pep508.Version
 	tags    wheel.Tags
 	builds  bool
+	locked  bool // locked means that the releases are already chosen.
 
 	mu     sync.Mutex
 	chosen sync.Map        // chosen is the verdict for each release, some of which have hundreds of wheels.
@@ -92,7 +94,7 @@ func (t *target) choose(p *project, r *release, pinned bool) (*file, error) {
 		switch f := r.wheels[i]; {
 		case f.yanked && !pinned:
 			yanked = true
-		case f.late:
+		case t.tooNew(f):
 			late = true
 		case !t.supports(f.python):
 			old = f.python
@@ -105,12 +107,12 @@ func (t *target) choose(p *project, r *release, pinned bool) (*file, error) {
 		return r.wheels[best], nil
 	}
 
-	if f := r.source; f != nil && t.builds && (!f.yanked || pinned) && !f.late && t.supports(f.python) {
+	if f := r.source; f != nil && t.builds && (!f.yanked || pinned) && !t.tooNew(f) && t.supports(f.python) {
 		return f, nil
 	}
 
 	if f := r.source; f != nil && len(r.wheels) == 0 {
-		yanked, late = f.yanked && !pinned, f.late
+		yanked, late = f.yanked && !pinned, t.tooNew(f)
 		if !t.supports(f.python) {
 			old = f.python
 		}
@@ -140,6 +142,9 @@ func (t *target) choose(p *project, r *release, pinned bool) (*file, error) {
 	return nil, core.Errorf(core.Invalid, "%s", reason).WithHint("use another version or another server")
 }
 
+// tooNew reports whether a waiting time forbids a file.
+func (t *target) tooNew(f *file) bool { return f.late || (f.heldBy != "" && !t.locked) }
+
 // likely returns the wheel of a release whose metadata is read for all targets, so that it is requested once: that of this
 // machine, or else another one.
 func (t *target) likely(p *project, r *release, other *file) *file {
@@ -152,11 +157,15 @@ func (t *target) likely(p *project, r *release, other *file) *file {
 
 // tooNew returns the error for a release that was published after the allowed time.
 func tooNew(p *project, r *release) error {
+	var limit releaseage.Limit
+	if !r.first().late {
+		limit.Setting = r.first().heldBy
+	}
+
 	when := "has no date in the package index, so its age is unknown"
 	if at, err := time.Parse(time.RFC3339, r.first().uploaded); err == nil {
 		when = "was published on " + at.UTC().Format("2006-01-02 15:04") + ", which is too new"
 	}
 
-	return core.Errorf(core.Forbidden, "pypi:%s %s %s", p.name, r.version, when).
-		WithHint("your setting minimumReleaseAge does not allow it; to except this package, add pypi:%s to minimumReleaseAgeExclude", p.name)
+	return core.Errorf(core.Forbidden, "pypi:%s %s %s", p.name, r.version, when).WithHint("%s", limit.Hint("pypi:"+p.name))
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
 	"github.com/mcphub/mcphub/internal/format/pep508"
 )
 
@@ -12,7 +11,7 @@ import (
 type Release struct {
 	Version string
 	Yanked  bool
-	TooNew  bool // TooNew means that the version was published after the allowed time.
+	TooNew  error // TooNew says why the version is not allowed yet, or is nil.
 }
 
 // Releases returns the versions of a project: final ones before prereleases, and the highest first.
@@ -25,8 +24,12 @@ func (e *Engine) Releases(ctx context.Context, name string) ([]Release, error) {
 	var list []Release
 
 	for _, r := range p.releases {
-		late := !slices.ContainsFunc(r.wheels, func(f *file) bool { return !f.late })
-		list = append(list, Release{Version: r.version.String(), Yanked: r.yanked, TooNew: late && len(r.wheels) > 0})
+		release := Release{Version: r.version.String(), Yanked: r.yanked}
+		if !slices.ContainsFunc(append([]*file{r.first()}, r.wheels...), func(f *file) bool { return !f.late && f.heldBy == "" }) {
+			release.TooNew = tooNew(p, r)
+		}
+
+		list = append(list, release)
 	}
 
 	return list, nil
@@ -46,10 +49,4 @@ func (e *Engine) RequiresPython(ctx context.Context, name, version string) strin
 	}
 
 	return ""
-}
-
-// Supports reports whether an interpreter is among versions such as ">=3.12".
-func Supports(python wheel.Python, versions string) bool {
-	t, err := newTarget(python)
-	return err == nil && t.supports(versions)
 }

@@ -94,6 +94,21 @@ func (s Store) Note(id string) (string, error) {
 	return lines.Text(), nil
 }
 
+// Notes returns the notes of the readable trees whose IDs end with a suffix. Unlike List, it reads no lists of files.
+func (s Store) Notes(suffix string) (notes []string) {
+	entries, _ := os.ReadDir(s.path("trees"))
+
+	for _, e := range entries {
+		if id, ok := strings.CutSuffix(e.Name(), suffix+".index"); ok {
+			if note, err := s.Note(id + suffix); err == nil {
+				notes = append(notes, note)
+			}
+		}
+	}
+
+	return notes
+}
+
 // Digest returns the digest of a tree without looking at its files.
 func (s Store) Digest(id string) (string, error) {
 	x, err := s.read(id)

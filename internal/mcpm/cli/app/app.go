@@ -59,6 +59,8 @@ type App struct {
 	packages   *packages.Manager
 	trustStore *verify.TrustStore
 	around     func(ctx context.Context, ask func() error) error
+	asking     sync.Mutex
+	yes        bool
 }
 
 // NewApp returns an App that has not read anything yet.
@@ -175,6 +177,7 @@ func (a *App) Packages() *packages.Manager {
 	if a.packages == nil {
 		a.packages = &packages.Manager{
 			Machine: a.Machine(), Report: a.IO, HTTP: a.transport(), UserAgent: a.UserAgent(), Engines: &a.engines, Builds: &a.builds, Trace: a.IO.Request,
+			Downloads: a, UserAges: true,
 			Token: func(ctx context.Context, registry string) (string, error) { return a.token(ctx, registry, "") },
 		}
 	}

@@ -31,30 +31,36 @@ func (a *App) askToBuild(ctx context.Context, list []build.Package) (bool, error
 		names[i] = progress.Clean(p.String())
 	}
 
-	yes := false
+	noun := "packages"
+	if len(list) == 1 {
+		noun = "package"
+	}
+
+	return a.confirm(ctx, fmt.Sprintf("%s must be built on this machine, which runs code of the %s. Builds run in a sandbox without network access.",
+		core.List(names), noun), "Build?")
+}
+
+// confirm asks a question in the middle of other work.
+func (a *App) confirm(ctx context.Context, text, question string) (yes bool, err error) {
 	ask := func() error {
 		defer a.IO.Pause()()
 
-		noun := "packages"
-		if len(list) == 1 {
-			noun = "package"
-		}
+		fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Wrap(text, 2))
 
-		fmt.Fprintf(a.IO.Err, "  %s\n",
-			a.IO.Wrap(fmt.Sprintf("%s must be built on this machine, which runs code of the %s. Builds run in a sandbox without network access.",
-				core.List(names), noun), 2))
-
-		answer, err := a.IO.Choose(ctx, "  Build? [y/N]", "ny")
+		answer, err := a.IO.Choose(ctx, "  "+question+" [y/N]", "ny")
 		yes = answer == 'y'
 
 		return err
 	}
 
-	if a.around != nil {
-		return yes, a.around(ctx, ask)
-	}
+	a.asking.Lock()
+	defer a.asking.Unlock()
 
-	err := ask()
+	if a.around != nil {
+		err = a.around(ctx, ask)
+	} else {
+		err = ask()
+	}
 
 	return yes, err
 }

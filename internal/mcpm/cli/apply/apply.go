@@ -64,6 +64,8 @@ func (o *Options) Prepare(ctx context.Context, a *app.App, pl *Plan) error {
 		pl.Solver.Prefer = resolve.PreferHighest
 	}
 
+	a.Packages().Accept(pl.Lock)
+
 	var err error
 
 	pl.Solver.Env, err = environment(ctx, a, !o.noHosts && !o.Trying)

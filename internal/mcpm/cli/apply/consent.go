@@ -74,6 +74,8 @@ func (o *Options) consent(ctx context.Context, a *app.App, pl *Plan) error {
 // decide returns the answer: from --yes, from the user, or no. It also asks about servers without declared permissions,
 // because they may run with full access.
 func (o *Options) decide(ctx context.Context, a *app.App, pl *Plan, asking []installer.Step, shown bool) error {
+	showOutside(a, asking)
+
 	switch {
 	case len(asking) == 0 || o.DryRun:
 		return nil

@@ -17,10 +17,7 @@ func environment(ctx context.Context, a *app.App, hosts bool) (resolve.Environme
 	env := resolve.Environment{
 		Engines:  map[string]string{"mcp": protocols},
 		Platform: runtime.GOOS + "/" + runtime.GOARCH,
-		Find: func(engine, rng string) string {
-			_, version, _ := a.Packages().Engines.Choose(ctx, engine, rng)
-			return version
-		},
+		Find:     func(engine, rng string) string { return a.Packages().VersionFor(ctx, engine, rng) },
 	}
 
 	if hosts {

@@ -41,6 +41,10 @@ func (o *Options) Execute(ctx context.Context, a *app.App, pl *Plan) error {
 		return err
 	}
 
+	if err := o.confirmOutside(ctx, a, pl); err != nil {
+		return err
+	}
+
 	if _, err := o.refuseRecalls(ctx, a, pl); err != nil { // This check must come before a server gets secrets.
 		return err
 	}

@@ -83,6 +83,10 @@ func newCacheList(a *app.App) *cobra.Command {
 			uses := map[string]int{}
 
 			for _, s := range servers {
+				for _, r := range s.entry.RuntimesHere() {
+					uses[r.ID()]++
+				}
+
 				for _, art := range s.entry.Artifacts {
 					if art.Tree != nil {
 						uses[art.Tree.ID(store.Platform)]++
@@ -271,6 +275,14 @@ func drop(a *app.App, h store.Home, e *store.Locked) error {
 	if b := e.Bundle(); b != nil {
 		if _, _, err := h.OpenBundle(*b); err != nil {
 			if err := h.RemoveBundle(*b); err != nil {
+				return err
+			}
+		}
+	}
+
+	for _, r := range e.RuntimesHere() {
+		if _, err := a.Packages().OpenRuntime(r, true); err != nil {
+			if err := h.Trees().Remove(r.ID()); err != nil {
 				return err
 			}
 		}

@@ -65,7 +65,7 @@ func (o *options) run(ctx context.Context, arg string) error {
 
 	p := prepare.Preparer{Packages: o.Packages(), Version: app.Version, AllowPrivate: s.PrivateDownloads, LocalFiles: true,
 		HTTP: safehttp.NewClient(safehttp.Options{AllowPrivate: s.PrivateDownloads, UserAgent: o.UserAgent(), Proxy: http.ProxyFromEnvironment})}
-	p.Packages.Builds = nil // Nothing of the server runs before it is observed.
+	p.Packages.Builds, p.Packages.Downloads = nil, nil // Nothing of the server runs before it is observed.
 
 	subject, err := o.subject(ctx, &p, arg)
 	if err != nil {

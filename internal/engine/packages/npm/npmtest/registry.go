@@ -63,7 +63,7 @@ func Handler(files Files) http.Handler {
 			return
 		}
 
-		_, _ = w.Write(pack(files(name, version)))
+		_, _ = w.Write(Pack(files(name, version)))
 	})
 }
 
@@ -75,7 +75,7 @@ func describe(name, at string, files Files) any {
 		m := map[string]any{}
 
 		_ = json.Unmarshal([]byte(raw["package.json"]), &m) // Tests write valid ones.
-		sum := sha512.Sum512(pack(raw))
+		sum := sha512.Sum512(Pack(raw))
 		m["dist"] = map[string]string{
 			"integrity": "sha512-" + base64.StdEncoding.EncodeToString(sum[:]),
 			"tarball":   at + "/" + name + "/-/" + name[strings.LastIndexByte(name, '/')+1:] + "-" + v + ".tgz",
@@ -86,8 +86,8 @@ func describe(name, at string, files Files) any {
 	return map[string]any{"name": name, "dist-tags": map[string]string{"latest": "1.0.0"}, "versions": versions}
 }
 
-// pack returns the archive of some files. The same files give the same bytes.
-func pack(files map[string]string) []byte {
+// Pack returns the archive of some files. The same files give the same bytes.
+func Pack(files map[string]string) []byte {
 	var b bytes.Buffer
 
 	zipped := gzip.NewWriter(&b)

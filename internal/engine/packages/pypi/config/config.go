@@ -12,10 +12,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi"
+	"github.com/mcphub/mcphub/internal/engine/packages/releaseage"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 	"golang.org/x/net/http/httpproxy"
 )
@@ -24,6 +26,9 @@ import (
 type Config struct {
 	// Indexes are asked in this order. The last one is the default.
 	Indexes []pypi.Index
+
+	// ReleaseAges are the waiting times of uv and pip. Both apply, wherever the indexes come from.
+	ReleaseAges releaseage.Rules
 
 	options fetch.Options
 	closed  bool // closed means that no other index may be asked.
@@ -63,8 +68,9 @@ func Read(m Machine) (*Config, error) {
 	}
 
 	s := uv
+
+	pip, err := m.pip()
 	if len(uv.used()) == 0 {
-		pip, err := m.pip()
 		if err != nil {
 			return nil, err
 		}
@@ -86,6 +92,9 @@ func Read(m Machine) (*Config, error) {
 	}
 
 	c := &Config{options: s.options, closed: s.noIndex != ""}
+	if c.ReleaseAges, err = releaseAges(time.Now(), uv.age, pip.age); err != nil {
+		return nil, err
+	}
 
 	for _, i := range indexes {
 		if err := c.add(m, i, s, logins{hosts, services}); err != nil {
@@ -122,6 +131,7 @@ type settings struct {
 	keyring string    // keyring is the setting that asks for a keyring, or "".
 	anyUser bool      // anyUser means to also ask the keyring for the user name.
 	noIndex string    // noIndex is the setting that forbids indexes, or "".
+	age     age
 }
 
 // index is a package index as it was written.
@@ -131,6 +141,7 @@ type index struct {
 	explicit  bool   // An explicit index is only asked for packages that name it.
 	flat      bool   // flat marks a page or directory with the files of many projects.
 	login     string // login is uv's setting authenticate: "always", "never", or "".
+	absent    []int  // absent is uv's setting ignore-error-codes.
 }
 
 // used returns the indexes for any package: the first one with a name, and at most one default index, at the end.
@@ -242,7 +253,11 @@ func (c *Config) add(m Machine, i index, s settings, stored logins) error {
 	}
 
 	u.User = nil
-	found := pypi.Index{Name: i.name, URL: u.String(), Flat: i.flat}
+	found := pypi.Index{Name: i.name, URL: u.String(), Flat: i.flat, Absent: i.absent}
+	if i.absent == nil && strings.HasSuffix("."+u.Hostname(), ".pytorch.org") { // Like uv, mcpm knows how this index says 404.
+		found.Absent = []int{http.StatusForbidden}
+	}
+
 	private := who.user != "" || i.login == "always"
 
 	switch {

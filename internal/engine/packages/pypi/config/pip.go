@@ -25,6 +25,7 @@ func (m Machine) pip() (settings, error) {
 	s := settings{client: fetch.PEM{Setting: "client-cert of pip", Path: m.path(o["client-cert"])}}
 	s.options.TrustHint = "if you trust it, set PIP_CERT or cert in pip.conf to a file with its certificate authority"
 	s.options.InsecureHosts = strings.Fields(o["trusted-host"])
+	s.age = age{setting: "uploaded-prior-to of pip", value: o["uploaded-prior-to"]}
 
 	for _, at := range strings.Fields(o["find-links"]) {
 		s.indexes = append(s.indexes, index{url: m.link(at), flat: true})
@@ -94,7 +95,9 @@ func (m Machine) pipOptions() (options, error) {
 
 	maps.Copy(out, install) // The section "install" has priority, even over files that are read later.
 
-	for _, name := range []string{"index-url", "extra-index-url", "cert", "client-cert", "proxy", "trusted-host", "keyring-provider", "no-index", "find-links"} {
+	for _, name := range []string{
+		"index-url", "extra-index-url", "cert", "client-cert", "proxy", "trusted-host", "keyring-provider", "no-index", "find-links", "uploaded-prior-to",
+	} {
 		if value := m.Getenv("PIP_" + strings.ToUpper(strings.ReplaceAll(name, "-", "_"))); value != "" {
 			out[name] = strings.TrimSpace(value)
 		}

@@ -33,12 +33,16 @@ type uvIndexes struct {
 		Explicit     bool   `toml:"explicit"`
 		Authenticate string `toml:"authenticate"`
 		Format       string `toml:"format"` // Format is "flat" for a page or directory with files.
+		Absent       []int  `toml:"ignore-error-codes"`
+		Newer        any    `toml:"exclude-newer"`
 	} `toml:"index"`
-	Main    string   `toml:"index-url"`
-	Extra   []string `toml:"extra-index-url"`
-	Keyring string   `toml:"keyring-provider"`
-	NoIndex bool     `toml:"no-index"`
-	Links   []string `toml:"find-links"`
+	Main    string         `toml:"index-url"`
+	Extra   []string       `toml:"extra-index-url"`
+	Keyring string         `toml:"keyring-provider"`
+	NoIndex bool           `toml:"no-index"`
+	Links   []string       `toml:"find-links"`
+	Newer   any            `toml:"exclude-newer"`
+	NewerOf map[string]any `toml:"exclude-newer-package"`
 }
 
 // uvReader collects the settings of uv, the most important ones first. The older settings for indexes come after the
@@ -55,6 +59,7 @@ type uvReader struct {
 func (m Machine) uv() (settings, error) {
 	r := &uvReader{settings: settings{client: fetch.PEM{Setting: "SSL_CLIENT_CERT", Path: m.Getenv("SSL_CLIENT_CERT")}}}
 	r.options.TrustHint = "if you trust it, set SSL_CERT_FILE to a file with its certificate authority"
+	r.age = age{setting: "exclude-newer of uv", value: m.Getenv("UV_EXCLUDE_NEWER"), packages: map[string]string{}, indexes: map[string]string{}}
 	r.insecure(strings.Fields(m.Getenv("UV_INSECURE_HOST")))
 
 	if file := m.Getenv("SSL_CERT_FILE"); file != "" {
@@ -145,7 +150,7 @@ func (r *uvReader) insecure(hosts []string) {
 func (r *uvReader) file(m Machine, path string, f uvFile) {
 	for _, from := range []uvIndexes{f.Pip, f.uvIndexes} {
 		for _, i := range from.Index {
-			found := index{name: i.Name, url: i.URL, main: i.Default, explicit: i.Explicit, login: i.Authenticate}
+			found := index{name: i.Name, url: i.URL, main: i.Default, explicit: i.Explicit, login: i.Authenticate, absent: i.Absent}
 			if i.Format == "flat" {
 				found.flat, found.main, found.url = true, false, m.link(i.URL)
 			}
@@ -164,6 +169,8 @@ func (r *uvReader) file(m Machine, path string, f uvFile) {
 		}
 	}
 
+	r.age.add(f.uvIndexes)
+	r.age.add(f.Pip)
 	r.insecure(f.Insecure)
 
 	r.proxies.HTTPProxy = cmp.Or(r.proxies.HTTPProxy, f.HTTPProxy)

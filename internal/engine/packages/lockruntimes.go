@@ -1,0 +1,251 @@
+package packages
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"os/exec"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/archives"
+	"github.com/mcphub/mcphub/internal/engine/packages/toolchain"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/semver"
+	"github.com/mcphub/mcphub/internal/lib/programs"
+	"github.com/modelcontextprotocol/registry/pkg/model"
+)
+
+// lockRuntimes adds Node.js or Python to an entry if this machine has none that fits, and the user agrees. The same version
+// of a server keeps its runtimes.
+func (pm *Manager) lockRuntimes(ctx context.Context, m *manifest.Manifest, e, old *store.Locked) error {
+	if old != nil && old.Version == e.Version && len(old.Runtimes) > 0 {
+		e.Runtimes = old.Runtimes
+	}
+
+	if pm.Downloads == nil {
+		return nil
+	}
+
+	for i := range e.Artifacts {
+		if art := &e.Artifacts[i]; art.Type == model.RegistryTypePyPI && art.Tree != nil && art.Tree.Runtime == "" {
+			if err := pm.lockPython(ctx, e, art); err != nil {
+				return err
+			}
+		}
+	}
+
+	n, err := pm.needOf(m, e)
+	if err != nil || n.name == "" || slices.ContainsFunc(e.Runtimes, func(r *store.Runtime) bool { return r.Name == n.name }) || pm.has(ctx, &n) {
+		return err
+	}
+
+	r, err := pm.provide(ctx, n)
+	if err == nil {
+		_, err = pm.fetchRuntime(ctx, r)
+	}
+
+	if err != nil {
+		return pm.without(n, err)
+	}
+
+	addRuntime(e, r, nil)
+
+	for i := range e.Artifacts {
+		if art := &e.Artifacts[i]; art.Type == model.RegistryTypeNPM && art.Tree != nil && r.Name == toolchain.Node {
+			addRuntime(e, r, art)
+		}
+	}
+
+	return nil
+}
+
+// without decides about a server that does not get its runtime. The files can be installed anyway, as in a build step
+// of an image, and many servers ask for a newer version than they need.
+func (pm *Manager) without(n need, err error) error {
+	known, ok := errors.AsType[*core.Error](err)
+
+	switch {
+	case !ok || known.Kind == core.Integrity || (known.Kind == store.RefusedKind && n.have == ""):
+		return err
+	case n.have == "" || (known.Kind != store.RefusedKind && known.Kind != core.NotFound): // Otherwise, the start warns.
+		if _, told := pm.noted.LoadOrStore(known.Message, true); !told {
+			pm.Report.Warnf("%s", known.Message)
+			pm.Report.Notef("hint: %s\n", known.Hint)
+		}
+	}
+
+	return nil
+}
+
+// addRuntime adds a runtime to an entry, as that of a package if art is not nil.
+func addRuntime(e *store.Locked, r *store.Runtime, art *store.Artifact) {
+	if !slices.ContainsFunc(e.Runtimes, func(other *store.Runtime) bool { return other.String() == r.String() }) {
+		e.Runtimes = append(slices.Clone(e.Runtimes), r)
+	}
+
+	if art != nil {
+		art.Tree = new(*art.Tree) // An earlier entry may share it.
+		art.Tree.Runtime = r.String()
+	}
+}
+
+// lockPython adds the interpreter of a PyPI package to an entry, unless it is one of this machine.
+func (pm *Manager) lockPython(ctx context.Context, e *store.Locked, art *store.Artifact) error {
+	if pm.installedHere(art) {
+		return nil
+	}
+
+	doc, err := DocumentOf(art)
+	if err != nil {
+		return err
+	}
+
+	p := doc.request(nil)
+	p.offer = true
+
+	python, err := pm.pythonFor(ctx, p)
+	if err == nil && python.Runtime != nil {
+		addRuntime(e, python.Runtime, art)
+	}
+
+	return err
+}
+
+// installedHere reports whether the store has a package for an interpreter that still exists.
+func (pm *Manager) installedHere(art *store.Artifact) bool {
+	h, err := pm.Home()
+	if err != nil {
+		return false
+	}
+
+	note, err := h.Trees().Note(art.Tree.ID(store.Platform))
+
+	return err == nil && usable(note)
+}
+
+// LostRuntime reports whether an installed package cannot start because Node.js or its Python was removed. Installing it
+// again offers a download.
+func (pm *Manager) LostRuntime(e *store.Locked) bool {
+	return slices.ContainsFunc(e.Artifacts, func(art store.Artifact) bool {
+		if art.Tree == nil || art.Type != model.RegistryTypeNPM {
+			return art.Tree != nil && art.Type == model.RegistryTypePyPI && !pm.installedHere(&art)
+		}
+
+		_, err := exec.LookPath(toolchain.Node)
+
+		return err != nil && art.Tree.Runtime == "" && pm.Downloads != nil && pm.Downloads.MayDownload()
+	})
+}
+
+// RuntimeIn returns "node" or "python" if a command is that program without a directory, or else "".
+func RuntimeIn(command string) string {
+	switch name := programs.Name(command); {
+	case strings.ContainsAny(command, `/\`):
+	case name == toolchain.Node:
+		return toolchain.Node
+	case slices.Contains(pythonNames, name):
+		return toolchain.Python
+	}
+
+	return ""
+}
+
+// needOf returns the runtime that starts the preferred entry of a server. Its name is "" for none, and for PyPI packages,
+// which already have their interpreter.
+func (pm *Manager) needOf(m *manifest.Manifest, e *store.Locked) (n need, err error) {
+	ready, err := pm.Ready(m, e)
+	if err != nil {
+		return n, err
+	}
+
+	_, spec, err := pm.Entry(ready, "")
+	if err != nil {
+		return n, err
+	}
+
+	n = need{name: RuntimeIn(spec.Command), of: m.Name}
+
+	if r, ok, _ := manifest.RunnerIn(ready, spec); ok && r.Type == model.RegistryTypeNPM { // Lock has reported errors.
+		if doc, _ := pinnedAs(e, PackageOf(r)); doc != nil {
+			n.name, n.versions = doc.node()
+		}
+	} else if p := spec.Package; p != nil && p.RegistryType == model.RegistryTypeMCPB {
+		if d, _, _ := archives.Locked(e, p); d != nil {
+			n.versions = d.Start.Runtimes[n.name]
+		}
+	} else if art, _ := Bundled(e); art != nil && art.Type == model.RegistryTypePyPI && n.name == toolchain.Python {
+		return need{}, nil
+	}
+
+	if s, err := pm.Settings(); err != nil || s.Contained { // The container has its own.
+		return need{}, err
+	}
+
+	n.versions = cmp.Or(m.Engines[n.name], n.versions)
+
+	return n, nil
+}
+
+// node returns "node" and its supported versions if that starts an npm package. Without versions of its own, a package
+// needs what the SDK needs.
+func (d *Document) node() (name, versions string) {
+	var own, sdk struct{ Bin, Engines map[string]string }
+
+	_ = json.Unmarshal(d.Packages["node_modules/"+d.Name], &own)
+	_ = json.Unmarshal(d.Packages["node_modules/@modelcontextprotocol/sdk"], &sdk)
+
+	for _, file := range own.Bin {
+		if ext := path.Ext(file); ext != ".sh" && ext != ".exe" {
+			name = toolchain.Node
+		}
+	}
+
+	if len(own.Bin) == 0 { // Some registries do not list programs.
+		name = toolchain.Node
+	}
+
+	return name, cmp.Or(own.Engines["node"], sdk.Engines["node"])
+}
+
+// has reports whether this machine has a runtime with a range of npm, and completes the need if not.
+func (pm *Manager) has(ctx context.Context, n *need) bool {
+	r, err := semver.ParseRange(cmp.Or(n.versions, "*"))
+	if err != nil || r.Tag() != "" {
+		n.versions = ""
+	}
+
+	if _, err := exec.LookPath(n.name); err == nil && n.versions == "" && n.name == toolchain.Node {
+		return true
+	}
+
+	_, version, fits := pm.Engines.Choose(ctx, n.name, n.versions)
+	n.have, n.fits = version, func(version string) bool { return n.versions == "" || r.Fits(version, nil) }
+
+	return fits && version != ""
+}
+
+// VersionFor returns the version of "node" or "python" that a server with a range would get, or "" if there is none. If
+// this machine only has others, it offers a download.
+func (pm *Manager) VersionFor(ctx context.Context, name, rng string) string {
+	n := need{name: name, versions: rng}
+	if HowToGet[name] == "" || pm.has(ctx, &n) || n.have == "" || pm.Downloads == nil {
+		_, version, _ := pm.Engines.Choose(ctx, name, rng)
+		return version
+	}
+
+	r, err := pm.provide(ctx, n)
+	if known, ok := errors.AsType[*core.Error](err); ok && known.Kind != store.RefusedKind {
+		pm.noteOnce(known.Message + ": " + known.Hint + ".")
+	}
+
+	if err != nil {
+		return n.have
+	}
+
+	return r.Version
+}

@@ -1,0 +1,279 @@
+package packages
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/npm"
+	"github.com/mcphub/mcphub/internal/engine/packages/toolchain"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/store/projectlock"
+	"github.com/mcphub/mcphub/internal/format/semver"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// DownloadConsent decides whether Node.js and Python are downloaded.
+type DownloadConsent interface {
+	// MayDownload reports whether the answer can be yes. If not, no source is asked for its builds.
+	MayDownload() bool
+	// ConfirmDownload shows a reason and an offer, and returns the answer.
+	ConfirmDownload(ctx context.Context, reason, offer string) (bool, error)
+}
+
+// need is a runtime that this machine lacks.
+type need struct {
+	name     string
+	of       string // of is the server or package that needs it, or "".
+	versions string // versions is the range for messages, or "" for any.
+	fits     func(version string) bool
+	have     string // have is the version of this machine, or "".
+}
+
+func (n need) String() string {
+	versions := n.versions
+	if exact, ok := strings.CutPrefix(versions, "=="); ok {
+		versions = strings.TrimSuffix(exact, ".*")
+	}
+
+	text := strings.TrimSpace(fmt.Sprintf("%s needs %s %.60s", cmp.Or(n.of, "the server"), toolchain.Title(n.name), versions))
+	if n.have == "" {
+		return progress.Clean(text + ", which is not installed")
+	}
+
+	return progress.Clean(text + ", but this machine has " + n.have)
+}
+
+// offers remembers the answers of one command, so that the user is asked once for all servers.
+type offers struct {
+	mu       sync.Mutex
+	accepted []*store.Runtime
+	declined map[string]bool
+	failed   map[string]error // failed has the errors of sources, which take seconds each time.
+}
+
+// Accept makes the runtimes of a lockfile count as available, since they are installed with it.
+func (pm *Manager) Accept(lock *store.Lockfile) {
+	pm.offers.mu.Lock()
+	defer pm.offers.mu.Unlock()
+
+	for _, name := range lock.Names() {
+		pm.offers.accepted = append(pm.offers.accepted, lock.Servers[name].RuntimesHere()...)
+	}
+}
+
+// provide returns a runtime that fits: one that this command or the store has, or a new one if the user agrees. It does not
+// download it. It fails with store.RefusedKind if the user says no.
+func (pm *Manager) provide(ctx context.Context, n need) (*store.Runtime, error) {
+	o := &pm.offers
+
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	if i := slices.IndexFunc(o.accepted, func(r *store.Runtime) bool { return r.Name == n.name && n.fits(r.Version) }); i >= 0 {
+		return o.accepted[i], nil
+	}
+
+	if o.failed == nil {
+		o.failed, o.declined = map[string]error{}, map[string]bool{}
+	}
+
+	r, err := pm.stored(n), o.failed[n.name]
+
+	switch {
+	case r != nil:
+	case o.declined[n.name]:
+		return nil, store.Refused("%s", n).WithHint("%s", HowToGet[n.name])
+	case err != nil:
+		return nil, err
+	default:
+		if r, err = pm.offer(ctx, n); err != nil {
+			if o.declined[n.name] = core.KindOf(err) == store.RefusedKind; core.KindOf(err) == core.Unavailable {
+				o.failed[n.name] = err
+			}
+
+			return nil, err
+		}
+	}
+
+	o.accepted = append(o.accepted, r)
+
+	return r, nil
+}
+
+// stored returns the newest runtime in the store that fits, or nil.
+func (pm *Manager) stored(n need) (best *store.Runtime) {
+	h, err := pm.Home()
+	if err != nil {
+		return nil
+	}
+
+	for _, note := range h.Trees().Notes("-" + n.name) {
+		r := TreeNoteOf(note).Runtime
+		if r.Here() && r.Name == n.name && n.fits(r.Version) && (best == nil || semver.Compare(r.Version, best.Version) > 0) {
+			best = r
+		}
+	}
+
+	return best
+}
+
+// offer finds a build, and asks the user.
+func (pm *Manager) offer(ctx context.Context, n need) (*store.Runtime, error) {
+	yourself := HowToGet[n.name][strings.Index(HowToGet[n.name], "install it"):]
+
+	source, err := pm.source(n.name)
+	if err != nil {
+		return nil, err
+	}
+
+	if source.URL == store.None {
+		return nil, core.Errorf(core.NotFound, "%s", n).WithHint("%s", yourself)
+	}
+
+	if pm.Downloads == nil || !pm.Downloads.MayDownload() {
+		return nil, core.Errorf(core.NotFound, "%s", n).WithHint("%s", HowToGet[n.name])
+	}
+
+	r, err := source.Find(ctx, n.fits)
+	if known, ok := errors.AsType[*core.Error](err); ok {
+		return nil, core.Errorf(known.Kind, "%s; %s", n, known.Message).WithHint("%s; or %s", known.Hint, yourself).WithCause(err)
+	} else if err != nil {
+		return nil, err
+	}
+
+	if r == nil {
+		return nil, core.Errorf(core.NotFound, "%s, and %s has no such build for %s", n, source.Host(), source.Platform).WithHint("%s", yourself)
+	}
+
+	yes, err := pm.Downloads.ConfirmDownload(ctx, n.String(), fmt.Sprintf("%s %s from %s", toolchain.Title(n.name), r.Version, source.Host()))
+	if err == nil && !yes {
+		err = store.Refused("%s", n).WithHint("%s", HowToGet[n.name])
+	}
+
+	return r, err
+}
+
+// source returns where a runtime comes from. Connections have the proxies and certificates of its package managers.
+func (pm *Manager) source(name string) (source toolchain.Source, err error) {
+	h, err := pm.Home()
+	if err != nil {
+		return source, err
+	}
+
+	s, err := pm.Settings()
+	if err != nil {
+		return source, err
+	}
+
+	source = toolchain.Source{Name: name, URL: s.NodeMirror, Platform: store.RuntimePlatform()}
+	options, variable := npm.ReadConfig(pm.Environ(), pm.UserHome, "").Options(pm.Environ()), "NVM_NODEJS_ORG_MIRROR"
+
+	if name == toolchain.Python {
+		settings, err := pm.pypiConfig()
+		if err != nil {
+			return source, err
+		}
+
+		source.URL, options, variable = s.PythonMirror, settings.Options(), "UV_PYTHON_INSTALL_MIRROR"
+	}
+
+	if s.From(name+"Mirror") == "" {
+		source.URL = cmp.Or(strings.TrimRight(pm.Getenv(variable), "/"), source.URL)
+
+		if name == toolchain.Python && pm.Getenv("UV_PYTHON_DOWNLOADS") == "never" {
+			source.URL = store.None
+		}
+	}
+
+	source.Fetch, err = pm.client(h, options)
+
+	return source, err
+}
+
+// fetchRuntime puts a runtime into the store, unless that has it, and returns its program.
+func (pm *Manager) fetchRuntime(ctx context.Context, r *store.Runtime) (string, error) {
+	h, err := pm.Home()
+	if err != nil {
+		return "", err
+	}
+
+	title := progress.Clean(toolchain.Title(r.Name) + " " + r.Version)
+
+	unlock, err := projectlock.Wait(ctx, pm.Report, "fetches "+title, func() (func(), error) { return h.LockTree(r.ID()) })
+	if err != nil {
+		return "", err
+	}
+	defer unlock()
+
+	if !h.Trees().Has(r.ID()) {
+		if err := pm.downloadRuntime(ctx, h, r, title); err != nil {
+			return "", err
+		}
+	}
+
+	dir, err := pm.OpenRuntime(r, false)
+
+	return toolchain.Program(r.Name, dir), err
+}
+
+func (pm *Manager) downloadRuntime(ctx context.Context, h store.Home, r *store.Runtime, title string) error {
+	source, err := pm.source(r.Name)
+	if err != nil {
+		return err
+	}
+
+	if source.URL == store.None {
+		return store.Refused("the lockfile asks for %s, but your settings turn such downloads off", title).
+			WithHint("set %sMirror in ~/.mcpmrc; or uninstall the server and install it again to use this machine's own", r.Name)
+	}
+
+	defer pm.progress("downloading " + title)()
+
+	b, err := h.Trees().NewBuilder()
+	if err != nil {
+		return err
+	}
+
+	if err = source.Unpack(ctx, r, b); err == nil { // A build for a newer system than this one must not get into a lockfile.
+		_, err = pm.tools().run(ctx, "starting the downloaded "+title, b.Dir(), toolchain.Program(r.Name, b.Dir()), "--version")
+	}
+
+	if err != nil {
+		return errors.Join(err, b.Discard())
+	}
+
+	note, err := json.Marshal(TreeNote{Type: "runtime", Name: r.Name, Version: r.Version, Platform: source.Platform, Runtime: r})
+	if err == nil {
+		_, err = b.Finish(r.ID(), string(note))
+	}
+
+	if err == nil {
+		pm.Report.Notef("  Downloaded %s from %s and checked its SHA-256.\n", title, source.Host())
+	}
+
+	return err
+}
+
+// OpenRuntime verifies the files of a runtime like Open, and returns their directory.
+func (pm *Manager) OpenRuntime(r *store.Runtime, whole bool) (string, error) {
+	h, err := pm.Home()
+	if err != nil {
+		return "", err
+	}
+
+	t, err := h.Trees().Open(r.ID(), "", whole)
+	if core.KindOf(err) == core.NotFound {
+		return "", core.Errorf(core.NotFound, "its %s %.20s is not on this machine", toolchain.Title(r.Name), progress.Clean(r.Version)).WithHint("mcpm install")
+	} else if err != nil {
+		return "", err
+	}
+
+	return t.Dir, nil
+}

@@ -1,0 +1,24 @@
+package app
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/pflag"
+)
+
+// AcceptDownloads lets the flag --yes of a command also accept downloads of Node.js and Python.
+func (a *App) AcceptDownloads(f *pflag.FlagSet) { a.yes, _ = f.GetBool("yes") }
+
+// MayDownload implements packages.DownloadConsent.
+func (a *App) MayDownload() bool { return a.yes || (a.IO.Interactive() && !a.JSON) }
+
+// ConfirmDownload implements packages.DownloadConsent.
+func (a *App) ConfirmDownload(ctx context.Context, reason, offer string) (bool, error) {
+	if a.yes {
+		a.IO.Notef("  %s\n", a.IO.Wrap(reason+".", 2))
+		return true, nil
+	}
+
+	return a.confirm(ctx, fmt.Sprintf("%s. mcpm can download %s and add it to the lockfile. Only mcpm's servers will use it.", reason, offer), "Download?")
+}
