@@ -21,6 +21,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core/retry"
 	"github.com/mcphub/mcphub/internal/lib/certs"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
+	"github.com/mcphub/mcphub/internal/lib/stall"
 )
 
 // These are the limits of the client. A hub that sends more than maxJSON is not believed.
@@ -277,7 +278,7 @@ func (c *Client) once(ctx context.Context, r call, rejected string) (*http.Respo
 		}
 	}
 
-	resp, err := c.http.Do(req)
+	resp, err := stall.Do(c.http, req, stall.Limit)
 
 	return resp, token, err
 }

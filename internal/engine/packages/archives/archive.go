@@ -13,12 +13,10 @@ import (
 	"github.com/mcphub/mcphub/internal/core/safehttp"
 	"github.com/mcphub/mcphub/internal/format/manifest/mcpb"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
+	"github.com/mcphub/mcphub/internal/lib/stall"
 )
 
-const (
-	wholeTime = 30 * time.Minute
-	idleTime  = time.Minute
-)
+const wholeTime = 30 * time.Minute
 
 // NewClient returns the guarded client for archives, which uses the proxies of the environment. With private, it can
 // access this machine and private networks.
@@ -34,11 +32,8 @@ func Open(ctx context.Context, c *http.Client, url string, from int64) (body io.
 		return nil, 0, err
 	}
 
-	ctx, cancel := context.WithCancel(ctx)
-
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
-		cancel()
 		return nil, 0, core.Errorf(core.Invalid, "the address of the archive is invalid").WithCause(err)
 	}
 
@@ -49,10 +44,8 @@ func Open(ctx context.Context, c *http.Client, url string, from int64) (body io.
 		req.Header.Set("Range", fmt.Sprintf("bytes=%d-", from))
 	}
 
-	resp, err := c.Do(req)
+	resp, err := stall.Do(c, req, stall.Limit)
 	if err != nil {
-		cancel()
-
 		var refused *core.Error
 		if errors.As(err, &refused) {
 			return nil, 0, refused
@@ -68,12 +61,10 @@ func Open(ctx context.Context, c *http.Client, url string, from int64) (body io.
 
 	if size, err = sizeOf(resp, from); err != nil {
 		resp.Body.Close()
-		cancel()
-
 		return nil, 0, err
 	}
 
-	return &idle{body: resp.Body, cancel: cancel, timer: time.AfterFunc(idleTime, cancel)}, size, nil
+	return resp.Body, size, nil
 }
 
 // sizeOf returns the size of the whole file if the response has the requested part.
@@ -96,26 +87,4 @@ func sizeOf(resp *http.Response, from int64) (int64, error) {
 		return 0, core.Errorf(core.Unavailable, "%s responded with status %s", at, neterr.Describe(resp)).
 			WithHint("try again; if the problem persists, contact the publisher")
 	}
-}
-
-// idle is a body with a timeout for stalled downloads.
-type idle struct {
-	body   io.ReadCloser
-	cancel context.CancelFunc
-	timer  *time.Timer
-}
-
-func (i *idle) Read(p []byte) (int, error) {
-	n, err := i.body.Read(p)
-	i.timer.Reset(idleTime)
-
-	return n, err
-}
-
-func (i *idle) Close() error {
-	i.timer.Stop()
-	err := i.body.Close()
-	i.cancel()
-
-	return err
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/retry"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
+	"github.com/mcphub/mcphub/internal/lib/stall"
 )
 
 // Client sends requests to registries. It is safe for concurrent use.
@@ -72,11 +73,8 @@ func (c *Client) send(ctx context.Context, r Request, header http.Header, wanted
 
 // once sends a request. The body of the answer fails when it stalls.
 func (c *Client) once(ctx context.Context, r Request, header http.Header, wanted []int) (*http.Response, error) {
-	own, cancel := context.WithCancelCause(ctx)
-
-	req, err := http.NewRequestWithContext(own, http.MethodGet, r.URL, nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, r.URL, nil)
 	if err != nil {
-		cancel(nil)
 		return nil, core.Errorf(core.Invalid, "%.200q is not a valid URL", r.URL)
 	}
 
@@ -92,17 +90,14 @@ func (c *Client) once(ctx context.Context, r Request, header http.Header, wanted
 
 	began := time.Now()
 
-	res, err := c.HTTP.Do(req)
+	res, err := stall.Do(c.HTTP, req, cmp.Or(c.Stall, stall.Limit))
 	if err != nil {
-		cancel(nil)
 		c.trace(req, err.Error(), began)
-
 		return nil, unreachable(ctx, req.URL, err)
 	}
 
 	c.trace(req, res.Status, began)
 
-	res.Body = watchStalls(own, cancel, res.Body, cmp.Or(c.Stall, time.Minute))
 	if slices.Contains(wanted, res.StatusCode) {
 		return res, nil
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/stall"
 )
 
 // Open returns the bytes of a file while they arrive. When the connection breaks, it continues at the same position.
@@ -76,7 +77,7 @@ func (f *file) Read(b []byte) (int, error) {
 				WithHint("try again; if a proxy scans downloads, ask its operator about this address")
 		}
 
-		if errors.Is(err, errStalled) {
+		if errors.Is(err, stall.Err) {
 			f.c.warn(f.r, stalled)
 		}
 

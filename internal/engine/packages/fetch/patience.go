@@ -3,8 +3,6 @@ package fetch
 import (
 	"context"
 	"errors"
-	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -12,6 +10,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/retry"
+	"github.com/mcphub/mcphub/internal/lib/stall"
 )
 
 // busy are the statuses of registries and proxies that probably work again soon.
@@ -33,7 +32,7 @@ func (c *Client) repeat(ctx context.Context, r Request, request func() error) er
 
 		if d >= longPause {
 			c.warn(r, "is busy; waiting up to 2 minutes")
-		} else if errors.Is(last, errStalled) {
+		} else if errors.Is(last, stall.Err) {
 			c.warn(r, stalled)
 		}
 
@@ -65,41 +64,3 @@ func (c *Client) warn(r Request, text string) {
 }
 
 const stalled = "stopped sending data; trying again"
-
-var errStalled = errors.New("no data arrived")
-
-// watchedBody cancels its request if a read takes too long. The time between reads does not count, since the caller may
-// be busy.
-type watchedBody struct {
-	io.ReadCloser
-	ctx    context.Context
-	cancel context.CancelCauseFunc
-	timer  *time.Timer
-	limit  time.Duration
-}
-
-func watchStalls(ctx context.Context, cancel context.CancelCauseFunc, body io.ReadCloser, limit time.Duration) io.ReadCloser {
-	timer := time.AfterFunc(limit, func() { cancel(fmt.Errorf("%w for %s", errStalled, limit)) })
-	timer.Stop()
-
-	return &watchedBody{ReadCloser: body, ctx: ctx, cancel: cancel, timer: timer, limit: limit}
-}
-
-// Read implements io.Reader.
-func (w *watchedBody) Read(b []byte) (int, error) {
-	w.timer.Reset(w.limit)
-	n, err := w.ReadCloser.Read(b)
-	w.timer.Stop()
-
-	if err != nil && !errors.Is(err, io.EOF) && errors.Is(context.Cause(w.ctx), errStalled) {
-		err = context.Cause(w.ctx)
-	}
-
-	return n, err
-}
-
-// Close implements io.Closer.
-func (w *watchedBody) Close() error {
-	defer w.cancel(nil)
-	return w.ReadCloser.Close()
-}

@@ -35,7 +35,7 @@ func TestStall(t *testing.T) {
 		})
 
 		warnings := 0
-		c.Stall, c.Warnf = 50*time.Millisecond, func(string, ...any) { warnings++ }
+		c.Stall, c.Warnf = 200*time.Millisecond, func(string, ...any) { warnings++ }
 
 		check := func(got []byte, err error) {
 			t.Helper()
