@@ -9,8 +9,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// isolated turns off the addresses that mcpm uses without a hub. Tests that need one start a server for it.
-var isolated = []string{"MCPM_LOCAL_HUB", "MCPM_OFFICIAL_REGISTRY", "MCPM_OSV"}
+// isolated turns off the addresses that mcpm uses without a hub, and those of runtimes. Tests that need one start a server for it.
+var isolated = []string{"MCPM_LOCAL_HUB", "MCPM_OFFICIAL_REGISTRY", "MCPM_OSV", "MCPM_NODE_MIRROR", "MCPM_PYTHON_MIRROR"}
 
 // "address VARIABLE" sets a variable to a free address on this machine.
 func cmdAddress(ts *testscript.TestScript, _ bool, args []string) {

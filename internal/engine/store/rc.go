@@ -54,6 +54,7 @@ var rcKeys = map[string]string{
 	"minimumReleaseAge": "MCPM_MINIMUM_RELEASE_AGE", "minimumReleaseAgeExclude": "MCPM_MINIMUM_RELEASE_AGE_EXCLUDE",
 	"updateNotice": "MCPM_UPDATE_NOTICE", "runtimeImage.node": "MCPM_RUNTIME_IMAGE_NODE", "runtimeImage.python": "MCPM_RUNTIME_IMAGE_PYTHON",
 	"localHub": "MCPM_LOCAL_HUB", "officialRegistry": "MCPM_OFFICIAL_REGISTRY", "osv": "MCPM_OSV",
+	"nodeMirror": "MCPM_NODE_MIRROR", "pythonMirror": "MCPM_PYTHON_MIRROR",
 }
 
 // switches are the boolean keys of .mcpmrc.
@@ -61,7 +62,9 @@ var switches = []string{"analytics", "privateDownloads", "sandbox", "updateNotic
 
 func newSettings() *Settings {
 	return &Settings{
-		Registry: DefaultRegistry, Sources: Sources{LocalHub: DefaultRegistry, OfficialRegistry: defaultOfficialRegistry, OSV: defaultOSV},
+		Registry: DefaultRegistry, Sources: Sources{
+			LocalHub: DefaultRegistry, OfficialRegistry: defaultOfficialRegistry, OSV: defaultOSV, NodeMirror: defaultNodeMirror, PythonMirror: defaultPythonMirror,
+		},
 		UpdateNotice: true, Scopes: map[string]string{}, RuntimeImages: map[string]string{}, from: map[string]string{},
 	}
 }
@@ -286,7 +289,7 @@ func (s *Settings) set(key, value, from string) error {
 	}
 
 	switch key {
-	case "registry", "localHub", "officialRegistry", "osv":
+	case "registry", "localHub", "officialRegistry", "osv", "nodeMirror", "pythonMirror":
 		u, err := address(value, from, key)
 		if err != nil {
 			return err

@@ -8,6 +8,8 @@ const DefaultRegistry = "http://localhost:8080"
 const (
 	defaultOfficialRegistry = "https://registry.modelcontextprotocol.io"
 	defaultOSV              = "https://api.osv.dev"
+	defaultNodeMirror       = "https://nodejs.org/dist"
+	defaultPythonMirror     = "https://github.com/astral-sh/python-build-standalone/releases/download"
 )
 
 // None takes the place of an address that is turned off.
@@ -19,11 +21,13 @@ const (
 	Official = "official"
 )
 
-// Sources are the addresses that mcpm uses if no hub is configured. Each can be None. Projects cannot set them.
+// Sources are the addresses that mcpm uses if no hub is configured, and those of runtimes. Each can be None. Projects cannot set them.
 type Sources struct {
 	LocalHub         string
 	OfficialRegistry string
 	OSV              string // OSV is the address of the API of OSV, without /v1.
+
+	NodeMirror, PythonMirror string
 }
 
 // source returns the address with a key of .mcpmrc, or nil.
@@ -35,6 +39,10 @@ func (s *Sources) source(key string) *string {
 		return &s.OfficialRegistry
 	case "osv":
 		return &s.OSV
+	case "nodeMirror":
+		return &s.NodeMirror
+	case "pythonMirror":
+		return &s.PythonMirror
 	}
 
 	return nil

@@ -71,6 +71,7 @@ func newWorld(t *testing.T) *world {
 	none := "unix:///nowhere/engine.sock"
 	w.vars = map[string]string{
 		"DOCKER_HOST": none, "CONTAINER_HOST": none, "MCPM_REGISTRY": w.hub.URL,
+		"MCPM_NODE_MIRROR": "none", "MCPM_PYTHON_MIRROR": "none",
 		"MCPM_LOCAL_HUB": "none", "MCPM_OFFICIAL_REGISTRY": "none", "MCPM_OSV": "none", "UV_DEFAULT_INDEX": w.hub.URL + "/simple/",
 		"npm_config_registry": npmtest.Start(t, npmtest.Program), "PATH": w.path("bin") + string(filepath.ListSeparator) + os.Getenv("PATH"),
 	}

@@ -9,9 +9,11 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages"
 	"github.com/mcphub/mcphub/internal/engine/packages/archives"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
@@ -20,14 +22,14 @@ var versionRE = lazyregexp.New(`\d+(\.\d+){1,3}`)
 // runtime is a program that starts servers.
 type runtime struct {
 	name  string
-	names []string // names lists the possible names of the program. The first one that exists counts.
+	names []string // names lists the possible names of the program. The first one that works counts.
 	kind  string   // kind is the type of the packages that need the program, or "".
 	what  string
 }
 
 var runtimes = []runtime{
 	{"node", []string{"node"}, model.RegistryTypeNPM, "required by npm packages and archives"},
-	{"python", []string{"python3", "python"}, "", "required by archives"},
+	{"python", []string{"python3", "python", "py"}, "", "required by archives"},
 }
 
 // runtimes gets the versions of the programs that start packages.
@@ -53,8 +55,26 @@ func (o *doctorOptions) runtimes(ctx context.Context) []finding {
 	}
 
 	if who := needed[model.RegistryTypePyPI]; len(who) > 0 && !python {
-		out = append(out, finding{Name: "PyPI", Status: problem, Text: core.List(who) + " needs Python", Hint: "install Python 3.10 or later"})
+		out = append(out, finding{Name: "PyPI", Status: problem, Text: core.List(who) + " needs Python", Hint: packages.HowToGet["python"]})
 	}
+
+	return append(out, o.downloaded()...)
+}
+
+// downloaded lists the runtimes in lockfiles. The check of the store reports damaged ones.
+func (o *doctorOptions) downloaded() (out []finding) {
+	_ = o.eachLocked(func(_ store.Project, _ core.Name, e *store.Locked) {
+		for _, r := range e.RuntimesHere() {
+			f := finding{Name: r.Name, Status: fine, Text: app.Short(r.Version) + ", downloaded by mcpm"}
+			if slices.ContainsFunc(out, func(known finding) bool { return known.Name == f.Name && known.Text == f.Text }) {
+				continue
+			}
+
+			if _, err := o.Packages().OpenRuntime(r, false); err == nil {
+				out = append(out, f)
+			}
+		}
+	})
 
 	return out
 }
@@ -79,13 +99,11 @@ func (o *doctorOptions) runtime(ctx context.Context, r runtime, who []string) fi
 			f.Status, f.Text = fine, version
 			return f
 		}
-
-		break
 	}
 
 	switch {
 	case len(who) > 0 && f.Text == "":
-		f.Status, f.Text, f.Hint = problem, fmt.Sprintf("not found, %s: %s", r.what, core.List(who)), "install it, and add it to PATH"
+		f.Status, f.Text, f.Hint = problem, fmt.Sprintf("not found, %s: %s", r.what, core.List(who)), packages.HowToGet[r.name]
 	case len(who) > 0:
 		f.Status = problem
 	case f.Text == "":
@@ -108,6 +126,11 @@ func (o *doctorOptions) needed() map[string][]string {
 	_ = o.eachLocked(func(_ store.Project, name core.Name, e *store.Locked) {
 		for i := range e.Artifacts {
 			kind := kindOf(&e.Artifacts[i])
+			if slices.ContainsFunc(e.RuntimesHere(), func(r *store.Runtime) bool { return kind == startedBy+r.Name }) ||
+				(e.Artifacts[i].Tree != nil && e.RuntimeOf(e.Artifacts[i].Tree) != nil) {
+				continue // It needs nothing of this machine.
+			}
+
 			if all[kind] == nil {
 				all[kind] = map[string]bool{}
 			}
