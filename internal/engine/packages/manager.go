@@ -55,6 +55,7 @@ type Manager struct {
 
 	ages   sync.Map // ages has the result of releaseAges by the type of package.
 	offers offers
+	locked sync.Map // locked has the versions that Accept saw, by the name of the server.
 	noted  sync.Map
 	line   line
 }

@@ -3,6 +3,7 @@ package packages
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -19,9 +20,9 @@ func (pm *Manager) Offer(ctx context.Context, name core.Name) (*resolve.Offer, e
 
 	switch kind, identifier := name.Package(); kind {
 	case core.NPMPackage:
-		return o, pm.offerNPM(ctx, o, identifier)
+		return o, pm.addLost(o, pm.offerNPM(ctx, o, identifier))
 	case core.PyPIPackage:
-		return o, pm.offerPyPI(ctx, o, identifier)
+		return o, pm.addLost(o, pm.offerPyPI(ctx, o, identifier))
 	}
 
 	version, err := pm.currentVersion(ctx, name)
@@ -77,7 +78,7 @@ func (pm *Manager) offerNPM(ctx context.Context, o *resolve.Offer, identifier st
 		v := resolve.Version{Version: r.Version, State: core.Published, PublishedAt: r.Published}
 
 		switch {
-		case r.TooNew != nil:
+		case r.TooNew != nil && !(r.Lockable && pm.isLocked(o.Name, r.Version)):
 			v.State = resolve.TooNew
 			if r.Version == tags["latest"] {
 				held = r.TooNew
@@ -113,7 +114,7 @@ func (pm *Manager) offerPyPI(ctx context.Context, o *resolve.Offer, identifier s
 		v := resolve.Version{Version: r.Version, State: core.Published}
 
 		switch {
-		case r.TooNew != nil:
+		case r.TooNew != nil && !(r.Lockable && pm.isLocked(o.Name, r.Version)):
 			v.State = resolve.TooNew
 			if i == 0 {
 				held = r.TooNew
@@ -132,6 +133,36 @@ func (pm *Manager) offerPyPI(ctx context.Context, o *resolve.Offer, identifier s
 	return pm.explainHeld(o, held)
 }
 
+// lockedVersions returns the versions of a package in the lockfile of this command.
+func (pm *Manager) lockedVersions(name core.Name) []string {
+	versions, _ := pm.locked.Load(name)
+	list, _ := versions.([]string)
+
+	return list
+}
+
+func (pm *Manager) isLocked(name core.Name, version string) bool {
+	return slices.Contains(pm.lockedVersions(name), version)
+}
+
+// addLost adds the locked versions that a registry no longer has, so that other servers of the project can still be changed.
+// err is the result of asking the registry.
+func (pm *Manager) addLost(o *resolve.Offer, err error) error {
+	locked := pm.lockedVersions(o.Name)
+	if len(locked) == 0 || (err != nil && core.KindOf(err) != core.NotFound) {
+		return err
+	}
+
+	for _, version := range locked {
+		if !slices.ContainsFunc(o.Versions, func(v resolve.Version) bool { return v.Version == version }) {
+			o.Versions = append(o.Versions, resolve.Version{Version: version, State: core.Published})
+			pm.noteOnce(fmt.Sprintf("The registry no longer offers %s %s, so other machines cannot install it.", o.Name, version))
+		}
+	}
+
+	return nil
+}
+
 // explainHeld says why the latest version is not offered, since the setting may belong to another program. held is the
 // reason, or nil. It is the result if no version is left.
 func (pm *Manager) explainHeld(o *resolve.Offer, held error) error {
@@ -140,7 +171,9 @@ func (pm *Manager) explainHeld(o *resolve.Offer, held error) error {
 		return held
 	}
 
-	pm.noteOnce(known.Message + ": " + known.Hint + ".")
+	if len(pm.lockedVersions(o.Name)) == 0 {
+		pm.noteOnce(known.Message + ": " + known.Hint + ".")
+	}
 
 	return nil
 }

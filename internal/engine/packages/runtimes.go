@@ -58,13 +58,21 @@ type offers struct {
 	failed   map[string]error // failed has the errors of sources, which take seconds each time.
 }
 
-// Accept makes the runtimes of a lockfile count as available, since they are installed with it.
+// Accept makes what a lockfile has count as available: its runtimes, and its versions despite the waiting times of npm and uv.
 func (pm *Manager) Accept(lock *store.Lockfile) {
 	pm.offers.mu.Lock()
 	defer pm.offers.mu.Unlock()
 
-	for _, name := range lock.Names() {
-		pm.offers.accepted = append(pm.offers.accepted, lock.Servers[name].RuntimesHere()...)
+	versions := map[core.Name][]string{}
+
+	for _, id := range lock.Names() {
+		e := lock.Servers[id]
+		versions[e.Of(id)] = append(versions[e.Of(id)], e.Version)
+		pm.offers.accepted = append(pm.offers.accepted, e.RuntimesHere()...)
+	}
+
+	for name, list := range versions {
+		pm.locked.Store(name, list)
 	}
 }
 
@@ -246,7 +254,7 @@ func (pm *Manager) downloadRuntime(ctx context.Context, h store.Home, r *store.R
 	}
 
 	if err != nil {
-		return errors.Join(err, b.Discard())
+		return cmp.Or(err, b.Discard())
 	}
 
 	note, err := json.Marshal(TreeNote{Type: "runtime", Name: r.Name, Version: r.Version, Platform: source.Platform, Runtime: r})

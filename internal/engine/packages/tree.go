@@ -1,11 +1,11 @@
 package packages
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"os"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -43,7 +43,7 @@ func (pm *Manager) fetchTree(ctx context.Context, h store.Home, art *store.Artif
 
 	note, digest, err := pm.fill(ctx, b, id, art, doc, r)
 	if err != nil {
-		return errors.Join(err, b.Discard())
+		return cmp.Or(err, b.Discard())
 	}
 
 	setFiles(art, note.Platform, digest)

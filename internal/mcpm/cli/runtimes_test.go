@@ -46,7 +46,10 @@ func worldWithNode(t *testing.T, m *toolchaintest.Mirror, version string) *world
 func (w *world) expect(input, line string, code int, says string) {
 	w.t.Helper()
 
-	w.input = input
+	w.input, w.width = input, 0
+	if input != "" {
+		w.width = 200 // Questions need a terminal.
+	}
 
 	got, out, errs := w.mcpm(strings.Fields(line)...)
 	if (got != code && code >= 0) || !strings.Contains(strings.Join(strings.Fields(out+errs), " "), says) {
@@ -68,7 +71,7 @@ func TestDownloadNode(t *testing.T) {
 		t.Error("the mirror was asked without consent")
 	}
 
-	w.expect("n\nn\n", install, 1, "npm:shop needs Node.js >=998, but this machine has 20.1.0. mcpm can download Node.js 998.1.0 from 127.0.0.1")
+	w.expect("n\nn\n", install, 8, "npm:shop needs Node.js >=998, but this machine has 20.1.0. mcpm can download Node.js 998.1.0 from 127.0.0.1")
 	w.expect("y\ny\n", install, 0, "Downloaded Node.js 998.1.0")
 	w.expect("y\n", "install npm:other --no-hosts --no-start", 0, "Installed 1 server")
 	w.expect("", "cache ls", 0, "node 998.1.0 runtime 1 file")
@@ -104,7 +107,7 @@ func TestNodeWithoutSource(t *testing.T) {
 	w.expect("", "install npm:shop --no-hosts --no-start --yes", 0, "set nodeMirror in ~/.mcpmrc")
 
 	w.write("shop/.mcpmrc", `{"nodeMirror": "http://127.0.0.1:1"}`)
-	w.expect("", "list", 5, "not allowed in projects")
+	w.expect("", "list", 4, "not allowed in projects")
 }
 
 // TestReleaseAgeOfNPM: the waiting time limits the choice and says so, and does not refuse what is locked.
@@ -136,16 +139,16 @@ func TestReleaseAgeOfNPM(t *testing.T) {
 	w := newWorld(t)
 	w.vars["npm_config_registry"] = web.URL
 
-	w.expect("", "install npm:locked"+flags, 0, "+ npm:locked 1.0.0")
+	w.expect("", "install npm:locked"+flags, 0, "-> npm:locked 1.0.0")
 	w.write("home/.npmrc", "min-release-age=7\nmin-release-age-exclude[]=own\n")
-	w.expect("", "install npm:shop"+flags, 0, "+ npm:shop 0.9.0")
+	w.expect("", "install npm:shop"+flags, 0, "-> npm:shop 0.9.0")
 	w.expect("", "install npm:other"+flags, 0, "which is too new: your setting min-release-age of npm does not allow it")
-	w.expect("", "install npm:own"+flags, 0, "+ npm:own 1.0.0")
+	w.expect("", "install npm:own"+flags, 0, "-> npm:own 1.0.0")
 	w.expect("", "cache clean --yes", 0, "Removed")
 	w.expect("", "ci", 0, "match the lockfile")
 
 	w.vars["MCPM_MINIMUM_RELEASE_AGE_EXCLUDE"] = "npm:urgent"
-	w.expect("", "install npm:urgent"+flags, 0, "+ npm:urgent 1.0.0")
+	w.expect("", "install npm:urgent"+flags, 0, "-> npm:urgent 1.0.0")
 }
 
 // TestHostOfURLDependency: the user sees the host before anything of the server is kept, whichever way it is described.
@@ -173,7 +176,24 @@ func TestHostOfURLDependency(t *testing.T) {
 
 	says := "includes code that is in no package registry: jq-web from " + web.Listener.Addr().String() + "."
 
-	w.expect("n\n", "install npm:shop --no-hosts --no-start", 1, says+" Install?")
-	w.expect("y\nn\n", "install @acme/postgres@1.4.0 --no-hosts --no-start", 1, says+" Continue?")
+	w.expect("n\n", "install npm:shop --no-hosts --no-start", 8, says+" Install?")
+	w.expect("y\nn\n", "install @acme/postgres@1.4.0 --no-hosts --no-start", 8, says+" Continue?")
 	w.expect("", "install @acme/postgres@1.4.0 --no-hosts --no-start --yes", 0, says)
+}
+
+func TestRegistryLostALockedPackage(t *testing.T) {
+	const flags = " --yes --no-hosts --no-start"
+
+	w := newWorld(t)
+	w.expect("", "install npm:first"+flags, 0, "Installed")
+
+	routes := http.NewServeMux()
+	routes.Handle("/", npmtest.Handler(npmtest.Program))
+	routes.Handle("/first", http.NotFoundHandler())
+
+	web := httptest.NewServer(routes)
+	defer web.Close()
+
+	w.vars["npm_config_registry"] = web.URL
+	w.expect("", "install npm:second"+flags, 0, "The registry no longer offers npm:first 1.0.0")
 }

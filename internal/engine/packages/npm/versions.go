@@ -12,6 +12,7 @@ type Release struct {
 	Version    string
 	Deprecated bool
 	TooNew     error     // TooNew says why the version is not allowed yet, or is nil.
+	Lockable   bool      // Lockable means that the version may stay in a lockfile, even if it is too new to be chosen.
 	Published  time.Time // Published is zero if it was not asked for.
 }
 
@@ -29,6 +30,7 @@ func (e *Engine) Releases(ctx context.Context, name string) (tags map[string]str
 			release := Release{Version: version, Deprecated: bool(m.Deprecated), Published: p.Time[version]}
 			if !p.oldEnough(version, r.by) {
 				release.TooNew = p.tooNew(version, r.by.strictest(name))
+				release.Lockable = p.oldEnough(version, preferences{before: r.by.before})
 			}
 
 			list = append(list, release)

@@ -9,9 +9,10 @@ import (
 
 // Release is a version that the index offers.
 type Release struct {
-	Version string
-	Yanked  bool
-	TooNew  error // TooNew says why the version is not allowed yet, or is nil.
+	Version  string
+	Yanked   bool
+	TooNew   error // TooNew says why the version is not allowed yet, or is nil.
+	Lockable bool  // Lockable means that the version may stay in a lockfile, even if it is too new to be chosen.
 }
 
 // Releases returns the versions of a project: final ones before prereleases, and the highest first.
@@ -26,7 +27,7 @@ func (e *Engine) Releases(ctx context.Context, name string) ([]Release, error) {
 	for _, r := range p.releases {
 		release := Release{Version: r.version.String(), Yanked: r.yanked}
 		if !slices.ContainsFunc(append([]*file{r.first()}, r.wheels...), func(f *file) bool { return !f.late && f.heldBy == "" }) {
-			release.TooNew = tooNew(p, r)
+			release.TooNew, release.Lockable = tooNew(p, r), !r.first().late
 		}
 
 		list = append(list, release)
