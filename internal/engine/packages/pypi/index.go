@@ -1,6 +1,7 @@
 package pypi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -174,7 +175,24 @@ func (x *indexes) page(ctx context.Context, index Index, name string) (*page, er
 		return &page{files: files}, err
 	}
 
-	raw, at, err := x.get(ctx, fetch.Request{URL: strings.TrimSuffix(index.URL, "/") + "/" + name + "/", Accept: accepted, Header: index.Header})
+	base := strings.TrimSuffix(index.URL, "/")
+
+	p, err := x.pageBelow(ctx, index, base, name)
+	if err != nil || strings.HasSuffix(base, "simple") || (p != nil && slices.ContainsFunc(p.files, func(f *file) bool { return isOf(name, f.name) })) {
+		return p, err
+	}
+
+	// devpi lets pip and uv leave out the end of its address, and recognizes them by their names.
+	other, err := x.pageBelow(ctx, index, base+"/+simple", name)
+	if fetch.Status(err)/100 == 4 {
+		err = nil
+	}
+
+	return cmp.Or(other, p), err
+}
+
+func (x *indexes) pageBelow(ctx context.Context, index Index, base, name string) (*page, error) {
+	raw, at, err := x.get(ctx, fetch.Request{URL: base + "/" + name + "/", Accept: accepted, Header: index.Header})
 
 	switch known, _ := errors.AsType[*core.Error](err); {
 	case core.KindOf(err) == core.NotFound || slices.Contains(index.Absent, fetch.Status(err)):

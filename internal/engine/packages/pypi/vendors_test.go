@@ -228,3 +228,16 @@ func TestMissingProjectNamesItsUser(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestDevpiWithoutSimple(t *testing.T) {
+	routes := http.NewServeMux()
+	routes.Handle("/root/team/+simple/", http.StripPrefix("/root/team", world{"a 1.0": {}}))
+	routes.Handle("/files/", world{"a 1.0": {}})
+
+	e, at := serve(t, routes)
+	e.Indexes[0].URL = strings.TrimSuffix(at, "simple") + "root/team/"
+
+	if _, err := e.Resolve(t.Context(), Package{Name: "a"}); err != nil {
+		t.Error(err)
+	}
+}
