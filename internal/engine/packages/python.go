@@ -70,12 +70,12 @@ func (t Tools) Python(ctx context.Context, version string) (Python, error) {
 		}
 	}
 
-	e := core.Errorf(core.NotFound, "a PyPI package needs %s, which is not installed", strings.TrimSpace("Python "+version)).WithHint("%s", HowToGet["python"])
-	if known, ok := errors.AsType[*core.Error](broken); ok {
-		e.Issues = append([]core.Issue{{Message: known.Message}}, known.Issues...)
+	if known, ok := errors.AsType[*core.Error](broken); ok && version == "" {
+		return Python{}, known.WithHint("%s", HowToGet["python"])
 	}
 
-	return Python{}, e
+	return Python{}, core.Errorf(core.NotFound, "a PyPI package needs %s, which is not installed", strings.TrimSpace("Python "+version)).
+		WithHint("%s", HowToGet["python"])
 }
 
 func (t Tools) pythonAt(ctx context.Context, command ...string) (Python, error) {

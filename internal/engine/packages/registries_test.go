@@ -19,7 +19,7 @@ import (
 )
 
 // zod is the answer of all registries.
-const zod = `{"name": "zod", "versions": {"1.0.0": {"name": "zod", "version": "1.0.0"}}}`
+const zod = `{"name": "zod", "versions": {"1.0.0": {"name": "zod", "version": "1.0.0", "os": ["aix"], "dist": {"integrity": "` + sri + `"}}}}`
 
 // registries starts registries that need something of the user, and returns the values for settings: their addresses by
 // name, and files with certificates.
@@ -121,7 +121,7 @@ func TestSettingsOfNPM(t *testing.T) {
 
 		environ := []string{values.Replace(tt.environ), "npm_config_globalconfig=" + filepath.Join(home, "none")}
 		c := npm.ReadConfig(environ, home, "")
-		e := &npm.Engine{Fetch: client(t, c.Options(environ)), Config: c}
+		e := &npm.Engine{Fetch: client(t, c.Options(environ)), Config: c, Host: npm.Host{OS: "linux"}}
 
 		if _, err := e.Resolve(t.Context(), "zod", "1.0.0"); differs(err, tt.want) {
 			t.Errorf("%s %s: %v, want %q", tt.npmrc, tt.environ, err, tt.want)
