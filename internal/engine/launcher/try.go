@@ -13,7 +13,6 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/transport"
-	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 )
 
@@ -86,7 +85,7 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 		return false, in.StartError(l.Server, err)
 	}
 
-	_ = store.WriteCache(mark, []byte(values.TextOf(ToolNames(r.Capabilities)))) // If the write fails, the server is only started once more.
+	ln.KeepAnswer(in.Locked, r.Capabilities)
 
 	return true, nil
 }

@@ -205,6 +205,7 @@ func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest,
 	spec := m.Servers[first.key]
 	spec.Capabilities = manifest.Declare(first.report.Capabilities)
 	m.Servers[first.key] = spec
+	t.keepAnswer(m, e, first)
 
 	return nil
 }

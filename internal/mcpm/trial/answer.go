@@ -1,0 +1,21 @@
+package trial
+
+import (
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+)
+
+// keepAnswer spares the installation a second start if that could not differ from the first: the server missed nothing, and
+// gets no files that it did not have. m must be complete.
+func (t *Trial) keepAnswer(m *manifest.Manifest, e *store.Locked, first *outcome) {
+	missed := first.needs.Network != nil || first.needs.Subprocess || len(first.needs.Filesystem)+len(first.refused) > 0
+	if s, err := t.Launcher.Settings(); err != nil || s.Contained || missed || (m.Permissions != nil && len(m.Permissions.Filesystem) > 0) {
+		return
+	}
+
+	entry := *e
+	entry.Manifest = digest.SHA256(m.Canonical())
+
+	t.Launcher.KeepAnswer(&entry, first.report.Capabilities)
+}
