@@ -81,6 +81,7 @@ func (c *comparison) firstStart(ctx context.Context, program, name string) (firs
 
 	command := func(args ...string) *exec.Cmd {
 		cmd := exec.CommandContext(ctx, program, args...)
+
 		cmd.Dir, cmd.Env = filepath.Join(dir, "project"), append(c.environ(filepath.Join(dir, "home")), "MCPM_SANDBOX=")
 
 		return cmd

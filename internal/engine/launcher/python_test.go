@@ -69,6 +69,7 @@ func TestStandardLibraryIsNotCompiledAgain(t *testing.T) {
 	}
 
 	cmd := exec.Command("python3", args...)
+
 	cmd.Env = append(os.Environ(), "PYTHONPYCACHEPREFIX="+cache, "PYTHONDONTWRITEBYTECODE=")
 
 	if out, err := cmd.CombinedOutput(); err != nil {

@@ -19,7 +19,7 @@ import (
 )
 
 // zod is the answer of all registries.
-const zod = `{"name": "zod", "versions": {"1.0.0": {"name": "zod", "version": "1.0.0", "os": ["aix"], "dist": {"integrity": "` + sri + `"}}}}`
+const zod = `{"name": "zod", "versions": {"1.0.0": {"name": "zod", "version": "1.0.0", "os": ["aix"], "dist": {"integrity": "sha512-x"}}}}`
 
 // registries starts registries that need something of the user, and returns the values for settings: their addresses by
 // name, and files with certificates.

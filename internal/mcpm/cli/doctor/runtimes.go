@@ -66,6 +66,7 @@ func (o *doctorOptions) downloaded() (out []finding) {
 	_ = o.eachLocked(func(_ store.Project, _ core.Name, e *store.Locked) {
 		for _, r := range e.RuntimesHere() {
 			f := finding{Name: r.Name, Status: fine, Text: app.Short(r.Version) + ", downloaded by mcpm"}
+
 			if slices.ContainsFunc(out, func(known finding) bool { return known.Name == f.Name && known.Text == f.Text }) {
 				continue
 			}

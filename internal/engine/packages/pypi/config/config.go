@@ -253,6 +253,7 @@ func (c *Config) add(m Machine, i index, s settings, stored logins) error {
 	}
 
 	u.User = nil
+
 	found := pypi.Index{Name: i.name, URL: u.String(), Flat: i.flat, Absent: i.absent}
 	if i.absent == nil && strings.HasSuffix("."+u.Hostname(), ".pytorch.org") { // Like uv, mcpm knows how this index says 404.
 		found.Absent = []int{http.StatusForbidden}
