@@ -59,9 +59,12 @@ func (t Tools) run(ctx context.Context, what, dir string, command ...string) ([]
 
 	cmd.Dir, cmd.Env = dir, t.Environ
 	cmd.WaitDelay = 5 * time.Second
+	cmd.Cancel = func() error {
+		if cmd.Process.Signal(os.Interrupt) == nil {
+			return nil
+		}
 
-	if runtime.GOOS != "windows" { // Windows has no such signal, and the default kills the program.
-		cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+		return cmd.Process.Kill() // Windows has no such signal.
 	}
 
 	var out, errs head

@@ -2,11 +2,14 @@ package upgrade
 
 import (
 	"cmp"
+	"errors"
 	"net/url"
 	"os"
 	"path/filepath"
 	"runtime/debug"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // published is set by the linker. It has the names of this release in package managers, and its homepage, in the form of a
@@ -68,4 +71,15 @@ func owner(program, names string, getenv func(string) string) *manager {
 	}
 
 	return nil
+}
+
+// withHomepage names the other place for new versions if no hub offers one. names is in the form of published.
+func withHomepage(err error, names string) error {
+	known, _ := url.ParseQuery(names)
+
+	if e, ok := errors.AsType[*core.Error](err); ok && known.Get("homepage") != "" {
+		return e.WithHint("%s", strings.TrimPrefix(e.Hint+"; new versions are also at "+known.Get("homepage"), "; "))
+	}
+
+	return err
 }

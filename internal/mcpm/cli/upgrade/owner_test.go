@@ -3,6 +3,8 @@ package upgrade
 import (
 	"strings"
 	"testing"
+
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // TestOwner: hints only have names that the release was built with.
@@ -22,6 +24,10 @@ func TestOwner(t *testing.T) {
 		if by := owner(c.program, c.names, func(string) string { return "" }); by == nil || !strings.Contains(by.command, c.want) {
 			t.Errorf("%s: %+v", c.program, by)
 		}
+	}
+
+	if e := withHomepage(core.Errorf(core.Unavailable, "no hub"), names).(*core.Error); !strings.HasSuffix(e.Hint, "at https://acme.example") {
+		t.Error(e.Hint)
 	}
 
 	if by := owner("/home/a/.local/bin/mcpm", names, func(string) string { return "" }); by != nil {

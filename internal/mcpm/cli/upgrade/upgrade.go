@@ -100,12 +100,12 @@ func (o *options) run(ctx context.Context) error {
 
 	client, err := o.ClientAt(s.Registry)
 	if err != nil {
-		return err
+		return withHomepage(err, published)
 	}
 
 	release, err := offered(ctx, client)
 	if err != nil {
-		return err
+		return withHomepage(err, published)
 	}
 
 	old := semver.Compare(release.Version, app.Version) < 0
