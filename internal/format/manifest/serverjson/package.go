@@ -28,6 +28,8 @@ var (
 // versionRE matches the versions of all registries, with those of PyPI such as "1!2.0+local".
 var versionRE = lazyregexp.New(`^[0-9A-Za-z][0-9A-Za-z.+!_~-]*$`)
 
+var distTagRE = lazyregexp.New(`^[A-Za-z][\w.-]*$`)
+
 // identifiers are the names that registries accept, including old ones that they no longer give to new packages.
 var identifiers = map[string]struct {
 	re            *lazyregexp.Regexp
@@ -107,7 +109,7 @@ func (c *checker) pkg(path string, p *model.Package) {
 	}
 
 	if _, exact := core.ParseSemVer(p.Version); p.RegistryType == model.RegistryTypeNPM && !exact &&
-		versionRE.MatchString(p.Version) && p.Version != "latest" && !LooksLikeRange(p.Version) {
+		distTagRE.MatchString(p.Version) && p.Version != "latest" && !LooksLikeRange(p.Version) {
 		c.warn(TypeLinter, path+".version", "npm-dist-tag", "%s looks like a dist-tag, which the official MCP Registry refuses; use an exact version",
 			human.Quote(p.Version))
 	}
