@@ -9,6 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
 	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 )
 
 // CompileCache is the directory for the compiled code of the servers in a tree.
@@ -72,10 +73,7 @@ func (k CompileCache) keep(s *transport.Server, language, variable string) {
 
 // Sweep removes the caches of deleted trees, and returns their size in bytes. With dry, it removes nothing.
 func Sweep(home string, trees []contentstore.Info, dry bool) (freed int64, err error) {
-	dirs, err := filepath.Glob(filepath.Join(home, "cache", "*", "*"))
-	if err != nil {
-		return 0, err
-	}
+	dirs := paths.Glob(home, "cache/*/*")
 
 	for _, dir := range dirs {
 		language, _, _ := strings.Cut(filepath.Base(filepath.Dir(dir)), "-")

@@ -20,6 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
@@ -219,10 +220,7 @@ func Python(dir, at string, r manifest.Runner) ([]string, error) {
 
 // entryOf finds a program in the entry points of all packages in a directory.
 func entryOf(dir, program string) (module, function string, err error) {
-	files, err := filepath.Glob(filepath.Join(dir, "*.dist-info", "entry_points.txt"))
-	if err != nil {
-		return "", "", err
-	}
+	files := paths.Glob(dir, "*.dist-info/entry_points.txt")
 
 	for _, file := range files {
 		raw, err := os.ReadFile(file)

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 )
 
 // StartTime is the time that a new server has to start and to list its tools.
@@ -95,7 +96,7 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 func otherRuntime(command string) string {
 	usual, name := "node", "Node.js"
 
-	if base := strings.TrimSuffix(filepath.Base(command), ".exe"); strings.HasPrefix(base, "python") {
+	if base := programs.Name(command); strings.HasPrefix(base, "python") {
 		usual, name = "python3", "Python"
 	} else if base != usual {
 		return ""

@@ -2,7 +2,6 @@ package packages
 
 import (
 	"context"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 )
 
 // Engines knows the installed versions of Node.js and Python.
@@ -105,7 +105,7 @@ func (e *Engines) versionOf(ctx context.Context, command string) string {
 		e.versions = map[string]string{}
 	}
 
-	out, err := exec.CommandContext(ctx, command, "--version").Output()
+	out, err := programs.Command(ctx, command, "--version").Output()
 	if err != nil {
 		out = nil
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/npm"
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 )
 
 // Tools runs the programs of this machine.
@@ -55,7 +56,7 @@ func (t Tools) run(ctx context.Context, what, dir string, command ...string) ([]
 	ctx, cancel := context.WithTimeout(ctx, runFor)
 	defer cancel()
 
-	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+	cmd := programs.Command(ctx, command[0], command[1:]...)
 
 	cmd.Dir, cmd.Env = dir, t.Environ
 	cmd.WaitDelay = 5 * time.Second

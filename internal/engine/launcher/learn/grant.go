@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox/mask"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/trace"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 )
 
 // Grant returns the path to propose to the user for a file that a server cannot use, or "" if there is none. That is the
@@ -58,8 +59,8 @@ func (r *Recorder) Sought(dir string) []string {
 	sought, written := map[string]bool{}, map[string]bool{}
 
 	for _, a := range r.seen {
-		rest, below := strings.CutPrefix(a.Path, dir+"/")
-		if name, _, _ := strings.Cut(rest, "/"); below && dir != "" && name != "" && nameable(name) {
+		rest, below := paths.Below(dir, a.Path)
+		if name, _, _ := strings.Cut(rest, "/"); below && name != "" && nameable(name) {
 			sought[name], written[name] = true, written[name] || a.Kind == trace.Write
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
 	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
 	"github.com/mcphub/mcphub/internal/format/pep508"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
@@ -289,10 +290,7 @@ func (w *workshop) environment() error {
 
 // writePrograms creates the programs that installed packages have as entry points, such as cmake.
 func writePrograms(site, bin string) error {
-	lists, err := filepath.Glob(filepath.Join(site, "*.dist-info", "entry_points.txt"))
-	if err != nil {
-		return err
-	}
+	lists := paths.Glob(site, "*.dist-info/entry_points.txt")
 
 	for _, list := range lists {
 		text, err := os.ReadFile(list)

@@ -12,7 +12,6 @@ import (
 	"errors"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -22,6 +21,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/release"
 	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/lib/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -251,7 +251,7 @@ func replace(ctx context.Context, program string, text []byte) error {
 	}
 	defer os.Remove(next)
 
-	if out, err := exec.CommandContext(ctx, next, "version").CombinedOutput(); err != nil {
+	if out, err := programs.Command(ctx, next, "version").CombinedOutput(); err != nil {
 		return core.Errorf(core.Malformed, "the new mcpm does not start here, so this one stays: %v: %.200s", err, out)
 	}
 

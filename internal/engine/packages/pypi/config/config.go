@@ -18,6 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi"
 	"github.com/mcphub/mcphub/internal/engine/packages/releaseage"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 	"golang.org/x/net/http/httpproxy"
 )
@@ -303,11 +304,7 @@ func (m Machine) home(elem ...string) string {
 
 // path returns a path in a setting, in which "~" is the home directory.
 func (m Machine) path(path string) string {
-	if rest, ok := strings.CutPrefix(path, "~/"); ok && m.Home != "" {
-		return m.home(rest)
-	}
-
-	return path
+	return paths.FromHome(m.Home, path)
 }
 
 // etc returns a path in the directory with settings for all users.
