@@ -11,6 +11,10 @@ func PathInWords(path string) string {
 		return "~/" + rest
 	}
 
+	if rest, ok := strings.CutPrefix(path, "${workspace}/"); ok && rest != ".." {
+		return rest + " in your current folder"
+	}
+
 	if file, ok := strings.CutSuffix(path, "/.."); ok {
 		if name := soleVariable(file); name != "" {
 			return "the directory that contains " + name

@@ -9,14 +9,15 @@ import (
 
 func TestInWords(t *testing.T) {
 	for path, want := range map[string]string{
-		"/srv/data":        "/srv/data",
-		"${HOME}":          "your home directory",
-		"${HOME}/notes":    "~/notes",
-		"${workspace}":     "your current folder",
-		"${directory}":     "the path you set as directory",
-		"${directory}/sub": "${directory}/sub",
-		"${FILE}/..":       "the directory that contains FILE",
-		"${not a name}":    "${not a name}",
+		"/srv/data":          "/srv/data",
+		"${HOME}":            "your home directory",
+		"${HOME}/notes":      "~/notes",
+		"${workspace}":       "your current folder",
+		"${workspace}/a.pdf": "a.pdf in your current folder",
+		"${directory}":       "the path you set as directory",
+		"${directory}/sub":   "${directory}/sub",
+		"${FILE}/..":         "the directory that contains FILE",
+		"${not a name}":      "${not a name}",
 	} {
 		if got := manifest.PathInWords(path); got != want {
 			t.Errorf("path %s: got %q, want %q", path, got, want)
