@@ -3,6 +3,7 @@ package learn
 import (
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 )
@@ -23,30 +24,15 @@ func (h Host) Outcome() string {
 
 // Allow returns the arguments of mcpm allow for these permissions.
 func (l *Learned) Allow() string {
-	var flags []string
+	var flags strings.Builder
 
-	add := func(kind, value string) { flags = append(flags, " "+shell.Quote(kind+"="+value)) }
-
-	if l.Permissions.Network != nil {
-		for _, rule := range l.Permissions.Network.Outbound {
-			add("net", rule)
-		}
-	}
-
-	for _, f := range l.Permissions.Filesystem {
-		path := f.Path
-		for name, short := range map[string]string{"${workspace}": ".", "${HOME}": "~"} {
-			if rest, ok := strings.CutPrefix(path, name); ok {
-				path = short + rest
-			}
+	for _, g := range sandboxpolicy.GrantsFor(&l.Permissions) {
+		for name, short := range map[string]string{"=${workspace}": "=.", "=${HOME}": "=~"} {
+			g = strings.Replace(g, name, short, 1)
 		}
 
-		add(f.Access, path)
+		flags.WriteString(" " + shell.Quote(g))
 	}
 
-	if l.Permissions.Subprocess {
-		flags = append(flags, " subprocess")
-	}
-
-	return strings.Join(flags, "")
+	return flags.String()
 }

@@ -43,6 +43,25 @@ type Machine struct {
 // Grants are the permissions that the user added, each "KIND=VALUE" or "subprocess".
 type Grants []string
 
+// GrantsFor returns the grants that allow the hosts, files, and programs of permissions.
+func GrantsFor(p *manifest.Permissions) (out Grants) {
+	if p.Network != nil {
+		for _, rule := range p.Network.Outbound {
+			out = append(out, "net="+rule)
+		}
+	}
+
+	for _, f := range p.Filesystem {
+		out = append(out, f.Access+"="+f.Path)
+	}
+
+	if p.Subprocess {
+		out = append(out, "subprocess")
+	}
+
+	return out
+}
+
 // Waived returns the aspects that the sandbox doesn't have to enforce if the machine cannot (sandbox.Aspects).
 func (g Grants) Waived() []string {
 	var out []string

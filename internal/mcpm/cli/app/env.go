@@ -45,6 +45,7 @@ type Env struct {
 	Now      func() time.Time
 	HTTP     *http.Client // HTTP is nil for the default client.
 	Files    [3]*os.File  // Files has stdin, stdout, and stderr, for servers that get them directly.
+	Assisted bool         // Assisted means that mcpm mcp runs the command, so the user has answered before its output exists.
 
 	Browse func(url string) error // Browse opens a URL in the browser.
 	// Keychain opens the system keychain for a service; it calls waiting if the user has to unlock it. It is nil if

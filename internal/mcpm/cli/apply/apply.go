@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/store/projectlock"
 	"github.com/mcphub/mcphub/internal/format/resolve"
@@ -31,12 +32,13 @@ type Plan struct {
 	listed map[core.Name]int // listed counts the tools of the servers that were started.
 
 	sandboxes *Sandboxes
+	proposals map[core.Name]sandboxpolicy.Grants // proposals has what mcpm proposed beyond the manifests.
 }
 
 // NewPlan reads the selected mcp.json files. The hub counts downloads under command, if the user has enabled analytics.
 func NewPlan(a *app.App, scope *workspaces.Selection, command string) (*Plan, error) {
 	plan, err := a.Installer().NewPlan(scope, command, func(lock *store.Lockfile) *trial.Trial { return a.Trial(scope.Owner, lock) })
-	return &Plan{Plan: plan, setups: map[core.Name]*setup{}, listed: map[core.Name]int{}}, err
+	return &Plan{Plan: plan, setups: map[core.Name]*setup{}, listed: map[core.Name]int{}, proposals: map[core.Name]sandboxpolicy.Grants{}}, err
 }
 
 // LockProject waits until no other command changes the project.

@@ -56,7 +56,12 @@ func (o *Options) consent(ctx context.Context, a *app.App, pl *Plan) error {
 
 	for i, st := range asking {
 		if st.Previous == nil {
-			showNew(a, st, origins[i], pl.confined(a, st))
+			shown, err := o.withProposal(ctx, a, pl, st)
+			if err != nil {
+				return err
+			}
+
+			showNew(a, shown, origins[i], pl.confined(a, st))
 		} else {
 			showChange(ctx, a, st, pl.confined(a, st))
 		}

@@ -53,6 +53,10 @@ func (o *Options) Execute(ctx context.Context, a *app.App, pl *Plan) error {
 		return err
 	}
 
+	if err := pl.grantProposals(o.ProjectLock.Home); err != nil {
+		return err
+	}
+
 	if err := o.setUp(ctx, a, pl); err != nil {
 		return err
 	}
@@ -94,6 +98,7 @@ type installedJSON struct {
 	Version  string            `json:"version"`
 	Previous string            `json:"previous,omitempty"`
 	By       string            `json:"publisher,omitempty"` // By is the publisher in the lockfile.
+	Registry string            `json:"registry,omitempty"`  // Registry is the hub or catalog that describes it, as in the lockfile.
 	Asks     []permissions.Ask `json:"asks"`
 	Tools    int               `json:"tools"`
 	Members  []string          `json:"members,omitempty"` // Members holds the workspace members that depend on it.
@@ -286,7 +291,7 @@ func (pl *Plan) answer(changes []hostconfig.Change, dryRun bool, seconds float64
 			Name: st.ID().String(), Version: st.Version, By: pl.Next.Servers[st.ID()].Publisher,
 			Asks: permissions.Of(st.New.Manifest), Tools: pl.toolCount(st), Members: pl.Next.Servers[st.ID()].Members,
 		}
-		j.Verified, j.Security = st.New.Trust.Logged != nil, st.New.Security
+		j.Registry, j.Verified, j.Security = st.New.Registry, st.New.Trust.Logged != nil, st.New.Security
 
 		if st.Name != st.ID() {
 			j.Server = st.Name.String()

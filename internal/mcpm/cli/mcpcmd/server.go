@@ -88,7 +88,7 @@ func (o *options) verb(ctx context.Context, args ...string) said {
 
 	env := *o.Env
 	env.IO = &term.IO{In: strings.NewReader(""), Out: &out, Err: &err}
-	env.Files = [3]*os.File{}
+	env.Files, env.Assisted = [3]*os.File{}, true
 
 	if o.Registry != "" {
 		args = append([]string{"--registry", o.Registry}, args...)
