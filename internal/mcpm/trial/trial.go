@@ -301,7 +301,7 @@ func (t *Trial) once(ctx context.Context, name core.Name, m *manifest.Manifest, 
 		return o, nil
 	}
 
-	sandboxpolicy.SetPath(l.Server, ln.Getenv("PATH"))
+	sandboxpolicy.RestorePath(l.Server, ln.Getenv("PATH"))
 
 	h, err := ln.Home()
 	if err != nil {

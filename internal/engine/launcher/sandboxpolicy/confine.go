@@ -212,6 +212,14 @@ func SetPath(s *transport.Server, path string) {
 	s.Env = append(s.Env, "PATH="+path)
 }
 
+// RestorePath gives a server without a PATH one, so that a trace sees which programs it would start. Other servers keep
+// theirs, which has their runtime and the programs of their packages.
+func RestorePath(s *transport.Server, path string) {
+	if slices.Contains(s.Env, "PATH="+nowhere) {
+		SetPath(s, path)
+	}
+}
+
 // authorities are variables with certificates of a company's network.
 var authorities = []string{"SSL_CERT_FILE", "SSL_CERT_DIR", "NODE_EXTRA_CA_CERTS", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"}
 

@@ -32,7 +32,7 @@ func (o *runOptions) learn(in *launcher.Installed, s *transport.Server) (*learni
 	}
 
 	if s.Sandbox.Container == nil {
-		sandboxpolicy.SetPath(s, o.Getenv("PATH"))
+		sandboxpolicy.RestorePath(s, o.Getenv("PATH"))
 	}
 
 	l := &learning{runOptions: o, in: in, server: s}
