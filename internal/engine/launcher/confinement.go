@@ -172,7 +172,7 @@ func (ln *Launcher) checkArguments(in *Installed, s *transport.Server) {
 
 	words := slices.Clone(s.Args)
 	for _, kv := range s.Env {
-		if name, value, _ := strings.Cut(kv, "="); name != "HOME" && name != "TMPDIR" && name != "PATH" {
+		if name, value, _ := strings.Cut(kv, "="); !slices.Contains([]string{"HOME", "TMPDIR", "PATH", "PYTHONPATH", "PYTHONPYCACHEPREFIX"}, name) {
 			words = append(words, value)
 		}
 	}

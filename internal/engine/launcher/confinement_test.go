@@ -2,11 +2,14 @@ package launcher
 
 import (
 	"bytes"
+	"os"
 	"strings"
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 )
@@ -32,5 +35,21 @@ func TestDenied(t *testing.T) {
 		if !strings.Contains(warning, "blocked a connection from @acme/db to db.example:5432: it is in a private network") || hint != want {
 			t.Errorf("%q: %q, want %q", missing, said.String(), want)
 		}
+	}
+}
+
+func TestInheritedPathIsNoArgument(t *testing.T) {
+	var said bytes.Buffer
+
+	dir, err := os.Getwd()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	ln := &Launcher{OS: "linux", Report: progress.To(&said)}
+	ln.checkArguments(&Installed{Name: "db"}, &transport.Server{Env: []string{"PYTHONPATH=" + dir}, Sandbox: &sandbox.Spec{}})
+
+	if said.Len() > 0 {
+		t.Error(said.String())
 	}
 }

@@ -35,6 +35,9 @@ const (
 	weakest     = 0.15 // weakest is the share of the best score below which a match is left out.
 )
 
+// Incomplete starts the notice of a search for which the official registry failed.
+const Incomplete = "the results may be incomplete: "
+
 // position is the cursor of a page.
 type position struct {
 	Query  wire.SearchQuery
@@ -205,7 +208,7 @@ func (p *Public) searchOfficial(ctx context.Context, text string, filter core.La
 	}
 
 	if err := group.Wait(); err != nil {
-		notice = "the results may be incomplete: " + err.Error()
+		notice = Incomplete + err.Error()
 	} else if i := slices.Index(more, true); i >= 0 {
 		notice = fmt.Sprintf("the official MCP Registry has more names with %q than the %d that were compared; use a more specific word", words[i], pageSize)
 	}

@@ -44,9 +44,20 @@ var agents = []string{"claude", "codex", "gemini", "amp", "qwen", "droid", "copi
 // editors have the option --add-mcp.
 var editors = []string{"code", "code-insiders", "codium", "cursor", "windsurf"}
 
+// programName returns the program that a word starts. It returns "" for a server, package, or URL, whose last part may be
+// called like a program: @acme/git.
+func programName(word string) string {
+	if _, err := hubName(word); (err == nil && strings.Contains(word, "/")) || prefixed(word) ||
+		strings.Contains(word, "://") || strings.HasPrefix(word, "@") || strings.HasPrefix(word, "git@") || webLike(word) {
+		return ""
+	}
+
+	return programs.Name(word)
+}
+
 // isProgram reports whether a word is a program whose commands this package reads.
 func isProgram(word string) bool {
-	name := programs.Name(word)
+	name := programName(word)
 
 	return program(name) != nil || slices.Contains(agents, name) || slices.Contains(editors, name) || slices.Contains([]string{"env", "cmd", "mcpm"}, name)
 }
@@ -68,12 +79,12 @@ func addsServer(words []string) bool {
 func command(words []string) ([]Server, error) {
 	words = withoutPrompt(words)
 
-	switch name := programs.Name(words[0]); {
+	switch name := programName(words[0]); {
 	case len(words) > maxWords:
 		return nil, core.Errorf(core.TooLarge, "the command has %d words; at most %d are allowed", len(words), maxWords)
 	case name == "mcpm" && len(words) > 2 && slices.Contains([]string{"install", "i", "add"}, words[1]):
 		rest := slices.DeleteFunc(slices.Clone(words[2:]), func(w string) bool { return w == "-g" || w == "--global" || w == "-y" || w == "--yes" })
-		if len(rest) > 0 && programs.Name(rest[0]) != "mcpm" {
+		if len(rest) > 0 && programName(rest[0]) != "mcpm" {
 			return Parse(rest)
 		}
 	case slices.Contains(editors, name):

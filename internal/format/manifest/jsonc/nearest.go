@@ -1,6 +1,7 @@
 package jsonc
 
 import (
+	"slices"
 	"sort"
 	"strings"
 
@@ -31,12 +32,18 @@ func Nearest(s string, words []string) string {
 			continue // The lengths differ too much.
 		}
 
-		if d := core.EditDistance(lower, strings.ToLower(w)); d < bestDist {
+		d := core.EditDistance(lower, strings.ToLower(w))
+		if d < bestDist || (d == bestDist && best != "" && sameLetters(s, w) && !sameLetters(s, best)) {
 			best, bestDist = w, d
 		}
 	}
 
 	return best
+}
+
+// sameLetters reports whether words differ only in the order of their letters, which is the most common typo.
+func sameLetters(a, b string) bool {
+	return slices.Equal(slices.Sorted(slices.Values([]rune(fold(a)))), slices.Sorted(slices.Values([]rune(fold(b)))))
 }
 
 var separators = strings.NewReplacer("-", "", "_", "")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -150,7 +151,7 @@ func (a *App) newPublic() *catalog.Public {
 
 	if s, err := a.Settings(); err == nil && s.OfficialRegistry != store.None {
 		if p.Offline = a.Offline; !a.Offline {
-			p.Official = a.service(core.OriginName(store.Official), s.OfficialRegistry, "MCPM_OFFICIAL_REGISTRY")
+			p.Official = a.service(core.OriginName(store.Official), strings.TrimSuffix(s.OfficialRegistry, "/v0.1"), "MCPM_OFFICIAL_REGISTRY")
 		}
 	}
 
@@ -169,7 +170,7 @@ func (a *App) OSV() (*webapi.Client, error) {
 			WithHint("remove this setting, or use a hub: --registry URL")
 	}
 
-	return a.service("OSV", s.OSV, "MCPM_OSV"), nil
+	return a.service("OSV", strings.TrimSuffix(s.OSV, "/v1"), "MCPM_OSV"), nil
 }
 
 func (a *App) service(name, base, setting string) *webapi.Client {

@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/policy"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
 	"github.com/spf13/cobra"
 )
@@ -40,6 +41,8 @@ func NewList(a *app.App) *cobra.Command {
 	return c
 }
 
+const switchedOff = "switched off"
+
 // listed is one row of the table.
 type listed struct {
 	Name     core.Name `json:"-"`
@@ -52,8 +55,9 @@ type listed struct {
 	Registry string    `json:"registry,omitempty"`
 	Hosts    []string  `json:"hosts"`
 	Tools    int       `json:"tools"`
-	Tokens   int       `json:"tokens,omitempty"` // Tokens is the estimate for the definitions of the tools.
-	Member   string    `json:"member,omitempty"` // Member is the directory of the workspace member that depends on it.
+	Tokens   int       `json:"tokens,omitempty"`   // Tokens is the estimate for the definitions of the tools.
+	Member   string    `json:"member,omitempty"`   // Member is the directory of the workspace member that depends on it.
+	Disabled bool      `json:"disabled,omitempty"` // Disabled means that the user has switched the server off.
 }
 
 func (o *listOptions) run() error {
@@ -177,6 +181,10 @@ func (o *listOptions) fill(t *term.Table, rows []listed) (missing int) {
 			}
 		}
 
+		if r.Disabled {
+			r.Version += " (" + switchedOff + ")" // Narrow terminals drop the other columns.
+		}
+
 		cost := ""
 		if r.Tools > 0 {
 			cost = core.Plural(r.Tools, "tool") + app.TokensText(r.Tokens)
@@ -262,8 +270,13 @@ func (o *listOptions) rows(v *view) ([]listed, error) {
 
 	slices.SortFunc(rows, func(a, b listed) int { return app.CompareNames(a.Name, b.Name) })
 
+	disabled, err := hostconfig.ReadDisabled(h)
+	if err != nil {
+		return nil, err
+	}
+
 	for i := range rows {
-		rows[i].Member = v.member()
+		rows[i].Member, rows[i].Disabled = v.member(), disabled.Has(v.Project, rows[i].Name)
 
 		rows[i].Spelled, rows[i].Server = rows[i].Name.String(), v.alias(rows[i].Name)
 		if rows[i].Hosts == nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 )
 
 // branch is a server in mcpm list --tree.
@@ -24,6 +25,7 @@ type branch struct {
 	Again        bool     `json:"again,omitempty"`    // Again means that the server is expanded above.
 	Linked       string   `json:"linked,omitempty"`   // Linked is the directory of the working copy.
 	Member       string   `json:"member,omitempty"`   // Member is the directory of the workspace member that depends on it.
+	Disabled     bool     `json:"disabled,omitempty"` // Disabled means that the user has switched the server off.
 	Dependencies []branch `json:"dependencies"`
 }
 
@@ -143,7 +145,18 @@ func (o *listOptions) withLinks(v *view) ([]branch, error) {
 		}
 	}
 
-	return roots, nil
+	disabled, err := hostconfig.ReadDisabled(h)
+	markDisabled(roots, v.Project, disabled)
+
+	return roots, err
+}
+
+func markDisabled(all []branch, p store.Project, disabled hostconfig.Disabled) {
+	for i, b := range all {
+		name, _ := core.ParseLocalName(b.Name) // It is from the project.
+		all[i].Disabled = disabled.Has(p, name)
+		markDisabled(b.Dependencies, p, disabled)
+	}
 }
 
 // grow prints a branch. first precedes its own line, rest the lines below it. The output is the same in a pipe.
@@ -174,6 +187,8 @@ func (o *listOptions) grow(b branch, first, rest string) {
 // standing describes the status of a branch.
 func (b *branch) standing() string {
 	switch {
+	case b.Disabled:
+		return switchedOff
 	case b.Linked != "":
 		return "linked to " + b.Linked
 	case b.Missing:

@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/catalog"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 	"github.com/spf13/cobra"
@@ -204,9 +205,13 @@ func (o *searchOptions) printSources(res *wire.SearchResult) {
 	text := "No hub is configured. Searched the starter catalog, whose permissions were tested"
 
 	s, _ := o.Settings() // The search has read them.
-	if o.Offline || s.OfficialRegistry == store.None {
+
+	switch {
+	case o.Offline || s.OfficialRegistry == store.None:
 		text += "."
-	} else {
+	case strings.HasPrefix(res.Notice, catalog.Incomplete):
+		text += ". The official MCP Registry could not be searched."
+	default:
 		text += ", and the names in the official MCP Registry, where anyone can publish."
 	}
 

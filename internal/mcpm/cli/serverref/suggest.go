@@ -62,7 +62,14 @@ func Suggest(ctx context.Context, a *app.App, verb string, args []string, err er
 
 	if len(packages) > 0 {
 		shown, more := core.First(servers, maxServers)
-		return (&choices{at: at, name: name, list: append(shown, packages...), more: more}).error(verb, err)
+
+		list := slices.Concat(shown, packages)
+		if strings.Contains(name, "/") { // The package has exactly this name, and the servers only share its end.
+			tested := slices.DeleteFunc(slices.Clone(shown), func(c choice) bool { return !c.tested })
+			list = slices.Concat(tested, packages, shown[len(tested):])
+		}
+
+		return (&choices{at: at, name: name, list: list, more: more}).error(verb, err)
 	}
 
 	say := core.Errorf(core.KindOf(err), "%s", err.Error()).WithCause(err)

@@ -35,6 +35,8 @@ func (t *IO) Choose(ctx context.Context, question, answers string) (byte, error)
 		if i := strings.IndexByte(answers, text[0]); i >= 0 {
 			return answers[i], nil
 		}
+
+		fmt.Fprintf(t.Err, "Type %s, or press Enter.\n", strings.Join(strings.Split(answers[1:], ""), ", "))
 	}
 }
 
