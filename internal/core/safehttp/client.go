@@ -3,7 +3,9 @@
 package safehttp
 
 import (
+	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -27,6 +29,9 @@ type Options struct {
 	// on users' machines, whose settings are trusted: the proxy can have any address. The requested host is checked
 	// first if its name can be resolved here.
 	Proxy func(*http.Request) (*url.URL, error)
+
+	// TLS changes the settings for certificates. It may be nil.
+	TLS func(*tls.Config)
 
 	// Resolve resolves host names. The default is the system's resolver.
 	Resolve func(ctx context.Context, host string) ([]netip.Addr, error)
@@ -55,15 +60,17 @@ func NewClient(opts Options) *http.Client {
 		}
 	}
 
-	return &http.Client{
-		Timeout:       g.opts.Timeout,
-		CheckRedirect: checkRedirect,
-		Transport: userAgent{opts.UserAgent, g.through(certs.Use(&http.Transport{
-			Proxy: proxyOf, DialContext: g.dial, ForceAttemptHTTP2: true, TLSHandshakeTimeout: 10 * time.Second,
-			ResponseHeaderTimeout: 30 * time.Second, IdleConnTimeout: 30 * time.Second, MaxIdleConnsPerHost: 4,
-			MaxResponseHeaderBytes: 256 << 10,
-		}))},
+	transport := certs.Use(&http.Transport{
+		Proxy: proxyOf, DialContext: g.dial, ForceAttemptHTTP2: true, TLSHandshakeTimeout: 10 * time.Second,
+		ResponseHeaderTimeout: 30 * time.Second, IdleConnTimeout: 30 * time.Second, MaxIdleConnsPerHost: 4,
+		MaxResponseHeaderBytes: 256 << 10,
+	})
+	if opts.TLS != nil {
+		transport.TLSClientConfig = cmp.Or(transport.TLSClientConfig, &tls.Config{})
+		opts.TLS(transport.TLSClientConfig)
 	}
+
+	return &http.Client{Timeout: g.opts.Timeout, CheckRedirect: checkRedirect, Transport: userAgent{opts.UserAgent, g.through(transport)}}
 }
 
 type guard struct {

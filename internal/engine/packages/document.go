@@ -116,7 +116,7 @@ var (
 	extrasRE   = lazyregexp.New(`^(\[[A-Za-z0-9._, -]+\])?$`)
 	versionRE  = lazyregexp.New(`^[0-9A-Za-z][0-9A-Za-z.+!_-]*$`)
 	pythonRE   = lazyregexp.New(`^([0-9]+(\.[0-9]+){0,2})?$`)
-	registryRE = lazyregexp.New(`^(https?://[A-Za-z0-9._~:/@%\[\]-]+)?$`)
+	registryRE = lazyregexp.New(`^(https?://[A-Za-z0-9._~:/@+%\[\]-]+(#@[a-z0-9._~-]+)?)?$`)
 )
 
 // isIntegrity reports whether s is a SHA-512 digest in the form of Subresource Integrity.

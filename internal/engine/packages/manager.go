@@ -57,6 +57,7 @@ type Manager struct {
 	offers offers
 	locked sync.Map // locked has the versions that Accept saw, by the name of the server.
 	noted  sync.Map
+	typed  sync.Map // typed has the registries that Trust was called with.
 	line   line
 }
 

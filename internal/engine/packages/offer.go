@@ -8,21 +8,25 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/resolve"
 )
 
 // onlyVersion is the version of packages without versions, such as remote servers.
 const onlyVersion = "latest"
 
-// Offer returns the versions of a package that no hub describes, from its own registry.
-func (pm *Manager) Offer(ctx context.Context, name core.Name) (*resolve.Offer, error) {
+// Offer returns the versions of a package that no hub describes, from its own registry. registry is "" for the user's own.
+func (pm *Manager) Offer(ctx context.Context, name core.Name, registry string) (*resolve.Offer, error) {
 	o := &resolve.Offer{Name: name, DistTags: map[string]string{}}
 
-	switch kind, identifier := name.Package(); kind {
+	kind, identifier := name.Package()
+	registry = manifest.RunnerRegistry(kind, registry)
+
+	switch kind {
 	case core.NPMPackage:
-		return o, pm.addLost(o, pm.offerNPM(ctx, o, identifier))
+		return o, pm.addLost(o, pm.offerNPM(ctx, o, identifier, registry))
 	case core.PyPIPackage:
-		return o, pm.addLost(o, pm.offerPyPI(ctx, o, identifier))
+		return o, pm.addLost(o, pm.offerPyPI(ctx, o, identifier, registry))
 	}
 
 	version, err := pm.currentVersion(ctx, name)
@@ -59,8 +63,8 @@ func (pm *Manager) ArchiveDigest(ctx context.Context, identifier string) (string
 	return k.SHA256(ctx, identifier)
 }
 
-func (pm *Manager) offerNPM(ctx context.Context, o *resolve.Offer, identifier string) error {
-	e, err := pm.npmEngine(ctx, "")
+func (pm *Manager) offerNPM(ctx context.Context, o *resolve.Offer, identifier, registry string) error {
+	e, err := pm.npmEngine(ctx, registry)
 	if err != nil {
 		return err
 	}
@@ -72,6 +76,10 @@ func (pm *Manager) offerNPM(ctx context.Context, o *resolve.Offer, identifier st
 
 	o.DistTags = tags
 
+	if registry == "" {
+		pm.warnIgnoredScope(e.Config, identifier)
+	}
+
 	var held error
 
 	for _, r := range list {
@@ -79,7 +87,7 @@ func (pm *Manager) offerNPM(ctx context.Context, o *resolve.Offer, identifier st
 
 		switch {
 		case r.TooNew != nil && !(r.Lockable && pm.isLocked(o.Name, r.Version)):
-			v.State = resolve.TooNew
+			v.State, v.Message = resolve.TooNew, refusal(r.TooNew)
 			if r.Version == tags["latest"] {
 				held = r.TooNew
 			}
@@ -93,10 +101,10 @@ func (pm *Manager) offerNPM(ctx context.Context, o *resolve.Offer, identifier st
 	return pm.explainHeld(o, held)
 }
 
-func (pm *Manager) offerPyPI(ctx context.Context, o *resolve.Offer, identifier string) error {
+func (pm *Manager) offerPyPI(ctx context.Context, o *resolve.Offer, identifier, registry string) error {
 	python, _ := pm.python(ctx, "") // The list of versions needs none.
 
-	e, _, err := pm.engineWith("", python)
+	e, _, err := pm.engineWith(registry, python)
 	if err != nil {
 		return err
 	}
@@ -115,7 +123,7 @@ func (pm *Manager) offerPyPI(ctx context.Context, o *resolve.Offer, identifier s
 
 		switch {
 		case r.TooNew != nil && !(r.Lockable && pm.isLocked(o.Name, r.Version)):
-			v.State = resolve.TooNew
+			v.State, v.Message = resolve.TooNew, refusal(r.TooNew)
 			if i == 0 {
 				held = r.TooNew
 			}
@@ -131,6 +139,15 @@ func (pm *Manager) offerPyPI(ctx context.Context, o *resolve.Offer, identifier s
 	}
 
 	return pm.explainHeld(o, held)
+}
+
+// refusal returns the part of an error about a new version that names the setting.
+func refusal(tooNew error) (text string) {
+	if known, ok := errors.AsType[*core.Error](tooNew); ok {
+		text, _, _ = strings.Cut(known.Hint, ";")
+	}
+
+	return text
 }
 
 // lockedVersions returns the versions of a package in the lockfile of this command.

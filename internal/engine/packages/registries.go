@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi/config"
 	"github.com/mcphub/mcphub/internal/engine/packages/releaseage"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
@@ -55,9 +56,18 @@ func (pm *Manager) npmEngine(ctx context.Context, registry string) (*npm.Engine,
 	}
 
 	outside := pm.guarded(h, s, options)
-	if registry != "" && config.Use(registry) {
+
+	address, scope := manifest.SplitRegistry(registry)
+	if registry != "" && config.Use(address, scope) && !pm.trusts(h, registry) {
+		own := client.HTTP.Transport
 		client = pm.guarded(h, s, options)
+
+		if scope != "" { // All other packages still come from the user's registries.
+			client.HTTP.Transport = fetch.Route(named, address, own, client.HTTP.Transport)
+		}
 	}
+
+	client.Note = pm.ignored(npmFiles, npmSetting, "~/.npmrc")
 
 	pm.confine(client, named)
 
@@ -118,7 +128,7 @@ func (pm *Manager) engineWith(registry string, python Python) (*pypi.Engine, Pyt
 	}
 
 	e := &pypi.Engine{
-		Fetch: client, Indexes: settings.With(registry), Store: h.Trees(), Python: pm.targetPython(python.Python),
+		Fetch: client, Indexes: settings.With(registry, pm.trusts(h, registry)), Store: h.Trees(), Python: pm.targetPython(python.Python),
 		Before: func(name string) time.Time { return s.NewestRelease("pypi", name) }, Wait: wait, Show: pm.line.counter(),
 		Build: pm.builder(h), Interpreter: python.Path, Avoid: pm.avoids(core.PyPIPackage),
 	}
@@ -127,7 +137,9 @@ func (pm *Manager) engineWith(registry string, python Python) (*pypi.Engine, Pyt
 		e.Build.Environ = append([]string{"CC=cc", "CXX=c++"}, e.Build.Environ...)
 	}
 
-	if registry != "" && !slices.ContainsFunc(settings.Indexes, func(i pypi.Index) bool {
+	client.Note = pm.ignored(pythonFiles, pythonSetting, "your own uv.toml or pip.conf")
+
+	if registry != "" && !pm.trusts(h, registry) && !slices.ContainsFunc(settings.Indexes, func(i pypi.Index) bool {
 		return strings.TrimRight(i.URL, "/") == strings.TrimRight(registry, "/")
 	}) {
 		client.HTTP = pm.guarded(h, s, settings.Options()).HTTP
@@ -166,9 +178,16 @@ func (pm *Manager) client(h store.Home, options fetch.Options) (*fetch.Client, e
 
 // guarded returns a client for addresses that a manifest or a package chose.
 func (pm *Manager) guarded(h store.Home, s *store.Settings, options fetch.Options) *fetch.Client {
-	return pm.clientWith(h, safehttp.NewClient(safehttp.Options{
-		AllowPrivate: s.PrivateDownloads, Proxy: options.Proxy(), UserAgent: pm.UserAgent, Timeout: downloadTime,
-	}))
+	// These addresses are often public, so the user's authorities add to those that mcpm trusts for its other requests.
+	options.UserAgent, options.Trusted, options.Extra = pm.UserAgent, nil, slices.Concat(options.Trusted, options.Extra)
+
+	for _, name := range []string{"NODE_EXTRA_CA_CERTS", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"} {
+		if path := pm.Getenv(name); path != "" {
+			options.Extra = append(options.Extra, fetch.PEM{Setting: name, Path: path})
+		}
+	}
+
+	return pm.clientWith(h, fetch.Guarded(options, safehttp.Options{AllowPrivate: s.PrivateDownloads, Timeout: downloadTime}))
 }
 
 func (pm *Manager) clientWith(h store.Home, c *http.Client) *fetch.Client {

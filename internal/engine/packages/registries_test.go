@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"io"
 	"log"
 	"net/http"
@@ -13,6 +14,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/safehttp"
 	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
 	"github.com/mcphub/mcphub/internal/engine/packages/npm"
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi/config"
@@ -94,7 +97,11 @@ func client(t *testing.T, o fetch.Options) *fetch.Client {
 
 // differs reports whether an error is not the wanted one, "" for none.
 func differs(err error, want string) bool {
-	return (want == "" && err != nil) || (want != "" && (err == nil || !strings.Contains(err.Error(), want)))
+	if known, ok := errors.AsType[*core.Error](err); ok && want != "" {
+		return !strings.Contains(err.Error()+known.Hint, want)
+	}
+
+	return want != "" || err != nil
 }
 
 func TestSettingsOfNPM(t *testing.T) {
@@ -104,6 +111,9 @@ func TestSettingsOfNPM(t *testing.T) {
 		{"registry=http://{login}/", "", "asks for a password or token"},
 		{"registry=http://{login}/npm/\n//{login}/npm/:_authToken=s3cret", "", ""},
 		{"registry=http://{login}/npm/\n//{login}/:username=ana\n//{login}/:_password=czNjcmV0", "", ""},
+		{"registry=http://{login}/\n//{login}/:_authToken=${TOKEN}", "TOKEN=old", "refused your password or token"},
+		{"registry=http://{login}/\n//{login}/:_authToken=${TOKEN}", "", "set the variable TOKEN"},
+		{"registry=http://{login}/\n//{login}/:username=ana\n//{login}/:_password=${WORD}", "", "set the variable WORD"},
 		{"registry=https://{secure}/", "", "is not accepted"},
 		{"registry=https://{secure}/\ncafile={dir}/ca.pem", "", ""},
 		{"registry=https://{secure}/\nstrict-ssl=false", "", ""},
@@ -165,6 +175,29 @@ func TestSettingsOfPython(t *testing.T) {
 
 		if _, err := client(t, c.Options()).Get(t.Context(), fetch.Request{URL: c.Indexes[0].URL + "/six/", Header: c.Indexes[0].Header}); differs(err, want) {
 			t.Errorf("%s: %v, want %q", settings, err, want)
+		}
+	}
+}
+
+// Addresses that packages choose get the user's certificates, and stay out of private networks.
+func TestGuardedClient(t *testing.T) {
+	values := registries(t)
+
+	for _, tt := range []struct {
+		setting string
+		private bool
+		want    string
+	}{
+		{"npm_config_cafile={dir}/ca.pem", true, ""},
+		{"npm_config_strict_ssl=false", true, ""},
+		{"", true, "set cafile in .npmrc"},
+		{"npm_config_cafile={dir}/ca.pem", false, "MCPM_PRIVATE_DOWNLOADS=1"},
+	} {
+		environ := []string{values.Replace(tt.setting), "npm_config_globalconfig=" + filepath.Join(t.TempDir(), "none")}
+		c := &fetch.Client{HTTP: fetch.Guarded(npm.ReadConfig(environ, "", "").Options(environ), safehttp.Options{AllowPrivate: tt.private})}
+
+		if _, err := c.Get(t.Context(), fetch.Request{URL: values.Replace("https://{secure}/a.tgz")}); differs(err, tt.want) {
+			t.Errorf("%+v: %v", tt, err)
 		}
 	}
 }

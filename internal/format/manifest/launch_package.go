@@ -57,21 +57,29 @@ func (f *filler) pkg(l *Launched, p *model.Package, command string) {
 	}
 }
 
-// privateBase returns the registry of a package, or "" for the public one.
-func privateBase(p *model.Package) string {
-	public, _ := serverjson.DefaultBaseURL(p.RegistryType)
-	if strings.TrimRight(p.RegistryBaseURL, "/") == public {
-		return ""
-	}
+// RunnerRegistry returns the registry that npx, uvx, or dnx gets for the base URL of a package, or "" for the public one.
+func RunnerRegistry(kind, base string) string {
+	public, _ := serverjson.DefaultBaseURL(kind)
 
-	return p.RegistryBaseURL
+	switch trimmed := strings.TrimRight(base, "/"); {
+	case trimmed == "" || trimmed == public:
+		return ""
+	case kind != model.RegistryTypePyPI:
+		return base
+	case strings.HasSuffix(trimmed, "/+simple"): // This is the address of a devpi index.
+		return trimmed
+	default:
+		return strings.TrimSuffix(trimmed, "/simple") + "/simple"
+	}
 }
 
 func (f *filler) npx(l *Launched, p *model.Package) {
 	l.Command = model.RuntimeHintNPX
 
 	l.Args = append(l.Args, "-y")
-	if base := privateBase(p); base != "" {
+	if base, scope := SplitRegistry(RunnerRegistry(p.RegistryType, p.RegistryBaseURL)); scope != "" {
+		l.Args = append(l.Args, "--"+scope+":registry="+base)
+	} else if base != "" {
 		l.Args = append(l.Args, "--registry="+base)
 	}
 
@@ -104,8 +112,8 @@ func dropYes(args []string) []string {
 
 func (f *filler) uvx(l *Launched, p *model.Package) {
 	l.Command = model.RuntimeHintUVX
-	if base := privateBase(p); base != "" {
-		l.Args = append(l.Args, "--default-index="+strings.TrimSuffix(strings.TrimRight(base, "/"), "/simple")+"/simple")
+	if index := RunnerRegistry(p.RegistryType, p.RegistryBaseURL); index != "" {
+		l.Args = append(l.Args, "--default-index="+index)
 	}
 
 	from, rest, found := takeOption(p.RuntimeArguments, "--from")
@@ -176,7 +184,7 @@ func (f *filler) dnx(l *Launched, p *model.Package) {
 	}
 
 	l.Args = append(l.Args, spec, "--yes")
-	if base := privateBase(p); base != "" {
+	if base := RunnerRegistry(p.RegistryType, p.RegistryBaseURL); base != "" {
 		l.Args = append(l.Args, "--source", base)
 	}
 

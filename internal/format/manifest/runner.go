@@ -93,6 +93,28 @@ func options(runner string, args []string, take func(flag, value string) (known,
 	return args, nil
 }
 
+var scopeOption = lazyregexp.New(`^--(@[a-z0-9~][a-z0-9._~-]*):registry$`)
+
+// ScopedRegistry returns the registry for npm's option --@SCOPE:registry. Manifests and lockfiles have one field for the
+// registry of a package, so it is written as URL#@SCOPE.
+func ScopedRegistry(option, address string) (registry string, ok bool) {
+	m := scopeOption.FindStringSubmatch(option)
+	if m == nil {
+		return "", false
+	}
+
+	return address + "#" + m[1], true
+}
+
+// SplitRegistry returns the URL of a registry and its scope, which is "" if all packages come from it.
+func SplitRegistry(registry string) (address, scope string) {
+	if address, scope, ok := strings.Cut(registry, "#@"); ok {
+		return address, "@" + scope
+	}
+
+	return registry, ""
+}
+
 func npxRunner(args []string) (Runner, error) {
 	r := Runner{Type: model.RegistryTypeNPM}
 	spec := ""
@@ -107,7 +129,14 @@ func npxRunner(args []string) (Runner, error) {
 
 			return first, true
 		case "--registry":
+			_, scope := SplitRegistry(r.Registry)
 			r.Registry = value
+
+			return scope == "", true
+		}
+
+		if registry, ok := ScopedRegistry(flag, value); ok && r.Registry == "" {
+			r.Registry = registry
 			return true, true
 		}
 

@@ -127,15 +127,19 @@ func (f *failed) with(root int, r Root) *question {
 
 // command returns the command with a changed requirement and everything else that the user typed.
 func (f *failed) command(root int, changed Root) string {
-	if changed.Alias != "" {
-		return fmt.Sprintf("add %q: %q to mcp.json", changed.Alias, core.AliasPrefix+changed.Name.String()+"@"+changed.Range)
+	switch {
+	case changed.Pasted:
+		return "use this version in your command"
+	case !typable(f.roots[root]):
+		value := core.Spec{Alias: changed.Alias, Name: changed.Name, Range: changed.Range}.Value()
+		return fmt.Sprintf("add %q: %q to mcp.json", changed.Alias, value)
 	}
 
 	words := []string{"mcpm install"}
 	dev := true
 
 	for i, r := range f.roots {
-		if (i != root && (r.From != "" || r.Flag != changed.Flag)) || r.Alias != "" {
+		if (i != root && (r.From != "" || r.Flag != changed.Flag)) || !typable(r) || r.Pasted {
 			continue
 		}
 
@@ -165,6 +169,9 @@ func (f *failed) command(root int, changed Root) string {
 
 	return strings.Join(words, " ")
 }
+
+// typable reports whether NAME@RANGE installs a root. A package on the command line gets its alias from its name.
+func typable(r Root) bool { return r.Alias == "" || (r.From == "" && r.Name.Unlisted()) }
 
 // direction describes the position of a version relative to the requested range.
 func (f *failed) direction(root int, version string) string {
@@ -235,7 +242,7 @@ func (f *failed) otherwise(ctx context.Context, facts []fact, roots []int) []str
 
 		q.roots = slices.Delete(slices.Clone(f.roots), root, root+1)
 		if _, bad, err := q.solve(ctx); bad == nil && err == nil {
-			do := fmt.Sprintf("remove %s: mcpm uninstall%s %s", f.roots[root].Name, f.roots[root].Flag, f.roots[root].Name)
+			do := fmt.Sprintf("remove %s: mcpm uninstall%s %s", f.roots[root].ID(), f.roots[root].Flag, f.roots[root].ID())
 			if again := f.typed(); again != "" {
 				do += " && " + again
 			}
@@ -250,7 +257,7 @@ func (f *failed) otherwise(ctx context.Context, facts []fact, roots []int) []str
 // typed returns the command that the user typed, or "" if it had no server names.
 func (f *failed) typed() string {
 	for i, r := range f.roots {
-		if r.From == "" {
+		if r.From == "" && typable(r) && !r.Pasted {
 			return f.command(i, r)
 		}
 	}

@@ -34,6 +34,10 @@ func unavailable(v *Version) string {
 		return "is " + string(v.State)
 	}
 
+	if strings.HasPrefix(v.Message, Deleted) {
+		return "was " + clip(v.Message)
+	}
+
 	return "is " + string(v.State) + ": " + clip(v.Message)
 }
 

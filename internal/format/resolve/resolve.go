@@ -27,6 +27,9 @@ type Version struct {
 // TooNew is the state of versions that the user's minimumReleaseAge excludes. Registries do not know it.
 const TooNew core.State = "too new"
 
+// Deleted starts the message of a yanked version whose registry calls it deleted.
+const Deleted = "deleted from the official MCP Registry"
+
 // Requires are the requirements of a version for the machine. The zero value has none.
 type Requires struct {
 	Engines   map[string]string // Engines maps "node" and "python" to ranges, and "mcp" to protocol versions such as ">=2025-06-18".
@@ -94,6 +97,8 @@ type Root struct {
 	Where string // Where is the position for conflicts, such as "mcp.json line 12".
 	Flag  string // Flag is the flag that selects the project in commands, with a leading space: " -w @acme/web".
 	Dev   bool
+
+	Pasted bool // Pasted means that the user gave a command with options, which a hint cannot repeat.
 }
 
 // ID returns the name of the server in the project.

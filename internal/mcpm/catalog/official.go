@@ -15,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/catalogs"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/resolve"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
@@ -38,6 +39,10 @@ func (p *Public) official(ctx context.Context, name core.Name) ([]*Release, erro
 		var all []*Release
 
 		for _, e := range entries {
+			if e.Version.State == core.Yanked {
+				e.Version.Message = strings.TrimSuffix(resolve.Deleted+": "+e.Version.Message, ": ")
+			}
+
 			if e.Version.Name == name {
 				all = append(all, &Release{Entry: e, Registry: store.Official})
 			}

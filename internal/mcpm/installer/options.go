@@ -58,6 +58,26 @@ func (pl *Plan) optionsFor(id, of core.Name) (o *manifest.Options, changed bool,
 	return o, changed, nil
 }
 
+// useOptions makes the search for versions use the registries in the options of packages, and marks pasted commands.
+func (pl *Plan) useOptions(roots []resolve.Root) {
+	pl.Trial.Registries = map[core.Name]string{}
+
+	for i, root := range roots {
+		o, _ := pl.writtenOptions(root.ID()) // optionsFor reports conflicts.
+		if old := pl.Lock.Servers[root.ID()]; old != nil && old.Of(root.ID()) != root.Name && slices.Contains(pl.Edited(), root.ID()) {
+			o = nil // They belong to the package that is replaced.
+		}
+
+		if r := pl.Requests[root.ID()]; r != nil && !r.Options.Empty() {
+			o, roots[i].Pasted = r.Options, true
+		}
+
+		if _, known := pl.Trial.Registries[root.Name]; o != nil && (!known || root.From == "") {
+			pl.Trial.Registries[root.Name] = o.Registry
+		}
+	}
+}
+
 // writtenOptions returns the options of a server in the mcp.json files, or nil. A workspace has one server for each name, so
 // its members must agree.
 func (pl *Plan) writtenOptions(id core.Name) (o *manifest.Options, err error) {

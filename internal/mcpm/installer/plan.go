@@ -169,6 +169,8 @@ func (pl *Plan) resolve(ctx context.Context, fresh map[core.Name]bool, ask map[*
 	// Sorted as if one mcp.json had all dependencies, because the result must not depend on which member has them.
 	slices.SortStableFunc(roots, func(a, b resolve.Root) int { return cmp.Compare(a.ID(), b.ID()) })
 
+	pl.useOptions(roots)
+
 	locked := map[core.Name]string{}
 
 	for name, e := range pl.Lock.Servers {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/manifest"
 )
 
 // options are the options of a program. Others are errors, because they may have a value, which would then be taken for
@@ -14,6 +15,7 @@ type options struct {
 	flags  []string
 	plain  []string // plain lists the options without which the program works the same for mcpm.
 	any    bool     // any means that unknown options have a value.
+	scopes bool     // scopes means that --@SCOPE:registry is an option with a value.
 }
 
 type option struct{ name, value string }
@@ -35,11 +37,13 @@ func (o options) read(name string, args []string) (given []option, rest []string
 			flag, value, joined = word[:2], strings.TrimPrefix(word[2:], "="), true
 		}
 
+		_, scoped := manifest.ScopedRegistry(flag, "")
+
 		switch {
 		case slices.Contains(o.plain, flag):
 			continue
 		case slices.Contains(o.flags, flag):
-		case !o.any && !slices.Contains(o.valued, flag):
+		case !o.any && !slices.Contains(o.valued, flag) && !(o.scopes && scoped):
 			return nil, nil, core.Errorf(core.Invalid, "%s has the option %s, which is not supported", name, shown(flag)).
 				WithHint("remove the option if the server works without it")
 		case !joined && len(args) == 0:

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -14,7 +15,8 @@ var npmOptions = options{
 	valued: words("-p --package --registry --cache --loglevel --userconfig --prefix"),
 	flags: words("--no-install --prefer-online --prefer-offline --offline --ignore-existing --verbose " +
 		"--bun -b -g --global --save-dev -D --legacy-peer-deps -f --force"),
-	plain: words("-y --yes -q --quiet -s --silent --save -S --no-fund --no-audit"),
+	plain:  words("-y --yes -q --quiet -s --silent --save -S --no-fund --no-audit"),
+	scopes: true,
 }
 
 // npx reads the arguments of npx and programs like it.
@@ -27,9 +29,11 @@ func (d *draft) npx(args []string) error {
 	spec := ""
 
 	d.use(given, func(o option) bool {
-		switch {
+		switch scoped, ok := manifest.ScopedRegistry(o.name, o.value); {
+		case ok:
+			err = cmp.Or(err, d.useRegistry(scoped, npmLogin))
 		case o.name == "--registry":
-			d.Registry, err = o.value, cmp.Or(err, checkURL(o.value))
+			err = cmp.Or(err, d.useRegistry(o.value, npmLogin))
 		case (o.name == "-p" || o.name == "--package") && spec != "":
 			err = core.Errorf(core.Invalid, "the command has two packages, %s and %s", shown(spec), shown(o.value)).WithHint("mcpm install npm:PACKAGE")
 		case o.name == "-p" || o.name == "--package":
@@ -175,7 +179,7 @@ func (d *draft) uvx(args []string) error {
 		case "-p", "--python":
 			d.Python = o.value
 		case "--default-index", "--index-url", "-i":
-			d.Registry, err = o.value, cmp.Or(err, checkURL(o.value))
+			err = cmp.Or(err, d.useRegistry(o.value, pypiLogin))
 		case "--directory":
 			d.dir = o.value
 		case "--env-file":

@@ -107,6 +107,7 @@ func TestNames(t *testing.T) {
 	for in, want := range map[string]string{
 		"@acme/db": "hub @acme/db", "acme/db@^1.2": "hub @acme/db ^1.2", "io.github.acme/db": "hub io.github.acme/db", "db2": "hub db2",
 		"@acme/db@>=1 <2": "hub @acme/db >=1 <2", "db2@mcpm:@acme/db@^1": "db2: hub @acme/db ^1", "@acme/db@workspace:^": "hub @acme/db workspace:^",
+		"@acme/git": "hub @acme/git", "io.github.acme/docker": "hub io.github.acme/docker", "acme/claude": "hub @acme/claude", "@acme/env": "hub @acme/env",
 	} {
 		if snippet.Is(in) {
 			t.Errorf("Is(%q) is true", in)
@@ -129,6 +130,14 @@ func TestWords(t *testing.T) {
 		{[]string{"TOKEN=a b", "npx", "db"}, "npm db\n    secret TOKEN=a b"},
 		{[]string{"npm:a", "@acme/db@1", "uvx b"}, "npm a\nhub @acme/db 1\npypi b"},
 		{[]string{"docker"}, "hub docker"},
+		{[]string{"npm:@acme/git"}, "npm @acme/git"},
+		{[]string{"npm:@acme/npx", "@acme/uv", "oci:mcp/git"}, "npm @acme/npx\nhub @acme/uv\noci mcp/git"},
+		{[]string{"https://x.example/mcp/docker"}, "remote https://x.example/mcp/docker"},
+		{[]string{"mcpm", "install", "@acme/mcpm"}, "hub @acme/mcpm"},
+		{[]string{"node_modules/.bin/npx", "db"}, "npm db"},
+		{[]string{"npx", "--@acme:registry=https://n.example", "@acme/db"}, "npm @acme/db registry=https://n.example#@acme"},
+		{[]string{"npx", "--@a:registry=https://n.example", "--registry=https://m.example", "db"}, "error: the command names several registries"},
+		{[]string{"uvx", "-i", "https://a:b@n.example", "db"}, `error: the URL of "n.example" contains a password, which would be saved in mcp.json`},
 		{[]string{"/usr/bin/env", "npx", "db"}, "npm db"},
 		{[]string{`C:\Program Files\nodejs\npx.cmd`, "db"}, "npm db"},
 		{[]string{"claude", "mcp", "add", "db", "-e", "A=1", "-e", "B=<b>", "--", "npx", "-y", "db"}, "db: npm db\n    A=1\n    B=? <b>"},

@@ -38,13 +38,27 @@ type Trial struct {
 	// Known returns the manifest of an earlier version, with its arguments, settings, and permissions. It may be nil.
 	Known func(name core.Name) *manifest.Manifest
 
+	Registries map[core.Name]string // Registries has the registries in the options of packages. They replace those of Known.
+
 	Request *Request // Request is what the user asks for now, or nil.
 	NoStart bool     // NoStart means to only read the code.
 }
 
 // Offer returns the versions of a package.
 func (t *Trial) Offer(ctx context.Context, name core.Name) (*resolve.Offer, error) {
-	return t.Launcher.Packages.Offer(ctx, name)
+	return t.Launcher.Packages.Offer(ctx, name, t.Registry(name))
+}
+
+// Registry returns the registry of a package, or "" for the user's own.
+func (t *Trial) Registry(name core.Name) string {
+	registry, chosen := t.Registries[name]
+	if !chosen && t.Known != nil {
+		if m := t.Known(name); m != nil && m.Servers["default"].Package != nil {
+			registry = m.Servers["default"].Package.RegistryBaseURL
+		}
+	}
+
+	return registry
 }
 
 // Describe downloads and starts a version of a package, and returns its manifest and its locked packages.

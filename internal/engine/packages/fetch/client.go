@@ -15,6 +15,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/retry"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
 	"github.com/mcphub/mcphub/internal/lib/stall"
 )
@@ -36,6 +37,9 @@ type Client struct {
 
 	// Warnf tells the user why a request takes long. It may be nil.
 	Warnf func(format string, args ...any)
+
+	// Note returns a likely reason why a registry refuses a request or lacks a package, or "". It may be nil.
+	Note func() string
 
 	warned sync.Map
 }
@@ -104,7 +108,7 @@ func (c *Client) once(ctx context.Context, r Request, header http.Header, wanted
 
 	discard(res)
 
-	return nil, refused(req.URL, res)
+	return nil, c.refused(req.URL, res)
 }
 
 func (c *Client) trace(r *http.Request, answer string, began time.Time) {
@@ -148,18 +152,47 @@ func Status(err error) int {
 	return int(code)
 }
 
+// unsetRE matches a variable in a login from .npmrc. Like npm, mcpm sends it as it is if it is not set.
+var unsetRE = lazyregexp.New(`\$\{(\w+)\}`)
+
+// Hint returns what to do about a request with a header that was refused or not found. It is usual if no reason is known.
+func (c *Client) Hint(sent http.Header, usual string) string {
+	if m := unsetRE.FindStringSubmatch(sent.Get("Authorization")); m != nil {
+		return "set the variable " + m[1] + ": your .npmrc takes the login from it, and it is not set"
+	}
+
+	if c.Note != nil && c.Note() != "" {
+		return usual + "\n" + c.Note()
+	}
+
+	return usual
+}
+
 // refused converts the status of an answer.
-func refused(at *url.URL, res *http.Response) error {
+func (c *Client) refused(at *url.URL, res *http.Response) error {
 	what, cause := at.Host+at.EscapedPath(), status(res.StatusCode)
+
+	var sent http.Header
+	if res.Request != nil {
+		sent = res.Request.Header
+	}
+
+	login := sent.Get("Authorization")
 
 	switch code := res.StatusCode; {
 	case code == http.StatusNotFound || code == http.StatusGone:
 		return core.Errorf(core.NotFound, "the registry does not have %s", what).WithCause(cause)
+	case code == http.StatusUnauthorized && login != "" && !unsetRE.MatchString(login):
+		return core.Errorf(core.Unauthenticated, "the registry refused your password or token for %s", what).
+			WithHint("%s", c.Hint(sent, "it may be wrong or expired; replace it in .npmrc for npm, or in the configuration of uv or pip, or .netrc")).
+			WithCause(cause)
 	case code == http.StatusUnauthorized:
 		return core.Errorf(core.Unauthenticated, "the registry asks for a password or token for %s", what).
-			WithHint("for npm, run npm login or put the token into .npmrc; for PyPI, use the configuration of uv or pip, or .netrc").WithCause(cause)
+			WithHint("%s", c.Hint(sent, "for npm, run npm login or put the token into .npmrc; for PyPI, use the configuration of uv or pip, or .netrc")).
+			WithCause(cause)
 	case code == http.StatusForbidden:
-		return core.Errorf(core.Forbidden, "the registry does not allow access to %s", what).WithHint("check the token in your configuration").WithCause(cause)
+		return core.Errorf(core.Forbidden, "the registry does not allow access to %s", what).
+			WithHint("%s", c.Hint(sent, "check the token in your configuration")).WithCause(cause)
 	case code == http.StatusTooManyRequests || code >= http.StatusInternalServerError:
 		return core.Errorf(core.Unavailable, "the registry %s does not work at the moment (status %d)", at.Host, code).WithHint("try again later").
 			WithCause(retry.Busy(res, cause))

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/safehttp"
 	"golang.org/x/net/http/httpproxy"
 )
 
@@ -56,7 +57,40 @@ func NewTransport(o Options) (http.RoundTripper, error) {
 		}
 	}
 
-	return &transport{options: o, proxy: o.Proxy(), connections: map[connection]*http.Transport{}}, nil
+	return &transport{options: o, proxy: o.Proxy(), connections: map[connection]http.RoundTripper{}}, nil
+}
+
+// Guarded returns a client for addresses that the user did not choose. It has the user's certificates and proxies, and the
+// limits of guard.
+func Guarded(o Options, guard safehttp.Options) *http.Client {
+	guard.Proxy = o.Proxy()
+
+	c := safehttp.NewClient(guard)
+	c.Transport = &transport{options: o, guard: &guard, connections: map[connection]http.RoundTripper{}}
+
+	return c
+}
+
+// Route returns a transport that uses own for the hosts of the user's registries, and other for the rest. That always includes
+// the host of except.
+func Route(registries []string, except string, own, other http.RoundTripper) http.RoundTripper {
+	return route{registries, except, own, other}
+}
+
+type route struct {
+	registries []string
+	except     string
+	own, other http.RoundTripper
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t route) RoundTrip(r *http.Request) (*http.Response, error) {
+	itself := func(address string) string { return address }
+	if closest(r.URL, t.registries, itself) >= 0 && closest(r.URL, []string{t.except}, itself) < 0 {
+		return t.own.RoundTrip(r)
+	}
+
+	return t.other.RoundTrip(r)
 }
 
 // checkProxy returns an error for a proxy that would otherwise be ignored.
@@ -81,9 +115,10 @@ func checkProxy(address string) error {
 type transport struct {
 	options Options
 	proxy   func(*http.Request) (*url.URL, error)
+	guard   *safehttp.Options // guard is nil for addresses that the user chose.
 
 	mu          sync.Mutex
-	connections map[connection]*http.Transport
+	connections map[connection]http.RoundTripper
 	authorities *x509.CertPool // authorities is nil for those of the system.
 	problem     error
 	read        bool // read reports whether authorities were read.
@@ -91,6 +126,7 @@ type transport struct {
 
 // connection is what differs between registries. Connections are only shared if it is the same.
 type connection struct {
+	secure   bool // secure means HTTPS, for which the authorities are read.
 	insecure bool
 	client   int // client is the place in Options.Clients, or -1.
 }
@@ -118,9 +154,9 @@ func (t *transport) send(r *http.Request) (*http.Response, error) {
 }
 
 // to returns the connections for a URL.
-func (t *transport) to(u *url.URL) *http.Transport {
-	c := connection{client: -1}
-	if u.Scheme == "https" {
+func (t *transport) to(u *url.URL) http.RoundTripper {
+	c := connection{client: -1, secure: u.Scheme == "https"}
+	if c.secure {
 		c.client = closest(u, t.options.Clients, ClientCertificate.registry)
 		c.insecure = t.options.Insecure || slices.ContainsFunc(t.options.InsecureHosts, func(host string) bool {
 			return strings.EqualFold(host, u.Host) || strings.EqualFold(host, u.Hostname())
@@ -134,15 +170,28 @@ func (t *transport) to(u *url.URL) *http.Transport {
 		return known
 	}
 
-	if !t.read && u.Scheme == "https" {
+	if !t.read && c.secure {
 		t.authorities, t.problem = t.options.authorities()
 		t.read = true
 	}
 
-	config := &tls.Config{RootCAs: t.authorities, InsecureSkipVerify: c.insecure} //nolint:gosec // the user said so
-	if c.client >= 0 {
-		config.GetClientCertificate = t.options.Clients[c.client].load
+	configure := func(config *tls.Config) {
+		config.RootCAs, config.InsecureSkipVerify = cmp.Or(t.authorities, config.RootCAs), c.insecure
+		if c.client >= 0 {
+			config.GetClientCertificate = t.options.Clients[c.client].load
+		}
 	}
+
+	if t.guard != nil {
+		guard := *t.guard
+		guard.TLS = configure
+		t.connections[c] = safehttp.NewClient(guard).Transport
+
+		return t.connections[c]
+	}
+
+	config := &tls.Config{}
+	configure(config)
 
 	// The public registries use HTTP/2, which sends everything over one connection. Others need one for each request.
 	t.connections[c] = &http.Transport{
@@ -158,7 +207,7 @@ func (t *transport) to(u *url.URL) *http.Transport {
 // causes, which are rare.
 var aboutClients = []tls.AlertError{40, 42, 43, 44, 45, 46, 48, 116}
 
-// explain converts errors about certificates, which another attempt does not solve.
+// explain converts errors about certificates and private addresses, which another attempt does not solve.
 func (t *transport) explain(u *url.URL, err error) error {
 	var (
 		untrusted *tls.CertificateVerificationError
@@ -166,6 +215,9 @@ func (t *transport) explain(u *url.URL, err error) error {
 	)
 
 	switch {
+	case errors.Is(err, safehttp.ErrPrivateAddress):
+		return core.Errorf(core.Forbidden, "the registry %s is on this machine or in a private network, and is not in your settings", u.Host).
+			WithHint("if you trust it, add it to your settings of npm, uv, or pip, or set MCPM_PRIVATE_DOWNLOADS=1").WithCause(err)
 	case errors.As(err, &untrusted):
 		return t.untrusted(u, untrusted.Err)
 	case errors.As(err, &remote) && slices.ContainsFunc(aboutClients, func(a tls.AlertError) bool { return remote.Err != nil && remote.Err.Error() == a.Error() }):

@@ -224,7 +224,7 @@ func TestLogin(t *testing.T) {
 		"missing":        {refusal: http.StatusNotFound, user: "ana", password: "s", want: "does not have", finds: 0},
 		"hidden":         {refusal: http.StatusNotFound, hidden: true, user: "ana", password: "s", want: "hello ana", finds: 1},
 		"public":         {refusal: http.StatusOK, user: "ana", password: "s", want: "hello", finds: 0},
-		"wrong password": {refusal: http.StatusUnauthorized, user: "ana", password: "x", want: "asks for a password or token", finds: 1},
+		"wrong password": {refusal: http.StatusUnauthorized, user: "ana", password: "x", want: "refused your password or token", finds: 1},
 		"no password":    {refusal: http.StatusUnauthorized, want: "asks for a password or token", finds: 1},
 		"no keyring":     {refusal: http.StatusUnauthorized, err: core.Errorf(core.NotFound, "no keyring"), want: "no keyring", finds: 3},
 		"another registry": {

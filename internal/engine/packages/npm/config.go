@@ -196,15 +196,20 @@ func (c *Config) Named() []string {
 	return c.registries()
 }
 
-// Use makes a URL the registry of all packages, and reports whether the user has not configured it. Manifests may ask for
-// a registry, so such an address is not trusted.
-func (c *Config) Use(registry string) bool {
+// Use makes a URL the registry of a scope, or of all packages for "", and reports whether the user has not configured it.
+// Manifests may ask for a registry, so such an address is not trusted.
+func (c *Config) Use(registry, scope string) bool {
 	registry = strings.TrimRight(registry, "/")
+	known := slices.Contains(c.registries(), registry)
+
+	if scope != "" {
+		c.values[scope+":registry"] = registry
+		return !known
+	}
+
 	if registry == c.For("").URL {
 		return false
 	}
-
-	known := slices.Contains(c.registries(), registry)
 
 	for key := range c.values {
 		if strings.HasSuffix(key, ":registry") {
@@ -281,6 +286,10 @@ func (c *Config) authAt(key string) string {
 	}
 
 	user, password := c.values[key+":username"], c.values[key+":_password"]
+	if user != "" && strings.HasPrefix(password, "${") { // Like a token with an unset variable, it is refused with its name.
+		return "Basic " + password
+	}
+
 	if clear, err := base64.StdEncoding.DecodeString(password); err == nil && user != "" && password != "" {
 		return "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":"+string(clear)))
 	}

@@ -223,7 +223,7 @@ func TestUse(t *testing.T) {
 		"https://a.example/": false, "https://b.example/npm/": false, "https://c.example": true, "https://b.example": true,
 	} {
 		c, _ := configured(t, "registry=https://a.example\n@acme:registry=https://b.example/npm")
-		if got := c.Use(registry); got != untrusted || c.For("zod").URL != strings.TrimRight(registry, "/") {
+		if got := c.Use(registry, ""); got != untrusted || c.For("zod").URL != strings.TrimRight(registry, "/") {
 			t.Errorf("%s: %t, %s", registry, got, c.For("zod").URL)
 		}
 	}

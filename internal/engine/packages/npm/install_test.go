@@ -157,7 +157,7 @@ func TestConfig(t *testing.T) {
 		t.Errorf("the environment variable has no priority: %s", c.For("zod").URL)
 	}
 
-	c.Use("https://third.example")
+	c.Use("https://third.example", "")
 
 	if c.For("@acme/db").header() != nil {
 		t.Error("a registry of a manifest gets credentials")

@@ -89,7 +89,8 @@ func (r *registry) document(ctx context.Context, name, form string) ([]byte, err
 
 	raw, err := r.fetch.Get(ctx, fetch.Request{URL: at.URL + "/" + escaped(name), Accept: form, Header: at.header()})
 	if core.KindOf(err) == core.NotFound {
-		return nil, core.Errorf(core.NotFound, "there is no npm package %s", name).WithHint("check the name, and the registry settings of npm")
+		return nil, core.Errorf(core.NotFound, "there is no npm package %s", name).
+			WithHint("%s", r.fetch.Hint(at.header(), "check the name, and the registry settings of npm"))
 	}
 
 	return raw, err

@@ -149,6 +149,11 @@ func (x *indexes) pages(ctx context.Context, name string) (*page, error) {
 			continue
 		}
 
+		if one.foreign {
+			return nil, core.Errorf(core.Unavailable, "the package index sent a web page instead of the files of %s", name).
+				WithHint("if a proxy or your network requires a sign-in, sign in; otherwise check the address of the index in the settings of uv or pip")
+		}
+
 		if x.wait != nil {
 			one.hold(x.wait(name, index.URL))
 		}
@@ -162,7 +167,8 @@ func (x *indexes) pages(ctx context.Context, name string) (*page, error) {
 	case all.status == "quarantined":
 		return nil, core.Errorf(core.NotFound, "%s", all.notice(name)).WithHint("the package index considers it unsafe; do not install it")
 	case len(all.files) == 0 && !found:
-		return nil, core.Errorf(core.NotFound, "there is no PyPI package %s", name).WithHint("check the name and the configured package indexes")
+		return nil, core.Errorf(core.NotFound, "there is no PyPI package %s", name).
+			WithHint("%s", x.client.Hint(nil, "check the name and the configured package indexes"))
 	}
 
 	return all, nil

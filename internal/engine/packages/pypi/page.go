@@ -78,6 +78,7 @@ func (f *file) addDigest(algorithm, sum string) {
 type page struct {
 	files          []*file
 	status, reason string // The values of status are those of PEP 792.
+	foreign        bool   // foreign marks another web page, such as one to sign in.
 }
 
 // hold marks the files that a waiting time does not allow. Like for uv and pip, those without a date are among them.
@@ -125,6 +126,7 @@ func readPage(name, at string, raw []byte) (*page, error) {
 		err = p.readJSON(base, raw)
 	} else {
 		err = p.readHTML(base, raw)
+		p.foreign = isForeign(name, p.files, raw)
 	}
 
 	if err != nil {

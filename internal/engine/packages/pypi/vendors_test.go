@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"os"
@@ -239,5 +240,28 @@ func TestDevpiWithoutSimple(t *testing.T) {
 
 	if _, err := e.Resolve(t.Context(), Package{Name: "a"}); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestSignInPage(t *testing.T) {
+	for text, foreign := range map[string]bool{
+		`<!DOCTYPE html><title>Sign in</title><a href="/help?next=/simple/a/">Help</a>`: true,
+		`<form method="post"><input name="user"></form>`:                                true,
+		`<title>Links for a</title>`:                                                    false,
+		`<html><body></body></html>`:                                                    false,
+	} {
+		e, _ := serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, text) }))
+
+		if _, err := e.Releases(t.Context(), "a"); (err != nil) != foreign || (foreign && !strings.Contains(err.Error(), "sent a web page")) {
+			t.Errorf("%s: %v", text, err)
+		}
+	}
+}
+
+func TestHeader(t *testing.T) {
+	e, _ := serve(t, world{"a 1.0": {}})
+
+	if fields, err := e.Header(t.Context(), "A", "1.0"); err != nil || !slices.Equal(fields["version"], []string{"1.0"}) {
+		t.Error(fields, err)
 	}
 }

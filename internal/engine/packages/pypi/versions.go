@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
 	"github.com/mcphub/mcphub/internal/format/pep508"
 )
 
@@ -50,4 +51,29 @@ func (e *Engine) RequiresPython(ctx context.Context, name, version string) strin
 	}
 
 	return ""
+}
+
+// Header returns the fields in the metadata of a release, by names in lower case. It is empty if the release has no wheel.
+func (e *Engine) Header(ctx context.Context, name, version string) (map[string][]string, error) {
+	p, err := e.begin().indexes.project(ctx, pep508.Normalize(name))
+	if err != nil {
+		return nil, err
+	}
+
+	i := slices.IndexFunc(p.releases, func(r *release) bool { return r.version.String() == version && len(r.wheels) > 0 })
+	if i < 0 {
+		return nil, nil
+	}
+
+	raw, err := e.indexes.text(ctx, p.releases[i].first())
+	if err != nil {
+		return nil, err
+	}
+
+	fields := map[string][]string{}
+
+	return fields, wheel.Header(raw, func(name, value string) error {
+		fields[name] = append(fields[name], value)
+		return nil
+	})
 }

@@ -200,5 +200,13 @@ func (o *installOptions) snippets() ([]snippet.Server, error) {
 		return nil, nil
 	}
 
-	return snippet.Parse(o.args)
+	all, err := snippet.Parse(o.args)
+	for _, s := range all {
+		// Unlike a file, the command line is the user's own.
+		if err := o.Packages().Trust(s.Type, s.Registry, !o.DryRun); err != nil {
+			return nil, err
+		}
+	}
+
+	return all, err
 }

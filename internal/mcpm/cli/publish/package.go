@@ -59,7 +59,7 @@ func (o *initOptions) useLatest(ctx context.Context, p *model.Package) error {
 		return nil
 	}
 
-	offer, err := o.Packages().Offer(ctx, core.Name(p.RegistryType+":"+p.Identifier))
+	offer, err := o.Packages().Offer(ctx, core.Name(p.RegistryType+":"+p.Identifier), p.RegistryBaseURL)
 	if err == nil {
 		p.Version = offer.DistTags["latest"]
 	}

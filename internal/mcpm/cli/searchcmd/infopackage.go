@@ -6,6 +6,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/npm"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/resolve"
 	"github.com/mcphub/mcphub/internal/format/wire"
@@ -27,9 +28,12 @@ type packageJSON struct {
 	Servers  []string          `json:"servers,omitempty"` // Servers holds the entries of the hub or the starter catalog that run it.
 }
 
-// showPackage prints what the registry of a package says. It downloads and starts nothing.
+// showPackage prints what the registry of a package says. It installs and starts nothing.
 func (o *infoOptions) showPackage(ctx context.Context, ref nameref.Ref) error {
-	source := o.Versions(nil)
+	source, registry := o.Versions(nil), o.registryOf(ref.Of)
+
+	describer := o.Trial(store.Project{}, nil)
+	describer.Registries, source.Unlisted = map[core.Name]string{ref.Of: registry}, describer
 
 	offer, err := source.Offer(ctx, ref.Of)
 
@@ -50,7 +54,7 @@ func (o *infoOptions) showPackage(ctx context.Context, ref nameref.Ref) error {
 	}
 
 	p := packageJSON{
-		Name: string(ref.Of), Version: version, About: o.Packages().About(ctx, ref.Of, version),
+		Name: string(ref.Of), Version: version, About: o.Packages().About(ctx, ref.Of, version, registry),
 		Versions: len(offer.Versions), DistTags: offer.DistTags, Servers: o.serversOf(ctx, ref.Of),
 	}
 	if i := slices.IndexFunc(offer.Versions, func(v resolve.Version) bool { return v.Version == version }); i >= 0 {
@@ -83,6 +87,23 @@ func (o *infoOptions) showPackage(ctx context.Context, ref nameref.Ref) error {
 	o.IO.Notef("\nTo see its tools and permissions: mcpm install --dry-run %s\n", shell.Quote(arg))
 
 	return nil
+}
+
+// registryOf returns the registry from which a package is installed, or "" for the user's own.
+func (o *infoOptions) registryOf(name core.Name) string {
+	h, err := o.Store()
+	if err != nil {
+		return ""
+	}
+
+	for _, p := range []store.Project{store.FindProject(o.Dir).Owner(), h.Global()} {
+		lock, _ := store.ReadLockfile(p.Lock()) // A damaged one names no registry.
+		if registry := o.Trial(p, lock).Registry(name); registry != "" {
+			return registry
+		}
+	}
+
+	return ""
 }
 
 // serversOf returns the servers that run a package, as far as that can be learned.

@@ -70,7 +70,7 @@ func packagesNamed(ctx context.Context, a *app.App, name, rng string) []choice {
 				return
 			}
 
-			if offer, err := a.Packages().Offer(ctx, full); err == nil && len(offer.Versions) > 0 {
+			if offer, err := a.Packages().Offer(ctx, full, ""); err == nil && len(offer.Versions) > 0 {
 				found[i] = choice{arg: string(full) + rng, about: "the " + Registries[kind] + " package" + app.Join(", latest ", progress.Clean(offer.DistTags["latest"]))}
 			}
 		})

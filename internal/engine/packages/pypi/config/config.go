@@ -6,7 +6,7 @@ package config
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
+	"maps"
 	"net/http"
 	"net/url"
 	"path/filepath"
@@ -32,6 +32,7 @@ type Config struct {
 	ReleaseAges releaseage.Rules
 
 	options fetch.Options
+	stored  logins
 	closed  bool // closed means that no other index may be asked.
 }
 
@@ -92,13 +93,13 @@ func Read(m Machine) (*Config, error) {
 		indexes = append(indexes, index{url: model.RegistryURLPyPI + "/simple", main: true})
 	}
 
-	c := &Config{options: s.options, closed: s.noIndex != ""}
+	c := &Config{options: s.options, stored: logins{hosts, services}, closed: s.noIndex != ""}
 	if c.ReleaseAges, err = releaseAges(time.Now(), uv.age, pip.age); err != nil {
 		return nil, err
 	}
 
 	for _, i := range indexes {
-		if err := c.add(m, i, s, logins{hosts, services}); err != nil {
+		if err := c.add(m, i, s); err != nil {
 			return nil, err
 		}
 	}
@@ -106,14 +107,23 @@ func Read(m Machine) (*Config, error) {
 	return c, nil
 }
 
-// With returns the indexes for a package that comes from another default index, with its credentials if it is a known
-// one.
-func (c *Config) With(registry string) []pypi.Index {
+// With returns the indexes for a package that comes from another default index, with its stored credentials. Unless the user typed
+// the address, it does not get those for all hosts, nor any over a network without HTTPS.
+func (c *Config) With(registry string, typed bool) []pypi.Index {
 	if registry == "" || c.closed {
 		return c.Indexes
 	}
 
 	index := pypi.Index{URL: registry}
+
+	if u, err := url.Parse(registry); err == nil && (typed || u.Scheme == "https" || core.Loopback(u.Hostname())) {
+		stored := logins{maps.Clone(c.stored.hosts), c.stored.urls}
+		if !typed {
+			delete(stored.hosts, "")
+		}
+
+		index.Header = stored.complete(u, login{}).header()
+	}
 
 	for _, known := range c.Indexes {
 		if strings.TrimSuffix(known.URL, "/") == strings.TrimSuffix(registry, "/") {
@@ -220,7 +230,7 @@ func parseIndex(text string) index {
 }
 
 // add adds an index with its credentials: those in its URL, or else UV_INDEX_NAME_USERNAME, stored logins, or the keyring.
-func (c *Config) add(m Machine, i index, s settings, stored logins) error {
+func (c *Config) add(m Machine, i index, s settings) error {
 	u, err := url.Parse(i.url)
 	if err == nil && i.flat && u.Scheme == "file" && u.Host == "" {
 		c.Indexes = append(c.Indexes, pypi.Index{Name: i.name, URL: i.url, Flat: true})
@@ -248,7 +258,7 @@ func (c *Config) add(m Machine, i index, s settings, stored logins) error {
 		who = login{u.User.Username(), password}
 	}
 
-	who = stored.complete(u, who)
+	who = c.stored.complete(u, who)
 	if i.login == "never" {
 		who = login{}
 	}
@@ -267,8 +277,8 @@ func (c *Config) add(m Machine, i index, s settings, stored logins) error {
 		c.options.Logins = append(c.options.Logins, &fetch.Login{Registry: found.URL, Hidden: private, Find: func(ctx context.Context) (string, string, error) {
 			return m.fromKeyring(ctx, s.keyring, u, who.user)
 		}})
-	case who != (login{}):
-		found.Header = http.Header{"Authorization": {"Basic " + base64.StdEncoding.EncodeToString([]byte(who.user+":"+who.password))}}
+	default:
+		found.Header = who.header()
 	}
 
 	if s.client.Path != "" {

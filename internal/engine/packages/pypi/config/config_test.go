@@ -202,7 +202,7 @@ func TestWith(t *testing.T) {
 		"https://three.example":      "https://two.example/simple/ ana:s, https://three.example",
 		"https://two.example/simple": "https://two.example/simple/ ana:s, https://two.example/simple/ ana:s",
 	} {
-		if got := show(t, c.With(registry)); got != want {
+		if got := show(t, c.With(registry, false)); got != want {
 			t.Errorf("%q: %s, want %s", registry, got, want)
 		}
 	}
@@ -229,4 +229,18 @@ func FuzzINI(f *testing.F) {
 func FuzzNetrc(f *testing.F) {
 	f.Add("machine a login b password c\ndefault login d\nmacdef x\ny\n\n")
 	f.Fuzz(func(_ *testing.T, text string) { parseNetrc(text) })
+}
+
+// An index that a manifest names must not get the login for all hosts, nor one in clear text.
+func TestLoginOfNamedIndex(t *testing.T) {
+	c := &Config{Indexes: make([]pypi.Index, 1), stored: logins{hosts: map[string]login{"": {"all", "x"}, "a.example": {"ana", "x"}}}}
+
+	for _, tt := range []struct {
+		url         string
+		typed, sent bool
+	}{{"https://a.example", false, true}, {"http://a.example", false, false}, {"https://b.example", false, false}, {"http://b.example", true, true}} {
+		if got := c.With(tt.url, tt.typed)[0].Header != nil; got != tt.sent {
+			t.Errorf("%+v", tt)
+		}
+	}
 }

@@ -1,6 +1,8 @@
 package config
 
 import (
+	"encoding/base64"
+	"net/http"
 	"net/url"
 	"strings"
 
@@ -14,6 +16,15 @@ type login struct{ user, password string }
 type logins struct {
 	hosts map[string]login // hosts has the logins of .netrc. The key "" stands for all other hosts.
 	urls  map[string]login // urls has the logins of uv, which apply to everything below a URL.
+}
+
+// header returns the header with a login, or nil for none.
+func (l login) header() http.Header {
+	if l == (login{}) {
+		return nil
+	}
+
+	return http.Header{"Authorization": {"Basic " + base64.StdEncoding.EncodeToString([]byte(l.user+":"+l.password))}}
 }
 
 // complete returns the login for an index, if it has no password yet.
