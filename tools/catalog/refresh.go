@@ -31,7 +31,7 @@ func refresh(ctx context.Context, a *app.App, m *manifest.Manifest, keep bool) e
 	}
 
 	if !keep {
-		offer, err := a.Packages().Offer(ctx, core.Name(spec.Package.RegistryType+":"+spec.Package.Identifier))
+		offer, err := a.Packages().Offer(ctx, core.Name(spec.Package.RegistryType+":"+spec.Package.Identifier), "")
 		if err != nil {
 			return err
 		}
