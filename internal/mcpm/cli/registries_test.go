@@ -70,7 +70,9 @@ func TestHintForNewPackageWorks(t *testing.T) {
 
 	npm := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		got, doc := httptest.NewRecorder(), map[string]any{}
-		if npmtest.Handler(npmtest.Program).ServeHTTP(got, r); json.Unmarshal(got.Body.Bytes(), &doc) != nil {
+		npmtest.Handler(npmtest.Program).ServeHTTP(got, r)
+
+		if json.Unmarshal(got.Body.Bytes(), &doc) != nil {
 			_, _ = rw.Write(got.Body.Bytes())
 			return
 		}

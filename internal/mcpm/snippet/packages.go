@@ -31,9 +31,11 @@ func (d *draft) npx(args []string) error {
 	d.use(given, func(o option) bool {
 		switch scoped, ok := manifest.ScopedRegistry(o.name, o.value); {
 		case ok:
-			err = cmp.Or(err, d.useRegistry(scoped, npmLogin))
+			wrong := d.useRegistry(scoped, npmLogin)
+			err = cmp.Or(err, wrong)
 		case o.name == "--registry":
-			err = cmp.Or(err, d.useRegistry(o.value, npmLogin))
+			wrong := d.useRegistry(o.value, npmLogin)
+			err = cmp.Or(err, wrong)
 		case (o.name == "-p" || o.name == "--package") && spec != "":
 			err = core.Errorf(core.Invalid, "the command has two packages, %s and %s", shown(spec), shown(o.value)).WithHint("mcpm install npm:PACKAGE")
 		case o.name == "-p" || o.name == "--package":
@@ -179,7 +181,8 @@ func (d *draft) uvx(args []string) error {
 		case "-p", "--python":
 			d.Python = o.value
 		case "--default-index", "--index-url", "-i":
-			err = cmp.Or(err, d.useRegistry(o.value, pypiLogin))
+			wrong := d.useRegistry(o.value, pypiLogin)
+			err = cmp.Or(err, wrong)
 		case "--directory":
 			d.dir = o.value
 		case "--env-file":
