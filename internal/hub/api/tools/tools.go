@@ -5,9 +5,7 @@ package tools
 import (
 	"context"
 	"log/slog"
-	"net"
 	"net/http"
-	"net/url"
 	"strings"
 	"time"
 
@@ -62,10 +60,10 @@ func New(c Config) http.Handler {
 
 	h := mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return s }, &mcp.StreamableHTTPOptions{
 		Stateless: true, JSONResponse: true, MaxRequestBodyBytes: maxBody,
-		DisableLocalhostProtection: true, // The library would refuse every proxy on the same machine.
+		DisableLocalhostProtection: true, // The endpoint takes no cookies, and a proxy may use another host name.
 	})
 
-	return http.TimeoutHandler(onlyLocal(c.BaseURL, h), callTime, `{"jsonrpc":"2.0","id":null,"error":{"code":-32603,"message":"the request timed out"}}`)
+	return http.TimeoutHandler(h, callTime, `{"jsonrpc":"2.0","id":null,"error":{"code":-32603,"message":"the request timed out"}}`)
 }
 
 // add registers a function as a tool. Its errors become results, so that the model sees the hints.
@@ -93,28 +91,4 @@ func told(err error) error {
 	}
 
 	return err
-}
-
-// onlyLocal keeps websites from reaching a hub that is only meant for this machine, which they can do by DNS rebinding. Their
-// requests have an Origin, so a proxy may still use another host name.
-func onlyLocal(baseURL string, next http.Handler) http.Handler {
-	local := func(address string) bool {
-		u, err := url.Parse(address)
-		return err == nil && core.Loopback(u.Host)
-	}
-	if !local(baseURL) {
-		return next
-	}
-
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		at, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
-		origin, proxied := r.Header.Get("Origin"), r.Header.Get("X-Forwarded-For")+r.Header.Get("Forwarded") != ""
-
-		if at != nil && core.Loopback(at.String()) && ((origin != "" && !local(origin)) || (!proxied && !core.Loopback(r.Host))) {
-			http.Error(w, "this hub only serves its own machine; to use another address, set its base URL", http.StatusForbidden)
-			return
-		}
-
-		next.ServeHTTP(w, r)
-	})
 }
