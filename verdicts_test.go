@@ -95,6 +95,7 @@ func TestEveryPathChecksRecalls(t *testing.T) {
 		"internal/mcpm/cli/app/app.go":        "defines Startable, whose callers check",
 		"internal/mcpm/cli/allow/flags.go":    "defines Launch, whose callers check",
 		"internal/mcpm/cli/apply/tools.go":    "runs after the check in execute",
+		"internal/mcpm/cli/apply/retry.go":    "runs after the check in execute",
 		"internal/mcpm/cli/apply/apply.go":    "only makes the plan",
 		"internal/mcpm/cli/cache/cache.go":    "only repairs stored files",
 		"internal/mcpm/cli/apply/hostsync.go": "only asks which values are missing",

@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 )
 
@@ -121,4 +122,29 @@ func Source(name core.Name) string {
 	}
 
 	return strings.TrimPrefix(string(name), "@")
+}
+
+// placeDefaults makes paths in the defaults of a package absolute. It would look for them among its own files.
+func (ln *Launcher) placeDefaults(inputs []values.Input, vars map[string]string, name core.Name, m *manifest.Manifest, workspace string, o Options) {
+	for _, in := range inputs {
+		if o.Bundle == "" && vars[in.Name] == "" && in.Type == "filepath" && in.Default != "" && filepath.IsLocal(in.Default) {
+			vars[in.Name] = filepath.Join(ln.defaultsDir(workspace, name, m, o), in.Default)
+		}
+	}
+}
+
+// defaultsDir returns the directory that such paths are relative to: the project. Applications start servers for all
+// projects in the home directory or in /, which a sandbox must not open. Both get the same directory of the server.
+func (ln *Launcher) defaultsDir(workspace string, name core.Name, m *manifest.Manifest, o Options) string {
+	h, err := ln.Home()
+	if err != nil || !o.Confined || !ln.Wide(workspace) {
+		return workspace
+	}
+
+	dir := WorkDir(h, ln.UserHome, name, core.Name(m.Name))
+	if !o.CheckOnly {
+		_ = os.MkdirAll(dir, 0o700) // The start reports a missing directory.
+	}
+
+	return dir
 }

@@ -37,57 +37,87 @@ func (ln *Launcher) Diagnose(ctx context.Context, in *Installed, a Attempt) (rea
 		reasons = append(reasons, fmt.Sprintf("It has no value for %s. To set one: mcpm config%s %s", core.Some(names, maxNamed), in.Project.Flag(), in.Name))
 	}
 
+	if w := ln.watchStart(ctx, in, a); w != nil && w.report != nil {
+		return append(w.reasons(in), reasons...)
+	}
+
+	return reasons
+}
+
+// Lacking starts a server once more, and returns what the sandbox refused it, as far as mcpm would propose it.
+func (ln *Launcher) Lacking(ctx context.Context, in *Installed, a Attempt) manifest.Permissions {
+	if w := ln.watchStart(ctx, in, a); w != nil {
+		return w.lacking().Permissions
+	}
+
+	return manifest.Permissions{}
+}
+
+// watched is what a start with a trace shows.
+type watched struct {
+	*Launched
+	seen   learn.Recorder
+	at     learn.Place
+	report *transport.Report // report is nil if the server did not answer.
+}
+
+// watchStart starts a server with a trace. It returns nil where there is none.
+func (ln *Launcher) watchStart(ctx context.Context, in *Installed, a Attempt) *watched {
 	c, err := ln.Confinement(in, Asked{})
-	if err != nil || !c.On || c.Container || ln.OS != "linux" {
-		return reasons
+	if err != nil || !c.On || c.Container || ln.OS != "linux" || (ln.Recalls != nil && ln.Recalls.Refusal(in.Name, in.Locked) != nil) {
+		return nil
 	}
 
 	l, err := ln.Launch(ctx, in.Project, in.Name, in.Manifest, a.options(in, c))
 	if err != nil || l.Server == nil || l.Server.Sandbox == nil || l.Server.Sandbox.Container != nil {
-		return reasons
+		return nil
 	}
-
-	return append(ln.watchStart(ctx, in, l, a.Version), reasons...)
-}
-
-// watchStart starts a server with a trace, and describes what it did not get.
-func (ln *Launcher) watchStart(ctx context.Context, in *Installed, l *Launched, version string) (reasons []string) {
-	s := l.Server
 
 	ctx, cancel := context.WithTimeout(ctx, StartTime)
 	defer cancel()
 
-	var seen learn.Recorder
-	seen.Into(s.Sandbox, s.Reads, true)
+	w := &watched{Launched: l}
+	w.seen.Into(l.Server.Sandbox, l.Server.Reads, true)
+	sandboxpolicy.RestorePath(l.Server, ln.Getenv("PATH"))
 
-	report, err := transport.Inspect(ctx, s, nil, "mcpm", version)
-	at, placeErr := ln.LearnPlace(in.Project, s)
-
-	if err != nil || placeErr != nil {
+	w.report, _ = transport.Inspect(ctx, l.Server, nil, "mcpm", a.Version) // The start without a trace has reported the error.
+	if w.at, err = ln.LearnPlace(in.Project, l.Server); err != nil {
 		return nil
 	}
 
-	sought := slices.DeleteFunc(seen.Sought(s.Dir), func(name string) bool {
+	w.at.Server = string(in.Locked.Of(in.Name))
+
+	return w
+}
+
+func (w *watched) lacking() *learn.Learned {
+	return lackingIn(w.seen.Learned(w.at, nil), w.at, w.Server.Sandbox)
+}
+
+// reasons describes what the server did not get.
+func (w *watched) reasons(in *Installed) (reasons []string) {
+	s := w.Server
+
+	sought := slices.DeleteFunc(w.seen.Sought(s.Dir), func(name string) bool {
 		_, err := os.Lstat(filepath.Join(s.Dir, name))
 		return err == nil || learn.Incidental(name)
 	})
 
 	switch {
 	case len(sought) == 0:
-	case s.Dir == at.Workspace:
+	case s.Dir == w.at.Workspace:
 		reasons = append(reasons, "It looked for "+core.Some(sought, maxNamed)+", which this project does not have.")
 	default:
 		reasons = append(reasons, "It looked for "+core.Some(sought, maxNamed)+" in its working directory. To let it work in the project: "+
 			in.allowCommand("write=."))
 	}
 
-	at.Server = string(in.Name)
-	if lacking := lackingIn(seen.Learned(at, nil), at, s.Sandbox).Allow(); lacking != "" {
+	if lacking := w.lacking().Allow(); lacking != "" {
 		reasons = append(reasons, "The sandbox refused it something. To allow that: mcpm allow"+in.Project.Flag()+" "+in.Name.String()+lacking)
 	}
 
-	if report.LastLine != "" && len(l.Secrets) == 0 { // The line could contain a secret.
-		reasons = append(reasons, "It wrote: "+human.Shorten(report.LastLine, maxLastLine))
+	if w.report.LastLine != "" && len(w.Secrets) == 0 { // The line could contain a secret.
+		reasons = append(reasons, "It wrote: "+human.Shorten(w.report.LastLine, maxLastLine))
 	}
 
 	return reasons

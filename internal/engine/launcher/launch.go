@@ -6,7 +6,6 @@ import (
 	"errors"
 	"maps"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -131,7 +130,8 @@ func (ln *Launcher) Launch(ctx context.Context, p store.Project, name core.Name,
 	}
 
 	browser := ln.chooseBrowser(inputs, vars, o.Confined)
-	ln.addPlaces(vars, inputs, spec, workspace, o.Bundle)
+	ln.placeDefaults(inputs, vars, name, m, workspace, o)
+	ln.addPlaces(vars, spec, workspace, o.Bundle)
 
 	l, missing, err := manifest.Launch(m, spec, vars)
 	if err != nil {
@@ -188,11 +188,7 @@ func (ln *Launcher) Launch(ctx context.Context, p store.Project, name core.Name,
 }
 
 // addPlaces adds the variables that mcpm sets. Remote servers get none.
-func (ln *Launcher) addPlaces(vars map[string]string, inputs []values.Input, spec manifest.ServerSpec, workspace, bundle string) {
-	if bundle == "" {
-		placeDefaults(inputs, vars, workspace)
-	}
-
+func (ln *Launcher) addPlaces(vars map[string]string, spec manifest.ServerSpec, workspace, bundle string) {
 	if !remote(spec) {
 		maps.Copy(vars, map[string]string{"workspace": workspace, "HOME": ln.UserHome, "bundle": bundle})
 
@@ -229,15 +225,6 @@ func (ln *Launcher) useLocked(spec manifest.ServerSpec, s *transport.Server, o O
 	}
 
 	return ln.startPinned(o.files(), s, o.Confined)
-}
-
-// placeDefaults makes paths in the defaults of a package relative to the project. It would look for them among its own files.
-func placeDefaults(inputs []values.Input, vars map[string]string, workspace string) {
-	for _, in := range inputs {
-		if vars[in.Name] == "" && in.Type == "filepath" && in.Default != "" && filepath.IsLocal(in.Default) {
-			vars[in.Name] = filepath.Join(workspace, in.Default)
-		}
-	}
 }
 
 // confine adds the sandbox or container.

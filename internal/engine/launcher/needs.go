@@ -54,12 +54,14 @@ func (sv *Supervisor) Lacks(f Failure) Need {
 		}
 	}
 
+	if permission == "" && !hostAt.Before(f.Begun) && sv.mayAsk(host) {
+		return Need{Permission: host, Question: sv.hostQuestion(host) + " If so, mcpm repeats the call."} // The refusal is reported already.
+	}
+
 	if permission == "" {
-		if hostAt.Before(f.Begun) || !sv.mayAsk(host) {
+		if permission, action = sv.lacksLogin(s); permission == "" {
 			return Need{}
 		}
-
-		return Need{Permission: host, Question: sv.hostQuestion(host) + " If so, mcpm repeats the call."} // The refusal is reported already.
 	}
 
 	sv.mu.Lock()

@@ -115,8 +115,8 @@ var (
 	pypiName   = lazyregexp.New(`^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$`)
 	extrasRE   = lazyregexp.New(`^(\[[A-Za-z0-9._, -]+\])?$`)
 	versionRE  = lazyregexp.New(`^[0-9A-Za-z][0-9A-Za-z.+!_-]*$`)
-	pythonRE   = lazyregexp.New(`^([0-9]+(\.[0-9]+){0,2})?$`)
 	registryRE = lazyregexp.New(`^(https?://[A-Za-z0-9._~:/@+%\[\]-]+(#@[a-z0-9._~-]+)?)?$`)
+	pythonRE   = lazyregexp.New(`^([0-9]+(\.[0-9]+){0,2}|(([<>]=?|[=!~]=)[0-9.*]{1,12},?){1,4})?$`)
 )
 
 // isIntegrity reports whether s is a SHA-512 digest in the form of Subresource Integrity.

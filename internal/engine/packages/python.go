@@ -169,7 +169,12 @@ func (pm *Manager) pythonFor(ctx context.Context, p Package) (Python, error) {
 		return pm.downloadedPython(ctx, p.runtime)
 	}
 
-	usual, missing := pm.python(ctx, p.Python)
+	wanted := p.Python
+	if isRange(wanted) {
+		wanted = ""
+	}
+
+	usual, missing := pm.python(ctx, wanted)
 
 	versions, err := pm.pythonVersions(ctx, p, usual)
 	if err != nil {
@@ -223,6 +228,8 @@ func (pm *Manager) pythonFor(ctx context.Context, p Package) (Python, error) {
 // pythonVersions returns the versions of Python that a package asks for, or "" for any.
 func (pm *Manager) pythonVersions(ctx context.Context, p Package, usual Python) (string, error) {
 	switch {
+	case isRange(p.Python):
+		return p.Python, nil
 	case p.Python != "":
 		return "==" + p.Python + ".*", nil
 	case p.Name == "":
@@ -236,6 +243,9 @@ func (pm *Manager) pythonVersions(ctx context.Context, p Package, usual Python) 
 
 	return e.RequiresPython(ctx, p.Name, p.Version), nil
 }
+
+// isRange tells a request such as ">=3.10,<3.14" from "3.12".
+func isRange(request string) bool { return strings.ContainsAny(request, "<>=") }
 
 // pythonFits reports whether a range such as ">=3.12" has a version. Invalid ranges count as no limit, like for pip.
 func pythonFits(versions, version string) bool {

@@ -90,7 +90,7 @@ func confine(st *setup) error {
 func setLimits(st *setup) error {
 	l := st.Limits
 
-	data := uint64(max(4*l.Memory, 4<<30)) // Programs reserve more than they use.
+	data := uint64(max(4*l.Memory, 16<<30)) // Programs reserve far more than they use; some parsers ask for 6 GiB at once.
 	for _, r := range []struct {
 		what int
 		most uint64

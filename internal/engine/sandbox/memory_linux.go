@@ -11,8 +11,8 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox/cgroup"
 )
 
-// memoryInterval says how often the memory of a sandbox is checked. RLIMIT_DATA limits what a process can allocate in
-// between.
+// memoryInterval says how often the memory of a sandbox is checked. A process can fill about 100 MiB for each processor
+// in between.
 const memoryInterval = 50 * time.Millisecond
 
 // watchMemory ends the sandbox if its processes together use more memory than allowed.

@@ -6,6 +6,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/mcpm/trial"
 	"github.com/mcphub/mcphub/internal/mcpm/versions"
 	"golang.org/x/sync/errgroup"
 )
@@ -78,4 +80,25 @@ func (pl *Plan) lacking(h store.Home, e *store.Locked) string {
 	}
 
 	return what
+}
+
+// Widen adds permissions to a step whose manifest mcpm wrote, so that they are in the lockfile for other machines, too.
+func (pl *Plan) Widen(st *Step, more *manifest.Permissions) error {
+	h, err := pl.installer.Home()
+	if err != nil {
+		return err
+	}
+
+	e := pl.Next.Servers[st.ID()]
+
+	written, err := versions.FromLock(e)
+	if err != nil {
+		return err
+	}
+
+	f := versions.Described(trial.Widened(written.Manifest, more), e)
+	e.Manifest, e.Described, e.Permissions = f.Detail.ManifestDigest, f.Canonical, f.Manifest.Permissions
+	st.New.Manifest = trial.Widened(st.New.Manifest, more)
+
+	return save(h, st.Name, f)
 }

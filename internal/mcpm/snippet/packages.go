@@ -8,6 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
@@ -179,7 +180,7 @@ func (d *draft) uvx(args []string) error {
 		case "--with", "-w":
 			d.With = append(d.With, strings.Split(o.value, ",")...)
 		case "-p", "--python":
-			d.Python = o.value
+			d.Python = pythonRequest(o.value)
 		case "--default-index", "--index-url", "-i":
 			wrong := d.useRegistry(o.value, pypiLogin)
 			err = cmp.Or(err, wrong)
@@ -265,4 +266,12 @@ func (d *draft) pypiPackage(spec string) error {
 	}
 
 	return nil
+}
+
+// interpreterRE matches what may stand in front of the version in uv's --python.
+var interpreterRE = lazyregexp.New(`^(?:c?python|cp)[@-]?`)
+
+// pythonRequest returns the version or range in a request such as python3.12, cpython@3.12, a path, or ">= 3.10, < 3.14".
+func pythonRequest(text string) string {
+	return interpreterRE.ReplaceAllString(strings.ReplaceAll(programs.Name(text), " ", ""), "")
 }

@@ -33,9 +33,9 @@ func (in *Input) split(value string) {
 	switch {
 	case ok && schemes[strings.ToLower(scheme)] && Placeholder(strings.TrimSpace(rest)):
 		in.Prefix, value = scheme+" ", strings.TrimSpace(rest)
-	case schemes[strings.ToLower(value)]:
+	case schemes[strings.ToLower(value)] && (in.Header || !isChoice(in.Name, value)):
 		in.Prefix, value = value+" ", ""
-	case value != in.Name && !Placeholder(value), !in.Header && inPlace(value):
+	case value != in.Name && !Placeholder(value), !in.Header && (inPlace(value) || isChoice(in.Name, value)):
 		in.Value = value
 		return
 	}
@@ -46,6 +46,12 @@ func (in *Input) split(value string) {
 		in.Example = value
 	}
 }
+
+// choiceRE matches a variable that chooses one of several ways, and its value.
+var choiceRE = lazyregexp.New(`(?i)(^|_)(TYPE|MODE|METHOD|SCHEME|KIND|STRATEGY)=[a-z]+([_-]?key)?$`)
+
+// isChoice tells AUTH_TYPE=token from a placeholder for a token.
+func isChoice(name, value string) bool { return choiceRE.MatchString(name + "=" + value) }
 
 var schemes = map[string]bool{"bearer": true, "basic": true, "token": true, "apikey": true, "api-key": true}
 

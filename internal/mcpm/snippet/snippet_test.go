@@ -305,6 +305,28 @@ func TestPlaceholder(t *testing.T) {
 	}
 }
 
+func TestChoicesAreNoPlaceholders(t *testing.T) {
+	for word, want := range map[string]string{
+		"AUTH_TYPE=basic": "basic", "X_AUTH_METHOD=token": "token", "AUTH_MODE=api_key": "api_key", "API_TOKEN=token": "", "AUTH_TYPE=<type>": "",
+	} {
+		all, err := snippet.Parse([]string{word, "npx", "db"})
+		if err != nil || all[0].Inputs[0].Value != want {
+			t.Errorf("%s: %+v, %v", word, all, err)
+		}
+	}
+}
+
+func TestPythonRequests(t *testing.T) {
+	for request, want := range map[string]string{
+		"3.12": "3.12", "python3.12": "3.12", "cpython@3.13": "3.13", "/usr/bin/python3.11": "3.11", ">= 3.10, <3.14": ">=3.10,<3.14", "python": "",
+	} {
+		all, err := snippet.Parse([]string{"uvx", "--python", request, "db"})
+		if err != nil || all[0].Python != want {
+			t.Errorf("%s: %+v, %v", request, all, err)
+		}
+	}
+}
+
 // TestRunnerOf: commands that internal/format/manifest reads give the same result here.
 func TestRunnerOf(t *testing.T) {
 	for _, line := range []string{

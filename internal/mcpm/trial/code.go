@@ -166,6 +166,8 @@ func usesIn(tree string, name core.Name) uses {
 		})
 	}
 
+	u.browser = u.browser || drivesBrowser(tree, kind)
+
 	if len(u.hosts) > maxHosts {
 		own, _, _ := strings.Cut(core.Nickname(string(name)), "-")
 		u.hosts = slices.DeleteFunc(u.hosts, func(host string) bool { return !strings.Contains(host, own) })

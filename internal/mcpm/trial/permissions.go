@@ -67,3 +67,16 @@ func widest(old *manifest.Permissions, seen manifest.Permissions) *manifest.Perm
 
 	return &out
 }
+
+// Proposable returns the permissions that mcpm proposes among those that a server lacked, or nil.
+func Proposable(lacking manifest.Permissions) *manifest.Permissions {
+	return widest(nil, withoutProbes(lacking))
+}
+
+// Widened returns a manifest with more permissions.
+func Widened(m *manifest.Manifest, more *manifest.Permissions) *manifest.Manifest {
+	out := *m
+	out.Permissions = widest(m.Permissions, *more)
+
+	return &out
+}

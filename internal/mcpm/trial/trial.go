@@ -84,14 +84,8 @@ func (t *Trial) Describe(ctx context.Context, name core.Name, version string) (*
 	}
 
 	e := &store.Locked{Version: version}
-
-	for _, prepare := range []func() error{
-		func() error { return t.Launcher.Packages.Lock(ctx, m, e, nil) },
-		func() error { return t.Launcher.Packages.Fetch(ctx, e) },
-	} {
-		if err := prepare(); err != nil {
-			return nil, nil, err
-		}
+	if err := t.download(ctx, m, e); err != nil {
+		return nil, nil, err
 	}
 
 	if err := t.readCode(name, m, e); err != nil {
@@ -103,6 +97,14 @@ func (t *Trial) Describe(ctx context.Context, name core.Name, version string) (*
 	}
 
 	return m, e, t.start(ctx, name, m, e)
+}
+
+func (t *Trial) download(ctx context.Context, m *manifest.Manifest, e *store.Locked) error {
+	if err := t.Launcher.Packages.Lock(ctx, m, e, nil); err != nil {
+		return err
+	}
+
+	return t.Launcher.Packages.Fetch(ctx, e)
 }
 
 // readCode adds permissions for what the code of a package uses.
@@ -208,7 +210,7 @@ func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest,
 
 	if first.report == nil {
 		if asked := settingsIn(first.failure, t.getenv(m)); t.asked() && first.needs.Network == nil {
-			ask(m, first.key, asked)
+			ask(m, first.key, asked, len(first.needs.Filesystem) == 0) // With the files, it may not need the value.
 		}
 
 		return nil // The server may need its permissions, so the start after the user's consent decides.
@@ -393,7 +395,7 @@ func isCode(name string) bool {
 }
 
 // ask adds settings to an entry.
-func ask(m *manifest.Manifest, key string, names []string) {
+func ask(m *manifest.Manifest, key string, names []string, required bool) {
 	spec := m.Servers[key]
 	if spec.Package == nil {
 		return
@@ -403,7 +405,7 @@ func ask(m *manifest.Manifest, key string, names []string) {
 
 	for i, name := range names {
 		kv := model.KeyValueInput{Name: name}
-		kv.IsRequired, kv.IsSecret = i == 0, manifest.LooksSecret(name) // The others are often alternatives.
+		kv.IsRequired, kv.IsSecret = required && i == 0, manifest.LooksSecret(name) // The others are often alternatives.
 		p.EnvironmentVariables = append(slices.Clone(p.EnvironmentVariables), kv)
 	}
 

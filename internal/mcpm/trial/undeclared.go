@@ -21,7 +21,7 @@ func (t *Trial) ProposeForEntry(ctx context.Context, name core.Name, entry *mani
 		return nil, err
 	}
 
-	if err := t.Launcher.Packages.Fetch(ctx, e); err != nil {
+	if err := t.download(ctx, entry, e); err != nil {
 		return nil, err
 	}
 

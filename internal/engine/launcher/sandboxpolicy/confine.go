@@ -75,7 +75,7 @@ func (g Grants) Waived() []string {
 }
 
 // kinds are the kinds of permissions with their values.
-const kinds = "net=HOST:PORT, read=PATH, write=PATH, env=NAME, memory=AMOUNT, subprocess or waive=WHAT"
+const kinds = "net=HOST:PORT, read=PATH, write=PATH, env=NAME, memory=AMOUNT, login=SERVICE, subprocess or waive=WHAT"
 
 // ours are variables that every server gets.
 var ours = []string{
@@ -174,7 +174,7 @@ func (at Machine) spec(m *manifest.Manifest, s *transport.Server, set map[string
 		out.Mounts = append(out.Mounts, sandbox.Mount{Path: dir, Write: true})
 	}
 
-	names := append(p.Environment, p.Secrets...)
+	names := slices.Concat(p.Environment, p.Secrets, at.addLogins(out, grants))
 	if len(out.Network) > 0 {
 		names = append(names, authorities...)
 		out.Mounts = append(out.Mounts, authoritiesIn(s.Env, set)...)
@@ -317,6 +317,10 @@ func permissions(m *manifest.Manifest, grants Grants) (manifest.Permissions, err
 		case kind == "waive":
 			if !slices.Contains(sandbox.Aspects, value) {
 				return p, core.Errorf(core.Invalid, "waive does not support %q", value).WithHint("use one of %s", strings.Join(sandbox.Aspects, ", "))
+			}
+		case kind == "login":
+			if err := checkLogin(value); err != nil {
+				return p, err
 			}
 		case kind == "env":
 			p.Environment = append(p.Environment, value)

@@ -209,7 +209,7 @@ func TestNotGrants(t *testing.T) {
 	for grant, want := range map[string]string{
 		"net=example.com": "no port", "everything": "is not a permission", "read=": "is not a permission",
 		"fly=high": "unknown permission", "waive=all": "waive does not support", "read=gone": "does not exist", "read=/": "whole file system",
-		"read=${NOPE}/x": "variable", "read=/proc": "system directory",
+		"read=${NOPE}/x": "variable", "read=/proc": "system directory", "login=ssh": "login does not support",
 	} {
 		err := at.Confine(new(manifest.Manifest), &transport.Server{Command: "bin/tool"}, nil, sandboxpolicy.Grants{grant})
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -289,6 +289,10 @@ func (at Machine) container(client *engine.Client, image string, m *manifest.Man
 
 // grantContainer adds the permissions, and the mounts of the command that they cover.
 func (at Machine) grantContainer(m *manifest.Manifest, s *transport.Server, c command, grants Grants, spec *sandbox.Spec) error {
+	if err := refuseLogins(grants); err != nil {
+		return err
+	}
+
 	p, given, err := at.given(m, grants)
 	if err != nil {
 		return err

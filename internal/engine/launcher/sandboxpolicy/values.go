@@ -135,6 +135,11 @@ func (at Machine) Missing(grants Grants) ([]string, error) {
 		}
 
 		path := at.place(value)
+		if l, ok := loginAt(at.Home, path); ok {
+			return nil, core.Errorf(core.Forbidden, "servers never get access to %s with %s=: it contains keys, passwords or sessions", path, kind).
+				WithHint("to let the server %s, allow %s", l.Action(), l.Permission())
+		}
+
 		if why := mask.Never(at.Home, path); why != "" {
 			return nil, core.Errorf(core.Forbidden, "servers never get access to %s: %s", path, why).
 				WithHint("copy the files that it needs to another directory, and allow that")

@@ -1,13 +1,16 @@
 package apply
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/store/grants"
+	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/installer"
 )
@@ -21,16 +24,21 @@ func (o *Options) withProposal(ctx context.Context, a *app.App, pl *Plan, st ins
 	}
 
 	proposed, err := pl.Trial.ProposeForEntry(ctx, st.ID(), st.New.Manifest, pl.Next.Servers[st.ID()])
-	if proposed == nil {
+	if err != nil {
 		return st, err
 	}
 
-	pl.proposals[st.ID()] = sandboxpolicy.GrantsFor(proposed)
+	pl.propose(st.ID(), proposed)
 
 	shown, m := *st.New, *st.New.Manifest
 	m.Permissions, shown.Manifest, st.New = proposed, &m, &shown
 
 	return st, nil
+}
+
+// propose records permissions, or only that the server may be proposed some later if they are nil.
+func (pl *Plan) propose(id core.Name, p *manifest.Permissions) {
+	pl.proposals[id] = append(pl.proposals[id], sandboxpolicy.GrantsFor(cmp.Or(p, &manifest.Permissions{}))...)
 }
 
 // grantProposals stores the permissions that the user accepted, like mcpm allow.

@@ -52,12 +52,17 @@ func (o *Options) setUp(ctx context.Context, a *app.App, pl *Plan) error {
 		return err
 	}
 
-	for i, st := range pl.Steps {
-		if err := pl.explainTools(ctx, a, st, installed[i], attempts[i]); err != nil {
+	for i := range pl.Steps {
+		st := &pl.Steps[i]
+		if err := o.retryStart(ctx, a, pl, st, installed[i], attempts[i]); err != nil {
 			return err
 		}
 
-		if err := o.judgeStart(ctx, a, pl, st); err != nil {
+		if err := pl.explainTools(ctx, a, *st, installed[i], attempts[i]); err != nil {
+			return err
+		}
+
+		if err := o.judgeStart(ctx, a, pl, *st, installed[i]); err != nil {
 			return err
 		}
 	}
@@ -71,7 +76,7 @@ func (o *Options) starts(st installer.Step) bool {
 
 // judgeStart decides about a server that does not start. Scripts rely on installing servers from a hub before their
 // databases run, so for them it is a warning.
-func (o *Options) judgeStart(ctx context.Context, a *app.App, pl *Plan, st installer.Step) error {
+func (o *Options) judgeStart(ctx context.Context, a *app.App, pl *Plan, st installer.Step, in *launcher.Installed) error {
 	if st.Failure == nil {
 		return nil
 	}
@@ -83,7 +88,8 @@ func (o *Options) judgeStart(ctx context.Context, a *app.App, pl *Plan, st insta
 		e.Issues = cause.Issues
 	}
 
-	if st.Name.Unlisted() && !o.Asks(a) {
+	login, lacksLogin := a.Launcher().LackingLogin(in) // mcpm allow only works for a server that is installed.
+	if st.Name.Unlisted() && !o.Asks(a) && !lacksLogin {
 		return app.No(e.WithHint("check its arguments and variables; to install it anyway, add --no-start"))
 	}
 
@@ -100,6 +106,10 @@ func (o *Options) judgeStart(ctx context.Context, a *app.App, pl *Plan, st insta
 
 	if cause != nil && cause.Hint != "" {
 		a.IO.Notef("hint: %s\n", progress.Clean(cause.Hint))
+	}
+
+	if lacksLogin {
+		a.IO.Notef("hint: to let it %s: mcpm allow%s %s %s\n", login.Action(), pl.Owner.Flag(), st.ID(), login.Permission())
 	}
 
 	reportFailure(ctx, a, st)
