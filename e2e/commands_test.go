@@ -33,6 +33,7 @@ func commands() map[string]func(*testscript.TestScript, bool, []string) {
 		"conform":       cmdConform,
 		"conformclient": cmdConformClient,
 		"await":         cmdAwait,
+		"freeport":      cmdFreePort,
 		"subst":         cmdSubst,
 		"install":       cmdGoInstall,
 		"npminstall":    cmdNpmInstall,
@@ -289,14 +290,19 @@ func (b bearer) RoundTrip(r *http.Request) (*http.Response, error) {
 	return http.DefaultTransport.RoundTrip(r)
 }
 
-// "await PATH REGEXP" requests PATH until the response matches, for at most 15 seconds.
+// "await PATH REGEXP" requests a path of the hub, or a URL, until the response matches, for at most 15 seconds.
 func cmdAwait(ts *testscript.TestScript, _ bool, args []string) {
 	re := regexp.MustCompile(args[1])
+
+	address := args[0]
+	if strings.HasPrefix(address, "/") {
+		address = ts.Getenv("HUB") + address
+	}
 
 	var body []byte
 
 	for range 150 {
-		resp, err := http.Get(ts.Getenv("HUB") + args[0])
+		resp, err := http.Get(address)
 		if err == nil {
 			body, err = io.ReadAll(resp.Body)
 			resp.Body.Close()

@@ -5,6 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"net"
+	"os"
+	"strconv"
 	"sync"
 	"time"
 
@@ -68,4 +71,18 @@ func cmdUse(ts *testscript.TestScript, neg bool, args []string) {
 	if res.IsError != neg {
 		ts.Fatalf("the tool's isError is %v", res.IsError)
 	}
+}
+
+// "freeport NAME" sets a variable to a free port below those that the kernel picks, like one that a server has chosen.
+func cmdFreePort(ts *testscript.TestScript, _ bool, args []string) {
+	for port := 21000 + os.Getpid()%5000; port < 32000; port++ {
+		if l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port)); err == nil {
+			ts.Check(l.Close())
+			ts.Setenv(args[0], strconv.Itoa(port))
+
+			return
+		}
+	}
+
+	ts.Fatalf("no port is free")
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -20,7 +21,7 @@ type what struct {
 
 func main() {
 	server := mcp.NewServer(&mcp.Implementation{Name: "nosy", Version: "1.0.0"}, nil)
-	for name, try := range map[string]func(string) (string, error){
+	tools := map[string]func(string) (string, error){
 		"read": func(path string) (string, error) { b, err := os.ReadFile(path); return string(b), err },
 		"write": func(path string) (string, error) {
 			return "written", os.WriteFile(path, []byte("from the server"), 0o666)
@@ -29,7 +30,11 @@ func main() {
 		"direct": func(address string) (string, error) { return get(address, nil) },
 		"start":  func(program string) (string, error) { b, err := exec.Command(program).Output(); return string(b), err },
 		"env":    func(name string) (string, error) { return os.Getenv(name) + ".", nil },
-	} {
+	}
+	if slices.Contains(os.Args, "--listens") {
+		tools["listen"] = listen
+	}
+	for name, try := range tools {
 		mcp.AddTool(server, &mcp.Tool{Name: name, Description: "Tries to " + name},
 			func(_ context.Context, _ *mcp.CallToolRequest, in what) (*mcp.CallToolResult, any, error) {
 				text, err := try(in.It)
@@ -43,6 +48,15 @@ func main() {
 		fmt.Fprintln(os.Stderr, "nosy:", err)
 		os.Exit(3)
 	}
+}
+
+func listen(address string) (string, error) {
+	l, err := net.Listen("tcp", address)
+	if err != nil {
+		return "", err
+	}
+	go http.Serve(l, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "a page of nosy") }))
+	return "listening", nil
 }
 
 func fetch(address string) (string, error) {

@@ -96,7 +96,7 @@ func (ln *Launcher) denied(in *Installed) func(egress.Denial) {
 		told[to] = true
 		ln.Report.Warnf("blocked a connection from %s to %s: %s", in.Name, progress.Clean(to), d.Reason)
 
-		if d.Missing == "" || in.Name == "" {
+		if d.Missing == "" || in.Name == "" || (egress.IsLocal(d.Host) && ln.controls(d.Port)) {
 			return
 		}
 

@@ -29,6 +29,11 @@ type Client interface {
 	Ask(question string) Answer
 	// Refused tells the application that something was refused, and the command that allows it.
 	Refused(what, command string)
+	// Mention adds a text to the next result, even of a call that succeeds. It replaces what was to be said about the same
+	// subject, such as the command of a refusal. An empty text only removes that.
+	Mention(subject, text string)
+	// Ready reports whether the session has begun. Before, the application need not answer questions.
+	Ready() bool
 }
 
 // maxQuestions says how often a server can make mcpm ask the user.
@@ -41,10 +46,14 @@ func (sv *Supervisor) permits(d egress.Denial) bool {
 		return false
 	}
 
-	if sv.granted(d) {
-		return true
+	if egress.IsLocal(d.Host) {
+		return sv.permitsLocal(d)
 	}
 
+	return sv.granted(d) || sv.askForHost(d)
+}
+
+func (sv *Supervisor) askForHost(d egress.Denial) bool {
 	sv.asking.Lock()
 	defer sv.asking.Unlock()
 
@@ -103,23 +112,23 @@ func (sv *Supervisor) granted(d egress.Denial) bool {
 	sv.mu.Lock()
 	defer sv.mu.Unlock()
 
-	if sv.decided["net="+d.Missing] {
+	if sv.decided["net="+d.Missing] || covers(sv.server.Sandbox.Network, d.Host, d.Port) {
 		return true
 	}
 
 	for _, g := range sv.stored() {
-		text, isNet := strings.CutPrefix(g, "net=")
-		if !isNet {
-			continue
-		}
-
-		rules, err := egress.ParseRules([]string{text})
-		if err == nil && slices.ContainsFunc(rules, func(r egress.Rule) bool { return r.Matches(d.Host, d.Port) }) {
+		if rule, isNet := strings.CutPrefix(g, "net="); isNet && covers([]string{rule}, d.Host, d.Port) {
 			return true
 		}
 	}
 
 	return false
+}
+
+// covers reports whether one of the rules matches a host and port.
+func covers(texts []string, host, port string) bool {
+	rules, err := egress.ParseRules(texts)
+	return err == nil && slices.ContainsFunc(rules, func(r egress.Rule) bool { return r.Matches(host, port) })
 }
 
 // neverAsked reports whether the user does not want to be asked again.

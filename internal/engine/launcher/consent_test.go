@@ -1,22 +1,29 @@
 package launcher
 
 import (
+	"sync/atomic"
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/store/grants"
+	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
 type person struct {
-	says  Answer
-	asked int
+	says      Answer
+	asked     int
+	starting  bool
+	mentioned atomic.Value
 }
 
 func (p *person) Ask(string) Answer      { p.asked++; return p.says }
 func (p *person) Refused(string, string) {}
+func (p *person) Mention(_, text string) { p.mentioned.Store(text) }
+func (p *person) Ready() bool            { return !p.starting }
 
 // TestPermits: the user is asked once for a host, and "always" and "never" also count for the next start.
 func TestPermits(t *testing.T) {
@@ -24,7 +31,9 @@ func TestPermits(t *testing.T) {
 	machine := store.Machine{Home: func() (store.Home, error) { return h, nil }, Getenv: func(string) string { return "" }}
 	ln := &Launcher{Machine: machine, Report: progress.Silent}
 	p := store.Project{Dir: t.TempDir()}
-	supervise := func(in *Installed) *Supervisor { return &Supervisor{ln: ln, in: in, decided: map[string]bool{}} }
+	supervise := func(in *Installed) *Supervisor {
+		return ln.Supervise(in, &Launched{Server: &transport.Server{Sandbox: &sandbox.Spec{}}})
+	}
 	denial := func(host string) egress.Denial {
 		return egress.Denial{Host: host, Port: "443", Missing: host + ":443"}
 	}

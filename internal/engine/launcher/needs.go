@@ -1,6 +1,7 @@
 package launcher
 
 import (
+	"maps"
 	"net/url"
 	"os/exec"
 	"path/filepath"
@@ -48,7 +49,7 @@ func (sv *Supervisor) Lacks(f Failure) Need {
 
 	var permission, action string
 
-	for _, lacks := range []func(*transport.Server, Failure) (string, string){lacksPort, sv.lacksProgram, sv.lacksPath} {
+	for _, lacks := range []func(*transport.Server, Failure) (string, string){sv.lacksPort, sv.lacksProgram, sv.lacksPath} {
 		if permission, action = lacks(s, f); permission != "" {
 			break
 		}
@@ -78,22 +79,38 @@ func (sv *Supervisor) Lacks(f Failure) Need {
 	return n
 }
 
-// lacksPort finds connections to localhost. The sandbox has its own, where they fail before the user can be asked.
-func lacksPort(s *transport.Server, f Failure) (permission, action string) {
-	rules, err := egress.ParseRules(s.Sandbox.Network)
-	if err != nil || !refusedRE.MatchString(f.Message) {
+// lacksPort finds connections to localhost about which the user could not be asked while they waited: a server may only
+// connect when it starts, and not every sandbox notices them.
+func (sv *Supervisor) lacksPort(s *transport.Server, f Failure) (permission, action string) {
+	if !refusedRE.MatchString(f.Message) {
 		return "", ""
 	}
 
-	for _, port := range groupsOf(localRE, f.Message+" "+strings.Join(f.Arguments, " ")) {
+	sv.mu.Lock()
+	used := maps.Clone(sv.ports)
+	sv.mu.Unlock()
+
+	ports := groupsOf(localRE, f.Message+" "+strings.Join(f.Arguments, " "))
+	if len(ports) == 0 {
+		ports = slices.DeleteFunc(slices.Sorted(maps.Keys(used)), func(port string) bool { return !sv.mayAsk("net=localhost:" + port) })
+	}
+
+	for _, port := range ports {
 		at := "localhost:" + port
-		if _, err := egress.ParseRule(at); err == nil && !slices.ContainsFunc(rules, func(r egress.Rule) bool { return r.Matches("localhost", port) }) {
+		if use := used[port]; use.allowed || use.at.After(f.Begun) || sv.ln.controls(port) {
+			continue
+		}
+
+		if _, err := egress.ParseRule(at); err == nil && !covers(s.Sandbox.Network, "localhost", port) && (sv.ln.inWSL() || !vacant(port)) {
 			return "net=" + at, "connect to " + at
 		}
 	}
 
 	return "", ""
 }
+
+// inWSL reports whether localhost may also lead to programs of Windows, which Linux does not list.
+func (ln *Launcher) inWSL() bool { return ln.Getenv("WSL_DISTRO_NAME") != "" }
 
 func (sv *Supervisor) lacksProgram(s *transport.Server, f Failure) (permission, action string) {
 	if s.Sandbox.Subprocess {

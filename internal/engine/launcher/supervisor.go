@@ -12,8 +12,8 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
-// Supervisor gives a running server the permissions that the user adds. Hosts apply at once. For files and programs, it
-// starts the server again in a new sandbox. It is safe for concurrent use.
+// Supervisor gives a running server the permissions that the user adds. Hosts and ports apply at once. For files and
+// programs, it starts the server again in a new sandbox. It is safe for concurrent use.
 type Supervisor struct {
 	ln       *Launcher
 	in       *Installed
@@ -30,6 +30,9 @@ type Supervisor struct {
 	lacking map[string]bool // lacking holds the permissions without which calls failed, and that need a new sandbox.
 	host    string          // host is the last permission for a host about which the user could not be asked.
 	hostAt  time.Time
+
+	ports     map[string]portUse // ports holds the ports of localhost that the server has connected to.
+	postponed []Need
 }
 
 // Need is a permission that a running server lacks.
@@ -50,6 +53,7 @@ func (ln *Launcher) Supervise(in *Installed, l *Launched) *Supervisor {
 
 	sv := &Supervisor{
 		ln: ln, in: in, options: l.options, server: s, setup: l.Setup, applied: l.options.Grants, decided: map[string]bool{}, lacking: map[string]bool{},
+		ports: map[string]portUse{},
 	}
 	stored := sv.stored()
 	sv.options.Grants = slices.DeleteFunc(slices.Clone(sv.applied), func(g string) bool { return slices.Contains(stored, g) })
@@ -66,7 +70,7 @@ func (ln *Launcher) Supervise(in *Installed, l *Launched) *Supervisor {
 }
 
 func (sv *Supervisor) watch(s *transport.Server) {
-	s.Sandbox.Permits = sv.permits
+	s.Sandbox.Permits, s.Sandbox.Listening, s.Sandbox.Unpublished = sv.permits, sv.listening, sv.unpublished
 	s.Sandbox.Denied, s.Sandbox.Closed, s.Sandbox.Lost = sv.ln.denied(sv.in), sv.ln.closed(sv.in), sv.ln.lost(sv.in, s.Sandbox.Keep)
 }
 
@@ -106,7 +110,8 @@ func (sv *Supervisor) Outdated() bool {
 	defer sv.mu.Unlock()
 
 	return len(sv.lacking) > 0 && sv.replacer.Running() && slices.ContainsFunc(sv.grants(), func(g string) bool {
-		return (sv.lacking[g] || !strings.HasPrefix(g, "net=")) && !slices.Contains(sv.applied, g)
+		live := strings.HasPrefix(g, "net=") || strings.HasPrefix(g, "listen=")
+		return (sv.lacking[g] || !live) && !slices.Contains(sv.applied, g)
 	})
 }
 

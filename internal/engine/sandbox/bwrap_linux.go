@@ -23,7 +23,7 @@ func startBwrap(st *setup, rules []egress.Rule, in, out, errs *os.File) (*superv
 		return nil, err
 	}
 
-	st.Bwrap, st.MappedMounts = true, nil
+	st.Bwrap, st.MappedMounts, st.WatchPorts = true, nil, false
 	st.reportUnusable(st.Mounts)
 
 	v := bwrap.View{

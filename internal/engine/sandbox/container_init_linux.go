@@ -69,7 +69,7 @@ func containerInit(connect func() (control, setupFile *os.File, err error)) {
 	late.Stop()
 
 	sendMessage(control, message{Ready: true}, nil)
-	go handleControl(control, pid, st.Inside)
+	go handleControl(control, pid, st)
 
 	if !st.Container.Open {
 		go watchMemory(control, st.Limits.Memory)

@@ -148,7 +148,7 @@ func TestEscapes(t *testing.T) {
 	}
 
 	p := newPlace(t)
-	escapes(t, p, p.spec)
+	escapes(t, p, func(attempt, arg string) *sandbox.Spec { return watched(p.spec(attempt, arg)) })
 }
 
 // escapes runs all attempts of the hostile server.

@@ -45,8 +45,8 @@ func execProcess() {
 		fail(err)
 	}
 
-	if st.Trace {
-		if err := installTracer(); err != nil {
+	if st.Trace || st.WatchPorts {
+		if err := installTracer(&st); err != nil {
 			fail(err)
 		}
 	}

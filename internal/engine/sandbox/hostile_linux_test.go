@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -348,6 +349,8 @@ func forever(string) (string, error) {
 }
 
 func hostile(args []string) {
+	maps.Copy(attempts, portAttempts)
+
 	got, err := attempts[args[0]](args[1])
 	if err != nil {
 		fmt.Println("stopped:", err)

@@ -4,6 +4,7 @@ package sandbox
 
 import (
 	"context"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -89,7 +90,7 @@ func initProcess() {
 	}
 
 	sendMessage(control, message{Ready: true}, nil)
-	go handleControl(control, pid, st.Inside)
+	go handleControl(control, pid, st)
 	go watchMemory(control, st.Limits.Memory)
 
 	code := reapChildren(pid)
@@ -189,7 +190,9 @@ func serveNetwork(control *os.File, st *setup) error {
 
 	d.serve(st.proxyAt)
 
-	if st.Container == nil {
+	if st.WatchPorts {
+		st.serveWatch = newPortWatch(control, d, st).serve
+	} else if st.Container == nil {
 		go d.reportRefused(st.Inside)
 	}
 
@@ -295,8 +298,8 @@ func closeStdio() error {
 }
 
 // handleControl forwards signals and connections from the parent, and exits when the parent is gone.
-func handleControl(control *os.File, pid, port int) {
-	b, oob := make([]byte, 1), make([]byte, unix.CmsgSpace(4))
+func handleControl(control *os.File, pid int, st *setup) {
+	b, oob := make([]byte, 3), make([]byte, unix.CmsgSpace(4))
 	for {
 		n, oobn, _, _, err := unix.Recvmsg(int(control.Fd()), b, oob, unix.MSG_CMSG_CLOEXEC)
 		switch {
@@ -304,7 +307,14 @@ func handleControl(control *os.File, pid, port int) {
 		case err != nil || n == 0:
 			os.Exit(128 + int(syscall.SIGKILL))
 		case b[0] == 0:
-			if fd := receivedFile(oob[:oobn]); fd >= 0 {
+			port := st.Inside
+			if n == len(b) {
+				port = int(binary.BigEndian.Uint16(b[1:]))
+			}
+
+			if fd := receivedFile(oob[:oobn]); fd >= 0 && port == int(st.proxyAt.Port()) {
+				unix.Close(fd) // The proxy has got a published port by chance, and is not for others.
+			} else if fd >= 0 {
 				go egress.ConnectForwarded(context.Background(), os.NewFile(uintptr(fd), "inward"), port)
 			}
 		default:

@@ -20,9 +20,11 @@ type setup struct {
 	UID, GID         int
 	AsRoot           bool // AsRoot means that the parent runs as root, so the process runs as the user "nobody".
 	Proxy            bool
-	Trace            bool     // Trace means to report what the process tries.
-	Quiet            []string // Quiet holds the directories whose reads are not reported.
-	ReportUnsaved    bool     // ReportUnsaved means to report the files that are deleted with the home directory.
+	Trace            bool               // Trace means to report what the process tries.
+	WatchPorts       bool               // WatchPorts means to report how the process uses localhost.
+	serveWatch       func(fd int) error // serveWatch handles the notifications for WatchPorts.
+	Quiet            []string           // Quiet holds the directories whose reads are not reported.
+	ReportUnsaved    bool               // ReportUnsaved means to report the files that are deleted with the home directory.
 	proxyAt          netip.AddrPort
 	names            *trace.DNS // names is the DNS server. It is nil for none.
 	Checks           []pathCheck
@@ -34,13 +36,15 @@ type setup struct {
 	Volumes          []string       // Volumes holds the in-memory directories for the volumes of an image.
 }
 
-// message is sent from the init process to the parent. With Listens it carries a file.
+// message is sent from the init process to the parent. With Listens or Connects it carries a file.
 type message struct {
 	Listens, Ready bool
 	Attempt        *trace.Attempt
-	Error          string // Error says why the program was not started.
-	Unsupported    bool   // Unsupported means that Error is about a feature that the machine lacks.
-	Killed         string // Killed is the exceeded limit for which the sandbox was ended.
+	Connects       netip.AddrPort `json:",omitzero"` // Connects asks for the host that an address leads to. The file is for the answer.
+	Listener       Listener       `json:",omitzero"`
+	Error          string         // Error says why the program was not started.
+	Unsupported    bool           // Unsupported means that Error is about a feature that the machine lacks.
+	Killed         string         // Killed is the exceeded limit for which the sandbox was ended.
 	Unsaved        []string
 	Ended          bool // Ended comes with Code in containers, so that the engine need not be asked.
 	Code           int

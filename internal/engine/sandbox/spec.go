@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"path"
@@ -47,6 +48,7 @@ type Spec struct {
 	Subprocess bool     // Subprocess allows the process to start other programs.
 	Listens    int      // Listens is the port of 127.0.0.1 that is forwarded to the process. It is 0 for none.
 	Inside     int      // Inside is the port at which the process listens, if it differs from Listens; only on Linux and in containers.
+	Publish    []int    // Publish holds further ports that are forwarded if they are free on the machine; only on Linux.
 	Limits     Limits
 	Waive      []string // Waive lists the elements of Aspects that need not be enforced if the machine cannot do so.
 
@@ -55,6 +57,14 @@ type Spec struct {
 
 	// Permits, if set, decides about connections that Network does not allow, concurrently. It may take long.
 	Permits func(egress.Denial) bool `json:"-"`
+
+	// Listening, if set, decides whether a port on which the process has begun to listen is published, concurrently. It may
+	// wait until its context ends with the sandbox. With it, Permits also gets the connections to programs at localhost of the
+	// machine while they wait. Both need Linux, and no container, bubblewrap, or Learn.
+	Listening func(context.Context, Listener) bool `json:"-"`
+
+	// Unpublished, if set, is called for a permitted port that cannot be opened on the machine.
+	Unpublished func(port int, err error) `json:"-"`
 
 	// Denied, if set, is called for every refused connection, concurrently.
 	Denied func(egress.Denial) `json:"-"`
@@ -69,6 +79,12 @@ type Spec struct {
 
 	// Learn, if set, observes what the process tries to do. It does not change any permissions.
 	Learn *Learn `json:"-"`
+}
+
+// Listener is a port of localhost in a sandbox that a process chose and listens on.
+type Listener struct {
+	Port     int
+	Internal bool // Internal means that it seems to be meant for other processes of the sandbox.
 }
 
 // Learn observes the process of a sandbox. Its functions are called concurrently.
@@ -151,6 +167,10 @@ func (s *Spec) validate() error {
 	if s.Inside = cmp.Or(s.Inside, s.Listens); min(s.Listens, s.Inside) < 0 ||
 		max(s.Listens, s.Inside) > 65535 || (s.Listens != s.Inside && s.Container == nil && runtime.GOOS != "linux") {
 		return fmt.Errorf("the port %d cannot be forwarded to %d in the sandbox", s.Listens, s.Inside)
+	}
+
+	if len(s.Publish) > maxRules || slices.ContainsFunc(s.Publish, func(port int) bool { return port < 1 || port > 65535 }) {
+		return fmt.Errorf("the ports %v cannot be published; at most %d from 1 to 65535 are allowed", s.Publish, maxRules)
 	}
 
 	for _, a := range s.Waive {

@@ -30,7 +30,7 @@ type supervised struct {
 	runner  runner
 	control *os.File
 	listen  net.Listener
-	inbound net.Listener
+	ports   *machinePorts
 
 	mu     sync.Mutex
 	killed string
@@ -113,6 +113,8 @@ func startHere(s *Spec, in, out, errs *os.File) (*supervised, error) {
 	}
 
 	st.ReportUnsaved = spec.Lost != nil
+	st.WatchPorts = spec.Listening != nil && st.Proxy && !st.Trace && st.Container == nil
+
 	if st.UID == 0 {
 		st.AsRoot, st.UID, st.GID = true, Nobody, Nobody
 	}
@@ -202,31 +204,10 @@ func launch(cmd *exec.Cmd, st *setup, rules []egress.Rule) (*supervised, error) 
 	return newProcess(n, mine, st, rules)
 }
 
-// forwardPort forwards connections to a port of this machine to the process.
-func (p *supervised) forwardPort(port int) (err error) {
-	var own int // own is a copy of the control socket, which may be closed during a connection.
-	if p.inbound, err = net.Listen("tcp4", fmt.Sprintf("127.0.0.1:%d", port)); err == nil {
-		own, err = unix.FcntlInt(p.control.Fd(), unix.F_DUPFD_CLOEXEC, 0)
-	}
-
-	if err != nil {
-		p.Kill()
-		_, _ = p.Wait()
-
-		return err
-	}
-
-	go func() {
-		egress.ForwardConns(p.inbound, func(f *os.File) error { return unix.Sendmsg(own, []byte{0}, unix.UnixRights(int(f.Fd())), nil, 0) })
-		unix.Close(own)
-	}()
-
-	return nil
-}
-
 // newProcess waits until the program runs and returns it, or the reason why it does not run.
 func newProcess(runs runner, control *os.File, st *setup, rules []egress.Rule) (*supervised, error) {
 	p := &supervised{runner: runs, control: control, code: 128 + int(syscall.SIGKILL), done: make(chan struct{})}
+	p.ports = newMachinePorts(control, &st.Spec, rules)
 
 	if err := p.waitUntilReady(st, rules); err != nil {
 		runs.kill()
@@ -239,8 +220,17 @@ func newProcess(runs runner, control *os.File, st *setup, rules []egress.Rule) (
 	go p.readMessages(st)
 
 	if st.Listens > 0 {
-		if err := p.forwardPort(st.Listens); err != nil {
+		if err := p.ports.forward(egress.Local4, st.Listens, st.Inside); err != nil {
+			p.Kill()
+			_, _ = p.Wait()
+
 			return nil, err
+		}
+	}
+
+	for _, port := range st.Publish {
+		if port != st.Listens {
+			p.ports.publish(port)
 		}
 	}
 
@@ -269,7 +259,7 @@ func namespaces(st *setup) *syscall.SysProcAttr {
 	a.UidMappings, a.GidMappings = same(os.Getuid()), same(os.Getgid())
 
 	a.AmbientCaps = []uintptr{unix.CAP_SYS_ADMIN, unix.CAP_NET_ADMIN, unix.CAP_SETPCAP, unix.CAP_DAC_OVERRIDE, unix.CAP_SYS_RESOURCE}
-	if st.Trace {
+	if st.Trace || st.WatchPorts {
 		a.AmbientCaps = append(a.AmbientCaps, unix.CAP_SYS_PTRACE)
 	}
 
@@ -308,6 +298,7 @@ func (p *supervised) waitUntilReady(st *setup, rules []egress.Rule) error {
 			}
 
 			go egress.New(rules, st.proxyListener()).Serve(p.listen)
+		case p.ports.handle(m, fd):
 		case m.Attempt != nil:
 			st.reportAttempt(m.Attempt)
 		case m.Ready:
@@ -368,9 +359,13 @@ func (p *supervised) readMessages(st *setup) {
 	defer close(p.done)
 
 	for {
-		m, _, err := receiveMessage(p.control)
+		m, fd, err := receiveMessage(p.control)
 		if err != nil {
 			return
+		}
+
+		if p.ports.handle(m, fd) {
+			continue
 		}
 
 		if m.Attempt != nil {
@@ -419,10 +414,10 @@ func (p *supervised) Wait() (int, error) {
 }
 
 func (p *supervised) close() {
+	p.ports.close()
+
 	_ = p.control.Close()
-	for _, l := range []net.Listener{p.listen, p.inbound} {
-		if l != nil {
-			_ = l.Close()
-		}
+	if p.listen != nil {
+		_ = p.listen.Close()
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
 	"golang.org/x/sys/unix"
 )
 
@@ -368,7 +369,18 @@ func BenchmarkStart(b *testing.B) {
 			}
 		}
 	})
-	b.Run("sandbox", func(b *testing.B) {
+
+	plain := sandbox.Spec{Command: "/bin/true", Home: "/home/user"}
+	proxied, supervised := plain, plain
+	proxied.Denied = func(egress.Denial) {}
+
+	b.Run("sandbox", starting(&plain))
+	b.Run("with the proxy", starting(&proxied))
+	b.Run("with the proxy and watched ports", starting(watched(&supervised)))
+}
+
+func starting(s *sandbox.Spec) func(*testing.B) {
+	return func(b *testing.B) {
 		null, err := os.Open(os.DevNull)
 		if err != nil {
 			b.Fatal(err)
@@ -376,7 +388,7 @@ func BenchmarkStart(b *testing.B) {
 		defer null.Close()
 
 		for b.Loop() {
-			p, err := sandbox.Start(&sandbox.Spec{Command: "/bin/true", Home: "/home/user"}, null, null, null)
+			p, err := sandbox.Start(s, null, null, null)
 			if err != nil {
 				b.Fatal(err)
 			}
@@ -385,5 +397,5 @@ func BenchmarkStart(b *testing.B) {
 				b.Fatal(code, err)
 			}
 		}
-	})
+	}
 }

@@ -30,12 +30,13 @@ func (st *setup) reportAttempt(a *trace.Attempt) {
 type tracer struct {
 	control      *os.File
 	mine, theirs *os.File
-	server       trace.Server
+	serve        func(fd int) error
+	optional     bool // optional means that the process also runs without notifications. Then serve gets -1.
 }
 
 // newTracer returns nil if the setup does not ask for one.
 func newTracer(control *os.File, st *setup) (*tracer, error) {
-	if !st.Trace {
+	if !st.Trace && !st.WatchPorts {
 		return nil, nil
 	}
 
@@ -45,13 +46,20 @@ func newTracer(control *os.File, st *setup) (*tracer, error) {
 	}
 
 	l := &tracer{control: control, mine: os.NewFile(uintptr(ends[0]), "learn"), theirs: os.NewFile(uintptr(ends[1]), "learn")}
+	if st.WatchPorts {
+		l.serve, l.optional = st.serveWatch, true
+		return l, nil
+	}
+
 	saw := func(a trace.Attempt) { sendMessage(control, message{Attempt: &a}, nil) }
 
-	l.server = trace.Server{Saw: saw, Quiet: append(quietDirs(), st.Quiet...), Proxy: st.proxyAt}
+	server := &trace.Server{Saw: saw, Quiet: append(quietDirs(), st.Quiet...), Proxy: st.proxyAt}
 	if st.names != nil {
 		st.names.OnLookup(saw)
-		l.server.Names = st.names
+		server.Names = st.names
 	}
+
+	l.serve = server.Serve
 
 	return l, nil
 }
@@ -71,6 +79,10 @@ func (l *tracer) start() error {
 
 		list, perr := unix.ParseSocketControlMessage(oob[:n])
 		if err != nil || perr != nil || len(list) != 1 {
+			if l.optional {
+				return l.serve(-1)
+			}
+
 			return nil
 		}
 
@@ -80,7 +92,7 @@ func (l *tracer) start() error {
 			return errors.New("the exec process did not pass a file")
 		}
 		go func() {
-			if err := l.server.Serve(fds[0]); err != nil {
+			if err := l.serve(fds[0]); err != nil {
 				// All further system calls of the process would block.
 				sendMessage(l.control, message{Killed: fmt.Sprintf("system calls can no longer be traced: %v", err)}, nil)
 				os.Exit(128 + int(unix.SIGKILL))
@@ -93,10 +105,19 @@ func (l *tracer) start() error {
 
 // installTracer makes the kernel report the system calls of this thread, which becomes the program, to the init
 // process.
-func installTracer() error {
+func installTracer(st *setup) error {
 	unix.CloseOnExec(traceFD)
 
-	fd, err := trace.Install()
+	install := trace.Install
+	if st.WatchPorts {
+		install = trace.InstallSockets
+	}
+
+	fd, err := install()
+	if err != nil && st.WatchPorts {
+		return nil // An outer sandbox may have the only listener that the kernel allows.
+	}
+
 	if err != nil {
 		return fmt.Errorf("tracing is %w: %w", ErrUnsupported, err)
 	}

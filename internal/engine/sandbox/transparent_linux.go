@@ -23,7 +23,8 @@ const maxPorts = 64
 // directPorts are the ports at which the init process accepts connections of programs that do not use the proxy.
 type directPorts struct {
 	egress.TransparentProxy
-	ports []net.Listener
+	ports   []net.Listener
+	numbers []int
 }
 
 // openDirect opens the ports that rules name, and starts a DNS server whose addresses lead to them. Addresses that rules
@@ -40,12 +41,13 @@ func openDirect(st *setup) (*directPorts, error) {
 
 	d := new(directPorts)
 	own := map[uint16]bool{}
-	ports := slices.DeleteFunc(slices.Clone(defaultPorts), func(p int) bool { return p == st.Inside })
+	inward := func(p int) bool { return p == st.Inside || slices.Contains(st.Publish, p) }
+	ports := slices.DeleteFunc(slices.Clone(defaultPorts), inward)
 
 	var addrs []netip.Addr
 
 	for _, r := range rules {
-		if p := r.Port(); p > 0 && p != dnsPort && p != st.Inside && !slices.Contains(ports, p) && len(ports) < maxPorts {
+		if p := r.Port(); p > 0 && p != dnsPort && !inward(p) && !slices.Contains(ports, p) && len(ports) < maxPorts {
 			ports = append(ports, p)
 		}
 		// Containers cannot change their network.
@@ -71,6 +73,7 @@ func openDirect(st *setup) (*directPorts, error) {
 		d.ports = append(d.ports, l)
 	}
 
+	d.numbers = ports
 	d.Host = func(at netip.AddrPort) string {
 		host := st.names.Of(at.Addr())
 		if host == at.Addr().String() && at.Addr().IsLoopback() && !own[at.Port()] {

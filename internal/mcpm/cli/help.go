@@ -163,6 +163,7 @@ mcpm install NAME writes ^VERSION to mcp.json, and VERSION with --exact.
 declares and those that you allow, and no others:
 
   mcpm allow NAME net=api.acme.example:443   connect to a host and port
+  mcpm allow NAME listen=8080                be reached at a port of localhost
   mcpm allow NAME read=~/Notes               read a file or directory
   mcpm allow NAME write=./out                read and change it
   mcpm allow NAME env=TZ                     read an environment variable

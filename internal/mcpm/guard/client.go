@@ -86,6 +86,12 @@ func (g *Guard) handleClient(line []byte) error {
 	case !e.request() && e.method == "tools/call": // A server might execute it anyway.
 		_ = g.client.line(errorLine(json.RawMessage("null"), "mcpm: a call without an id was not forwarded"))
 		return nil
+	case e.method == "notifications/initialized" && !e.request():
+		g.mu.Lock()
+		g.initialized = true
+		g.mu.Unlock()
+
+		return g.server.line(e.line)
 	case !e.request():
 		return g.server.line(e.line)
 	}
@@ -277,7 +283,8 @@ func (g *Guard) callTool(ctx context.Context, e *envelope, r *request) error {
 
 	r.params = top
 
-	if action == policy.Ask || g.outdated() || (g.Pins != nil && !g.hasCurrentTools()) || g.blockReason(r.tool) != "" || g.carriesQuestion() {
+	if action == policy.Ask || g.outdated() || (g.Pins != nil && !g.hasCurrentTools()) || g.blockReason(r.tool) != "" ||
+		g.carriesQuestion() || g.postponed().Question != "" {
 		go g.checkAndSend(ctx, line, r, action, by, top)
 		return nil
 	}
@@ -306,6 +313,11 @@ func (g *Guard) checkAndSend(ctx context.Context, line []byte, r *request, actio
 
 	if reason := g.blockReason(r.tool); reason != "" {
 		g.block(r, reason)
+		return
+	}
+
+	if need := g.postponed(); need.Question != "" {
+		g.requestConsent(r, permissionForm(need.Question), pendingConsent{permission: need.Permission, aside: true})
 		return
 	}
 

@@ -67,6 +67,7 @@ type Guard struct {
 	next        int
 	consents    map[string]pendingConsent // consents holds the calls that wait for the user's consent, by the state that the client returns.
 	canElicit   bool                      // canElicit means that the client can ask the user.
+	initialized bool
 	clientKind  string
 	// clientMeta lists what the client sends about itself with each request. It is nil if it used initialize.
 	clientMeta    map[string]json.RawMessage
@@ -81,7 +82,7 @@ type Guard struct {
 	pageOf        map[string]*page  // pageOf is indexed by cursor.
 	notified      map[string]bool
 	watching      bool
-	refusals      []string // refusals lists what the sandbox refused since the last failed call.
+	notices       []notice // notices holds what results have yet to say about the sandbox.
 	listedAt      time.Time
 	notifyRates   map[string]*rateWindow // notifyRates is indexed by method.
 	setup         map[string]setupRequest

@@ -16,6 +16,7 @@ import (
 // pendingConsent is a call that the client repeats with the user's answer: in the newest protocol, servers cannot send
 // requests (MCP 2026-07-28, SEP-2322).
 type pendingConsent struct {
+	aside   bool // aside means that the call goes on whatever the user says about the permission.
 	tool    string
 	params  map[string]json.RawMessage
 	expires time.Time
@@ -110,6 +111,10 @@ func (g *Guard) consentedParams(state, tool string, params map[string]json.RawMe
 	allowed := answers[consentKey].allowed()
 	if q.permission != "" {
 		allowed = g.Sandbox.Decide(q.permission, answers[consentKey].choice())
+	}
+
+	if q.aside {
+		return q.params, false
 	}
 
 	if !allowed {

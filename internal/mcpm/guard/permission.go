@@ -13,6 +13,8 @@ import (
 type Sandbox interface {
 	// Lacks returns the permission without which a call probably failed, or an empty Need.
 	Lacks(Failure) Need
+	// Postponed returns a question that AskPermission could not ask, or an empty Need.
+	Postponed() Need
 	// Decide records an answer of AskPermission, and reports whether it allows the permission.
 	Decide(permission, answer string) bool
 	// Outdated reports whether there are permissions that only apply after Restart.
@@ -83,6 +85,23 @@ func (g *Guard) askAndRepeat(r *request, need Need, forward func() error) error 
 	return nil
 }
 
+// postponed returns a question for a client that can only ask in place of a result, or an empty Need.
+func (g *Guard) postponed() Need {
+	if g.Sandbox == nil || !g.retriesWithInput() {
+		return Need{}
+	}
+
+	return g.Sandbox.Postponed()
+}
+
+// Ready reports whether the client has begun its session.
+func (g *Guard) Ready() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	return g.initialized || g.clientMeta != nil
+}
+
 // AskPermission asks the user whether the server may do something that its sandbox refuses. It returns "once", "always",
 // "never", or "no", and "" if the client cannot ask.
 func (g *Guard) AskPermission(question string) string {
@@ -137,8 +156,14 @@ func (d consentAnswer) choice() string {
 	return d.Content.Answer
 }
 
-// maxRefusals says how many refusals are kept for the next failed call.
-const maxRefusals = 5
+// maxSandboxNotices says how many notices are kept for the next result.
+const maxSandboxNotices = 5
+
+// notice is a text about the sandbox for the next call that fails.
+type notice struct {
+	subject, text string
+	always        bool // always means that it also goes with a call that succeeds.
+}
 
 // Refused records that the sandbox refused something. The next call that fails says so, with the command that allows it.
 func (g *Guard) Refused(what, command string) {
@@ -147,8 +172,19 @@ func (g *Guard) Refused(what, command string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	if len(g.refusals) < maxRefusals {
-		g.refusals = append(g.refusals, "mcpm "+what+". To allow it, the user can run: "+command)
+	if len(g.notices) < maxSandboxNotices && !slices.ContainsFunc(g.notices, func(n notice) bool { return n.subject == command }) {
+		g.notices = append(g.notices, notice{subject: command, text: "mcpm " + what + ". To allow it, the user can run: " + command})
+	}
+}
+
+// Mention adds a text to the next result, in place of others about the subject. An empty text only removes those.
+func (g *Guard) Mention(subject, text string) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	g.notices = slices.DeleteFunc(g.notices, func(n notice) bool { return n.subject == subject })
+	if text != "" && len(g.notices) < 2*maxSandboxNotices { // Refused hosts must not use up the room.
+		g.notices = append(g.notices, notice{subject: subject, text: text, always: true})
 	}
 }
 
@@ -164,13 +200,20 @@ func (g *Guard) explain(line []byte, need Need) []byte {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	if len(g.refusals) == 0 {
+	if len(g.notices) == 0 {
 		return line
 	}
 
-	if _, failed := errorIn(line); failed {
-		line, g.refusals = withNotes(line, g.refusals), nil
-	}
+	var texts []string
 
-	return line
+	_, failed := errorIn(line)
+	g.notices = slices.DeleteFunc(g.notices, func(n notice) bool {
+		if failed || n.always {
+			texts = append(texts, n.text)
+		}
+
+		return failed || n.always
+	})
+
+	return withNotes(line, texts)
 }

@@ -75,7 +75,7 @@ func (g Grants) Waived() []string {
 }
 
 // kinds are the kinds of permissions with their values.
-const kinds = "net=HOST:PORT, read=PATH, write=PATH, env=NAME, memory=AMOUNT, login=SERVICE, subprocess or waive=WHAT"
+const kinds = "net=HOST:PORT, listen=PORT, read=PATH, write=PATH, env=NAME, memory=AMOUNT, login=SERVICE, subprocess or waive=WHAT"
 
 // ours are variables that every server gets.
 var ours = []string{
@@ -129,7 +129,7 @@ func (at Machine) spec(m *manifest.Manifest, s *transport.Server, set map[string
 		return nil, err
 	}
 
-	out := &sandbox.Spec{Home: at.Home, Keep: at.Kept, Subprocess: p.Subprocess, Waive: grants.Waived()}
+	out := &sandbox.Spec{Home: at.Home, Keep: at.Kept, Subprocess: p.Subprocess, Waive: grants.Waived(), Publish: grants.Published()}
 	if p.Network != nil {
 		out.Network = p.Network.Outbound
 	}
@@ -298,6 +298,10 @@ func permissions(m *manifest.Manifest, grants Grants) (manifest.Permissions, err
 			}
 
 			outbound = append(outbound, value)
+		case kind == "listen":
+			if _, err := listenPort(value); err != nil {
+				return p, err
+			}
 		case kind == "read" || kind == "write":
 			var unknown string
 

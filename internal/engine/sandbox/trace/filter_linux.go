@@ -21,8 +21,10 @@ const (
 
 // Install makes the kernel report the system calls of this thread and its children at the returned file. Every call
 // waits until Serve, in another process, has handled it. no_new_privs must be set. The file closes on exec.
-func Install() (int, error) {
-	program, err := bpf.Assemble(rules())
+func Install() (int, error) { return install(rules()) }
+
+func install(rules []bpf.Instruction) (int, error) {
+	program, err := bpf.Assemble(rules)
 	if err != nil {
 		return -1, err
 	}

@@ -53,16 +53,12 @@ func (s *Server) Serve(fd int) error {
 	s.calls, s.reported = tracedCalls(), map[Attempt]bool{}
 
 	for {
-		var n notification
-		if errno := ioctl(fd, unix.SECCOMP_IOCTL_NOTIF_RECV, unsafe.Pointer(&n)); errno != 0 {
-			if errno == unix.EINTR || errno == unix.ENOENT { // The calling process was killed.
-				continue
-			}
-
-			return fmt.Errorf("system calls: %w", errno)
+		n, err := receive(fd)
+		if err != nil {
+			return err
 		}
 
-		found := s.attempts(&n)
+		found := s.attempts(n)
 		// If the call is no longer pending, its process ID may belong to another process by now.
 		if ioctl(fd, unix.SECCOMP_IOCTL_NOTIF_ID_VALID, unsafe.Pointer(&n.ID)) == 0 {
 			for _, a := range found {
@@ -70,8 +66,37 @@ func (s *Server) Serve(fd int) error {
 			}
 		}
 
-		back := response{ID: n.ID, Flags: unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE}
-		if errno := ioctl(fd, unix.SECCOMP_IOCTL_NOTIF_SEND, unsafe.Pointer(&back)); errno != 0 && errno != unix.ENOENT {
+		if err := proceed(fd, n); err != nil {
+			return err
+		}
+	}
+}
+
+// receive waits for the next call.
+func receive(fd int) (*notification, error) {
+	for {
+		n := new(notification)
+
+		switch errno := ioctl(fd, unix.SECCOMP_IOCTL_NOTIF_RECV, unsafe.Pointer(n)); errno {
+		case 0:
+			return n, nil
+		case unix.EINTR, unix.ENOENT: // The calling process was killed.
+		default:
+			return nil, fmt.Errorf("system calls: %w", errno)
+		}
+	}
+}
+
+// proceed lets a call continue.
+func proceed(fd int, n *notification) error {
+	back := response{ID: n.ID, Flags: unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE}
+
+	for {
+		switch errno := ioctl(fd, unix.SECCOMP_IOCTL_NOTIF_SEND, unsafe.Pointer(&back)); errno {
+		case 0, unix.ENOENT:
+			return nil
+		case unix.EINTR:
+		default:
 			return fmt.Errorf("system calls: %w", errno)
 		}
 	}
@@ -222,31 +247,32 @@ func (s *Server) connectAttempt(n *notification, c call) []Attempt {
 		return nil
 	}
 
-	var addr netip.Addr
-
-	switch binary.NativeEndian.Uint16(b) {
-	case unix.AF_UNIX:
+	if binary.NativeEndian.Uint16(b) == unix.AF_UNIX {
 		if path, _, _ := bytes.Cut(b[2:], []byte{0}); filepath.IsAbs(string(path)) {
 			return []Attempt{{Kind: Write, Path: filepath.Clean(string(path))}}
 		}
 
 		return nil
-	case unix.AF_INET:
-		addr = netip.AddrFrom4([4]byte(b[4:8]))
-	case unix.AF_INET6:
-		if len(b) < 24 {
-			return nil
-		}
-
-		addr = netip.AddrFrom16([16]byte(b[8:24])).Unmap()
-	default:
-		return nil
 	}
 
-	port := binary.BigEndian.Uint16(b[2:])
-	if port == 0 || (port == 53 && addr.IsLoopback()) || netip.AddrPortFrom(addr, port) == s.Proxy {
+	at := inetAddress(b)
+
+	addr, port := at.Addr(), at.Port()
+	if port == 0 || (port == 53 && addr.IsLoopback()) || at == s.Proxy {
 		return nil
 	}
 
 	return []Attempt{{Kind: Connect, Host: s.Names.Of(addr), Port: fmt.Sprint(port)}}
+}
+
+// inetAddress parses a struct sockaddr_in or sockaddr_in6. It returns the zero value for anything else.
+func inetAddress(b []byte) netip.AddrPort {
+	switch {
+	case len(b) >= 8 && binary.NativeEndian.Uint16(b) == unix.AF_INET:
+		return netip.AddrPortFrom(netip.AddrFrom4([4]byte(b[4:8])), binary.BigEndian.Uint16(b[2:]))
+	case len(b) >= 24 && binary.NativeEndian.Uint16(b) == unix.AF_INET6:
+		return netip.AddrPortFrom(netip.AddrFrom16([16]byte(b[8:24])).Unmap(), binary.BigEndian.Uint16(b[2:]))
+	}
+
+	return netip.AddrPort{}
 }

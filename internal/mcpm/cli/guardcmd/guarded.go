@@ -63,6 +63,19 @@ func (g *Guard) Refused(what, command string) {
 	}
 }
 
+// Mention implements [launcher.Client].
+func (g *Guard) Mention(subject, text string) {
+	if live := g.live.Load(); live != nil {
+		live.Mention(subject, text)
+	}
+}
+
+// Ready implements [launcher.Client].
+func (g *Guard) Ready() bool {
+	live := g.live.Load()
+	return live != nil && live.Ready()
+}
+
 // pinsDir and logDir are the directories of the guard under MCPM_HOME.
 func pinsDir(home string) string { return filepath.Join(home, "guard") }
 
@@ -120,6 +133,8 @@ type supervised struct{ *launcher.Supervisor }
 func (s supervised) Lacks(f guard.Failure) guard.Need {
 	return guard.Need(s.Supervisor.Lacks(launcher.Failure(f)))
 }
+
+func (s supervised) Postponed() guard.Need { return guard.Need(s.Supervisor.Postponed()) }
 
 func (s supervised) Decide(permission, answer string) bool {
 	return s.Supervisor.Decide(permission, launcher.Answer(answer))

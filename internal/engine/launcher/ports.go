@@ -1,0 +1,212 @@
+package launcher
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"syscall"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+)
+
+// grantPoll says how often mcpm looks whether a port may be published by now.
+const grantPoll = time.Second
+
+// controlPorts lead to programs through which a client can take over the machine.
+var controlPorts = []string{
+	"22", "23", "3389", "5900", "5901", "5902", "6000", "6001", "6002", "6010", "6011", // These are shells, remote desktops, and X11.
+	"2375", "2376", "2377", "4243", "2379", "2380", "10250", "16509", // These are Docker, etcd, the kubelet, and libvirt.
+	"9229", // This is the debugger of Node.js.
+}
+
+// portUse is the last connection of a server to a port of localhost.
+type portUse struct {
+	at        time.Time
+	allowed   bool
+	mentioned bool // mentioned means that a result has named the command that allows it.
+}
+
+// controls reports whether a port of localhost is one that mcpm never proposes. Users can still allow it.
+func (ln *Launcher) controls(port string) bool {
+	return slices.Contains(controlPorts, port) || slices.ContainsFunc([]string{"DOCKER_HOST", "CONTAINER_HOST"}, func(name string) bool {
+		u, err := url.Parse(ln.Getenv(name))
+		return err == nil && u.Port() == port
+	})
+}
+
+// vacant reports whether it is certain that no program of the machine listens on a port of localhost.
+func vacant(port string) bool {
+	n, _ := strconv.ParseUint(port, 10, 16)
+	addrs, err := egress.Listening(uint16(n))
+
+	return err == nil && len(addrs) == 0
+}
+
+// permitsLocal is permits for localhost, which is one permission for its name and both of its addresses.
+func (sv *Supervisor) permitsLocal(named egress.Denial) bool {
+	d := egress.Denial{Host: "localhost", Port: named.Port, Missing: "localhost:" + named.Port}
+	client, rule := sv.in.Client, "net="+d.Missing
+
+	allowed := sv.granted(d) || sv.granted(named)
+	if client == nil || (!allowed && (sv.ln.controls(d.Port) || vacant(d.Port))) {
+		return allowed
+	}
+
+	command := sv.in.allowCommand(rule)
+	asks := !allowed && client.Ready() && sv.mayAsk(rule)
+
+	sv.mu.Lock()
+	before, known := sv.ports[d.Port]
+	sv.mu.Unlock()
+
+	if known && !before.allowed && (allowed || (asks && !before.mentioned)) {
+		client.Mention(command, "") // The earlier refusal is out of date.
+	}
+
+	if asks {
+		sv.usePort(d.Port, before) // The call may fail before the user has answered.
+
+		// Servers that probe ports wait less than a second. The call is not repeated, since it may have had an effect.
+		if !before.mentioned {
+			client.Mention(command, "mcpm held a connection to "+d.Missing+" while it asked the user for permission. "+
+				"If the server did not wait for that, call the tool again.")
+		}
+
+		allowed = sv.askForHost(d)
+	}
+
+	unanswered := asks && sv.mayAsk(rule)
+
+	sv.usePort(d.Port, portUse{allowed: allowed, mentioned: before.mentioned || unanswered})
+
+	switch {
+	case unanswered && !before.mentioned: // Many servers report a refused connection in a result that is not an error.
+		sv.postpone(rule, sv.hostQuestion(rule), "blocked a connection to "+d.Missing)
+	case asks && !allowed && !unanswered:
+		client.Mention(command, "")
+	}
+
+	return allowed
+}
+
+// usePort records a connection at this moment.
+func (sv *Supervisor) usePort(port string, use portUse) {
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+
+	if _, known := sv.ports[port]; known || len(sv.ports) < maxCandidates {
+		use.at = time.Now()
+		sv.ports[port] = use
+	}
+}
+
+// postpone keeps a question that the client could not ask, and names the command in the next result.
+func (sv *Supervisor) postpone(permission, question, refusal string) {
+	command := sv.in.allowCommand(permission)
+	sv.in.Client.Mention(command, "mcpm "+refusal+". To allow it, the user can run: "+command)
+
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+
+	if len(sv.postponed) < maxQuestions {
+		sv.postponed = append(sv.postponed, Need{Permission: permission, Question: question})
+	}
+}
+
+// Postponed returns an open question about a port, or an empty Need. Some clients can only ask in place of a result.
+func (sv *Supervisor) Postponed() Need {
+	sv.mu.Lock()
+	list := slices.Clone(sv.postponed)
+	sv.mu.Unlock()
+
+	for _, n := range list {
+		if sv.mayAsk(n.Permission) && !sv.allows(n.Permission) {
+			return n
+		}
+	}
+
+	return Need{}
+}
+
+func (sv *Supervisor) allows(permission string) bool {
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+
+	return slices.Contains(sv.grants(), permission)
+}
+
+// listening waits until the user lets other programs reach a port of the server, or the server ends.
+func (sv *Supervisor) listening(ctx context.Context, l sandbox.Listener) bool {
+	client, permission := sv.in.Client, "listen="+strconv.Itoa(l.Port)
+
+	for raised := false; !sv.allows(permission); {
+		if !raised && (client == nil || client.Ready()) {
+			raised = true
+
+			sv.askToPublish(l, permission)
+
+			continue
+		}
+
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(grantPoll): // Another process runs mcpm allow.
+		}
+	}
+
+	if client != nil {
+		client.Mention(sv.in.allowCommand(permission), "")
+	}
+
+	return true
+}
+
+func (sv *Supervisor) askToPublish(l sandbox.Listener, permission string) {
+	port, command := strconv.Itoa(l.Port), sv.in.allowCommand(permission)
+	if sv.in.Name == "" || sv.ln.controls(port) || sv.ln.neverAsked(sv.in, permission) {
+		return
+	}
+
+	if !l.Internal && !vacant(port) {
+		sv.unpublished(l.Port, syscall.EADDRINUSE)
+		return
+	}
+
+	sv.asking.Lock()
+	defer sv.asking.Unlock()
+
+	if !l.Internal && sv.mayAsk(permission) {
+		question := fmt.Sprintf("%s listens on localhost:%s. May programs on this machine, and pages in your browser, connect to it?", sv.in.Name, port)
+		if answer := sv.in.Client.Ask(question); answer != "" {
+			sv.Decide(permission, answer)
+			return
+		}
+
+		refusal := "did not let other programs connect to the server at localhost:" + port
+		sv.in.Client.Refused(refusal, command)
+		sv.postpone(permission, question, refusal)
+	}
+
+	sv.ln.Report.Notef("mcpm: %s listens on localhost:%s, which only its sandbox reaches. To open it for this machine: %s\n", sv.in.Name, port, command)
+}
+
+// unpublished says that other programs cannot reach a port of the server, whatever the user allows.
+func (sv *Supervisor) unpublished(port int, err error) {
+	reason := err.Error()
+	if errors.Is(err, syscall.EADDRINUSE) {
+		reason = "another program uses this port. End that program and restart the server, or give the server another port"
+	}
+
+	text := fmt.Sprintf("cannot open localhost:%d for %s: %s", port, sv.in.Name, reason)
+	sv.ln.Report.Warnf("%s", text)
+
+	if sv.in.Client != nil {
+		sv.in.Client.Mention(strconv.Itoa(port), "mcpm "+text+".")
+	}
+}

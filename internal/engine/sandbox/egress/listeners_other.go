@@ -1,0 +1,10 @@
+//go:build !linux
+
+package egress
+
+import (
+	"errors"
+	"net/netip"
+)
+
+func queryListeners(uint16) ([]netip.Addr, error) { return nil, errors.ErrUnsupported }
