@@ -19,7 +19,7 @@ const grantPoll = time.Second
 
 // controlPorts lead to programs through which a client can take over the machine.
 var controlPorts = []string{
-	"22", "23", "3389", "5900", "5901", "5902", "6000", "6001", "6002", "6010", "6011", // These are shells, remote desktops, and X11.
+	"22", "23", "3389", "5900", "5901", "5902", "6000", "6010", "6011", // These are shells, remote desktops, and X11.
 	"2375", "2376", "2377", "4243", "2379", "2380", "10250", "16509", // These are Docker, etcd, the kubelet, and libvirt.
 	"9229", // This is the debugger of Node.js.
 }

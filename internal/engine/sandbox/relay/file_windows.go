@@ -1,8 +1,10 @@
 package relay
 
 import (
+	"errors"
 	"io"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/windows"
@@ -24,15 +26,24 @@ func Copy(f *os.File) (*os.File, error) {
 func Feed(w io.WriteCloser, from *os.File) (stop func(), err error) {
 	handle, done := windows.Handle(from.Fd()), make(chan struct{})
 
+	var stopped atomic.Bool
+
 	go func() {
 		defer close(done)
+		defer w.Close()
 
-		_, _ = io.Copy(w, from)
-		_ = w.Close()
+		// Closing the original of a copied handle cancels the reads of the copy, too.
+		for {
+			if _, err := io.Copy(w, from); !errors.Is(err, windows.ERROR_OPERATION_ABORTED) || stopped.Load() {
+				return
+			}
+		}
 	}()
 
 	return func() {
 		defer from.Close()
+
+		stopped.Store(true)
 
 		// Canceling only ends a read that has begun.
 		for {
