@@ -29,13 +29,14 @@ type Failure struct {
 // So these patterns read it from the messages of Node.js, Python, and Go. A server that invents such a message only gets a
 // question for the user.
 var (
-	programRE = lazyregexp.New(`spawn(?:Sync)? (\S+) E(?:ACCES|PERM)|fork/exec (\S+): permission denied|\[Errno (?:2|13)\] [^:]+: '([^']+)'`)
-	refusedRE = lazyregexp.New(`(?i)refused|connect|fetch failed`)
-	localRE   = lazyregexp.New(`(?:localhost|127\.0\.0\.1|::1\]?)(?::|', |"?\)?, port )(\d{2,5})\b`)
-	quotedRE  = lazyregexp.New(`'(/[^'\n]+)'|"(/[^"\\\n]+)\\?"|(?:^|\s)(/[^\s'",:;]+)`)
-	readOnly  = lazyregexp.New(`(?i)\bEROFS\b|read-?only (file system|database)`)
-	ownRule   = lazyregexp.New(`(?i)\b(outside|not (in|within)) (of )?(the )?allowed`)
-	changing  = lazyregexp.New(`(?i)(^|[_-])(write|create|edit|save|move|rename|delete|remove|append|insert|update|patch|commit|export|add)`)
+	programRE  = lazyregexp.New(`spawn(?:Sync)? (\S+) E(?:ACCES|PERM)|fork/exec (\S+): permission denied|\[Errno (?:2|13)\] [^:]+: '([^']+)'`)
+	notFoundRE = lazyregexp.New(`([\w.+-]+): (?:command )?not found|spawn(?:Sync)? ([\w.+-]+) ENOENT|exec: \\?"([\w.+-]+)\\?"|\[Errno 2\] [^:]+: '([\w.+-]+)'`)
+	refusedRE  = lazyregexp.New(`(?i)refused|connect|fetch failed`)
+	localRE    = lazyregexp.New(`(?:localhost|127\.0\.0\.1|::1\]?)(?::|', |"?\)?, port )(\d{2,5})\b`)
+	quotedRE   = lazyregexp.New(`'(/[^'\n]+)'|"(/[^"\\\n]+)\\?"|(?:^|\s)(/[^\s'",:;]+)`)
+	readOnly   = lazyregexp.New(`(?i)\bEROFS\b|read-?only (file system|database)`)
+	ownRule    = lazyregexp.New(`(?i)\b(outside|not (in|within)) (of )?(the )?allowed`)
+	changing   = lazyregexp.New(`(?i)(^|[_-])(write|create|edit|save|move|rename|delete|remove|append|insert|update|patch|commit|export|add)`)
 )
 
 // maxCandidates says how many paths and programs of one message are looked up.
@@ -114,7 +115,7 @@ func (ln *Launcher) inWSL() bool { return ln.Getenv("WSL_DISTRO_NAME") != "" }
 
 func (sv *Supervisor) lacksProgram(s *transport.Server, f Failure) (permission, action string) {
 	if s.Sandbox.Subprocess {
-		return "", ""
+		return sv.lacksInstallation(s, f)
 	}
 
 	for _, name := range groupsOf(programRE, f.Message) {
@@ -124,6 +125,25 @@ func (sv *Supervisor) lacksProgram(s *transport.Server, f Failure) (permission, 
 
 		if _, err := exec.LookPath(name); err == nil {
 			return "subprocess", "start other programs, such as " + progress.Clean(filepath.Base(name))
+		}
+	}
+
+	return "", ""
+}
+
+// lacksInstallation finds programs that the user has in PATH outside of the system's directories, as with Cargo or Homebrew.
+func (sv *Supervisor) lacksInstallation(s *transport.Server, f Failure) (permission, action string) {
+	if s.Sandbox.Container != nil {
+		return "", ""
+	}
+
+	at := sandboxpolicy.Machine{Home: sv.ln.UserHome, LookPath: sv.ln.LookPath}
+
+	for _, name := range groupsOf(notFoundRE, f.Message) {
+		for _, path := range at.Installation(name) {
+			if !sandboxpolicy.Seen(path, s.Sandbox.Mounts) {
+				return "read=" + path, "run " + name + " from " + progress.Clean(path)
+			}
 		}
 	}
 

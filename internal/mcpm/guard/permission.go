@@ -17,6 +17,8 @@ type Sandbox interface {
 	Postponed() Need
 	// Decide records an answer of AskPermission, and reports whether it allows the permission.
 	Decide(permission, answer string) bool
+	// Elsewhere returns where files that a result names are on this machine.
+	Elsewhere(result []byte) map[string]string
 	// Outdated reports whether there are permissions that only apply after Restart.
 	Outdated() bool
 	// Restart replaces the process of the server, and keeps its streams.
@@ -195,6 +197,12 @@ func (g *Guard) explain(line []byte, need Need) []byte {
 		g.warnOnce("%s: the sandbox %s. To allow it: %s", g.Server, need.Refusal, need.Command)
 	} else {
 		g.hintSandbox(line)
+	}
+
+	if g.Sandbox != nil {
+		for named, real := range g.Sandbox.Elsewhere(line) {
+			g.Mention(named, "mcpm: outside of the server's sandbox, "+named+" is at "+real)
+		}
 	}
 
 	g.mu.Lock()

@@ -423,6 +423,18 @@ func (at Machine) program(command string) ([]sandbox.Mount, error) {
 	return out, nil
 }
 
+// Installation returns the paths outside of the system's directories that a program in PATH needs, if a server may get them.
+func (at Machine) Installation(name string) (needed []string) {
+	mounts, _ := at.program(name) // A program that cannot be found needs nothing.
+	for _, m := range mounts {
+		if mask.Never(at.Home, m.Path) == "" {
+			needed = append(needed, m.Path)
+		}
+	}
+
+	return needed
+}
+
 // own reports whether a directory contains one installation and no other data, unlike a home directory with a bin.
 func (at Machine) own(root string) bool {
 	if root == "/" || paths.Within(root, at.Home) || paths.Same(root, filepath.Join(at.Home, ".local")) {
