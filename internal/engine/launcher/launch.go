@@ -143,7 +143,7 @@ func (ln *Launcher) Launch(ctx context.Context, p store.Project, name core.Name,
 		return out, nil
 	}
 
-	if in := secretInArgs(inputs, vars, stored, l); in != "" {
+	if in := secretInArgs(inputs, vars, stored, m, spec); in != "" {
 		return nil, inArgs(p, name, in)
 	}
 
@@ -382,14 +382,28 @@ func secretsOf(inputs []values.Input, vars map[string]string) map[string]string 
 }
 
 // secretInArgs returns a secret input that is in the command line without permission, or "".
-func secretInArgs(inputs []values.Input, vars map[string]string, stored map[string]store.Value, l manifest.Launched) string {
+func secretInArgs(inputs []values.Input, vars map[string]string, stored map[string]store.Value, m *manifest.Manifest, spec manifest.ServerSpec) string {
+	commandLine := func(vars map[string]string) []string {
+		l, _, _ := manifest.Launch(m, spec, vars) // A refused value gives another command line.
+		return append(slices.Clone(l.Args), l.Command)
+	}
+
 	for _, in := range inputs {
 		v := vars[in.Name]
 		if !in.Secret || v == "" || stored[in.Name].InArgs {
 			continue
 		}
 
-		if slices.ContainsFunc(append(slices.Clone(l.Args), l.Command), func(arg string) bool { return strings.Contains(arg, v) }) {
+		words := commandLine(vars)
+		if !slices.ContainsFunc(words, func(arg string) bool { return strings.Contains(arg, v) }) {
+			continue
+		}
+
+		// A short value may be there by chance, as in the name of the package. Then another value changes nothing.
+		other := maps.Clone(vars)
+		other[in.Name] = v + "0"
+
+		if !slices.Equal(words, commandLine(other)) {
 			return in.Name
 		}
 	}

@@ -78,3 +78,18 @@ func TestLaunchSecretInArguments(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 }
+
+// TestLaunchSecretLikeAnArgument: a value that is only in the environment may also be a part of an argument.
+func TestLaunchSecretLikeAnArgument(t *testing.T) {
+	const text = `{"name":"@acme/clock","version":"1.0.0","description":"Tells the time",
+		"servers":{"default":{"command":"clock","args":["serve-mcp"],"env":{"TAG_KEY":"${TAG_KEY}"}}},"configuration":{"TAG_KEY":{"secret":true}}}`
+
+	m, _, err := manifest.Parse([]byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if _, err = newLauncher(t, map[string]string{"TAG_KEY": "mcp"}).Launch(t.Context(), store.Project{Dir: t.TempDir()}, "acme/clock", m, Options{}); err != nil {
+		t.Error(err)
+	}
+}

@@ -59,6 +59,8 @@ type Manager struct {
 	noted  sync.Map
 	typed  sync.Map // typed has the registries that Trust was called with.
 	line   line
+
+	onlyPython sync.Map // onlyPython has the version of Python that LimitToPython set, by the name of the server.
 }
 
 // Close ends downloads that were begun ahead of need.

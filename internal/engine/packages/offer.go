@@ -129,6 +129,8 @@ func (pm *Manager) offerPyPI(ctx context.Context, o *resolve.Offer, identifier, 
 			}
 		case r.Yanked:
 			v.State = core.Yanked
+		case pm.needsOtherPython(o.Name, r.Python) && !pm.isLocked(o.Name, r.Version):
+			v.State, v.Message = resolve.TooNew, "it needs Python "+r.Python
 		}
 
 		if o.DistTags["latest"] == "" && v.State == core.Published {

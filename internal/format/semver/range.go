@@ -326,7 +326,7 @@ func (r Range) Save(version string) string {
 		return "^" + version
 	}
 
-	if CheckRange(version) == nil {
+	if _, ok := parseSet(leadingZeros.ReplaceAllString(version, "$1$2")); ok && CheckRange(version) == nil {
 		return version
 	}
 
@@ -337,7 +337,7 @@ func (r Range) Save(version string) string {
 var leadingZeros = lazyregexp.New(`(^|[^0-9A-Za-z]|[vV])0+(\d)`)
 
 // CheckRange validates a range in an mcp.json: "^1.2.0", "~1.2", "1.x", ">=1 <3", "1.2.0 - 1.4.0", "^1 || ^2", or "*".
-// The empty string is valid. It fails with Invalid, also for dist-tags.
+// The empty string and the exact versions of PyPI are valid. It fails with Invalid, also for dist-tags.
 func CheckRange(s string) error {
 	invalid := func(format string, args ...any) error {
 		return core.Errorf(core.Invalid, "version range %s: %s", human.Quote(s), fmt.Sprintf(format, args...)).
@@ -362,7 +362,7 @@ func CheckRange(s string) error {
 			return invalid("|| needs a range on both sides")
 		}
 
-		if _, ok := parseSet(leadingZeros.ReplaceAllString(part, "$1$2")); !ok {
+		if _, ok := parseSet(leadingZeros.ReplaceAllString(part, "$1$2")); !ok && !pythonVersion.MatchString(text) {
 			return invalid("it is not a valid npm range")
 		}
 	}
@@ -372,3 +372,6 @@ func CheckRange(s string) error {
 
 // Compare compares two versions by the precedence of SemVer. Other texts come first.
 func Compare(a, b string) int { return core.CompareVersions(a, time.Time{}, b, time.Time{}) }
+
+// pythonVersion matches a version in the normal form of PyPI, such as 2026.10.15.2049, 1.0rc1, or 1.2.post1.
+var pythonVersion = lazyregexp.New(`^\d+(\.\d+)*((a|b|rc)\d+)?(\.post\d+)?(\.dev\d+)?(\+[a-z0-9]+(\.[a-z0-9]+)*)?$`)

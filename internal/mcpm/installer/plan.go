@@ -128,17 +128,6 @@ func (pl *Plan) Sources() []string {
 	return files
 }
 
-// Solve chooses the versions. It ignores the locked versions of servers in fresh. ask replaces ranges, see part.roots.
-func (pl *Plan) Solve(ctx context.Context, fresh map[core.Name]bool, ask map[*Part]map[core.Name]string) (err error) {
-	if pl.Solution, err = pl.resolve(ctx, fresh, ask); err != nil {
-		return err
-	}
-
-	pl.fresh = fresh
-
-	return pl.compare(ctx)
-}
-
 func (pl *Plan) resolve(ctx context.Context, fresh map[core.Name]bool, ask map[*Part]map[core.Name]string) (resolve.Solution, error) {
 	var roots []resolve.Root
 

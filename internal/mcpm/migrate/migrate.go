@@ -11,9 +11,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/bundle"
 	"github.com/mcphub/mcphub/internal/format/hosts"
-	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -178,9 +176,4 @@ func Address(s string) string {
 	u.Scheme, u.Host, u.Path = strings.ToLower(u.Scheme), strings.ToLower(u.Host), strings.TrimRight(u.Path, "/")
 
 	return u.String()
-}
-
-// Secret reports whether a value looks like a secret, by its name or its format.
-func Secret(name, value string) bool {
-	return manifest.LooksSecret(name) || bundle.FindSecret(value) != ""
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/pep508"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -258,6 +259,10 @@ func (d *draft) pypiPackage(spec string) error {
 	version := strings.TrimSpace(parts[3] + parts[4])
 	if exact := strings.TrimLeft(version, "="); !strings.ContainsAny(exact, "<>=~!*, ") {
 		version = exact
+	}
+
+	if v, err := pep508.ParseVersion(version); err == nil { // The index lists 1.0-RC1 as 1.0rc1.
+		version = v.String()
 	}
 
 	d.Type, d.ID, d.Extras, d.Version = model.RegistryTypePyPI, parts[1], parts[2], version

@@ -11,7 +11,7 @@ import (
 // placeholders match what READMEs write where users have their own value: YOUR_API_KEY, <token>, xxxx, sk-..., {key},
 // my-token, /path/to/file.
 var placeholders = lazyregexp.New(`(?i)(?:^|[^a-z])your(?:$|[^a-z]|name|key|token|api|org|user|company|domain)|<[^<>]*>|\{\{?[\w .-]+\}?\}|` +
-	`x{4,}|\*{4,}|\.\.\.$|…|^\[.*\]$|(?:^|[^a-z])(?:replace|insert|change)[-_ ]?(?:me|with|your|this)|placeholder|[-_ ]here$|` +
+	`x{4,}|\*{4,}|\.\.\.$|…|^\[[^"{]*\]$|(?:^|[^a-z])(?:replace|insert|change)[-_ ]?(?:me|with|your|this)|placeholder|[-_ ]here$|` +
 	`^(?:my[-_ ]?)?(?:api[-_ ]?|access[-_ ]?|auth[-_ ]?)?(?:key|token|secret|password)$|/path/to(?:/|$)|path_to_|` +
 	`user(?:name)?:pass(?:word)?@|^/?path/|/(?:users|home)/(?:username|user|you|me)(?:/|$)`)
 

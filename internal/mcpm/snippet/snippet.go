@@ -315,7 +315,7 @@ func (d *draft) finish() (Server, error) {
 		header bool
 	}{{d.env, false}, {d.headers, true}} {
 		for name, value := range group.values {
-			in := Input{Name: name, Header: group.header, Secret: migrate.Secret(name, value) || d.asksPassword(value) || strings.Contains(value, "Bearer ")}
+			in := Input{Name: name, Header: group.header, Secret: migrate.Secret(name, value) || d.asksPassword(value)}
 			in.split(value)
 
 			d.Inputs = append(d.Inputs, in)

@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher/learn"
 	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/mask"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 )
 
@@ -26,19 +27,40 @@ func withoutProbes(p manifest.Permissions) manifest.Permissions {
 	return p
 }
 
-// notProposed describes the hosts and files that a server tried to use, and that only the user can allow.
-func notProposed(l *learn.Learned) (out []string) {
+// notProposed returns the warnings about the hosts and files that a server tried to use, and that mcpm does not propose.
+func notProposed(name core.Name, home string, l *learn.Learned) (warnings []string) {
+	var allowable, logins, never []string
+
 	for _, d := range l.Doubtful {
-		out = append(out, d.Rule+" ("+d.Reason+")")
+		allowable = append(allowable, d.Rule+" ("+d.Reason+")")
 	}
 
+	offered, _ := sandboxpolicy.LoginFor(name, home, nil)
+
 	for _, path := range l.Secrets {
-		if !strings.HasPrefix(path, "${workspace}/.env") { // Libraries look for it in every project.
-			out = append(out, path+" (it contains secrets)")
+		real := Place{Home: home}.absolute(path)
+
+		switch login, ok := sandboxpolicy.LoginAt(home, real); {
+		case strings.HasPrefix(path, "${workspace}/.env"): // Libraries look for it in every project.
+		case ok && login.Name == offered.Name: // The user is asked about this login.
+		case ok:
+			logins = append(logins, "your "+login.Service+" login. If the server needs it, use mcpm allow with "+login.Permission())
+		case mask.Never(home, real) != "":
+			never = append(never, path)
+		default:
+			allowable = append(allowable, path+" (it contains secrets)")
 		}
 	}
 
-	return out
+	if len(allowable) > 0 {
+		warnings = append(warnings, core.Some(allowable, maxHosts)+". mcpm does not propose this; if the server needs it, use mcpm allow")
+	}
+
+	if len(never) > 0 {
+		warnings = append(warnings, core.Some(never, maxHosts)+", which servers never get. If the server needs a key, give it one with mcpm config")
+	}
+
+	return append(warnings, slices.Compact(logins)...)
 }
 
 // ownDirs returns permissions for the new directories with its name that a server created in the home directory. Without

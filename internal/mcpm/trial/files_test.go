@@ -1,9 +1,13 @@
 package trial
 
 import (
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher/learn"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 )
 
@@ -33,5 +37,23 @@ func TestWithoutProbes(t *testing.T) {
 	})
 	if len(p.Filesystem) != 2 || p.Filesystem[0].Path != "/srv/data" {
 		t.Errorf("%+v", p.Filesystem)
+	}
+}
+
+// TestNotProposed: no warning advises what mcpm allow refuses.
+func TestNotProposed(t *testing.T) {
+	home := t.TempDir()
+	if err := os.Mkdir(filepath.Join(home, ".kube"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+
+	for path, want := range map[string]string{
+		"${HOME}/.kube/config":     "",
+		"${HOME}/.aws/credentials": "your AWS login. If the server needs it, use mcpm allow with login=aws",
+		"${HOME}/.ssh/id_rsa":      "${HOME}/.ssh/id_rsa, which servers never get. If the server needs a key, give it one with mcpm config",
+	} {
+		if got := strings.Join(notProposed("npm:mcp-server-kubernetes", home, &learn.Learned{Secrets: []string{path}}), "\n"); got != want {
+			t.Errorf("%s: %q, want %q", path, got, want)
+		}
 	}
 }

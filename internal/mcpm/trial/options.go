@@ -181,7 +181,12 @@ func (r *Request) keyed(all map[string]string, access string) (out []model.KeyVa
 		switch _, whole := snippet.Variable(text); {
 		case !manifest.Personal(text):
 			r.Given[name] = r.at.places().Fill(text)
-			r.allowValue(text, access)
+
+			items, _ := r.at.itemsOf(name, text)
+			for _, item := range items {
+				r.allowValue(item, access)
+			}
+
 			r.allowSetting(name, &kv.Input, text, "")
 		case whole || text == reference(name):
 			kv.IsRequired, kv.IsSecret = true, slices.Contains(r.Options.Secrets, name)
@@ -207,9 +212,14 @@ func (at Place) Share(name, value string) (string, bool) {
 
 	lines := strings.Split(value, "\n")
 	for i, line := range lines {
-		if scheme := strings.TrimSuffix(localURL.FindString(line), "/"); filepath.IsAbs(line[len(scheme):]) {
-			lines[i] = scheme + at.portable(line[len(scheme):])
+		items, separator := at.list(line)
+		for j, item := range items {
+			if scheme := strings.TrimSuffix(localURL.FindString(item), "/"); filepath.IsAbs(item[len(scheme):]) {
+				items[j] = scheme + at.portable(item[len(scheme):])
+			}
 		}
+
+		lines[i] = strings.Join(items, separator)
 	}
 
 	if value = strings.Join(lines, "\n"); slices.ContainsFunc(strings.FieldsFunc(value, separates), opaque) {

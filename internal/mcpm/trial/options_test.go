@@ -22,6 +22,8 @@ func TestOptionsGiveTheSameServer(t *testing.T) {
 		"DSN=mysql://me:hunter22@db.example/shop npx --registry https://npm.shop.example -p a other",
 		`uvx --with cowsay --python 3.12 --from "a[cli]" other --db sqlite:///./shop.db`,
 		"docker run -i --rm --entrypoint serve --read-only -e MODE=safe -v ./docs:/data:ro acme/a /data",
+		"DIRS=~/Notes,~/Mail npx a ~/Docs,~/Books",
+		`CLUSTERS='{"a":{"hosts":["https://es.example"],"api_key":"hunter22"}}' npx a --with user=ann,password=hunter22`,
 		"https://a.example/mcp?apiKey=hunter22&tools=all",
 		`{"type": "sse", "url": "https://a.example/sse", "headers": {"Authorization": "Bearer YOUR_TOKEN", "X-Team": "shop", "Cookie": "hunter22"}}`,
 	} {

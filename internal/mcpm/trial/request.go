@@ -233,6 +233,9 @@ func accessOf(s snippet.Server) string {
 
 var optionRE = lazyregexp.New(`^(-{0,2}[A-Za-z][\w.-]*)=`)
 
+// fieldsRE matches an argument such as Server=a;Password=b, whose first field is no option.
+var fieldsRE = lazyregexp.New(`^[^-].*[;, ][\w.-]+=`)
+
 func (r *Request) arguments(p *model.Package, s snippet.Server) {
 	option := ""
 
@@ -240,10 +243,10 @@ func (r *Request) arguments(p *model.Package, s snippet.Server) {
 		value := fixed(word)
 
 		switch m := optionRE.FindStringSubmatch(word); {
-		case m != nil:
+		case m != nil && !fieldsRE.MatchString(word):
 			value, option = r.value(m[1], word[len(m[0]):], accessOf(s)), ""
 			value.Value = m[0] + value.Value
-		case strings.HasPrefix(word, "-"):
+		case strings.HasPrefix(word, "-") && !isSecret("", word):
 			option = word
 		default:
 			value, option = r.value(option, word, accessOf(s)), ""
@@ -291,6 +294,10 @@ func (r *Request) value(option, word, access string) model.InputWithVariables {
 		return r.template(word)
 	}
 
+	if items, separator := r.at.list(word); len(items) > 1 && access != "" {
+		return r.listValue(option, items, separator, access)
+	}
+
 	if scheme, path, ok := r.at.PathIn(word); ok && access != "" {
 		if needed := r.at.needed(path); needed != "" {
 			r.allowPath(r.at.portable(needed), access)
@@ -334,20 +341,10 @@ func (r *Request) value(option, word, access string) model.InputWithVariables {
 	}
 
 	r.allowSetting(name, &in, word, access)
+	in.Placeholder = shareable(in.Placeholder)
 
 	return variableIn(name, in)
 }
-
-// isSecret also finds passwords in URLs. Numbers, as for --max-tokens, are not secret.
-func isSecret(name, value string) bool {
-	if _, err := strconv.ParseInt(value, 10, 20); err == nil || value == "" {
-		return false
-	}
-
-	return migrate.Secret(name, value) || passwordRE.MatchString(value)
-}
-
-var passwordRE = lazyregexp.New(`(?i)://[^/@\s]*:[^@\s]+@|[?&;](\w*(key|token|secret)|password|pwd)=`)
 
 // kindOf says what a value or its example is: "url", "file", "directory", or "argument".
 func kindOf(example string) string {
@@ -370,6 +367,8 @@ func (r *Request) allowSetting(name string, in *model.Input, example, access str
 		if in.Placeholder != "" || len(sandboxpolicy.HostsIn(example)) > 0 {
 			r.allowHost("${" + name + "}")
 		}
+	case kind == "argument" && len(sandboxpolicy.HostsIn(example)) > 0:
+		r.allowHost("${" + name + "}")
 	case access == "" || in.Placeholder == "":
 	case kind == "file" && needsDirectory(example):
 		in.Format = model.FormatFilePath
@@ -397,14 +396,19 @@ func (r *Request) variables(p *model.Package, s snippet.Server) {
 		kv := model.KeyValueInput{Name: in.Name}
 		kv.IsSecret, kv.Placeholder, kv.IsRequired = in.Secret || isSecret("", cmp.Or(in.Value, in.Example)), in.Example, in.Value == ""
 
-		if scheme, path, ok := r.at.PathIn(in.Value); ok && (accessOf(s) != "" || migrate.Reference(in.Value)) {
-			if _, err := os.Stat(path); err == nil || !kv.IsSecret {
-				r.Given[in.Name] = scheme + path
-				r.allowValue(in.Value, accessOf(s))
+		items, separator := r.at.itemsOf(in.Name, in.Value)
+		for i, item := range items {
+			if scheme, path, ok := r.at.PathIn(item); ok && (accessOf(s) != "" || migrate.Reference(item)) {
+				if _, err := os.Stat(path); err == nil || !kv.IsSecret {
+					items[i] = scheme + path
+					r.Given[in.Name] = strings.Join(items, separator)
+					r.allowValue(item, accessOf(s))
+				}
 			}
 		}
 
 		r.allowSetting(in.Name, &kv.Input, cmp.Or(in.Value, in.Example), accessOf(s))
+		kv.Placeholder = shareable(kv.Placeholder)
 
 		if service, ok := strings.CutSuffix(in.Name, "HOST"); ok && slices.Contains(r.names, service+"PORT") && !strings.Contains(in.Value+in.Example, "/") {
 			r.allowHost("${" + in.Name + "}:${" + service + "PORT}")
@@ -419,7 +423,7 @@ func (r *Request) remote(t *model.Transport, s snippet.Server) {
 
 	for _, in := range s.Inputs {
 		kv := model.KeyValueInput{Name: in.Name}
-		kv.IsSecret, kv.Placeholder, kv.IsRequired = in.Secret, in.Example, in.Value == ""
+		kv.IsSecret, kv.Placeholder, kv.IsRequired = in.Secret, shareable(in.Example), in.Value == ""
 
 		if in.Prefix != "" {
 			kv.InputWithVariables = variableIn(r.newName("token"), kv.Input)

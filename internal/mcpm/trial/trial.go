@@ -85,7 +85,7 @@ func (t *Trial) Describe(ctx context.Context, name core.Name, version string) (*
 
 	e := &store.Locked{Version: version}
 	if err := t.download(ctx, m, e); err != nil {
-		return nil, nil, err
+		return nil, nil, t.Launcher.Packages.LimitToPython(ctx, name, m, err)
 	}
 
 	if err := t.readCode(name, m, e); err != nil {
@@ -203,9 +203,8 @@ func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest,
 		t.proposeProject(m)
 	}
 
-	if len(first.refused) > 0 {
-		t.Report.Warnf("%s also tried to use %s. mcpm does not propose this; if the server needs it, use mcpm allow",
-			name, progress.Clean(core.Some(first.refused, maxHosts)))
+	for _, what := range first.refused {
+		t.Report.Warnf("%s also tried to use %s", name, progress.Clean(what))
 	}
 
 	if first.report == nil {
@@ -290,7 +289,7 @@ type outcome struct {
 	failure     error             // failure says why it did not answer.
 	needs       manifest.Permissions
 	looksAround bool     // looksAround means that the server searched its working directory.
-	refused     []string // refused lists what it tried to use, and is never proposed.
+	refused     []string // refused has the warnings about what it tried to use, and is never proposed.
 }
 
 // once starts a server with the permissions in its manifest.
@@ -348,7 +347,7 @@ func (t *Trial) once(ctx context.Context, name core.Name, m *manifest.Manifest, 
 	place.Server = string(name)
 	learned := seen.Learned(place, nil)
 
-	o.needs, o.refused, o.looksAround = withoutProbes(learned.Permissions), notProposed(learned), looksAround(&seen, dir)
+	o.needs, o.refused, o.looksAround = withoutProbes(learned.Permissions), notProposed(name, place.Home, learned), looksAround(&seen, dir)
 	o.needs.Filesystem = append(o.needs.Filesystem, ownDirs(name, place.Home, seen.Written())...)
 
 	return o, nil

@@ -68,8 +68,8 @@ func LoginFor(server core.Name, home string, grants Grants) (Login, bool) {
 	return Login{}, false
 }
 
-// loginAt returns the login that a path belongs to.
-func loginAt(home, path string) (Login, bool) {
+// LoginAt returns the login that a path belongs to.
+func LoginAt(home, path string) (Login, bool) {
 	for _, l := range logins {
 		if paths.Within(l.path(home), path) {
 			return l, true

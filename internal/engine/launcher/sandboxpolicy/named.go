@@ -10,6 +10,10 @@ import (
 
 // HostsIn returns network rules for the hosts in a URL, such as that of a database. Other texts have none.
 func HostsIn(text string) []string {
+	if compoundRE.MatchString(text) {
+		return hostsInFields(text)
+	}
+
 	if !strings.Contains(text, "://") || strings.HasPrefix(text, "file:") {
 		return nil
 	}

@@ -135,7 +135,7 @@ func (at Machine) Missing(grants Grants) ([]string, error) {
 		}
 
 		path := at.place(value)
-		if l, ok := loginAt(at.Home, path); ok {
+		if l, ok := LoginAt(at.Home, path); ok {
 			return nil, core.Errorf(core.Forbidden, "servers never get access to %s with %s=: it contains keys, passwords or sessions", path, kind).
 				WithHint("to let the server %s, allow %s", l.Action(), l.Permission())
 		}
@@ -182,8 +182,19 @@ var ports = map[string]string{
 	"mongodb": "27017", "bolt": "7687", "bolt+s": "7687", "neo4j": "7687", "neo4j+s": "7687", "amqp": "5672", "amqps": "5671", "clickhouse": "9000",
 }
 
-// hostsOf returns the rules for the hosts in a value: a URL, which can name several hosts, or host:port.
+// hostsOf returns the rules for the hosts in a value: fields with addresses, a URL, or host:port.
 func hostsOf(text string) ([]string, error) {
+	if compoundRE.MatchString(text) {
+		if rules := hostsInFields(text); len(rules) > 0 {
+			return rules, nil
+		}
+	}
+
+	return hostsOfURL(text)
+}
+
+// hostsOfURL returns the rules for a URL, which can name several hosts, or for host:port.
+func hostsOfURL(text string) ([]string, error) {
 	scheme, rest, ok := strings.Cut(text, "://")
 	if !ok {
 		_, err := egress.ParseRule(text)

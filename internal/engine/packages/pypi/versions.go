@@ -11,6 +11,7 @@ import (
 // Release is a version that the index offers.
 type Release struct {
 	Version  string
+	Python   string // Python has the versions of Python that it supports, or is "".
 	Yanked   bool
 	TooNew   error // TooNew says why the version is not allowed yet, or is nil.
 	Lockable bool  // Lockable means that the version may stay in a lockfile, even if it is too new to be chosen.
@@ -26,7 +27,7 @@ func (e *Engine) Releases(ctx context.Context, name string) ([]Release, error) {
 	var list []Release
 
 	for _, r := range p.releases {
-		release := Release{Version: r.version.String(), Yanked: r.yanked}
+		release := Release{Version: r.version.String(), Python: r.first().python, Yanked: r.yanked}
 		if !slices.ContainsFunc(append([]*file{r.first()}, r.wheels...), func(f *file) bool { return !f.late && f.heldBy == "" }) {
 			release.TooNew, release.Lockable = tooNew(p, r), !r.first().late
 		}
