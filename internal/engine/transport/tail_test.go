@@ -34,12 +34,13 @@ func TestExplain(t *testing.T) {
 	const secret = "tok-0123456789"
 
 	for stderr, want := range map[string]string{
-		"":                                 "it failed",
-		"starting\nbad key " + secret:      "it failed (stderr: bad key [secret])",
-		"Error: no\n  at x\nNode.js v22\n": "it failed (stderr: Error: no)",
-		"tok-\x1b[0m0123456789\n":          "it failed (stderr: [secret])",
-		strings.Repeat("x", 295) + secret:  "it failed (stderr: " + strings.Repeat("x", 295) + "[secr...)",
-		secret + strings.Repeat("x", maxStderrTail-5):          "it failed",
+		"":                                            "it failed",
+		"starting\nbad key " + secret:                 "it failed (stderr: bad key [secret])",
+		"a.b.NotFound: no\nbye\n":                     "it failed (stderr: a.b.NotFound: no)",
+		"Error: no\n  at x\nNode.js v22\n":            "it failed (stderr: Error: no)",
+		"tok-\x1b[0m0123456789\n":                     "it failed (stderr: [secret])",
+		strings.Repeat("x", 295) + secret:             "it failed (stderr: " + strings.Repeat("x", 295) + "[secr...)",
+		secret + strings.Repeat("x", maxStderrTail-5): "it failed",
 		"Error: old\n" + strings.Repeat("fine\n", 50) + "last": "it failed (stderr: last)",
 	} {
 		c := &Conn{stderr: &tailWriter{}, Mask: func(s string) string { return strings.ReplaceAll(s, secret, "[secret]") }}

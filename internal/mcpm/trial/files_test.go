@@ -57,3 +57,9 @@ func TestNotProposed(t *testing.T) {
 		}
 	}
 }
+
+func TestNothingToPropose(t *testing.T) {
+	if p := Proposable(manifest.Permissions{Network: &manifest.NetworkPermissions{}}); p != nil {
+		t.Errorf("got %+v, so the user is asked about an empty list", p)
+	}
+}

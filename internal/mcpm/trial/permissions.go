@@ -31,6 +31,7 @@ func readOnly(p *manifest.Permissions) *manifest.Permissions {
 // widest returns the permissions of both.
 func widest(old *manifest.Permissions, seen manifest.Permissions) *manifest.Permissions {
 	out := seen
+	out.Network = nil // An empty list of hosts is no permission.
 
 	if old == nil {
 		old = &manifest.Permissions{}
