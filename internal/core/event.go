@@ -35,5 +35,15 @@ const (
 	ActionTokenRevoked     = "token.revoked"
 )
 
+// These are the actions of the runtime service. Their name is that of the subject, and their reason is a sentence for people.
+const (
+	ActionServerDown      = "server.down"      // ActionServerDown means that an incident began.
+	ActionServerRecovered = "server.recovered" // ActionServerRecovered means that the incident ended.
+	ActionServerHealth    = "server.health"    // ActionServerHealth means that the state changed without an incident.
+	ActionServerFailing   = "server.failing"   // ActionServerFailing means that users report many more errors than before.
+	ActionServerRisky     = "server.risky"     // ActionServerRisky means that a risky change was recorded.
+	ActionStatusAnnounced = "status.announced" // The subject of ActionStatusAnnounced is the ID of an organization, or "hub".
+)
+
 // ActionOf returns the action for a version that enters a state.
 func ActionOf(s State) string { return "version." + string(s) }

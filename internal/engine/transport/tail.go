@@ -29,7 +29,8 @@ func (t *tailWriter) Write(p []byte) (int, error) {
 
 // errorText is a line in which a program names what ended it: "Error: Cannot find module", "ModuleNotFoundError: ...",
 // "botocore.exceptions.ProfileNotFound: ...", "panic: ...", or "thread 'main' panicked at ...".
-var errorText = lazyregexp.New(`^(?:Uncaught )?(?:[\w.]*(?:Error|Exception)(?: \[\w+\])?:|(?:[a-z_]\w*\.)+[A-Z]\w+:|(?i:error|fatal|panic)(?: error)?:|thread '.*' panicked)`)
+var errorText = lazyregexp.New(`^(?:Uncaught )?(?:[\w.]*(?:Error|Exception)(?: \[\w+\])?:|(?:[a-z_]\w*\.)+[A-Z]\w+:|` +
+	`(?i:error|fatal|panic)(?: error)?:|thread '.*' panicked)`)
 
 // errorFirst returns up to n lines that are not empty, beginning with the one that names the error. The stack follows: Node.js
 // prints it below that line, and Python above. Without such a line, they are the last ones.

@@ -12,9 +12,9 @@ const (
 	chartHeight = 120
 )
 
-// Chart is installs by day, as bars.
+// Chart is a figure by day, as bars.
 type Chart struct {
-	Bars        []chartBar // Bars has only the days with installs.
+	Bars        []chartBar // Bars has only the days with a figure above zero.
 	Most, Total int64
 	From, To    time.Time
 }
@@ -25,9 +25,9 @@ type chartBar struct {
 	core.DayCount
 }
 
-// NewChart lays out the last n days up to now. A chart without installs has no bars.
+// NewChart lays out the last n days up to now. A chart without figures has no bars.
 func NewChart(days []core.DayCount, n int, now time.Time) Chart {
-	today := now.UTC().Truncate(24 * time.Hour)
+	today := core.DayOf(now)
 
 	c := Chart{From: today.AddDate(0, 0, 1-n), To: today}
 	for _, d := range days {
@@ -49,5 +49,5 @@ func NewChart(days []core.DayCount, n int, now time.Time) Chart {
 	return c
 }
 
-// ChartDays is how far back the chart of installs goes.
+// ChartDays is how far back charts go.
 const ChartDays = 90
