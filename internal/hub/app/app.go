@@ -45,6 +45,7 @@ type Hub struct {
 	// Open sets these fields.
 	Store     *sqlstore.Store
 	Blobs     *blobstore.Store
+	Series    core.TimeSeries
 	Registry  *registry.Service
 	Auth      *auth.Service
 	Ownership *ownership.Service
@@ -131,6 +132,7 @@ func (h *Hub) openStorage(ctx context.Context) (err error) {
 	}
 
 	h.closers = append(h.closers, h.Store)
+	h.Series = h.Store
 
 	if h.Blobs, err = OpenBlobs(ctx, c); err != nil {
 		return err

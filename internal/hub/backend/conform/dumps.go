@@ -30,6 +30,7 @@ func fill(f *fixture) *core.Server {
 	f.ok(f.MoveServer(f.ctx, "acme/old", "acme/new", core.Event{}))
 	f.ok(f.SetSetting(f.ctx, "key", []byte{0, 255, 1}))
 	f.ok(f.SetCursor(f.ctx, "search", 3))
+	f.ok(f.PutPoints(f.ctx, "calls", []core.Point{point(s.ID, "tool:a", 1, 0, -1, 1<<60)}))
 	_, err := f.BeginReplay(f.ctx, core.Replay{Key: "k", Digest: "d"}, time.Time{})
 	f.ok(err)
 
@@ -60,6 +61,7 @@ func dumps(t *testing.T, open func(t *testing.T) Backend) {
 			equal(f, number, b, a)
 		}
 
+		seriesFixture{f.T, to}.has("calls", []string{s.ID}, 1, 1, point(s.ID, "tool:a", 1, 0, -1, 1<<60))
 		equal(f, "events", to.all(), f.all())
 		to.publish(s, "3.0.0") // The sequence of events goes on.
 		to.latestIs(s, "3.0.0")

@@ -41,6 +41,7 @@ type Backend interface {
 	core.Jobs
 	core.JobOversight
 	core.Replays
+	core.TimeSeries
 	core.Pinger
 	Dumper
 }
@@ -62,6 +63,9 @@ func Store(t *testing.T, open func(t *testing.T) Backend) {
 		"import": imports, "removals": removals, "bundles": bundles, "catalog": catalog, "capabilities": capabilities, "accounts": accounts,
 		"tokens": tokens, "settings": settings, "events": events, "jobs": jobs, "replays": replays, "dump": dumps,
 		"feedback": feedback, "records": records, "tables": tables,
+		"series": func(t *testing.T, open func(t *testing.T) Backend) {
+			TimeSeries(t, func(t *testing.T) core.TimeSeries { return open(t) })
+		},
 		"account pages": accountPages, "members": members, "moves": moves, "visibility": visibility,
 	} {
 		t.Run(name, func(t *testing.T) { suite(t, open) })

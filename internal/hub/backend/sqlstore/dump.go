@@ -50,6 +50,7 @@ var modelTables = []table{
 	rowsOf[cursorRow]{"cursors"}, rowsOf[jobRow]{"jobs"}, rowsOf[replayRow]{"replays"},
 	rowsOf[dayRow]{"installs_by_day"}, rowsOf[downloadRow]{"downloads_by_day"}, rowsOf[reportRow]{"reports"},
 	rowsOf[recordRow]{"records"}, rowsOf[memberRow]{"members"}, rowsOf[shareRow]{"shares"}, rowsOf[redirectRow]{"redirects"},
+	rowsOf[seriesRow]{"series"},
 }
 
 type table interface {

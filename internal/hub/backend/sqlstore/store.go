@@ -48,6 +48,7 @@ var (
 	_ core.Jobs         = (*Store)(nil)
 	_ core.JobOversight = (*Store)(nil)
 	_ core.Replays      = (*Store)(nil)
+	_ core.TimeSeries   = (*Store)(nil)
 	_ core.Pinger       = (*Store)(nil)
 )
 
