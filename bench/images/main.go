@@ -208,7 +208,8 @@ func startHub(dir, data string) (*target, func(), error) {
 		return nil, nil, err
 	}
 
-	stop, err := start(addr, exec.Command(program, "serve", "--addr", addr, "--data", home, "--starter=false", "--rate-limit", "0", "--log-level", "error"))
+	stop, err := start(addr, exec.Command(program, "serve", "--addr", addr, "--data", home, "--starter=false", "--probes=off",
+		"--rate-limit", "0", "--log-level", "error"))
 
 	return &target{name: "hub", host: addr, auth: remote.WithAuth(&authn.Basic{Username: "bench", Password: key})}, stop, err
 }

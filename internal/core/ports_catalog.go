@@ -240,6 +240,7 @@ type Standing struct {
 	Installs   int64
 	Deprecated bool // Deprecated means that the latest version is deprecated.
 	Security   Rating
+	Health     Health
 }
 
 // VersionTexts are the texts of a version that search uses.

@@ -26,6 +26,7 @@ type Facet string
 // These are the facets. Values are those of the manifest, in lower case except for licenses.
 const (
 	FacetCategory   Facet = "category"
+	FacetHealth     Facet = "health" // FacetHealth is a Health.
 	FacetHost       Facet = "host"
 	FacetIdentifier Facet = "identifier" // FacetIdentifier is a package or an address, such as npm:@acme/postgres.
 	FacetLanguage   Facet = "lang"       // FacetLanguage is a language such as python or go.
@@ -45,7 +46,7 @@ const (
 )
 
 // Facets are all facets, in alphabetical order. CONTRIBUTING.md lists what a new one needs.
-var Facets = []Facet{FacetCategory, FacetHost, FacetIdentifier, FacetLanguage,
+var Facets = []Facet{FacetCategory, FacetHealth, FacetHost, FacetIdentifier, FacetLanguage,
 	FacetLicense, FacetOrigin, FacetPackage, FacetPermission, FacetPlatform, FacetPrompt,
 	FacetProtocol, FacetPublisher, FacetResource, FacetRuntime, FacetSecurity, FacetTool, FacetTransport}
 

@@ -35,6 +35,7 @@ type Server struct {
 	Installs    int64 // Installs counts the installs reported by mcpm.
 	Score       int   // Score is the metadata score, 0 to 100; see docs/use/search.md.
 	Security    Rating
+	Health      Health
 	DistTags    map[string]string
 	CreatedAt   time.Time
 	UpdatedAt   time.Time // UpdatedAt is the last visible change; strictly increasing.

@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"syscall"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -101,7 +102,10 @@ func (g *guard) dial(ctx context.Context, network, address string) (net.Conn, er
 			return conn, nil
 		}
 
-		last = err
+		// A machine without IPv6 has no route to such an address, which says nothing about the host.
+		if last == nil || (!errors.Is(err, syscall.ENETUNREACH) && !errors.Is(err, syscall.EADDRNOTAVAIL)) {
+			last = err
+		}
 	}
 
 	return nil, last

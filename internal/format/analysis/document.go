@@ -20,7 +20,7 @@ const Wildcard = "any"
 func Document(srv *core.Server, v *core.Version) core.Document {
 	d := core.Document{ID: srv.ID, Name: srv.Name, Title: srv.Title, Description: srv.Description, Readme: v.Readme[:min(len(v.Readme), maxReadme)],
 		Keywords: srv.Keywords, Capabilities: v.Capabilities, Installs: srv.Installs, Score: srv.Described(), UpdatedAt: srv.UpdatedAt}
-	if srv.Latest.State == core.Deprecated { // Deprecated servers come last when sorted by quality.
+	if srv.Latest.State == core.Deprecated || srv.Health.Failing() { // These servers come last when sorted by quality.
 		d.Score = 0
 	}
 
@@ -33,7 +33,7 @@ func Document(srv *core.Server, v *core.Version) core.Document {
 		core.FacetCategory: srv.Categories, core.FacetPackage: srv.Latest.PackageTypes, core.FacetTransport: srv.Latest.Transports,
 		core.FacetRuntime: listOf(srv.Latest.Runtime), core.FacetLicense: listOf(srv.License), core.FacetPublisher: listOf(srv.Name.Scope()),
 		core.FacetOrigin: {origin}, core.FacetLanguage: languages(srv.Latest),
-		core.FacetHost: {Wildcard}, core.FacetPlatform: {Wildcard},
+		core.FacetHost: {Wildcard}, core.FacetPlatform: {Wildcard}, core.FacetHealth: {string(srv.Health.OrUnknown())},
 	}
 
 	for least := 10; srv.Security.Known && least <= srv.Security.Points; least += 10 {

@@ -21,6 +21,7 @@ var valueAliases = map[core.Facet]map[string]string{
 	core.FacetHost: {"claude": "claude-desktop", "code": "vscode", "vs-code": "vscode", "gemini": "gemini-cli", "copilot": "copilot-cli",
 		"lmstudio": "lm-studio", "roo": "roo-code", "kimi": "kimi-cli"},
 	core.FacetPlatform:  {"mac": "darwin", "macos": "darwin", "osx": "darwin", "win": "windows", "win32": "windows"},
+	core.FacetHealth:    {"signin": "sign-in", "sign-in-required": "sign-in", "auth": "sign-in", "dead": "down"},
 	core.FacetSecurity:  {"high": "90", "medium": "70"},
 	core.FacetTransport: {"http": "streamable-http", "streamable": "streamable-http"},
 	core.FacetPackage:   {"docker": "oci", "python": "pypi", "node": "npm"},

@@ -72,6 +72,14 @@ type Report struct {
 	Results   []Result  `json:"results"`
 	Packages  []Package `json:"packages,omitempty"`
 	History   History   `json:"history,omitzero"`
+	Start     Start     `json:"start,omitzero"`
+}
+
+// Start says whether a server started during a scan. It is zero if the scan did not try.
+type Start struct {
+	State  core.Health `json:"state"`
+	Reason string      `json:"reason,omitempty"`
+	Millis int64       `json:"millis,omitempty"` // Millis is the time until the first answer.
 }
 
 // Findings returns the findings of all checks, the most severe first.

@@ -45,7 +45,7 @@ func Run(ctx context.Context, t *Target, checks []Check) *Report {
 		r.Results = append(r.Results, c.Result(ctx, t))
 	}
 
-	r.Packages, r.History = t.Packages, t.History
+	r.Packages, r.History, r.Start = t.Packages, t.History, t.Start
 
 	return r
 }

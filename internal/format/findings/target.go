@@ -22,6 +22,7 @@ type Target struct {
 	Twice        map[string]bool // Twice holds the names that several tools have in one answer of the server.
 	Listed       bool            // Listed means that the server itself answered.
 	Unlisted     string          // Unlisted explains why the server did not answer.
+	Start        Start           // Start is the best result of all entries.
 
 	Parts    []Part
 	Packages []Package

@@ -29,6 +29,7 @@ type Server struct {
 	Prompts     int               `json:"prompts" doc:"Number of prompts in the latest version." example:"1"`
 	Installs    int64             `json:"installs" doc:"Number of installs from this hub." example:"1280"`
 	Score       int               `json:"score" doc:"Metadata score, 0 to 100: how complete the description of the server is. Halved for deprecated servers. Not a security score." example:"85"`
+	Health      core.Health       `json:"health,omitempty" doc:"State in the last probes or in the last scan. Missing if the server was never checked." enum:"up,sign-in,not-mcp,down,unknown"`
 	Visibility  core.Visibility   `json:"visibility,omitempty" doc:"Who can see the server: everyone, everyone with an account, or those with a role for it." enum:"public,internal,private"`
 	Mirrored    bool              `json:"mirrored" doc:"True if the server was imported from another catalog or registry."`
 	Origin      string            `json:"origin,omitempty" doc:"Catalog or registry that the server was imported from." example:"docker/mcp-registry"`
@@ -45,7 +46,7 @@ func NewServer(s *core.Server) Server {
 		Repository: s.Repository, Keywords: s.Keywords, Categories: s.Categories, Icon: s.Icon,
 		Packages: s.Latest.PackageTypes, Transports: s.Latest.Transports, Runtime: s.Latest.Runtime,
 		Tools: s.Latest.Tools, Resources: s.Latest.Resources, Prompts: s.Latest.Prompts,
-		Installs: s.Installs, Score: s.Described(), Visibility: s.Visibility(), Mirrored: s.Mirrored(), Origin: s.Origin,
+		Installs: s.Installs, Score: s.Described(), Health: s.Health, Visibility: s.Visibility(), Mirrored: s.Mirrored(), Origin: s.Origin,
 		DistTags: s.DistTags, CreatedAt: s.CreatedAt.UTC(), UpdatedAt: s.UpdatedAt.UTC(),
 	}
 }

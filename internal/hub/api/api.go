@@ -33,6 +33,7 @@ type Config struct {
 	TrustConfig
 	AdvisoryConfig
 	SecurityConfig
+	UptimeConfig
 
 	Registry  *registry.Service
 	Ownership *ownership.Service
@@ -85,7 +86,7 @@ type server struct {
 func New(c Config) (http.Handler, error) {
 	gin.SetMode(gin.ReleaseMode)
 
-	s := &server{Config: c, metrics: newMetrics(c.Metrics, c.Search)}
+	s := &server{Config: c, metrics: newMetrics(c.Metrics, c.Search, c.Status)}
 	s.answers = &answers{cache: c.Cache, searches: c.Searches, generation: c.Registry.Generation}
 	engine := gin.New()
 	engine.UseRawPath, engine.UnescapePathValues = true, true // Server names contain %2F.
@@ -159,6 +160,7 @@ func (s *server) operations(api huma.API) {
 	s.trustRoutes(api)
 	s.advisoryRoutes(api)
 	s.securityRoutes(api)
+	s.uptimeRoutes(api)
 
 	for _, version := range []string{"/v0.1", "/v0"} {
 		s.officialReads(api, version)

@@ -29,6 +29,7 @@ type Filters struct {
 	Permission []string `query:"permission,explode" doc:"Permission: network, files, environment, secrets or subprocess." example:"network"`
 	Platform   []string `query:"platform,explode" doc:"Operating system: linux, darwin (or macos) or windows." example:"linux"`
 	Security   []string `query:"security,explode" doc:"Lowest security score: 10, 20, and so on up to 100. Leaves out servers that were not scanned." example:"80"`
+	Health     []string `query:"health,explode" doc:"up, sign-in, not-mcp, down or unknown." example:"up"`
 	Protocol   []string `query:"protocol,explode" doc:"MCP protocol version." example:"2025-11-25"`
 }
 
@@ -41,7 +42,7 @@ func (in *Filters) labels() core.Labels {
 		core.FacetCategory: in.Category, core.FacetPublisher: slices.Concat(in.Publisher, in.Scope), core.FacetOrigin: in.Origin, core.FacetHost: in.Host,
 		core.FacetLanguage: in.Language, core.FacetTool: in.Tool, core.FacetResource: in.Resource, core.FacetPrompt: in.Prompt,
 		core.FacetPermission: in.Permission, core.FacetProtocol: in.Protocol, core.FacetPlatform: in.Platform, core.FacetIdentifier: in.Identifier,
-		core.FacetSecurity: in.Security}
+		core.FacetSecurity: in.Security, core.FacetHealth: in.Health}
 	out := core.Labels{}
 
 	for facet, values := range given {

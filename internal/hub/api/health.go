@@ -11,6 +11,7 @@ import (
 	"github.com/gin-gonic/gin"
 	"github.com/mcphub/mcphub/internal/hub/health"
 	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/hub/uptime/status"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
@@ -110,10 +111,11 @@ func (s *server) failedParts(ctx context.Context) map[string]string {
 type metrics struct {
 	registry *prometheus.Registry
 	requests *prometheus.HistogramVec
+	status   *status.Service // status may be nil.
 }
 
-func newMetrics(reg *prometheus.Registry, find *search.Service) *metrics {
-	m := &metrics{registry: reg, requests: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+func newMetrics(reg *prometheus.Registry, find *search.Service, sla *status.Service) *metrics {
+	m := &metrics{registry: reg, status: sla, requests: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Name: "mcphub_http_request_seconds", Help: "Request duration by route.",
 		Buckets: []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10},
 	}, []string{"route", "method", "status"})}
@@ -138,6 +140,10 @@ func behind(find *search.Service) (most int64) {
 }
 
 func (m *metrics) observe(route, method string, status int, took time.Duration) {
+	if m.status != nil {
+		m.status.Observe(route, method, status, took)
+	}
+
 	if route == "" {
 		route = "none"
 	}

@@ -121,6 +121,10 @@ func (s *server) getVersion(ctx context.Context, in *versionIn) (*jsonOut[wire.V
 
 	if isMcpm(in.Agent) {
 		s.Registry.CountDownload(v.ServerID)
+
+		if s.Uptime != nil {
+			s.Uptime.NoteUse(v)
+		}
 	}
 
 	if in.Command == "install" {

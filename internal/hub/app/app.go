@@ -34,6 +34,8 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 	"github.com/mcphub/mcphub/internal/hub/security/scans"
+	"github.com/mcphub/mcphub/internal/hub/uptime"
+	"github.com/mcphub/mcphub/internal/hub/uptime/status"
 	"github.com/mcphub/mcphub/internal/hub/web"
 )
 
@@ -63,6 +65,8 @@ type Hub struct {
 	Notary     *notary.Service
 	Advisories *advisories.Service
 	Scans      *scans.Service
+	Uptime     *uptime.Service
+	Status     *status.Service
 	Health     *health.Monitor
 	Handler    http.Handler
 
@@ -86,7 +90,7 @@ func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) 
 
 	// Each step uses the services of earlier ones. The order is also that of the checks of a new version.
 	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openSearch, h.seed,
-		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openAdvisories, h.openScans, h.openHandler)
+		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openAdvisories, h.openUptime, h.openScans, h.openHandler)
 }
 
 func (h *Hub) assemble(ctx context.Context, steps ...func(context.Context) error) (*Hub, error) {
@@ -222,6 +226,7 @@ func (h *Hub) openHandler(ctx context.Context) error {
 	}
 	a.PagePaths, a.FormPaths = web.Paths()
 	a.OAuth, a.Trusted, a.Notary, a.Advisories, a.Security = h.OAuth, h.Federation, h.Notary, h.Advisories, h.Scans
+	a.Uptime, a.Status = h.Uptime, h.Status
 
 	h.Handler, err = api.New(a)
 

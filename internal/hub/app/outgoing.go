@@ -72,6 +72,14 @@ func userClient(c *config.Config, timeout time.Duration) *http.Client {
 	return client
 }
 
+// probeClient is userClient for probes. An offline hub only probes the hosts that the operator named, which package uptime ensures.
+func probeClient(c *config.Config, timeout time.Duration) *http.Client {
+	probing := *c
+	probing.Offline = c.Offline && len(c.Probes.Hosts) == 0
+
+	return userClient(&probing, timeout)
+}
+
 // environmentProxy reads HTTPS_PROXY, HTTP_PROXY, and NO_PROXY.
 func environmentProxy() func(*http.Request) (*url.URL, error) {
 	proxyFor := httpproxy.FromEnvironment().ProxyFunc()

@@ -47,6 +47,7 @@ type Config struct {
 	Trust      Trust      `koanf:",squash"`
 	Advisories Advisories `koanf:",squash"`
 	Security   Security   `koanf:",squash"`
+	Probes     Probes     `koanf:",squash"`
 
 	Prefix  string // Prefix is the path of BaseURL.
 	Quota   int64  // Quota is ImageQuota in bytes.
@@ -65,7 +66,7 @@ var groups = []struct {
 }{
 	{"Server", addServerFlags}, {"Storage and search", addStorageFlags}, {"Limits", addLimitFlags}, {"Outgoing connections", addNetworkFlags},
 	{"Catalog", addCatalogFlags}, {"Accounts", addAccountFlags}, {"Trusted publishing", addPublishingFlags}, {"Scans", addSecurityFlags},
-	{"Advisories", addAdvisoryFlags}, {"Log and provenance", addTrustFlags},
+	{"Advisories", addAdvisoryFlags}, {"Log and provenance", addTrustFlags}, {"Health", addProbeFlags},
 }
 
 // AddFlags defines a flag for each setting.

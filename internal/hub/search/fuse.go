@@ -58,7 +58,7 @@ func compareHits(a, b core.Hit) int {
 	return strings.Compare(a.ID, b.ID)
 }
 
-// deprecatedPenalty is the factor for the score of a deprecated server.
+// deprecatedPenalty is the factor for the score of a deprecated or dead server.
 const deprecatedPenalty = 0.5
 
 // soundScore is the security score below which a server ranks lower, by up to a half. Above, scores differ more by what was
@@ -66,10 +66,10 @@ const deprecatedPenalty = 0.5
 const soundScore = 70
 
 // addQuality adds a small bonus for quality, which decides between results that match about equally well. Deprecated
-// servers do not rank first for their name.
+// and dead servers do not rank first for their name.
 func addQuality(hits []core.Hit, standings []core.Standing) {
 	for i := range hits {
-		if standings[i].Deprecated {
+		if standings[i].Deprecated || standings[i].Health.Failing() {
 			hits[i].Tier = core.TierWords
 			hits[i].Score *= deprecatedPenalty
 		}

@@ -23,6 +23,8 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/hub/uptime"
+	"github.com/mcphub/mcphub/internal/hub/uptime/status"
 	"github.com/mcphub/mcphub/internal/hub/web"
 )
 
@@ -62,6 +64,8 @@ func newSite(t testing.TB) *site {
 	s.config = web.Config{Registry: s.registry, Ownership: ownership.New(s.registry), Search: s.search, Auth: s.auth,
 		Cache: memcache.NewCache(4<<20, time.Now), Searches: memcache.NewCache(4<<20, time.Now), Limiter: memcache.NewLimiter(1000, time.Now),
 		BaseURL: base, Prefix: "/tools", Version: "1.2.3", Log: log, Rendering: limiter.New(1)}
+	s.config.Uptime = uptime.New(uptime.Config{Store: store, Series: store, Registry: s.registry, Now: time.Now, Scope: uptime.Off})
+	s.config.Status = status.New(status.Config{Store: store, Registry: s.registry, Uptime: s.config.Uptime, Now: time.Now})
 	s.handler = web.New(s.config)
 
 	return s

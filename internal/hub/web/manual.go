@@ -58,6 +58,7 @@ var manualFiles = []struct{ name, lede string }{
 	{"use/gateway.md", "Use all servers of a project as one MCP server."},
 	{"use/assistants.md", "Search for and install servers from a conversation."},
 	{"use/search.md", "Search words, filters, ranking, metadata, and quality."},
+	{"use/health.md", "How the hub checks that servers work: states, incidents, status pages, and SLA reports."},
 	{"use/versions.md", "Version ranges, conflicts, aliases, and overrides."},
 	{"use/lockfile.md", "What mcpm-lock.json records, what mcpm checks, and how to undo changes."},
 	{"use/packages.md", "Package types that mcpm installs: npm, PyPI, container images, and archives."},

@@ -17,7 +17,7 @@ func Paths() (pages, forms []string) {
 	return append([]string{"/", "/search", "/suggest", "/servers", "/categories", "/categories/:use", "/publishers/:scope",
 		"/capabilities", "/capabilities/*path", "/start", "/start/:host", "/docs", "/docs/:page", "/docs/api/:operation", "/security",
 		"/feed.atom", "/feeds/:feed", "/sitemap.xml", "/sitemaps/:part", "/robots.txt", "/.well-known/security.txt", "/opensearch.xml", "/favicon.ico", "/card.png",
-		"/assets/*file"}, both...), append(both, "/logout")
+		"/status", "/status.atom", "/status/*path", "/assets/*file"}, both...), append(both, "/logout")
 }
 
 // listedMux remembers its routes.
@@ -46,6 +46,7 @@ func (s *site) routes(mux view.Router) {
 	catalogPages{s}.routes(mux)
 	serverPages{s}.routes(mux)
 	feedPages{s}.routes(mux)
+	feedPages{s}.statusRoutes(mux)
 	docsPages{s}.routes(mux)
 	securityPages{s}.trustRoutes(mux)
 	securityPages{s}.advisoryRoutes(mux)

@@ -23,7 +23,7 @@ type facetHeading struct {
 var searchFacets = []facetHeading{{core.FacetCategory, "Category"}, {core.FacetTool, "Tool"},
 	{core.FacetHost, "Works with"}, {core.FacetPlatform, "Platform"}, {core.FacetLanguage, "Language"}, {core.FacetPackage, "Package"},
 	{core.FacetTransport, "Transport"}, {core.FacetLicense, "License"}, {core.FacetPublisher, "Publisher"},
-	{core.FacetPermission, "Permissions"}, {core.FacetSecurity, "Security score"}, {core.FacetOrigin, "Source"}}
+	{core.FacetPermission, "Permissions"}, {core.FacetSecurity, "Security score"}, {core.FacetHealth, "Health"}, {core.FacetOrigin, "Source"}}
 
 var searchSorts = []struct {
 	sort  core.SearchSort

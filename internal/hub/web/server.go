@@ -15,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest/capability"
 	"github.com/mcphub/mcphub/internal/hub/web/describe"
 	"github.com/mcphub/mcphub/internal/hub/web/markdown"
+	"github.com/mcphub/mcphub/internal/hub/web/statuspage"
 	"github.com/mcphub/mcphub/internal/hub/web/svg"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
@@ -46,6 +47,7 @@ type serverView struct {
 	Build     *core.Build // Build is nil unless a trusted publisher uploaded the version.
 	Scan      *scanView   // Scan is nil on a hub without scans.
 	Score     *scanView   // Score is the scan of the latest version, for the overview.
+	Activity  *statuspage.Activity
 	Downloads int64
 	Playable  bool   // Playable reports whether visitors can try the tools.
 	Declined  string // Declined says why they cannot, unless the playground is off.
@@ -70,7 +72,7 @@ type tab struct {
 	key, label, count, hint string
 }
 
-var tabs = []string{"", "capabilities", "documentation", "security", "versions", "dependencies", "metrics"}
+var tabs = []string{"", "capabilities", "documentation", "security", "versions", "dependencies", "activity", "metrics"}
 
 // load reads the server and version of an address. It answers itself, and returns nil, when the address is spelled
 // otherwise than the name.
@@ -183,6 +185,10 @@ func (s serverPages) server(w http.ResponseWriter, r *http.Request) error {
 		if v.Scan, err = s.scanView(r.Context(), view.Visitor(r), v.Server, v.Version); err != nil {
 			return err
 		}
+	case "activity":
+		if v.Activity, err = s.activity(r, v.Server); err != nil {
+			return err
+		}
 	case "dependencies":
 		if v.Links, err = s.links(r, v); err != nil {
 			return err
@@ -224,7 +230,7 @@ func (s serverPages) count(r *http.Request, v *serverView) (err error) {
 
 var tabTitles = map[string]string{
 	"capabilities": "Tools", "documentation": "Configuration", "security": "Security",
-	"versions": "Versions", "dependencies": "Dependencies", "metrics": "Metrics",
+	"versions": "Versions", "dependencies": "Dependencies", "activity": "Activity", "metrics": "Metrics",
 }
 
 func (s serverPages) titleOf(v *serverView) string {
@@ -269,7 +275,8 @@ func (v *serverView) tabs() []tab {
 	}
 
 	return []tab{{label: "Overview"}, {"capabilities", label, tools, hint}, {key: "documentation", label: "Configuration"}, {key: "security", label: "Security"},
-		{"versions", "Versions", strconv.Itoa(v.Count), ""}, {"dependencies", "Dependencies", deps, ""}, {key: "metrics", label: "Metrics"}}
+		{"versions", "Versions", strconv.Itoa(v.Count), ""}, {"dependencies", "Dependencies", deps, ""}, {key: "activity", label: "Activity"},
+		{key: "metrics", label: "Metrics"}}
 }
 
 // installable reports whether mcpm can install this version: it has something that can be locked and started, or brings others.

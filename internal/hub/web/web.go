@@ -22,6 +22,8 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/playground"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/hub/uptime"
+	"github.com/mcphub/mcphub/internal/hub/uptime/status"
 	"github.com/mcphub/mcphub/internal/hub/web/admin"
 	"github.com/mcphub/mcphub/internal/hub/web/pictures"
 	"github.com/mcphub/mcphub/internal/hub/web/signin"
@@ -54,6 +56,9 @@ type Config struct {
 	TryAnyone  bool                            // TryAnyone opens the playground to visitors without an account.
 	Pictures   *pictures.Store                 // Pictures has icons and pictures of readmes. It may be nil.
 	Rendering  *limiter.Limiter                // Rendering bounds how many pages and searches run at once. It may be nil.
+
+	Uptime *uptime.Service // Uptime and Status are nil if there are no pages about health.
+	Status *status.Service
 
 	Providers []signin.Provider
 	SSO       *sso.Service        // SSO is nil without identity providers.

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/engine/scan/prepare"
 	"github.com/mcphub/mcphub/internal/engine/transport"
@@ -106,6 +107,10 @@ func observe(ctx context.Context, p *prepare.Preparer, s *prepare.Subject, t *fi
 
 	for start := 0; start < maxStarts && !o.finished && err == nil; start++ {
 		_, err = transport.Explore(run, server, client, "mcpm", p.Version, func(session *mcp.ClientSession, r *transport.Report) { o.exercise(run, session, r) })
+	}
+
+	if start := o.startOf(run, key, err); t.Start.State == "" || t.Start.State.Failing() || start.State == core.HealthUp {
+		t.Start = start
 	}
 
 	switch found := o.findings(); {

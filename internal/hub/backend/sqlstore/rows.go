@@ -55,6 +55,7 @@ type serverRow struct {
 	Description   string `bun:"description"`
 	Restriction   string `bun:"restriction"`
 	Security      int    `bun:"security"`
+	Health        string `bun:"health"`
 }
 
 func newServerRow(s *core.Server, now int64) *serverRow {
@@ -84,7 +85,7 @@ func (r *serverRow) hub() *core.Server {
 	return &core.Server{ID: r.ID, Name: core.Name(r.Name), Title: r.Title, Description: r.Description, License: r.License,
 		Homepage: r.Homepage, Repository: r.Repository, Keywords: r.Keywords, Categories: r.Categories, Icon: r.Icon,
 		Origin: r.Origin, Restriction: core.Visibility(r.Restriction), Latest: latest, Installs: r.Installs, Score: r.Score,
-		Security: ratingOf(r.Security), DistTags: r.DistTags,
+		Security: ratingOf(r.Security), Health: core.Health(r.Health), DistTags: r.DistTags,
 		CreatedAt: instant(r.CreatedAt), UpdatedAt: instant(r.UpdatedAt)}
 }
 

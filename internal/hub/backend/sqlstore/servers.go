@@ -126,7 +126,7 @@ func (s *Store) Standings(ctx context.Context, ids []string) (map[string]core.St
 
 	in, args := anyOf(ids)
 
-	rows, err := s.db.Query(ctx, "SELECT id, score, installs, latest_state, security FROM servers"+s.db.Standing+" WHERE id IN "+in, args...)
+	rows, err := s.db.Query(ctx, "SELECT id, score, installs, latest_state, security, health FROM servers"+s.db.Standing+" WHERE id IN "+in, args...)
 	if err != nil {
 		return nil, err
 	}
@@ -140,7 +140,7 @@ func (s *Store) Standings(ctx context.Context, ids []string) (map[string]core.St
 			st        core.Standing
 			security  int
 		)
-		if err := rows.Scan(&id, &st.Score, &st.Installs, &state, &security); err != nil {
+		if err := rows.Scan(&id, &st.Score, &st.Installs, &state, &security, (*string)(&st.Health)); err != nil {
 			return nil, s.db.Fail(err)
 		}
 

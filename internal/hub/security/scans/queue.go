@@ -116,6 +116,12 @@ func (s *Service) rescan(ctx context.Context, id string, reuse bool) error {
 		return err
 	}
 
+	if s.Started != nil {
+		if err := s.Started(ctx, v, r.Start, r.ScannedAt); err != nil {
+			return err
+		}
+	}
+
 	if err := s.updateVulnerabilities(ctx, v, r); err != nil || !s.full() {
 		return err
 	}

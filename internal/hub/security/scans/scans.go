@@ -10,6 +10,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/scan/checks"
+	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/alerts"
@@ -50,6 +51,9 @@ type Config struct {
 
 	// Options returns the settings of the checks, and whether the advisories in them are outdated.
 	Options func(ctx context.Context) (o checks.Options, outdated bool, err error)
+
+	// Started is told how a published version started in a scan. It may be nil.
+	Started func(ctx context.Context, v *core.Version, start findings.Start, at time.Time) error
 
 	// Layers reads an image of this hub, see oci.Service.ReadLayers.
 	Layers func(ctx context.Context, image, namespace string, each func(io.Reader) error) (bool, error)

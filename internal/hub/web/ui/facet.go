@@ -2,6 +2,7 @@ package ui
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/hosts"
@@ -22,6 +23,10 @@ func FacetLabel(f core.Facet, value string) string {
 		return value + " or more"
 	}
 
+	if f == core.FacetHealth {
+		return core.Health(value).Label()
+	}
+
 	if f == core.FacetHost {
 		if h, ok := hosts.ByID(value); ok {
 			return h.Name
@@ -29,4 +34,21 @@ func FacetLabel(f core.Facet, value string) string {
 	}
 
 	return cmp.Or(facetLabels[f][value], value)
+}
+
+// HealthLabel returns the health of a server in words.
+func HealthLabel(srv *core.Server) string {
+	return StateLabel(srv.Health, !slices.Contains(srv.Latest.PackageTypes, core.RemotePackage))
+}
+
+// StateLabel returns a state in words. A local server is not up anywhere: it starts.
+func StateLabel(h core.Health, local bool) string {
+	switch {
+	case local && h == core.HealthUp:
+		return "Starts"
+	case local && h == core.HealthDown:
+		return "Does not start"
+	}
+
+	return h.Label()
 }

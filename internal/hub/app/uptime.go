@@ -1,0 +1,79 @@
+package app
+
+import (
+	"context"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/config"
+	"github.com/mcphub/mcphub/internal/hub/uptime"
+	"github.com/mcphub/mcphub/internal/hub/uptime/probe"
+	"github.com/mcphub/mcphub/internal/hub/uptime/status"
+)
+
+func checkProbes(p config.Probes) error {
+	u, err := url.Parse(p.NetworkCheck)
+	noHost := func(host string) bool {
+		return host == "" || strings.ContainsAny(strings.TrimPrefix(host, "*."), "/* ") || strings.Count(host, ":") == 1
+	}
+
+	switch {
+	case !slices.Contains([]uptime.Scope{uptime.Off, uptime.Used, uptime.All}, uptime.Scope(p.Scope)):
+		return core.Errorf(core.Invalid, "probes: %q is not used, all, or off", p.Scope)
+	case p.Interval < time.Second || p.Interval > 24*time.Hour:
+		return core.Errorf(core.Invalid, "probe-interval: %s is not between 1s and 24h", p.Interval)
+	case p.Timeout < 100*time.Millisecond || p.Timeout > 30*time.Second:
+		return core.Errorf(core.Invalid, "probe-timeout: %s is not between 100ms and 30s", p.Timeout)
+	case p.HostRate < 1:
+		return core.Errorf(core.Invalid, "probe-host-rate: %d is less than 1", p.HostRate).WithHint("to send no probes, set probes to off")
+	case slices.ContainsFunc(p.Hosts, noHost):
+		return core.Errorf(core.Invalid, "probe-hosts: %q is not a list of host names", strings.Join(p.Hosts, ",")).
+			WithHint("leave out the scheme and the port, as in mcp.example.com or *.example.com")
+	case p.NetworkCheck != "" && (err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http")):
+		return core.Errorf(core.Invalid, "probe-network-check: %q is not an http or https URL", p.NetworkCheck)
+	}
+
+	return nil
+}
+
+func (h *Hub) openUptime(context.Context) error {
+	c, p := h.Config, h.Config.Probes
+	if err := checkProbes(p); err != nil {
+		return err
+	}
+
+	scope := uptime.Scope(p.Scope)
+	if c.Offline && len(p.Hosts) == 0 {
+		scope = uptime.Off
+	}
+
+	h.Uptime = uptime.New(uptime.Config{
+		Store: h.Store, Series: h.Series, Registry: h.Registry, Sealer: h.Auth, Log: h.Log, Now: Now,
+		Prober: &probe.Prober{HTTP: probeClient(c, probe.TimeoutsPerProbe*p.Timeout), Timeout: p.Timeout, Version: c.Version},
+		Scope:  scope, Hosts: p.Hosts, Interval: p.Interval, HostGap: time.Minute / time.Duration(p.HostRate), NetworkCheck: p.NetworkCheck,
+	})
+	h.Uptime.AddJobs(h.Jobs)
+
+	h.Status = status.New(status.Config{Store: h.Store, Registry: h.Registry, Uptime: h.Uptime, Now: Now, Instance: h.Instance, Failing: h.failingServices})
+	h.Status.AddJobs(h.Jobs, c.Role != "worker")
+
+	return nil
+}
+
+// failingServices translates the problems of this hub for its status page. A hub without its database stores no heartbeat at all.
+func (h *Hub) failingServices() map[string]string {
+	failing := map[string]string{}
+
+	if _, ok := h.Health.Degraded()["storage"]; ok {
+		failing[status.Downloads] = "the storage for bundles and images is unavailable"
+	}
+
+	if h.Search.Degraded()["index"].Err != nil {
+		failing[status.Search] = "the search engine is unavailable"
+	}
+
+	return failing
+}
