@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/mirror"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -94,13 +95,13 @@ func (c *comparison) firstStart(ctx context.Context, program, name string) (firs
 		return first, next, cmp.Or(err, again)
 	}
 
-	install, begun := command("install", "--yes", "--no-hosts", "pypi:"+name), time.Now()
+	install, begun := command("install", "--yes", "--no-hosts", "--direct", "pypi:"+name), time.Now()
 	if out, err := install.CombinedOutput(); err != nil {
 		return first, next, fmt.Errorf("%w: %s", err, out)
 	}
 
 	first = usage{wall: time.Since(begun), cpu: install.ProcessState.UserTime() + install.ProcessState.SystemTime()}
-	next, err = listTools(ctx, command("run", "pypi:"+name))
+	next, err = listTools(ctx, command("run", core.Nickname("pypi:"+name)))
 
 	return first, next, err
 }

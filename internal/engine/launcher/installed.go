@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/capability"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
 // Installed is an installed server.
@@ -245,6 +246,10 @@ func (in *Installed) Needs(missing []manifest.Missing, spec manifest.ServerSpec)
 		}
 
 		hint += "   or set " + it + " in the environment"
+	}
+
+	if in.Locked != nil && in.Locked.Of(in.Name).Unlisted() { // Only its README knows whether it needs a value.
+		hint += "; to leave one empty: --set " + shell.Quote(names[0]+"=")
 	}
 
 	return core.Errorf(core.Invalid, "%s needs %s", in.Name, core.List(names)).WithIssues(issues).WithHint("%s", hint)

@@ -80,3 +80,9 @@ func asInProject(e *core.Error, s *transport.Server) {
 		e.Hint = "it ran in the sandbox, with the \"permissions\" of mcp.json; to compare: mcpm test --sandbox=false"
 	}
 }
+
+// WritesItself reports whether a server did not start because it wants to write into its package. No permission allows that.
+func WritesItself(err error) bool {
+	e, ok := errors.AsType[*core.Error](err)
+	return ok && len(e.Issues) > 0 && readOnly.MatchString(e.Issues[0].Message) && inStore.MatchString(e.Issues[0].Message)
+}

@@ -81,6 +81,10 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 		if e, ok := errors.AsType[*core.Error](err); ok && e.Kind == core.Unavailable {
 			e.Message = strings.Replace(e.Message, l.Server.Command, "it", 1)
 			e.Hint = otherRuntime(l.Server.Command)
+
+			if WritesItself(e) {
+				e.Hint = "it tries to change its own files, which are locked. Look in its README for a setting that moves its logs or data elsewhere"
+			}
 		}
 
 		return false, in.StartError(l.Server, err)

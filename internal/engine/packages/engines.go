@@ -2,6 +2,9 @@ package packages
 
 import (
 	"context"
+	"fmt"
+	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -11,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/packages/archives"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/semver"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/lib/programs"
 )
@@ -19,6 +23,9 @@ import (
 type Engines struct {
 	// Installed returns all programs for "node" or "python". If it is nil, only those on PATH count.
 	Installed func(name string) []string
+
+	// Cache returns a directory for the versions of large programs, or "". It may be nil.
+	Cache func() string
 
 	mu       sync.Mutex
 	versions map[string]string // versions is indexed by command.
@@ -105,14 +112,37 @@ func (e *Engines) versionOf(ctx context.Context, command string) string {
 		e.versions = map[string]string{}
 	}
 
-	out, err := programs.Command(ctx, command, "--version").Output()
-	if err != nil {
-		out = nil
+	file := e.cacheFile(command)
+
+	out, err := atomicfile.Read(file)
+	if err != nil || !engineRE.MatchString(string(out)) {
+		if out, err = programs.Command(ctx, command, "--version").Output(); err != nil {
+			out = nil
+		} else if file != "" {
+			_ = atomicfile.WriteCache(file, atomicfile.Bytes(out)) // Without it, the next command asks again.
+		}
 	}
 
 	e.versions[command] = engineRE.FindString(string(out))
 
 	return e.versions[command]
+}
+
+// cacheFile returns the file with the version of a program, or "". Starting Node.js takes a fifth of an installation from full caches.
+func (e *Engines) cacheFile(command string) string {
+	const smallestNode = 30 << 20 // Smaller programs are launchers, whose answer can depend on the directory.
+
+	path, err := exec.LookPath(command)
+	if err != nil || e.Cache == nil || standsIn(path, "node") {
+		return ""
+	}
+
+	info, err := os.Stat(path)
+	if err != nil || info.Size() < smallestNode || e.Cache() == "" {
+		return ""
+	}
+
+	return filepath.Join(e.Cache(), fmt.Sprintf("node-%d-%d", info.Size(), info.ModTime().UnixNano()))
 }
 
 // Entry returns the entry of a server to start: the named one, or the preferred one for "".

@@ -30,7 +30,7 @@ var system = []string{"/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/lib
 
 // etc lists files in /etc that programs need and that contain nothing about users.
 var etc = []string{
-	"alternatives", "ca-certificates", "crypto-policies", "fonts", "ld.so.cache", "ld.so.conf", "ld.so.conf.d", "localtime", "mime.types",
+	"alternatives", "ca-certificates", "chromium.d", "crypto-policies", "fonts", "ld.so.cache", "ld.so.conf", "ld.so.conf.d", "localtime", "mime.types",
 	"os-release", "pki", "protocols", "services", "ssl", "timezone",
 }
 

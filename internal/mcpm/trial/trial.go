@@ -199,7 +199,7 @@ func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest,
 	}
 
 	m.Permissions = widest(m.Permissions, first.needs)
-	if first.looksAround || (first.report != nil && slices.ContainsFunc(first.report.Capabilities, speaksOfProject)) {
+	if first.looksAround || (first.report != nil && slices.ContainsFunc(first.report.Capabilities, t.speaksOfProject)) {
 		t.proposeProject(m)
 	}
 

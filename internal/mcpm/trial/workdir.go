@@ -2,6 +2,7 @@ package trial
 
 import (
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -21,6 +22,8 @@ var (
 	// aboutProject matches descriptions of tools that work on the project.
 	aboutProject = lazyregexp.New(`(?i)\b(current|working) (working )?(directory|folder|repo(sitory)?|codebase)\b|` +
 		`\b(project|workspace|repo(sitory)?) root\b|\bcwd\b`)
+	// projectFile matches the names of files that configure a project.
+	projectFile = lazyregexp.New(`\b[\w.-]+\.(json|toml|ya?ml|xml|gradle|mod|cfg|ini|config\.[cm]?[jt]s)\b`)
 	// asksForDir matches code that asks for the working directory.
 	asksForDir = lazyregexp.New(`process\.cwd\(\)|os\.getcwd\(\)|Path\.cwd\(\)|os\.Getwd\(\)`)
 	// notForWork matches lines in which that only serves settings or logs.
@@ -85,8 +88,17 @@ func (t *Trial) proposeProject(m *manifest.Manifest) {
 	}
 }
 
-func speaksOfProject(c core.Capability) bool {
-	return c.Type == core.Tool && aboutProject.MatchString(c.Description+" "+string(c.Schema))
+// speaksOfProject also knows a tool by a file that it names and that the project has, such as components.json.
+func (t *Trial) speaksOfProject(c core.Capability) bool {
+	const maxFiles = 10
+
+	inProject := func(name string) bool {
+		_, err := os.Stat(filepath.Join(t.Launcher.Workspace(t.Project), name))
+		return err == nil && name != "mcp.json"
+	}
+
+	return c.Type == core.Tool && (aboutProject.MatchString(c.Description+" "+string(c.Schema)) ||
+		slices.ContainsFunc(projectFile.FindAllString(c.Description, maxFiles), inProject))
 }
 
 // namesFiles reports whether the user has told a server where its files are. Its code then only falls back to the working directory.

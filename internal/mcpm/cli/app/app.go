@@ -76,6 +76,13 @@ func NewApp(env *Env) *App {
 	})
 	a.Store = sync.OnceValues(func() (store.Home, error) { return store.OpenHome(a.Getenv, a.Env.UserHome) })
 	a.engines.Installed = func(name string) []string { return env.programs().All(name) }
+	a.engines.Cache = func() string {
+		if h, err := a.Store(); err == nil {
+			return filepath.Join(h.Dir, "cache", "engines")
+		}
+
+		return ""
+	}
 	a.wsl = sync.OnceValue(func() hosts.WSL { return hostconfig.FindWSL(a.Machine()) })
 	a.withoutHub, a.probed, a.public = sync.OnceValue(a.findNoHub), sync.OnceValue(a.probe), sync.OnceValue(a.newPublic)
 	a.builds.Home, a.builds.Ask = a.Store, a.askToBuild

@@ -19,7 +19,7 @@ const maxRetries = 3
 // retryStart proposes what a new server lacked, and starts it again. The start before the user's consent ends at the first
 // refusal, so it cannot show what a server needs once it has the project.
 func (o *Options) retryStart(ctx context.Context, a *app.App, pl *Plan, st *installer.Step, in *launcher.Installed, attempt launcher.Attempt) error {
-	for round := 0; round < maxRetries && st.Failure != nil && st.Previous == nil && !a.Assisted; round++ {
+	for round := 0; round < maxRetries && st.Failure != nil && st.Previous == nil && !a.Assisted && !launcher.WritesItself(st.Failure); round++ {
 		more, err := o.allowLacking(ctx, a, pl, st, in, attempt)
 		if err == nil && !more {
 			more, err = o.allowLogin(ctx, a, pl, in)

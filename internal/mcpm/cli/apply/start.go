@@ -89,6 +89,8 @@ func (o *Options) judgeStart(ctx context.Context, a *app.App, pl *Plan, st insta
 	}
 
 	login, lacksLogin := a.Launcher().LackingLogin(in) // mcpm allow only works for a server that is installed.
+	lacksLogin = lacksLogin && !launcher.WritesItself(st.Failure)
+
 	if st.Name.Unlisted() && !o.Asks(a) && !lacksLogin {
 		return app.No(e.WithHint("check its arguments and variables; to install it anyway, add --no-start"))
 	}

@@ -20,7 +20,7 @@ func Exists(a *app.App, s string) bool {
 	}
 
 	for _, p := range []store.Project{store.FindProject(a.Dir), h.Global()} {
-		if names, err := namesIn(h, p); err != nil || names[r.Name] != "" {
+		if names, _, err := namesIn(h, p); err != nil || names[r.Name] != "" {
 			return true
 		}
 	}

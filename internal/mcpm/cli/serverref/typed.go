@@ -85,8 +85,10 @@ func findByShortName(a *app.App, s string, global bool) (full match, others []st
 		slices.Reverse(places)
 	}
 
+	var running []match // running has the servers that only match by their package.
+
 	for _, p := range places {
-		names, err := namesIn(h, p)
+		names, lock, err := namesIn(h, p)
 		if err != nil {
 			return match{}, nil, err
 		}
@@ -102,6 +104,8 @@ func findByShortName(a *app.App, s string, global bool) (full match, others []st
 
 			if strings.EqualFold(n.Base(), base) || packageIs(names[n], base) {
 				fit = append(fit, match{n, names[n], rng})
+			} else if runsPackage(lock.Servers[n], base) {
+				running = append(running, match{n, names[n], rng})
 			}
 		}
 
@@ -120,7 +124,20 @@ func findByShortName(a *app.App, s string, global bool) (full match, others []st
 		}
 	}
 
+	if len(running) == 1 {
+		return running[0], others, nil
+	}
+
 	return match{}, others, nil
+}
+
+// runsPackage reports whether a server runs the package with a name or nickname. A user who asked for the package and got a
+// catalog's entry for it goes on with the name that they know.
+func runsPackage(e *store.Locked, name string) bool {
+	return e != nil && slices.ContainsFunc(e.Artifacts, func(a store.Artifact) bool {
+		id := a.Type + ":" + a.Identifier
+		return core.Name(id).Unlisted() && (id == name || core.Nickname(id) == name)
+	})
 }
 
 // packageIs reports whether a server is a package with a name, such as excel-mcp-server, which the project calls excel.
@@ -130,15 +147,15 @@ func packageIs(server core.Name, name string) bool {
 }
 
 // namesIn returns the names of a project's locked and linked servers and its aliases, each with its server.
-func namesIn(h store.Home, p store.Project) (map[core.Name]core.Name, error) {
+func namesIn(h store.Home, p store.Project) (map[core.Name]core.Name, *store.Lockfile, error) {
 	lock, err := store.ReadLock(p)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 
 	links, err := h.Links(p)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 
 	names := map[core.Name]core.Name{}
@@ -159,7 +176,7 @@ func namesIn(h store.Home, p store.Project) (map[core.Name]core.Name, error) {
 		names[n] = e.Of(n)
 	}
 
-	return names, nil
+	return names, lock, nil
 }
 
 // cutRange splits NAME@RANGE.
