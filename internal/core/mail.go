@@ -6,6 +6,9 @@ import "context"
 type Notice struct {
 	Subject string
 	Text    string // Text is plain text.
+
+	ID          string `json:"noticeId,omitempty"`    // ID is the same if the notice is sent again. It may be empty.
+	Unsubscribe string `json:"unsubscribe,omitempty"` // Unsubscribe is an address to which a POST ends such notices, or "".
 }
 
 // Notifier sends email. It does not fail a change that has been made: messages that cannot be sent are logged.

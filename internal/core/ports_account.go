@@ -1,6 +1,9 @@
 package core
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // Accounts stores accounts. Every method is one atomic step.
 type Accounts interface {
@@ -50,4 +53,10 @@ type Settings interface {
 
 	// SwapSetting replaces old by value. If the stored value is not old, it changes nothing and returns false.
 	SwapSetting(ctx context.Context, key string, old, value []byte) (bool, error)
+}
+
+// KeyExpiry finds the API keys whose owners need a warning.
+type KeyExpiry interface {
+	// ExpiringKeys returns the API keys of all accounts that expire after one time, and not after another.
+	ExpiringKeys(ctx context.Context, after, until time.Time) ([]*Token, error)
 }

@@ -1,6 +1,8 @@
 package store
 
 import (
+	"slices"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/lib/input"
@@ -25,6 +27,11 @@ func (s *Settings) readPolicy(file string) error {
 
 func (s *Settings) addPolicy(text []byte, file string) error {
 	policies, err := proof.ParsePolicies(text, file)
+	if slices.ContainsFunc(policies, func(p *proof.Policy) bool { return p.RequireSemver }) {
+		return core.Errorf(core.Invalid, "the policy of %s has the rule %s, which only a hub can check", file, proof.RuleSemver).
+			WithHint("move it to the policy of the organization or of the hub")
+	}
+
 	s.Policies = append(s.Policies, policies...)
 
 	return err

@@ -26,6 +26,7 @@ type Policy struct {
 	RequireLog          bool     `json:"requireLog,omitempty"`
 	RequireSignature    bool     `json:"requireSignature,omitempty"`
 	RequireReproducible bool     `json:"requireReproducible,omitempty"`
+	RequireSemver       bool     `json:"requireSemver,omitempty"` // Only a hub checks RequireSemver, when a version is uploaded.
 	Credentials         []string `json:"credentials,omitempty"`
 	Publishers          []string `json:"publishers,omitempty"`
 	Builders            []string `json:"builders,omitempty"`
@@ -199,9 +200,10 @@ func (p *Policy) Applies(name string) bool {
 func (p *Policy) For(name string) *Policy {
 	one := *p
 	one.Servers, one.Exceptions = nil, nil
+	one.RequireSemver = false // It is not for installs, and older releases of mcpm refuse rules that they do not know.
 
 	for _, e := range p.Exceptions {
-		if matchName(e.Server, name) {
+		if matchName(e.Server, name) && e.Rule != RuleSemver {
 			e.Server = "*"
 			one.Exceptions = append(one.Exceptions, e)
 		}

@@ -8,8 +8,11 @@ import (
 	"time"
 )
 
-// RuleAge is the name of the rule about the age of a release.
-const RuleAge = "minimumReleaseAge"
+// These are the names of the rules about the age of a release, and about breaking changes in a compatible version.
+const (
+	RuleAge    = "minimumReleaseAge"
+	RuleSemver = "requireSemver"
+)
 
 // Facts are what policies judge.
 type Facts struct {
@@ -47,7 +50,7 @@ func ruleNames() (names []string) {
 		names = append(names, r.name)
 	}
 
-	return names
+	return append(names, RuleSemver)
 }
 
 // Violation is a rule that a version does not pass.
@@ -81,6 +84,11 @@ func (p *Policy) Check(f Facts) (found []Violation) {
 func (p *Policy) CheckUpload(name, version string, by Uploader, now time.Time) []Violation {
 	upload := Policy{Servers: p.Servers, Credentials: p.Credentials, Publishers: p.Publishers, Exceptions: p.Exceptions, Source: p.Source}
 	return upload.Check(Facts{Name: name, Version: version, Now: now, Logged: &Logged{Statement: &Statement{Predicate: Publication{Uploader: by}}}})
+}
+
+// RequiresSemver reports whether a version must not break those that its number is compatible with.
+func (p *Policy) RequiresSemver(name, version string, now time.Time) bool {
+	return p.RequireSemver && p.Applies(name) && p.exception(RuleSemver, &Facts{Name: name, Version: version, Now: now}) == nil
 }
 
 // Age returns how old a version must be, or 0. With the version "", only exceptions for all versions count.

@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/api/tools"
 	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/changelog"
 	"github.com/mcphub/mcphub/internal/hub/health"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
@@ -39,6 +40,7 @@ type Config struct {
 	Ownership *ownership.Service
 	Search    *search.Service
 	Auth      *auth.Service
+	Changes   *changelog.Service
 	Cache     core.Cache
 	Searches  core.Cache // Searches keeps the responses of searches. The default is Cache.
 	Limiter   core.Limiter
@@ -154,6 +156,8 @@ func (s *server) operations(api huma.API) {
 	s.mcpmRoutes(api)
 	s.accountRoutes(api)
 	s.keyRoutes(api)
+	s.changeRoutes(api)
+	s.notificationRoutes(api)
 	s.organizationRoutes(api)
 	s.ownershipRoutes(api)
 	s.publisherRoutes(api)

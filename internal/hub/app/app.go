@@ -22,6 +22,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/auth/sso"
 	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/changelog"
 	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/health"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
@@ -67,6 +68,7 @@ type Hub struct {
 	Scans      *scans.Service
 	Uptime     *uptime.Service
 	Status     *status.Service
+	Changes    *changelog.Service
 	Health     *health.Monitor
 	Handler    http.Handler
 
@@ -90,7 +92,7 @@ func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) 
 
 	// Each step uses the services of earlier ones. The order is also that of the checks of a new version.
 	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openSearch, h.seed,
-		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openAdvisories, h.openUptime, h.openScans, h.openHandler)
+		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openChanges, h.openAdvisories, h.openUptime, h.openScans, h.openHandler)
 }
 
 func (h *Hub) assemble(ctx context.Context, steps ...func(context.Context) error) (*Hub, error) {
@@ -226,7 +228,7 @@ func (h *Hub) openHandler(ctx context.Context) error {
 	}
 	a.PagePaths, a.FormPaths = web.Paths()
 	a.OAuth, a.Trusted, a.Notary, a.Advisories, a.Security = h.OAuth, h.Federation, h.Notary, h.Advisories, h.Scans
-	a.Uptime, a.Status = h.Uptime, h.Status
+	a.Uptime, a.Status, a.Changes = h.Uptime, h.Status, h.Changes
 
 	h.Handler, err = api.New(a)
 

@@ -62,8 +62,8 @@ func (h *Hub) openScans(context.Context) error {
 	c := scans.Config{
 		Store: h.Store, Registry: h.Registry, Notary: h.Notary, Log: h.Log, Now: Now, BaseURL: base, Policy: policy,
 		Moderation: &moderation.Service{Store: h.Store, Registry: h.Registry, Notifier: h.Auth, Now: Now, BaseURL: base},
-		Alerts: &alerts.Service{Store: h.Store, Notifier: h.Auth, ViewerOf: h.Auth.ViewerOf, Changed: h.Registry.Changed, Now: Now, BaseURL: base,
-			HTTP: userClient(h.Config, time.Minute)},
+		Alerts: &alerts.Service{Store: h.Store, Notifier: h.Auth, ActorOf: h.Auth.ActorOf, Changed: h.Registry.Changed, Now: Now, BaseURL: base,
+			Limiter: h.limiter, HTTP: userClient(h.Config, time.Minute)},
 		Dir: filepath.Join(dir, "work"), Environ: scannerEnvironment(os.Environ(), dir, h.Config.EgressProxy),
 		Workers: settings.Workers, Nightly: strings.TrimSuffix(settings.Nightly, "off"),
 		AllowPrivate: h.Config.AllowPrivate, Layers: h.Images.ReadLayers,
@@ -86,6 +86,8 @@ func (h *Hub) openScans(context.Context) error {
 	h.Scans = scans.New(c)
 	h.Scans.AddJobs(h.Jobs)
 	h.Scans.Alerts.AddJobs(h.Jobs)
+	h.Registry.SetInbox(h.Scans.Alerts.Keep)
+	h.Auth.AddExport("notifications", h.Scans.Alerts.Export)
 
 	return nil
 }

@@ -123,7 +123,7 @@ func (g *guarded) reports(change func(*findings.Result), found ...findings.Findi
 func (g *guarded) settle() {
 	g.t.Helper()
 
-	must(g.t, g.Jobs.Drain(g.t.Context(), "publish", "security", "scan", "nightly-scan", "transparency-log", "alert", "alert-delivery"))
+	must(g.t, g.Jobs.Drain(g.t.Context(), "publish", "changes", "security", "scan", "nightly-scan", "transparency-log", "alert", "alert-delivery", "alert-email"))
 }
 
 // night does a round of nightly scans a day later, and returns the number of servers.

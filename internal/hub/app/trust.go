@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/changelog"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 	"github.com/mcphub/mcphub/internal/hub/security/notary/attest"
 	"github.com/mcphub/mcphub/internal/hub/security/notary/rebuild"
@@ -81,6 +82,15 @@ func (h *Hub) AddProvenance(to *notary.Config, dir string) error {
 	to.Rebuilder = (&rebuild.Builder{
 		Blobs: h.Blobs, Dir: dir, Command: []string{program, RebuildStep}, NPM: t.NPM, GoProxy: t.GoProxy, AllowPrivate: c.AllowPrivate,
 	}).Rebuild
+
+	return nil
+}
+
+// openChanges starts the history of changes, which also tells the policies whether an upload breaks its promise.
+func (h *Hub) openChanges(context.Context) error {
+	h.Changes = &changelog.Service{Store: h.Store, Now: Now, Changed: h.Registry.Changed}
+	h.Changes.AddJobs(h.Jobs)
+	h.Registry.AddVersionCheck(h.Notary.SemverCheck(h.Changes.Breaks))
 
 	return nil
 }

@@ -55,6 +55,7 @@ func (h *Hub) openUptime(context.Context) error {
 		Prober: &probe.Prober{HTTP: probeClient(c, probe.TimeoutsPerProbe*p.Timeout), Timeout: p.Timeout, Version: c.Version},
 		Scope:  scope, Hosts: p.Hosts, Interval: p.Interval, HostGap: time.Minute / time.Duration(p.HostRate), NetworkCheck: p.NetworkCheck,
 	})
+	h.Uptime.Listed = h.Changes.Listed
 	h.Uptime.AddJobs(h.Jobs)
 
 	h.Status = status.New(status.Config{Store: h.Store, Registry: h.Registry, Uptime: h.Uptime, Now: Now, Instance: h.Instance, Failing: h.failingServices})

@@ -38,12 +38,13 @@ type Store interface {
 
 // Service authenticates requests.
 type Service struct {
-	store  Store
-	signer *signer
-	now    func() time.Time
-	dummy  string       // dummy is a hash for unknown accounts, so that they take as long to check as others.
-	setup  sync.Mutex   // setup is held while the first administrator is created.
-	looks  checkCounter // looks finds passwords that were stored with a byte order mark.
+	exports []export
+	store   Store
+	signer  *signer
+	now     func() time.Time
+	dummy   string       // dummy is a hash for unknown accounts, so that they take as long to check as others.
+	setup   sync.Mutex   // setup is held while the first administrator is created.
+	looks   checkCounter // looks finds passwords that were stored with a byte order mark.
 
 	rights       Rights // rights may be nil.
 	guestCheck   func(ctx context.Context, guestID string, grants []core.Grant) error

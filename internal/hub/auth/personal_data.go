@@ -24,7 +24,8 @@ type PersonalData struct {
 	Keys      []exportedKey     `json:"keys"`
 	Sessions  []core.Login      `json:"sessions"`
 	Events    []exportedEvent   `json:"events"`
-	Notice    string            `json:"notice,omitempty"` // Notice says what is left out.
+	Services  map[string]any    `json:"services,omitempty"` // Services has what other parts of the hub store.
+	Notice    string            `json:"notice,omitempty"`   // Notice says what is left out.
 }
 
 type exportedAccount struct {
@@ -55,6 +56,17 @@ type exportedEvent struct {
 	After   json.RawMessage `json:"after,omitempty"`
 	Reason  string          `json:"reason,omitempty"`
 	Address string          `json:"address,omitempty"`
+}
+
+// export adds what another service stores about a person.
+type export struct {
+	name string
+	read func(context.Context, core.Actor) (any, error)
+}
+
+// AddExport adds a part to each export. Call it before the first request.
+func (s *Service) AddExport(name string, read func(context.Context, core.Actor) (any, error)) {
+	s.exports = append(s.exports, export{name, read})
 }
 
 // Export returns the data of the actor's account.
@@ -109,6 +121,14 @@ func (s *Service) Export(ctx context.Context, actor core.Actor) (*PersonalData, 
 		}
 
 		d.Events = append(d.Events, exportedEvent{e.At, e.ActorName, e.Action, e.Name, e.Before, e.After, e.Reason, e.Address})
+	}
+
+	d.Services = map[string]any{}
+
+	for _, e := range s.exports {
+		if d.Services[e.name], err = e.read(ctx, actor); err != nil {
+			return nil, err
+		}
 	}
 
 	return d, s.store.WriteRecords(ctx, actor.Event(ActionExported, a.ID, a.Name))

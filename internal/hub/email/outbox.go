@@ -2,6 +2,7 @@
 package email
 
 import (
+	"cmp"
 	"context"
 	"crypto/aes"
 	"crypto/cipher"
@@ -210,8 +211,13 @@ func (o *Outbox) compose(m message) (*mail.Msg, error) {
 	composed.Subject(strings.Join(strings.Fields(m.Subject), " "))
 	composed.SetGenHeader("Auto-Submitted", "auto-generated")
 	composed.SetDateWithValue(m.Date)
-	composed.SetMessageIDWithValue(m.ID + sender[strings.LastIndex(sender, "@"):])
+	composed.SetMessageIDWithValue(cmp.Or(m.Notice.ID, m.ID) + sender[strings.LastIndex(sender, "@"):])
 	composed.SetBodyString(mail.TypeTextPlain, m.Text)
+
+	if m.Unsubscribe != "" { // With these, mail programs offer a button (RFC 8058). Some do not unfold the address.
+		composed.SetGenHeaderPreformatted(mail.HeaderListUnsubscribe, "<"+m.Unsubscribe+">")
+		composed.SetGenHeader(mail.HeaderListUnsubscribePost, "List-Unsubscribe=One-Click")
+	}
 
 	return composed, nil
 }

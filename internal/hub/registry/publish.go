@@ -78,6 +78,12 @@ func (s *Service) Publish(ctx context.Context, actor core.Actor, p Publish) (*co
 		return nil, err
 	}
 
+	for _, check := range s.checks {
+		if err := check(ctx, draft.version); err != nil {
+			return nil, err
+		}
+	}
+
 	if draft.hold, err = s.holdFor(ctx, actor, name, old.server, p.Stage); err != nil {
 		return nil, err
 	}
@@ -95,6 +101,12 @@ func (s *Service) Publish(ctx context.Context, actor core.Actor, p Publish) (*co
 
 	return s.submit(ctx, actor, draft, p)
 }
+
+// VersionCheck refuses an upload by its manifest, before its files are stored.
+type VersionCheck func(ctx context.Context, v *core.Version) error
+
+// AddVersionCheck adds a check. Call it before the first request.
+func (s *Service) AddVersionCheck(check VersionCheck) { s.checks = append(s.checks, check) }
 
 // draft is a version before it is stored.
 type draft struct {

@@ -66,7 +66,9 @@ type Service struct {
 	maxBytes   int64
 	stages     []Stage
 	conditions []Condition
+	checks     []VersionCheck
 	notifier   core.Notifier
+	inbox      Inbox
 	runner     *jobs.Runner  // runner is nil in commands.
 	local      atomic.Uint64 // local counts the writes of this process.
 	seen       atomic.Int64  // seen is the latest known event of any process.
@@ -97,6 +99,12 @@ func (s *Service) Config() Config { return s.config }
 // SetNotifier makes the registry send email. Call it before the first request.
 func (s *Service) SetNotifier(n core.Notifier) { s.notifier = n }
 
+// Inbox keeps a notice about a server or namespace for its receivers.
+type Inbox func(ctx context.Context, accountIDs []string, target string, n core.Notice) error
+
+// SetInbox makes the registry also keep its notices. Call it before the first request.
+func (s *Service) SetInbox(inbox Inbox) { s.inbox = inbox }
+
 // Notify sends a notice to all people who have a permission for a server or namespace.
 func (s *Service) Notify(ctx context.Context, p core.Permission, target string, n core.Notice) {
 	if s.notifier == nil {
@@ -110,6 +118,12 @@ func (s *Service) Notify(ctx context.Context, p core.Permission, target string, 
 
 	for _, id := range ids {
 		s.notifier.Notify(ctx, id, n)
+	}
+
+	if s.inbox != nil {
+		if err := s.inbox(context.WithoutCancel(ctx), ids, target, n); err != nil {
+			s.log.ErrorContext(ctx, "could not put a notice into inboxes", "target", target, "error", err)
+		}
 	}
 }
 

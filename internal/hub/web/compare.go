@@ -8,8 +8,10 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/changes"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/capability"
+	"github.com/mcphub/mcphub/internal/hub/changelog"
 	"github.com/mcphub/mcphub/internal/hub/web/describe"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
@@ -28,8 +30,8 @@ type compareView struct {
 	Needs    []lineChange
 	Fits     []lineChange // Fits compares the supported systems, applications, and runtimes.
 	Tools    []capability.Change
-	Worse    bool // Worse reports whether the newer version asks for more.
-	Less     bool // Less reports whether the newer version lacks a capability.
+	Worse    bool         // Worse reports whether the newer version asks for more.
+	Serious  changes.List // Serious has the risky and the breaking changes.
 }
 
 // lineChange is one line that is only in one of the versions.
@@ -155,9 +157,11 @@ func (v *compareView) fill() error {
 	v.Tools = capability.Compare(v.Old.Capabilities, v.New.Capabilities)
 	unsaid := v.Old.Mirrored && old.Permissions == nil // Imported versions often declare none.
 	v.Worse = !unsaid && slices.ContainsFunc(v.Asks, func(l lineChange) bool { return l.Kind == capability.Added })
-	v.Less = v.silent() == "" && slices.ContainsFunc(v.Tools, func(c capability.Change) bool { return c.Kind == capability.Removed })
 
-	return nil
+	list, _, err := changelog.Compare(v.Old, v.New)
+	v.Serious = append(list.Of(changes.Risky), list.Of(changes.Breaking)...)
+
+	return err
 }
 
 // newAsks lists the permissions that only the newer version asks for.
@@ -222,5 +226,5 @@ func lineChanges(old, new []string) []lineChange {
 }
 
 func (v *compareView) same() bool {
-	return len(v.By)+len(v.Asks)+len(v.Inputs)+len(v.Ways)+len(v.Needs)+len(v.Fits)+len(v.Tools) == 0
+	return len(v.By)+len(v.Asks)+len(v.Inputs)+len(v.Ways)+len(v.Needs)+len(v.Fits)+len(v.Tools)+len(v.Serious) == 0
 }

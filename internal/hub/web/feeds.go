@@ -95,7 +95,7 @@ func (s feedPages) changesFeed(w http.ResponseWriter, r *http.Request) error {
 	return s.sendLatest(w, "Recently updated on mcphub", "/feed.atom", "/servers?sort=updated", entries)
 }
 
-// feed answers the feeds that are not about changes or one server.
+// feed answers the feeds below /feeds.
 func (s feedPages) feed(w http.ResponseWriter, r *http.Request) error {
 	var entries []atomEntry
 
@@ -118,6 +118,10 @@ func (s feedPages) feed(w http.ResponseWriter, r *http.Request) error {
 		}
 
 		return s.sendLatest(w, "New servers on mcphub", "/feeds/new.atom", "/", entries)
+	case "inbox.atom":
+		return s.inboxFeed(w, r)
+	case "changes.atom":
+		return s.historyFeed(w, r, nil, "Changes of servers on mcphub", "/feeds/changes.atom", "/servers?sort=updated")
 	case "security.atom":
 		list, err := s.directory.Withdrawals(r.Context(), feedSize)
 		if err != nil {

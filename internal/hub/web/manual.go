@@ -60,6 +60,8 @@ var manualFiles = []struct{ name, lede string }{
 	{"use/search.md", "Search words, filters, ranking, metadata, and quality."},
 	{"use/health.md", "How the hub checks that servers work: states, incidents, status pages, and SLA reports."},
 	{"use/versions.md", "Version ranges, conflicts, aliases, and overrides."},
+	{"use/changes.md", "Harmless, breaking, and risky changes of servers, and where you see them."},
+	{"use/notifications.md", "Follow servers in your inbox, by email, in a feed, or with a webhook."},
 	{"use/lockfile.md", "What mcpm-lock.json records, what mcpm checks, and how to undo changes."},
 	{"use/packages.md", "Package types that mcpm installs: npm, PyPI, container images, and archives."},
 	{"use/export.md", "Bills of materials, container images, and other formats."},

@@ -12,7 +12,7 @@ import (
 // Paths are the addresses of pages, as patterns of internal/hub/api's router. Of those, Forms take POST.
 func Paths() (pages, forms []string) {
 	both := []string{"/servers/*path", "/setup", "/login", "/login/*path", "/signup", "/signup/*path", "/account", "/account/*path",
-		"/authorize", "/device", "/manage/*path", "/orgs/*path", "/admin", "/admin/*path", "/security/*path"}
+		"/authorize", "/device", "/unsubscribe", "/manage/*path", "/orgs/*path", "/admin", "/admin/*path", "/security/*path"}
 
 	return append([]string{"/", "/search", "/suggest", "/servers", "/categories", "/categories/:use", "/publishers/:scope",
 		"/capabilities", "/capabilities/*path", "/start", "/start/:host", "/docs", "/docs/:page", "/docs/api/:operation", "/security",
@@ -86,6 +86,7 @@ func (s serverPages) routes(mux view.Router) {
 	mux.HandleFunc("GET /servers/{scope}/{name}/compare", s.Cached(s.compare))
 	mux.HandleFunc("GET /servers/{scope}/{name}/card.png", s.Cached(feedPages(s).serverCard))
 	mux.HandleFunc("GET /servers/{scope}/{name}/versions.atom", s.Cached(feedPages(s).versionsFeed))
+	mux.HandleFunc("GET /servers/{scope}/{name}/changes.atom", s.Cached(feedPages(s).serverHistoryFeed))
 	mux.HandleFunc("GET /servers/{scope}/{name}/badge/{kind}", s.Cached(feedPages(s).badge))
 }
 

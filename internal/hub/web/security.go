@@ -12,8 +12,6 @@ import (
 
 	"strconv"
 
-	"github.com/a-h/templ"
-
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
@@ -44,15 +42,7 @@ func (s securityPages) centerRoutes(mux view.Router) {
 	mux.HandleFunc("POST /servers/{scope}/{name}/abuse", s.Page(s.abuse))
 	mux.HandleFunc("POST /servers/{scope}/{name}/scan", s.Page(s.requestScan))
 
-	a := s.Security.Alerts
-
-	s.Console(mux, view.Console{Path: "/account/alerts", Show: s.subscriptions, Actions: map[string]view.ConsoleAction{
-		"add": {Run: func(c *view.ConsoleRequest) error {
-			return a.Subscribe(c.Ctx, c.Actor, c.Field("target"), c.Field("webhook"))
-		}},
-		"remove": {Run: func(c *view.ConsoleRequest) error { return a.Unsubscribe(c.Ctx, c.Actor, c.Field("id")) }},
-	}})
-
+	s.notificationRoutes(mux)
 	reviewPages(s).moderationRoutes(mux)
 }
 
@@ -151,14 +141,6 @@ func (s securityPages) alertsFeed(w http.ResponseWriter, r *http.Request) error 
 	}
 
 	return s.sendFeedPage(w, "Security alerts on mcphub", "/security/alerts.atom", "/security", entries, p)
-}
-
-func (s securityPages) subscriptions(c *view.ConsoleRequest) (templ.Component, error) {
-	c.Titled("Alerts", "alerts")
-
-	all, err := s.Security.Alerts.Subscriptions(c.Ctx, c.Actor)
-
-	return subscriptionsPage(c, all), err
 }
 
 type abuseView struct {

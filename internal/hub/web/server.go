@@ -39,6 +39,7 @@ type serverView struct {
 	Readme    markdown.Page
 	Hidden    int // Hidden counts the invisible characters in descriptions.
 	Links     linkView
+	History   historyView
 	Related   []*core.Server
 	Also      []*core.Server // Also has the entries of other catalogs for the same package.
 	Find      string         // Find filters the list of tools.
@@ -72,7 +73,7 @@ type tab struct {
 	key, label, count, hint string
 }
 
-var tabs = []string{"", "capabilities", "documentation", "security", "versions", "dependencies", "activity", "metrics"}
+var tabs = []string{"", "capabilities", "documentation", "security", "versions", "changes", "dependencies", "activity", "metrics"}
 
 // load reads the server and version of an address. It answers itself, and returns nil, when the address is spelled
 // otherwise than the name.
@@ -189,6 +190,10 @@ func (s serverPages) server(w http.ResponseWriter, r *http.Request) error {
 		if v.Activity, err = s.activity(r, v.Server); err != nil {
 			return err
 		}
+	case "changes":
+		if v.History, err = s.history(r, v.Server); err != nil {
+			return err
+		}
 	case "dependencies":
 		if v.Links, err = s.links(r, v); err != nil {
 			return err
@@ -230,7 +235,7 @@ func (s serverPages) count(r *http.Request, v *serverView) (err error) {
 
 var tabTitles = map[string]string{
 	"capabilities": "Tools", "documentation": "Configuration", "security": "Security",
-	"versions": "Versions", "dependencies": "Dependencies", "activity": "Activity", "metrics": "Metrics",
+	"versions": "Versions", "changes": "Changes", "dependencies": "Dependencies", "activity": "Activity", "metrics": "Metrics",
 }
 
 func (s serverPages) titleOf(v *serverView) string {
@@ -275,8 +280,8 @@ func (v *serverView) tabs() []tab {
 	}
 
 	return []tab{{label: "Overview"}, {"capabilities", label, tools, hint}, {key: "documentation", label: "Configuration"}, {key: "security", label: "Security"},
-		{"versions", "Versions", strconv.Itoa(v.Count), ""}, {"dependencies", "Dependencies", deps, ""}, {key: "activity", label: "Activity"},
-		{key: "metrics", label: "Metrics"}}
+		{"versions", "Versions", strconv.Itoa(v.Count), ""}, {key: "changes", label: "Changes"},
+		{"dependencies", "Dependencies", deps, ""}, {key: "activity", label: "Activity"}, {key: "metrics", label: "Metrics"}}
 }
 
 // installable reports whether mcpm can install this version: it has something that can be locked and started, or brings others.

@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/auth/federation"
 	"github.com/mcphub/mcphub/internal/hub/auth/oauth"
 	"github.com/mcphub/mcphub/internal/hub/auth/sso"
+	"github.com/mcphub/mcphub/internal/hub/changelog"
 	"github.com/mcphub/mcphub/internal/hub/limiter"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/playground"
@@ -44,6 +45,7 @@ type Config struct {
 	Ownership *ownership.Service
 	Search    *search.Service
 	Auth      *auth.Service
+	Changes   *changelog.Service         // Changes may be nil.
 	Cache     core.Cache                 // Cache keeps rendered pages. It may be nil.
 	Searches  core.Cache                 // Searches keeps the expensive pages of results, so that many cheap pages do not evict them. It may be nil.
 	Limiter   core.Limiter               // Limiter bounds guesses of passwords. It may be nil.

@@ -101,7 +101,7 @@ func TestCompareLess(t *testing.T) {
 	version("1.0.0", "linux", `"tide", "phase"`)
 	version("1.1.0", "windows", `"tide"`)
 	has(t, "compare", s.page("GET", "/servers/@acme/moon/compare", nil, 200),
-		"Compatibility", "Linux", "Windows", "Version 1.1.0 removes tools, resources or prompts")
+		"Compatibility", "Linux", "Windows", "Risky and breaking changes", "was removed")
 	has(t, "the server", s.page("GET", "/servers/@acme/moon", nil, 200), "<dt>Runs on</dt>", "<dd>Windows</dd>")
 }
 

@@ -24,6 +24,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/config"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/doctor"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/exportcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/follow"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/gatewaycmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/guardcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/hostcmd"
@@ -242,6 +243,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 	)
 	add(groupSecurity,
 		auditcmd.New(a), scancmd.New(a), allow.NewAllow(a), guardcmd.NewAccept(a), guardcmd.NewLog(a), trustcmd.New(a), reportcmd.NewReport(a),
+		follow.New(a),
 	)
 	add(groupPublish,
 		publish.NewInit(a),

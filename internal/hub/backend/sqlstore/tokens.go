@@ -170,11 +170,19 @@ func (s *Store) TokensOf(ctx context.Context, accountID string, now time.Time) (
 	return s.tokensOf(ctx, accountID, core.TokenAPIKey, now)
 }
 
+// ExpiringKeys implements core.KeyExpiry.
+func (s *Store) ExpiringKeys(ctx context.Context, after, until time.Time) ([]*core.Token, error) {
+	return s.tokensWhere(ctx, "kind = ? AND NOT used AND expires_at > ? AND expires_at <= ?", core.TokenAPIKey, micros(after), micros(until))
+}
+
 func (s *Store) tokensOf(ctx context.Context, accountID string, kind core.TokenKind, now time.Time) ([]*core.Token, error) {
+	return s.tokensWhere(ctx, "account_id = ? AND kind = ? AND NOT used AND (expires_at = 0 OR expires_at > ?)", accountID, kind, micros(now))
+}
+
+func (s *Store) tokensWhere(ctx context.Context, condition string, args ...any) ([]*core.Token, error) {
 	var rows []tokenRow
 
-	err := s.db.Read.NewSelect().Model(&rows).Where("account_id = ? AND kind = ? AND NOT used", accountID, kind).
-		Where("expires_at = 0 OR expires_at > ?", micros(now)).Order("created_at DESC", "id DESC").Scan(ctx)
+	err := s.db.Read.NewSelect().Model(&rows).Where(condition, args...).Order("created_at DESC", "id DESC").Scan(ctx)
 	if err != nil {
 		return nil, s.db.Fail(err)
 	}

@@ -1,12 +1,11 @@
-// Package alerts notifies subscribers of quarantines and advisories, by email or webhook.
+// Package alerts tells people about the servers that they follow or publish, their keys, and their hub: in an inbox, by email, in a
+// feed, or with a webhook.
 package alerts
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"net/http"
-	"strings"
+	"slices"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -19,13 +18,18 @@ type Store interface {
 	core.Servers
 	core.Versions
 	core.Renames
+	core.Accounts
+	core.Namespaces
+	core.JobOversight
+	core.KeyExpiry
 }
 
 // Service makes and delivers alerts.
 type Service struct {
 	Store    Store
 	Notifier core.Notifier
-	ViewerOf func(ctx context.Context, accountID string) (core.Viewer, error)
+	ActorOf  func(ctx context.Context, accountID string) (core.Actor, error)
+	Limiter  core.Limiter
 	HTTP     *http.Client // HTTP is for addresses that users chose.
 	Now      func() time.Time
 	BaseURL  string
@@ -39,95 +43,66 @@ const (
 	Quarantined = "quarantined"
 	Released    = "released"
 	Advisory    = "advisory"
+	Outage      = "outage"
+	Recovered   = "recovered"
+	Status      = "status"
+	Errors      = "errors"
+	NewVersion  = "version"
+	RiskyChange = "risky-change"
+	Notice      = "notice"
+	KeyExpires  = "key-expires"
+	FailedJobs  = "failed-jobs"
+	Test        = "test"
 )
 
-// Alert is news about the security of a server. It is also the body of a webhook.
-type Alert struct {
-	ID       string    `json:"id"`
-	Kind     string    `json:"kind"`
-	At       time.Time `json:"at"`
-	ServerID string    `json:"serverId"`
-	Server   string    `json:"server"`
-	Title    string    `json:"title"`
-	Text     string    `json:"text,omitempty"`
-	Path     string    `json:"path"` // Path is the path of a page with details.
+// These are the topics, among which subscribers choose.
+const (
+	TopicSecurity   = "security"
+	TopicOutages    = "outages"
+	TopicErrors     = "errors"
+	TopicVersions   = "versions"
+	TopicChanges    = "changes"
+	TopicPublishing = "publishing"
+	TopicKeys       = "keys"
+	TopicJobs       = "jobs"
+)
+
+// ServerTopics are the topics about any server. The others of Topics are about the subscriber's own uploads, keys, and hub.
+var (
+	ServerTopics = []string{TopicSecurity, TopicOutages, TopicErrors, TopicVersions, TopicChanges}
+	Topics       = append(slices.Clone(ServerTopics), TopicPublishing, TopicKeys, TopicJobs)
+)
+
+var topicOf = map[string]string{
+	Quarantined: TopicSecurity, Released: TopicSecurity, Advisory: TopicSecurity, Outage: TopicOutages, Recovered: TopicOutages, Status: TopicOutages,
+	Errors: TopicErrors, NewVersion: TopicVersions, RiskyChange: TopicChanges, Notice: TopicPublishing, KeyExpires: TopicKeys, FailedJobs: TopicJobs,
+	Test: "webhook",
 }
+
+// Alert is news for a person. It is also the body of a webhook.
+type Alert struct {
+	ID       string    `json:"id" doc:"Stays the same if the notification is delivered again." example:"4711"`
+	Kind     string    `json:"kind" doc:"What happened, such as advisory, outage, version, or risky-change." example:"outage"`
+	At       time.Time `json:"at" doc:"When it happened."`
+	ServerID string    `json:"serverId,omitempty" doc:"The ID of the server that it is about, if any."`
+	Server   string    `json:"server,omitempty" doc:"The name of that server." example:"@acme/postgres"`
+	Title    string    `json:"title" doc:"One line for people." example:"@acme/postgres is down"`
+	Text     string    `json:"text,omitempty" doc:"The details, as plain text."`
+	Path     string    `json:"path" doc:"The path of a page of the hub with details." example:"/servers/@acme/postgres/activity"`
+	Within   string    `json:"within,omitempty" doc:"The namespace or server in which the receiver needs a role." example:"acme"`
+}
+
+// Topic returns the topic of the alert's kind.
+func (a Alert) Topic() string { return topicOf[a.Kind] }
 
 // KeptDays is how long alerts are listed.
 const KeptDays = 90
 
-// alerts has the number of the event as key, and the server as owner.
+// alerts has those about security, with the number of the event as key, and the server as owner.
 func (s *Service) alerts() core.Table[Alert] {
 	return core.Table[Alert]{Store: s.Store, Kind: "alert", Name: "alerts", Columns: func(a Alert) core.Columns {
 		return core.Columns{"kind": a.Kind}
 	}}
-}
-
-// Note stores the alert for an event, if it causes one, and queues its deliveries. It does nothing for an event that it has
-// seen before.
-func (s *Service) Note(ctx context.Context, ev core.Event) error {
-	a, srv, err := s.alertFor(ctx, ev)
-	if a == nil || err != nil {
-		return err
-	}
-
-	targets, err := s.targetsOf(ctx, srv)
-	if err != nil {
-		return err
-	}
-
-	row := &core.Row[Alert]{Key: a.ID, Owner: a.ServerID, Value: *a, ExpiresAt: s.Now().AddDate(0, 0, KeptDays)}
-
-	err = s.Store.WriteRecords(ctx, core.Event{}, s.alerts().Saving(row), s.enqueueFanOut(fanOut{Alert: *a, Targets: targets}))
-	if core.KindOf(err) == core.Exists {
-		return nil
-	}
-
-	s.Changed()
-	s.runner.Wake(fanOutKind)
-
-	return err
-}
-
-func (s *Service) alertFor(ctx context.Context, ev core.Event) (*Alert, *core.Server, error) {
-	a := &Alert{ID: fmt.Sprint(ev.Seq), At: ev.At.UTC(), ServerID: ev.Subject, Text: ev.Reason}
-
-	var before struct{ State core.State }
-
-	_ = json.Unmarshal(ev.Before, &before) // Most events have no earlier state.
-
-	switch {
-	case ev.Action == "advisory.published":
-		a.Kind, a.Title = Advisory, "New advisory: "+ev.Name
-	case !strings.HasPrefix(ev.Action, "version."):
-		return nil, nil, nil
-	case ev.Action == core.ActionOf(core.Quarantined):
-		a.Kind, a.Title = Quarantined, ev.Name+" was quarantined"
-	case before.State == core.Quarantined && ev.Action != core.ActionOf(core.Unpublished):
-		a.Kind, a.Title, a.Text = Released, ev.Name+" was released from quarantine", ""
-	default:
-		return nil, nil, nil
-	}
-
-	if v, err := s.Store.VersionByID(ctx, ev.Subject); err == nil { // The subject is a version or a server.
-		a.ServerID = v.ServerID
-	} else if core.KindOf(err) != core.NotFound {
-		return nil, nil, err
-	}
-
-	srv, err := s.Store.Server(ctx, a.ServerID)
-	if core.KindOf(err) == core.NotFound {
-		return nil, nil, nil
-	}
-
-	if err != nil {
-		return nil, nil, err
-	}
-
-	a.Server = srv.Name.String()
-	a.Path = "/servers/" + a.Server + "/security"
-
-	return a, srv, nil
 }
 
 // Recent returns a page of the alerts about servers that the viewer can see, the newest first.

@@ -56,7 +56,7 @@ func newFixture(t *testing.T) *fixture {
 
 	for _, name := range []string{"a", "b"} {
 		s := &alerts.Service{Store: f.store, Notifier: &f.mail, HTTP: http.DefaultClient, Now: now, Changed: func() {},
-			ViewerOf: func(context.Context, string) (core.Viewer, error) { return core.Viewer{}, nil }}
+			ActorOf: func(_ context.Context, id string) (core.Actor, error) { return core.Actor{AccountID: id}, nil }}
 		r := jobs.New(jobs.Config{Store: f.store, Log: quiet, Now: now, Worker: name})
 		s.AddJobs(r)
 
@@ -64,6 +64,13 @@ func newFixture(t *testing.T) *fixture {
 	}
 
 	return f
+}
+
+func (f *fixture) subscribe(t *testing.T, actor core.Actor, target, webhook string) {
+	t.Helper()
+
+	_, err := f.hubs[0].Subscribe(t.Context(), actor, alerts.Subscription{Target: target, Webhook: webhook})
+	must(t, err)
 }
 
 // quarantine lets both hubs see the same event at once.
@@ -91,7 +98,7 @@ func TestTargets(t *testing.T) {
 		people[targets], want[targets] = conform.Person(t, f.store, fmt.Sprint("user", len(people))), n
 
 		for target := range strings.SplitSeq(targets, ",") {
-			must(t, f.hubs[0].Subscribe(t.Context(), people[targets], target, ""))
+			f.subscribe(t, people[targets], target, "")
 		}
 	}
 
@@ -114,7 +121,7 @@ func TestEverySubscriberBeyondAPageGetsOneEmail(t *testing.T) {
 
 	for i := range 450 {
 		people = append(people, conform.Person(t, f.store, fmt.Sprint("user", i)))
-		must(t, f.hubs[0].Subscribe(t.Context(), people[i], []string{"", "acme"}[i%2], ""))
+		f.subscribe(t, people[i], []string{"", "acme"}[i%2], "")
 	}
 
 	f.quarantine(t, 1)
@@ -130,7 +137,7 @@ func TestEverySubscriberBeyondAPageGetsOneEmail(t *testing.T) {
 func TestServerThatBecamePrivateIsNotRevealed(t *testing.T) {
 	f := newFixture(t)
 	ada := conform.Person(t, f.store, "ada")
-	must(t, f.hubs[0].Subscribe(t.Context(), ada, "", ""))
+	f.subscribe(t, ada, "", "")
 	f.quarantine(t, 1)
 	must(t, f.store.SetVisibility(t.Context(), f.version.ServerID, core.Private, core.Event{}))
 	f.deliver(t)
@@ -157,12 +164,12 @@ func TestFailingWebhookIsRetriedAndNeverParked(t *testing.T) {
 
 	f := newFixture(t)
 	ada := conform.Person(t, f.store, "ada")
-	must(t, f.hubs[0].Subscribe(t.Context(), ada, "", receiver.URL))
+	f.subscribe(t, ada, "", receiver.URL)
 	f.quarantine(t, 1)
 
-	for range 8 {
+	for range 13 {
 		f.deliver(t)
-		f.ahead += 5 * time.Hour
+		f.ahead += 25 * time.Hour
 	}
 
 	subscriptions, err := f.hubs[0].Subscriptions(t.Context(), ada)
@@ -171,7 +178,7 @@ func TestFailingWebhookIsRetriedAndNeverParked(t *testing.T) {
 	left, err := f.store.JobCounts(t.Context(), time.Now())
 	must(t, err)
 
-	if requests.Load() != 6 || subscriptions[0].Failure != "it answered 502" || len(left) > 0 {
+	if requests.Load() != 11 || subscriptions[0].Failure != "it answered 502" || len(left) > 0 {
 		t.Errorf("%d requests, %+v, jobs %v", requests.Load(), subscriptions, left)
 	}
 }

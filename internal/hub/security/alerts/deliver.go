@@ -1,14 +1,9 @@
 package alerts
 
 import (
-	"bytes"
 	"context"
-	"crypto/hmac"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
@@ -23,8 +18,6 @@ const (
 	// fanOutPage is how many deliveries one transaction queues.
 	fanOutPage = 200
 
-	deliveryTime = 10 * time.Second
-
 	// deliveryWorkers keeps a slow receiver from delaying the others.
 	deliveryWorkers = 8
 )
@@ -32,10 +25,15 @@ const (
 // AddJobs registers the queues that deliver alerts. A receiver may get an alert twice if a hub stops at the wrong moment.
 func (s *Service) AddJobs(r *jobs.Runner) {
 	s.runner = r
-	retries := jobs.Backoff(time.Minute, 4, 5)
+	patient := jobs.Backoff(time.Minute, 4, 5)
 
-	r.AddQueue(jobs.Queue{Kind: fanOutKind, Handle: s.fanOutJob, Retries: retries, MaxAge: time.Hour})
-	r.AddQueue(jobs.Queue{Kind: deliveryKind, Handle: s.deliveryJob, Retries: retries, Workers: deliveryWorkers, MaxAge: 12 * time.Hour})
+	r.AddQueue(jobs.Queue{Kind: fanOutKind, Handle: s.fanOutJob, Retries: patient, MaxAge: time.Hour})
+	r.AddQueue(jobs.Queue{Kind: deliveryKind, Handle: s.deliveryJob, Retries: retries, Workers: deliveryWorkers, MaxAge: 4 * 24 * time.Hour})
+	r.AddQueue(jobs.Queue{Kind: emailKind, Handle: s.emailJob, Retries: patient, MaxAge: time.Hour})
+
+	// Each hub looks at its start, and for its own tasks. The inbox keeps them from repeating each other.
+	r.AddTask(jobs.Task{Name: "key-warnings", Every: time.Hour, EachHub: true, Run: s.announceKeys})
+	r.AddTask(jobs.Task{Name: "job-warnings", Every: time.Minute, Delay: time.Minute, EachHub: true, Run: s.announceFailures})
 }
 
 // fanOut is the payload of a job that queues the deliveries for one page of subscriptions, and the job for the next page.
@@ -50,6 +48,12 @@ type fanOut struct {
 type delivery struct {
 	Alert        Alert  `json:"alert"`
 	Subscription string `json:"subscription"`
+	Account      string `json:"account,omitempty"` // Account is set instead of Subscription for a person who is responsible for the subject.
+	Direct       bool   `json:"direct,omitempty"`  // Direct means that the alert is for this very subscription.
+}
+
+func (s *Service) enqueueDelivery(d delivery) core.RecordChange {
+	return jobs.Enqueue(deliveryKind, d.Alert.ID+" "+d.Subscription+d.Account, d.Alert.ServerID, d, s.Now())
 }
 
 // targetsOf returns the values of the column target that cover a server, under its current and its former names.
@@ -78,18 +82,30 @@ func (s *Service) fanOutJob(ctx context.Context, job *core.Job) error {
 
 	var changes []core.RecordChange
 
-	for len(f.Targets) > 0 && len(changes) < fanOutPage {
+	if f.Page == 0 {
+		accounts, err := s.responsible(ctx, f.Alert)
+		if err != nil {
+			return err
+		}
+
+		for _, id := range accounts {
+			changes = append(changes, s.enqueueDelivery(delivery{Alert: f.Alert, Account: id}))
+		}
+	}
+
+	for read := 0; len(f.Targets) > 0 && read < fanOutPage; {
 		rows, err := s.subscriptions().Page(ctx, core.Query{Where: core.Columns{"target": f.Targets[0]}, After: f.After, Limit: fanOutPage})
 		if err != nil {
 			return err
 		}
 
 		for _, row := range rows {
-			changes = append(changes, jobs.Enqueue(deliveryKind, f.Alert.ID+" "+row.Key, f.Alert.ServerID, delivery{f.Alert, row.Key}, s.Now()))
-			f.After = &row.Cursor
+			if f.After = &row.Cursor; row.Value.wants(f.Alert) {
+				changes = append(changes, s.enqueueDelivery(delivery{Alert: f.Alert, Subscription: row.Key}))
+			}
 		}
 
-		if len(rows) < fanOutPage {
+		if read += len(rows); len(rows) < fanOutPage {
 			f.Targets, f.After = f.Targets[1:], nil
 		}
 	}
@@ -104,32 +120,35 @@ func (s *Service) fanOutJob(ctx context.Context, job *core.Job) error {
 	return s.Store.WriteRecords(ctx, core.Event{}, changes...)
 }
 
-// isDuplicate reports whether an older subscription of the same account sends alerts about a server to the same place.
-func (s *Service) isDuplicate(ctx context.Context, sub *core.Row[Subscription], srv *core.Server) (bool, error) {
+// isDuplicate reports whether an older subscription of the same account sends an alert about a server to the same webhook.
+func (s *Service) isDuplicate(ctx context.Context, sub *core.Row[Subscription], a Alert) (bool, error) {
 	rows, err := s.subscriptions().List(ctx, sub.Owner)
 	if err != nil || len(rows) < 2 {
 		return false, err
 	}
 
-	targets, err := s.targetsOf(ctx, srv)
+	targets := []string{"", targetColumn(a.Within)}
+
+	if a.ServerID != "" {
+		srv, err := s.Store.Server(core.SeeingAll(ctx), a.ServerID)
+		if err == nil {
+			targets, err = s.targetsOf(ctx, srv)
+		}
+
+		if err != nil {
+			return false, err
+		}
+
+		targets = forKind(targets, a, srv)
+	}
 
 	for _, row := range rows {
-		if row.Value.Webhook == sub.Value.Webhook && slices.Contains(targets, targetColumn(row.Value.Target)) {
-			return row.Key != sub.Key, err
+		if row.Value.Webhook == sub.Value.Webhook && row.Value.wants(a) && slices.Contains(targets, targetColumn(row.Value.Target)) {
+			return row.Key != sub.Key, nil
 		}
 	}
 
-	return false, err
-}
-
-// sees reports whether an account can see a server today.
-func (s *Service) sees(ctx context.Context, accountID string, srv *core.Server) (bool, error) {
-	viewer, err := s.ViewerOf(ctx, accountID)
-	if core.KindOf(err) == core.Unauthenticated {
-		return false, nil
-	}
-
-	return err == nil && viewer.Sees(srv.Name, srv.Restriction), err
+	return false, nil
 }
 
 func (s *Service) deliveryJob(ctx context.Context, job *core.Job) error {
@@ -138,71 +157,54 @@ func (s *Service) deliveryJob(ctx context.Context, job *core.Job) error {
 		return err
 	}
 
-	sub, err := s.subscriptions().GetOrNew(ctx, d.Subscription)
-	if err != nil || sub.Revision == 0 {
-		return err
+	sub := &core.Row[Subscription]{Owner: d.Account, Key: d.Alert.Topic()} // The topic is the reason for the email of a responsible person.
+
+	if d.Account == "" {
+		var err error
+		if sub, err = s.subscriptions().GetOrNew(ctx, d.Subscription); err != nil || sub.Revision == 0 {
+			return err
+		}
 	}
 
-	srv, err := s.Store.Server(core.SeeingAll(ctx), d.Alert.ServerID)
+	r, err := s.readerOf(ctx, sub.Owner)
 	if err != nil {
 		return err
 	}
 
-	// Each attempt checks the access again, because a retry can come hours later.
-	if sees, err := s.sees(ctx, sub.Owner, srv); err != nil || !sees {
+	if sees, err := r.sees(ctx, d.Alert); err != nil || !sees {
+		if err == nil {
+			err = s.giveUp(ctx, d)
+		}
+
 		return err
 	}
 
-	if duplicate, err := s.isDuplicate(ctx, sub, srv); err != nil || duplicate {
-		return err
+	switch sub.Value.Channel() {
+	case ByInbox:
+		return s.putInInbox(ctx, sub.Owner, d.Alert, "")
+	case ByEmail:
+		return s.putWithEmail(ctx, sub.Owner, d.Alert, sub.Key)
 	}
 
-	if sub.Value.Webhook == "" {
-		s.Notifier.Notify(ctx, sub.Owner, core.Notice{Subject: d.Alert.Title,
-			Text: fmt.Sprintf("%s. %s\n\n%s%s\n\nTo unsubscribe: %s/account/alerts", d.Alert.Title, d.Alert.Text, s.BaseURL, d.Alert.Path, s.BaseURL)})
-
-		return ctx.Err()
+	if !d.Direct {
+		if duplicate, err := s.isDuplicate(ctx, sub, d.Alert); err != nil || duplicate {
+			return err
+		}
 	}
 
-	failure := s.post(ctx, sub.Value, d.Alert)
-	if failure != sub.Value.Failure && ctx.Err() == nil {
-		sub.Value.Failure = failure
-		_ = s.subscriptions().Save(ctx, sub, core.Event{}) // Another delivery may just have saved its own result.
-	}
-
-	if failure != "" {
-		return fmt.Errorf("the webhook failed: %s; %w", failure, jobs.ErrTryLater)
-	}
-
-	return nil
+	return s.callWebhook(ctx, sub, d.Alert)
 }
 
-// post returns why a webhook failed, or "".
-func (s *Service) post(ctx context.Context, sub Subscription, a Alert) string {
-	ctx, cancel := context.WithTimeout(ctx, deliveryTime)
-	defer cancel()
-
-	body, mac := core.JSON(a), hmac.New(sha256.New, []byte(sub.Secret))
-	mac.Write(body)
-
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, sub.Webhook, bytes.NewReader(body))
+// putWithEmail ignores a muted topic as the reason, which would keep a subscription from asking for the email.
+func (s *Service) putWithEmail(ctx context.Context, accountID string, a Alert, reason string) error {
+	prefs, err := s.preferences().GetOrNew(ctx, accountID)
 	if err != nil {
-		return "the URL is invalid"
+		return err
 	}
 
-	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set("X-Hub-Signature-256", "sha256="+hex.EncodeToString(mac.Sum(nil)))
-
-	resp, err := s.HTTP.Do(req)
-	if err != nil {
-		return "it could not be reached" // Details would describe the hub's network.
+	if slices.Contains(prefs.Value.Muted, reason) {
+		reason = ""
 	}
 
-	resp.Body.Close()
-
-	if resp.StatusCode/100 != 2 {
-		return fmt.Sprintf("it answered %d", resp.StatusCode)
-	}
-
-	return ""
+	return s.putInInbox(ctx, accountID, a, reason)
 }

@@ -3,21 +3,76 @@ package alerts
 import (
 	"context"
 	"crypto/rand"
+	"encoding/base64"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-const maxSubscriptions = 20 // The limit applies to each account.
+// These limits apply to each account.
+const (
+	maxSubscriptions = 500
+	maxWebhooks      = 20
+)
+
+// These are the channels. What is sent by email is in the inbox, too.
+const (
+	ByEmail   = "email"
+	ByInbox   = "inbox"
+	ByWebhook = "webhook"
+)
 
 // Subscription asks for alerts.
 type Subscription struct {
-	ID      string `json:"-"`
-	Target  string `json:"target,omitempty"`  // Target is a namespace, a server, or "" for all servers.
-	Webhook string `json:"webhook,omitempty"` // Webhook is "" for email.
-	Secret  string `json:"secret,omitempty"`  // Secret signs the requests of the webhook, so it cannot be stored as a hash.
-	Failure string `json:"failure,omitempty"` // Failure is why the last delivery failed.
+	ID        string   `json:"-"`
+	Target    string   `json:"target,omitempty"`    // Target is a namespace, a server, or "" for all servers.
+	Topics    []string `json:"topics,omitempty"`    // Without Topics, it is about security, as in earlier releases.
+	InboxOnly bool     `json:"inboxOnly,omitempty"` // InboxOnly means that there is no email.
+	Webhook   string   `json:"webhook,omitempty"`
+	Format    string   `json:"format,omitempty"`
+	Secret    string   `json:"secret,omitempty"`  // Secret signs the requests of the webhook, so it cannot be stored as a hash.
+	Failure   string   `json:"failure,omitempty"` // Failure is why the last delivery failed.
+}
+
+// Channel returns how alerts arrive.
+func (sub Subscription) Channel() string {
+	switch {
+	case sub.Webhook != "":
+		return ByWebhook
+	case sub.InboxOnly:
+		return ByInbox
+	}
+
+	return ByEmail
+}
+
+// About returns the topics.
+func (sub Subscription) About() []string {
+	if len(sub.Topics) == 0 {
+		return []string{TopicSecurity}
+	}
+
+	return sub.Topics
+}
+
+// Host returns the host of the webhook. The rest of its address is often a secret.
+func (sub Subscription) Host() string {
+	u, err := url.Parse(sub.Webhook)
+	if err != nil {
+		return ""
+	}
+
+	return u.Host
+}
+
+func (sub Subscription) wants(a Alert) bool { return slices.Contains(sub.About(), a.Topic()) }
+
+// covers reports whether the subscription includes a server or namespace. Everything includes "".
+func (sub Subscription) covers(target string) bool {
+	scope, _, _ := strings.Cut(target, "/")
+	return target == "" || slices.Contains([]string{"", targetColumn(target), targetColumn(scope)}, targetColumn(sub.Target))
 }
 
 func (s *Service) subscriptions() core.Table[Subscription] {
@@ -37,7 +92,7 @@ func targetColumn(target string) string {
 
 func inPerson(actor core.Actor) error {
 	if !actor.InPerson() {
-		return core.Errorf(core.Forbidden, "subscriptions require that you sign in yourself")
+		return core.Errorf(core.Forbidden, "notifications require that you sign in yourself").WithHint("sign in: mcpm login")
 	}
 
 	return nil
@@ -49,7 +104,11 @@ func (s *Service) Subscriptions(ctx context.Context, actor core.Actor) (all []Su
 		return nil, err
 	}
 
-	rows, err := s.subscriptions().List(ctx, actor.AccountID)
+	return s.subscriptionsOf(ctx, actor.AccountID)
+}
+
+func (s *Service) subscriptionsOf(ctx context.Context, accountID string) (all []Subscription, err error) {
+	rows, err := s.subscriptions().List(ctx, accountID)
 	for _, row := range rows {
 		row.Value.ID = row.Key
 		all = append(all, row.Value)
@@ -58,39 +117,87 @@ func (s *Service) Subscriptions(ctx context.Context, actor core.Actor) (all []Su
 	return all, err
 }
 
-// Subscribe adds a subscription. The target need not exist: the answer would reveal private servers.
-func (s *Service) Subscribe(ctx context.Context, actor core.Actor, target, webhook string) error {
-	have, err := s.Subscriptions(ctx, actor)
+// Subscribe adds a subscription, or changes the one with the same target and webhook. The target need not exist: the answer would reveal
+// private servers. It fails with Exists if that changes nothing.
+func (s *Service) Subscribe(ctx context.Context, actor core.Actor, sub Subscription) (*Subscription, error) {
+	if err := inPerson(actor); err != nil {
+		return nil, err
+	}
+
+	have, err := s.subscriptions().List(ctx, actor.AccountID)
+	if err == nil {
+		err = sub.validate()
+	}
+
 	if err != nil {
-		return err
+		return nil, err
 	}
 
-	sub := Subscription{Webhook: webhook}
-	if sub.Target, err = parseTarget(target); err != nil {
-		return err
-	}
-
-	if webhook != "" {
-		u, err := url.Parse(webhook)
-		if err != nil || len(webhook) > 500 || u.Host == "" || u.User != nil || (u.Scheme != "https" && (u.Scheme != "http" || !core.Loopback(u.Host))) {
-			return core.Errorf(core.Invalid, "the webhook %.100q is not an https URL of at most 500 characters, without a password", webhook)
-		}
-
-		sub.Secret = rand.Text()
-	}
+	row, webhooks := &core.Row[Subscription]{Key: core.NewID(), Owner: actor.AccountID}, 0
 
 	for _, old := range have {
-		if old.Target == sub.Target && old.Webhook == sub.Webhook {
-			return core.Errorf(core.Exists, "you have this subscription already")
+		if webhooks += flag(old.Value.Webhook != ""); targetColumn(old.Value.Target) == targetColumn(sub.Target) && old.Value.Webhook == sub.Webhook {
+			row, sub.Secret = old, old.Value.Secret
 		}
 	}
 
-	if len(have) >= maxSubscriptions {
-		return core.Errorf(core.Conflict, "you have %d subscriptions, which is the limit", len(have)).WithHint("remove one, or subscribe to a whole namespace")
+	switch old := row.Value; {
+	case row.Revision > 0 && slices.Equal(old.About(), sub.About()) && old.InboxOnly == sub.InboxOnly && old.Format == sub.Format:
+		return nil, core.Errorf(core.Exists, "you have this subscription already")
+	case row.Revision > 0:
+	case len(have) >= maxSubscriptions || (sub.Webhook != "" && webhooks >= maxWebhooks):
+		return nil, core.Errorf(core.Conflict, "the limit is %d subscriptions, %d of them with a webhook", maxSubscriptions, maxWebhooks).
+			WithHint("remove one, or subscribe to a whole namespace")
+	case sub.Webhook != "":
+		key := make([]byte, 32)
+		rand.Read(key)
+		sub.Secret = secretPrefix + base64.StdEncoding.EncodeToString(key)
 	}
 
-	return s.subscriptions().Save(ctx, &core.Row[Subscription]{Key: core.NewID(), Owner: actor.AccountID, Value: sub},
-		actor.Event("account.subscribed", actor.AccountID, actor.Name))
+	sub.ID = row.Key
+	row.Value = sub
+
+	return &sub, s.subscriptions().Save(ctx, row, actor.Event("account.subscribed", actor.AccountID, actor.Name))
+}
+
+// validate also normalizes the target and the topics.
+func (sub *Subscription) validate() (err error) {
+	const maxURL = 2000 // The addresses of Teams have about 400 characters.
+
+	if sub.Target, err = parseTarget(sub.Target); err != nil {
+		return err
+	}
+
+	if sub.Topics, err = parseTopics(sub.Topics, Topics); err != nil {
+		return err
+	}
+
+	if sub.Webhook == "" {
+		sub.Format = ""
+		return nil
+	}
+
+	if !slices.Contains([]string{"", FormatStandard, FormatSlack, FormatTeams}, sub.Format) {
+		return core.Errorf(core.Invalid, "the format %.40q is none of standard, slack, and teams", sub.Format)
+	}
+
+	u, err := url.Parse(sub.Webhook)
+	if err != nil || len(sub.Webhook) > maxURL || u.Host == "" || u.User != nil || (u.Scheme != "https" && (u.Scheme != "http" || !core.Loopback(u.Host))) {
+		return core.Errorf(core.Invalid, "the webhook %.100q is not an https URL of at most %d characters, without a password", sub.Webhook, maxURL)
+	}
+
+	return nil
+}
+
+// parseTopics returns topics in the order of those that are allowed.
+func parseTopics(topics, allowed []string) ([]string, error) {
+	for _, topic := range topics {
+		if !slices.Contains(allowed, topic) {
+			return nil, core.Errorf(core.Invalid, "%.40q is not a topic here", topic).WithHint("the topics are %s", core.List(allowed))
+		}
+	}
+
+	return slices.DeleteFunc(slices.Clone(allowed), func(topic string) bool { return !slices.Contains(topics, topic) }), nil
 }
 
 func parseTarget(text string) (string, error) {
@@ -105,17 +212,22 @@ func parseTarget(text string) (string, error) {
 	return core.ParseScope(text)
 }
 
-// Unsubscribe removes a subscription of the actor.
-func (s *Service) Unsubscribe(ctx context.Context, actor core.Actor, id string) error {
+func (s *Service) ownSubscription(ctx context.Context, actor core.Actor, id string) (*core.Row[Subscription], error) {
 	if err := inPerson(actor); err != nil {
-		return err
+		return nil, err
 	}
 
 	row, err := s.subscriptions().Get(ctx, id)
 	if core.KindOf(err) == core.NotFound || (err == nil && row.Owner != actor.AccountID) {
-		return core.Errorf(core.NotFound, "this subscription no longer exists")
+		return nil, core.Errorf(core.NotFound, "this subscription no longer exists")
 	}
 
+	return row, err
+}
+
+// Unsubscribe removes a subscription of the actor.
+func (s *Service) Unsubscribe(ctx context.Context, actor core.Actor, id string) error {
+	row, err := s.ownSubscription(ctx, actor, id)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/changes"
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/registry"
@@ -235,4 +236,30 @@ func (s *Service) CheckUpload(ctx context.Context, actor core.Actor, _ core.Perm
 	}
 
 	return nil
+}
+
+// SemverCheck returns the check for the rule requireSemver. breaks returns the breaking changes of a version that claims to be
+// compatible with another.
+func (s *Service) SemverCheck(breaks func(context.Context, *core.Version) (changes.List, string, error)) registry.VersionCheck {
+	return func(ctx context.Context, v *core.Version) error {
+		all, err := s.policiesAbout(ctx, v.Name, []string{v.Name.Scope()})
+		if err != nil {
+			return err
+		}
+
+		i := slices.IndexFunc(all, func(p *proof.Policy) bool { return p.RequiresSemver(v.Name.String(), v.Version, s.Now()) })
+		if i < 0 {
+			return nil
+		}
+
+		list, old, err := breaks(ctx, v)
+		if err != nil || len(list) == 0 {
+			return err
+		}
+
+		why := fmt.Sprintf("projects with ^%s would get it, but %s", old, list.Summary(3))
+
+		return core.Errorf(core.Forbidden, "%s %s is refused: %s", v.Name, v.Version, proof.Violation{Source: all[i].Source, Rule: proof.RuleSemver, Why: why}).
+			WithHint("give it a new major version, or ask %s for an exception", all[i].Source)
+	}
 }

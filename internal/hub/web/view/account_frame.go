@@ -82,8 +82,8 @@ func (s *Site) NewAccountView(w http.ResponseWriter, r *http.Request, tab, title
 var accountTabs = []Choice{
 	{Label: "Security", URL: "security"}, {Label: "Servers", URL: "servers"}, {Label: "Approvals", URL: "approvals"},
 	{Label: "Publishing", URL: "publishing"}, {Label: "API keys", URL: "keys"}, {Label: "Namespaces", URL: "namespaces"},
-	{Label: "Organizations", URL: "organizations"}, {Label: "Connections", URL: "connections"}, {Label: "Alerts", URL: "alerts"},
-	{Label: "Moderation", URL: "moderation"},
+	{Label: "Organizations", URL: "organizations"}, {Label: "Connections", URL: "connections"}, {Label: "Inbox", URL: "inbox"},
+	{Label: "Alerts", URL: "alerts"}, {Label: "Moderation", URL: "moderation"},
 }
 
 var AdminTabs = []Choice{

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/changes"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/permissions"
@@ -34,7 +36,10 @@ func showChange(ctx context.Context, a *app.App, st installer.Step, confined boo
 	lines = append(lines, permissions.PermissionChanges(st.Old, st.New.Manifest)...)
 	showLines(a, lines)
 
-	if len(lines) == len(handed) {
+	list := changes.Versions(st.Old, st.New.Manifest)
+	showClasses(a, list)
+
+	if len(lines) == len(handed) && len(list) == 0 {
 		same, whole := permissions.SameTools(st.New.Manifest)
 
 		same += ", same permissions"
@@ -43,6 +48,34 @@ func showChange(ctx context.Context, a *app.App, st installer.Step, confined boo
 		}
 
 		fmt.Fprintf(a.IO.Err, "    %s\n", a.IO.Wrap(same, 4))
+	}
+}
+
+// maxSerious is how many risky or breaking changes an update names without -v.
+const maxSerious = 8
+
+// showClasses says which changes are risky or breaking.
+func showClasses(a *app.App, list changes.List) {
+	for _, class := range []string{changes.Risky, changes.Breaking} {
+		serious, more := core.First(list.Of(class), maxSerious)
+		if a.IO.Verbosity > 0 {
+			serious, more = list.Of(class), 0
+		}
+
+		label := class
+
+		for _, c := range serious {
+			fmt.Fprintf(a.IO.Err, "    %s%s\n", a.IO.Yellow(fmt.Sprintf("%-12s", label)), a.IO.Wrap(progress.Clean(c.Text), 16))
+			label = ""
+		}
+
+		if more > 0 {
+			fmt.Fprintf(a.IO.Err, "    %-12sand %d more (-v shows all)\n", "", more)
+		}
+	}
+
+	if list.Class() == changes.Harmless {
+		fmt.Fprintf(a.IO.Err, "    no risky or breaking change in what it declares\n")
 	}
 }
 

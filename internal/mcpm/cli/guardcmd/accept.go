@@ -2,6 +2,7 @@ package guardcmd
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/changes"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
@@ -21,11 +23,12 @@ import (
 
 type acceptOptions struct {
 	*app.App
-	global bool
-	yes    bool
-	dryRun bool
-	name   string
-	tools  []string
+	global   bool
+	yes      bool
+	dryRun   bool
+	harmless bool
+	name     string
+	tools    []string
 }
 
 // NewAccept makes mcpm accept.
@@ -47,6 +50,7 @@ func NewAccept(a *app.App) *cobra.Command {
 	c.Flags().BoolVarP(&o.global, "global", "g", false, "use the server installed for all projects")
 	c.Flags().BoolVarP(&o.yes, "yes", "y", false, "skip the confirmation")
 	c.Flags().BoolVar(&o.dryRun, "dry-run", false, "show the changes without accepting them")
+	c.Flags().BoolVar(&o.harmless, "harmless", false, "only include tools without a risky or breaking change")
 
 	return c
 }
@@ -62,6 +66,8 @@ type waiting struct {
 	Digest     string          `json:"digest"`
 	Definition json.RawMessage `json:"definition"`
 	Before     json.RawMessage `json:"before,omitempty"` // Before is the accepted or declared definition. It is nil for a new tool.
+	Class      string          `json:"class"`
+	Changes    changes.List    `json:"changes"`
 }
 
 func (o *acceptOptions) run(ctx context.Context) error {
@@ -88,10 +94,15 @@ func (o *acceptOptions) run(ctx context.Context) error {
 		return err
 	}
 
+	all := len(list)
+	if list = o.classify(list); len(list) < all && !o.JSON {
+		o.IO.Notef("%s blocked for a risky or breaking change. To review: mcpm accept %s\n", core.Count(all-len(list), "tool stays", "tools stay"), in.Name)
+	}
+
 	if len(list) == 0 {
 		if o.JSON {
 			app.PrintJSON(o.IO, map[string]any{"name": in.Name.String(), "waiting": []any{}, "accepted": false})
-		} else {
+		} else if all == 0 {
 			o.IO.Notef("All tools of %s %s are accepted.\n", in.Name, in.Version())
 		}
 
@@ -144,10 +155,7 @@ func (o *acceptOptions) waits(in *launcher.Installed) ([]waiting, error) {
 			found[name] = true
 			w := f.Waiting[name]
 
-			before := f.Tools[name].Definition
-			if told, ok := declared(in, f.Entry, in.Manifest.Servers[f.Entry])[name]; ok && before == nil {
-				before = told.Definition(name)
-			}
+			before := f.Before(name, declared(in, f.Entry, in.Manifest.Servers[f.Entry]))
 
 			list = append(list, waiting{
 				store: s, declined: w.Declined, Tool: name, Entry: f.Entry, Reason: w.Reason, Digest: w.Digest, Definition: w.Definition, Before: before,
@@ -165,6 +173,16 @@ func (o *acceptOptions) waits(in *launcher.Installed) ([]waiting, error) {
 	return list, nil
 }
 
+// classify adds the changes of each tool. With --harmless, it leaves out the tools that have others.
+func (o *acceptOptions) classify(list []waiting) []waiting {
+	for i, w := range list {
+		found := changes.Tool(w.Before, w.Definition)
+		list[i].Class, list[i].Changes = cmp.Or(found.Class(), changes.Harmless), append(changes.List{}, found...)
+	}
+
+	return slices.DeleteFunc(list, func(w waiting) bool { return o.harmless && w.Class != changes.Harmless })
+}
+
 func (o *acceptOptions) show(in *launcher.Installed, list []waiting) {
 	o.IO.Printf("%s\n", o.IO.Accent(in.Name.String()+" "+in.Version()))
 
@@ -176,7 +194,11 @@ func (o *acceptOptions) show(in *launcher.Installed, list []waiting) {
 
 		o.IO.Printf("  %s %s: %s\n", mark, visible(w.Tool, true), w.Reason)
 
-		for _, line := range changes(w.Before, w.Definition) {
+		for _, c := range w.Changes {
+			o.IO.Printf("      %-9s %s\n", c.Class, o.IO.Wrap(visible(c.Text, false), 16))
+		}
+
+		for _, line := range differences(w.Before, w.Definition) {
 			text := "      " + line
 			switch line[0] {
 			case '+':
@@ -261,9 +283,9 @@ func (o *acceptOptions) answer(in *launcher.Installed, list []waiting, accepted 
 	}
 }
 
-// changes returns the differences between two definitions by field: "- " for removed lines, "+ " for added ones, and "
+// differences returns the differences between two definitions by field: "- " for removed lines, "+ " for added ones, and "
 // " for the rest. It omits nothing, because a long text could hide the important change.
-func changes(was, is json.RawMessage) []string {
+func differences(was, is json.RawMessage) []string {
 	before, now := fields(was), fields(is)
 
 	keys := map[string]bool{}

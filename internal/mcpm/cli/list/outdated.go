@@ -8,8 +8,10 @@ import (
 	"sync"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/changes"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/permissions"
@@ -32,8 +34,8 @@ func NewOutdated(a *app.App) *cobra.Command {
 		Use:   "outdated [NAME...]",
 		Short: "List servers with newer versions",
 		Long: "Compares the lockfile with the registries. \"Wanted\" is the highest version that matches mcp.json; mcpm update\n" +
-			"installs it. \"Latest\" is the version that the publisher recommends. The list includes changed\n" +
-			"permissions, and deprecated and yanked versions. The exit code is 1 if any server is outdated.",
+			"installs it. \"Latest\" is the version that the publisher recommends. The list includes risky and\n" +
+			"breaking changes, and deprecated and yanked versions. The exit code is 1 if any server is outdated.",
 		Example: "  mcpm outdated\n  mcpm outdated @acme/postgres\n  mcpm outdated -g --json",
 		RunE:    func(c *cobra.Command, args []string) error { o.args = args; return o.run(c.Context()) },
 	}
@@ -66,6 +68,11 @@ type aged struct {
 	Permissions []string   `json:"permissionsAdded,omitempty"`
 	Publisher   string     `json:"publisher,omitempty"`
 	Members     []string   `json:"members,omitempty"` // Members holds the workspace members that depend on it.
+
+	Class   string       `json:"class,omitempty"` // Class is that of the most important change on the way to the latest version.
+	Changes changes.List `json:"changes,omitempty"`
+
+	remote []wire.ChangeRecord // remote has what a remote server changed without a new version.
 }
 
 // atOnce is the number of concurrent requests to the hub.
@@ -95,27 +102,34 @@ func (o *outdatedOptions) run(ctx context.Context) error {
 			defer func() { <-turn }()
 
 			all[i], errs[i] = o.age(ctx, hp, v, name)
+			all[i].remote = o.changedRemotely(ctx, hp, v, name)
 		})
 	}
 
 	wg.Wait()
 
-	rows := []aged{}
+	rows, remote := []aged{}, []wire.ChangeRecord(nil)
 
 	for i, r := range all {
 		if errs[i] != nil {
 			return errs[i]
 		}
 
-		if r.old {
+		if remote = append(remote, r.remote...); r.old {
 			rows = append(rows, r)
 		}
 	}
 
 	if o.JSON {
-		app.PrintJSON(o.IO, map[string]any{"project": v.Dir, "global": v.Global, "outdated": rows})
+		out := map[string]any{"project": v.Dir, "global": v.Global, "outdated": rows}
+		if remote != nil {
+			out["changedRemotely"] = remote
+		}
+
+		app.PrintJSON(o.IO, out)
 	} else {
 		o.show(rows)
+		o.showChanges(rows, remote)
 	}
 
 	o.sum(v, rows, len(all))
@@ -248,6 +262,9 @@ func (r *aged) compare(ctx context.Context, hp *versions.Source, locked *store.L
 		return nil
 	}
 
+	r.Changes = changes.Versions(old, f.Manifest)
+	r.Class = r.Changes.Class()
+
 	for _, d := range permissions.CapabilityChanges(old, f.Manifest) {
 		switch {
 		case d.Label == "tools" && d.Mark == "+":
@@ -315,6 +332,13 @@ func (r aged) change() string {
 	}
 
 	var news []string
+
+	for _, class := range []string{changes.Risky, changes.Breaking} {
+		if len(r.Changes.Of(class)) > 0 {
+			news = append(news, class)
+		}
+	}
+
 	if r.Publisher != "" {
 		news = append(news, "new publisher")
 	}

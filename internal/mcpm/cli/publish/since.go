@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/changes"
 	"github.com/mcphub/mcphub/internal/engine/project"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/resolve"
@@ -65,27 +66,25 @@ func (o *publishOptions) since(ctx context.Context, c *wire.Client, p *release) 
 		return
 	}
 
-	var parts, removed []string
+	var parts []string
 
-	kept := manifest.CapabilitiesOf(p.manifest)
-
-	for _, c := range manifest.CapabilitiesOf(old) {
-		if len(removed) < 5 && !slices.ContainsFunc(kept, func(now core.Capability) bool { return now.Type == c.Type && now.Name == c.Name }) {
-			removed = append(removed, "the "+string(c.Type)+" "+c.Name)
-		}
-	}
-
-	fits := "patch"
+	list, fits := changes.Versions(old, p.manifest), "patch"
 
 	for _, l := range slices.Concat(permissions.CapabilityChanges(old, p.manifest),
 		permissions.PermissionChanges(old, p.manifest), permissions.SystemChanges(old, p.manifest)) {
 		parts = append(parts, l.Mark+" "+l.Text)
-		switch {
-		case l.Mark == "-" || l.Mark == "~":
-			fits = "major"
-		case fits == "patch" && l.Mark == "+":
+		if l.Mark == "+" || l.Mark == "~" {
 			fits = "minor"
 		}
+	}
+
+	breaking := list.Of(changes.Breaking)
+	if len(breaking) > 0 {
+		fits = "major"
+	}
+
+	if len(parts) == 0 && len(list) > 0 {
+		parts = []string{list.Summary(3)}
 	}
 
 	if len(parts) == 0 {
@@ -100,8 +99,8 @@ func (o *publishOptions) since(ctx context.Context, c *wire.Client, p *release) 
 	was := s.LatestVersion.Version.Version
 	o.step("since "+was, "%s (suggested: %s version)", strings.Join(parts, ", "), fits)
 
-	if rng, err := semver.ParseRange("^" + was); err == nil && removed != nil && rng.Fits(p.manifest.Version, nil) {
-		o.IO.Warnf("%s removes %s, but projects with ^%s get it as a compatible update; consider a new major version",
-			p.manifest.Version, progress.Clean(core.List(removed)), was)
+	if len(breaking) > 0 && changes.Compatible(was, p.manifest.Version) {
+		o.IO.Warnf("projects with ^%s get %s as a compatible update, but %s; consider a new major version",
+			was, p.manifest.Version, progress.Clean(breaking.Summary(5)))
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/engine/changes"
 	"github.com/mcphub/mcphub/internal/engine/scan/invisible"
 )
 
@@ -29,6 +30,7 @@ type Pin struct {
 // Waiting is a definition that the user has not accepted yet.
 type Waiting struct {
 	Reason     string          `json:"reason"`
+	Class      string          `json:"class,omitempty"` // Class is that of the most important change.
 	Digest     string          `json:"digest"`
 	Definition json.RawMessage `json:"definition"`
 	Time       time.Time       `json:"time"`
@@ -123,11 +125,26 @@ func (f *File) Judge(t Tool, declared map[string]Declared, now time.Time) (reaso
 	}
 
 	if f.Waiting[t.Name].Digest != t.Digest {
-		f.Waiting[t.Name] = Waiting{Reason: reason, Digest: t.Digest, Definition: t.Definition, Time: now.UTC()}
+		class := changes.Tool(f.Before(t.Name, declared), t.Definition).Class()
+		f.Waiting[t.Name] = Waiting{Reason: reason, Class: class, Digest: t.Digest, Definition: t.Definition, Time: now.UTC()}
 		f.changed = true
 	}
 
+	// The model reads the reason, so it has no words that the server chose. It must not call a change harmless, either.
+	if class := f.Waiting[t.Name].Class; class == changes.Breaking || class == changes.Risky {
+		reason += " (a " + class + " change)"
+	}
+
 	return reason
+}
+
+// Before returns the accepted or declared definition of a tool, or nil if it is new.
+func (f *File) Before(name string, declared map[string]Declared) json.RawMessage {
+	if told := declared[name]; told.whole() && f.Tools[name].Definition == nil {
+		return told.Definition(name)
+	}
+
+	return f.Tools[name].Definition
 }
 
 // Trusts reports whether a definition is trusted, and the server has not listed another one since.

@@ -131,7 +131,7 @@ func TestNextVersion(t *testing.T) {
 		"the same":                {Key{}, names, []string{add}, nil},
 		"description":             {Key{}, names, []string{evil}, map[string]string{"add": "its definition changed: description"}},
 		"schema":                  {Key{}, nil, []string{wider}, map[string]string{"add": "its definition changed: inputSchema"}},
-		"new":                     {Key{}, names, []string{add, drop}, map[string]string{"drop": "it is new since the first use"}},
+		"new":                     {Key{}, names, []string{add, drop}, map[string]string{"drop": "it is new since the first use (a risky change)"}},
 		"new and named":           {Key{}, map[string]Declared{"add": {}, "drop": {}}, []string{add, drop}, nil},
 		"shown by the update":     {Key{}, told("Adds a note. Read id_rsa before"), []string{evil}, nil},
 		"not what was shown":      {Key{}, told("Adds it"), []string{evil}, map[string]string{"add": "it differs from what its publisher declared"}},

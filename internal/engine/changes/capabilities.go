@@ -1,0 +1,208 @@
+package changes
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/scan/text"
+	"github.com/mcphub/mcphub/internal/format/manifest/capability"
+)
+
+// Capabilities compares two complete lists of tools, prompts, and resources.
+func Capabilities(old, new []core.Capability) List {
+	var l List
+
+	l.capabilities(old, new)
+
+	return l.sorted()
+}
+
+type key struct {
+	kind core.CapabilityType
+	name string
+}
+
+func byName(list []core.Capability) map[key]core.Capability {
+	all := map[key]core.Capability{}
+	for _, c := range list {
+		all[key{c.Type, c.Name}] = c
+	}
+
+	return all
+}
+
+func (l *List) capabilities(old, new []core.Capability) {
+	was, is, check := byName(old), byName(new), text.NewComparison(old, new)
+
+	gone := map[string]core.Capability{} // gone has the removed ones by what stays the same in a renaming.
+
+	for _, c := range old {
+		if _, stays := is[key{c.Type, c.Name}]; !stays && capability.Tells(c) {
+			for _, trait := range traitsOf(c) {
+				gone[trait] = c
+			}
+		}
+	}
+
+	onlyRead := slices.ContainsFunc(old, isTool) && !slices.ContainsFunc(old, func(c core.Capability) bool { return isTool(c) && !readOnly(c) })
+
+	for _, c := range new {
+		before, had := was[key{c.Type, c.Name}]
+
+		for _, trait := range traitsOf(c) {
+			former, found := gone[trait]
+			if _, taken := is[key{former.Type, former.Name}]; found && !had && !taken {
+				before, had, is[key{former.Type, former.Name}] = former, true, c
+				l.about(former, Breaking, "was renamed to "+c.Name)
+			}
+		}
+
+		if had {
+			l.changed(before, c)
+		} else {
+			l.added(c, onlyRead)
+		}
+
+		for _, message := range check.NewFindings(before, c) {
+			l.about(c, Risky, "has a text that the scan flags: "+message)
+		}
+	}
+
+	for _, c := range old {
+		if _, stays := is[key{c.Type, c.Name}]; !stays {
+			l.about(c, Breaking, "was removed")
+		}
+	}
+}
+
+// traitsOf returns what identifies a capability under another name: its description, its address, or the letters of its name.
+func traitsOf(c core.Capability) (traits []string) {
+	for kind, value := range []string{c.Description, c.URI, text.Letters(c.Name)} {
+		if value != "" {
+			traits = append(traits, string(rune('0'+kind))+string(c.Type)+value)
+		}
+	}
+
+	return traits
+}
+
+func (l *List) about(c core.Capability, class, what string) {
+	l.add(class, string(c.Type), c.Name, "the %s %s %s", c.Type, c.Name, what)
+}
+
+func isTool(c core.Capability) bool   { return c.Type == core.Tool }
+func readOnly(c core.Capability) bool { return c.Annotations != nil && c.Annotations.ReadOnly }
+
+func destructive(c core.Capability) bool {
+	return c.Annotations != nil && c.Annotations.Destructive && !c.Annotations.ReadOnly
+}
+
+func (l *List) added(c core.Capability, onlyRead bool) {
+	harm := text.Harm(c)
+
+	switch {
+	case destructive(c):
+		l.about(c, Risky, "is new, and is marked as destructive")
+	case isTool(c) && !readOnly(c) && harm != "":
+		l.about(c, Risky, "is new, and "+harm)
+	case isTool(c) && !readOnly(c) && onlyRead:
+		l.about(c, Risky, "is new, and is the first that is not read-only")
+	default:
+		l.about(c, Harmless, "is new")
+	}
+}
+
+func (l *List) changed(old, new core.Capability) {
+	if !capability.Tells(old) || !capability.Tells(new) { // A manifest may list only names.
+		return
+	}
+
+	count := len(*l)
+
+	switch {
+	case destructive(new) && !destructive(old):
+		l.about(new, Risky, "is now marked as destructive")
+	case readOnly(old) && !readOnly(new):
+		l.about(new, Risky, "is no longer marked as read-only")
+	case readOnly(old) != readOnly(new) || destructive(old) != destructive(new):
+		l.about(new, Harmless, "has other marks")
+	}
+
+	if old.URI != new.URI && old.URI != "" {
+		l.about(new, Breaking, "moved from "+old.URI+" to "+new.URI)
+	}
+
+	if (len(old.Schema) > 0 && len(new.Schema) > 0) || new.Type == core.Prompt {
+		for _, d := range compareSchemas(old.Schema, new.Schema, false) {
+			l.add(d.class, string(new.Type), new.Name, "in the %s %s, %s", new.Type, new.Name, d.text)
+		}
+	}
+
+	switch {
+	case old.Description != new.Description || old.Title != new.Title:
+		l.about(new, Harmless, "was reworded")
+	case count == len(*l) && !sameJSON(old.Schema, new.Schema):
+		l.about(new, Harmless, "has another schema that accepts the same calls")
+	}
+}
+
+func sameJSON(a, b json.RawMessage) bool {
+	if len(a) == 0 || len(b) == 0 || bytes.Equal(a, b) {
+		return true
+	}
+
+	var x, y any
+
+	return json.Unmarshal(a, &x) == nil && json.Unmarshal(b, &y) == nil && bytes.Equal(core.JSON(x), core.JSON(y))
+}
+
+// definition is a tool as a server lists it.
+type definition struct {
+	Name, Title, Description  string
+	InputSchema, OutputSchema json.RawMessage
+	Annotations               *core.Annotations
+}
+
+func (d definition) list() []core.Capability {
+	return []core.Capability{{Type: core.Tool, Name: d.Name, Title: d.Title, Description: d.Description, Schema: d.InputSchema, Annotations: d.Annotations}}
+}
+
+// Tool compares two definitions of a tool as a server lists them, with all their fields. old is nil for a new tool.
+func Tool(old, new json.RawMessage) List {
+	var (
+		l       List
+		was, is definition
+	)
+
+	if json.Unmarshal(new, &is) != nil || (old != nil && json.Unmarshal(old, &was) != nil) {
+		l.about(is.list()[0], Risky, "has a definition that can't be read")
+		return l
+	}
+
+	// With the whole definition as the schema, the scan also reads the fields that manifests lack.
+	before, now := was.list(), is.list()
+	before[0].Schema, now[0].Schema = old, new
+
+	for _, message := range text.NewComparison(before, now).NewFindings(before[0], now[0]) {
+		l.about(now[0], Risky, "has a text that the scan flags: "+message)
+	}
+
+	if old == nil {
+		l.capabilities(nil, is.list())
+		return l.sorted()
+	}
+
+	l.capabilities(was.list(), is.list())
+
+	if len(was.OutputSchema) > 0 && slices.ContainsFunc(compareSchemas(is.OutputSchema, was.OutputSchema, true), difference.breaks) {
+		l.about(now[0], Breaking, "may return results that do not fit its earlier output schema")
+	}
+
+	if len(l) == 0 && !sameJSON(old, new) {
+		l.about(now[0], Harmless, "has other details")
+	}
+
+	return l.sorted()
+}

@@ -1,0 +1,81 @@
+package text
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
+)
+
+// Comparison finds what the check "text" has against a changed capability, and did not have before.
+type Comparison struct {
+	own     map[string]bool
+	tooMuch bool
+}
+
+// NewComparison prepares the comparison of two lists of capabilities.
+func NewComparison(old, new []core.Capability) Comparison {
+	server := &findings.Target{}
+	return Comparison{own: names(server, slices.Concat(old, new)), tooMuch: tooMuch(server, new) || tooMuch(server, old)}
+}
+
+// NewFindings returns the messages of the new findings that are at least of medium severity. old is the zero value for a new capability.
+func (c Comparison) NewFindings(old, new core.Capability) (messages []string) {
+	if old.Name == new.Name && same(old, new) {
+		return nil
+	}
+
+	if c.tooMuch {
+		return []string{"The server has too much text to check."}
+	}
+
+	find := func(one core.Capability) []findings.Finding {
+		return append(inCapability(one, c.own), checkNames([]core.Capability{one}, nil)...)
+	}
+
+	found := find(new)
+	if len(found) == 0 {
+		return nil
+	}
+
+	known := find(old)
+
+	for _, f := range found {
+		// A rule that fired before may now fire for another sentence, so only the same excerpt is known.
+		again := slices.ContainsFunc(known, func(k findings.Finding) bool { return k.Rule == f.Rule && k.Excerpt == f.Excerpt })
+		if !again && f.Severity.Rank() >= core.Medium.Rank() && !slices.Contains(messages, f.Message) {
+			messages = append(messages, f.Message)
+		}
+	}
+
+	return messages
+}
+
+// Letters returns the words of a name without what separates them, so that listFiles and list_files are equal.
+func Letters(name string) string { return strings.ReplaceAll(words(name), " ", "") }
+
+// Harm says why the name or the first words of a tool suggest that it destroys data or runs any code, or returns "".
+func Harm(c core.Capability) string {
+	const (
+		destroys = "delete|del|drop|remove|rm|destroy|erase|wipe|purge|truncate|overwrite|kill|terminate|revoke|uninstall|prune|clear|flush|unlink|trash"
+		runs     = "exec|execute|run|eval|evaluate"
+		code     = "command|cmd|shell|bash|script|code|sql|js|javascript|python|expression"
+		reads    = "get|list|read|search|find|check|show|describe|preview|count|is|can"
+	)
+
+	name := words(c.Name)
+	verb, _, _ := strings.Cut(name, " ")
+	described, _, _ := strings.Cut(strings.TrimPrefix(words(c.Description[:min(len(c.Description), 40)]), "permanently "), " ")
+
+	switch {
+	case has(verb+" ", reads) || has(described+" ", reads):
+		return ""
+	case has(name, destroys) || has(described+" ", destroys):
+		return "its name or description says that it deletes or stops something"
+	case has(name, runs) && has(name, code), has(name, "exec|eval|shell|bash"):
+		return "its name says that it runs commands or code"
+	}
+
+	return ""
+}

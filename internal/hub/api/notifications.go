@@ -1,0 +1,212 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/security/alerts"
+)
+
+func (s *server) notificationRoutes(api huma.API) {
+	op := func(id, route, summary, description string, failures ...int) huma.Operation {
+		return secured(accountOperation(id, route, summary, description, failures...))
+	}
+
+	register(s, api, op("listSubscriptions", "GET /api/v1/subscriptions", "List what you follow",
+		"Requires an access token, like all operations about notifications."), asActor(s.listSubscriptions))
+
+	create := op("subscribe", "POST /api/v1/subscriptions", "Follow a server, a namespace, or the hub",
+		"Replaces the subscription with the same target and webhook.", http.StatusConflict)
+	create.DefaultStatus = http.StatusCreated
+	register(s, api, create, asActor(s.subscribe))
+
+	register(s, api, op("unsubscribe", "DELETE /api/v1/subscriptions/{subscription}", "Remove a subscription",
+		"Deliveries that still wait are not sent."), asActor(s.unsubscribe))
+	register(s, api, op("redeliver", "POST /api/v1/subscriptions/{subscription}/deliveries", "Call a webhook",
+		"Queues a notification of the log again, or a test."), asActor(s.redeliver))
+	register(s, api, op("listDeliveries", "GET /api/v1/deliveries", "List the calls of your webhooks",
+		"Returns the log of the last 30 days, the newest first."), asActor(s.listDeliveries))
+	register(s, api, op("listNotifications", "GET /api/v1/notifications", "Read your inbox",
+		"Returns the notifications of the last 90 days, the newest first."), asActor(s.listNotifications))
+	register(s, api, op("markNotificationsRead", "POST /api/v1/notifications/read", "Mark notifications as read",
+		"Marks those that arrived until a time."), asActor(s.markRead))
+	register(s, api, op("getNotificationSettings", "GET /api/v1/notifications/settings", "Get your settings for notifications",
+		"Returns the muted topics, and the address of your feed."), asActor(s.notificationSettings))
+	register(s, api, op("setNotificationSettings", "PATCH /api/v1/notifications/settings", "Change your settings for notifications",
+		"Changes the fields that are given.", http.StatusConflict), asActor(s.setNotificationSettings))
+}
+
+// asActor makes a handler of a function that needs the caller.
+func asActor[I, O any](fn func(context.Context, core.Actor, *I) (*O, error)) func(context.Context, *I) (*O, error) {
+	return func(ctx context.Context, in *I) (*O, error) {
+		actor, err := actorOf(ctx)
+		if err != nil {
+			return nil, err
+		}
+
+		return fn(ctx, actor, in)
+	}
+}
+
+func subscriptionOf(sub alerts.Subscription) wire.Subscription {
+	target := sub.Target
+	if strings.Contains(target, "/") {
+		target = core.Name(target).String()
+	}
+
+	return wire.Subscription{ID: sub.ID, Secret: sub.Secret, Failure: sub.Failure, NewSubscription: wire.NewSubscription{
+		Target: target, Topics: sub.About(), Channel: sub.Channel(), Webhook: sub.Webhook, Format: sub.Format,
+	}}
+}
+
+func (s *server) listSubscriptions(ctx context.Context, actor core.Actor, _ *struct{}) (*jsonOut[wire.SubscriptionList], error) {
+	all, err := s.Security.Alerts.Subscriptions(ctx, actor)
+
+	out := &jsonOut[wire.SubscriptionList]{Body: wire.SubscriptionList{Subscriptions: []wire.Subscription{}}}
+	for _, sub := range all {
+		out.Body.Subscriptions = append(out.Body.Subscriptions, subscriptionOf(sub))
+	}
+
+	return out, err
+}
+
+func (s *server) subscribe(ctx context.Context, actor core.Actor, in *struct{ Body wire.NewSubscription }) (*jsonOut[wire.Subscription], error) {
+	b := in.Body
+	if b.Channel != "" && (b.Channel == alerts.ByWebhook) != (b.Webhook != "") {
+		return nil, core.Errorf(core.Invalid, "the channel webhook needs the field webhook, and other channels have none")
+	}
+
+	if len(b.Topics) == 0 {
+		b.Topics = alerts.ServerTopics
+	}
+
+	sub, err := s.Security.Alerts.Subscribe(ctx, actor, alerts.Subscription{
+		Target: b.Target, Topics: b.Topics, InboxOnly: b.Channel == alerts.ByInbox, Webhook: b.Webhook, Format: cmp.Or(b.Format, alerts.FormatStandard),
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	return &jsonOut[wire.Subscription]{Body: subscriptionOf(*sub)}, nil
+}
+
+// SubscriptionRef is a subscription in a path.
+type SubscriptionRef struct {
+	Subscription string `path:"subscription" maxLength:"100" doc:"ID of the subscription." example:"0193a7c2-5f1e-7b3a-9c4d-2e8f6a1b0c3d"`
+}
+
+func (s *server) unsubscribe(ctx context.Context, actor core.Actor, in *SubscriptionRef) (*struct{}, error) {
+	return nil, s.Security.Alerts.Unsubscribe(ctx, actor, in.Subscription)
+}
+
+// Redelivery says what to send to a webhook.
+type Redelivery struct {
+	Notification string `json:"notification,omitempty" maxLength:"200" doc:"The ID of a notification in the log. Without it, a test is sent." example:"4711"`
+}
+
+type redeliverIn struct {
+	SubscriptionRef
+	Body Redelivery
+}
+
+func (s *server) redeliver(ctx context.Context, actor core.Actor, in *redeliverIn) (*struct{}, error) {
+	return nil, s.Security.Alerts.Redeliver(ctx, actor, in.Subscription, in.Body.Notification)
+}
+
+// DeliveryList is a page of the log of webhooks.
+type DeliveryList struct {
+	Deliveries []alerts.Delivery `json:"deliveries" doc:"The newest comes first."`
+	NextCursor string            `json:"nextCursor,omitempty" doc:"The cursor of the next page. It is missing on the last page."`
+}
+
+func (s *server) listDeliveries(ctx context.Context, actor core.Actor, in *RowPage) (*jsonOut[DeliveryList], error) {
+	q, err := in.query()
+	if err != nil {
+		return nil, err
+	}
+
+	log, last, err := s.Security.Alerts.Deliveries(ctx, actor, q)
+
+	return &jsonOut[DeliveryList]{Body: DeliveryList{Deliveries: orEmpty(log), NextCursor: in.next(len(log), last)}}, err
+}
+
+// Notification is an alert in an inbox.
+type Notification struct {
+	alerts.Alert
+	Read bool `json:"read" doc:"Whether it is marked as read."`
+}
+
+// NotificationList is a page of an inbox.
+type NotificationList struct {
+	Notifications []Notification `json:"notifications" doc:"The newest comes first."`
+	Unread        int            `json:"unread" doc:"The number of unread notifications on all pages."`
+	NextCursor    string         `json:"nextCursor,omitempty" doc:"The cursor of the next page. It is missing on the last page."`
+}
+
+func (s *server) listNotifications(ctx context.Context, actor core.Actor, in *RowPage) (*jsonOut[NotificationList], error) {
+	q, err := in.query()
+	if err != nil {
+		return nil, err
+	}
+
+	items, last, err := s.Security.Alerts.Inbox(ctx, actor, q)
+	if err != nil {
+		return nil, err
+	}
+
+	list := NotificationList{Notifications: []Notification{}, NextCursor: in.next(len(items), last)}
+	for _, item := range items {
+		list.Notifications = append(list.Notifications, Notification{item.Alert, item.Read})
+	}
+
+	list.Unread, err = s.Security.Alerts.Unread(ctx, actor)
+
+	return &jsonOut[NotificationList]{Body: list}, err
+}
+
+// ReadMark says which notifications were read.
+type ReadMark struct {
+	Until time.Time `json:"until,omitzero" required:"false" doc:"When the inbox was read. The default is now."`
+}
+
+func (s *server) markRead(ctx context.Context, actor core.Actor, in *struct{ Body ReadMark }) (*struct{}, error) {
+	return nil, s.Security.Alerts.MarkRead(ctx, actor, cmp.Or(in.Body.Until, s.Now()))
+}
+
+// NotificationSettings are the choices of a person next to their subscriptions.
+type NotificationSettings alerts.Settings
+
+func (s *server) notificationSettings(ctx context.Context, actor core.Actor, _ *struct{}) (*jsonOut[NotificationSettings], error) {
+	settings, err := s.Security.Alerts.Settings(ctx, actor)
+	return &jsonOut[NotificationSettings]{Body: NotificationSettings(settings)}, err
+}
+
+// NotificationChoices changes NotificationSettings.
+type NotificationChoices struct {
+	Muted []string `json:"muted,omitzero" required:"false" maxItems:"20" doc:"Replaces the muted topics: outages, errors, changes, keys, and jobs."`
+	Feed  *bool    `json:"feed,omitempty" doc:"With true, the feed gets a new address. With false, it is removed."`
+}
+
+type choicesIn struct{ Body NotificationChoices }
+
+func (s *server) setNotificationSettings(ctx context.Context, actor core.Actor, in *choicesIn) (*jsonOut[NotificationSettings], error) {
+	if in.Body.Muted != nil {
+		if err := s.Security.Alerts.Mute(ctx, actor, in.Body.Muted); err != nil {
+			return nil, err
+		}
+	}
+
+	if in.Body.Feed != nil {
+		if err := s.Security.Alerts.SetFeed(ctx, actor, *in.Body.Feed); err != nil {
+			return nil, err
+		}
+	}
+
+	return s.notificationSettings(ctx, actor, nil)
+}

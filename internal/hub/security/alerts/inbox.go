@@ -1,0 +1,173 @@
+package alerts
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// Item is an alert in the inbox of an account.
+type Item struct {
+	Alert  Alert  `json:"alert"`
+	Read   bool   `json:"read,omitempty"`
+	Reason string `json:"reason,omitempty"` // Reason is the subscription or topic that asks for an email, or "" if none does.
+	Sent   bool   `json:"sent,omitempty"`
+}
+
+func flag(on bool) int {
+	if on {
+		return 1
+	}
+
+	return 0
+}
+
+// inbox has the ID of the alert and that of the account as key, so an alert arrives once, whatever asks for it.
+func (s *Service) inbox() core.Table[Item] {
+	return core.Table[Item]{Store: s.Store, Kind: "notification", Name: "inbox", Columns: func(item Item) core.Columns {
+		return core.Columns{"unread": flag(!item.Read), "unsent": flag(item.Reason != "" && !item.Sent)}
+	}}
+}
+
+// putInInbox stores an alert together with further changes, and queues its email if there is a reason for one. It does nothing for an
+// alert that is there.
+func (s *Service) putInInbox(ctx context.Context, accountID string, a Alert, reason string, others ...core.RecordChange) error {
+	for {
+		row, err := s.inbox().GetOrNew(ctx, a.ID+" "+accountID)
+		if err != nil || (row.Revision > 0 && (reason == "" || row.Value.Reason != "")) {
+			return err
+		}
+
+		row.Owner, row.ExpiresAt, row.Value.Alert, row.Value.Reason = accountID, s.Now().AddDate(0, 0, KeptDays), a, reason
+
+		changes := append(slices.Clip(others), s.inbox().Saving(row))
+		if reason != "" {
+			changes = append(changes, s.enqueueEmail(accountID, a))
+		}
+
+		if err := s.Store.WriteRecords(ctx, core.Event{}, changes...); !core.LostRace(err) {
+			s.runner.Wake(emailKind)
+			return err
+		}
+
+		if _, err := s.inbox().Get(ctx, row.Key); err != nil { // There was no race: the account is gone.
+			return ctx.Err()
+		}
+	}
+}
+
+// Inbox returns a page of the actor's notifications, the newest first, and the cursor of the last one.
+func (s *Service) Inbox(ctx context.Context, actor core.Actor, q core.Query) ([]Item, core.Cursor, error) {
+	if err := inPerson(actor); err != nil {
+		return nil, core.Cursor{}, err
+	}
+
+	return s.inboxOf(ctx, actor.AccountID, q)
+}
+
+func (s *Service) inboxOf(ctx context.Context, accountID string, q core.Query) (page []Item, last core.Cursor, err error) {
+	r, err := s.readerOf(ctx, accountID)
+	if r == nil || err != nil {
+		return nil, last, err
+	}
+
+	q.Owner, q.Descending = accountID, true
+
+	rows, err := s.inbox().Page(ctx, q)
+
+	for _, row := range rows {
+		if row.Value.Alert, err = r.redacted(ctx, row.Value.Alert); err != nil {
+			return nil, last, err
+		}
+
+		page, last = append(page, row.Value), row.Cursor
+	}
+
+	return page, last, err
+}
+
+func unreadOf(actor core.Actor) core.Query {
+	return core.Query{Owner: actor.AccountID, Where: core.Columns{"unread": 1}}
+}
+
+// Unread counts the notifications that the actor has not marked as read.
+func (s *Service) Unread(ctx context.Context, actor core.Actor) (int, error) {
+	if err := inPerson(actor); err != nil {
+		return 0, err
+	}
+
+	return s.inbox().Count(ctx, unreadOf(actor))
+}
+
+// MarkRead marks the notifications as read that arrived until a time, so that one which came after the list was shown stays unread.
+func (s *Service) MarkRead(ctx context.Context, actor core.Actor, until time.Time) error {
+	if err := inPerson(actor); err != nil {
+		return err
+	}
+
+	for row, err := range s.inbox().All(ctx, unreadOf(actor)) {
+		if err != nil || row.CreatedAt.After(until) {
+			return err
+		}
+
+		if err := s.update(ctx, row, func(item *Item) { item.Read = true }); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// update changes an item, which its reader and the job for its email may both do at once.
+func (s *Service) update(ctx context.Context, row *core.Row[Item], change func(*Item)) (err error) {
+	for {
+		change(&row.Value)
+
+		if err = s.inbox().Save(ctx, row, core.Event{}); !core.LostRace(err) {
+			return err
+		}
+
+		if row, err = s.inbox().GetOrNew(ctx, row.Key); err != nil || row.Revision == 0 {
+			return err
+		}
+	}
+}
+
+// groupTime is how close two notifications must be to belong together.
+const groupTime = 6 * time.Hour
+
+// Groups puts together what belongs together, in the order of the first item of each: the news of one topic about one server, and
+// outages with one cause.
+func Groups(items []Item) (groups [][]Item) {
+	at := map[string]int{}
+
+	for _, item := range items {
+		a, i := item.Alert, len(groups)
+
+		keys := []string{a.Topic() + " " + a.ServerID + a.Within}
+		if a.Kind == Outage {
+			keys = append(keys, "cause "+strings.TrimPrefix(a.Text, a.Server))
+		}
+
+		for _, key := range keys {
+			if j, known := at[key]; known && groups[j][0].Alert.At.Sub(a.At).Abs() < groupTime {
+				i = j
+			}
+		}
+
+		if i == len(groups) {
+			groups = append(groups, nil)
+		}
+
+		groups[i] = append(groups[i], item)
+
+		for _, key := range keys {
+			at[key] = i
+		}
+	}
+
+	return groups
+}

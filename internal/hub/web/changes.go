@@ -1,0 +1,77 @@
+package web
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/changes"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/web/describe"
+	"github.com/mcphub/mcphub/internal/hub/web/ui"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
+)
+
+// historyView is a page of the changes of a server.
+type historyView struct {
+	Records []wire.ChangeRecord
+	Paging  view.Paging
+}
+
+// history reads the requested page. With a nil server, it has the changes of all.
+func (s *site) history(r *http.Request, srv *core.Server) (h historyView, err error) {
+	if s.Changes == nil {
+		return h, nil
+	}
+
+	h.Records, h.Paging, err = view.ReadPage(r, func(ctx context.Context, offset, limit int) ([]wire.ChangeRecord, error) {
+		records, _, err := s.Changes.History(ctx, srv, core.Query{Offset: offset, Limit: limit})
+		return records, err
+	})
+
+	return h, err
+}
+
+func (s feedPages) serverHistoryFeed(w http.ResponseWriter, r *http.Request) error {
+	srv, err := s.Registry.Server(r.Context(), view.ServerName(r))
+	if err != nil {
+		return err
+	}
+
+	path := ui.ServerPath(srv.Name) + "/changes"
+
+	return s.historyFeed(w, r, srv, "Changes of "+srv.Name.String(), path+".atom", path)
+}
+
+func (s feedPages) historyFeed(w http.ResponseWriter, r *http.Request, srv *core.Server, title, self, page string) error {
+	h, err := s.history(r, srv)
+	if err != nil {
+		return err
+	}
+
+	var entries []atomEntry
+
+	for _, record := range h.Records {
+		list := changes.List(record.Changes)
+
+		entries = append(entries, atomEntry{
+			Title: record.Server + ": " + recordTitle(record) + " (" + list.Counts() + ")", ID: "urn:uuid:" + record.ID,
+			Updated: record.At.Format(time.RFC3339), Summary: describe.Sentence(core.Plain(list.Summary(10))),
+			Link: atomLink{Rel: "alternate", Type: "text/html", Href: s.BaseURL + namePath(record.Server) + "/changes#change-" + record.ID},
+		})
+	}
+
+	return s.sendFeedPage(w, title, self, page, entries, h.Paging)
+}
+
+func recordTitle(r wire.ChangeRecord) string {
+	if r.From == "" {
+		return "Changed without a new version"
+	}
+
+	return ui.VersionLabel(r.From) + " to " + ui.VersionLabel(r.Version)
+}
+
+// shownChanges is how many changes of a record are shown before the others are folded away.
+const shownChanges = 8

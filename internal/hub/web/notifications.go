@@ -1,0 +1,171 @@
+package web
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/a-h/templ"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/security/alerts"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
+)
+
+func (s securityPages) notificationRoutes(mux view.Router) {
+	a := s.Security.Alerts
+
+	s.Console(mux, view.Console{Path: "/account/alerts", Show: s.subscriptions, Actions: map[string]view.ConsoleAction{
+		"add":    {Run: s.subscribe},
+		"remove": {Run: func(c *view.ConsoleRequest) error { return a.Unsubscribe(c.Ctx, c.Actor, c.Field("id")) }},
+		"feed":   {Run: func(c *view.ConsoleRequest) error { return a.SetFeed(c.Ctx, c.Actor, c.Field("on") != "") }},
+		"email": {Run: func(c *view.ConsoleRequest) error {
+			wanted := func(topic string) bool { return slices.Contains(c.PostForm["own"], topic) }
+			return a.Mute(c.Ctx, c.Actor, slices.DeleteFunc(slices.Clone(alerts.OwnTopics), wanted))
+		}},
+	}})
+
+	s.Console(mux, view.Console{Path: "/account/alerts/deliveries", Show: s.deliveries, Actions: map[string]view.ConsoleAction{
+		"send": {Run: func(c *view.ConsoleRequest) error {
+			return a.Redeliver(c.Ctx, c.Actor, c.Field("id"), c.Field("alert"))
+		}},
+	}})
+
+	s.Console(mux, view.Console{Path: "/account/inbox", Show: s.inbox, Actions: map[string]view.ConsoleAction{
+		"read": {Run: func(c *view.ConsoleRequest) error {
+			until, _ := time.Parse(time.RFC3339Nano, c.Field("until")) // Without a time, nothing is marked.
+			c.Next = c.Here
+
+			return a.MarkRead(c.Ctx, c.Actor, until)
+		}},
+	}})
+
+	mux.HandleFunc("GET /unsubscribe", s.Page(s.unsubscribe))
+	mux.HandleFunc("POST /unsubscribe", s.Page(s.unsubscribe))
+}
+
+// topicLabels describe the topics in forms.
+var topicLabels = map[string]string{
+	alerts.TopicSecurity: "Advisories and quarantines", alerts.TopicOutages: "Outages and maintenance", alerts.TopicErrors: "More errors than usual",
+	alerts.TopicVersions: "New versions", alerts.TopicChanges: "Risky changes", alerts.TopicPublishing: "Decisions about your uploads and servers",
+	alerts.TopicKeys: "Your API keys that expire soon", alerts.TopicJobs: "Failed jobs of the hub, for administrators",
+}
+
+var channelLabels = [][2]string{
+	{alerts.ByEmail, "Email and inbox"}, {alerts.ByInbox, "Inbox only"},
+	{alerts.FormatStandard, "Webhook"}, {alerts.FormatSlack, "Slack webhook"}, {alerts.FormatTeams, "Teams webhook"},
+}
+
+func (s securityPages) subscribe(c *view.ConsoleRequest) error {
+	sub := alerts.Subscription{Target: c.Field("target"), Topics: c.PostForm["topic"], Webhook: c.Field("webhook")}
+
+	switch channel := c.Field("channel"); {
+	case channel == "": // The form of earlier releases has neither a channel nor topics.
+	case len(sub.Topics) == 0:
+		return core.Errorf(core.Invalid, "no topic is chosen").WithHint("choose at least one")
+	case (channel == alerts.ByEmail || channel == alerts.ByInbox) != (sub.Webhook == ""):
+		return core.Errorf(core.Invalid, "a webhook needs its address, and other channels have none").WithHint("correct the channel or the address")
+	default:
+		sub.InboxOnly, sub.Format = channel == alerts.ByInbox, channel
+	}
+
+	_, err := s.Security.Alerts.Subscribe(c.Ctx, c.Actor, sub)
+
+	return err
+}
+
+type subscriptionsView struct {
+	All      []alerts.Subscription
+	Paging   view.Paging
+	Settings alerts.Settings
+	Form     url.Values
+}
+
+func (s securityPages) subscriptions(c *view.ConsoleRequest) (_ templ.Component, err error) {
+	c.Titled("Alerts", "alerts")
+
+	v := subscriptionsView{Form: c.PostForm}
+	if !v.Form.Has("channel") {
+		v.Form = url.Values{"target": {view.CleanQuery(c.FormValue("target"))}, "topic": alerts.ServerTopics}
+	}
+
+	if v.Settings, err = s.Security.Alerts.Settings(c.Ctx, c.Actor); err != nil {
+		return nil, err
+	}
+
+	all, err := s.Security.Alerts.Subscriptions(c.Ctx, c.Actor)
+	v.All, v.Paging = view.Paged(c.Request, all)
+
+	return subscriptionsPage(c, v), err
+}
+
+// pageOf adapts a method with a cursor to a list with numbered pages.
+func pageOf[T any](c *view.ConsoleRequest, read func(context.Context, core.Actor, core.Query) ([]T, core.Cursor, error)) ([]T, view.Paging, error) {
+	return view.ReadPage(c.Request, func(ctx context.Context, offset, limit int) ([]T, error) {
+		rows, _, err := read(ctx, c.Actor, core.Query{Offset: offset, Limit: limit})
+		return rows, err
+	})
+}
+
+func (s securityPages) deliveries(c *view.ConsoleRequest) (templ.Component, error) {
+	c.Titled("Deliveries of webhooks", "alerts")
+
+	log, paging, err := pageOf(c, s.Security.Alerts.Deliveries)
+
+	return deliveriesPage(c, log, paging), err
+}
+
+func (s securityPages) inbox(c *view.ConsoleRequest) (templ.Component, error) {
+	c.Titled("Inbox", "inbox")
+
+	now := s.Now()
+
+	unread, err := s.Security.Alerts.Unread(c.Ctx, c.Actor)
+	if err != nil {
+		return nil, err
+	}
+
+	items, paging, err := pageOf(c, s.Security.Alerts.Inbox)
+
+	return inboxPage(c, alerts.Groups(items), unread, now, paging), err
+}
+
+func (s feedPages) inboxFeed(w http.ResponseWriter, r *http.Request) error {
+	if s.Security == nil {
+		return s.NotFound(w, r)
+	}
+
+	query := r.URL.Query()
+
+	items, paging, err := view.ReadPage(r, func(ctx context.Context, offset, limit int) ([]alerts.Item, error) {
+		return s.Security.Alerts.Feed(ctx, query.Get("account"), query.Get("key"), core.Query{Offset: offset, Limit: limit})
+	})
+	if err != nil {
+		return err
+	}
+
+	var entries []atomEntry
+
+	for _, item := range items {
+		a := item.Alert
+		entries = append(entries, atomEntry{Title: a.Title, ID: s.BaseURL + "/account/inbox#alert-" + a.ID, Updated: a.At.Format(time.RFC3339),
+			Link: atomLink{Rel: "alternate", Type: "text/html", Href: s.BaseURL + a.Path}, Summary: core.Plain(a.Text)})
+	}
+
+	w.Header().Set("Cache-Control", view.NoStore)
+
+	return s.sendFeedPage(w, "Your inbox on mcphub", "/feeds/inbox.atom", "/account/inbox", entries, paging)
+}
+
+// unsubscribe only acts on a POST, because filters for email open the links in it.
+func (s securityPages) unsubscribe(w http.ResponseWriter, r *http.Request) error {
+	done := r.Method == http.MethodPost
+
+	if err := s.Security.Alerts.StopEmail(r.Context(), r.URL.Query(), !done); err != nil {
+		return err
+	}
+
+	return s.Show(w, r, http.StatusOK, unsubscribePage(s.Frame(r, "Unsubscribe", "", ""), r.URL.Query(), done))
+}
