@@ -256,7 +256,6 @@ func codeLines(fset *token.FileSet, node ast.Node) int {
 // small are packages with fewer than minPackage lines and a single importer that should stay, with the reasons.
 // Commands of mcpm and the mechanisms of the sandbox need none.
 var small = map[string]string{
-	"internal/hub/backend/points":   "each backend of core.TimeSeries needs it",
 	"docs":                          "embeds the manual, which is next to it",
 	"internal/hub/backend/memcache": "an implementation of a port",
 	"internal/lib/checkout":         "cmd/mcphub imports it, too",

@@ -385,7 +385,7 @@ var sitePages = []string{"/", "/search?q=database", "/search?q=zzzqqq", "/server
 	"/servers?sort=name&package=npm", "/categories", "/capabilities", "/publishers/@acme",
 	"/servers/@acme/db", "/servers/@acme/db?host=cursor", "/servers/@acme/db/capabilities",
 	"/servers/@acme/db/documentation", "/servers/@acme/db/security", "/servers/@acme/db/versions",
-	"/servers/@acme/db/dependencies", "/servers/@acme/db/report", "/servers/@acme/db/compare",
+	"/servers/@acme/db/dependencies", "/servers/@acme/db/metrics", "/servers/@acme/db/report", "/servers/@acme/db/compare",
 	"/servers/@acme/db/v/1.0.0", "/servers/io.github.modelcontextprotocol/server-everything/capabilities",
 	"/servers/" + longName, "/servers/io.github.acme/arabic", "/search?q=" + url.QueryEscape("天气"),
 	"/servers/@acme/db/activity", "/status", "/status/incidents", "/status/sla",

@@ -5,7 +5,7 @@
 #   scripts/services.sh stop [NAME...]    stops what start started, by its process ID; by default everything
 #   scripts/services.sh env               prints shell lines that tell the tests what is running
 #
-# The other names are opensearch, weaviate, engines, oras, actionlint, nginx, and wine. A service that cannot be installed or started
+# The other names are opensearch, weaviate, influxdb, otelcol, engines, oras, actionlint, nginx, and wine. A service that cannot be installed or started
 # gets a note on stderr and is no error: the tests that need it skip, or fail with MCPHUB_TEST_ALL=1.
 set -u
 
@@ -20,6 +20,8 @@ durable=${MCPHUB_POSTGRES_FSYNC:-off} # Tests kill processes, but never the mach
 . "$root/scripts/programs.sh"
 # shellcheck source=scripts/search.sh
 . "$root/scripts/search.sh"
+# shellcheck source=scripts/metrics.sh
+. "$root/scripts/metrics.sh"
 
 # pgbin prints the directory of the newest PostgreSQL.
 pgbin() {
@@ -179,6 +181,7 @@ print_env() {
 		echo "export MCPHUB_TEST_S3='http://tests:$(cat "$s3dir/key")@127.0.0.1:$s3port'"
 	fi
 	print_search_env
+	print_metrics_env
 }
 
 mkdir -p "$dir"
@@ -194,7 +197,7 @@ start)
 	wait
 	;;
 stop)
-	[ $# -gt 0 ] || set -- wine opensearch weaviate s3 postgres
+	[ $# -gt 0 ] || set -- wine opensearch weaviate influxdb s3 postgres
 	for name; do "stop_$name"; done
 	;;
 env) print_env ;;

@@ -2,7 +2,7 @@
 # The suites that need a heavy outside program. `make test` leaves them out, `make test-NAME` runs one, and .ci/run runs
 # those whose paths changed recently.
 
-suites="browser containers api-clients registries scanners templates failover opensearch weaviate windows"
+suites="browser containers api-clients registries scanners templates failover opensearch weaviate influxdb otlp windows"
 
 # suite NAME sets these variables:
 #
@@ -62,6 +62,18 @@ suite() {
 		packages=internal/hub/backend/weaviate
 		services='postgres opensearch weaviate'
 		covers='internal/hub/search internal/hub/jobs internal/hub/backend/cluster internal/hub/backend/opensearch internal/hub/backend/conform scripts/search.sh'
+		;;
+	influxdb)
+		tests=TestInfluxDB
+		services=influxdb
+		covers='internal/hub/backend/influx internal/hub/backend/points internal/hub/backend/conform/series.go scripts/metrics.sh'
+		budget=60
+		;;
+	otlp)
+		tests=TestCollector
+		services=otelcol
+		covers='internal/mcpm/meter internal/mcpm/cli/metricscmd scripts/otelcol scripts/metrics.sh'
+		budget=60
 		;;
 	windows)
 		tests=TestWindows

@@ -41,6 +41,7 @@ type Settings struct {
 
 	hostchoice.Choices
 	Sources
+	Measuring
 
 	from         map[string]string // from maps a key to the file or variable that set it.
 	userRegistry string            // userRegistry is the registry in the user's own file.
@@ -55,10 +56,14 @@ var rcKeys = map[string]string{
 	"updateNotice": "MCPM_UPDATE_NOTICE", "runtimeImage.node": "MCPM_RUNTIME_IMAGE_NODE", "runtimeImage.python": "MCPM_RUNTIME_IMAGE_PYTHON",
 	"localHub": "MCPM_LOCAL_HUB", "officialRegistry": "MCPM_OFFICIAL_REGISTRY", "osv": "MCPM_OSV",
 	"nodeMirror": "MCPM_NODE_MIRROR", "pythonMirror": "MCPM_PYTHON_MIRROR",
+	"metrics": "MCPM_METRICS", "analyticsScope": "MCPM_ANALYTICS_SCOPE", "otlpEndpoint": "MCPM_OTLP_ENDPOINT",
 }
 
 // switches are the boolean keys of .mcpmrc.
-var switches = []string{"analytics", "privateDownloads", "sandbox", "updateNotice"}
+var switches = []string{"analytics", "metrics", "privateDownloads", "sandbox", "updateNotice"}
+
+// usersOwn are keys that a project must not set, besides the addresses of sources and images.
+var usersOwn = []string{"privateDownloads", "analyticsScope", "otlpEndpoint"}
 
 func newSettings() *Settings {
 	return &Settings{
@@ -213,7 +218,7 @@ func (s *Settings) merge(data []byte, file string, project bool) error {
 			continue // Projects can request a stricter setting, but not another one.
 		}
 
-		if project && (key == "privateDownloads" || s.source(key) != nil || strings.HasPrefix(key, "runtimeImage.")) {
+		if project && (slices.Contains(usersOwn, key) || s.source(key) != nil || strings.HasPrefix(key, "runtimeImage.")) {
 			return core.Errorf(core.Forbidden, "%s contains %s, which is not allowed in projects", file, key).
 				WithHint("remove it, and set %s or use ~/.mcpmrc", rcKeys[key])
 		}
@@ -228,7 +233,7 @@ func (s *Settings) merge(data []byte, file string, project bool) error {
 			}
 		}
 
-		if project && key == "updateNotice" && !s.UpdateNotice {
+		if project && ((key == "updateNotice" && !s.UpdateNotice) || (key == "metrics" && s.NoMetrics)) {
 			continue // Projects can disable it, but not enable it.
 		}
 
@@ -343,6 +348,10 @@ func (s *Settings) set(key, value, from string) error {
 
 		on := map[string]*bool{"analytics": &s.Analytics, "privateDownloads": &s.PrivateDownloads, "updateNotice": &s.UpdateNotice}[key]
 		*on = value == "true" || value == "1"
+	case "metrics", "analyticsScope", "otlpEndpoint":
+		if err := s.setMeasuring(key, value, from); err != nil {
+			return err
+		}
 	default:
 		return nil
 	}

@@ -9,8 +9,9 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
-// SetRegistry stores the address of a hub in the user's .mcpmrc, and keeps its other settings and comments.
-func SetRegistry(userHome, registry string) error {
+// SetSetting stores a setting in the user's .mcpmrc, and keeps its other settings and comments.
+func SetSetting[T string | bool](userHome, key string, setting T) error {
+	value, _ := jsonedit.Encode(setting) // Encoding these types cannot fail.
 	file := filepath.Join(userHome, RCFile)
 
 	old, err := ReadFile(file, 1<<20)
@@ -20,18 +21,16 @@ func SetRegistry(userHome, registry string) error {
 
 	text, err := input.Text(old)
 	if err == nil && len(bytes.TrimSpace(text)) == 0 {
-		text = []byte("{\n  \"registry\": \"\"\n}\n")
+		text = []byte("{\n  \"" + key + "\": \"\"\n}\n")
 	}
 
 	root, err := jsonedit.Parse(string(text), jsonedit.Terse)
 	if err != nil {
-		return core.Errorf(core.Malformed, "cannot change %s: %v", file, err).WithHint("add \"registry\": %q to it", registry)
+		return core.Errorf(core.Malformed, "cannot change %s: %v", file, err).WithHint("add %q: %s to it", key, value)
 	}
 
-	value, _ := jsonedit.Encode(registry) // Encoding a string cannot fail.
-
-	edited := root.Append("registry", value)
-	if i := root.Index("registry"); i >= 0 {
+	edited := root.Append(key, value)
+	if i := root.Index(key); i >= 0 {
 		edited = root.Replace(map[int][]byte{i: value})
 	}
 

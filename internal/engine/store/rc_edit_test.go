@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 )
 
-func TestSetRegistry(t *testing.T) {
+func TestSetSetting(t *testing.T) {
 	const registry = "https://hub.acme.example"
 
 	for old, kept := range map[string]string{
@@ -24,7 +24,7 @@ func TestSetRegistry(t *testing.T) {
 			}
 		}
 
-		if err := store.SetRegistry(home, registry); err != nil {
+		if err := store.SetSetting(home, "registry", registry); err != nil {
 			t.Fatal(err)
 		}
 

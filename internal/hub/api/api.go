@@ -24,6 +24,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/hub/usage"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -37,6 +38,7 @@ type Config struct {
 	UptimeConfig
 
 	Registry  *registry.Service
+	Usage     *usage.Service
 	Ownership *ownership.Service
 	Search    *search.Service
 	Auth      *auth.Service
@@ -152,6 +154,7 @@ func (s *server) operations(api huma.API) {
 	s.serverRoutes(api)
 	s.publishRoutes(api)
 	s.feedbackRoutes(api)
+	s.usageRoutes(api)
 	s.configRoutes(api)
 	s.mcpmRoutes(api)
 	s.accountRoutes(api)

@@ -37,6 +37,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/security/scans"
 	"github.com/mcphub/mcphub/internal/hub/uptime"
 	"github.com/mcphub/mcphub/internal/hub/uptime/status"
+	"github.com/mcphub/mcphub/internal/hub/usage"
 	"github.com/mcphub/mcphub/internal/hub/web"
 )
 
@@ -70,6 +71,7 @@ type Hub struct {
 	Status     *status.Service
 	Changes    *changelog.Service
 	Health     *health.Monitor
+	Usage      *usage.Service
 	Handler    http.Handler
 
 	cache, searches core.Cache
@@ -77,6 +79,7 @@ type Hub struct {
 	rendering       *limiter.Limiter
 	clientOf        func(*http.Request) string // clientOf returns the address of a caller, also behind a proxy.
 	required        map[string]core.Pinger     // required has the parts without which the hub cannot answer reads.
+	seriesServer    core.Pinger                // seriesServer is nil if the series are in the database.
 	closers         []io.Closer
 }
 
@@ -92,7 +95,7 @@ func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) 
 
 	// Each step uses the services of earlier ones. The order is also that of the checks of a new version.
 	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openSearch, h.seed,
-		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openChanges, h.openAdvisories, h.openUptime, h.openScans, h.openHandler)
+		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openChanges, h.openAdvisories, h.openUptime, h.openScans, h.openUsage, h.openHandler)
 }
 
 func (h *Hub) assemble(ctx context.Context, steps ...func(context.Context) error) (*Hub, error) {
@@ -138,7 +141,10 @@ func (h *Hub) openStorage(ctx context.Context) (err error) {
 	}
 
 	h.closers = append(h.closers, h.Store)
-	h.Series = h.Store
+
+	if err := h.openSeries(); err != nil {
+		return err
+	}
 
 	if h.Blobs, err = OpenBlobs(ctx, c); err != nil {
 		return err
@@ -208,7 +214,7 @@ func (h *Hub) openHandler(ctx context.Context) error {
 
 	h.Health = health.New(health.Config{
 		Settings: c, Instance: h.Instance, Store: h.Store, Blobs: h.Blobs, Registry: h.Registry, Search: h.Search,
-		Jobs: h.Jobs, Required: h.required, Metrics: metrics, Log: h.Log,
+		Jobs: h.Jobs, Required: h.required, Series: h.seriesServer, Metrics: metrics, Log: h.Log,
 	})
 	h.Jobs.AddTask(jobs.Task{Name: "warnings", Run: h.logWarnings, OnWeb: true})
 
@@ -226,6 +232,7 @@ func (h *Hub) openHandler(ctx context.Context) error {
 		BaseURL: c.BaseURL, Prefix: c.Prefix, Version: c.Version, Commit: c.Commit, Mcpm: c.LatestMcpm(), TrustedProxies: c.TrustedProxies,
 		AllowAnonymous: c.AllowAnonymous, RateLimit: c.RateLimit, KeyRateLimit: c.KeyRateLimit, AccessLog: c.AccessLog,
 	}
+	a.Usage = h.Usage
 	a.PagePaths, a.FormPaths = web.Paths()
 	a.OAuth, a.Trusted, a.Notary, a.Advisories, a.Security = h.OAuth, h.Federation, h.Notary, h.Advisories, h.Scans
 	a.Uptime, a.Status, a.Changes = h.Uptime, h.Status, h.Changes

@@ -56,6 +56,10 @@ func (c *Config) complete() error {
 		return core.Errorf(core.Invalid, "unknown playground setting %q: use off, accounts, or everyone", c.Playground)
 	}
 
+	if c.UsageSenders < 1 {
+		return core.Errorf(core.Invalid, "usage-min-senders must be at least 1, not %d", c.UsageSenders)
+	}
+
 	if _, err := core.ParseVisibility(c.Visibility); err != nil {
 		return err
 	}

@@ -18,6 +18,8 @@ type Config struct {
 	Blobs          string   `koanf:"blobs"`
 	Search         string   `koanf:"search"`
 	Vectors        string   `koanf:"vectors"`
+	Series         string   `koanf:"series"`
+	UsageSenders   int      `koanf:"usage-min-senders"`
 	Embedding      string   `koanf:"embedding"`
 	EmbeddingKey   string   `koanf:"embedding-key" secret:"true"`
 	Cache          string   `koanf:"cache"`
@@ -95,6 +97,7 @@ func addStorageFlags(f *pflag.FlagSet) {
 	f.String("blobs", "", "file:///DIR, s3://BUCKET?region=REGION or mem:// (default a directory in DATA)")
 	f.String("search", "", "bleve:DIR, bleve: for in memory, opensearch://HOST:PORT/NAME or elasticsearch://... (default a directory in DATA)")
 	f.String("vectors", "", "local:DIR, local: for in memory, weaviate://HOST:PORT/NAME, or none (default a directory in DATA)")
+	f.String("series", "", "influxdb://HOST:PORT/DATABASE for daily figures (default in the database)")
 	f.String("embedding", "", "URL of an OpenAI-compatible service and its model, https://HOST/v1#MODEL (default built in)")
 	f.String("embedding-key", "", "API key of that service; better in MCPHUB_EMBEDDING_KEY")
 	f.String("cache", "memory:20MiB", "memory:SIZE")
@@ -117,6 +120,7 @@ func addNetworkFlags(f *pflag.FlagSet) {
 
 func addCatalogFlags(f *pflag.FlagSet) {
 	f.String("default-visibility", "public", "who sees new servers, unless their owner chooses otherwise: public, internal, or private")
+	f.Int("usage-min-senders", 5, "addresses that must report a day before pages show its calls; below 3, one can skew them")
 	f.String("playground", "off", "who can run tools on server pages: off, accounts, or everyone")
 	f.Bool("allow-anonymous-publish", false, "development only: publish to "+auth.AnonymousNamespace+" without an account")
 }

@@ -62,6 +62,7 @@ type Config struct {
 	Search   *search.Service
 	Jobs     *jobs.Runner
 	Required map[string]core.Pinger // Required has the parts without which the hub cannot answer reads.
+	Series   core.Pinger            // Series is nil if the time series are in the database.
 	Metrics  *prometheus.Registry
 	Log      *slog.Logger
 }
@@ -99,6 +100,10 @@ func New(c Config) *Monitor {
 
 	if c.Settings.CheckCert {
 		m.checks = append(m.checks, check{"certificate", time.Minute, 5 * time.Second, m.checkCertificate})
+	}
+
+	if c.Series != nil {
+		m.checks = append(m.checks, check{"series", 5 * time.Second, checkEvery, c.Series.Ping})
 	}
 
 	m.metrics = newGauges(m, c.Metrics)

@@ -25,6 +25,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/uptime"
 	"github.com/mcphub/mcphub/internal/hub/uptime/status"
+	"github.com/mcphub/mcphub/internal/hub/usage"
 	"github.com/mcphub/mcphub/internal/hub/web"
 )
 
@@ -66,6 +67,7 @@ func newSite(t testing.TB) *site {
 		BaseURL: base, Prefix: "/tools", Version: "1.2.3", Log: log, Rendering: limiter.New(1)}
 	s.config.Uptime = uptime.New(uptime.Config{Store: store, Series: store, Registry: s.registry, Now: time.Now, Scope: uptime.Off})
 	s.config.Status = status.New(status.Config{Store: store, Registry: s.registry, Uptime: s.config.Uptime, Now: time.Now})
+	s.config.Usage = usage.New(usage.Config{Store: store, Series: store, Registry: s.registry, MinSenders: 5, Now: time.Now, Log: log})
 	s.handler = web.New(s.config)
 
 	return s

@@ -56,6 +56,7 @@ var manualFiles = []struct{ name, lede string }{
 	{"use/tools.md", "Try a server, call its tools from a shell, and check that everything works."},
 	{"use/running.md", "How mcpm starts servers, and how to sign in to remote servers."},
 	{"use/gateway.md", "Use all servers of a project as one MCP server."},
+	{"use/metrics.md", "Find slow, failing, and unused tools, export with OpenTelemetry, and share daily totals."},
 	{"use/assistants.md", "Search for and install servers from a conversation."},
 	{"use/search.md", "Search words, filters, ranking, metadata, and quality."},
 	{"use/health.md", "How the hub checks that servers work: states, incidents, status pages, and SLA reports."},

@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/capability"
+	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/web/describe"
 	"github.com/mcphub/mcphub/internal/hub/web/markdown"
 	"github.com/mcphub/mcphub/internal/hub/web/statuspage"
@@ -37,6 +38,7 @@ type serverView struct {
 	Ways      []describe.Way
 	Host      hostView
 	Readme    markdown.Page
+	Usage     wire.Metrics
 	Hidden    int // Hidden counts the invisible characters in descriptions.
 	Links     linkView
 	History   historyView
@@ -199,18 +201,7 @@ func (s serverPages) server(w http.ResponseWriter, r *http.Request) error {
 			return err
 		}
 	case "metrics":
-		if _, v.Quality, err = s.Registry.Quality(r.Context(), v.Server.ID); err != nil {
-			return err
-		}
-
-		days, err := s.Registry.InstallsByDay(r.Context(), v.Server.ID, view.ChartDays)
-		if err != nil {
-			return err
-		}
-
-		v.Installs = view.NewChart(days, view.ChartDays, s.Now())
-
-		if v.Downloads, err = s.Registry.Downloads(r.Context(), v.Server.ID, view.ChartDays); err != nil {
+		if err := s.loadMetrics(r.Context(), v); err != nil {
 			return err
 		}
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/uptime"
 	"github.com/mcphub/mcphub/internal/hub/uptime/status"
+	"github.com/mcphub/mcphub/internal/hub/usage"
 	"github.com/mcphub/mcphub/internal/hub/web/admin"
 	"github.com/mcphub/mcphub/internal/hub/web/pictures"
 	"github.com/mcphub/mcphub/internal/hub/web/signin"
@@ -45,7 +46,8 @@ type Config struct {
 	Ownership *ownership.Service
 	Search    *search.Service
 	Auth      *auth.Service
-	Changes   *changelog.Service         // Changes may be nil.
+	Changes   *changelog.Service // Changes may be nil.
+	Usage     *usage.Service
 	Cache     core.Cache                 // Cache keeps rendered pages. It may be nil.
 	Searches  core.Cache                 // Searches keeps the expensive pages of results, so that many cheap pages do not evict them. It may be nil.
 	Limiter   core.Limiter               // Limiter bounds guesses of passwords. It may be nil.
@@ -99,7 +101,7 @@ func New(c Config) http.Handler {
 	s := &site{Config: c, directory: registry.NewDirectory(c.Registry), manual: sync.OnceValue(func() *manual { return newManual(c.Prefix) })}
 	s.Site = &view.Site{Config: view.Config{
 		Registry: c.Registry, Search: c.Search, Auth: c.Auth, Cache: c.Cache, Limiter: c.Limiter, Rendering: c.Rendering, Client: c.Client,
-		BaseURL: c.BaseURL, Prefix: c.Prefix, Log: c.Log, Now: c.Now,
+		BaseURL: c.BaseURL, Prefix: c.Prefix, Log: c.Log, Now: c.Now, Usage: c.Usage,
 		UI: &ui.Site{Prefix: c.Prefix, BaseURL: c.BaseURL, Version: c.Version, Assets: static.Load(), Now: c.Now, Icons: c.Pictures.Remote()},
 	}}
 	mux := &listedMux{ServeMux: http.NewServeMux()}

@@ -47,7 +47,7 @@ const suggestTime = 700 * time.Millisecond
 // These are the commands that complete names of servers on the hub, and those that complete installed ones.
 var (
 	anyServer    = strings.Fields("install try info open report follow stats deprecate yank unpublish")
-	lockedServer = strings.Fields("uninstall update run tools call enable disable allow accept test config why outdated export unlink")
+	lockedServer = strings.Fields("uninstall update run tools call enable disable allow accept test config metrics why outdated export unlink")
 )
 
 // completeNames adds completion of server names to commands.

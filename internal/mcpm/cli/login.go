@@ -112,7 +112,7 @@ func (o *loginOptions) remember(ctx context.Context, registry string) error {
 		}
 
 		if answer == 'y' {
-			return store.SetRegistry(o.Env.UserHome, registry)
+			return store.SetSetting(o.Env.UserHome, "registry", registry)
 		}
 	}
 

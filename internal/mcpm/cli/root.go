@@ -32,6 +32,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/link"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/list"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/mcpcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/metricscmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/migratecmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/publish"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/reportcmd"
@@ -238,7 +239,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 	add(groupUse,
 		searchcmd.NewInfo(a), list.NewList(a), list.NewOutdated(a), list.NewWhy(a), list.NewOpen(a),
 		config.NewConfig(a), authcmd.NewAuth(a), hostcmd.NewDisable(a), hostcmd.NewEnable(a), rollback.NewRollback(a),
-		run.NewRun(a), run.NewTest(a), gatewaycmd.NewGateway(a), mcpcmd.New(a, Main),
+		run.NewRun(a), run.NewTest(a), gatewaycmd.NewGateway(a), metricscmd.New(a), mcpcmd.New(a, Main),
 		hostcmd.New(a), migratecmd.New(a), ci.NewCI(a), cache.NewCache(a), exportcmd.NewExport(a),
 	)
 	add(groupSecurity,
@@ -258,6 +259,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 		newLogin(a),
 		newLogout(a),
 		newWhoami(a),
+		metricscmd.NewAnalytics(a),
 		doctor.NewDoctor(a),
 		upgrade.New(a, update),
 		newVersion(a),

@@ -50,7 +50,7 @@ func (s *Pages) mine(w http.ResponseWriter, r *http.Request) error {
 	v.Servers, v.Paging = view.Paged(r, v.Servers) // Paging comes after the alerts, which cover all servers.
 	v.Feedback = v.Feedback[v.Paging.From:v.Paging.To]
 
-	return s.Show(w, r, http.StatusOK, minePage(v, alerts))
+	return s.Show(w, r, http.StatusOK, minePage(v, alerts, s.Usage.Totals(r.Context(), v.Servers)))
 }
 
 // expiresSoon is how long before its end a key is mentioned.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/a-h/templ"
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
@@ -87,6 +88,7 @@ type managedView struct {
 	Versions []*core.Version
 	Installs view.Chart
 	Feedback registry.Feedback
+	Usage    wire.Metrics
 }
 
 func (s *Pages) managed(c *view.ConsoleRequest, target string) (v *managedView, err error) {
@@ -122,6 +124,9 @@ func (s *Pages) manageNamespace(c *view.ConsoleRequest) (templ.Component, error)
 	return namespacePage(c, v), err
 }
 
+// usageDays is how far back the charts of a publisher go.
+const usageDays = 359
+
 func (s *Pages) manageServer(c *view.ConsoleRequest) (templ.Component, error) {
 	srv, err := s.Registry.Managed(c.Ctx, c.Actor, core.MayRead, c.Target())
 	if err != nil {
@@ -136,6 +141,8 @@ func (s *Pages) manageServer(c *view.ConsoleRequest) (templ.Component, error) {
 	}
 
 	v.Server, v.Scope, v.Visibility = srv, srv.Name.Scope(), srv.Visibility()
+
+	v.Usage = s.Usage.Metrics(c.Ctx, srv, usageDays)
 
 	var failed [3]error
 

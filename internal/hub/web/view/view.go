@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/limiter"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/hub/usage"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 )
 
@@ -19,6 +20,7 @@ type Config struct {
 	Registry  *registry.Service
 	Search    *search.Service
 	Auth      *auth.Service
+	Usage     *usage.Service
 	Cache     core.Cache                 // Cache keeps rendered pages. It may be nil.
 	Limiter   core.Limiter               // Limiter bounds guesses of passwords. It may be nil.
 	Rendering *limiter.Limiter           // Rendering bounds how many pages are rendered at once. It may be nil.

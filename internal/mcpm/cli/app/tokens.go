@@ -4,19 +4,18 @@ import (
 	"strconv"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/mcpm/meter"
 )
-
-// toolFrame says how many bytes a model gets for a tool besides its name, description, and schema.
-const toolFrame = 30
 
 // Tokens estimates how many tokens the definitions of tools take in each conversation: one for four bytes. It is 0 if only
 // their names are known.
 func Tokens(all []core.Capability) int {
-	bytes, known := 0, false
+	tools, bytes, known := 0, 0, false
 
 	for _, c := range all {
 		if c.Type == core.Tool {
-			bytes += len(c.Name) + len(c.Description) + len(c.Schema) + toolFrame
+			tools++
+			bytes += len(c.Name) + len(c.Description) + len(c.Schema)
 			known = known || c.Description != "" || len(c.Schema) > 0
 		}
 	}
@@ -25,7 +24,7 @@ func Tokens(all []core.Capability) int {
 		return 0
 	}
 
-	return (bytes + 3) / 4
+	return meter.DefinitionTokens(tools, bytes)
 }
 
 // TokensText returns ", about 1,200 tokens" with two digits that count, or "" for 0.

@@ -22,12 +22,13 @@ func (o *doctorOptions) told(context.Context) []finding {
 
 	what := "the header " + wire.CommandHeader +
 		": install when you install a server, so that the hub can count installs; and the version and platform if it does not start"
+
+	state := "on (" + from + "): mcpm sends " + what + ". To disable it, set MCPM_ANALYTICS=false"
 	if !s.Analytics {
-		return append(out, finding{Name: "analytics", Status: fine,
-			Text: "off (" + from + "): mcpm sends no usage data. If you set MCPM_ANALYTICS=true, or \"analytics\": true in ~/.mcpmrc, it sends " + what}, newest)
+		state = "off (" + from + "): mcpm sends no usage data. If you set MCPM_ANALYTICS=true, or \"analytics\": true in ~/.mcpmrc, it sends " + what
 	}
 
-	return append(out, finding{
-		Name: "analytics", Status: fine, Text: "on (" + from + "): mcpm sends " + what + ". To disable it, set MCPM_ANALYTICS=false",
-	}, newest)
+	out = append(out, finding{Name: "analytics", Status: fine, Text: state})
+
+	return append(append(out, o.toldAboutCalls(s)...), newest)
 }

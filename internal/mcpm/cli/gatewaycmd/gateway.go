@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/allow"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/metricscmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
 	"github.com/mcphub/mcphub/internal/mcpm/gateway"
 	"github.com/spf13/cobra"
@@ -32,6 +33,7 @@ type gatewayOptions struct {
 	shared    []string
 	group     string
 	args      []string
+	meters    *metricscmd.Meters
 }
 
 // NewGateway makes mcpm gateway.
@@ -82,6 +84,13 @@ func (o *gatewayOptions) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
+	if o.meters, err = metricscmd.Start(ctx, o.App); err != nil {
+		return err
+	}
+	defer o.meters.Close()
+
+	o.meters.HTTP = o.listen != ""
 
 	g := &gateway.Gateway{Version: app.Version, Log: o.IO.Err, Idle: o.idle}
 	g.SetMembers(m.now)

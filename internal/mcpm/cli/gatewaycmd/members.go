@@ -155,9 +155,14 @@ func (m *members) Rules(p store.Project, name core.Name, locked *store.Locked) r
 func (m *members) Opener(memory *roster.Memory) func(context.Context) (*transport.Conn, error) {
 	if m.shared != nil && !m.shared[memory.Name] {
 		return func(ctx context.Context) (*transport.Conn, error) {
-			c, g, err := m.open(ctx, memory)
-			if err == nil && g != nil {
-				g.Conn(ctx, c)
+			in, s, g, err := m.launch(ctx, memory)
+			if err != nil {
+				return nil, err
+			}
+
+			c, err := m.guards.Open(ctx, in, s, g, m.o.IO.Err)
+			if err == nil {
+				m.o.meters.Conn(ctx, in, s, g, c)
 			}
 
 			return c, err
@@ -168,39 +173,39 @@ func (m *members) Opener(memory *roster.Memory) func(context.Context) (*transpor
 
 	one := m.once[key]
 	if one == nil {
-		one = &gateway.Shared{Version: app.Version, Open: func() (*transport.Conn, error) {
-			c, _, err := m.open(m.ctx, memory)
-			return c, err
-		}}
+		one = &gateway.Shared{Version: app.Version, Open: func() (*transport.Conn, error) { return m.open(m.ctx, memory) }}
 		m.once[key] = one
 	}
 
 	return func(ctx context.Context) (*transport.Conn, error) {
-		_, _, g, err := m.launch(ctx, memory) // Each client has its own guard.
+		in, s, g, err := m.launch(ctx, memory) // Each client has its own guard.
 		if err != nil {
 			return nil, err
 		}
 
 		c, err := one.Join(ctx)
-		if err == nil && g != nil {
-			g.Shared()
-			g.Conn(ctx, c)
+		if err != nil {
+			return nil, err
 		}
 
-		return c, err
+		if g != nil {
+			g.Shared()
+		}
+
+		m.o.meters.Conn(ctx, in, s, g, c)
+
+		return c, nil
 	}
 }
 
 // open starts a local server or connects to a remote one. The guard is not in front of it yet.
-func (m *members) open(ctx context.Context, memory *roster.Memory) (*transport.Conn, *guardcmd.Guard, error) {
+func (m *members) open(ctx context.Context, memory *roster.Memory) (*transport.Conn, error) {
 	in, s, g, err := m.launch(ctx, memory)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 
-	c, err := m.guards.Open(ctx, in, s, g, m.o.IO.Err)
-
-	return c, g, err
+	return m.guards.Open(ctx, in, s, g, m.o.IO.Err)
 }
 
 // launch prepares the start of a server and its guard, which is nil if it is disabled.

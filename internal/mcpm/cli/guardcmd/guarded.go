@@ -22,6 +22,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/guard"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
+	"github.com/mcphub/mcphub/internal/mcpm/meter"
 )
 
 // Guards creates the guards of one command, which share their secrets.
@@ -220,8 +221,8 @@ func (g *Guard) Log(w io.Writer) io.Writer {
 const drainTime = 2 * time.Second
 
 // Files puts the guard between the files of mcpm and those that the server gets instead. stop must end the server.
-// finish forwards the rest when the server has exited.
-func (g *Guard) Files(files [3]*os.File, stop func()) (server [3]*os.File, finish func(), err error) {
+// finish forwards the rest when the server has exited. measured watches the side of the server, and may be nil.
+func (g *Guard) Files(files [3]*os.File, measured *meter.Session, stop func()) (server [3]*os.File, finish func(), err error) {
 	var ends [6]*os.File
 	for i := 0; i < len(ends) && err == nil; i += 2 {
 		ends[i], ends[i+1], err = os.Pipe()
@@ -250,12 +251,13 @@ func (g *Guard) Files(files [3]*os.File, stop func()) (server [3]*os.File, finis
 	var passed sync.WaitGroup
 
 	go func() {
-		_ = stands.Up(files[0], toServer) // If the server stops reading, its end is noticed elsewhere.
-		_ = toServer.Close()
+		requests := measured.Requests(toServer)
+		_ = stands.Up(files[0], requests) // If the server stops reading, its end is noticed elsewhere.
+		_ = requests.Close()
 	}()
 
 	passed.Go(func() {
-		_ = stands.Down(fromServer, files[1])
+		_ = stands.Down(measured.Responses(fromServer), files[1])
 		_ = fromServer.Close() // A server that continues without a client fails at its next write.
 	})
 
@@ -282,6 +284,7 @@ func (g *Guard) Files(files [3]*os.File, stop func()) (server [3]*os.File, finis
 		}
 
 		stands.ServerEnded()
+		measured.Close()
 		closeAll(toServer, said)
 	}, nil
 }

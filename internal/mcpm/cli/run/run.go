@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/guardcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/metricscmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
 	"github.com/spf13/cobra"
@@ -177,15 +178,17 @@ func (o *runOptions) start(used, ctx context.Context, in *launcher.Installed) er
 		g.Confined(o.Launcher().Supervise(in, l))
 	}
 
-	files := o.Files
-
-	if g != nil {
-		var finish func()
-		if files, finish, err = g.Files(o.Files, abort); err != nil {
-			return err
-		}
-		defer finish()
+	meters, err := metricscmd.Start(ctx, o.App)
+	if err != nil {
+		return err
 	}
+	defer meters.Close()
+
+	files, finish, err := meters.Files(in, l.Server, g, func() bool { return used.Err() == nil && ctx.Err() == nil }, abort)
+	if err != nil {
+		return err
+	}
+	defer finish()
 
 	if l.Server.Remote() && l.Server.Command == "" {
 		if len(o.extra) > 0 {

@@ -1,0 +1,29 @@
+package store
+
+// UsageScope is the value of analyticsScope with which the user agrees to send daily totals of calls.
+const UsageScope = "usage"
+
+// Measuring has the settings for the measurement of calls.
+type Measuring struct {
+	NoMetrics      bool   // NoMetrics means that no figures are kept on this machine.
+	OTLPEndpoint   string // OTLPEndpoint is the address of an OpenTelemetry collector, None, or "".
+	AnalyticsScope string
+}
+
+// SharesUsage reports whether the user agreed to send daily totals. The setting analytics alone only covers installs.
+func (s *Settings) SharesUsage() bool { return s.Analytics && s.AnalyticsScope == UsageScope }
+
+func (m *Measuring) setMeasuring(key, value, from string) (err error) {
+	switch key {
+	case "metrics":
+		m.NoMetrics = value == "false" || value == "0"
+		return OneOf(value, from, key, "true", "false", "1", "0")
+	case "analyticsScope":
+		m.AnalyticsScope = value
+		return OneOf(value, from, key, "installs", UsageScope)
+	}
+
+	m.OTLPEndpoint, err = address(value, from, key)
+
+	return err
+}

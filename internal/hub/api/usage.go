@@ -1,0 +1,49 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/usage"
+)
+
+func (s *server) usageRoutes(api huma.API) {
+	report := operation("servers", "reportUsage", "POST /api/v1/servers/{id}/usage", "Report daily totals",
+		"Takes the totals of one machine, which mcpm sends for users who agreed to it. It needs no account, and is safe to repeat. "+
+			"All machines behind one address count as one sender.")
+	report.DefaultStatus, report.MaxBodyBytes = http.StatusNoContent, 256<<10
+	register(s, api, report, s.reportUsage)
+
+	register(s, api, operation("servers", "getMetrics", "GET /api/v1/servers/{id}/metrics", "Get times and error rates",
+		"Returns how the tools of a server work for the users who report it, once enough of them do."), s.getMetrics)
+}
+
+type usageIn struct {
+	ServerRef
+	Body wire.UsageReport
+}
+
+func (s *server) reportUsage(ctx context.Context, in *usageIn) (*struct{}, error) {
+	if a := s.Limiter.Allow(ctx, "usage:"+usage.Sender(core.ClientOf(ctx).Address), usage.ReportRate); !a.OK {
+		return nil, s.tooMany(ctx, "reports from your address", a)
+	}
+
+	return nil, s.Usage.Report(ctx, in.ID, in.Body)
+}
+
+type metricsIn struct {
+	ServerRef
+	Days int `query:"days" minimum:"1" maximum:"366" default:"90" doc:"Number of days with their own figures, up to yesterday."`
+}
+
+func (s *server) getMetrics(ctx context.Context, in *metricsIn) (*jsonOut[wire.Metrics], error) {
+	srv, err := s.Registry.Server(ctx, in.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	return &jsonOut[wire.Metrics]{Body: s.Usage.Metrics(ctx, srv, in.Days)}, nil
+}

@@ -1,0 +1,34 @@
+package app
+
+import (
+	"context"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub/backend/influx"
+	"github.com/mcphub/mcphub/internal/hub/usage"
+)
+
+// openSeries chooses the store of daily figures.
+func (h *Hub) openSeries() error {
+	address := h.Config.Series
+
+	switch scheme, _, _ := strings.Cut(address, ":"); scheme {
+	case "":
+		h.Series = h.Store
+		return nil
+	case "influxdb", "influxdbs":
+		s, err := influx.Open(address, OperatorClient(h.Config, influx.WriteTimeout))
+		h.Series, h.seriesServer = s, s
+
+		return err
+	}
+
+	return noBackend("series", address, influx.Form)
+}
+
+func (h *Hub) openUsage(context.Context) error {
+	h.Usage = usage.New(usage.Config{Store: h.Store, Series: h.Series, Registry: h.Registry, MinSenders: h.Config.UsageSenders, Now: Now, Log: h.Log})
+	h.Usage.AddJobs(h.Jobs)
+
+	return nil
+}

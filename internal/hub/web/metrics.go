@@ -1,0 +1,24 @@
+package web
+
+import (
+	"context"
+
+	"github.com/mcphub/mcphub/internal/hub/web/view"
+)
+
+// loadMetrics reads what the tab Metrics shows.
+func (s serverPages) loadMetrics(ctx context.Context, v *serverView) (err error) {
+	if _, v.Quality, err = s.Registry.Quality(ctx, v.Server.ID); err != nil {
+		return err
+	}
+
+	days, err := s.Registry.InstallsByDay(ctx, v.Server.ID, view.ChartDays)
+	if err != nil {
+		return err
+	}
+
+	v.Installs, v.Usage = view.NewChart(days, view.ChartDays, s.Now()), s.Usage.Metrics(ctx, v.Server, view.ChartDays)
+	v.Downloads, err = s.Registry.Downloads(ctx, v.Server.ID, view.ChartDays)
+
+	return err
+}

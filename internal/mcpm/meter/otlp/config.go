@@ -1,0 +1,193 @@
+// Package otlp exports spans and metrics of MCP requests to an OpenTelemetry collector, by the semantic conventions for MCP. It
+// writes OTLP/HTTP with JSON itself, because the SDK would add 8 MB to mcpm.
+package otlp
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/input"
+)
+
+const prefix = "OTEL_EXPORTER_OTLP_"
+
+// Config says what is exported where.
+type Config struct {
+	traces, metrics *destination // A signal that is off has no destination.
+	resource        map[string]string
+	ratio           float64 // ratio is the share of traces that is sampled.
+	followParent    bool
+	delta           bool
+}
+
+// destination is where one signal goes.
+type destination struct {
+	url     string
+	headers map[string]string
+	gzip    bool
+	every   time.Duration
+	client  *http.Client
+}
+
+type environment func(string) string
+
+// Read reads the standard variables of OpenTelemetry. endpoint applies if they name none. It returns nil if nothing is exported.
+func Read(getenv func(string) string, endpoint, version string) (c *Config, err error) {
+	env := environment(func(name string) string { return input.Pasted(getenv(name)) })
+	if strings.EqualFold(env("OTEL_SDK_DISABLED"), "true") {
+		return nil, nil
+	}
+
+	c = &Config{delta: slices.Contains([]string{"delta", "lowmemory"}, strings.ToLower(env(prefix+"METRICS_TEMPORALITY_PREFERENCE")))}
+	if c.traces, err = env.destination("TRACES", endpoint, millis(env("OTEL_BSP_SCHEDULE_DELAY"), 5*time.Second)); err != nil {
+		return nil, err
+	}
+
+	if c.metrics, err = env.destination("METRICS", endpoint, millis(env("OTEL_METRIC_EXPORT_INTERVAL"), time.Minute)); err != nil {
+		return nil, err
+	}
+
+	if c.traces == nil && c.metrics == nil {
+		return nil, nil
+	}
+
+	c.resource = pairs(env("OTEL_RESOURCE_ATTRIBUTES"))
+	c.resource["service.name"] = cmp.Or(env("OTEL_SERVICE_NAME"), c.resource["service.name"], "mcpm")
+	c.resource["service.version"] = cmp.Or(c.resource["service.version"], version)
+	c.ratio, c.followParent = env.sampler()
+
+	return c, nil
+}
+
+// Addresses returns where the signals go, without the parts that can hold a secret.
+func (c *Config) Addresses() (addresses []string) {
+	for _, d := range []*destination{c.traces, c.metrics} {
+		if d != nil {
+			addresses = append(addresses, d.String())
+		}
+	}
+
+	return addresses
+}
+
+func (d *destination) String() string {
+	u, _ := url.Parse(d.url) // It was checked.
+	return u.Scheme + "://" + u.Host + u.Path
+}
+
+func (env environment) destination(signal, endpoint string, every time.Duration) (*destination, error) {
+	option := func(name string) string { return cmp.Or(env(prefix+signal+"_"+name), env(prefix+name)) }
+
+	address := env(prefix + signal + "_ENDPOINT")
+	if base := cmp.Or(env(prefix+"ENDPOINT"), endpoint); address == "" && base != "" {
+		address = strings.TrimRight(base, "/") + "/v1/" + strings.ToLower(signal)
+	}
+
+	if exporters := env("OTEL_" + signal + "_EXPORTER"); address == "" || (exporters != "" && !strings.Contains(exporters, "otlp")) {
+		return nil, nil
+	}
+
+	if option("PROTOCOL") == "grpc" {
+		return nil, core.Errorf(core.Invalid, "mcpm cannot export with gRPC").
+			WithHint("set %sPROTOCOL=http/json, and use the collector's port for HTTP, usually 4318", prefix)
+	}
+
+	if u, err := url.Parse(address); err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
+		return nil, core.Errorf(core.Invalid, "the address of the collector must start with http:// or https://").
+			WithHint("set %sENDPOINT=http://localhost:4318", prefix)
+	}
+
+	secure, err := tlsConfig(option("CERTIFICATE"), option("CLIENT_CERTIFICATE"), option("CLIENT_KEY"))
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "cannot read a certificate for the collector: %v", err).WithHint("check %sCERTIFICATE and %[1]sCLIENT_*", prefix)
+	}
+
+	return &destination{
+		url: address, headers: pairs(option("HEADERS")), gzip: option("COMPRESSION") == "gzip", every: every,
+		client: &http.Client{
+			Timeout:       millis(option("TIMEOUT"), 10*time.Second),
+			Transport:     &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: secure, IdleConnTimeout: time.Minute},
+			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // The headers hold keys.
+		},
+	}, nil
+}
+
+func tlsConfig(authority, certificate, key string) (*tls.Config, error) {
+	c := &tls.Config{}
+
+	if authority != "" {
+		data, err := os.ReadFile(authority)
+		if err == nil {
+			data, err = input.Text(data)
+		}
+
+		if err != nil {
+			return nil, err
+		}
+
+		if c.RootCAs = x509.NewCertPool(); !c.RootCAs.AppendCertsFromPEM(data) {
+			return nil, core.Errorf(core.Invalid, "%s has no certificate in the PEM format", authority)
+		}
+	}
+
+	if certificate == "" {
+		return c, nil
+	}
+
+	pair, err := tls.LoadX509KeyPair(certificate, key)
+	c.Certificates = []tls.Certificate{pair}
+
+	return c, err
+}
+
+// millis returns the default for an invalid value, as the specification demands.
+func millis(text string, standard time.Duration) time.Duration {
+	n, err := strconv.ParseInt(text, 10, 32)
+	if err != nil || n <= 0 {
+		return standard
+	}
+
+	return time.Duration(n) * time.Millisecond
+}
+
+func (env environment) sampler() (ratio float64, followParent bool) {
+	name, followParent := strings.CutPrefix(strings.ToLower(env("OTEL_TRACES_SAMPLER")), "parentbased_")
+
+	switch name {
+	case "always_on":
+		return 1, followParent
+	case "always_off":
+		return 0, followParent
+	case "traceidratio":
+		if ratio, err := strconv.ParseFloat(env("OTEL_TRACES_SAMPLER_ARG"), 64); err == nil && ratio >= 0 && ratio <= 1 {
+			return ratio, followParent
+		}
+
+		return 1, followParent
+	}
+
+	return 1, true
+}
+
+// pairs reads a list such as "a=1,b=x%20y".
+func pairs(list string) map[string]string {
+	out := map[string]string{}
+
+	for pair := range strings.SplitSeq(list, ",") {
+		key, value, found := strings.Cut(pair, "=")
+		if decoded, err := url.PathUnescape(strings.TrimSpace(value)); err == nil && found && strings.TrimSpace(key) != "" {
+			out[strings.TrimSpace(key)] = decoded
+		}
+	}
+
+	return out
+}
