@@ -21,8 +21,8 @@ func cmdAddress(ts *testscript.TestScript, _ bool, args []string) {
 }
 
 // "readme" runs the first commands of README.md, with the mcpm that the tests have built in place of the one that the first
-// command builds.
-func cmdReadme(ts *testscript.TestScript, _ bool, _ []string) {
+// command builds. An argument names another program for it.
+func cmdReadme(ts *testscript.TestScript, _ bool, args []string) {
 	text, err := os.ReadFile("../README.md")
 	ts.Check(err)
 
@@ -37,6 +37,6 @@ func cmdReadme(ts *testscript.TestScript, _ bool, _ []string) {
 			words = append(words, "--yes") // There is no terminal.
 		}
 
-		ts.Check(ts.Exec(words[0], words[1:]...))
+		ts.Check(ts.Exec(append(args, words[0])[0], words[1:]...))
 	}
 }
