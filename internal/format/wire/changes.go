@@ -25,21 +25,21 @@ type Change struct {
 
 // ChangeRecord has what changed in a server at one time.
 type ChangeRecord struct {
-	ID      string    `json:"id" doc:"Identifies the record."`
+	ID      string    `json:"id" doc:"Identifies the record." example:"0198f000-0000-7000-8000-000000000001"`
 	Server  string    `json:"server" doc:"The name of the server." example:"@acme/postgres"`
 	At      time.Time `json:"at" doc:"When the version was published, or the hub noticed the change."`
 	From    string    `json:"from,omitempty" doc:"The version before. It is missing if a remote server changed without a new version." example:"1.2.0"`
 	Version string    `json:"version" doc:"The version that has the changes." example:"1.3.0"`
 	Class   string    `json:"class" enum:"harmless,breaking,risky" doc:"The class of the most important change." example:"breaking"`
 	Changes []Change  `json:"changes" doc:"The changes, the most important first."`
-	More    int       `json:"more,omitempty" doc:"The number of further changes that were not stored."`
+	More    int       `json:"more,omitempty" doc:"The number of further changes that were not stored." example:"3"`
 	Unknown bool      `json:"toolsUnknown,omitempty" doc:"Whether tools could not be compared, because a version does not list them."`
 }
 
 // ChangeList is a page of the history of a server.
 type ChangeList struct {
 	Records    []ChangeRecord `json:"records" doc:"The newest comes first."`
-	NextCursor string         `json:"nextCursor,omitempty" doc:"The cursor of the next page. It is missing on the last page."`
+	NextCursor string         `json:"nextCursor,omitempty" doc:"The cursor of the next page. It is missing on the last page." example:"eyJLZXkiOiI0NzExIn0"`
 }
 
 // Changes returns the first page of the history of a server.

@@ -9,6 +9,10 @@ import (
 )
 
 func (s *server) changeRoutes(api huma.API) {
+	if s.Changes == nil {
+		return
+	}
+
 	register(s, api, operation("servers", "listChanges", "GET /api/v1/servers/{id}/changes", "List the changes of a server",
 		"Returns what each version changed, and what a remote server changed between versions, as harmless, breaking, or risky."), s.listChanges)
 }

@@ -19,39 +19,39 @@ func (s *server) notificationRoutes(api huma.API) {
 	}
 
 	register(s, api, op("listSubscriptions", "GET /api/v1/subscriptions", "List what you follow",
-		"Requires an access token, like all operations about notifications."), asActor(s.listSubscriptions))
+		"Requires an access token, like all operations about notifications."), personal(s, s.listSubscriptions))
 
 	create := op("subscribe", "POST /api/v1/subscriptions", "Follow a server, a namespace, or the hub",
 		"Replaces the subscription with the same target and webhook.", http.StatusConflict)
 	create.DefaultStatus = http.StatusCreated
-	register(s, api, create, asActor(s.subscribe))
+	register(s, api, create, personal(s, s.subscribe))
 
 	register(s, api, op("unsubscribe", "DELETE /api/v1/subscriptions/{subscription}", "Remove a subscription",
-		"Deliveries that still wait are not sent."), asActor(s.unsubscribe))
+		"Deliveries that still wait are not sent."), personal(s, s.unsubscribe))
 	register(s, api, op("redeliver", "POST /api/v1/subscriptions/{subscription}/deliveries", "Call a webhook",
-		"Queues a notification of the log again, or a test."), asActor(s.redeliver))
+		"Queues a notification of the log again, or a test."), personal(s, s.redeliver))
 	register(s, api, op("listDeliveries", "GET /api/v1/deliveries", "List the calls of your webhooks",
-		"Returns the log of the last 30 days, the newest first."), asActor(s.listDeliveries))
+		"Returns the log of the last 30 days, the newest first."), personal(s, s.listDeliveries))
 	register(s, api, op("listNotifications", "GET /api/v1/notifications", "Read your inbox",
-		"Returns the notifications of the last 90 days, the newest first."), asActor(s.listNotifications))
+		"Returns the notifications of the last 90 days, the newest first."), personal(s, s.listNotifications))
 	register(s, api, op("markNotificationsRead", "POST /api/v1/notifications/read", "Mark notifications as read",
-		"Marks those that arrived until a time."), asActor(s.markRead))
+		"Marks those that arrived until a time."), personal(s, s.markRead))
 	register(s, api, op("getNotificationSettings", "GET /api/v1/notifications/settings", "Get your settings for notifications",
-		"Returns the muted topics, and the address of your feed."), asActor(s.notificationSettings))
+		"Returns the muted topics, and the address of your feed."), personal(s, s.notificationSettings))
 	register(s, api, op("setNotificationSettings", "PATCH /api/v1/notifications/settings", "Change your settings for notifications",
-		"Changes the fields that are given.", http.StatusConflict), asActor(s.setNotificationSettings))
+		"Changes the fields that are given.", http.StatusConflict), personal(s, s.setNotificationSettings))
 }
 
-// asActor makes a handler of a function that needs the caller.
-func asActor[I, O any](fn func(context.Context, core.Actor, *I) (*O, error)) func(context.Context, *I) (*O, error) {
-	return func(ctx context.Context, in *I) (*O, error) {
+// personal makes a handler of a function about the caller's notifications.
+func personal[I, O any](s *server, fn func(context.Context, core.Actor, *I) (*O, error)) func(context.Context, *I) (*O, error) {
+	return scanning(s, func(ctx context.Context, in *I) (*O, error) {
 		actor, err := actorOf(ctx)
 		if err != nil {
 			return nil, err
 		}
 
 		return fn(ctx, actor, in)
-	}
+	})
 }
 
 func subscriptionOf(sub alerts.Subscription) wire.Subscription {
@@ -122,7 +122,7 @@ func (s *server) redeliver(ctx context.Context, actor core.Actor, in *redeliverI
 // DeliveryList is a page of the log of webhooks.
 type DeliveryList struct {
 	Deliveries []alerts.Delivery `json:"deliveries" doc:"The newest comes first."`
-	NextCursor string            `json:"nextCursor,omitempty" doc:"The cursor of the next page. It is missing on the last page."`
+	NextCursor string            `json:"nextCursor,omitempty" doc:"The cursor of the next page. It is missing on the last page." example:"eyJLZXkiOiI0NzExIn0"`
 }
 
 func (s *server) listDeliveries(ctx context.Context, actor core.Actor, in *RowPage) (*jsonOut[DeliveryList], error) {
@@ -145,8 +145,8 @@ type Notification struct {
 // NotificationList is a page of an inbox.
 type NotificationList struct {
 	Notifications []Notification `json:"notifications" doc:"The newest comes first."`
-	Unread        int            `json:"unread" doc:"The number of unread notifications on all pages."`
-	NextCursor    string         `json:"nextCursor,omitempty" doc:"The cursor of the next page. It is missing on the last page."`
+	Unread        int            `json:"unread" doc:"The number of unread notifications on all pages." example:"3"`
+	NextCursor    string         `json:"nextCursor,omitempty" doc:"The cursor of the next page. It is missing on the last page." example:"eyJLZXkiOiI0NzExIn0"`
 }
 
 func (s *server) listNotifications(ctx context.Context, actor core.Actor, in *RowPage) (*jsonOut[NotificationList], error) {
@@ -189,7 +189,7 @@ func (s *server) notificationSettings(ctx context.Context, actor core.Actor, _ *
 
 // NotificationChoices changes NotificationSettings.
 type NotificationChoices struct {
-	Muted []string `json:"muted,omitzero" required:"false" maxItems:"20" doc:"Replaces the muted topics: outages, errors, changes, keys, and jobs."`
+	Muted []string `json:"muted,omitzero" required:"false" maxItems:"20" doc:"Replaces the muted topics: outages, errors, changes, keys, and jobs." example:"[\"errors\"]"`
 	Feed  *bool    `json:"feed,omitempty" doc:"With true, the feed gets a new address. With false, it is removed."`
 }
 

@@ -179,7 +179,7 @@ func TestSecretsNeedSomebody(t *testing.T) {
 
 			n++
 			target := inPath.ReplaceAllStringFunc(path, func(p string) string {
-				if path == "/api/v1/keys/{id}" {
+				if path == "/api/v1/keys/{id}" || p == "{subscription}" {
 					return "0198f000-0000-7000-8000-000000000001"
 				}
 

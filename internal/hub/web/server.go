@@ -25,35 +25,36 @@ import (
 // serverView is everything the pages of one server show.
 type serverView struct {
 	*ui.Frame
-	Server    *core.Server
-	Version   *core.Version
-	Manifest  *manifest.Manifest
-	Count     int
-	Versions  []*core.Version // Versions is only set on pages that list versions. The newest comes first, or the highest for a mirrored server.
-	Exact     bool            // Exact reports whether the address names the version.
-	Tab       string
-	Base      string // Base is the path of the overview.
-	Asks      []describe.Ask
-	Inputs    []describe.Input
-	Ways      []describe.Way
-	Host      hostView
-	Readme    markdown.Page
-	Usage     wire.Metrics
-	Hidden    int // Hidden counts the invisible characters in descriptions.
-	Links     linkView
-	History   historyView
-	Related   []*core.Server
-	Also      []*core.Server // Also has the entries of other catalogs for the same package.
-	Find      string         // Find filters the list of tools.
-	Quality   core.Quality
-	Installs  view.Chart
-	Build     *core.Build // Build is nil unless a trusted publisher uploaded the version.
-	Scan      *scanView   // Scan is nil on a hub without scans.
-	Score     *scanView   // Score is the scan of the latest version, for the overview.
-	Activity  *statuspage.Activity
-	Downloads int64
-	Playable  bool   // Playable reports whether visitors can try the tools.
-	Declined  string // Declined says why they cannot, unless the playground is off.
+	Server     *core.Server
+	Version    *core.Version
+	Manifest   *manifest.Manifest
+	Count      int
+	Versions   []*core.Version // Versions is only set on pages that list versions. The newest comes first, or the highest for a mirrored server.
+	Exact      bool            // Exact reports whether the address names the version.
+	Tab        string
+	Base       string // Base is the path of the overview.
+	Asks       []describe.Ask
+	Inputs     []describe.Input
+	Ways       []describe.Way
+	Host       hostView
+	Readme     markdown.Page
+	Usage      wire.Metrics
+	Hidden     int // Hidden counts the invisible characters in descriptions.
+	Links      linkView
+	History    historyView
+	Related    []*core.Server
+	Also       []*core.Server // Also has the entries of other catalogs for the same package.
+	Find       string         // Find filters the list of tools.
+	Quality    core.Quality
+	Installs   view.Chart
+	Build      *core.Build // Build is nil unless a trusted publisher uploaded the version.
+	Scan       *scanView   // Scan is nil on a hub without scans.
+	Score      *scanView   // Score is the scan of the latest version, for the overview.
+	Activity   *statuspage.Activity
+	Downloads  int64
+	Playable   bool   // Playable reports whether visitors can try the tools.
+	Followable bool   // Followable reports whether the hub sends notifications.
+	Declined   string // Declined says why they cannot, unless the playground is off.
 }
 
 // linkView has the dependencies and the dependents of a version.
@@ -101,7 +102,7 @@ func (s serverPages) load(w http.ResponseWriter, r *http.Request) (*serverView, 
 		return nil, s.Redirect(w, http.StatusMovedPermanently, target)
 	}
 
-	v := &serverView{Server: srv, Base: ui.ServerPath(srv.Name), Tab: r.PathValue("tab")}
+	v := &serverView{Server: srv, Base: ui.ServerPath(srv.Name), Tab: r.PathValue("tab"), Followable: s.Security != nil}
 
 	number := r.PathValue("version")
 	if v.Exact = number != ""; !v.Exact {

@@ -84,10 +84,10 @@ type Alert struct {
 	ID       string    `json:"id" doc:"Stays the same if the notification is delivered again." example:"4711"`
 	Kind     string    `json:"kind" doc:"What happened, such as advisory, outage, version, or risky-change." example:"outage"`
 	At       time.Time `json:"at" doc:"When it happened."`
-	ServerID string    `json:"serverId,omitempty" doc:"The ID of the server that it is about, if any."`
+	ServerID string    `json:"serverId,omitempty" doc:"The ID of the server that it is about, if any." example:"0198f000-0000-7000-8000-000000000001"`
 	Server   string    `json:"server,omitempty" doc:"The name of that server." example:"@acme/postgres"`
 	Title    string    `json:"title" doc:"One line for people." example:"@acme/postgres is down"`
-	Text     string    `json:"text,omitempty" doc:"The details, as plain text."`
+	Text     string    `json:"text,omitempty" doc:"The details, as plain text." example:"It answers 502."`
 	Path     string    `json:"path" doc:"The path of a page of the hub with details." example:"/servers/@acme/postgres/activity"`
 	Within   string    `json:"within,omitempty" doc:"The namespace or server in which the receiver needs a role." example:"acme"`
 }

@@ -37,7 +37,7 @@ type Attempt struct {
 // Delivery is the log of one alert for one webhook.
 type Delivery struct {
 	Alert        Alert     `json:"notification" doc:"What was sent."`
-	Subscription string    `json:"subscription" doc:"The ID of the subscription."`
+	Subscription string    `json:"subscription" doc:"The ID of the subscription." example:"0198f000-0000-7000-8000-000000000001"`
 	Webhook      string    `json:"webhook" doc:"The host of the webhook." example:"hooks.example.com"`
 	State        string    `json:"state" enum:"delivered,retrying,failed" doc:"The result so far." example:"retrying"`
 	Attempts     []Attempt `json:"attempts" doc:"The attempts, the oldest first."`

@@ -43,8 +43,8 @@ func (s *Service) preferencesOf(ctx context.Context, accountID string) (*core.Ro
 
 // Settings are the choices of a person next to their subscriptions.
 type Settings struct {
-	Muted []string `json:"muted" doc:"The topics about your own servers, keys, and hub for which you get no email."`
-	Feed  string   `json:"feed,omitempty" doc:"The secret address of the feed of your inbox, if you have one."`
+	Muted []string `json:"muted" doc:"The topics about your own servers, keys, and hub for which you get no email." example:"[\"errors\"]"`
+	Feed  string   `json:"feed,omitempty" doc:"The secret address of the feed of your inbox, if you have one." example:"https://hub.example/feeds/inbox.atom?key=SECRET"`
 }
 
 // Settings returns those of the actor.

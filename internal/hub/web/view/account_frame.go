@@ -58,7 +58,7 @@ type AccountView struct {
 func (s *Site) NewAccountView(w http.ResponseWriter, r *http.Request, tab, title string) (*AccountView, core.Actor, error) {
 	actor, err := SignedIn(r)
 	if err != nil {
-		next := r.URL.Path
+		next := r.URL.RequestURI()
 		if r.Method != http.MethodGet {
 			next = "/account"
 		}
