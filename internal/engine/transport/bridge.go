@@ -76,6 +76,10 @@ func (b *Bridge) Run(ctx context.Context) error {
 		return nil
 	}
 
+	if e, ok := errors.AsType[*core.Error](err); ok && e.Kind == core.Unavailable {
+		e.Message = withOutage(b.Server, e.Message)
+	}
+
 	return err
 }
 
@@ -220,7 +224,7 @@ func (b *Bridge) failAll(text string) {
 		ids = append(ids, id)
 	}
 	b.mu.Unlock()
-	b.failRequests(ids, text)
+	b.failInOutage(ids, text)
 }
 
 // logOnce logs a line, unless the same one was logged before.

@@ -21,6 +21,7 @@ type Conn struct {
 	Mask        func(string) string // Mask removes secrets from the result of Explain. It may be nil.
 	OwnRequests string              // OwnRequests is the prefix of the IDs of requests in Out that come from mcpm. It may be empty.
 
+	remote   *Server // remote is nil for a local server.
 	stderr   *tailWriter
 	exit     func() string
 	stop     func()
@@ -30,7 +31,7 @@ type Conn struct {
 
 // Branch returns a connection to the same server through other streams. stop ends it and is called once.
 func (c *Conn) Branch(in io.WriteCloser, out io.ReadCloser, stop func()) *Conn {
-	return &Conn{In: in, Out: out, Mask: c.Mask, stderr: c.stderr, exit: c.exit, stop: stop}
+	return &Conn{In: in, Out: out, Mask: c.Mask, remote: c.remote, stderr: c.stderr, exit: c.exit, stop: stop}
 }
 
 // AfterStop adds a function that Stop calls when the server has ended. It must be added before Stop is called.
@@ -174,7 +175,7 @@ func openRemote(ctx context.Context, s *Server, log io.Writer, userAgent string,
 		<-ended
 	}
 
-	return &Conn{In: toServer, Out: fromServer, stderr: tail, stop: stop}, nil
+	return &Conn{In: toServer, Out: fromServer, remote: s, stderr: tail, stop: stop}, nil
 }
 
 func runBridge(ctx context.Context, b *Bridge, log io.Writer) error {

@@ -65,7 +65,7 @@ func (c *Conn) Explain(text string) error {
 		mask = func(s string) string { return s }
 	}
 
-	text = mask(text)
+	text = withOutage(c.remote, mask(text))
 
 	if c.stderr == nil {
 		return errors.New(text)

@@ -157,6 +157,10 @@ func argumentAt(value json.RawMessage, path []string) (string, bool) {
 // repeatsName reports whether to repeat a refused request with the name as it is. Servers of the official Go SDK 1.8
 // compare the encoded name with the message.
 func (b *Bridge) repeatsName(m message, status int) bool {
+	if m.Method == "server/discover" { // It has no name, and older servers always refuse it.
+		return false
+	}
+
 	if status != http.StatusBadRequest || strings.ContainsAny(m.name(), "\r\n\x00") || headerValue(m.name()) == m.name() {
 		return false
 	}

@@ -230,7 +230,7 @@ func (b *Bridge) endpoint(text string) (string, error) {
 
 // postSSE sends a line and returns when it was written; the answer arrives on the stream.
 func (b *Bridge) postSSE(ctx context.Context, wg *sync.WaitGroup, target string, line []byte) {
-	_, ids := parseMessage(line)
+	m, ids := parseMessage(line)
 	b.addPending(ids)
 
 	sent := make(chan struct{})
@@ -254,12 +254,12 @@ func (b *Bridge) postSSE(ctx context.Context, wg *sync.WaitGroup, target string,
 		}
 
 		if err != nil {
-			b.failRequests(ids, b.connectionError(err))
+			b.failInOutage(ids, b.connectionError(err))
 			return
 		}
 
 		if resp.StatusCode >= 300 {
-			b.failRequests(ids, b.statusError(resp))
+			b.failWithStatus(ids, m, resp.StatusCode, b.statusError(resp))
 		}
 
 		drain(resp)

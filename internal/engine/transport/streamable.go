@@ -89,7 +89,7 @@ func (b *Bridge) post(session, ctx context.Context, line []byte, m message, ids 
 
 	resp, generation, err := b.exchange(ctx, line, m, sent)
 	if err != nil {
-		b.failRequests(ids, b.connectionError(err))
+		b.failInOutage(ids, b.connectionError(err))
 		return
 	}
 
@@ -102,12 +102,12 @@ func (b *Bridge) post(session, ctx context.Context, line []byte, m message, ids 
 		drain(resp)
 
 		if err := b.restart(session, generation); err != nil {
-			b.failRequests(ids, "the session at "+b.base.Host+" ended and a new one was refused: "+err.Error())
+			b.failInOutage(ids, "the session at "+b.base.Host+" ended and a new one was refused: "+err.Error())
 			return
 		}
 
 		if resp, _, err = b.exchange(ctx, line, m, sent); err != nil {
-			b.failRequests(ids, b.connectionError(err))
+			b.failInOutage(ids, b.connectionError(err))
 			return
 		}
 	}
@@ -116,7 +116,7 @@ func (b *Bridge) post(session, ctx context.Context, line []byte, m message, ids 
 		drain(resp)
 
 		if resp, _, err = b.exchange(ctx, line, m, sent); err != nil {
-			b.failRequests(ids, b.connectionError(err))
+			b.failInOutage(ids, b.connectionError(err))
 			return
 		}
 	}
@@ -212,7 +212,7 @@ func (b *Bridge) receive(ctx context.Context, resp *http.Response, m message, id
 			b.write(data)
 		}
 
-		b.failRequests(ids, text)
+		b.failWithStatus(ids, m, resp.StatusCode, text)
 	case kind == "text/event-stream":
 		at := &streamPosition{}
 		err := readEvents(resp.Body, func(e event) error { return b.forwardEvent(e, at) })
@@ -220,16 +220,16 @@ func (b *Bridge) receive(ctx context.Context, resp *http.Response, m message, id
 	case kind == "application/json":
 		data, err := io.ReadAll(io.LimitReader(resp.Body, maxMessage+1))
 		if err != nil || len(data) > maxMessage {
-			b.failRequests(ids, "the answer of "+b.base.Host+" was interrupted")
+			b.failInOutage(ids, "the answer of "+b.base.Host+" was interrupted")
 			return
 		}
 
 		b.readVersion(data)
 		b.write(data)
-		b.failRequests(ids, b.base.Host+" answered with something else")
+		b.failWithStatus(ids, m, resp.StatusCode, b.base.Host+" answered with something else")
 	default:
 		drain(resp)
-		b.failRequests(ids, b.base.Host+" accepted the request but sent no answer")
+		b.failWithStatus(ids, m, resp.StatusCode, b.base.Host+" accepted the request but sent no answer")
 	}
 }
 
@@ -270,7 +270,7 @@ func (b *Bridge) resume(ctx context.Context, at *streamPosition, ids []json.RawM
 				text += ": " + err.Error()
 			}
 
-			b.failRequests(ids, text)
+			b.failInOutage(ids, text)
 
 			return
 		}

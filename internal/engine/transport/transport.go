@@ -27,6 +27,9 @@ type Server struct {
 
 	AllowHTTP bool // AllowHTTP means to allow plain http to other machines.
 
+	// Outage returns a sentence about a known outage of a remote server, or "". It is only called after a failure, and may be nil.
+	Outage func() string
+
 	// Paths that the sandbox mounts in addition to the granted ones: the files of the server, and its cache of compiled code.
 	Reads, Writes []string
 

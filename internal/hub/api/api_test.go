@@ -28,6 +28,8 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/hub/uptime"
+	"github.com/mcphub/mcphub/internal/hub/uptime/status"
 	"github.com/mcphub/mcphub/internal/hub/usage"
 )
 
@@ -70,6 +72,8 @@ func newHub(t testing.TB, change func(*api.Config)) *hubUnderTest {
 			return &wire.ImageUsage{Namespace: namespace, Bytes: 7, Quota: 10}, h.registry.MayPushImages(actor, namespace)
 		}}
 
+	c.Uptime = uptime.New(uptime.Config{Store: store, Series: store, Registry: h.registry, Sealer: h.auth, Now: clock, Scope: uptime.Off})
+	c.Status = status.New(status.Config{Store: store, Registry: h.registry, Uptime: c.Uptime, Now: clock})
 	c.Describe = func(document func() ([]byte, error)) { h.document = document }
 
 	if change != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 )
 
-// series is the name of the daily figures of servers and of the hub.
-const series = "uptime"
+// Series is the name of the daily figures of servers and of the hub.
+const Series = "uptime"
 
 // Bounds are the upper limits of the buckets for response times, in milliseconds. One more bucket has the slower responses.
 var Bounds = [...]int64{10, 25, 50, 100, 250, 500, 1000, 2500, 10000}
@@ -197,7 +197,7 @@ func (s *Service) History(ctx context.Context, recent map[string]Days, from, to 
 		limited, cancel := context.WithTimeout(ctx, historyTime)
 		defer cancel()
 
-		points, err = s.Series.Points(limited, series, subjects, from, to)
+		points, err = s.Series.Points(limited, Series, subjects, from, to)
 	}
 
 	all = map[string]Days{}
@@ -229,7 +229,7 @@ func (s *Service) PutPoints(ctx context.Context, points []core.Point) error {
 		return nil
 	}
 
-	return s.Series.PutPoints(ctx, series, points)
+	return s.Series.PutPoints(ctx, Series, points)
 }
 
 // finishedBefore returns the first day that can still change: the next probe adds the time since the last one.
@@ -263,7 +263,7 @@ func (s *Service) storeDays(ctx context.Context) error {
 		}
 
 		if len(rows) < storeBatch {
-			return s.Series.DeletePoints(ctx, series, core.DayOf(now.Add(-Retention)))
+			return s.Series.DeletePoints(ctx, Series, core.DayOf(now.Add(-Retention)))
 		}
 
 		q.After = &rows[len(rows)-1].Cursor

@@ -42,11 +42,7 @@ func (s *Service) probeServer(ctx context.Context, id string) error {
 	s.mu.Unlock()
 
 	if resume.After(s.Now()) {
-		return s.refresh(ctx, id, func(c *change) {
-			if c.Endpoint != nil {
-				c.Due = s.slot(id, resume, s.Interval)
-			}
-		})
+		return s.postpone(ctx, id, resume)
 	}
 
 	target, err := s.targetOf(ctx, id, e)
@@ -66,6 +62,15 @@ func (s *Service) probeServer(ctx context.Context, id string) error {
 	}
 
 	return s.record(ctx, id, e, target.HasCredential, r)
+}
+
+// postpone moves a probe to the server's first turn after a time.
+func (s *Service) postpone(ctx context.Context, id string, after time.Time) error {
+	return s.refresh(ctx, id, func(c *change) {
+		if c.Endpoint != nil {
+			c.Due = s.slot(id, after, s.Interval)
+		}
+	})
 }
 
 func (s *Service) record(ctx context.Context, id string, e *endpoint, withCredential bool, r probe.Result) error {

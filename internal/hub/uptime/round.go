@@ -159,6 +159,7 @@ func (r *round) work(ctx context.Context, f finished) {
 	defer func() {
 		if p := recover(); p != nil { // The job runner only protects its own goroutine.
 			f.err = fmt.Errorf("the probe of the server %s crashed: %v", f.id, p)
+			_ = r.postpone(ctx, f.id, r.Now().Add(r.Interval)) // Otherwise, it would end every round.
 		}
 
 		r.done <- f

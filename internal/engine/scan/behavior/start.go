@@ -40,6 +40,6 @@ func (o *observation) startOf(run context.Context, key string, err error) findin
 // needsMore reports whether the server may depend on something that its manifest does not describe as an input. Entries of
 // other registries often leave out the keys that their packages require.
 func (o *observation) needsMore() bool {
-	p := o.permissions()
-	return (o.declared.Permissions == nil && !o.declared.NeedsBundle()) || len(p.Secrets)+len(p.Environment)+len(p.Filesystem) > 0 || p.Subprocess
+	p, bundled := o.permissions(), slices.ContainsFunc(o.target.Parts, func(p findings.Part) bool { return p.Kind == findings.Bundle })
+	return (o.declared.Permissions == nil && !bundled) || len(p.Secrets)+len(p.Environment)+len(p.Filesystem) > 0 || p.Subprocess
 }

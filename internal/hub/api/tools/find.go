@@ -35,6 +35,7 @@ type found struct {
 	Installs    int64    `json:"installs,omitempty"`
 	Why         []string `json:"why,omitempty" jsonschema:"What matches the query."`
 	Deprecated  bool     `json:"deprecated,omitempty"`
+	Health      string   `json:"health,omitempty" jsonschema:"up, sign-in, not-mcp, down, or unknown."`
 	Page        string   `json:"page"`
 }
 
@@ -80,6 +81,7 @@ func (t *tools) found(s *core.Server) found {
 	return found{
 		Name: s.Name.String(), Title: s.Title, Version: s.Latest.Version, Description: human.Shorten(s.Description, maxText), Tools: s.Latest.Tools,
 		Runs: s.Latest.PackageTypes, Score: s.Score, Installs: s.Installs, Deprecated: s.Latest.State == core.Deprecated, Page: t.page(s.Name),
+		Health: string(s.Health),
 	}
 }
 

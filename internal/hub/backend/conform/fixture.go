@@ -24,6 +24,7 @@ type Backend interface {
 	core.Removals
 	core.Bundles
 	core.Matches
+	core.Healths
 	core.Catalog
 	core.Capabilities
 	core.Accounts

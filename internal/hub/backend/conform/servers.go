@@ -165,6 +165,19 @@ func standings(t *testing.T, open func(t *testing.T) Backend) {
 		_, err = f.InRepositories(f.ctx, make([]string, 101))
 		f.kind(err, core.Invalid)
 	})
+	each(t, open, "SetHealth changes all or nothing", func(f *fixture) {
+		a, note := server("acme/aa"), core.RecordChange{Record: core.Record{Kind: "note", Key: "a", Data: []byte("1")}}
+		f.ok(f.Save(f.ctx, a, event("")))
+		f.ok(f.SetHealth(f.ctx, a.ID, core.HealthDown, core.Event{Action: core.ActionServerDown, Subject: a.ID}, note))
+		f.kind(f.SetHealth(f.ctx, a.ID, core.HealthUp, core.Event{Action: core.ActionServerRecovered, Subject: a.ID}, note), core.Exists)
+		f.ok(f.Save(f.ctx, a, event("")))
+		got, err := f.Standings(f.ctx, []string{a.ID})
+		f.ok(err)
+		equal(f, "health", []core.Health{got[a.ID].Health, f.stored(a).Health}, []core.Health{core.HealthDown, core.HealthDown})
+		before := f.stored(a).UpdatedAt
+		f.ok(f.SetHealth(f.ctx, a.ID, core.HealthUp, core.Event{}))
+		equal(f, "time of the update", f.stored(a).UpdatedAt, before)
+	})
 	each(t, open, "Standings leaves unknown ones out", func(f *fixture) {
 		a, b := server("acme/aa"), server("acme/bb")
 		a.Score, b.Score = 70, 0

@@ -115,7 +115,7 @@ func TestProbeCallsNoToolAndEndsItsSession(t *testing.T) {
 	r := newProber().Probe(t.Context(), probe.Target{URL: serve(t, s)})
 
 	want := []string{"server/discover", "initialize", "notifications/initialized", "tools/list", "resources/list", "resources/templates/list", "prompts/list", "DELETE"}
-	if got := slices.Compact(s.Methods()); !slices.Equal(got, want) || r.Protocol != "2025-06-18" || r.Took <= 0 || len(r.Capabilities) != 1 {
+	if got := s.Methods(); !slices.Equal(got, want) || r.Protocol != "2025-06-18" || r.Took <= 0 || len(r.Capabilities) != 1 {
 		t.Errorf("methods %v, result %+v", got, r)
 	}
 }

@@ -93,5 +93,7 @@ func (f *Flags) Launch(ctx context.Context, a *app.App, in *launcher.Installed, 
 		return nil, in.Needs(l.Missing, l.Spec)
 	}
 
+	a.WatchOutages(in, l.Server)
+
 	return l, nil
 }

@@ -14,6 +14,10 @@ import (
 
 // showChecks prints what is known about the use and the safety of a server.
 func (o *infoOptions) showChecks(s *wire.ServerDetail, registry string) {
+	if s.Health != "" {
+		o.IO.Fact("health", "%s", s.Health.Label())
+	}
+
 	if !store.IsHub(registry) {
 		o.IO.Fact("security", "%s", (&verify.Result{Catalog: registry, Untested: o.release != nil && o.release.Untested}).Label())
 		o.IO.Fact("", "%s. To scan it: mcpm scan %s", findings.NotScanned, s.Name)

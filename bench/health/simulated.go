@@ -1,0 +1,151 @@
+package main
+
+import (
+	"bytes"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/uptime/probe/probetest"
+)
+
+// expected is what the hub must say about a server in the end.
+type expected struct {
+	state             core.Health
+	cause             string // cause is that of each incident.
+	incidents, groups int
+	minMillis         int64
+}
+
+// kind is one way in which servers behave.
+type kind struct {
+	name    string
+	want    expected
+	handler func() http.Handler // handler is nil for a port on which nothing listens.
+
+	script string // script has a letter for each probe: U to answer, and F to fail. The last one is repeated.
+	tls    string // tls is "valid", "expired", or empty.
+	timed  bool   // timed means that the result depends on the speed of the machine.
+}
+
+const slowness = 300 * time.Millisecond
+
+var (
+	up     = expected{state: core.HealthUp}
+	notMCP = expected{state: core.HealthNotMCP, cause: "protocol", incidents: 1, groups: 1}
+)
+
+func down(cause string) expected {
+	return expected{state: core.HealthDown, cause: cause, incidents: 1, groups: 1}
+}
+
+func plain() http.Handler { return &probetest.Server{} }
+
+func always(h http.Handler) func() http.Handler { return func() http.Handler { return h } }
+
+var kinds = []kind{
+	{name: "initialize", want: up, handler: plain},
+	{name: "discover", want: up, handler: always(&probetest.Server{Stateless: true, Stream: true})},
+	{name: "https", want: up, handler: plain, tls: "valid"},
+	{name: "slow", want: expected{state: core.HealthUp, minMillis: slowness.Milliseconds()}, handler: slow, timed: true},
+	{name: "hanging", want: down("timeout"), handler: probetest.Hang, timed: true},
+	{name: "single-failures", want: up, handler: plain, script: "UFUFU"},
+	{name: "outage", want: expected{state: core.HealthUp, cause: "http", incidents: 1, groups: 1}, handler: plain, script: "UFFU"},
+	{name: "flapping", want: expected{state: core.HealthUp, cause: "http", incidents: 2, groups: 1}, handler: plain, script: "UFFUFFUFFUUU", timed: true},
+	{name: "goes-down", want: down("http"), handler: plain, script: "UFF"},
+	{name: "refused", want: down("connection")},
+	{name: "expired", want: down("certificate"), handler: plain, tls: "expired"},
+	{name: "sign-in", want: expected{state: core.HealthSignIn}, handler: always(&probetest.Server{Token: "secret"})},
+	{name: "rate-limited", want: expected{state: core.HealthUnknown}, handler: always(probetest.Status(http.StatusTooManyRequests, ""))},
+	{name: "web-page", want: notMCP, handler: always(probetest.Status(http.StatusOK, "<html>", "Content-Type", "text/html"))},
+	{name: "rest-api", want: notMCP, handler: always(probetest.Status(http.StatusOK, `{"ok": true}`, "Content-Type", "application/json"))},
+	{name: "not-found", want: notMCP, handler: http.NotFoundHandler},
+	{name: "ssh", want: notMCP, handler: always(probetest.Raw("SSH-2.0-OpenSSH_9.2\r\n"))},
+	{name: "many-tools", want: up, handler: always(&probetest.Server{Tools: func() []string { return toolNames(0, 500) }})},
+	{name: "huge", want: up, handler: always(&probetest.Server{Padding: 5 << 20})},
+	{name: "changing-tools", want: up, handler: changing},
+}
+
+func toolNames(first, n int) (names []string) {
+	for i := range n {
+		names = append(names, fmt.Sprint("tool_", first+i))
+	}
+
+	return names
+}
+
+func slow() http.Handler {
+	next := plain()
+
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		time.Sleep(slowness)
+		next.ServeHTTP(w, r)
+	})
+}
+
+func changing() http.Handler {
+	var lists atomic.Int64
+
+	return &probetest.Server{Tools: func() []string { return toolNames(int(lists.Add(1)), 3) }}
+}
+
+// server is a server that the hub probes.
+type server struct {
+	kind
+	name, url, transport string
+
+	probes *atomic.Int64 // probes is nil if the benchmark cannot count them.
+	stop   func()
+}
+
+// scripted counts probes by their first request, and fails those that the script names.
+func (s *server) scripted(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(bytes.NewReader(body))
+
+		if bytes.Contains(body, []byte(`"server/discover"`)) {
+			s.probes.Add(1)
+		}
+
+		if n := int(s.probes.Load()); s.script != "" && s.script[min(max(n, 1), len(s.script))-1] == 'F' {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		} else {
+			next.ServeHTTP(w, r)
+		}
+	})
+}
+
+// simulate starts a server of a kind on its own port of this machine.
+func simulate(k kind, number int, certificates map[string]tls.Certificate) *server {
+	s := &server{kind: k, name: fmt.Sprintf("%s-%d", k.name, number), transport: "streamable-http", stop: func() {}}
+
+	if k.handler == nil {
+		s.url = "http://127.0.0.1:1/mcp" // A free port could be given to another server.
+		return s
+	}
+
+	h := httptest.NewUnstartedServer(k.handler())
+	if k.tls != "expired" {
+		s.probes, h.Config.Handler = new(atomic.Int64), s.scripted(h.Config.Handler)
+	}
+
+	h.Config.ErrorLog, h.Config.IdleTimeout = log.New(io.Discard, "", 0), time.Second // Each probe connects again, as it does after minutes.
+
+	if k.tls == "" {
+		h.Start()
+	} else {
+		h.TLS = &tls.Config{Certificates: []tls.Certificate{certificates[k.tls]}}
+		h.StartTLS()
+	}
+
+	s.url, s.stop = h.URL+"/mcp", func() { h.CloseClientConnections(); h.Close() }
+
+	return s
+}
