@@ -250,7 +250,11 @@ func (s *Service) rank(ctx context.Context, q Query, p *Page, text string, hinte
 
 	vectorHits, _ := nearest()
 	if len(vectorHits) == 0 && len(hinted) == 0 {
-		return found.Hits, nil
+		if q.Sort != core.ByRelevance || strings.TrimSpace(text) == "" {
+			return found.Hits, nil
+		}
+
+		return s.demoteDead(ctx, found.Hits)
 	}
 
 	fused := Fuse(found.Hits, vectorHits)

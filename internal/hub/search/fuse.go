@@ -2,6 +2,7 @@ package search
 
 import (
 	"cmp"
+	"context"
 	"math"
 	"slices"
 	"strings"
@@ -89,4 +90,25 @@ func addQuality(hits []core.Hit, standings []core.Standing) {
 func qualityOf(st core.Standing) float64 {
 	installs := math.Log10(1+float64(max(0, st.Installs))) / 4
 	return 0.5*float64(st.Score)/100 + 0.5*min(1, installs)
+}
+
+// demoteDead lowers the dead servers among hits of the text index alone, which are not ranked by quality.
+func (s *Service) demoteDead(ctx context.Context, hits []core.Hit) ([]core.Hit, error) {
+	hits = slices.Clone(hits)
+	best := hits[:min(len(hits), rerankLimit)]
+
+	standings, err := s.standings.get(ctx, idsOf(best))
+	if err != nil || !slices.ContainsFunc(standings, func(st core.Standing) bool { return st.Health.Failing() }) {
+		return hits, err
+	}
+
+	for i := range best {
+		if standings[i].Health.Failing() {
+			best[i].Tier, best[i].Score = core.TierWords, best[i].Score*deprecatedPenalty
+		}
+	}
+
+	slices.SortFunc(best, compareHits)
+
+	return hits, nil
 }

@@ -8,7 +8,15 @@ import (
 )
 
 func TestDeadServersRankLower(t *testing.T) {
-	f := catalog(t)
+	t.Run("with vectors", func(t *testing.T) { rankDeadServers(t, catalog(t)) })
+	t.Run("without vectors", func(t *testing.T) {
+		f := catalog(t)
+		f.Service = search.New(search.Config{Store: f.store, Index: f.index, Log: quiet, Worker: "test"})
+		rankDeadServers(t, f)
+	})
+}
+
+func rankDeadServers(t *testing.T, f *fixture) {
 	f.add("@one/okapi", "Feeds an okapi", nil)
 	f.add("@two/okapi", "Feeds an okapi", nil)
 
