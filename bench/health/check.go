@@ -21,7 +21,8 @@ import (
 // hubFlags keep a hub from contacting anything but this machine.
 func hubFlags(data string, interval, timeout time.Duration) []string {
 	return []string{"--data", data, "--starter=false", "--scan=quick", "--scan-nightly=off", "--vectors=none", "--rate-limit=0", "--log-level=error", "--offline",
-		"--probe-hosts=127.0.0.1", "--allow-private-networks", "--probe-host-rate=600", fmt.Sprint("--probe-interval=", interval), fmt.Sprint("--probe-timeout=", timeout)}
+		"--probe-hosts=127.0.0.1", "--allow-private-networks", "--probe-host-rate=600",
+		fmt.Sprint("--probe-interval=", interval), fmt.Sprint("--probe-timeout=", timeout)}
 }
 
 // publish publishes the servers in the organization acme, in the data of a hub that is not running yet.

@@ -128,7 +128,9 @@ func (b *bench) checkStates(ctx context.Context) error {
 	}
 
 	mistakes, err := verifyAll(ctx, hub, servers)
-	if kill(); err != nil {
+	kill()
+
+	if err != nil {
 		return err
 	}
 

@@ -109,6 +109,7 @@ func listening(ctx context.Context, dir, env string, words ...string) (url strin
 	}
 
 	c := command(ctx, dir, words...)
+
 	c.Env = append(os.Environ(), env)
 
 	if err := c.Start(); err != nil {

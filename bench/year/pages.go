@@ -24,6 +24,8 @@ type page struct {
 var pages = []page{
 	{"overview of a server", ui.ServerPath, false},
 	{"its tab Metrics", func(n core.Name) string { return ui.ServerPath(n) + "/metrics" }, false},
+	{"its tab Activity", func(n core.Name) string { return ui.ServerPath(n) + "/activity" }, false},
+	{"incidents of all servers", func(core.Name) string { return "/status/incidents?type=servers" }, true},
 	{"dashboard with 100 servers", func(core.Name) string { return "/account/servers" }, true},
 	{"publisher's charts of a year", view.ManagePath, true},
 }

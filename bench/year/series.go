@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/app"
+	"github.com/mcphub/mcphub/internal/hub/uptime"
 	"github.com/mcphub/mcphub/internal/hub/usage"
 )
 
@@ -24,6 +25,7 @@ type series struct {
 var allSeries = []series{
 	{usage.TotalSeries, usage.KeptTotals, []string{""}, usageValues},
 	{usage.PartSeries, usage.KeptParts, []string{"version:1.0.0", "application:Cursor", "application:Zed", "tool:query", "tool:tables"}, usageValues},
+	{uptime.Series, uptimeDays, []string{""}, uptimeValues},
 }
 
 func usageValues() []int64 {
@@ -77,7 +79,7 @@ func fill(ctx context.Context, dir string, servers []*core.Server) error {
 		fmt.Printf("%s: %s points\n", s.name, core.Thousands(len(servers)*len(s.labels)*s.days))
 	}
 
-	return nil
+	return fillUptime(ctx, store, servers)
 }
 
 func measureUpkeep(ctx context.Context, h *app.Hub, servers []*core.Server) error {
@@ -91,7 +93,7 @@ func measureUpkeep(ctx context.Context, h *app.Hub, servers []*core.Server) erro
 		}
 	}
 
-	return nil
+	return measureUptimeUpkeep(ctx, h)
 }
 
 // beside times some work, and how long another writer waits meanwhile.

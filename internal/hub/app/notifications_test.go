@@ -81,6 +81,7 @@ func newReceiver(t *testing.T, status int64) *receiver {
 
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		body, _ := io.ReadAll(req.Body)
+
 		req.Body = io.NopCloser(strings.NewReader(string(body)))
 		r.requests <- req
 
@@ -130,6 +131,7 @@ func TestWebhookGetsItsAlertAfterAnOutage(t *testing.T) {
 		body, header := hook.next(t)
 		must(t, verifier.VerifyIgnoringTimestamp(body, header))
 		g.has(string(body), `"type":"outages.outage"`, `"url":"http`)
+
 		ids[strings.TrimPrefix(header.Get("Webhook-Id"), "msg_")]++
 	}
 

@@ -281,6 +281,7 @@ func (s *Service) storeRows(ctx context.Context, rows []*core.Row[monitor], now 
 
 		if finished := row.Value.Days.Points(row.Key, before); len(finished) > 0 {
 			row.Value.Days.Drop(before)
+
 			points, writes = append(points, finished...), append(writes, s.monitors().Saving(row))
 		}
 	}

@@ -119,7 +119,9 @@ func TestIncidentsAtOneHostAreGrouped(t *testing.T) {
 		got = append(got, strings.Join(g.Services(), "+"))
 	}
 
-	if slices.Sort(got); fmt.Sprint(got) != "[@acme/db+@acme/files @acme/mail]" {
+	slices.Sort(got)
+
+	if fmt.Sprint(got) != "[@acme/db+@acme/files @acme/mail]" {
 		t.Errorf("got %v", got)
 	}
 }
@@ -184,7 +186,9 @@ func TestBackOffAndRetryAfter(t *testing.T) {
 	w.publish("calendar", "1.0.0", at("b.test"))
 
 	before := w.requestsTo("b.test")
-	if w.pass(29 * time.Minute); w.requestsTo("b.test") != before {
+	w.pass(29 * time.Minute)
+
+	if w.requestsTo("b.test") != before {
 		t.Error("the host was not left alone")
 	}
 
@@ -227,7 +231,9 @@ func TestProbesAreSpreadAndLimited(t *testing.T) {
 	for range interval / time.Minute {
 		before := w.requestsTo("a.test")
 
-		if w.pass(time.Minute); w.requestsTo("a.test")-before > perProbe*servers*3/4 {
+		w.pass(time.Minute)
+
+		if w.requestsTo("a.test")-before > perProbe*servers*3/4 {
 			t.Errorf("%d requests in one minute", w.requestsTo("a.test")-before)
 		}
 	}
@@ -264,7 +270,9 @@ func TestScopes(t *testing.T) {
 		c := w.Config
 		c.Scope, c.Hosts = tt.scope, tt.hosts
 
-		if w.restart(c); tt.scope != uptime.Off {
+		w.restart(c)
+
+		if tt.scope != uptime.Off {
 			w.pass(time.Hour)
 		}
 
@@ -284,7 +292,9 @@ func TestWithdrawalEndsProbesAndIncident(t *testing.T) {
 	must(t, w.runner.Drain(t.Context()))
 
 	before := w.requestsTo("a.test")
-	if w.pass(2 * interval); w.requestsTo("a.test") != before || w.health("db").State != core.HealthUnknown || w.incidents("db")[0].End.IsZero() {
+	w.pass(2 * interval)
+
+	if w.requestsTo("a.test") != before || w.health("db").State != core.HealthUnknown || w.incidents("db")[0].End.IsZero() {
 		t.Errorf("got %+v, %+v", w.health("db"), w.incidents("db"))
 	}
 }
@@ -412,11 +422,15 @@ func TestFigures(t *testing.T) {
 		f.Time(100 * time.Millisecond)
 	}
 
-	if f.Time(time.Minute); len(days) != 2 || *f.Uptime() != 99.9 || f.P95() != 100 {
+	f.Time(time.Minute)
+
+	if len(days) != 2 || *f.Uptime() != 99.9 || f.P95() != 100 {
 		t.Errorf("got %v, %v, %d", days, *f.Uptime(), f.P95())
 	}
 
-	if f.Time(100*time.Millisecond + time.Microsecond); f.P95() != 250 {
+	f.Time(100*time.Millisecond + time.Microsecond)
+
+	if f.P95() != 250 {
 		t.Errorf("p95 is %d", f.P95())
 	}
 }

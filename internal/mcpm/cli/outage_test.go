@@ -41,13 +41,17 @@ func TestFailedCallsMentionKnownOutage(t *testing.T) {
 
 	report(remote.Listener.Addr().String())
 
-	if w.must("status"); asked() {
+	w.must("status")
+
+	if asked() {
 		t.Error("the hub was asked although the server works")
 	}
 
 	down.Store(true)
 
-	if w.mcpm("status", "--offline"); asked() {
+	w.mcpm("status", "--offline")
+
+	if asked() {
 		t.Error("the hub was asked with --offline")
 	}
 

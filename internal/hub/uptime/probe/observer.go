@@ -67,6 +67,7 @@ func (o *observer) change(fn func()) bool {
 	defer o.mu.Unlock()
 
 	fn()
+
 	o.exhausted = o.requests > maxRequests || o.bytes > maxBytes
 
 	return !o.exhausted

@@ -177,7 +177,7 @@ func (s *Service) tryBeat(ctx context.Context, requests map[string]uptime.Figure
 		delete(b.Hubs, s.Instance)
 	}
 
-	if b.event.Action != "" {
+	if len(b.writes) > 0 { // A request may have come before the first heartbeat, and its answer lacks the downtime.
 		defer s.Registry.Changed()
 	}
 
