@@ -30,6 +30,7 @@ func commands() map[string]func(*testscript.TestScript, bool, []string) {
 		"call":          cmdCall,
 		"connect":       cmdConnect,
 		"use":           cmdUse,
+		"until":         cmdUntil,
 		"conform":       cmdConform,
 		"conformclient": cmdConformClient,
 		"await":         cmdAwait,

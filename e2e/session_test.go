@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -85,4 +86,23 @@ func cmdFreePort(ts *testscript.TestScript, _ bool, args []string) {
 	}
 
 	ts.Fatalf("no port is free")
+}
+
+// "until TEXT TOOL JSON" calls a tool until its result contains a text, for at most 30 seconds.
+func cmdUntil(ts *testscript.TestScript, _ bool, args []string) {
+	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	defer cancel()
+
+	found, _ := applications.Load(ts)
+
+	for last := ""; !strings.Contains(last, args[0]); time.Sleep(100 * time.Millisecond) {
+		if ctx.Err() != nil {
+			ts.Fatalf("the result is still %s", last)
+		}
+
+		res, err := found.(*application).CallTool(ctx, &mcp.CallToolParams{Name: args[1], Arguments: json.RawMessage(args[2])})
+		if last = fmt.Sprint(err); err == nil {
+			last = res.Content[0].(*mcp.TextContent).Text
+		}
+	}
 }

@@ -428,7 +428,7 @@ func TestSiteAccessible(t *testing.T) {
 		x.click("#with-password button")
 		x.sees("acme@example.com")
 
-		for _, path := range []string{"/account", "/account/keys", "/account/servers", "/servers/@acme/db", "/manage/@acme/db/health"} {
+		for _, path := range []string{"/account", "/account/keys", "/account/servers", "/servers/@acme/db", "/manage/@acme/db/health", "/orgs/acme/configuration"} {
 			x.open(path)
 			x.sound(b, fmt.Sprintf("%s signed in, %d wide, %s", path, c.width, c.theme))
 		}

@@ -239,5 +239,5 @@ func addTrustCommands(root, admin *cobra.Command) {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return rebuild.Step(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout())
 		}})
-	admin.AddCommand(newAdminTrust(), newAdminPolicy())
+	admin.AddCommand(newAdminTrust(), newAdminPolicy(), newAdminConfiguration())
 }

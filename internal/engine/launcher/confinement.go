@@ -237,6 +237,8 @@ func (ln *Launcher) Confinement(in *Installed, asked Asked) (Confinement, error)
 		c.On = true
 	}
 
+	ln.requireSandbox(in, asked, &c)
+
 	if c.On && kept.Sandbox == grants.Container {
 		c.Container = true
 	} else if c.On && kept.Sandbox == grants.Native && !c.Container {

@@ -131,10 +131,10 @@ func covers(texts []string, host, port string) bool {
 	return err == nil && slices.ContainsFunc(rules, func(r egress.Rule) bool { return r.Matches(host, port) })
 }
 
-// neverAsked reports whether the user does not want to be asked again.
+// neverAsked reports whether the user does not want to be asked again, or may not allow it.
 func (ln *Launcher) neverAsked(in *Installed, rule string) bool {
 	h, err := ln.Home()
-	if err != nil {
+	if err != nil || ln.AdmitPermission(in, rule) != nil {
 		return true
 	}
 

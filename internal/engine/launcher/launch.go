@@ -27,6 +27,7 @@ type Launcher struct {
 	Packages *packages.Manager
 	Secrets  Secrets // Secrets is nil on a hub, which stores no secrets for servers.
 	Recalls  Recalls // Recalls is nil on a hub, which also starts recalled servers to scan them.
+	Managed  Managed // Managed is nil on a hub.
 	Report   progress.Reporter
 }
 
@@ -110,14 +111,14 @@ func (ln *Launcher) Launch(ctx context.Context, p store.Project, name core.Name,
 		return nil, err
 	}
 
-	workspace := ln.workspaceOf(p, o)
-
 	stored, chosen, err := ln.withOptions(p, name, m, inputs, stored, o)
 	if err != nil {
 		return nil, err
 	}
 
-	stored = o.over(stored)
+	if stored, err = ln.manage(p, name, m, spec, o.over(stored), &o); err != nil {
+		return nil, err
+	}
 
 	vars, err := ln.valuesOf(ctx, p, name, inputs, stored, o)
 	if err != nil {
@@ -129,7 +130,7 @@ func (ln *Launcher) Launch(ctx context.Context, p store.Project, name core.Name,
 		return nil, err
 	}
 
-	browser := ln.chooseBrowser(inputs, vars, o.Confined)
+	browser, workspace := ln.chooseBrowser(inputs, vars, o.Confined), ln.workspaceOf(p, o)
 	ln.placeDefaults(inputs, vars, name, m, workspace, o)
 	ln.addPlaces(vars, spec, workspace, o.Bundle)
 

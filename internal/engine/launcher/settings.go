@@ -37,6 +37,12 @@ func (ln *Launcher) Unset(p store.Project, name core.Name, m *manifest.Manifest)
 		return nil, err
 	}
 
+	for _, v := range ln.ManagedValues(name, m) {
+		if !v.Warns && !slices.ContainsFunc(inputs, func(in values.Input) bool { return in.Name == v.Name && in.Secret }) {
+			stored[v.Name] = store.Value{Text: v.Text, Plain: true}
+		}
+	}
+
 	var out []Setting
 
 	for _, in := range inputs {

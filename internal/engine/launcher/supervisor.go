@@ -86,7 +86,7 @@ func (sv *Supervisor) stored() []string {
 		return nil
 	}
 
-	return kept.Allow
+	return slices.DeleteFunc(kept.Allow, func(g string) bool { return sv.ln.AdmitPermission(sv.in, g) != nil })
 }
 
 // grants returns all that the user allows now. The caller holds sv.mu.

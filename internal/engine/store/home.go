@@ -27,7 +27,12 @@ const (
 )
 
 // Home is MCPM_HOME. Directories are created when they are needed.
-type Home struct{ Dir string }
+type Home struct {
+	Dir string
+
+	Profile         string // Profile replaces the selected profile of servers in Values, unless it is "".
+	ProfileOptional bool   // ProfileOptional means that servers without Profile keep their own.
+}
 
 // OpenHome returns the home given by MCPM_HOME, or ~/.mcpm.
 func OpenHome(getenv func(string) string, userHome string) (Home, error) {
@@ -38,7 +43,7 @@ func OpenHome(getenv func(string) string, userHome string) (Home, error) {
 				WithHint("set MCPM_HOME to a directory")
 		}
 
-		return Home{filepath.Join(userHome, ".mcpm")}, nil
+		return Home{Dir: filepath.Join(userHome, ".mcpm")}, nil
 	}
 
 	abs, err := filepath.Abs(dir)
@@ -46,7 +51,7 @@ func OpenHome(getenv func(string) string, userHome string) (Home, error) {
 		return Home{}, core.Errorf(core.Invalid, "MCPM_HOME %q: %v", dir, err)
 	}
 
-	return Home{abs}, nil
+	return Home{Dir: abs}, nil
 }
 
 // Path returns the path of a file in the home.

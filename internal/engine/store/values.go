@@ -19,6 +19,8 @@ type Value struct {
 	Entry  bool   // Entry means that the value came with the server's entry, so the environment does not replace it.
 	Shared bool   // Shared marks a value from the options in mcp.json. It is not stored.
 	Global bool   // Global marks a value that is set for all projects. It is not stored.
+
+	Profile string // Profile names the profile that the value is from, or is "". It is not stored.
 }
 
 // Set reports whether there is a value.
@@ -80,9 +82,9 @@ func (p Project) Key() string {
 	return p.Dir
 }
 
-// Values returns the configured values of a server in a project. Values of the global installation also apply to
+// DefaultValues returns the configured values of a server in a project. Values of the global installation also apply to
 // projects, with Global set, unless they have their own.
-func (h Home) Values(p Project, name core.Name) (map[string]Value, error) {
+func (h Home) DefaultValues(p Project, name core.Name) (map[string]Value, error) {
 	all := values{}
 	if err := ReadJSON(h.ValuesPath(), &all); err != nil {
 		return nil, err

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
 // MaxPolicy is the maximum size of a policy document, in bytes.
@@ -41,6 +40,7 @@ type Policy struct {
 
 	age       time.Duration
 	witnesses []NoteKey
+	managed   bool // managed means that it is part of a ManagedPolicy.
 }
 
 // Exception lets versions pass one rule.
@@ -84,24 +84,12 @@ func ParsePolicies(data []byte, source string) ([]*Policy, error) {
 }
 
 func parsePolicies(data []byte) ([]*Policy, error) {
-	if len(data) > MaxPolicy {
-		return nil, fmt.Errorf("it has more than %d bytes", MaxPolicy)
-	}
-
-	text, err := input.Text(data)
-	if err == nil {
-		err = input.Nested(text)
-	}
-
+	text, err := plainJSON(data)
 	if err != nil {
-		return nil, fmt.Errorf("it %w", err)
-	}
-
-	if text, err = input.PlainJSON(text); err != nil {
 		return nil, err
 	}
 
-	if text = bytes.TrimSpace(text); !bytes.HasPrefix(text, []byte("[")) {
+	if !bytes.HasPrefix(text, []byte("[")) {
 		text = slices.Concat([]byte("["), text, []byte("]"))
 	}
 
@@ -179,7 +167,7 @@ func (p *Policy) checkExceptions() error {
 			return fmt.Errorf("each exception needs a server, a rule, and a reason")
 		}
 
-		if !slices.Contains(ruleNames(), e.Rule) {
+		if !slices.Contains(ruleNames(), e.Rule) && !(p.managed && slices.Contains(managedRules(), e.Rule)) {
 			return fmt.Errorf("the exception for %.80q has the unknown rule %.40q", e.Server, e.Rule)
 		}
 

@@ -165,6 +165,7 @@ func (s *server) operations(api huma.API) {
 	s.ownershipRoutes(api)
 	s.publisherRoutes(api)
 	s.trustRoutes(api)
+	s.configurationRoutes(api)
 	s.advisoryRoutes(api)
 	s.securityRoutes(api)
 	s.uptimeRoutes(api)

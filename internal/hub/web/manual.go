@@ -82,6 +82,7 @@ var manualFiles = []struct{ name, lede string }{
 	{"security/advisories.md", "mcpm audit, and recalls that stop installed servers."},
 	{"security/trust.md", "What mcpm verifies, attestations, and reproducible builds."},
 	{"security/policies.md", "Rules for what may be installed."},
+	{"security/managed.md", "Signed rules and values for the machines of an organization."},
 	{"operate/deploy.md", "Settings, TLS, downloads of mcpm, and the playground."},
 	{"operate/several-hubs.md", "PostgreSQL, rolling restarts, and database failover."},
 	{"operate/storage.md", "S3, search engines, and the image registry."},

@@ -49,6 +49,7 @@ func (s *site) routes(mux view.Router) {
 	feedPages{s}.statusRoutes(mux)
 	docsPages{s}.routes(mux)
 	securityPages{s}.trustRoutes(mux)
+	securityPages{s}.configurationRoutes(mux)
 	securityPages{s}.advisoryRoutes(mux)
 	securityPages{s}.centerRoutes(mux)
 	reviewPages{s}.approvalRoutes(mux)

@@ -31,6 +31,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/link"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/list"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/managedcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/mcpcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/metricscmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/migratecmd"
@@ -67,6 +68,9 @@ var everyday = []string{"search", "try", "install", "status", "tools", "call", "
 
 // withTried are the commands that also take a server which was only tried.
 var withTried = []string{"tools", "call", "allow", "accept", "auth", "config", "test"}
+
+// withProfile are the commands that can start servers with the values of a profile.
+var withProfile = []string{"run", "gateway", "tools", "call", "test"}
 
 // Main runs mcpm with the given arguments and returns its exit code.
 func Main(ctx context.Context, env *app.Env, args []string) int {
@@ -110,6 +114,7 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 
 		err := begin(c, args)
 		if err == nil {
+			a.UpdateManaged(c.Context(), c)
 			keepFlags(a, root, from)
 
 			watch = updatecheck.Start(a, c.Name(), app.Version)
@@ -229,6 +234,10 @@ func addCommands(root *cobra.Command, a *app.App) {
 			if slices.Contains(withTried, c.Name()) {
 				serverref.AcceptTried(a, c)
 			}
+
+			if slices.Contains(withProfile, c.Name()) {
+				a.ProfileFlag(c, c.Name() == "gateway")
+			}
 		}
 	}
 	update := installcmd.NewUpdate(a)
@@ -245,6 +254,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 	add(groupSecurity,
 		auditcmd.New(a), scancmd.New(a), allow.NewAllow(a), guardcmd.NewAccept(a), guardcmd.NewLog(a), trustcmd.New(a), reportcmd.NewReport(a),
 		follow.New(a),
+		managedcmd.New(a, Main),
 	)
 	add(groupPublish,
 		publish.NewInit(a),

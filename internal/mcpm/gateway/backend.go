@@ -25,6 +25,9 @@ const (
 	listTime   = 30 * time.Second // listTime is the time for a server to list its capabilities.
 	firstPause = time.Second      // firstPause is the time before a failed server starts again. It doubles with each failure.
 	lastPause  = time.Minute
+
+	retireTime = 10 * time.Minute       // retireTime is how long a replaced server may work on its calls.
+	quietTime  = 100 * time.Millisecond // quietTime lets a request that has just found its server arrive.
 )
 
 // backend is a server in one session.
@@ -282,6 +285,26 @@ func (b *backend) supports(capability string) bool {
 	defer b.mu.Unlock()
 
 	return b.capabilities[capability] != nil
+}
+
+// retire stops a server that was replaced, once it has answered its calls.
+func (b *backend) retire() {
+	defer b.stop()
+
+	ctx, cancel := context.WithTimeout(b.sess.ctx, retireTime)
+	defer cancel()
+
+	for core.Sleep(ctx, quietTime) == nil {
+		b.starting.Lock() // A call may be waiting for the start.
+		b.mu.Lock()
+		r := b.conn
+		b.mu.Unlock()
+		b.starting.Unlock()
+
+		if r == nil || r.isClosed() || r.idle(quietTime) {
+			return
+		}
+	}
 }
 
 // stop stops the server if it runs.

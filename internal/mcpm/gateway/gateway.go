@@ -39,8 +39,8 @@ type Gateway struct {
 	sessions map[*session]bool
 }
 
-// SetMembers sets the servers, in order. It stops changed servers in every session, and notifies clients that the lists
-// changed.
+// SetMembers sets the servers, in order. In every session, it stops removed servers, replaces changed ones after their calls,
+// and notifies clients that the lists changed.
 func (g *Gateway) SetMembers(members []Member) {
 	g.mu.Lock()
 	g.members = members

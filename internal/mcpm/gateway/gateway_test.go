@@ -28,6 +28,7 @@ import (
 type told struct {
 	tools, updated, progress atomic.Int32
 	question                 atomic.Value
+	onQuestion               func() // onQuestion is called before the user answers. It may be nil.
 
 	version string // version is that of MCP which the client speaks, or "" for the newest.
 }
@@ -41,6 +42,11 @@ func client(n *told) *mcp.Client {
 		},
 		ElicitationHandler: func(_ context.Context, r *mcp.ElicitRequest) (*mcp.ElicitResult, error) {
 			n.question.Store(r.Params.Message)
+
+			if n.onQuestion != nil {
+				n.onQuestion()
+			}
+
 			return &mcp.ElicitResult{Action: "accept"}, nil
 		},
 		ToolListChangedHandler:      func(context.Context, *mcp.ToolListChangedRequest) { n.tools.Add(1) },
@@ -314,6 +320,32 @@ func TestReload(t *testing.T) {
 	}
 
 	eventually(t, "the server that went was ended", func() bool { _, err := os.Stat("/proc/" + pid); return err != nil })
+}
+
+// TestReplacedServerFinishesItsCalls: new calls go to the new process, and the old one ends after its last answer.
+func TestReplacedServerFinishesItsCalls(t *testing.T) {
+	g := &gateway.Gateway{Version: "1", Log: testWriter{t}}
+	g.SetMembers(members(t, "one"))
+
+	n := &told{version: "2025-06-18"}
+	s := overLines(t, g, n)
+	pid := call(t, s, "one__pid", "")
+
+	n.onQuestion = func() {
+		changed := members(t, "one")
+		changed[0].Stamp = "other values"
+		g.SetMembers(changed)
+
+		if now := call(t, s, "one__pid", ""); now == pid || strings.HasPrefix(now, "error") {
+			t.Errorf("a new call goes to %s, and the old server is %s", now, pid)
+		}
+	}
+
+	if got := call(t, s, "one__ask", "hi"); !strings.HasSuffix(got, "accept") {
+		t.Errorf("the call in flight: %s", got)
+	}
+
+	eventually(t, "the old server was ended", func() bool { _, err := os.Stat("/proc/" + pid); return err != nil })
 }
 
 // raw is a server with responses that no library would send.

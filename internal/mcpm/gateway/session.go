@@ -105,7 +105,11 @@ func (s *session) reload(members []Member) {
 	s.mu.Unlock()
 
 	for _, b := range gone {
-		go b.stop()
+		if slices.ContainsFunc(members, func(m Member) bool { return m.Name == b.member.Name }) {
+			go b.retire()
+		} else {
+			go b.stop() // It may have been recalled.
+		}
 	}
 
 	if changed && begun {

@@ -268,7 +268,7 @@ func (g *Guard) callTool(ctx context.Context, e *envelope, r *request) error {
 		clean, found := g.withoutSecrets(args)
 		if len(found) > 0 && rules.Policy.Secrets == policy.Block {
 			g.refuse(r, "its arguments contain a secret ("+list(found)+")",
-				"\"secrets\": \"mask\" under guard in .mcpmrc passes a placeholder instead, \"pass\" the secret itself: mcpm help guard")
+				rules.Policy.Hint("secrets", "\"secrets\": \"mask\" under guard in .mcpmrc passes a placeholder instead, \"pass\" the secret itself: mcpm help guard"))
 
 			return nil
 		}
@@ -368,7 +368,8 @@ func (g *Guard) expire(r *request, timeout time.Duration) {
 	}
 
 	g.refuse(r, fmt.Sprintf("it did not answer within %s", timeout),
-		"Check whether it took effect before you call it again. \"timeout\" under guard in .mcpmrc gives it more time")
+		"Check whether it took effect before you call it again. "+
+			g.rules.Load().Policy.Hint("timeout", "\"timeout\" under guard in .mcpmrc gives it more time"))
 
 	canceled := jsonrpc.Message{Method: "notifications/cancelled", Params: jsonrpc.Encode(map[string]any{"requestId": r.id, "reason": "timeout"})}
 	_ = g.server.line(canceled.Line()) // The server may have ended.

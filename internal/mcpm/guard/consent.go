@@ -21,8 +21,8 @@ func (g *Guard) elicitConsent(ctx context.Context, r *request, by string, args j
 	g.mu.Unlock()
 
 	if !can {
-		return fmt.Sprintf("the rule %q under guard in .mcpmrc requires the user's consent, but this client cannot ask (it does not support elicitation)", by),
-			"Change the rule to \"allow\" to let it be called, or use a client that can ask"
+		place, hint := g.rules.Load().Policy.Where(r.tool, "Change the rule to \"allow\" to let it be called, or use a client that can ask")
+		return fmt.Sprintf("the rule %q %s requires the user's consent, but this client cannot ask (it does not support elicitation)", by, place), hint
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, consentTime)

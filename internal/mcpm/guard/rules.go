@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/policy"
 )
 
@@ -32,7 +33,8 @@ func (r *Rules) refusal(server, tool string) (reason, hint string) {
 	}
 
 	if action, by := r.Policy.Tool(tool); action == policy.Deny {
-		return fmt.Sprintf("the rule %q under guard in .mcpmrc forbids it", by), "Change the rule to let it be called: mcpm help guard"
+		place, hint := r.Policy.Where(tool, "Change the rule to let it be called: mcpm help guard")
+		return fmt.Sprintf("the rule %q %s forbids it", by, place), hint
 	}
 
 	return "", ""
@@ -65,6 +67,10 @@ func (g *Guard) permit(r *request) *Rules {
 	if reason, hint := rules.refusal(g.Server, r.tool); reason != "" {
 		g.refuse(r, reason, hint)
 		return nil
+	}
+
+	if warning := rules.Policy.Warning(r.tool); warning != "" {
+		g.warnOnce("%s: %s", g.Server, progress.Clean(warning))
 	}
 
 	return rules

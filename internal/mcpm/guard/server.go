@@ -54,7 +54,7 @@ func (g *Guard) tooLarge(p inputLine) {
 	e, err := p.oversized.envelope(nil)
 	if err == nil && e.answer && len(e.id) > 0 {
 		if r := g.pendingRequest(e.id); r != nil {
-			g.refuseAnswer(r, p.size, reason, "\"maxResult\" under guard in .mcpmrc allows up to 64Mi")
+			g.refuseAnswer(r, p.size, reason, g.rules.Load().Policy.Hint("maxResult", "\"maxResult\" under guard in .mcpmrc allows up to 64Mi"))
 			g.dropped = textMeter{}
 
 			return

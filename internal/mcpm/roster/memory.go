@@ -6,8 +6,11 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -22,6 +25,7 @@ type Memory struct {
 	project store.Project
 	Name    core.Name
 	Stamp   string
+	version string // version is Stamp without the values of the user.
 	rules   Rules
 	locked  *store.Locked // locked is nil for a linked one, whose author changes the lists, so only Missed is remembered.
 
@@ -50,18 +54,28 @@ func digest(text []byte) string {
 }
 
 func (m *Memory) file() string {
-	return filepath.Join(m.home.Dir, "cache", "lists", digest([]byte(m.project.Dir+"\n"+m.Name.String()+"\n"+m.Stamp))+".json")
+	return filepath.Join(m.home.Dir, "cache", "lists", digest([]byte(m.project.Dir+"\n"+m.Name.String()+"\n"+m.version))+".json")
+}
+
+// values returns the digest of the values with which the server starts. The choice of tools, refused permissions, sign-ins, and
+// other profiles need no restart.
+func (m *Memory) values() string {
+	stored, _ := m.home.Values(m.project, m.Name) // The start of the server reports the error.
+	maps.DeleteFunc(stored, func(name string, _ store.Value) bool { return strings.Contains(name, ":") && name != values.Arguments })
+
+	text, _ := json.Marshal(stored)
+
+	for _, name := range slices.Sorted(maps.Keys(stored)) { // The secrets of two profiles look the same.
+		text = append(text, stored[name].Profile...)
+	}
+
+	return digest(text)
 }
 
 // read returns the content of the file and its text. The content is empty if the file is damaged, or if the values of the
 // server have changed, since they can change its tools.
 func (m *Memory) read() (*remembered, []byte) {
-	stored, _ := m.home.Values(m.project, m.Name) // The start of the server reports the error.
-	delete(stored, values.Tools)
-	delete(stored, values.Refused)
-
-	text, _ := json.Marshal(stored)
-	current := digest(text)
+	current := m.values()
 
 	var r remembered
 

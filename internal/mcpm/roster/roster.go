@@ -29,7 +29,9 @@ type Roster struct {
 	Only     []core.Name // If Only is nil, the gateway has all servers of mcp.json.
 	Servers  Servers
 	Report   progress.Reporter
-	Disabled int // Disabled is above 0 if servers were left out because they are switched off.
+	Disabled int // Disabled is above 0 if servers were left out because they are switched off or forbidden.
+
+	refusals map[core.Name]string // refusals has what was last reported about each server.
 
 	seen string // This is the state of the files when they were last read.
 }
@@ -50,6 +52,8 @@ type Servers interface {
 type Rules interface {
 	// Off reports whether the guard is disabled.
 	Off() bool
+	// Managed returns a text that changes with the managed rules for the start of the server, and why they forbid it.
+	Managed() (setup string, refusal error)
 	// Revision returns a text that changes with the rules.
 	Revision() string
 	// Accepts returns how often the user has accepted changed tools.
@@ -115,12 +119,37 @@ func (r *Roster) read() ([]gateway.Member, error) {
 			continue
 		}
 
+		if r.forbidden(memory) {
+			r.Disabled++
+			continue
+		}
+
 		out = append(out, gateway.Member{
 			Name: texts[i], Prefix: prefixes[texts[i]], Stamp: memory.Stamp, Open: r.Servers.Opener(memory), Memory: memory, Rules: memory.revision,
 		})
 	}
 
 	return out, nil
+}
+
+// forbidden reports whether a managed configuration forbids a server. It says why once.
+func (r *Roster) forbidden(m *Memory) bool {
+	_, err := m.rules.Managed()
+	if err == nil {
+		delete(r.refusals, m.Name)
+		return false
+	}
+
+	if r.refusals == nil {
+		r.refusals = map[core.Name]string{}
+	}
+
+	if r.refusals[m.Name] != err.Error() {
+		r.refusals[m.Name] = err.Error()
+		r.Report.Warnf("%s is left out: %s", m.Name, progress.Clean(err.Error()))
+	}
+
+	return true
 }
 
 // memories returns the memory of each server. Like mcpm run, it looks among the global servers if the project lacks one.
@@ -165,14 +194,19 @@ func (r *Roster) memoryOf(p store.Project, name core.Name, locked *store.Locked,
 		text = append(text, " without a guard"...)
 	}
 
-	return &Memory{home: r.Home, project: p, Name: name, Stamp: string(text), rules: rules, locked: locked}
+	setup, _ := rules.Managed()
+
+	m := &Memory{home: r.Home, project: p, Name: name, version: string(text) + setup, rules: rules, locked: locked}
+	m.Stamp = m.version + m.values() + r.Home.SecretsStamp(p, name)
+
+	return m
 }
 
 // followEvery is the interval at which the files are checked.
 const followEvery = 2 * time.Second
 
-// Follow reloads the gateway when mcp.json, the lockfile, or the rules change, until ctx ends. It reports unreadable files once,
-// and keeps the previous servers.
+// Follow reloads the gateway when mcp.json, the lockfile, values, or rules change, until ctx ends. It reports unreadable files
+// once, and keeps the previous servers.
 func (r *Roster) Follow(ctx context.Context, g *gateway.Gateway) {
 	tick := time.NewTicker(followEvery)
 	defer tick.Stop()
@@ -207,7 +241,9 @@ func (r *Roster) Follow(ctx context.Context, g *gateway.Gateway) {
 func (r *Roster) files() string {
 	text := r.Servers.RecallStamp()
 
-	for _, path := range append(policy.Files(r.UserHome, r.Project), r.Project.Manifest(), r.Project.Lock(), hostconfig.DisabledPath(r.Home)) {
+	own := []string{r.Project.Manifest(), r.Project.Lock(), hostconfig.DisabledPath(r.Home), r.Home.ValuesPath()}
+
+	for _, path := range append(policy.Files(r.UserHome, r.Project), own...) {
 		if st, err := os.Stat(path); err == nil {
 			text += fmt.Sprint(st.ModTime().UnixNano(), " ", st.Size(), "\n")
 		} else {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
@@ -110,6 +111,16 @@ func (st *Store) Set(ctx context.Context, p store.Project, name core.Name, set m
 		}
 
 		next[k] = value
+	}
+
+	// The token of a sign-in, whose name has a colon, changes while its server runs.
+	if slices.ContainsFunc(secrets, func(k string) bool {
+		_, input := store.SplitProfileKey(k)
+		return before[k].Kept != "" && !strings.Contains(input, ":")
+	}) {
+		if err := h.MarkSecrets(p, name); err != nil {
+			return out, err
+		}
 	}
 
 	if err := h.SetValues(p, name, next, unset); err != nil {
@@ -228,7 +239,7 @@ func (st *Store) Reveal(ctx context.Context, p store.Project, name core.Name, st
 				asked[place] = map[string]string{}
 			}
 
-			asked[place][secretKey(of, name, k)] = k
+			asked[place][secretKey(of, name, store.ProfileKey(v.Profile, k))] = k
 		case v.Plain:
 			out[k] = v.Text
 		}

@@ -46,14 +46,7 @@ func (ts *TrustStore) violations(name core.Name, version string, r *Result) ([]p
 		return nil, err
 	}
 
-	var all []proof.Violation
-	for _, p := range slices.Concat(s.Policies, r.Policies) {
-		all = append(all, p.Check(proof.Facts{Name: name.String(), Version: version, Published: r.Published, Logged: r.Logged, Live: r.Live, Now: ts.Now()})...)
-	}
-
-	if kind, _ := name.Package(); kind == core.NPMPackage || kind == core.PyPIPackage {
-		all = slices.DeleteFunc(all, func(v proof.Violation) bool { return v.Rule == proof.RuleAge })
-	}
+	all := ts.check(slices.Concat(s.Policies, r.Policies), name, version, r)
 
 	if !r.Published.IsZero() && s.Excepted(name.String(), r.Published) {
 		all = append(all, proof.Violation{Source: s.From("minimumReleaseAge"), Rule: proof.RuleAge, Why: "it was published on " + proof.ShowTime(r.Published),
@@ -99,7 +92,27 @@ func (ts *TrustStore) Admit(name core.Name, version string, r *Result) error {
 		ts.Report.Warnf("%s %s passes the rule %s by an exception: %s", name, version, v.Rule, progress.Clean(v.Exception.Reason))
 	}
 
+	if ts.Warning != nil {
+		for _, v := range ts.check(ts.Warning(), name, version, r) {
+			if unexcused(v) {
+				ts.Report.Warnf("%s %s would be refused: %s", name, version, progress.Clean(v.String()))
+			}
+		}
+	}
+
 	return nil
+}
+
+func (ts *TrustStore) check(policies []*proof.Policy, name core.Name, version string, r *Result) (all []proof.Violation) {
+	for _, p := range policies {
+		all = append(all, p.Check(proof.Facts{Name: name.String(), Version: version, Published: r.Published, Logged: r.Logged, Live: r.Live, Now: ts.Now()})...)
+	}
+
+	if kind, _ := name.Package(); kind == core.NPMPackage || kind == core.PyPIPackage {
+		all = slices.DeleteFunc(all, func(v proof.Violation) bool { return v.Rule == proof.RuleAge })
+	}
+
+	return all
 }
 
 // ExceptionLog returns the file that has a line of JSON for each use of an exception.

@@ -28,6 +28,8 @@ type TrustStore struct {
 	Now    func() time.Time
 	Report progress.Reporter
 
+	Warning func() []*proof.Policy // Warning returns the policies that only cause warnings. It may be nil.
+
 	mu   sync.Mutex
 	hubs map[string]*hubState
 }

@@ -5,6 +5,7 @@ package versions
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"sync"
 	"time"
 
@@ -35,6 +36,8 @@ type Source struct {
 
 	WithoutHub func() bool // WithoutHub reports whether Public takes the place of the default hub. It may be nil.
 	Public     func() *catalog.Public
+
+	Excludes func(name core.Name, version string) string // Excludes returns why managed rules forbid a version, or "". It may be nil.
 
 	mu      sync.Mutex
 	offers  map[core.Name]*resolve.Offer
@@ -85,8 +88,31 @@ func (p *Source) fromLocalCache(name core.Name) ([]Entry, error) {
 	return Find(h, name, registries, store.Platform)
 }
 
-// Offer implements resolve.Provider.
+// Offer implements resolve.Provider. It marks the versions that managed rules forbid, so that another is chosen. A locked one
+// stays, since it must not block changes of other servers. If all are forbidden, the installation names the rule.
 func (p *Source) Offer(ctx context.Context, name core.Name) (*resolve.Offer, error) {
+	o, err := p.offer(ctx, name)
+	if err != nil || p.Excludes == nil {
+		return o, err
+	}
+
+	allowed := *o
+	allowed.Versions = slices.Clone(o.Versions)
+
+	for i, v := range allowed.Versions {
+		if why := p.Excludes(name, v.Version); why != "" && v.State.Resolvable() && p.locked(name, v.Version) == nil {
+			allowed.Versions[i].State, allowed.Versions[i].Message = "not allowed", why
+		}
+	}
+
+	if !slices.ContainsFunc(allowed.Versions, func(v resolve.Version) bool { return v.State.Resolvable() }) {
+		return o, nil
+	}
+
+	return &allowed, nil
+}
+
+func (p *Source) offer(ctx context.Context, name core.Name) (*resolve.Offer, error) {
 	p.mu.Lock()
 	known := p.offers[name]
 	p.mu.Unlock()

@@ -77,7 +77,7 @@ type change struct {
 // loggedActions are the starts of the actions that affect what people install, or who can publish it.
 var loggedActions = []string{
 	"version.", "server.renamed", "server.updated", "server.name_approved", "advisory.", "moderation.", "provenance.", "image.", "lists.",
-	"namespace.", "publisher.", "share.", "member.", "team.", "organization.", "policy.", "trust.", "token.",
+	"namespace.", "publisher.", "share.", "member.", "team.", "organization.", "policy.", "configuration.", "trust.", "token.",
 	"account.renamed", "account.updated", "account.deleted", "account.passkey_", "account.totp_", "account.mfa_reset",
 }
 

@@ -23,6 +23,7 @@ type Store interface {
 	core.Servers
 	core.Matches
 	core.Namespaces
+	Account(ctx context.Context, ref string) (*core.Account, error)
 }
 
 // Config configures a Service.

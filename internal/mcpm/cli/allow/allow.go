@@ -145,6 +145,18 @@ func (o *allowOptions) check(h store.Home, in *launcher.Installed, list sandboxp
 		return err
 	}
 
+	for _, permission := range list {
+		if err := o.Launcher().AdmitPermission(in, permission); err != nil {
+			return err
+		}
+	}
+
+	if o.everything {
+		if err := o.Managed().AdmitUnconfined(launcher.ManagedServer(in.Name, in.Locked)); err != nil {
+			return err
+		}
+	}
+
 	missing, err := o.Launcher().Place(h, in).Missing(list)
 	for _, path := range missing {
 		o.IO.Warnf("%s does not exist; %s cannot start until you create it", progress.Clean(path), in.Name)

@@ -22,6 +22,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/catalog"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/mcphub/mcphub/internal/mcpm/installer"
+	"github.com/mcphub/mcphub/internal/mcpm/managed"
 	"github.com/mcphub/mcphub/internal/mcpm/trial"
 	"github.com/mcphub/mcphub/internal/mcpm/valuestore"
 	"github.com/mcphub/mcphub/internal/mcpm/verify"
@@ -46,6 +47,10 @@ type App struct {
 
 	Settings func() (*store.Settings, error)
 	Store    func() (store.Home, error)
+	Managed  func() *managed.Manager
+
+	profile         string
+	profileOptional bool
 
 	visit      *store.Visit
 	mu         sync.Mutex
@@ -74,7 +79,14 @@ func NewApp(env *Env) *App {
 
 		return s, err
 	})
-	a.Store = sync.OnceValues(func() (store.Home, error) { return store.OpenHome(a.Getenv, a.Env.UserHome) })
+	home := sync.OnceValues(func() (store.Home, error) { return store.OpenHome(a.Getenv, a.Env.UserHome) })
+	a.Store = func() (store.Home, error) {
+		h, err := home()
+		h.Profile, h.ProfileOptional = a.profile, a.profileOptional
+
+		return h, err
+	}
+	a.Managed = sync.OnceValue(a.newManager)
 	a.engines.Installed = func(name string) []string { return env.programs().All(name) }
 	a.engines.Cache = func() string {
 		if h, err := a.Store(); err == nil {
@@ -137,7 +149,12 @@ func (a *App) loadSettings() (*store.Settings, error) {
 		}
 	}
 
-	return store.LoadSettings(a.Env.UserHome, store.FindProject(a.Machine().Cwd()).Dir, get)
+	s, err := store.LoadSettings(a.Env.UserHome, store.FindProject(a.Machine().Cwd()).Dir, get)
+	if err == nil {
+		s.Policies = append(s.Policies, a.Managed().Policies(false)...)
+	}
+
+	return s, err
 }
 
 // Reload reads .mcpmrc again after a command changed it.
@@ -199,14 +216,16 @@ func (a *App) Values() *valuestore.Store {
 
 // Launcher returns the launcher of this machine.
 func (a *App) Launcher() *launcher.Launcher {
-	return &launcher.Launcher{Machine: a.Machine(), OS: a.OS, Packages: a.Packages(), Secrets: a.Values(), Recalls: a.Recalls(), Report: a.IO}
+	return &launcher.Launcher{
+		Machine: a.Machine(), OS: a.OS, Packages: a.Packages(), Secrets: a.Values(), Recalls: a.Recalls(), Managed: a.Managed(), Report: a.IO,
+	}
 }
 
 // Versions returns the source of server versions. lock may be nil.
 func (a *App) Versions(lock *store.Lockfile) *versions.Source {
 	return &versions.Source{
 		Machine: a.Machine(), Client: a.ClientFor, Report: a.IO, TrustStore: a.TrustStore(), Lock: lock, Unlisted: a.Trial(store.FindProject(a.Dir), lock),
-		WithoutHub: a.WithoutHub, Public: a.public,
+		WithoutHub: a.WithoutHub, Public: a.public, Excludes: a.Managed().Excludes,
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/checkout"
 	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
+	"github.com/mcphub/mcphub/internal/mcpm/managed"
 	"github.com/mcphub/mcphub/internal/mcpm/runtimes"
 	"github.com/mcphub/mcphub/internal/mcpm/secret"
 )
@@ -47,6 +48,8 @@ type Env struct {
 	Files    [3]*os.File  // Files has stdin, stdout, and stderr, for servers that get them directly.
 	Assisted bool         // Assisted means that mcpm mcp runs the command, so the user has answered before its output exists.
 
+	EnrollmentFile string // EnrollmentFile is where device management enrolls this machine, or "".
+
 	Browse func(url string) error // Browse opens a URL in the browser.
 	// Keychain opens the system keychain for a service; it calls waiting if the user has to unlock it. It is nil if
 	// there is no keychain.
@@ -57,7 +60,7 @@ type Env struct {
 func System() *Env {
 	env := &Env{
 		IO: term.System(os.Getenv), Getenv: os.Getenv, Environ: programs.Environ, OS: goos, Now: time.Now,
-		Files: [3]*os.File{os.Stdin, os.Stdout, os.Stderr}, Browse: browse,
+		Files: [3]*os.File{os.Stdin, os.Stdout, os.Stderr}, Browse: browse, EnrollmentFile: managed.SystemFile(goos, os.Getenv),
 	}
 	env.Keychain = func(service string, waiting func()) secret.Store {
 		return secret.NewKeychain(service, os.Getenv, waiting)

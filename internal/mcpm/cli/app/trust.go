@@ -17,7 +17,7 @@ func (a *App) TrustStore() *verify.TrustStore {
 	defer a.mu.Unlock()
 
 	if a.trustStore == nil {
-		a.trustStore = &verify.TrustStore{Machine: a.Machine(), Now: a.Now, Report: a.IO}
+		a.trustStore = &verify.TrustStore{Machine: a.Machine(), Now: a.Now, Report: a.IO, Warning: func() []*proof.Policy { return a.Managed().Policies(true) }}
 	}
 
 	return a.trustStore

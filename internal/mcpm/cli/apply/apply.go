@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/store/projectlock"
@@ -90,6 +91,7 @@ type Options struct {
 	noStart      bool
 	Trying       bool // Trying means that the caller starts the server itself, and that no project of the user changes.
 	everySetting bool // everySetting means that the user wants to be asked for optional settings, too.
+	shownValues  []launcher.ManagedValue
 }
 
 func (o *Options) Flags(c *cobra.Command) {

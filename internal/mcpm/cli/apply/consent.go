@@ -80,6 +80,7 @@ func (o *Options) consent(ctx context.Context, a *app.App, pl *Plan) error {
 // because they may run with full access.
 func (o *Options) decide(ctx context.Context, a *app.App, pl *Plan, asking []installer.Step, shown bool) error {
 	showOutside(a, asking)
+	o.showManaged(a, asking)
 
 	switch {
 	case len(asking) == 0 || o.DryRun:

@@ -21,6 +21,10 @@ import (
 // Execute shows a plan, asks, downloads, and then writes the lockfile, mcp.json, and the files of AI applications, in
 // this order. Until the first write, an interruption changes nothing. Each write is atomic.
 func (o *Options) Execute(ctx context.Context, a *app.App, pl *Plan) error {
+	if err := keepRequired(a, pl); err != nil {
+		return err
+	}
+
 	pl.printOptions(a)
 
 	if err := pl.chooseSandboxes(ctx, a); err != nil {
@@ -32,6 +36,10 @@ func (o *Options) Execute(ctx context.Context, a *app.App, pl *Plan) error {
 	}
 
 	if err := pl.Check(); err != nil || o.DryRun {
+		return err
+	}
+
+	if err := a.Managed().Accept(o.shownValues); err != nil {
 		return err
 	}
 

@@ -20,8 +20,8 @@ import (
 // scanPatience says how long an installation waits for the hub's scan reports.
 const scanPatience = 10 * time.Second
 
-// refuseRecalls fails if the plan brings a recalled version to this machine. It is called before the user is asked, and again once
-// the packages are known. It returns the vulnerabilities.
+// refuseRecalls fails if the plan brings a recalled or forbidden version to this machine. It is called before the user is asked,
+// and again once the packages are known. It returns the vulnerabilities.
 func (o *Options) refuseRecalls(ctx context.Context, a *app.App, pl *Plan) ([]recalls.Finding, error) {
 	servers := recall.Servers{}
 
@@ -30,6 +30,10 @@ func (o *Options) refuseRecalls(ctx context.Context, a *app.App, pl *Plan) ([]re
 		if o.Verb == "install" || st.Previous == nil || st.Previous.Version != st.Version {
 			servers[st.ID()] = pl.Next.Servers[st.ID()]
 		}
+	}
+
+	if err := a.Managed().AdmitAll(servers); err != nil {
+		return nil, err
 	}
 
 	known, err := recall.Look(ctx, a, servers)

@@ -3,9 +3,11 @@
 package config
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/format/manifest"
@@ -29,6 +31,8 @@ type configOptions struct {
 	tools   string
 	dryRun  bool
 	name    string
+
+	profiles profileFlags
 }
 
 // NewConfig makes mcpm config.
@@ -41,18 +45,22 @@ func NewConfig(a *app.App) *cobra.Command {
 			"them; without a terminal, it lists them. Values for a project take precedence over those for all projects\n" +
 			"(-g). Environment variables take precedence over both, except for remote servers and for values that\n" +
 			"came with a pasted or migrated entry.\n\n" +
+			"A profile is a named set of values that replace the default ones, such as those for a staging system.\n" +
+			"Switch to it with --use-profile, or use it once with mcpm run --profile. A running gateway applies changes.\n\n" +
 			"Secrets go to the system keychain or, without one, to an encrypted file under MCPM_HOME. Other values go\n" +
 			"to config.json there. mcpm never writes them to mcp.json, the lockfile, or the files of AI applications. See mcpm\n" +
 			"help secrets.",
 		Example: "  mcpm config @acme/postgres\n  mcpm config @acme/postgres --set MODE=read --set DATABASE_URL\n" +
 			"  pass show shop | mcpm config @acme/postgres --set DATABASE_URL\n  mcpm config @acme/postgres --get DATABASE_URL\n" +
 			"  mcpm config -g @acme/postgres --unset DATABASE_URL\n  mcpm config @acme/postgres --tools query,list_*\n" +
-			"  mcpm config @acme/postgres --arg --read-only --arg --schema=shop",
+			"  mcpm config @acme/postgres --arg --read-only --arg --schema=shop\n  mcpm config @acme/postgres --profile staging --set DATABASE_URL\n" +
+			"  mcpm config @acme/postgres --use-profile staging",
 		Args: app.Args(1, 1, "the name of an installed server"),
 		RunE: func(c *cobra.Command, args []string) error { o.name = args[0]; return o.run(c.Context()) },
 	}
 	f := c.Flags()
 	o.members.OneFlag(c)
+	o.profiles.declare(f)
 	f.BoolVarP(&o.global, "global", "g", false, "for all projects, not just this one")
 	f.StringArrayVar(&o.set, "set", nil, "store a value, `KEY=VALUE`; KEY alone asks or reads stdin; repeatable")
 	f.StringArrayVar(&o.unset, "unset", nil, "delete the value of `KEY`; repeatable")
@@ -77,6 +85,10 @@ type server struct {
 	remote  bool
 	tools   []string
 	flag    string
+
+	profile  string                 // profile is the one that is shown and changed.
+	defaults map[string]store.Value // defaults is stored without the values of a profile in place.
+	managed  map[string]launcher.ManagedValue
 }
 
 func (s *server) input(name string) (values.Input, bool) {
@@ -94,7 +106,7 @@ func (o *configOptions) run(ctx context.Context) error {
 		return app.Usage("-g cannot be combined with -w or --filter").WithHint("omit one of them")
 	}
 
-	if err := o.members.Enter(o.App); err != nil {
+	if err := cmp.Or(o.checkProfiles(), o.members.Enter(o.App)); err != nil {
 		return err
 	}
 
@@ -120,6 +132,11 @@ func (o *configOptions) run(ctx context.Context) error {
 		return err
 	}
 
+	return o.configure(ctx, s)
+}
+
+// configure does with a server what the flags say.
+func (o *configOptions) configure(ctx context.Context, s *server) error {
 	if !o.dryRun && len(s.inputs) > 0 {
 		if err := o.Values().MoveSecrets(ctx, s.project, s.name, s.inputs); err != nil {
 			return err
@@ -139,7 +156,13 @@ func (o *configOptions) run(ctx context.Context) error {
 	}
 
 	switch {
+	case o.profiles.verbs() > 0:
+		return o.runProfiles(ctx, s)
 	case o.get != "":
+		if err := s.knownProfile(s.profile); err != nil {
+			return err
+		}
+
 		return o.printOne(ctx, s)
 	case len(o.set) > 0 || len(o.unset) > 0 || len(o.inArgs) > 0:
 		return o.store(ctx, s)
@@ -149,6 +172,10 @@ func (o *configOptions) run(ctx context.Context) error {
 		}
 
 		o.IO.Notef("The terminal is too small. To set one value: mcpm config%s %s --set KEY\n", s.flag, s.name)
+	}
+
+	if err := s.knownProfile(s.profile); err != nil {
+		return err
 	}
 
 	return o.list(s)
@@ -193,6 +220,14 @@ func (o *configOptions) open(name core.Name) (*server, error) {
 	spec, inputs, err := o.Launcher().Inputs(p, m, o.entry)
 	s.inputs, s.remote = inputs, spec.URL != "" || spec.Remote != nil
 
+	s.managed = map[string]launcher.ManagedValue{}
+
+	for _, v := range o.Launcher().ManagedValues(name, m) {
+		if in, known := s.input(v.Name); known && !in.Secret && !v.Warns {
+			s.managed[v.Name] = v
+		}
+	}
+
 	for _, c := range manifest.CapabilitiesOf(m) {
 		if c.Type == core.Tool {
 			s.tools = append(s.tools, c.Name)
@@ -205,8 +240,11 @@ func (o *configOptions) open(name core.Name) (*server, error) {
 func (o *configOptions) read(s *server) error {
 	h, err := o.Store()
 	if err == nil {
-		s.stored, err = h.Values(s.project, s.name)
+		s.defaults, err = h.DefaultValues(s.project, s.name)
 	}
+
+	s.profile = cmp.Or(o.profiles.edit, s.selected())
+	s.stored = store.WithProfile(s.defaults, s.profile)
 
 	if lock, e := store.ReadLock(s.project); err == nil && e == nil && lock.Servers[s.name] != nil { // Finding the server reports the error.
 		at := store.Places{Workspace: s.project.Dir, Home: o.Env.UserHome}

@@ -62,7 +62,7 @@ func (o *configOptions) storeLists(ctx context.Context, s *server) error {
 		return nil
 	}
 
-	if _, err := o.Values().Set(ctx, s.project, s.name, set, nil, unset); err != nil {
+	if _, err := o.save(ctx, s, set, nil, unset); err != nil {
 		return err
 	}
 
@@ -76,7 +76,7 @@ func (o *configOptions) storeLists(ctx context.Context, s *server) error {
 		set[name] = ""
 	}
 
-	noted := apply.NoteConfigured(o.App, s.project, s.name, set)
+	noted := s.inProfile() == "" && apply.NoteConfigured(o.App, s.project, s.name, set)
 
 	if o.JSON {
 		app.PrintJSON(o.IO, map[string]any{

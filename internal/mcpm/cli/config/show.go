@@ -23,11 +23,13 @@ type inputJSON struct {
 	Default     string   `json:"default,omitempty"`
 	Choices     []string `json:"choices,omitempty"`
 	Set         bool     `json:"set"`
-	From        string   `json:"from,omitempty"` // From is one of environment, config, default.
+	From        string   `json:"from,omitempty"` // From is one of environment, config, default, managed.
 	Kept        string   `json:"kept,omitempty"` // Kept is the place of a secret: keychain or file.
 	Global      bool     `json:"global,omitempty"`
 	InArgs      bool     `json:"inArgs,omitempty"` // InArgs marks a secret that may be in the command line.
 	Value       string   `json:"value,omitempty"`  // Value is empty for secrets.
+	Profile     string   `json:"profile,omitempty"`
+	SetBy       string   `json:"setBy,omitempty"` // SetBy names the managed configuration.
 }
 
 // state returns the value of an input and its source.
@@ -35,7 +37,7 @@ func (o *configOptions) state(s *server, in values.Input) inputJSON {
 	v := s.stored[in.Name]
 	out := inputJSON{
 		Name: in.Name, Description: in.Description, Type: in.Type, Required: in.Required, Secret: in.Secret, Default: in.Default, Choices: in.Choices,
-		InArgs: v.InArgs,
+		InArgs: v.InArgs, Profile: v.Profile,
 	}
 
 	value := in.Default
@@ -55,6 +57,10 @@ func (o *configOptions) state(s *server, in values.Input) inputJSON {
 		value, out.Set, out.From, out.Kept, out.Global = given, true, "environment", "", false
 	}
 
+	if set, ok := s.managed[in.Name]; ok {
+		value, out.Set, out.From, out.Global, out.Profile, out.SetBy = set.Text, true, "managed", false, "", set.Source
+	}
+
 	if !in.Secret {
 		out.Value = value
 	}
@@ -66,6 +72,8 @@ func (o *configOptions) state(s *server, in values.Input) inputJSON {
 func (i inputJSON) from(p store.Project) string {
 	text := i.From
 	switch {
+	case i.SetBy != "":
+		return "set by " + i.SetBy
 	case i.From != "config":
 		return text
 	case i.Kept == "keychain":
@@ -74,6 +82,10 @@ func (i inputJSON) from(p store.Project) string {
 		text = "encrypted file"
 	case i.Secret:
 		text = "plain text"
+	}
+
+	if i.Profile != "" {
+		text += ", profile " + i.Profile
 	}
 
 	if i.Global && !p.Global {
@@ -95,6 +107,10 @@ func (o *configOptions) list(s *server) error {
 			if l := values.List(s.stored, name); len(l) > 0 {
 				out[key] = l
 			}
+		}
+
+		if s.inProfile() != "" {
+			out["profile"] = s.profile
 		}
 
 		app.PrintJSON(o.IO, out)
@@ -120,6 +136,10 @@ func (o *configOptions) list(s *server) error {
 	}
 
 	t.Print(o.IO)
+
+	if all := store.Profiles(s.stored); len(all) > 1 {
+		o.IO.Notef("Profile: %s. In use: %s.\n", s.profile, s.selected())
+	}
 
 	if l := values.List(s.stored, values.Arguments); len(l) > 0 {
 		quoted := make([]string, len(l))

@@ -149,6 +149,10 @@ func (o *configOptions) apply(ctx context.Context, s *server, set map[string]str
 	var secrets []string
 
 	for _, in := range s.inputs {
+		if v, managed := s.managed[in.Name]; managed && slices.Contains(sorted(set), in.Name) {
+			return store.Refused("%s", v).WithHint("to see the rules and who sets them: mcpm managed")
+		}
+
 		if _, there := set[in.Name]; there && in.Secret {
 			secrets = append(secrets, in.Name)
 		}
@@ -172,7 +176,7 @@ func (o *configOptions) apply(ctx context.Context, s *server, set map[string]str
 		return nil
 	}
 
-	done, err := o.Values().Set(ctx, s.project, s.name, set, secrets, unset)
+	done, err := o.save(ctx, s, set, secrets, unset)
 	if err != nil {
 		return err
 	}
@@ -195,9 +199,9 @@ func (o *configOptions) apply(ctx context.Context, s *server, set map[string]str
 
 // told prints what changed, and where each secret is stored.
 func (o *configOptions) told(s *server, before map[string]store.Value, set map[string]string, unset []string, done valuestore.Stored) {
-	where := ""
+	where := s.inProfile()
 	if s.project.Global {
-		where = " for all projects"
+		where += " for all projects"
 	}
 
 	if len(set) > 0 {
@@ -208,6 +212,8 @@ func (o *configOptions) told(s *server, before map[string]store.Value, set map[s
 
 	for _, k := range unset {
 		switch was := before[k]; {
+		case s.inProfile() != "" && was.Profile == "" && !strings.Contains(k, ":"):
+			o.IO.Notef("%s has no value%s.\n", k, s.inProfile())
 		case was.Shared:
 			o.IO.Notef("%s is set in mcp.json. Remove it from \"options\" there, and run mcpm install%s.\n", k, s.flag)
 		case was.Global && !s.project.Global:

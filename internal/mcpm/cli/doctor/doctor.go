@@ -56,6 +56,7 @@ func (o *doctorOptions) probes() []probe {
 		{"options", shortly, o.options},
 		{"permissions", longer, o.proposals},
 		{"recalls", longer, o.recalls},
+		{"managed", shortly, o.managed},
 		{"secrets", longer, o.overwritten},
 		{"PATH", shortly, o.path},
 		{"privacy", shortly, o.told},

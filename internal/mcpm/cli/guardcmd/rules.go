@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/mcpm/guard"
@@ -44,6 +45,10 @@ func (r *Rules) Current() (*guard.Rules, error) {
 	defer r.mu.Unlock()
 
 	stamp := stampOf(append(policy.Files(r.gs.Env.UserHome, r.project), r.home.ValuesPath()))
+	if stamp != "" {
+		stamp += r.gs.Managed().Stamp()
+	}
+
 	if stamp != "" && stamp == r.stamp {
 		return r.rules, nil
 	}
@@ -52,6 +57,8 @@ func (r *Rules) Current() (*guard.Rules, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	r.gs.Managed().Guard(launcher.ManagedServer(r.name, r.locked), p)
 
 	stored, err := r.home.Values(r.project, r.name)
 	if err != nil {
@@ -134,6 +141,11 @@ func (r *Rules) Accepts(entry string) int {
 	r.pinsStamp = stamp
 
 	return r.accepts
+}
+
+// Managed implements roster.Rules.
+func (r *Rules) Managed() (setup string, refusal error) {
+	return r.gs.Managed().Setup(launcher.ManagedServer(r.name, r.locked)), r.gs.Managed().Admit(r.name, r.locked)
 }
 
 // Off reports whether the user disabled the guard.

@@ -62,6 +62,12 @@ func (o *switchOptions) run(args []string) error {
 			return err
 		}
 
+		if !o.on && in.Project.Global {
+			if err := o.Managed().AdmitRemoval(in.Locked.Of(in.Name)); err != nil {
+				return err
+			}
+		}
+
 		servers = append(servers, in)
 	}
 

@@ -111,8 +111,13 @@ func (k *Known) Refuse(hint string) error {
 	return core.Errorf(app.RecalledKind, "%s", Sentence(&recalls[0])).WithIssues(issues).WithHint("%s", hint)
 }
 
-// Admit is Look for a command that must not go on with a recalled server. It warns if recalls may be missing.
+// Admit is Look for a command that must not go on with a recalled server, or with one that a managed configuration forbids. It
+// warns if recalls may be missing.
 func Admit(ctx context.Context, a *app.App, servers Servers, hint string) error {
+	if err := a.Managed().AdmitAll(servers); err != nil {
+		return err
+	}
+
 	known, err := Look(ctx, a, servers)
 	if err != nil {
 		return err

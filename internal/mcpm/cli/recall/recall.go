@@ -84,11 +84,11 @@ func (g *Gate) Close() {
 	g.work.Wait()
 }
 
-// Admit returns an error with the explanation if a server is recalled, and warns of its vulnerabilities. Once a day, it first asks
-// the hub, but does not wait for a slow one.
+// Admit returns an error with the explanation if a server is recalled or forbidden, and warns of its vulnerabilities. Once a day,
+// it first asks the hub, but does not wait for a slow one.
 func (g *Gate) Admit(in *launcher.Installed) error {
-	if in.Locked == nil {
-		return nil
+	if err := g.admitManaged(in); err != nil || in.Locked == nil {
+		return err
 	}
 
 	auditor, err := keptAuditor(g.app)
@@ -272,20 +272,18 @@ func (g *Gate) Stamp() string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
+	g.updateManaged()
+
 	stamps := map[string]string{}
 	for url, cache := range g.hubs {
 		stamps[url] = cache.Stamp()
 	}
 
-	return fmt.Sprint(stamps)
+	return fmt.Sprint(stamps) + g.app.Managed().Stamp()
 }
 
-// Watch calls stop with the explanation if a server that was admitted is recalled while it runs.
+// Watch calls stop with the explanation if a server that was admitted is recalled or forbidden while it runs.
 func (g *Gate) Watch(in *launcher.Installed, stop func(error)) {
-	if in.Locked == nil {
-		return
-	}
-
 	g.work.Go(func() {
 		seen := ""
 
@@ -296,6 +294,11 @@ func (g *Gate) Watch(in *launcher.Installed, stop func(error)) {
 			}
 
 			seen = stamp
+
+			if err := g.app.Managed().Admit(in.Name, in.Locked); err != nil {
+				stop(err)
+				return
+			}
 
 			if recalls := g.app.Recalls().Of(in.Name, in.Locked); len(recalls) > 0 {
 				stop(Explain(g.app, in, recalls))

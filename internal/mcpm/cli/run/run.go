@@ -13,6 +13,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/allow"
@@ -147,7 +148,7 @@ func (o *runOptions) run(ctx context.Context) error {
 	}
 
 	err = o.start(used, ctx, in)
-	if cause := context.Cause(used); core.KindOf(cause) == app.RecalledKind {
+	if cause := context.Cause(used); core.KindOf(cause) == app.RecalledKind || core.KindOf(cause) == store.RefusedKind {
 		return cause
 	}
 

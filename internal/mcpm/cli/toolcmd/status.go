@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/guardcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/managedcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 	"github.com/mcphub/mcphub/internal/mcpm/gateway"
 	"github.com/spf13/cobra"
@@ -233,13 +234,26 @@ func (s *serverStatus) fail(err error) {
 func showStatus(a *app.App, servers []*serverStatus) error {
 	troubled := slices.DeleteFunc(slices.Clone(servers), func(s *serverStatus) bool { return s.Problem == "" })
 
-	if a.JSON {
-		app.PrintJSON(a.IO, map[string]any{"ok": len(troubled) == 0, "servers": servers})
-	} else {
-		printStatus(a, servers, troubled)
+	rules, err := a.Managed().Status(store.FindProject(a.Dir))
+	if err != nil {
+		return err
 	}
 
-	if len(troubled) > 0 {
+	ok := len(troubled) == 0 && rules.OK()
+
+	if a.JSON {
+		out := map[string]any{"ok": ok, "servers": servers}
+		if len(rules.Enrollments) > 0 {
+			out["managed"] = rules
+		}
+
+		app.PrintJSON(a.IO, out)
+	} else {
+		printStatus(a, servers, troubled)
+		managedcmd.Print(a, rules)
+	}
+
+	if !ok {
 		return app.Silent(app.ExitNo)
 	}
 

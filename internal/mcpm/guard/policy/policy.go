@@ -43,10 +43,16 @@ type Policy struct {
 	Timeout   time.Duration
 
 	files []rules // files has the rules of the user, then those of the project. The strictest result counts.
+
+	warned []rules           // warned has the managed rules that only cause warnings.
+	setBy  map[string]string // setBy maps settings to the managed configurations that set them.
 }
 
 // rules are the rules of one file: for this server, and for all servers.
-type rules struct{ named, all map[string]Action }
+type rules struct {
+	named, all map[string]Action
+	source     string // source names a managed configuration. It is "" for a file.
+}
 
 // Default returns the policy without any settings.
 func Default() *Policy {
@@ -55,20 +61,23 @@ func Default() *Policy {
 
 // Tool returns how to handle a call of a tool, and the rule that says so, or "".
 func (p *Policy) Tool(name string) (Action, string) {
-	action, by := Allow, ""
+	action, by, _ := strictest(p.files, name)
+	return action, by
+}
 
-	for _, r := range p.files {
+func strictest(files []rules, name string) (action Action, by, source string) {
+	for _, r := range files {
 		a, pattern, found := bestRule(r.named, name)
 		if !found {
 			a, pattern, found = bestRule(r.all, name)
 		}
 
 		if found && (a > action || by == "") {
-			action, by = a, pattern
+			action, by, source = a, pattern, r.source
 		}
 	}
 
-	return action, by
+	return action, by, source
 }
 
 // ToolRules returns a text that changes when the rules for tools do.

@@ -5,12 +5,12 @@ import (
 	"encoding/json"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
@@ -177,23 +177,13 @@ func (p *Policy) take(named, others *serverRules, project bool) {
 	p.files = append(p.files, r)
 }
 
-const (
-	leastResult, mostResult = 1 << 10, 64 << 20
-	mostTimeout             = 24 * time.Hour
-)
-
 // read parses one entry. It rejects unknown settings, so that a typo does not disable a rule.
 func read(raw json.RawMessage) (*serverRules, error) {
 	if string(raw) == "false" {
 		return &serverRules{off: true}, nil
 	}
 
-	var e struct {
-		Tools     map[string]string `json:"tools"`
-		Secrets   string            `json:"secrets"`
-		MaxResult string            `json:"maxResult"`
-		Timeout   string            `json:"timeout"`
-	}
+	var e proof.GuardRules
 
 	d := json.NewDecoder(bytes.NewReader(raw))
 	d.DisallowUnknownFields()
@@ -203,58 +193,24 @@ func read(raw json.RawMessage) (*serverRules, error) {
 			"%s; valid settings are tools, secrets, maxResult, and timeout, or false to disable the guard", strings.TrimPrefix(err.Error(), "json: "))
 	}
 
-	s := &serverRules{tools: map[string]Action{}}
+	return rulesOf(&e)
+}
 
-	for pattern, word := range e.Tools {
-		a, ok := actions[word]
-		if !ok {
-			return nil, core.Errorf(core.Invalid, "tools.%s is %q; it must be allow, ask or deny", pattern, word)
-		}
-
-		s.tools[pattern] = a
+func rulesOf(e *proof.GuardRules) (*serverRules, error) {
+	maxResult, timeout, err := e.Limits()
+	if err != nil {
+		return nil, err
 	}
 
-	if e.Secrets != "" {
-		v, ok := secrets[e.Secrets]
-		if !ok {
-			return nil, core.Errorf(core.Invalid, "secrets is %q; it must be block, mask or pass", e.Secrets)
-		}
+	s := &serverRules{tools: map[string]Action{}, maxResult: maxResult, timeout: timeout}
 
+	for pattern, word := range e.Tools {
+		s.tools[pattern] = actions[word]
+	}
+
+	if v, ok := secrets[e.Secrets]; ok {
 		s.secrets = &v
 	}
 
-	if e.MaxResult != "" {
-		n, err := size(e.MaxResult)
-		if err != nil || n < leastResult || n > mostResult {
-			return nil, core.Errorf(core.Invalid, "maxResult is %q; use a size between 1Ki and 64Mi, such as 4Mi", e.MaxResult)
-		}
-
-		s.maxResult = n
-	}
-
-	if e.Timeout != "" {
-		t, err := time.ParseDuration(e.Timeout)
-		if err != nil || t <= 0 || t > mostTimeout {
-			return nil, core.Errorf(core.Invalid, "timeout is %q; use a duration up to 24h, such as 90s", e.Timeout)
-		}
-
-		s.timeout = t
-	}
-
 	return s, nil
-}
-
-// size parses a number of bytes: 500000, 512Ki, 4Mi.
-func size(text string) (int64, error) {
-	factor := int64(1)
-
-	for unit, f := range map[string]int64{"Ki": 1 << 10, "Mi": 1 << 20} {
-		if number, ok := strings.CutSuffix(text, unit); ok {
-			text, factor = number, f
-		}
-	}
-
-	n, err := strconv.ParseInt(text, 10, 32)
-
-	return n * factor, err
 }

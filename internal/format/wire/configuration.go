@@ -1,0 +1,23 @@
+package wire
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+)
+
+// EnrollmentRequest asks for the configuration of an enrolled machine.
+type EnrollmentRequest struct {
+	Code string `json:"code" maxLength:"200" doc:"The enrollment code."`
+}
+
+// SignedConfiguration is the configuration of an enrolled machine.
+type SignedConfiguration struct {
+	Envelope json.RawMessage `json:"envelope" doc:"A DSSE envelope that the hub signed, as described at /docs/managed."`
+}
+
+// SignedConfiguration returns the current configuration for an enrollment code. The request says nothing about the user.
+func (c *Client) SignedConfiguration(ctx context.Context, code string) (*SignedConfiguration, error) {
+	out := &SignedConfiguration{}
+	return out, c.do(ctx, call{method: http.MethodPost, path: []string{"enrollment"}, in: EnrollmentRequest{code}, repeat: true, noToken: true}, out)
+}

@@ -1,0 +1,89 @@
+package notary
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/values"
+	"github.com/mcphub/mcphub/internal/format/bundle"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+// withPassword matches a URL with a password, and a connection string or query with a secret field.
+var withPassword = lazyregexp.New(`(?i)://[^/@\s]*:[^/@\s]+@|(password|pwd|secret|token|api[_-]?key)"?\s*[=:]\s*\S|^bearer\s`)
+
+// isSecret reports whether a value must not be distributed. A number or a switch is no secret, even under a name like MAX_TOKENS.
+func isSecret(name, value string) bool {
+	number := len(value) <= 7 && strings.Trim(value, "0123456789") == "" && !strings.Contains(strings.ToUpper(name), "PASS")
+	harmless := number || value == "true" || value == "false"
+
+	return (manifest.LooksSecret(name) && !harmless) || bundle.FindSecret(value) != "" || withPassword.MatchString(value) || values.IsReference(value)
+}
+
+// newCode gives a configuration a new code, and returns the changes that make it the only valid one.
+func (s *Service) newCode(ctx context.Context, row *core.Row[Managed]) (changes []core.RecordChange, err error) {
+	root, _, err := s.Roots(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	if row.Value.Code != "" {
+		old, err := s.codeTable().Get(ctx, row.Value.Code.Digest())
+		if err != nil {
+			return nil, err
+		}
+
+		changes = append(changes, s.codeTable().Deleting(old))
+	}
+
+	row.Value.Code = proof.NewCode(root.Origin)
+
+	return append(changes, s.codeTable().Saving(&core.Row[string]{Key: row.Value.Code.Digest(), Owner: row.Owner, Value: row.Key})), nil
+}
+
+// ReplaceCode ends the enrollment code of a configuration, and makes a new one.
+func (s *Service) ReplaceCode(ctx context.Context, actor core.Actor, namespace string) (*Managed, error) {
+	row, err := s.configurationRow(ctx, actor, namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	if row.Value.Code == "" {
+		return nil, core.Errorf(core.Conflict, "%s has no configuration yet", row.Value.Source).WithHint("save one first")
+	}
+
+	changes, err := s.newCode(ctx, row)
+	if err != nil {
+		return nil, err
+	}
+
+	ev := actor.Event(ActionCodeReplaced, row.Owner, row.Value.Source)
+
+	return &row.Value, s.Store.WriteRecords(ctx, ev, append(changes, s.configurationTable().Saving(row))...)
+}
+
+// IssueConfiguration signs the current configuration for a machine. Each answer has the time, so that a recorded one cannot
+// extend the grace period.
+func (s *Service) IssueConfiguration(ctx context.Context, code proof.Code) ([]byte, error) {
+	key, err := s.codeTable().Get(ctx, code.Digest())
+	if core.KindOf(err) == core.NotFound {
+		return nil, core.Errorf(core.NotFound, "the hub does not know this enrollment code").WithHint("it may have been replaced; ask for the current one")
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	row, err := s.configurationTable().Get(ctx, key.Value)
+	if err != nil {
+		return nil, err
+	}
+
+	return s.Sign(ctx, proof.ConfigurationType, core.JSON(proof.Issued{
+		Enrollment: code.Digest(), Source: row.Value.Source, Revision: row.Value.Revision, IssuedAt: s.Now().UTC().Truncate(time.Second), Rules: row.Value.Rules,
+	}))
+}

@@ -1,0 +1,106 @@
+package web
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"strconv"
+	"strings"
+
+	"github.com/a-h/templ"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/security/notary"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
+)
+
+type configurationView struct {
+	*notary.Managed
+	Parent, ParentPath string
+	Hub                string
+	Text, Comment      string // Text and Comment fill the form.
+	History            []notary.ConfigurationRevision
+	Paging             view.Paging
+}
+
+// configurationRoutes serves the operator's page with the same handlers, since its path has no organization.
+func (s securityPages) configurationRoutes(mux view.Router) {
+	for _, path := range []string{"/admin/configuration", "/orgs/{org}/configuration"} {
+		s.Console(mux, view.Console{Path: path, Show: s.configurationForm, Actions: map[string]view.ConsoleAction{
+			"save": {Run: s.saveConfiguration},
+			"code": {Run: s.replaceEnrollmentCode},
+		}})
+	}
+}
+
+func (s securityPages) configurationForm(c *view.ConsoleRequest) (templ.Component, error) {
+	if s.Notary == nil {
+		return nil, noNotary()
+	}
+
+	org := c.PathValue("org")
+
+	current, err := s.Notary.Configuration(c.Ctx, c.Actor, org)
+	if err != nil {
+		return nil, err
+	}
+
+	v := &configurationView{Managed: current, Parent: "Administration", ParentPath: "/admin", Hub: s.BaseURL, Text: indentedRules(current.Rules)}
+	if org != "" {
+		v.Parent, v.ParentPath = current.Source, strings.TrimSuffix(c.Here, "/configuration")
+	}
+
+	if c.PostForm.Has("rules") { // The form was refused, so it keeps the text.
+		v.Text, v.Comment = c.Field("rules"), c.Field("comment")
+	}
+
+	v.History, v.Paging, err = view.ReadPage(c.Request, func(ctx context.Context, offset, limit int) ([]notary.ConfigurationRevision, error) {
+		return s.Notary.ConfigurationHistory(ctx, c.Actor, org, offset, limit)
+	})
+
+	c.Titled("Managed configuration", "")
+
+	return configurationPage(c, v), err
+}
+
+func indentedRules(rules json.RawMessage) string {
+	var text bytes.Buffer
+
+	_ = json.Indent(&text, rules, "", "  ") // Stored rules are valid.
+
+	return strings.NewReplacer(`\u003c`, "<", `\u003e`, ">").Replace(text.String()) // Ranges of versions have these characters.
+}
+
+func (s securityPages) saveConfiguration(c *view.ConsoleRequest) error {
+	if s.Notary == nil {
+		return noNotary()
+	}
+
+	change := notary.ConfigurationChange{Rules: []byte(c.Field("rules")), Comment: c.Field("comment")}
+	change.Restore, _ = strconv.ParseInt(c.Field("restore"), 10, 64)
+
+	if after, err := strconv.ParseInt(c.Field("after"), 10, 64); err == nil {
+		change.After = &after
+	}
+
+	_, err := s.Notary.Configure(c.Ctx, c.Actor, c.PathValue("org"), change)
+
+	return err
+}
+
+func (s securityPages) replaceEnrollmentCode(c *view.ConsoleRequest) error {
+	if s.Notary == nil {
+		return noNotary()
+	}
+
+	if _, err := s.Notary.Configuration(c.Ctx, c.Actor, c.PathValue("org")); err != nil {
+		return err
+	}
+
+	if c.Field("understood") == "" {
+		return core.Errorf(core.Invalid, "the code was not replaced").WithHint("confirm that all machines must enroll again")
+	}
+
+	_, err := s.Notary.ReplaceCode(c.Ctx, c.Actor, c.PathValue("org"))
+
+	return err
+}

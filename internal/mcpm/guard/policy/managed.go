@@ -1,0 +1,75 @@
+package policy
+
+import (
+	"fmt"
+
+	"github.com/mcphub/mcphub/internal/format/proof"
+)
+
+// Manage adds the rules of a managed configuration. Like a project's, they only make the policy stricter, but they also switch
+// the guard on. With warns, they change nothing, and Warning reports calls that they would affect.
+func (p *Policy) Manage(g *proof.GuardRules, source string, warns bool) {
+	s, err := rulesOf(g)
+	if err != nil {
+		return // The configuration was validated when it was read.
+	}
+
+	if warns {
+		p.warned = append(p.warned, rules{named: s.tools, source: source})
+		return
+	}
+
+	if p.setBy == nil {
+		p.setBy = map[string]string{}
+	}
+
+	if s.secrets != nil && *s.secrets >= p.Secrets {
+		p.Secrets, p.setBy["secrets"] = *s.secrets, source
+	}
+
+	if s.maxResult > 0 && s.maxResult <= p.MaxResult {
+		p.MaxResult, p.setBy["maxResult"] = s.maxResult, source
+	}
+
+	if s.timeout > 0 && s.timeout <= p.Timeout {
+		p.Timeout, p.setBy["timeout"] = s.timeout, source
+	}
+
+	// They come first, so that they are named if the user has the same rule, and could not lift it.
+	p.Off, p.files = false, append([]rules{{named: s.tools, source: source}}, p.files...)
+}
+
+const managedHint = "The user cannot change this rule; mcpm managed shows it"
+
+// Where returns the place of the rule for a tool, and a hint that is usual unless the rule is managed.
+func (p *Policy) Where(tool, usual string) (place, hint string) {
+	if _, _, source := strictest(p.files, tool); source != "" {
+		return "under guard in the policy of " + source, managedHint
+	}
+
+	return "under guard in .mcpmrc", usual
+}
+
+// Hint returns the usual hint about a setting, unless a managed configuration sets it.
+func (p *Policy) Hint(setting, usual string) string {
+	if source := p.setBy[setting]; source != "" {
+		return fmt.Sprintf("This is the rule %q under guard in the policy of %s. %s", setting, source, managedHint)
+	}
+
+	return usual
+}
+
+// Warning returns what a configuration that only warns would do with a call, or "".
+func (p *Policy) Warning(tool string) string {
+	action, by, source := strictest(p.warned, tool)
+	if action == Allow {
+		return ""
+	}
+
+	effect := "be refused"
+	if action == Ask {
+		effect = "need your consent"
+	}
+
+	return fmt.Sprintf("calls of %s would %s (rule %q under guard in the policy of %s)", tool, effect, by, source)
+}

@@ -1,0 +1,315 @@
+// Package managed keeps the signed configurations of the organizations and operators with which this machine is enrolled, and
+// applies them. A configuration can only restrict servers: values that give access wait until the user has seen them.
+package managed
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/input"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// FileVariable names a further file that enrolls this machine. It does not replace the system's, which users must not avoid.
+const FileVariable = "MCPM_ENROLLMENT"
+
+const (
+	readEvery = time.Second // readEvery keeps the files out of the path of tool calls.
+	maxFile   = 1 << 20
+)
+
+// SystemFile returns where device management puts the enrollment on a system.
+func SystemFile(os string, getenv func(string) string) string {
+	switch os {
+	case "darwin":
+		return "/Library/Application Support/mcpm/enrollment.json"
+	case "windows":
+		if dir := getenv("ProgramData"); dir != "" {
+			return dir + `\mcpm\enrollment.json`
+		}
+
+		return `C:\ProgramData\mcpm\enrollment.json`
+	}
+
+	return "/etc/mcpm/enrollment.json"
+}
+
+// Manager has the enrollments of this machine. It is safe for concurrent use.
+type Manager struct {
+	Home   func() (store.Home, error)
+	Files  []string // Files are those of device management. They need not exist, and may be "".
+	Named  string   // Named is the value of FileVariable. That file must exist.
+	Now    func() time.Time
+	Report progress.Reporter
+
+	// Client returns the client of a hub, which sends no credential.
+	Client func(hub string) (*wire.Client, error)
+	// Root returns the trust root of a hub. With a client, it asks for newer versions first.
+	Root func(ctx context.Context, hub string, c *wire.Client) (*proof.Root, error)
+
+	updating sync.Mutex
+	warned   sync.Map
+
+	mu     sync.Mutex
+	readAt time.Time
+	states []*State
+	stamp  string
+	tried  time.Time // tried is when this process last asked the hubs.
+}
+
+// State is one enrollment with its configuration. It is not changed after it was read.
+type State struct {
+	proof.Enrollment
+	File   string
+	Own    bool          // Own means that the user enrolled the machine, and may end that.
+	Issued *proof.Issued // Issued is nil if there is no valid configuration.
+	Err    error         // Err says why Issued is nil.
+	Kept   Kept
+}
+
+// Kept is what this machine stores for an enrollment.
+type Kept struct {
+	Envelope json.RawMessage `json:"envelope,omitempty"`
+	Revision int64           `json:"revision,omitempty"` // Revision still counts after the key of Envelope was revoked.
+	Asked    time.Time       `json:"asked,omitzero"`
+	Failure  string          `json:"failure,omitempty"` // Failure says why the last request brought nothing.
+}
+
+func ownFile(h store.Home) string { return h.Path("managed", "enrollment.json") }
+
+func keptFile(h store.Home, code proof.Code) string {
+	return h.Path("managed", store.ShortHash(string(code))+".json")
+}
+
+// States returns the enrollments, those of device management first. It uses no network.
+func (m *Manager) States() []*State {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	if time.Since(m.readAt) >= readEvery {
+		m.states, m.readAt = m.read(), time.Now()
+		m.stamp = m.stampOf(m.states)
+	}
+
+	return m.states
+}
+
+// forget makes the next call read the files.
+func (m *Manager) forget() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	m.readAt = time.Time{}
+}
+
+func (m *Manager) read() (states []*State) {
+	h, homeErr := m.Home()
+
+	files := append(slices.Clone(m.Files), m.Named)
+	if homeErr == nil {
+		files = append(files, ownFile(h))
+	}
+
+	for _, file := range files {
+		if file == "" {
+			continue
+		}
+
+		text, err := store.ReadFile(file, maxFile)
+		if text == nil && err == nil && file != m.Named {
+			continue
+		}
+
+		s := &State{File: file, Own: homeErr == nil && file == ownFile(h), Err: err}
+		if err == nil {
+			s.Enrollment, s.Err = parseEnrollment(text, file)
+		}
+
+		switch {
+		case s.Err != nil:
+		case slices.ContainsFunc(states, func(other *State) bool { return other.Code == s.Code }):
+			continue
+		case homeErr != nil:
+			s.Err = homeErr
+		default:
+			s.Issued, s.Err = m.open(h, s)
+		}
+
+		states = append(states, s)
+	}
+
+	return states
+}
+
+func parseEnrollment(data []byte, file string) (e proof.Enrollment, err error) {
+	text, err := input.Text(data)
+	if err == nil {
+		err = input.Nested(text)
+	}
+
+	if err == nil {
+		text, err = input.PlainJSON(text)
+	}
+
+	if err != nil || json.Unmarshal(text, &e) != nil || e.Code.Origin() == "" || !store.IsHub(e.Hub) {
+		return proof.Enrollment{}, core.Errorf(core.Invalid, `%s is missing, or is not {"hub": URL, "code": CODE}`, file)
+	}
+
+	if e.Hub, err = store.ParseRegistry(e.Hub, file); err != nil {
+		return proof.Enrollment{}, err
+	}
+
+	return e, nil
+}
+
+// open verifies the stored configuration of an enrollment, unless this process has already done so. The caller holds m.mu.
+func (m *Manager) open(h store.Home, s *State) (*proof.Issued, error) {
+	if s.Kept = readKept(h, s.Code); s.Kept.Envelope == nil {
+		return nil, core.Errorf(core.NotFound, "it has not arrived yet")
+	}
+
+	for _, old := range m.states {
+		if old.Enrollment == s.Enrollment && old.Issued != nil && bytes.Equal(old.Kept.Envelope, s.Kept.Envelope) {
+			return old.Issued, nil
+		}
+	}
+
+	root, err := m.Root(context.Background(), s.Hub, nil)
+	if err != nil {
+		return nil, err
+	}
+
+	issued, err := root.OpenConfiguration(s.Kept.Envelope, s.Code)
+	if err == nil {
+		err = notOlder(issued, s.Kept)
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	return issued, nil
+}
+
+// readKept returns nothing for a damaged file, so that the next request replaces it.
+func readKept(h store.Home, code proof.Code) (k Kept) {
+	if text, err := store.ReadFile(keptFile(h, code), maxFile); err != nil || input.Unmarshal(text, &k) != nil {
+		return Kept{}
+	}
+
+	return k
+}
+
+func notOlder(issued *proof.Issued, k Kept) error {
+	if issued.Revision < k.Revision {
+		return proof.Broken("revision %d is older than revision %d, which this machine already had", issued.Revision, k.Revision)
+	}
+
+	return nil
+}
+
+// Source names who sets the configuration, as far as that is known.
+func (s *State) Source() string {
+	switch {
+	case s.Issued != nil:
+		return s.Issued.Source
+	case s.Hub != "":
+		return s.Hub
+	}
+
+	return s.File
+}
+
+// Until returns the end of the grace period. Issued must not be nil.
+func (s *State) Until() time.Time { return s.Issued.IssuedAt.Add(s.Issued.Configuration.Grace()) }
+
+// Warns reports whether its rules are only reported.
+func (s *State) Warns() bool { return s.Issued != nil && s.Issued.Configuration.Warns() }
+
+// Trouble returns why the configuration cannot be used, or nil. A clock that was set far back does not extend the grace period.
+func (s *State) Trouble(now time.Time) *core.Error {
+	var e *core.Error
+
+	switch {
+	case s.Code == "":
+		return store.Refused("the enrollment of this machine cannot be read: %v", s.Err).WithHint("correct the file, or ask the administrator of this machine")
+	case s.Issued == nil:
+		e = store.Refused("this machine is enrolled with %s by %s, but has no valid configuration: %v", s.Hub, s.File, s.Err)
+	case now.Sub(s.Issued.IssuedAt).Abs() > s.Issued.Configuration.Grace():
+		c := s.Issued.Configuration
+		e = store.Refused("%s", c.Violation(proof.RuleGrace, fmt.Sprintf("this machine last got its configuration on %s, and may only go %s without it",
+			proof.ShowTime(s.Issued.IssuedAt), c.GraceText())))
+	default:
+		return nil
+	}
+
+	if s.Kept.Failure != "" {
+		e.Message += "; the last request failed: " + s.Kept.Failure
+	}
+
+	return e.WithHint("connect to %s, check the clock, and run mcpm managed sync", s.Hub)
+}
+
+// Configurations returns the valid configurations that are enforced, or those that only warn.
+func (m *Manager) Configurations(warning bool) (list []*proof.Configuration) {
+	for _, s := range m.States() {
+		if s.Issued != nil && s.Warns() == warning {
+			list = append(list, s.Issued.Configuration)
+		}
+	}
+
+	return list
+}
+
+// Policies returns the rules of Configurations about the origin of versions.
+func (m *Manager) Policies(warning bool) (list []*proof.Policy) {
+	for _, c := range m.Configurations(warning) {
+		for _, p := range c.Policies {
+			list = append(list, &p.Policy)
+		}
+	}
+
+	return list
+}
+
+// Stamp returns a text that changes with the rules. It is "" on a machine that is not enrolled.
+func (m *Manager) Stamp() string {
+	m.States()
+
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	return m.stamp
+}
+
+func (m *Manager) stampOf(states []*State) string {
+	var b strings.Builder
+
+	for _, s := range states {
+		fmt.Fprintln(&b, s.File, s.Code.Digest(), s.Trouble(m.Now()) == nil, len(m.accepted()))
+
+		if s.Issued != nil {
+			fmt.Fprintln(&b, s.Issued.Revision, store.ShortHash(string(s.Issued.Rules)))
+		}
+	}
+
+	return b.String()
+}
+
+// warn prints each warning once.
+func (m *Manager) warn(format string, args ...any) {
+	text := progress.Clean(fmt.Sprintf(format, args...))
+	if _, told := m.warned.LoadOrStore(text, true); !told {
+		m.Report.Warnf("%s", text)
+	}
+}

@@ -1,0 +1,213 @@
+package managed
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// These say how long a request may take: at the start of a server, in a command, and in the background or without a configuration.
+const (
+	AtStart   = time.Second
+	InCommand = 3 * time.Second
+	Patiently = 15 * time.Second
+)
+
+const (
+	askEvery   = 5 * time.Minute
+	retryEvery = time.Minute // retryEvery applies while servers are refused for lack of a configuration.
+)
+
+// stuck reports whether servers are refused until the hub answers.
+func (s *State) stuck(now time.Time) bool { return s.Trouble(now) != nil && !s.Warns() }
+
+// Due reports whether it is time to ask a hub.
+func (m *Manager) Due() bool {
+	states := m.States()
+	if len(states) == 0 {
+		return false
+	}
+
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	now := m.Now()
+
+	return now.Sub(m.tried).Abs() >= retryEvery && slices.ContainsFunc(states, func(s *State) bool {
+		return s.stuck(now) || now.Sub(s.Kept.Asked).Abs() >= askEvery
+	})
+}
+
+// Update asks the hubs for their configurations. After a failure, the stored one stays until its grace period ends.
+func (m *Manager) Update(ctx context.Context, patience time.Duration) (err error) {
+	states := m.States()
+	if len(states) == 0 {
+		return nil
+	}
+
+	m.mu.Lock()
+	m.tried = m.Now()
+	m.mu.Unlock()
+
+	m.updating.Lock()
+	defer m.updating.Unlock()
+	defer m.forget()
+
+	for _, s := range states {
+		if s.Code == "" {
+			continue
+		}
+
+		limit := patience
+		if s.stuck(m.Now()) {
+			limit = Patiently
+		}
+
+		issued, failure := m.fetch(ctx, s.Enrollment, limit)
+
+		switch kind := core.KindOf(failure); {
+		case failure == nil && s.Issued != nil && issued.Revision != s.Issued.Revision:
+			m.Report.Notef("mcpm: the configuration of %s is now at revision %d. To see it: mcpm managed\n", issued.Source, issued.Revision)
+		case kind == core.Integrity || kind == core.Invalid || kind == core.NotFound:
+			m.warn("the configuration of %s was not updated: %v", s.Source(), failure)
+		}
+
+		err = cmp.Or(err, failure)
+	}
+
+	return err
+}
+
+// fetch asks a hub, and stores its answer or the failure.
+func (m *Manager) fetch(ctx context.Context, e proof.Enrollment, limit time.Duration) (*proof.Issued, error) {
+	c, err := m.Client(e.Hub)
+	if err != nil {
+		return nil, err
+	}
+
+	// The attempt is stored first, so that a hub that hangs does not delay every start.
+	if err := m.change(e.Code, func(k *Kept) { k.Asked = m.Now() }); err != nil {
+		return nil, err
+	}
+
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+
+	root, err := m.Root(limited, e.Hub, c)
+	if err == nil && root.Origin != e.Code.Origin() { // Another hub must not learn the code.
+		err = proof.Broken("the hub has the identity %s, but the enrollment code is for %s", root.Origin, e.Code.Origin()).
+			WithHint("check the address of the hub")
+	}
+
+	var (
+		issued   *proof.Issued
+		envelope []byte
+	)
+
+	if err == nil {
+		answer, failure := c.SignedConfiguration(limited, string(e.Code))
+		if envelope, err = answer.Envelope, failure; err == nil {
+			issued, err = root.OpenConfiguration(envelope, e.Code)
+		}
+	}
+
+	switch {
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
+	case err != nil && limited.Err() != nil:
+		err = core.Errorf(core.Unavailable, "%s did not answer within %s", e.Hub, limit)
+	case core.KindOf(err) == core.Invalid:
+		err = core.Errorf(core.Invalid, "%v; it may need a newer mcpm", err).WithHint("mcpm upgrade")
+	}
+
+	stored := m.change(e.Code, func(k *Kept) {
+		if err == nil {
+			err = notOlder(issued, *k)
+		}
+
+		if err != nil {
+			k.Failure = progress.Clean(err.Error())
+			return
+		}
+
+		k.Envelope, k.Revision, k.Failure = envelope, issued.Revision, ""
+	})
+
+	return issued, cmp.Or(err, stored)
+}
+
+// change edits what is stored for an enrollment. Applications start many servers at once, so it takes a lock.
+func (m *Manager) change(code proof.Code, edit func(*Kept)) error {
+	h, err := m.Home()
+	if err != nil {
+		return err
+	}
+
+	unlock, err := h.Lock("managed")
+	if err != nil {
+		return err
+	}
+	defer unlock()
+
+	k := readKept(h, code)
+	edit(&k)
+
+	return store.WriteJSON(keptFile(h, code), k, 0o600)
+}
+
+// Enroll verifies a code with its hub, and then makes it the user's enrollment.
+func (m *Manager) Enroll(ctx context.Context, e proof.Enrollment) error {
+	if e.Code.Origin() == "" {
+		return core.Errorf(core.Invalid, "this is not an enrollment code").WithHint("it starts with mcpe_; the hub shows it on the page of the configuration")
+	}
+
+	h, err := m.Home()
+	if err != nil {
+		return err
+	}
+
+	issued, err := m.fetch(ctx, e, Patiently)
+	if err != nil {
+		return err
+	}
+
+	for _, s := range m.States() { // A new code of the same source replaces the old one.
+		if s.Own && s.Issued != nil && (s.Hub != e.Hub || s.Issued.Source != issued.Source) {
+			return core.Errorf(core.Conflict, "this machine is already enrolled with %s at %s", s.Source(), s.Hub).WithHint("to end that: mcpm managed leave")
+		}
+	}
+
+	defer m.forget()
+
+	return store.WriteJSON(ownFile(h), e, 0o600)
+}
+
+// Leave ends the user's enrollment. Those of device management stay.
+func (m *Manager) Leave() error {
+	h, err := m.Home()
+	if err != nil {
+		return err
+	}
+
+	states := m.States()
+	defer m.forget()
+
+	err = os.Remove(ownFile(h))
+
+	switch {
+	case !errors.Is(err, os.ErrNotExist):
+		return err
+	case len(states) > 0:
+		return store.Refused("this machine is enrolled by %s", states[0].File).WithHint("ask the administrator of this machine")
+	}
+
+	return core.Errorf(core.NotFound, "this machine is not enrolled")
+}
