@@ -8,7 +8,7 @@ import (
 
 // EnrollmentRequest asks for the configuration of an enrolled machine.
 type EnrollmentRequest struct {
-	Code string `json:"code" maxLength:"200" doc:"The enrollment code."`
+	Code string `json:"code" maxLength:"200" doc:"The enrollment code." example:"mcpe_8727_NGGA"`
 }
 
 // SignedConfiguration is the configuration of an enrolled machine.

@@ -64,7 +64,7 @@ func (s *server) setConfiguration(ctx context.Context, in *setConfigurationIn) (
 
 type configurationRevisionsIn struct {
 	ConfigurationRef
-	Offset int `query:"offset" minimum:"0" maximum:"1000" doc:"How many revisions to skip."`
+	Offset int `query:"offset" minimum:"0" maximum:"1000" default:"0" doc:"How many revisions to skip."`
 	Limit  int `query:"limit" minimum:"1" maximum:"50" default:"20" doc:"How many revisions to return."`
 }
 

@@ -27,27 +27,27 @@ const (
 // Managed is the current state of a managed configuration.
 type Managed struct {
 	Source   string          `json:"source" doc:"Who sets it." example:"@acme"`
-	Revision int64           `json:"revision" doc:"It is 0 until the first one is saved."`
-	Code     proof.Code      `json:"code,omitempty" doc:"The code with which machines enroll and read the configuration."`
+	Revision int64           `json:"revision" doc:"It is 0 until the first one is saved." example:"4"`
+	Code     proof.Code      `json:"code,omitempty" doc:"The code with which machines enroll and read the configuration." example:"mcpe_8727_NGGA"`
 	Rules    json.RawMessage `json:"rules" doc:"The configuration, as described at /docs/managed."`
 }
 
 // ConfigurationRevision is an entry in the history of a managed configuration.
 type ConfigurationRevision struct {
-	Revision  int64           `json:"revision"`
-	CreatedAt time.Time       `json:"createdAt"`
-	Author    string          `json:"author,omitempty" doc:"The account that saved it, unless it was deleted or mcphub admin was used."`
-	Comment   string          `json:"comment,omitempty"`
-	Restores  int64           `json:"restores,omitempty" doc:"The revision whose rules it brought back."`
-	Rules     json.RawMessage `json:"rules"`
+	Revision  int64           `json:"revision" doc:"Its number." example:"4"`
+	CreatedAt time.Time       `json:"createdAt" doc:"When it was saved."`
+	Author    string          `json:"author,omitempty" doc:"The account that saved it, unless it was deleted or mcphub admin was used." example:"dana"`
+	Comment   string          `json:"comment,omitempty" doc:"The reason for the change." example:"Deny the old server."`
+	Restores  int64           `json:"restores,omitempty" doc:"The revision whose rules it brought back." example:"2"`
+	Rules     json.RawMessage `json:"rules" doc:"The configuration, as described at /docs/managed."`
 }
 
 // ConfigurationChange makes the next revision.
 type ConfigurationChange struct {
 	Rules   json.RawMessage `json:"rules,omitempty" doc:"The configuration, as described at /docs/managed."`
-	Restore int64           `json:"restore,omitempty" doc:"Instead of rules: the revision whose rules come back."`
-	Comment string          `json:"comment,omitempty" doc:"The reason, for the history."`
-	After   *int64          `json:"after,omitempty" doc:"The change fails unless this is the current revision."`
+	Restore int64           `json:"restore,omitempty" doc:"Instead of rules: the revision whose rules come back." example:"2"`
+	Comment string          `json:"comment,omitempty" doc:"The reason, for the history." example:"Deny the old server."`
+	After   *int64          `json:"after,omitempty" doc:"The change fails unless this is the current revision." example:"3"`
 }
 
 // configurationTable has the same keys and owners as the policies.
