@@ -111,7 +111,7 @@ func (s *server) settled(hub string) bool {
 		return s.probes.Load() > needed // A probe only starts when the one before is recorded.
 	}
 
-	h, err := getJSON[wire.ServerHealth](hub + "/api/v1/servers/acme%2F" + s.name + "/health")
+	h, err := getJSON[wire.HealthReport](hub + "/api/v1/servers/acme%2F" + s.name + "/health")
 
 	var checks int64
 	for _, d := range h.Days {
@@ -125,7 +125,7 @@ func (s *server) settled(hub string) bool {
 func (s *server) verify(hub string) error {
 	base := hub + "/api/v1/servers/acme%2F" + s.name
 
-	h, err := getJSON[wire.ServerHealth](base + "/health")
+	h, err := getJSON[wire.HealthReport](base + "/health")
 	if err != nil {
 		return err
 	}

@@ -122,12 +122,16 @@ func (l *List) changed(old, new core.Capability) {
 	count := len(*l)
 
 	switch {
+	case destructive(new) && old.Annotations == nil: // MCP takes a tool without marks for destructive.
+		l.about(new, Harmless, "now says that it is destructive, and said nothing before")
 	case destructive(new) && !destructive(old):
 		l.about(new, Risky, "is now marked as destructive")
 	case readOnly(old) && !readOnly(new):
 		l.about(new, Risky, "is no longer marked as read-only")
-	case readOnly(old) != readOnly(new) || destructive(old) != destructive(new):
-		l.about(new, Harmless, "has other marks")
+	case readOnly(new) && !readOnly(old):
+		l.about(new, Harmless, "is now marked as read-only")
+	case destructive(old) && !destructive(new):
+		l.about(new, Harmless, "is no longer marked as destructive")
 	}
 
 	if old.URI != new.URI && old.URI != "" {
@@ -142,7 +146,7 @@ func (l *List) changed(old, new core.Capability) {
 
 	switch {
 	case old.Description != new.Description || old.Title != new.Title:
-		l.about(new, Harmless, "was reworded")
+		l.about(new, Harmless, Reworded)
 	case count == len(*l) && !sameJSON(old.Schema, new.Schema):
 		l.about(new, Harmless, "has another schema that accepts the same calls")
 	}

@@ -20,6 +20,9 @@ const (
 	Risky    = "risky"    // Risky means that the server can do more, or has a text that the scan flags.
 )
 
+// Reworded ends the text of a change that only concerns a description.
+const Reworded = "was reworded"
+
 // classes is in the order of their importance.
 var classes = []string{Risky, Breaking, Harmless}
 

@@ -37,7 +37,7 @@ var inputs = [][3]string{
 	{`{"anyOf":[{"not":{}},{"type":"string"}]}`, `{"type":"string"}`, "harmless"},
 	{`{"enum":["a","b"]}`, `{"anyOf":[{"const":"a"},{"const":"b"},{"const":"c"}]}`, `harmless: also takes "c"`},
 	{`{"enum":["a","b"]}`, `{"type":"string","enum":["a"]}`, `breaking: no longer takes "b"`},
-	{`{"type":"string"}`, `{"enum":["a"]}`, `breaking: now only takes "a"`},
+	{`{"type":"string"}`, `{"enum":["a"]}`, `breaking: no longer takes any string, but values such as "a"`},
 	{`{"enum":["a"]}`, `{"type":"string"}`, "harmless"},
 	{`{"type":"integer"}`, `{"type":"integer","minimum":-9007199254740991,"maximum":9007199254740991}`, "harmless"},
 	{`{"type":"integer","exclusiveMinimum":0}`, `{"type":"integer","minimum":1}`, "harmless"},
@@ -94,8 +94,12 @@ func TestTools(t *testing.T) {
 		check(t, c[1], changes.Tool([]byte(old), []byte(strings.Replace(old, c[0], c[1], 1))), c[2])
 	}
 
+	check(t, "a first mark", changes.Tool([]byte(`{"name":"a","title":"A"}`), []byte(`{"name":"a","title":"A","annotations":{"destructiveHint":true}}`)), "harmless")
+	check(t, "an input for code", changes.Tool(nil, []byte(`{"name":"interact","inputSchema":{"properties":{"script":{}}}}`)), "risky")
+
 	for name, want := range map[string]string{
-		"list_notes": "harmless", "deleteNote": "risky", "notes_remove": "risky", "run_command": "risky", "get_remove_log": "harmless", "run_report": "harmless",
+		"merge_pull_request": "risky",
+		"list_notes":         "harmless", "deleteNote": "risky", "notes_remove": "risky", "run_command": "risky", "get_remove_log": "harmless", "run_report": "harmless",
 	} {
 		check(t, name, changes.Tool(nil, []byte(`{"name":"`+name+`"}`)), want)
 	}

@@ -86,6 +86,8 @@ func (c *comparison) schemas(path string, old, new any) (found []difference) {
 	}
 
 	switch from, to := kindsOf(was), kindsOf(is); {
+	case retyped && len(is) == 0 && path != "":
+		found = append(found, note(Breaking, path, "is no longer allowed"))
 	case retyped && path != "":
 		found = append(found, note(Breaking, path, "takes %s instead of %s", to, from))
 	case from != to && path != "" && !slices.ContainsFunc(is, func(b object) bool { return b["enum"] != nil }):
@@ -141,7 +143,7 @@ func (c *comparison) branch(path string, old, new object) (found []difference) {
 	}
 
 	if textOf(old["description"]) != textOf(new["description"]) && path != "" {
-		found = append(found, note(Harmless, path, "was reworded"))
+		found = append(found, note(Harmless, path, Reworded))
 	}
 
 	switch kindOf(old) {
@@ -208,6 +210,8 @@ func (c *comparison) properties(path string, old, new object) (found []differenc
 			found = append(found, note(Breaking, path+"."+name, "is now required"))
 		case needs[quoted] && !needed[quoted] && !filled:
 			found = append(found, note(Breaking, path+"."+name, "is new, and required"))
+		case needs[quoted] && !needed[quoted] && had:
+			found = append(found, note(Harmless, path+"."+name, "is now listed as required, but has a default"))
 		case !had && is[name] != nil:
 			found = append(found, note(Harmless, path+"."+name, "is new, and optional"))
 		case needed[quoted] && !needs[quoted]:
@@ -232,7 +236,7 @@ func choices(path string, old, new object) []difference {
 
 	switch {
 	case len(was) == 0 && len(is) > 0 && kindOf(old) != "null" && (kindOf(old) != "boolean" || len(is) < 2):
-		return []difference{note(Breaking, path, "now only takes %s", only(is, nil))}
+		return []difference{note(Breaking, path, "no longer takes any %s, but values such as %s", cmp.Or(kindOf(old), "value"), only(is, nil))}
 	case len(was) == 0:
 		return nil
 	case len(is) == 0:
@@ -263,11 +267,11 @@ var bounds = []bound{
 	{"minItems", "", 1}, {"maxItems", "", -1}, {"minProperties", "", 1}, {"maxProperties", "", -1},
 }
 
-// strictness returns a number that grows as a limit gets tighter, and the limit in words.
+// strictness returns a number that grows as a limit gets tighter, and the limit in words, or "" for none.
 func (b bound) strictness(s object) (float64, string) {
 	const technical = math.MaxInt32 // Generators write the range of the type of a number.
 
-	strict, text := math.Inf(-1), "no "+b.keyword
+	strict, text := math.Inf(-1), ""
 
 	if limit, ok := s[b.keyword].(float64); ok && math.Abs(limit) < technical && (limit != 0 || b.exclusive != "" || b.sign < 0) {
 		strict, text = b.sign*limit, fmt.Sprint(b.keyword, " ", limit)
@@ -303,9 +307,14 @@ func limits(path string, old, new object) (found []difference) {
 	for _, b := range bounds {
 		was, before := b.strictness(old)
 
-		if is, now := b.strictness(new); is > was {
+		switch is, now := b.strictness(new); {
+		case is > was && before == "":
+			found = append(found, note(Breaking, path, "now has %s", now))
+		case is > was:
 			found = append(found, note(Breaking, path, "has %s instead of %s", now, before))
-		} else if is < was {
+		case is < was && now == "":
+			found = append(found, note(Harmless, path, "no longer has %s", before))
+		case is < was:
 			found = append(found, note(Harmless, path, "has %s instead of %s", now, before))
 		}
 	}

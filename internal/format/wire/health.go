@@ -9,8 +9,8 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// ServerHealth is the state of a server, and its recent uptime.
-type ServerHealth struct {
+// HealthReport is the state of a server, and its recent uptime.
+type HealthReport struct {
 	Name           string       `json:"name" example:"@acme/postgres" doc:"Server name."`
 	State          core.Health  `json:"state" enum:"up,sign-in,not-mcp,down,unknown" doc:"The state. sign-in means that the server answers and requires a credential."`
 	Source         string       `json:"source,omitempty" enum:"probe,scan" doc:"Where the state comes from. Missing if the server is not checked."`
@@ -58,8 +58,8 @@ type Incident struct {
 }
 
 // ServerHealth returns the state of a server without its history. It fails with NotFound on a hub without probes.
-func (c *Client) ServerHealth(ctx context.Context, name string) (*ServerHealth, error) {
-	out := &ServerHealth{}
+func (c *Client) ServerHealth(ctx context.Context, name string) (*HealthReport, error) {
+	out := &HealthReport{}
 	if err := c.do(ctx, call{method: http.MethodGet, path: []string{"servers", name, "health"}, query: url.Values{"days": {"1"}}}, out); err != nil {
 		return nil, err
 	}

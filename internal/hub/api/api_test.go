@@ -24,6 +24,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/backend/memcache"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/changelog"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
@@ -72,6 +73,7 @@ func newHub(t testing.TB, change func(*api.Config)) *hubUnderTest {
 			return &wire.ImageUsage{Namespace: namespace, Bytes: 7, Quota: 10}, h.registry.MayPushImages(actor, namespace)
 		}}
 
+	c.Changes = &changelog.Service{Store: store, Now: clock}
 	c.Uptime = uptime.New(uptime.Config{Store: store, Series: store, Registry: h.registry, Sealer: h.auth, Now: clock, Scope: uptime.Off})
 	c.Status = status.New(status.Config{Store: store, Registry: h.registry, Uptime: c.Uptime, Now: clock})
 	c.Describe = func(document func() ([]byte, error)) { h.document = document }

@@ -82,7 +82,7 @@ type serverHealthIn struct {
 	Days int `query:"days" minimum:"1" maximum:"400" default:"90" doc:"Number of days, up to today."`
 }
 
-func (s *server) serverHealth(ctx context.Context, in *serverHealthIn) (*jsonOut[wire.ServerHealth], error) {
+func (s *server) serverHealth(ctx context.Context, in *serverHealthIn) (*jsonOut[wire.HealthReport], error) {
 	srv, err := s.Registry.Server(ctx, in.ID)
 	if err != nil {
 		return nil, err

@@ -186,7 +186,7 @@ func (w *world) pass(d time.Duration) {
 }
 
 // next runs until a server was probed once more.
-func (w *world) next(name string) *wire.ServerHealth {
+func (w *world) next(name string) *wire.HealthReport {
 	w.t.Helper()
 
 	for before, end := w.health(name).CheckedAt, w.clock().Add(24*time.Hour); w.health(name).CheckedAt.Equal(before); w.pass(time.Minute) {
@@ -211,7 +211,7 @@ func (w *world) server(name string) *core.Server {
 	return srv
 }
 
-func (w *world) health(name string) *wire.ServerHealth {
+func (w *world) health(name string) *wire.HealthReport {
 	w.t.Helper()
 
 	srv := w.server(name)

@@ -15,14 +15,14 @@ const (
 )
 
 // Health returns the state of a server that the caller may see, with the figures of some days up to today.
-func (s *Service) Health(ctx context.Context, srv *core.Server, days int) (*wire.ServerHealth, error) {
+func (s *Service) Health(ctx context.Context, srv *core.Server, days int) (*wire.HealthReport, error) {
 	row, err := s.monitors().GetOrNew(ctx, srv.ID)
 	if err != nil {
 		return nil, err
 	}
 
 	m := &row.Value
-	h := &wire.ServerHealth{Name: srv.Name.String(), State: m.State.OrUnknown(), Reason: m.Reason, Since: m.Since, Start: m.Start, Days: []wire.HealthDay{}}
+	h := &wire.HealthReport{Name: srv.Name.String(), State: m.State.OrUnknown(), Reason: m.Reason, Since: m.Since, Start: m.Start, Days: []wire.HealthDay{}}
 
 	switch {
 	case m.Endpoint != nil:

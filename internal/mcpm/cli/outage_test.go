@@ -31,7 +31,7 @@ func TestFailedCallsMentionKnownOutage(t *testing.T) {
 	w.must("install", "--yes", "@acme/db")
 
 	report := func(host string) {
-		w.hub.files = map[string][]byte{"/api/v1/servers/acme/db/health": core.JSON(wire.ServerHealth{
+		w.hub.files = map[string][]byte{"/api/v1/servers/acme/db/health": core.JSON(wire.HealthReport{
 			State: core.HealthDown, Host: host, Outage: &wire.Incident{Start: epoch, Reason: "HTTP 502\x1b[31m"},
 		})}
 	}

@@ -59,10 +59,16 @@ func Letters(name string) string { return strings.ReplaceAll(words(name), " ", "
 func Harm(c core.Capability) string {
 	const (
 		destroys = "delete|del|drop|remove|rm|destroy|erase|wipe|purge|truncate|overwrite|kill|terminate|revoke|uninstall|prune|clear|flush|unlink|trash"
+		commits  = "merge|push|deploy|transfer|pay|refund"
 		runs     = "exec|execute|run|eval|evaluate"
 		code     = "command|cmd|shell|bash|script|code|sql|js|javascript|python|expression"
 		reads    = "get|list|read|search|find|check|show|describe|preview|count|is|can"
 	)
+
+	// An input with the name code is as often that of a country.
+	isCode := func(input string) bool {
+		return slices.Contains([]string{"command", "cmd", "script"}, input) || (input == "code" && has(words(c.Description), runs))
+	}
 
 	name := words(c.Name)
 	verb, _, _ := strings.Cut(name, " ")
@@ -75,6 +81,10 @@ func Harm(c core.Capability) string {
 		return "its name or description says that it deletes or stops something"
 	case has(name, runs) && has(name, code), has(name, "exec|eval|shell|bash"):
 		return "its name says that it runs commands or code"
+	case has(verb+" ", commits):
+		return "its name says that it does something that is hard to undo"
+	case slices.ContainsFunc(c.Inputs(), isCode):
+		return "it takes a command or code"
 	}
 
 	return ""

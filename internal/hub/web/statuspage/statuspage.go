@@ -201,7 +201,7 @@ func (s *Pages) report(w http.ResponseWriter, r *http.Request) error {
 
 // Activity is the tab of a server with its uptime and incidents.
 type Activity struct {
-	*wire.ServerHealth
+	*wire.HealthReport
 	Site      *ui.Site
 	Times     view.Chart
 	Incidents []uptime.IncidentGroup
@@ -229,7 +229,7 @@ func (s *Pages) Activity(r *http.Request, srv *core.Server) (*Activity, error) {
 		times = append(times, core.DayCount{Day: day, Count: d.MeanMillis})
 	}
 
-	a := &Activity{ServerHealth: health, Site: s.UI, Times: view.NewChart(times, view.ChartDays, s.Now()), Incidents: list.Groups, Paging: pagingOf(r, list)}
+	a := &Activity{HealthReport: health, Site: s.UI, Times: view.NewChart(times, view.ChartDays, s.Now()), Incidents: list.Groups, Paging: pagingOf(r, list)}
 
 	if !srv.Mirrored() && health.Source != uptime.FromScan && view.Visitor(r).May(core.MayMaintain, string(srv.Name)) {
 		a.Manage = view.ManagePath(srv.Name) + "/health"

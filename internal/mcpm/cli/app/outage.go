@@ -87,7 +87,7 @@ func (a *App) askForOutage(hub string, name core.Name, host string) *outageQuery
 }
 
 // healthAt only sends a credential for a server that is not public, so that a hub does not learn who uses a public one.
-func (a *App) healthAt(hub string, name core.Name) (*wire.ServerHealth, error) {
+func (a *App) healthAt(hub string, name core.Name) (*wire.HealthReport, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), outageTime)
 	defer cancel()
 

@@ -275,7 +275,7 @@ func (o *publishOptions) prepare(ctx context.Context, p *release) (err error) {
 // step prints a line of progress with a label.
 func (o *publishOptions) step(label, format string, args ...any) {
 	if !o.JSON {
-		o.IO.Notef("  %s%s\n", o.IO.Dim(fmt.Sprintf("%-14s", label)), o.IO.Wrap(progress.Clean(fmt.Sprintf(format, args...)), 16))
+		o.IO.Notef("  %s%s\n", o.IO.Dim(fmt.Sprintf("%-13s ", label)), o.IO.Wrap(progress.Clean(fmt.Sprintf(format, args...)), 16))
 	}
 }
 

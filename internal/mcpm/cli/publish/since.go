@@ -2,7 +2,6 @@ package publish
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -66,41 +65,25 @@ func (o *publishOptions) since(ctx context.Context, c *wire.Client, p *release) 
 		return
 	}
 
-	var parts []string
+	was, list := s.LatestVersion.Version.Version, changes.Versions(old, p.manifest)
+	breaking, text, fits := list.Of(changes.Breaking), list.Counts()+": "+list.Summary(3), "patch"
 
-	list, fits := changes.Versions(old, p.manifest), "patch"
-
-	for _, l := range slices.Concat(permissions.CapabilityChanges(old, p.manifest),
-		permissions.PermissionChanges(old, p.manifest), permissions.SystemChanges(old, p.manifest)) {
-		parts = append(parts, l.Mark+" "+l.Text)
-		if l.Mark == "+" || l.Mark == "~" {
-			fits = "minor"
-		}
-	}
-
-	breaking := list.Of(changes.Breaking)
-	if len(breaking) > 0 {
-		fits = "major"
-	}
-
-	if len(parts) == 0 && len(list) > 0 {
-		parts = []string{list.Summary(3)}
-	}
-
-	if len(parts) == 0 {
+	if len(list) == 0 {
 		same, _ := permissions.SameTools(p.manifest)
-		parts = []string{same + ", same permissions"}
+		text = same + ", same permissions"
 	}
 
-	if len(parts) > 4 {
-		parts = append(parts[:4], fmt.Sprintf("and %d more", len(parts)-4))
+	switch {
+	case len(breaking) > 0 && !strings.HasPrefix(was, "0."):
+		fits = "major"
+	case slices.ContainsFunc(list, func(c wire.Change) bool { return !strings.HasSuffix(c.Text, changes.Reworded) }):
+		fits = "minor"
 	}
 
-	was := s.LatestVersion.Version.Version
-	o.step("since "+was, "%s (suggested: %s version)", strings.Join(parts, ", "), fits)
+	o.step("since "+was, "%s (suggested: %s version)", text, fits)
 
 	if len(breaking) > 0 && changes.Compatible(was, p.manifest.Version) {
-		o.IO.Warnf("projects with ^%s get %s as a compatible update, but %s; consider a new major version",
-			was, p.manifest.Version, progress.Clean(breaking.Summary(5)))
+		o.IO.Warnf("projects with ^%s get %s as a compatible update, but %s; consider a new %s version",
+			was, p.manifest.Version, progress.Clean(breaking.Summary(3)), fits)
 	}
 }
