@@ -203,18 +203,19 @@ func (c *comparison) properties(path string, old, new object) (found []differenc
 		_, had := was[name]
 
 		// Generators list an input with a default as required, but their servers fill it in.
-		quoted, filled := string(core.JSON(name)), objectIn(is, name)["default"] != nil && !c.output
+		filled := objectIn(is, name)["default"] != nil && !c.output
+		before, now := needed[string(core.JSON(name))], needs[string(core.JSON(name))]
 
 		switch {
-		case needs[quoted] && !needed[quoted] && !filled && had:
+		case now && !before && !filled && had:
 			found = append(found, note(Breaking, path+"."+name, "is now required"))
-		case needs[quoted] && !needed[quoted] && !filled:
+		case now && !before && !filled:
 			found = append(found, note(Breaking, path+"."+name, "is new, and required"))
-		case needs[quoted] && !needed[quoted] && had:
+		case now && !before && had:
 			found = append(found, note(Harmless, path+"."+name, "is now listed as required, but has a default"))
 		case !had && is[name] != nil:
 			found = append(found, note(Harmless, path+"."+name, "is new, and optional"))
-		case needed[quoted] && !needs[quoted]:
+		case before && !now:
 			found = append(found, note(Harmless, path+"."+name, "is now optional"))
 		}
 	}
