@@ -128,6 +128,7 @@ func (b *bench) checkStates(ctx context.Context) error {
 	}
 
 	mistakes, err := verifyAll(ctx, hub, servers)
+
 	kill()
 
 	if err != nil {

@@ -92,7 +92,12 @@ func (o *Options) judgeStart(ctx context.Context, a *app.App, pl *Plan, st insta
 	lacksLogin = lacksLogin && !launcher.WritesItself(st.Failure)
 
 	if st.Name.Unlisted() && !o.Asks(a) && !lacksLogin {
-		return app.No(e.WithHint("check its arguments and variables; to install it anyway, add --no-start"))
+		advice := "check its arguments and variables"
+		if launcher.WritesItself(st.Failure) {
+			advice = cause.Hint
+		}
+
+		return app.No(e.WithHint("%s; to install it anyway, add --no-start", advice))
 	}
 
 	a.IO.Warnf("%s", progress.Clean(e.Message))
