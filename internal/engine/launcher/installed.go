@@ -171,7 +171,7 @@ func (in *Installed) Wrap(err error) error {
 	k := core.KindOf(err)
 
 	var values *valuesError
-	if errors.As(err, &values) || in.Locked == nil || (k != core.Integrity && k != core.NotFound) {
+	if errors.As(err, &values) || errors.Is(err, store.ErrNoProfile) || in.Locked == nil || (k != core.Integrity && k != core.NotFound) {
 		return err
 	}
 

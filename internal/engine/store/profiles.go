@@ -2,6 +2,7 @@ package store
 
 import (
 	"crypto/rand"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -63,10 +64,13 @@ func Profiles(stored map[string]Value) []string {
 	return append([]string{DefaultProfile}, slices.Sorted(maps.Keys(names))...)
 }
 
+// ErrNoProfile is the cause of the errors of NoProfile.
+var ErrNoProfile = errors.New("unknown profile")
+
 // NoProfile returns the error about a profile that a server does not have.
 func NoProfile(p Project, name core.Name, profile string, stored map[string]Value) *core.Error {
 	return core.Errorf(core.NotFound, "%s has no profile %s; it has %s", name, profile, core.List(Profiles(stored))).
-		WithHint("to create it: mcpm config%s %s --profile %s --set KEY=VALUE", p.Flag(), name, profile)
+		WithHint("to create it: mcpm config%s %s --profile %s --set KEY=VALUE", p.Flag(), name, profile).WithCause(ErrNoProfile)
 }
 
 // Values returns the values of a server in a project, with those of Home.Profile, or else of its selected profile. It fails for

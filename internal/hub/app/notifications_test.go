@@ -225,3 +225,11 @@ func TestOwnKeysUploadsAndJobs(t *testing.T) {
 	g.ask("owner", "GET /account/inbox", "", http.StatusOK, "was rejected")
 	g.ask("reader", "GET /account/inbox", "", http.StatusOK, "!was rejected")
 }
+
+func TestOfflineHubSaysWhyItCallsNoWebhook(t *testing.T) {
+	g := newGuarded(t, "--allow-private-networks")
+
+	g.ask("outsider", "POST /api/v1/subscriptions", `{"webhook":"`+newReceiver(t, http.StatusOK).url+`"}`, http.StatusCreated)
+	g.happen(core.ActionServerDown, "acme/open", "It answers 502.")
+	g.ask("outsider", "GET /api/v1/deliveries", "", http.StatusOK, "this hub is offline")
+}

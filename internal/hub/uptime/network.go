@@ -30,7 +30,7 @@ type verdict struct {
 
 // doubt returns the result of a probe that got no sign of life. It only counts against the server if the hub reaches another host.
 func (s *Service) doubt(ctx context.Context, m *monitor, r probe.Result) (probe.Result, error) {
-	if core.Loopback(m.Endpoint.hostname()) {
+	if s.NetworkCheck == "" && core.Loopback(m.Endpoint.hostname()) {
 		return r, nil
 	}
 

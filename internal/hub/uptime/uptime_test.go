@@ -168,6 +168,17 @@ func TestOnlyServerNeedsNetworkCheck(t *testing.T) {
 	}
 }
 
+func TestNetworkCheckAlsoCountsForThisMachine(t *testing.T) {
+	w := working(t)
+	w.NetworkCheck = "https://check.test/"
+	w.publish("local", "1.0.0", at("127.0.0.1"))
+	w.pass(3 * interval)
+
+	if h := w.health("local"); h.State != core.HealthUnknown || h.Reason != "the hub has no network" {
+		t.Errorf("got %+v", h)
+	}
+}
+
 func TestBackOffAndRetryAfter(t *testing.T) {
 	w := working(t)
 	w.serve("a.test", unavailable)

@@ -6,6 +6,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -15,6 +16,7 @@ import (
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/safehttp"
 	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
@@ -145,6 +147,10 @@ func (s *Service) post(ctx context.Context, sub Subscription, a Alert) Attempt {
 	resp, err := client.Do(req)
 	if err != nil {
 		attempt.Failure = "it could not be reached" // Details would describe the hub's network.
+		if errors.Is(err, safehttp.ErrOffline) {
+			attempt.Failure = "this hub is offline, and calls no webhooks"
+		}
+
 		return attempt
 	}
 
