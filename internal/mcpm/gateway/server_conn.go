@@ -56,7 +56,8 @@ var errStopped = errors.New("the server was stopped")
 
 // causeOf explains the error with which the output of a server ended.
 func causeOf(c *transport.Conn, err error) error {
-	if !errors.Is(err, io.EOF) {
+	// Stop closes the pipe. Explaining that would ask the hub about an outage of a server that works.
+	if !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrClosedPipe) {
 		return c.Explain(err.Error())
 	}
 
