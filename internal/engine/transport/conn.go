@@ -160,7 +160,19 @@ func openRemote(ctx context.Context, s *Server, log io.Writer, userAgent string,
 		_ = fromUs.CloseWithError(err)
 	}()
 
+	// Stopping also ends the output with an error, which is no reason to ask about an outage.
+	running, stopping := context.WithCancel(ctx)
+	remote := &Server{Outage: func() string {
+		if s.Outage == nil || running.Err() != nil {
+			return ""
+		}
+
+		return s.Outage()
+	}}
+
 	stop := func() {
+		stopping()
+
 		_ = toServer.Close()
 
 		select {
@@ -175,7 +187,7 @@ func openRemote(ctx context.Context, s *Server, log io.Writer, userAgent string,
 		<-ended
 	}
 
-	return &Conn{In: toServer, Out: fromServer, remote: s, stderr: tail, stop: stop}, nil
+	return &Conn{In: toServer, Out: fromServer, remote: remote, stderr: tail, stop: stop}, nil
 }
 
 func runBridge(ctx context.Context, b *Bridge, log io.Writer) error {

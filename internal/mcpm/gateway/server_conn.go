@@ -56,8 +56,7 @@ var errStopped = errors.New("the server was stopped")
 
 // causeOf explains the error with which the output of a server ended.
 func causeOf(c *transport.Conn, err error) error {
-	// Stop closes the pipe. Explaining that would ask the hub about an outage of a server that works.
-	if !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrClosedPipe) {
+	if !errors.Is(err, io.EOF) {
 		return c.Explain(err.Error())
 	}
 
