@@ -110,7 +110,8 @@ func (m *Manager) Status(project store.Project) (*Status, error) {
 
 			for _, c := range slices.Concat(m.Configurations(false), m.Configurations(true)) {
 				for _, v := range c.Check(s, m.Now()) {
-					add(label(s)+" breaks a rule: "+v.String(), "install a version that the rule allows, if there is one, or run mcpm uninstall"+p.Flag()+" "+name.String(), c.Warns())
+					add(label(s)+" breaks a rule: "+v.String(),
+						"install a version that the rule allows, if there is one, or run mcpm uninstall"+p.Flag()+" "+name.String(), c.Warns())
 				}
 			}
 		}
