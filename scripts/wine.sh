@@ -46,16 +46,27 @@ add_zlib() {
 		printf 'Wine builtin DLL' | dd of="$dll" bs=32 seek=2 conv=sync,notrunc status=none
 }
 
+# debian_mirror prints the address from which this machine gets Debian.
+debian_mirror() {
+	# shellcheck disable=SC2016 # apt fills in these fields.
+	apt-get indextargets --no-release-info --format '$(RELEASE) $(REPO_URI)' | awk '$1 ~ /^(bookworm|trixie|stable)$/ && $2 ~ /\/debian\/$/ { print $2; exit }'
+}
+
 # unpack_wine gives apt an empty system, so that it downloads all libraries. The folder gets its name when it is complete.
 unpack_wine() {
-	local new=$system.new deb
+	local new=$system.new deb mirror=${MCPHUB_DEBIAN_MIRROR:-$(debian_mirror)}
 	local apt=(apt-get --yes -o "Dir::State=$new/apt" -o "Dir::State::Status=$new/apt/status" -o "Dir::Cache=$new/apt"
 		-o "Dir::Etc::SourceList=$new/apt/sources.list" -o Dir::Etc::SourceParts=- -o APT::Sandbox::User=root -o Acquire::Retries=3)
+
+	if [ -z "$mirror" ]; then
+		echo "apt has no source for Debian; set MCPHUB_DEBIAN_MIRROR to the address of one" >&2
+		return 1
+	fi
 
 	rm -rf "$new"
 	mkdir -p "$new/apt/lists/partial" "$new/apt/archives/partial"
 	touch "$new/apt/status"
-	echo "deb [arch=amd64 signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] ${MCPHUB_DEBIAN_MIRROR:-http://deb.debian.org/debian} trixie main" >"$new/apt/sources.list"
+	echo "deb [arch=amd64 signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror trixie main" >"$new/apt/sources.list"
 	"${apt[@]}" update && "${apt[@]}" install --download-only --no-install-recommends wine64 wine libgnutls30t64 libc-bin dash || return 1
 
 	for deb in "$new"/apt/archives/*.deb; do

@@ -58,7 +58,7 @@ func (s *Service) Keep(ctx context.Context, accountIDs []string, target string, 
 	return nil
 }
 
-// keyWarnings say how long before its end the owner of a key is told.
+// keyWarnings are the times before a key expires at which its owner gets a warning.
 var keyWarnings = []time.Duration{24 * time.Hour, 7 * 24 * time.Hour}
 
 func (s *Service) announceKeys(ctx context.Context) error {

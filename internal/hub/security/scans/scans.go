@@ -52,7 +52,7 @@ type Config struct {
 	// Options returns the settings of the checks, and whether the advisories in them are outdated.
 	Options func(ctx context.Context) (o checks.Options, outdated bool, err error)
 
-	// Started is told how a published version started in a scan. It may be nil.
+	// Started is called with the result of starting a published version in a scan. It may be nil.
 	Started func(ctx context.Context, v *core.Version, start findings.Start, at time.Time) error
 
 	// Layers reads an image of this hub, see oci.Service.ReadLayers.
