@@ -2,8 +2,12 @@ package meter
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"iter"
+	"math/bits"
+	"slices"
+	"strings"
 )
 
 // This file finds values in JSON without decoding it, because encoding/json would take longer than most calls may be delayed. It
@@ -22,21 +26,55 @@ func skipSpace(text []byte, i int) int {
 
 // skipString returns the position after the string that starts at i.
 func skipString(text []byte, i int) int {
-	if n := bytes.IndexByte(text[i+1:], '"'); n >= 0 && text[i+n] != '\\' {
-		return i + n + len(`""`)
-	}
+	for {
+		if i = nextEnd(text, i+1); i == len(text) {
+			return i
+		}
 
-	// A text with one escaped quote usually has many, so searching for each would be slower.
-	for i++; i < len(text); i++ {
-		switch text[i] {
-		case '\\':
-			i++
-		case '"':
+		backslashes := 0
+		for text[i-1-backslashes] == '\\' {
+			backslashes++
+		}
+
+		if backslashes%2 == 0 {
 			return i + 1
 		}
 	}
+}
 
-	return len(text)
+// nextEnd returns the position of the next quote that could end a string, or the length of the text. i follows a quote.
+func nextEnd(text []byte, i int) int {
+	n := bytes.IndexByte(text[i:], '"')
+	if n < 0 {
+		return len(text)
+	}
+
+	if i += n; text[i-1] != '\\' {
+		return i
+	}
+
+	// A text with one escaped quote usually has many, such as JSON in a result. They are skipped eight bytes at a time.
+	for ; i+8 <= len(text); i += 8 {
+		w := text[i-2 : i+8]
+		if ends := matches(w[2:], '"') &^ (matches(w[1:], '\\') &^ matches(w, '\\')); ends != 0 {
+			return i + bits.TrailingZeros64(ends)/8
+		}
+	}
+
+	for i < len(text) && text[i] != '"' {
+		i++
+	}
+
+	return i
+}
+
+// matches returns the first eight bytes of a text as a number, in which the highest bit is set for each that equals c.
+func matches(text []byte, c uint64) uint64 {
+	const ones, low = 0x0101010101010101, 0x7f7f7f7f7f7f7f7f
+
+	x := binary.LittleEndian.Uint64(text) ^ (c * ones)
+
+	return ^(((x & low) + low) | x | low)
 }
 
 // skipValue returns the position of the comma, colon, or bracket that follows the value at i.
@@ -65,6 +103,11 @@ func skipValue(text []byte, i int) int {
 
 // children yields the items of an array, or the keys and values of an object in turn, if the text starts with open.
 func children(text []byte, open byte) iter.Seq[span] {
+	return childrenBy(text, open, func(from int) int { return skipValue(text, from) })
+}
+
+// childrenBy is children with a function instead of skipValue.
+func childrenBy(text []byte, open byte, skip func(from int) int) iter.Seq[span] {
 	return func(yield func(span) bool) {
 		i := skipSpace(text, 0)
 		if i == len(text) || text[i] != open {
@@ -73,7 +116,7 @@ func children(text []byte, open byte) iter.Seq[span] {
 
 		for i < len(text) && text[i] != '}' && text[i] != ']' {
 			from := skipSpace(text, i+1)
-			i = skipValue(text, from)
+			i = skip(from)
 
 			to := i
 			for to > from && text[to-1] <= ' ' {
@@ -88,11 +131,22 @@ func children(text []byte, open byte) iter.Seq[span] {
 }
 
 // members yields the keys of an object, without quotes, and the positions of their values.
-func members(object []byte) iter.Seq2[[]byte, span] {
+func members(object []byte) iter.Seq2[[]byte, span] { return membersBy(object, nil) }
+
+// membersBy lets enter read the values first, so that a large one is only passed once. It returns the length of the value, or 0.
+func membersBy(object []byte, enter func(key, rest []byte) int) iter.Seq2[[]byte, span] {
 	return func(yield func([]byte, span) bool) {
 		var key []byte
 
-		for at := range children(object, '{') {
+		skip := func(from int) int {
+			if key != nil && enter != nil {
+				from += enter(key, object[from:])
+			}
+
+			return skipValue(object, from)
+		}
+
+		for at := range childrenBy(object, '{', skip) {
 			switch {
 			case key != nil:
 				if !yield(key, at) {
@@ -159,25 +213,33 @@ func textOf(value []byte) string {
 // withField returns a copy of an object in which a path of keys has a value, and all else is unchanged. It returns the object
 // itself if something on the path is not an object.
 func withField(object, value []byte, path ...string) []byte {
-	if len(path) == 0 {
-		return value
+	at := span{0, len(object)}
+
+	for i, name := range path {
+		start := skipSpace(object, at.from)
+		if start >= at.to || object[start] != '{' {
+			return object
+		}
+
+		inner, found := find(at.of(object), name)
+		if !found {
+			return inserted(object, start+1, value, path[i:])
+		}
+
+		at = span{at.from + inner.from, at.from + inner.to}
 	}
 
-	start := skipSpace(object, 0)
-	if start == len(object) || object[start] != '{' {
-		return object
+	return slices.Concat(object[:at.from], value, object[at.to:])
+}
+
+// inserted returns a copy of a text with a first member in the object whose content starts at i.
+func inserted(text []byte, i int, value []byte, path []string) []byte {
+	keys := `"` + strings.Join(path, `":{"`) + `":`
+
+	end := strings.Repeat("}", len(path)-1)
+	if next := skipSpace(text, i); next < len(text) && text[next] != '}' {
+		end += ","
 	}
 
-	if at, found := find(object, path[0]); found {
-		return bytes.Join([][]byte{object[:at.from], withField(at.of(object), value, path[1:]...), object[at.to:]}, nil)
-	}
-
-	var comma []byte
-	if next := skipSpace(object, start+1); next < len(object) && object[next] != '}' {
-		comma = []byte(",")
-	}
-
-	added := withField([]byte("{}"), value, path[1:]...)
-
-	return bytes.Join([][]byte{object[:start+1], []byte(`"` + path[0] + `":`), added, comma, object[start+1:]}, nil)
+	return slices.Concat(text[:i], []byte(keys), value, []byte(end), text[i:])
 }

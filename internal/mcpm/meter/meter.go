@@ -78,10 +78,21 @@ func New(crashed func() bool, observers ...Observer) *Session {
 }
 
 // message has the parts of a message, which point into its line.
-type message struct{ id, method, params, result, failure []byte }
+type message struct {
+	id, method, params, result, failure []byte
+	outcome                             outcome
+}
 
 func parse(line []byte) (m message) {
-	for key, at := range members(line) {
+	enter := func(key, rest []byte) (length int) {
+		if string(key) == "result" {
+			m.outcome, length = outcomeOf(rest)
+		}
+
+		return length
+	}
+
+	for key, at := range membersBy(line, enter) {
 		switch string(key) {
 		case "id":
 			m.id = at.of(line)

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math/rand/v2"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -121,4 +123,20 @@ func FuzzMessages(f *testing.F) {
 		s.response(down)
 		s.Close()
 	})
+}
+
+func TestEndOfStrings(t *testing.T) {
+	random, pieces := rand.New(rand.NewPCG(1, 2)), []string{`"`, `\`, `\"`, "a", "word", "ä"}
+
+	for range 20_000 {
+		var content strings.Builder
+		for range random.IntN(30) {
+			content.WriteString(pieces[random.IntN(len(pieces))])
+		}
+
+		text := strconv.Quote(content.String())
+		if got := skipString([]byte(text+`,"next":"\\"`[:random.IntN(12)]), 0); got != len(text) {
+			t.Fatalf("%s ends at %d, want %d", text, got, len(text))
+		}
+	}
 }

@@ -57,13 +57,13 @@ func (s *Session) finish(line []byte) {
 	case o.Method == "tools/list":
 		o.Tools = toolsIn(m.result)
 	case o.IsCall():
-		if task := o.readResult(m.result); task != "" {
+		if task := o.note(m.outcome); task != "" {
 			s.tasks[task] = o // The call lasts until the client learns the outcome of its task.
 			return
 		}
 	}
 
-	s.followTask(o, m.result)
+	s.followTask(o, m)
 	s.end(o)
 }
 
@@ -77,35 +77,49 @@ func errorCode(failure []byte) string {
 	return code
 }
 
-// readResult reads the result of a tool. It returns the ID of a task if the result comes later.
-func (o *Operation) readResult(result []byte) (task string) {
-	content, structured := 0, 0
+// outcome has the parts of the result of a tool.
+type outcome struct{ isError, content, structured, resultType, task []byte }
 
-	for key, at := range members(result) {
-		switch value := at.of(result); string(key) {
+// outcomeOf reads the result at the start of a text, and returns its length, or 0 if it has no members.
+func outcomeOf(text []byte) (r outcome, length int) {
+	for key, at := range members(text) {
+		switch value := at.of(text); string(key) {
 		case "isError":
-			if string(value) == "true" {
-				o.Error = ToolError
-			}
+			r.isError = value
 		case "content":
-			content = textSize(value)
+			r.content = value
 		case "structuredContent":
-			structured = len(value)
+			r.structured = value
 		case "resultType":
-			o.Partial = textOf(value) == "input_required"
+			r.resultType = value
 		case "task":
-			task = textOf(field(value, "taskId"))
+			r.task = field(value, "taskId")
 		case "taskId":
-			task = textOf(value)
+			r.task = value
 		}
+
+		length = min(skipSpace(text, at.to)+len("}"), len(text))
 	}
 
-	o.Tokens = tokensOf(cmp.Or(content, structured)) // Servers repeat structured content as text, and models get only one of them.
+	return r, length
+}
+
+// note takes the figures from the result of a tool. It returns the ID of a task if the result comes later.
+func (o *Operation) note(r outcome) (task string) {
+	if string(r.isError) == "true" {
+		o.Error = ToolError
+	}
+
+	content := textSize(r.content)
+
+	o.Partial = textOf(r.resultType) == "input_required"
+	o.Tokens = tokensOf(cmp.Or(content, len(r.structured))) // Servers repeat structured content as text, and models get only one of them.
+
 	if content > 0 || o.Error != "" {
 		return ""
 	}
 
-	return task
+	return textOf(r.task)
 }
 
 // smallContent is a size up to which pictures do not distort the estimate enough to look for them.
@@ -114,7 +128,7 @@ const smallContent = 1024
 // textSize returns the size of content without pictures, sounds, and files, which models do not read as text.
 func textSize(content []byte) int {
 	size := max(len(content)-len("[]"), 0)
-	if size < smallContent || !(bytes.Contains(content, []byte(`mimeType"`)) || bytes.Contains(content, []byte(`blob"`))) {
+	if size < smallContent || !(bytes.Contains(content, []byte(`Type"`)) || bytes.Contains(content, []byte(`blob"`))) {
 		return size
 	}
 
@@ -126,22 +140,23 @@ func textSize(content []byte) int {
 }
 
 // followTask ends the call whose task a request asked about, if the answer has its outcome.
-func (s *Session) followTask(asked *Operation, result []byte) {
+func (s *Session) followTask(asked *Operation, m message) {
 	call := s.tasks[asked.task]
 	if call == nil {
 		return
 	}
 
-	switch status := textOf(field(result, "status")); {
+	switch status := textOf(field(m.result, "status")); {
 	case asked.Method == "tasks/result":
 		call.Error = asked.Error
-		call.readResult(result)
+		call.note(m.outcome)
 	case status == "failed":
 		call.Error = ToolError
 	case status == "cancelled":
 		call.Error = Canceled
-	case status == "completed" && field(result, "result") != nil:
-		call.readResult(field(result, "result"))
+	case status == "completed" && field(m.result, "result") != nil:
+		inner, _ := outcomeOf(field(m.result, "result"))
+		call.note(inner)
 	default:
 		return
 	}

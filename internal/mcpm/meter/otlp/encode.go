@@ -14,17 +14,29 @@ import (
 // object is a message of OTLP in its JSON encoding, in which integers of 64 bits are strings and IDs are hexadecimal.
 type object = map[string]any
 
-type attributes []object
+// attribute is not an object, because each span has a dozen of them.
+type attribute struct {
+	Key   string   `json:"key"`
+	Value anyValue `json:"value"`
+}
+
+type anyValue struct {
+	Text   string `json:"stringValue,omitempty"`
+	Number string `json:"intValue,omitempty"`
+	Flag   bool   `json:"boolValue,omitempty"`
+}
+
+type attributes []attribute
 
 // add adds a text, unless it is empty.
 func (a *attributes) add(key, text string) {
 	if text != "" {
-		*a = append(*a, object{"key": key, "value": object{"stringValue": text}})
+		*a = append(*a, attribute{key, anyValue{Text: text}})
 	}
 }
 
 func (a *attributes) addNumber(key string, n int) {
-	*a = append(*a, object{"key": key, "value": object{"intValue": strconv.Itoa(n)}})
+	*a = append(*a, attribute{key, anyValue{Number: strconv.Itoa(n)}})
 }
 
 func nanos(t time.Time) string { return strconv.FormatInt(t.UnixNano(), 10) }
@@ -43,7 +55,7 @@ func labelsOf(p *Peer, op *meter.Operation) labels {
 
 func (l labels) attributes() (a attributes) {
 	if l.overflow {
-		return attributes{{"key": "otel.metric.overflow", "value": object{"boolValue": true}}}
+		return attributes{{"otel.metric.overflow", anyValue{Flag: true}}}
 	}
 
 	a.add("mcp.method.name", l.method)
