@@ -140,6 +140,10 @@ func (s *server) verify(hub string) error {
 		got.cause, got.incidents = g.Cause, got.incidents+len(g.Incidents)
 	}
 
+	if got.change, err = classOfChanges(base); err != nil {
+		return err
+	}
+
 	ongoing := slices.ContainsFunc(list.Groups, func(g uptime.IncidentGroup) bool { return g.End.IsZero() })
 	if got != s.want || ongoing != s.want.state.Failing() || ongoing != (h.Outage != nil) {
 		return fmt.Errorf("%s: got %+v (%s, ongoing: %t), want %+v", s.name, got, h.Reason, ongoing, s.want)

@@ -1,5 +1,5 @@
-// Command health checks the states and incidents that a hub reports for simulated and real servers on this machine. It also kills the
-// hub, and measures the CPU time of probes.
+// Command health checks the states, incidents, and changes that a hub reports for simulated and real servers on this machine. It
+// also kills the hub, and measures the CPU time of probes.
 package main
 
 import (
