@@ -4,6 +4,9 @@
 
 suites="browser containers api-clients registries scanners templates failover opensearch weaviate influxdb otlp windows"
 
+# These take too long for .ci/run. `make test-all` includes them.
+manual_suites=""
+
 # suite NAME sets these variables:
 #
 #   tests      a regular expression for the names of its tests, in whichever package they are

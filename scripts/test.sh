@@ -21,7 +21,7 @@ selected() { go list -e ${PACKAGES:-./...} | sed "s|^$(go list -m)|.|"; }
 containing() { { git grep --untracked -lE "$1" -- '*.go' ':!*/testdata/*' "${@:2}" || true; } | directories; }
 
 skip='' heavy=''
-for name in $suites; do
+for name in $suites $manual_suites; do
 	suite "$name"
 	skip=$skip${tests:+${skip:+|}$tests}
 	for dir in $packages; do heavy="$heavy ./$dir"; done
@@ -132,7 +132,7 @@ shift || true
 
 case $command in
 test)
-	remark "Left out: $suites. Run one with make test-NAME, or everything with make test-all."
+	remark "Left out: $suites $manual_suites. Run one with make test-NAME, or everything with make test-all."
 	start postgres s3 tools
 	run_light tests 540 "$@" $(light)
 	;;
@@ -156,7 +156,7 @@ cover)
 	run_cover "$@"
 	;;
 suite) run_suite "$@" ;;
-suites) for name in $suites; do run_suite "$name"; done ;;
+suites) for name in $suites $manual_suites; do run_suite "$name"; done ;;
 *)
 	echo "usage: $0 test|unit|e2e|race|cover|ci|suite NAME|suites" >&2
 	exit 2
