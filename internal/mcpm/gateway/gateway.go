@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 )
 
@@ -33,6 +34,9 @@ type Gateway struct {
 	Idle     time.Duration // Idle is the time after which an unused server is stopped, or 0 for never.
 	Patience time.Duration // Patience says how long a list waits for servers whose lists are not remembered. The default is 5 s.
 	CallWait time.Duration // CallWait says how long a call waits for the start of its server; the default is 45 s.
+
+	// LeftOut says why servers are no members, for a client that still calls their tools. It may be nil.
+	LeftOut func() []string
 
 	mu       sync.Mutex
 	members  []Member
@@ -77,6 +81,15 @@ func (g *Gateway) ApplyRules() {
 			s.listChanged(kinds["tools/list"])
 		}
 	}
+}
+
+// leftOut returns the end of an error about a name that no member has.
+func (g *Gateway) leftOut() string {
+	if g.LeftOut == nil || len(g.LeftOut()) == 0 {
+		return ""
+	}
+
+	return "; " + core.Some(g.LeftOut(), 3)
 }
 
 func (g *Gateway) patience() time.Duration { return cmp.Or(g.Patience, defaultPatience) }

@@ -122,7 +122,7 @@ func (s *session) searchName(ctx context.Context, method, name string) (destinat
 	}
 
 	if len(owners) == 0 {
-		return destination{}, failed(jsonrpc.InvalidParams, "no server has %q", name)
+		return destination{}, failed(jsonrpc.InvalidParams, "no server has %q%s", name, s.g.leftOut())
 	}
 
 	if len(owners) == 1 {

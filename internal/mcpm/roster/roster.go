@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -31,7 +32,7 @@ type Roster struct {
 	Report   progress.Reporter
 	Disabled int // Disabled is above 0 if servers were left out because they are switched off or forbidden.
 
-	refusals map[core.Name]string // refusals has what was last reported about each server.
+	refusals sync.Map // refusals has what was last reported about each server.
 
 	seen string // This is the state of the files when they were last read.
 }
@@ -136,20 +137,27 @@ func (r *Roster) read() ([]gateway.Member, error) {
 func (r *Roster) forbidden(m *Memory) bool {
 	_, err := m.rules.Managed()
 	if err == nil {
-		delete(r.refusals, m.Name)
+		r.refusals.Delete(m.Name)
 		return false
 	}
 
-	if r.refusals == nil {
-		r.refusals = map[core.Name]string{}
-	}
-
-	if r.refusals[m.Name] != err.Error() {
-		r.refusals[m.Name] = err.Error()
-		r.Report.Warnf("%s is left out: %s", m.Name, progress.Clean(err.Error()))
+	text := fmt.Sprintf("%s is left out: %s", m.Name, progress.Clean(err.Error()))
+	if before, _ := r.refusals.Swap(m.Name, text); before != text {
+		r.Report.Warnf("%s", text)
 	}
 
 	return true
+}
+
+// Refusals says why a managed configuration keeps servers out of the gateway.
+func (r *Roster) Refusals() (texts []string) {
+	for _, text := range r.refusals.Range {
+		texts = append(texts, fmt.Sprint(text))
+	}
+
+	slices.Sort(texts)
+
+	return texts
 }
 
 // memories returns the memory of each server. Like mcpm run, it looks among the global servers if the project lacks one.

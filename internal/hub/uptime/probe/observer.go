@@ -75,7 +75,9 @@ func (o *observer) change(fn func()) bool {
 
 // RoundTrip implements [http.RoundTripper].
 func (o *observer) RoundTrip(req *http.Request) (*http.Response, error) {
-	if !o.change(func() { o.requests++ }) && req.Method != http.MethodDelete { // A session is always ended.
+	limited := o.snapshot().post.status == http.StatusTooManyRequests // The client would go on with the older handshake.
+
+	if (limited || !o.change(func() { o.requests++ })) && req.Method != http.MethodDelete { // A session is always ended.
 		if req.Body != nil {
 			req.Body.Close()
 		}

@@ -212,3 +212,11 @@ func FuzzAnswer(f *testing.F) {
 		}
 	})
 }
+
+func TestProbeEndsAtARateLimit(t *testing.T) {
+	s := &probetest.Server{Override: map[string]http.Handler{"server/discover": probetest.Status(http.StatusTooManyRequests, "")}}
+
+	if r := newProber().Probe(t.Context(), probe.Target{URL: serve(t, s)}); r.State != core.HealthUnknown || len(s.Methods()) != 1 {
+		t.Errorf("methods %v, result %+v", s.Methods(), r)
+	}
+}

@@ -92,7 +92,7 @@ func (o *gatewayOptions) run(ctx context.Context) error {
 
 	o.meters.HTTP = o.listen != ""
 
-	g := &gateway.Gateway{Version: app.Version, Log: o.IO.Err, Idle: o.idle}
+	g := &gateway.Gateway{Version: app.Version, Log: o.IO.Err, Idle: o.idle, LeftOut: m.roster.Refusals}
 	g.SetMembers(m.now)
 
 	watched, stop := context.WithCancel(ctx)
