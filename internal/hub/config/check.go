@@ -72,7 +72,7 @@ func (c *Config) complete() error {
 		return core.Errorf(core.Invalid, "mcpm-version %q is not a release version", c.McpmVersion).WithHint("example: 1.4.2, or none")
 	}
 
-	return nil
+	return c.checkEdge()
 }
 
 // noMcpm turns off the announcement of new mcpm versions.

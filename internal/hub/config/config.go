@@ -50,6 +50,7 @@ type Config struct {
 	Advisories Advisories `koanf:",squash"`
 	Security   Security   `koanf:",squash"`
 	Probes     Probes     `koanf:",squash"`
+	Edge       Edge       `koanf:",squash"`
 
 	Prefix  string // Prefix is the path of BaseURL.
 	Quota   int64  // Quota is ImageQuota in bytes.
@@ -69,6 +70,7 @@ var groups = []struct {
 	{"Server", addServerFlags}, {"Storage and search", addStorageFlags}, {"Limits", addLimitFlags}, {"Outgoing connections", addNetworkFlags},
 	{"Catalog", addCatalogFlags}, {"Accounts", addAccountFlags}, {"Trusted publishing", addPublishingFlags}, {"Scans", addSecurityFlags},
 	{"Advisories", addAdvisoryFlags}, {"Log and provenance", addTrustFlags}, {"Health", addProbeFlags},
+	{"CDN and regions", addEdgeFlags},
 }
 
 // AddFlags defines a flag for each setting.
