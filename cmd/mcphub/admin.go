@@ -30,7 +30,7 @@ func newAdmin() *cobra.Command {
 		newUserPassword(), newUserResetMFA(), newUserRename())
 	cmd.AddCommand(user, newAdminInvite(), newAdminKey(), newAdminNamespace(), newAdminMember(),
 		newAdminServer(), newAdminList(false), newAdminList(true), newAdminJobs(),
-		newAdminReindex(), newAdminImages(), newAdminClient(), newBackup(), newRestore())
+		newAdminReindex(), newAdminImages(), newAdminClient(), newBackup(), newRestore(), newAdminMigrate())
 
 	return cmd
 }
@@ -54,12 +54,21 @@ func withHub(cmd *cobra.Command, fn func(context.Context, *app.Hub) error) error
 		return err
 	}
 
+	if err := needsHub(c); err != nil {
+		return err
+	}
+
+	return withNewHub(cmd, fn)
+}
+
+// needsHub fails if the settings name an embedded database that does not exist.
+func needsHub(c *config.Config) error {
 	if c.Database == "" && !isFile(filepath.Join(c.Data, config.DatabaseFile)) {
 		return core.Errorf(core.NotFound, "no hub found in %s", c.Data).
 			WithHint("set the data directory with --data DIR or the database with --database URL; to create a new hub, run mcphub serve")
 	}
 
-	return withNewHub(cmd, fn)
+	return nil
 }
 
 // withNewHub is like withHub, but creates the hub if it does not exist.

@@ -55,6 +55,10 @@ func settingsOf(c *cobra.Command) (wanted func(string) bool, note string) {
 		return func(string) bool { return true }, ""
 	case "import", "admin":
 		return func(name string) bool { return slices.Contains(whichHub, name) }, "For all settings, run mcphub serve --help."
+	case "health":
+		return func(name string) bool {
+			return slices.Contains([]string{"config", "data", "addr", "metrics-addr"}, name)
+		}, ""
 	case "sync":
 		return func(name string) bool {
 			return slices.Contains(whichHub, name) || name == "allow-private-networks"

@@ -54,6 +54,9 @@ type Config struct {
 	// Degraded returns partially working components for /readyz. It is nil if only search engines can be degraded.
 	Degraded func() map[string]health.Problem
 
+	Stopping    func() bool // Stopping makes /readyz fail before a shutdown. It may be nil.
+	HideMetrics bool        // HideMetrics is set if another address serves /metrics.
+
 	BaseURL        string // BaseURL is the public URL with its path, without a trailing slash.
 	Prefix         string // Prefix is the path of BaseURL, such as "/hub".
 	Version        string
@@ -116,7 +119,10 @@ func (s *server) routes(engine *gin.Engine) {
 	root := engine.Group("")
 	root.GET("/healthz", s.healthz)
 	root.GET("/readyz", s.readyz)
-	root.GET("/metrics", s.metrics.handler())
+
+	if !s.HideMetrics {
+		root.GET("/metrics", s.metrics.handler())
+	}
 
 	if s.HealthOnly {
 		return

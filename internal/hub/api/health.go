@@ -55,6 +55,10 @@ func (s *server) readyz(c *gin.Context) {
 		}
 	}
 
+	if s.Stopping != nil && s.Stopping() {
+		failed = map[string]string{"hub": "it is shutting down"}
+	}
+
 	status, body := http.StatusOK, gin.H{"status": "ready", "parts": parts, "index_lag_events": behind(s.Search)}
 	if len(failed) > 0 {
 		status, body["status"], body["errors"] = http.StatusServiceUnavailable, "not ready", failed

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
+	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -56,6 +57,7 @@ type Hub struct {
 	Mirror    *mirror.Service
 	Releases  *release.Store
 	Jobs      *jobs.Runner // Jobs has the background work. Its method Run does it.
+	Metrics   *prometheus.Registry
 
 	// New also sets these fields.
 	Instance   string // Instance identifies this hub among those that share a database.
@@ -80,6 +82,8 @@ type Hub struct {
 	clientOf        func(*http.Request) string // clientOf returns the address of a caller, also behind a proxy.
 	required        map[string]core.Pinger     // required has the parts without which the hub cannot answer reads.
 	seriesServer    core.Pinger                // seriesServer is nil if the series are in the database.
+	parts           []health.Part              // parts has further checks for /readyz.
+	stopping        atomic.Bool                // stopping is set during shutdown-delay.
 	closers         []io.Closer
 }
 
@@ -99,6 +103,8 @@ func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) 
 }
 
 func (h *Hub) assemble(ctx context.Context, steps ...func(context.Context) error) (*Hub, error) {
+	h.Metrics = prometheus.NewRegistry()
+
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			h.Close()
@@ -209,12 +215,12 @@ func (h *Hub) seed(ctx context.Context) error {
 }
 
 func (h *Hub) openHandler(ctx context.Context) error {
-	c, metrics := h.Config, prometheus.NewRegistry()
+	c, metrics := h.Config, h.Metrics
 	metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 
 	h.Health = health.New(health.Config{
 		Settings: c, Instance: h.Instance, Store: h.Store, Blobs: h.Blobs, Registry: h.Registry, Search: h.Search,
-		Jobs: h.Jobs, Required: h.required, Series: h.seriesServer, Metrics: metrics, Log: h.Log,
+		Jobs: h.Jobs, Required: h.required, Series: h.seriesServer, Parts: h.parts, Metrics: metrics, Log: h.Log,
 	})
 	h.Jobs.AddTask(jobs.Task{Name: "warnings", Run: h.logWarnings, OnWeb: true})
 
@@ -233,6 +239,7 @@ func (h *Hub) openHandler(ctx context.Context) error {
 		AllowAnonymous: c.AllowAnonymous, RateLimit: c.RateLimit, KeyRateLimit: c.KeyRateLimit, AccessLog: c.AccessLog,
 	}
 	a.Usage = h.Usage
+	a.Stopping, a.HideMetrics = h.stopping.Load, c.Operation.MetricsAddr != ""
 	a.PagePaths, a.FormPaths = web.Paths()
 	a.OAuth, a.Trusted, a.Notary, a.Advisories, a.Security = h.OAuth, h.Federation, h.Notary, h.Advisories, h.Scans
 	a.Uptime, a.Status, a.Changes = h.Uptime, h.Status, h.Changes

@@ -18,20 +18,30 @@ func Now() time.Time { return time.Now().UTC() }
 
 // OpenStore opens the database. With relaxed, commits do not wait for the disk, which suits work that can be repeated.
 func OpenStore(ctx context.Context, c *config.Config, log *slog.Logger, relaxed bool) (*sqlstore.Store, error) {
+	target, err := databaseOf(c)
+	if err != nil {
+		return nil, err
+	}
+
+	return sqlstore.Open(ctx, target, sqlstore.Options{Now: Now, Log: log, Relaxed: relaxed, KeepSchema: c.Operation.Migrate == "off"})
+}
+
+// databaseOf returns the URL of the database, and creates the directory of an embedded one.
+func databaseOf(c *config.Config) (string, error) {
 	target := c.Backends().Database
 	if c.Database == "" {
 		if err := MakeDataDir(c.Data); err != nil {
-			return nil, err
+			return "", err
 		}
 	}
 
 	switch scheme, _, _ := strings.Cut(target, ":"); scheme {
 	case "sqlite", "postgres", "postgresql":
 	default:
-		return nil, noBackend("database", target, "sqlite:PATH, postgres://USER:PASSWORD@HOST/NAME")
+		return "", noBackend("database", target, "sqlite:PATH, postgres://USER:PASSWORD@HOST/NAME")
 	}
 
-	return sqlstore.Open(ctx, target, sqlstore.Options{Now: Now, Log: log, Relaxed: relaxed})
+	return target, nil
 }
 
 // OpenBlobs opens the storage for bundles and images.

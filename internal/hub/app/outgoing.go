@@ -80,6 +80,11 @@ func probeClient(c *config.Config, timeout time.Duration) *http.Client {
 	return userClient(&probing, timeout)
 }
 
+// ownClient returns a client for the hub on this machine, for which no proxy applies.
+func ownClient(c *config.Config) *http.Client {
+	return safehttp.NewClient(safehttp.Options{AllowPrivate: true, Timeout: 10 * time.Second, UserAgent: userAgent(c)})
+}
+
 // environmentProxy reads HTTPS_PROXY, HTTP_PROXY, and NO_PROXY.
 func environmentProxy() func(*http.Request) (*url.URL, error) {
 	proxyFor := httpproxy.FromEnvironment().ProxyFunc()

@@ -72,6 +72,10 @@ func (c *Config) complete() error {
 		return core.Errorf(core.Invalid, "mcpm-version %q is not a release version", c.McpmVersion).WithHint("example: 1.4.2, or none")
 	}
 
+	if err := c.checkOperation(); err != nil {
+		return err
+	}
+
 	return c.checkEdge()
 }
 

@@ -51,6 +51,7 @@ type Config struct {
 	Security   Security   `koanf:",squash"`
 	Probes     Probes     `koanf:",squash"`
 	Edge       Edge       `koanf:",squash"`
+	Operation  Operation  `koanf:",squash"`
 
 	Prefix  string // Prefix is the path of BaseURL.
 	Quota   int64  // Quota is ImageQuota in bytes.
@@ -71,6 +72,7 @@ var groups = []struct {
 	{"Catalog", addCatalogFlags}, {"Accounts", addAccountFlags}, {"Trusted publishing", addPublishingFlags}, {"Scans", addSecurityFlags},
 	{"Advisories", addAdvisoryFlags}, {"Log and provenance", addTrustFlags}, {"Health", addProbeFlags},
 	{"CDN and regions", addEdgeFlags},
+	{"Upgrades and monitoring", addOperationFlags},
 }
 
 // AddFlags defines a flag for each setting.

@@ -38,12 +38,20 @@ type check struct {
 	run   func(context.Context) error
 }
 
+// Part is a further part of the hub that can be degraded. Each needs an alert and a section in docs/operate/runbooks.md.
+type Part struct {
+	Name  string
+	Every time.Duration
+	Check func(context.Context) error // Check fails with a core.Error, whose message is public.
+}
+
 // Store is the database of the hub.
 type Store interface {
 	core.Pinger
 	core.Settings
 	core.JobOversight
 	Connections() sql.DBStats
+	CheckSchema(ctx context.Context) error
 }
 
 // Blobs is the storage for bundles and images.
@@ -63,6 +71,7 @@ type Config struct {
 	Jobs     *jobs.Runner
 	Required map[string]core.Pinger // Required has the parts without which the hub cannot answer reads.
 	Series   core.Pinger            // Series is nil if the time series are in the database.
+	Parts    []Part
 	Metrics  *prometheus.Registry
 	Log      *slog.Logger
 }
@@ -91,6 +100,7 @@ func New(c Config) *Monitor {
 	m := &Monitor{Config: c, problems: map[string]Problem{}, logged: map[string]time.Time{}}
 	m.checks = []check{
 		{"database", heartbeatEvery, checkEvery, m.checkDatabase},
+		{"schema", 30 * time.Second, 5 * time.Second, m.checkSchema},
 		{"jobs", checkEvery, checkEvery, m.checkJobs},
 		{"tasks", checkEvery, checkEvery, m.checkTasks},
 		{"disk", checkEvery, checkEvery, m.checkDisks},
@@ -104,6 +114,10 @@ func New(c Config) *Monitor {
 
 	if c.Series != nil {
 		m.checks = append(m.checks, check{"series", 5 * time.Second, checkEvery, c.Series.Ping})
+	}
+
+	for _, p := range c.Parts {
+		m.checks = append(m.checks, check{p.Name, p.Every, p.Every, p.Check})
 	}
 
 	m.metrics = newGauges(m, c.Metrics)

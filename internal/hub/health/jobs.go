@@ -76,6 +76,16 @@ func (m *Monitor) checkDatabase(ctx context.Context) error {
 	return err
 }
 
+// checkSchema fails if a newer release has changed the schema so that this one must no longer use it.
+func (m *Monitor) checkSchema(ctx context.Context) error {
+	err := m.Store.CheckSchema(ctx)
+	if err != nil && core.KindOf(err) != core.Conflict {
+		return errUnknown
+	}
+
+	return err
+}
+
 // SignOff removes the heartbeat of a hub that stops, so that others know at once.
 func (m *Monitor) SignOff(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)

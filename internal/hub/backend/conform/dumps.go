@@ -9,6 +9,9 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
+// Fill stores something of every kind in a backend.
+func Fill(t *testing.T, b Backend) { fill(&fixture{T: t, Backend: b, ctx: t.Context()}) }
+
 // fill stores something of every kind.
 func fill(f *fixture) *core.Server {
 	f.Helper()

@@ -54,8 +54,7 @@ var modelTables = []table{
 }
 
 type table interface {
-	name() string
-	dump(ctx context.Context, db *bun.DB, tx bun.Tx, put func(row []byte) error) error
+	dumper
 	load(ctx context.Context, db *engine.DB, tx bun.Tx, rows [][]byte) error
 }
 
@@ -66,7 +65,7 @@ func (r rowsOf[T]) name() string { return r.table }
 func (r rowsOf[T]) dump(ctx context.Context, db *bun.DB, tx bun.Tx, put func([]byte) error) error {
 	var model T
 
-	sel := tx.NewSelect().Model(&model)
+	sel := tx.NewSelect().Model(&model).ColumnExpr("*")
 	for _, pk := range db.Table(typeOf[T]()).PKs {
 		sel.Order(pk.Name)
 	}
@@ -81,6 +80,11 @@ func (r rowsOf[T]) dump(ctx context.Context, db *bun.DB, tx bun.Tx, put func([]b
 	}
 	defer rows.Close()
 
+	columns, err := rows.ColumnTypes()
+	if err != nil {
+		return err
+	}
+
 	for rows.Next() {
 		var row T
 		if err := db.ScanRow(ctx, rows, &row); err != nil {
@@ -88,6 +92,10 @@ func (r rowsOf[T]) dump(ctx context.Context, db *bun.DB, tx bun.Tx, put func([]b
 		}
 
 		b, err := encodeRow(db, &row)
+		if err == nil {
+			b, err = addUnknown(b, db.Table(typeOf[T]()), rows, columns)
+		}
+
 		if err != nil {
 			return err
 		}
@@ -124,16 +132,21 @@ func loadModel(ctx context.Context, db *engine.DB, tx bun.Tx, table string, rows
 
 // Dump writes a consistent snapshot of all records. Other requests may write meanwhile.
 func (s *Store) Dump(ctx context.Context, w io.Writer) error {
-	schema, err := s.db.Schema(ctx)
-	if err != nil {
-		return err
-	}
-
 	tx, err := s.db.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
 	defer tx.Rollback()
+
+	schema, err := s.db.SchemaIn(ctx, tx)
+	if err != nil {
+		return err
+	}
+
+	tables, err := s.dumpers(ctx, tx, schema)
+	if err != nil {
+		return err
+	}
 
 	enc := json.NewEncoder(w)
 	enc.SetEscapeHTML(false)
@@ -144,7 +157,7 @@ func (s *Store) Dump(ctx context.Context, w io.Writer) error {
 
 	var n int64
 
-	for _, t := range allTables() {
+	for _, t := range tables {
 		err := t.dump(ctx, s.db.Read, tx, func(row []byte) error {
 			n++
 			return enc.Encode([]any{t.name(), json.RawMessage(row)})
@@ -160,9 +173,15 @@ func (s *Store) Dump(ctx context.Context, w io.Writer) error {
 // Load restores a dump into an empty store, completely or not at all. It returns a Conflict error if the store has
 // records or the dump has a newer schema, and an Invalid error if it is incomplete or not a dump.
 func (s *Store) Load(ctx context.Context, r io.Reader) error {
-	newest, err := s.db.Schema(ctx)
+	plan, err := s.db.Plan(ctx, migrations)
 	if err != nil {
 		return err
+	}
+
+	newest := plan.Program
+	if plan.Database > newest { // This program could not fill the new columns.
+		return core.Errorf(core.Conflict, "the database has schema version %d; this mcphub restores up to %d", plan.Database, newest).
+			WithHint("use a newer mcphub, or a new database")
 	}
 
 	dec := json.NewDecoder(r)

@@ -2,6 +2,7 @@ package sqlstore
 
 import (
 	"bytes"
+	"database/sql"
 	"encoding/json"
 	"fmt"
 	"reflect"
@@ -55,7 +56,10 @@ func decodeRow(db *bun.DB, b []byte, row any) error {
 
 		field := f.Value(v)
 		if err := json.Unmarshal(raw, field.Addr().Interface()); err != nil {
-			return fmt.Errorf("column %s: %w", f.Name, err)
+			var stored string // A program that did not know the column wrote it as the database has it.
+			if _, custom := field.Addr().Interface().(sql.Scanner); !custom || json.Unmarshal(raw, &stored) != nil || f.ScanValue(v, stored) != nil {
+				return fmt.Errorf("column %s: %w", f.Name, err)
+			}
 		}
 
 		if field.Kind() == reflect.Slice && field.Type().Elem().Kind() == reflect.Uint8 && field.IsNil() {

@@ -36,35 +36,8 @@ type namedTable string
 
 func (t namedTable) name() string { return string(t) }
 
-func (t namedTable) dump(ctx context.Context, _ *bun.DB, tx bun.Tx, put func([]byte) error) error {
-	rows, err := tx.QueryContext(ctx, "SELECT * FROM ? ORDER BY key", bun.Ident(t))
-	if err != nil {
-		return err
-	}
-	defer rows.Close()
-
-	columns, err := rows.Columns()
-	if err != nil {
-		return err
-	}
-
-	for rows.Next() {
-		row, values := map[string]any{}, make([]any, len(columns))
-		for i, column := range columns {
-			values[i] = new(any)
-			row[column] = values[i]
-		}
-
-		if err := rows.Scan(values...); err != nil {
-			return err
-		}
-
-		if err := put(core.JSON(row)); err != nil {
-			return err
-		}
-	}
-
-	return rows.Err()
+func (t namedTable) dump(ctx context.Context, db *bun.DB, tx bun.Tx, put func([]byte) error) error {
+	return anyTable(t).dump(ctx, db, tx, put)
 }
 
 func (t namedTable) load(ctx context.Context, db *engine.DB, tx bun.Tx, raw [][]byte) error {

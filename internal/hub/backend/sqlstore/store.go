@@ -20,6 +20,9 @@ type Options struct {
 	// Relaxed does not wait for the disk at each commit. A crash of the program loses nothing, but after a power
 	// failure the latest commits may be missing. Use it for repeatable work such as imports.
 	Relaxed bool
+
+	// KeepSchema refuses a database with an older schema, instead of updating it.
+	KeepSchema bool
 }
 
 // Store stores all records of a hub. It is safe for concurrent use, also by several processes.
@@ -57,7 +60,7 @@ var migrations embed.FS
 
 // Open opens the database at url, "sqlite:PATH" or "postgres://...", and updates its schema. It returns an Invalid
 // error for other URLs, an Unavailable error if the database cannot be reached, and a Conflict error if its schema is
-// newer than this program.
+// too new for this program.
 func Open(ctx context.Context, url string, opts Options) (*Store, error) {
 	if opts.Now == nil {
 		opts.Now = time.Now
@@ -67,13 +70,13 @@ func Open(ctx context.Context, url string, opts Options) (*Store, error) {
 		opts.Log = slog.Default()
 	}
 
-	db, err := engine.Open(ctx, url, migrations, opts.Log, opts.Relaxed)
+	db, err := engine.Open(ctx, url, opts.Log, opts.Relaxed)
 	if err != nil {
 		return nil, err
 	}
 
 	s := &Store{db: db, now: opts.Now}
-	if err := s.upgradeIfNeeded(ctx); err != nil {
+	if err := s.prepare(ctx, opts); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
 

@@ -3,7 +3,6 @@ package sqlstore_test
 import (
 	"bytes"
 	"fmt"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -89,8 +88,6 @@ func writeOldRecords(t *testing.T, s *sqlstore.Store) (check func(*sqlstore.Stor
 }
 
 func TestOldRecordsMoveToTheirTables(t *testing.T) {
-	sqliteURL := func(t testing.TB) string { return "sqlite:" + filepath.Join(t.TempDir(), "hub.db") }
-
 	for name, newURL := range map[string]func(testing.TB) string{"sqlite": sqliteURL, "postgres": postgresURL} {
 		t.Run(name, func(t *testing.T) {
 			url := newURL(t)

@@ -5,17 +5,17 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"io/fs"
 	"log/slog"
 	"strings"
 	"sync"
 
 	"github.com/uptrace/bun"
+	"github.com/uptrace/bun/schema"
 
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// DB is an open database with the current schema. It is safe for concurrent use.
+// DB is an open database. It is safe for concurrent use.
 type DB struct {
 	Dialect
 	Write *bun.DB
@@ -28,10 +28,9 @@ type DB struct {
 	connector *connector // connector is nil for SQLite.
 }
 
-// Open opens the database at url, "sqlite:PATH" or "postgres://...", and applies the pending migrations in files. It
-// fails with Invalid for any other url, with Unavailable if it cannot connect, and with Conflict if the schema is newer
-// than files. A relaxed database does not wait for the disk at each commit.
-func Open(ctx context.Context, url string, files fs.FS, log *slog.Logger, relaxed bool) (*DB, error) {
+// Open opens the database at url, "sqlite:PATH" or "postgres://...". It fails with Invalid for any other url, and with
+// Unavailable if it cannot connect. A relaxed database does not wait for the disk at each commit.
+func Open(ctx context.Context, url string, log *slog.Logger, relaxed bool) (*DB, error) {
 	db := &DB{log: log}
 
 	var err error
@@ -55,12 +54,12 @@ func Open(ctx context.Context, url string, files fs.FS, log *slog.Logger, relaxe
 		return nil, err
 	}
 
-	if err := db.migrate(ctx, files); err != nil {
-		db.Close()
-		return nil, err
-	}
-
 	return db, nil
+}
+
+// newBun ignores columns that a newer release has added.
+func newBun(pool *sql.DB, dialect schema.Dialect) *bun.DB {
+	return bun.NewDB(pool, dialect, bun.WithDiscardUnknownColumns())
 }
 
 // redact removes possible passwords from a database URL.

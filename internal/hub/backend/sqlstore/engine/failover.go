@@ -28,6 +28,9 @@ const (
 	standbyMark    = "mcphub.standby"
 )
 
+// staleStatement is the code with which a prepared statement fails after a migration has added a column to its result.
+const staleStatement = "0A000"
+
 // noWait marks the context of health checks, which must report an outage immediately.
 type noWait struct{}
 
@@ -135,6 +138,10 @@ func (c retryingConn) QueryContext(ctx context.Context, query string, args []dri
 	repeatable := pg.IsClosed() || (pg.TxStatus() == 'I' && strings.HasPrefix(query, "SELECT "))
 
 	rows, err := c.Conn.QueryContext(ctx, query, args)
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok && repeatable && e.Code == staleStatement {
+		rows, err = c.Conn.QueryContext(ctx, query, args) // The driver prepares it again.
+	}
+
 	if err != nil && repeatable && pg.IsClosed() && ctx.Err() == nil {
 		return nil, driver.ErrBadConn
 	}

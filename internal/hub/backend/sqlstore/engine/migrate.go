@@ -7,46 +7,45 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/pressly/goose/v3"
 	"github.com/pressly/goose/v3/lock"
-
-	"github.com/mcphub/mcphub/internal/core"
 )
 
 // recordColumns replaces {record} in a migration. They are the columns that every table of a core.Table starts with.
 const recordColumns = `key {text} NOT NULL PRIMARY KEY, owner {text} NOT NULL, revision BIGINT NOT NULL,
 	created_at BIGINT NOT NULL, expires_at BIGINT NOT NULL, data {text} NOT NULL`
 
+// lockTimeout ends a migration that waits for a table of PostgreSQL, since all queries of running hubs wait behind it.
+const lockTimeout = "SET LOCAL lock_timeout = '5s'"
+
 // errApplied stops a migration that another process applied while this one waited for its transaction.
 var errApplied = errors.New("sqlstore: the migration was applied by another process")
 
-// migrate applies the pending migrations, one transaction each. Only one process migrates at a time: PostgreSQL uses an
-// advisory lock, and SQLite's write transactions exclude each other, so each process checks again what is left.
-func (db *DB) migrate(ctx context.Context, files fs.FS) error {
-	steps, newest, err := db.migrations(files)
-	if err != nil {
+// oldestRE matches the line with which a migration says from which schema on programs keep working. It also applies to later ones.
+var oldestRE = regexp.MustCompile(`(?m)^-- Oldest schema: (\d{1,9})\b`)
+
+// Migration is one change of the schema.
+type Migration struct {
+	Schema int64  `json:"schema"`
+	Name   string `json:"name"`
+	Oldest int64  `json:"oldestSchema"` // Oldest is the schema of the oldest programs that can use the database afterwards.
+	SQL    string `json:"sql"`
+}
+
+// Migrate applies the pending migrations, one transaction each. Only one process migrates at a time: PostgreSQL uses an
+// advisory lock, and SQLite's write transactions exclude each other, so each process checks again what is left. It fails
+// like Plan.
+func (db *DB) Migrate(ctx context.Context, files fs.FS) error {
+	plan, err := db.Plan(ctx, files)
+	if err != nil || len(plan.Pending) == 0 {
 		return err
 	}
 
-	if have, err := db.checkSchema(ctx, newest); err != nil || have == newest {
-		return err
-	}
-
-	opts := []goose.ProviderOption{goose.WithGoMigrations(steps...), goose.WithDisableGlobalRegistry(true)}
-
-	if db.goose == goose.DialectPostgres {
-		locker, err := lock.NewPostgresSessionLocker()
-		if err != nil {
-			return err
-		}
-
-		opts = append(opts, goose.WithSessionLocker(locker))
-	}
-
-	p, err := goose.NewProvider(db.goose, db.Write.DB, nil, opts...)
+	p, err := db.provider(plan.Pending)
 	if err != nil {
 		return fmt.Errorf("sqlstore: migrations: %w", err)
 	}
@@ -66,93 +65,94 @@ func (db *DB) migrate(ctx context.Context, files fs.FS) error {
 		}
 	}
 
-	_, err = db.checkSchema(ctx, newest)
+	_, err = db.Plan(ctx, files) // A newer program may have migrated meanwhile.
 
 	return err
 }
 
-// migrations returns the migrations for the dialect and the number of the last one.
-func (db *DB) migrations(files fs.FS) (steps []*goose.Migration, newest int64, err error) {
-	names, err := fs.Glob(files, "migrations/*.sql")
-	if err != nil {
-		return nil, 0, err
+func (db *DB) provider(pending []Migration) (*goose.Provider, error) {
+	var steps []*goose.Migration
+	for _, m := range pending {
+		steps = append(steps, goose.NewGoMigration(m.Schema, &goose.GoFunc{RunTx: db.step(m)}, nil))
 	}
 
-	for _, name := range names {
-		number, _, _ := strings.Cut(path.Base(name), "_")
+	opts := []goose.ProviderOption{goose.WithGoMigrations(steps...), goose.WithDisableGlobalRegistry(true)}
 
-		n, err := strconv.ParseInt(number, 10, 64)
+	if db.goose == goose.DialectPostgres {
+		locker, err := lock.NewPostgresSessionLocker()
 		if err != nil {
-			return nil, 0, fmt.Errorf("sqlstore: migration %s has no number: %w", name, err)
+			return nil, err
+		}
+
+		opts = append(opts, goose.WithSessionLocker(locker))
+	}
+
+	return goose.NewProvider(db.goose, db.Write.DB, nil, opts...)
+}
+
+// Migrations returns the migrations in files for the dialect, in their order.
+func (db *DB) Migrations(files fs.FS) (all []Migration, err error) {
+	names, err := fs.Glob(files, "migrations/*.sql")
+	if err != nil {
+		return nil, err
+	}
+
+	var oldest int64
+
+	for _, name := range names {
+		m := Migration{Name: strings.TrimSuffix(path.Base(name), ".sql")}
+
+		number, _, _ := strings.Cut(m.Name, "_")
+		if m.Schema, err = strconv.ParseInt(number, 10, 64); err != nil {
+			return nil, fmt.Errorf("sqlstore: migration %s has no number: %w", name, err)
 		}
 
 		text, err := fs.ReadFile(files, name)
 		if err != nil {
-			return nil, 0, err
+			return nil, err
 		}
 
-		run := db.step(n, db.words.Replace(strings.ReplaceAll(string(text), "{record}", recordColumns)))
-		steps = append(steps, goose.NewGoMigration(n, &goose.GoFunc{RunTx: run}, nil))
-		newest = max(newest, n)
+		if match := oldestRE.FindSubmatch(text); match != nil {
+			oldest, _ = strconv.ParseInt(string(match[1]), 10, 64) // It has only a few digits.
+		}
+
+		if m.Oldest = oldest; oldest == 0 {
+			m.Oldest = m.Schema
+		}
+
+		m.SQL = db.words.Replace(strings.ReplaceAll(string(text), "{record}", recordColumns))
+		all = append(all, m)
 	}
 
-	return steps, newest, nil
+	return all, nil
 }
 
-func (db *DB) step(n int64, text string) func(context.Context, *sql.Tx) error {
+func (db *DB) step(m Migration) func(context.Context, *sql.Tx) error {
 	return func(ctx context.Context, tx *sql.Tx) error {
 		have, err := schemaOf(ctx, tx)
 		if err != nil {
 			return err
 		}
 
-		if have >= n {
+		if have >= m.Schema {
 			return errApplied
 		}
 
-		_, err = tx.ExecContext(ctx, text)
+		statements := []string{m.SQL}
+		if db.goose == goose.DialectPostgres && have > 0 {
+			statements = []string{lockTimeout, m.SQL}
+		}
 
-		return err
+		if m.Oldest < m.Schema {
+			statements = append(statements, createSupport, fmt.Sprintf("INSERT INTO %s VALUES (%d, %d)", supportTable, m.Schema, m.Oldest))
+		}
+
+		for _, text := range statements {
+			if _, err := tx.ExecContext(ctx, text); err != nil {
+				return err
+			}
+		}
+
+		return nil
 	}
-}
-
-// checkSchema returns the number of the last applied migration. It returns an error if a newer program changed the
-// database.
-func (db *DB) checkSchema(ctx context.Context, newest int64) (int64, error) {
-	have, err := db.Schema(ctx)
-	if err != nil {
-		return 0, err
-	}
-
-	if have > newest {
-		return 0, core.Errorf(core.Conflict, "the database has schema version %d; this mcphub supports up to %d", have, newest).
-			WithHint("use a newer mcphub; schema changes cannot be undone")
-	}
-
-	return have, nil
-}
-
-// Schema returns the number of the last applied migration, or 0 for an empty database.
-func (db *DB) Schema(ctx context.Context) (int64, error) {
-	var there bool
-
-	where := "FROM sqlite_master WHERE type = 'table' AND name = 'goose_db_version'"
-	if db.goose == goose.DialectPostgres {
-		where = "FROM pg_tables WHERE schemaname = current_schema() AND tablename = 'goose_db_version'"
-	}
-
-	if err := db.Read.DB.QueryRowContext(ctx, "SELECT count(*) > 0 "+where).Scan(&there); err != nil || !there {
-		return 0, db.Fail(err)
-	}
-
-	n, err := schemaOf(ctx, db.Read.DB)
-
-	return n, db.Fail(err)
-}
-
-func schemaOf(ctx context.Context, from interface {
-	QueryRowContext(context.Context, string, ...any) *sql.Row
-}) (n int64, err error) {
-	err = from.QueryRowContext(ctx, "SELECT coalesce(max(version_id), 0) FROM goose_db_version").Scan(&n)
-	return n, err
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/pressly/goose/v3"
-	"github.com/uptrace/bun"
 	"github.com/uptrace/bun/dialect/pgdialect"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -90,7 +89,7 @@ func (db *DB) openPostgres(url string, relaxed bool) error {
 	pool.SetMaxOpenConns(postgresConns)
 	pool.SetMaxIdleConns(postgresConns)
 	pool.SetConnMaxIdleTime(idleAfter)
-	db.Write = bun.NewDB(pool, pgdialect.New())
+	db.Write = newBun(pool, pgdialect.New())
 	db.Read = db.Write
 
 	return nil

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/pressly/goose/v3"
-	"github.com/uptrace/bun"
 	"github.com/uptrace/bun/dialect/sqlitedialect"
 	"modernc.org/sqlite"
 	sqlite3 "modernc.org/sqlite/lib"
@@ -81,9 +80,9 @@ func (db *DB) openSQLite(path string, relaxed bool) error {
 	r.SetMaxOpenConns(sqliteReaders)
 	r.SetMaxIdleConns(sqliteReaders)
 
-	db.Write = bun.NewDB(w, sqlitedialect.New())
+	db.Write = newBun(w, sqlitedialect.New())
 
-	db.Read = bun.NewDB(r, sqlitedialect.New())
+	db.Read = newBun(r, sqlitedialect.New())
 	if err := db.firstConnection(); err != nil {
 		db.Close()
 		return db.Fail(err)

@@ -1,3 +1,5 @@
+-- Oldest schema: 16
+
 -- A row has what one sender reported about a server for one day, which is counted since 1970. waiting is 1 until the
 -- figures of that day include it.
 CREATE TABLE usage_reports (

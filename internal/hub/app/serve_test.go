@@ -1,0 +1,106 @@
+package app
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"log/slog"
+	"net/http"
+	"strings"
+	"testing"
+)
+
+// serving is a hub that listens on ports of its own.
+type serving struct {
+	*watched
+	addrs []string // addrs has the addresses in the order of listen.
+	stop  func()
+	done  chan error
+}
+
+func newServing(t *testing.T, args ...string) *serving {
+	t.Helper()
+
+	s := &serving{watched: newWatched(t, append([]string{"--addr=127.0.0.1:0"}, args...)...), done: make(chan error, 1)}
+	s.Log = slog.New(slog.DiscardHandler)
+
+	endpoints, err := s.listen()
+	must(t, err)
+
+	for _, e := range endpoints {
+		s.addrs = append(s.addrs, e.listener.Addr().String())
+	}
+
+	ctx, stop := context.WithCancel(t.Context())
+	s.stop = stop
+
+	go func() { s.done <- s.answer(ctx, endpoints) }()
+
+	t.Cleanup(func() { closeAll(endpoints) })
+
+	return s
+}
+
+func get(t *testing.T, url string) (*http.Response, string) {
+	t.Helper()
+
+	resp, err := http.Get(url)
+	must(t, err)
+
+	defer resp.Body.Close()
+
+	body, err := io.ReadAll(resp.Body)
+	must(t, err)
+
+	return resp, string(body)
+}
+
+func TestMetricsOnTheirOwnAddress(t *testing.T) {
+	s := newServing(t, "--metrics-addr=127.0.0.1:0", "--base-url=https://example.com/hub")
+
+	for url, want := range map[string]int{
+		s.addrs[0] + "/metrics": 404, s.addrs[0] + "/hub/metrics": 404, s.addrs[0] + "/readyz": 200,
+		s.addrs[1] + "/metrics": 200, s.addrs[1] + "/readyz": 200, s.addrs[1] + "/healthz": 200, s.addrs[1] + "/api/v1/servers": 404,
+	} {
+		if resp, _ := get(t, "http://"+url); resp.StatusCode != want {
+			t.Errorf("%s: %s", url, resp.Status)
+		}
+	}
+
+	s.Config.Operation.MetricsAddr = s.addrs[1]
+	if state, err := AskOwnHub(t.Context(), s.Config, false); err != nil || state != "ready" {
+		t.Errorf("%q, %v", state, err)
+	}
+
+	s.stop()
+	must(t, <-s.done)
+
+	if _, err := AskOwnHub(t.Context(), s.Config, true); err == nil || !strings.Contains(err.Error(), "connection refused") {
+		t.Errorf("after the shutdown: %v", err)
+	}
+}
+
+func TestShutdownDelay(t *testing.T) {
+	s := newServing(t, "--shutdown-delay=10m")
+	s.Config.Addr = s.addrs[0]
+
+	logged, log := io.Pipe()
+	s.Log = slog.New(slog.NewTextHandler(log, nil))
+	s.stop()
+
+	_, err := bufio.NewReader(logged).ReadString('\n') // The hub logs when the delay begins.
+	must(t, err)
+	must(t, logged.Close())
+
+	if _, err := AskOwnHub(t.Context(), s.Config, false); err == nil || err.Error() != "not ready; hub: it is shutting down" {
+		t.Errorf("/readyz: %v", err)
+	}
+
+	if _, err := AskOwnHub(t.Context(), s.Config, true); err != nil {
+		t.Errorf("/healthz: %v", err)
+	}
+
+	if resp, _ := get(t, "http://"+s.addrs[0]+"/api/v1/servers"); resp.StatusCode != http.StatusOK || !resp.Close {
+		t.Errorf("a read: %s, closed: %t", resp.Status, resp.Close)
+	}
+}

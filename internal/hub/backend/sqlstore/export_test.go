@@ -1,0 +1,4 @@
+package sqlstore
+
+// Migrations are the migrations of this release.
+var Migrations = migrations

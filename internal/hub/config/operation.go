@@ -1,0 +1,48 @@
+package config
+
+import (
+	"net"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// maxShutdownDelay keeps a mistake in the unit from delaying every restart.
+const maxShutdownDelay = 10 * time.Minute
+
+// Operation has the settings for upgrades and monitoring.
+type Operation struct {
+	Migrate       string        `koanf:"migrate"`
+	ShutdownDelay time.Duration `koanf:"shutdown-delay"`
+	MetricsAddr   string        `koanf:"metrics-addr"`
+}
+
+func addOperationFlags(f *pflag.FlagSet) {
+	f.String("migrate", "auto", "auto (update the schema of the database at startup), or off (leave it to mcphub admin migrate)")
+	f.Duration("shutdown-delay", 0, "time for which a stopping hub keeps serving while /readyz fails, so that load balancers can remove it")
+	f.String("metrics-addr", "", "address for /metrics instead of addr, such as :9090; it also serves /healthz and /readyz")
+}
+
+func (c *Config) checkOperation() error {
+	o := c.Operation
+	if o.Migrate != "auto" && o.Migrate != "off" {
+		return core.Errorf(core.Invalid, "unknown migrate setting %q: use auto or off", o.Migrate)
+	}
+
+	if o.ShutdownDelay < 0 || o.ShutdownDelay > maxShutdownDelay {
+		return core.Errorf(core.Invalid, "shutdown-delay must be between 0 and 10m, not %s", o.ShutdownDelay)
+	}
+
+	return checkAddr("metrics-addr", o.MetricsAddr, ":9090")
+}
+
+// checkAddr checks an optional address to listen on.
+func checkAddr(setting, addr, example string) error {
+	if _, _, err := net.SplitHostPort(addr); addr != "" && err != nil {
+		return core.Errorf(core.Invalid, "%s %q is not HOST:PORT", setting, addr).WithHint("for example %s", example)
+	}
+
+	return nil
+}
