@@ -256,9 +256,10 @@ func codeLines(fset *token.FileSet, node ast.Node) int {
 // small are packages with fewer than minPackage lines and a single importer that should stay, with the reasons.
 // Commands of mcpm and the mechanisms of the sandbox need none.
 var small = map[string]string{
-	"docs":                          "embeds the manual, which is next to it",
-	"internal/hub/backend/memcache": "an implementation of a port",
-	"internal/lib/checkout":         "cmd/mcphub imports it, too",
+	"docs":                            "embeds the manual, which is next to it",
+	"internal/hub/backend/sqllimiter": "an implementation of a port",
+	"internal/hub/backend/memcache":   "an implementation of a port",
+	"internal/lib/checkout":           "cmd/mcphub imports it, too",
 }
 
 // TestSmallPackages finds packages that would be easier to read as part of their only importer.

@@ -2,7 +2,7 @@
 # The suites that need a heavy outside program. `make test` leaves them out, `make test-NAME` runs one, and .ci/run runs
 # those whose paths changed recently.
 
-suites="browser containers api-clients registries scanners templates failover opensearch weaviate influxdb otlp windows"
+suites="browser containers api-clients registries scanners templates failover opensearch weaviate influxdb otlp redis windows"
 
 # These take too long for .ci/run. `make test-all` includes them.
 manual_suites=""
@@ -52,7 +52,7 @@ suite() {
 		;;
 	failover)
 		packages=bench/week
-		services='postgres nginx'
+		services='postgres nginx redis'
 		covers='cmd/mcphub internal/hub/app internal/hub/health internal/hub/jobs internal/hub/backend/sqlstore/engine docs/operate/deploy.md'
 		;;
 	opensearch)
@@ -70,6 +70,12 @@ suite() {
 		tests=TestInfluxDB
 		services=influxdb
 		covers='internal/hub/backend/influx internal/hub/backend/points internal/hub/backend/conform/series.go scripts/metrics.sh'
+		budget=60
+		;;
+	redis)
+		tests='TestRedis[A-Za-z]*'
+		services=redis
+		covers='internal/hub/backend/rediscache internal/hub/backend/conform/cache.go'
 		budget=60
 		;;
 	otlp)

@@ -74,7 +74,9 @@ func (h *Hub) openSignIn(context.Context) (err error) {
 	public := *c
 	public.AllowPrivate = false
 
-	h.OAuth = oauth.New(oauth.Config{Store: h.Store, Auth: h.Auth, Limiter: h.limiter, BaseURL: c.BaseURL, Now: Now, HTTP: userClient(&public, 5*time.Second)})
+	h.OAuth = oauth.New(oauth.Config{
+		Store: h.Store, Auth: h.Auth, Limiter: h.limiter, Failures: h.failures, BaseURL: c.BaseURL, Now: Now, HTTP: userClient(&public, 5*time.Second),
+	})
 
 	h.Registry.AddCondition(h.Auth.Condition(h.Store))
 	h.Registry.SetNotifier(h.Auth)

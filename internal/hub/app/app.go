@@ -78,6 +78,7 @@ type Hub struct {
 
 	cache, searches core.Cache
 	limiter         core.Limiter
+	failures        core.Limiter // failures counts wrong secrets.
 	rendering       *limiter.Limiter
 	clientOf        func(*http.Request) string // clientOf returns the address of a caller, also behind a proxy.
 	required        map[string]core.Pinger     // required has the parts without which the hub cannot answer reads.
@@ -169,8 +170,8 @@ func (h *Hub) openStorage(ctx context.Context) (err error) {
 	return nil
 }
 
-func (h *Hub) openLimits(context.Context) (err error) {
-	if h.cache, h.searches, h.limiter, err = openCache(h.Config); err != nil {
+func (h *Hub) openLimits(ctx context.Context) (err error) {
+	if err := h.openCache(ctx); err != nil {
 		return err
 	}
 

@@ -8,7 +8,6 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
-	"github.com/mcphub/mcphub/internal/hub/backend/memcache"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/hub/config"
 )
@@ -54,23 +53,6 @@ func OpenBlobs(ctx context.Context, c *config.Config) (*blobstore.Store, error) 
 	}
 
 	return blobstore.Open(ctx, target)
-}
-
-// openCache makes the cache of pages and answers, the one of searches, and the limiter.
-func openCache(c *config.Config) (all, searches core.Cache, limiter core.Limiter, err error) {
-	scheme, size, _ := strings.Cut(c.Cache, ":")
-	if scheme != "memory" {
-		return nil, nil, nil, noBackend("cache", c.Cache, "memory:SIZE, such as memory:32MiB")
-	}
-
-	n, err := config.ParseSize(size)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-
-	share := n / 2
-
-	return memcache.NewCache(n-share, time.Now), memcache.NewCache(share, time.Now), memcache.NewLimiter(100_000, time.Now), nil
 }
 
 func noBackend(setting, value, works string) error {

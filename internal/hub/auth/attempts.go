@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"hash/fnv"
@@ -34,6 +35,8 @@ func (s *Service) Try(ctx context.Context, a Attempt, check func() error) error 
 	if a.Limiter == nil {
 		return check()
 	}
+
+	a.Limiter = cmp.Or(s.sharing.Failures, a.Limiter)
 
 	type limit struct {
 		key   string

@@ -52,6 +52,7 @@ type Service struct {
 	relyingParty *webauthn.WebAuthn // relyingParty is nil if passkeys do not work.
 	networkTurns keyLocks
 	userTurns    keyLocks
+	sharing      Sharing
 }
 
 // New returns a Service. It reads or creates the signing key.
@@ -79,19 +80,31 @@ func (s *Service) Actor(ctx context.Context, header, requestID string) (core.Act
 	}
 
 	secret = strings.TrimSpace(secret)
-	if strings.HasPrefix(secret, KeyPrefix) {
-		return s.keyActor(ctx, secret, requestID)
-	}
 
-	return s.tokenActor(ctx, secret, requestID)
-}
+	a, err := s.cached(ctx, secret, func() (lookup, error) {
+		if strings.HasPrefix(secret, KeyPrefix) {
+			return s.keyActor(ctx, secret, requestID)
+		}
 
-func (s *Service) tokenActor(ctx context.Context, text, requestID string) (core.Actor, error) {
-	c, err := s.signer.verify(text)
+		c, err := s.signer.verify(secret)
+		if err != nil {
+			return lookup{}, err
+		}
+
+		a, err := s.tokenActor(ctx, c, requestID)
+
+		return lookup{Actor: a, Until: c.ExpiresAt.Time}, err
+	})
 	if err != nil {
 		return core.Actor{}, err
 	}
 
+	a.RequestID = requestID
+
+	return a, nil
+}
+
+func (s *Service) tokenActor(ctx context.Context, c *claims, requestID string) (core.Actor, error) {
 	if c.Method == "none" {
 		return core.Actor{AccountID: "anonymous", Name: "anonymous", Role: core.RoleUser, RequestID: requestID,
 			Scopes: []core.Scope{core.ScopePublish}, Namespaces: []string{AnonymousNamespace}}, nil
@@ -112,7 +125,7 @@ func (s *Service) tokenActor(ctx context.Context, text, requestID string) (core.
 	a, accountErr := s.accountActor(ctx, c.Subject, requestID)
 	a.Scopes = c.Scopes
 
-	err = session.Wait()
+	err := session.Wait()
 
 	if accountErr != nil {
 		return core.Actor{}, accountErr

@@ -16,12 +16,8 @@ func Secret(password string) bool {
 // Basic returns the actor for HTTP Basic credentials. The password is an API key or the access token of a session, with
 // any username, or the password of the account with that username or email address. It fails with Unauthenticated.
 func (s *Service) Basic(ctx context.Context, user, password, requestID string) (core.Actor, error) {
-	if strings.HasPrefix(password, KeyPrefix) {
-		return s.keyActor(ctx, password, requestID)
-	}
-
 	if Secret(password) {
-		return s.tokenActor(ctx, password, requestID)
+		return s.Actor(ctx, "Bearer "+password, requestID)
 	}
 
 	acc, err := s.CheckPassword(ctx, user, password)

@@ -10,24 +10,24 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-func (s *Service) keyActor(ctx context.Context, secret, requestID string) (core.Actor, error) {
+func (s *Service) keyActor(ctx context.Context, secret, requestID string) (lookup, error) {
 	if mistyped(secret) {
-		return core.Actor{}, core.Errorf(core.Unauthenticated, "the checksum of the API key is wrong").WithHint("copy the key again")
+		return lookup{}, core.Errorf(core.Unauthenticated, "the checksum of the API key is wrong").WithHint("copy the key again")
 	}
 
 	t, err := s.store.TokenByHash(ctx, hashSecret(secret), s.now())
 	if core.KindOf(err) == core.NotFound || (err == nil && t.Kind != core.TokenAPIKey && t.Kind != core.TokenGuest) {
-		return core.Actor{}, core.Errorf(core.Unauthenticated, "the API key is invalid, revoked or expired").
+		return lookup{}, core.Errorf(core.Unauthenticated, "the API key is invalid, revoked or expired").
 			WithHint("create a new API key on your account page")
 	}
 
 	if err != nil {
-		return core.Actor{}, err
+		return lookup{}, err
 	}
 
 	a, err := s.holderOf(ctx, t, requestID)
 	if err != nil {
-		return core.Actor{}, err
+		return lookup{}, err
 	}
 
 	if s.now().Sub(t.LastUsed) >= time.Minute {
@@ -38,7 +38,7 @@ func (s *Service) keyActor(ctx context.Context, secret, requestID string) (core.
 		_ = s.store.TouchToken(short, t.ID, s.now())
 	}
 
-	return a, nil
+	return lookup{Actor: a, Until: t.ExpiresAt, fleeting: t.Guest != nil}, nil
 }
 
 // holderOf returns the actor of a valid API key or guest token.

@@ -35,3 +35,6 @@ func (s *Service) cipherFor(purpose string) cipher.AEAD {
 
 	return aead
 }
+
+// HubID is the same for all hubs on one database, and no secret.
+func (s *Service) HubID() string { return hashSecret("hub " + string(s.signer.key.Seed()))[:16] }

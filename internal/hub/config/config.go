@@ -104,7 +104,7 @@ func addStorageFlags(f *pflag.FlagSet) {
 	f.String("series", "", "influxdb://HOST:PORT/DATABASE for daily figures (default in the database)")
 	f.String("embedding", "", "URL of an OpenAI-compatible service and its model, https://HOST/v1#MODEL (default built in)")
 	f.String("embedding-key", "", "API key of that service; better in MCPHUB_EMBEDDING_KEY")
-	f.String("cache", "memory:20MiB", "memory:SIZE")
+	f.String("cache", "memory:20MiB", "memory:SIZE, or redis://HOST:PORT to share responses and rate limits with other hubs")
 }
 
 func addLimitFlags(f *pflag.FlagSet) {

@@ -7,7 +7,6 @@ import (
 	"context"
 	"log/slog"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -69,9 +68,8 @@ type Service struct {
 	checks     []VersionCheck
 	notifier   core.Notifier
 	inbox      Inbox
-	runner     *jobs.Runner  // runner is nil in commands.
-	local      atomic.Uint64 // local counts the writes of this process.
-	seen       atomic.Int64  // seen is the latest known event of any process.
+	runner     *jobs.Runner // runner is nil in commands.
+	generation generation
 	installs   installCounts
 	names      nameList
 	popular    popularNames
@@ -87,6 +85,8 @@ func New(c Config) *Service {
 		config: c, store: c.Store, blobs: c.Blobs, log: c.Log, now: c.Now,
 		baseURL: c.BaseURL, visibility: c.Visibility, maxBytes: c.MaxBytes,
 	}
+	s.Changed() // A hub that has just started must not use what another one has stored under its first stamp.
+
 	s.names.store = s.store
 	s.stages = s.publishStages()
 
@@ -127,15 +127,8 @@ func (s *Service) Notify(ctx context.Context, p core.Permission, target string, 
 	}
 }
 
-// Generation changes whenever visible data changes: immediately for changes of this process, and within a second for
-// those of others. Use it as a cache key.
-func (s *Service) Generation() (local uint64, seen int64) { return s.local.Load(), s.seen.Load() }
-
 // MaxBundle returns the maximum size of bundles, in bytes.
 func (s *Service) MaxBundle() int64 { return s.maxBytes }
-
-// Changed invalidates cached responses of this process.
-func (s *Service) Changed() { s.local.Add(1) }
 
 func (s *Service) event(actor core.Actor, action, subject, name string) core.Event {
 	return NewEvent(s.now(), actor, action, subject, name)

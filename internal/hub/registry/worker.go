@@ -15,7 +15,7 @@ func (s *Service) AddJobs(r *jobs.Runner) {
 	// Publishing reads a bundle, and two at once on a small machine would slow each other down, so there is one worker.
 	r.AddQueue(jobs.Queue{Kind: core.JobPublish, Handle: s.publishJob, Retries: jobs.Backoff(time.Second, 2, 7)})
 
-	r.AddTask(jobs.Task{Name: "cache-invalidation", Every: 500 * time.Millisecond, EachHub: true, OnWeb: true, Run: s.noteLastEvent})
+	r.AddTask(jobs.Task{Name: "cache-invalidation", Every: 500 * time.Millisecond, EachHub: true, OnWeb: true, Run: s.followOthers})
 	r.AddTask(jobs.Task{Name: "install-counts", Every: 5 * time.Second, EachHub: true, OnWeb: true, Run: s.writeInstalls, Stop: s.writeLastInstalls})
 	r.AddTask(jobs.Task{Name: "incomplete-versions", Run: s.reportIncomplete})
 	r.AddTask(jobs.Task{Name: "retention", Every: time.Hour, Delay: 10 * time.Minute, Run: s.store.PurgeExpired})
@@ -36,14 +36,4 @@ func (s *Service) publishJob(ctx context.Context, job *core.Job) error {
 	}
 
 	return s.advance(ctx, job, v)
-}
-
-// noteLastEvent invalidates cached responses after other processes have changed something.
-func (s *Service) noteLastEvent(ctx context.Context) error {
-	last, err := s.store.LastEvent(ctx)
-	if err == nil {
-		s.seen.Store(last)
-	}
-
-	return err
 }

@@ -122,7 +122,7 @@ func (s *Service) waitingDevice(ctx context.Context, actor core.Actor, typed str
 	}
 
 	guesses := "oauth guess " + actor.AccountID
-	if err := tooMany(s.Limiter.Peek(ctx, guesses, wrongUserCodes), "incorrect codes"); err != nil {
+	if err := tooMany(s.Failures.Peek(ctx, guesses, wrongUserCodes), "incorrect codes"); err != nil {
 		return nil, nil, err
 	}
 
@@ -130,7 +130,7 @@ func (s *Service) waitingDevice(ctx context.Context, actor core.Actor, typed str
 
 	row, err := s.devices.Get(ctx, hash(userCode))
 	if core.KindOf(err) == core.NotFound || (err == nil && (row.Value.By != nil || row.Value.Denied)) {
-		s.Limiter.Allow(ctx, guesses, wrongUserCodes)
+		s.Failures.Allow(ctx, guesses, wrongUserCodes)
 		return nil, nil, core.Errorf(core.NotFound, "this code is incorrect, expired, or already used")
 	}
 

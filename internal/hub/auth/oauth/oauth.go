@@ -3,6 +3,7 @@
 package oauth
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/subtle"
@@ -33,12 +34,13 @@ type Store interface {
 
 // Config configures the server.
 type Config struct {
-	Store   Store
-	Auth    *auth.Service
-	Limiter core.Limiter
-	HTTP    *http.Client // HTTP fetches the metadata documents of clients, whose URLs anyone can choose.
-	BaseURL string       // BaseURL is the issuer, without a trailing slash.
-	Now     func() time.Time
+	Store    Store
+	Auth     *auth.Service
+	Limiter  core.Limiter
+	Failures core.Limiter // Failures counts wrong codes. The default is Limiter.
+	HTTP     *http.Client // HTTP fetches the metadata documents of clients, whose URLs anyone can choose.
+	BaseURL  string       // BaseURL is the issuer, without a trailing slash.
+	Now      func() time.Time
 }
 
 // Service is the authorization server.
@@ -53,7 +55,7 @@ type Service struct {
 func New(c Config) *Service {
 	documents := *c.HTTP
 	documents.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // The URL is the identity.
-	c.HTTP = &documents
+	c.HTTP, c.Failures = &documents, cmp.Or(c.Failures, c.Limiter)
 
 	return &Service{
 		Config:  c,

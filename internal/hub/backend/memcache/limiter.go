@@ -45,42 +45,34 @@ func (l *Limiter) Peek(_ context.Context, key string, rate core.Rate) core.Allow
 }
 
 func (l *Limiter) check(key string, rate core.Rate, count bool) core.Allowance {
-	if rate.Limit <= 0 || rate.Window <= 0 {
-		return core.Allowance{Retry: rate.Window, Reset: rate.Window}
-	}
-
 	d, ok := l.keys.Get(key)
 	if !ok {
 		d = l.keys.SetIfAbsent(key, &debt{})
 	}
-
-	each := rate.Window / time.Duration(rate.Limit)
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
 	now := l.now()
 
-	paid := d.paid
-	if paid.Before(now) {
-		paid = now
+	a := Judge(rate, max(d.paid.Sub(now), 0))
+	if a.OK && count {
+		d.paid = now.Add(a.Reset)
 	}
-
-	next := paid.Add(each)
-
-	a := core.Allowance{Limit: rate.Limit}
-	if over := next.Sub(now) - rate.Window; over > 0 {
-		a.Retry, a.Reset = over, paid.Sub(now)
-		return a
-	}
-
-	if count {
-		d.paid = next
-	}
-
-	a.OK = true
-	a.Reset = next.Sub(now)
-	a.Remaining = int((rate.Window - a.Reset) / max(each, 1))
 
 	return a
+}
+
+// Judge decides about a call, when the previous ones are finished after the time owed. Reset is what is owed afterwards.
+func Judge(rate core.Rate, owed time.Duration) core.Allowance {
+	if rate.Limit <= 0 || rate.Window <= 0 {
+		return core.Allowance{Retry: rate.Window, Reset: rate.Window}
+	}
+
+	each := rate.Window / time.Duration(rate.Limit)
+	if over := owed + each - rate.Window; over > 0 {
+		return core.Allowance{Limit: rate.Limit, Retry: over, Reset: owed}
+	}
+
+	return core.Allowance{OK: true, Limit: rate.Limit, Reset: owed + each, Remaining: int((rate.Window - owed - each) / max(each, 1))}
 }

@@ -1,11 +1,13 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/engine"
 )
 
 // grantsQuery is one statement, since every request with a credential needs it. Own namespaces have no role.
@@ -14,6 +16,12 @@ UNION ALL SELECT n.scope, m.role FROM members m JOIN namespaces n ON n.account_i
 UNION ALL SELECT coalesce(s.name, h.target), h.role FROM shares h LEFT JOIN servers s ON s.id = h.target WHERE h.holder_id = ? AND ` + inForce + `
 UNION ALL SELECT coalesce(s.name, h.target), h.role FROM members m JOIN shares h ON h.holder_id = m.group_id
 	LEFT JOIN servers s ON s.id = h.target WHERE m.account_id = ?`
+
+// finishAccess is finish for a change of what a credential may do. That always needs an event, which ends cached lookups.
+func (s *Store) finishAccess(ctx context.Context, b *engine.Batch, ev core.Event) error {
+	ev.Action = cmp.Or(ev.Action, "access.changed")
+	return s.finish(ctx, b, ev)
+}
 
 // GrantsOf implements core.Namespaces.
 func (s *Store) GrantsOf(ctx context.Context, accountID string) (own []string, grants []core.Grant, err error) {

@@ -43,7 +43,7 @@ func (s *Store) CreateOrganization(ctx context.Context, org *core.Account, owner
 		b.Insert(&namespaceRow{Scope: org.Name, AccountID: org.ID, ClaimedBy: ownerID, CreatedAt: now})
 		b.Insert(&memberRow{GroupID: org.ID, AccountID: ownerID, Role: string(core.Owner), CreatedAt: now})
 
-		return s.finish(ctx, b, ev)
+		return s.finishAccess(ctx, b, ev)
 	})
 
 	return explainTaken(org.Name, err)
@@ -109,7 +109,7 @@ func (s *Store) SetMember(ctx context.Context, m core.Member, ev core.Event, wit
 			ON CONFLICT (group_id, account_id) DO UPDATE SET role = excluded.role, source = excluded.source`,
 			m.GroupID, m.AccountID, string(m.Role), m.Source, s.stamp(0))
 
-		return s.finish(ctx, b, ev)
+		return s.finishAccess(ctx, b, ev)
 	})
 }
 
@@ -141,14 +141,14 @@ func (s *Store) RemoveMember(ctx context.Context, groupID, accountID string, ev 
 		b := engine.NewBatch(tx)
 		if strings.Contains(groupID, "/") {
 			b.Addf("DELETE FROM members WHERE group_id = ? AND account_id = ?", groupID, accountID)
-			return s.finish(ctx, b, ev)
+			return s.finishAccess(ctx, b, ev)
 		}
 
 		b.Addf("DELETE FROM members WHERE account_id = ?1 AND "+groupsOf("group_id"), groupID, accountID)
 		b.Addf(`DELETE FROM shares WHERE holder_id = ?1 AND EXISTS (SELECT 1 FROM namespaces n WHERE n.account_id = ?0 AND
 			(n.scope = shares.target OR n.scope = (SELECT lower(scope) FROM servers WHERE id = shares.target)))`, groupID, accountID)
 
-		return s.finish(ctx, b, ev)
+		return s.finishAccess(ctx, b, ev)
 	})
 }
 
@@ -163,7 +163,7 @@ func (s *Store) RemoveTeam(ctx context.Context, teamID string, ev core.Event, wi
 		b.Addf("DELETE FROM members WHERE group_id = ?", teamID)
 		b.Addf("DELETE FROM shares WHERE holder_id = ?", teamID)
 
-		return s.finish(ctx, b, ev)
+		return s.finishAccess(ctx, b, ev)
 	})
 }
 
@@ -190,6 +190,6 @@ func (s *Store) SetShare(ctx context.Context, h core.Share, ev core.Event) error
 				h.Target, h.HolderID, string(h.Role), ev.Actor, s.stamp(0))
 		}
 
-		return s.finish(ctx, b, ev)
+		return s.finishAccess(ctx, b, ev)
 	})
 }

@@ -46,7 +46,7 @@ func (s *Store) MoveServer(ctx context.Context, from, to core.Name, ev core.Even
 			b.Addf("DELETE FROM records WHERE owner = ?", srv.ID)
 		}
 
-		return s.finish(ctx, b, ev)
+		return s.finishAccess(ctx, b, ev)
 	})
 
 	return explainTaken(to.String(), err)
@@ -116,7 +116,7 @@ func (s *Store) MoveNamespace(ctx context.Context, scope, fromID, toID string, e
 		b := engine.NewBatch(tx)
 		dropAccess(b, scope)
 
-		return s.finish(ctx, b, ev)
+		return s.finishAccess(ctx, b, ev)
 	})
 }
 
@@ -205,6 +205,6 @@ func (s *Store) DeleteAccount(ctx context.Context, id string, reservedUntil time
 		b.Addf("DELETE FROM tokens WHERE account_id = ?", id)
 		b.Addf("DELETE FROM accounts WHERE id = ?", id)
 
-		return s.finish(ctx, b, ev)
+		return s.finishAccess(ctx, b, ev)
 	})
 }

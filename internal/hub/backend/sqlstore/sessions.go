@@ -6,7 +6,10 @@ import (
 	"errors"
 	"time"
 
+	"github.com/uptrace/bun"
+
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/engine"
 )
 
 // Session implements core.Sessions.
@@ -32,6 +35,10 @@ func (s *Store) SessionsOf(ctx context.Context, accountID string, now time.Time)
 
 // UpdateSession implements core.Sessions.
 func (s *Store) UpdateSession(ctx context.Context, id string, l core.Login) error {
-	_, err := s.db.Write.NewRaw("UPDATE tokens SET details = ? WHERE family = ? AND family <> ''", detailsOf(core.TokenDetails{Login: l}), id).Exec(ctx)
-	return s.db.Fail(err)
+	return s.db.Tx(ctx, func(tx bun.Tx) error {
+		b := engine.NewBatch(tx)
+		b.Addf("UPDATE tokens SET details = ? WHERE family = ? AND family <> ''", detailsOf(core.TokenDetails{Login: l}), id)
+
+		return s.finishAccess(ctx, b, core.Event{Action: "session.confirmed", Subject: id})
+	})
 }

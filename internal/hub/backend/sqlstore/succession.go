@@ -43,7 +43,7 @@ func (s *Store) VacateName(ctx context.Context, id, name string, ev core.Event) 
 		b.Insert(&namespaceRow{Scope: name, AccountID: id, ClaimedBy: ev.Actor, CreatedAt: s.stamp(0)})
 		b.Addf("UPDATE accounts SET name = ? WHERE id = ?", name, id)
 
-		return s.finish(ctx, b, ev)
+		return s.finishAccess(ctx, b, ev)
 	}))
 }
 
@@ -53,6 +53,6 @@ func (s *Store) SuspendAccount(ctx context.Context, id string, ev core.Event) er
 		b := engine.NewBatch(tx)
 		b.Addf("UPDATE accounts SET disabled = TRUE WHERE id = ?", id)
 
-		return s.finish(ctx, b, ev)
+		return s.finishAccess(ctx, b, ev)
 	})
 }

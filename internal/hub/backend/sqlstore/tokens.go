@@ -143,6 +143,7 @@ func (s *Store) Spend(ctx context.Context, hash string, now time.Time) (*core.To
 
 			if row.Family != "" {
 				b.Addf("DELETE FROM tokens WHERE family = ?", row.Family)
+				s.appendEvents(ctx, b, newEvent(core.Event{Reason: "its refresh token was used twice"}, core.ActionTokenRevoked, row.AccountID, row.Name, s.stamp(0)))
 			}
 		case row.ExpiresAt != 0 && row.ExpiresAt <= micros(now):
 			return tokenNotFound()

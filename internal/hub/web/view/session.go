@@ -57,9 +57,7 @@ func (s *Site) identify(w http.ResponseWriter, r *http.Request) *http.Request {
 		return r
 	}
 
-	session, err := s.sessions.renew(c.Value, s.Now(), func() (*auth.Session, error) {
-		return s.Auth.Refresh(context.WithoutCancel(ctx), c.Value, id) // A browser that goes away must not lose the login.
-	})
+	session, err := s.Auth.Renew(ctx, c.Value, id)
 	if err != nil {
 		if core.KindOf(err) == core.Unauthenticated {
 			s.Forget(w)

@@ -35,8 +35,6 @@ type Config struct {
 // Site turns the functions of pages into handlers.
 type Site struct {
 	Config
-
-	sessions renewals
 }
 
 // Router is where pages are registered.

@@ -1,0 +1,65 @@
+package auth
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// lookupTTL limits how long a change that someone makes in the database by hand goes unnoticed.
+const lookupTTL = 30 * time.Second
+
+// lookup is what the database says about a credential.
+type lookup struct {
+	Actor core.Actor
+	Until time.Time // Until is when the credential expires, or zero.
+
+	fleeting bool // fleeting means that it can change without an event.
+}
+
+// Sharing is what several hubs use together.
+type Sharing struct {
+	Lookups  core.Cache   // Lookups keeps the actors of credentials. It may be nil.
+	Failures core.Limiter // Failures counts wrong secrets, instead of the limiter of an Attempt. It may be nil.
+}
+
+// Share applies to all later requests. Call it before the first one.
+func (s *Service) Share(with Sharing) { s.sharing = with }
+
+// cached returns the actor of a credential with one query instead of several. Each change of access adds an event, and the key has the
+// latest one, so a revocation applies to the next request on every hub. Entries are encrypted, so the cache cannot grant anything.
+func (s *Service) cached(ctx context.Context, secret string, read func() (lookup, error)) (core.Actor, error) {
+	if s.sharing.Lookups == nil {
+		l, err := read()
+		return l.Actor, err
+	}
+
+	last, err := s.store.LastEvent(ctx)
+	if err != nil {
+		return core.Actor{}, err
+	}
+
+	var l lookup
+
+	key := fmt.Sprintln("actor", hashSecret(secret), core.ClientOf(ctx).Address, last) // Keys can be limited to addresses.
+	if sealed, found := s.sharing.Lookups.Get(ctx, key); found {
+		if text, ok := s.Decrypt(key, string(sealed)); ok && json.Unmarshal([]byte(text), &l) == nil && s.now().Before(l.Until) {
+			return l.Actor, nil
+		}
+	}
+
+	if l, err = read(); err != nil || l.fleeting {
+		return l.Actor, err
+	}
+
+	if limit := s.now().Add(lookupTTL); l.Until.IsZero() || l.Until.After(limit) {
+		l.Until = limit
+	}
+
+	s.sharing.Lookups.Set(ctx, key, []byte(s.Encrypt(key, string(core.JSON(l)))), lookupTTL)
+
+	return l.Actor, nil
+}

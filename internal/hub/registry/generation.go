@@ -1,0 +1,65 @@
+package registry
+
+import (
+	"context"
+	"encoding/binary"
+	"math/rand/v2"
+	"sync/atomic"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// generation identifies the state of all visible data. The stamp covers what has no event, such as a search index that catches up.
+type generation struct {
+	stamp atomic.Uint64
+	seen  atomic.Int64 // seen is the latest known event of any process.
+
+	shared core.Cache // shared is nil unless hubs share a cache.
+	agreed uint64     // agreed is the last stamp from there. Only one task uses it.
+}
+
+// Generation changes whenever visible data changes: immediately for changes of this process, and within a second for
+// those of others. Use it as a cache key. Hubs that share a cache get the same values, unless something has just changed.
+func (s *Service) Generation() (stamp uint64, seen int64) {
+	return s.generation.stamp.Load(), s.generation.seen.Load()
+}
+
+// Changed invalidates cached responses.
+func (s *Service) Changed() { s.generation.stamp.Store(rand.Uint64()) }
+
+// ShareGeneration makes the hubs of a cache agree on their generation. Call it before the first request.
+func (s *Service) ShareGeneration(c core.Cache) { s.generation.shared = c }
+
+// followOthers invalidates cached responses after other processes have changed something.
+func (s *Service) followOthers(ctx context.Context) error {
+	if s.generation.shared != nil {
+		s.generation.agree(ctx)
+	}
+
+	last, err := s.store.LastEvent(ctx)
+	if err == nil {
+		s.generation.seen.Store(last)
+	}
+
+	return err
+}
+
+// agree takes the shared stamp, and first replaces it if this hub has changed something. The replacement has never been used, so
+// every response under it is newer than all changes that any hub has announced.
+func (g *generation) agree(ctx context.Context) {
+	const key = "generation"
+
+	own := g.stamp.Load()
+
+	shared, found := g.shared.Get(ctx, key)
+	if !found || own != g.agreed {
+		g.shared.Set(ctx, key, binary.BigEndian.AppendUint64(nil, rand.Uint64()), 24*time.Hour)
+		shared, found = g.shared.Get(ctx, key)
+	}
+
+	if found && len(shared) == binary.Size(own) {
+		g.agreed = binary.BigEndian.Uint64(shared)
+		g.stamp.CompareAndSwap(own, g.agreed) // A change in the meantime is announced next time.
+	}
+}
