@@ -21,10 +21,16 @@ type event struct {
 
 var (
 	deployment = event{"rolling restart", (*site).deploy, false}
-	failover   = event{"database failover", (*site).failOver, true}
+	failover   = event{"a hub, its disk, Redis, and the primary are lost at once", (*site).loseEverything, true}
+	limits     = event{"shared limits", (*site).shareLimits, false}
+	revocation = event{"revoked access", (*site).revoke, false}
+	cacheLoss  = event{"Redis restart", (*site).restartRedis, false}
 
 	week = []event{
 		{"nothing", func(*site, context.Context) error { return nil }, false},
+		limits,
+		revocation,
+		cacheLoss,
 		deployment,
 		{"crash", (*site).crash, false},
 		{"no worker", (*site).loseWorkers, false},
@@ -86,7 +92,7 @@ func (s *site) loseWorkers(ctx context.Context) error {
 	return s.roll(ctx)
 }
 
-// fillDisk fills the disk with the bundles and the search indexes of both hubs.
+// fillDisk fills the disk with the bundles and the search indexes of all hubs.
 func (s *site) fillDisk(ctx context.Context) error {
 	ballast, err := os.Create(filepath.Join(s.disk, "ballast"))
 	if err != nil {
@@ -130,6 +136,19 @@ func (s *site) restartDatabase(ctx context.Context) error {
 	}
 
 	return errors.Join(s.primary.start(synchronous), s.standby.start(""))
+}
+
+func (s *site) loseEverything(ctx context.Context) error {
+	lost := s.hubs[2]
+	_ = lost.end(syscall.SIGKILL) // The error says that it was killed.
+
+	s.redis.Kill()
+
+	if err := errors.Join(os.RemoveAll(lost.data), s.failOver(ctx)); err != nil {
+		return err
+	}
+
+	return errors.Join(s.redis.Restart(ctx), lost.start(ctx))
 }
 
 func (s *site) failOver(ctx context.Context) error {

@@ -16,16 +16,17 @@ import (
 
 // instance is one mcphub.
 type instance struct {
-	name, program, addr, log string
-	flags, env               []string
-	process                  *exec.Cmd // process is nil while the hub is stopped.
+	name, program, addr, data, log string
+	flags, env                     []string
+	process                        *exec.Cmd // process is nil while the hub is stopped.
 }
 
 func (s *site) newHub(name, data string, flags ...string) (*instance, error) {
 	addr, err := freeAddr()
 	h := &instance{
-		name: name, program: s.program, addr: addr, log: filepath.Join(s.dir, name+".log"), env: []string{"SSL_CERT_FILE=" + s.proxy.authorityFile()},
-		flags: append(flags, "--addr", addr, "--data", data, "--offline", "--rate-limit=0", "--key-rate-limit=0"),
+		name: name, program: s.program, addr: addr, data: data,
+		log: filepath.Join(s.dir, name+".log"), env: []string{"SSL_CERT_FILE=" + s.proxy.authorityFile()},
+		flags: append(flags, "--addr", addr, "--data", data, "--offline", "--rate-limit=1000000", "--key-rate-limit=1000000"),
 	}
 	s.undo = append(s.undo, func() { _ = h.end(syscall.SIGKILL) })
 
@@ -70,7 +71,7 @@ func (h *instance) end(signal syscall.Signal) error {
 
 // command runs another command of mcphub with the settings of this hub.
 func (h *instance) command(ctx context.Context, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, h.program, append(args, h.flags...)...)
+	cmd := exec.CommandContext(ctx, h.program, slices.Concat(args, h.flags, []string{"--cache=memory:1MiB"})...)
 	cmd.Env, cmd.Stdin = h.env, strings.NewReader("a password for one week\n")
 
 	return output(cmd)

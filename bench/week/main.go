@@ -1,7 +1,7 @@
 //go:build linux
 
-// Command week runs a week in the life of a hub in a few minutes: two hubs under load behind the nginx configuration of
-// docs/operate/deploy.md, on their own PostgreSQL with a standby, through the troubles that operators meet. It fails if a read
+// Command week runs a week in the life of a hub in a few minutes: three hubs under load behind the nginx configuration of
+// docs/operate/deploy.md, with their own Redis, and PostgreSQL with a standby, through the troubles that operators meet. It fails if a read
 // fails, a publish is lost, or a cause is not reported. Run it as root, which a small disk needs, in the repository.
 package main
 
@@ -90,7 +90,11 @@ func run(ctx context.Context, o options, events []event, out io.Writer) error {
 		return err
 	}
 
-	fmt.Fprintf(out, "\nAll %d confirmed publishes are published, with the same bytes.\n", len(confirmed))
+	if err := s.countWork(ctx, len(confirmed)); err != nil {
+		return err
+	}
+
+	fmt.Fprintf(out, "\nAll %d confirmed publishes are published once, with the same bytes.\n", len(confirmed))
 
 	if len(failures) > 0 {
 		return fmt.Errorf("%s\n%s", strings.Join(failures, "\n"), s.logs())

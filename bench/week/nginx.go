@@ -111,7 +111,7 @@ func (n *nginx) renew(left time.Duration) error {
 }
 
 // start runs the configuration from the manual. Only its addresses and the directory of its certificate change.
-func (n *nginx) start(ctx context.Context, manual, first, second string) error {
+func (n *nginx) start(ctx context.Context, manual, first, second, third string) error {
 	text, err := os.ReadFile(manual)
 	if err != nil {
 		return err
@@ -120,7 +120,9 @@ func (n *nginx) start(ctx context.Context, manual, first, second string) error {
 	_, conf, _ := strings.Cut(string(text), "```nginx\n")
 	conf, _, _ = strings.Cut(conf, "```")
 
-	for from, to := range map[string]string{"10.0.0.11:8080": first, "10.0.0.12:8080": second, "listen 443": "listen " + n.addr, "/etc/ssl/hub": n.dir} {
+	others := second + " max_fails=0; server " + third // The manual has two hubs.
+
+	for from, to := range map[string]string{"10.0.0.11:8080": first, "10.0.0.12:8080": others, "listen 443": "listen " + n.addr, "/etc/ssl/hub": n.dir} {
 		if !strings.Contains(conf, from) {
 			return fmt.Errorf("the nginx configuration in %s has no %q", manual, from)
 		}

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/hub/backend/rediscache/redistest"
 )
 
 // site is everything that a company runs for its hub, in one directory and on 127.0.0.1.
@@ -21,6 +23,7 @@ type site struct {
 	options
 	dir, disk        string
 	primary, standby *postgres
+	redis            *redistest.Server
 	proxy            *nginx
 	hubs             []*instance
 	load             *load
@@ -32,7 +35,7 @@ type site struct {
 // newSite starts everything. The site must be closed, also after an error.
 func newSite(ctx context.Context, o options) (*site, error) {
 	s := &site{options: o}
-	for _, step := range []func(context.Context) error{s.makeDirs, s.build, s.startDatabase, s.startHubs} {
+	for _, step := range []func(context.Context) error{s.makeDirs, s.build, s.startDatabase, s.startRedis, s.startHubs} {
 		if err := step(ctx); err != nil {
 			return s, err
 		}
@@ -66,7 +69,7 @@ func (s *site) makeDirs(context.Context) (err error) {
 		return err
 	}
 
-	if err := syscall.Mount("tmpfs", s.disk, "tmpfs", 0, "size=128m"); err != nil {
+	if err := syscall.Mount("tmpfs", s.disk, "tmpfs", 0, "size=192m"); err != nil {
 		return fmt.Errorf("mount a small disk: %w", err)
 	}
 
@@ -94,9 +97,10 @@ func (s *site) startHubs(ctx context.Context) (err error) {
 		return err
 	}
 
-	for _, name := range []string{"first", "second"} {
+	for _, name := range []string{"first", "second", "third"} {
 		h, err := s.newHub(name, filepath.Join(s.disk, name), "--database", databaseURL("postgres", s.primary, s.standby),
-			"--blobs", "file://"+filepath.Join(s.disk, "blobs"), "--base-url", s.proxy.url(), "--trusted-proxies", "127.0.0.1", "--check-certificate")
+			"--blobs", "file://"+filepath.Join(s.disk, "blobs"), "--base-url", s.proxy.url(), "--trusted-proxies", "127.0.0.1", "--check-certificate",
+			"--cache", "redis://"+s.redis.Addr+"?timeout=2s")
 		if err != nil {
 			return err
 		}
@@ -104,7 +108,7 @@ func (s *site) startHubs(ctx context.Context) (err error) {
 		s.hubs = append(s.hubs, h)
 	}
 
-	if err := s.proxy.start(ctx, filepath.Join(s.root, "docs", "operate", "deploy.md"), s.hubs[0].addr, s.hubs[1].addr); err != nil {
+	if err := s.proxy.start(ctx, filepath.Join(s.root, "docs", "operate", "deploy.md"), s.hubs[0].addr, s.hubs[1].addr, s.hubs[2].addr); err != nil {
 		return err
 	}
 

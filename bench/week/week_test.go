@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
 )
@@ -18,16 +19,17 @@ import (
 func TestManual(t *testing.T) {
 	_, noNginx := nginxProgram()
 	_, noPostgres := postgresBin()
+	_, noRedis := exec.LookPath("redis-server")
 
-	if err := errors.Join(noNginx, noPostgres); err != nil || os.Geteuid() != 0 {
+	if err := errors.Join(noNginx, noPostgres, noRedis); err != nil || os.Geteuid() != 0 {
 		if os.Getenv("MCPHUB_TEST_ALL") == "1" {
-			t.Fatal("needs root, nginx, and PostgreSQL:", err)
+			t.Fatal("needs root, nginx, Redis, and PostgreSQL:", err)
 		}
 
-		t.Skip("needs root, nginx, and PostgreSQL:", err)
+		t.Skip("needs root, nginx, Redis, and PostgreSQL:", err)
 	}
 
-	events := []event{{"routes", (*site).checkRoutes, false}, {"refused upload", (*site).checkRefusal, false}, deployment, failover}
+	events := []event{{"routes", (*site).checkRoutes, false}, {"refused upload", (*site).checkRefusal, false}, limits, revocation, cacheLoss, deployment, failover}
 	if err := run(t.Context(), options{root: "../..", readers: 4}, events, t.Output()); err != nil {
 		t.Fatal(err)
 	}
