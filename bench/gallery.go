@@ -6,13 +6,15 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+
+	"github.com/mcphub/mcphub/bench/synthetic"
 )
 
 // gallerySearches returns requests as the gallery of VS Code sends them, with 2,000 different words.
 func gallerySearches() []string {
 	var out []string
 	for i := range 2000 {
-		out = append(out, gallerySearch(subjects[i%len(subjects)]+"-"+verbs[(i/len(subjects))%len(verbs)]))
+		out = append(out, gallerySearch(synthetic.Subjects[i%len(synthetic.Subjects)]+"-"+synthetic.Verbs[(i/len(synthetic.Subjects))%len(synthetic.Verbs)]))
 	}
 
 	return out
@@ -30,9 +32,9 @@ func (b *bench) gallery(ctx context.Context) error {
 	}
 
 	var fresh []string
-	for i := range len(subjects) * len(subjects) * len(verbs) {
+	for i := range len(synthetic.Subjects) * len(synthetic.Subjects) * len(synthetic.Verbs) {
 		fresh = append(fresh,
-			gallerySearch(fmt.Sprintf("%s %s for %s", verbs[i%len(verbs)], subjects[i/len(verbs)%len(subjects)], subjects[i/len(verbs)/len(subjects)])))
+			gallerySearch(fmt.Sprintf("%s %s for %s", synthetic.Verbs[i%len(synthetic.Verbs)], synthetic.Subjects[i/len(synthetic.Verbs)%len(synthetic.Subjects)], synthetic.Subjects[i/len(synthetic.Verbs)/len(synthetic.Subjects)])))
 	}
 
 	repeated := gallerySearches()

@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/mcphub/mcphub/bench/synthetic"
 )
 
 type options struct {
@@ -60,7 +62,7 @@ func run(ctx context.Context, o options) error {
 		return err
 	}
 
-	rows := catalog(o.servers, o.versions)
+	rows := synthetic.Catalog(o.servers, o.versions)
 
 	b := &bench{options: o, rows: rows}
 	defer b.stopAll()

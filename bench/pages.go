@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"net/url"
 	"time"
+
+	"github.com/mcphub/mcphub/bench/synthetic"
 )
 
 // warmUp is how long pages are requested before their cached responses are measured.
@@ -24,13 +26,13 @@ func (b *bench) pages(ctx context.Context) error {
 
 	var servers, words []string
 	for i := 0; i < len(b.rows); i += max(1, b.versions/b.servers) {
-		servers = append(servers, "/servers/"+b.rows[i].server.Name)
+		servers = append(servers, "/servers/"+b.rows[i].Server.Name)
 	}
 
 	for i := range 40_000 {
-		what, round := i/len(verbs), i/len(verbs)/len(subjects)
+		what, round := i/len(synthetic.Verbs), i/len(synthetic.Verbs)/len(synthetic.Subjects)
 		words = append(words,
-			"/search?q="+url.QueryEscape(fmt.Sprintf("%s %s for %s", verbs[i%len(verbs)], subjects[what%len(subjects)], subjects[(what+round+1)%len(subjects)])))
+			"/search?q="+url.QueryEscape(fmt.Sprintf("%s %s for %s", synthetic.Verbs[i%len(synthetic.Verbs)], synthetic.Subjects[what%len(synthetic.Subjects)], synthetic.Subjects[(what+round+1)%len(synthetic.Subjects)])))
 	}
 
 	fmt.Printf("\n## Pages, %d connections, %s\n\n| page | requests/s | p50 | p95 | p99 | bytes |\n|---|---|---|---|---|---|\n", b.connections, b.duration)

@@ -17,6 +17,8 @@ import (
 
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
 	"github.com/modelcontextprotocol/registry/pkg/model"
+
+	"github.com/mcphub/mcphub/bench/synthetic"
 )
 
 // start measures start to first answer, with the data in place.
@@ -82,11 +84,11 @@ func (b *bench) scenarios() []scenario {
 
 	var names, words []string
 	for range 2000 {
-		names = append(names, "/v0.1/servers/"+url.PathEscape(b.rows[rng.IntN(len(b.rows))].server.Name)+"/versions/latest")
+		names = append(names, "/v0.1/servers/"+url.PathEscape(b.rows[rng.IntN(len(b.rows))].Server.Name)+"/versions/latest")
 	}
 
 	for range 500 {
-		words = append(words, url.QueryEscape(verbs[rng.IntN(len(verbs))]+"-"+subjects[rng.IntN(len(subjects))]))
+		words = append(words, url.QueryEscape(synthetic.Verbs[rng.IntN(len(synthetic.Verbs))]+"-"+synthetic.Subjects[rng.IntN(len(synthetic.Subjects))]))
 	}
 
 	same := func(paths []string) func(*target) []string { return func(*target) []string { return paths } }
@@ -262,7 +264,7 @@ func (t *target) publishMany(ctx context.Context, count int) (out result, err er
 
 	rng := rand.New(rand.NewPCG(uint64(stamp), 1))
 	for i := range count {
-		sj := serverJSON(rng, fmt.Sprintf("io.modelcontextprotocol.anonymous/bench-%d-%d", stamp, i), "weather", "read", 0)
+		sj := synthetic.ServerJSON(rng, fmt.Sprintf("io.modelcontextprotocol.anonymous/bench-%d-%d", stamp, i), "weather", "read", 0)
 
 		body, err := json.Marshal(sj)
 		if err != nil {

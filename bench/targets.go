@@ -17,12 +17,14 @@ import (
 	"time"
 
 	_ "github.com/jackc/pgx/v5/stdlib"
+
+	"github.com/mcphub/mcphub/bench/synthetic"
 )
 
 // bench is one run.
 type bench struct {
 	options
-	rows    []row
+	rows    []synthetic.Row
 	targets []*target
 }
 
@@ -183,7 +185,7 @@ func (b *bench) prepare(ctx context.Context) error {
 
 	began := time.Now()
 
-	if err := seedHub(ctx, "sqlite:"+filepath.Join(data, "mcphub.db"), b.rows); err != nil {
+	if err := synthetic.Seed(ctx, "sqlite:"+filepath.Join(data, "mcphub.db"), b.rows); err != nil {
 		return err
 	}
 
@@ -247,7 +249,7 @@ func (b *bench) preparePostgres(ctx context.Context, bin string, hub func(name, 
 
 	began := time.Now()
 
-	if err := seedHub(ctx, own, b.rows); err != nil {
+	if err := synthetic.Seed(ctx, own, b.rows); err != nil {
 		return err
 	}
 
@@ -339,13 +341,13 @@ func (b *bench) seedPeer(ctx context.Context, url string) error {
 		"status_changed_at, is_latest, value) VALUES ($1,$2,'active',$3,$3,$3,$4,$5)"
 
 	for i, r := range b.rows {
-		value, err := json.Marshal(r.server)
+		value, err := json.Marshal(r.Server)
 		if err != nil {
 			return err
 		}
 
-		latest := i+1 == len(b.rows) || b.rows[i+1].server.Name != r.server.Name
-		if _, err := tx.ExecContext(ctx, insert, r.server.Name, r.server.Version, r.at, latest, value); err != nil {
+		latest := i+1 == len(b.rows) || b.rows[i+1].Server.Name != r.Server.Name
+		if _, err := tx.ExecContext(ctx, insert, r.Server.Name, r.Server.Version, r.At, latest, value); err != nil {
 			return err
 		}
 	}

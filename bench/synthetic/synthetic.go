@@ -1,4 +1,5 @@
-package main
+// Package synthetic makes a catalog of any size for benchmarks.
+package synthetic
 
 import (
 	"context"
@@ -17,46 +18,48 @@ import (
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
-// row is one version of the synthetic catalog.
-type row struct {
-	server *apiv0.ServerJSON
-	at     time.Time
+// Row is one version.
+type Row struct {
+	Server *apiv0.ServerJSON
+	At     time.Time
 }
 
+// These are the words of names and descriptions.
 var (
-	subjects = strings.Fields("postgres mysql sqlite redis kafka github gitlab jira slack calendar mail weather maps search browser files notes " +
+	Subjects = strings.Fields("postgres mysql sqlite redis kafka github gitlab jira slack calendar mail weather maps search browser files notes " +
 		"tasks invoice payment stock crypto music video image pdf excel word chart log metric trace docker kubernetes " +
 		"terraform aws azure gcp dns ssh backup archive translate speech vision robot sensor drone camera door light heat " +
 		"water energy recipe travel hotel flight train parcel shop price review news blog wiki forum chat poll survey exam " +
 		"course book paper patent law court tax bank loan insurance health fitness sleep diet")
-	verbs = strings.Fields("query read write list create update delete watch export import convert compare summarise " +
+	Verbs = strings.Fields("query read write list create update delete watch export import convert compare summarise " +
 		"translate index monitor schedule send receive plan review test deploy scan")
 )
 
-// catalog makes the rows: n servers with versions in all, the same ones for the same numbers.
-func catalog(servers, versions int) []row {
+// Catalog makes the rows: n servers with versions in all, the same ones for the same numbers.
+func Catalog(servers, versions int) []Row {
 	rng := rand.New(rand.NewPCG(1, 2))
 	start := time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 
-	rows := make([]row, 0, versions)
+	rows := make([]Row, 0, versions)
 	for i := range servers {
 		n := versions / servers
 		if i < versions%servers {
 			n++
 		}
 
-		subject, verb := subjects[rng.IntN(len(subjects))], verbs[rng.IntN(len(verbs))]
+		subject, verb := Subjects[rng.IntN(len(Subjects))], Verbs[rng.IntN(len(Verbs))]
 
 		name := fmt.Sprintf("io.github.owner%05d/%s-%s", (i*7919)%servers, subject, verb)
 		for v := range n {
-			rows = append(rows, row{server: serverJSON(rng, name, subject, verb, v), at: start.Add(time.Duration(i*7+v) * time.Minute)})
+			rows = append(rows, Row{Server: ServerJSON(rng, name, subject, verb, v), At: start.Add(time.Duration(i*7+v) * time.Minute)})
 		}
 	}
 
 	return rows
 }
 
-func serverJSON(rng *rand.Rand, name, subject, verb string, v int) *apiv0.ServerJSON {
+// ServerJSON returns a version of a server with one package.
+func ServerJSON(rng *rand.Rand, name, subject, verb string, v int) *apiv0.ServerJSON {
 	version := fmt.Sprintf("1.%d.%d", v, rng.IntN(9))
 	owner, base, _ := strings.Cut(strings.TrimPrefix(name, "io.github."), "/")
 	required := model.KeyValueInput{Name: strings.ToUpper(subject) + "_TOKEN"}
@@ -74,8 +77,8 @@ func serverJSON(rng *rand.Rand, name, subject, verb string, v int) *apiv0.Server
 	}
 }
 
-// seedHub fills a store of ours; rows that are there already cost nothing.
-func seedHub(ctx context.Context, url string, rows []row) error {
+// Seed fills a store of ours; rows that are there already cost nothing.
+func Seed(ctx context.Context, url string, rows []Row) error {
 	store, err := sqlstore.Open(ctx, url, sqlstore.Options{Now: time.Now, Log: slog.New(slog.DiscardHandler), Relaxed: true})
 	if err != nil {
 		return err
@@ -96,7 +99,7 @@ func seedHub(ctx context.Context, url string, rows []row) error {
 		srv.ID, v.ID, v.ServerID = fmt.Sprintf("01900000-0000-7000-8000-%012d", i),
 			fmt.Sprintf("01900001-0000-7000-8000-%012d", i), fmt.Sprintf("01900000-0000-7000-8000-%012d", i)
 		if _, err := store.Import(ctx, srv, v, core.Event{
-			At: r.at, Actor: "system", Action: "version.published", Subject: v.ID, Name: string(srv.Name),
+			At: r.At, Actor: "system", Action: "version.published", Subject: v.ID, Name: string(srv.Name),
 		}); err != nil {
 			return fmt.Errorf("seed %s %s: %w", srv.Name, v.Version, err)
 		}
@@ -105,20 +108,20 @@ func seedHub(ctx context.Context, url string, rows []row) error {
 	return nil
 }
 
-func stored(r row) (*core.Server, *core.Version, error) {
-	m := manifest.FromServerJSON(r.server)
+func stored(r Row) (*core.Server, *core.Version, error) {
+	m := manifest.FromServerJSON(r.Server)
 
-	raw, err := json.Marshal(r.server)
+	raw, err := json.Marshal(r.Server)
 	if err != nil {
 		return nil, nil, err
 	}
 
 	srv := manifest.ServerFacts(m)
-	srv.Name, srv.Origin, srv.CreatedAt = core.Name(r.server.Name), "bench", r.at
+	srv.Name, srv.Origin, srv.CreatedAt = core.Name(r.Server.Name), "bench", r.At
 	canonical := m.Canonical()
-	v := &core.Version{Name: srv.Name, Version: r.server.Version, State: core.Published, Format: core.FormatServer, Manifest: canonical,
+	v := &core.Version{Name: srv.Name, Version: r.Server.Version, State: core.Published, Format: core.FormatServer, Manifest: canonical,
 		ManifestDigest: digest.SHA256(canonical), ServerJSON: raw, Facts: manifest.Facts(m, false), Mirrored: true,
-		CreatedAt: r.at, PublishedAt: r.at, UpdatedAt: r.at, StatusChangedAt: r.at}
+		CreatedAt: r.At, PublishedAt: r.At, UpdatedAt: r.At, StatusChangedAt: r.At}
 	srv.Score = core.Score(&srv, v.Facts, false)
 
 	return &srv, v, nil
