@@ -225,17 +225,19 @@ func filesBelow(files map[string]string, dirs ...string) map[string]string {
 
 // ownLoops are the files of the hub that wait in a loop or read the event log without hub/jobs, with the reason.
 var ownLoops = map[string]string{
-	"cmd/mcphub/sync.go":                               "the command itself repeats",
-	"cmd/mcphub/restore.go":                            "it reads one event",
-	"internal/hub/app/app.go":                          "it looks once for an earlier server",
-	"internal/hub/app/memory.go":                       "it starts before the store is open",
-	"internal/hub/backend/sqlstore/engine/failover.go": "a query waits for the database",
-	"internal/hub/backend/sqlstore/engine/sqlite.go":   "opening a file waits for another process",
-	"internal/hub/oci/uploads.go":                      "a request waits for another request",
-	"internal/hub/registry/publish.go":                 "a request waits for its job",
-	"internal/hub/search/follow.go":                    "a rebuild of an engine moves its cursor",
-	"internal/hub/search/record_cache.go":              "a task leaves time for requests",
-	"internal/hub/security/notary/rebuild/confine.go":  "a job watches its child process",
+	"cmd/mcphub/sync.go":                                     "the command itself repeats",
+	"cmd/mcphub/restore.go":                                  "it reads one event",
+	"internal/hub/app/app.go":                                "it looks once for an earlier server",
+	"internal/hub/app/memory.go":                             "it starts before the store is open",
+	"internal/hub/auth/renewals.go":                          "a request waits for another request",
+	"internal/hub/backend/rediscache/redistest/redistest.go": "a test waits for its server",
+	"internal/hub/backend/sqlstore/engine/failover.go":       "a query waits for the database",
+	"internal/hub/backend/sqlstore/engine/sqlite.go":         "opening a file waits for another process",
+	"internal/hub/oci/uploads.go":                            "a request waits for another request",
+	"internal/hub/registry/publish.go":                       "a request waits for its job",
+	"internal/hub/search/follow.go":                          "a rebuild of an engine moves its cursor",
+	"internal/hub/search/record_cache.go":                    "a task leaves time for requests",
+	"internal/hub/security/notary/rebuild/confine.go":        "a job watches its child process",
 }
 
 // A home-made loop, lease, or cursor recovers from no panic, and operators cannot see it.

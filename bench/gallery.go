@@ -32,9 +32,13 @@ func (b *bench) gallery(ctx context.Context) error {
 	}
 
 	var fresh []string
-	for i := range len(synthetic.Subjects) * len(synthetic.Subjects) * len(synthetic.Verbs) {
-		fresh = append(fresh,
-			gallerySearch(fmt.Sprintf("%s %s for %s", synthetic.Verbs[i%len(synthetic.Verbs)], synthetic.Subjects[i/len(synthetic.Verbs)%len(synthetic.Subjects)], synthetic.Subjects[i/len(synthetic.Verbs)/len(synthetic.Subjects)])))
+
+	for _, whose := range synthetic.Subjects {
+		for _, what := range synthetic.Subjects {
+			for _, verb := range synthetic.Verbs {
+				fresh = append(fresh, gallerySearch(fmt.Sprintf("%s %s for %s", verb, what, whose)))
+			}
+		}
 	}
 
 	repeated := gallerySearches()

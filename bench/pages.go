@@ -32,7 +32,8 @@ func (b *bench) pages(ctx context.Context) error {
 	for i := range 40_000 {
 		what, round := i/len(synthetic.Verbs), i/len(synthetic.Verbs)/len(synthetic.Subjects)
 		words = append(words,
-			"/search?q="+url.QueryEscape(fmt.Sprintf("%s %s for %s", synthetic.Verbs[i%len(synthetic.Verbs)], synthetic.Subjects[what%len(synthetic.Subjects)], synthetic.Subjects[(what+round+1)%len(synthetic.Subjects)])))
+			"/search?q="+url.QueryEscape(fmt.Sprintf("%s %s for %s", synthetic.Verbs[i%len(synthetic.Verbs)],
+				synthetic.Subjects[what%len(synthetic.Subjects)], synthetic.Subjects[(what+round+1)%len(synthetic.Subjects)])))
 	}
 
 	fmt.Printf("\n## Pages, %d connections, %s\n\n| page | requests/s | p50 | p95 | p99 | bytes |\n|---|---|---|---|---|---|\n", b.connections, b.duration)

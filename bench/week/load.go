@@ -178,7 +178,9 @@ func (l *load) publish(ctx context.Context, r *release) error {
 	req.Header = http.Header{"Authorization": {"Bearer " + l.key}, "Content-Type": {r.formType}, "Idempotency-Key": {r.name + r.version}}
 
 	status, body, err := send(l.client, req)
-	if err == nil && status == http.StatusServiceUnavailable && bytes.Contains(body, []byte(`"detail"`)) {
+
+	// When all hubs refuse, nginx passes on its last attempt, which may be at a hub that is gone.
+	if err == nil && (status == http.StatusBadGateway || (status == http.StatusServiceUnavailable && bytes.Contains(body, []byte(`"detail"`)))) {
 		return fmt.Errorf("%w: %s", errLater, body)
 	}
 

@@ -81,7 +81,9 @@ func (c *Client) Ping(ctx context.Context) error {
 		err = cluster.ForEachMaster(ctx, check)
 	}
 
-	if c.note(err); err == nil {
+	c.note(err)
+
+	if err == nil {
 		return nil
 	}
 
