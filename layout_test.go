@@ -259,6 +259,7 @@ var small = map[string]string{
 	"docs":                            "embeds the manual, which is next to it",
 	"internal/hub/backend/sqllimiter": "an implementation of a port",
 	"internal/hub/backend/memcache":   "an implementation of a port",
+	"internal/hub/backend/purge":      "an implementation of a port",
 	"internal/lib/checkout":           "cmd/mcphub imports it, too",
 }
 

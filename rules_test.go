@@ -234,6 +234,7 @@ var ownLoops = map[string]string{
 	"internal/hub/backend/sqlstore/engine/failover.go":       "a query waits for the database",
 	"internal/hub/backend/sqlstore/engine/sqlite.go":         "opening a file waits for another process",
 	"internal/hub/oci/uploads.go":                            "a request waits for another request",
+	"internal/hub/cdn/cdntest/varnish.go":                    "a test waits for its child process",
 	"internal/hub/registry/publish.go":                       "a request waits for its job",
 	"internal/hub/search/follow.go":                          "a rebuild of an engine moves its cursor",
 	"internal/hub/search/record_cache.go":                    "a task leaves time for requests",

@@ -2,7 +2,7 @@
 # The suites that need a heavy outside program. `make test` leaves them out, `make test-NAME` runs one, and .ci/run runs
 # those whose paths changed recently.
 
-suites="browser containers api-clients registries scanners templates failover opensearch weaviate influxdb otlp redis windows"
+suites="browser containers api-clients registries scanners templates failover opensearch weaviate influxdb otlp redis windows cdn"
 
 # These take too long for .ci/run. `make test-all` includes them.
 manual_suites=""
@@ -82,6 +82,12 @@ suite() {
 		tests=TestCollector
 		services=otelcol
 		covers='internal/mcpm/meter internal/mcpm/cli/metricscmd scripts/otelcol scripts/metrics.sh'
+		budget=60
+		;;
+	cdn)
+		tests='TestVarnish[A-Za-z]+'
+		services=varnish
+		covers='internal/hub/cdn internal/hub/backend/purge internal/hub/app/testdata/access.txt deploy/varnish'
 		budget=60
 		;;
 	windows)

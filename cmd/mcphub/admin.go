@@ -30,7 +30,7 @@ func newAdmin() *cobra.Command {
 		newUserPassword(), newUserResetMFA(), newUserRename())
 	cmd.AddCommand(user, newAdminInvite(), newAdminKey(), newAdminNamespace(), newAdminMember(),
 		newAdminServer(), newAdminList(false), newAdminList(true), newAdminJobs(),
-		newAdminReindex(), newAdminImages(), newAdminClient(), newBackup(), newRestore(), newAdminMigrate())
+		newAdminReindex(), newAdminPurge(), newAdminImages(), newAdminClient(), newBackup(), newRestore(), newAdminMigrate())
 
 	return cmd
 }

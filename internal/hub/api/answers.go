@@ -26,9 +26,6 @@ const (
 	maxAnswerURI = 512              // Longer URLs are not cached.
 )
 
-// cacheControl allows a CDN to cache lists for 30 seconds, and to serve stale ones while it revalidates.
-const cacheControl = "public, max-age=30, stale-while-revalidate=300"
-
 // privateCaching is for responses that only the caller may keep, and must revalidate with their ETag.
 const privateCaching = "private, no-cache"
 

@@ -36,6 +36,7 @@ type Config struct {
 	AdvisoryConfig
 	SecurityConfig
 	UptimeConfig
+	EdgeConfig
 
 	Registry  *registry.Service
 	Usage     *usage.Service
@@ -111,7 +112,7 @@ func New(c Config) (http.Handler, error) {
 	engine.NoMethod(s.noMethod)
 	s.routes(engine)
 
-	return routed{stripPrefix(c.Prefix, s.withViewer(s.withImages(plainRequest(s.serveKept(s.withClient(engine)))))), s, engine}, nil
+	return routed{stripPrefix(c.Prefix, c.Redirects.Wrap(s.withViewer(s.withImages(plainRequest(s.withCaching(s.withClient(engine))))))), s, engine}, nil
 }
 
 // routes lists all routes of the hub.
@@ -242,6 +243,7 @@ func stripPrefix(prefix string, h http.Handler) http.Handler {
 
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == prefix {
+			w.Header().Set("Cache-Control", noStore)
 			http.Redirect(w, r, prefix+"/", http.StatusPermanentRedirect)
 			return
 		}

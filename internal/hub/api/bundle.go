@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -21,12 +20,27 @@ func (s *server) bundle(ctx context.Context, in *VersionRef) (*huma.StreamRespon
 
 	return &huma.StreamResponse{Body: func(hc huma.Context) {
 		c := humagin.Unwrap(hc)
+		r := c.Request
+
+		if r.Context().Value(keyHead) != nil { // A HEAD request must not read the file.
+			r = r.WithContext(r.Context())
+			r.Method = http.MethodHead
+		}
+
+		public := func() bool {
+			_, err := s.Registry.Version(core.SeeingPublic(ctx), in.ID, in.Version)
+			return err == nil
+		}
+		if s.Redirects.Bundle(c.Writer, r, v.Bundle.Digest, public) {
+			return
+		}
+
 		h := c.Writer.Header()
 		h.Set("Content-Type", "application/gzip")
 		h.Set("ETag", `"`+v.Bundle.Digest+`"`)
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Content-Disposition", "attachment")
-		h.Set("Cache-Control", "public, max-age=60")
+		h.Set("Cache-Control", "max-age=30")
 
 		if c.GetHeader("Accept") == "application/octet-stream" {
 			h.Set("Content-Type", "application/octet-stream")
@@ -34,21 +48,12 @@ func (s *server) bundle(ctx context.Context, in *VersionRef) (*huma.StreamRespon
 		}
 
 		if in.Version == v.Version { // Dist-tags can change; version numbers cannot.
-			h.Set("Cache-Control", "public, max-age=31536000, immutable")
-		}
-
-		if !core.ViewerOf(ctx).Public() { // The version may be private.
-			h.Set("Cache-Control", strings.Replace(h.Get("Cache-Control"), "public", "private", 1))
+			h.Set("Cache-Control", "max-age=31536000, immutable")
 		}
 
 		file := &blobFile{open: open, size: v.Bundle.Size}
 		defer file.Close()
 
-		r := c.Request
-		if r.Context().Value(keyHead) != nil { // A HEAD request must not read the file.
-			r = r.WithContext(r.Context())
-			r.Method = http.MethodHead
-		}
 		// ServeContent supports ranges, If-Range, and conditional requests.
 		http.ServeContent(c.Writer, r, "", time.Time{}, file)
 	}}, nil

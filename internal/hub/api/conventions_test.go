@@ -12,6 +12,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/api"
+	"github.com/mcphub/mcphub/internal/hub/cdn"
 )
 
 func remoteJSON(name, version string) string {
@@ -55,8 +56,8 @@ func TestCompression(t *testing.T) {
 			plain := h.do("GET", path, token, nil, "Accept-Encoding", "gzip;q=0, identity").want(t, 200)
 			small := h.do("GET", path, token, nil, "Accept-Encoding", "br, GZIP;q=0.5").want(t, 200)
 
-			if plain.Header.Get("Content-Encoding") != "" || small.Header.Get("Content-Encoding") != "gzip" || small.Header.Get("Vary") != "Accept-Encoding" ||
-				plain.Header.Get("Vary") != "Accept-Encoding" || small.Header.Get("ETag") != plain.Header.Get("ETag") {
+			if plain.Header.Get("Content-Encoding") != "" || small.Header.Get("Content-Encoding") != "gzip" || small.Header.Get("Vary") != cdn.VaryJSON ||
+				plain.Header.Get("Vary") != cdn.VaryJSON || small.Header.Get("ETag") != plain.Header.Get("ETag") {
 				t.Fatalf("%s:\n%v\n%v", path, plain.Header, small.Header)
 			}
 

@@ -18,6 +18,8 @@ func (s *server) withImages(next http.Handler) http.Handler {
 		return next
 	}
 
+	images := s.Caching.Wrap(s.Images)
+
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/v2" && !strings.HasPrefix(r.URL.Path, "/v2/") {
 			next.ServeHTTP(w, r)
@@ -27,13 +29,13 @@ func (s *server) withImages(next http.Handler) http.Handler {
 		start := time.Now()
 		w.Header()[headerRequestID] = []string{newRequestID(r)}
 		out := &statusWriter{ResponseWriter: w}
-		s.serveImages(out, s.ofClient(r))
+		s.serveImages(images, out, s.ofClient(r))
 		s.metrics.observe("/v2/*", r.Method, out.status(), time.Since(start))
 		s.logImages(r, out, time.Since(start))
 	})
 }
 
-func (s *server) serveImages(w *statusWriter, r *http.Request) {
+func (s *server) serveImages(images http.Handler, w *statusWriter, r *http.Request) {
 	defer func() {
 		p := recover()
 		if p == nil {
@@ -63,12 +65,13 @@ func (s *server) serveImages(w *statusWriter, r *http.Request) {
 		}
 	}
 
-	s.Images.ServeHTTP(w, r)
+	images.ServeHTTP(w, r)
 }
 
 // imageProblem sends an error in the format of the OCI distribution specification.
 func imageProblem(w http.ResponseWriter, status int, code, message string) {
 	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Cache-Control", noStore)
 	w.WriteHeader(status)
 	_, _ = w.Write([]byte(`{"errors":[{"code":"` + code + `","message":"` + message + `"}]}`)) // The body has only plain strings and numbers.
 }

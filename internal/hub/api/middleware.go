@@ -18,6 +18,7 @@ import (
 	"github.com/gin-gonic/gin"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/cdn"
 )
 
 // These are the keys of values in the context of a request.
@@ -144,8 +145,8 @@ var (
 	anyOrigin      = []string{"*"}
 	exposedHeaders = []string{"*"} // The wildcard works for pages that send no cookies (Fetch standard, section 3.3.5).
 	jsonType       = []string{"application/json"}
-	listCaching    = []string{cacheControl}
-	varyEncoding   = []string{"Accept-Encoding"}
+	listCaching    = []string{cdn.Brief}
+	varyEncoding   = []string{cdn.VaryJSON}
 	gzipEncoding   = []string{"gzip"}
 )
 

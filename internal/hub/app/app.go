@@ -86,6 +86,7 @@ type Hub struct {
 	parts           []health.Part              // parts has further checks for /readyz.
 	stopping        atomic.Bool                // stopping is set during shutdown-delay.
 	closers         []io.Closer
+	edge            api.EdgeConfig
 }
 
 // Open opens the data of a hub for a command. The hub itself can be running or stopped.
@@ -99,7 +100,7 @@ func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) 
 	h := &Hub{Config: c, Log: log}
 
 	// Each step uses the services of earlier ones. The order is also that of the checks of a new version.
-	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openSearch, h.seed,
+	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openSearch, h.seed, h.openCDN,
 		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openChanges, h.openAdvisories, h.openUptime, h.openScans, h.openUsage, h.openHandler)
 }
 
@@ -239,7 +240,7 @@ func (h *Hub) openHandler(ctx context.Context) error {
 		BaseURL: c.BaseURL, Prefix: c.Prefix, Version: c.Version, Commit: c.Commit, Mcpm: c.LatestMcpm(), TrustedProxies: c.TrustedProxies,
 		AllowAnonymous: c.AllowAnonymous, RateLimit: c.RateLimit, KeyRateLimit: c.KeyRateLimit, AccessLog: c.AccessLog,
 	}
-	a.Usage = h.Usage
+	a.Usage, a.EdgeConfig = h.Usage, h.edge
 	a.Stopping, a.HideMetrics = h.stopping.Load, c.Operation.MetricsAddr != ""
 	a.PagePaths, a.FormPaths = web.Paths()
 	a.OAuth, a.Trusted, a.Notary, a.Advisories, a.Security = h.OAuth, h.Federation, h.Notary, h.Advisories, h.Scans

@@ -13,7 +13,7 @@ import (
 func (h *Hub) NewImages(ctx context.Context) (*oci.Service, error) {
 	return oci.New(context.WithoutCancel(ctx), oci.Config{
 		Catalog: h.Registry, Auth: h.Auth, Storage: h.Blobs.Images(), Limiter: h.limiter, Client: h.clientOf,
-		BaseURL: h.Config.BaseURL, Quota: h.Config.Quota, Log: h.Log, Now: Now,
+		BaseURL: h.Config.BaseURL, Quota: h.Config.Quota, Log: h.Log, Now: Now, Downloads: h.edge.Redirects,
 	})
 }
 

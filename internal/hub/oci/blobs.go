@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/distribution/distribution/v3"
 	"github.com/distribution/distribution/v3/registry/storage"
 	"github.com/distribution/reference"
 	"github.com/opencontainers/go-digest"
@@ -52,9 +53,30 @@ func (s *Service) getBlob(w http.ResponseWriter, r *http.Request, q *request) er
 		}
 	}
 
+	if sent, err := s.redirect(w, r, q, repo, dgst); sent || err != nil {
+		return err
+	}
+
 	out := &movingWriter{ResponseWriter: w, moving: s.moves(w, (*http.ResponseController).SetWriteDeadline)}
 
 	return repo.Blobs(r.Context()).ServeBlob(r.Context(), out, r, dgst)
+}
+
+// redirect sends the client to the bucket or the CDN if the hub is set up for that, and reports whether it did.
+func (s *Service) redirect(w http.ResponseWriter, r *http.Request, q *request, repo distribution.Repository, dgst digest.Digest) (bool, error) {
+	if r.Method != http.MethodGet || (s.Downloads.Bucket == nil && !s.Downloads.CDN) {
+		return false, nil
+	}
+
+	// All repositories share the files, so this one must have a link to the blob.
+	if _, err := repo.Blobs(r.Context()).Stat(r.Context(), dgst); err != nil {
+		return false, err
+	}
+
+	return s.Downloads.Layer(w, r, layout.Blob(dgst), func() bool {
+		known, err := s.known(r.Context(), q.namespace)
+		return err == nil && known.public[q.name]
+	}), nil
 }
 
 // notInQuarantine returns an error for a blob of a quarantined image, unless another image of the repository that a

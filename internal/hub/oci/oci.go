@@ -21,6 +21,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/cdn"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
@@ -53,6 +54,8 @@ type Config struct {
 	Limiter core.Limiter // Limiter limits wrong passwords.
 	Log     *slog.Logger
 	Now     func() time.Time
+
+	Downloads cdn.Downloads
 
 	BaseURL string                     // BaseURL is the public URL of the hub.
 	Client  func(*http.Request) string // Client returns the address of a request for rate limits. The default is the peer.

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/capability"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/cdn"
 	"github.com/mcphub/mcphub/internal/hub/web/describe"
 	"github.com/mcphub/mcphub/internal/hub/web/markdown"
 	"github.com/mcphub/mcphub/internal/hub/web/statuspage"
@@ -178,6 +179,8 @@ func (s serverPages) server(w http.ResponseWriter, r *http.Request) error {
 		if v.Related, err = s.Search.Related(r.Context(), v.Server, 5); err != nil {
 			s.Log.WarnContext(r.Context(), "related servers", "error", err) // The page is useful without them.
 		}
+
+		cdn.Shows(w.Header(), slices.Concat(v.Also, v.Related)...)
 	case "capabilities":
 		v.Find = view.CleanQuery(r.URL.Query().Get("q"))
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/a-h/templ"
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/cdn"
 	"github.com/mcphub/mcphub/internal/hub/web/static"
 )
 
@@ -130,7 +131,7 @@ func (s *Site) CachedIn(cache core.Cache, fn PageFunc) http.HandlerFunc {
 
 		if uri := knownAddress(r); cache != nil && len(uri) <= maxCachedURI {
 			local, seen := s.Registry.Generation()
-			key = "drawn " + uri + " " + strconv.FormatUint(local, 36) + "." + strconv.FormatInt(seen, 36)
+			key = "page " + uri + " " + strconv.FormatUint(local, 36) + "." + strconv.FormatInt(seen, 36)
 		}
 
 		kept := stored(r.Context(), cache, key)
@@ -155,7 +156,7 @@ func (s *Site) CachedIn(cache core.Cache, fn PageFunc) http.HandlerFunc {
 	}
 }
 
-// stored returns a page that is kept: lines with its type and its entity tag, and it compressed. nil when there is none.
+// stored returns a page that is kept: lines with its type, its tags for purges, and its entity tag, and it compressed. nil when there is none.
 func stored(ctx context.Context, cache core.Cache, key string) []byte {
 	if key == "" {
 		return nil
@@ -192,7 +193,7 @@ func (s *Site) renderLimited(w http.ResponseWriter, r *http.Request, cache core.
 	small := a.body.Bytes()[len(page):]
 	sum := sha256.Sum256(small)
 
-	b := slices.Concat([]byte(a.header.Get("Content-Type")+"\n"+`W/"`+hex.EncodeToString(sum[:10])+"\"\n"), small)
+	b := slices.Concat([]byte(a.header.Get("Content-Type")+"\n"+a.header.Get(cdn.TagHeader)+"\n"+`W/"`+hex.EncodeToString(sum[:10])+"\"\n"), small)
 	if key != "" && len(small) <= maxCachedPage {
 		cache.Set(r.Context(), key, b, cacheTTL)
 	}
@@ -223,12 +224,14 @@ func knownAddress(r *http.Request) string {
 // public sends a page as it is kept, which caches in between may keep for a moment, too.
 func (s *Site) public(w http.ResponseWriter, r *http.Request, kept []byte) {
 	kind, rest, _ := bytes.Cut(kept, []byte{'\n'})
+	shown, rest, _ := bytes.Cut(rest, []byte{'\n'})
 	tag, small, _ := bytes.Cut(rest, []byte{'\n'})
 	etag := string(tag)
 	h := w.Header()
-	h.Set("Cache-Control", "public, max-age=30, stale-while-revalidate=300")
+	h.Set("Cache-Control", cdn.Brief)
 	h.Add("Vary", "Cookie")
 	h.Set("ETag", etag)
+	h.Set(cdn.TagHeader, string(shown))
 
 	if strings.Contains(r.Header.Get("If-None-Match"), etag) {
 		w.WriteHeader(http.StatusNotModified)

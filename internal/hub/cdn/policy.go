@@ -1,0 +1,130 @@
+package cdn
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// These are values of Cache-Control.
+const (
+	// Brief ends within a minute, also in a cache that is never purged.
+	Brief = "public, max-age=30, stale-while-revalidate=20"
+
+	noStore     = "no-store"
+	revalidated = "private, no-cache"
+)
+
+// VaryJSON is the Vary header of public JSON. It keeps a cache from giving the anonymous view to someone with a key.
+const VaryJSON = "Accept-Encoding, Authorization"
+
+// These are the lifetimes in a shared cache.
+const (
+	halfMinute = ", s-maxage=30"
+	tenMinutes = ", s-maxage=600"
+	oneDay     = ", s-maxage=86400"
+)
+
+// Policy sets Cache-Control, Vary, and the tags of responses.
+type Policy struct {
+	Purged bool // Purged reports whether the shared caches are purged after changes, and may therefore keep responses longer.
+}
+
+// Wrap applies the policy to all responses of a handler. Paths must not have the path of base-url.
+func (p Policy) Wrap(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		out := &Writer{ResponseWriter: w, Before: func(status int) { p.apply(w.Header(), r, status) }}
+
+		next.ServeHTTP(out, r)
+		out.Begin(http.StatusOK)
+	})
+}
+
+// HasCredentials reports whether a request has a token, or any cookie of the hub.
+func HasCredentials(r *http.Request) bool {
+	return r.Header["Authorization"] != nil ||
+		slices.ContainsFunc(r.Header["Cookie"], func(line string) bool { return strings.Contains(line, "mcphub_") })
+}
+
+// Listed reports whether shared caches may store a route at all.
+func Listed(r *http.Request) bool { return targetOf(r.URL).class != private }
+
+func (p Policy) apply(h http.Header, r *http.Request, status int) {
+	own, shown := h.Get("Cache-Control"), h.Get(TagHeader)
+	h.Del(TagHeader)
+
+	succeeded := status == http.StatusOK || status == http.StatusPartialContent || status == http.StatusNotModified
+
+	switch {
+	case !succeeded, own == noStore, h["Set-Cookie"] != nil, r.Method != http.MethodGet && r.Method != http.MethodHead:
+		h.Set("Cache-Control", noStore)
+		return
+	case strings.HasPrefix(own, "private"):
+		return
+	}
+
+	t := targetOf(r.URL)
+	if t.class == private || !forEveryone(r) {
+		h.Set("Cache-Control", unshared(t.class, own))
+		return
+	}
+
+	h.Set("Cache-Control", p.shared(t.class, own))
+
+	if !t.class.isFile() && !slices.Contains(h["Vary"], "Cookie") {
+		h.Set("Vary", VaryJSON)
+	}
+
+	if p.Purged {
+		h.Set(TagHeader, t.tags(shown))
+	}
+}
+
+// forEveryone reports whether the response can answer other requests for the URL. A version with its proof cannot, because
+// the hub counts it as a download.
+func forEveryone(r *http.Request) bool {
+	return !HasCredentials(r) && core.ViewerOf(r.Context()).Public() && r.Header["Mcpm-Command"] == nil &&
+		(r.URL.RawQuery == "" || !r.URL.Query().Has("proof"))
+}
+
+// lifetime returns what a handler allows a browser.
+func lifetime(own string) string {
+	if rest := strings.TrimPrefix(own, "public, "); strings.HasPrefix(rest, "max-age=") {
+		return rest
+	}
+
+	return "max-age=30"
+}
+
+func unshared(c class, own string) string {
+	switch {
+	case c.isFile():
+		return "private, " + lifetime(own)
+	case own == "":
+		return noStore
+	}
+
+	return revalidated
+}
+
+func (p Policy) shared(c class, own string) string {
+	browser := "public, max-age=30"
+	if c.isFile() {
+		browser = "public, " + lifetime(own)
+	}
+
+	switch {
+	case c == constant:
+		return browser
+	case !p.Purged && c.isFile():
+		return browser + halfMinute
+	case !p.Purged, c == brief:
+		return Brief
+	case c == catalog, c == picture && !strings.Contains(own, "max-age=86400"): // The letter of a missing icon is temporary.
+		return browser + tenMinutes
+	}
+
+	return browser + oneDay
+}
