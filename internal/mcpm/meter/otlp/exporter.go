@@ -1,20 +1,14 @@
+// Package otlp exports spans and metrics of MCP requests to an OpenTelemetry collector, by the semantic conventions for MCP.
 package otlp
 
 import (
-	"bytes"
-	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
-	"net/url"
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/core/retry"
-	"github.com/mcphub/mcphub/internal/lib/neterr"
+	"github.com/mcphub/mcphub/internal/format/otlphttp"
 	"github.com/mcphub/mcphub/internal/mcpm/meter"
 )
 
@@ -23,6 +17,19 @@ const (
 	batchSize = 512
 	closeTime = 2 * time.Second
 )
+
+// Config says what is exported where.
+type Config struct{ *otlphttp.Config }
+
+// Read reads the standard variables of OpenTelemetry. endpoint applies if they name none. It returns nil if nothing is exported.
+func Read(getenv func(string) string, endpoint, version string) (*Config, error) {
+	c, err := otlphttp.Read(getenv, endpoint, "mcpm", version)
+	if c == nil {
+		return nil, err
+	}
+
+	return &Config{c}, nil
+}
 
 // Peer describes one side of mcpm in a session with a server.
 type Peer struct {
@@ -34,10 +41,9 @@ type Peer struct {
 
 // Exporter collects spans and metrics, and sends them in the background.
 type Exporter struct {
-	config   *Config
-	instance string
-	failed   func(error)
-	failure  sync.Once
+	config  *Config
+	failed  func(error)
+	failure sync.Once
 
 	mu         sync.Mutex
 	queue      []finished
@@ -60,16 +66,16 @@ type finished struct {
 func (c *Config) Start(failed func(error)) *Exporter {
 	ctx, abort := context.WithCancel(context.Background())
 	e := &Exporter{
-		config: c, instance: core.NewID(), failed: failed, histograms: map[series]*histogram{}, since: time.Now(),
+		config: c, failed: failed, histograms: map[series]*histogram{}, since: time.Now(),
 		full: make(chan struct{}, 1), closing: make(chan struct{}), abort: abort,
 	}
 
-	if c.traces != nil {
-		e.loops.Go(func() { e.loop(ctx, c.traces, e.full, e.takeSpans) })
+	if c.Traces != nil {
+		e.loops.Go(func() { e.loop(ctx, c.Traces, e.full, e.takeSpans) })
 	}
 
-	if c.metrics != nil {
-		e.loops.Go(func() { e.loop(ctx, c.metrics, nil, e.takeMetrics) })
+	if c.Metrics != nil {
+		e.loops.Go(func() { e.loop(ctx, c.Metrics, nil, e.takeMetrics) })
 	}
 
 	return e
@@ -86,8 +92,8 @@ func (e *Exporter) Close() {
 	e.abort()
 }
 
-func (e *Exporter) loop(ctx context.Context, to *destination, early <-chan struct{}, take func() []object) {
-	tick := time.NewTicker(to.every)
+func (e *Exporter) loop(ctx context.Context, to *otlphttp.Destination, early <-chan struct{}, take func() []otlphttp.Object) {
+	tick := time.NewTicker(to.Every)
 	defer tick.Stop()
 
 	for last := false; !last; {
@@ -99,7 +105,7 @@ func (e *Exporter) loop(ctx context.Context, to *destination, early <-chan struc
 		}
 
 		for _, request := range take() {
-			if err := e.send(ctx, to, core.JSON(request)); err != nil {
+			if err := to.Send(ctx, request, e.pause); err != nil {
 				e.report(fmt.Errorf("%s: %w", to, err))
 				break
 			}
@@ -109,64 +115,13 @@ func (e *Exporter) loop(ctx context.Context, to *destination, early <-chan struc
 
 func (e *Exporter) report(err error) { e.failure.Do(func() { e.failed(err) }) }
 
-func (e *Exporter) send(ctx context.Context, to *destination, body []byte) error {
-	if to.gzip {
-		var packed bytes.Buffer
-
-		w := gzip.NewWriter(&packed)
-		_, _ = w.Write(body) // Writing to memory does not fail.
-		_ = w.Close()
-		body = packed.Bytes()
-	}
-
-	pause := func(ctx context.Context, d time.Duration) error {
-		select {
-		case <-time.After(d):
-			return nil
-		case <-e.closing: // The application waits for mcpm to exit.
-			return errors.New("the collector is not available")
-		}
-	}
-
-	policy := retry.Policy{Attempts: 4, FirstPause: time.Second, MaxPause: 30 * time.Second, Sleep: pause}
-
-	return policy.Do(ctx, func() error { return to.post(ctx, body) })
-}
-
-func (d *destination) post(ctx context.Context, body []byte) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, d.url, bytes.NewReader(body))
-	if err != nil {
-		return err
-	}
-
-	for name, value := range d.headers {
-		req.Header.Set(name, value)
-	}
-
-	req.Header.Set("Content-Type", "application/json")
-
-	if d.gzip {
-		req.Header.Set("Content-Encoding", "gzip")
-	}
-
-	resp, err := d.client.Do(req)
-	if failure, ok := errors.AsType[*url.Error](err); ok {
-		return &retry.Temporary{Err: failure.Err} // The address may hold a key.
-	} else if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-
-	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, 64<<10))
-
-	switch code := resp.StatusCode; {
-	case code < http.StatusMultipleChoices:
+func (e *Exporter) pause(_ context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
 		return nil
-	case code == http.StatusTooManyRequests || (code >= http.StatusBadGateway && code <= http.StatusGatewayTimeout):
-		return retry.Busy(resp, errors.New(neterr.Describe(resp)))
+	case <-e.closing: // The application waits for mcpm to exit.
+		return errors.New("the collector is not available")
 	}
-
-	return errors.New(neterr.Describe(resp))
 }
 
 // Observer returns the observer for one side of a session.
@@ -182,8 +137,8 @@ type observer struct {
 }
 
 func (o *observer) Begin(op *meter.Operation) {
-	if c := o.exporter.config; c.traces != nil {
-		op.Trace = string(c.child(parseTraceparent(op.Parent)))
+	if c := o.exporter.config; c.Traces != nil {
+		op.Trace = string(c.Child(otlphttp.ParseTraceparent(op.Parent)))
 	}
 }
 
@@ -196,7 +151,7 @@ func (o *observer) End(op *meter.Operation) {
 
 	e.measure(o.peer, op)
 
-	if op.Trace == "" || !traceparent(op.Trace).sampled() || len(e.queue) >= maxQueue {
+	if op.Trace == "" || !otlphttp.Traceparent(op.Trace).Sampled() || len(e.queue) >= maxQueue {
 		return
 	}
 

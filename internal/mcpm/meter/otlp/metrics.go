@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/format/otlphttp"
 	"github.com/mcphub/mcphub/internal/mcpm/meter"
 )
 
@@ -56,7 +57,7 @@ func (e *Exporter) measure(p *Peer, op *meter.Operation) {
 }
 
 func (e *Exporter) record(s series, value float64) {
-	if e.config.metrics == nil {
+	if e.config.Metrics == nil {
 		return
 	}
 
@@ -96,7 +97,7 @@ func (e *Exporter) snapshot(now time.Time) (map[series]histogram, time.Time) {
 		all[s] = copied
 	}
 
-	if e.config.delta {
+	if e.config.Delta {
 		clear(e.histograms)
 		e.since = now
 	}
@@ -104,7 +105,7 @@ func (e *Exporter) snapshot(now time.Time) (map[series]histogram, time.Time) {
 	return all, since
 }
 
-func (e *Exporter) takeMetrics() []object {
+func (e *Exporter) takeMetrics() []otlphttp.Object {
 	now := time.Now()
 
 	all, since := e.snapshot(now)
@@ -112,7 +113,7 @@ func (e *Exporter) takeMetrics() []object {
 		return nil
 	}
 
-	points := map[*instrument][]object{}
+	points := map[*instrument][]otlphttp.Object{}
 
 	for s, h := range all {
 		var counts []string
@@ -120,21 +121,22 @@ func (e *Exporter) takeMetrics() []object {
 			counts = append(counts, strconv.FormatInt(n, 10))
 		}
 
-		points[s.instrument] = append(points[s.instrument], object{
-			"attributes": s.attributes(), "startTimeUnixNano": nanos(since), "timeUnixNano": nanos(now), "count": strconv.FormatInt(h.count, 10),
+		points[s.instrument] = append(points[s.instrument], otlphttp.Object{
+			"attributes": s.attributes(), "startTimeUnixNano": otlphttp.Nanos(since), "timeUnixNano": otlphttp.Nanos(now), "count": strconv.FormatInt(h.count, 10),
 			"sum": h.sum, "min": h.min, "max": h.max, "bucketCounts": counts, "explicitBounds": s.bounds,
 		})
 	}
 
 	temporality := cumulativeTemporality
-	if e.config.delta {
+	if e.config.Delta {
 		temporality = deltaTemporality
 	}
 
-	var metrics []object
+	var metrics []otlphttp.Object
 	for i, list := range points {
-		metrics = append(metrics, object{"name": i.name, "unit": i.unit, "histogram": object{"aggregationTemporality": temporality, "dataPoints": list}})
+		histogram := otlphttp.Object{"aggregationTemporality": temporality, "dataPoints": list}
+		metrics = append(metrics, otlphttp.Object{"name": i.name, "unit": i.unit, "histogram": histogram})
 	}
 
-	return []object{e.request("Metrics", "metrics", metrics)}
+	return []otlphttp.Object{e.config.Measurements(metrics)}
 }

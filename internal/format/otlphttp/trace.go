@@ -1,4 +1,4 @@
-package otlp
+package otlphttp
 
 import (
 	"encoding/binary"
@@ -8,13 +8,13 @@ import (
 	"strings"
 )
 
-// traceparent is a W3C trace context: "00-TRACE-SPAN-FLAGS".
-type traceparent string
+// Traceparent is a W3C trace context: "00-TRACE-SPAN-FLAGS".
+type Traceparent string
 
 const traceparentLength = 55
 
-// parseTraceparent returns "" for an invalid context. Later versions may append fields.
-func parseTraceparent(text string) traceparent {
+// ParseTraceparent returns "" for an invalid context. Later versions may append fields.
+func ParseTraceparent(text string) Traceparent {
 	if len(text) > traceparentLength && text[traceparentLength] == '-' && !strings.HasPrefix(text, "00") {
 		text = text[:traceparentLength]
 	}
@@ -30,7 +30,7 @@ func parseTraceparent(text string) traceparent {
 		}
 	}
 
-	t := traceparent(text)
+	t := Traceparent(text)
 	if strings.Trim(t.trace(), "0") == "" || strings.Trim(t.span(), "0") == "" {
 		return ""
 	}
@@ -38,11 +38,12 @@ func parseTraceparent(text string) traceparent {
 	return t
 }
 
-func (t traceparent) trace() string { return string(t[3:35]) }
+func (t Traceparent) trace() string { return string(t[3:35]) }
 
-func (t traceparent) span() string { return string(t[36:52]) }
+func (t Traceparent) span() string { return string(t[36:52]) }
 
-func (t traceparent) sampled() bool {
+// Sampled reports whether the span is exported.
+func (t Traceparent) Sampled() bool {
 	return strings.IndexByte("13579bdf", t[traceparentLength-1]) >= 0
 }
 
@@ -57,8 +58,8 @@ func randomID() string {
 // randomBits is how many bits at the end of a trace ID are random.
 const randomBits = 56
 
-// child returns the context of a new span. Without a parent, it starts a trace.
-func (c *Config) child(parent traceparent) traceparent {
+// Child returns the context of a new span. Without a parent, it starts a trace.
+func (c *Config) Child(parent Traceparent) Traceparent {
 	var trace string
 	if parent == "" {
 		trace = randomID() + randomID()
@@ -70,7 +71,7 @@ func (c *Config) child(parent traceparent) traceparent {
 
 	sampled := c.ratio == 1 || float64(random) < c.ratio*(1<<randomBits)
 	if parent != "" && c.followParent {
-		sampled = parent.sampled()
+		sampled = parent.Sampled()
 	}
 
 	flags := "-00"
@@ -78,5 +79,5 @@ func (c *Config) child(parent traceparent) traceparent {
 		flags = "-01"
 	}
 
-	return traceparent("00-" + trace + "-" + randomID() + flags)
+	return Traceparent("00-" + trace + "-" + randomID() + flags)
 }

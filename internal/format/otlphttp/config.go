@@ -1,6 +1,6 @@
-// Package otlp exports spans and metrics of MCP requests to an OpenTelemetry collector, by the semantic conventions for MCP. It
-// writes OTLP/HTTP with JSON itself, because the SDK would add 8 MB to mcpm.
-package otlp
+// Package otlphttp sends spans and metrics to an OpenTelemetry collector, for both programs. It writes OTLP/HTTP with JSON itself,
+// because the SDK would add 8 MB to each.
+package otlphttp
 
 import (
 	"cmp"
@@ -22,47 +22,51 @@ const prefix = "OTEL_EXPORTER_OTLP_"
 
 // Config says what is exported where.
 type Config struct {
-	traces, metrics *destination // A signal that is off has no destination.
-	resource        map[string]string
-	ratio           float64 // ratio is the share of traces that is sampled.
-	followParent    bool
-	delta           bool
+	Traces, Metrics *Destination // A signal that is off has no destination.
+	Delta           bool         // Delta means that metrics count from the previous export.
+
+	program      string
+	resource     map[string]string
+	ratio        float64 // ratio is the share of traces that is sampled.
+	followParent bool
 }
 
-// destination is where one signal goes.
-type destination struct {
+// Destination is where one signal goes.
+type Destination struct {
+	Every time.Duration // Every is the time between two exports.
+
 	url     string
 	headers map[string]string
 	gzip    bool
-	every   time.Duration
 	client  *http.Client
 }
 
 type environment func(string) string
 
 // Read reads the standard variables of OpenTelemetry. endpoint applies if they name none. It returns nil if nothing is exported.
-func Read(getenv func(string) string, endpoint, version string) (c *Config, err error) {
+func Read(getenv func(string) string, endpoint, program, version string) (c *Config, err error) {
 	env := environment(func(name string) string { return input.Pasted(getenv(name)) })
 	if strings.EqualFold(env("OTEL_SDK_DISABLED"), "true") {
 		return nil, nil
 	}
 
-	c = &Config{delta: slices.Contains([]string{"delta", "lowmemory"}, strings.ToLower(env(prefix+"METRICS_TEMPORALITY_PREFERENCE")))}
-	if c.traces, err = env.destination("TRACES", endpoint, millis(env("OTEL_BSP_SCHEDULE_DELAY"), 5*time.Second)); err != nil {
+	c = &Config{program: program, Delta: slices.Contains([]string{"delta", "lowmemory"}, strings.ToLower(env(prefix+"METRICS_TEMPORALITY_PREFERENCE")))}
+	if c.Traces, err = env.destination("TRACES", endpoint, millis(env("OTEL_BSP_SCHEDULE_DELAY"), 5*time.Second)); err != nil {
 		return nil, err
 	}
 
-	if c.metrics, err = env.destination("METRICS", endpoint, millis(env("OTEL_METRIC_EXPORT_INTERVAL"), time.Minute)); err != nil {
+	if c.Metrics, err = env.destination("METRICS", endpoint, millis(env("OTEL_METRIC_EXPORT_INTERVAL"), time.Minute)); err != nil {
 		return nil, err
 	}
 
-	if c.traces == nil && c.metrics == nil {
+	if c.Traces == nil && c.Metrics == nil {
 		return nil, nil
 	}
 
 	c.resource = pairs(env("OTEL_RESOURCE_ATTRIBUTES"))
-	c.resource["service.name"] = cmp.Or(env("OTEL_SERVICE_NAME"), c.resource["service.name"], "mcpm")
+	c.resource["service.name"] = cmp.Or(env("OTEL_SERVICE_NAME"), c.resource["service.name"], program)
 	c.resource["service.version"] = cmp.Or(c.resource["service.version"], version)
+	c.resource["service.instance.id"] = cmp.Or(c.resource["service.instance.id"], core.NewID()) // It tells apart processes that run at once.
 	c.ratio, c.followParent = env.sampler()
 
 	return c, nil
@@ -70,7 +74,7 @@ func Read(getenv func(string) string, endpoint, version string) (c *Config, err 
 
 // Addresses returns where the signals go, without the parts that can hold a secret.
 func (c *Config) Addresses() (addresses []string) {
-	for _, d := range []*destination{c.traces, c.metrics} {
+	for _, d := range []*Destination{c.Traces, c.Metrics} {
 		if d != nil {
 			addresses = append(addresses, d.String())
 		}
@@ -79,12 +83,13 @@ func (c *Config) Addresses() (addresses []string) {
 	return addresses
 }
 
-func (d *destination) String() string {
+// String returns the address without the parts that can hold a secret.
+func (d *Destination) String() string {
 	u, _ := url.Parse(d.url) // It was checked.
 	return u.Scheme + "://" + u.Host + u.Path
 }
 
-func (env environment) destination(signal, endpoint string, every time.Duration) (*destination, error) {
+func (env environment) destination(signal, endpoint string, every time.Duration) (*Destination, error) {
 	option := func(name string) string { return cmp.Or(env(prefix+signal+"_"+name), env(prefix+name)) }
 
 	address := env(prefix + signal + "_ENDPOINT")
@@ -111,8 +116,8 @@ func (env environment) destination(signal, endpoint string, every time.Duration)
 		return nil, core.Errorf(core.Invalid, "cannot read a certificate for the collector: %v", err).WithHint("check %sCERTIFICATE and %[1]sCLIENT_*", prefix)
 	}
 
-	return &destination{
-		url: address, headers: pairs(option("HEADERS")), gzip: option("COMPRESSION") == "gzip", every: every,
+	return &Destination{
+		url: address, headers: pairs(option("HEADERS")), gzip: option("COMPRESSION") == "gzip", Every: every,
 		client: &http.Client{
 			Timeout:       millis(option("TIMEOUT"), 10*time.Second),
 			Transport:     &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: secure, IdleConnTimeout: time.Minute},
