@@ -5,7 +5,7 @@
 #   scripts/services.sh stop [NAME...]    stops what start started, by its process ID; by default everything
 #   scripts/services.sh env               prints shell lines that tell the tests what is running
 #
-# The other names are opensearch, weaviate, influxdb, otelcol, redis, engines, oras, actionlint, nginx, varnish, and wine. A service that cannot be installed or started
+# The other names are opensearch, weaviate, influxdb, otelcol, operation, redis, engines, oras, actionlint, nginx, varnish, and wine. A service that cannot be installed or started
 # gets a note on stderr and is no error: the tests that need it skip, or fail with MCPHUB_TEST_ALL=1.
 set -u
 
@@ -133,6 +133,7 @@ lacking() {
 
 # The tests of containers start their own daemons, and the test of docs/operate/deploy.md its own nginx.
 start_engines() { lacking dockerd:docker.io podman:podman runc:runc newuidmap:uidmap rootlesskit:rootlesskit skopeo:skopeo ip:iproute2; }
+start_operation() { lacking age:age pebble:pebble promtool:prometheus; }
 start_nginx() { lacking nginx:nginx; }
 start_varnish() { lacking varnishd:varnish; }
 

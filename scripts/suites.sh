@@ -2,7 +2,7 @@
 # The suites that need a heavy outside program. `make test` leaves them out, `make test-NAME` runs one, and .ci/run runs
 # those whose paths changed recently.
 
-suites="browser containers api-clients registries scanners templates failover opensearch weaviate influxdb otlp redis windows cdn"
+suites="browser containers api-clients registries scanners templates failover opensearch weaviate influxdb otlp operation redis windows cdn"
 
 # These take too long for .ci/run. `make test-all` includes them.
 manual_suites=""
@@ -79,9 +79,15 @@ suite() {
 		budget=60
 		;;
 	otlp)
-		tests=TestCollector
+		tests='TestCollector[A-Za-z]*'
 		services=otelcol
-		covers='internal/mcpm/meter internal/mcpm/cli/metricscmd scripts/otelcol scripts/metrics.sh'
+		covers='internal/mcpm/meter internal/mcpm/cli/metricscmd internal/format/otlphttp internal/hub/telemetry scripts/otelcol scripts/metrics.sh'
+		budget=60
+		;;
+	operation)
+		tests='TestPromtool|TestPebble|TestAgeProgram'
+		services=operation
+		covers='deploy/prometheus internal/hub/certificates internal/hub/backup internal/hub/telemetry'
 		budget=60
 		;;
 	cdn)

@@ -4,65 +4,90 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
+	"os"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/app"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/hub/backup"
+	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/spf13/cobra"
 )
 
 func newRestore() *cobra.Command {
-	return &cobra.Command{
-		Use: "restore FILE", Short: "Restore a backup to an empty hub", Args: cobra.ExactArgs(1),
-		Long: "Restore a backup to an empty database and blob store. All bundles and images are checked " +
-			"against their digests. The command fails if the hub is not empty.",
-		Example: "  mcphub admin restore hub-2026-11-22.tar.gz --data new-data",
+	var (
+		flags    archiveFlags
+		noVerify bool
+	)
+
+	cmd := &cobra.Command{
+		Use: "restore FILE | BUCKET", Short: "Restore a backup to an empty hub", Args: cobra.ExactArgs(1),
+		Long: "Restore a backup to an empty database and blob store. The backup is read once before, so that a damaged one changes nothing. " +
+			"All bundles and images are checked against their digests. The command fails if the hub is not empty.",
+		Example: "  mcphub admin restore hub-2026-11-22.tar.gz --data new-data\n" +
+			"  mcphub admin restore 's3://backups/hub?region=eu-west-1' --identity backup.key --database postgres://hub@db/hub",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, log, err := configure(cmd)
 			if err != nil {
 				return err
 			}
 
-			f, err := backup.Open(args[0]) // A wrong file must not leave a new data directory behind.
-			if err != nil {
-				return err
-			}
-			defer f.Close()
+			return flags.with(cmd, args[0], func(a backup.Archive) error {
+				// A pipe can only be read once.
+				if info, err := os.Stat(args[0]); !noVerify && (err != nil || info.Mode().IsRegular() || info.IsDir()) {
+					if _, err := backup.Verify(cmd.Context(), a, sqlstore.Inspect); err != nil {
+						return err
+					}
+				}
 
-			ctx := cmd.Context()
-
-			store, err := app.OpenStore(ctx, c, log, false)
-			if err != nil {
-				return err
-			}
-			defer store.Close()
-
-			blobs, err := app.OpenBlobs(ctx, c)
-			if err != nil {
-				return err
-			}
-
-			n, err := backup.Restore(ctx, f, store.Load, blobs)
-			if err != nil {
-				return err
-			}
-
-			check, err := registry.New(registry.Config{Store: store, Blobs: blobs, Log: log, Now: app.Now}).CheckBundles(ctx, 0)
-			if err != nil {
-				return err
-			}
-
-			if len(check.Missing) > 0 {
-				fmt.Fprintf(cmd.ErrOrStderr(), "warning: this backup is incomplete: %s. Their versions can't be installed until you restore them.\n"+
-					"hint: copy the blobs directory of the old hub to the new one, or publish the versions again with new version numbers\n", check.Missing)
-			}
-
-			fmt.Fprintf(cmd.OutOrStdout(), "Restored all records and %s. Start the hub: mcphub serve%s\n", n, sameStore(cmd))
-
-			return printRestoreNotice(ctx, cmd.OutOrStdout(), store)
+				return restore(cmd, c, log, a)
+			})
 		},
 	}
+	flags.addTo(cmd)
+	cmd.Flags().BoolVar(&noVerify, "no-verify", false, "read the backup only once; a damaged one leaves the hub partly filled")
+
+	return cmd
+}
+
+func restore(cmd *cobra.Command, c *config.Config, log *slog.Logger, a backup.Archive) error {
+	ctx := cmd.Context()
+
+	if plan, err := app.Migrate(ctx, c, log, true); err == nil && plan.Database == 0 { // Opening reports an error.
+		c.Operation.Migrate = "auto" // No other hub depends on a database without a schema.
+	}
+
+	store, err := app.OpenStore(ctx, c, log, false)
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+
+	blobs, err := app.OpenBlobs(ctx, c)
+	if err != nil {
+		return err
+	}
+
+	n, err := backup.Restore(ctx, a, store.Load, blobs)
+	if err != nil {
+		return err
+	}
+
+	check, err := registry.New(registry.Config{Store: store, Blobs: blobs, Log: log, Now: app.Now}).CheckBundles(ctx, 0)
+	if err != nil {
+		return err
+	}
+
+	if len(check.Missing) > 0 {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: this backup is incomplete: %s. Their versions can't be installed until you restore them.\n"+
+			"hint: copy the blobs directory of the old hub to the new one, or publish the versions again with new version numbers\n", check.Missing)
+	}
+
+	fmt.Fprintf(cmd.OutOrStdout(), "Restored all records and %s. Start the hub: mcphub serve%s\n", n, sameStore(cmd))
+
+	return printRestoreNotice(ctx, cmd.OutOrStdout(), store)
 }
 
 // printRestoreNotice says what a restore has lost, and what users will see because of it.
@@ -86,7 +111,7 @@ The last change in this backup is from %s. If the hub ran after that:
   Tell them to run this once, and to commit the lockfiles that it repairs:
     mcpm trust reset
   If this is not their default hub, they add --registry and its URL.
-`, events[0].At.UTC().Format("2006-01-02 15:04 UTC"))
+`, events[0].At.UTC().Format(timeInUTC))
 
 	return err
 }

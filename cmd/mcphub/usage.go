@@ -54,7 +54,9 @@ func settingsOf(c *cobra.Command) (wanted func(string) bool, note string) {
 	case "serve", "config":
 		return func(string) bool { return true }, ""
 	case "import", "admin":
-		return func(name string) bool { return slices.Contains(whichHub, name) }, "For all settings, run mcphub serve --help."
+		return func(name string) bool {
+			return slices.Contains(whichHub, name) || (strings.Contains(c.CommandPath(), " backup") && strings.HasPrefix(name, "backup-"))
+		}, "For all settings, run mcphub serve --help."
 	case "health":
 		return func(name string) bool {
 			return slices.Contains([]string{"config", "data", "addr", "metrics-addr"}, name)

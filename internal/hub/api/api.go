@@ -55,8 +55,9 @@ type Config struct {
 	// Degraded returns partially working components for /readyz. It is nil if only search engines can be degraded.
 	Degraded func() map[string]health.Problem
 
-	Stopping    func() bool // Stopping makes /readyz fail before a shutdown. It may be nil.
-	HideMetrics bool        // HideMetrics is set if another address serves /metrics.
+	Stopping    func() bool                             // Stopping makes /readyz fail before a shutdown. It may be nil.
+	NoteRoute   func(ctx context.Context, route string) // NoteRoute gets the route of each request, for traces. It may be nil.
+	HideMetrics bool                                    // HideMetrics is set if another address serves /metrics.
 
 	BaseURL        string // BaseURL is the public URL with its path, without a trailing slash.
 	Prefix         string // Prefix is the path of BaseURL, such as "/hub".

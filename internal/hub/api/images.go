@@ -30,7 +30,7 @@ func (s *server) withImages(next http.Handler) http.Handler {
 		w.Header()[headerRequestID] = []string{newRequestID(r)}
 		out := &statusWriter{ResponseWriter: w}
 		s.serveImages(images, out, s.ofClient(r))
-		s.metrics.observe("/v2/*", r.Method, out.status(), time.Since(start))
+		s.observe("/v2/*", r, out.status(), time.Since(start))
 		s.logImages(r, out, time.Since(start))
 	})
 }

@@ -29,7 +29,7 @@ func (s *server) serveKept(next http.Handler) http.Handler {
 			return
 		}
 
-		s.metrics.observe(k.route, r.Method, sendCached(w, r, k), time.Since(start))
+		s.observe(k.route, r, sendCached(w, r, k), time.Since(start))
 	})
 }
 

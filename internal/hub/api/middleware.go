@@ -100,7 +100,7 @@ func (s *server) measure(c *gin.Context) {
 
 	c.Next()
 	took, status := time.Since(start), c.Writer.Status()
-	s.metrics.observe(c.FullPath(), c.Request.Method, status, took)
+	s.observe(c.FullPath(), c.Request, status, took)
 
 	if !s.AccessLog && status < 500 && (c.Request.Method == http.MethodGet || c.Request.Method == http.MethodHead || c.Request.Method == http.MethodOptions) {
 		return

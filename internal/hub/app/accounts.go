@@ -35,7 +35,7 @@ func (h *Hub) openAuth(ctx context.Context) (err error) {
 
 	outbox, err := email.Open(email.Config{
 		URL: s.SMTP, Dir: filepath.Join(c.Data, "mail"), From: cmp.Or(s.MailFrom, "mcphub <noreply@"+host+">"),
-		Store: h.Store, Log: h.Log, Now: Now,
+		Store: h.Store, Log: h.Log, Now: Now, Count: h.counts.Email(email.Results),
 	})
 	if err != nil {
 		return err
@@ -49,7 +49,7 @@ func (h *Hub) openAuth(ctx context.Context) (err error) {
 	}
 
 	return h.Auth.Configure(auth.Options{
-		BaseURL: c.BaseURL, Mailer: outbox, Log: h.Log,
+		BaseURL: c.BaseURL, Mailer: outbox, Log: h.Log, Count: h.counts.SignIns(auth.SignInResults),
 		SignUp: auth.SignUp(s.SignUp), Domains: s.SignUpDomains, ProvidersOnly: s.SSOOnly,
 		RequireMFA: s.RequireMFA, PasskeyThreshold: s.PasskeyThreshold,
 		LeakedURL: s.LeakedURL, LeakedClient: OperatorClient(c, time.Minute),

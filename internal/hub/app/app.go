@@ -23,6 +23,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/auth/sso"
 	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/certificates"
 	"github.com/mcphub/mcphub/internal/hub/changelog"
 	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/health"
@@ -36,6 +37,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 	"github.com/mcphub/mcphub/internal/hub/security/scans"
+	"github.com/mcphub/mcphub/internal/hub/telemetry"
 	"github.com/mcphub/mcphub/internal/hub/uptime"
 	"github.com/mcphub/mcphub/internal/hub/uptime/status"
 	"github.com/mcphub/mcphub/internal/hub/usage"
@@ -85,6 +87,8 @@ type Hub struct {
 	seriesServer    core.Pinger                // seriesServer is nil if the series are in the database.
 	parts           []health.Part              // parts has further checks for /readyz.
 	stopping        atomic.Bool                // stopping is set during shutdown-delay.
+	certificate     certificates.Source        // certificate is nil for plain HTTP.
+	counts          *telemetry.Counters
 	closers         []io.Closer
 	edge            api.EdgeConfig
 }
@@ -101,11 +105,13 @@ func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) 
 
 	// Each step uses the services of earlier ones. The order is also that of the checks of a new version.
 	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openSearch, h.seed, h.openCDN,
-		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openChanges, h.openAdvisories, h.openUptime, h.openScans, h.openUsage, h.openHandler)
+		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openChanges, h.openAdvisories, h.openUptime, h.openScans, h.openUsage,
+		h.openBackups, h.openTLS, h.openHandler)
 }
 
 func (h *Hub) assemble(ctx context.Context, steps ...func(context.Context) error) (*Hub, error) {
 	h.Metrics = prometheus.NewRegistry()
+	h.counts = telemetry.NewCounters(h.Metrics)
 
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -246,7 +252,15 @@ func (h *Hub) openHandler(ctx context.Context) error {
 	a.OAuth, a.Trusted, a.Notary, a.Advisories, a.Security = h.OAuth, h.Federation, h.Notary, h.Advisories, h.Scans
 	a.Uptime, a.Status, a.Changes = h.Uptime, h.Status, h.Changes
 
-	h.Handler, err = api.New(a)
+	a.Cache, a.Searches = h.counts.Cache("answers", a.Cache), h.counts.Cache("searches", a.Searches)
 
-	return err
+	if c.Operation.OTLPEndpoint != "" {
+		a.NoteRoute = telemetry.SetRoute
+	}
+
+	if h.Handler, err = api.New(a); err != nil {
+		return err
+	}
+
+	return h.startTracing()
 }

@@ -65,7 +65,7 @@ func (h *Hub) shareCache() (core.Cache, error) {
 	h.cache, h.searches, h.limiter = h.perBuild(client.Cache(h.cache)), h.perBuild(client.Cache(h.searches)), client.Limiter(h.limiter)
 	h.Registry.ShareGeneration(client.Cache(nil))
 
-	return h.perBuild(client.Cache(memcache.NewCache(lookupsSize, time.Now))), nil
+	return h.counts.Cache("credentials", h.perBuild(client.Cache(memcache.NewCache(lookupsSize, time.Now)))), nil
 }
 
 // perBuild separates the values of hubs whose program or address differs, as in a rolling upgrade. Pages link to the files of their build.

@@ -38,6 +38,7 @@ func (h *Hub) listen() (all []endpoint, err error) {
 	}{
 		{"addr", c.Addr, h.closingWhenStopping(h.Handler)},
 		{"metrics-addr", c.Operation.MetricsAddr, h.monitoring()},
+		{"http-addr", c.TLS.HTTPAddr, h.redirecting()},
 	} {
 		if wanted.addr == "" {
 			continue
@@ -58,7 +59,19 @@ func (h *Hub) listen() (all []endpoint, err error) {
 		}})
 	}
 
+	if h.certificate != nil {
+		all[0].server.TLSConfig = h.certificate.TLSConfig()
+	}
+
 	return all, nil
+}
+
+func (e endpoint) serve() error {
+	if e.server.TLSConfig != nil {
+		return e.server.ServeTLS(e.listener, "", "")
+	}
+
+	return e.server.Serve(e.listener)
 }
 
 func closeAll(all []endpoint) {
@@ -97,7 +110,7 @@ func (h *Hub) closingWhenStopping(next http.Handler) http.Handler {
 func (h *Hub) answer(ctx context.Context, all []endpoint) error {
 	failed := make(chan error, len(all))
 	for _, e := range all {
-		go func() { failed <- e.server.Serve(e.listener) }()
+		go func() { failed <- e.serve() }()
 	}
 
 	select {

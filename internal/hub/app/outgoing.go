@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"crypto/tls"
 	"net"
 	"net/http"
 	"net/url"
@@ -80,9 +81,12 @@ func probeClient(c *config.Config, timeout time.Duration) *http.Client {
 	return userClient(&probing, timeout)
 }
 
-// ownClient returns a client for the hub on this machine, for which no proxy applies.
+// ownClient returns a client for the hub on this machine, for which no proxy applies. It accepts any certificate, because that
+// names the public host, and the client only asks for the state of the hub.
 func ownClient(c *config.Config) *http.Client {
-	return safehttp.NewClient(safehttp.Options{AllowPrivate: true, Timeout: 10 * time.Second, UserAgent: userAgent(c)})
+	return safehttp.NewClient(safehttp.Options{
+		AllowPrivate: true, Timeout: 10 * time.Second, UserAgent: userAgent(c), TLS: func(t *tls.Config) { t.InsecureSkipVerify = true },
+	})
 }
 
 // environmentProxy reads HTTPS_PROXY, HTTP_PROXY, and NO_PROXY.

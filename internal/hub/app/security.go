@@ -67,7 +67,7 @@ func (h *Hub) openScans(context.Context) error {
 		Dir: filepath.Join(dir, "work"), Environ: scannerEnvironment(os.Environ(), dir, h.Config.EgressProxy),
 		Workers: settings.Workers, Nightly: strings.TrimSuffix(settings.Nightly, "off"),
 		AllowPrivate: h.Config.AllowPrivate, Layers: h.Images.ReadLayers,
-		Options: h.checkOptions, Started: h.Uptime.NoteStart,
+		Options: h.checkOptions, Started: h.Uptime.NoteStart, Finished: h.counts.Scans(checks.Names()),
 	}
 
 	if settings.Scan != "quick" {

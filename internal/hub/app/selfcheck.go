@@ -17,7 +17,10 @@ import (
 // AskOwnHub returns the state of the hub that runs on this machine with the same settings. It fails unless that hub is
 // ready, or with live, unless it answers.
 func AskOwnHub(ctx context.Context, c *config.Config, live bool) (string, error) {
-	address := "http://" + reachable(cmp.Or(c.Operation.MetricsAddr, c.Addr))
+	address := c.Scheme() + reachable(c.Addr)
+	if c.Operation.MetricsAddr != "" {
+		address = "http://" + reachable(c.Operation.MetricsAddr)
+	}
 
 	path := "/readyz"
 	if live {

@@ -52,7 +52,7 @@ func Serve(ctx context.Context, c *config.Config, log *slog.Logger, out io.Write
 func (h *Hub) greet(ctx context.Context, out io.Writer, addr net.Addr) error {
 	base := h.Config.BaseURL
 	if strings.HasSuffix(base, ":0") { // The system chose the port.
-		base = "http://" + addr.String() + h.Config.Prefix
+		base = h.Config.Scheme() + addr.String() + h.Config.Prefix
 	}
 
 	servers, versions, err := h.Store.CountServers(ctx)

@@ -56,7 +56,7 @@ func (h *Hub) newSite(ctx context.Context, openAPI func() ([]byte, error)) (http
 
 	site := web.Config{
 		Registry: h.Registry, Ownership: h.Ownership, Search: h.Search, Auth: h.Auth, Usage: h.Usage,
-		Cache: h.cache, Searches: h.searches, Limiter: h.limiter, Client: h.clientOf,
+		Cache: h.counts.Cache("pages", h.cache), Searches: h.counts.Cache("searches", h.searches), Limiter: h.limiter, Client: h.clientOf,
 		Playground: play, TryAnyone: c.Playground == "everyone", Pictures: h.openPictures(), Rendering: h.rendering,
 		McpmWays: h.mcpmWays, OpenAPI: openAPI, BaseURL: c.BaseURL, Prefix: c.Prefix, Version: c.Version, Log: h.Log, Now: Now,
 	}

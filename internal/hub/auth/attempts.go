@@ -60,11 +60,16 @@ func (s *Service) Try(ctx context.Context, a Attempt, check func() error) error 
 		}
 
 		if allowance := a.Limiter.Peek(ctx, l.key, l.rate); !allowance.OK {
+			s.Count(Limited)
 			return tooMany("sign-in attempts", allowance.Retry)
 		}
 	}
 
 	err := check()
+	if errors.Is(err, errWrongSecret) {
+		s.Count(WrongSecret)
+	}
+
 	if errors.Is(err, errWrongSecret) || (err != nil && ctx.Err() != nil) { // Hanging up does not make a guess free.
 		for _, l := range limits {
 			a.Limiter.Allow(context.WithoutCancel(ctx), l.key, l.rate)

@@ -31,6 +31,7 @@ type Options struct {
 	BaseURL string // BaseURL is used for links in email, and as the origin of passkeys.
 	Mailer  Mailer // Mailer may be nil.
 	Log     *slog.Logger
+	Count   func(result string) // Count gets one of SignInResults. It may be nil.
 
 	SignUp        SignUp
 	Domains       []string // Domains lists the email domains for SignUpDomains.
@@ -41,6 +42,24 @@ type Options struct {
 
 	LeakedURL    string // LeakedURL is the range API to which five characters of a hash are appended. It may be empty.
 	LeakedClient *http.Client
+}
+
+// These are the results of sign-ins, for metrics.
+const (
+	SignedIn       = "succeeded"
+	WrongSecret    = "wrong_secret"
+	Limited        = "limited"
+	ProviderFailed = "provider_failed"
+)
+
+// SignInResults lists the results of sign-ins.
+var SignInResults = []string{SignedIn, WrongSecret, Limited, ProviderFailed}
+
+// Count counts one of SignInResults.
+func (s *Service) Count(result string) {
+	if s.options.Count != nil {
+		s.options.Count(result)
+	}
 }
 
 // Configure applies the operator's settings. Call it before the first request.

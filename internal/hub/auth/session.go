@@ -43,7 +43,12 @@ func (s *Service) StartSession(ctx context.Context, acc *core.Account, l core.Lo
 	ev := s.event(ActionSessionStarted, acc.ID, acc.Name, acc.ID, acc.Name, requestID)
 	ev.After = core.JSON(l)
 
-	return s.session(ctx, acc, &core.Token{Family: uuid.NewString(), Scopes: scopes, TokenDetails: core.TokenDetails{Login: l}}, ev)
+	session, err := s.session(ctx, acc, &core.Token{Family: uuid.NewString(), Scopes: scopes, TokenDetails: core.TokenDetails{Login: l}}, ev)
+	if err == nil {
+		s.Count(SignedIn)
+	}
+
+	return session, err
 }
 
 // Refresh exchanges a refresh token for a new session. If the token was already used, it may have been stolen, so the

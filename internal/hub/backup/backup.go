@@ -1,4 +1,5 @@
-// Package backup writes and restores backups: a .tar.gz with all records, bundles, and container images. Later releases must read it.
+// Package backup writes and restores backups: a .tar.gz with all records, bundles, and container images, which age may
+// encrypt. Later releases must read it.
 package backup
 
 import (
@@ -8,10 +9,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 
+	"filippo.io/age"
 	"github.com/distribution/distribution/v3/registry/storage/driver"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
@@ -37,6 +38,8 @@ type Source struct {
 	Blobs    Blobs
 	Registry *registry.Service
 	BlobsURL string // BlobsURL names the storage in errors, so it must not contain a password.
+
+	Recipients []age.Recipient // Without Recipients, the backup is not encrypted.
 }
 
 // Contents counts the files in a backup.
@@ -67,7 +70,7 @@ func Write(ctx context.Context, from Source, path string, partial bool) (n Conte
 
 	err = atomicfile.Write(path, 0o600, func(w io.Writer) error {
 		started = true
-		n, err = writeArchive(ctx, from, w, partial)
+		n, err = writeTo(ctx, from, w, partial)
 
 		return err
 	})
@@ -76,6 +79,24 @@ func Write(ctx context.Context, from Source, path string, partial bool) (n Conte
 	}
 
 	return n, err
+}
+
+func writeTo(ctx context.Context, from Source, w io.Writer, partial bool) (Contents, error) {
+	if len(from.Recipients) == 0 {
+		return writeArchive(ctx, from, w, partial)
+	}
+
+	sealed, err := age.Encrypt(w, from.Recipients...)
+	if err != nil {
+		return Contents{}, err
+	}
+
+	n, err := writeArchive(ctx, from, sealed, partial)
+	if err != nil {
+		return n, err
+	}
+
+	return n, sealed.Close()
 }
 
 func writeArchive(ctx context.Context, from Source, w io.Writer, partial bool) (n Contents, err error) {
@@ -127,6 +148,10 @@ func incomplete(from Source, check registry.BundleCheck) error {
 func addBundles(ctx context.Context, blobs core.Blobs, out *tar.Writer, n *Contents, partial bool) error {
 	return blobs.List(ctx, func(digest string) error {
 		data, err := readBlob(ctx, blobs, digest)
+		if core.KindOf(err) == core.NotFound { // It was removed after it was listed.
+			return nil
+		}
+
 		if core.KindOf(err) == core.Integrity && partial {
 			if !slices.ContainsFunc(n.Missing, func(u core.BundleUse) bool { return u.Digest == digest }) {
 				n.Missing = append(n.Missing, core.BundleUse{Version: digest, Digest: digest}) // CheckBundles only compares sizes.
@@ -174,30 +199,13 @@ func readBlob(ctx context.Context, blobs core.Blobs, want string) ([]byte, error
 
 // addRecords dumps the database into a temporary file first, because tar needs the size before the content.
 func addRecords(ctx context.Context, from Source, out *tar.Writer) error {
-	tmp, err := os.CreateTemp("", "mcphub-records-*")
-	if err != nil {
+	return spool(func(w io.Writer) error { return from.Store.Dump(ctx, w) }, func(r io.Reader, size int64) error {
+		if err := out.WriteHeader(&tar.Header{Name: recordsName, Mode: 0o600, Size: size}); err != nil {
+			return err
+		}
+
+		_, err := io.Copy(out, r)
+
 		return err
-	}
-	defer atomicfile.Discard(tmp)
-
-	if err := from.Store.Dump(ctx, tmp); err != nil {
-		return err
-	}
-
-	size, err := tmp.Seek(0, io.SeekCurrent)
-	if err != nil {
-		return err
-	}
-
-	if _, err := tmp.Seek(0, io.SeekStart); err != nil {
-		return err
-	}
-
-	if err := out.WriteHeader(&tar.Header{Name: recordsName, Mode: 0o600, Size: size}); err != nil {
-		return err
-	}
-
-	_, err = io.Copy(out, tmp)
-
-	return err
+	})
 }

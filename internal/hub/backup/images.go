@@ -110,7 +110,7 @@ func addImage(ctx context.Context, storage driver.StorageDriver, out *tar.Writer
 	return err
 }
 
-// restoreImage stores one file again. The bytes of a blob are compared with the digest in its name.
+// restoreImage stores one file again.
 func restoreImage(ctx context.Context, storage driver.StorageDriver, file string, r io.Reader) error {
 	verify := digest.Canonical.Digester()
 
@@ -123,9 +123,18 @@ func restoreImage(ctx context.Context, storage driver.StorageDriver, file string
 		return errors.Join(err, w.Cancel(ctx))
 	}
 
-	if want, ok := layout.DigestOf(path.Base(path.Dir(file))); ok && path.Base(file) == "data" && want != verify.Digest() {
-		return errors.Join(core.Errorf(core.Integrity, "blob %s has the wrong digest %s", want, verify.Digest()).WithHint("use another backup"), w.Cancel(ctx))
+	if err := checkImage(file, verify.Digest()); err != nil {
+		return errors.Join(err, w.Cancel(ctx))
 	}
 
 	return errors.Join(w.Commit(ctx), w.Close())
+}
+
+// checkImage compares the digest of a blob with the one in its name. Other files have none.
+func checkImage(file string, got digest.Digest) error {
+	if want, ok := layout.DigestOf(path.Base(path.Dir(file))); ok && path.Base(file) == "data" && want != got {
+		return core.Errorf(core.Integrity, "blob %s has the wrong digest %s", want, got).WithHint("use another backup")
+	}
+
+	return nil
 }

@@ -9,70 +9,111 @@ import (
 	"os"
 	"strings"
 
+	"filippo.io/age"
+
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Open opens a file whose first entry is that of a backup.
-func Open(path string) (*os.File, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, core.Errorf(core.NotFound, "cannot read %s: %v", path, err)
-	}
+// Archive is a backup that can be read several times.
+type Archive struct {
+	Name       string
+	Open       func(context.Context) (io.ReadCloser, error)
+	Identities []age.Identity
+	Checksum   string // Checksum is the digest that was stored next to a backup in a bucket, or "".
+}
 
-	zip, err := gzip.NewReader(f)
-	if err == nil {
-		var head *tar.Header
-		if head, err = tar.NewReader(zip).Next(); err == nil && head.Name != recordsName {
-			err = errors.New("its first entry is " + head.Name)
+// File returns the backup in a file.
+func File(path string) Archive {
+	return Archive{Name: path, Open: func(context.Context) (io.ReadCloser, error) {
+		f, err := os.Open(path)
+		if err != nil {
+			return nil, core.Errorf(core.NotFound, "cannot read %s: %v", path, err)
 		}
-	}
 
-	if err == nil {
-		_, err = f.Seek(0, io.SeekStart)
-	}
-
-	if err != nil {
-		f.Close()
-		return nil, errNotBackup.WithCause(err)
-	}
-
-	return f, nil
+		return f, nil
+	}}
 }
 
 var errNotBackup = core.Errorf(core.Invalid, "this is not a backup made by mcphub admin backup")
 
-// Restore passes the records to load, and stores the bundles and images. If the file ends early, the hub is partly filled, and
-// its health check names the missing bundles.
-func Restore(ctx context.Context, r io.Reader, load func(context.Context, io.Reader) error, blobs Blobs) (n Contents, err error) {
-	zip, err := gzip.NewReader(r)
-	if err != nil {
-		return n, errNotBackup.WithCause(err)
+func damaged(n Contents, cause error) error {
+	return core.Errorf(core.Integrity, "the backup is incomplete or damaged after %s: %v", n, cause).WithHint("use another backup").WithCause(cause)
+}
+
+// visitor gets the entries of a backup.
+type visitor struct {
+	records func(context.Context, io.Reader) error
+	bundle  func(ctx context.Context, r io.Reader, size int64) (digest string, err error)
+	image   func(ctx context.Context, file string, r io.Reader) error
+}
+
+// failing remembers why a reader failed, because visitors describe that in their own terms.
+type failing struct {
+	io.Reader
+
+	err error
+}
+
+func (f *failing) Read(p []byte) (int, error) {
+	n, err := f.Reader.Read(p)
+	if err != nil && !errors.Is(err, io.EOF) {
+		f.err = err
 	}
 
-	in := tar.NewReader(zip)
+	return n, err
+}
 
-	head, err := in.Next()
-	if err != nil || head.Name != recordsName {
-		return n, errNotBackup.WithCause(err)
-	}
-
-	if err := load(ctx, in); err != nil {
+// walk reads a backup to its end, where gzip and age notice what is missing or changed.
+func walk(ctx context.Context, r io.Reader, keys []age.Identity, v visitor) (n Contents, err error) {
+	if r, err = decrypted(r, keys); err != nil {
 		return n, err
 	}
 
-	for {
+	plain := &failing{Reader: r}
+
+	zip, err := gzip.NewReader(plain)
+	if plain.err != nil {
+		return n, damaged(n, plain.err)
+	} else if err != nil {
+		return n, errNotBackup.WithCause(err)
+	}
+
+	unzipped := &failing{Reader: zip}
+
+	if err = visit(ctx, tar.NewReader(unzipped), v, &n); err == nil {
+		_, err = io.Copy(io.Discard, unzipped)
+	}
+
+	if unzipped.err != nil && ctx.Err() == nil {
+		return n, damaged(n, unzipped.err)
+	}
+
+	return n, err
+}
+
+func visit(ctx context.Context, in *tar.Reader, v visitor, n *Contents) error {
+	head, err := in.Next()
+	if err != nil || head.Name != recordsName {
+		return errNotBackup.WithCause(err)
+	}
+
+	if err := v.records(ctx, in); err != nil {
+		return err
+	}
+
+	for ctx.Err() == nil {
 		head, err := in.Next()
 		if errors.Is(err, io.EOF) {
-			return n, nil
+			return nil
 		}
 
 		if err != nil {
-			return n, core.Errorf(core.Integrity, "the backup is incomplete or damaged after %s", n).WithHint("use another backup").WithCause(err)
+			return damaged(*n, err)
 		}
 
 		if name, ok := strings.CutPrefix(head.Name, imagesPrefix); ok {
-			if err := restoreImage(ctx, blobs.Images(), "/"+name, in); err != nil {
-				return n, err
+			if err := v.image(ctx, "/"+name, in); err != nil {
+				return err
 			}
 
 			n.Images++
@@ -82,15 +123,38 @@ func Restore(ctx context.Context, r io.Reader, load func(context.Context, io.Rea
 
 		want := strings.ReplaceAll(strings.TrimPrefix(head.Name, "blobs/"), "/", ":")
 
-		got, _, err := blobs.Write(ctx, in, head.Size)
+		got, err := v.bundle(ctx, in, head.Size)
 		if err != nil {
-			return n, err
+			return err
 		}
 
 		if got != want {
-			return n, core.Errorf(core.Integrity, "bundle %s has the wrong digest %s", want, got).WithHint("use another backup")
+			return core.Errorf(core.Integrity, "bundle %.100s has the wrong digest %s", want, got).WithHint("use another backup")
 		}
 
 		n.Bundles++
 	}
+
+	return ctx.Err()
+}
+
+// Restore passes the records to load, and stores the bundles and images. If the backup is damaged, the hub is partly filled;
+// Verify finds that out before.
+func Restore(ctx context.Context, a Archive, load func(context.Context, io.Reader) error, blobs Blobs) (Contents, error) {
+	r, err := a.Open(ctx)
+	if err != nil {
+		return Contents{}, err
+	}
+	defer r.Close()
+
+	return walk(ctx, r, a.Identities, visitor{
+		records: load,
+		bundle: func(ctx context.Context, r io.Reader, size int64) (string, error) {
+			digest, _, err := blobs.Write(ctx, r, size)
+			return digest, err
+		},
+		image: func(ctx context.Context, file string, r io.Reader) error {
+			return restoreImage(ctx, blobs.Images(), file, r)
+		},
+	})
 }

@@ -27,7 +27,7 @@ func (c *Config) complete() error {
 			host = "localhost"
 		}
 
-		c.BaseURL = "http://" + net.JoinHostPort(host, port)
+		c.BaseURL = c.Scheme() + net.JoinHostPort(host, port)
 	}
 
 	if c.EgressProxy != "" && !IsHTTP(c.EgressProxy) {

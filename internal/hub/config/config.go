@@ -52,6 +52,8 @@ type Config struct {
 	Probes     Probes     `koanf:",squash"`
 	Edge       Edge       `koanf:",squash"`
 	Operation  Operation  `koanf:",squash"`
+	TLS        TLS        `koanf:",squash"`
+	Backups    Backups    `koanf:",squash"`
 
 	Prefix  string // Prefix is the path of BaseURL.
 	Quota   int64  // Quota is ImageQuota in bytes.
@@ -72,7 +74,7 @@ var groups = []struct {
 	{"Catalog", addCatalogFlags}, {"Accounts", addAccountFlags}, {"Trusted publishing", addPublishingFlags}, {"Scans", addSecurityFlags},
 	{"Advisories", addAdvisoryFlags}, {"Log and provenance", addTrustFlags}, {"Health", addProbeFlags},
 	{"CDN and regions", addEdgeFlags},
-	{"Upgrades and monitoring", addOperationFlags},
+	{"Upgrades and monitoring", addOperationFlags}, {"TLS", addTLSFlags}, {"Backups", addBackupFlags},
 }
 
 // AddFlags defines a flag for each setting.

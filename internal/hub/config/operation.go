@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"net"
 	"time"
 
@@ -17,12 +18,14 @@ type Operation struct {
 	Migrate       string        `koanf:"migrate"`
 	ShutdownDelay time.Duration `koanf:"shutdown-delay"`
 	MetricsAddr   string        `koanf:"metrics-addr"`
+	OTLPEndpoint  string        `koanf:"otlp-endpoint"`
 }
 
 func addOperationFlags(f *pflag.FlagSet) {
 	f.String("migrate", "auto", "auto (update the schema of the database at startup), or off (leave it to mcphub admin migrate)")
 	f.Duration("shutdown-delay", 0, "time for which a stopping hub keeps serving while /readyz fails, so that load balancers can remove it")
 	f.String("metrics-addr", "", "address for /metrics instead of addr, such as :9090; it also serves /healthz and /readyz")
+	f.String("otlp-endpoint", "", "OpenTelemetry collector for traces, over HTTP, such as http://collector:4318 (default none)")
 }
 
 func (c *Config) checkOperation() error {
@@ -35,7 +38,11 @@ func (c *Config) checkOperation() error {
 		return core.Errorf(core.Invalid, "shutdown-delay must be between 0 and 10m, not %s", o.ShutdownDelay)
 	}
 
-	return checkAddr("metrics-addr", o.MetricsAddr, ":9090")
+	if o.OTLPEndpoint != "" && !IsHTTP(o.OTLPEndpoint) {
+		return core.Errorf(core.Invalid, "otlp-endpoint %s is not an http or https URL", quoted(o.OTLPEndpoint)).WithHint("example: http://collector:4318")
+	}
+
+	return cmp.Or(checkAddr("metrics-addr", o.MetricsAddr, ":9090"), c.checkTLS(), c.Backups.check())
 }
 
 // checkAddr checks an optional address to listen on.

@@ -32,6 +32,17 @@ const (
 // retries are the pauses between the attempts to send a message, about an hour in total.
 var retries = []time.Duration{5 * time.Second, time.Minute, 5 * time.Minute, 15 * time.Minute, 40 * time.Minute}
 
+// These are the results of attempts to send a message.
+const (
+	Sent    = "sent"
+	Failed  = "failed"  // Failed messages are retried.
+	Refused = "refused" // Refused messages can never be delivered, and are dropped.
+	Lost    = "lost"    // Lost messages could not be queued.
+)
+
+// Results lists the results.
+var Results = []string{Sent, Failed, Refused, Lost}
+
 // Store is the part of the store that an Outbox uses.
 type Store interface {
 	core.Records
@@ -46,6 +57,7 @@ type Config struct {
 	Store Store
 	Log   *slog.Logger
 	Now   func() time.Time
+	Count func(result string) // Count gets one of Results for each attempt. It may be nil.
 }
 
 // Outbox queues messages as jobs, so that a crash loses none. Messages contain secret links, so they are encrypted: the
@@ -71,6 +83,10 @@ func Open(c Config) (o *Outbox, err error) {
 		return nil, core.Errorf(core.Invalid, "mail-from %q is not an email address", c.From).WithHint("example: mcphub <hub@example.com>")
 	}
 
+	if c.Count == nil {
+		c.Count = func(string) {}
+	}
+
 	o = &Outbox{config: c}
 	if c.URL != "" {
 		o.server, err = parseServer(c.URL)
@@ -94,6 +110,7 @@ func (o *Outbox) Mail(ctx context.Context, address string, n core.Notice) {
 	defer cancel()
 
 	if err := o.store(ctx, message{To: address, ID: core.NewID(), Date: o.config.Now(), Notice: n}); err != nil {
+		o.config.Count(Lost)
 		o.config.Log.ErrorContext(ctx, "cannot send email", "to", address, "subject", n.Subject, "error", err)
 	}
 }
@@ -189,12 +206,18 @@ func (o *Outbox) send(ctx context.Context, job *core.Job) error {
 
 	composed, err := o.compose(m)
 	if err == nil {
-		err = o.server.deliver(ctx, composed)
+		if err = o.server.deliver(ctx, composed); err == nil {
+			o.config.Count(Sent)
+			return nil
+		}
+
 		if !permanent(err) {
+			o.config.Count(Failed)
 			return err
 		}
 	}
 
+	o.config.Count(Refused)
 	o.config.Log.ErrorContext(ctx, "cannot send email", "to", m.To, "subject", m.Subject, "error", err)
 
 	return nil

@@ -16,7 +16,7 @@ const BundleSample = 200
 func (m *Monitor) checkBundles(ctx context.Context) error {
 	check, err := m.Registry.CheckBundles(ctx, BundleSample)
 	if err != nil {
-		return errUnknown
+		return ErrUnknown
 	}
 
 	if len(check.Missing) == 0 {

@@ -10,11 +10,9 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/hub/certificates"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
-
-// renewBefore is how long before its end a certificate is reported. Short-lived ones are reported in their last quarter.
-const renewBefore = 14 * 24 * time.Hour
 
 // checkCertificate connects to the public address like a client. The proxy has the certificate, and a renewed file does
 // not help until the proxy loads it.
@@ -39,7 +37,7 @@ func (m *Monitor) checkCertificate(ctx context.Context) error {
 	cert := conn.(*tls.Conn).ConnectionState().PeerCertificates[0]
 	m.noteExpiry(cert)
 
-	if time.Until(cert.NotAfter) < min(renewBefore, cert.NotAfter.Sub(cert.NotBefore)/4) {
+	if certificates.Ending(cert.NotBefore, cert.NotAfter, time.Now()) {
 		return problem("the certificate of base-url expires on %s", cert.NotAfter.UTC().Format(time.DateOnly)).WithHint("renew it, and reload the proxy")
 	}
 

@@ -27,8 +27,8 @@ const (
 	remindEvery  = 10 * time.Minute // A lasting problem is logged again after this time.
 )
 
-// errUnknown is the result of a check that could not run. The part that it depends on reports the reason.
-var errUnknown = errors.New("not checked")
+// ErrUnknown is the result of a check that could not run. The part that it depends on reports the reason.
+var ErrUnknown = errors.New("not checked")
 
 // check looks at one part of a hub that can fail while reads still work.
 type check struct {
@@ -163,7 +163,7 @@ func (m *Monitor) run(ctx context.Context, c check) error {
 
 // note records the result of a check, and logs the start and the end of a problem.
 func (m *Monitor) note(part string, err error) {
-	if errors.Is(err, errUnknown) {
+	if errors.Is(err, ErrUnknown) {
 		return
 	}
 

@@ -80,7 +80,7 @@ func (m *Monitor) checkDatabase(ctx context.Context) error {
 func (m *Monitor) checkSchema(ctx context.Context) error {
 	err := m.Store.CheckSchema(ctx)
 	if err != nil && core.KindOf(err) != core.Conflict {
-		return errUnknown
+		return ErrUnknown
 	}
 
 	return err
@@ -100,12 +100,12 @@ func (m *Monitor) SignOff(ctx context.Context) {
 func (m *Monitor) checkJobs(ctx context.Context) error {
 	counts, err := m.Store.JobCounts(ctx, time.Now().UTC())
 	if err != nil {
-		return errUnknown
+		return ErrUnknown
 	}
 
 	workers, err := m.countWorkers(ctx)
 	if err != nil {
-		return errUnknown
+		return ErrUnknown
 	}
 
 	m.metrics.setJobs(counts, m.Jobs.Queues())
@@ -169,7 +169,7 @@ func emailProblem(count core.JobCount) error {
 func (m *Monitor) checkTasks(ctx context.Context) error {
 	all, err := m.Jobs.Status(ctx)
 	if err != nil {
-		return errUnknown
+		return ErrUnknown
 	}
 
 	var names, failures []string

@@ -40,6 +40,9 @@ type Config struct {
 	Now     func() time.Time
 	Worker  string // Worker names this process in leases. It is unique among the running hubs on one database.
 	WebOnly bool   // WebOnly leaves all work that is not marked OnWeb to other hubs.
+
+	// Around runs each job, and each task or follower that has a lease, for traces. It may be nil.
+	Around func(ctx context.Context, kind string, work func(context.Context) error) error
 }
 
 // Runner runs queues, tasks, and followers. Register all of them before calling Run.

@@ -83,7 +83,13 @@ func (r *Runner) withLease(ctx context.Context, w *worker, kind string, work fun
 	}
 
 	leased, stopRenewing := r.renew(ctx, job, claimedAt)
-	result := r.protect(leased, kind, func(ctx context.Context) error { return work(ctx, job) })
+	result := r.protect(leased, kind, func(ctx context.Context) error {
+		if r.Around == nil {
+			return work(ctx, job)
+		}
+
+		return r.Around(ctx, kind, func(ctx context.Context) error { return work(ctx, job) })
+	})
 
 	stopRenewing()
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
 	"golang.org/x/oauth2"
 )
 
@@ -112,6 +113,10 @@ func (s *Service) Finish(ctx context.Context, actor core.Actor, id, secret strin
 
 	user, err := s.exchange(ctx, p, f, q)
 	if err != nil {
+		if q.Get("error") != "access_denied" { // That is the choice of the user.
+			s.Auth.Count(auth.ProviderFailed)
+		}
+
 		return nil, err
 	}
 

@@ -1,7 +1,6 @@
 package sqlstore
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -186,9 +185,9 @@ func (s *Store) Load(ctx context.Context, r io.Reader) error {
 
 	dec := json.NewDecoder(r)
 
-	var h dumpHeader
-	if err := dec.Decode(&h); err != nil || h.Format != dumpFormat {
-		return core.Errorf(core.Invalid, "not a dump of mcphub, or an unsupported format").WithCause(err)
+	h, err := readHeader(dec)
+	if err != nil {
+		return err
 	}
 
 	if h.Schema > newest {
@@ -275,7 +274,6 @@ func (s *Store) loadRows(ctx context.Context, tx bun.Tx, dec *json.Decoder) erro
 	}
 
 	var (
-		n       int64
 		size    int
 		current string
 		group   [][]byte
@@ -292,28 +290,9 @@ func (s *Store) loadRows(ctx context.Context, tx bun.Tx, dec *json.Decoder) erro
 		return err
 	}
 
-	for {
-		var line json.RawMessage
-		if err := dec.Decode(&line); err != nil {
-			return core.Errorf(core.Invalid, "the dump is truncated after %d rows", n).
-				WithHint("use another dump").WithCause(err)
-		}
-
-		if bytes.HasPrefix(line, []byte("{")) {
-			var f dumpFooter
-			if err := json.Unmarshal(line, &f); err != nil || f.Rows != n {
-				return core.Errorf(core.Invalid, "the dump has %d rows but declares %d", n, f.Rows).WithCause(err)
-			}
-
-			return flush()
-		}
-
-		var (
-			row  []json.RawMessage
-			name string
-		)
-		if err := json.Unmarshal(line, &row); err != nil || len(row) != 2 || json.Unmarshal(row[0], &name) != nil || byName[name] == nil {
-			return core.Errorf(core.Invalid, "line %d of the dump is not a [table, row] of a known table", n+2).WithCause(err)
+	err := eachRow(dec, func(name string, row []byte) error {
+		if byName[name] == nil {
+			return core.Errorf(core.Invalid, "the dump has the unknown table %.80q", name)
 		}
 
 		if name != current || len(group) >= loadRows || size >= loadBytes {
@@ -324,9 +303,14 @@ func (s *Store) loadRows(ctx context.Context, tx bun.Tx, dec *json.Decoder) erro
 			current = name
 		}
 
-		n++
+		group = append(group, row)
+		size += len(row)
 
-		group = append(group, row[1])
-		size += len(row[1])
+		return nil
+	})
+	if err != nil {
+		return err
 	}
+
+	return flush()
 }

@@ -44,7 +44,7 @@ func (s *Service) scan(ctx context.Context, v *core.Version, full bool) (*stored
 		return nil, err
 	}
 
-	r := &storedReport{Full: full, Outdated: outdated}
+	r, began := &storedReport{Full: full, Outdated: outdated}, time.Now()
 
 	if !full {
 		reason := "the full scan has not run yet"
@@ -62,6 +62,10 @@ func (s *Service) scan(ctx context.Context, v *core.Version, full bool) (*stored
 	}
 
 	r.Name, r.Digest, r.ScannedAt = v.Name.String(), v.ManifestDigest, s.Now().UTC().Truncate(time.Second)
+
+	if s.Finished != nil && ctx.Err() == nil {
+		s.Finished(&r.Report, full, time.Since(began))
+	}
 
 	return r, ctx.Err()
 }

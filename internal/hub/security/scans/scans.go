@@ -49,6 +49,9 @@ type Config struct {
 
 	AllowPrivate bool
 
+	// Finished gets the report of each scan that ended, for metrics. It may be nil.
+	Finished func(r *findings.Report, full bool, took time.Duration)
+
 	// Options returns the settings of the checks, and whether the advisories in them are outdated.
 	Options func(ctx context.Context) (o checks.Options, outdated bool, err error)
 

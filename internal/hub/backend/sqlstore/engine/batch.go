@@ -49,7 +49,7 @@ func joined(steps []step) string {
 
 // Atomic runs all statements that build collects, or none. build must not read. PostgreSQL receives them as one
 // message, which is a transaction, so begin and commit need no round trips.
-func (db *DB) Atomic(ctx context.Context, build func(db bun.IDB, b *Batch) error) error {
+func (db *DB) Atomic(ctx context.Context, build func(db bun.IDB, b *Batch) error) (err error) {
 	if !db.OneMessage {
 		return db.Tx(ctx, func(tx bun.Tx) error {
 			b := NewBatch(tx)
@@ -60,6 +60,8 @@ func (db *DB) Atomic(ctx context.Context, build func(db bun.IDB, b *Batch) error
 			return b.Exec(ctx)
 		})
 	}
+
+	defer db.observe(ctx, "TRANSACTION", db.clock(), &err)
 
 	b := &Batch{db: db.Write, rows: true, run: db.pipeline}
 	if err := build(db.Write, b); err != nil {

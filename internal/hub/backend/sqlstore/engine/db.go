@@ -25,6 +25,7 @@ type DB struct {
 	hot    sync.Map // hot maps queries to a *sql.Stmt on SQLite, and to their rebound text on PostgreSQL.
 	pooled bool     // pooled reports whether each transaction may get another connection of PostgreSQL.
 
+	observer  Observer   // observer is nil without traces.
 	connector *connector // connector is nil for SQLite.
 }
 
@@ -119,7 +120,9 @@ func (db *DB) Ping(ctx context.Context) error {
 
 // Tx runs fn in one write transaction and converts its errors. fn must not access the database in other ways: SQLite
 // has only one connection for writing.
-func (db *DB) Tx(ctx context.Context, fn func(tx bun.Tx) error) error {
+func (db *DB) Tx(ctx context.Context, fn func(tx bun.Tx) error) (err error) {
+	defer db.observe(ctx, "TRANSACTION", db.clock(), &err)
+
 	tx, err := db.Write.BeginTx(ctx, nil)
 	if err != nil {
 		return db.Fail(err)
@@ -135,7 +138,9 @@ func (db *DB) Tx(ctx context.Context, fn func(tx bun.Tx) error) error {
 
 // Query runs a frequent query, with "?" for each argument. It caches prepared statements, so there must be a limited
 // number of different query texts.
-func (db *DB) Query(ctx context.Context, text string, args ...any) (*sql.Rows, error) {
+func (db *DB) Query(ctx context.Context, text string, args ...any) (rows *sql.Rows, err error) {
+	defer db.observe(ctx, text, db.clock(), &err)
+
 	known, ok := db.hot.Load(text)
 	if !ok {
 		prepared, err := db.prepare(ctx, db.Read.DB, text)
@@ -151,11 +156,6 @@ func (db *DB) Query(ctx context.Context, text string, args ...any) (*sql.Rows, e
 		}
 	}
 
-	var (
-		rows *sql.Rows
-		err  error
-	)
-
 	switch q := known.(type) {
 	case *sql.Stmt:
 		rows, err = q.QueryContext(ctx, args...)
@@ -168,12 +168,14 @@ func (db *DB) Query(ctx context.Context, text string, args ...any) (*sql.Rows, e
 
 // QueryFresh runs a query whose best plan depends on its arguments, such as a search for a part of a name. After five
 // runs, PostgreSQL uses one generic plan for a prepared statement, which would scan all names.
-func (db *DB) QueryFresh(ctx context.Context, text string, args ...any) (*sql.Rows, error) {
+func (db *DB) QueryFresh(ctx context.Context, text string, args ...any) (rows *sql.Rows, err error) {
 	if db.freshArgs == nil {
 		return db.Query(ctx, text, args...)
 	}
 
-	rows, err := db.Read.DB.QueryContext(ctx, rebind(text), append(db.freshArgs(), args...)...)
+	defer db.observe(ctx, text, db.clock(), &err)
+
+	rows, err = db.Read.DB.QueryContext(ctx, rebind(text), append(db.freshArgs(), args...)...)
 
 	return rows, db.Fail(err)
 }

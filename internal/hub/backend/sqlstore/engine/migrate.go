@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -116,10 +117,7 @@ func (db *DB) Migrations(files fs.FS) (all []Migration, err error) {
 			oldest, _ = strconv.ParseInt(string(match[1]), 10, 64) // It has only a few digits.
 		}
 
-		if m.Oldest = oldest; oldest == 0 {
-			m.Oldest = m.Schema
-		}
-
+		m.Oldest = cmp.Or(oldest, m.Schema)
 		m.SQL = db.words.Replace(strings.ReplaceAll(string(text), "{record}", recordColumns))
 		all = append(all, m)
 	}

@@ -1,0 +1,27 @@
+package app
+
+import (
+	"os"
+
+	"github.com/mcphub/mcphub/internal/hub/jobs"
+	"github.com/mcphub/mcphub/internal/hub/telemetry"
+)
+
+// startTracing adds traces to requests, jobs, and the database. Without otlp-endpoint, it adds nothing to any of them.
+func (h *Hub) startTracing() error {
+	if h.Config.Operation.OTLPEndpoint == "" {
+		return nil
+	}
+
+	tracer, err := telemetry.NewTracer(os.Getenv, h.Config.Operation.OTLPEndpoint, h.Config.Version, h.counts)
+	if tracer == nil {
+		return err
+	}
+
+	h.Store.Trace(tracer)
+	h.Handler, h.Jobs.Around, h.closers = tracer.Requests(h.Handler), tracer.Job, append(h.closers, tracer)
+
+	h.Jobs.AddTask(jobs.Task{Name: "traces", Every: telemetry.ExportEvery, EachHub: true, OnWeb: true, Run: tracer.Export})
+
+	return nil
+}
