@@ -2,7 +2,7 @@
 # The suites that need a heavy outside program. `make test` leaves them out, `make test-NAME` runs one, and .ci/run runs
 # those whose paths changed recently.
 
-suites="browser containers api-clients registries scanners templates failover opensearch weaviate influxdb otlp operation redis windows cdn"
+suites="browser containers api-clients registries scanners templates failover opensearch weaviate influxdb otlp operation redis windows cdn regions"
 
 # These take too long for .ci/run. `make test-all` includes them.
 manual_suites=""
@@ -95,6 +95,12 @@ suite() {
 		services=varnish
 		covers='internal/hub/cdn internal/hub/backend/purge internal/hub/app/testdata/access.txt deploy/varnish'
 		budget=60
+		;;
+	regions)
+		packages=bench/regions
+		services=postgres
+		covers='internal/hub/region internal/hub/app/region.go docs/operate/regions.md'
+		budget=120
 		;;
 	windows)
 		tests=TestWindows

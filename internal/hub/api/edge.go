@@ -23,3 +23,9 @@ func (s *server) withCaching(routes http.Handler) http.Handler {
 
 	return s.serveKept(s.Caching.Wrap(routes))
 }
+
+// AddressOf is ClientOf for the full IP address.
+func AddressOf(trusted []string) (func(*http.Request) string, error) {
+	p, err := parseProxies(trusted)
+	return p.client, err
+}

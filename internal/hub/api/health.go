@@ -64,6 +64,10 @@ func (s *server) readyz(c *gin.Context) {
 		status, body["status"], body["errors"] = http.StatusServiceUnavailable, "not ready", failed
 	}
 
+	if s.ReplicaLag != nil {
+		body["replica_lag_seconds"] = s.ReplicaLag().Round(time.Millisecond).Seconds()
+	}
+
 	if degraded := s.degraded(); len(degraded) > 0 {
 		body["degraded"] = degraded
 	}

@@ -44,7 +44,7 @@ func (h *Hub) openAuth(ctx context.Context) (err error) {
 	h.closers = append(h.closers, outbox)
 	outbox.AddJobs(h.Jobs)
 
-	if h.Auth, err = auth.New(ctx, h.Store, Now); err != nil {
+	if h.Auth, err = auth.New(ctx, h.regional(), Now); err != nil {
 		return err
 	}
 

@@ -32,6 +32,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/mirror"
 	"github.com/mcphub/mcphub/internal/hub/oci"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
+	"github.com/mcphub/mcphub/internal/hub/region"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
@@ -91,6 +92,9 @@ type Hub struct {
 	counts          *telemetry.Counters
 	closers         []io.Closer
 	edge            api.EdgeConfig
+	primary         *region.Primary // At most one of primary and replica is set.
+	replica         *region.Replica
+	progress        *region.Progress // progress is set on a replica.
 }
 
 // Open opens the data of a hub for a command. The hub itself can be running or stopped.
@@ -104,9 +108,9 @@ func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) 
 	h := &Hub{Config: c, Log: log}
 
 	// Each step uses the services of earlier ones. The order is also that of the checks of a new version.
-	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openSearch, h.seed, h.openCDN,
+	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openRegion, h.openSearch, h.seed, h.openCDN,
 		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openChanges, h.openAdvisories, h.openUptime, h.openScans, h.openUsage,
-		h.openBackups, h.openTLS, h.openHandler)
+		h.openBackups, h.openTLS, h.openHandler, h.joinRegions)
 }
 
 func (h *Hub) assemble(ctx context.Context, steps ...func(context.Context) error) (*Hub, error) {
@@ -167,7 +171,7 @@ func (h *Hub) openStorage(ctx context.Context) (err error) {
 	h.required = map[string]core.Pinger{"database": h.Store, "blobs": h.Blobs}
 	h.Releases = &release.Store{Settings: h.Store, Blobs: h.Blobs, BaseURL: c.BaseURL}
 	h.Registry = registry.New(registry.Config{
-		Store: h.Store, Blobs: h.Blobs, Log: h.Log, Now: Now,
+		Store: h.regional(), Blobs: h.Blobs, Log: h.Log, Now: Now,
 		MaxBytes: c.MaxBundle, BaseURL: c.BaseURL, Visibility: core.Visibility(c.Visibility),
 	})
 	h.Ownership, h.Mirror = ownership.New(h.Registry), mirror.New(h.Registry)
@@ -189,7 +193,7 @@ func (h *Hub) openLimits(ctx context.Context) (err error) {
 
 // seed imports the starter catalog into a hub that has never had a server. It may already have accounts and keys.
 func (h *Hub) seed(ctx context.Context) error {
-	if !h.Config.Starter {
+	if !h.Config.Starter || h.OnReplica() {
 		return nil
 	}
 

@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/safehttp"
 	"github.com/mcphub/mcphub/internal/hub/config"
+	"github.com/mcphub/mcphub/internal/lib/certs"
 	"golang.org/x/net/http/httpproxy"
 )
 
@@ -86,6 +87,15 @@ func probeClient(c *config.Config, timeout time.Duration) *http.Client {
 func ownClient(c *config.Config) *http.Client {
 	return safehttp.NewClient(safehttp.Options{
 		AllowPrivate: true, Timeout: 10 * time.Second, UserAgent: userAgent(c), TLS: func(t *tls.Config) { t.InsecureSkipVerify = true },
+	})
+}
+
+// primaryTransport carries the requests of all visitors of a further region. It keeps many connections, since a new one costs
+// several round trips, and sets no limit on the response, since a publish can wait for its checks.
+func primaryTransport() http.RoundTripper {
+	return certs.Use(&http.Transport{
+		Proxy: environmentProxy(), DialContext: (&net.Dialer{Timeout: 3 * time.Second}).DialContext, TLSHandshakeTimeout: 5 * time.Second,
+		MaxIdleConnsPerHost: 256, IdleConnTimeout: 50 * time.Second, DisableCompression: true,
 	})
 }
 

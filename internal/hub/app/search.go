@@ -32,6 +32,10 @@ func (h *Hub) openSearch(context.Context) error {
 	}
 
 	c := search.Config{Store: h.Store, Index: index, IndexName: name, Log: h.Log, Worker: h.Instance, OnChange: h.Registry.Changed}
+	if h.progress != nil {
+		c.Store = indexStore{h.Store, h.progress}
+	}
+
 	for _, host := range hosts.All() {
 		c.Hosts = append(c.Hosts, host.ID)
 	}

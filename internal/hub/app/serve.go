@@ -68,9 +68,11 @@ func (h *Hub) greet(ctx context.Context, out io.Writer, addr net.Addr) error {
 		plain(core.Plural(versions, "version")), cmp.Or(config.Masked(h.Config.Database), h.Config.Data))
 	fmt.Fprintf(&b, "  API         %s/docs/api\n", base)
 
-	secret, err := h.Auth.SetupToken(ctx)
-	if err != nil {
-		return err
+	secret := ""
+	if !h.OnReplica() {
+		if secret, err = h.Auth.SetupToken(ctx); err != nil {
+			return err
+		}
 	}
 
 	if secret != "" {

@@ -20,7 +20,7 @@ import (
 const RebuildStep = "rebuild-step"
 
 func (h *Hub) openNotary(ctx context.Context) error {
-	c := notary.Config{Store: h.Store, Registry: h.Registry, Log: h.Log, Now: Now, HTTP: OperatorClient(h.Config, time.Minute)}
+	c := notary.Config{Store: h.Store, Registry: h.Registry, Log: h.Log, Now: Now, HTTP: OperatorClient(h.Config, time.Minute), Replica: h.OnReplica()}
 
 	for _, text := range h.Config.Trust.Witnesses {
 		w, err := notary.ParseWitness(text)

@@ -85,6 +85,8 @@ var manualFiles = []struct{ name, lede string }{
 	{"security/managed.md", "Signed rules and values for the machines of an organization."},
 	{"operate/deploy.md", "Settings, TLS, downloads of mcpm, and the playground."},
 	{"operate/several-hubs.md", "PostgreSQL, rolling restarts, and database failover."},
+	{"operate/cdn.md", "Varnish, CloudFront, purges, and downloads."},
+	{"operate/regions.md", "Hubs on a replica, and the failover of a region."},
 	{"operate/storage.md", "S3, search engines, and the image registry."},
 	{"operate/tls.md", "Serve HTTPS with a certificate from files or from ACME."},
 	{"operate/monitoring.md", "Health checks, metrics, alerts, traces, and the smoke test."},

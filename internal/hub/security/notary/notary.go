@@ -33,6 +33,8 @@ type Config struct {
 	Log      *slog.Logger
 	Now      func() time.Time
 
+	Replica bool // Replica reports whether the store can be behind the log that clients have seen.
+
 	Witnesses []Witness
 	HTTP      *http.Client // HTTP is the client for witnesses.
 

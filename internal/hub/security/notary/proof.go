@@ -26,12 +26,21 @@ func (s *Service) Prove(ctx context.Context, v *core.Version, q wire.ProofQuery)
 
 	l, current := logOf(r.Restricted), s.checkpoint
 	if q.Witnessed && len(s.Witnesses) > 0 {
+		if s.Replica { // Witnesses refuse a log that is shorter than one they know.
+			return nil, needsPrimary()
+		}
+
 		current = s.witnessed
 	}
 
 	c, err := current(ctx, ring, l)
 	if err != nil {
 		return nil, err
+	}
+
+	// A client that has seen more than the replica has would take the log for a truncated one.
+	if s.Replica && (q.Root > len(ring.roots) || slices.ContainsFunc(q.Since, func(size int64) bool { return size > c.Tree.N })) {
+		return nil, needsPrimary()
 	}
 
 	hashes := s.hashes(ctx, l)
@@ -68,6 +77,10 @@ func (s *Service) Prove(ctx context.Context, v *core.Version, q wire.ProofQuery)
 	}
 
 	return p, nil
+}
+
+func needsPrimary() error {
+	return core.Errorf(core.Unavailable, "only the primary region of this hub can give this proof").WithHint("try again in a moment")
 }
 
 func (k *keyring) bundle(r *release) []byte {
