@@ -91,8 +91,8 @@ func printPlan(out io.Writer, p sqlstore.Plan, dryRun bool) {
 	switch {
 	case p.Database == 0:
 	case p.Oldest <= p.Database:
-		fmt.Fprintf(out, "Hubs with schema %d or later can use the new schema, except for build af4265ae.\n", p.Oldest)
+		fmt.Fprintf(out, "Hubs with schema %d or later can use the new schema.\n", p.Oldest)
 	default:
-		fmt.Fprintf(out, "Hubs with a schema below %d cannot use the new schema. To go back to one of them, restore a backup.\n", p.Oldest)
+		fmt.Fprintf(out, "Hubs with a schema below %d cannot use the new schema: stop them first. To go back to one, restore a backup.\n", p.Oldest)
 	}
 }

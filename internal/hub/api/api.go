@@ -246,6 +246,7 @@ func stripPrefix(prefix string, h http.Handler) http.Handler {
 		if r.URL.Path == prefix {
 			w.Header().Set("Cache-Control", noStore)
 			http.Redirect(w, r, prefix+"/", http.StatusPermanentRedirect)
+
 			return
 		}
 

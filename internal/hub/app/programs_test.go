@@ -56,6 +56,7 @@ func startProgram(t *testing.T, cmd *exec.Cmd, ready string) (stop func() string
 
 		return string(<-printed)
 	})
+
 	t.Cleanup(func() { stop() })
 
 	return stop

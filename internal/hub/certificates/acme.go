@@ -163,6 +163,7 @@ func (a *ACME) renew(ctx context.Context) error {
 		a.Log.ErrorContext(ctx, "cannot get a certificate", "host", a.Host, "error", failure, "retry_in", s.Pause)
 	} else {
 		s = state{AccountKey: s.AccountKey, Certificate: s.Certificate}
+
 		a.Log.InfoContext(ctx, "got a certificate", "host", a.Host)
 	}
 

@@ -12,7 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/engine"
 )
 
-// releasedSchema is the schema of the latest release. Raise it after each release.
+// releasedSchema is the schema of the latest release that runs on newer schemas. Raise it after each release.
 const releasedSchema = 16
 
 // unused has the findings about things that no release since the oldest schema of the migration uses.

@@ -133,6 +133,7 @@ func (e *Exporter) takeMetrics() []otlphttp.Object {
 	}
 
 	var metrics []otlphttp.Object
+
 	for i, list := range points {
 		histogram := otlphttp.Object{"aggregationTemporality": temporality, "dataPoints": list}
 		metrics = append(metrics, otlphttp.Object{"name": i.name, "unit": i.unit, "histogram": histogram})
