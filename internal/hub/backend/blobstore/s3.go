@@ -6,6 +6,8 @@ import (
 	"os"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/smithy-go/middleware"
 	"gocloud.dev/blob"
 	_ "gocloud.dev/blob/s3blob" // This package registers s3://.
 
@@ -31,6 +33,11 @@ func openS3(ctx context.Context, address string) (*Store, error) {
 		return nil, core.Errorf(core.Invalid, "cannot open the bucket %s", u.Host).WithHint("%s", err.Error()).WithCause(err)
 	}
 
+	// The opener takes no options for its client, which has sent nothing yet.
+	if client := new(s3.Client); b.As(&client) {
+		*client = *s3.New(client.Options(), s3.WithAPIOptions(signWithoutEncoding))
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, bucketTime)
 	defer cancel()
 
@@ -46,4 +53,19 @@ func openS3(ctx context.Context, address string) (*Store, error) {
 	}
 
 	return &Store{bucket: b, stage: os.TempDir()}, nil
+}
+
+// signWithoutEncoding sets Accept-Encoding after a request is signed. Google Cloud Storage, and some proxies in front of
+// other servers, change that header before they check the signature.
+func signWithoutEncoding(stack *middleware.Stack) error {
+	step, ok := stack.Finalize.Get("DisableAcceptEncodingGzip")
+	if !ok {
+		return nil
+	}
+
+	if _, err := stack.Finalize.Remove(step.ID()); err != nil {
+		return err
+	}
+
+	return stack.Finalize.Add(step, middleware.After)
 }
