@@ -13,8 +13,10 @@ FUZZTIME ?= 20s
 MIRROR  ?= http://127.0.0.1:18200
 TARGETS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
 PROGRAMS ?= mcphub mcpm
+ARCH    ?= $(shell go env GOARCH)
+IMAGE   ?= mcphub
 
-.PHONY: help env run build test test-all test-ci unit race e2e cover services stop-services lint lint-go lint-scripts \
+.PHONY: help env run build linux-hub image test test-all suites vulnerabilities test-ci unit race e2e cover services stop-services lint lint-go lint-scripts \
 	bench bench-security generate dist catalog man fuzz cross
 
 help: ## list the targets
@@ -31,14 +33,26 @@ build: ## build bin/mcphub and bin/mcpm
 	go build -ldflags '$(LDFLAGS)' -o bin/mcphub ./cmd/mcphub
 	go build -ldflags '$(MCPM_LDFLAGS)' -o bin/mcpm ./cmd/mcpm
 
+linux-hub: ## build the hub for deploy/Dockerfile, for the processor in ARCH
+	GOOS=linux GOARCH=$(ARCH) go build -ldflags '$(LDFLAGS)' -o bin/dist/linux_$(ARCH)/mcphub ./cmd/mcphub
+
+image: linux-hub ## build the container image IMAGE
+	docker build --file deploy/Dockerfile --platform linux/$(ARCH) --build-arg PROGRAM=prebuilt --build-arg VERSION='$(VERSION)' --tag '$(IMAGE)' .
+
 test: ## unit, conformance, and end-to-end tests, with PostgreSQL and S3 where they can be installed
 	@scripts/test.sh test $(TESTFLAGS)
 
-test-%: ## a suite with a heavy program: browser, containers, api-clients, registries, scanners, templates, failover, opensearch, weaviate, windows
+test-%: ## a suite of scripts/suites.sh, such as browser, containers, or kubernetes
 	@scripts/test.sh suite $* $(TESTFLAGS)
 
 test-all: test ## test, and then all suites
 	@scripts/test.sh suites
+
+suites: ## list the suites
+	@bash -c '. scripts/suites.sh && echo $$suites $$manual_suites'
+
+vulnerabilities: ## look for known vulnerabilities in the Go modules
+	go tool govulncheck ./...
 
 test-ci:
 	@scripts/test.sh ci

@@ -66,9 +66,4 @@ for image in "$@"; do
 		"$image" sh -c "$(cat "$work/try.sh")" </dev/null || failed=1
 done
 
-echo "the image of the hub"
-name=$(docker load -qi "$dist/mcphub_${version}_image.tar" | awk -v arch="-$arch" '$NF ~ arch "$" || $NF !~ /-(amd|arm)64$/ { print $NF; exit }')
-container=$(docker run -d --rm --pull never --network host "$name" serve --addr "127.0.0.1:$((port + 1))" --data /data --offline)
-if curl -fs --retry 30 --retry-delay 1 --retry-all-errors -o /dev/null "http://127.0.0.1:$((port + 1))/readyz"; then echo "  ok      $name"; else echo "  FAILED  $name"; failed=1; fi
-docker stop "$container" >/dev/null
 exit $failed

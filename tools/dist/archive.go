@@ -9,19 +9,18 @@ import (
 	"io"
 	"os"
 	"path"
-	"strings"
 	"time"
 )
 
-// file is a file of an archive or package, or a directory if the name ends with a slash.
+// file is a file of an archive or package.
 type file struct {
 	name string
 	mode int64
 	text []byte
 }
 
-// plainTar returns a tar archive with files and the directories above them. They belong to root, unless owner says otherwise.
-func plainTar(files []file, at time.Time, owner func(name string) int) ([]byte, error) {
+// plainTar returns a tar archive with files and the directories above them. They belong to root.
+func plainTar(files []file, at time.Time) ([]byte, error) {
 	var b bytes.Buffer
 
 	out := tar.NewWriter(&b)
@@ -41,16 +40,8 @@ func plainTar(files []file, at time.Time, owner func(name string) int) ([]byte, 
 
 	for _, f := range files {
 		h := &tar.Header{Typeflag: tar.TypeReg, Name: f.name, Mode: f.mode, Size: int64(len(f.text)), ModTime: at}
-		if owner != nil {
-			h.Uid = owner(f.name)
-			h.Gid = h.Uid
-		}
 
-		if dir, ok := strings.CutSuffix(f.name, "/"); ok {
-			h.Typeflag, made[dir] = tar.TypeDir, true
-		}
-
-		if err := errors.Join(mkdir(path.Dir(strings.TrimSuffix(f.name, "/"))), out.WriteHeader(h)); err != nil {
+		if err := errors.Join(mkdir(path.Dir(f.name)), out.WriteHeader(h)); err != nil {
 			return nil, err
 		}
 
@@ -66,7 +57,7 @@ func plainTar(files []file, at time.Time, owner func(name string) int) ([]byte, 
 
 // tarball returns a .tar.gz.
 func tarball(files []file, at time.Time) ([]byte, error) {
-	text, err := plainTar(files, at, nil)
+	text, err := plainTar(files, at)
 	if err != nil {
 		return nil, err
 	}

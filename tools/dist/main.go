@@ -63,7 +63,7 @@ func main() {
 func run(ctx context.Context) error {
 	version := flag.String("version", "", "version of the release, such as 1.2.0")
 	out := flag.String("out", "dist", "`directory` for the files; it must be empty or missing")
-	hub := flag.Bool("hub", true, "also build mcphub and its image")
+	hub := flag.Bool("hub", true, "also build mcphub")
 	targets := flag.String("targets", "linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64", "systems")
 
 	var s settings
@@ -90,7 +90,7 @@ func run(ctx context.Context) error {
 		return err
 	}
 
-	for _, step := range []func() error{r.programs, r.npmPackages, r.image, r.manifests, r.checksums} {
+	for _, step := range []func() error{r.programs, r.npmPackages, r.manifests, r.checksums} {
 		if err := step(); err != nil {
 			return err
 		}
