@@ -1,0 +1,115 @@
+image:
+  # Required: the registry and name to which you pushed the image of deploy/Dockerfile.
+  repository: ""
+  # The default is the chart's appVersion. A digest wins over the tag.
+  tag: ""
+  digest: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# Required: the public URL. The Ingress takes its host and path from it.
+baseUrl: ""
+
+# Required: a Secret with the URL of PostgreSQL.
+database:
+  existingSecret: ""
+  key: MCPHUB_DATABASE
+
+# Required: s3://BUCKET?region=REGION, or file:///DIR on a shared volume in extraVolumes.
+blobs: ""
+
+# Further settings of the hub by their names, such as `signup: open` or `trusted-proxies: [10.42.0.0/16]`.
+settings: {}
+
+# Secrets whose keys become environment variables, such as MCPHUB_CACHE, MCPHUB_SMTP_URL, or AWS_SECRET_ACCESS_KEY.
+existingSecrets: []
+
+# These apply to all pods.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# How long a pod keeps answering after it is told to stop, while load balancers remove it.
+shutdownDelaySeconds: 10
+
+web:
+  replicas: 2
+  resources:
+    requests: {cpu: 250m, memory: 512Mi}
+    limits: {memory: 1Gi}
+  # The limit for each of /data and /tmp, which hold search indexes and unfinished uploads.
+  diskSize: 10Gi
+  autoscaling: {enabled: false, minReplicas: 2, maxReplicas: 10, cpuPercent: 70}
+  disruptionBudget: {enabled: true, maxUnavailable: 1}
+  settings: {}
+  podAnnotations: {}
+  podLabels: {}
+  priorityClassName: ""
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+
+worker:
+  replicas: 1
+  # How workers get the user namespaces in which scans run servers:
+  #   userNamespace  needs Kubernetes 1.33, containerd 2 or CRI-O, and Linux 6.3
+  #   privileged     for older clusters; the process still runs without root and without capabilities
+  #   none           meets the Pod Security Standard "restricted"; scans report that they could not run the server
+  sandbox: userNamespace
+  # For userNamespace: the path of deploy/seccomp.json below the kubelet's seccomp directory. Without it, the pod has
+  # no seccomp filter. Servers in the sandbox always have one.
+  seccompProfile: ""
+  resources:
+    requests: {cpu: 500m, memory: 1Gi}
+    limits: {memory: 3Gi}
+  # Scans unpack container images of up to 4 GiB.
+  diskSize: 20Gi
+  autoscaling: {enabled: false, minReplicas: 1, maxReplicas: 5, cpuPercent: 80}
+  disruptionBudget: {enabled: true, maxUnavailable: 1}
+  settings: {}
+  podAnnotations: {}
+  podLabels: {}
+  priorityClassName: ""
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+
+# A job updates the schema before each install and upgrade. Without it, the first new pod does.
+migration:
+  enabled: true
+  timeoutSeconds: 1800
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+    limits: {memory: 512Mi}
+
+serviceAccount:
+  create: true
+  name: ""
+  # For example, the role that may use the bucket.
+  annotations: {}
+
+service:
+  type: ClusterIP
+  port: 80
+  annotations: {}
+
+ingress:
+  enabled: false
+  className: ""
+  annotations: {}
+  # A Secret with the certificate.
+  tlsSecret: ""
+
+networkPolicy:
+  enabled: true
+  # The peers that may connect to the hub and to its metrics. An empty list allows all.
+  webFrom: []
+  metricsFrom: []
+  # With true, pods reach only DNS, public addresses, and what the rules in egress allow, such as your database.
+  restrictEgress: false
+  egress: []
+
+# For the Prometheus Operator.
+podMonitor:
+  enabled: false
+  labels: {}
