@@ -1,0 +1,18 @@
+name: Set up
+description: Installs Go and what the tests need to install their programs.
+
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-go@v6
+      with:
+        go-version-file: go.mod
+    - uses: actions/setup-node@v6
+      with:
+        node-version: 24
+    - if: runner.os == 'Linux'
+      uses: mamba-org/setup-micromamba@v2
+    - name: Allow user namespaces, which Ubuntu limits to programs with an AppArmor profile
+      if: runner.os == 'Linux'
+      shell: bash
+      run: '[ ! -e /proc/sys/kernel/apparmor_restrict_unprivileged_userns ] || sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0'
