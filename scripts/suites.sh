@@ -2,20 +2,21 @@
 # The suites that need a heavy outside program. `make test` leaves them out, `make test-NAME` runs one, and .ci/run runs
 # those whose paths changed recently.
 
-suites="browser containers api-clients registries scanners templates failover opensearch weaviate influxdb otlp operation redis windows cdn regions"
+suites="browser containers api-clients registries scanners templates failover opensearch weaviate influxdb otlp operation redis windows cdn regions deploy-files"
 
 # These take too long for .ci/run. `make test-all` includes them.
-manual_suites=""
+manual_suites="compose kubernetes cloud pipelines"
 
 # suite NAME sets these variables:
 #
 #   tests      a regular expression for the names of its tests, in whichever package they are
 #   packages   directories whose tests all belong to it
+#   script     a program that tests something other than Go
 #   services   what scripts/services.sh starts for it
 #   covers     the paths whose changes make CI run it, besides the files with its tests
 #   budget     its seconds on two cores with warm caches
 suite() {
-	tests='' packages='' services='' budget=240
+	tests='' packages='' script='' services='' budget=240
 
 	case $1 in
 	browser)
@@ -107,6 +108,15 @@ suite() {
 		services='postgres engines wine'
 		covers='cmd/mcpm internal/lib internal/format internal/engine internal/mcpm e2e/testdata/windows e2e/testdata/winapp scripts/wine.sh scripts/wine-skips.txt'
 		budget=300
+		;;
+	deploy-files)
+		script=deploy/test/files.sh
+		covers='deploy .github action.yml'
+		budget=60
+		;;
+	compose | kubernetes | cloud | pipelines)
+		script=deploy/test/$1.sh
+		budget=1800
 		;;
 	*)
 		echo "unknown suite $1; there are: $suites" >&2

@@ -94,6 +94,10 @@ run_suite() {
 		run "suite $name: packages" "$budget" "$@" $(printf './%s\n' $packages) || status=$?
 	fi
 
+	if [ "$status" = 0 ] && [ -n "$script" ]; then
+		step "suite $name" "$budget" "$script" || status=$?
+	fi
+
 	if [ "$status" = 0 ] && [ "$name" = windows ]; then
 		run_in_wine "$@" || status=$?
 	fi

@@ -1,0 +1,53 @@
+#!/usr/bin/env bash
+# Checks the deployment files with the linters of their formats. Nothing is started.
+set -euo pipefail
+# shellcheck source=deploy/test/tools.sh
+. "$(dirname "$0")/tools.sh"
+cd "$root"
+
+need_actionlint
+need_compose
+need_helm
+need_tofu
+debian_tools systemd-analyze:systemd
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+actionlint .github/workflows/*.yml deploy/test/action.yml
+passed actionlint
+
+tofu fmt -check -diff -recursive deploy
+tflint --chdir deploy/terraform --recursive
+passed "tofu fmt and tflint"
+
+export POSTGRES_PASSWORD=a VALKEY_PASSWORD=b S3_PASSWORD=c WEAVIATE_PASSWORD=d
+docker-compose --file deploy/compose/compose.yaml config --quiet
+docker-compose --file deploy/compose/full.yaml --file deploy/compose/engines.yaml config --quiet
+passed Compose
+
+# The program need not be installed, and any output is a mistake, such as an unknown option.
+sed 's|/usr/local/bin/mcphub|/bin/true|' deploy/systemd/mcphub.service >"$work/mcphub.service"
+output=$(systemd-analyze verify "$work/mcphub.service" 2>&1) || fail "$output"
+[[ $output != *mcphub* ]] || fail "$output"
+passed systemd
+
+chart=(deploy/helm/mcphub --values deploy/helm/example.yaml)
+helm lint --strict --quiet "${chart[@]}"
+helm lint --strict --quiet "${chart[@]}" --set worker.sandbox=privileged,podMonitor.enabled=true,networkPolicy.restrictEgress=true \
+	--set migration.enabled=false,serviceAccount.create=false,worker.nodeSelector.pool=scans,web.nodeSelector.pool=web
+
+# expect_chart VALUES TEXT checks the manifests, or the error, for further values.
+expect_chart() {
+	local output
+	output=$(helm template hub "${chart[@]}" --set "$1" 2>&1) || true
+	[[ $output == *"$2"* ]] || fail "with $1, the chart lacks '$2': $output"
+}
+
+expect_chart baseUrl=https://acme.example:8443/hub 'path: "/v2"'
+expect_chart baseUrl=https://acme.example:8443/hub 'host: "acme.example"'
+expect_chart web.replica=3 "'replica' not allowed"
+expect_chart worker.sandbox=off "must be one of"
+expect_chart blobs=mem:// "does not match pattern"
+expect_chart settings.role=all "settings.role is set by the chart"
+passed Helm
