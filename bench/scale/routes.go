@@ -26,11 +26,11 @@ var variants = []string{
 	"/api/v1/capabilities?prefix=tool_1", "/api/v1/search?q=VERB+WORD+data&facets=all", "/api/v1/search?q=WORD&sort=installs", "/api/v1/suggest?q=WORD",
 	"/search?q=VERB+my+WORD", "/servers?sort=updated", "/servers?sort=name&page=40", "/capabilities?prefix=tool_1", "/sitemaps/3.xml",
 	"/v0.1/servers?version=latest", "/v0.1/servers?version=latest&search=WORD", "/v0.1/servers?version=latest&search=VERB+WORD+data",
-	"/v0.1/servers?search=owner7x000", "/v0.1/servers?version=1.2.3", "/v0.1/servers?updated_since=2026-01-01T00:00:00Z", "/admin/people",
-	"/admin/people?q=user999", "/admin/namespaces?q=user999", "/admin/audit?action=token.revoked", "/admin/audit?actor=olivia",
+	"/v0.1/servers?search=owner7x000", "/v0.1/servers?version=1.2.3", "/v0.1/servers?updated_since=2026-01-01T00:00:00Z",
+	"/admin?q=user999", "/admin/namespaces?q=user999", "/admin/audit?action=token.revoked", "/admin/audit?actor=olivia",
 }
 
-var tabs = strings.Fields("tools configuration security versions changes dependencies activity metrics")
+var tabs = strings.Fields("capabilities documentation security versions changes dependencies activity metrics")
 
 // routes returns what can be read, with placeholders.
 func routes() ([]string, error) {
@@ -61,8 +61,8 @@ func request(ctx context.Context, route, server, version string) *http.Request {
 	route = strings.NewReplacer(
 		":id", url.PathEscape(server), ":serverName", url.PathEscape(server), "$SERVER", server, "@acme/open", "@acme/db", "{scope}", scope, "{name}", name,
 		":version", version, "{version}", version, "{org}", "acme", ":org", "acme", ":namespace", "acme", "{repository}", "acme/db", "{$}", "",
-		"{tab}", "tools", "{type}", "tool", "{name...}", "tool_1", "{month}", time.Now().Format("2006-01"), "{page}", "install", ":host", "cursor",
-		"{host}", "cursor", "{use}", "databases", "{kind}", "version.svg", "{feed}", "changes.atom", "{part}", "1.xml", "{operation}", "listServers",
+		"{tab}", "capabilities", "{type}", "tool", "{name...}", "tool_1", "{month}", time.Now().Format("2006-01"), "{page}", "install", ":host", "cursor",
+		"{host}", "cursor", "{use}", "data", "{kind}", "version.svg", "{feed}", "changes.atom", "{part}", "1.xml", "{operation}", "listServers",
 		"{ref}", url.PathEscape(server), "zebra", pick(synthetic.Subjects), "WORD", pick(synthetic.Subjects), "VERB", pick(synthetic.Verbs),
 	).Replace(route)
 
@@ -141,7 +141,7 @@ func measure(ctx context.Context, h *app.Hub, roles []role, o options) error {
 
 			if times := timeRoute(ctx, h, route, header, o, rows); len(times) > 0 {
 				slices.Sort(times)
-				results = append(results, result{route, r.name, times[len(times)/2], times[(len(times)-1)*95/100]})
+				results = append(results, result{route, r.name, times[(len(times)-1)/2], times[(len(times)*95-1)/100]})
 			}
 		}
 

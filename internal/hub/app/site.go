@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"runtime"
 
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/playground"
 	"github.com/mcphub/mcphub/internal/hub/web"
 	"github.com/mcphub/mcphub/internal/hub/web/admin"
@@ -52,6 +53,10 @@ func (h *Hub) newSite(ctx context.Context, openAPI func() ([]byte, error)) (http
 	play, err := h.openPlayground(ctx)
 	if err != nil {
 		return nil, err
+	}
+
+	if c.Role != "worker" {
+		h.Jobs.AddTask(jobs.Task{Name: "catalog-preload", Run: h.Registry.Preload, OnWeb: true, Quiet: true})
 	}
 
 	site := web.Config{

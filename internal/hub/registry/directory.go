@@ -3,7 +3,6 @@ package registry
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -13,78 +12,6 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
-
-// Category is a group of servers with the same purpose. Since publishers use different words for categories and
-// keywords, each category lists all words that match it.
-type Category struct {
-	Slug    string
-	Label   string
-	Icon    string
-	Servers int
-	words   []string
-}
-
-// categories are all categories. Their words are in the form that fold returns.
-var categories = []Category{
-	{Slug: "data", Label: "Databases", Icon: "database",
-		words: []string{"database", "databases", "data", "sql", "postgres", "postgresql", "mysql", "sqlite", "mongodb", "redis", "bigquery",
-			"snowflake", "vectordatabase"}},
-	{Slug: "development", Label: "Developer tools", Icon: "code",
-		words: []string{"development", "developertools", "devtools", "developer", "code", "git", "github", "gitlab", "testing", "debugging",
-			"versioncontrol", "softwaredevelopment"}},
-	{Slug: "devops", Label: "Cloud and DevOps", Icon: "server",
-		words: []string{"devops", "cloud", "aws", "azure", "gcp", "kubernetes", "docker", "terraform", "infrastructure", "systemtools", "iac"}},
-	{Slug: "productivity", Label: "Productivity", Icon: "list",
-		words: []string{"productivity", "calendar", "tasks", "taskmanagement", "projectmanagement", "notes", "officetools", "professionalapps",
-			"notion", "jira"}},
-	{Slug: "web", Label: "Web and browsers", Icon: "globe",
-		words: []string{"web", "webservices", "browser", "browserautomation", "scraping", "webscraping", "crawler", "websearch", "fetch"}},
-	{Slug: "search", Label: "Search", Icon: "search", words: []string{"search", "searchengine", "retrieval", "rag"}},
-	{Slug: "knowledge", Label: "Documents", Icon: "book-open",
-		words: []string{"knowledge", "knowledgebase", "documentation", "docs", "documents", "markdown", "pdf", "research", "academic", "memory"}},
-	{Slug: "communication", Label: "Communication", Icon: "mail",
-		words: []string{"communication", "messaging", "mail", "email", "chat", "slack", "discord", "telegram", "social", "socialmedia"}},
-	{Slug: "files", Label: "Files and storage", Icon: "folder", words: []string{"files", "filesystem", "storage", "filemanagement", "cloudstorage", "s3"}},
-	{Slug: "ai", Label: "AI and models", Icon: "bot", words: []string{"ai", "aiml", "aisystems", "llm", "machinelearning", "ml", "agents",
-		"aiagents", "embeddings"}},
-	{Slug: "analytics", Label: "Analytics", Icon: "chart-line",
-		words: []string{"analytics", "dataanalytics", "datavisualization", "visualization", "charts", "businessintelligence", "statistics"}},
-	{Slug: "monitoring", Label: "Monitoring", Icon: "activity",
-		words: []string{"monitoring", "observability", "logging", "logs", "metrics", "tracing", "alerting"}},
-	{Slug: "security", Label: "Security", Icon: "lock",
-		words: []string{"security", "vulnerability", "vulnerabilities", "secrets", "pentesting", "compliance", "authentication"}},
-	{Slug: "finance", Label: "Finance", Icon: "wallet",
-		words: []string{"finance", "payments", "crypto", "cryptocurrency", "blockchain", "stocks", "trading", "accounting", "costmanagement"}},
-	{Slug: "commerce", Label: "Business", Icon: "shopping-cart", words: []string{"business", "commerce", "ecommerce", "crm", "marketing", "sales", "seo"}},
-	{Slug: "media", Label: "Media and design", Icon: "image",
-		words: []string{"media", "mediacreation", "image", "images", "video", "audio", "music", "design", "figma", "imagegeneration"}},
-	{Slug: "places", Label: "Maps and travel", Icon: "compass",
-		words: []string{"travel", "maps", "location", "geolocation", "weather", "geospatial", "transport"}},
-	{Slug: "home", Label: "Smart home", Icon: "house", words: []string{"iot", "smarthome", "homeautomation", "homeassistant", "hardware", "robotics"}},
-}
-
-// fold normalizes spellings: "Dev Tools", "dev-tools" and "devtools" become equal.
-func fold(word string) string {
-	return strings.Map(func(r rune) rune {
-		if r == ' ' || r == '-' || r == '_' || r == '&' || r == '/' {
-			return -1
-		}
-
-		return r
-	}, strings.ToLower(word))
-}
-
-// CategoryLabel returns the name of the category that a keyword or category of a server belongs to, or "".
-func CategoryLabel(word string) string {
-	word = fold(word)
-	for _, c := range categories {
-		if slices.Contains(c.words, word) {
-			return c.Label
-		}
-	}
-
-	return ""
-}
 
 // listing is the directory's data about a server.
 type listing struct {
@@ -97,35 +24,54 @@ type listing struct {
 	updated     time.Time
 	categories  []int // categories has indexes into the list of all categories.
 	own         bool  // own reports whether the server was published on this hub, so that it may have dependencies.
-	dependsOn   []string
+	replaced    bool
 }
 
 // Directory is an overview of the catalog: the servers of each category, new servers, and dependents. It is kept in
 // memory, updated when it is read, and can be rebuilt at any time.
 type Directory struct {
-	s          *Service
-	mu         sync.Mutex
-	byID       map[string]*listing
-	newer      time.Time // The directory includes all changes up to newer.
-	local      uint64
-	seen       int64
-	built      time.Time
-	took       time.Duration
-	categories map[string]int
-	newest     []*listing
-	best       []*listing
-	restricted bool    // restricted reports whether some servers are not public.
-	public     outline // public is what everyone sees.
-	stale      map[string]bool
+	s                    *Service
+	mu                   sync.Mutex
+	byID                 map[string]*listing
+	newer                time.Time // The directory includes all changes up to newer.
+	stamp                uint64
+	seen                 int64
+	built                time.Time
+	categories           map[string]int
+	newest, best, byName order
+	restricted           bool    // restricted reports whether some servers are not public.
+	public               outline // public is what everyone sees.
+	stale                map[string]bool
+	dependsOn            map[string][]string // dependsOn has the claims of the dependencies of servers, by ID.
 
 	withdrawn []Withdrawal // The oldest withdrawal comes first.
 	tail      jobs.Tail
 }
 
+// order keeps the listings sorted.
+type order struct {
+	list    []*listing
+	compare func(a, b *listing) int
+}
+
+// update removes the listings that were replaced, and merges new ones in. Sorting all again would take too long for a request.
+func (o *order) update(added []*listing) {
+	slices.SortFunc(added, o.compare)
+
+	kept, merged := slices.DeleteFunc(o.list, func(l *listing) bool { return l.replaced }), make([]*listing, 0, len(o.list)+len(added))
+
+	for _, l := range added {
+		i, _ := slices.BinarySearchFunc(kept, l, o.compare)
+		merged, kept = append(append(merged, kept[:i]...), l), kept[i:]
+	}
+
+	o.list = append(merged, kept...)
+}
+
 // outline is the part of a Directory that a viewer sees.
 type outline struct {
 	Overview
-	lists [][]string // lists has the IDs of each category, the best first.
+	lists [][]*listing // lists has the servers of each category, the best first.
 }
 
 // Overview has the figures of a Directory.
@@ -138,7 +84,13 @@ type Overview struct {
 
 // NewDirectory returns an empty directory.
 func NewDirectory(s *Service) *Directory {
-	d := &Directory{s: s, byID: map[string]*listing{}, categories: map[string]int{}, stale: map[string]bool{}}
+	d := &Directory{s: s, byID: map[string]*listing{}, categories: map[string]int{}, stale: map[string]bool{}, dependsOn: map[string][]string{}}
+	d.newest.compare = func(a, b *listing) int { return cmp.Or(b.created.Compare(a.created), cmp.Compare(a.name, b.name)) }
+	d.best.compare = func(a, b *listing) int {
+		return cmp.Or(cmp.Compare(b.installs, a.installs), cmp.Compare(b.score, a.score), cmp.Compare(a.name, b.name))
+	}
+	d.byName.compare = func(a, b *listing) int { return cmp.Compare(a.name, b.name) }
+
 	for i, u := range categories {
 		for _, w := range u.words {
 			d.categories[w] = i
@@ -148,62 +100,63 @@ func NewDirectory(s *Service) *Directory {
 	return d
 }
 
-// cheap is the maximum duration of a refresh that can run at any time.
-const cheap = 50 * time.Millisecond
+// outlineAge is how long the outline is used if no server changes. Its counts of a large catalog arrive later than the change.
+const outlineAge = 30 * time.Second
 
-// refresh reads the changes since the last refresh. Slow refreshes take at most a tenth of the time.
+// refresh reads the changes since the last refresh.
 func (d *Directory) refresh(ctx context.Context) error {
-	local, seen := d.s.Generation()
+	stamp, seen := d.s.Generation()
 
-	begun := time.Now()
-	if !d.built.IsZero() && ((local == d.local && seen == d.seen) || (d.took > cheap && begun.Sub(d.built) < 10*d.took)) {
+	old := d.s.now().Sub(d.built) > outlineAge
+	if !old && stamp == d.stamp && seen == d.seen {
 		return nil
 	}
 
-	q := core.ServerQuery{Sort: core.SortUpdated, Limit: 100}
-
-	newest := d.newer
-	for {
-		rows, err := d.s.store.List(core.SeeingAll(ctx), q)
-		if err != nil {
-			return err
-		}
-
-		known := false
-		for _, srv := range rows {
-			if known = !srv.UpdatedAt.After(d.newer); known {
-				break
-			}
-
-			d.put(srv)
-
-			if srv.UpdatedAt.After(newest) {
-				newest = srv.UpdatedAt
-			}
-		}
-
-		if known || len(rows) < q.Limit {
-			break
-		}
-
-		last := rows[len(rows)-1]
-		q.After = &core.ServerAfter{Name: last.Name, Time: last.UpdatedAt}
-	}
-
-	d.sort()
-
-	public, err := d.outline(core.SeeingPublic(ctx))
+	added, err := d.changed(core.SeeingAll(ctx))
 	if err != nil {
 		return err
 	}
 
-	d.newer, d.local, d.seen, d.public = newest, local, seen, public
-	d.built, d.took = begun, time.Since(begun)
+	if len(added) > 0 {
+		d.put(added)
+	}
+
+	if old || d.built.IsZero() || len(d.byID) < alwaysOutlined {
+		public, err := d.outline(core.SeeingPublic(ctx))
+		if err != nil {
+			return err
+		}
+
+		d.public, d.built = public, d.s.now()
+	}
+
+	d.stamp, d.seen = stamp, seen
 
 	return nil
 }
 
-func (d *Directory) put(srv *core.Server) {
+// alwaysOutlined is the number of servers below which every change updates the counts, also that of a server which is no longer listed.
+const alwaysOutlined = 5000
+
+// changed returns the servers that changed since the last refresh, the latest first.
+func (d *Directory) changed(ctx context.Context) (added []*listing, _ error) {
+	for q := (core.ServerQuery{Sort: core.SortUpdated, Limit: 100}); ; {
+		rows, err := d.s.store.List(ctx, q)
+		if err != nil || len(rows) == 0 {
+			return added, err
+		}
+
+		for _, srv := range rows {
+			if !srv.UpdatedAt.After(d.newer) {
+				return added, nil
+			}
+
+			added, q.After = append(added, d.listingOf(srv)), &core.ServerAfter{Name: srv.Name, Time: srv.UpdatedAt}
+		}
+	}
+}
+
+func (d *Directory) listingOf(srv *core.Server) *listing {
 	l := &listing{id: srv.ID, name: srv.Name, restriction: srv.Restriction, score: srv.Described(), installs: srv.Installs, created: srv.CreatedAt,
 		updated: srv.UpdatedAt, own: !srv.Mirrored()}
 	for _, word := range slices.Concat(srv.Categories, srv.Keywords) {
@@ -212,22 +165,29 @@ func (d *Directory) put(srv *core.Server) {
 		}
 	}
 
-	if l.own {
-		d.stale[l.id] = true
-	}
-
-	d.byID[l.id] = l
+	return l
 }
 
-// sort orders the servers by age and by quality.
-func (d *Directory) sort() {
-	d.newest = slices.SortedFunc(maps.Values(d.byID), func(a, b *listing) int {
-		return cmp.Or(b.created.Compare(a.created), cmp.Compare(a.name, b.name))
-	})
-	d.best = slices.SortedFunc(maps.Values(d.byID), func(a, b *listing) int {
-		return cmp.Or(cmp.Compare(b.installs, a.installs), cmp.Compare(b.score, a.score), cmp.Compare(a.name, b.name))
-	})
-	d.restricted = slices.ContainsFunc(d.best, func(l *listing) bool { return l.restriction != "" })
+func (d *Directory) put(added []*listing) {
+	d.newer, d.built = added[0].updated, time.Time{}
+
+	for _, l := range added {
+		if before := d.byID[l.id]; before != nil {
+			before.replaced = true
+		}
+
+		if l.own {
+			d.stale[l.id] = true
+		}
+
+		d.byID[l.id] = l
+	}
+
+	for _, o := range []*order{&d.newest, &d.best, &d.byName} {
+		o.update(added)
+	}
+
+	d.restricted = slices.ContainsFunc(d.byName.list, func(l *listing) bool { return l.restriction != "" })
 }
 
 func (l *listing) seenBy(v core.Viewer) bool { return v.Sees(l.name, l.restriction) }
@@ -240,26 +200,29 @@ func (d *Directory) outline(ctx context.Context) (o outline, err error) {
 
 	viewer, now := core.ViewerOf(ctx), d.s.now()
 
-	for _, l := range d.newest {
+	for _, l := range d.newest.list {
 		if !l.seenBy(viewer) {
 			continue
 		}
 
-		if now.Sub(l.created) < 7*24*time.Hour {
+		isNew := now.Sub(l.created) < 7*24*time.Hour
+		if isNew {
 			o.NewThisWeek++
 		}
 
 		if len(o.Newest) < 50 {
 			o.Newest = append(o.Newest, l.id)
+		} else if !isNew {
+			break
 		}
 	}
 
-	o.lists = make([][]string, len(categories))
+	o.lists = make([][]*listing, len(categories))
 
-	for _, l := range d.best {
+	for _, l := range d.best.list {
 		for _, i := range l.categories {
 			if l.seenBy(viewer) {
-				o.lists[i] = append(o.lists[i], l.id)
+				o.lists[i] = append(o.lists[i], l)
 			}
 		}
 	}
@@ -306,10 +269,14 @@ func (d *Directory) InCategory(ctx context.Context, slug string, limit int) (Cat
 		return Category{}, nil, err
 	}
 
-	u, ids := categories[i], o.lists[i]
-	u.Servers = len(ids)
+	u, ids := categories[i], []string{}
+	u.Servers = len(o.lists[i]) // It also counts those beyond the limit.
 
-	return u, append([]string{}, ids[:min(limit, len(ids))]...), nil // The field Servers counts the others.
+	for _, l := range o.lists[i][:min(limit, u.Servers)] {
+		ids = append(ids, l.id)
+	}
+
+	return u, ids, nil
 }
 
 // Named is the name of a server and the time of its last change.
@@ -318,25 +285,30 @@ type Named struct {
 	Updated time.Time
 }
 
-// Names returns the names of all servers, sorted.
-func (d *Directory) Names(ctx context.Context) ([]Named, error) {
+// Names returns a part of the sorted names of all servers, and their number.
+func (d *Directory) Names(ctx context.Context, offset, limit int) (names []Named, total int, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
 	if err := d.refresh(ctx); err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 
-	out := make([]Named, 0, len(d.byID))
-	for _, l := range d.byID {
-		if l.seenBy(core.ViewerOf(ctx)) {
-			out = append(out, Named{l.name, l.updated})
+	viewer := core.ViewerOf(ctx)
+
+	for _, l := range d.byName.list {
+		if d.restricted && !l.seenBy(viewer) {
+			continue
 		}
+
+		if total >= offset && len(names) < limit {
+			names = append(names, Named{l.name, l.updated})
+		}
+
+		total++
 	}
 
-	slices.SortFunc(out, func(a, b Named) int { return strings.Compare(string(a.Name), string(b.Name)) })
-
-	return out, nil
+	return names, total, nil
 }
 
 // readAtOnce is the maximum number of manifests that one call of Dependents reads.
@@ -366,6 +338,7 @@ func (d *Directory) Dependents(ctx context.Context, name core.Name) (names []cor
 		}
 
 		delete(d.stale, id)
+		delete(d.dependsOn, id)
 
 		if err != nil {
 			continue
@@ -378,12 +351,14 @@ func (d *Directory) Dependents(ctx context.Context, name core.Name) (names []cor
 
 		deps, _ := core.ParseSpecs(m.Dependencies) // Old manifests can have invalid dependencies.
 		for _, on := range deps {
-			d.byID[id].dependsOn = append(d.byID[id].dependsOn, on.Name.Claim())
+			d.dependsOn[id] = append(d.dependsOn[id], on.Name.Claim())
 		}
 	}
 
-	for _, l := range d.byID {
-		if slices.Contains(l.dependsOn, name.Claim()) && l.seenBy(core.ViewerOf(ctx)) {
+	claim := name.Claim()
+
+	for id, claims := range d.dependsOn {
+		if l := d.byID[id]; l != nil && slices.Contains(claims, claim) && l.seenBy(core.ViewerOf(ctx)) {
 			names = append(names, l.name)
 		}
 	}

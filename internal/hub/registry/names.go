@@ -1,9 +1,9 @@
 package registry
 
 import (
-	"cmp"
 	"context"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 
@@ -23,28 +23,76 @@ type nameList struct {
 	}
 	mu    sync.Mutex
 	tail  jobs.Tail
-	names []named // names is sorted, and nil before the first search. It is replaced, never changed.
+	names *nameTable // names is nil before the first search. It is replaced, never changed.
 }
 
-// named is the name of a server, and the same in lower case.
-type named struct {
-	name  core.Name
-	lower string
+// nameTable has sorted names in one text, which is searched much faster than each name alone, and has no pointers to collect.
+type nameTable struct {
+	text, lower string  // text has a line for each name, and lower has the same in lower case.
+	starts      []int32 // starts has the position of each line, and the length of the text.
 }
 
-func compareNames(a, b named) int { return cmp.Compare(a.name, b.name) }
+func (t *nameTable) count() int { return len(t.starts) - 1 }
 
-// from returns all names from a name on.
-func (l *nameList) from(ctx context.Context, name core.Name) ([]named, error) {
-	all, err := l.update(ctx)
-	if err != nil {
-		return nil, err
+func (t *nameTable) name(i int) core.Name { return core.Name(t.text[t.starts[i] : t.starts[i+1]-1]) }
+
+// position returns the number of the first name that is not before another.
+func (t *nameTable) position(name core.Name) int {
+	return sort.Search(t.count(), func(i int) bool { return t.name(i) >= name })
+}
+
+// matches returns up to n names from a number on that contain a text in lower case, and the number after them.
+func (t *nameTable) matches(from int, text string, n int) (found []core.Name, next int) {
+	for len(found) < n {
+		at := strings.Index(t.lower[t.starts[from]:], text)
+		if at < 0 {
+			return found, t.count()
+		}
+
+		from, _ = slices.BinarySearch(t.starts, t.starts[from]+int32(at)+1)
+		found = append(found, t.name(from-1))
 	}
 
-	first, _ := slices.BinarySearchFunc(all, named{name: name}, compareNames)
-
-	return all[first:], nil
+	return found, from
 }
+
+// with returns a table that also has some names.
+func (t *nameTable) with(names []core.Name) *nameTable {
+	names = slices.DeleteFunc(names, func(name core.Name) bool {
+		i := t.position(name)
+		return strings.ContainsFunc(string(name), notInNames) || (i < t.count() && t.name(i) == name)
+	})
+	if len(names) == 0 {
+		return t
+	}
+
+	slices.Sort(names)
+
+	var (
+		b      strings.Builder
+		copied int32
+	)
+
+	for _, name := range slices.Compact(names) {
+		end := t.starts[t.position(name)]
+		b.WriteString(t.text[copied:end])
+		b.WriteString(string(name) + "\n")
+
+		copied = end
+	}
+
+	next := &nameTable{text: b.String() + t.text[copied:], starts: make([]int32, 1, len(t.starts)+len(names))}
+	next.lower = strings.ToLower(next.text)
+
+	for line := range strings.Lines(next.text) {
+		next.starts = append(next.starts, next.starts[len(next.starts)-1]+int32(len(line)))
+	}
+
+	return next
+}
+
+// notInNames is true for spaces, and for what is not ASCII and could have another length in lower case.
+func notInNames(r rune) bool { return r <= ' ' || r > '~' }
 
 // scopes returns the namespaces in which an actor has a role, as they are written in the names of servers.
 func (l *nameList) scopes(ctx context.Context, actor core.Actor) ([]string, error) {
@@ -62,33 +110,19 @@ func (l *nameList) scopes(ctx context.Context, actor core.Actor) ([]string, erro
 		granted[strings.ToLower(scope)] = true
 	}
 
-	for i := range all {
-		scope := all[i].name.Scope()
-		if (len(out) == 0 || out[len(out)-1] != scope) && granted[strings.ToLower(scope)] {
-			out = append(out, scope)
+	last := ""
+
+	for i := range all.count() {
+		if scope := all.name(i).Scope(); scope != last && granted[all.lower[all.starts[i]:][:len(scope)]] {
+			out, last = append(out, scope), scope
 		}
 	}
 
 	return out, nil
 }
 
-// firstMatches returns the first n names that contain a text in lower case, and the names after them.
-func firstMatches(all []named, text string, n int) (found []core.Name, rest []named) {
-	for i := range all {
-		if !strings.Contains(all[i].lower, text) {
-			continue
-		}
-
-		if found = append(found, all[i].name); len(found) == n {
-			return found, all[i+1:]
-		}
-	}
-
-	return found, nil
-}
-
 // update adds the servers of new events, and returns all names.
-func (l *nameList) update(ctx context.Context) ([]named, error) {
+func (l *nameList) update(ctx context.Context) (*nameTable, error) {
 	last, err := l.store.LastEvent(ctx)
 	if err != nil {
 		return nil, err
@@ -103,13 +137,12 @@ func (l *nameList) update(ctx context.Context) ([]named, error) {
 			return nil, err
 		}
 
-		l.names, l.tail = []named{}, jobs.Tail{Seq: last, Batch: eventsAtOnce}
-		l.add(names)
+		l.names, l.tail = (&nameTable{starts: []int32{0}}).with(names), jobs.Tail{Seq: last, Batch: eventsAtOnce}
 	}
 
 	if l.tail.Seq < last {
 		err = l.tail.Read(ctx, l.store, func(events []core.Event) error {
-			l.add(namesIn(events))
+			l.names = l.names.with(namesIn(events))
 			return nil
 		})
 	}
@@ -134,45 +167,30 @@ func namesIn(events []core.Event) []core.Name {
 	return out
 }
 
-// add adds the names that are missing.
-func (l *nameList) add(names []core.Name) {
-	var missing []named
-
-	for _, name := range names {
-		n := named{name, strings.ToLower(string(name))}
-		if _, ok := slices.BinarySearchFunc(l.names, n, compareNames); !ok {
-			missing = append(missing, n)
-		}
-	}
-
-	if len(missing) == 0 {
-		return
-	}
-
-	all := slices.Concat(l.names, missing)
-	slices.SortFunc(all, compareNames)
-	l.names = slices.Compact(all)
-}
-
 // maxNames is the maximum number of names in a query of the store.
 const maxNames = 100
 
 // pageOfSearch returns one page of the versions of servers whose name contains q.Search.
 func (s *Service) pageOfSearch(ctx context.Context, q core.CatalogQuery) ([]core.CatalogRow, error) {
-	names, err := s.names.from(ctx, q.AfterName)
+	limit, text := q.Limit, strings.ToLower(q.Search)
+	if strings.ContainsFunc(text, notInNames) {
+		return nil, nil
+	}
+
+	names, err := s.names.update(ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	var out []core.CatalogRow
 
-	limit, text := q.Limit, strings.ToLower(q.Search)
+	next := names.position(q.AfterName)
 	q.Search = ""
 
 	for len(out) < limit { // The loop repeats if some servers are hidden.
 		q.Limit = limit - len(out)
 
-		if q.Names, names = firstMatches(names, text, min(q.Limit, maxNames)); len(q.Names) == 0 {
+		if q.Names, next = names.matches(next, text, min(q.Limit, maxNames)); len(q.Names) == 0 {
 			break
 		}
 

@@ -66,7 +66,7 @@ func TestDirectory(t *testing.T) {
 		t.Errorf("after a change %d are for data", u.Servers)
 	}
 
-	names, err := d.Names(t.Context())
+	names, _, err := d.Names(t.Context(), 0, 1000)
 	if err != nil || len(names) != 3 || names[0].Name != "acme/aa" || names[2].Name != "acme/cc" {
 		t.Errorf("names %v %v", names, err)
 	}
@@ -81,7 +81,7 @@ func TestDirectoryOfMany(t *testing.T) {
 
 	d := registry.NewDirectory(f.Service)
 
-	names, err := d.Names(t.Context())
+	names, _, err := d.Names(t.Context(), 0, 1000)
 	if err != nil || len(names) != 250 {
 		t.Errorf("%d names %v", len(names), err)
 	}

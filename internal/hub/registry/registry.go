@@ -72,6 +72,7 @@ type Service struct {
 	generation generation
 	installs   installCounts
 	names      nameList
+	directory  *Directory
 	popular    popularNames
 }
 
@@ -87,7 +88,7 @@ func New(c Config) *Service {
 	}
 	s.Changed() // A hub that has just started must not use what another one has stored under its first stamp.
 
-	s.names.store = s.store
+	s.names.store, s.directory = s.store, NewDirectory(s)
 	s.stages = s.publishStages()
 
 	return s
@@ -125,6 +126,20 @@ func (s *Service) Notify(ctx context.Context, p core.Permission, target string, 
 			s.log.ErrorContext(ctx, "could not put a notice into inboxes", "target", target, "error", err)
 		}
 	}
+}
+
+// Directory returns the overview of the catalog.
+func (s *Service) Directory() *Directory { return s.directory }
+
+// Preload reads what requests keep in memory, which takes seconds for a large catalog.
+func (s *Service) Preload(ctx context.Context) error {
+	if _, err := s.names.update(ctx); err != nil {
+		return err
+	}
+
+	_, err := s.directory.Overview(core.SeeingPublic(ctx))
+
+	return err
 }
 
 // MaxBundle returns the maximum size of bundles, in bytes.

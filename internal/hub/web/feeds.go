@@ -221,13 +221,13 @@ type mapEntry struct {
 }
 
 func (s feedPages) sitemapIndex(w http.ResponseWriter, r *http.Request) error {
-	names, err := s.directory.Names(r.Context())
+	_, total, err := s.directory.Names(r.Context(), 0, 0)
 	if err != nil {
 		return err
 	}
 
 	idx := mapIndex{Maps: []mapEntry{{Loc: s.BaseURL + "/sitemaps/pages.xml"}}}
-	for i := 0; i*mapSize < len(names); i++ {
+	for i := 0; i*mapSize < total; i++ {
 		idx.Maps = append(idx.Maps, mapEntry{Loc: fmt.Sprintf("%s/sitemaps/%d.xml", s.BaseURL, i+1)})
 	}
 
@@ -254,17 +254,21 @@ func (s feedPages) sitemap(w http.ResponseWriter, r *http.Request) error {
 			m.URLs = append(m.URLs, mapEntry{Loc: s.BaseURL + p})
 		}
 	} else {
-		names, err := s.directory.Names(r.Context())
+		n, err := strconv.ParseUint(part, 10, 16)
+		if err != nil || n == 0 {
+			return s.NotFound(w, r)
+		}
+
+		names, _, err := s.directory.Names(r.Context(), (int(n)-1)*mapSize, mapSize)
 		if err != nil {
 			return err
 		}
 
-		n, err := strconv.Atoi(part)
-		if err != nil || n < 1 || n > len(names)/mapSize+1 || (n-1)*mapSize >= len(names) {
+		if len(names) == 0 {
 			return s.NotFound(w, r)
 		}
 
-		for _, x := range names[(n-1)*mapSize : min(n*mapSize, len(names))] {
+		for _, x := range names {
 			m.URLs = append(m.URLs, mapEntry{Loc: s.BaseURL + ui.ServerPath(x.Name), LastMod: x.Updated.UTC().Format("2006-01-02")})
 		}
 	}

@@ -98,7 +98,7 @@ func New(c Config) http.Handler {
 		c.Now = time.Now
 	}
 
-	s := &site{Config: c, directory: registry.NewDirectory(c.Registry), manual: sync.OnceValue(func() *manual { return newManual(c.Prefix) })}
+	s := &site{Config: c, directory: c.Registry.Directory(), manual: sync.OnceValue(func() *manual { return newManual(c.Prefix) })}
 	s.Site = &view.Site{Config: view.Config{
 		Registry: c.Registry, Search: c.Search, Auth: c.Auth, Cache: c.Cache, Limiter: c.Limiter, Rendering: c.Rendering, Client: c.Client,
 		BaseURL: c.BaseURL, Prefix: c.Prefix, Log: c.Log, Now: c.Now, Usage: c.Usage,

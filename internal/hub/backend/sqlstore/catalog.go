@@ -210,8 +210,7 @@ type capabilityRow struct {
 	ServerID string `bun:"server_id,pk"`
 }
 
-// CountCapabilities implements core.Capabilities.
-func (s *Store) CountCapabilities(ctx context.Context, q core.CapabilityQuery) ([]core.CapabilityCount, error) {
+func (s *Store) countCapabilities(ctx context.Context, q core.CapabilityQuery) ([]core.CapabilityCount, error) {
 	if q.Limit < 1 || !engine.Storable(string(q.Type), q.Prefix) {
 		return nil, nil
 	}

@@ -351,9 +351,10 @@ func (s *Store) SetTags(ctx context.Context, serverID string, set map[string]str
 	})
 }
 
-// CountServers implements core.Servers.
-func (s *Store) CountServers(ctx context.Context) (servers, versions int64, err error) {
+// countServers counts what the viewer can see among the names that a condition selects.
+func (s *Store) countServers(ctx context.Context, among string) (servers, versions int64, err error) {
 	cond, args := seen(ctx, "name", "name")
+	cond = among + " AND " + cond
 
 	rows, err := s.db.Query(ctx, "SELECT (SELECT count(*) FROM servers WHERE latest_id <> '' AND latest_state <> ? AND "+cond+
 		"), (SELECT count(*) FROM versions WHERE shown >= 1 AND "+cond+")", slices.Concat([]any{string(core.Unpublished)}, args, args)...)

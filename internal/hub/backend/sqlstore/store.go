@@ -27,8 +27,9 @@ type Options struct {
 
 // Store stores all records of a hub. It is safe for concurrent use, also by several processes.
 type Store struct {
-	db  *engine.DB
-	now func() time.Time
+	db      *engine.DB
+	now     func() time.Time
+	tallies tallies
 }
 
 var (

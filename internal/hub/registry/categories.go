@@ -1,0 +1,78 @@
+package registry
+
+import (
+	"slices"
+	"strings"
+)
+
+// Category is a group of servers with the same purpose. Since publishers use different words for categories and
+// keywords, each category lists all words that match it.
+type Category struct {
+	Slug    string
+	Label   string
+	Icon    string
+	Servers int
+	words   []string
+}
+
+// categories are all categories. Their words are in the form that fold returns.
+var categories = []Category{
+	{Slug: "data", Label: "Databases", Icon: "database",
+		words: []string{"database", "databases", "data", "sql", "postgres", "postgresql", "mysql", "sqlite", "mongodb", "redis", "bigquery",
+			"snowflake", "vectordatabase"}},
+	{Slug: "development", Label: "Developer tools", Icon: "code",
+		words: []string{"development", "developertools", "devtools", "developer", "code", "git", "github", "gitlab", "testing", "debugging",
+			"versioncontrol", "softwaredevelopment"}},
+	{Slug: "devops", Label: "Cloud and DevOps", Icon: "server",
+		words: []string{"devops", "cloud", "aws", "azure", "gcp", "kubernetes", "docker", "terraform", "infrastructure", "systemtools", "iac"}},
+	{Slug: "productivity", Label: "Productivity", Icon: "list",
+		words: []string{"productivity", "calendar", "tasks", "taskmanagement", "projectmanagement", "notes", "officetools", "professionalapps",
+			"notion", "jira"}},
+	{Slug: "web", Label: "Web and browsers", Icon: "globe",
+		words: []string{"web", "webservices", "browser", "browserautomation", "scraping", "webscraping", "crawler", "websearch", "fetch"}},
+	{Slug: "search", Label: "Search", Icon: "search", words: []string{"search", "searchengine", "retrieval", "rag"}},
+	{Slug: "knowledge", Label: "Documents", Icon: "book-open",
+		words: []string{"knowledge", "knowledgebase", "documentation", "docs", "documents", "markdown", "pdf", "research", "academic", "memory"}},
+	{Slug: "communication", Label: "Communication", Icon: "mail",
+		words: []string{"communication", "messaging", "mail", "email", "chat", "slack", "discord", "telegram", "social", "socialmedia"}},
+	{Slug: "files", Label: "Files and storage", Icon: "folder", words: []string{"files", "filesystem", "storage", "filemanagement", "cloudstorage", "s3"}},
+	{Slug: "ai", Label: "AI and models", Icon: "bot", words: []string{"ai", "aiml", "aisystems", "llm", "machinelearning", "ml", "agents",
+		"aiagents", "embeddings"}},
+	{Slug: "analytics", Label: "Analytics", Icon: "chart-line",
+		words: []string{"analytics", "dataanalytics", "datavisualization", "visualization", "charts", "businessintelligence", "statistics"}},
+	{Slug: "monitoring", Label: "Monitoring", Icon: "activity",
+		words: []string{"monitoring", "observability", "logging", "logs", "metrics", "tracing", "alerting"}},
+	{Slug: "security", Label: "Security", Icon: "lock",
+		words: []string{"security", "vulnerability", "vulnerabilities", "secrets", "pentesting", "compliance", "authentication"}},
+	{Slug: "finance", Label: "Finance", Icon: "wallet",
+		words: []string{"finance", "payments", "crypto", "cryptocurrency", "blockchain", "stocks", "trading", "accounting", "costmanagement"}},
+	{Slug: "commerce", Label: "Business", Icon: "shopping-cart", words: []string{"business", "commerce", "ecommerce", "crm", "marketing", "sales", "seo"}},
+	{Slug: "media", Label: "Media and design", Icon: "image",
+		words: []string{"media", "mediacreation", "image", "images", "video", "audio", "music", "design", "figma", "imagegeneration"}},
+	{Slug: "places", Label: "Maps and travel", Icon: "compass",
+		words: []string{"travel", "maps", "location", "geolocation", "weather", "geospatial", "transport"}},
+	{Slug: "home", Label: "Smart home", Icon: "house", words: []string{"iot", "smarthome", "homeautomation", "homeassistant", "hardware", "robotics"}},
+}
+
+// fold normalizes spellings: "Dev Tools", "dev-tools" and "devtools" become equal.
+func fold(word string) string {
+	return strings.Map(func(r rune) rune {
+		if r == ' ' || r == '-' || r == '_' || r == '&' || r == '/' {
+			return -1
+		}
+
+		return r
+	}, strings.ToLower(word))
+}
+
+// CategoryLabel returns the name of the category that a keyword or category of a server belongs to, or "".
+func CategoryLabel(word string) string {
+	word = fold(word)
+	for _, c := range categories {
+		if slices.Contains(c.words, word) {
+			return c.Label
+		}
+	}
+
+	return ""
+}
