@@ -115,7 +115,7 @@ func observe(ctx context.Context, p *prepare.Preparer, s *prepare.Subject, t *fi
 
 	switch found := o.findings(); {
 	case errors.Is(err, sandbox.ErrUnsupported):
-		return found, findings.Skip("this machine has no sandbox; mcpm doctor shows why")
+		return found, findings.Skip("the machine of the scan has no sandbox, which needs Linux with user namespaces")
 	case err != nil && o.first == nil: // What it tried until then still counts.
 		return found, findings.Skip("it did not start without real settings and a network")
 	case !o.finished:
