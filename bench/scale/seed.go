@@ -27,6 +27,7 @@ var additions = []string{
 	`INSERT INTO namespaces (scope, account_id, claimed_by, created_at) SELECT name, id, 'account', created_at FROM accounts`,
 	`INSERT INTO tokens (id, account_id, kind, name, hash, prefix, scopes, family, created_at, expires_at, last_used, used)
 		SELECT id, id, 'api_key', 'ci', id, 'mcph_', '', '', created_at, 0, 0, FALSE FROM accounts`,
+	`INSERT INTO cursors (projector, seq) SELECT 'transparency-log', max(seq) FROM events`, // Signing them all would take most of the run.
 	`VACUUM ANALYZE`,
 	`CREATE SCHEMA seeded`,
 }

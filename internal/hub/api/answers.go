@@ -2,8 +2,8 @@ package api
 
 import (
 	"bytes"
+	"encoding/binary"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
 
@@ -36,8 +36,8 @@ const noStore = "no-store"
 func cacheable(r *http.Request) bool {
 	p := r.URL.Path
 
-	return r.Method == http.MethodGet && len(r.RequestURI) <= maxAnswerURI && r.Header["Authorization"] == nil && r.Header["Mcpm-Command"] == nil &&
-		r.Context().Value(registryURLKey{}) == nil &&
+	return (r.Method == http.MethodGet || r.Method == http.MethodHead) && len(r.RequestURI) <= maxAnswerURI &&
+		r.Header["Authorization"] == nil && r.Header["Mcpm-Command"] == nil && r.Context().Value(registryURLKey{}) == nil &&
 		(strings.HasPrefix(p, "/v0") || strings.HasPrefix(p, "/api/v1/s") || strings.HasPrefix(p, "/api/v1/ca")) &&
 		!strings.Contains(p, "/bundle/") && !(strings.Contains(p, "/versions/") && isMcpm(r.UserAgent())) // Such a request is counted as a download.
 }
@@ -50,9 +50,13 @@ func (a *answers) key(r *http.Request) string {
 		separator = " gzip "
 	}
 
-	local, seen := a.generation()
+	var generation [16]byte
 
-	return r.RequestURI + separator + strconv.FormatUint(local, 36) + "." + strconv.FormatInt(seen, 36)
+	stamp, seen := a.generation()
+	binary.LittleEndian.PutUint64(generation[:], stamp)
+	binary.LittleEndian.PutUint64(generation[8:], uint64(seen))
+
+	return r.RequestURI + separator + string(generation[:])
 }
 
 // isSearch reports whether the response lists the results of a search.
@@ -90,36 +94,23 @@ type kept struct {
 // thousands of different ones, but few different lists.
 func packed(r *http.Request, rep representation) bool { return isSearch(r) && !rep.gzipped }
 
-func (a *answers) lookup(r *http.Request) (kept, bool) {
+// lookup returns a cached response, whose body may be in scratch.
+func (a *answers) lookup(r *http.Request, scratch *bytes.Buffer) (kept, bool) {
 	b, ok := a.cacheOf(r).Get(r.Context(), a.key(r))
 	if !ok {
 		return kept{}, false
 	}
 
-	etag, rest, ok := bytes.Cut(b, []byte{'\n'})
-	route, body, more := bytes.Cut(rest, []byte{'\n'})
-	etag, gzipped := bytes.CutPrefix(etag, []byte(gzipMark))
+	_, rest, _ := bytes.Cut(b, []byte{'\n'})
+	_, body, ok := bytes.Cut(rest, []byte{'\n'})
+	etag, route, _ := strings.Cut(string(b[:max(len(b)-len(body)-1, 0)]), "\n")
 
-	return kept{representation{etag: string(etag), body: body, gzipped: gzipped}, string(route)}, ok && more
-}
-
-// sendCached sends a cached response, and returns the status.
-func sendCached(w http.ResponseWriter, r *http.Request, k kept) int {
-	if !packed(r, k.representation) {
-		return answer(w, r, k.representation)
+	k := kept{representation{body: body}, route}
+	if k.etag, k.gzipped = strings.CutPrefix(etag, gzipMark); ok && packed(r, k.representation) {
+		k.body, ok = unpack(scratch, body)
 	}
 
-	buf := unpacked.Get().(*[]byte)
-	defer unpacked.Put(buf)
-
-	body, err := unpacker().DecodeAll(k.body, (*buf)[:0])
-	if err != nil {
-		panic("api: answerKept: " + err.Error()) // record compressed the body.
-	}
-
-	*buf = body
-
-	return answer(w, r, representation{etag: k.etag, body: body})
+	return k, ok
 }
 
 // readsJSON reports whether a request reads from the APIs, and not a file, which is streamed.
@@ -139,6 +130,8 @@ func (a *answers) record(c *gin.Context) {
 	key := a.key(c.Request) // The key is read before the handler runs, so that concurrent changes are not missed.
 
 	w := buffer(c)
+	defer giveBack(w.buf)
+
 	if w.status != http.StatusOK || !strings.HasPrefix(w.Header().Get("Content-Type"), "application/json") {
 		c.Writer.WriteHeader(w.status)
 		_, _ = c.Writer.Write(w.buf.Bytes()) // The client has disconnected.
@@ -160,7 +153,7 @@ func (a *answers) record(c *gin.Context) {
 
 // buffer runs the remaining handlers, and returns their response instead of sending it.
 func buffer(c *gin.Context) *recorder {
-	w := &recorder{ResponseWriter: c.Writer, status: http.StatusOK}
+	w := &recorder{ResponseWriter: c.Writer, buf: borrow(), status: http.StatusOK}
 	defer func() { c.Writer = w.ResponseWriter }() // This also runs after a panic, so that the client gets the error.
 
 	c.Writer = w
@@ -172,7 +165,10 @@ func buffer(c *gin.Context) *recorder {
 func (a *answers) store(c *gin.Context, key string, rep representation) {
 	body := rep.body
 	if packed(c.Request, rep) {
-		body = packer().EncodeAll(body, nil)
+		scratch := borrow()
+		defer giveBack(scratch)
+
+		body = pack(scratch, body)
 	}
 
 	head := rep.etag + "\n" + c.FullPath() + "\n"
@@ -187,7 +183,7 @@ func (a *answers) store(c *gin.Context, key string, rep representation) {
 // recorder is a gin.ResponseWriter that buffers the response.
 type recorder struct {
 	gin.ResponseWriter
-	buf    bytes.Buffer
+	buf    *bytes.Buffer
 	status int
 }
 

@@ -113,7 +113,7 @@ func New(c Config) (http.Handler, error) {
 	engine.NoMethod(s.noMethod)
 	s.routes(engine)
 
-	return routed{stripPrefix(c.Prefix, c.Redirects.Wrap(s.withViewer(s.withImages(plainRequest(s.withCaching(s.withClient(engine))))))), s, engine}, nil
+	return routed{stripPrefix(c.Prefix, c.Redirects.Wrap(s.withCaching(s.withClient(engine)))), s, engine}, nil
 }
 
 // routes lists all routes of the hub.

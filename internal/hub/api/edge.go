@@ -15,13 +15,17 @@ type EdgeConfig struct {
 }
 
 // withCaching puts the hub's own cache and the policy for shared caches in front of the routes. Without purges, cached responses
-// already have the headers of the policy, and skip it.
+// already have the headers of the policy, and need no viewer, so they skip everything.
 func (s *server) withCaching(routes http.Handler) http.Handler {
-	if s.Caching.Purged {
-		return s.Caching.Wrap(s.serveKept(routes))
+	prepared := func(next http.Handler) http.Handler {
+		return s.withViewer(s.withImages(plainRequest(s.Caching.Wrap(next))))
 	}
 
-	return s.serveKept(s.Caching.Wrap(routes))
+	if s.Caching.Purged {
+		return prepared(s.serveKept(routes))
+	}
+
+	return s.serveKept(prepared(routes))
 }
 
 // AddressOf is ClientOf for the full IP address.

@@ -21,15 +21,18 @@ func (s *server) serveKept(next http.Handler) http.Handler {
 			return
 		}
 
-		start := time.Now()
+		start, scratch := time.Now(), borrow()
 
-		k, ok := s.answers.lookup(r)
+		k, ok := s.answers.lookup(r, scratch)
 		if !ok || !s.admit(w, r) {
+			giveBack(scratch)
 			next.ServeHTTP(w, r)
+
 			return
 		}
 
-		s.observe(k.route, r, sendCached(w, r, k), time.Since(start))
+		s.observe(k.route, r, answer(w, r, k.representation), time.Since(start))
+		giveBack(scratch)
 	})
 }
 

@@ -68,24 +68,36 @@ type rawOut struct {
 	Body         []byte
 }
 
-// newRaw returns a page of the official list. The cursor is empty on the last one.
-func newRaw(rows []core.CatalogRow, next catalogCursor) *rawOut {
+// listOut is a page of the official list, which is written from stored JSON without another copy.
+type listOut struct {
+	ContentType  string `header:"Content-Type" hidden:"true"`
+	CacheControl string `header:"Cache-Control" hidden:"true"`
+	Body         func(huma.Context)
+}
+
+// newList returns a page of the official list. The cursor is empty on the last one.
+func newList(rows []core.CatalogRow, next catalogCursor) *listOut {
 	cursor := ""
 	if next.Name != "" || len(next.Found) > 0 {
 		cursor = encodeCursor(next)
 	}
 
-	return &rawOut{ContentType: "application/json", Body: joinRows(rows, cursor)}
+	return &listOut{ContentType: "application/json", Body: func(c huma.Context) {
+		b := borrow()
+		defer giveBack(b)
+
+		_, _ = c.BodyWriter().Write(joinRows(b, rows, cursor)) // The response is buffered.
+	}}
 }
 
-func (s *server) officialList(ctx context.Context, in *officialListIn) (*rawOut, error) {
+func (s *server) officialList(ctx context.Context, in *officialListIn) (*listOut, error) {
 	q, found, err := catalogQuery(in)
 	if err != nil {
 		return nil, err
 	}
 
 	if !mayList(ctx) {
-		return newRaw(nil, catalogCursor{}), nil
+		return newList(nil, catalogCursor{}), nil
 	}
 
 	if len(found) > 0 {
@@ -108,13 +120,13 @@ func (s *server) officialList(ctx context.Context, in *officialListIn) (*rawOut,
 			last = core.CatalogRow{Name: beforeAllNames}
 		}
 
-		return newRaw(rows, catalogCursor{
+		return newList(rows, catalogCursor{
 			Name: last.Name, Version: last.Version, Search: q.Search, Since: micros(q.UpdatedSince), Only: q.Version, Deleted: q.IncludeDeleted,
 		}), nil
 	}
 
 	if !findsMore(q) {
-		return newRaw(rows, catalogCursor{}), nil
+		return newList(rows, catalogCursor{}), nil
 	}
 
 	found, complete := s.find(ctx, q.Search)
@@ -185,15 +197,15 @@ func catalogQuery(in *officialListIn) (q core.CatalogQuery, found []string, err 
 	return q, nil, nil
 }
 
-// joinRows builds a list response from stored JSON.
-func joinRows(rows []core.CatalogRow, next string) []byte {
+// joinRows builds a list response in the free space of a buffer.
+func joinRows(into *bytes.Buffer, rows []core.CatalogRow, next string) []byte {
 	size := 64 + len(next)
 	for _, r := range rows {
 		size += len(r.ServerJSON) + len(r.Meta) + 24
 	}
 
-	b := make([]byte, 0, size)
-	b = append(b, `{"servers":[`...)
+	into.Grow(size)
+	b := append(into.AvailableBuffer(), `{"servers":[`...)
 
 	for i, r := range rows {
 		if i > 0 {
@@ -241,7 +253,7 @@ func officialName(s string) (core.Name, error) {
 	return name, nil
 }
 
-func (s *server) officialVersions(ctx context.Context, in *OfficialVersionsIn) (*rawOut, error) {
+func (s *server) officialVersions(ctx context.Context, in *OfficialVersionsIn) (*listOut, error) {
 	name, err := officialName(in.Name)
 	if err != nil {
 		return nil, err
@@ -256,7 +268,7 @@ func (s *server) officialVersions(ctx context.Context, in *OfficialVersionsIn) (
 		return nil, core.Errorf(core.NotFound, "Server not found: %s", name)
 	}
 
-	return &rawOut{ContentType: "application/json", Body: joinRows(rows, "")}, nil
+	return newList(rows, catalogCursor{}), nil
 }
 
 type officialVersionIn struct {

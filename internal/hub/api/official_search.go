@@ -95,7 +95,7 @@ func (s *server) find(ctx context.Context, text string) (ids []string, complete 
 }
 
 // foundPage appends the latest versions of servers to rows until the page is full.
-func (s *server) foundPage(ctx context.Context, rows []core.CatalogRow, ids []string, limit int) (*rawOut, error) {
+func (s *server) foundPage(ctx context.Context, rows []core.CatalogRow, ids []string, limit int) (*listOut, error) {
 	for len(rows) < limit && len(ids) > 0 { // Some may have been withdrawn.
 		n := min(limit-len(rows), len(ids))
 
@@ -107,7 +107,7 @@ func (s *server) foundPage(ctx context.Context, rows []core.CatalogRow, ids []st
 		rows, ids = append(rows, more...), ids[n:]
 	}
 
-	return newRaw(rows, catalogCursor{Found: packIDs(ids)}), nil
+	return newList(rows, catalogCursor{Found: packIDs(ids)}), nil
 }
 
 // sizeOfID is the length of a UUID in bytes. Its text is more than twice as long.

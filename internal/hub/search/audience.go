@@ -27,6 +27,18 @@ type audiences struct {
 	some  atomic.Bool // some reports whether servers are or were restricted.
 }
 
+// noneRestricted marks the context of a search that has already asked the store.
+type noneRestricted struct{}
+
+// askOnce returns a context in which the queries of one search need not ask the store again.
+func (a *audiences) askOnce(ctx context.Context) context.Context {
+	if a.matter(ctx) || core.ViewerOf(ctx).All {
+		return ctx
+	}
+
+	return context.WithValue(ctx, noneRestricted{}, true)
+}
+
 // matter reports whether the viewer of a request cannot see some servers. Otherwise, queries are faster without a filter.
 func (a *audiences) matter(ctx context.Context) bool {
 	if core.ViewerOf(ctx).All {
@@ -35,6 +47,10 @@ func (a *audiences) matter(ctx context.Context) bool {
 
 	if a.some.Load() {
 		return true
+	}
+
+	if ctx.Value(noneRestricted{}) != nil {
+		return false
 	}
 
 	some, err := a.store.AnyRestricted(ctx)

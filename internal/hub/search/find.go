@@ -70,6 +70,7 @@ func (s *Service) Find(ctx context.Context, q Query) (*Page, error) {
 
 	s.markUsed()
 
+	ctx = s.audiences.askOnce(ctx)
 	text, filter := analysis.ParseFilters(q.Text)
 
 	p := &Page{Text: text, Filter: mergeFilters(filter, q.Filter)}

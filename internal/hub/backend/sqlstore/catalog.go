@@ -59,7 +59,7 @@ func (s *Store) Page(ctx context.Context, q core.CatalogQuery) ([]core.CatalogRo
 
 	for rows.Next() {
 		var r core.CatalogRow
-		if err := rows.Scan(&r.Name, &r.Version, &r.ServerJSON, &r.Meta); err != nil {
+		if err := rows.Scan(&r.Name, &r.Version, s.db.Bytes(&r.ServerJSON), s.db.Bytes(&r.Meta)); err != nil {
 			return nil, s.db.Fail(err)
 		}
 
@@ -93,7 +93,7 @@ func (s *Store) LatestOf(ctx context.Context, serverIDs []string) ([]core.Catalo
 			id string
 			r  core.CatalogRow
 		)
-		if err := rows.Scan(&id, &r.Name, &r.Version, &r.ServerJSON, &r.Meta); err != nil {
+		if err := rows.Scan(&id, &r.Name, &r.Version, s.db.Bytes(&r.ServerJSON), s.db.Bytes(&r.Meta)); err != nil {
 			return nil, s.db.Fail(err)
 		}
 

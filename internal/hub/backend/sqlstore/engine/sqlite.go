@@ -146,3 +146,30 @@ func sqliteFault(err error) (fault, bool) {
 
 // idleAfter is how long a PostgreSQL connection may be unused before it is closed.
 const idleAfter = 5 * time.Minute
+
+// Bytes returns the destination for a large value in Rows.Scan. The driver of SQLite has already copied it, and Scan would do so again.
+func (db *DB) Bytes(dest *[]byte) any {
+	if db.Name == "sqlite" {
+		return (*uncopied)(dest)
+	}
+
+	return dest
+}
+
+type uncopied []byte
+
+// Scan implements sql.Scanner.
+func (u *uncopied) Scan(value any) error {
+	switch v := value.(type) {
+	case []byte:
+		*u = v
+	case string:
+		*u = []byte(v)
+	case nil:
+		*u = nil
+	default:
+		return fmt.Errorf("got %T instead of bytes", value)
+	}
+
+	return nil
+}
