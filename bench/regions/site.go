@@ -79,6 +79,7 @@ func (s *site) prepare(ctx context.Context) (err error) {
 		cmd := exec.CommandContext(ctx, "cp", given, filepath.Join(s.dir, name))
 		if given == "" {
 			cmd = exec.CommandContext(ctx, "go", "build", "-trimpath", "-o", filepath.Join(s.dir, name), "./cmd/"+name)
+
 			cmd.Dir, cmd.Env = s.root, append(os.Environ(), "CGO_ENABLED=0")
 		}
 
@@ -122,6 +123,7 @@ func (s *site) newRegion(name, address string) (*region, error) {
 // shell returns a script with the settings of a region.
 func (s *site) shell(r *region, script string, env ...string) *exec.Cmd {
 	cmd := exec.Command("sh", "-ec", script)
+
 	cmd.Dir, cmd.Env = r.dir, append([]string{
 		"PATH=" + s.path, "HOME=" + r.dir, "PGDATA=" + filepath.Join(r.dir, "postgres"), "PRIMARY_DATABASE=postgres://hub@" + s.primary.address + "/postgres",
 		"MCPHUB_DATABASE=" + database, "MCPHUB_BLOBS=file://" + filepath.Join(r.dir, "blobs"), "MCPHUB_BASE_URL=" + baseURL, "HUB=" + baseURL,
