@@ -31,7 +31,7 @@ func (s *Store) SearchEvents(ctx context.Context, q core.EventQuery) ([]core.Eve
 	}
 
 	if q.OfAccount != "" {
-		sel.WhereGroup(" AND ", func(sel *bun.SelectQuery) *bun.SelectQuery { return eventsOfAccount(sel, q) })
+		whereOfAccount(sel, q)
 	}
 
 	if err := sel.Scan(ctx); err != nil {
@@ -46,16 +46,18 @@ func (s *Store) SearchEvents(ctx context.Context, q core.EventQuery) ([]core.Eve
 	return out, nil
 }
 
-// eventsOfAccount finds events by their subjects, and not by their names, which users can choose.
-func eventsOfAccount(sel *bun.SelectQuery, q core.EventQuery) *bun.SelectQuery {
-	sel.Where("actor = ?0 OR subject = ?0", q.OfAccount)
+// whereOfAccount finds events by their subjects, and not by their names, which users can choose. Each part of the union has an index.
+func whereOfAccount(sel *bun.SelectQuery, q core.EventQuery) {
+	parts, args := "SELECT seq FROM events WHERE actor = ? UNION ALL SELECT seq FROM events WHERE subject = ?", []any{q.OfAccount, q.OfAccount}
 
 	for _, n := range q.Namespaces {
-		sel.WhereOr(`at >= ?1 AND subject IN (SELECT ?0 UNION ALL SELECT id FROM servers WHERE lower(scope) = ?0
-			UNION ALL SELECT v.id FROM servers s JOIN versions v ON v.server_id = s.id WHERE lower(s.scope) = ?0)`, n.Scope, micros(n.CreatedAt))
+		parts += ` UNION ALL SELECT seq FROM events WHERE at >= ? AND subject IN (SELECT ? UNION ALL SELECT id FROM servers WHERE lower(scope) = ?
+			UNION ALL SELECT v.id FROM servers s JOIN versions v ON v.server_id = s.id WHERE lower(s.scope) = ?)`
+
+		args = append(args, micros(n.CreatedAt), n.Scope, n.Scope, n.Scope)
 	}
 
-	return sel
+	sel.Where("seq IN ("+parts+")", args...)
 }
 
 // AllNamespaces implements core.Oversight.

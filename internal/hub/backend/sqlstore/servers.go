@@ -97,7 +97,8 @@ func (s *Store) InRepositories(ctx context.Context, keys []string) ([]*core.Serv
 
 	in, args := anyOf(keys)
 
-	return s.servers(ctx, "SELECT * FROM servers WHERE repository <> '' AND lower(repository) IN "+in+" ORDER BY name LIMIT ?",
+	// With a plain name, PostgreSQL would walk the index of all names.
+	return s.servers(ctx, "SELECT * FROM servers WHERE repository <> '' AND lower(repository) IN "+in+" ORDER BY name || '' LIMIT ?",
 		append(args, core.MaxInRepositories))
 }
 
