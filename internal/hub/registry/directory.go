@@ -270,9 +270,10 @@ func (d *Directory) InCategory(ctx context.Context, slug string, limit int) (Cat
 	}
 
 	u, ids := categories[i], []string{}
-	u.Servers = len(o.lists[i]) // It also counts those beyond the limit.
+	first, more := core.First(o.lists[i], limit)
+	u.Servers = len(first) + more
 
-	for _, l := range o.lists[i][:min(limit, u.Servers)] {
+	for _, l := range first {
 		ids = append(ids, l.id)
 	}
 
