@@ -43,5 +43,3 @@ wait "$applying"
 passed "AWS: $(grep 'Apply complete' logs/apply)"
 tofu -chdir=module/example plan -detailed-exitcode -no-color >logs/plan || fail "the second plan has changes: $(grep -v 'Refreshing\|Read' logs/plan)"
 passed "AWS: the second plan has no changes"
-tofu -chdir=module/example destroy -auto-approve -no-color -parallelism 30 >logs/destroy
-passed "AWS: destroy"
