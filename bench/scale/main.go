@@ -32,7 +32,9 @@ func main() {
 	flag.IntVar(&o.rounds, "rounds", 20, "requests for each route and role")
 	flag.StringVar(&o.postgres, "postgres", os.Getenv("MCPHUB_TEST_POSTGRES"), "PostgreSQL, in which the database scale_SIZE is created and kept")
 	flag.StringVar(&o.dir, "dir", filepath.Join(".cache", "bench"), "directory for the search indexes, which are kept")
+
 	only := flag.String("only", "", "regular expression for the routes")
+
 	flag.Parse()
 
 	var err error

@@ -273,10 +273,12 @@ func TestSecondPurge(t *testing.T) {
 	f.careless.Origin = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header()["Cache-Control"], w.Header()[cdn.TagHeader] = stale.Header()["Cache-Control"], stale.Header()[cdn.TagHeader]
 	})
+
 	get()
 
 	f.careless.Origin = origin
 	before := get()
+
 	f.purgeAgain()
 
 	if after := get(); before != http.StatusOK || after != http.StatusNotFound {

@@ -145,6 +145,7 @@ func TestRedisWithTLS(t *testing.T) {
 		must(t, err)
 
 		file := filepath.Join(t.TempDir(), "redis.pem")
+
 		text := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: pair.Certificate[0]}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)
 		must(t, os.WriteFile(file, text, 0o600))
 

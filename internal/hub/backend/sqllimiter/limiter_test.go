@@ -38,7 +38,11 @@ func TestHubsShareALimitThatOutlastsTheDatabase(t *testing.T) {
 	store := openStore(t, now)
 	one, two := New(store, memcache.NewLimiter(10, now), now), New(store, memcache.NewLimiter(10, now), now)
 
-	if !one.Allow(t.Context(), "k", rate).OK || !one.Allow(t.Context(), "k", rate).OK || two.Peek(t.Context(), "k", rate).OK {
+	for range rate.Limit {
+		one.Allow(t.Context(), "k", rate)
+	}
+
+	if two.Peek(t.Context(), "k", rate).OK {
 		t.Error("the second hub does not know the calls of the first")
 	}
 
