@@ -1,6 +1,9 @@
 {{- range $role := list "web" "worker" }}
 {{- $values := get $.Values $role }}
 {{- if $values.autoscaling.enabled }}
+{{- if gt (int $values.autoscaling.minReplicas) (int $values.autoscaling.maxReplicas) }}
+{{- fail (printf "%s.autoscaling.minReplicas is above maxReplicas; lower it" $role) }}
+{{- end }}
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler

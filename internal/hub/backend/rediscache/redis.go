@@ -90,14 +90,16 @@ func (c *Client) Ping(ctx context.Context) error {
 	reason, _ := neterr.Explain(err)
 
 	switch {
-	case redis.IsAuthError(err), redis.IsPermissionError(err):
+	case redis.IsAuthError(err):
 		reason = "it refuses the user or the password"
+	case redis.IsPermissionError(err):
+		reason = "its user lacks the right to a command or a key"
 	case redis.IsReadOnlyError(err):
 		reason = "it is a replica"
 	case redis.IsOOMError(err):
 		reason = "it is full; set its maxmemory-policy to allkeys-lru"
 	case reason == "":
-		reason = "it does not answer"
+		reason = "it does not answer; if it requires TLS, the address must say so"
 	}
 
 	return core.Errorf(core.Unavailable, "Redis cannot be used: %s", reason).WithHint("until it can, each hub caches and limits requests by itself").WithCause(err)
