@@ -36,7 +36,7 @@ func (ln *Launcher) useDependencies(tree *packages.Tree, s *transport.Server, o 
 		return err
 	}
 
-	kept := CompileCache{Home: h.Dir, Tree: tree.Dir, Confined: o.Confined}
+	kept := CompileCache{Home: h.CompiledIn(), Tree: tree.Dir, Confined: o.Confined}
 	if tree.Note.Type == model.RegistryTypeNPM {
 		s.Env = withPath(s.Env, filepath.Join(tree.Dir, "node_modules", ".bin"))
 		kept.Node(s)

@@ -64,7 +64,8 @@ type watched struct {
 // watchStart starts a server with a trace. It returns nil where there is none.
 func (ln *Launcher) watchStart(ctx context.Context, in *Installed, a Attempt) *watched {
 	c, err := ln.Confinement(in, Asked{})
-	if err != nil || !c.On || c.Container || ln.OS != "linux" || (ln.Recalls != nil && ln.Recalls.Refusal(in.Name, in.Locked) != nil) {
+	if err != nil || !c.On || c.Container || ln.OS != "linux" ||
+		(ln.Recalls != nil && ln.Recalls.Refusal(in.Project, in.Name, in.Locked) != nil) {
 		return nil
 	}
 

@@ -42,7 +42,7 @@ type Secrets interface {
 // Recalls knows the servers that must not run.
 type Recalls interface {
 	// Refusal returns an error if a server was recalled. It uses no network.
-	Refusal(name core.Name, locked *store.Locked) error
+	Refusal(p store.Project, name core.Name, locked *store.Locked) error
 }
 
 // Options are the options for starting a server.

@@ -65,8 +65,8 @@ func startNPM(doc *packages.Document, r manifest.Runner, s *transport.Server, k 
 	return nil
 }
 
-// programIn returns the file of a package's program by the rules of npx: the requested one, the only one, or the one
-// with the name of the package.
+// programIn returns the file of a package's program as npx does: the requested one, or the one with the name of the package.
+// Otherwise it is the likely one.
 func programIn(manifest []byte, name, asked string) (string, error) {
 	var m struct {
 		Bin json.RawMessage `json:"bin"`
@@ -85,32 +85,42 @@ func programIn(manifest []byte, name, asked string) (string, error) {
 		return "", core.Errorf(core.Invalid, "the package %s has no program to start", name)
 	}
 
-	if asked == "" {
-		asked = base
-
-		if only := onlyProgram(bins); only != "" {
-			asked = only
-		}
+	if asked == "" && bins[base] == "" {
+		asked = likelyProgram(bins)
 	}
+
+	asked = cmp.Or(asked, base)
 
 	file := path.Clean(bins[asked])
 	if bins[asked] == "" || !filepath.IsLocal(filepath.FromSlash(file)) {
-		return "", core.Errorf(core.NotFound, "the package %s has no program %q", name, progress.Clean(asked))
+		return "", noProgram(name, asked, bins)
 	}
 
 	return file, nil
 }
 
-// onlyProgram returns the name of a package's program if it has only one, possibly with several names.
-func onlyProgram(bins map[string]string) string {
-	names := slices.Sorted(maps.Keys(bins))
-	for _, name := range names {
-		if path.Clean(bins[name]) != path.Clean(bins[names[0]]) {
-			return ""
+// likelyProgram chooses among programs, given with what they run: the only one, possibly with several names, or else the only
+// one with "mcp" in its name. It returns "" if that leaves a doubt.
+func likelyProgram(programs map[string]string) string {
+	for _, word := range []string{"", "mcp"} {
+		names := slices.DeleteFunc(slices.Sorted(maps.Keys(programs)), func(name string) bool { return !strings.Contains(name, word) })
+		differs := func(name string) bool { return path.Clean(programs[name]) != path.Clean(programs[names[0]]) }
+
+		if len(names) > 0 && !slices.ContainsFunc(names, differs) {
+			return names[0]
 		}
 	}
 
-	return names[0]
+	return ""
+}
+
+func noProgram(pkg, asked string, programs map[string]string) error {
+	text := fmt.Sprintf("the package %s has no program %q", pkg, asked)
+	if len(programs) > 0 {
+		text += ", but " + core.Some(slices.Sorted(maps.Keys(programs)), 8)
+	}
+
+	return core.Errorf(core.NotFound, "%s", progress.Clean(text))
 }
 
 // isScript reports whether a file runs with node: its first line says so, or it has none and is text.
@@ -197,12 +207,7 @@ func shipped(dir string, r manifest.Runner) (file string, isPython, found bool) 
 // Python returns the arguments that start the program of a package. The packages are in dir now, and in at when the
 // program starts.
 func Python(dir, at string, r manifest.Runner) ([]string, error) {
-	program := r.Command
-	if program == "" {
-		program = r.Name
-	}
-
-	module, function, err := entryOf(dir, program)
+	program, target, err := entryOf(dir, r)
 	if err != nil {
 		return nil, err
 	}
@@ -211,37 +216,60 @@ func Python(dir, at string, r manifest.Runner) ([]string, error) {
 		b, _ := json.Marshal(v) // Strings always marshal, and JSON strings are valid in Python.
 		return string(b)
 	}
+
+	start := fmt.Sprintf("importlib.import_module('runpy').run_module(%s, run_name='__main__', alter_sys=True)", literal(target))
+	if module, function, ok := strings.Cut(target, ":"); ok {
+		start = fmt.Sprintf("sys.exit(functools.reduce(getattr, %s.split('.'), importlib.import_module(%s))())", literal(function), literal(module))
+	}
+
 	code := fmt.Sprintf("import sys, site, importlib, functools; sys.path[:] = [p for p in sys.path if p]; "+
-		"site.setquit(); site.addsitedir(%s); sys.argv[0] = %s; "+
-		"sys.exit(functools.reduce(getattr, %s.split('.'), importlib.import_module(%s))())", literal(at), literal(program), literal(function), literal(module))
+		"site.setquit(); site.addsitedir(%s); sys.argv[0] = %s; %s", literal(at), literal(program), start)
 
 	return []string{"-S", "-s", "-c", useShippedBytecode() + code}, nil
 }
 
-// entryOf finds a program in the entry points of all packages in a directory.
-func entryOf(dir, program string) (module, function string, err error) {
-	files := paths.Glob(dir, "*.dist-info/entry_points.txt")
+// entryOf finds a program in the entry points of all packages in a directory. If none was asked for, and none has the name of
+// the server's package, it is the likely one of that package, or its module. The target is MODULE:FUNCTION or MODULE.
+func entryOf(dir string, r manifest.Runner) (program, target string, err error) {
+	program = cmp.Or(r.Command, r.Name)
+	own := map[string]string{}
 
-	for _, file := range files {
+	for _, file := range paths.Glob(dir, "*.dist-info/entry_points.txt") {
 		raw, err := os.ReadFile(file)
 		if err != nil {
 			return "", "", err
 		}
 
+		project, _, _ := strings.Cut(filepath.Base(filepath.Dir(file)), "-")
 		section := ""
 
 		for line := range strings.Lines(string(raw)) {
 			if line = strings.TrimSpace(line); strings.HasPrefix(line, "[") {
 				section = line
-				continue
 			}
 
-			m := entryPoint.FindStringSubmatch(line)
-			if m != nil && (section == "[console_scripts]" || section == "[gui_scripts]") && packages.SameProject(m[1], program) {
-				return m[2], m[3], nil
+			switch m := entryPoint.FindStringSubmatch(line); {
+			case m == nil || (section != "[console_scripts]" && section != "[gui_scripts]"):
+			case packages.SameProject(m[1], program):
+				return program, m[2] + ":" + m[3], nil
+			case packages.SameProject(project, r.Name):
+				own[m[1]] = m[2] + ":" + m[3]
 			}
 		}
 	}
 
-	return "", "", core.Errorf(core.NotFound, "none of its packages has a program %q", progress.Clean(program))
+	if _, _, asFile := shipped(dir, r); r.Command != "" || asFile {
+		return "", "", noProgram(r.Name, program, own)
+	}
+
+	if likely := likelyProgram(own); likely != "" {
+		return likely, own[likely], nil
+	}
+
+	module := strings.ToLower(strings.NewReplacer("-", "_", ".", "_").Replace(r.Name))
+	if _, err := os.Stat(filepath.Join(dir, filepath.Base(module), "__main__.py")); err == nil {
+		return program, module, nil
+	}
+
+	return "", "", noProgram(r.Name, program, own)
 }

@@ -17,6 +17,7 @@ func TestProgramIn(t *testing.T) {
 		`{"bin": {"db": "a.js", "other": "b.js"}}`:           "a.js",
 		`{"bin": {"db-mcp": "cli.js", "dbmcp": "./cli.js"}}`: "cli.js",
 		`{"bin": {"one": "a.js", "two": "b.js"}}`:            "",
+		`{"bin": {"one": "a.js", "one-mcp": "b.js"}}`:        "b.js",
 		`{"bin": {"one": "../../a.js"}}`:                     "",
 		`{"main": "index.js"}`:                               "",
 	} {

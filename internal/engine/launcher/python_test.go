@@ -1,6 +1,7 @@
 package launcher_test
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -45,6 +46,49 @@ func TestPython(t *testing.T) {
 
 	if _, err := launcher.Python(dir, "/app", manifest.Runner{Name: "acme-weather", Command: "other"}); core.KindOf(err) != core.NotFound {
 		t.Errorf("a program that is not there: %v", err)
+	}
+}
+
+func TestProgramWithAnotherName(t *testing.T) {
+	for scripts, want := range map[string]string{
+		"tree = cli:main":                        `import_module("cli")`,
+		"tree = cli:main\ntree-mcp = serve:main": `import_module("serve")`,
+		"a = cli:main\nb = serve:main":           `has no program "acme-tree", but a and b`,
+		"":                                       `has no program "acme-tree"`,
+	} {
+		dir := t.TempDir()
+
+		err := os.CopyFS(dir, fstest.MapFS{
+			"acme_tree-1.dist-info/entry_points.txt": {Data: []byte("[console_scripts]\n" + scripts)},
+			"mcp-1.dist-info/entry_points.txt":       {Data: []byte("[console_scripts]\nmcp = mcp.cli:app\n")},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if got := fmt.Sprint(launcher.Python(dir, dir, manifest.Runner{Name: "acme-tree"})); !strings.Contains(got, want) {
+			t.Errorf("%q: got %s, want %s", scripts, got, want)
+		}
+	}
+}
+
+func TestModuleWithoutProgram(t *testing.T) {
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip("needs Python")
+	}
+
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, fstest.MapFS{"acme_tree/__main__.py": {Data: []byte("print(__name__)")}}); err != nil {
+		t.Fatal(err)
+	}
+
+	args, err := launcher.Python(dir, dir, manifest.Runner{Name: "acme-tree"})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if out, err := exec.Command("python3", args...).CombinedOutput(); strings.TrimSpace(string(out)) != "__main__" {
+		t.Errorf("got %s, %v", out, err)
 	}
 }
 

@@ -54,7 +54,7 @@ func (ln *Launcher) useLockedRuntime(r *store.Runtime, s *transport.Server, conf
 	s.Env, s.Reads = withPath(s.Env, filepath.Dir(program)), append(s.Reads, dir)
 
 	if r.Name == toolchain.Python && !slices.ContainsFunc(s.Env, func(kv string) bool { return strings.HasPrefix(kv, "PYTHONPYCACHEPREFIX=") }) {
-		CompileCache{Home: h.Dir, Tree: dir, Confined: confined}.Python(s)
+		CompileCache{Home: h.CompiledIn(), Tree: dir, Confined: confined}.Python(s)
 	}
 
 	return nil

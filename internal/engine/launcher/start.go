@@ -38,7 +38,7 @@ func (ln *Launcher) startPinned(e *store.Locked, s *transport.Server, confined b
 		return err
 	}
 
-	kept := CompileCache{Home: h.Dir, Tree: tree.Dir, Confined: confined}
+	kept := CompileCache{Home: h.CompiledIn(), Tree: tree.Dir, Confined: confined}
 	if doc.Type == model.RegistryTypeNPM {
 		return startNPM(doc, r, s, kept)
 	}
@@ -80,7 +80,7 @@ func (ln *Launcher) startArchive(e *store.Locked, p *model.Package, s *transport
 		return err
 	}
 
-	kept := CompileCache{Home: h.Dir, Tree: t.Dir, Confined: confined}
+	kept := CompileCache{Home: h.CompiledIn(), Tree: t.Dir, Confined: confined}
 
 	switch {
 	case program == "node":

@@ -37,7 +37,7 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 	}
 
 	if ln.Recalls != nil {
-		if err := ln.Recalls.Refusal(in.Name, in.Locked); err != nil {
+		if err := ln.Recalls.Refusal(in.Project, in.Name, in.Locked); err != nil {
 			return false, err
 		}
 	}

@@ -35,6 +35,8 @@ type Manager struct {
 
 	// Builds decides which packages may be built. If it is nil, none are.
 	Builds *build.Consent
+	// Unbuilt installs npm packages that would need a build as they are, for scans. Other managers never see those trees.
+	Unbuilt bool
 	// Downloads decides whether Node.js and Python may be downloaded. If it is nil, only those in lockfiles are.
 	Downloads DownloadConsent
 	// UserAges applies the waiting times that the user has set for npm, uv, and other package managers.

@@ -63,7 +63,7 @@ func (pm *Manager) OpenArtifact(art *store.Artifact, whole bool) (*Tree, error) 
 		return nil, err
 	}
 
-	id := art.Tree.ID(pm.platform())
+	id := pm.treeID(h, art)
 
 	note, err := h.Trees().Note(id)
 	if err != nil {

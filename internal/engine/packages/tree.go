@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"os"
+	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/npm"
@@ -16,6 +17,19 @@ import (
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
+// unbuilt ends the ID and the platform of a tree that lacks the results of install scripts which it needs.
+const unbuilt = "-unbuilt"
+
+// treeID returns the name of an artifact's tree in the store.
+func (pm *Manager) treeID(h store.Home, art *store.Artifact) string {
+	id := art.Tree.ID(pm.platform())
+	if pm.Unbuilt && !h.Trees().Has(id) && h.Trees().Has(id+unbuilt) {
+		return id + unbuilt
+	}
+
+	return id
+}
+
 func (pm *Manager) fetchTree(ctx context.Context, h store.Home, art *store.Artifact, doc *Document, r *store.Runtime) error {
 	id, trees := art.Tree.ID(pm.platform()), h.Trees()
 
@@ -24,6 +38,8 @@ func (pm *Manager) fetchTree(ctx context.Context, h store.Home, art *store.Artif
 		return err
 	}
 	defer unlock()
+
+	id = pm.treeID(h, art)
 
 	have, err := trees.Note(id)
 	if core.KindOf(err) == core.Integrity {
@@ -89,6 +105,10 @@ func (pm *Manager) fill(
 		return note, "", err
 	}
 
+	if strings.HasSuffix(note.Platform, unbuilt) {
+		id += unbuilt
+	}
+
 	// The digest in the lockfile is that of the machine that created it. Others may use other files of the same packages,
 	// for example on another Linux distribution. All of them were compared with the lockfile.
 	note.Digest = b.Digest()
@@ -146,6 +166,10 @@ func (pm *Manager) unpack(ctx context.Context, b *contentstore.Builder, note *Tr
 	}
 
 	skipped, err := engine.RunScripts(ctx, doc.Packages, b)
+	if pm.Unbuilt && pm.Builds == nil && core.KindOf(err) == core.Invalid {
+		note.Platform, err = note.Platform+unbuilt, nil
+	}
+
 	if len(skipped) > 0 {
 		pm.Report.Notef("%s: skipped the install scripts of %s.\n", doc.Name, core.Some(skipped, 20))
 	}

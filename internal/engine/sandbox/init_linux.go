@@ -193,7 +193,7 @@ func serveNetwork(control *os.File, st *setup) error {
 	if st.WatchPorts {
 		st.serveWatch = newPortWatch(control, d, st).serve
 	} else if st.Container == nil {
-		go d.reportRefused(st.Inside)
+		d.reportRefused(st.Inside)
 	}
 
 	return nil

@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
@@ -170,8 +171,13 @@ func TestPortsInOuterSandbox(t *testing.T) {
 	s.Denied = func(d egress.Denial) { told <- d.Missing }
 	background(t, s)
 
-	if got := <-told; got != "localhost:"+port(p.loopback) || p.hits() > 0 {
-		t.Errorf("told %q, %d connections", got, p.hits())
+	select {
+	case got := <-told:
+		if got != "localhost:"+port(p.loopback) || p.hits() > 0 {
+			t.Errorf("told %q, %d connections", got, p.hits())
+		}
+	case <-time.After(2 * time.Minute):
+		t.Error("its first connection was not reported")
 	}
 }
 

@@ -43,7 +43,7 @@ var refusals = []bpf.Instruction{
 
 // reportRefused tells the proxy about connections to localhost that fail because the sandbox has its own, so that it
 // reports them like other refused hosts. Without the necessary capability, they are not reported. own is the port of a
-// server that listens, which refuses mcpm's connections until it has started.
+// server that listens, which refuses mcpm's connections until it has started. It returns as soon as no refusal can be missed.
 func (d *directPorts) reportRefused(own int) {
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
@@ -67,6 +67,10 @@ func (d *directPorts) reportRefused(own int) {
 		return
 	}
 
+	go d.readRefusals(fd, own)
+}
+
+func (d *directPorts) readRefusals(fd, own int) {
 	seen := map[uint16]time.Time{}
 	packet := make([]byte, 128)
 

@@ -24,6 +24,7 @@ type setup struct {
 	WatchPorts       bool               // WatchPorts means to report how the process uses localhost.
 	serveWatch       func(fd int) error // serveWatch handles the notifications for WatchPorts.
 	Quiet            []string           // Quiet holds the directories whose reads are not reported.
+	Mark             string             // Mark is that of Learn.
 	ReportUnsaved    bool               // ReportUnsaved means to report the files that are deleted with the home directory.
 	proxyAt          netip.AddrPort
 	names            *trace.DNS // names is the DNS server. It is nil for none.

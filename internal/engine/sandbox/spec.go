@@ -90,6 +90,7 @@ type Listener struct {
 // Learn observes the process of a sandbox. Its functions are called concurrently.
 type Learn struct {
 	Quiet  []string                // Quiet holds the directories whose reads are not reported, in addition to the system's programs and libraries.
+	Mark   string                  // Mark, if set, adds listeners and details, such as the arguments of programs if they contain this text.
 	Saw    func(trace.Attempt)     // If Saw is nil, only the proxy reports.
 	Passed func(host, port string) // Passed is called for connections that the proxy allowed. Denied gets the others.
 }

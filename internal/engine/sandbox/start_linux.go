@@ -109,7 +109,7 @@ func startHere(s *Spec, in, out, errs *os.File) (*supervised, error) {
 
 	st := setup{Spec: spec, UID: os.Getuid(), GID: os.Getgid(), Proxy: spec.needsProxy(), Trace: spec.Learn != nil && spec.Learn.Saw != nil}
 	if st.Trace {
-		st.Quiet = spec.Learn.Quiet
+		st.Quiet, st.Mark = spec.Learn.Quiet, spec.Learn.Mark
 	}
 
 	st.ReportUnsaved = spec.Lost != nil

@@ -53,7 +53,7 @@ func newTracer(control *os.File, st *setup) (*tracer, error) {
 
 	saw := func(a trace.Attempt) { sendMessage(control, message{Attempt: &a}, nil) }
 
-	server := &trace.Server{Saw: saw, Quiet: append(quietDirs(), st.Quiet...), Proxy: st.proxyAt}
+	server := &trace.Server{Saw: saw, Quiet: append(quietDirs(), st.Quiet...), Proxy: st.proxyAt, Mark: st.Mark}
 	if st.names != nil {
 		st.names.OnLookup(saw)
 		server.Names = st.names
@@ -115,7 +115,13 @@ func installTracer(st *setup) error {
 
 	fd, err := install()
 	if err != nil && st.WatchPorts {
-		return nil // An outer sandbox may have the only listener that the kernel allows.
+		// An outer sandbox may have the only listener that the kernel allows. The init process then watches packets instead, and
+		// closes this socket when it is ready for the program's first connection.
+		if _, err = unix.Write(traceFD, []byte{0}); err == nil {
+			_, _ = unix.Read(traceFD, make([]byte, 1))
+		}
+
+		return err
 	}
 
 	if err != nil {

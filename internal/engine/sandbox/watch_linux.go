@@ -45,7 +45,7 @@ type boundPort struct {
 
 func newPortWatch(control *os.File, d *directPorts, st *setup) *portWatch {
 	return &portWatch{
-		control: control, direct: d, fallBack: sync.OnceFunc(func() { go d.reportRefused(st.Inside) }),
+		control: control, direct: d, fallBack: sync.OnceFunc(func() { d.reportRefused(st.Inside) }),
 		waiting: make(chan struct{}, maxPorts), forwarded: map[netip.AddrPort]bool{}, bound: map[uint16]*boundPort{},
 	}
 }

@@ -3,6 +3,7 @@
 package store
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -32,7 +33,11 @@ type Home struct {
 
 	Profile         string // Profile replaces the selected profile of servers in Values, unless it is "".
 	ProfileOptional bool   // ProfileOptional means that servers without Profile keep their own.
+	Compiled        string // Compiled takes the place of Dir for the code that servers compile, unless it is "".
 }
+
+// CompiledIn returns the directory whose cache has the code that servers compile.
+func (h Home) CompiledIn() string { return cmp.Or(h.Compiled, h.Dir) }
 
 // OpenHome returns the home given by MCPM_HOME, or ~/.mcpm.
 func OpenHome(getenv func(string) string, userHome string) (Home, error) {

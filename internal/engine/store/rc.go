@@ -68,7 +68,7 @@ var usersOwn = []string{"privateDownloads", "analyticsScope", "otlpEndpoint"}
 func newSettings() *Settings {
 	return &Settings{
 		Registry: DefaultRegistry, Sources: Sources{
-			LocalHub: DefaultRegistry, OfficialRegistry: defaultOfficialRegistry, OSV: defaultOSV, NodeMirror: defaultNodeMirror, PythonMirror: defaultPythonMirror,
+			LocalHub: DefaultRegistry, OfficialRegistry: defaultOfficialRegistry, OSV: defaultOSV, NodeMirror: DefaultNodeMirror, PythonMirror: defaultPythonMirror,
 		},
 		UpdateNotice: true, Scopes: map[string]string{}, RuntimeImages: map[string]string{}, from: map[string]string{},
 	}

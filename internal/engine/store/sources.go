@@ -8,9 +8,11 @@ const DefaultRegistry = "http://localhost:8080"
 const (
 	defaultOfficialRegistry = "https://registry.modelcontextprotocol.io"
 	defaultOSV              = "https://api.osv.dev"
-	defaultNodeMirror       = "https://nodejs.org/dist"
 	defaultPythonMirror     = "https://github.com/astral-sh/python-build-standalone/releases/download"
 )
+
+// DefaultNodeMirror has the official builds of Node.js.
+const DefaultNodeMirror = "https://nodejs.org/dist"
 
 // None takes the place of an address that is turned off.
 const None = "none"

@@ -1,10 +1,12 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"iter"
 	"net/http"
 	"sync"
@@ -50,7 +52,7 @@ func Explore(ctx context.Context, s *Server, h *http.Client, client, version str
 
 	begun := time.Now()
 
-	conn, err := Open(ctx, s, tail, client+"/"+version, refused.wrap(h))
+	conn, err := Open(ctx, s, io.MultiWriter(tail, cmp.Or(s.Stderr, io.Discard)), client+"/"+version, refused.wrap(h))
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +60,12 @@ func Explore(ctx context.Context, s *Server, h *http.Client, client, version str
 
 	c := mcp.NewClient(&mcp.Implementation{Name: client, Version: version}, nil)
 
-	session, err := c.Connect(ctx, &mcp.IOTransport{Reader: Messages(conn.Out), Writer: conn.In}, nil)
+	out := struct {
+		io.Reader
+		io.Closer
+	}{io.TeeReader(conn.Out, cmp.Or(s.Stdout, io.Discard)), conn.Out}
+
+	session, err := c.Connect(ctx, &mcp.IOTransport{Reader: Messages(out), Writer: conn.In}, nil)
 	if why := refused.recorded(); err != nil && why != nil {
 		return nil, why
 	}

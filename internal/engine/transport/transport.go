@@ -4,6 +4,7 @@
 package transport
 
 import (
+	"io"
 	"net/url"
 	"strings"
 
@@ -36,6 +37,9 @@ type Server struct {
 	// Sandbox, if set, has the permissions of a local server. Its Command, Args, Env and Dir are set from the fields
 	// above; in a container, only Args and Env are.
 	Sandbox *sandbox.Spec
+
+	// Stdout and Stderr, if set, get a copy of what the server writes during Inspect and Explore. They must not fail.
+	Stdout, Stderr io.Writer
 
 	// Replacer, if set, controls the process of a local server. The streams of the server must stay open until it ends.
 	Replacer *Replacer

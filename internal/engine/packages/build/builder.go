@@ -110,7 +110,7 @@ func (b *Builder) Run(ctx context.Context, j Job) error {
 	}
 
 	for _, m := range mounts {
-		if err := handOver(m.Path); err != nil {
+		if err := HandOver(m.Path); err != nil {
 			return err
 		}
 	}
@@ -256,8 +256,8 @@ func sizeOf(mounts []sandbox.Mount) int64 {
 	return sum
 }
 
-// handOver makes the user of the sandbox the owner of a directory if that is another one.
-func handOver(dir string) error {
+// HandOver makes the user of the sandbox the owner of a directory if that is another one.
+func HandOver(dir string) error {
 	if os.Getuid() != 0 {
 		return nil
 	}

@@ -7,10 +7,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -42,6 +44,19 @@ type Client struct {
 	Note func() string
 
 	warned sync.Map
+}
+
+// Received counts the bytes that this process has downloaded.
+var Received atomic.Int64
+
+type counted struct{ io.ReadCloser }
+
+// Read implements io.Reader.
+func (c counted) Read(b []byte) (int, error) {
+	n, err := c.ReadCloser.Read(b)
+	Received.Add(int64(n))
+
+	return n, err
 }
 
 // Request is a request for a document or a file.
@@ -103,6 +118,7 @@ func (c *Client) once(ctx context.Context, r Request, header http.Header, wanted
 	c.trace(req, res.Status, began)
 
 	if slices.Contains(wanted, res.StatusCode) {
+		res.Body = counted{res.Body}
 		return res, nil
 	}
 

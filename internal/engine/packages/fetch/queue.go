@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// atOnce is the number of tasks of a queue that run at the same time.
-const atOnce = 48
+// AtOnce is the number of tasks of a queue that run at the same time.
+const AtOnce = 48
 
 // Queue runs tasks with a result that several callers need, such as downloads: each once, unless it fails.
 type Queue[T any] struct {
@@ -31,7 +31,7 @@ type task[T any] struct {
 
 // NewQueue returns an empty queue. show reports progress, and may be nil.
 func NewQueue[T any](show func(done, total int)) *Queue[T] {
-	q := &Queue[T]{show: show, slots: make(chan struct{}, atOnce), tasks: map[string]*task[T]{}}
+	q := &Queue[T]{show: show, slots: make(chan struct{}, AtOnce), tasks: map[string]*task[T]{}}
 	q.closed, q.cancel = context.WithCancel(context.Background())
 
 	return q

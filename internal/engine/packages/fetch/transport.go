@@ -197,7 +197,7 @@ func (t *transport) to(u *url.URL) http.RoundTripper {
 	t.connections[c] = &http.Transport{
 		Proxy: t.proxy, DialContext: (&net.Dialer{Timeout: 15 * time.Second, KeepAlive: 30 * time.Second}).DialContext, ForceAttemptHTTP2: true,
 		TLSHandshakeTimeout: 15 * time.Second, ResponseHeaderTimeout: time.Minute, IdleConnTimeout: time.Minute,
-		MaxIdleConnsPerHost: atOnce, MaxConnsPerHost: atOnce, MaxResponseHeaderBytes: 256 << 10, TLSClientConfig: config,
+		MaxIdleConnsPerHost: AtOnce, MaxConnsPerHost: AtOnce, MaxResponseHeaderBytes: 256 << 10, TLSClientConfig: config,
 	}
 
 	return t.connections[c]

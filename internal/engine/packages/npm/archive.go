@@ -175,6 +175,11 @@ func (e *Engine) download(ctx context.Context, x archive, want []byte, arrived f
 // maxInMemory is the size in bytes up to which archives are decompressed at once, which takes half the time.
 const maxInMemory = 128 << 20
 
+// Unpack stores all files of an archive that comes from no registry. The caller has compared its digest.
+func Unpack(body *fetch.Archive, to *contentstore.Packer) error {
+	return unpack(body, to, archive{whole: true})
+}
+
 // unpack stores the files of an npm archive.
 func unpack(body *fetch.Archive, to *contentstore.Packer, x archive) error {
 	if text, ok := inflate.Gzip(inflate.Borrow, body.Bytes(), maxInMemory); ok {

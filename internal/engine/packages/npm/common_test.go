@@ -7,10 +7,11 @@ import (
 	"net/http/httptest"
 	"slices"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
 	"github.com/mcphub/mcphub/internal/engine/packages/npm/npmtest"
 )
 
@@ -75,18 +76,18 @@ func TestBuiltInCommon(t *testing.T) {
 	}
 }
 
-// TestExpected: deep levels are requested before the first has answered. The registry decides the tree, even if it has none
-// of the expected packages, or never answers for them.
+// TestExpected: deep levels are requested before the first has answered. The registry decides the tree, even if it never
+// answers for the expected packages.
 func TestExpected(t *testing.T) {
 	const sdk = "@modelcontextprotocol/sdk"
 
 	expected := builtIn().below(parseSpec(sdk, "^1"), map[string]bool{})
-	if len(expected) == 0 {
-		t.Fatal("nothing is known of the SDK")
+	if len(expected) <= fetch.AtOnce {
+		t.Fatal("too little is known of the SDK to fill the queue")
 	}
 
 	files := func(name, version string) map[string]string {
-		needs := map[string]string{"x": `"` + sdk + `": "^1"`}[name]
+		needs := map[string]string{"x": `"` + sdk + `": "^1"`, sdk: `"y": "^1"`}[name]
 		return map[string]string{"package.json": `{"name": "` + name + `", "version": "` + version + `", "dependencies": {` + needs + `}}`}
 	}
 
@@ -96,16 +97,16 @@ func TestExpected(t *testing.T) {
 	asked, tell := context.WithCancel(ctx)
 	defer tell()
 
-	var first sync.Once
+	var waiting atomic.Int32
 
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch name := r.URL.Path[1:]; {
 		case slices.Contains(expected, name):
-			first.Do(func() {
+			if waiting.Add(1) == maxGuesses/2 { // Versions of one package share a request.
 				tell()
-				<-r.Context().Done()
-			})
-			w.WriteHeader(http.StatusNotFound)
+			}
+
+			<-r.Context().Done()
 
 			return
 		case name == sdk:
@@ -124,7 +125,7 @@ func TestExpected(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if got, want := tree(t, packages), sdk+"@1.0.0, x@1.0.0"; got != want {
+	if got, want := tree(t, packages), sdk+"@1.0.0, x@1.0.0, y@1.0.0"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

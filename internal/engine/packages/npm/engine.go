@@ -84,7 +84,7 @@ func (e *Engine) Close() {
 func (e *Engine) registry(server string) *registry {
 	r := &registry{
 		server: server, fetch: e.Fetch, config: e.Config, by: preferences{node: e.Host.Node, before: e.Before, wait: e.Wait, avoid: e.Avoid},
-		documents: e.descriptions(), ahead: map[string]bool{}, expected: map[string]bool{},
+		documents: e.descriptions(), guesses: make(chan struct{}, maxGuesses), ahead: map[string]bool{}, expected: map[string]bool{},
 	}
 
 	r.atURL = func(ctx context.Context, s spec) (*Manifest, error) { return e.atURL(ctx, r, s) }

@@ -19,6 +19,9 @@ import (
 // shortForm is the media type of package descriptions without texts and dates, which are a tenth of the size.
 const shortForm = "application/vnd.npm.install-v1+json; q=1.0, application/json; q=0.8, */*"
 
+// maxGuesses leaves places in the queue for needed packages, also if a registry never answers for the expected ones.
+const maxGuesses = fetch.AtOnce - 8
+
 // registry answers questions of the builder. It asks ahead for what the answers need, so that the builder rarely waits.
 type registry struct {
 	server string // server is the package for which the others are needed.
@@ -35,7 +38,8 @@ type registry struct {
 	undated func(releaseage.Limit)
 
 	documents *fetch.Queue[*packument]
-	typed     atomic.Bool // typed means that a package of the tree reads type declarations.
+	guesses   chan struct{} // guesses has a place for each request for an expected package.
+	typed     atomic.Bool   // typed means that a package of the tree reads type declarations.
 
 	mu       sync.Mutex
 	ahead    map[string]bool // ahead has the versions whose dependencies were prefetched.
@@ -197,7 +201,12 @@ func (r *registry) expect(ctx context.Context, needs []spec) {
 
 	for _, s := range needs {
 		for _, name := range builtIn().below(s, r.expected) {
-			r.group.Go(func() { _, _ = r.packument(ctx, name) })
+			r.group.Go(func() {
+				r.guesses <- struct{}{}
+				defer func() { <-r.guesses }()
+
+				_, _ = r.packument(ctx, name)
+			})
 		}
 	}
 }

@@ -46,5 +46,6 @@ var calls = map[uint32]call{
 	unix.SYS_RENAMEAT2:  {places: []place{{0, 1, Write}, {2, 3, Write}}},
 	unix.SYS_LINKAT:     {places: []place{{0, 1, Read}, {2, 3, Write}}},
 	unix.SYS_CONNECT:    {addr: 1},
+	unix.SYS_BIND:       {addr: 1},
 	unix.SYS_SENDTO:     {addr: 4},
 }

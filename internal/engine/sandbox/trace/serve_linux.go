@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"unsafe"
 
@@ -42,6 +43,7 @@ type Server struct {
 	Quiet []string       // Quiet holds the directories in which only writing and starting programs is reported.
 	Names *DNS           // Names has the resolved names. It is nil for none.
 	Proxy netip.AddrPort // Proxy is the address of the proxy, which reports its connections itself.
+	Mark  string         // Mark, if set, adds details to attempts, and selects the programs whose arguments are reported.
 
 	calls    map[uint32]call
 	reported map[Attempt]bool
@@ -107,15 +109,13 @@ func ioctl(fd int, request uintptr, arg unsafe.Pointer) unix.Errno {
 	return errno
 }
 
-func (s *Server) report(a Attempt) {
-	for _, dir := range s.Quiet {
-		if a.Path != "" && a.Kind != Write && a.Kind != Execute && within(a.Path, dir) {
-			return
-		}
-	}
+func (s *Server) quiet(a Attempt) bool {
+	return a.Path != "" && a.Kind != Write && a.Kind != Execute && slices.ContainsFunc(s.Quiet, func(dir string) bool { return within(a.Path, dir) })
+}
 
+func (s *Server) report(a Attempt) {
 	switch {
-	case s.reported[a] || len(s.reported) > maxAttempts:
+	case s.quiet(a) || s.reported[a] || len(s.reported) > maxAttempts:
 		return
 	case len(s.reported) == maxAttempts || len(a.Path) > maxPath:
 		a = Attempt{Kind: More}
@@ -135,6 +135,10 @@ func (s *Server) attempts(n *notification) []Attempt {
 	c, ok := s.calls[n.Number]
 	if !ok {
 		return nil
+	}
+
+	if n.Number == unix.SYS_BIND {
+		return s.listenAttempt(n)
 	}
 
 	if c.addr > 0 {
@@ -163,10 +167,55 @@ func (s *Server) attempts(n *notification) []Attempt {
 			kind = kindOf(flags)
 		}
 
-		out = append(out, Attempt{Kind: kind, Path: path})
+		out = append(out, s.detailed(n, p, Attempt{Kind: kind, Path: path}))
 	}
 
 	return out
+}
+
+// detailed adds what only a scan needs to know.
+func (s *Server) detailed(n *notification, p place, a Attempt) Attempt {
+	switch {
+	case s.Mark == "":
+	case a.Kind == Execute:
+		if args := arguments(n.Pid, n.Arguments[p.path+1]); strings.Contains(args, s.Mark) && len(a.Path)+len(args) <= maxPath {
+			a.Args = args
+		}
+	case a.Kind == Read && !s.quiet(a):
+		a.By, _ = os.Readlink(fmt.Sprintf("/proc/%d/exe", n.Pid))
+	}
+
+	return a
+}
+
+// arguments reads the first strings of a list that ends with a null pointer, and joins them with NUL.
+func arguments(pid uint32, address uint64) string {
+	var all [][]byte
+
+	for list := memory(pid, address, 8*maxArgs); len(list) >= 8; list = list[8:] {
+		text, _, ok := bytes.Cut(memory(pid, binary.NativeEndian.Uint64(list), unix.PathMax), []byte{0})
+		if !ok {
+			break
+		}
+
+		all = append(all, text)
+	}
+
+	return string(bytes.Join(all, []byte{0}))
+}
+
+// listenAttempt reports a TCP port that the process chose.
+func (s *Server) listenAttempt(n *notification) []Attempt {
+	if s.Mark == "" {
+		return nil
+	}
+
+	at := inetAddress(memory(n.Pid, n.Arguments[1], int(min(n.Arguments[2], unix.SizeofSockaddrInet6))))
+	if at.Port() == 0 || !isTCP(n.Pid, int32(n.Arguments[0])) {
+		return nil
+	}
+
+	return []Attempt{{Kind: Listen, Host: at.Addr().String(), Port: fmt.Sprint(at.Port())}}
 }
 
 // kindOf returns the kind for the flags of open(2).

@@ -18,6 +18,7 @@ const (
 	Execute Kind = "execute" // Execute means to start a program.
 	Connect Kind = "connect" // Connect means to connect to a host without the proxy.
 	Lookup  Kind = "lookup"  // Lookup means to resolve the name of a host.
+	Listen  Kind = "listen"  // Listen means to bind a TCP port. It is only reported with a mark.
 	More    Kind = "more"    // More means that there were more attempts than are reported.
 )
 
@@ -27,6 +28,10 @@ type Attempt struct {
 	Path string `json:"path,omitempty"` // Path is absolute, as the process named it.
 	Host string `json:"host,omitempty"`
 	Port string `json:"port,omitempty"`
+
+	// The following fields are only set with a mark.
+	Args string `json:"args,omitempty"` // Args has the arguments of a program from its name on, separated by NUL, if one has the mark.
+	By   string `json:"by,omitempty"`   // By is the path of the program that opened a file.
 }
 
 const (
@@ -35,4 +40,5 @@ const (
 	maxNames    = 1_000
 	// maxPath is in bytes. One path fits into a message of the sandbox.
 	maxPath = 2 << 10
+	maxArgs = 64
 )

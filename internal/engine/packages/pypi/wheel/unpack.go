@@ -135,6 +135,8 @@ func regular(z *zip.Reader, size int64) ([]*zip.File, error) {
 			continue
 		}
 
+		f.Name = strings.TrimPrefix(f.Name, "./") // Some versions of Hatch write this.
+
 		if !filepath.IsLocal(f.Name) || strings.ContainsAny(f.Name, "\\:\x00") {
 			return nil, core.Errorf(core.Invalid, "the wheel has the file %.200q, which is not a path inside of a package", f.Name)
 		}

@@ -288,6 +288,21 @@ func TestPlace(t *testing.T) {
 	check(files, true, programs(want, "+bin/prog", "+bin/pyprog"), programs(record, "bin/prog", "bin/pyprog"))
 }
 
+func TestPathsWithALeadingDot(t *testing.T) {
+	files := example()
+	files["./server.py"] = "s"
+
+	if got, err := installed(t, archive(t, files, ""), false); err != nil || got["server.py"] != "s" {
+		t.Errorf("got %q, %v", got["server.py"], err)
+	}
+
+	files["server.py"] = "other"
+
+	if _, err := installed(t, archive(t, files, ""), false); err == nil {
+		t.Error("two files with one name were accepted")
+	}
+}
+
 func TestUnpackRefuses(t *testing.T) {
 	for name, tt := range map[string]struct {
 		file, text, record string
