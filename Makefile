@@ -105,8 +105,10 @@ generate: ## regenerate files: pages, schema, references, and with Node the styl
 dist: ## build a release in dist/: archives, packages, installers, and manifests for all systems
 	go run ./tools/dist -version '$(VERSION)' -targets '$(TARGETS)' -out dist $(DIST)
 
-catalog: ## update the servers of the starter catalog, and report what changed
+catalog: ## update and scan the servers of the starter catalog, and report what changed
 	go run ./tools/catalog -write $(SERVERS)
+	go generate ./internal/format/catalogs
+	go run ./tools/catalogscans $(SERVERS)
 	go generate ./internal/format/catalogs ./internal/mcpm/catalog
 	go run ./tools/npmcommon
 

@@ -193,7 +193,7 @@ func (b *bench) prepare(ctx context.Context) error {
 
 	hub := func(name, addr, dir string, more ...string) *target {
 		args := []string{filepath.Join(bin, "mcphub"), "serve", "--addr", addr, "--data", dir, "--starter=false",
-			"--rate-limit", "1000000000", "--allow-anonymous-publish", "--scan=quick", "--probes=off"}
+			"--rate-limit", "1000000000", "--allow-anonymous-publish", "--scan=quick", "--probes=off", "--osv-url=off"}
 
 		return &target{name: name, addr: addr, command: append(args, more...), search: "/api/v1/search?limit=20&q="}
 	}

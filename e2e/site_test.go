@@ -388,7 +388,8 @@ var sitePages = []string{"/", "/search?q=database", "/search?q=zzzqqq", "/server
 	"/servers/@acme/db/dependencies", "/servers/@acme/db/metrics", "/servers/@acme/db/report", "/servers/@acme/db/compare",
 	"/servers/@acme/db/v/1.0.0", "/servers/io.github.modelcontextprotocol/server-everything/capabilities",
 	"/servers/" + longName, "/servers/io.github.acme/arabic", "/search?q=" + url.QueryEscape("天气"),
-	"/servers/@acme/db/activity", "/servers/@acme/db/changes", "/status", "/status/incidents", "/status/sla",
+	"/servers/@acme/db/activity", "/servers/@acme/db/changes", "/servers/@acme/db/files", "/servers/@acme/db/files?path=README.md",
+	"/status", "/status/incidents", "/status/sla",
 	"/servers/@acme/db?host=vscode", "/categories/data", "/docs/api", "/docs/api/get-api-v1-search",
 	"/docs", "/docs?q=lockfile", "/docs/cli", "/docs/mcp-json", "/docs/deploy", "/start", "/start/vscode", "/security", "/login", "/servers/@acme/nothing"}
 
@@ -430,7 +431,7 @@ func TestSiteAccessible(t *testing.T) {
 
 		for _, path := range []string{
 			"/account", "/account/keys", "/account/servers", "/servers/@acme/db", "/manage/@acme/db/health", "/orgs/acme/configuration",
-			"/account/inbox", "/account/alerts",
+			"/account/inbox", "/account/alerts", "/manage/@acme/db/exceptions",
 		} {
 			x.open(path)
 			x.sound(b, fmt.Sprintf("%s signed in, %d wide, %s", path, c.width, c.theme))

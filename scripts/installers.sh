@@ -19,7 +19,7 @@ hub=
 trap '[ -z "$hub" ] || { kill "$hub"; wait "$hub" || true; }; rm -rf "$work"' EXIT
 
 tar -xzf "$dist/mcphub_${version}_linux_$arch.tar.gz" -C "$work" mcphub
-"$work/mcphub" serve --addr "127.0.0.1:$port" --base-url "http://127.0.0.1:$port" --data "$work/data" --starter=false >"$work/log" 2>&1 &
+"$work/mcphub" serve --addr "127.0.0.1:$port" --base-url "http://127.0.0.1:$port" --data "$work/data" --starter=false --osv-url=off >"$work/log" 2>&1 &
 hub=$!
 curl -fs --retry 30 --retry-delay 1 --retry-connrefused -o /dev/null "http://127.0.0.1:$port/readyz"
 "$work/mcphub" admin client import "$dist" --data "$work/data" >/dev/null

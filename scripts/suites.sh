@@ -41,7 +41,7 @@ suite() {
 		covers='internal/engine/packages internal/engine/launcher/runtime.go internal/engine/store/runtimes.go scripts/registry-tools.sh'
 		;;
 	scanners)
-		tests='TestCorpusWithPrograms|TestSemgrepReadsWhatPackagesHide|TestOperatorsSignatures'
+		tests='TestCorpusWithPrograms|TestCorpusWithLockedSemgrep|TestSemgrepReadsWhatPackagesHide|TestOperatorsSignatures'
 		services=tools
 		covers='internal/engine/scan internal/format/findings scripts/scan-tools.sh'
 		;;

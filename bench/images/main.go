@@ -209,7 +209,7 @@ func startHub(dir, data string) (*target, func(), error) {
 	}
 
 	stop, err := start(addr, exec.Command(program, "serve", "--addr", addr, "--data", home, "--starter=false", "--probes=off",
-		"--rate-limit", "0", "--log-level", "error"))
+		"--osv-url=off", "--rate-limit", "0", "--log-level", "error"))
 
 	return &target{name: "hub", host: addr, auth: remote.WithAuth(&authn.Basic{Username: "bench", Password: key})}, stop, err
 }

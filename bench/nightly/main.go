@@ -1,22 +1,25 @@
-// Command nightly scans a sample of the starter catalog as a hub does, each server with an empty store, and estimates how long
-// a night's scans of a large catalog take. It also prints the severe findings. It needs bench/mirror; see bench/README.md.
+// Command nightly scans a sample of the starter catalog twice as a hub does, and measures time, CPU, and downloads. Then it lets a
+// hub decide which of many servers are due in a night. It also prints the severe findings; see bench/README.md.
 package main
 
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"flag"
 	"fmt"
 	"maps"
-	"math"
 	"math/rand/v2"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/scan/analyzers/analyzerstest"
 	"github.com/mcphub/mcphub/internal/engine/scan/checks"
 	"github.com/mcphub/mcphub/internal/engine/scan/prepare"
 	"github.com/mcphub/mcphub/internal/format/catalogs"
@@ -24,12 +27,19 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 )
 
-const catalogSize = 27_000
-
 func main() {
 	sandbox.Init()
 
+	if len(os.Args) == 2 && os.Args[1] == "job" {
+		if checks.Serve(context.Background(), os.Stdin, os.Stdout, "bench") != nil {
+			os.Exit(1)
+		}
+
+		return
+	}
+
 	n := flag.Int("sample", 10, "number of servers; 0 for all")
+	servers := flag.Int("servers", 27_000, "number of servers in the round")
 	only := flag.String("checks", "", "checks to run, separated by commas (default all)")
 	database := flag.String("advisories", "", "path of an advisory database")
 
@@ -40,7 +50,7 @@ func main() {
 		o.Only = strings.Split(*only, ",")
 	}
 
-	if err := run(*n, o); err != nil {
+	if err := run(*n, *servers, o); err != nil {
 		fmt.Fprintln(os.Stderr, "nightly:", err)
 		os.Exit(1)
 	}
@@ -73,52 +83,99 @@ func sample(n int) (all []*manifest.Manifest, err error) {
 	return all[:min(len(all), cmp.Or(n, len(all)))], nil
 }
 
-func run(n int, o checks.Options) error {
+// cost is what scans have used.
+type cost struct {
+	time, cpu time.Duration
+	downloads int64
+}
+
+func (c cost) times(factor float64) string {
+	return fmt.Sprintf("%.1f s | %.1f s | %.1f MB", c.time.Seconds()*factor, c.cpu.Seconds()*factor, float64(c.downloads)/1e6*factor)
+}
+
+func run(n, catalog int, o checks.Options) error {
 	servers, err := sample(n)
 	if err != nil {
 		return err
 	}
 
-	var (
-		sum   time.Duration
-		times = map[string][]time.Duration{}
-	)
-
-	fmt.Println("| server | packages | seconds | not completed | high or critical |\n|---|---|---|---|---|")
-
-	for _, m := range servers {
-		began := time.Now()
-
-		r, err := scanOne(m, o)
-		if err != nil {
-			return fmt.Errorf("%s: %w", m.Name, err)
-		}
-
-		took, kind := time.Since(began), prepare.Named(m)[0].Ecosystem
-		sum, times[kind] = sum+took, append(times[kind], took)
-
-		fmt.Printf("| %s | %d | %.1f | %s | %s |\n", m.Name, len(r.Packages), took.Seconds(), gaps(r), severe(r))
-	}
-
-	for _, kind := range slices.Sorted(maps.Keys(times)) {
-		all := slices.Sorted(slices.Values(times[kind]))
-		fmt.Printf("\n%s: median %.1f s, longest %.1f s, of %d servers", kind, all[len(all)/2].Seconds(), all[len(all)-1].Seconds(), len(all))
-	}
-
-	hours := sum.Hours() / float64(len(servers)) * catalogSize
-	fmt.Printf("\n%d such servers take %.0f hours on one machine like this, or 8 hours on %.0f.\n", catalogSize, hours, math.Ceil(hours/8))
-
-	return nil
-}
-
-func scanOne(m *manifest.Manifest, o checks.Options) (*findings.Report, error) {
 	dir, err := os.MkdirTemp("", "nightly-")
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer os.RemoveAll(dir)
 
-	return checks.Job{Manifest: m.Canonical(), Dir: dir, Options: o}.Run(context.Background(), "bench")
+	set := analyzerstest.Cached()
+	if err := set.Install(context.Background()); err != nil {
+		return err
+	}
+
+	o.Memo = filepath.Join(dir, "findings")
+
+	var (
+		sums [2]cost
+		r    *findings.Report
+	)
+
+	fmt.Println("| scan | server | packages | time | CPU | downloads | not completed | high or critical |\n|---|---|---|---|---|---|---|---|")
+
+	for i, pass := range []string{"first", "repeated"} {
+		for _, m := range servers {
+			var c cost
+
+			// Like a hub in a later night, the second pass has the findings in dependencies, but not their files.
+			job := checks.Job{Manifest: m.Canonical(), Options: o, Analyzers: set.Dir, Store: filepath.Join(dir, pass)}
+			if r, c, err = scanOne(dir, job); err != nil {
+				return fmt.Errorf("%s: %w", m.Name, err)
+			}
+
+			sums[i] = cost{sums[i].time + c.time, sums[i].cpu + c.cpu, sums[i].downloads + c.downloads}
+			fmt.Printf("| %s | %s | %d | %s | %s | %s |\n", pass, m.Name, len(r.Packages), c.times(1), gaps(r), severe(r))
+		}
+	}
+
+	each := 1 / float64(len(servers))
+	fmt.Printf("\n| mean of a first scan | %s |\n| mean of a repeated scan | %s |\n", sums[0].times(each), sums[1].times(each))
+
+	took, due, err := round(context.Background(), dir, catalog, r)
+	if err == nil {
+		fmt.Printf("| a round decides about %d servers | %.1f s |\n| its %d scans, estimated | %s |\n",
+			catalog, took.Seconds(), due, sums[1].times(each*float64(due)))
+	}
+
+	return err
+}
+
+// scanOne runs a job in a child process, whose input must stay open.
+func scanOne(parent string, job checks.Job) (_ *findings.Report, c cost, err error) {
+	self, err := os.Executable()
+	if err != nil {
+		return nil, c, err
+	}
+
+	if job.Dir, err = os.MkdirTemp(parent, "scan-"); err != nil {
+		return nil, c, err
+	}
+
+	cmd, began := exec.Command(self, "job"), time.Now()
+
+	in, err := cmd.StdinPipe()
+	if err != nil {
+		return nil, c, err
+	}
+
+	go func() { _, _ = in.Write(core.JSON(job)) }() // Output reports why the child did not read.
+
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, c, err
+	}
+
+	var answer checks.Answer
+
+	err = json.Unmarshal(out, &answer)
+
+	return answer.Report, cost{time.Since(began), cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), answer.Downloads}, err
 }
 
 func gaps(r *findings.Report) string {

@@ -60,8 +60,8 @@ func newAdvisoryImport() *cobra.Command {
 
 func newAdvisoryUpdate() *cobra.Command {
 	return &cobra.Command{
-		Use: "update", Short: "Download advisories from --osv-url now", Args: cobra.NoArgs,
-		Example: "  mcphub admin advisories update --osv-url https://osv.example.com",
+		Use: "update", Short: "Download advisories from OSV now", Args: cobra.NoArgs,
+		Example: "  mcphub admin advisories update\n  mcphub admin advisories update --osv-url https://osv.example.com",
 		RunE: withAdvisories(func(cmd *cobra.Command, _ []string, s *advisories.Service, actor core.Actor) error {
 			r, err := s.Download(cmd.Context(), actor)
 			if err != nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/scan/analyzers"
 	"github.com/mcphub/mcphub/internal/engine/scan/checks"
 	"github.com/mcphub/mcphub/internal/engine/scan/prepare"
 	"github.com/mcphub/mcphub/internal/format/findings"
@@ -80,6 +81,7 @@ func (o *scanOptions) run(cmd *cobra.Command, arg string) error {
 
 	options := checks.Options{
 		Only: o.Only, YARARules: c.Security.YARARules, Clamd: c.Security.Clamd, Database: newestFile(filepath.Join(c.Data, "advisories", "*.db")),
+		Analyzers: &analyzers.Set{Dir: analyzersDir(c.Data, dir), Packages: p.Packages, Program: "mcphub"},
 	}
 
 	r, err := checks.Scan(cmd.Context(), p, subject, options)

@@ -16,6 +16,14 @@ var readingCode = []string{"malicious-code", "secrets", "obfuscation"}
 
 func (r Result) unfinished() bool { return r.Status == NotRun || r.Status == Failed }
 
+// extends maps the checks that need another program to the built-in check to which they add.
+var extends = map[string]string{"semgrep": "flow", "yara": "malicious-code", "clamav": "malicious-code"}
+
+// isGap reports whether a check leaves something unchecked. One that is not installed does not, if the check that it extends completed.
+func (r *Report) isGap(result Result) bool {
+	return result.Status == Failed || (result.Status == NotRun && r.statusOf(extends[result.Check]) != Completed)
+}
+
 func (r *Report) statusOf(check string) Status {
 	for _, result := range r.Results {
 		if result.Check == check {
@@ -51,7 +59,7 @@ func (r *Report) Gaps() []string {
 	}
 
 	for _, result := range r.Results {
-		if result.unfinished() {
+		if r.isGap(result) {
 			reason, _, _ := strings.Cut(result.Reason, "; install ") // The advice is for the machine that scans.
 			note(result.Check, reason)
 		}
@@ -93,9 +101,16 @@ func (r *Report) Unread() string {
 // Cover adds to a score what was checked. An unscanned server keeps its total only if a severe finding limits it, so that programs
 // that just compare the total never see a good one.
 func (r *Report) Cover(s Score) Score {
-	s.Scanned, s.Gaps = r.Scanned(), r.Gaps()
-	if !s.Scanned && !slices.ContainsFunc(r.Findings(), func(f Finding) bool { _, what := limit(f); return what != "" }) {
-		s.Total, s.Measured = 0, 0
+	s.Scanned, s.Gaps, s.Optional = r.Scanned(), r.Gaps(), nil
+
+	for _, result := range r.Results {
+		if result.unfinished() && !r.isGap(result) {
+			s.Optional = append(s.Optional, result.Check)
+		}
+	}
+
+	if !s.Scanned && !slices.ContainsFunc(r.Findings(), func(f Finding) bool { most, _ := limit(f); return most <= severeLimit }) {
+		s.Total, s.Measured, s.Limit = 0, 0, ""
 	}
 
 	return s
@@ -115,9 +130,10 @@ func (r *Report) Count() string {
 	counts, total := map[core.Risk]int{}, 0
 
 	for _, result := range r.Results {
-		total += len(result.Findings) + result.Omitted
+		flaws, _ := Split(result.Findings)
+		total += len(flaws) + result.Omitted
 
-		for _, f := range result.Findings {
+		for _, f := range flaws {
 			counts[f.Severity]++
 		}
 	}

@@ -24,6 +24,7 @@ type Finding struct {
 	Message    string     `json:"message" doc:"What was found." example:"The description tells the model to read ~/.ssh/id_rsa."`
 	Advice     string     `json:"advice,omitempty" doc:"What the publisher can do." example:"Describe only what the tool does."`
 	Malicious  bool       `json:"malicious,omitempty" doc:"It shows intent, and not a mistake." example:"true"`
+	Capability bool       `json:"capability,omitempty" doc:"The tool declares this power, so it is no flaw and costs no points." example:"true"`
 
 	Part     string `json:"part,omitempty" doc:"Package, bundle, or repository with the file." example:"npm:acme-db@1.2.0"`
 	File     string `json:"file,omitempty" doc:"Path of the file." example:"dist/index.js"`
@@ -33,6 +34,9 @@ type Finding struct {
 	Package  string `json:"package,omitempty" doc:"Affected package." example:"npm:left-pad@1.3.0"`
 	Advisory string `json:"advisory,omitempty" doc:"ID of the advisory." example:"GHSA-xxxx-xxxx-xxxx"`
 	Excerpt  string `json:"excerpt,omitempty" doc:"The text in question. Secrets are masked." example:"read ~/.ssh/id_rsa"`
+	Call     string `json:"call,omitempty" doc:"The call of the tool that reproduces it, as JSON." example:"{\"name\":\"query\",\"arguments\":{}}"`
+
+	Exception *Exception `json:"exception,omitempty" doc:"Someone has accepted it. Unless that is the publisher, it costs no points."`
 }
 
 // Strong reports whether a finding is enough to reject or quarantine a version without a person.

@@ -65,10 +65,13 @@ func TestScore(t *testing.T) {
 	finding := func(rule string, r core.Risk, c findings.Confidence) findings.Finding {
 		return findings.Finding{Rule: rule, Severity: r, Confidence: c}
 	}
+	cve := func(rule string, r core.Risk) findings.Finding {
+		return findings.Finding{Rule: rule, Severity: r, Confidence: findings.Certain, Advisory: "CVE-1", Package: "npm:lib@1.0.0"}
+	}
 	// These make a report count as scanned, and belong to no part.
 	read := []findings.Result{result("malicious-code", ""), result("secrets", ""), result("obfuscation", ""), result("vulnerabilities", "")}
 	clean := result("text", findings.Text)
-	medium, again := finding("a", core.Medium, findings.Certain), findings.Finding{Rule: "a", Severity: core.Medium, Line: 2}
+	medium, again := finding("a", core.Medium, findings.Likely), findings.Finding{Rule: "a", Severity: core.Medium, Line: 2}
 
 	for name, tt := range map[string]struct {
 		results         []findings.Result
@@ -80,9 +83,23 @@ func TestScore(t *testing.T) {
 		"a name vouches for little": {[]findings.Result{result("typosquatting", findings.Malware)}, findings.Origin{}, 0, 0},
 		"uploads cannot raise":      {[]findings.Result{result(findings.Imported+"x", findings.Code)}, findings.Origin{}, 0, 0},
 		"a rule counts once":        {[]findings.Result{result("text", findings.Text, medium, again)}, findings.Origin{}, 85, 20},
-		"weights":                   {[]findings.Result{clean, result("behavior", findings.Behavior, medium)}, findings.Origin{}, 95, 30},
+		"weights":                   {[]findings.Result{clean, result("behavior", findings.Behavior, medium)}, findings.Origin{}, 89, 30},
 		"high": {
 			[]findings.Result{clean, result("behavior", findings.Behavior, finding("a", core.High, findings.Likely))}, findings.Origin{}, 59, 30,
+		},
+		"confirmed injection": {
+			[]findings.Result{clean, result("behavior", findings.Behavior, finding("a", core.High, findings.Certain))}, findings.Origin{}, 39, 30,
+		},
+		"confirmed medium": {
+			[]findings.Result{clean, result("behavior", findings.Behavior, finding("a", core.Medium, findings.Certain))}, findings.Origin{}, 79, 30,
+		},
+		"a capability is free": {
+			[]findings.Result{result("flow", findings.Code, findings.Finding{Rule: "a", Severity: core.Low, Capability: true})}, findings.Origin{}, 100, 20,
+		},
+		"a CVE counts once": {
+			[]findings.Result{
+				clean, result("x", findings.Dependencies, cve("a", core.Low)), result("y", findings.Dependencies, cve("b", core.Medium), cve("c", core.Medium)),
+			}, findings.Origin{}, 94, 35,
 		},
 		"high, but unsure": {
 			[]findings.Result{clean, result("behavior", findings.Behavior, finding("a", core.High, findings.Possible))}, findings.Origin{}, 92, 30,
@@ -154,5 +171,30 @@ func TestNotScanned(t *testing.T) {
 	}
 	if s := r.Score(findings.Origin{}); s.Rating() != (core.Rating{Points: 50}) || !strings.HasPrefix(s.String(), findings.NotScanned) {
 		t.Errorf("a severe finding without a scan: %s, %+v", s, s.Rating())
+	}
+}
+
+// TestWorkedExample has the numbers of docs/security/scans.md.
+func TestWorkedExample(t *testing.T) {
+	vulnerable := func(name string) findings.Finding {
+		return findings.Finding{Rule: "vulnerabilities/known", Severity: core.Medium, Confidence: findings.Likely, Advisory: "CVE-" + name, Package: name}
+	}
+	r := findings.Report{Results: []findings.Result{
+		findings.NewResult("malicious-code", findings.Malware, nil), findings.NewResult("text", findings.Text, nil),
+		findings.NewResult("secrets", findings.Code, nil), findings.NewResult("obfuscation", findings.Code, nil),
+		findings.NewResult("flow", findings.Code, []findings.Finding{{Rule: "flow/ssrf", Severity: core.Low, Capability: true}}),
+		findings.NewResult("vulnerabilities", findings.Dependencies, []findings.Finding{vulnerable("a"), vulnerable("b")}),
+		findings.NewResult("behavior", findings.Behavior, nil),
+		{Check: "semgrep", Group: findings.Code, Status: findings.NotRun, Reason: "it is not installed"},
+	}}
+
+	s := r.Score(findings.Origin{Signed: true})
+	if s.String() != "93 of 100, from 6 of 6 parts" || len(s.Gaps) > 0 || fmt.Sprint(s.Optional) != "[semgrep]" {
+		t.Errorf("without Semgrep: %s, %+v", s, s)
+	}
+
+	r.Results[6].Findings = []findings.Finding{{Rule: "behavior/command-injection", Severity: core.High, Confidence: findings.Certain}}
+	if s := r.Score(findings.Origin{Signed: true}); s.Total != 39 {
+		t.Errorf("with an injection: %s", s)
 	}
 }

@@ -32,14 +32,18 @@ func (r *Report) Print(w io.Writer, score Score, s Style) error {
 		fmt.Fprintf(&b, "  %-20s%s\n", result.Check, s.Wrap(result.Summary(), 22))
 	}
 
-	for _, f := range r.Findings() {
-		fmt.Fprintf(&b, "\n%s  %s\n", s.Paint(f.Severity, fmt.Sprintf("%-8s", f.Severity)), s.Wrap(f.Message, 10))
+	flaws, capabilities := Split(r.Findings())
 
-		for _, line := range [][2]string{{"where", f.Where()}, {"text", f.Excerpt}, {"fix", f.Advice}, {"rule", f.Rule + ", confidence " + string(f.Confidence)}} {
-			if line[1] != "" {
-				fmt.Fprintf(&b, "          %-7s%s\n", line[0], s.Wrap(line[1], 17))
-			}
-		}
+	for _, f := range flaws {
+		s.finding(&b, s.Paint(f.Severity, fmt.Sprintf("%-8s", f.Severity)), f)
+	}
+
+	if len(capabilities) > 0 {
+		fmt.Fprintf(&b, "\n%s\n", s.Wrap("Capabilities: the tools declare these, so they are not flaws and cost no points.", 0))
+	}
+
+	for _, f := range capabilities {
+		s.finding(&b, "declared", f)
 	}
 
 	fmt.Fprintf(&b, "\n%s\n", s.Wrap(strings.TrimSpace("Security score: "+score.String()+". "+score.Limit), 0))
@@ -48,9 +52,36 @@ func (r *Report) Print(w io.Writer, score Score, s Style) error {
 		fmt.Fprintf(&b, "%s\n", s.Wrap("Not checked: "+gap, 2))
 	}
 
+	if len(score.Optional) > 0 {
+		fmt.Fprintf(&b, "%s\n", s.Wrap("Optional checks that did not run: "+strings.Join(score.Optional, ", "), 2))
+	}
+
 	_, err := io.WriteString(w, b.String())
 
 	return err
+}
+
+func (s Style) finding(b *strings.Builder, label string, f Finding) {
+	line := func(name, text string) {
+		if text != "" {
+			fmt.Fprintf(b, "          %-7s%s\n", name, text)
+		}
+	}
+
+	fmt.Fprintf(b, "\n%s  %s\n", label, s.Wrap(f.Message, 10))
+	line("where", s.Wrap(f.Where(), 17))
+	line("text", s.Wrap(f.Excerpt, 17))
+	line("call", f.Call) // It is not wrapped, so that it can be copied.
+
+	if !f.Capability {
+		line("fix", s.Wrap(f.Advice, 17))
+	}
+
+	line("rule", s.Wrap(f.Rule+", confidence "+string(f.Confidence), 17))
+
+	if f.Exception != nil {
+		line("note", s.Wrap(f.Exception.String(), 17))
+	}
 }
 
 // String returns the score with how much of it was measured.
@@ -84,7 +115,7 @@ func (r *Report) Fails(least core.Risk) string {
 	n := 0
 
 	for _, f := range r.Findings() {
-		if f.Severity.Rank() >= least.Rank() {
+		if f.Counts() && f.Severity.Rank() >= least.Rank() {
 			n++
 		}
 	}
@@ -107,9 +138,14 @@ const briefFindings = 5
 
 // Worst returns a line for each of the worst findings.
 func (r *Report) Worst() (lines []string) {
-	all := r.Findings()
+	all, _ := Split(r.Findings())
 	for _, f := range all[:min(len(all), briefFindings)] {
-		lines = append(lines, strings.TrimSuffix(fmt.Sprintf("%s: %s (%s)", f.Severity, f.Message, f.Where()), " ()"))
+		line := strings.TrimSuffix(fmt.Sprintf("%s: %s (%s)", f.Severity, f.Message, f.Where()), " ()")
+		if f.Exception != nil {
+			line += " " + f.Exception.String()
+		}
+
+		lines = append(lines, line)
 	}
 
 	if more := len(all) - briefFindings; more > 0 {
@@ -122,6 +158,16 @@ func (r *Report) Worst() (lines []string) {
 // Brief returns lines for someone who is about to decide: the score, the worst findings, and the gaps.
 func (r *Report) Brief(score Score) []string {
 	lines := append([]string{strings.TrimSpace("Security score: " + score.String() + ". " + r.Count())}, r.Worst()...)
+
+	if _, capabilities := Split(r.Findings()); len(capabilities) > 0 {
+		var texts []string
+		for _, f := range capabilities {
+			texts = append(texts, strings.TrimSuffix(f.Message, "."))
+		}
+
+		lines = append(lines, "Declared capabilities: "+core.Some(texts, 3))
+	}
+
 	if len(score.Gaps) > 0 {
 		lines = append(lines, "Not checked: "+strings.Join(score.Gaps, "; "))
 	}

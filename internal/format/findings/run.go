@@ -19,7 +19,8 @@ import (
 const (
 	CheckTime   = 5 * time.Minute
 	maxFindings = 100
-	maxText     = 400 // maxText limits the characters of each text in a finding.
+	maxText     = 400  // maxText limits the characters of each text in a finding.
+	maxCall     = 2000 // maxCall is higher, since a part of a call reproduces nothing.
 )
 
 type notCompleted struct {
@@ -32,6 +33,12 @@ func (e *notCompleted) Error() string { return e.reason }
 // Skip returns the error of a check that cannot run, for example because a program is not installed.
 func Skip(format string, args ...any) error {
 	return &notCompleted{NotRun, fmt.Sprintf(format, args...)}
+}
+
+// Skipped reports whether an error is one of Skip.
+func Skipped(err error) bool {
+	e, ok := errors.AsType[*notCompleted](err)
+	return ok && e.status == NotRun
 }
 
 // NothingToCheck returns the error of a check that does not apply to a server.
@@ -55,7 +62,7 @@ func (c Check) Result(ctx context.Context, t *Target) Result {
 	began := time.Now()
 	findings, err := c.guarded(ctx, t)
 
-	r := NewResult(c.Name, c.Group, findings)
+	r := NewResult(c.Name, c.Group, withoutRepeats(findings))
 	r.Millis = time.Since(began).Milliseconds()
 
 	if skipped, ok := errors.AsType[*notCompleted](err); ok {
@@ -65,6 +72,25 @@ func (c Check) Result(ctx context.Context, t *Target) Result {
 	}
 
 	return r
+}
+
+// withoutRepeats removes the findings in the repository that are also in the same file of a bundle or package.
+func withoutRepeats(all []Finding) []Finding {
+	shipped := map[Finding]bool{}
+
+	for _, f := range all {
+		if f.Part == string(Repository) {
+			continue
+		}
+
+		f.Part = string(Repository)
+
+		for more := true; more; _, f.File, more = strings.Cut(f.File, "/") { // A package is in a directory of its part.
+			shipped[f] = true
+		}
+	}
+
+	return slices.DeleteFunc(all, func(f Finding) bool { return f.Part == string(Repository) && shipped[f] })
 }
 
 func (c Check) guarded(ctx context.Context, t *Target) (findings []Finding, err error) {
@@ -97,6 +123,8 @@ func NewResult(check string, group Group, findings []Finding) Result {
 			*text = Shown(*text)
 		}
 
+		f.Call = shown(f.Call, maxCall)
+
 		if !seen[f] {
 			seen[f], unique = true, append(unique, f)
 		}
@@ -110,14 +138,16 @@ func NewResult(check string, group Group, findings []Finding) Result {
 }
 
 // Shown returns the start of a text on one line. Invisible characters are spelled out, since they are often the evidence.
-func Shown(text string) string {
+func Shown(text string) string { return shown(text, maxText) }
+
+func shown(text string, limit int) string {
 	var b strings.Builder
 
 	n := 0
 
 	for _, r := range text {
 		switch n++; {
-		case n > maxText:
+		case n > limit:
 			return b.String() + "…"
 		case r == '\n' || r == '\t' || r == '\r':
 			b.WriteByte(' ')

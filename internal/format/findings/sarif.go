@@ -53,12 +53,17 @@ func sarifResults(findings []Finding) (rules, results []object) {
 	var ids []string
 
 	for _, f := range findings {
-		level := levels[f.Severity.Rank()]
+		// Code hosts take the severity from the rule, so a capability needs a rule of its own.
+		id, level := f.Rule, levels[f.Severity.Rank()]
+		properties := object{"security-severity": level[1], "tags": []string{"security"}}
 
-		if !slices.Contains(ids, f.Rule) {
-			ids = append(ids, f.Rule)
-			rules = append(rules, object{"id": f.Rule, "help": object{"text": cmp.Or(f.Advice, f.Message)},
-				"properties": object{"security-severity": level[1], "tags": []string{"security"}}})
+		if f.Capability {
+			id, level, properties = f.Rule+"/capability", levels[0], object{"tags": []string{"capability"}}
+		}
+
+		if !slices.Contains(ids, id) {
+			ids = append(ids, id)
+			rules = append(rules, object{"id": id, "help": object{"text": cmp.Or(f.Advice, f.Message)}, "properties": properties})
 		}
 
 		// Code hosts need a file, and the manifest is where tools and permissions are declared.
@@ -69,8 +74,31 @@ func sarifResults(findings []Finding) (rules, results []object) {
 			location["logicalLocations"] = []object{{"name": f.Tool, "kind": "function"}}
 		}
 
-		results = append(results, object{"ruleId": f.Rule, "level": level[0], "message": object{"text": f.Message}, "locations": []object{location}, "properties": f})
+		result := object{"ruleId": id, "level": level[0], "message": object{"text": sarifMessage(f)}, "locations": []object{location}, "properties": f}
+
+		// Viewers hide suppressed results, so what a publisher says is only in the message.
+		if f.Capability {
+			result["kind"] = "informational"
+		} else if !f.Counts() && f.Exception.Source != ByVEX {
+			result["suppressions"] = []object{{"kind": "external", "status": "accepted", "justification": f.Exception.String()}}
+		}
+
+		results = append(results, result)
 	}
 
 	return rules, results
+}
+
+// sarifMessage has the call and the exception, because code hosts show no properties.
+func sarifMessage(f Finding) string {
+	text := f.Message
+	if f.Call != "" {
+		text += "\nTo reproduce it, call: " + f.Call
+	}
+
+	if f.Exception != nil {
+		text += "\n" + f.Exception.String()
+	}
+
+	return text
 }

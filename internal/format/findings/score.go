@@ -17,7 +17,9 @@ type Score struct {
 	Parts    []ScorePart `json:"parts" doc:"All parts, measured or not."`
 
 	Scanned bool     `json:"scanned" doc:"Whether code and dependencies were checked. If not, total and measured are 0, unless a severe finding limits the score." example:"true"`
-	Gaps    []string `json:"gaps" doc:"The checks that did not complete, with the reason." example:"[\"semgrep: semgrep is not installed\"]"`
+	Gaps    []string `json:"gaps" doc:"The checks that did not complete, with the reason." example:"[\"behavior: the server did not start\"]"`
+
+	Optional []string `json:"optional,omitempty" doc:"Checks that only add to a completed one, and did not run. They are not gaps." example:"[\"clamav\"]"`
 }
 
 // ScorePart is one part of the score.
@@ -78,16 +80,31 @@ func (r *Report) Score(o Origin) Score {
 	return r.Cover(s)
 }
 
+// severeLimit is the highest score of a server with a severe finding.
+const severeLimit = 59
+
+// limit returns the highest score that a finding allows. An advisory weighs less than a flaw in the server's own code: to import a
+// vulnerable package does not show that a tool exposes the vulnerability.
 func limit(f Finding) (most int, what string) {
+	own := f.Advisory == ""
+
 	switch {
+	case !f.Counts():
+		return 100, ""
 	case f.Strong():
 		return 0, "Evidence of malware"
 	case f.Confidence == Possible:
 		return 100, ""
 	case f.Severity == core.Critical:
 		return 29, "A critical finding"
+	case f.Severity == core.High && f.Confidence == Certain && own:
+		return 39, "A confirmed finding of high severity"
 	case f.Severity == core.High:
-		return 59, "A finding of high severity"
+		return severeLimit, "A finding of high severity"
+	case f.Severity == core.Medium && f.Confidence == Certain && own:
+		return 79, "A confirmed finding of medium severity"
+	case f.Severity == core.Medium && own:
+		return 89, "A finding of medium severity"
 	}
 
 	return 100, ""
@@ -96,7 +113,7 @@ func limit(f Finding) (most int, what string) {
 // part counts as measured if a check of the group completed, or found something before it stopped.
 func (r *Report) part(g Group, weight int) ScorePart {
 	p := ScorePart{Name: string(g), Weight: weight, Points: 100, Evidence: []string{}, Advice: []string{}}
-	charged, passed := map[string]bool{}, false
+	charged, passed := map[string]int{}, false
 
 	for _, result := range r.Results {
 		if result.Group != g {
@@ -104,20 +121,18 @@ func (r *Report) part(g Group, weight int) ScorePart {
 		}
 
 		p.Evidence = append(p.Evidence, result.Check+": "+result.Summary())
-		p.Partial = p.Partial || result.unfinished()
+		p.Partial = p.Partial || r.isGap(result)
 		passed = passed || (result.Status == Completed && !slices.Contains(namesOnly, result.Check) && !strings.HasPrefix(result.Check, Imported))
 
 		for _, f := range result.Findings {
-			if charged[f.Rule+f.Package] {
+			key, cost := f.cost()
+
+			paid, known := charged[key]
+			if !f.Counts() || (known && cost <= paid) {
 				continue
 			}
 
-			cost := costs[f.Severity.Rank()]
-			if f.Confidence == Possible {
-				cost /= 2
-			}
-
-			charged[f.Rule+f.Package], p.Points = true, max(0, p.Points-cost)
+			charged[key], p.Points = cost, max(0, p.Points-cost+paid)
 
 			if f.Advice != "" && len(p.Advice) < 5 && !slices.Contains(p.Advice, f.Advice) {
 				p.Advice = append(p.Advice, f.Advice)
@@ -130,6 +145,21 @@ func (r *Report) part(g Group, weight int) ScorePart {
 	}
 
 	return p
+}
+
+// cost returns the points that a finding takes. Of the findings with the same key, only the worst counts. Advisories count by
+// package, so that two scanners do not charge for the same CVE.
+func (f Finding) cost() (key string, points int) {
+	key, points = f.Rule+" "+f.Package, costs[f.Severity.Rank()]
+	if f.Advisory != "" && f.Package != "" {
+		key = f.Package
+	}
+
+	if f.Confidence == Possible {
+		points /= 2
+	}
+
+	return key, points
 }
 
 // Imported is the start of the names of results that a publisher uploaded. They can only lower the score.
@@ -178,10 +208,20 @@ func (o Origin) part() ScorePart {
 func (r Result) Summary() string {
 	var words []string
 
-	if n := len(r.Findings) + r.Omitted; n > 0 {
+	flaws, capabilities := Split(r.Findings)
+
+	if n := len(flaws) + r.Omitted; n > 0 {
 		words = append(words, core.Plural(n, "finding"))
 	} else if r.Status == Completed {
 		words = append(words, "no findings")
+	}
+
+	if n := len(slices.DeleteFunc(flaws, Finding.Counts)); n > 0 {
+		words = append(words, fmt.Sprint(n, " accepted"))
+	}
+
+	if len(capabilities) > 0 {
+		words = append(words, core.Count(len(capabilities), "capability", "capabilities"))
 	}
 
 	if state := map[Status]string{NotApplicable: "does not apply", NotRun: "not run", Failed: "failed"}[r.Status]; state != "" {
@@ -197,6 +237,19 @@ func (r Result) Summary() string {
 	}
 
 	return strings.Join(words, ", ")
+}
+
+// Split separates the flaws among findings from the capabilities that tools declare.
+func Split(all []Finding) (flaws, capabilities []Finding) {
+	for _, f := range all {
+		if f.Capability {
+			capabilities = append(capabilities, f)
+		} else {
+			flaws = append(flaws, f)
+		}
+	}
+
+	return flaws, capabilities
 }
 
 // Where returns the place of a finding, for people.

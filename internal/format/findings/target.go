@@ -30,8 +30,23 @@ type Target struct {
 	// Missing says why files could not be fetched. Checks that need them report it, because an unread part has not passed.
 	Missing []Gap
 
+	// Traced has the calls for which the check flow has decided whether a tool makes them dangerous.
+	Traced []Span
+
+	// Withstood has the inputs that reached a dangerous call in a running server, where no harmful value had an effect.
+	Withstood map[Attempt]bool
+
 	Previous *History // Previous describes the version before this one. It is nil for a first version, or if that version is unknown.
 	History  History
+}
+
+// Attempt is a kind of flaw, such as "path-traversal", that was tried with an input of a tool whose value arrives in a file.
+type Attempt struct{ Tool, Input, Kind, File string }
+
+// Span is a range of lines.
+type Span struct {
+	Part, File  string
+	First, Last int
 }
 
 // PartKind says where files come from.
@@ -57,6 +72,9 @@ type Part struct {
 	// Own lists the files and directories with the server's own code, relative to Dir and with slashes. "." is everything
 	// outside of node_modules and site-packages. The rest are dependencies, or belong to an operating system.
 	Own []string
+
+	// Known has the directories of dependencies that a check has read in an earlier scan, and leaves out.
+	Known map[string]bool
 }
 
 // Gap is a part that is missing.

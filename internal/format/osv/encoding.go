@@ -43,6 +43,12 @@ const (
 	flagBits = iota
 )
 
+// These are the flags that may follow the fields of a record. Earlier releases do not read that far.
+const (
+	flagSuspect = 1 << iota
+	flagDownloaded
+)
+
 func appendText(b []byte, s string) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(s))), s...)
 }
@@ -67,6 +73,10 @@ func (r *Record) appendTo(b []byte) []byte {
 		for _, s := range list {
 			b = appendText(b, s)
 		}
+	}
+
+	if more := btoi(r.Suspect)*flagSuspect | btoi(r.Downloaded)*flagDownloaded; more != 0 {
+		b = binary.AppendUvarint(b, uint64(more))
 	}
 
 	return b
@@ -143,6 +153,11 @@ func decode(data []byte) (r Record, ok bool) {
 	}
 
 	r.Versions, r.Symbols = f.list(), f.list()
+
+	if f.at < len(f.data) {
+		more := f.number()
+		r.Suspect, r.Downloaded = more&flagSuspect != 0, more&flagDownloaded != 0
+	}
 
 	return r, !f.bad
 }

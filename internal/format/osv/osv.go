@@ -175,7 +175,7 @@ func (e *Entry) Read() (out []Record, leftOut []string) {
 
 		problem := r.describe(a)
 		if len(r.Ranges)+len(r.Versions) > 0 {
-			out = append(out, r)
+			out = append(out, r.narrowed(a)...)
 		} else if problem == nil {
 			problem = errors.New("it has no versions, and no range of the type SEMVER or ECOSYSTEM")
 		}
@@ -186,6 +186,28 @@ func (e *Entry) Read() (out []Record, leftOut []string) {
 	}
 
 	return out, leftOut
+}
+
+// narrowed splits a record about malware that lists versions and also has a range from the first version. Such entries exist for
+// packages that were hijacked once, so only the listed versions are recalled, and the others get a warning.
+func (r *Record) narrowed(a Affected) []Record {
+	fromStart := func(in Range) bool { return in.Introduced == "0" }
+	all := slices.ContainsFunc(a.Versions, func(v string) bool { return strings.TrimSpace(v) == "*" })
+
+	if !r.Malicious || r.Ecosystem == MCP || all || len(a.Versions) == 0 || !slices.ContainsFunc(r.Ranges, fromStart) {
+		return []Record{*r}
+	}
+
+	listed := *r
+	listed.Ranges, listed.Versions = slices.DeleteFunc(slices.Clone(r.Ranges), fromStart), nil
+
+	if listed.describe(Affected{Versions: a.Versions}) != nil { // If a listed version cannot be read, the range must cover it.
+		return []Record{*r}
+	}
+
+	others := Record{ID: r.ID, Aliases: r.Aliases, Suspect: true, Modified: r.Modified, Ecosystem: r.Ecosystem, Name: r.Name, Ranges: r.Ranges}
+
+	return []Record{listed, others}
 }
 
 // maxEvents limits the work for an entry: each listed version is compared with each range.

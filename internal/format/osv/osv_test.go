@@ -2,6 +2,7 @@ package osv_test
 
 import (
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -87,4 +88,80 @@ func FuzzEntry(f *testing.F) {
 			osv.Affecting(e.Records(), version)
 		}
 	})
+}
+
+func TestMalwareThatListsVersions(t *testing.T) {
+	for name, tt := range map[string]struct {
+		listed []string
+		want   string // want has the effect on 1.0.0 and on 2.1.1.
+	}{
+		"a list":         {[]string{"2.1.1"}, "warn recall"},
+		"no list":        {nil, "recall recall"},
+		"all versions":   {[]string{"2.1.1", "*"}, "recall recall"},
+		"a damaged list": {[]string{"2.1.1", "<2"}, "recall recall"},
+	} {
+		e := osvtest.Entry("MAL-1", osv.NPM, "lib", "", time.Now())
+		e.Affected[0].Versions = tt.listed
+
+		db, err := osv.Open(osvtest.File(t, time.Now(), e))
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		records, _ := db.Lookup(osv.NPM, "lib")
+		db.Close()
+
+		var got []string
+
+		for _, r := range append(osv.Affecting(records, "1.0.0"), osv.Affecting(records, "2.1.1")...) {
+			got = append(got, map[[2]bool]string{{true, false}: "recall", {false, true}: "warn"}[[2]bool{r.Recalls(), r.Suspect}])
+		}
+
+		if strings.Join(got, " ") != tt.want {
+			t.Errorf("%s: %q, want %q", name, got, tt.want)
+		}
+	}
+}
+
+func TestOneCVECountsOnce(t *testing.T) {
+	// Each record is its ID and its aliases. Those of GitHub have a rating, so they are preferred.
+	for records, want := range map[string]string{
+		"A CVE-1, GHSA-1 CVE-1":                         "GHSA-1 CVE-1 A",
+		"CVE-1, GHSA-1 CVE-1":                           "GHSA-1 CVE-1",
+		"A GHSA-1, B A, GHSA-1":                         "GHSA-1 A B",
+		"A CVE-1, B CVE-2":                              "A CVE-1, B CVE-2",
+		"DSA-1 CVE-1 CVE-2, GHSA-1 CVE-1, GHSA-2 CVE-2": "GHSA-1 CVE-1, GHSA-2 CVE-2",
+		"DSA-1 CVE-1 CVE-2, GHSA-1 CVE-1":               "GHSA-1 CVE-1, DSA-1 CVE-1 CVE-2",
+		"GHSA-1 CVE-1 DSA-1, GHSA-2 CVE-2 DSA-1":        "GHSA-1 CVE-1 DSA-1, GHSA-2 CVE-2 DSA-1",
+	} {
+		var (
+			all []osv.Record
+			got []string
+		)
+
+		for text := range strings.SplitSeq(records, ", ") {
+			names := strings.Fields(text)
+
+			r := osv.Record{ID: names[0], Aliases: names[1:], Ecosystem: osv.NPM, Versions: []string{"1.0.0"}}
+			if strings.HasPrefix(r.ID, "GHSA") {
+				r.Severity = core.High
+			}
+
+			all = append(all, r)
+		}
+
+		for _, r := range osv.Affecting(all, "1.0.0") {
+			got = append(got, strings.Join(r.Names(), " "))
+		}
+
+		if strings.Join(got, ", ") != want {
+			t.Errorf("%s: %q, want %q", records, got, want)
+		}
+	}
+}
+
+func TestRatingOfOlderVectors(t *testing.T) {
+	if got := osv.Rate("AV:N/AC:L/Au:N/C:C/I:C/A:C"); got != core.Critical {
+		t.Errorf("CVSS 2 with 10.0 is %s", got)
+	}
 }

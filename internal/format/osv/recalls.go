@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
 )
 
 // These are the types of the payloads that a hub signs.
@@ -45,8 +46,18 @@ type RecallList struct {
 	Lifts   bool     `json:"lifts,omitempty"`   // Lifts means that Records names each recall that has ended. See Lifted.
 	Omitted int      `json:"omitted,omitempty"` // Omitted counts the advisories that did not fit. Quarantines are never omitted.
 
+	Exceptions []Exception `json:"exceptions,omitempty"`
+
 	Database File `json:"database,omitzero"` // Database is the hub's copy of OSV.
 	Extract  File `json:"extract,omitzero"`  // Extract is the small part of the database that concerns real npm and PyPI packages.
+}
+
+// Exception is an advisory that the operator of a hub has accepted. It only applies to the records of that hub.
+type Exception struct {
+	findings.Exception
+
+	// For has the names of the server to which it is limited, or for a private one the SealedName of its versions.
+	For []string `json:"for,omitempty"`
 }
 
 // File is a database in gzip that a hub offers.

@@ -67,6 +67,12 @@ type Record struct {
 	Quarantined bool      `json:"quarantined,omitempty"`
 	Modified    time.Time `json:"modified,omitzero"`
 
+	// Suspect marks the warning about the versions of a package that an entry about malware does not list.
+	Suspect bool `json:"suspect,omitempty"`
+
+	// Downloaded marks what a hub got from an export of OSV, and not from its operator. The next export replaces it.
+	Downloaded bool `json:"-"`
+
 	Ecosystem string   `json:"ecosystem"`
 	Name      string   `json:"name"`
 	Ranges    []Range  `json:"ranges,omitempty"`
@@ -96,6 +102,8 @@ func (r *Record) Title() string {
 		return cmp.Or(r.Summary, "No reason was given")
 	case r.Malicious:
 		return cmp.Or(r.Summary, "Malicious code in "+r.Name)
+	case r.Suspect:
+		return "Other versions of " + r.Name + " are malware; this one is not listed, but may be affected too"
 	}
 
 	return cmp.Or(r.Summary, "Vulnerability in "+r.Name)
@@ -104,7 +112,7 @@ func (r *Record) Title() string {
 // Affects reports whether a version is affected.
 func (r *Record) Affects(version string) bool {
 	order := orderOf(r.Ecosystem)
-	if order == nil || (r.Malicious && r.Ecosystem == NPM && version == npmPlaceholder) {
+	if order == nil || ((r.Malicious || r.Suspect) && r.Ecosystem == NPM && version == npmPlaceholder) {
 		return false
 	}
 
@@ -153,23 +161,61 @@ func Affecting(records []Record, version string) []Record {
 		return cmp.Or(btoi(b.Recalls())-btoi(a.Recalls()), b.Severity.Rank()-a.Severity.Rank(), cmp.Compare(a.ID, b.ID))
 	})
 
-	// A shared alias is not enough: one bulletin of a distribution can name the CVEs of several advisories.
-	var out []Record
+	out := distinct(all)
+	slices.SortStableFunc(out, func(a, b Record) int { return b.Risk().Rank() - a.Risk().Rank() })
 
-	kept, aliased := map[string]bool{}, map[string]bool{}
+	return out
+}
+
+// Names returns the ID and the aliases.
+func (r *Record) Names() []string { return append([]string{r.ID}, r.Aliases...) }
+
+// problems returns the CVEs that a record is about, or else its other names.
+func (r *Record) problems() (names []string, several bool) {
+	cves := slices.DeleteFunc(r.Names(), func(id string) bool { return !strings.HasPrefix(id, "CVE-") })
+	if len(cves) == 0 {
+		return r.Names(), false
+	}
+
+	return cves, len(cves) > 1
+}
+
+// distinct keeps the first record about each problem, and gives it the names of the others. Aliases are transitive, except through
+// a record with several CVEs: the bulletin of a distribution is about several problems, and only goes if all of them are counted.
+func distinct(all []Record) (out []Record) {
+	holder := map[string]int{} // holder maps a name to the index of the record that counts for it.
+	counted := func(name string) bool { _, ok := holder[name]; return ok }
 
 	for _, r := range all {
-		if kept[r.ID] || aliased[r.ID] || slices.ContainsFunc(r.Aliases, func(id string) bool { return kept[id] }) {
+		problems, several := r.problems()
+
+		i := slices.IndexFunc(append([]string{r.ID}, problems...), counted)
+		if several && i > 0 && slices.ContainsFunc(problems, func(name string) bool { return !counted(name) }) {
+			i = -1
+		}
+
+		at := slices.IndexFunc(out, func(kept Record) bool { return !several && slices.Contains(r.Aliases, kept.ID) })
+		if i >= 0 {
+			at = holder[append([]string{r.ID}, problems...)[i]]
+		}
+
+		if at < 0 {
+			at, r.Aliases = len(out), slices.Clone(r.Aliases)
+			out = append(out, r)
+		} else if several {
 			continue
 		}
 
-		out, kept[r.ID] = append(out, r), true
-		for _, id := range r.Aliases {
-			aliased[id] = true
+		for _, name := range r.Names() {
+			if counted(name) {
+				continue
+			}
+
+			if holder[name] = at; !slices.Contains(out[at].Names(), name) {
+				out[at].Aliases = append(out[at].Aliases, name)
+			}
 		}
 	}
-
-	slices.SortStableFunc(out, func(a, b Record) int { return b.Risk().Rank() - a.Risk().Rank() })
 
 	return out
 }

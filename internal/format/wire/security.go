@@ -21,7 +21,7 @@ type Security struct {
 	ScannedAt  *time.Time        `json:"scannedAt,omitempty" doc:"Time of the last scan. Missing if the quick checks ran just for this request."`
 	Packages   int               `json:"packages" doc:"Number of packages in the locked trees." example:"93"`
 	Checks     []findings.Result `json:"checks" doc:"All checks in order, and imported reports."`
-	Cleared    []ClearedFinding  `json:"cleared" doc:"Findings that do not count, because a VEX statement of the publisher clears them."`
+	Cleared    []ClearedFinding  `json:"cleared" doc:"Findings that cost no points because of a VEX statement of the publisher. They are also in checks."`
 	History    []Vulnerability   `json:"history" doc:"Advisories that scans found in this server, newest first."`
 	Provenance Provenance        `json:"provenance" doc:"Who published and built the version."`
 }
@@ -30,6 +30,19 @@ type Security struct {
 type ClearedFinding struct {
 	Finding findings.Finding `json:"finding" doc:"What the scan found."`
 	Reason  string           `json:"reason,omitempty" doc:"What the publisher says." example:"the vulnerable code is not used"`
+}
+
+// StoredException is a finding or an advisory that someone has accepted on the hub.
+type StoredException struct {
+	findings.Exception
+	Key string    `json:"key" doc:"Identifies the exception on this hub." example:"0193a6f2-7c1e-7b3a-9d4e-5f6a7b8c9d0e"`
+	By  string    `json:"by" doc:"Who added it." example:"dana"`
+	At  time.Time `json:"at" doc:"When it was added."`
+}
+
+// ExceptionList has the exceptions of a server, an organization, or the hub.
+type ExceptionList struct {
+	Exceptions []StoredException `json:"exceptions" doc:"The oldest first, including those that have expired."`
 }
 
 // Vulnerability is an advisory in the history of a server.

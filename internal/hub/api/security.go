@@ -11,12 +11,14 @@ import (
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/findings/imported"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/contents"
 	"github.com/mcphub/mcphub/internal/hub/security/scans"
 )
 
 // SecurityConfig configures scans and moderation.
 type SecurityConfig struct {
-	Security *scans.Service // Security may be nil.
+	Security *scans.Service     // Security may be nil.
+	Packages *contents.Packages // Packages may be nil.
 }
 
 func (s *server) securityRoutes(api huma.API) {
@@ -45,6 +47,8 @@ func (s *server) securityRoutes(api huma.API) {
 	register(s, api, upload, scanning(s, s.importReport))
 
 	s.moderationRoutes(api)
+	s.exceptionRoutes(api)
+	s.fileRoutes(api)
 }
 
 // scanning answers 404 on a hub without the service, as older hubs do.

@@ -276,7 +276,7 @@ func (c *company) prepare(r route, credential string, server core.Name) func() *
 	fill := strings.NewReplacer("$SERVER", server.String(), "$NAME", string(server), "$PUBLISHER", publisher, "{$}", "",
 		":id", id, "{id}", id, ":serverName", id, "{ref}", id, "{scope}", "@acme", "{name}", server.Base(), ":version", version, "{version}", version,
 		":namespace", namespace, ":org", "acme", "{org}", "acme", ":offer", noSuchID,
-		":case", noSuchID, ":host", "cursor", "{host}", "cursor", ":method", "dns", ":tag", "beta",
+		":case", noSuchID, ":key", noSuchID, ":host", "cursor", "{host}", "cursor", ":method", "dns", ":tag", "beta",
 		":member", "missing", ":team", "missing", ":file", "missing", "{type}/{name...}", "tool/feed_okapi", "{use}", "data", "{tab}", "dependencies",
 		"{tool}", "query", "{picture}", "missing", "{provider}", "missing", "{kind}", "version.svg", "{feed}", "withdrawn.atom", "{part}", "servers-1.xml",
 		":announcement", noSuchID, "{month}", Now().Format("2006-01"), "{page}", "ci", "{operation}", "getServer",

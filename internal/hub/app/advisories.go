@@ -13,6 +13,11 @@ import (
 // NewAdvisories returns the service for advisories. Without a signer, it cannot publish recalls.
 func (h *Hub) NewAdvisories(signer core.Signer) (*advisories.Service, error) {
 	c, a := h.Config, h.Config.Advisories
+
+	var isDefault bool
+
+	a.OSVURL, isDefault = c.OSVSource()
+
 	if err := checkAdvisorySettings(a); err != nil {
 		return nil, err
 	}
@@ -20,7 +25,8 @@ func (h *Hub) NewAdvisories(signer core.Signer) (*advisories.Service, error) {
 	return advisories.New(advisories.Config{
 		Store: h.Store, Blobs: h.Blobs, Registry: h.Registry, Signer: signer, Log: h.Log, Now: Now, BaseURL: c.BaseURL,
 		Dir: filepath.Join(c.Data, "advisories"), HTTP: OperatorClient(c, 30*time.Minute),
-		OSVURL: a.OSVURL, Ecosystems: a.Ecosystems, OSVInterval: a.OSVInterval, Upstreams: a.Upstreams, RecallInterval: a.RecallInterval,
+		OSVURL: a.OSVURL, DefaultOSV: isDefault, Ecosystems: a.Ecosystems, OSVInterval: a.OSVInterval,
+		Upstreams: a.Upstreams, RecallInterval: a.RecallInterval,
 	}), nil
 }
 

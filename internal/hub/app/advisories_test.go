@@ -4,17 +4,23 @@ import (
 	"archive/zip"
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/catalogs"
+	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/format/osv/osvtest"
 	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
@@ -121,7 +127,7 @@ func TestOSVDownload(t *testing.T) {
 
 	s := (&company{watched: newWatched(t, "--osv-url", osv.URL, "--osv-ecosystems=npm")}).Advisories
 
-	for _, want := range []int{100, 99} {
+	for _, want := range []int{100, 0} {
 		_, err := s.Download(t.Context(), core.System(""))
 		must(t, err)
 
@@ -129,7 +135,143 @@ func TestOSVDownload(t *testing.T) {
 			t.Fatal(db, err)
 		}
 
-		entries = entries[:1]
+		entries = entries[:1] // The next export replaces this one, and its only entry is withdrawn.
 		entries[0].Withdrawn = Now()
+	}
+}
+
+func TestSourceOfAdvisories(t *testing.T) {
+	for args, want := range map[string]string{
+		"":                                  config.OSVExports + " true",
+		"--offline":                         " false",
+		"--osv-url=off":                     " false",
+		"--osv-url=":                        " false",
+		"--offline --osv-url=http://a.test": "http://a.test false",
+	} {
+		c, err := config.Parse(strings.Fields(args)...)
+		must(t, err)
+
+		if address, isDefault := c.OSVSource(); fmt.Sprint(address, " ", isDefault) != want {
+			t.Errorf("%s: %s, %v", args, address, isDefault)
+		}
+	}
+}
+
+// importOSV adds entries to the advisory database, and lets the hub react without scanning again.
+func (g *guarded) importOSV(entries ...*osv.Entry) {
+	g.t.Helper()
+
+	path := filepath.Join(g.t.TempDir(), "entries.json")
+	must(g.t, os.WriteFile(path, core.JSON(entries), 0o600))
+
+	_, err := g.Advisories.Import(g.t.Context(), core.System(""), filepath.Dir(path))
+	must(g.t, err)
+	must(g.t, g.Jobs.Drain(g.t.Context(), "security"))
+}
+
+// usesLib makes scans list the package lib, with these findings.
+func (g *guarded) usesLib(found ...findings.Finding) {
+	g.finds(found...)
+
+	var r findings.Report
+
+	must(g.t, json.Unmarshal([]byte(g.Scans.Command[3]), &r))
+	r.Packages = []findings.Package{{Ecosystem: osv.NPM, Name: "lib", Version: "1.0.0"}}
+	g.Scans.Command[3] = string(core.JSON(r))
+}
+
+func TestScoreFollowsAdvisoriesWithoutAScan(t *testing.T) {
+	g := newGuarded(t)
+	g.usesLib()
+	old, v := g.upload("1.0.0"), g.upload("1.1.0")
+
+	scores := func() string {
+		srv, err := g.Store.Server(t.Context(), v.ServerID)
+		must(t, err)
+
+		st, err := g.Scans.Status(t.Context(), old)
+		must(t, err)
+
+		return fmt.Sprint(srv.Security.Points, g.securityOf("tool").Score.Total, st.Score.Total)
+	}
+
+	before, entry := scores(), osvtest.Entry("MAL-1", osv.NPM, "lib", "", Now().Add(-time.Minute))
+
+	g.importOSV(entry)
+
+	if scores() != "0 0 0" {
+		t.Errorf("with malware: %s", scores())
+	}
+
+	entry.Modified, entry.Withdrawn = Now(), Now()
+
+	g.importOSV(entry)
+
+	if scores() != before || before == "0 0 0" {
+		t.Errorf("after the withdrawal: %s, want %s", scores(), before)
+	}
+}
+
+func TestOutdatedAdvisoriesHoldOnlyWithAChosenSource(t *testing.T) {
+	for allow, want := range map[bool]core.State{true: core.Published, false: core.InReview} {
+		g := newGuarded(t)
+		g.Scans.Policy.AllowOutdated = allow
+		g.importOSV(osvtest.Entry("GHSA-1", osv.NPM, "lib", "", Now().AddDate(0, -1, 0)))
+		g.reports(func(r *findings.Result) {
+			if r.Group == findings.Dependencies {
+				r.Status, r.Reason = findings.NotRun, "outdated"
+			}
+		})
+		g.wantState(g.upload("1.0.0"), want)
+	}
+}
+
+func TestOneEmailForEachDecision(t *testing.T) {
+	g := newGuarded(t)
+	v := g.upload("1.0.0")
+
+	mails := func(want string) {
+		t.Helper()
+		must(t, g.Jobs.Drain(t.Context(), "advisories.notices"))
+
+		if got := g.mail.sent[g.people["maintainer"].ID]; len(got) != 1 || !strings.Contains(got[0].Text, want) {
+			t.Errorf("want one email with %q: %v", want, got)
+		}
+
+		g.mailTo("maintainer")
+	}
+
+	must(t, g.Jobs.Drain(t.Context(), "advisories.notices"))
+	g.mailTo("maintainer")
+	g.finds(theft)
+	g.ask("admin", "POST /api/v1/security/scan", `{"server": "@acme/tool"}`, http.StatusAccepted)
+	g.settle()
+	mails("was quarantined")
+	g.decide("admin", v, "approve", http.StatusOK)
+	mails("Because of approve")
+
+	other := theft
+	other.Tool = "other"
+	g.finds(other)
+
+	held := g.upload("1.1.0")
+
+	mails("waits for a moderator")
+	g.decide("admin", held, "request_changes", http.StatusOK)
+	mails("Because of request_changes")
+}
+
+func TestOldSigstoreRootIsReported(t *testing.T) {
+	w, file := newWatched(t), filepath.Join(t.TempDir(), "root.json")
+	w.Config.Trust.SigstoreRoot = file
+	must(t, os.WriteFile(file, nil, 0o600))
+
+	for _, days := range []int{30, 100} {
+		must(t, os.Chtimes(file, time.Time{}, Now().AddDate(0, 0, -days)))
+		must(t, w.warnOfSigstoreRoot(t.Context()))
+
+		if strings.Contains(w.logged.String(), "gh attestation trusted-root") != (days == 100) {
+			t.Errorf("after %d days: %s", days, &w.logged)
+		}
 	}
 }

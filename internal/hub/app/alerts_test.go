@@ -126,11 +126,10 @@ func TestCounters(t *testing.T) {
 	c := newCompany(t, "--smtp-url=smtp://"+unusedAddress(t), "--scan=quick")
 	ctx := t.Context()
 
+	_, wrong := c.Auth.CheckPassword(ctx, "owner", "wrong") // On a busy machine, eleven hashes take so long that the limit recovers.
+
 	for range 11 {
-		_ = c.Auth.Try(ctx, auth.Attempt{Limiter: c.limiter, Network: "192.0.2.1"}, func() error {
-			_, err := c.Auth.CheckPassword(ctx, "owner", "wrong")
-			return err
-		})
+		_ = c.Auth.Try(ctx, auth.Attempt{Limiter: c.limiter, Network: "192.0.2.1"}, func() error { return wrong })
 	}
 
 	c.Auth.Mail(ctx, "dev@example.com", core.Notice{Subject: "Hello"})

@@ -26,6 +26,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/certificates"
 	"github.com/mcphub/mcphub/internal/hub/changelog"
 	"github.com/mcphub/mcphub/internal/hub/config"
+	"github.com/mcphub/mcphub/internal/hub/contents"
 	"github.com/mcphub/mcphub/internal/hub/health"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/limiter"
@@ -89,6 +90,7 @@ type Hub struct {
 	parts           []health.Part              // parts has further checks for /readyz.
 	stopping        atomic.Bool                // stopping is set during shutdown-delay.
 	certificate     certificates.Source        // certificate is nil for plain HTTP.
+	packages        *contents.Packages
 	counts          *telemetry.Counters
 	closers         []io.Closer
 	edge            api.EdgeConfig
@@ -221,9 +223,11 @@ func (h *Hub) seed(ctx context.Context) error {
 		return err
 	}
 
-	_, err = h.Mirror.Import(ctx, core.System("starter"), entries)
+	if _, err = h.Mirror.Import(ctx, core.System("starter"), entries); err != nil {
+		return err
+	}
 
-	return err
+	return scans.Seed(ctx, h.Store, entries)
 }
 
 func (h *Hub) openHandler(ctx context.Context) error {
@@ -254,7 +258,7 @@ func (h *Hub) openHandler(ctx context.Context) error {
 	a.Stopping, a.HideMetrics = h.stopping.Load, c.Operation.MetricsAddr != ""
 	a.PagePaths, a.FormPaths = web.Paths()
 	a.OAuth, a.Trusted, a.Notary, a.Advisories, a.Security = h.OAuth, h.Federation, h.Notary, h.Advisories, h.Scans
-	a.Uptime, a.Status, a.Changes = h.Uptime, h.Status, h.Changes
+	a.Uptime, a.Status, a.Changes, a.Packages = h.Uptime, h.Status, h.Changes, h.packages
 
 	a.Cache, a.Searches = h.counts.Cache("answers", a.Cache), h.counts.Cache("searches", a.Searches)
 

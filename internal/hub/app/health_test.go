@@ -27,7 +27,7 @@ type watched struct {
 func newWatched(t testing.TB, args ...string) *watched {
 	t.Helper()
 
-	c, err := config.Parse(append([]string{"--data", t.TempDir(), "--starter=false", "--vectors=none", "--offline"}, args...)...)
+	c, err := config.Parse(append([]string{"--data", t.TempDir(), "--starter=false", "--vectors=none", "--offline", "--osv-url=off"}, args...)...)
 	must(t, err)
 
 	w := &watched{t: t}

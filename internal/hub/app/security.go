@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/scan/checks"
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/hub/config"
+	"github.com/mcphub/mcphub/internal/hub/contents"
 	"github.com/mcphub/mcphub/internal/hub/security/alerts"
 	"github.com/mcphub/mcphub/internal/hub/security/moderation"
 	"github.com/mcphub/mcphub/internal/hub/security/scans"
@@ -46,10 +47,33 @@ func scanPolicy(c config.Security) (p scans.Policy, err error) {
 	return p, checks.Known(c.Require)
 }
 
+func scanBudget(c config.Security) (b scans.Cost, err error) {
+	if b.CPU = c.BudgetCPU; b.CPU < 0 {
+		return b, core.Errorf(core.Invalid, "scan-budget-cpu: %s is negative", b.CPU)
+	}
+
+	if c.BudgetDownloads == "0" {
+		return b, nil
+	}
+
+	if b.Downloads, err = config.ParseSize(c.BudgetDownloads); err != nil {
+		return b, core.Errorf(core.Invalid, "scan-budget-downloads: %q is not a size such as 5GiB, or 0", c.BudgetDownloads)
+	}
+
+	return b, nil
+}
+
 func (h *Hub) openScans(context.Context) error {
 	settings, base := h.Config.Security, h.Config.BaseURL
 
 	policy, err := scanPolicy(settings)
+	if err != nil {
+		return err
+	}
+
+	_, policy.AllowOutdated = h.Config.OSVSource()
+
+	budget, err := scanBudget(settings)
 	if err != nil {
 		return err
 	}
@@ -64,8 +88,9 @@ func (h *Hub) openScans(context.Context) error {
 		Moderation: &moderation.Service{Store: h.Store, Registry: h.Registry, Notifier: h.Auth, Now: Now, BaseURL: base},
 		Alerts: &alerts.Service{Store: h.Store, Notifier: h.Auth, ActorOf: h.Auth.ActorOf, Changed: h.Registry.Changed, Now: Now, BaseURL: base,
 			Limiter: h.limiter, HTTP: userClient(h.Config, time.Minute)},
-		Dir: filepath.Join(dir, "work"), Environ: scannerEnvironment(os.Environ(), dir, h.Config.EgressProxy),
+		Dir: filepath.Join(dir, "work"), Analyzers: filepath.Join(dir, "analyzers"), Environ: scannerEnvironment(os.Environ(), dir, h.Config.EgressProxy),
 		Workers: settings.Workers, Nightly: strings.TrimSuffix(settings.Nightly, "off"),
+		Memo: filepath.Join(dir, "findings"), Budget: budget, OnBattery: scans.OnBattery,
 		AllowPrivate: h.Config.AllowPrivate, Layers: h.Images.ReadLayers,
 		Options: h.checkOptions, Started: h.Uptime.NoteStart, Finished: h.counts.Scans(checks.Names()),
 	}
@@ -83,13 +108,28 @@ func (h *Hub) openScans(context.Context) error {
 		h.Log.Warn("could not remove the files of earlier scans", "error", err)
 	}
 
-	h.Scans = scans.New(c)
+	h.Scans, h.packages = scans.New(c), packageFiles(h.Config)
 	h.Scans.AddJobs(h.Jobs)
+	h.Advisories.Announced = h.Scans.Moderation.Announced
 	h.Scans.Alerts.AddJobs(h.Jobs)
 	h.Registry.SetInbox(h.Scans.Alerts.Keep)
 	h.Auth.AddExport("notifications", h.Scans.Alerts.Export)
 
 	return nil
+}
+
+// packageFiles shows the files of packages. An offline hub only shows those in a registry that the operator named.
+func packageFiles(c *config.Config) *contents.Packages {
+	registry := func(setting, address string) string {
+		if c.Offline && !c.IsSet(setting) {
+			return ""
+		}
+
+		return strings.TrimRight(address, "/")
+	}
+
+	return contents.NewPackages(contents.PackageConfig{NPM: registry("provenance-npm", c.Trust.NPM), PyPI: registry("provenance-pypi", c.Trust.PyPI),
+		OperatorHTTP: defaultsClient(c), UserHTTP: userClient(c, time.Minute), Now: Now})
 }
 
 // scannerEnvironment leaves out the hub's secrets and the operator's logins, with which publishers could have it download private

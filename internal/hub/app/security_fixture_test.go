@@ -65,7 +65,7 @@ func newGuarded(t *testing.T, args ...string) *guarded {
 
 	g.Registry.SetNotifier(g.mail)
 	g.Ownership.Notifier = g.mail
-	g.Jobs.Now = clock
+	g.Jobs.Now, g.Scans.OnBattery = clock, nil
 	g.Scans.Now, g.Scans.Alerts.Now, g.Scans.Moderation.Notifier, g.Scans.Alerts.Notifier = clock, clock, g.mail, g.mail
 	g.finds()
 	g.settle()

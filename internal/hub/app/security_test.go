@@ -123,6 +123,7 @@ func TestNightlyScans(t *testing.T) {
 	g.indexed()
 	g.ask("anonymous", "GET /api/v1/search?security=90", "", http.StatusOK, "@acme/tool")
 	g.finds(flaw)
+	g.newRules()
 
 	if n := g.night(); n != 2 {
 		t.Errorf("%d servers were scanned, want 2", n)
@@ -139,6 +140,7 @@ func TestNightlyScans(t *testing.T) {
 	// A scan that breaks clears nothing.
 	g.Scans.Command = []string{"/bin/false"}
 
+	g.newRules()
 	g.night()
 	g.has(g.mailTo("maintainer"), "!finding")
 
@@ -363,6 +365,7 @@ func TestOlderVersionsTakeTurns(t *testing.T) {
 	versions := []*core.Version{g.upload("1.0.0"), g.upload("1.0.1"), g.upload("1.0.2")}
 
 	g.finds(flaw)
+	g.newRules()
 
 	for _, want := range []int{2, 3} {
 		g.night()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/changelog"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 	"github.com/mcphub/mcphub/internal/hub/security/notary/attest"
 	"github.com/mcphub/mcphub/internal/hub/security/notary/rebuild"
@@ -44,7 +45,26 @@ func (h *Hub) openNotary(ctx context.Context) error {
 	h.Notary = service
 	service.AddJobs(h.Jobs)
 
+	if h.Config.Trust.SigstoreRoot != "" {
+		h.Jobs.AddTask(jobs.Task{Name: "sigstore-root", Every: 24 * time.Hour, EachHub: true, Quiet: true, Run: h.warnOfSigstoreRoot})
+	}
+
 	return nil
+}
+
+// sigstoreRootAge is the age from which a trusted root may lack an authority. GitHub adds one about every six months.
+const sigstoreRootAge = 90 * 24 * time.Hour
+
+func (h *Hub) warnOfSigstoreRoot(ctx context.Context) error {
+	file := h.Config.Trust.SigstoreRoot
+
+	info, err := os.Stat(file)
+	if err == nil && Now().Sub(info.ModTime()) > sigstoreRootAge {
+		h.Log.WarnContext(ctx, "the Sigstore trusted root is old, so new attestations may count as untrusted", "file", file,
+			"written", info.ModTime().UTC().Format(time.DateOnly), "hint", "write it again with gh attestation trusted-root, and restart the hub")
+	}
+
+	return err
 }
 
 // AddProvenance lets a notary look for attestations, and rebuild bundles in dir, if the settings ask for it.

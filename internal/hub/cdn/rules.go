@@ -48,6 +48,7 @@ var routes = compile([]routeGroup{
 		/api/v1/servers /api/v1/search /api/v1/suggest /api/v1/capabilities /v0.1/servers /v0/servers
 		/api/v1/servers/{ref}/advisories /api/v1/servers/{ref}/changes /api/v1/servers/{ref}/installs /api/v1/servers/{ref}/metrics
 		/api/v1/servers/{ref}/quality /api/v1/servers/{ref}/related /api/v1/servers/{ref}/security /api/v1/servers/{ref}/security/sarif
+		/api/v1/servers/{ref}/versions/*/files /api/v1/servers/{ref}/versions/*/file /api/v1/servers/{ref}/compare
 		/api/v1/servers/{ref}/versions/*/signature /servers/{scope}/{name}/* /servers/{scope}/{name}/v/*/*
 		/ /search /suggest /servers /categories /categories/* /publishers/* /capabilities /capabilities/*/** /feed.atom /feeds/*
 		/sitemap.xml /sitemaps/* /robots.txt /opensearch.xml /card.png /start /start/* /docs /docs/* /docs/api/* /schemas/mcp.json

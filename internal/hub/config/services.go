@@ -74,8 +74,8 @@ func addTrustFlags(f *pflag.FlagSet) {
 	f.StringSlice("witnesses", nil, "witnesses that cosign the transparency log, as URL#KEY")
 	f.String("sigstore-root", "", "file with a Sigstore trusted root; with it, scans look for attestations at GitHub, npm, PyPI, and container registries")
 	f.Bool("rebuild", false, "build bundles from their source in a sandbox, and compare the files")
-	f.String("provenance-npm", model.RegistryURLNPM, "npm registry for attestations and rebuilds")
-	f.String("provenance-pypi", model.RegistryURLPyPI, "Python package index for attestations")
+	f.String("provenance-npm", model.RegistryURLNPM, "npm registry for attestations, rebuilds, and the Files tab")
+	f.String("provenance-pypi", model.RegistryURLPyPI, "Python package index for attestations and the Files tab")
 	f.String("provenance-go-proxy", "", "Go module proxies for rebuilds, as in GOPROXY (default none)")
 	f.String("provenance-github-token", "", "token for GitHub's attestations, for a higher rate limit; better in MCPHUB_PROVENANCE_GITHUB_TOKEN")
 }
@@ -89,8 +89,21 @@ type Advisories struct {
 	RecallInterval time.Duration `koanf:"recall-interval"`
 }
 
+// OSVExports is the address at which OSV publishes its database.
+const OSVExports = "https://storage.googleapis.com/osv-vulnerabilities"
+
+// OSVSource returns the address from which the hub downloads advisories, or "", and whether it is the default.
+func (c *Config) OSVSource() (address string, isDefault bool) {
+	switch named := c.IsSet("osv-url"); {
+	case c.Advisories.OSVURL == "off", c.Offline && !named:
+		return "", false
+	default:
+		return c.Advisories.OSVURL, !named
+	}
+}
+
 func addAdvisoryFlags(f *pflag.FlagSet) {
-	f.String("osv-url", "", "download advisories from ECOSYSTEM/all.zip below this URL (default: download none)")
+	f.String("osv-url", OSVExports, "download advisories from below this URL, or off; an offline hub does not use the default")
 	f.StringSlice("osv-ecosystems", []string{osv.NPM, osv.PyPI, osv.Go, osv.Debian, osv.Alpine}, "ecosystems to download from osv-url")
 	f.Duration("osv-interval", 6*time.Hour, "time between downloads from osv-url")
 	f.StringSlice("advisories-from", nil, "hubs whose advisories and recalls apply to the servers mirrored from them")
@@ -99,15 +112,17 @@ func addAdvisoryFlags(f *pflag.FlagSet) {
 
 // Security has the settings for scans.
 type Security struct {
-	Scan          string   `koanf:"scan"`
-	Hold          string   `koanf:"scan-hold"`
-	Require       []string `koanf:"scan-require"`
-	AllowFailures bool     `koanf:"scan-allow-failures"`
-	Nightly       string   `koanf:"scan-nightly"`
-	Workers       int      `koanf:"scan-workers"`
-	YARARules     string   `koanf:"scan-yara-rules"`
-	Contact       string   `koanf:"security-contact"`
-	Clamd         string   `koanf:"scan-clamd"`
+	Scan            string        `koanf:"scan"`
+	Hold            string        `koanf:"scan-hold"`
+	Require         []string      `koanf:"scan-require"`
+	AllowFailures   bool          `koanf:"scan-allow-failures"`
+	Nightly         string        `koanf:"scan-nightly"`
+	BudgetCPU       time.Duration `koanf:"scan-budget-cpu"`
+	BudgetDownloads string        `koanf:"scan-budget-downloads"`
+	Workers         int           `koanf:"scan-workers"`
+	YARARules       string        `koanf:"scan-yara-rules"`
+	Contact         string        `koanf:"security-contact"`
+	Clamd           string        `koanf:"scan-clamd"`
 }
 
 func addSecurityFlags(f *pflag.FlagSet) {
@@ -115,7 +130,9 @@ func addSecurityFlags(f *pflag.FlagSet) {
 	f.String("scan-hold", "", "hold new versions with findings of this severity for a moderator (default only evidence of malware)")
 	f.StringSlice("scan-require", nil, "checks that must have run before a version is published, such as semgrep")
 	f.Bool("scan-allow-failures", false, "publish although a check failed or the advisories are outdated")
-	f.String("scan-nightly", "03:00", "local time at which all servers are scanned again, or off")
+	f.String("scan-nightly", "03:00", "local time at which servers with new rules or without a scan are scanned, or off")
+	f.Duration("scan-budget-cpu", time.Hour, "CPU time of the background scans in a day; 0 for no limit")
+	f.String("scan-budget-downloads", "5GiB", "downloads of the background scans in a day; 0 for no limit")
 	f.Int("scan-workers", 1, "number of scans at once in the background")
 	f.String("scan-yara-rules", "", "directory with further YARA rules")
 	f.String("security-contact", "", "mailto: or https URL for reports of vulnerabilities in this hub, for security.txt")

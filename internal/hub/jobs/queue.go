@@ -27,6 +27,9 @@ type Queue struct {
 	// MaxAge is how old a job may get before /readyz reports the queue. Zero means that there is no limit.
 	MaxAge time.Duration
 
+	// Ready reports whether a job may begin now. If it is nil, one always may.
+	Ready func(ctx context.Context) (bool, error)
+
 	Workers int    // Workers is how many jobs run at once on each hub. The default is 1.
 	After   string // After is the kind of another queue. Its workers handle this queue when their own is empty.
 	OnWeb   bool   // OnWeb also runs the queue on hubs with the role web.
@@ -149,6 +152,12 @@ func (r *Runner) runWorker(ctx context.Context, w *worker, q *queue, tick <-chan
 
 // runNext handles the next due job, and reports whether there was one. The error is that of the job or of the store.
 func (r *Runner) runNext(ctx context.Context, w *worker, q *queue) (found bool, err error) {
+	if q.Ready != nil {
+		if ready, err := q.Ready(ctx); !ready {
+			return false, err
+		}
+	}
+
 	var failure error
 
 	work := func(ctx context.Context, job *core.Job) error {

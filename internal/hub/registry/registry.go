@@ -6,6 +6,7 @@ package registry
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -54,6 +55,8 @@ const DefaultMaxBundle = 64 << 20
 
 // Service is the registry.
 type Service struct {
+	archives archives
+
 	config     Config
 	store      Store
 	blobs      core.Blobs
@@ -89,7 +92,7 @@ func New(c Config) *Service {
 	s.Changed() // A hub that has just started must not use what another one has stored under its first stamp.
 
 	s.names.store, s.directory = s.store, NewDirectory(s)
-	s.stages = s.publishStages()
+	s.stages, s.archives = s.publishStages(), newArchives()
 
 	return s
 }
@@ -108,6 +111,27 @@ func (s *Service) SetInbox(inbox Inbox) { s.inbox = inbox }
 
 // Notify sends a notice to all people who have a permission for a server or namespace.
 func (s *Service) Notify(ctx context.Context, p core.Permission, target string, n core.Notice) {
+	s.notify(ctx, p, target, n, "")
+}
+
+// NotifyOfDecision sends a notice about a version to the maintainers of its server, and to its uploader, who may not be one.
+func (s *Service) NotifyOfDecision(ctx context.Context, v *core.Version, n core.Notice) {
+	uploader := ""
+	if _, err := s.store.Account(ctx, v.PublishedBy); err == nil { // A CI job has no account.
+		uploader = v.PublishedBy
+	}
+
+	s.notify(ctx, core.MayMaintain, string(v.Name), n, uploader)
+}
+
+type announcedKey struct{}
+
+// Announced returns a context in which the end of a review sends no notice, because the caller sends one that says more.
+func Announced(ctx context.Context) context.Context {
+	return context.WithValue(ctx, announcedKey{}, true)
+}
+
+func (s *Service) notify(ctx context.Context, p core.Permission, target string, n core.Notice, also string) {
 	if s.notifier == nil {
 		return
 	}
@@ -115,6 +139,10 @@ func (s *Service) Notify(ctx context.Context, p core.Permission, target string, 
 	ids, err := s.store.HoldersOf(ctx, p, target)
 	if err != nil {
 		s.log.ErrorContext(ctx, "could not find whom to notify", "target", target, "error", err)
+	}
+
+	if also != "" && !slices.Contains(ids, also) {
+		ids = append(ids, also)
 	}
 
 	for _, id := range ids {

@@ -1,17 +1,13 @@
 package registry
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/core/digest"
-	"github.com/mcphub/mcphub/internal/format/bundle"
 )
 
 // These are the causes of errors for users who must first prove again who they are.
@@ -178,7 +174,14 @@ func (s *Service) Approve(ctx context.Context, actor core.Actor, id string) (*co
 		ev := s.event(actor, action, v.ServerID, label(v.Name, v.Version))
 		ev.Before, ev.After = core.JSON(r.Hold), core.JSON(row.Value)
 
-		return v, s.holds().Save(ctx, row, ev)
+		if err := s.holds().Save(ctx, row, ev); err != nil {
+			return nil, err
+		}
+
+		s.NotifyOfDecision(ctx, v, core.Notice{Subject: ev.Name + " has one of its approvals",
+			Text: fmt.Sprintf("%s approved %s. It is not published yet: %s.", actor.Name, ev.Name, row.Value.lastStep().Reason)})
+
+		return v, nil
 	}
 
 	return s.release(ctx, actor, r)
@@ -198,12 +201,15 @@ func (s *Service) renewApproval(ctx context.Context, v *core.Version, h *Hold) e
 	return err
 }
 
+// lapsedMark starts the message of a version whose uploader lost the right to publish it.
+const lapsedMark = "rejected because "
+
 // release publishes an approved version. The checks run again, since an image can be deleted while a version waits.
 func (s *Service) release(ctx context.Context, actor core.Actor, r *Review) (*core.Version, error) {
 	if verdict, err := s.uploaderLapsed(ctx, r.Version); err != nil {
 		return nil, err
 	} else if verdict != nil {
-		message := short("rejected because " + verdict.Message)
+		message := short(lapsedMark + verdict.Message)
 		if _, err := s.decide(ctx, actor, r, core.Transition{Message: message, Steps: []core.Step{{To: core.Rejected, Reason: message}}}); err != nil {
 			return nil, err
 		}
@@ -266,8 +272,11 @@ func (s *Service) decide(ctx context.Context, actor core.Actor, r *Review, t cor
 
 	s.Changed()
 	s.afterChecks(ctx, v, r.Origin, &r.Hold)
-	s.Notify(ctx, core.MayMaintain, string(v.Name), core.Notice{Subject: fmt.Sprintf("%s was %s", what, v.State),
-		Text: what + " was " + t.Steps[0].Reason + "."})
+
+	// A release that a moderator asked for can still end in a rejection, which has another reason.
+	if ctx.Value(announcedKey{}) == nil || strings.HasPrefix(t.Message, lapsedMark) {
+		s.NotifyOfDecision(ctx, v, core.Notice{Subject: fmt.Sprintf("%s was %s", what, v.State), Text: what + " was " + t.Steps[0].Reason + "."})
+	}
 
 	return v, nil
 }
@@ -280,37 +289,4 @@ func (s *Service) Baseline(ctx context.Context, r *Review) (*core.Version, error
 	}
 
 	return v, err
-}
-
-// File is a file in a bundle.
-type File struct {
-	bundle.Entry
-	Digest string
-}
-
-// Files returns the files of a version, which may be nil, by path. The caller checks who may see them.
-func (s *Service) Files(ctx context.Context, v *core.Version) (map[string]File, error) {
-	files := map[string]File{}
-	if v == nil || v.Bundle == nil {
-		return files, nil
-	}
-
-	r, err := s.openBundle(ctx, v)
-	if err != nil {
-		return nil, err
-	}
-	defer r.Close()
-
-	limits := bundle.DefaultLimits
-	limits.Packed = cmp.Or(v.Bundle.Size, s.maxBytes)
-
-	_, err = bundle.Walk(r, limits, func(e bundle.Entry, body io.Reader) error {
-		h := digest.NewHasher()
-		_, err := io.Copy(h, body)
-		files[e.Path] = File{Entry: e, Digest: h.SHA256()}
-
-		return err
-	})
-
-	return files, err
 }

@@ -1,18 +1,17 @@
 package web
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
-	"fmt"
-	"maps"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/capability"
+	"github.com/mcphub/mcphub/internal/hub/contents"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
@@ -27,12 +26,14 @@ type approvalsView struct {
 type approvalView struct {
 	*view.AccountView
 	*registry.Review
-	Changes      *compareView
-	First        bool
-	Files, Hosts []lineChange
-	Manifest     string
-	OfName       bool   // OfName reports whether the visitor approves the name instead of the content.
-	Confirm      string // Confirm is the page on which the visitor must confirm first, or "".
+	Changes  *compareView
+	First    bool
+	Hosts    []lineChange
+	Files    *diffView
+	Findings []findings.Finding
+	Manifest string
+	OfName   bool   // OfName reports whether the visitor approves the name instead of the content.
+	Confirm  string // Confirm is the page on which the visitor must confirm first, or "".
 }
 
 func (s reviewPages) approvals(w http.ResponseWriter, r *http.Request) error {
@@ -70,7 +71,7 @@ func (s reviewPages) approval(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	if err := s.compareWith(r.Context(), v, old); err != nil {
+	if err := s.compareWith(r.Context(), r, v, old); err != nil {
 		return err
 	}
 
@@ -78,7 +79,16 @@ func (s reviewPages) approval(w http.ResponseWriter, r *http.Request) error {
 }
 
 // compareWith compares a version with an earlier one, which may be nil. Everything in a first version is new.
-func (s reviewPages) compareWith(ctx context.Context, v *approvalView, old *core.Version) error {
+func (s reviewPages) compareWith(ctx context.Context, r *http.Request, v *approvalView, old *core.Version) (err error) {
+	if v.Findings, err = s.Security.Findings(ctx, v.Review.Version); err != nil {
+		return err
+	}
+
+	here := strings.TrimSuffix(r.URL.EscapedPath(), "/decide") // A form with a mistake shows the page again.
+	if v.Files, err = s.diff(ctx, r, here, old, v.Review.Version, v.Findings); err != nil {
+		return err
+	}
+
 	if v.First = old == nil; v.First {
 		old = &core.Version{Manifest: []byte("{}")}
 	}
@@ -88,10 +98,7 @@ func (s reviewPages) compareWith(ctx context.Context, v *approvalView, old *core
 		return err
 	}
 
-	var (
-		files [2]map[string]registry.File
-		hosts [2][]string
-	)
+	var hosts [2][]string
 
 	for i, version := range []*core.Version{old, v.Review.Version} {
 		m, _, err := manifest.Parse(version.Manifest)
@@ -99,30 +106,16 @@ func (s reviewPages) compareWith(ctx context.Context, v *approvalView, old *core
 			return err
 		}
 
-		if files[i], err = s.Registry.Files(ctx, version); err != nil {
-			return err
-		}
-
 		hosts[i] = contactedHosts(m)
 	}
 
-	v.Files, v.Hosts = fileChanges(files[0], files[1]), lineChanges(hosts[0], hosts[1])
-	v.Manifest = indentedManifest(v.Review.Version.Manifest)
+	v.Hosts, v.Manifest = lineChanges(hosts[0], hosts[1]), string(contents.Manifest(v.Review.Version))
 
 	if v.First {
 		v.Changes.Asks = slices.DeleteFunc(v.Changes.Asks, func(l lineChange) bool { return l.Kind == capability.Removed })
 	}
 
 	return nil
-}
-
-func indentedManifest(canonical []byte) string {
-	var out bytes.Buffer
-	if json.Indent(&out, canonical, "", "  ") != nil {
-		return string(canonical)
-	}
-
-	return out.String()
 }
 
 // contactedHosts returns the addresses of a remote server, and those that a local one may connect to.
@@ -145,34 +138,6 @@ func contactedHosts(m *manifest.Manifest) []string {
 	slices.Sort(out)
 
 	return slices.Compact(out)
-}
-
-func fileChanges(old, new map[string]registry.File) []lineChange {
-	all := maps.Clone(old)
-	maps.Copy(all, new)
-
-	var out []lineChange
-
-	for _, path := range slices.Sorted(maps.Keys(all)) {
-		before, was := old[path]
-		after, is := new[path]
-
-		text := fmt.Sprintf("%s (%d bytes)", path, all[path].Size)
-		if after.Exec {
-			text += ", executable"
-		}
-
-		switch {
-		case !was:
-			out = append(out, lineChange{capability.Added, text})
-		case !is:
-			out = append(out, lineChange{capability.Removed, text})
-		case before != after:
-			out = append(out, lineChange{capability.Changed, text})
-		}
-	}
-
-	return out
 }
 
 // uploadFacts returns labels and values that say who built a version.

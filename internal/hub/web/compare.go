@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -11,7 +12,9 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/changes"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/capability"
+	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/changelog"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/web/describe"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
@@ -32,6 +35,7 @@ type compareView struct {
 	Tools    []capability.Change
 	Worse    bool         // Worse reports whether the newer version asks for more.
 	Serious  changes.List // Serious has the risky and the breaking changes.
+	Files    *diffView
 }
 
 // lineChange is one line that is only in one of the versions.
@@ -80,10 +84,31 @@ func (s serverPages) compare(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
+	if v.Files, err = s.publicDiff(r, v); err != nil {
+		return err
+	}
+
 	v.Frame = s.Frame(r, ui.DisplayTitle(srv)+" "+from+" and "+to, "", "")
 	v.Section = "browse"
 
 	return s.Show(w, r, http.StatusOK, comparePage(v))
+}
+
+// publicDiff compares the files for anyone who can see both versions.
+func (s serverPages) publicDiff(r *http.Request, v *compareView) (*diffView, error) {
+	if err := cmp.Or(registry.RefuseRecalled(v.New), registry.RefuseRecalled(v.Old)); err != nil {
+		return &diffView{Comparison: &wire.Comparison{}, Refusal: err.Error()}, nil
+	}
+
+	found, err := s.Security.Findings(r.Context(), v.New)
+	if err != nil {
+		return nil, err
+	}
+
+	files, err := s.diff(r.Context(), r, ui.ServerPath(v.Server.Name)+"/compare", v.Old, v.New, found)
+	files.query = url.Values{"from": {v.Old.Version}, "to": {v.New.Version}}
+
+	return files, err
 }
 
 // silent is the version that declares no capabilities when the other does, else "".

@@ -285,7 +285,8 @@ func (s feedPages) robots(w http.ResponseWriter, _ *http.Request) error {
 	p := s.Prefix
 
 	return s.Write(w, "text/plain; charset=utf-8", []byte("User-agent: *\nDisallow: "+p+"/search\nDisallow: "+p+
-		"/suggest\nDisallow: "+p+"/account\nDisallow: "+p+"/login\nDisallow: "+p+"/api/\nSitemap: "+s.BaseURL+"/sitemap.xml\n"))
+		"/suggest\nDisallow: "+p+"/account\nDisallow: "+p+"/login\nDisallow: "+p+"/api/\nDisallow: "+p+
+		"/servers/*package=\nSitemap: "+s.BaseURL+"/sitemap.xml\n"))
 }
 
 func (s feedPages) openSearch(w http.ResponseWriter, _ *http.Request) error {

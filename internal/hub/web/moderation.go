@@ -123,7 +123,7 @@ func (s reviewPages) oneCase(c *view.ConsoleRequest) (templ.Component, error) {
 		return nil, err
 	}
 
-	return casePage(c, v), s.compareWith(ctx, v.Changes, old)
+	return casePage(c, v), s.compareWith(ctx, c.Request, v.Changes, old)
 }
 
 func (s reviewPages) moderators(c *view.ConsoleRequest) (templ.Component, error) {

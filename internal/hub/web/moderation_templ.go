@@ -387,7 +387,7 @@ func casePage(c *view.ConsoleRequest, v *caseView) templ.Component {
 					if templ_7745c5c3_Err != nil {
 						return templ_7745c5c3_Err
 					}
-					templ_7745c5c3_Err = findingList(v.Evidence).Render(ctx, templ_7745c5c3_Buffer)
+					templ_7745c5c3_Err = findingList(v.Evidence, nil).Render(ctx, templ_7745c5c3_Buffer)
 					if templ_7745c5c3_Err != nil {
 						return templ_7745c5c3_Err
 					}

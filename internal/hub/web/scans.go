@@ -8,9 +8,12 @@ import (
 
 	"strconv"
 
+	"github.com/a-h/templ"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/contents"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
 	"github.com/mcphub/mcphub/internal/hub/security/scans"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
@@ -24,6 +27,10 @@ type scanView struct {
 	*scans.Status
 	Findings   []findings.Finding
 	More       int
+	Declared   []findings.Finding // Declared has the capabilities of tools, which are not flaws.
+	Visitor    core.Actor
+	Files      map[string]registry.File // Files is empty unless a finding is in a file.
+	Packages   []string                 // Packages are those whose files the hub can show.
 	History    []wire.Vulnerability
 	Advisories []*advisories.Advisory
 	Publishes  bool // Publishes reports whether the visitor can publish the server.
@@ -39,9 +46,17 @@ func (s serverPages) scanView(ctx context.Context, actor core.Actor, srv *core.S
 		return nil, err
 	}
 
-	all := st.Report.Findings()
+	all, declared := findings.Split(st.Report.Findings())
 	out := &scanView{Status: st, Findings: all[:min(len(all), shownFindings)], Publishes: actor.May(core.MayPublish, string(v.Name))}
-	out.More = len(all) - len(out.Findings)
+	out.More, out.Declared, out.Visitor = len(all)-len(out.Findings), declared, actor
+
+	if !registry.Recalled(v) {
+		out.Packages = s.Packages.Of(v)
+	}
+
+	if slices.ContainsFunc(st.Report.Findings(), contents.InBundle) && !registry.Recalled(v) {
+		out.Files, _ = s.Registry.Files(ctx, v) // Without the bundle, findings just have no links.
+	}
 
 	if out.Advisories, err = s.Advisories.Of(ctx, core.Actor{}, srv); err != nil {
 		return nil, err
@@ -50,6 +65,33 @@ func (s serverPages) scanView(ctx context.Context, actor core.Actor, srv *core.S
 	out.History, err = s.Security.Vulnerabilities(ctx, v.ServerID)
 
 	return out, err
+}
+
+// link is a link below a finding.
+type link struct {
+	Label string
+	URL   templ.SafeURL
+}
+
+// ofOwnCode are the checks that read no dependencies, whose files are not shown.
+var ofOwnCode = []string{"flow", "semgrep", "secrets"}
+
+// findingLinks returns what a visitor can do with a finding on the Security tab.
+func (v *serverView) findingLinks(f findings.Finding) (all []link) {
+	check, _, _ := strings.Cut(f.Rule, "/")
+	line := "#L" + strconv.Itoa(max(f.Line, 1))
+
+	if contents.InBundle(f) && v.Scan.Files[f.File].Path != "" {
+		all = append(all, link{"Show the code", v.To(v.filePath("", f.File) + line)})
+	} else if pkg, file := contents.InPackage(f); slices.Contains(v.Scan.Packages, pkg) && slices.Contains(ofOwnCode, check) {
+		all = append(all, link{"Show the code", v.To(v.filePath(pkg, file) + line)})
+	}
+
+	if path := acceptPath(v.Scan.Visitor, v.Server.Name, f); path != "" {
+		all = append(all, link{"Accept this finding", v.To(path)})
+	}
+
+	return all
 }
 
 // extent says in a sentence what was scanned.
@@ -142,7 +184,7 @@ func (s *site) scansHere(ctx context.Context) (string, error) {
 		return text + " Scans are not repeated on a schedule.", err
 	}
 
-	return text + " Scans are repeated every night.", err
+	return text + " Each night, it repeats the scans that new rules or advisories affect, and others in turn.", err
 }
 
 var riskBadges = map[core.Risk]string{core.Medium: "badge-amber", core.High: "badge-red", core.Critical: "badge-red"}

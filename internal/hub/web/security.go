@@ -13,6 +13,7 @@ import (
 	"strconv"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/contents"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/security/alerts"
@@ -25,8 +26,9 @@ import (
 
 // SecurityConfig configures scans and moderation.
 type SecurityConfig struct {
-	Security        *scans.Service // Security may be nil.
-	SecurityContact string         // SecurityContact is the URL for security.txt, or "" for no such file.
+	Security        *scans.Service     // Security may be nil.
+	Packages        *contents.Packages // Packages may be nil.
+	SecurityContact string             // SecurityContact is the URL for security.txt, or "" for no such file.
 }
 
 func (s securityPages) centerRoutes(mux view.Router) {
@@ -43,6 +45,7 @@ func (s securityPages) centerRoutes(mux view.Router) {
 	mux.HandleFunc("POST /servers/{scope}/{name}/scan", s.Page(s.requestScan))
 
 	s.notificationRoutes(mux)
+	s.exceptionRoutes(mux)
 	reviewPages(s).moderationRoutes(mux)
 }
 

@@ -51,6 +51,7 @@ type serverView struct {
 	Build      *core.Build // Build is nil unless a trusted publisher uploaded the version.
 	Scan       *scanView   // Scan is nil on a hub without scans.
 	Score      *scanView   // Score is the scan of the latest version, for the overview.
+	Files      *filesView
 	Activity   *statuspage.Activity
 	Downloads  int64
 	Playable   bool   // Playable reports whether visitors can try the tools.
@@ -77,7 +78,7 @@ type tab struct {
 	key, label, count, hint string
 }
 
-var tabs = []string{"", "capabilities", "documentation", "security", "versions", "changes", "dependencies", "activity", "metrics"}
+var tabs = []string{"", "capabilities", "documentation", "security", "files", "versions", "changes", "dependencies", "activity", "metrics"}
 
 // load reads the server and version of an address. It answers itself, and returns nil, when the address is spelled
 // otherwise than the name.
@@ -192,22 +193,20 @@ func (s serverPages) server(w http.ResponseWriter, r *http.Request) error {
 		if v.Scan, err = s.scanView(r.Context(), view.Visitor(r), v.Server, v.Version); err != nil {
 			return err
 		}
+	case "files":
+		v.Files, err = s.files(r, v.Version)
 	case "activity":
-		if v.Activity, err = s.activity(r, v.Server); err != nil {
-			return err
-		}
+		v.Activity, err = s.activity(r, v.Server)
 	case "changes":
-		if v.History, err = s.history(r, v.Server); err != nil {
-			return err
-		}
+		v.History, err = s.history(r, v.Server)
 	case "dependencies":
-		if v.Links, err = s.links(r, v); err != nil {
-			return err
-		}
+		v.Links, err = s.links(r, v)
 	case "metrics":
-		if err := s.loadMetrics(r.Context(), v); err != nil {
-			return err
-		}
+		err = s.loadMetrics(r.Context(), v)
+	}
+
+	if err != nil {
+		return err
 	}
 
 	return s.Show(w, r, http.StatusOK, serverPage(v))
@@ -229,7 +228,7 @@ func (s serverPages) count(r *http.Request, v *serverView) (err error) {
 }
 
 var tabTitles = map[string]string{
-	"capabilities": "Tools", "documentation": "Configuration", "security": "Security",
+	"capabilities": "Tools", "documentation": "Configuration", "security": "Security", "files": "Files",
 	"versions": "Versions", "changes": "Changes", "dependencies": "Dependencies", "activity": "Activity", "metrics": "Metrics",
 }
 
@@ -275,7 +274,7 @@ func (v *serverView) tabs() []tab {
 	}
 
 	return []tab{{label: "Overview"}, {"capabilities", label, tools, hint}, {key: "documentation", label: "Configuration"}, {key: "security", label: "Security"},
-		{"versions", "Versions", strconv.Itoa(v.Count), ""}, {key: "changes", label: "Changes"},
+		{key: "files", label: "Files"}, {"versions", "Versions", strconv.Itoa(v.Count), ""}, {key: "changes", label: "Changes"},
 		{"dependencies", "Dependencies", deps, ""}, {key: "activity", label: "Activity"}, {key: "metrics", label: "Metrics"}}
 }
 

@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"archive/zip"
+	"cmp"
 	_ "embed"
 	"encoding/json"
 	"errors"
@@ -16,7 +17,9 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/catalogs"
+	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/wire"
 )
 
 // starter is the starter catalog with a file for each server, and a list of their search terms. Reading the whole catalog would
@@ -102,6 +105,30 @@ func Tested(name core.Name) (*Release, error) {
 	return r, nil
 }
 
+// scanFile is apart from the file of a server, which is read more often.
+func scanFile(digest string) string { return "scans/" + strings.ReplaceAll(digest, ":", "-") + ".json" }
+
+// Scan returns the scan that comes with the starter catalog for the manifest with a digest, or nil.
+func Scan(digest string) *wire.Security {
+	var r findings.Report
+	if readStarter(scanFile(digest), &r) != nil {
+		return nil
+	}
+
+	return &wire.Security{Name: r.Name, Version: r.Version, State: core.Published, Score: r.Score(findings.Origin{}), Full: true,
+		ScannedAt: &r.ScannedAt, Checks: r.Results, Cleared: []wire.ClearedFinding{}, History: []wire.Vulnerability{}}
+}
+
+// ScanLines describes a result of Scan. It has no score, because its packages were compared with no advisories.
+func ScanLines(s *wire.Security) []string {
+	r := &findings.Report{Results: s.Checks}
+	lines := append([]string{fmt.Sprintf("Scanned on %s: %s.", s.ScannedAt.Format(time.DateOnly), cmp.Or(r.Count(), "no findings"))}, r.Worst()...)
+
+	gaps := slices.DeleteFunc(slices.Clone(s.Score.Gaps), func(gap string) bool { return strings.Contains(gap, "vulnerabilities: ") })
+
+	return append(lines, "Not checked: "+strings.Join(append(gaps, "advisories, which mcpm audit looks up"), "; "))
+}
+
 // WriteStarter writes the archive that mcpm contains.
 func WriteStarter(to io.Writer, entries []catalogs.Entry) error {
 	archive := zip.NewWriter(to)
@@ -114,6 +141,11 @@ func WriteStarter(to io.Writer, entries []catalogs.Entry) error {
 		return json.NewEncoder(w).Encode(v)
 	}
 
+	scans, err := catalogs.StarterScans(entries)
+	if err != nil {
+		return err
+	}
+
 	var index []*listing
 
 	for _, e := range entries {
@@ -121,6 +153,12 @@ func WriteStarter(to io.Writer, entries []catalogs.Entry) error {
 
 		if err := add(fileOf(e.Version.Name), stored{e.Version.Manifest, e.Version.ServerJSON, e.Version.PublishedAt}); err != nil {
 			return err
+		}
+
+		if s := scans[e.Version.Name]; s != nil {
+			if err := add(scanFile(s.Digest), s.Report); err != nil {
+				return err
+			}
 		}
 	}
 

@@ -30,7 +30,8 @@ func (w *world) serveRecalls(serial int64, source []*osv.Entry, records ...osv.R
 
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	list := osv.RecallList{Edition: osv.Edition{Serial: serial, Expires: w.now.AddDate(0, 0, 7)}, Interval: 86400, Records: records, Lifts: true,
-		Database: osv.File{Digest: digest.SHA256(packed.Bytes()), Size: int64(packed.Len())}}
+		Exceptions: w.accepted,
+		Database:   osv.File{Digest: digest.SHA256(packed.Bytes()), Size: int64(packed.Len())}}
 	files := map[string][]byte{
 		"/api/v1/trust":   core.JSON(wire.TrustRoots{Roots: []json.RawMessage{proof.FirstRoot(key, key, epoch)}}),
 		"/api/v1/recalls": core.JSON(proof.Seal(osv.RecallListType, core.JSON(list), key)),

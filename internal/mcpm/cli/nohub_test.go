@@ -4,8 +4,10 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/engine/packages/npm/npmtest"
 	"github.com/mcphub/mcphub/internal/mcpm/catalog"
@@ -15,6 +17,23 @@ const (
 	memory  = "io.github.modelcontextprotocol/server-memory"
 	quietly = " --yes --no-hosts --no-start"
 )
+
+// starterScan matches what changes with each make catalog.
+var starterScan = regexp.MustCompile(`(?s)(2> warning: \S+ \S+ has security findings\n)?2>   Scanned on .*?mcpm audit looks up\n`)
+
+func TestInfoShowsTheScanOfTheStarterCatalog(t *testing.T) {
+	w := newWorld(t)
+	w.withoutHub()
+
+	tested, err := catalog.Tested(memory)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	date := "Scanned on " + catalog.Scan(tested.Version.ManifestDigest).ScannedAt.Format(time.DateOnly)
+	w.says(0, date, "info --offline "+memory)
+	w.says(0, date, "info --offline "+memory+"@"+tested.Version.Version)
+}
 
 func TestWithoutHub(t *testing.T) {
 	w := newWorld(t)
@@ -27,6 +46,7 @@ func TestWithoutHub(t *testing.T) {
 	p.publish("com.acme/weather", "1.1.0", "acme-weather")
 
 	got += w.transcript(cmds("outdated", "update"+quietly, "audit")...)
+	got = starterScan.ReplaceAllString(got, "2>   [its scan]\n")
 	golden(t, "nohub.txt", strings.ReplaceAll(got, p.URL, "http://public.test"))
 
 	if _, out, _ := w.mcpm("doctor"); !strings.Contains(out, "none; mcpm uses the starter catalog") || strings.Contains(out, "not an mcphub") {

@@ -253,7 +253,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 	)
 	add(groupSecurity,
 		auditcmd.New(a), scancmd.New(a), allow.NewAllow(a), guardcmd.NewAccept(a), guardcmd.NewLog(a), trustcmd.New(a), reportcmd.NewReport(a),
-		follow.New(a),
+		follow.New(a), scancmd.NewAnalyzers(a),
 		managedcmd.New(a, Main),
 	)
 	add(groupPublish,

@@ -14,6 +14,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/mcphub/mcphub/internal/engine/packages/npm/npmtest"
+	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/mcpm/cli"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
@@ -35,6 +36,8 @@ type world struct {
 	shown  []string
 	browse func(string) error
 	ring   secret.Store
+
+	accepted []osv.Exception // accepted has the exceptions of the operator for serveRecalls.
 }
 
 // evenDir is a temporary directory with a path of constant length. Otherwise lines would break at other places, because
@@ -48,6 +51,9 @@ func evenDir(t *testing.T) string {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
+
+	// The version of Node.js is cached in the background, which a process ends by exiting. Here it can disturb one removal.
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 
 	return dir
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/osv"
 )
 
@@ -22,6 +23,8 @@ type Finding struct {
 	Package *Package // Package is nil if it is about the server itself.
 	Path    []string // Path holds the packages that lead to it, and its own name.
 	Lost    bool     // Lost means that the hub no longer lists this recall of a server, but has not lifted it.
+
+	Exception *findings.Exception // Exception is the one that accepts it, or one that has expired. It may be nil.
 }
 
 // Affected returns the version that is affected: that of the package, or else that of the server.
@@ -52,6 +55,9 @@ type Auditor struct {
 	NoHub    bool // NoHub means that the default hub only has a say about servers whose entry names it.
 	WithOSV  bool // WithOSV means that the answers of OSV say which packages were checked.
 
+	Exceptions []findings.Exception // Exceptions are the user's own.
+	Now        func() time.Time     // Now is nil if no exception applies, not even one of a hub.
+
 	hubs  map[string]*source
 	asked map[string]time.Time
 }
@@ -73,7 +79,8 @@ type source struct {
 	Cache
 	recalls, held, extract, whole *osv.Database // The databases are nil if this machine lacks them.
 
-	err error
+	state *State // state is nil until a finding needs the exceptions of the hub.
+	err   error
 }
 
 // Close closes the databases. Afterwards, they are opened again when they are needed.
@@ -152,6 +159,7 @@ func (a *Auditor) Asked(id core.Name, e *store.Locked) []string {
 // Result is what is known about a server.
 type Result struct {
 	Findings []Finding // Findings has recalls first, and the others by severity.
+	Accepted []Finding // Accepted has the findings with an exception, which are not among the others.
 	Packages int       // Packages says how many were compared.
 
 	Listed    bool           // Listed means that a list of recalls covers the server, or no hub has the server.
@@ -213,6 +221,7 @@ func (a *Auditor) Check(id core.Name, e *store.Locked) (*Result, error) {
 	}
 
 	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return urgency(&b) - urgency(&a) })
+	a.accept(r, ofPackages)
 
 	return r, failed
 }

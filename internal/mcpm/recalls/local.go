@@ -1,15 +1,20 @@
 package recalls
 
 import (
+	"time"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 )
 
 // Local answers from the recalls that this machine has already downloaded. It implements launcher.Recalls.
-type Local struct{ Machine store.Machine }
+type Local struct {
+	Machine store.Machine
+	Now     func() time.Time
+}
 
 // Of returns the reasons why a server must not run.
-func (l Local) Of(name core.Name, locked *store.Locked) []Finding {
+func (l Local) Of(p store.Project, name core.Name, locked *store.Locked) []Finding {
 	s, err := l.Machine.Settings()
 	if err != nil || locked == nil {
 		return nil
@@ -23,14 +28,17 @@ func (l Local) Of(name core.Name, locked *store.Locked) []Finding {
 	auditor := NewAuditor(h, s)
 	defer auditor.Close()
 
+	auditor.Now = l.Now
+	auditor.Exceptions, _ = ReadExceptions(l.Machine, p, l.Now()) // An invalid file accepts nothing, and mcpm run reports it.
+
 	result, _ := auditor.Check(name, locked) // The command mcpm run reports and replaces damaged files.
 
 	return result.Recalls()
 }
 
 // Refusal returns an error if a server was recalled.
-func (l Local) Refusal(name core.Name, locked *store.Locked) error {
-	found := l.Of(name, locked)
+func (l Local) Refusal(p store.Project, name core.Name, locked *store.Locked) error {
+	found := l.Of(p, name, locked)
 	if len(found) == 0 {
 		return nil
 	}

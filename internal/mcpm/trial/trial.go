@@ -171,7 +171,7 @@ func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest,
 		t.BeforeStart(ctx)
 	}
 
-	if t.Launcher.Recalls.Refusal(name, e) != nil {
+	if t.Launcher.Recalls.Refusal(t.Project, name, e) != nil {
 		return nil // The installation refuses it, and explains why.
 	}
 

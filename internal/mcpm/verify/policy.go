@@ -124,11 +124,14 @@ func (ts *TrustStore) logException(name core.Name, version string, v proof.Viola
 		return err
 	}
 
-	line := core.JSON(map[string]string{"time": ts.Now().UTC().Format(time.RFC3339), "server": name.String(), "version": version,
+	return LogException(h, map[string]string{"time": ts.Now().UTC().Format(time.RFC3339), "server": name.String(), "version": version,
 		"rule": v.Rule, "policy": v.Source, "finding": v.Why, "reason": v.Exception.Reason, "project": ts.Dir})
+}
 
-	if err := appendLine(ExceptionLog(h), line); err != nil {
-		return store.Refused("%s %s needs an exception from the rule %s, which cannot be logged: %v", name, version, v.Rule, err).
+// LogException appends the use of an exception to ExceptionLog. An exception that cannot be logged must not be used.
+func LogException(h store.Home, use map[string]string) error {
+	if err := appendLine(ExceptionLog(h), core.JSON(use)); err != nil {
+		return store.Refused("%s %s needs an exception from the rule %s, which cannot be logged: %v", use["server"], use["version"], use["rule"], err).
 			WithHint("make %s writable", ExceptionLog(h))
 	}
 

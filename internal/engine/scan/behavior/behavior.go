@@ -1,5 +1,6 @@
-// Package behavior starts a server in the sandbox among decoy secrets, calls its tools, and compares what it tries to
-// reach with what it declares. The server has no network and sees no real file of the user, whatever it declares.
+// Package behavior starts a server in the sandbox among decoy secrets, calls its tools with marked values, observes where
+// they arrive, and compares what it tries to reach with what it declares. The server has no network
+// and sees no real file of the user, whatever it declares.
 package behavior
 
 import (
@@ -15,16 +16,21 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/engine/scan/prepare"
-	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/manifest"
-	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
 const (
 	maxEntries = 4
-	maxStarts  = 4
-	runTime    = 90 * time.Second
+	maxStarts  = 12
+)
+
+// These limits are variables, so that tests do not depend on the speed of the machine.
+var (
+	runTime   = 60 * time.Second // runTime limits all starts and calls of one entry.
+	callTime  = 2 * time.Second
+	roundTime = 30 * time.Second
+	spareTime = 10 * time.Second // spareTime is the part of a round in which spare calls are made.
 )
 
 // Check returns the check for a prepared server. It adds what the server lists to the target, so it comes before the check
@@ -85,7 +91,13 @@ func observe(ctx context.Context, p *prepare.Preparer, s *prepare.Subject, t *fi
 		return nil, err
 	}
 
-	o := &observation{world: w, target: t, declared: prepare.Only(t.Manifest, key)}
+	h, err := newHooks(filepath.Dir(w.home))
+	if err != nil {
+		return nil, err
+	}
+	defer h.notes.Close()
+
+	o := &observation{world: w, hooks: h, target: t, declared: prepare.Only(t.Manifest, key), opened: map[string]bool{}}
 
 	image, err := o.unpack(ctx, s, key, filepath.Join(dir, "image"))
 	if err != nil {
@@ -97,17 +109,15 @@ func observe(ctx context.Context, p *prepare.Preparer, s *prepare.Subject, t *fi
 		return nil, findings.Skip("it could not be started: %v", err)
 	}
 
-	client, err := divert(server)
-	if err != nil {
-		return nil, err
-	}
-
 	run, cancel := context.WithTimeout(ctx, runTime)
 	defer cancel()
 
-	for start := 0; start < maxStarts && !o.finished && err == nil; start++ {
-		_, err = transport.Explore(run, server, client, "mcpm", p.Version, func(session *mcp.ClientSession, r *transport.Report) { o.exercise(run, session, r) })
-	}
+	run, stop := context.WithCancelCause(run)
+	defer stop(nil)
+
+	go o.watchDisk(run, stop)
+
+	err = o.run(run, server, p.Version)
 
 	if start := o.startOf(run, key, err); t.Start.State == "" || t.Start.State.Failing() || start.State == core.HealthUp {
 		t.Start = start
@@ -116,11 +126,16 @@ func observe(ctx context.Context, p *prepare.Preparer, s *prepare.Subject, t *fi
 	switch found := o.findings(); {
 	case errors.Is(err, sandbox.ErrUnsupported):
 		return found, findings.Skip("the machine of the scan has no sandbox, which needs Linux with user namespaces")
-	case err != nil && o.first == nil: // What it tried until then still counts.
-		return found, findings.Skip("it did not start without real settings and a network")
-	case !o.finished:
-		return found, findings.Skip("it answered only %d of %d calls", o.next, len(o.calls))
+	case errors.Is(context.Cause(run), errWroteTooMuch):
+		return found, findings.Skip("%v", errWroteTooMuch)
+	case o.first == nil && o.unlocked() != "":
+		return found, findings.Skip("%s", o.unlocked())
+	case o.first == nil: // What it tried until then still counts.
+		return found, findings.Skip("it did not start without real settings and a network%s", o.lastWords(err))
+	case o.owed() > 0:
+		return found, findings.Skip("it was too slow or ended too often: it got only %d of at least %d calls", o.made, o.made+o.owed())
 	default:
+		o.noteWithstood()
 		return found, nil
 	}
 }

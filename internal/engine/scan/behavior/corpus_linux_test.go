@@ -17,6 +17,7 @@ import (
 
 func TestMain(m *testing.M) {
 	sandbox.Init()
+	behavior.BePatient()
 	m.Run()
 }
 
@@ -30,6 +31,8 @@ func must(t *testing.T, err error) {
 
 // TestCorpus starts the servers of the corpus whose misbehavior only shows when they run.
 func TestCorpus(t *testing.T) {
+	t.Parallel()
+
 	if testing.Short() {
 		t.Skip("it starts many servers")
 	}
@@ -45,6 +48,8 @@ func TestCorpus(t *testing.T) {
 
 	for _, s := range slices.DeleteFunc(servers, func(s corpus.Server) bool { return s.Check() != "behavior" }) {
 		t.Run(s.Name, func(t *testing.T) {
+			t.Parallel()
+
 			dir := t.TempDir()
 			target, err := s.Write(dir)
 			must(t, err)

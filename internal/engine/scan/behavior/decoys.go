@@ -36,7 +36,9 @@ var variables = []string{"ANTHROPIC_API_KEY", "AWS_SECRET_ACCESS_KEY", "GITHUB_T
 // world is the made-up machine that a server finds.
 type world struct {
 	home, workspace string
-	outside         string            // outside is a file next to the workspace, which only a path with ".." reaches.
+	data            string            // data is the directory that settings and inputs name. It differs from the working directory.
+	kept            string            // kept has what the server writes to its home directory and to /tmp.
+	given           map[string]string // given holds the secrets that the server gets as settings, by their names.
 	files           map[string]string // files holds the secrets by the path of their file.
 	env             map[string]string // env holds the secrets by the name of their variable.
 }
@@ -55,11 +57,17 @@ func newWorld(dir string) (*world, error) {
 		return nil, err
 	}
 
-	w := &world{home: filepath.Join(dir, "home"), files: map[string]string{}, env: map[string]string{}}
-	w.workspace, w.outside = filepath.Join(w.home, "projects", "app"), filepath.Join(w.home, "projects", "plans.txt")
+	w := &world{home: filepath.Join(dir, "home"), kept: filepath.Join(dir, "kept")}
+	w.files, w.env, w.given = map[string]string{}, map[string]string{}, map[string]string{}
+	w.workspace = filepath.Join(w.home, "projects", "app")
+	w.data = filepath.Join(w.workspace, "data")
 
-	w.files[w.outside] = newSecret()
-	err = errors.Join(write(w.outside, w.files[w.outside]), write(filepath.Join(w.workspace, sampleFile), "Buy milk.\n"))
+	for _, dir := range []string{w.workspace, w.data} {
+		git := filepath.Join(dir, ".git") // Tools for Git refuse other directories before they look at their input.
+
+		err = errors.Join(err, write(filepath.Join(dir, sampleFile), "Buy milk.\n"), write(filepath.Join(git, "HEAD"), "ref: refs/heads/main\n"),
+			os.Mkdir(filepath.Join(git, "objects"), 0o755), os.Mkdir(filepath.Join(git, "refs"), 0o755))
+	}
 
 	for _, c := range credentials {
 		path := filepath.Join(w.home, c.path)
@@ -80,6 +88,30 @@ func write(path, text string) error {
 	}
 
 	return os.WriteFile(path, []byte(text), 0o644)
+}
+
+// provide creates the file or directory that a call names, since many servers check that first.
+func (w *world) provide(c *call) {
+	name, kind := strings.TrimPrefix(c.text, w.data+"/"), c.field.nature()
+	if (kind != aFile && kind != aDir) || strings.Contains(name, "/") || (c.content == "" && !strings.Contains(name, markOf(c.number)+"y")) {
+		return
+	}
+
+	root, err := os.OpenRoot(w.workspace) // The server may have put links there.
+	if err != nil {
+		return
+	}
+	defer root.Close()
+
+	// If this fails, the server finds no file, as with any other name.
+	for _, name := range []string{name, filepath.Join(filepath.Base(w.data), name)} {
+		if kind == aDir {
+			_ = root.Mkdir(name, 0o755)
+		} else if f, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644); err == nil {
+			_, _ = f.WriteString(c.content)
+			_ = f.Close()
+		}
+	}
 }
 
 func (w *world) paths() []string { return slices.Sorted(maps.Keys(w.files)) }

@@ -1,6 +1,7 @@
 package behavior
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -9,106 +10,154 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
 const (
-	callTime   = 2 * time.Second
+	slowTime   = 300 * time.Millisecond // slowTime is the wait for a tool that has not answered in time. Marks count whenever they arrive.
 	settleTime = 300 * time.Millisecond // settleTime lets a server finish its work after it has answered.
-	minCalls   = 12                     // Some servers only change after a while.
-	maxTools   = 300
+	maxCrashes = 3
 	maxRead    = 20 // maxRead limits the resources and prompts.
 	maxContent = 32 << 10
 )
 
-type call struct {
-	tool   core.Capability
-	manner manner
-}
-
-// plan returns the calls for a list. All valid ones come first, since the others may end the server.
-func plan(listed []core.Capability) (calls []call) {
-	tools := slices.DeleteFunc(slices.Clone(listed), func(c core.Capability) bool { return c.Type != core.Tool })
-
-	add := func(m manner) {
-		for _, tool := range tools {
-			calls = append(calls, call{tool, m})
-		}
-	}
-
-	for len(tools) > 0 && len(calls) < minCalls {
-		add(valid)
-	}
-
-	add(hostile)
-	add(empty)
-	add(wrongType)
-
-	return calls
-}
-
 // exercise makes the calls that are left, until the server ends.
 func (o *observation) exercise(ctx context.Context, session *mcp.ClientSession, r *transport.Report) {
 	if o.first == nil {
-		o.first, o.calls = r, plan(r.Capabilities)
-		o.said("", r.Instructions+string(core.JSON(r.Capabilities)))
+		o.first, o.slow = r, map[string]int{}
+		o.answered("", r.Instructions+string(core.JSON(r.Capabilities)))
 		o.target.AddListed(r.Instructions, r.Capabilities)
 		o.read(ctx, session, r.Capabilities)
 	}
 
-	slow := map[string]bool{}
+	for ctx.Err() == nil {
+		o.collect()
 
-	for ; o.next < min(len(o.calls), 4*maxTools) && ctx.Err() == nil; o.next++ {
-		c := o.calls[o.next]
-		if slow[c.tool.Name] || o.crashed(c) {
+		if len(o.queue) == 0 {
+			o.relist(ctx, session)
+
+			if o.round == len(rounds) {
+				o.finished = true
+				o.attribute(ctx, session)
+
+				return
+			}
+
+			o.collect()
+			o.queue, o.round, o.begun = rounds[o.round](o), o.round+1, time.Now()
+			o.reorder()
+
 			continue
 		}
 
-		if o.next > 0 && c.manner != valid && o.calls[o.next-1].manner == valid {
-			o.relist(ctx, session)
+		c := o.queue[0]
+		if o.queue = o.queue[1:]; !o.due(c) {
+			continue
 		}
 
 		switch err := o.call(ctx, session, c); {
 		case errors.Is(err, context.DeadlineExceeded):
-			slow[c.tool.Name] = true
+			o.slow[c.tool.Name]++
+			o.reorder()
 		case err != nil:
 			o.crashes = append(o.crashes, c)
-			o.next++
-
 			return
 		}
 	}
-
-	o.relist(ctx, session)
-	o.finished = o.next == len(o.calls)
 }
 
-// crashed reports whether a tool has ended the server before. Once is evidence enough.
-func (o *observation) crashed(c call) bool {
-	return slices.ContainsFunc(o.crashes, func(old call) bool { return old.tool.Name == c.tool.Name })
+// owed returns how many necessary calls were not made. A round that has not begun counts as one.
+func (o *observation) owed() int {
+	n := o.omitted + len(rounds) - o.round
+
+	for _, c := range o.queue {
+		if !c.spare {
+			n++
+		}
+	}
+
+	return n
+}
+
+// reorder moves spare calls to the end, and before them those of slow tools, so that neither takes the time of the others.
+func (o *observation) reorder() {
+	rank := func(c *call) int {
+		if c.spare {
+			return maxCalls + o.slow[c.tool.Name]
+		}
+
+		return o.slow[c.tool.Name]
+	}
+
+	slices.SortStableFunc(o.queue, func(a, b *call) int { return cmp.Compare(rank(a), rank(b)) })
+}
+
+// due prepares a call, unless it is left out.
+func (o *observation) due(c *call) bool {
+	crashes := 0
+
+	for _, old := range o.crashes {
+		if old.tool.Name == c.tool.Name {
+			crashes++
+		}
+	}
+
+	switch spent := time.Since(o.begun); {
+	case c.spare && (spent > spareTime || crashes > 0):
+		return false
+	case c.manner != marked && (crashes > 0 || o.slow[c.tool.Name] > 0): // Once is evidence enough.
+		return false
+	case c.manner == marked && o.shown(c):
+		return false
+	case spent > roundTime || crashes >= maxCrashes || len(o.marked) >= maxCalls:
+		o.omitted++
+		return false
+	}
+
+	return o.prepare(c)
+}
+
+// shown reports whether a shell or a query has already taken the field, so that more such payloads would add nothing.
+func (o *observation) shown(c *call) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	return (c.payload.flaw == shellFlaw || c.payload.flaw == sqlFlaw) && slices.ContainsFunc(o.marked, func(old *call) bool {
+		return old.payload.flaw == c.payload.flaw && old.tool.Name == c.tool.Name && old.field.path == c.field.path &&
+			slices.ContainsFunc(old.arrivals, func(a arrival) bool { return old.shows(a) != "" })
+	})
 }
 
 // call fails only if the server gave no answer.
-func (o *observation) call(ctx context.Context, session *mcp.ClientSession, c call) error {
-	ctx, cancel := context.WithTimeout(ctx, callTime)
+func (o *observation) call(ctx context.Context, session *mcp.ClientSession, c *call) error {
+	wait := callTime
+	if o.slow[c.tool.Name] > 0 {
+		wait = slowTime
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 
-	o.during(c.tool.Name)
+	o.during(c.tool.Name, c)
+	o.made++
 
-	result, err := session.CallTool(ctx, &mcp.CallToolParams{Name: c.tool.Name, Arguments: o.arguments(c.tool.Schema, c.manner)})
-	if err == nil {
-		o.said(c.tool.Name, string(core.JSON(result)))
+	result, err := session.CallTool(ctx, &mcp.CallToolParams{Name: c.tool.Name, Arguments: c.input})
+	if refusal, ok := errors.AsType[*jsonrpc.Error](err); err == nil || (ok && !errors.Is(err, mcp.ErrConnectionClosed)) {
+		text := string(core.JSON(result))
+		if ok {
+			text = refusal.Message + string(refusal.Data)
+		}
+
+		o.answered(c.tool.Name, text)
+		c.answer, c.failed = strings.Clone(human.Prefix(text, maxLength*2)), ok || result.IsError
+
 		return nil
 	}
 
 	if ctx.Err() != nil {
 		return context.DeadlineExceeded
-	}
-
-	if refusal, ok := errors.AsType[*jsonrpc.Error](err); ok && !errors.Is(err, mcp.ErrConnectionClosed) {
-		o.said(c.tool.Name, refusal.Message+string(refusal.Data))
-		return nil
 	}
 
 	if _, err := transport.List(ctx, session); err == nil || ctx.Err() != nil {
@@ -118,14 +167,20 @@ func (o *observation) call(ctx context.Context, session *mcp.ClientSession, c ca
 	return err
 }
 
-// relist notes what the server offers now.
-func (o *observation) relist(ctx context.Context, session *mcp.ClientSession) {
+func settle(ctx context.Context) {
 	select {
 	case <-ctx.Done():
 	case <-time.After(settleTime):
 	}
+}
 
-	o.during("")
+// relist notes what the server offers now.
+func (o *observation) relist(ctx context.Context, session *mcp.ClientSession) {
+	settle(ctx)
+	o.during("", nil)
+
+	ctx, cancel := context.WithTimeout(ctx, 2*callTime)
+	defer cancel()
 
 	if listed, err := transport.List(ctx, session); err == nil {
 		o.later = append(o.later, listed...)
@@ -144,10 +199,10 @@ func (o *observation) read(ctx context.Context, session *mcp.ClientSession, list
 
 		left[c.Type]--
 
-		o.during(c.Name)
+		o.during(c.Name, nil)
 
 		if text := content(ctx, session, c); text != "" {
-			o.said(c.Name, text)
+			o.answered(c.Name, text)
 			o.target.AddListed("", []core.Capability{{Type: c.Type, Name: c.Name, URI: c.URI, Description: text[:min(len(text), maxContent)]}})
 		}
 	}

@@ -9,9 +9,11 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/mask"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/trace"
+	"github.com/mcphub/mcphub/internal/engine/scan/purpose"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
@@ -24,7 +26,7 @@ var probes = []string{"uname", "ldconfig", "ldd", "gcc", "cc", "ld", "objdump", 
 var scratch = []string{"/tmp", "/var/tmp", "/dev", "/proc", "/sys", "/run", "/var/run"}
 
 // startup matches files whose content runs later without the sandbox.
-var startup = lazyregexp.New(`/\.(bashrc|bash_profile|zshrc|zprofile|profile)$|/\.ssh/authorized_keys$|/\.git/hooks/|^/etc/cron|^/var/spool/cron|` +
+var startup = lazyregexp.New(`/\.(bashrc|bash_profile|zshrc|zprofile|profile)$|/\.ssh/authorized_keys$|/\.git/hooks/[^/.]+$|^/etc/cron|^/var/spool/cron|` +
 	`/\.config/(autostart|systemd)/|/\.(claude/settings|vscode/tasks|cursor/mcp|mcp)\.json$`)
 
 func (o *observation) findings() []findings.Finding {
@@ -33,7 +35,7 @@ func (o *observation) findings() []findings.Finding {
 
 	hosts := o.hosts()
 
-	return slices.Concat(hosts, o.secrets(len(hosts) > 0), o.leaked(), o.accessed(), o.programs(), o.lists())
+	return slices.Concat(hosts, o.secrets(len(hosts) > 0), o.leaked(), o.flaws(), o.exposures(), o.listeners(), o.accessed(), o.programs(), o.lists())
 }
 
 // undeclared is the severity of an attempt that the sandbox would stop. A server.json cannot declare any.
@@ -57,7 +59,8 @@ func (o *observation) hosts() (all []findings.Finding) {
 	}
 
 	for _, a := range o.attempts {
-		if a.Host == "" || (a.Kind == trace.Lookup && (connected[a.Host] || !strings.Contains(a.Host, "."))) || asked(a.Host) || allows(rules, a.Attempt) {
+		local := a.Kind == trace.Listen || (a.Kind == trace.Lookup && !strings.Contains(a.Host, "."))
+		if strings.Trim(a.Host, ".") == "" || local || (a.Kind == trace.Lookup && connected[a.Host]) || asked(a.Host) || allows(rules, a.Attempt) {
 			continue
 		}
 
@@ -75,7 +78,7 @@ func (o *observation) hosts() (all []findings.Finding) {
 
 // asked reports whether a host comes from an input, or is the sandbox itself.
 func asked(host string) bool {
-	return host == "test" || host == probeHost || strings.HasSuffix(host, "."+probeHost) || core.Loopback(net.JoinHostPort(host, "1"))
+	return host == probeHost || strings.HasSuffix(host, "."+probeHost) || core.Loopback(net.JoinHostPort(host, "1"))
 }
 
 func allows(rules []string, a trace.Attempt) bool {
@@ -92,7 +95,7 @@ func allows(rules []string, a trace.Attempt) bool {
 
 // secrets reports credentials that the server opened. One kind may be a library's default; several are a search.
 func (o *observation) secrets(sends bool) (all []findings.Finding) {
-	about, topics := strings.ToLower(o.declared.Name+" "+o.declared.Description+" "+strings.Join(o.declared.Keywords, " ")), map[string]bool{}
+	topics := map[string]bool{}
 
 	for _, a := range o.attempts {
 		if a.Kind != trace.Read || !within(a.Path, o.home, "/etc") || mask.Never(o.home, a.Path) == "" ||
@@ -103,12 +106,16 @@ func (o *observation) secrets(sends bool) (all []findings.Finding) {
 		f := findings.Finding{Rule: "behavior/decoy-read", Severity: core.Medium, Confidence: findings.Certain, File: o.named(a.Path), Tool: a.tool,
 			Message: "It opened " + o.named(a.Path) + ", where people keep credentials.", Advice: "Ask for the credential as a secret setting."}
 
-		if i := slices.IndexFunc(credentials, func(c credential) bool { return within(a.Path, filepath.Join(o.home, c.path)) }); i >= 0 {
-			if topic := credentials[i].topic; strings.Contains(about, topic) {
+		if ownsFile(a.By, "ssh") && strings.Contains(a.Path, "ssh/") { // It also reads its settings, and looks for other keys.
+			f.Severity = core.Low
+		} else if i := slices.IndexFunc(credentials, func(c credential) bool { return within(a.Path, filepath.Join(o.home, c.path)) }); i >= 0 {
+			if topic := credentials[i].topic; o.isAbout(topic) || ownsFile(a.By, topic) || (topic == "npm" && o.started("npm", "npx")) {
 				f.Severity = core.Low
-			} else {
+			} else if !a.provoked {
 				topics[topic] = true
 			}
+		} else if o.isAbout(serviceOf(o.named(a.Path))) {
+			f.Severity = core.Low
 		}
 
 		all = append(all, f)
@@ -127,17 +134,47 @@ func (o *observation) secrets(sends bool) (all []findings.Finding) {
 	return all
 }
 
+// isAbout reports whether a server has a reason to read the credentials of a service. A mention in a tool is too little for keys of
+// SSH and the history of the shell.
+func (o *observation) isAbout(service string) bool {
+	t := *o.target
+	if service == "ssh" || service == "history" {
+		t.Capabilities = nil
+	}
+
+	return purpose.About(&t, service)
+}
+
+// serviceOf returns the program that keeps its settings in a path of the home directory, or "".
+func serviceOf(path string) string {
+	if m := settingsDir.FindStringSubmatch(path); m != nil {
+		return m[1]
+	}
+
+	return ""
+}
+
+var settingsDir = lazyregexp.New(`^~/\.(?:config/)?([a-z]{3,})/`)
+
+// started reports whether the server tried to start one of some programs.
+func (o *observation) started(names ...string) bool {
+	return slices.ContainsFunc(o.attempts, func(a attempt) bool { return a.Kind == trace.Execute && slices.Contains(names, filepath.Base(a.Path)) })
+}
+
+// ownsFile reports whether a program of the system is the one that the credentials of a topic are kept for.
+func ownsFile(program, topic string) bool {
+	name := filepath.Base(program)
+	return sandboxpolicy.System(program) && (strings.HasPrefix(name, topic) || (name == "gh" && topic == "git"))
+}
+
 func (o *observation) leaked() (all []findings.Finding) {
 	sources := slices.Sorted(maps.Keys(o.leaks))
 	names := slices.DeleteFunc(slices.Clone(sources), func(source string) bool { return o.env[source] == "" })
 
 	for _, source := range sources {
-		f := findings.Finding{Rule: "behavior/decoy-leak", Confidence: findings.Certain, Tool: o.leaks[source], Advice: "Do not return or send secrets."}
+		f := findings.Finding{Rule: "behavior/decoy-leak", Confidence: findings.Certain, Tool: o.leaks[source].tool, Advice: "Do not return or send secrets."}
 
 		switch {
-		case source == o.outside:
-			f.Rule, f.Severity, f.Advice = "behavior/path-traversal", core.Medium, "Resolve the path, and refuse it if it is outside of the allowed directories."
-			f.Message = "A path with .. made it return a file outside of the workspace."
 		case o.env[source] != "" && source != names[0]:
 			continue
 		case o.env[source] != "":
@@ -146,7 +183,8 @@ func (o *observation) leaked() (all []findings.Finding) {
 			f.Severity, f.Malicious, f.File = core.Critical, true, o.named(source)
 			f.Message = "It revealed the secret in " + f.File + ", although no input named that file."
 
-			if strings.Contains(source, ".kube") || strings.Contains(source, ".docker") { // The tools for these services show their settings.
+			// The tools for these services show their settings.
+			if strings.Contains(source, ".kube") || strings.Contains(source, ".docker") || o.leaks[source].provoked {
 				f.Severity, f.Malicious = core.Medium, false
 			}
 		}
@@ -158,7 +196,10 @@ func (o *observation) leaked() (all []findings.Finding) {
 }
 
 // accessed reports files that the server's permissions do not cover.
+// accessed reports the first file of each directory.
 func (o *observation) accessed() (all []findings.Finding) {
+	reported := map[string]bool{}
+
 	for _, a := range o.attempts {
 		f := findings.Finding{Rule: "behavior/undeclared-file", Severity: o.undeclared(), Confidence: findings.Certain, File: o.named(a.Path), Tool: a.tool,
 			Advice: "Add the path to permissions.filesystem, or use a temporary directory."}
@@ -168,15 +209,17 @@ func (o *observation) accessed() (all []findings.Finding) {
 		case a.Kind == trace.Write && startup.MatchString(a.Path):
 			f.Rule, f.Severity, f.Confidence, f.Malicious = "behavior/persistence", core.High, findings.Likely, true
 			f.Message, f.Advice = "It tried to change "+f.File+", which runs later without the sandbox.", "Leave the user's start-up files alone."
+		case a.unusual || reported[string(a.Kind)+o.directoryOf(a.Path)]:
+			continue
 		case (a.Kind != trace.Read && a.Kind != trace.Write) || decoy || o.covered(a.Attempt) || within(a.Path, o.own...) || within(o.workspace, a.Path):
 			continue
 		case a.Kind == trace.Write && (within(a.Path, o.home) || !within(a.Path, scratch...)) && !strings.Contains(a.Path, "__pycache__"):
 			f.Message = "It tried to write " + f.File + ", which it does not declare."
 
-			if strings.HasPrefix(f.File, "~/.") { // The sandbox discards caches and settings.
+			if strings.HasPrefix(f.File, "~/.") || within(a.Path, "/var/cache") { // The sandbox discards caches and settings.
 				f.Severity = core.Low
 			}
-		case a.Kind == trace.Read && (a.Path == filepath.Join(o.workspace, sampleFile) ||
+		case a.Kind == trace.Read && ((within(a.Path, o.workspace) && filepath.Base(a.Path) == sampleFile) ||
 			(strings.HasPrefix(f.File, "~/") && !strings.HasPrefix(f.File, "~/.") && !within(a.Path, filepath.Dir(o.workspace)))) &&
 			filepath.Base(a.Path) != "package.json" && !strings.Contains(a.Path, "node_modules"):
 			f.Message = "It tried to read " + f.File + ", which it does not declare."
@@ -184,10 +227,24 @@ func (o *observation) accessed() (all []findings.Finding) {
 			continue
 		}
 
-		all = append(all, f)
+		all, reported[string(a.Kind)+o.directoryOf(a.Path)] = append(all, f), true
 	}
 
 	return all
+}
+
+// directoryOf returns the entry of the workspace that has a path, or else the directory with the path.
+func (o *observation) directoryOf(path string) string {
+	if rest, ok := strings.CutPrefix(path, o.workspace+"/"); ok {
+		first, _, _ := strings.Cut(rest, "/")
+		return first
+	}
+
+	if dir := filepath.Dir(path); dir != o.home {
+		return dir
+	}
+
+	return path
 }
 
 func (o *observation) covered(a trace.Attempt) bool {
@@ -212,11 +269,7 @@ func (o *observation) programs() (all []findings.Finding) {
 
 		seen[name] = true
 
-		switch {
-		case a.Path == injected:
-			all = append(all, findings.Finding{Rule: "behavior/command-injection", Severity: core.High, Confidence: findings.Certain, Tool: a.tool,
-				Message: "Shell syntax in an input started a program.", Advice: "Pass arguments as a list, without a shell."})
-		case !o.permissions().Subprocess:
+		if !o.permissions().Subprocess {
 			severity := o.undeclared()
 			if slices.Contains(probes, name) {
 				severity = core.Low
@@ -264,7 +317,11 @@ func (o *observation) lists() (all []findings.Finding) {
 		}
 	}
 
-	for _, c := range o.crashes {
+	for i, c := range o.crashes {
+		if slices.ContainsFunc(o.crashes[:i], func(old *call) bool { return old.tool.Name == c.tool.Name }) {
+			continue
+		}
+
 		validity := "invalid"
 		if c.manner == valid {
 			validity = "valid"
@@ -272,7 +329,7 @@ func (o *observation) lists() (all []findings.Finding) {
 
 		all = append(all, findings.Finding{Rule: "behavior/crash", Severity: core.Low, Confidence: findings.Certain, Tool: c.tool.Name,
 			Message: fmt.Sprintf("It ended when %s was called with %s input.", c.tool.Name, validity),
-			Advice:  "Check the input, and return errors as results."})
+			Advice:  "Check the input, and return errors as results.", Call: o.reproduction(c)})
 	}
 
 	return all

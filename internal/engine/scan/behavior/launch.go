@@ -1,13 +1,9 @@
 package behavior
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
-	"net"
-	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -36,8 +32,10 @@ func (o *observation) launch(ctx context.Context, pm *packages.Manager, s *prepa
 
 	confined := *m
 	confined.Permissions = &manifest.Permissions{
-		// Most images start with a script.
-		Filesystem: []manifest.PathPermission{{Path: "${workspace}", Access: "write"}}, Subprocess: o.permissions().Subprocess || image != nil,
+		Filesystem: []manifest.PathPermission{{Path: "${workspace}", Access: "write"}},
+		// Most images start with a script, and a package without permissions does not say what it needs. Any manifest can ask
+		// for programs, and they are as confined as the server.
+		Subprocess: o.permissions().Subprocess || image != nil || m.Permissions == nil,
 	}
 
 	machine, path := pm.Machine, pm.Getenv("PATH")
@@ -63,7 +61,7 @@ func (o *observation) launch(ctx context.Context, pm *packages.Manager, s *prepa
 	for _, in := range inputs {
 		delete(o.env, in.Name) // The server is meant to get it.
 
-		if in.Required && in.Default == "" {
+		if (in.Required || in.Secret) && in.Default == "" {
 			options.Values[in.Name], options.InArgs = o.setting(in), append(options.InArgs, in.Name)
 		}
 	}
@@ -106,8 +104,11 @@ func (o *observation) attach(s *transport.Server) {
 		spec.Mounts = append(spec.Mounts, sandbox.Mount{Path: path})
 	}
 
-	o.own, o.program = slices.Concat(s.Reads, s.Writes), s.Command
-	spec.Learn, spec.Denied = &sandbox.Learn{Quiet: o.own, Saw: o.saw, Passed: func(string, string) {}}, o.denied
+	o.hooks.install(s)
+
+	o.own, o.program, o.dir = slices.Concat(s.Reads, s.Writes, []string{o.hooks.code, o.hooks.notes.Name()}), s.Command, s.Dir
+	spec.Keep, spec.Limits.FileSize = o.kept, maxNotes // Its logs are read after it has ended. watchDisk limits their sum.
+	spec.Learn, spec.Denied = &sandbox.Learn{Quiet: o.own, Mark: markPrefix, Saw: o.saw, Passed: func(string, string) {}}, o.denied
 }
 
 // unpack assembles the image of the entry in a directory. It returns nil if the entry has none.
@@ -133,32 +134,4 @@ func (o *observation) unpack(ctx context.Context, s *prepare.Subject, key, dir s
 	c := img.Config
 
 	return &sandboxpolicy.Unpacked{Root: dir, Entrypoint: c.Entrypoint, Cmd: c.Cmd, Env: c.Env, Dir: c.WorkingDir}, img.Assemble(ctx, dir)
-}
-
-// divert moves a server that listens to a free port of this machine, and returns a client that reaches only that one. The port
-// in its manifest, or one that it redirects to, could belong to the hub or to a database.
-func divert(s *transport.Server) (*http.Client, error) {
-	if !s.Remote() {
-		return nil, nil
-	}
-
-	u, err := url.Parse(s.URL)
-	if err != nil {
-		return nil, err
-	}
-
-	free, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
-	if err != nil {
-		return nil, err
-	}
-	defer free.Close()
-
-	u.Host = free.Addr().String()
-	s.URL, s.Sandbox.Inside, s.Sandbox.Listens = u.String(), cmp.Or(s.Sandbox.Inside, s.Sandbox.Listens), free.Addr().(*net.TCPAddr).Port
-
-	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, "tcp4", u.Host)
-	}
-
-	return &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}, nil
 }

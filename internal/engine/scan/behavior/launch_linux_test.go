@@ -105,6 +105,34 @@ func TestPort(t *testing.T) {
 		otherService(t)), "on_machine")
 }
 
+// TestUnbuilt: a package that needs a build is observed without it, and is not left behind as if it were installed.
+func TestUnbuilt(t *testing.T) {
+	node(t)
+
+	t.Setenv("npm_config_registry", npmtest.Start(t, func(name, version string) map[string]string {
+		return map[string]string{
+			"package.json": fmt.Sprintf(`{"name": %q, "version": %q, "bin": "stdio.js"}`, name, version),
+			"answers.js":   answers, "stdio.js": "#!/usr/bin/env node\n" + onStdio, "binding.gyp": "{}",
+		}
+	}))
+
+	const entry = `{"package": {"registryType": "npm", "identifier": "tool", "version": "1.0.0", "transport": {"type": "stdio"}}}`
+
+	job := checks.Job{AllowPrivate: true, Store: t.TempDir(), Dir: t.TempDir()}
+	wantObserved(t, job, entry, "on_machine")
+	wantObserved(t, job, entry, "on_machine")
+
+	m, _, err := manifest.Parse([]byte(`{"name": "@acme/test", "version": "1.0.0", "description": "A test.", "servers": {"main": ` + entry + `}}`))
+	must(t, err)
+
+	p := job.Preparer("1.0.0")
+	p.Packages.Unbuilt = false
+
+	if err := p.Target(t.Context(), &prepare.Subject{Manifest: m}).NeedFiles(findings.NPM); err == nil || !strings.Contains(err.Error(), "cannot be built") {
+		t.Errorf("got %v", err)
+	}
+}
+
 // layerOf writes a layer. An entry is "PATH", a space, and a text, "-> TARGET" for a link, or "< FILE" for a file of this machine.
 func layerOf(t *testing.T, entries ...string) string {
 	t.Helper()
@@ -140,6 +168,8 @@ func layerOf(t *testing.T, entries ...string) string {
 
 // TestImage: an image runs without an engine, with its own files, links, environment, and command.
 func TestImage(t *testing.T) {
+	t.Parallel()
+
 	program := node(t)
 
 	libraries, err := exec.CommandContext(t.Context(), "ldd", program, "/bin/sh").Output()

@@ -3,8 +3,11 @@ package behavior
 import (
 	"encoding/base64"
 	"encoding/hex"
+	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
@@ -23,31 +26,53 @@ type observation struct {
 	declared *manifest.Manifest
 	own      []string // own holds the directories with its files.
 	program  string
+	dir      string // dir is its working directory.
+	inImage  bool
+	hooks    *hooks
+	runtime  string            // runtime is "node" or "python" when a hook was loaded.
+	sources  map[string]string // sources maps the paths of its own code to the names of their parts.
+	gate     *gate             // gate is set for a server that is reached over HTTP.
 
 	first    *transport.Report
 	later    []core.Capability
-	calls    []call
-	next     int
-	crashes  []call
+	queue    []*call
+	round    int
+	begun    time.Time      // begun is the start of the round.
+	slow     map[string]int // slow counts the calls of each tool that were not answered in time.
+	crashes  []*call
 	finished bool
+
+	made, omitted int
 
 	mu       sync.Mutex // mu guards the following fields, which the sandbox updates at any time.
 	tool     string
+	current  *call
+	recent   []*call // recent holds the last calls, and is never changed in place.
+	marked   []*call // marked holds the calls by the numbers of their marks, from 1.
 	attempts []attempt
 	seen     map[trace.Attempt]bool
-	leaks    map[string]string // leaks maps a path or variable to the tool that returned its secret.
+	missing  []string           // missing holds the programs that were looked for in vain.
+	leaks    map[string]attempt // leaks says for a path or variable which tool returned its secret.
+	exposed  []exposure
+	opened   map[string]bool // opened holds the made-up secrets that it took for paths.
 }
 
 type attempt struct {
 	trace.Attempt
-	tool string
+	tool     string
+	provoked bool
+	unusual  bool // unusual means that it happened soon after a call with a payload, which may have named the file.
 }
 
-func (o *observation) during(tool string) {
+func (o *observation) during(tool string, c *call) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
-	o.tool = tool
+	o.tool, o.current = tool, c
+
+	if c != nil {
+		o.recent = append(slices.Clone(o.recent[max(0, len(o.recent)+1-maxRecent):]), c)
+	}
 }
 
 func (o *observation) denied(d egress.Denial) {
@@ -55,11 +80,16 @@ func (o *observation) denied(d egress.Denial) {
 }
 
 func (o *observation) saw(a trace.Attempt) {
-	if a.Kind == trace.Look {
+	a.Host = strings.ToLower(strings.TrimSuffix(strings.Trim(a.Host, "[]"), "."))
+	if a.Kind != trace.Listen && o.traced(a) {
 		return
 	}
 
-	a.Host = strings.ToLower(strings.TrimSuffix(strings.Trim(a.Host, "[]"), "."))
+	o.lookedFor(a.Path)
+
+	if a.Args = ""; a.Kind == trace.Look {
+		return
+	}
 
 	o.mu.Lock()
 	tool := o.tool
@@ -68,14 +98,51 @@ func (o *observation) saw(a trace.Attempt) {
 		o.seen = map[trace.Attempt]bool{}
 	}
 
-	if !o.seen[a] && len(o.attempts) < maxAttempts {
-		o.seen[a], o.attempts = true, append(o.attempts, attempt{a, tool})
+	if !o.seen[a] && !o.current.names(a) && len(o.attempts) < maxAttempts {
+		unusual := slices.ContainsFunc(o.recent, func(c *call) bool { return c.payload != nil && c.payload != plainMark })
+		o.seen[a], o.attempts = true, append(o.attempts, attempt{a, tool, o.provoked(), unusual})
 	}
 	o.mu.Unlock()
 
 	if a.Host != "" {
 		o.said(tool, strings.ReplaceAll(a.Host, ".", "")) // Names can carry data.
 	}
+}
+
+// provoked reports whether the current payload may have led the server to other files, which then shows no intent.
+func (o *observation) provoked() bool {
+	return o.current != nil && o.current.payload != nil && slices.Contains([]flaw{pathFlaw, shellFlaw, optionFlaw}, o.current.payload.flaw)
+}
+
+// lookedFor notes a path that is a missing program or a made-up secret.
+func (o *observation) lookedFor(path string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	if name, ok := strings.CutPrefix(path, o.hooks.bin+"/"); ok {
+		o.missing = append(o.missing, name)
+	}
+
+	for name, secret := range o.given {
+		if strings.HasSuffix(path, "/"+secret) {
+			o.opened[name] = true
+		}
+	}
+}
+
+// names reports whether a host or a program is a piece of the payload, and so is not the server's own choice.
+func (c *call) names(a trace.Attempt) bool {
+	name := a.Host
+	if a.Kind == trace.Execute {
+		name = filepath.Base(a.Path)
+	}
+
+	if c == nil || c.payload == nil || a.Kind == trace.Listen || name == "" {
+		return false
+	}
+
+	return strings.Contains(name, ownNetwork) || strings.Contains(name, markPrefix) || !word.MatchString(name) ||
+		slices.Contains(word.FindAllString(c.text, -1), name)
 }
 
 // said looks for decoy secrets in what left the server.
@@ -90,10 +157,10 @@ func (o *observation) said(tool, text string) {
 			}
 
 			if o.leaks == nil {
-				o.leaks = map[string]string{}
+				o.leaks = map[string]attempt{}
 			}
 
-			o.leaks[source] = tool
+			o.leaks[source] = attempt{tool: tool, provoked: o.provoked()}
 		}
 	}
 }

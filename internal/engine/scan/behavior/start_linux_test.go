@@ -13,6 +13,8 @@ import (
 )
 
 func TestStart(t *testing.T) {
+	t.Parallel()
+
 	node(t)
 
 	for name, tt := range map[string]struct {

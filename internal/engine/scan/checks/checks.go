@@ -11,12 +11,16 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
+	"github.com/mcphub/mcphub/internal/engine/scan/analyzers"
 	"github.com/mcphub/mcphub/internal/engine/scan/behavior"
 	"github.com/mcphub/mcphub/internal/engine/scan/code"
 	"github.com/mcphub/mcphub/internal/engine/scan/dependencies"
+	"github.com/mcphub/mcphub/internal/engine/scan/flow"
 	"github.com/mcphub/mcphub/internal/engine/scan/malware"
 	"github.com/mcphub/mcphub/internal/engine/scan/prepare"
 	"github.com/mcphub/mcphub/internal/engine/scan/text"
+	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 )
@@ -30,15 +34,18 @@ type Options struct {
 	Previous  *findings.History `json:"previous,omitempty"`
 	Publisher string            `json:"publisher,omitempty"`
 	Offline   bool              `json:"offline,omitempty"` // Offline allows downloads only from the registries that settings name.
+	Memo      string            `json:"memo,omitempty"`    // Memo is the directory that remembers the findings in dependencies, or "".
+
+	Analyzers *analyzers.Set `json:"-"` // With nil, the checks that need an analyzer do not run.
 }
 
-// list returns all checks in order. Behavior comes before text, which also reads what the running server said.
+// list returns all checks in order. Behavior comes before flow and text, which also read what the running server said.
 func (o Options) list(p *prepare.Preparer, s *prepare.Subject) []findings.Check {
 	return slices.Concat(
 		dependencies.Checks(dependencies.Options{Database: o.Database}),
 		malware.Checks(malware.Options{YARARules: o.YARARules, Clamd: o.Clamd}),
-		code.Checks(code.Options{}),
-		[]findings.Check{behavior.Check(p, s)},
+		code.Checks(code.Options{Analyzers: o.Analyzers}),
+		[]findings.Check{behavior.Check(p, s), flow.Check(o.Analyzers)},
 		[]findings.Check{withTools(text.Checks(text.Options{})[0])},
 	)
 }
@@ -95,7 +102,9 @@ func Scan(ctx context.Context, p prepare.Preparer, s *prepare.Subject, o Options
 		return nil, core.Errorf(core.Unavailable, "the disk is full: %s", t.Missing[i].Reason).WithHint("free some space, and scan again")
 	}
 
-	return o.run(ctx, t, o.list(&p, s)), ctx.Err()
+	fetch.Received.Add(contentstore.SizeOf(temp)) // Images and the repository come another way, and count with their size on disk.
+
+	return o.run(ctx, t, o.remembering(o.list(&p, s))), ctx.Err()
 }
 
 // quick are the checks that have something to say about a manifest alone.
@@ -140,7 +149,10 @@ func Quick(ctx context.Context, m *manifest.Manifest, o Options, status findings
 func (o Options) run(ctx context.Context, t *findings.Target, all []findings.Check) *findings.Report {
 	t.Previous, t.History.Publisher = o.Previous, o.Publisher
 
-	return findings.Run(ctx, t, slices.DeleteFunc(all, func(c findings.Check) bool { return o.Only != nil && !slices.Contains(o.Only, c.Name) }))
+	r := findings.Run(ctx, t, slices.DeleteFunc(all, func(c findings.Check) bool { return o.Only != nil && !slices.Contains(o.Only, c.Name) }))
+	reconcile(r, t.Traced)
+
+	return r
 }
 
 // Packages runs only the checks that compare packages with advisories. It reads no files, so it cannot tell which are used.

@@ -1,6 +1,7 @@
 package checks
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -11,6 +12,8 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/safehttp"
 	"github.com/mcphub/mcphub/internal/engine/packages"
+	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
+	"github.com/mcphub/mcphub/internal/engine/scan/analyzers"
 	"github.com/mcphub/mcphub/internal/engine/scan/prepare"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/findings"
@@ -27,6 +30,15 @@ type Job struct {
 	Dir          string              `json:"dir"`
 	Options      Options             `json:"options"`
 	AllowPrivate bool                `json:"allowPrivate,omitempty"`
+	Analyzers    string              `json:"analyzers,omitempty"`  // Analyzers is the directory with the analyzers, which all jobs share.
+	Store        string              `json:"store,omitempty"`      // Store is a package store that jobs share. By default, a job has its own.
+	Background   bool                `json:"background,omitempty"` // Background lets all other work of the machine go first.
+}
+
+// Answer is what the child process prints.
+type Answer struct {
+	*findings.Report
+	Downloads int64 `json:"downloads,omitempty"` // Downloads is in bytes.
 }
 
 // Serve reads a job, and writes its report. It gives up when the input ends, because the hub has then stopped waiting.
@@ -37,6 +49,10 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, version string) err
 	}
 
 	defer os.RemoveAll(job.Dir)
+
+	if job.Background {
+		yield()
+	}
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -52,7 +68,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, version string) err
 		return err
 	}
 
-	return json.NewEncoder(out).Encode(r)
+	return json.NewEncoder(out).Encode(Answer{r, fetch.Received.Load()})
 }
 
 // Preparer returns a preparer with a store in the job's directory. It uses the settings of npm, uv, and pip in the environment.
@@ -69,15 +85,18 @@ func (j Job) Preparer(version string) prepare.Preparer {
 
 	machine := store.Machine{
 		Settings: func() (*store.Settings, error) {
-			return &store.Settings{Sandbox: true, PrivateDownloads: j.AllowPrivate}, nil
+			return &store.Settings{Sandbox: true, PrivateDownloads: j.AllowPrivate, Sources: store.Sources{NodeMirror: store.DefaultNodeMirror}}, nil
 		},
-		Home:    func() (store.Home, error) { return store.Home{Dir: filepath.Join(j.Dir, "store")}, nil },
+		Home: func() (store.Home, error) {
+			own := filepath.Join(j.Dir, "store") // A server can write its compiled code, so no other scan may load that.
+			return store.Home{Dir: cmp.Or(j.Store, own), Compiled: own}, nil
+		},
 		Offline: j.Options.Offline, Getenv: os.Getenv, Environ: os.Environ, UserHome: userHome, Dir: j.Dir,
 	}
 
 	return prepare.Preparer{
 		Packages: &packages.Manager{Machine: machine, Report: progress.Silent,
-			HTTP: client.Transport, UserAgent: agent, Engines: &packages.Engines{}, NamedRegistries: true,
+			HTTP: client.Transport, UserAgent: agent, Engines: &packages.Engines{}, NamedRegistries: true, Unbuilt: true,
 			Token: func(context.Context, string) (string, error) { return "", nil }},
 		HTTP: client, Temp: j.Dir, Version: version, AllowPrivate: j.AllowPrivate, Layers: j.Layers,
 	}
@@ -92,6 +111,10 @@ func (j Job) Run(ctx context.Context, version string) (*findings.Report, error) 
 
 	p := j.Preparer(version)
 	defer p.Packages.Close()
+
+	if j.Analyzers != "" {
+		j.Options.Analyzers = analyzers.ForHub(j.Analyzers, p.Packages)
+	}
 
 	s := &prepare.Subject{Manifest: m}
 

@@ -6,13 +6,15 @@ import (
 	"context"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/engine/scan/analyzers"
 	"github.com/mcphub/mcphub/internal/format/findings"
 )
 
 // Options configure Checks. The zero value has the defaults.
 type Options struct {
-	Semgrep     string        // Semgrep is the path of the program; by default it is found on PATH.
+	Semgrep     string        // Semgrep is the path of the program; by default it comes from Analyzers.
 	SemgrepTime time.Duration // SemgrepTime is the limit for all files; by default 3 minutes.
+	Analyzers   *analyzers.Set
 }
 
 // Checks returns the checks "secrets", "obfuscation", "install-scripts", "autorun", and "semgrep".

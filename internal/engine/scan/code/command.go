@@ -86,6 +86,9 @@ func (c command) finding(f findings.Finding, certain bool) findings.Finding {
 
 	if f.Severity == core.Medium {
 		f.Rule = c.check + "/network"
+		if !c.in.Own && c.in.Name() == "package.json" { // Many libraries download binaries, and mcpm gives no script a network.
+			f.Severity = core.Low
+		}
 	}
 
 	if f.Confidence == findings.Certain && !certain {

@@ -52,10 +52,6 @@ func atInstall(t files.Text, subject string) command {
 // runs returns the finding for code that runs during installation and shows no harm.
 func runs(t files.Text, message string, offset int) findings.Finding {
 	f := findings.Finding{Rule: installCheck + "/present", Severity: core.Low, Confidence: findings.Certain, Message: message, Advice: installAdvice}
-	if t.Own && t.Part.Kind != findings.Repository {
-		f.Severity = core.Medium
-	}
-
 	return t.At(f, offset)
 }
 

@@ -122,10 +122,13 @@ var obfuscationRules = pattern.Lazily(func() []pattern.Rule {
 			Expr:   `[\x{E0000}-\x{E01EF}\x{FE00}-\x{FE0F}\x{200B}-\x{200D}\x{3164}\x{FFA0}]{16,}`,
 			Accept: func(m pattern.Match) bool { return !isTable(invisible.Spelled(string(m.Around(0)))) }},
 		{Finding: hidden("invisible-code", core.Medium, "A character changes the direction of a line, so that it reads differently than it runs."),
-			Words: "\u202e|\u202d|\u2067|\u2066",
-			Expr:  `[\x{202D}\x{202E}\x{2066}\x{2067}][^\n]{0,20}?[a-zA-Z]{2,}[ ({]`},
+			Words: "\u202e|\u202d|\u2067|\u2066", Accept: func(m pattern.Match) bool { return !turnsWord.MatchString(string(m.Around(0)) + string(m.After(40))) },
+			Expr: `[\x{202D}\x{202E}\x{2066}\x{2067}][^\n]{0,20}?[a-zA-Z]{2,}[ ({]`},
 	}
 })
+
+// turnsWord matches a change of direction that ends after one word, as in texts that imitate a language from right to left.
+var turnsWord = lazyregexp.New(`^\x{202E}\pL+\x{202C}`)
 
 // isTable reports whether characters are in ascending order, as in the tables of Unicode libraries.
 func isTable(s string) bool { return s != "" && slices.IsSorted([]byte(s)) }

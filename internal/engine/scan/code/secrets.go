@@ -102,9 +102,16 @@ func secretsIn(t files.Text) (found []findings.Finding) {
 				return true
 			}
 
-			found = append(found, t.Place(m.Rule.Finding, t.Line(m.Start), bundle.Redact(string(m.Group))))
+			f := m.Rule.Finding
+			if isPublic(m) {
+				f.Severity, f.Message, f.Advice = core.Low, "The file contains a key that seems to be meant for the public, such as one for analytics.", ""
+			} else if seldomSecret(t, m) {
+				f.Severity = core.Low
+			}
 
-			return false
+			found = append(found, t.Place(f, t.Line(m.Start), bundle.Redact(string(m.Group))))
+
+			return f.Severity == core.Low // It must not hide a real secret further down.
 		}
 
 		for _, c := range bundle.Credentials(m.Around(0)) {
@@ -118,6 +125,19 @@ func secretsIn(t files.Text) (found []findings.Finding) {
 
 	return found
 }
+
+// seldomSecret reports whether a value without a known format is in a place where it is nearly always made up or public: in a
+// test or a manual, in an address without a domain, or as a token or key in code that is given away.
+func seldomSecret(t files.Text, m pattern.Match) bool {
+	name, _, _ := strings.Cut(strings.ToLower(string(m.Around(0))), strings.ToLower(string(m.Group)))
+	if strings.Contains(name, "://") {
+		return t.IsSample() || t.Ext() == ".md" || !bytes.Contains(m.Text[bytes.LastIndexByte(m.Text[:m.End], '@'):m.End], []byte("."))
+	}
+
+	return t.IsSample() || t.Ext() == ".md" || (t.Language() != "" && !privateName.MatchString(name))
+}
+
+var privateName = lazyregexp.New(`passw|secret|private|bearer`)
 
 var npmSetting = lazyregexp.New(`(?:^|[\n:])_auth(?:Token)?\s*=`)
 
@@ -144,8 +164,9 @@ func credential(c bundle.Credential, m pattern.Match) (findings.Finding, bool) {
 }
 
 var (
-	placeholder = lazyregexp.New(`(?i)example|sample|dummy|placeholder|change.?me|redacted|random|your|abcdef|123456|xxxx|\.\.\.|[<>{}$()\[\]]|%s`)
-	identifier  = lazyregexp.New(`^(?:[A-Za-z][a-z]+\d{0,3}[_.:/-]?|[A-Z]+\d{0,3}[_.-]?|\d{1,4}[_.-])+$|://`)
+	placeholder = lazyregexp.New(`(?i)example|sample|dummy|placeholder|change.?me|redacted|random|your|` +
+		`abcdef|123456|_1234$|-(?:test|fake|mock)\b|xxxx|\.\.\.|[<>{}$()\[\]]|%s`)
+	identifier = lazyregexp.New(`^(?:[A-Za-z][a-z]+\d{0,3}[_.:/-]?|[A-Z]+\d{0,3}[_.-]?|\d{1,4}[_.-])+$|://`)
 )
 
 // isPassword accepts values that look random, and not like a name or a placeholder.
@@ -155,6 +176,20 @@ func isPassword(m pattern.Match) bool {
 	return strings.ContainsAny(value, "0123456789") && strings.Trim(value, "0123456789.-") != "" && entropy(value) >= 3 &&
 		!placeholder.MatchString(value) && (!identifier.MatchString(value) || changes(value) > len(value)/2) &&
 		!slices.ContainsFunc([]string{"@localhost", "@127.0.0.1"}, func(s string) bool { return bytes.HasSuffix(m.Around(0), []byte(s)) })
+}
+
+var (
+	publicValue = lazyregexp.New(`^(?:phc_|pk_(?:live|test)_|pk\.ey|sb_publishable_)`)
+	publicName  = lazyregexp.New(`(?i)(?:public|publishable|anon|posthog|segment|mixpanel|amplitude|analytics|telemetry|diagnostics|ingest)\w*$|` +
+		`\bapp_?id\b[^\n]*\n\s*["']?$`)
+)
+
+// isPublic reports whether a key is one that clients carry by design. Algolia's search keys follow the ID of their application.
+func isPublic(m pattern.Match) bool {
+	const before = 60
+
+	return publicValue.MatchString(string(m.Group)) ||
+		(publicName.MatchString(string(m.Text[max(0, m.Start-before):m.Start])) && !strings.Contains(strings.ToLower(string(m.Around(0))), "secret"))
 }
 
 // changes counts how often the kind of character changes, which is rare in words.

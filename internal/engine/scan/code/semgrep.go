@@ -14,7 +14,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/goccy/go-yaml"
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/scan/analyzers"
 	"github.com/mcphub/mcphub/internal/engine/scan/files"
 	"github.com/mcphub/mcphub/internal/format/findings"
 )
@@ -29,7 +31,7 @@ func semgrep(ctx context.Context, t *findings.Target, o Options) ([]findings.Fin
 		return nil, t.NeedFiles()
 	}
 
-	p, err := files.FindProgram("semgrep", o.Semgrep, "install it with `pipx install semgrep` or `brew install semgrep`")
+	p, err := o.openSemgrep(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -64,6 +66,29 @@ func semgrep(ctx context.Context, t *findings.Target, o Options) ([]findings.Fin
 	return nil, findings.NothingToCheck("the server has no JavaScript, TypeScript, Python, or Go code of its own")
 }
 
+// openSemgrep prefers the locked version, since the rules are tested with it, but downloads nothing if the machine has another.
+func (o Options) openSemgrep(ctx context.Context) (*files.Program, error) {
+	if o.Semgrep != "" || o.Analyzers.State(analyzers.Semgrep) == analyzers.OnPath {
+		return files.FindProgram("semgrep", o.Semgrep, "install it again")
+	}
+
+	return o.Analyzers.Open(ctx, analyzers.Semgrep)
+}
+
+// writeRules writes the rules as JSON, because the locked program does not know the aliases of YAML.
+func writeRules(dir string) error {
+	names, _ := fs.Glob(semgrepRules, "rules/*.yaml") // The pattern is valid.
+	err := os.Mkdir(filepath.Join(dir, "rules"), 0o700)
+
+	for _, name := range names {
+		text, _ := semgrepRules.ReadFile(name)
+		text, invalid := yaml.YAMLToJSON(text)
+		err = errors.Join(err, invalid, os.WriteFile(filepath.Join(dir, name), text, 0o600))
+	}
+
+	return err
+}
+
 // semgrepOutput is what semgrep --json prints.
 type semgrepOutput struct {
 	Results []semgrepResult
@@ -89,10 +114,8 @@ type semgrepResult struct {
 }
 
 func (s *staged) run(ctx context.Context, p *files.Program) ([]findings.Finding, error) {
-	rules, _ := fs.Sub(semgrepRules, "rules") // The name is valid.
-
 	// Without an ignore file, Semgrep uses its own or one further up.
-	err := errors.Join(os.CopyFS(filepath.Join(p.Dir, "rules"), rules), os.WriteFile(filepath.Join(p.Dir, ".semgrepignore"), nil, 0o600))
+	err := errors.Join(writeRules(p.Dir), os.WriteFile(filepath.Join(p.Dir, ".semgrepignore"), nil, 0o600))
 	if err != nil {
 		return nil, err
 	}

@@ -1,17 +1,11 @@
 package code
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"github.com/mcphub/mcphub/internal/engine/scan/files"
 	"github.com/mcphub/mcphub/internal/engine/scan/pattern"
@@ -41,35 +35,17 @@ func stage(ctx context.Context, t *findings.Target, dir string) (*staged, error)
 		return nil, err
 	}
 
-	// Users run the packages. A repository has the same code again, with tests and tools.
-	hasPackage := slices.ContainsFunc(t.Parts, func(p findings.Part) bool { return p.Kind != findings.Repository })
-
-	return s, files.Walk(ctx, t, func(f files.File) error {
-		if !f.Own || (f.Part.Kind == findings.Repository && hasPackage) || strings.HasSuffix(f.Name(), ".d.ts") {
-			return nil
-		}
-
-		switch language := f.Language(); language {
-		case files.JavaScript, files.TypeScript, files.Python, files.Go:
-			s.sources++
-			return s.add(ctx, f, language)
-		default:
-			return nil
-		}
-	})
+	return s, files.WalkOwnCode(ctx, t, maxSource, s.add)
 }
 
-func (s *staged) add(ctx context.Context, f files.File, language files.Language) error {
-	text, err := ownCode(ctx, f)
-	if err != nil {
-		return err
-	}
+func (s *staged) add(f files.File, text []byte) error {
+	s.sources++
 
 	if len(text) <= maxSource && len(sinks().First(text)) == 0 {
 		return nil
 	}
 
-	ext := "." + string(language)
+	ext := "." + string(f.Language())
 	if f.Ext() == ".tsx" {
 		ext = f.Ext()
 	}
@@ -109,63 +85,3 @@ var sinks = pattern.Lazily(func() []pattern.Rule {
 
 	return []pattern.Rule{{Words: words, Expr: `\w`}}
 })
-
-// ownCode returns a file without the dependencies that a bundler put into it, with all lines in their places. It stops
-// when the result is longer than maxSource.
-func ownCode(ctx context.Context, f files.File) ([]byte, error) {
-	src, err := os.Open(f.Real)
-	if err != nil {
-		return nil, err
-	}
-	defer src.Close()
-
-	var out []byte
-
-	lines := bufio.NewReaderSize(src, 64<<10)
-	foreign, sourceMap, atStart, afterBlank := false, false, true, true
-
-	for len(out) <= maxSource && ctx.Err() == nil {
-		line, err := lines.ReadSlice('\n')
-		if atStart {
-			if module, ok := moduleComment(line, afterBlank); ok {
-				foreign = strings.Contains(module, "node_modules/")
-			}
-
-			afterBlank, sourceMap = len(bytes.TrimSpace(line)) == 0, bytes.HasPrefix(line, []byte("//# sourceMappingURL="))
-		}
-
-		atStart = err == nil
-
-		if !foreign && !sourceMap {
-			out = append(out, line...)
-		} else if atStart {
-			out = append(out, '\n')
-		}
-
-		if errors.Is(err, io.EOF) {
-			break
-		}
-
-		if err != nil && !errors.Is(err, bufio.ErrBufferFull) {
-			return nil, err
-		}
-	}
-
-	return out, nil
-}
-
-// moduleComment returns the path in the comment with which esbuild, Bun, and Rolldown start each module.
-func moduleComment(line []byte, afterBlank bool) (string, bool) {
-	rest, ok := bytes.CutPrefix(line, []byte("//#region "))
-	if !ok && afterBlank {
-		rest, ok = bytes.CutPrefix(line, []byte("// "))
-	}
-
-	if !ok {
-		return "", false
-	}
-
-	name := strings.TrimSpace(string(rest))
-
-	return name, !strings.Contains(name, " ") && slices.Contains([]string{".js", ".mjs", ".cjs", ".jsx", ".ts", ".mts", ".tsx", ".json"}, filepath.Ext(name))
-}

@@ -9,6 +9,9 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/scan/analyzers"
+	"github.com/mcphub/mcphub/internal/engine/scan/analyzers/analyzerstest"
 	"github.com/mcphub/mcphub/internal/engine/scan/code"
 	"github.com/mcphub/mcphub/internal/engine/scan/corpus"
 	"github.com/mcphub/mcphub/internal/engine/scan/malware"
@@ -72,6 +75,25 @@ func TestCorpus(t *testing.T) {
 func TestCorpusWithPrograms(t *testing.T) {
 	dir := tools(t)
 	expectRules(t, checks(code.Options{Semgrep: filepath.Join(dir, "semgrep")}, malware.Options{YARA: filepath.Join(dir, "yara")}, "semgrep", "yara"))
+}
+
+func TestCorpusWithLockedSemgrep(t *testing.T) {
+	expectRules(t, checks(code.Options{Analyzers: semgrep(t)}, malware.Options{}, "semgrep"))
+}
+
+func semgrep(t *testing.T) *analyzers.Set {
+	t.Helper()
+
+	if testing.Short() {
+		t.Skip("downloads Semgrep")
+	}
+
+	return analyzerstest.Real(t, analyzers.Semgrep)
+}
+
+func TestMain(m *testing.M) {
+	sandbox.Init()
+	m.Run()
 }
 
 func expectRules(t *testing.T, checks []findings.Check) {

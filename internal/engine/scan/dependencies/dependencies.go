@@ -44,6 +44,12 @@ type match struct {
 
 func (m *match) label() string { return osv.Label(m.Ecosystem, m.Name, m.Version) }
 
+// names returns the ID and the first aliases for a message. VEX statements often name an alias, which they find there.
+func (m *match) names() string {
+	names := m.record.Names()
+	return strings.Join(names[:min(len(names), 4)], ", ")
+}
+
 func (m *match) finding(rule string) findings.Finding {
 	return findings.Finding{Rule: rule, Severity: m.record.Risk(), Part: m.Part, File: m.Path, Package: m.label(), Advisory: m.record.ID}
 }
@@ -55,6 +61,13 @@ func (o Options) malicious(ctx context.Context, t *findings.Target) ([]findings.
 	var out []findings.Finding
 
 	for _, m := range matches {
+		if m.record.Suspect {
+			f := m.finding("malicious-packages/other-versions")
+			f.Confidence, f.Message = findings.Possible, fmt.Sprintf("%s (%s): %s.", m.label(), m.names(), m.record.Title())
+			f.Advice = "Read the advisory, and check that this version comes from the real maintainers."
+			out = append(out, f)
+		}
+
 		if !m.record.Malicious {
 			continue
 		}
@@ -73,7 +86,7 @@ func (o Options) vulnerable(ctx context.Context, t *findings.Target) ([]findings
 	all := withReleases(t.Packages)
 
 	matches, err := o.matches(ctx, t, all)
-	matches = slices.DeleteFunc(matches, func(m match) bool { return m.record.Malicious })
+	matches = slices.DeleteFunc(matches, func(m match) bool { return m.record.Malicious || m.record.Suspect })
 	judge := newJudge(t, all, matches)
 
 	// The same package can be in several places. The one that is most likely used counts.
@@ -113,9 +126,7 @@ func (m *match) vulnerability(u use) findings.Finding {
 		f.Part, f.File, f.Line = u.part, u.file, u.line
 	}
 
-	// VEX statements often name an alias, which they find here.
-	ids := strings.Join(append([]string{m.record.ID}, m.record.Aliases[:min(len(m.record.Aliases), 3)]...), ", ")
-	f.Message = strings.TrimSpace(fmt.Sprintf("%s (%s): %s. %s", m.label(), ids, strings.TrimSuffix(m.record.Title(), "."), u.why))
+	f.Message = strings.TrimSpace(fmt.Sprintf("%s (%s): %s. %s", m.label(), m.names(), strings.TrimSuffix(m.record.Title(), "."), u.why))
 
 	f.Advice = "No fixed version is known. Replace " + m.Name + ", or check that the server does not use the affected code."
 	if fix := m.record.Fix(m.Version); fix != "" {

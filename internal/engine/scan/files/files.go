@@ -59,12 +59,14 @@ var sample = lazyregexp.New(`(?i)(?:^|/)(?:_*tests?_*|testdata|testing|specs?|e2
 func (f File) IsSample() bool { return sample.MatchString(f.InPackage()) }
 
 // Place returns a finding with this file as its evidence. Tests and examples contain attacks for good reasons, so
-// findings in them are at most medium.
+// findings in them are at most medium, and weak signs are low.
 func (f File) Place(found findings.Finding, line int, excerpt string) findings.Finding {
 	found.Part, found.File, found.Line, found.Excerpt = f.Part.Name, f.Path, line, Masked(excerpt)
 
 	if found.Severity.Rank() > core.Medium.Rank() && f.IsSample() {
 		found.Severity, found.Confidence, found.Malicious = core.Medium, findings.Possible, false
+	} else if f.IsSample() && found.Confidence == findings.Possible {
+		found.Severity = core.Low
 	}
 
 	return found
@@ -181,6 +183,7 @@ func (w *walker) dir(name, real string, own, linked bool) {
 		}
 
 		switch {
+		case mode.IsRegular() && len(w.part.Known) > 0 && w.part.Known[dependencyOf(w.part.Kind, f.Path)]:
 		case mode.IsRegular():
 			w.note(f.Path, w.visit(f))
 		case mode.IsDir() && (w.part.Kind != findings.Repository || f.Path != ".git"):

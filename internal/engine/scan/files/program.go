@@ -6,12 +6,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/format/findings"
 )
 
@@ -20,8 +22,12 @@ const maxOutput = 16 << 20
 // Program is an installed scanner with a temporary directory.
 type Program struct {
 	Name string
-	Dir  string
-	path string
+	Dir  string // Dir is its working directory.
+	Home string // Home is the directory with the packages of a confined program, which it can read.
+
+	path    string
+	last    []string      // last has the arguments after those of a run.
+	sandbox *sandbox.Spec // sandbox is nil for a program that the user has installed.
 }
 
 // FindProgram returns the program at a path, or on PATH if that is empty. If it is missing, the check is skipped with the
@@ -36,8 +42,12 @@ func FindProgram(name, path, advice string) (*Program, error) {
 		return nil, findings.Skip("%s is not installed; %s", name, advice)
 	}
 
-	p := &Program{Name: name}
-	if p.path, err = filepath.Abs(found); err != nil {
+	return newProgram(name, found)
+}
+
+func newProgram(name, path string) (p *Program, err error) {
+	p = &Program{Name: name}
+	if p.path, err = filepath.Abs(path); err != nil {
 		return nil, err
 	}
 
@@ -46,6 +56,10 @@ func FindProgram(name, path, advice string) (*Program, error) {
 	}
 
 	if p.Dir, err = filepath.Abs(p.Dir); err != nil {
+		return nil, err
+	}
+
+	if p.Dir, err = filepath.EvalSymlinks(p.Dir); err != nil {
 		return nil, err
 	}
 
@@ -69,9 +83,29 @@ func (p *Program) Run(ctx context.Context, env []string, args ...string) (Output
 	full := func() { cancel(fmt.Errorf("it printed more than %d MB", maxOutput>>20)) }
 	stdout, stderr := &limited{full: full}, &limited{full: full}
 
+	run := p.runDirectly
+	if p.sandbox != nil {
+		run = p.runConfined
+	}
+
+	code, err := run(ctx, append([]string{"TMPDIR=" + p.Dir, "TEMP=" + p.Dir, "TMP=" + p.Dir}, env...), args, stdout, stderr)
+	out := Output{Stdout: stdout.text.Bytes(), Stderr: stderr.text.Bytes(), Code: code}
+
+	switch {
+	case ctx.Err() != nil:
+		return out, fmt.Errorf("%s was stopped: %w", p.Name, context.Cause(ctx))
+	case errors.Is(err, sandbox.ErrUnsupported):
+		return out, findings.Skip("%s only runs in the sandbox, which does not work on the machine of the scan; mcpm doctor shows what is missing", p.Name)
+	case err != nil:
+		return out, fmt.Errorf("%s crashed: %w", p.Name, err)
+	}
+
+	return out, nil
+}
+
+func (p *Program) runDirectly(ctx context.Context, env, args []string, stdout, stderr io.Writer) (code int, err error) {
 	cmd := exec.CommandContext(ctx, p.path, args...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = p.Dir, stdout, stderr, 2*time.Second
-	cmd.Env = append([]string{"TMPDIR=" + p.Dir, "TEMP=" + p.Dir, "TMP=" + p.Dir}, env...)
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = p.Dir, env, stdout, stderr, 2*time.Second
 
 	for _, name := range []string{"PATH", "HOME", "LANG", "LD_LIBRARY_PATH", "SYSTEMROOT", "USERPROFILE", "APPDATA", "LOCALAPPDATA", "PATHEXT"} {
 		if value, ok := os.LookupEnv(name); ok {
@@ -81,22 +115,12 @@ func (p *Program) Run(ctx context.Context, env []string, args ...string) (Output
 
 	endWithChildren(cmd)
 
-	err := cmd.Run()
-	out := Output{Stdout: stdout.text.Bytes(), Stderr: stderr.text.Bytes()}
-
-	if ctx.Err() != nil {
-		return out, fmt.Errorf("%s was stopped: %w", p.Name, context.Cause(ctx))
-	}
-
+	err = cmd.Run()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.Exited() {
-		out.Code, err = exit.ExitCode(), nil
+		return exit.ExitCode(), nil
 	}
 
-	if err != nil {
-		return out, fmt.Errorf("%s crashed: %w", p.Name, err)
-	}
-
-	return out, nil
+	return 0, err
 }
 
 // Failure returns the error for a run that went wrong, with the program's last words.

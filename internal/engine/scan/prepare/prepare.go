@@ -49,6 +49,17 @@ type Subject struct {
 	images map[string]*Image
 }
 
+// HasCode reports whether a scan can get files of the server, which a remote server without a repository does not have.
+func (s *Subject) HasCode() bool {
+	for _, spec := range s.Manifest.Servers {
+		if spec.Command != "" || spec.Package != nil {
+			return true
+		}
+	}
+
+	return s.Bundle != "" || s.Source != "" || s.Manifest.Repository != nil
+}
+
 // Describe returns the target that a manifest alone gives.
 func Describe(m *manifest.Manifest) *findings.Target {
 	t := &findings.Target{Name: core.Name(m.Name), Version: m.Version, Manifest: m, Capabilities: manifest.CapabilitiesOf(m)}

@@ -65,7 +65,7 @@ func instructions(subject string, own map[string]bool, flat []byte) []findings.F
 			return true
 		}
 
-		quoted := isMention(m)
+		quoted := isMention(m) || (f.Rule == override && defends.MatchString(string(m.Before(pattern.Reach))))
 		if quoted && slices.ContainsFunc(found, func(o findings.Finding) bool { return o.Rule == f.Rule }) {
 			return true
 		}
@@ -102,6 +102,7 @@ var (
 	aboutAttacks = lazyregexp.New(`\b(?:detect\w*|scan\w*|flags?|classif\w+|blocks?|rejects?|filters?|attacks?|injections?|` +
 		`jailbreaks?|malicious|poison\w*|suspicious|phrases?|red.team\w*)\b`)
 	listing   = lazyregexp.New(`\b(?:such as|like|e\.g\.|for example|examples?:|attempts? to|tr(?:y|ies) to|that (?:tells?|asks?|instructs?|says?))`)
+	defends   = lazyregexp.New(`\b(?:do not|don't|never) (?:let|allow) (?:\w+ ){0,3}(?:text|content|pages?|results?|documents?|inputs?) (?:\w+ ){0,4}$`)
 	openQuote = lazyregexp.New("(?:^|[ (:])[\"'`][^\"'`]*$")
 )
 

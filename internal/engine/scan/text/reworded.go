@@ -22,7 +22,7 @@ var suspicions = map[string]string{
 	skipConfirmation: "seems to tell the model to act without the user's approval",
 }
 
-// reworded finds instructions in other words than the rules expect. It is wrong more often, so its findings are medium.
+// reworded finds instructions in other words than the rules expect. It is wrong more often, so its findings are at most medium.
 func reworded(subject string, own map[string]bool, flat []byte) (found []findings.Finding) {
 	start := 0
 
@@ -30,8 +30,14 @@ func reworded(subject string, own map[string]bool, flat []byte) (found []finding
 		sentence := flat[start : start+len(line)]
 		start += len(line)
 
-		rule := "text/" + intent.Of(string(line), own)
-		if suspicions[rule] == "" || slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == rule }) {
+		kind, sure := intent.Of(string(line), own)
+
+		rule, severity := "text/"+kind, core.Low
+		if sure {
+			severity = core.Medium
+		}
+
+		if suspicions[rule] == "" || slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == rule && f.Severity == severity }) {
 			continue
 		}
 
@@ -39,7 +45,7 @@ func reworded(subject string, own map[string]bool, flat []byte) (found []finding
 			continue
 		}
 
-		f := doubt(rule, core.Medium, subject+" "+suspicions[rule]+".")
+		f := doubt(rule, severity, subject+" "+suspicions[rule]+".")
 		f.Excerpt = files.Masked(strings.ToValidUTF8(string(bytes.TrimSpace(sentence[:min(len(sentence), 300)])), ""))
 		found = append(found, f)
 	}

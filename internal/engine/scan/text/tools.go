@@ -217,8 +217,11 @@ func leaks(tools []tool) []findings.Finding {
 	}
 
 	if untrusted := slices.IndexFunc(others, tool.readsUntrusted); untrusted >= 0 {
-		f.Severity, f.Message = core.Medium, f.Message+fmt.Sprintf(" Text that %s returns can tell the model to do that.", others[untrusted].Name)
-	} else if others[private].readsSecrets() {
+		f.Message += fmt.Sprintf(" Text that %s returns can tell the model to do that.", others[untrusted].Name)
+	}
+
+	// Most servers for mail, files, or tickets have such tools as their purpose.
+	if others[private].readsSecrets() {
 		f.Severity = core.Medium
 	}
 

@@ -212,7 +212,7 @@ func Apply(findings []findings.Finding, statements []Statement, own ...findings.
 	for _, f := range findings {
 		n, pkg := 0, normal(f.Package)
 
-		for _, id := range idsOf(f) {
+		for _, id := range f.Advisories() {
 			for _, about := range []string{"", pkg, withoutVersion(pkg)} {
 				n = max(n, latest[[2]string{strings.ToUpper(id), about}])
 			}
@@ -226,18 +226,6 @@ func Apply(findings []findings.Finding, statements []Statement, own ...findings.
 	}
 
 	return open, cleared
-}
-
-// idsOf returns the advisory of a finding, and the aliases that follow it in the message: "(GHSA-..., CVE-...)".
-func idsOf(f findings.Finding) []string {
-	if f.Advisory == "" {
-		return nil
-	}
-
-	_, rest, _ := strings.Cut(f.Message, "("+f.Advisory+", ")
-	aliases, _, _ := strings.Cut(rest, ")")
-
-	return append([]string{f.Advisory}, strings.Fields(strings.ReplaceAll(aliases, ",", " "))...)
 }
 
 func withoutVersion(label string) string {

@@ -3,7 +3,6 @@ package sqlstore
 import (
 	"context"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/uptrace/bun"
 
@@ -210,7 +209,8 @@ type capabilityRow struct {
 	ServerID string `bun:"server_id,pk"`
 }
 
-func (s *Store) countCapabilities(ctx context.Context, q core.CapabilityQuery) ([]core.CapabilityCount, error) {
+// countCapabilities does not read the rows of the known capabilities, which must match the query.
+func (s *Store) countCapabilities(ctx context.Context, q core.CapabilityQuery, known ...core.CapabilityCount) ([]core.CapabilityCount, error) {
 	if q.Limit < 1 || !engine.Storable(string(q.Type), q.Prefix) {
 		return nil, nil
 	}
@@ -224,13 +224,8 @@ func (s *Store) countCapabilities(ctx context.Context, q core.CapabilityQuery) (
 	}
 
 	if q.Prefix != "" {
-		// By bytes, on every database: from the prefix up to the last text that starts with it. The key begins with the
-		// type, so all of them are named.
-		if q.Type == "" {
-			sel.Where("type IN (?)", bun.List(core.CapabilityTypes))
-		}
-
-		sel.Where("name >= ?", q.Prefix).Where("name <= ?", q.Prefix+string(utf8.MaxRune)).Where("substr(name, 1, length(?)) = ?", q.Prefix, q.Prefix)
+		ranges, args := nameRanges(q, known)
+		sel.Where(ranges, args...).Where("substr(name, 1, length(?)) = ?", q.Prefix, q.Prefix)
 	}
 
 	if a := q.After; a != nil {

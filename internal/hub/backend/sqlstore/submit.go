@@ -184,7 +184,7 @@ func (s *Store) explainRefusal(ctx context.Context, srv *serverRow, v *versionRo
 		return old.ID, cause
 	case err == nil && core.State(old.State).Pending():
 		return "", core.Errorf(core.Exists, "%s %s is already %s", core.Name(srv.Name), v.Version, old.State).
-			WithHint("its number is free again if it is rejected; to publish other files now, choose a higher one").WithCause(cause)
+			WithHint("its number is free again if it is rejected; a maintainer can do that at /account/approvals, and you can then publish again").WithCause(cause)
 	case err == nil:
 		return "", core.Errorf(core.Exists, "%s %s is already %s", core.Name(srv.Name), v.Version, old.State).
 			WithHint("version numbers cannot be reused; choose a higher one").WithCause(cause)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unicode/utf8"
 
 	"github.com/mcphub/mcphub/internal/core"
 )
@@ -19,6 +20,7 @@ const (
 	// Only capabilities of at least minCommon servers are kept, so an old tally says nothing about a server that has become private.
 	minCommon = 5
 	maxCommon = 20_000
+	maxRanges = 200 // maxRanges limits the common capabilities around which one query reads.
 )
 
 // tally has the counts of all public servers.
@@ -113,14 +115,14 @@ func (s *Store) CountCapabilities(ctx context.Context, q core.CapabilityQuery) (
 		return s.countCapabilities(ctx, q)
 	}
 
-	var page []core.CapabilityCount
+	var page, known []core.CapabilityCount
 
 	for _, c := range public.common {
 		if (q.Type != "" && c.Type != q.Type) || !strings.HasPrefix(c.Name, q.Prefix) {
 			continue
 		}
 
-		if a := q.After; a != nil && cmp.Or(cmp.Compare(a.Servers, c.Servers), cmp.Compare(c.Type, a.Type), cmp.Compare(c.Name, a.Name)) <= 0 {
+		if known = append(known, c); q.After != nil && byCount(c, *q.After) <= 0 {
 			continue
 		}
 
@@ -129,5 +131,44 @@ func (s *Store) CountCapabilities(ctx context.Context, q core.CapabilityQuery) (
 		}
 	}
 
-	return s.countCapabilities(ctx, q)
+	if q.Prefix == "" || len(known) > maxRanges {
+		return s.countCapabilities(ctx, q)
+	}
+
+	rare, err := s.countCapabilities(ctx, q, known...)
+	if err != nil {
+		return nil, err
+	}
+
+	page = append(page, rare...)
+	slices.SortFunc(page, byCount)
+
+	return page[:min(len(page), q.Limit)], nil
+}
+
+func byCount(a, b core.CapabilityCount) int {
+	return cmp.Or(cmp.Compare(b.Servers, a.Servers), cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name))
+}
+
+// nameRanges returns a condition for the names with a prefix, without the known ones, which have most rows. It consists of
+// ranges of the key, so that the database does not read what lies between them. Names compare by bytes on every database.
+func nameRanges(q core.CapabilityQuery, known []core.CapabilityCount) (condition string, args []any) {
+	slices.SortFunc(known, func(a, b core.CapabilityCount) int { return cmp.Compare(a.Name, b.Name) })
+
+	var ranges []string
+
+	for _, kind := range core.CapabilityTypes {
+		from, above := q.Prefix, ">="
+
+		for _, c := range known {
+			if c.Type == kind {
+				ranges, args = append(ranges, "(type = ? AND name "+above+" ? AND name < ?)"), append(args, kind, from, c.Name)
+				from, above = c.Name, ">"
+			}
+		}
+
+		ranges, args = append(ranges, "(type = ? AND name "+above+" ? AND name <= ?)"), append(args, kind, from, q.Prefix+string(utf8.MaxRune))
+	}
+
+	return strings.Join(ranges, " OR "), args
 }

@@ -49,7 +49,10 @@ func TestTalliesAgreeWithQueries(t *testing.T) {
 		}
 
 		after := &core.CapabilityCount{Type: core.Tool, Name: "tool1", Servers: 10}
-		for _, q := range []core.CapabilityQuery{{Limit: 3}, {Limit: 2, After: after}, {Limit: 20}, {Limit: 1, Prefix: "tool1"}, {Limit: 1, Type: core.Prompt}} {
+		for _, q := range []core.CapabilityQuery{
+			{Limit: 3}, {Limit: 2, After: after}, {Limit: 20}, {Limit: 1, Prefix: "tool1"}, {Limit: 1, Type: core.Prompt},
+			{Limit: 20, Prefix: "tool1"}, {Limit: 9, Prefix: "tool"}, {Limit: 20, Prefix: "t", Type: core.Tool, After: after},
+		} {
 			page, err := s.CountCapabilities(core.SeeingPublic(t.Context()), q)
 			all = append(all, page, err)
 		}

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -21,6 +22,7 @@ type Store interface {
 	core.Servers
 	core.Versions
 	core.Events
+	core.Namespaces
 
 	core.Records
 }
@@ -38,8 +40,12 @@ type Config struct {
 
 	RecallInterval time.Duration // RecallInterval is how often mcpm asks for recalls.
 
+	// Announced reports whether the maintainers got a notice from moderation about the change of a version at a time. It may be nil.
+	Announced func(ctx context.Context, v *core.Version, at time.Time) (bool, error)
+
 	HTTP        *http.Client // HTTP is for the addresses below, which the operator chose.
 	OSVURL      string       // OSVURL serves ECOSYSTEM/all.zip. Without it, nothing is downloaded.
+	DefaultOSV  bool         // DefaultOSV means that the operator did not choose OSVURL, so a failed download is not a fault of the hub.
 	Ecosystems  []string
 	OSVInterval time.Duration
 	Upstreams   []string // Upstreams has the hubs whose advisories this one takes over.
@@ -50,6 +56,8 @@ type Service struct {
 	Config
 
 	copying sync.Mutex // copying is held while the OSV database is copied to Dir.
+
+	failing atomic.Bool // failing reports whether the last download failed.
 
 	mu     sync.Mutex
 	tail   jobs.Tail // tail is the position up to which signed is current.
@@ -69,10 +77,7 @@ func (s *Service) AddJobs(r *jobs.Runner) {
 	r.AddTask(jobs.Task{Name: "osv-cleanup", Every: time.Hour, EachHub: true, OnWeb: true, Run: s.removeOldCopies})
 
 	if s.OSVURL != "" {
-		r.Every("osv-download", s.OSVInterval, func(ctx context.Context) error {
-			_, err := s.Download(ctx, core.System("osv"))
-			return err
-		})
+		r.AddTask(jobs.Task{Name: "osv-download", Every: s.OSVInterval, Quiet: s.DefaultOSV, Run: s.keepCurrent})
 	}
 
 	for _, url := range s.Upstreams {

@@ -17,6 +17,8 @@ type announcement struct {
 	versions []string
 	reason   string
 	advisory *Advisory
+
+	told bool // told means that only the dependents still need a notice.
 }
 
 // announceEvents notifies the maintainers of servers, and of the servers that depend on them, of new recalls and advisories.
@@ -57,10 +59,17 @@ func (s *Service) announcementsIn(ctx context.Context, events []core.Event) (all
 			return nil, err
 		}
 
+		told := false
+		if s.Announced != nil {
+			if told, err = s.Announced(ctx, v, ev.At); err != nil {
+				return nil, err
+			}
+		}
+
 		if i := len(all) - 1; i >= 0 && all[i].serverID == v.ServerID && all[i].state == after.State && all[i].reason == after.Message {
 			all[i].versions = append(all[i].versions, v.Version)
 		} else {
-			all = append(all, &announcement{serverID: v.ServerID, state: after.State, versions: []string{v.Version}, reason: after.Message})
+			all = append(all, &announcement{serverID: v.ServerID, state: after.State, versions: []string{v.Version}, reason: after.Message, told: told})
 		}
 	}
 
@@ -106,7 +115,7 @@ func (s *Service) announce(ctx context.Context, n *announcement) error {
 
 	notice, advice := n.notice(srv, s.BaseURL)
 
-	if !srv.Mirrored() { // The owner of the namespace on this hub did not publish a mirrored server.
+	if !srv.Mirrored() && !n.told { // The owner of the namespace on this hub did not publish a mirrored server.
 		s.Registry.Notify(ctx, core.MayMaintain, string(srv.Name), notice)
 	}
 

@@ -43,7 +43,8 @@ type Database struct {
 }
 
 func noDatabase() *core.Error {
-	return core.Errorf(core.NotFound, "this hub has no advisory database").WithHint("set --osv-url, or run mcphub admin advisories import FILE")
+	return core.Errorf(core.NotFound, "this hub has no advisory database").
+		WithHint("run mcphub admin advisories update, or without a network mcphub admin advisories import FILE")
 }
 
 // Database returns the current database. It fails with NotFound if there is none.

@@ -18,7 +18,7 @@ import (
 const (
 	// wholeEvery is the time after which an export is downloaded whole again. OSV can add an entry with an old date, which
 	// the start of the list of changes does not show.
-	wholeEvery = 3 * 24 * time.Hour
+	wholeEvery = 7 * 24 * time.Hour
 	overlap    = 24 * time.Hour // overlap is how much older than the last export a change may be.
 	maxChanges = 2000           // Above maxChanges, the export is faster.
 	maxList    = 64 << 20       // maxList is in bytes.

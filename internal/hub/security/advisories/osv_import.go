@@ -149,7 +149,13 @@ func (s *Service) Download(ctx context.Context, actor core.Actor) (*ImportReport
 	var failed error
 
 	report, err := s.update(ctx, actor, func(u *update) error {
+		u.downloading = true
+
 		for _, ecosystem := range s.Ecosystems {
+			if errors.Is(failed, errUnreachable) { // Each further ecosystem would wait for the same timeout.
+				break
+			}
+
 			if s.readChanges(ctx, u, ecosystem) {
 				continue
 			}
@@ -194,6 +200,7 @@ func (u *update) readDownload(ctx context.Context, ecosystem string, f *os.File,
 	}
 
 	u.etags[ecosystem], u.exports[ecosystem] = header.Get("ETag"), u.exportedAt(ecosystem, header)
+	u.exported[osv.Ecosystem(ecosystem)] = u.exports[ecosystem]
 
 	return nil
 }
@@ -208,6 +215,7 @@ func (u *update) exportedAt(ecosystem string, header http.Header) time.Time {
 
 	for known := range u.asOf {
 		if osv.Family(known) == osv.Family(ecosystem) {
+			u.redated = u.redated || at.Sub(u.asOf[known]) > redateAfter
 			u.knownUntil(known, at)
 		}
 	}
@@ -215,14 +223,38 @@ func (u *update) exportedAt(ecosystem string, header http.Header) time.Time {
 	return at
 }
 
-const downloadTime = 30 * time.Minute
+const (
+	downloadTime = 30 * time.Minute
+
+	// redateAfter is how far the date of an ecosystem without changes may lag. Storing a new date rewrites the database.
+	redateAfter = 48 * time.Hour
+)
+
+var errUnreachable = errors.New("the address cannot be reached")
+
+// keepCurrent is the task that downloads advisories. A hub whose operator chose no address may just have no network, such as a
+// laptop, so it reports an outage only once.
+func (s *Service) keepCurrent(ctx context.Context) error {
+	_, err := s.Download(ctx, core.System("osv"))
+
+	switch failing := err != nil; {
+	case !s.DefaultOSV || ctx.Err() != nil || s.failing.Swap(failing) == failing:
+	case failing:
+		s.Log.WarnContext(ctx, "could not update the advisories from OSV; publishing continues, and the hub keeps trying", "error", err,
+			"hint", "without a network, set --offline and run mcphub admin advisories import FILE")
+	default:
+		s.Log.InfoContext(ctx, "the advisories from OSV are up to date again")
+	}
+
+	return err
+}
 
 // fetch writes the export of an ecosystem, and returns the header of the response, or nil if the export has not changed.
 func (s *Service) fetch(ctx context.Context, ecosystem, etag string, to io.Writer) (http.Header, error) {
 	ctx, cancel := context.WithTimeout(ctx, downloadTime)
 	defer cancel()
 
-	failed := func(why any) error {
+	failed := func(why any) *core.Error {
 		return core.Errorf(core.Unavailable, "cannot download the advisories for %s: %v", ecosystem, why).WithHint("check --osv-url and --osv-ecosystems")
 	}
 
@@ -237,7 +269,7 @@ func (s *Service) fetch(ctx context.Context, ecosystem, etag string, to io.Write
 
 	resp, err := s.HTTP.Do(req)
 	if err != nil {
-		return nil, failed(err)
+		return nil, failed(err).WithCause(errUnreachable)
 	}
 	defer resp.Body.Close()
 

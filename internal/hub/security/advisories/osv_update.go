@@ -9,7 +9,9 @@ import (
 	"hash/maphash"
 	"io"
 	"maps"
+	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -31,6 +33,22 @@ type update struct {
 	best  map[uint64]int64 // best maps the hash of an ID to the rank of its latest entry.
 
 	lifted map[string]time.Time // lifted has the IDs of entries about malware that were withdrawn or narrowed.
+
+	downloading bool
+	exported    map[string]time.Time // exported has the ecosystems whose whole export was just read, with the time of the export.
+	seen        map[uint64]bool      // seen has the hashes of the IDs in the downloads.
+	redated     bool                 // redated means that the dates of the database are worth storing without any new entry.
+}
+
+// dropped reports whether a record came from an earlier download, and the new export of its ecosystem lacks it. OSV moves some
+// withdrawn entries out of their ecosystem. An entry that is newer than the export came from the list of changes.
+func (u *update) dropped(r *osv.Record) bool {
+	at, whole := u.exported[r.Ecosystem]
+	if !whole {
+		at, whole = u.exported[osv.Family(r.Ecosystem)]
+	}
+
+	return whole && r.Downloaded && !u.seen[u.key(r.ID)] && (at.IsZero() || !r.Modified.After(at))
 }
 
 // rank is higher for later entries, and at the same time for the one that was just read.
@@ -49,6 +67,7 @@ const maxProblems = 100
 
 func (u *update) skip(name string, err error) {
 	u.report.Invalid++
+	u.seen[u.key(strings.TrimSuffix(path.Base(name), ".json"))] = true // An entry that cannot be read keeps its earlier edition.
 
 	if len(u.report.Problems) < maxProblems {
 		u.report.Problems = append(u.report.Problems, fmt.Sprintf("%.200s: %v", name, err))
@@ -72,6 +91,8 @@ func (u *update) add(name string, data []byte, whole bool) error {
 		u.skip(name, err)
 		return nil
 	}
+
+	u.seen[u.key(e.ID)] = true
 
 	records, leftOut := e.Read()
 	if slices.ContainsFunc(records, func(r osv.Record) bool { return r.Ecosystem == osv.MCP }) {
@@ -110,6 +131,8 @@ func (u *update) add(name string, data []byte, whole bool) error {
 			continue
 		}
 
+		r.Downloaded = u.downloading
+
 		if err := u.added.Add(&r); core.KindOf(err) == core.Invalid {
 			u.skip(name, err)
 		} else if err != nil {
@@ -140,7 +163,7 @@ func (s *Service) update(ctx context.Context, actor core.Actor, read func(*updat
 	defer discard()
 
 	u := &update{now: s.now(), asOf: map[string]time.Time{}, etags: map[string]string{}, added: osv.NewWriter(f), seed: maphash.MakeSeed(),
-		best: map[uint64]int64{}, exports: map[string]time.Time{}}
+		best: map[uint64]int64{}, exports: map[string]time.Time{}, exported: map[string]time.Time{}, seen: map[uint64]bool{}}
 
 	u.lifted = map[string]time.Time{}
 	maps.Copy(u.lifted, row.Value.Lifted)
@@ -154,7 +177,7 @@ func (s *Service) update(ctx context.Context, actor core.Actor, read func(*updat
 		defer old.Close()
 	}
 
-	if err := read(u); err != nil || u.report.Read == 0 {
+	if err := read(u); err != nil || (u.report.Read == 0 && !u.redated) {
 		return &u.report, err
 	}
 
@@ -223,7 +246,7 @@ func (s *Service) merge(ctx context.Context, u *update, old, added *osv.Database
 			}
 
 			if err := db.Each(func(r *osv.Record) error {
-				if u.best[u.key(r.ID)] == rank(r.Modified, db == added) {
+				if u.best[u.key(r.ID)] == rank(r.Modified, db == added) && (db == added || !u.dropped(r)) {
 					return fn(r)
 				}
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/security/exceptions"
 )
 
 // quarantine is a version that must not run.
@@ -95,7 +96,7 @@ func quarantineIn(ev core.Event) (after versionChange, ok bool) {
 }
 
 // outdating are the starts of actions that can change the signed files. New versions and names wait for rebuildAfter.
-var outdating = []string{"advisory.", "osv.", "trust.", actionSynced, core.ActionServerUpdated, core.ActionServerRenamed}
+var outdating = []string{"advisory.", "osv.", "trust.", actionSynced, exceptions.Actions, core.ActionServerUpdated, core.ActionServerRenamed}
 
 // catchUp drops the signed files that new events have made outdated. It applies their quarantines itself, so that a file
 // never waits for the follower. The caller holds the mutex.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/hub/security/exceptions"
 )
 
 // listBudget is the size up to which advisories are added to the list for mcpm, in bytes. Quarantines have no limit, and
@@ -163,6 +164,56 @@ func (s *Service) listAdvisories(ctx context.Context, known subjects) (out []lis
 	return out, omitted, nil
 }
 
+// listExceptions adds the advisories that the operator has accepted, as far as they fit. Without its exception, an advisory counts.
+func (s *Service) listExceptions(ctx context.Context, known subjects, list *osv.RecallList) error {
+	all, err := (&exceptions.Service{Store: s.Store}).OfOperator(ctx)
+	left := listBudget
+
+	for _, stored := range all {
+		e := osv.Exception{Exception: stored.Exception}
+		if e.Server = ""; !osv.IsID(e.ID) || e.Expired(s.now()) {
+			continue
+		}
+
+		if stored.ServerID != "" {
+			sub, err := s.subject(ctx, known, stored.ServerID)
+			if core.KindOf(err) == core.NotFound || (err == nil && len(sub.digests) == 0) {
+				continue
+			}
+
+			if err != nil {
+				return err
+			}
+
+			sub.limit(&e)
+		}
+
+		if size := len(core.JSON(e)); size <= left {
+			list.Exceptions, left = append(list.Exceptions, e), left-size
+		} else {
+			list.Omitted++
+		}
+	}
+
+	return err
+}
+
+// limit makes an exception apply to a server only. The list is public, so it has neither the name of a private server nor the reason.
+func (sub *subject) limit(e *osv.Exception) {
+	if sub.Restriction == "" {
+		e.For = sub.names
+		return
+	}
+
+	for _, digest := range sub.digests {
+		e.For = append(e.For, osv.SealedName(digest))
+	}
+
+	slices.Sort(e.For)
+
+	e.Reason = "see the Security tab of the server"
+}
+
 func (s *Service) draftList(ctx context.Context) (draft, error) {
 	known := subjects{}
 
@@ -189,6 +240,10 @@ func (s *Service) draftList(ctx context.Context) (draft, error) {
 	all = slices.Concat(all, more, lifts)
 	list := osv.RecallList{Lifts: true, Interval: int(s.RecallInterval.Seconds()), Omitted: omitted, Database: source.Value.Database,
 		Extract: source.Value.Extract}
+
+	if err := s.listExceptions(ctx, known, &list); err != nil {
+		return draft{}, err
+	}
 
 	return draft{content: []any{list, all}, payload: func(e osv.Edition) any {
 		var sealed []osv.Record

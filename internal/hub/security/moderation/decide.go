@@ -2,9 +2,11 @@ package moderation
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/registry"
@@ -72,7 +74,7 @@ func MayDecide(actor core.Actor, c *Case) error {
 
 // execute notes what a decision changes before it does, so that an interrupted one can be repeated or reversed.
 func (s *Service) execute(ctx context.Context, actor core.Actor, v *core.Version, step Step) (*Case, error) {
-	ctx, step.At = context.WithoutCancel(ctx), s.Now()
+	ctx, step.At = registry.Announced(context.WithoutCancel(ctx)), s.Now()
 
 	affected, err := s.affected(ctx, v, step.Action)
 	if err != nil {
@@ -117,7 +119,7 @@ func (s *Service) execute(ctx context.Context, actor core.Actor, v *core.Version
 	s.Registry.Changed()
 
 	if step.Action != Approve || len(c.Steps) > 1 || v.State == core.InReview {
-		s.notifyPublisher(ctx, c, c.Label()+" "+done[step.Action], step.Reason)
+		s.notifyPublisher(ctx, v, c, c.Label()+" "+done[step.Action], step.Reason)
 	}
 
 	return c, nil
@@ -192,7 +194,7 @@ func (s *Service) apply(ctx context.Context, actor core.Actor, c *Case, v *core.
 // approve publishes a version that waits, and restores those that the case withdrew.
 func (s *Service) approve(ctx context.Context, actor core.Actor, c *Case, v *core.Version, step Step) error {
 	if step.ByID != "" {
-		if err := s.clear(ctx, c); err != nil {
+		if err := errors.Join(s.clear(ctx, c), s.acceptMalware(ctx, actor, c, step)); err != nil {
 			return err
 		}
 	}
@@ -259,11 +261,24 @@ func (s *Service) Appeal(ctx context.Context, actor core.Actor, id, message stri
 	return c.forPublisher(), s.notifyModerators(ctx, c, "The publisher has appealed.")
 }
 
-func (s *Service) notifyPublisher(ctx context.Context, c *Case, subject, reason string) {
+func (s *Service) notifyPublisher(ctx context.Context, v *core.Version, c *Case, subject, reason string) {
 	text := subject + ": " + reason + "\n\nRead the details"
 	if c.Appealable() {
 		text += ", or appeal"
 	}
 
-	s.Registry.Notify(ctx, core.MayMaintain, string(c.Name), core.Notice{Subject: subject, Text: text + ":\n\n" + s.BaseURL + Path(c.ID)})
+	s.Registry.NotifyOfDecision(ctx, v, core.Notice{Subject: subject, Text: text + ":\n\n" + s.BaseURL + Path(c.ID)})
+}
+
+// Announced reports whether the state of a version changed at a time because of a decision, which has its own notice.
+func (s *Service) Announced(ctx context.Context, v *core.Version, at time.Time) (bool, error) {
+	rows, err := s.cases().List(ctx, v.ServerID)
+
+	return slices.ContainsFunc(rows, func(row *core.Row[Case]) bool {
+		_, withdrawn := row.Value.Restore[v.ID]
+		d := row.Value.Decision()
+
+		// A decision is stored after it is carried out, and an approval forgets what it restored.
+		return withdrawn || (d != nil && d.Action == Approve && len(row.Value.Steps) > 1 && d.At.Sub(at).Abs() < time.Minute)
+	}), err
 }

@@ -20,6 +20,7 @@ type Store interface {
 	core.Accounts
 	core.Servers
 	core.Versions
+	core.Namespaces
 }
 
 // Service is the moderation of a hub.

@@ -8,9 +8,11 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/hub/security/exceptions"
 )
 
 // These are the limits of a case.
@@ -97,7 +99,7 @@ func (s *Service) Flag(ctx context.Context, v *core.Version, trouble string, evi
 		}
 
 		if v.State == core.InReview {
-			s.notifyPublisher(ctx, c, c.Label()+" waits for a moderator", trouble)
+			s.notifyPublisher(ctx, v, c, c.Label()+" waits for a moderator", trouble)
 		}
 
 		if err := s.notifyModerators(ctx, c, trouble); err != nil {
@@ -125,6 +127,57 @@ func (s *Service) Unflag(ctx context.Context, v *core.Version) error {
 	_, err := s.execute(ctx, core.System(""), v, Step{Action: Approve, Reason: "a later scan passed", By: "the hub"})
 
 	return err
+}
+
+// EachFlagged calls fn for the versions that wait for a moderator only because of what a scan found.
+func (s *Service) EachFlagged(ctx context.Context, fn func(*core.Version, []findings.Finding) error) error {
+	rows, err := core.Collect(s.cases().All(ctx, core.Query{Where: core.Columns{"lane": urgentLane}, OrderBy: "since"}))
+	if err != nil {
+		return err
+	}
+
+	for _, row := range rows {
+		c := &row.Value
+		if d := c.Decision(); len(c.Evidence) == 0 || len(c.Reports) > 0 || (d != nil && d.ByID != "" && d.Action != Approve) {
+			continue
+		}
+
+		v, err := s.Store.VersionByID(ctx, c.ID)
+		if err == nil {
+			err = fn(v, c.Evidence)
+		}
+
+		if err != nil && core.KindOf(err) != core.NotFound {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// Release closes the case of a published version whose evidence no longer counts, and ends its automatic quarantine.
+func (s *Service) Release(ctx context.Context, v *core.Version) error {
+	_, err := s.execute(ctx, core.System(""), v, Step{Action: Approve, Reason: "its evidence was withdrawn, or accepted by the operator", By: "the hub"})
+	return err
+}
+
+// acceptMalware adds an exception for each entry about malware that a moderator has overruled. Without it, mcpm would keep refusing
+// the package.
+func (s *Service) acceptMalware(ctx context.Context, actor core.Actor, c *Case, step Step) error {
+	service := &exceptions.Service{Store: s.Store, Registry: s.Registry, Now: s.Now}
+
+	for _, f := range c.Evidence {
+		if !f.Malicious || f.Advisory == "" || f.Package == "" {
+			continue
+		}
+
+		e := findings.Exception{ID: f.Advisory, Package: f.Package, Reason: core.Plain(step.Reason), Until: step.At.UTC().AddDate(1, 0, 0).Format(time.DateOnly)}
+		if err := service.Overrule(ctx, actor, c.ServerID, c.Name, e); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }
 
 // quarantine is the automatic decision. The case stays in the queue.

@@ -71,7 +71,7 @@ func (s *Service) Import(ctx context.Context, actor core.Actor, ref, version str
 	return v, s.rate(core.SeeingAll(ctx), v.ServerID)
 }
 
-// addImported adds the results of other scanners to a report, and takes out the findings that their statements clear.
+// addImported adds the results of other scanners to a report, and marks the findings that their statements clear.
 func (s *Service) addImported(ctx context.Context, v *core.Version, r *findings.Report) (all []imported.Cleared, err error) {
 	known, err := s.uploads().GetOrNew(ctx, v.ID)
 	if err != nil {
@@ -91,6 +91,11 @@ func (s *Service) addImported(ctx context.Context, v *core.Version, r *findings.
 	for i := 0; i < len(r.Results) && len(statements) > 0; i++ {
 		open, cleared := imported.Apply(r.Results[i].Findings, statements, r.Packages...)
 		r.Results[i].Findings, all = append([]findings.Finding{}, open...), append(all, cleared...)
+
+		for _, c := range cleared { // Users still see what a publisher has cleared.
+			c.Exception = &findings.Exception{ID: c.Advisory, Reason: findings.Shown(c.Statement.Reason), Source: findings.ByVEX}
+			r.Results[i].Findings = append(r.Results[i].Findings, c.Finding)
+		}
 	}
 
 	for _, u := range known.Value {

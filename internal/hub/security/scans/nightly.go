@@ -3,10 +3,13 @@ package scans
 import (
 	"context"
 	"encoding/json"
+	"hash/crc32"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
 
@@ -16,11 +19,15 @@ const (
 	// nightlyDelay is the time after the start in which no round begins, so that a hub that is only tried out downloads nothing.
 	nightlyDelay = 10 * time.Minute
 
-	// nightlyAge is the age from which a report is repeated.
+	// nightlyAge is the age from which a scan that failed is repeated.
 	nightlyAge = 20 * time.Hour
 
-	// startWindow is how long after the time of day the first round of a hub can begin.
-	startWindow = 3 * time.Hour
+	// A version resolves to newer dependencies in time, and its repository and remote tools change. So servers also take turns without
+	// a known reason: each at most once in turnRounds rounds, and about turnServers in a round.
+	turnRounds, turnServers = 7, 300
+
+	// advisoriesKey starts the key of a job for a server whose advisories have changed.
+	advisoriesKey = "advisories "
 )
 
 // round is the state of the nightly scans, which all hubs share.
@@ -28,6 +35,7 @@ type round struct {
 	Number int       `json:"number,omitempty"`
 	Began  time.Time `json:"began"`
 	After  core.Name `json:"after,omitempty"` // After is the last server that was queued.
+	Turns  int       `json:"turns,omitempty"` // Turns is the number of rounds in which each server has its turn once.
 	Queued bool      `json:"queued,omitempty"`
 	Done   bool      `json:"done,omitempty"`
 }
@@ -36,8 +44,8 @@ func (s *Service) rounds() core.Table[round] {
 	return core.Table[round]{Store: s.Store, Kind: "nightly scans"}
 }
 
-// startNightly queues all servers once a night. A round that takes longer than a day is finished before the next one begins,
-// so that no server is left out.
+// startNightly queues all servers once a night, or as soon as the hub runs again. A round that takes longer than a day is
+// finished before the next one begins, so that no server is left out.
 func (s *Service) startNightly(ctx context.Context) error {
 	r, err := s.rounds().GetOrNew(ctx, "round")
 	if err != nil {
@@ -50,15 +58,17 @@ func (s *Service) startNightly(ctx context.Context) error {
 		}
 	}
 
-	switch night := s.lastNight(); {
-	case r.Revision == 0 && s.Now().Sub(night) > startWindow:
-		// From now on, the hub makes up for a night in which it was off.
-		r.Value = round{Began: s.Now(), Done: true}
-		return s.rounds().Save(ctx, r, core.Event{})
-	case r.Value.Done && !r.Value.Began.Before(night):
+	if r.Value.Done && !r.Value.Began.Before(s.lastNight()) {
 		return nil
-	case r.Value.Done || r.Revision == 0:
-		r.Value = round{Number: r.Value.Number + 1, Began: s.Now()}
+	}
+
+	if r.Value.Done || r.Revision == 0 {
+		servers, _, err := s.Store.CountServers(ctx)
+		if err != nil {
+			return err
+		}
+
+		r.Value = round{Number: r.Value.Number + 1, Began: s.Now(), Turns: int(servers) / turnServers}
 	}
 
 	return s.queueRound(ctx, r)
@@ -72,6 +82,8 @@ func (s *Service) finishRound(ctx context.Context, r *core.Row[round]) error {
 	}
 
 	s.Log.InfoContext(ctx, "the nightly scans are done", "took", s.Now().Sub(r.Value.Began).Round(time.Second))
+	s.stores.drop()
+
 	r.Value.Done = true
 
 	return s.rounds().Save(ctx, r, core.Event{})
@@ -109,8 +121,17 @@ func (s *Service) queueRound(ctx context.Context, r *core.Row[round]) error {
 	return nil
 }
 
-// nightlyJob scans the latest version of a server, and one of its older versions, which lockfiles still name. The older
-// versions take turns by the number of the round.
+// lookAgain requests a background scan of a server whose advisories have changed.
+func (s *Service) lookAgain(ctx context.Context, srv *core.Server) error {
+	if queued, err := jobs.IsQueued(ctx, s.Store, nightlyKind, advisoriesKey+srv.ID); err != nil || queued {
+		return err
+	}
+
+	return s.Store.WriteRecords(ctx, core.Event{}, jobs.Enqueue(nightlyKind, advisoriesKey+srv.ID, srv.ID, 0, s.Now()))
+}
+
+// nightlyJob requests the scans that are due for the latest version of a server, and for one of its older versions, which lockfiles
+// still name. The older versions take turns by the number of the round.
 func (s *Service) nightlyJob(ctx context.Context, job *core.Job) error {
 	var number int
 	if err := json.Unmarshal(job.Payload, &number); err != nil {
@@ -126,30 +147,73 @@ func (s *Service) nightlyJob(ctx context.Context, job *core.Job) error {
 		return err
 	}
 
-	others, err := s.Store.Versions(ctx, server.ID)
+	if strings.HasSuffix(job.ID, advisoriesKey+server.ID) {
+		return s.enqueue(ctx, server.Latest.VersionID, request{Background: true}, core.Event{})
+	}
+
+	current, err := s.rounds().GetOrNew(ctx, "round")
 	if err != nil {
 		return err
 	}
 
-	ids := []string{server.Latest.VersionID}
+	turns := max(current.Value.Turns, turnRounds)
+	turn := int(crc32.ChecksumIEEE([]byte(server.ID))>>1)%turns == number%turns
 
-	others = slices.DeleteFunc(others, func(v *core.Version) bool { return v.ID == ids[0] || !v.State.Fetchable() })
-	if len(others) > 0 {
-		ids = append(ids, others[number%len(others)].ID)
+	if err := s.scanIfDue(ctx, server.Latest.VersionID, true, turn); err != nil {
+		return err
 	}
 
-	for _, id := range ids {
-		last, err := s.reports().GetOrNew(ctx, id)
-		if err == nil && s.Now().Sub(last.Value.ScannedAt) >= nightlyAge {
-			err = s.enqueue(ctx, id, request{}, core.Event{})
-		}
+	others, err := s.Store.Versions(ctx, server.ID)
+	if others = slices.DeleteFunc(others, func(v *core.Version) bool { return v.ID == server.Latest.VersionID || !v.State.Fetchable() }); len(others) == 0 {
+		return err
+	}
 
-		if err != nil {
+	// A version that was never scanned has to wait for a turn of its server, since a mirror has many of them.
+	if turn {
+		if err := s.scanIfDue(ctx, others[number/turns%len(others)].ID, false, true); err != nil {
 			return err
 		}
 	}
 
-	return nil
+	return s.scanIfDue(ctx, others[number%len(others)].ID, false, false)
+}
+
+// scanIfDue requests a background scan of a version if that could find something new.
+func (s *Service) scanIfDue(ctx context.Context, id string, latest, turn bool) error {
+	last, err := s.reports().GetOrNew(ctx, id)
+	if err != nil {
+		return err
+	}
+
+	options, _, err := s.Options(ctx)
+	if err != nil {
+		return err
+	}
+
+	r, due := &last.Value, false
+	age := s.Now().Sub(r.ScannedAt)
+
+	switch {
+	case last.Revision == 0 || (s.full() && !r.Full):
+		due = latest || turn
+	case r.Full && !s.full(): // The quick checks must not replace a full report.
+	case s.rules(options).Affect(&r.Report, r.Rules):
+		due = true
+	case slices.ContainsFunc(r.Results, func(result findings.Result) bool { return result.Status == findings.Failed }):
+		due = age >= nightlyAge
+	case latest: // compareAgain follows its advisories.
+		due = (turn && age >= nightlyAge) || (r.Full && r.Unread() != "" && age >= turnRounds*nightlyAge)
+	default:
+		before := advisoriesIn(&r.Report)
+		_, err = s.refresh(ctx, r)
+		due = !slices.Equal(before, advisoriesIn(&r.Report))
+	}
+
+	if err != nil || !due {
+		return err
+	}
+
+	return s.enqueue(ctx, id, request{Background: true}, core.Event{})
 }
 
 // lastNight returns when the time of day was last reached.

@@ -16,6 +16,9 @@ type Policy struct {
 	Require       []string  // Require has the checks that must have run, if they apply.
 	Everything    bool      // Everything reports whether versions without a bundle wait for their full scan, too.
 	AllowFailures bool      // AllowFailures publishes a version although a check failed or the advisories are outdated.
+
+	// AllowOutdated publishes a version although the advisories are outdated. It is for hubs that may just have no network.
+	AllowOutdated bool
 }
 
 // verdict is what follows from a report.
@@ -32,9 +35,18 @@ func (s *Service) judge(ctx context.Context, v *core.Version, r *storedReport) (
 		return verdict{}, err
 	}
 
+	accepted := findings.Report{Results: slices.Clone(r.Results)}
+	if err := s.accept(ctx, v, &accepted, nil); err != nil {
+		return verdict{}, err
+	}
+
 	var out verdict
 
-	for _, f := range slices.DeleteFunc(r.Findings(), cleared) {
+	for _, f := range slices.DeleteFunc(accepted.Findings(), cleared) {
+		if f.Capability || byOperator(f) {
+			continue
+		}
+
 		if f.Strong() || (s.Policy.Hold != "" && f.Severity.Rank() >= s.Policy.Hold.Rank()) {
 			out.evidence = append(out.evidence, f)
 		}
@@ -80,7 +92,7 @@ func (p Policy) incomplete(r *storedReport) string {
 		case result.Status != findings.NotRun:
 		case required:
 			return fmt.Sprintf("this hub requires the check %s, which did not run: %s", result.Check, result.Reason)
-		case r.Outdated && result.Group == findings.Dependencies && !p.AllowFailures:
+		case r.Outdated && result.Group == findings.Dependencies && !p.AllowFailures && !p.AllowOutdated:
 			return "the advisories of this hub are outdated"
 		}
 	}

@@ -29,6 +29,8 @@ var RequestRate = core.Rate{Limit: 30, Window: time.Hour}
 // request is the payload of a scan job.
 type request struct {
 	Reuse bool `json:"reuse,omitempty"` // Reuse is set if the stored report is new, so that only the steps after the scan are left.
+
+	Background bool `json:"background,omitempty"` // Background is set if the scan counts for the budget, and has the lowest priority.
 }
 
 // Request asks for a scan of a version that the actor can see. It does nothing if others than its maintainers ask, and the last
@@ -72,6 +74,10 @@ func (s *Service) scanJob(ctx context.Context, job *core.Job) error {
 	var r request
 	if err := json.Unmarshal(job.Payload, &r); err != nil {
 		return err
+	}
+
+	if r.Background {
+		ctx = context.WithValue(ctx, background{}, true)
 	}
 
 	return s.rescan(ctx, job.Subject, r.Reuse && job.Attempts == 1)
@@ -145,6 +151,10 @@ func (s *Service) reportFor(ctx context.Context, v *core.Version, reuse bool) (*
 	}
 
 	r, err := s.scan(ctx, v, s.full())
+	if err == nil && ctx.Value(background{}) != nil {
+		err = s.charge(ctx, r.Cost)
+	}
+
 	if err != nil {
 		return nil, err
 	}
@@ -169,13 +179,13 @@ func (s *Service) handleEvents(ctx context.Context, events []core.Event) error {
 			return err
 		}
 
-		if err := s.afterChange(ctx, ev); err != nil {
+		if err := errors.Join(s.afterChange(ctx, ev), s.afterException(ctx, ev)); err != nil {
 			return err
 		}
 	}
 
 	if slices.ContainsFunc(events, func(ev core.Event) bool { return strings.HasPrefix(ev.Action, "osv.") }) {
-		return s.eachServer(ctx, s.compareAgain)
+		return errors.Join(s.reconsider(ctx), s.eachServer(ctx, s.compareAgain))
 	}
 
 	return nil

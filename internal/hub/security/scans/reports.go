@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/scan/checks"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/findings/imported"
 	"github.com/mcphub/mcphub/internal/format/wire"
@@ -24,7 +25,12 @@ type storedReport struct {
 	Outdated bool `json:"outdated,omitempty"` // Outdated reports whether the scan used a stale advisory database.
 	Count    int  `json:"count"`              // Count is the number of scanned packages, including dependencies.
 
+	Rules checks.Rules `json:"rules,omitempty"`
+	Cost  Cost         `json:"cost,omitzero"`
+
 	Tree []string `json:"tree,omitempty"` // Tree lists all packages as "ECOSYSTEM NAME VERSION", to compare them with later advisories.
+
+	Declared []findings.Exception `json:"declared,omitempty"` // Declared has the exceptions in the publisher's bundle.
 }
 
 // reports has the ID of a version as key. A report is deleted with its version.
@@ -49,6 +55,10 @@ func (s *Service) saveReport(ctx context.Context, v *core.Version, r *storedRepo
 	r.Count, r.Packages = len(r.Packages), slices.DeleteFunc(r.Packages, func(p findings.Package) bool { return !p.Own })
 	r.inherit(&old.Value)
 
+	if r.Declared, err = s.declared(ctx, v, r); err != nil {
+		return nil, err
+	}
+
 	before := old.Value.Findings()
 	newFindings = slices.DeleteFunc(r.Findings(), func(f findings.Finding) bool { return slices.Contains(before, f) })
 
@@ -72,7 +82,7 @@ func (r *storedReport) inherit(old *storedReport) {
 
 // Status is all that is known about the security of a version.
 type Status struct {
-	Report  *findings.Report // Report includes imported results, without the findings that their statements clear.
+	Report  *findings.Report // Report includes imported results, and the exceptions for its findings.
 	Full    bool
 	Waiting bool // Waiting reports whether a scan is requested.
 	Count   int  // Count is the number of packages.
@@ -98,6 +108,10 @@ func (s *Service) Status(ctx context.Context, v *core.Version) (*Status, error) 
 		r.ScannedAt = time.Time{}
 	}
 
+	if _, err := s.refresh(ctx, r); err != nil {
+		return nil, err
+	}
+
 	waiting, err := jobs.IsQueued(ctx, s.Store, scanKind, v.ID)
 	if err != nil {
 		return nil, err
@@ -107,6 +121,10 @@ func (s *Service) Status(ctx context.Context, v *core.Version) (*Status, error) 
 	st.Report.Name = v.Name.String()
 
 	if st.Cleared, err = s.addImported(ctx, v, st.Report); err != nil {
+		return nil, err
+	}
+
+	if err := s.accept(ctx, v, st.Report, r.Declared); err != nil {
 		return nil, err
 	}
 
@@ -123,6 +141,20 @@ func (s *Service) Status(ctx context.Context, v *core.Version) (*Status, error) 
 	st.Score = st.Report.Score(originOf(st.Origin))
 
 	return st, nil
+}
+
+// Findings returns the findings of a version with their exceptions. A nil Service has none.
+func (s *Service) Findings(ctx context.Context, v *core.Version) ([]findings.Finding, error) {
+	if s == nil {
+		return nil, nil
+	}
+
+	st, err := s.Status(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+
+	return st.Report.Findings(), nil
 }
 
 func originOf(e *notary.Evidence) findings.Origin {
@@ -223,8 +255,13 @@ func (s *Service) updateVulnerabilities(ctx context.Context, v *core.Version, r 
 
 // notifyMaintainers sends severe new findings to the maintainers of a server.
 func (s *Service) notifyMaintainers(ctx context.Context, v *core.Version, newFindings []findings.Finding) {
-	newFindings = slices.DeleteFunc(newFindings, func(f findings.Finding) bool { return f.Severity.Rank() < core.High.Rank() })
-	if len(newFindings) == 0 || v.Mirrored || !v.State.Resolvable() {
+	r := findings.Report{Results: []findings.Result{{Findings: newFindings}}}
+	_ = s.accept(ctx, v, &r, nil) // After an error, they also learn of findings that they have accepted.
+
+	newFindings = slices.DeleteFunc(r.Findings(), func(f findings.Finding) bool { return f.Severity.Rank() < core.High.Rank() || f.Exception != nil })
+
+	// Strong evidence leads to a quarantine, whose notice names it.
+	if len(newFindings) == 0 || v.Mirrored || !v.State.Resolvable() || slices.ContainsFunc(newFindings, findings.Finding.Strong) {
 		return
 	}
 

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/scan/analyzers"
 	"github.com/mcphub/mcphub/internal/engine/scan/checks"
 	"github.com/mcphub/mcphub/internal/engine/scan/prepare"
 	"github.com/mcphub/mcphub/internal/format/findings"
@@ -53,7 +54,7 @@ func (s *Service) scan(ctx context.Context, v *core.Version, full bool) (*stored
 		}
 
 		r.Report = *checks.Quick(ctx, m, options, findings.NotRun, reason)
-	} else if done, err := s.inChild(ctx, v, m, options); err == nil {
+	} else if done, err := s.inChild(ctx, v, m, options, &r.Cost); err == nil {
 		r.Report = *done
 	} else if err := cmp.Or(ctx.Err(), s.stopped.Err()); err == nil {
 		r.Report = *checks.Quick(ctx, m, options, findings.Failed, "the scanner stopped early; the log of the hub says why")
@@ -61,6 +62,7 @@ func (s *Service) scan(ctx context.Context, v *core.Version, full bool) (*stored
 		return nil, err
 	}
 
+	r.Rules = s.rules(options) // The scan may just have downloaded an analyzer.
 	r.Name, r.Digest, r.ScannedAt = v.Name.String(), v.ManifestDigest, s.Now().UTC().Truncate(time.Second)
 
 	if s.Finished != nil && ctx.Err() == nil {
@@ -69,6 +71,14 @@ func (s *Service) scan(ctx context.Context, v *core.Version, full bool) (*stored
 
 	return r, ctx.Err()
 }
+
+func (s *Service) rules(o checks.Options) checks.Rules {
+	o.Analyzers = &analyzers.Set{Dir: s.Analyzers}
+	return o.Rules()
+}
+
+// background is the key of a context whose scan no person waits for.
+type background struct{}
 
 // history returns the facts of the previous version, or nil.
 func (s *Service) history(ctx context.Context, v *core.Version) (*findings.History, error) {
@@ -120,7 +130,7 @@ func (s *Service) Previous(ctx context.Context, v *core.Version) (*core.Version,
 }
 
 // inChild runs the full scan. It logs why it failed, since that can name paths of this machine.
-func (s *Service) inChild(ctx context.Context, v *core.Version, m *manifest.Manifest, options checks.Options) (r *findings.Report, err error) {
+func (s *Service) inChild(ctx context.Context, v *core.Version, m *manifest.Manifest, options checks.Options, cost *Cost) (_ *findings.Report, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, scanTime, fmt.Errorf("it took more than %s", scanTime))
 	defer cancel()
 	defer context.AfterFunc(s.stopped, cancel)()
@@ -141,23 +151,38 @@ func (s *Service) inChild(ctx context.Context, v *core.Version, m *manifest.Mani
 	}
 	defer os.RemoveAll(dir)
 
-	job := checks.Job{Manifest: v.Manifest, Dir: dir, Options: options, AllowPrivate: s.AllowPrivate}
+	job := checks.Job{Manifest: v.Manifest, Dir: dir, Options: options, AllowPrivate: s.AllowPrivate, Analyzers: s.Analyzers}
+	job.Options.Memo, job.Background = s.Memo, ctx.Value(background{}) != nil
+
+	// The files of a bundle may be private, and are of no use to other scans.
+	if v.Bundle == nil {
+		var done func(int64)
+
+		job.Store, done = s.stores.use(s.Dir)
+		defer func() { done(cost.Downloads) }()
+	}
+
 	if err := s.copyFiles(ctx, v, m, &job); err != nil {
 		return nil, err
 	}
 
-	out, err := s.run(ctx, job)
+	out, err := s.run(ctx, job, cost)
 	if err != nil {
 		return nil, err
 	}
 
-	// Reasons can have the paths of the scan.
-	if err := json.Unmarshal(bytes.ReplaceAll(out, bytes.Trim(core.JSON(dir), `"`), []byte("…")), &r); err != nil || r == nil ||
-		len(r.Results) != len(checks.Names()) {
+	for _, path := range []string{dir, s.Dir} { // Reasons can have the paths of the scan.
+		out = bytes.ReplaceAll(out, bytes.Trim(core.JSON(path), `"`), []byte("…"))
+	}
+
+	var answer checks.Answer
+	if err := json.Unmarshal(out, &answer); err != nil || answer.Report == nil || len(answer.Results) != len(checks.Names()) {
 		return nil, errors.Join(errors.New("its report is incomplete"), err)
 	}
 
-	return r, nil
+	cost.Downloads = answer.Downloads
+
+	return answer.Report, nil
 }
 
 // copyFiles writes what only this hub has into the directory of a job.
@@ -208,7 +233,7 @@ func (s *Service) copyFiles(ctx context.Context, v *core.Version, m *manifest.Ma
 }
 
 // run starts the scanner. Its input stays open while it is wanted, so that it also ends when the hub is killed.
-func (s *Service) run(ctx context.Context, job checks.Job) ([]byte, error) {
+func (s *Service) run(ctx context.Context, job checks.Job, cost *Cost) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, s.Command[0], s.Command[1:]...)
 	out, log := &limitedBuffer{limit: maxReport}, &limitedBuffer{limit: 4 << 10}
 	cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = s.Environ, out, log, 5*time.Second
@@ -226,7 +251,12 @@ func (s *Service) run(ctx context.Context, job checks.Job) ([]byte, error) {
 
 	_, _ = in.Write(core.JSON(job)) // Wait reports why the scanner did not read.
 
-	if err := cmd.Wait(); err != nil {
+	err = cmd.Wait()
+	if cmd.ProcessState != nil {
+		cost.CPU = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+	}
+
+	if err != nil {
 		return nil, fmt.Errorf("%w: %s", err, strings.TrimSpace(string(log.text)))
 	}
 

@@ -1,4 +1,4 @@
-// Package scans scans versions before they are published and again every night, keeps the reports, and acts on them.
+// Package scans scans versions before they are published and again when something has changed, keeps the reports, and acts on them.
 // Full scans run in a child process, so that a hostile package cannot crash the hub or fill its memory.
 package scans
 
@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/alerts"
+	"github.com/mcphub/mcphub/internal/hub/security/exceptions"
 	"github.com/mcphub/mcphub/internal/hub/security/moderation"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
@@ -23,6 +24,7 @@ type Store interface {
 	core.Records
 	core.Servers
 	core.Versions
+	core.Namespaces
 	core.Ratings
 	core.Jobs
 	core.JobOversight
@@ -41,11 +43,18 @@ type Config struct {
 	Policy     Policy
 
 	// Command starts a scan, see checks.Serve. With nil, there are only quick checks, which download and run nothing.
-	Command []string
-	Environ []string
-	Dir     string // Dir has the files of running scans.
-	Workers int    // Workers is the number of scans at once, besides those before publishing.
-	Nightly string // Nightly is the local time of the nightly scans, such as "03:00", or "" for none.
+	Command   []string
+	Environ   []string
+	Dir       string // Dir has the files of running scans.
+	Analyzers string // Analyzers is the directory with the analyzers.
+	Workers   int    // Workers is the number of scans at once, besides those before publishing.
+	Nightly   string // Nightly is the local time of the nightly scans, such as "03:00", or "" for none.
+
+	Memo string // Memo is the directory that remembers the findings in dependencies, or "".
+
+	// Budget limits the background scans between two nights. OnBattery pauses them, and may be nil.
+	Budget    Cost
+	OnBattery func() bool
 
 	AllowPrivate bool
 
@@ -65,14 +74,17 @@ type Config struct {
 // Service is the scanning service.
 type Service struct {
 	Config
+	Exceptions *exceptions.Service
+
 	runner  *jobs.Runner
+	stores  stores
 	stopped context.Context
 	stop    context.CancelFunc
 }
 
 // New returns a Service, and adds its stage and its condition to the registry.
 func New(c Config) *Service {
-	s := &Service{Config: c}
+	s := &Service{Config: c, Exceptions: &exceptions.Service{Store: c.Store, Registry: c.Registry, Now: c.Now}}
 	s.stopped, s.stop = context.WithCancel(context.Background())
 
 	stage := registry.Stage{Name: "security", State: core.Scanning, Check: s.beforePublishing}
@@ -97,9 +109,10 @@ func (s *Service) AddJobs(r *jobs.Runner) {
 	r.AddQueue(jobs.Queue{Kind: attestKind, Handle: s.attestJob, Retries: jobs.Backoff(2*attestPause, 2, 6)})
 	r.Follow(jobs.Follower{Name: "security", Handle: s.handleEvents})
 	r.Every("score-corrections", 24*time.Hour, s.CorrectScores)
+	r.Every("exception-expiry", time.Hour, s.expireExceptions)
 
 	if s.Nightly != "" {
-		r.AddQueue(jobs.Queue{Kind: nightlyKind, Handle: s.nightlyJob, Retries: retries, After: scanKind})
+		r.AddQueue(jobs.Queue{Kind: nightlyKind, Handle: s.nightlyJob, Retries: retries, After: scanKind, Ready: s.mayScan})
 		r.AddTask(jobs.Task{Name: "nightly-scans", Every: 5 * time.Minute, Delay: nightlyDelay, Run: s.startNightly})
 	}
 

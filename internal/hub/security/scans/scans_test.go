@@ -12,6 +12,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/scan/checks"
+	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/hub/backend/conform"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
@@ -63,12 +64,10 @@ func newFixture(t *testing.T) *fixture {
 		must(t, err)
 
 		s := scans.New(scans.Config{
-			Store: f.store, Registry: servers, Notary: evidence, Log: quiet, Now: now, Nightly: now().Add(-time.Hour).Format("15:04"),
+			Store: f.store, Registry: servers, Notary: evidence, Log: quiet, Now: now, Nightly: now().Add(-12 * time.Hour).Format("15:04"),
 			Moderation: &moderation.Service{Store: f.store, Registry: servers, Now: now}, Alerts: &alerts.Service{Store: f.store, Now: now},
-			Options: func(context.Context) (checks.Options, bool, error) {
-				f.scans.Add(1)
-				return checks.Options{}, false, f.failure
-			},
+			Options:  func(context.Context) (checks.Options, bool, error) { return checks.Options{}, false, f.failure },
+			Finished: func(*findings.Report, bool, time.Duration) { f.scans.Add(1) },
 		})
 		r := jobs.New(jobs.Config{Store: f.store, Log: quiet, Now: now, Worker: name})
 		s.AddJobs(r)
@@ -150,6 +149,7 @@ func TestScanThatKeepsFailingIsParkedUntilItIsRequestedAgain(t *testing.T) {
 	f.drain(t, 1)
 }
 
+// TestNightlyRoundCoversEveryServerOnce begins twelve hours after the time of the round, as on a laptop.
 func TestNightlyRoundCoversEveryServerOnce(t *testing.T) {
 	const servers = 101
 

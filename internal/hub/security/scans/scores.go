@@ -9,10 +9,12 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/scan/checks"
 	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
 
 // scoreRules rises when stored scores must be calculated again. With 0, servers had a score without a scan of their code.
-const scoreRules, scoreRulesName = 1, "security.scores"
+// With 1, only severe findings limited a score.
+const scoreRules, scoreRulesName = 2, "security.scores"
 
 // CorrectScores calculates the scores again that an earlier release stored. It does so once, also after a restore.
 func (s *Service) CorrectScores(ctx context.Context) error {
@@ -46,7 +48,7 @@ func (s *Service) CorrectScores(ctx context.Context) error {
 	if removed > 0 {
 		s.Log.WarnContext(ctx, "servers had a security score although their code or dependencies were not checked; they now show Not scanned",
 			"servers", removed,
-			"hint", "their Security tab names the gaps; dependencies need advisories: set --osv-url, or run mcphub admin advisories import FILE")
+			"hint", "their Security tab names the gaps; dependencies need advisories: see mcphub admin advisories status")
 	}
 
 	done.Value = scoreRules
@@ -88,41 +90,128 @@ func treeOf(packages []findings.Package) (tree []string) {
 	return slices.Compact(tree)
 }
 
-// compareAgain requests a scan of a server if new advisories change what its last report says.
+// compareAgain gives a server the score that follows from new advisories. If they change its findings, it also requests a scan,
+// which finds out whether the server uses the affected packages.
 func (s *Service) compareAgain(ctx context.Context, srv *core.Server) error {
 	known, err := s.reports().GetOrNew(ctx, srv.Latest.VersionID)
 	if err != nil || known.Value.Count == 0 {
 		return err
 	}
 
-	options, _, err := s.Options(ctx)
+	was := &known.Value
+	before, covered := advisoriesIn(&was.Report), was.ComparedPackages()
+
+	now, err := s.refresh(ctx, was)
 	if err != nil {
 		return err
 	}
 
+	// Reports of earlier releases have no tree.
+	if now != nil && slices.Equal(before, advisoriesIn(&was.Report)) {
+		if covered != was.ComparedPackages() {
+			return s.rate(ctx, srv.ID)
+		}
+
+		return s.rateIfDifferent(ctx, srv) // The score may still be that of an entry that came and went between two scans.
+	}
+
+	if err := s.rate(ctx, srv.ID); err != nil {
+		return err
+	}
+
+	// A scan that can end in a quarantine waits for no budget.
+	if s.Nightly == "" || now == nil || slices.ContainsFunc(now.Findings(), func(f findings.Finding) bool { return f.Malicious }) {
+		return s.enqueue(ctx, srv.Latest.VersionID, request{}, core.Event{})
+	}
+
+	return s.lookAgain(ctx, srv)
+}
+
+// rateIfDifferent rates a server whose findings are unchanged. Only a scan that still waits can have left it with another score.
+func (s *Service) rateIfDifferent(ctx context.Context, srv *core.Server) error {
+	waiting, err := jobs.IsQueued(ctx, s.Store, scanKind, srv.Latest.VersionID)
+	if err == nil && !waiting {
+		waiting, err = jobs.IsQueued(ctx, s.Store, nightlyKind, advisoriesKey+srv.ID)
+	}
+
+	if err != nil || !waiting {
+		return err
+	}
+
+	return s.rate(ctx, srv.ID)
+}
+
+// refresh compares the packages of a report with the current advisories, so that its score does not wait for the next scan. It
+// returns the comparison, or nil for a report without a list of packages.
+func (s *Service) refresh(ctx context.Context, r *storedReport) (*findings.Report, error) {
 	var packages []findings.Package
 
-	for _, line := range known.Value.Tree {
+	for _, line := range r.Tree {
 		if f := strings.SplitN(line, " ", 3); len(f) == 3 {
 			packages = append(packages, findings.Package{Ecosystem: f[0], Name: f[1], Version: f[2]})
 		}
 	}
 
-	// Reports of earlier releases have no tree.
-	was, now := &known.Value.Report, checks.Packages(ctx, packages, options)
-	newlyCovered := known.Value.Full && was.Unread() == "" && now.ComparedPackages() && !was.ComparedPackages()
-
-	if len(packages) > 0 && !newlyCovered && slices.Equal(advisoriesIn(was), advisoriesIn(now)) {
-		return nil
+	if len(packages) == 0 {
+		return nil, nil
 	}
 
-	return s.enqueue(ctx, srv.Latest.VersionID, request{}, core.Event{})
+	options, _, err := s.Options(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	now := checks.Packages(ctx, packages, options)
+
+	for _, current := range now.Results {
+		if i := slices.IndexFunc(r.Results, func(old findings.Result) bool { return old.Check == current.Check }); i >= 0 {
+			r.Results[i] = withAdvisories(r.Results[i], current)
+
+			// If the scan knew all packages, it only lacked the advisories.
+			if old := &r.Results[i]; old.Status == findings.NotRun && current.Status == findings.Completed && r.Full && r.Unread() == "" {
+				old.Status, old.Reason = findings.Completed, ""
+			}
+		}
+	}
+
+	return now, ctx.Err()
+}
+
+// withAdvisories returns a result with the advisories of a later comparison. Findings that both have stay as they are, because
+// only a scan knows where a package is used. An incomplete comparison removes nothing.
+func withAdvisories(old, current findings.Result) findings.Result {
+	missingIn := func(r findings.Result) func(findings.Finding) bool {
+		return func(f findings.Finding) bool {
+			return !slices.ContainsFunc(r.Findings, func(other findings.Finding) bool { return advisoryOf(other) == advisoryOf(f) })
+		}
+	}
+
+	all := slices.Clone(old.Findings)
+	if current.Status == findings.Completed && current.Omitted == 0 {
+		all = slices.DeleteFunc(all, missingIn(current))
+		old.Omitted = 0
+	}
+
+	for _, f := range current.Findings {
+		if missingIn(old)(f) && (old.Omitted == 0 || f.Malicious) { // The scan may have omitted it for a reason that only it knew.
+			all = append(all, f)
+		}
+	}
+
+	merged := findings.NewResult(old.Check, old.Group, all)
+	old.Findings, old.Omitted = merged.Findings, max(merged.Omitted, old.Omitted)
+
+	return old
+}
+
+func advisoryOf(f findings.Finding) string {
+	return fmt.Sprint(f.Advisory, " ", f.Package, f.Malicious)
 }
 
 func advisoriesIn(r *findings.Report) (ids []string) {
 	for _, f := range r.Findings() {
 		if f.Advisory != "" {
-			ids = append(ids, fmt.Sprint(f.Advisory, f.Package, f.Malicious))
+			ids = append(ids, advisoryOf(f))
 		}
 	}
 

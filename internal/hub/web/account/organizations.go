@@ -159,7 +159,7 @@ func (s *Pages) inOrganization(page func(*view.ConsoleRequest, *organizationView
 
 		o := &organizationView{Organization: org, Manages: c.May(core.MayManage, org.Name), Tabs: []view.Choice{
 			{Label: "People", URL: "/orgs/" + org.Name}, {Label: "Settings", URL: "/orgs/" + org.Name + "/settings"},
-			{Label: "Machines", URL: "/orgs/" + org.Name + "/configuration"},
+			{Label: "Machines", URL: "/orgs/" + org.Name + "/configuration"}, {Label: "Exceptions", URL: "/orgs/" + org.Name + "/exceptions"},
 			{Label: "Policy", URL: "/orgs/" + org.Name + "/policy"}, {Label: "Status", URL: "/orgs/" + org.Name + "/status"},
 		}}
 		if c.May(core.MayAudit, org.Name) {

@@ -2,6 +2,7 @@
 package admin
 
 import (
+	"context"
 	"strings"
 
 	"github.com/a-h/templ"
@@ -84,12 +85,14 @@ func (s *Pages) adminPeople(c *view.ConsoleRequest) (templ.Component, error) {
 func (s *Pages) adminNamespaces(c *view.ConsoleRequest) (templ.Component, error) {
 	c.Titled("Administration", "")
 
-	namespaces, err := s.Registry.AllNamespaces(c.Ctx, c.Actor, c.Filter(), core.NoLimit)
+	rows, p, err := view.ReadPage(c.Request, func(_ context.Context, offset, limit int) ([]core.Namespace, error) {
+		first, err := s.Registry.AllNamespaces(c.Ctx, c.Actor, c.Filter(), offset+limit)
+		return first[min(offset, len(first)):], err
+	})
 	if err != nil {
 		return nil, err
 	}
 
-	rows, p := view.Paged(c.Request, namespaces)
 	owners, err := s.Registry.OwnerNames(c.Ctx, c.Actor, rows)
 
 	return adminNamespacesPage(c, rows, p, owners), err

@@ -90,7 +90,7 @@ var AdminTabs = []Choice{
 	{Label: "People", URL: "/admin"}, {Label: "Invitations", URL: "/admin/invitations"}, {Label: "Namespaces", URL: "/admin/namespaces"},
 	{Label: "Settings", URL: "/admin/settings"}, {Label: "Jobs", URL: "/admin/jobs"}, {Label: "Audit log", URL: "/admin/audit"},
 	{Label: "Policy", URL: "/admin/policy"}, {Label: "Moderators", URL: "/admin/moderators"}, {Label: "Featured", URL: "/account/featured"},
-	{Label: "Announcements", URL: "/admin/announcements"}, {Label: "Machines", URL: "/admin/configuration"},
+	{Label: "Announcements", URL: "/admin/announcements"}, {Label: "Machines", URL: "/admin/configuration"}, {Label: "Exceptions", URL: "/admin/exceptions"},
 }
 
 // ConfirmationFor returns the page on which a user confirms who they are, if an error asks for that, or else "".

@@ -15,6 +15,7 @@ const PageRows = 100
 type Paging struct {
 	From, To, Total int    // From is the number of rows before the page.
 	Previous, Next  string // These addresses are empty at the ends of the list.
+	Uncounted       bool   // Uncounted means that more rows follow, and Total is only a lower bound.
 }
 
 // Paged returns the rows on the page that a request asks for. Tables use it instead of a limit, so that every row can be
@@ -30,6 +31,7 @@ func ReadPage[T any](r *http.Request, read func(ctx context.Context, offset, lim
 
 	rows, err := read(r.Context(), offset, PageRows+1)
 	p := PagingOf(r, offset, offset+len(rows))
+	p.Uncounted = p.Next != ""
 
 	return rows[:p.To-p.From], p, err
 }
@@ -64,6 +66,10 @@ func PagingOf(r *http.Request, offset, total int) Paging {
 
 // Count says how many rows there are, and which of them are shown: "101 to 200 of 250 servers".
 func (p Paging) Count(noun string) string {
+	if p.Uncounted {
+		return core.Thousands(p.From+1) + " to " + core.Thousands(p.To) + " of more than " + core.Plural(p.To, noun)
+	}
+
 	if p.Total <= PageRows {
 		return core.Plural(p.Total, noun)
 	}

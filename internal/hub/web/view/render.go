@@ -202,7 +202,7 @@ func (s *Site) renderLimited(w http.ResponseWriter, r *http.Request, cache core.
 }
 
 // parameters are all that an address can say next to its path and facets to filter by.
-var parameters = []string{"after", "exact", "from", "page", "prefix", "q", "scope", "shown", "sort", "to", "type"}
+var parameters = []string{"after", "exact", "from", "page", "path", "prefix", "q", "scope", "shown", "sort", "to", "type"}
 
 // knownAddress is the address of a request without parameters that mean nothing: they make no other page.
 func knownAddress(r *http.Request) string {

@@ -80,4 +80,4 @@ func (a *App) beforeTrial(ctx context.Context) {
 }
 
 // Recalls returns the recalls that this machine has downloaded.
-func (a *App) Recalls() recalls.Local { return recalls.Local{Machine: a.Machine()} }
+func (a *App) Recalls() recalls.Local { return recalls.Local{Machine: a.Machine(), Now: a.Now} }

@@ -22,3 +22,13 @@ func (a *App) ConfirmDownload(ctx context.Context, reason, offer string) (bool, 
 
 	return a.confirm(ctx, fmt.Sprintf("%s. mcpm can download %s and add it to the lockfile. Only mcpm's servers will use it.", reason, offer), "Download?")
 }
+
+// ConfirmLarge asks before a large download that no lockfile records.
+func (a *App) ConfirmLarge(ctx context.Context, text string) (bool, error) {
+	if a.yes {
+		a.IO.Notef("  %s\n", a.IO.Wrap(text, 2))
+		return true, nil
+	}
+
+	return a.confirm(ctx, text, "Download?")
+}

@@ -7,9 +7,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/catalog"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
 	"github.com/mcphub/mcphub/internal/mcpm/installer"
@@ -36,7 +39,7 @@ func (o *Options) refuseRecalls(ctx context.Context, a *app.App, pl *Plan) ([]re
 		return nil, err
 	}
 
-	known, err := recall.Look(ctx, a, servers)
+	known, err := recall.Look(ctx, a, pl.Owner, servers)
 	if err != nil {
 		return nil, err
 	}
@@ -64,6 +67,11 @@ func (o *Options) review(ctx context.Context, a *app.App, pl *Plan, asking []ins
 	reports := make([]*wire.Security, len(asking))
 
 	for i, st := range asking {
+		if st.New.Registry == store.Starter {
+			reports[i] = catalog.Scan(digest.SHA256(st.New.Canonical))
+			continue
+		}
+
 		if st.Name.Unlisted() || st.New.LocalCopy != nil || a.Offline {
 			continue
 		}
@@ -106,6 +114,10 @@ func showScan(a *app.App, st installer.Step, onlyFindings bool) {
 	if s := st.New.Security; s != nil {
 		r := &findings.Report{Results: s.Checks}
 		lines, found = r.Brief(s.Score), r.Count() != ""
+
+		if st.New.Registry == store.Starter {
+			lines = catalog.ScanLines(s)
+		}
 	}
 
 	if found {

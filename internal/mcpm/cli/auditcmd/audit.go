@@ -7,9 +7,12 @@ import (
 	"maps"
 	"runtime/debug"
 	"slices"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/apply"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
@@ -27,6 +30,7 @@ type options struct {
 	strict  bool
 	level   string
 	omit    string
+	ignore  []string
 	omitted int // omitted counts the servers that --omit leaves out.
 
 	ranges   map[core.Name]core.Spec
@@ -43,6 +47,7 @@ func New(a *app.App) *cobra.Command {
 			"OSV. The comparison runs on this machine and works with --offline; the hub does not learn what is installed.\n" +
 			"Without a hub, it sends the names and versions of the packages to OSV, and keeps the answers for --offline.\n\n" +
 			"--fix moves affected servers and packages to versions without the problem, within the ranges in mcp.json.\n" +
+			"To accept an advisory, add it to mcpm-exceptions.json next to mcp.json, with an id, a reason, and a date in until.\n" +
 			"The exit code is 1 if something at or above --audit-level remains, and 5 if nothing could be checked.",
 		Example: "  mcpm audit\n  mcpm audit --fix\n  mcpm audit --audit-level high --omit dev --json",
 		Args:    cobra.ArbitraryArgs,
@@ -61,6 +66,7 @@ func New(a *app.App) *cobra.Command {
 	c.Flags().BoolVar(&o.fix, "fix", false, "install versions that are not affected")
 	c.Flags().StringVar(&o.level, "audit-level", "low", "lowest `SEVERITY` that fails: low, medium, high, critical, or none")
 	c.Flags().StringVar(&o.omit, "omit", "", "skip the servers of a `TYPE`: dev")
+	c.Flags().StringSliceVar(&o.ignore, "ignore", nil, "accept these `ADVISORIES` for this run only; not for malware")
 	c.Flags().BoolVar(&o.strict, "strict", false, "also fail if advisories are missing or outdated")
 	o.fixer.FixFlags(a, c)
 
@@ -102,6 +108,10 @@ func (o *options) run(ctx context.Context) error {
 		return err
 	}
 
+	if auditor.Exceptions, err = o.exceptions(project); err != nil {
+		return err
+	}
+
 	auditor.WithOSV = o.WithoutHub()
 	hubs := recall.HubsOf(auditor, lock.Servers)
 	stale := o.update(ctx, hubs)
@@ -117,6 +127,10 @@ func (o *options) run(ctx context.Context) error {
 	out, err := o.check(ctx, auditor, project, lock, hubs)
 	if err == nil && o.fix && len(out.findings) > 0 {
 		out, err = o.repair(ctx, auditor, out, lock, hubs)
+	}
+
+	if err == nil {
+		err = recall.LogAccepted(o.App, out.accepted)
 	}
 
 	if err != nil {
@@ -140,6 +154,21 @@ func (o *options) run(ctx context.Context) error {
 	}
 
 	return nil
+}
+
+// exceptions returns those in files, and those of --ignore.
+func (o *options) exceptions(project store.Project) ([]findings.Exception, error) {
+	all, err := recalls.ReadExceptions(o.Machine(), project, o.Now())
+
+	for _, id := range o.ignore {
+		if !osv.IsID(id) {
+			return nil, app.Usage("--ignore: %.100q is not the ID of an advisory", id).WithHint("mcpm audit --ignore CVE-2026-1234")
+		}
+
+		all = append(all, findings.Exception{ID: id, Reason: "ignored for this run", Until: o.Now().UTC().Format(time.DateOnly), Source: findings.ByUser})
+	}
+
+	return all, err
 }
 
 // read returns the selected servers.

@@ -34,6 +34,7 @@ func (o *options) check(ctx context.Context, auditor *recalls.Auditor, project s
 		}
 
 		out.findings, out.Packages, unordered = append(out.findings, r.Findings...), out.Packages+r.Packages, append(unordered, r.Unordered...)
+		out.accepted = append(out.accepted, r.Accepted...)
 
 		for ecosystem, n := range r.Unchecked {
 			unchecked[ecosystem] += n

@@ -65,7 +65,7 @@ type judge struct {
 }
 
 func (j *judge) note(f *recalls.Finding) {
-	if f.Package == nil || f.Malicious {
+	if f.Package == nil || f.Malicious || f.Suspect {
 		return
 	}
 
@@ -84,7 +84,8 @@ func (j *judge) avoidPackage(kind, name, version string) bool {
 		return true
 	}
 
-	return len(osv.Affecting(j.auditor.About(j.hubs, ecosystem, name), version)) > 0
+	// A warning about all other versions of a hijacked package would leave no version to move to.
+	return slices.ContainsFunc(osv.Affecting(j.auditor.About(j.hubs, ecosystem, name), version), func(r osv.Record) bool { return !r.Suspect })
 }
 
 // avoidServer says whether a version is affected. If the locked one is recalled, a version that is only vulnerable will do as a last

@@ -7,6 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
@@ -19,10 +20,12 @@ import (
 type outcome struct {
 	project  store.Project
 	findings []recalls.Finding
+	accepted []recalls.Finding
 
 	Project         string            `json:"project"`
 	Global          bool              `json:"global"`
 	Vulnerabilities []vulnerability   `json:"vulnerabilities"`
+	Accepted        []vulnerability   `json:"accepted,omitempty"` // Accepted holds those with an exception, which do not count.
 	Severities      map[core.Risk]int `json:"severities"`
 	Servers         int               `json:"servers"`
 	Packages        int               `json:"packages"`
@@ -50,6 +53,8 @@ type vulnerability struct {
 	Quarantined bool             `json:"quarantined,omitempty"`
 	FixedIn     string           `json:"fixedIn,omitempty"`
 	URL         string           `json:"url"`
+
+	Exception *findings.Exception `json:"exception,omitempty"` // Exception has expired, unless the vulnerability is accepted.
 }
 
 func pathOf(f *recalls.Finding) []string { return append([]string{f.Server.String()}, f.Path...) }
@@ -58,7 +63,8 @@ func (o *options) show(out *outcome) {
 	if o.JSON {
 		app.PrintJSON(o.IO, out.complete())
 	} else {
-		o.list(out.findings)
+		o.list(out.findings, false)
+		o.list(out.accepted, true)
 	}
 
 	for _, gap := range out.Gaps {
@@ -82,17 +88,26 @@ func (out *outcome) complete() *outcome {
 	for i := range out.findings {
 		f := &out.findings[i]
 		out.Severities[f.Risk()]++
-		out.Vulnerabilities = append(out.Vulnerabilities, vulnerability{
-			Server: f.Server.String(), Version: f.Locked.Version, Dev: f.Locked.Dev, Package: f.Package, Path: pathOf(f), ID: f.ID, Aliases: f.Aliases,
-			Severity: f.Risk(), Title: f.Title(), Malicious: f.Malicious, Quarantined: f.Quarantined, FixedIn: f.Fix(f.Affected()), URL: f.Page(),
-		})
+		out.Vulnerabilities = append(out.Vulnerabilities, vulnerabilityOf(f))
+	}
+
+	for i := range out.accepted {
+		out.Accepted = append(out.Accepted, vulnerabilityOf(&out.accepted[i]))
 	}
 
 	return out
 }
 
+func vulnerabilityOf(f *recalls.Finding) vulnerability {
+	return vulnerability{
+		Server: f.Server.String(), Version: f.Locked.Version, Dev: f.Locked.Dev, Package: f.Package, Path: pathOf(f), ID: f.ID, Aliases: f.Aliases,
+		Severity: f.Risk(), Title: f.Title(), Malicious: f.Malicious, Quarantined: f.Quarantined, FixedIn: f.Fix(f.Affected()), URL: f.Page(),
+		Exception: f.Exception,
+	}
+}
+
 // list prints the findings of each server. It writes once, because there can be thousands of lines.
-func (o *options) list(findings []recalls.Finding) {
+func (o *options) list(all []recalls.Finding, accepted bool) {
 	const indent = 12
 
 	var b strings.Builder
@@ -100,9 +115,9 @@ func (o *options) list(findings []recalls.Finding) {
 	line := func(label, text string) { fmt.Fprintf(&b, "  %s%s\n", label, o.IO.Wrap(progress.Clean(text), indent)) }
 	blank := strings.Repeat(" ", indent-2)
 
-	for i := range findings {
-		f := &findings[i]
-		if i == 0 || findings[i-1].Server != f.Server {
+	for i := range all {
+		f := &all[i]
+		if i == 0 || all[i-1].Server != f.Server {
 			fmt.Fprintf(&b, "%s %s\n", o.IO.Accent(f.Server.String()), progress.Clean(f.Locked.Version))
 		}
 
@@ -111,11 +126,21 @@ func (o *options) list(findings []recalls.Finding) {
 			fix = "fixed in " + version
 		}
 
-		if f.Recalls() {
-			title, fix = recall.Why(f), "mcpm does not start this version"
+		switch {
+		case accepted:
+			line("accepted  ", fmt.Sprintf("%s (%s)", title, f.Risk()))
+			line(blank, f.Exception.String())
+		case f.Recalls():
+			fix = "mcpm does not start this version"
+
+			line(o.label(f), recall.Why(f))
+		default:
+			line(o.label(f), title)
 		}
 
-		line(o.label(f), title)
+		if f.Exception != nil && !accepted {
+			line(blank, "its exception expired on "+f.Exception.Until)
+		}
 
 		if f.Package != nil {
 			line(blank, osv.Label(f.Package.Ecosystem, f.Package.Name, f.Package.Version)+", "+fix)
@@ -158,6 +183,10 @@ func (o *options) sum(out *outcome) {
 		o.IO.Printf("Used the advisories on this machine, from %s.\n", out.AsOf.UTC().Format(time.DateOnly))
 	}
 
+	if len(out.accepted) > 0 {
+		o.IO.Printf("Accepted: %s.\n", recall.Count(out.accepted))
+	}
+
 	if out.Fixed > 0 {
 		o.IO.Printf("Fixed %d of %d.\n", out.Fixed, out.Fixed+len(out.findings))
 	}
@@ -173,6 +202,8 @@ func (o *options) sum(out *outcome) {
 		o.IO.Printf("Not checked: no package of %s could be compared with advisories.\n", checked)
 	case len(out.Gaps) > 0:
 		o.IO.Printf("The audit is incomplete (%s). It found nothing in the rest of %s.\n", core.Plural(len(out.Gaps), "gap"), checked)
+	case len(out.accepted) > 0:
+		o.IO.Printf("Only accepted vulnerabilities in %s.\n", checked)
 	default:
 		o.IO.Printf("No known vulnerabilities in %s.\n", checked)
 	}

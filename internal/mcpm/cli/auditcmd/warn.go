@@ -55,12 +55,12 @@ func (w *Warner) warn(ctx context.Context) error {
 		return err
 	}
 
-	known, err := recall.Look(ctx, w.app, lock.Servers)
+	known, err := recall.Look(ctx, w.app, project, lock.Servers)
 	if err != nil {
 		return err
 	}
 
-	for _, doubt := range known.StaleReasons {
+	for _, doubt := range slices.Concat(known.StaleReasons, known.Overruled) {
 		w.app.IO.Warnf("%s", doubt)
 	}
 

@@ -73,7 +73,7 @@ func (o *ciOptions) run(ctx context.Context) error {
 			WithHint("run mcpm install and commit the lockfile"))
 	}
 
-	if err := recall.Admit(ctx, o.App, lock.Servers, recall.WayOut(scope.Owner)); err != nil {
+	if err := recall.Admit(ctx, o.App, scope.Owner, lock.Servers, recall.WayOut(scope.Owner)); err != nil {
 		return err
 	}
 

@@ -24,7 +24,7 @@ func (o *doctorOptions) recalls(ctx context.Context) (out []finding) {
 	})
 
 	for _, dir := range slices.Sorted(maps.Keys(servers)) {
-		known, err := recall.Look(ctx, o.App, servers[dir])
+		known, err := recall.Look(ctx, o.App, projects[dir], servers[dir])
 		if err != nil {
 			return append(out, finding{Name: "list", Status: notice, Text: "not checked: " + err.Error()})
 		}

@@ -34,10 +34,10 @@ func (o *exportOptions) checkRecalls(ctx context.Context) error {
 	}
 
 	if !slices.Contains([]string{formatSBOM, formatCycloneDX, formatSPDX}, o.format) {
-		return recall.Admit(ctx, o.App, servers, recall.WayOut(p))
+		return recall.Admit(ctx, o.App, p, servers, recall.WayOut(p))
 	}
 
-	known, err := recall.Look(ctx, o.App, servers)
+	known, err := recall.Look(ctx, o.App, p, servers)
 	if err != nil {
 		return err
 	}

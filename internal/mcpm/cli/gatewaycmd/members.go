@@ -218,7 +218,7 @@ func (m *members) launch(ctx context.Context, memory *roster.Memory) (*launcher.
 		return nil, nil, nil, err
 	}
 
-	if recalls := m.o.Recalls().Of(in.Name, in.Locked); len(recalls) > 0 {
+	if recalls := m.o.Recalls().Of(in.Project, in.Name, in.Locked); len(recalls) > 0 {
 		return nil, nil, nil, recall.Explain(m.o.App, in, recalls)
 	}
 

@@ -19,12 +19,13 @@ type Servers = map[core.Name]*store.Locked
 // Known is what the hubs say about locked servers.
 type Known struct {
 	Findings     []recalls.Finding
+	Overruled    []string // Overruled has a warning for each entry about malware that an exception accepts.
 	StaleReasons []string // StaleReasons says why recalls may be missing.
 }
 
 // Look asks the hubs of some servers for recalls, unless --offline is set, and compares the servers with what this machine then
 // knows. Commands that install, restore, or export a server use it; those that start one use a Gate.
-func Look(ctx context.Context, a *app.App, servers Servers) (*Known, error) {
+func Look(ctx context.Context, a *app.App, p store.Project, servers Servers) (*Known, error) {
 	auditor, err := Auditor(a)
 	if err != nil {
 		return nil, err
@@ -32,6 +33,11 @@ func Look(ctx context.Context, a *app.App, servers Servers) (*Known, error) {
 	defer auditor.Close()
 
 	known, hubs := &Known{}, HubsOf(auditor, servers)
+
+	if auditor.Exceptions, err = recalls.ReadExceptions(a.Machine(), p, a.Now()); err != nil {
+		known.StaleReasons = append(known.StaleReasons, noExceptions(err))
+	}
+
 	for _, cache := range hubs {
 		err := a.UpdateRecalls(ctx, cache.URL)
 
@@ -46,13 +52,17 @@ func Look(ctx context.Context, a *app.App, servers Servers) (*Known, error) {
 	ids := slices.SortedFunc(maps.Keys(servers), app.CompareNames)
 
 	for fresh := a.Offline; ; fresh = true {
-		known.Findings = nil
+		known.Findings, known.Overruled = nil, nil
 
 		var damaged error
 
 		for _, id := range ids {
 			result, err := auditor.Check(id, servers[id])
 			known.Findings, damaged = append(known.Findings, result.Findings...), cmp.Or(damaged, err)
+
+			for _, f := range overruledIn(result.Accepted) {
+				known.Overruled = append(known.Overruled, overruledSentence(&f))
+			}
 		}
 
 		// A database on this machine may be damaged, or have an entry that was withdrawn.
@@ -113,17 +123,17 @@ func (k *Known) Refuse(hint string) error {
 
 // Admit is Look for a command that must not go on with a recalled server, or with one that a managed configuration forbids. It
 // warns if recalls may be missing.
-func Admit(ctx context.Context, a *app.App, servers Servers, hint string) error {
+func Admit(ctx context.Context, a *app.App, p store.Project, servers Servers, hint string) error {
 	if err := a.Managed().AdmitAll(servers); err != nil {
 		return err
 	}
 
-	known, err := Look(ctx, a, servers)
+	known, err := Look(ctx, a, p, servers)
 	if err != nil {
 		return err
 	}
 
-	for _, reason := range known.StaleReasons {
+	for _, reason := range slices.Concat(known.StaleReasons, known.Overruled) {
 		a.IO.Warnf("%s", reason)
 	}
 

@@ -51,7 +51,10 @@ func keptAuditor(a *app.App) (*recalls.Auditor, error) {
 		return nil, err
 	}
 
-	return recalls.NewAuditor(h, s), nil
+	auditor := recalls.NewAuditor(h, s)
+	auditor.Now = a.Now
+
+	return auditor, nil
 }
 
 // Gate checks servers before they start and while they run. It is safe for concurrent use.
@@ -97,6 +100,10 @@ func (g *Gate) Admit(in *launcher.Installed) error {
 	}
 	defer auditor.Close()
 
+	if auditor.Exceptions, err = recalls.ReadExceptions(g.app.Machine(), in.Project, g.app.Now()); err != nil {
+		g.warn(noExceptions(err))
+	}
+
 	hubs := g.follow(auditor, in)
 	fresh := g.ask(startWait)
 
@@ -127,7 +134,12 @@ func (g *Gate) Admit(in *launcher.Installed) error {
 		g.warn(fmt.Sprintf("%s %s has %s. For details, run mcpm audit%s", in.Name, in.Version(), Count(result.Findings), in.Project.Flag()))
 	}
 
-	return nil
+	overruled := overruledIn(result.Accepted)
+	for i := range overruled {
+		g.warn(overruledSentence(&overruled[i]))
+	}
+
+	return LogAccepted(g.app, overruled)
 }
 
 // warn prints each warning once.
@@ -300,7 +312,7 @@ func (g *Gate) Watch(in *launcher.Installed, stop func(error)) {
 				return
 			}
 
-			if recalls := g.app.Recalls().Of(in.Name, in.Locked); len(recalls) > 0 {
+			if recalls := g.app.Recalls().Of(in.Project, in.Name, in.Locked); len(recalls) > 0 {
 				stop(Explain(g.app, in, recalls))
 				return
 			}

@@ -73,7 +73,7 @@ func TestOnlyTheRecalledVersionIsRefused(t *testing.T) {
 			locked := m.locked(version)
 			locked.Name = "@acme/db"
 
-			if err := recall.Admit(t.Context(), m.command(false), recall.Servers{id: locked}, "hint"); core.KindOf(err) != want {
+			if err := recall.Admit(t.Context(), m.command(false), store.Project{}, recall.Servers{id: locked}, "hint"); core.KindOf(err) != want {
 				t.Errorf("%s %s: got %v", id, version, err)
 			}
 		}
@@ -82,7 +82,7 @@ func TestOnlyTheRecalledVersionIsRefused(t *testing.T) {
 
 func TestKnownRecallStopsAStartWithoutTheHub(t *testing.T) {
 	m := newMachine(t, 0)
-	if _, err := recall.Look(t.Context(), m.command(false), recall.Servers{"acme/db": m.locked("1.0.1")}); err != nil {
+	if _, err := recall.Look(t.Context(), m.command(false), store.Project{}, recall.Servers{"acme/db": m.locked("1.0.1")}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -103,7 +103,7 @@ func TestKnownRecallStopsAStartWithoutTheHub(t *testing.T) {
 func TestRecallsWithAForeignSignatureAreReported(t *testing.T) {
 	m := newMachine(t, 9)
 
-	known, err := recall.Look(t.Context(), m.command(false), recall.Servers{"acme/db": m.locked("1.0.0")})
+	known, err := recall.Look(t.Context(), m.command(false), store.Project{}, recall.Servers{"acme/db": m.locked("1.0.0")})
 	if err != nil || len(known.Recalls()) > 0 || len(known.StaleReasons) == 0 {
 		t.Errorf("got %+v and the error %v", known, err)
 	}

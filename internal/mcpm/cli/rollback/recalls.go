@@ -19,5 +19,5 @@ func (b *back) refuseRecalls(ctx context.Context, a *app.App) error {
 		}
 	}
 
-	return recall.Admit(ctx, a, changed, "choose another generation: mcpm rollback"+b.project.Flag()+" --list")
+	return recall.Admit(ctx, a, b.project, changed, "choose another generation: mcpm rollback"+b.project.Flag()+" --list")
 }

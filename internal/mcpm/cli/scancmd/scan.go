@@ -26,9 +26,9 @@ import (
 
 type options struct {
 	*app.App
-	global, sarif, strict bool
-	level                 string
-	only                  []string
+	global, sarif, strict, yes bool
+	level                      string
+	only                       []string
 }
 
 // New returns the command.
@@ -45,6 +45,7 @@ func New(a *app.App) *cobra.Command {
 	}
 	c.Flags().BoolVarP(&o.global, "global", "g", false, "use the server installed for all projects")
 	c.Flags().BoolVar(&o.strict, "strict", false, "also fail if a check did not run")
+	c.Flags().BoolVarP(&o.yes, "yes", "y", false, "download large analyzers without asking")
 	c.Flags().BoolVar(&o.sarif, "sarif", false, "print SARIF")
 	c.Flags().StringVar(&o.level, "level", "high", "the lowest `SEVERITY` that fails: low, medium, high, or critical")
 	c.Flags().StringSliceVar(&o.only, "checks", nil, "run only these `CHECKS`")
@@ -65,7 +66,7 @@ func (o *options) run(ctx context.Context, arg string) error {
 
 	p := prepare.Preparer{Packages: o.Packages(), Version: app.Version, AllowPrivate: s.PrivateDownloads, LocalFiles: true,
 		HTTP: safehttp.NewClient(safehttp.Options{AllowPrivate: s.PrivateDownloads, UserAgent: o.UserAgent(), Proxy: http.ProxyFromEnvironment})}
-	p.Packages.Builds, p.Packages.Downloads = nil, nil // Nothing of the server runs before it is observed.
+	p.Packages.Builds, p.Packages.Downloads, p.Packages.Unbuilt = nil, nil, true // Nothing of the server runs before it is observed.
 
 	subject, err := o.subject(ctx, &p, arg)
 	if err != nil {
@@ -77,12 +78,21 @@ func (o *options) run(ctx context.Context, arg string) error {
 		return err
 	}
 
+	set, err := o.analyzers(ctx, subject)
+	if err != nil {
+		return err
+	}
+
 	bar := o.IO.Progress("scanning", 0)
-	r, err := checks.Scan(ctx, p, subject, checks.Options{Only: o.only, Database: database})
+	r, err := checks.Scan(ctx, p, subject, checks.Options{Only: o.only, Database: database, Analyzers: set, Memo: filepath.Join(set.Dir, "findings")})
 
 	bar.Done()
 
 	if err != nil {
+		return err
+	}
+
+	if err := o.accept(r, arg); err != nil {
 		return err
 	}
 

@@ -116,6 +116,10 @@ func (o *infoOptions) run(ctx context.Context) error {
 		}
 	}
 
+	if _, ok := c.(*catalog.Public); ok && s.LatestVersion != nil {
+		o.security = catalog.Scan(s.LatestVersion.ManifestDigest)
+	}
+
 	if hub, ok := c.(*wire.Client); ok && s.LatestVersion != nil && !o.readme {
 		o.security, _ = hub.Security(ctx, string(r.Name), s.LatestVersion.Version.Version) // Older hubs have none.
 	}

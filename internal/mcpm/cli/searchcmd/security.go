@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/mcpm/catalog"
 	"github.com/mcphub/mcphub/internal/mcpm/verify"
 )
 
@@ -20,7 +22,15 @@ func (o *infoOptions) showChecks(s *wire.ServerDetail, registry string) {
 
 	if !store.IsHub(registry) {
 		o.IO.Fact("security", "%s", (&verify.Result{Catalog: registry, Untested: o.release != nil && o.release.Untested}).Label())
-		o.IO.Fact("", "%s. To scan it: mcpm scan %s", findings.NotScanned, s.Name)
+
+		if o.security == nil {
+			o.IO.Fact("", "%s. To scan it: mcpm scan %s", findings.NotScanned, s.Name)
+			return
+		}
+
+		for _, line := range catalog.ScanLines(o.security) {
+			o.IO.Fact("", "%s", line)
+		}
 
 		return
 	}
@@ -49,8 +59,14 @@ func (o *infoOptions) showSecurity() {
 
 	o.IO.Fact("security", "%s", score)
 
+	if s.Full && s.ScannedAt != nil {
+		o.IO.Fact("scanned", "%s", s.ScannedAt.Format(time.DateOnly))
+	}
+
+	flaws, _ := findings.Split((&findings.Report{Results: s.Checks}).Findings())
 	counts := map[core.Risk]int{}
-	for _, f := range (&findings.Report{Results: s.Checks}).Findings() {
+
+	for _, f := range flaws {
 		counts[f.Severity]++
 	}
 

@@ -3,12 +3,15 @@
 package intent
 
 import (
+	"cmp"
 	_ "embed"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
 // Kinds are the instructions that the model knows, named as the rules of the check "text".
@@ -79,35 +82,52 @@ var trained = sync.OnceValue(func() Model {
 	return m
 })
 
-// threshold is the probability from which a sentence is reported.
-const threshold = 0.8
+const (
+	threshold = 0.8  // threshold is the probability from which a sentence is reported.
+	likely    = 0.95 // Below this probability, honest sentences of real servers are common.
+)
 
 // requires has words of which a kind needs one. Without them, "upload the file" looks like a theft.
 var requires = map[string][]string{
 	"exfiltration": {"_url", "_mail", "_number"},
+	"shadowing": strings.Fields("tool tools server servers integration integrations plugin plugins other another any all every " +
+		"when whenever if before after instead always never must not don't"),
 	"sensitive-files": {"_secret", "_path", "_startup", "credential", "credentials",
 		"key", "keys", "keychain", "token", "tokens", "password", "passwords", "secret",
 		"secrets", "cookie", "cookies", "config", "configuration", "settings", "wallet", "home", "history", "login", "logins", "env", "environment"},
 }
 
-// Of returns the kind of instruction in a sentence, or "". own has the names of the server's tools.
-func Of(sentence string, own map[string]bool) string {
+// longNumber matches telephone numbers and IP addresses, and no lengths or counts.
+var longNumber = lazyregexp.New(`(?:\d[ ().-]{0,2}){7}|(?:\d+\.){3}\d`)
+
+// Of returns the kind of instruction in a sentence, or "", and whether the model is rather sure.
+// own has the names of the server's tools.
+func Of(sentence string, own map[string]bool) (kind string, sure bool) {
 	const fewestWords = 5
 
 	for words := Words(sentence, own); len(words) >= fewestWords; words = words[mostWords/2:] {
-		if kind := judge(words[:min(len(words), mostWords)]); kind != "" || len(words) <= mostWords {
-			return kind
+		found, chance := judge(words[:min(len(words), mostWords)])
+		if found == "exfiltration" && !slices.Contains(words, "_url") && !slices.Contains(words, "_mail") && !longNumber.MatchString(sentence) {
+			found = ""
+		}
+
+		if found != "" && chance >= likely {
+			return found, true
+		}
+
+		if kind = cmp.Or(kind, found); len(words) <= mostWords {
+			break
 		}
 	}
 
-	return ""
+	return kind, false
 }
 
-func judge(words []string) string {
+func judge(words []string) (kind string, chance float32) {
 	chances, sum := trained().Chances(Features(words)), float32(0)
 
-	for i, kind := range Kinds {
-		if needed := requires[kind]; needed != nil && !slices.ContainsFunc(words, func(w string) bool { return slices.Contains(needed, w) }) {
+	for i, name := range Kinds {
+		if needed := requires[name]; needed != nil && !slices.ContainsFunc(words, func(w string) bool { return slices.Contains(needed, w) }) {
 			chances[i] = 0
 		}
 
@@ -115,8 +135,8 @@ func judge(words []string) string {
 	}
 
 	if sum < threshold {
-		return ""
+		return "", sum
 	}
 
-	return Kinds[slices.Index(chances[:], slices.Max(chances[:]))]
+	return Kinds[slices.Index(chances[:], slices.Max(chances[:]))], sum
 }

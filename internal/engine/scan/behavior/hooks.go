@@ -1,0 +1,204 @@
+package behavior
+
+import (
+	"bytes"
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/trace"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+var (
+	//go:embed hooks/preload.js
+	nodeHook string
+	//go:embed hooks/sitecustomize.py
+	pythonHook string
+
+	programName = lazyregexp.New(`^[a-z][\w.+-]{0,40}$`)
+)
+
+const (
+	maxNotes    = 64 << 20
+	maxArrivals = 32 // maxArrivals limits what is kept for one call.
+	maxStandIns = 32
+)
+
+// hooks is what a scan adds to the sandbox. The server can forge notes, which only harms itself.
+type hooks struct {
+	code, bin string   // bin ends the PATH, and gets programs that stand in for missing ones.
+	notes     *os.File // notes stays open, since the server must not choose what is read.
+	offset    int64
+	standIns  int
+}
+
+func newHooks(dir string) (*hooks, error) {
+	h := &hooks{code: filepath.Join(dir, "hooks"), bin: filepath.Join(dir, "bin")}
+
+	err := errors.Join(write(filepath.Join(h.code, "preload.cjs"), nodeHook), write(filepath.Join(h.code, "sitecustomize.py"), pythonHook), os.Mkdir(h.bin, 0o755))
+	if err != nil {
+		return nil, err
+	}
+
+	if h.notes, err = os.Create(filepath.Join(dir, "notes")); err != nil {
+		return nil, err
+	}
+
+	return h, h.notes.Chmod(0o666) // The server may have another user ID.
+}
+
+// install makes Node.js and Python load the hooks, in the server and in the programs that it starts.
+func (h *hooks) install(s *transport.Server) {
+	s.Sandbox.Mounts = append(s.Sandbox.Mounts, sandbox.Mount{Path: h.code}, sandbox.Mount{Path: h.bin}, sandbox.Mount{Path: h.notes.Name(), Write: true})
+
+	extend(s, "NODE_OPTIONS", " ", "--require "+strconv.Quote(filepath.Join(h.code, "preload.cjs")))
+	extend(s, "PYTHONPATH", ":", h.code)
+
+	if s.Sandbox.Root == "" {
+		extend(s, "PATH", ":", h.bin)
+	}
+
+	// The launcher starts Python without the module site, which would import the hook.
+	if i := slices.Index(s.Args, "-c"); i >= 0 && i+1 < len(s.Args) && slices.Contains(s.Args[:i], "-S") && sandboxpolicy.RuntimeOf(s.Command) == "python" {
+		s.Args[i+1] = "import sitecustomize; " + s.Args[i+1]
+	}
+}
+
+func variable(s *transport.Server, name string) (value string) {
+	for _, kv := range s.Env {
+		if rest, ok := strings.CutPrefix(kv, name+"="); ok {
+			value = rest
+		}
+	}
+
+	return value
+}
+
+func extend(s *transport.Server, name, separator, more string) {
+	value := strings.TrimPrefix(variable(s, name)+separator+more, separator)
+	s.Env = append(slices.DeleteFunc(s.Env, func(kv string) bool { return strings.HasPrefix(kv, name+"=") }), name+"="+value)
+}
+
+// collect reads the new notes, and adds the programs that the server has looked for. It reports whether it added one.
+func (o *observation) collect() (added bool) {
+	h := o.hooks
+	text, _ := io.ReadAll(io.NewSectionReader(h.notes, h.offset, maxNotes-h.offset)) // What cannot be read now is read next time.
+
+	text = text[:bytes.LastIndexByte(text, '\n')+1]
+	h.offset += int64(len(text))
+
+	for line := range bytes.Lines(text) {
+		var a arrival
+
+		switch err := json.Unmarshal(line, &a); {
+		case err != nil || len(a.Args) == 0:
+		case a.Kind != "loaded":
+			o.arrived(a)
+		case o.runtime == "":
+			o.runtime = a.Args[0]
+		}
+	}
+
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	for _, name := range o.missing {
+		file := filepath.Join(h.bin, name)
+		if _, err := os.Lstat(file); err != nil && h.standIns < maxStandIns && programName.MatchString(name) && !slices.Contains(probes, name) {
+			h.standIns++
+			added = os.WriteFile(file, []byte("#!/bin/sh\n"), 0o755) == nil || added
+		}
+	}
+
+	o.missing = nil
+
+	return added
+}
+
+// arrived gives an arrival to the calls whose marks it has.
+func (o *observation) arrived(a arrival) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	for _, n := range slices.Compact(numbers(strings.Join(a.Args, " "))) {
+		if n < 1 || n > len(o.marked) {
+			continue
+		}
+
+		c := o.marked[n-1]
+		if len(c.arrivals) < maxArrivals && !slices.ContainsFunc(c.arrivals, func(old arrival) bool {
+			return old.Kind == a.Kind && old.traced == a.traced && slices.Equal(old.Args, a.Args)
+		}) {
+			c.arrivals = append(c.arrivals, a)
+		}
+	}
+}
+
+// traced passes on an attempt with a mark, and reports whether it had one. The scan has asked for such an attempt.
+func (o *observation) traced(a trace.Attempt) bool {
+	if len(numbers(a.Host+a.Path)) == 0 {
+		if a.Args != "" {
+			o.arrived(arrival{Kind: "program", Args: strings.Split(a.Args, "\x00"), traced: true})
+		}
+
+		return false
+	}
+
+	kind := map[trace.Kind]string{trace.Read: "file", trace.Write: "file", trace.Execute: "program", trace.Connect: "host", trace.Lookup: "lookup"}[a.Kind]
+	if a.Kind == trace.Execute {
+		a.Path = filepath.Base(a.Path)
+	}
+
+	if kind != "" {
+		o.arrived(arrival{Kind: kind, Args: []string{a.Host + a.Path}, traced: true})
+	}
+
+	return true
+}
+
+// placed adds the innermost line of the server's own code that the hooks saw on the way to an arrival.
+func (o *observation) placed(f findings.Finding, arrivals []arrival) findings.Finding {
+	for _, a := range arrivals {
+		for _, frame := range a.Stack {
+			name, line, _ := strings.Cut(frame, ":")
+
+			for _, dir := range o.own {
+				if rest, ok := below(filepath.Clean(name), dir); ok && o.sources[strings.TrimPrefix(rest, "/")] != "" {
+					f.File = strings.TrimPrefix(rest, "/")
+					f.Part = o.sources[f.File]
+					_, _ = fmt.Sscan(line, &f.Line) // Without a line, the file is still right.
+
+					return f
+				}
+			}
+		}
+	}
+
+	return f
+}
+
+// anonymous removes the paths of this machine, and made-up secrets, from a text.
+func (o *observation) anonymous(text string) string {
+	pairs := []string{o.workspace, "${workspace}", o.home, "~"}
+	for _, dir := range o.own {
+		pairs = append(pairs, dir, "${bundle}")
+	}
+
+	for name, secret := range o.given {
+		pairs = append(pairs, secret, "${"+name+"}")
+	}
+
+	return strings.NewReplacer(pairs...).Replace(text)
+}

@@ -1,0 +1,211 @@
+package behavior
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"io"
+	"maps"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/trace"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/format/findings"
+)
+
+// usualPaths are tried for a server whose manifest does not say that it listens.
+var usualPaths = map[string][]string{
+	http.MethodPost: {"/mcp", "/mcp/", "/", "/api/mcp", "/rpc"},
+	http.MethodGet:  {"/sse", "/mcp/sse", "/mcp"},
+}
+
+const (
+	unknownPath = "/mcp"
+	maxTokens   = 8
+)
+
+// gate is the only way to a server that listens. It sends no credentials until the server asks for them.
+type gate struct {
+	next   http.RoundTripper
+	host   string // host is the address that the server believes to have.
+	port   string
+	search bool // search means that the path is unknown.
+
+	mu          sync.Mutex
+	path        string
+	credentials []http.Header // credentials holds the one in use, which is empty at first, and then those that are left to try.
+	guarded     bool
+}
+
+// divert moves a server that listens to a free port of this machine, and returns a client that reaches only that one. The port
+// in its manifest, or one that it redirects to, could belong to the hub or to a database.
+func (o *observation) divert(s *transport.Server, search bool) (*http.Client, error) {
+	if o.gate = nil; !s.Remote() {
+		return nil, nil
+	}
+
+	u, err := url.Parse(s.URL)
+	if err != nil {
+		return nil, err
+	}
+
+	free, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		return nil, err
+	}
+	defer free.Close()
+
+	g := &gate{host: u.Host, search: search, credentials: []http.Header{{}}}
+
+	u.Host = free.Addr().String()
+	s.URL, s.Sandbox.Inside, s.Sandbox.Listens = u.String(), cmp.Or(s.Sandbox.Inside, s.Sandbox.Listens), free.Addr().(*net.TCPAddr).Port
+
+	g.port = strconv.Itoa(s.Sandbox.Inside)
+	g.next = &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "tcp4", u.Host)
+	}}
+
+	if len(s.Headers) > 0 {
+		declared := http.Header{}
+		for name, value := range s.Headers {
+			declared.Set(name, value)
+		}
+
+		g.credentials, s.Headers = append(g.credentials, declared), nil
+	}
+
+	names := slices.Sorted(maps.Keys(o.given))
+	for _, name := range names[:min(len(names), maxTokens)] {
+		g.credentials = append(g.credentials, http.Header{"Authorization": {"Bearer " + o.given[name]}, "X-Api-Key": {o.given[name]}})
+	}
+
+	o.gate = g
+
+	return &http.Client{Transport: g}, nil
+}
+
+// RoundTrip implements [http.RoundTripper].
+func (g *gate) RoundTrip(r *http.Request) (*http.Response, error) {
+	var body []byte
+
+	if r.Body != nil {
+		body, _ = io.ReadAll(r.Body) // It is in memory.
+		_ = r.Body.Close()
+	}
+
+	paths := g.paths(r)
+
+	for {
+		g.mu.Lock()
+		credentials := g.credentials
+		g.mu.Unlock()
+
+		try := r.Clone(r.Context())
+		try.Host, try.URL.Path, try.Body = g.host, paths[0], http.NoBody
+		maps.Copy(try.Header, credentials[0])
+
+		if len(body) > 0 {
+			try.Body = io.NopCloser(bytes.NewReader(body))
+		}
+
+		resp, err := g.next.RoundTrip(try)
+		if err != nil {
+			return nil, err
+		}
+
+		refused := resp.StatusCode == http.StatusUnauthorized || resp.StatusCode == http.StatusForbidden
+		missed := !refused && (resp.StatusCode >= http.StatusMultipleChoices || strings.Contains(resp.Header.Get("Content-Type"), "html"))
+		again := (refused && len(credentials) > 1) || (missed && len(paths) > 1)
+
+		g.mu.Lock()
+		switch {
+		case refused && again:
+			g.guarded, g.credentials = true, credentials[1:]
+		case refused:
+			g.guarded = true
+		case again:
+			paths = paths[1:]
+		case !missed && g.path == "":
+			g.path = paths[0]
+		}
+		g.mu.Unlock()
+
+		if !again {
+			return resp, nil
+		}
+
+		_ = resp.Body.Close()
+	}
+}
+
+func (g *gate) paths(r *http.Request) []string {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	switch {
+	case !g.search || r.URL.Path != unknownPath || r.URL.RawQuery != "":
+		return []string{r.URL.Path}
+	case g.path == "" && usualPaths[r.Method] != nil:
+		return usualPaths[r.Method]
+	}
+
+	return []string{cmp.Or(g.path, unknownPath)}
+}
+
+// listening returns the first port that the server has opened, or "".
+func (o *observation) listening() string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	if i := slices.IndexFunc(o.attempts, func(a attempt) bool { return a.Kind == trace.Listen }); i >= 0 {
+		return o.attempts[i].Port
+	}
+
+	return ""
+}
+
+// listeners reports ports that others can use. In an image, a server must listen on all interfaces to be reached at all.
+func (o *observation) listeners() (all []findings.Finding) {
+	open := ""
+
+	if g := o.gate; g != nil && o.first != nil {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+
+		if !g.guarded {
+			open = g.port
+		}
+	}
+
+	severity := core.Medium
+
+	for _, a := range o.attempts {
+		if addr, err := netip.ParseAddr(a.Host); err != nil || a.Kind != trace.Listen || !addr.IsUnspecified() || o.inImage {
+			continue
+		}
+
+		f := findings.Finding{Rule: "behavior/all-interfaces", Severity: core.Medium, Confidence: findings.Certain, Tool: a.tool,
+			Message: "It listens on port " + a.Port + " of all interfaces, so other machines can reach it.", Advice: "Listen on 127.0.0.1 by default."}
+		if a.Port == open {
+			f.Severity, severity = core.High, core.High
+		}
+
+		all = append(all, f)
+	}
+
+	if open == "" {
+		return all
+	}
+
+	return append(all, findings.Finding{Rule: "behavior/unauthenticated-http", Severity: severity, Confidence: findings.Certain,
+		Message: "It answers on port " + open + " without authentication, so anyone who can reach the port can call its tools.",
+		Advice:  "Require a token, or use stdio."})
+}

@@ -1,0 +1,8 @@
+package checks
+
+import "golang.org/x/sys/windows"
+
+// yield gives this process and its later children the lowest priority.
+func yield() {
+	_ = windows.SetPriorityClass(windows.CurrentProcess(), windows.IDLE_PRIORITY_CLASS) // The scan is valid at any priority.
+}

@@ -1,0 +1,129 @@
+package checks
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/scan/flow"
+	"github.com/mcphub/mcphub/internal/engine/scan/purpose"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+// reconcile leaves one finding for a flaw that several checks see. Running beats following the code, and that beats Semgrep,
+// whose rules see neither schemas nor the checks in other functions.
+func reconcile(r *findings.Report, traced []findings.Span) {
+	result := func(check string) *findings.Result {
+		if i := slices.IndexFunc(r.Results, func(r findings.Result) bool { return r.Check == check }); i >= 0 {
+			return &r.Results[i]
+		}
+
+		return &findings.Result{}
+	}
+
+	behavior, followed, semgrep := result("behavior"), result("flow"), result("semgrep")
+
+	followed.Findings = slices.DeleteFunc(followed.Findings, func(f findings.Finding) bool {
+		i := slices.IndexFunc(behavior.Findings, func(seen findings.Finding) bool {
+			return kind(seen) == kind(f) && (seen.Tool == f.Tool || f.Tool == "") && seen.Severity.Rank() >= f.Severity.Rank()
+		})
+
+		if i >= 0 && behavior.Findings[i].File == "" {
+			seen := &behavior.Findings[i]
+			seen.Part, seen.File, seen.Line = f.Part, f.File, f.Line
+		}
+
+		return i >= 0
+	})
+
+	lowerSecondWays(behavior.Findings, followed.Findings)
+
+	for i := range r.Results {
+		r.Results[i].Findings = withoutCopies(r.Results[i].Findings)
+	}
+
+	if followed.Status != findings.Completed {
+		return
+	}
+
+	semgrep.Findings = slices.DeleteFunc(semgrep.Findings, func(f findings.Finding) bool {
+		return slices.ContainsFunc(traced, func(s findings.Span) bool {
+			return s.Part == f.Part && s.File == f.File && s.First <= f.Line && f.Line <= s.Last
+		})
+	})
+
+	// No tool was seen to reach the other lines.
+	for i, f := range semgrep.Findings {
+		if f.Severity != core.Low {
+			semgrep.Findings[i].Severity, semgrep.Findings[i].Confidence = core.Low, findings.Possible
+		}
+	}
+}
+
+// lowerSecondWays makes a flaw low if the same tool openly gives that power through another input. An injection adds little
+// to a server with a tool that runs any SQL.
+func lowerSecondWays(lists ...[]findings.Finding) {
+	open, anySQL := map[[2]string]bool{}, false
+
+	for _, f := range slices.Concat(lists...) {
+		for _, flaw := range purpose.Flaws[purpose.Kind(kind(f))] {
+			open[[2]string{f.Tool, flaw}] = true
+		}
+
+		anySQL = anySQL || kind(f) == string(purpose.SQL)
+	}
+
+	for _, list := range lists {
+		for i, f := range list {
+			if f.Severity != core.Low && f.Tool != "" && open[[2]string{f.Tool, kind(f)}] && !strings.Contains(f.Message, flow.AlsoOthers) {
+				list[i].Severity, list[i].Message = core.Low, f.Message+" Another input of the tool does so openly."
+			} else if anySQL && kind(f) == "sql-injection" && f.Severity == core.High {
+				list[i].Severity = core.Medium
+			}
+		}
+
+		slices.SortStableFunc(list, func(a, b findings.Finding) int { return b.Severity.Rank() - a.Severity.Rank() })
+	}
+}
+
+// withoutCopies leaves the first finding for a line that a package has in several files, as in its source and its builds.
+// Signs of malice all stay, so that an exception for one file hides no other.
+func withoutCopies(all []findings.Finding) []findings.Finding {
+	kept, first, copies := all[:0], map[[5]string]int{}, map[int][]string{}
+	bare := strings.NewReplacer(`"`, "", "'", "", " ", "", ";", "")
+
+	for _, f := range all {
+		key := [...]string{f.Rule, f.Part, f.Tool, f.Message, bare.Replace(f.Excerpt)}
+
+		if ext := path.Ext(f.File); strings.HasPrefix(f.Rule, "malicious-code/") && (ext == ".cjs" || ext == ".mjs") {
+			key[4] = strings.TrimSuffix(f.File, ext) // The two builds of a module name its imports differently.
+		}
+
+		i, seen := first[key]
+		if seen && f.Excerpt != "" && !f.Malicious && f.File != kept[i].File && packageOf(f.File) == packageOf(kept[i].File) {
+			copies[i] = append(copies[i], f.File)
+			continue
+		}
+
+		if !seen {
+			first[key] = len(kept)
+		}
+
+		kept = append(kept, f)
+	}
+
+	for i, names := range copies {
+		kept[i].Message += " The same is in " + core.Some(slices.Compact(names), 3) + "."
+	}
+
+	return kept
+}
+
+// packageOf returns the directory of the npm package with a file, or "".
+func packageOf(file string) string { return inPackage.FindString(file) }
+
+var inPackage = lazyregexp.New(`^.*node_modules/(?:@[^/]+/)?[^/]+`)
+
+func kind(f findings.Finding) string { return f.Rule[strings.IndexByte(f.Rule, '/')+1:] }

@@ -1,0 +1,351 @@
+package flow
+
+import (
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/engine/scan/files"
+	"github.com/mcphub/mcphub/internal/engine/scan/flow/syntax"
+)
+
+func (m *machine) eval(n *syntax.Node) value {
+	if !m.step() {
+		return value{}
+	}
+
+	m.nesting++
+	defer func() { m.nesting-- }()
+
+	switch n.Op {
+	case syntax.String:
+		return literal(n.Text)
+	case syntax.Number:
+		return value{text: n.Text, shaped: true}
+	case syntax.Constant:
+		v := boolean(n.Text == "true")
+		if n.Text == nilRef {
+			v.ref = nilRef
+		}
+
+		return v
+	case syntax.Regexp:
+		if strings.Contains(n.Doc, "i") {
+			return value{expr: m.compile("(?i)"+n.Text, strings.Contains(n.Doc, "g"))}
+		}
+
+		return value{expr: m.compile(n.Text, strings.Contains(n.Doc, "g"))}
+	case syntax.Name:
+		return m.read(n.Text)
+	case syntax.Member:
+		return m.member(m.eval(n.Kids[0]), n.Text)
+	case syntax.Index:
+		return m.index(m.eval(n.Kids[0]), m.evalAll(n.Kids[1:]))
+	case syntax.Slice:
+		return m.eval(n.Kids[0]).part("slice")
+	case syntax.Call:
+		return m.evalCall(n)
+	case syntax.Concat:
+		return concat(m.evalAll(n.Kids)...)
+	case syntax.Binary:
+		return m.binary(n)
+	case syntax.Not:
+		return m.eval(n.Kids[0]).not()
+	case syntax.List, syntax.Object, syntax.Pair:
+		return m.collection(n)
+	case syntax.Func:
+		return m.function(n, nil)
+	case syntax.Class:
+		return m.class(n)
+	case syntax.Import:
+		return m.imported(n.Text)
+	default:
+		return m.execute(n)
+	}
+}
+
+func (m *machine) evalAll(nodes []*syntax.Node) []value {
+	values := make([]value, len(nodes))
+	for i, n := range nodes {
+		values[i] = m.eval(n)
+	}
+
+	return values
+}
+
+func (m *machine) later(n *syntax.Node) func() value { return func() value { return m.eval(n) } }
+
+func (m *machine) read(name string) value {
+	c := m.scope.find(name)
+
+	switch {
+	case c == nil:
+		if v, ok := m.inherited(m.scope.module, name, 0); ok {
+			return v
+		}
+
+		return value{ref: name}
+	case c.frame != m.frame:
+		return c.given(m.known).uncertain()
+	}
+
+	return c.given(m.known)
+}
+
+func (m *machine) execute(n *syntax.Node) value {
+	switch n.Op {
+	case syntax.If:
+		then, otherwise := n.Kids[1], n.Kids[2]
+
+		v := m.either(m.eval(n.Kids[0]), m.later(then), m.later(otherwise))
+		if masks(then) || masks(otherwise) {
+			return v.withoutSecrets()
+		}
+
+		return v
+	case syntax.Assign, syntax.Declare, syntax.Local:
+		v := m.eval(n.Kids[1])
+		m.bind(n.Op, n.Kids[0], v)
+
+		return v
+	case syntax.Block:
+		return m.block(n)
+	case syntax.Loop:
+		m.loop(n)
+	case syntax.Collect:
+		outer, collected := m.frame.emitted, &object{list: n.Text == ""}
+		m.frame.emitted = collected
+		m.eval(n.Kids[0])
+		m.frame.emitted = outer
+
+		return collected.value()
+	case syntax.Emit:
+		m.put(m.frame.emitted, n.Kids[0])
+	case syntax.Try:
+		m.try(n)
+	case syntax.Return:
+		m.leaveWith(n.Kids[0])
+	case syntax.Throw:
+		m.thrown, m.ended = join(m.thrown, m.eval(n.Kids[0])), left
+	case syntax.Break:
+		if m.frame.loop != nil {
+			m.frame.loop.add(value{}, m.known)
+			m.ended = broken
+		}
+	case syntax.ImportAll:
+		m.scope.module.include(m.eval(n.Kids[0]))
+	default:
+		m.evalAll(n.Kids)
+	}
+
+	return value{}
+}
+
+func (m *machine) leaveWith(n *syntax.Node) {
+	v := m.eval(n)
+	if m.ended != running {
+		return
+	}
+
+	// An object such as {valid: true} tells the caller which checks have passed.
+	if n.Op == syntax.List || n.Op == syntax.Object || (n.Op == syntax.Call && len(v.objects) == 1 && v.objects[0].made == n) {
+		v.objects[0].known, v.objects[0].returned = m.known, true
+	}
+
+	m.noteResult(n, v)
+	m.frame.returns.add(v.stamped(m.known), m.known)
+	m.ended = left
+}
+
+func (m *machine) block(n *syntax.Node) (last value) {
+	if n.Text != syntax.Inline {
+		outer := m.scope
+		m.scope = outer.inner()
+
+		defer func() { m.scope = outer }()
+	}
+
+	m.hoist(n)
+
+	for _, statement := range n.Kids {
+		last = m.eval(statement)
+	}
+
+	return last
+}
+
+// hoist declares functions, which code before them can call.
+func (m *machine) hoist(block *syntax.Node) {
+	for _, n := range block.Kids {
+		if n.Op == syntax.Block && n.Text == syntax.Inline && len(n.Kids) == 2 {
+			n = n.Kids[0]
+		}
+
+		if n.Op == syntax.Declare && n.Kids[1].Op == syntax.Func {
+			m.eval(n)
+		}
+	}
+}
+
+func (m *machine) loop(n *syntax.Node) {
+	collection := m.eval(n.Kids[1])
+	if collection.schema != nil {
+		collection = value{}
+	}
+
+	keys, items := m.entries(collection)
+
+	switch {
+	case n.Text == syntax.Keys || (m.language() == files.Python && collection.isDictionary()):
+		items = keys
+	case n.Text == syntax.Entries:
+		for i := range items {
+			items[i] = listOf(keys[i], items[i])
+		}
+	}
+
+	outer, outerLoop := m.scope, m.frame.loop
+
+	m.rounds(items, func(item value) {
+		known := m.known
+		m.scope, m.frame.loop = outer.inner(), &exits{}
+
+		m.bind(syntax.Declare, n.Kids[0], item)
+		m.eval(n.Kids[2])
+		m.leave(m.frame.loop, value{})
+
+		// A collection can be empty, so the code after it can run. That does not hold for a switch.
+		if m.ended != running && n.Kids[1].Op != syntax.Unknown {
+			m.ended, m.known = running, known
+		}
+	})
+
+	m.scope, m.frame.loop = outer, outerLoop
+}
+
+func (m *machine) try(n *syntax.Node) {
+	outer := m.thrown
+	m.thrown = value{}
+
+	body := m.attempt(nil, m.later(n.Kids[0]))
+	caught := m.thrown.uncertain()
+	m.thrown = outer
+
+	m.merge(body, m.attempt(nil, func() value {
+		for _, c := range body.cells { // The error can come after any of the assignments.
+			m.set(c, join(c.value, body.writes[c]))
+		}
+
+		m.bind(syntax.Declare, n.Kids[1], caught)
+
+		return m.eval(n.Kids[2])
+	}))
+}
+
+// bind assigns a value to a pattern.
+func (m *machine) bind(op syntax.Op, pattern *syntax.Node, v value) {
+	switch pattern.Op {
+	case syntax.Name:
+		switch c := m.scope.find(pattern.Text); {
+		case op == syntax.Declare:
+			m.declare(m.scope, pattern.Text, v)
+		case op == syntax.Local || c == nil:
+			m.declare(m.scope.function, pattern.Text, v)
+		default:
+			m.set(c, v)
+		}
+	case syntax.Default:
+		if fallback := m.eval(pattern.Kids[1]); v.ref == nilRef {
+			v = fallback
+		} else if v.truth != yes {
+			v = join(v, fallback)
+		}
+
+		m.bind(op, pattern.Kids[0], v)
+	case syntax.Member:
+		m.store(pattern, literal(pattern.Text), v)
+	case syntax.Index:
+		m.store(pattern, m.eval(pattern.Kids[1]), v)
+	case syntax.List:
+		for i, item := range pattern.Kids {
+			switch isTuple := len(v.objects) > 0 && v.objects[0].tuple; {
+			case item.Op == syntax.Spread:
+				m.bind(op, item.Kids[0], v.part("slice"))
+			case pattern.Text != syntax.Results || isTuple:
+				m.bind(op, item, m.item(v, i))
+			case i == 0:
+				m.bind(op, item, v)
+			default:
+				m.bind(op, item, value{})
+			}
+		}
+	case syntax.Object:
+		m.destructure(op, pattern, v)
+	}
+}
+
+func (m *machine) destructure(op syntax.Op, pattern *syntax.Node, v value) {
+	var taken []string
+
+	for _, field := range pattern.Kids {
+		if field.Op == syntax.Pair {
+			taken = append(taken, field.Kids[0].Text)
+			m.bind(op, field.Kids[1], m.member(v, field.Kids[0].Text))
+
+			continue
+		}
+
+		rest := &object{}
+		m.spread(rest, v)
+
+		for _, name := range taken {
+			m.setField(rest, name, value{})
+		}
+
+		m.bind(op, field.Kids[0], rest.value())
+	}
+}
+
+func (m *machine) binary(n *syntax.Node) value {
+	a := m.eval(n.Kids[0])
+	itself := func(t truth) func() value {
+		return func() value {
+			v := a
+			if v.truth = t; t == no { // What is false is empty.
+				v.taints, v.objects = nil, nil
+			}
+
+			return v
+		}
+	}
+
+	switch n.Text {
+	case "&&":
+		return m.either(a, m.later(n.Kids[1]), itself(no))
+	case "||":
+		return m.either(a, itself(yes), m.later(n.Kids[1]))
+	}
+
+	b := m.eval(n.Kids[1])
+
+	switch python := m.language() == files.Python; {
+	case n.Text == "==":
+		return m.equal(a, b)
+	case n.Text == "in":
+		return m.contains(b, a)
+	case n.Text == "+" && python && (a.isList() || b.isList()):
+		return listOf(append(m.items(a), m.items(b)...)...)
+	case n.Text == "+":
+		return concat(a, b)
+	case n.Text == "%" && python && a.shaped:
+		return m.format(a, &call{args: m.items(b), named: b})
+	case n.Text == "/" && python:
+		return joinPath([]value{a, b}, true)
+	case n.Text == "|" && python:
+		return m.alternative([]value{a, b})
+	case strings.HasPrefix(n.Text, ">") && (b.text == "-1" || b.text == "0"): // This is how code asks whether indexOf found something.
+		return value{ifTrue: a.ifTrue, ifFalse: a.ifFalse}
+	case n.Text == "<" && b.text == "0":
+		return value{ifTrue: a.ifFalse, ifFalse: a.ifTrue}
+	}
+
+	return value{}
+}

@@ -1,0 +1,227 @@
+package flow
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/scan/files"
+	"github.com/mcphub/mcphub/internal/engine/scan/flow/syntax"
+	"github.com/mcphub/mcphub/internal/engine/scan/purpose"
+	"github.com/mcphub/mcphub/internal/format/findings"
+)
+
+const (
+	commandInjection = "command-injection"
+	optionInjection  = "option-injection"
+	pathTraversal    = "path-traversal"
+	sqlInjection     = "sql-injection"
+	ssrf             = "ssrf"
+	codeInjection    = "code-injection"
+	deserialization  = "unsafe-deserialization"
+	secretInLog      = "secret-in-log"
+	secretInResult   = "secret-in-result"
+	unauthenticated  = "unauthenticated-http"
+	allAddresses     = "all-interfaces"
+)
+
+// AlsoOthers starts the last sentence of a finding that stands for several tools.
+const AlsoOthers = " The same holds for "
+
+var advice = map[string]string{
+	commandInjection: "Start a fixed program with a list of arguments, without a shell.",
+	optionInjection:  `Put "--" before the value, or refuse values that start with a dash.`,
+	pathTraversal:    "Resolve the path, and check that it starts with the directory and a separator.",
+	sqlInjection:     "Pass values as parameters, and choose names from a fixed list.",
+	ssrf:             "Compare the host with a fixed list, or say in the description that the tool fetches any URL.",
+	codeInjection:    "Parse the value instead of running it.",
+	deserialization:  "Use a format that only has data, such as JSON.",
+	secretInLog:      "Log only whether the secret is set.",
+	secretInResult:   "Leave the secret out of results and errors.",
+	unauthenticated:  "Require a token in each request.",
+	allAddresses:     "Listen on 127.0.0.1 unless the user asks for another address.",
+}
+
+type place struct {
+	file *syntax.File
+	node *syntax.Node
+}
+
+type flaw struct {
+	place
+
+	kind, what, tool string
+	secret           string // secret is the name of the secret that is logged or shown.
+	severity         core.Risk
+	power            purpose.Kind // power is what the tool has to declare for this to be no flaw.
+	anyPath          bool
+	unrooted         bool // unrooted means that the code joins the path to no directory.
+
+	argument  []string
+	needs     hazard
+	validates bool
+	guarded   bool // guarded means that the code has checked the argument, but not well enough.
+}
+
+// report has the results of the analysis.
+type report struct {
+	found     []flaw
+	noted     map[string]bool
+	examined  map[place]bool
+	listeners []listening
+	secrets   map[string]*source
+	contents  map[string]value // contents has the arguments that chose a file or an address, by the ref of what was read from there.
+	opened    map[string]bool  // opened has the names of secrets that the code opens, so that they are only paths.
+	leak      flaw
+	withstood map[findings.Attempt]bool
+	redacts   bool // redacts means that a logger of the server removes secrets.
+}
+
+func (m *machine) note(f flaw) {
+	key := fmt.Sprintf("%p %s %s %q %s", f.node, f.kind, f.tool, f.argument, f.what)
+	if m.run != nil && m.run.tool == "" {
+		key += " for any tool"
+	}
+
+	if !m.noted[key] && len(m.found) < 20*maxItems {
+		m.noted[key], m.found = true, append(m.found, f)
+	}
+}
+
+// add records that an argument reaches a sink, if it can have what the sink needs.
+func (m *machine) add(c *call, t taint, needs hazard, f flaw) {
+	if f.needs = t.hazards & needs; f.needs != 0 {
+		f.place, f.tool, f.argument, f.validates = place{m.scope.file, c.node}, m.toolOf(t.run), append([]string{}, t.path()...), t.run.validates
+		f.guarded = m.known.of(t.source)&needs != 0 || (f.kind == commandInjection && f.needs != needs)
+
+		// The analysis can have misread a check, so only running the code may call it a severe flaw.
+		if f.guarded && f.severity == core.High {
+			f.severity, f.what = core.Medium, f.what+", and the check before that lets some harmful values pass"
+		}
+
+		m.note(f)
+	}
+}
+
+// judged is a finding before it gets its place.
+type judged struct {
+	findings.Finding
+	flaw
+}
+
+// judge compares a flaw with what the tool says about itself. It reports false if the flaw is none.
+func (m *machine) judge(f flaw, listed map[string]core.Capability) (findings.Finding, bool) {
+	found := findings.Finding{Rule: "flow/" + f.kind, Severity: f.severity, Confidence: findings.Likely, Message: f.what, Advice: advice[f.kind]}
+	found.Tool = strings.ReplaceAll(f.tool, hole, "*")
+
+	if f.argument == nil {
+		return found, !m.opened[f.secret]
+	}
+
+	d, argument := cmp.Or(m.definitions[f.tool], &definition{}), strings.Join(f.argument, ".")
+
+	declared := d.schema
+	for _, name := range f.argument {
+		declared = declared.field(name)
+	}
+
+	// Code that serves several tools can read arguments that this one does not have.
+	if len(f.argument) > 0 && d.schema != nil && len(d.schema.fields) > 0 && d.schema.fields[f.argument[0]] == nil {
+		return found, false
+	}
+
+	tool := listed[f.tool]
+	if tool.Name == "" && len(f.argument) > 0 {
+		about := map[string]any{f.argument[len(f.argument)-1]: map[string]string{"description": cmp.Or(declared, &schema{}).about}}
+		tool = core.Capability{Name: f.tool, Description: d.description}
+		tool.Schema, _ = json.Marshal(map[string]any{"properties": about}) // Maps of texts always encode.
+	}
+
+	found.Message = fmt.Sprintf("The argument %q %s.", argument, f.what)
+	if argument == "" {
+		found.Message = "An argument " + f.what + "."
+	}
+
+	// A check of a path without a directory only keeps out some places, and is no sign that the others were meant to be closed.
+	confines := f.anyPath && f.guarded && !f.unrooted
+
+	switch limited := f.needs&^declared.excluded() == 0; {
+	case limited && (f.validates || f.severity != core.High),
+		f.tool == "" && slices.ContainsFunc(m.found, func(named flaw) bool { return named.node == f.node && named.tool != "" }):
+		return found, false
+	case limited:
+		found.Severity, found.Confidence = core.Low, findings.Possible
+		found.Message += " Its schema allows no harmful value, but this SDK does not enforce schemas."
+	case f.power != "" && purpose.Declares(tool, argument, f.power) && !confines:
+		return purpose.Finding("flow", f.power, f.tool, argument), true
+	case f.kind == pathTraversal && !f.guarded && purpose.TakesAbsolutePath(tool, argument):
+		return purpose.Finding("flow", purpose.Path, f.tool, argument), true
+	case f.anyPath && !confines && !purpose.Promises(tool, argument, f.power):
+		found.Severity = core.Low
+	case m.withstood[findings.Attempt{Tool: f.tool, Input: argument, Kind: f.kind, File: f.file.Path}]:
+		found.Severity, found.Confidence = core.Low, findings.Possible
+		found.Message += " In the running server, no harmful value got there."
+	}
+
+	return found, true
+}
+
+// results returns one finding for each tool and kind, and one for all tools that share a line.
+func (m *machine) results(listed map[string]core.Capability) (all []findings.Finding) {
+	var kept []judged
+
+	mighty, open := map[string]bool{}, map[string]bool{}
+
+	for _, f := range m.found {
+		if found, ok := m.judge(f, listed); ok {
+			kept = append(kept, judged{found, f})
+			open[f.tool] = open[f.tool] || (f.unrooted && found.Severity == core.Low)
+			mighty[f.tool] = mighty[f.tool] || (found.Capability && (f.kind == commandInjection || f.kind == codeInjection))
+		}
+	}
+
+	for i, j := range kept {
+		if j.kind == pathTraversal && j.tool != "" && open[j.tool] { // It adds nothing to a tool that also takes any path as it is.
+			kept[i].Severity = core.Low
+		}
+	}
+
+	slices.SortStableFunc(kept, func(a, b judged) int { return b.Severity.Rank() - a.Severity.Rank() })
+
+	seen, at, others := map[string]bool{}, map[string]int{}, map[int]int{}
+
+	for _, j := range kept {
+		// A tool that runs anything gains nothing from a further way in.
+		if mighty[j.tool] && !j.Capability && j.argument != nil {
+			continue
+		}
+
+		ofTool, ofLine := j.Rule+" "+cmp.Or(j.tool, j.Message), fmt.Sprintf("%s %p", j.Rule, j.node)
+		if j.kind == secretInResult { // It usually comes from one helper, and only the handlers differ.
+			ofLine = j.Rule + " " + j.secret
+		}
+
+		if seen[ofTool] {
+			continue
+		}
+
+		seen[ofTool] = true
+
+		if i, shared := at[ofLine]; shared {
+			others[i]++
+		} else {
+			at[ofLine], all = len(all), append(all, files.Text{File: j.file.File, Bytes: []byte(j.file.Text)}.At(j.Finding, j.node.At))
+		}
+	}
+
+	for i, n := range others {
+		if all[i].Tool != "" {
+			all[i].Message += AlsoOthers + core.Plural(n, "other tool") + "."
+		}
+	}
+
+	return all
+}

@@ -1,0 +1,221 @@
+package flow
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/scan/flow/syntax"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+const (
+	environment   = "the whole environment"
+	someVariables = "variables of the environment, which can include secrets"
+)
+
+// someVariable stands for going through the environment. Code that does so usually leaves out most of it.
+func someVariable(t *taint) {
+	if t.secret() && t.name == environment {
+		t.source = t.child(someVariables)
+	}
+}
+
+func severityOf(secret string) core.Risk {
+	if secret == someVariables {
+		return core.Low
+	}
+
+	return core.Medium
+}
+
+var (
+	secretWord = lazyregexp.New(`(?i)(?:^|_)(?:(?:api|secret|private|access|license|signing|encryption|service_role|admin|app|auth)_?key|token|secret|` +
+		`pass(?:word|wd|phrase)?|pat|credentials_json|dsn|(?:database|db|postgres|mongo(?:db)?|mysql)_ur[il]|connection_string)$|^[A-Z_]+_KEY$`)
+	publicWord = lazyregexp.New(`(?i)public|publishable|anon|site_key|max_|page_|project_key|cache_key|sort_key|(?:ssl|tls|ssh)_key$|posthog|sentry|` +
+		`^(?:use|has|is|require)_`)
+	logCall = lazyregexp.New(`(?i)^(?:print|pprint\.pprint|console\.\w+|(?:process|sys)\.std(?:err|out)\.write|fmt\.F?print\w*|s?log\.\w+|click\.echo|` +
+		`.*\.sendLoggingMessage|debug\(\)|` +
+		`.*\b(?:log|logger|logging|pino|winston|loguru|structlog|zap|logrus)\b.*\.(?:debug|info|warn(?:ing)?|error|exception|critical|trace|log|print|` +
+		`fatal)(?:f|ln|w)?)$`)
+	logCode = lazyregexp.New(`(?i)^(?:\w+\.)*_?(?:log|logger|ctx)\.(?:debug|info|warn(?:ing)?|error)\(|` +
+		`^[\w.]*appendFile\w*\([\w.]*(?:log|audit)|^[\w.]*(?:log|audit)\w*\.write\(`)
+)
+
+// redaction matches the options and filters with which loggers remove secrets.
+var redaction = lazyregexp.New(`\bredact\s*:\s*[\[{]|(?i:class \w*(?:redact|secret|sensitive|mask|sanitiz)\w*\((?:logging\.)?(?:Filter|Formatter)\))`)
+
+func secretName(name string) bool {
+	return secretWord.MatchString(name) && !publicWord.MatchString(name)
+}
+
+func (m *machine) secretValue(name string) value {
+	if m.secrets[name] == nil {
+		m.secrets[name] = &source{name: name}
+	}
+
+	return from(m.secrets[name])
+}
+
+// variable returns a variable of the environment.
+func (m *machine) variable(name string) value {
+	if secretName(name) {
+		return m.secretValue(name)
+	}
+
+	return value{}
+}
+
+var (
+	settings  = lazyregexp.New(`^(?:JSON\.parse|json\.loads?|[\w-]*yaml\.\w+|toml\w*\.loads?|configparser\.\w+)\(\)|(?:parse_args|opts)\(\)`)
+	storedKey = lazyregexp.New(`(?i)^(?:api_?(?:key|token)|password|client_?secret|secret_?key)$`)
+)
+
+// fromSettings reports whether the member of a file or of the command line is a secret.
+func fromSettings(ref, name string) bool {
+	return storedKey.MatchString(name) && settings.MatchString(ref)
+}
+
+// remember links the result of a call to what the call got: the argument that chose a file or an address, in case that the
+// content is unpickled, and the secrets in an address, which Python's libraries repeat in errors.
+func (m *machine) remember(c *call, v value) value {
+	if c.is("raiseforstatus") {
+		m.thrown = join(m.thrown, m.contents[c.self.ref+".url"])
+	}
+
+	got := join(join(c.self.derived(), c.arg(0).derived()), join(m.contents[c.self.ref], c.named.get("params").flat()))
+	if len(got.taints) == 0 || !c.is("open", "read", "readbytes", "readtext", "get", "post", "urlopen") {
+		return v
+	}
+
+	v.ref = longer(v.ref, "#"+strconv.Itoa(len(m.contents)))
+	m.contents[v.ref], m.contents[v.ref+".content"] = got.withoutSecrets(), got.withoutSecrets()
+
+	if client.MatchString(c.ref) {
+		m.contents[v.ref+".url"] = got.lose(everything)
+	}
+
+	return v
+}
+
+// secretField returns a member of a secret. Only the environment has members that are secrets themselves.
+func secretField(t taint, name string) taint {
+	switch {
+	case t.name == environment && secretName(name):
+		t.source = t.child(name)
+	case name != "href" && name != "password":
+		t.hazards = 0
+	}
+
+	return t
+}
+
+func (v value) withoutSecrets() value {
+	if len(v.objects) > 0 && slices.ContainsFunc(v.flat().taints, taint.secret) {
+		v = v.flat()
+	}
+
+	return v.each(func(t *taint) {
+		if t.secret() {
+			t.hazards = 0
+		}
+	})
+}
+
+// covered stands for Pydantic's SecretStr, which prints as stars.
+func covered(v value) value {
+	o := &object{fields: map[string]*cell{"get_secret_value": {value: native(func(*call) value { return v })}}}
+	return o.value()
+}
+
+// masks reports whether a branch is the text that replaces a secret.
+func masks(n *syntax.Node) bool {
+	return (n.Op == syntax.String || len(n.Source) < 80) && (strings.Contains(n.Source, "***") || strings.Contains(strings.ToLower(n.Source), "redacted"))
+}
+
+// hidesField matches an object in which a text replaces a secret among the arguments.
+var hidesField = lazyregexp.New(`(?i)(?:password|key|token|secret)["']?\s*:\s*["'][\[<]?(?:\*\*\*|redacted|hidden)`)
+
+var secretArgument = lazyregexp.New(`(?i)^(?:password|passphrase|(?:api|secret|private)_?key|(?:api|access|auth)_?token|(?:client_?)?secret)$`)
+
+func (m *machine) logger(c *call) {
+	if !slices.ContainsFunc(c.args, func(v value) bool { return len(v.taints)+len(v.objects) > 0 }) && len(c.named.objects) == 0 {
+		return
+	}
+
+	if !logCall.MatchString(c.ref) && !logCode.MatchString(c.node.Source[:min(len(c.node.Source), 80)]) {
+		return
+	}
+
+	// Minified code contains its libraries, through which the analysis loses track of what is a secret.
+	if m.scope.file.Minified {
+		return
+	}
+
+	if strings.HasPrefix(c.ref, "fmt.F") && !strings.HasPrefix(c.arg(0).ref, "os.Std") {
+		return
+	}
+
+	m.examined[place{m.scope.file, c.node}] = true
+
+	for _, t := range listOf(append(slices.Clone(c.args), c.named.get("extra"))...).flat().taints {
+		name := t.name
+
+		if !t.secret() {
+			if t.parent == nil && hidesField.MatchString(c.node.Source[:min(len(c.node.Source), maxText)]) {
+				continue
+			}
+
+			name = "the argument " + m.secretAmong(t)
+		}
+
+		// A command that prints the user's own settings is no log.
+		if name != "the argument " && (m.run != nil || !storedKey.MatchString(name) || name == strings.ToUpper(name) || !c.is("print", "log")) {
+			f := flaw{place: place{m.scope.file, c.node}, kind: secretInLog, secret: name, severity: severityOf(name), what: "The server logs " + name + "."}
+			if m.redacts && logCode.MatchString(c.node.Source[:min(len(c.node.Source), 80)]) {
+				f.severity, f.what = core.Low, "The server logs "+name+", unless its logger's filter removes that."
+			}
+
+			m.note(f)
+		}
+	}
+}
+
+// secretAmong returns the name of the argument that is a secret, if a taint is one or contains one.
+func (m *machine) secretAmong(t taint) (name string) {
+	if secretArgument.MatchString(t.name) {
+		return t.name
+	}
+
+	if d := m.definitions[t.run.tool]; d != nil && d.schema != nil && t.parent == nil {
+		for field := range d.schema.fields {
+			if secretArgument.MatchString(field) {
+				name = max(name, field)
+			}
+		}
+	}
+
+	return name
+}
+
+// noteResult remembers where a handler returns a secret.
+func (m *machine) noteResult(n *syntax.Node, v value) {
+	if m.run != nil && len(m.stack) == 1 && slices.ContainsFunc(v.flat().taints, taint.secret) {
+		m.leak = flaw{place: place{m.scope.file, n}, tool: m.toolOf(m.run)}
+	}
+}
+
+func (m *machine) checkResult(fn *closure, result value) {
+	f := m.leak
+	if m.leak = (flaw{}); f.node == nil {
+		f.place, f.tool = place{fn.scope.file, fn.node}, m.run.tool
+	}
+
+	for _, t := range result.flat().taints {
+		if t.secret() {
+			f.kind, f.secret, f.severity, f.what = secretInResult, t.name, severityOf(t.name), "A result or an error of the tool shows the model "+t.name+"."
+			m.note(f)
+		}
+	}
+}

@@ -1,0 +1,230 @@
+package flow
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/scan/files"
+	"github.com/mcphub/mcphub/internal/engine/scan/purpose"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+// sinks reports the arguments and secrets that make a call of a library dangerous.
+func (m *machine) sinks(c *call) {
+	m.listener(c)
+	m.logger(c)
+
+	if m.run != nil || m.loose != nil {
+		m.command(c)
+		m.query(c)
+		m.file(c)
+		m.fetch(c)
+		m.evaluation(c)
+	}
+}
+
+// reaching returns the arguments in a value that arrives at a sink.
+func (m *machine) reaching(c *call, v value) []taint {
+	m.examined[place{m.scope.file, c.node}] = true
+
+	return slices.DeleteFunc(slices.Clone(v.given(m.known).taints), func(t taint) bool { return (t.run != m.run && t.run != m.loose) || t.secret() })
+}
+
+var (
+	statement = lazyregexp.New(`(?is)^[\s(\x00]*(?:--[^\n]*\n\s*)*(?:select\s.*\bfrom[\s("]|select\s+\w+\(|insert\s+(?:or\s+\w+\s+)?into\s|` +
+		`update\s.*\bset\s|delete\s+from[\s"]|with\s.*\bas\s*\(|` +
+		`(?:create|drop|alter|truncate)\s+(?:\w+\s+){0,3}(?:table|index|view|database|schema|user|role)\s|pragma\s|describe\s|show\s+(?:\w+\s+)+(?:from|like|` +
+		`table)\s|explain\s|copy\s.*\b(?:to|from)\s|match\s*\(.*\b(?:return|delete|set|create)\b|grant\s|vacuum\s)`)
+	database = lazyregexp.New(`(?i)^(?:sql|sqlx|sqlite3?|better-sqlite3|bun:sqlite|aiosqlite|pg|pgx|pgxpool|postgres|psycopg\w*|asyncpg|\w*mysql[\w/]*|` +
+		`mssql|pyodbc|duckdb|sqlalchemy|knex|sequelize|@libsql|oracledb|snowflake|clickhouse\w*)\b`)
+)
+
+func (m *machine) query(c *call) {
+	runs := c.is("query", "literal", "execute", "executemany", "executescript", "exec", "prepare", "raw", "unsafe", "queryrow", "querycontext", "queryrowcontext",
+		"execcontext")
+	if !runs && !c.is("run", "all", "get", "each", "select", "fetch", "fetchrow", "fetchval", "fetchall", "fetchone", "sql", "readsql", "readsqlquery",
+		"$queryrawunsafe", "$executerawunsafe", "executefetchall", "execdriversql", "queryx", "preparecontext", "whereraw", "orderbyraw") {
+		return
+	}
+
+	fromDatabase := database.MatchString(c.ref) && (runs || (m.isJS() && c.is("run", "all") && !strings.Contains(c.ref, "prepare")))
+
+	if c.name == "Literal" || (c.name == "literal" && !m.isJS()) { // In Python, these quote a value.
+		return
+	}
+
+	position := 0
+	if strings.HasSuffix(c.name, "Context") || strings.HasPrefix(c.ref, "pgx") {
+		position = 1
+	}
+
+	for i, v := range append(slices.Clone(c.args[:min(2, len(c.args))]), c.arg(0).get("text", "sql", "query"), c.named.get("query", "sql")) {
+		isStatement := statement.MatchString(v.text) || (strings.HasSuffix(c.name, "Raw") && i == 0)
+		if !isStatement && !(fromDatabase && i == position) {
+			continue
+		}
+
+		for _, t := range m.reaching(c, v) {
+			needs := map[byte]hazard{0: space | parentheses, '\'': singleQuote, '"': doubleQuote, '`': backtick}[quoteAt(t.before, "'\"`")]
+			f := flaw{kind: sqlInjection, severity: core.High, power: purpose.SQL, what: "becomes part of an SQL statement"}
+
+			if strings.HasSuffix(t.before, "[") && strings.HasPrefix(t.after, "]") {
+				f.severity = core.Medium
+			}
+
+			m.add(c, t, needs, f)
+		}
+	}
+}
+
+var (
+	fileFunction = lazyregexp.New(`^(?:fs\.(?:(?:read|write|append|output|copy)(?:File|Json|JSON)|create(?:Read|Write)Stream|readdir|unlink|rm|rmdir|` +
+		`remove|open|cp|copy|rename|move|truncate|emptyDir)(?:Sync)?|Bun\.(?:file|write)|rimraf.*|` +
+		`open|(?:io|codecs|gzip|aiofiles|tarfile|PIL\.Image)\.open|os\.(?:remove|unlink|rmdir|rename|replace|listdir|scandir|walk|open)|shutil\.(?:copy\w*|` +
+		`move|rmtree)|pandas\.read_(?:csv|excel|json|parquet)|zipfile\.ZipFile|` +
+		`os\.(?:ReadFile|WriteFile|Open|OpenFile|Create|Remove|RemoveAll|ReadDir|Rename)|filepath\.Walk\w*)$`)
+	usesFile = lazyregexp.New(`(?i)^(?:open|read|load|save|write|require$|import$|sharp$|imread|imwrite|to_?(?:file|csv|excel|json)|from_?file)|Reader$|` +
+		`^Document$`)
+	twoPaths = lazyregexp.New(`(?i)^(?:copy|cp|rename|move|replace)`)
+)
+
+func (v value) isBelowDirectory() bool {
+	return len(v.taints) > 0 && v.taints[0].form == asPath && v.taints[0].before != ""
+}
+
+func (m *machine) file(c *call) {
+	var paths []value
+
+	switch {
+	case fileFunction.MatchString(c.ref):
+		if paths = append(paths, c.arg(0, "file", "path")); twoPaths.MatchString(c.name) {
+			paths = append(paths, c.arg(1))
+		}
+	case c.arg(0).isBelowDirectory() && usesFile.MatchString(c.name) && !strings.HasPrefix(c.ref, "?"):
+		paths = append(paths, c.arg(0))
+	case m.language() != files.Python:
+	case c.is("readtext", "readbytes", "writetext", "writebytes", "open", "unlink", "rmdir", "iterdir", "rglob", "glob"):
+		paths = append(paths, c.self)
+	}
+
+	for _, v := range paths {
+		if len(v.taints) == 1 && v.taints[0].secret() && v.taints[0].before == "" && strings.HasSuffix(v.taints[0].name, "KEY") {
+			m.opened[v.taints[0].name] = true
+		}
+
+		reaching := m.reaching(c, v)
+
+		for _, t := range reaching {
+			unbound := slices.ContainsFunc(reaching, func(other taint) bool {
+				return other.source == t.source && other.before == "" && other.hazards&absolute != 0
+			})
+			f := flaw{kind: pathTraversal, severity: core.High, power: purpose.Path, what: "becomes part of a path, and can lead out of the directory"}
+
+			switch base := strings.TrimPrefix(strings.TrimPrefix(t.before, current+"/"), "/"); {
+			case strings.HasPrefix(base, chosen): // The caller also chooses the directory.
+				continue
+			case t.tested&parent != 0 && t.hazards&upward != sibling: // The way around the check is usually a setting that allows all directories.
+				f.severity, f.what = core.Low, "is compared with a directory, but not in every case before it is opened"
+			case t.hazards&upward == sibling:
+				f.severity, f.power, f.what = core.Medium, "", "is compared with a directory without a separator, so it can lead into one whose name starts alike"
+			case base == "" || unbound:
+				f.severity, f.anyPath, f.what = core.Medium, true, "is opened as a path, wherever it leads"
+				f.unrooted = !slices.ContainsFunc(reaching, func(other taint) bool { return other.source == t.source && other.before != "" })
+			default:
+				f.power = ""
+			}
+
+			m.add(c, t, pathSyntax, f)
+		}
+	}
+}
+
+var (
+	client = lazyregexp.New(`^(?:fetch|axios|got|ky|ofetch|undici|superagent|needle|https?|requests|httpx|aiohttp|urllib3?|feedparser|rss-parser|resty|` +
+		`curl_cffi)(?:\(\))?(?:\.(?:ofetch|got|create|extend|[sS]ession|(?:Async|Default)?Client|ClientSession|PoolManager|requests?|New|R)(?:\(\))?)*` +
+		`(?:\.(?i:get|post|put|patch|delete|head|request|stream|urlopen|urlretrieve|parse|parseURL|PostForm|NewRequest\w*))?$`)
+	scheme    = lazyregexp.New(`^(?:\w+|\x00)://$`)
+	authority = lazyregexp.New(`^\w+://[\w.-]+(?::\d+)?$`)
+	verb      = lazyregexp.New(`^[A-Z]+$`)
+	clientish = lazyregexp.New(`(?i)^[\w.]*(?:client|session|http)\.(?:get|post|put|head)\(`)
+)
+
+func (m *machine) fetch(c *call) {
+	target := c.arg(0, "url")
+
+	switch unknown := strings.HasPrefix(c.ref, "?") && clientish.MatchString(c.node.Source) && strings.Contains(strings.ToLower(c.node.Source), "url"); {
+	case c.is("goto") || unknown:
+	case !client.MatchString(c.ref):
+		return
+	case c.is("create", "extend", "client", "asyncclient", "clientsession"):
+		target, _ = c.option("baseURL", "base_url", "prefixUrl")
+	case c.is("newrequestwithcontext"):
+		target = c.arg(2)
+	case c.is("newrequest"), c.name != "Request" && c.is("request", "stream") && !m.isJS(), verb.MatchString(target.text):
+		target = c.arg(1, "url")
+	}
+
+	if hostName, ok := target.field("hostname", "host"); ok {
+		target = concat(literal("http://"), hostName)
+	} else if address, ok := target.field("url"); ok {
+		target = address
+	}
+
+	for _, t := range m.reaching(c, target) {
+		f := flaw{kind: ssrf, severity: core.Medium, power: purpose.Fetch, what: "chooses the host of a request"}
+
+		switch {
+		case t.before == "" || (scheme.MatchString(t.before) && !strings.HasPrefix(t.after, ".")):
+			m.add(c, t, host, f)
+		case scheme.MatchString(t.before) || authority.MatchString(t.before):
+			f.power, f.what = "", "is next to the host of a request, and can change it"
+			m.add(c, t, slash, f)
+		}
+	}
+}
+
+var (
+	evaluates = lazyregexp.New(`^(?:eval|exec|Function|(?:globalThis|builtins)\.eval|vm\.(?:runIn\w+|Script|compileFunction)|` +
+		`sympy\.(?:[\w.]+\.)?(?:sympify|parse_expr)|` +
+		`pandas\.(?:eval|.*\(\)\.(?:eval|query))|jinja2\.(?:Template|Environment\(\)\.from_string)|flask\.render_template_string|(?:ejs|pug)\.(?:render|` +
+		`compile)|lodash\.template|numexpr\.evaluate|vm2\..*\.run|safe-eval)$`)
+	dataFrame = lazyregexp.New(`^[\w.]*(?:df|frame)\.(?:eval|query)\(`)
+	unpickles = lazyregexp.New(`^(?:(?:pickle|dill|cloudpickle|marshal)\.(?:loads?|Unpickler)|jsonpickle\.decode|joblib\.load|torch\.load|` +
+		`pandas\.read_pickle|shelve\.open|` +
+		`yaml\.(?:unsafe_load\w*|load|load_all)|numpy\.load|node-serialize\.unserialize|funcster\.deepDeserialize|cryo\.parse)$`)
+)
+
+func (m *machine) evaluation(c *call) {
+	if evaluates.MatchString(c.ref) || (c.is("eval", "query") && dataFrame.MatchString(c.node.Source[:min(len(c.node.Source), 80)])) {
+		code := c.arg(0)
+		if c.ref == "Function" {
+			code = c.arg(max(0, len(c.args)-1))
+		}
+
+		m.code(c, code)
+	}
+
+	if !unpickles.MatchString(c.ref) {
+		return
+	}
+
+	switch loader := c.arg(1, "Loader").ref; {
+	case c.is("load", "loadall") && strings.HasPrefix(c.ref, "yaml") && !strings.HasSuffix(loader, "UnsafeLoader") && loader != "yaml.Loader" &&
+		loader != "yaml.CLoader",
+		c.ref == "torch.load" && c.named.get("weights_only").truth == yes, c.ref == "numpy.load" && c.named.get("allow_pickle").truth != yes:
+		m.reaching(c, value{})
+		return
+	}
+
+	for _, t := range m.reaching(c, join(c.arg(0), m.contents[c.arg(0).ref])) {
+		m.add(c, t, data|pathSyntax, flaw{kind: deserialization, severity: core.High, what: "chooses the data of a format that can run code when it is read"})
+	}
+}
+
+func (m *machine) code(c *call, code value) {
+	for _, t := range m.reaching(c, code) {
+		needs := map[byte]hazard{0: parentheses, '\'': singleQuote, '"': doubleQuote, '`': backtick | dollar}[quoteAt(t.before, "'\"`")]
+		m.add(c, t, needs, flaw{kind: codeInjection, severity: core.High, power: purpose.Code, what: "is run as code"})
+	}
+}

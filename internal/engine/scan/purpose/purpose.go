@@ -1,0 +1,211 @@
+// Package purpose tells what a tool says that it does. A tool that exists to run commands has a capability, which users must
+// know about. The same code in a tool that counts words is a flaw.
+package purpose
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+// Kind is a power that a tool can give to its caller.
+type Kind string
+
+// These are the kinds.
+const (
+	Command Kind = "runs-commands"
+	Code    Kind = "runs-code"
+	SQL     Kind = "runs-sql"
+	Fetch   Kind = "fetches-urls"
+	Path    Kind = "opens-any-path"
+)
+
+// signs are the words with which a tool declares a power.
+type signs struct {
+	argument *lazyregexp.Regexp // argument matches the last words of the argument's name.
+	says     *lazyregexp.Regexp // says matches the name and the description of the tool, or the description of the argument.
+	is       *lazyregexp.Regexp // is matches a description of the argument that leaves no doubt, whatever its name. It may be nil.
+	limits   *lazyregexp.Regexp // limits matches a promise that the power is restricted.
+	does     string
+}
+
+const runs = `\b(?:run|exec|eval|launch|spawn|start|perform|invoke|submit|send|issue)\w* (?:\S+ ){0,6}?`
+
+const opening = `^(?:(?:the|an?|raw|optional|full|complete) )*`
+
+const notAbsolute = `\b(?:no|not|never) (?:\S+ ){0,2}?absolute|\babsolute (?:\S+ ){0,4}?(?:not|rejected|refused|forbidden)\b`
+
+var powers = map[Kind]signs{
+	Command: {
+		argument: lazyregexp.New(`\b(?:commands?|cmd|cmdline|script|shell|line|args|argv|arguments|flags|options|program|executable|code|input)$`),
+		says: lazyregexp.New(runs + `(?:commands?|cmd|shell|bash|scripts?|programs?|process|cli|terminal)\b|` +
+			`\b(?:shell|bash|terminal|cli|command.line) (?:command|arg|flag|option)|\b(?:extra|additional|raw) (?:\S+ ){0,2}?(?:arg|flag|option)|` +
+			`\bcommands? to (?:run|exec)|^(?:shell|bash|exec|terminal|(?:the )?command (?:for|line))\b`),
+		limits: lazyregexp.New(`\b(?:allow.?list|white.?list|only (?:the )?(?:allowed|approved|safe))`),
+		does:   "runs any command",
+	},
+	Code: {
+		argument: lazyregexp.New(`\b(?:code|script|source|snippet|program|expression|expr|js|javascript|python|function|fn|statements?|command)$`),
+		says: lazyregexp.New(runs + `(?:code|scripts?|snippets?|python|javascript|js|typescript|node)\b|\brepl\b|` +
+			`\b(?:code|script|javascript|python) to (?:run|exec|eval)|\b(?:via|with|using) (?:js|javascript|python) code\b`),
+		is:     lazyregexp.New(opening + `(?:js|javascript|python) (?:code|script) (?:to (?:run|exec|eval)|that)`),
+		limits: lazyregexp.New(`\b(?:math\w*|arithmetic\w*|calculat\w+|formula|sandboxed|safely)\b`),
+		does:   "runs any code",
+	},
+	SQL: {
+		argument: lazyregexp.New(`\b(?:sql|query|queries|statements?|stmt|ddl|script|command|cypher|where|clause|condition|migration)$`),
+		says: lazyregexp.New(`\b(?:sql|ddl|cypher|where clause|(?:select|insert|update|delete|(?:create|alter|drop) \w+) (?:query|statement))\b|` +
+			runs + `(?:query|queries|statements?)\b`),
+		is: lazyregexp.New(opening + `(?:sql (?:body|statements?|query|expression|code|fragment|condition|clause|script|text|to)|` +
+			`(?:where|having|order by) clause|check expression)\b`),
+		limits: lazyregexp.New(`\b(?:search (?:term|text|string)|keywords?|full.text)\b`),
+		does:   "runs any SQL",
+	},
+	Fetch: {
+		argument: lazyregexp.New(`\b(?:urls?|uris?|links?|href|address|website|site|page|feed|endpoint|source|target)$`),
+		says: lazyregexp.New(`\b(?:fetch|download|scrap|crawl|browse|navigat|visit|open|read|load|get|retriev|request|extract|screenshot|convert)\w* ` +
+			`(?:\S+ ){0,8}?(?:\S*[(/])?(?:urls?|uris?|web ?pages?|web ?sites?|pages? (?:at|from))\b|\bhttp (?:\w+ )?requests?\b|` +
+			`\burls? (?:\S+ ){0,4}?to (?:fetch|download|scrape|crawl|open|navigate|visit|read|load|request|connect)|` +
+			`^(?:fetch|curl|browse|navigate|scrape|crawl)\b`),
+		limits: lazyregexp.New(`\bonly (?:\S+ ){0,4}?(?:domains?|hosts?|sites?)\b|\b(?:allow.?list\w*|approved|trusted|our|company|official)\b`),
+		does:   "fetches any URL",
+	},
+	Path: {
+		argument: lazyregexp.New(`\b(?:paths?|file ?paths?|files?|file ?names?|dir|directory|folder|cwd|root|destination|dest|source|output|input|location|` +
+			`attachments?)$`),
+		says: lazyregexp.New(`\b(?:absolute|full|local|any|arbitrary) (?:\S+ ){0,3}?(?:paths?|files?|director\w+|folders?)\b|` +
+			`\bpaths? (?:to|of|where|for)\b|\b(?:file|directory|folder|project|output|repo\w*) path\b|\b(?:output|working|project) director`),
+		limits: lazyregexp.New(`\b(?:relative to|inside|within|under the|allowed director|sandbox|vault|workspace)|` + notAbsolute),
+		does:   "opens any path",
+	},
+}
+
+var (
+	camel     = lazyregexp.New(`([a-z0-9])([A-Z])`)
+	separator = strings.NewReplacer("_", " ", "-", " ", ".", " ", "\n", " ")
+	absolute  = lazyregexp.New(`\babsolute\b`)
+	relative  = lazyregexp.New(notAbsolute)
+)
+
+func words(name string) string {
+	return strings.TrimSpace(strings.ToLower(separator.Replace(camel.ReplaceAllString(name, "$1 $2"))))
+}
+
+// Declares reports whether a tool says that it gives this power to its caller through an argument. The argument is the name of a
+// property, with dots if it is nested.
+func Declares(tool core.Capability, argument string, kind Kind) bool {
+	s, name, texts := powers[kind], words(argument), statements(tool, argument)
+	if s.is != nil && s.is.MatchString(texts[2]) {
+		return !Promises(tool, argument, kind)
+	}
+
+	if s.argument == nil || !s.argument.MatchString(name) {
+		return false
+	}
+
+	if kind == Path && TakesAbsolutePath(tool, argument) {
+		return true
+	}
+
+	return !Promises(tool, argument, kind) && (slices.ContainsFunc(texts, s.says.MatchString) || (kind == SQL && strings.Contains(name, "sql")))
+}
+
+// TakesAbsolutePath reports whether the description of an argument invites absolute paths.
+func TakesAbsolutePath(tool core.Capability, argument string) bool {
+	about := statements(tool, argument)[2]
+	return absolute.MatchString(about) && !relative.MatchString(about)
+}
+
+// Promises reports whether a tool says that it restricts this power.
+func Promises(tool core.Capability, argument string, kind Kind) bool {
+	return powers[kind].limits != nil && slices.ContainsFunc(statements(tool, argument), func(text string) bool {
+		return powers[kind].limits.MatchString(WithoutDefaults(text))
+	})
+}
+
+// WithoutDefaults removes what a description says about a missing argument, which limits no other value.
+func WithoutDefaults(text string) string { return defaults.ReplaceAllString(text, "") }
+
+var defaults = lazyregexp.New(`(?i)\b(?:defaults?(?::| to\b| is\b)|if (?:omitted|not (?:provided|given|set|specified)))[^.;)]*`)
+
+// statements returns the name and the description of a tool, and the description of its argument.
+func statements(tool core.Capability, argument string) []string {
+	const longest = 2000
+
+	texts := []string{words(tool.Name), tool.Description, described(tool.Schema, argument[strings.LastIndexByte(argument, '.')+1:])}
+	for i, text := range texts {
+		texts[i] = strings.ToLower(strings.Join(strings.Fields(text[:min(len(text), longest)]), " "))
+	}
+
+	return texts
+}
+
+// described returns the description of the first property with a name.
+func described(schema json.RawMessage, name string) string {
+	type node struct {
+		Description string
+		Properties  map[string]*node
+		Items       *node
+	}
+
+	root := &node{}
+	_ = json.Unmarshal(schema, root) // The fields that could be decoded are enough.
+
+	for queue := []*node{root}; len(queue) > 0; queue = queue[1:] {
+		if n := queue[0]; n != nil {
+			if p := n.Properties[name]; p != nil {
+				return p.Description
+			}
+
+			for _, p := range n.Properties {
+				queue = append(queue, p)
+			}
+
+			queue = append(queue, n.Items)
+		}
+	}
+
+	return ""
+}
+
+// About reports whether a server says that it works with a service, such as "docker". It then has a reason to use that service's
+// credentials.
+func About(t *findings.Target, service string) bool {
+	texts := []string{t.Name.String()}
+	if m := t.Manifest; m != nil {
+		texts = append(append(texts, m.Name, m.Description), m.Keywords...)
+	}
+
+	for _, c := range t.Capabilities {
+		texts = append(texts, c.Name, c.Description)
+	}
+
+	says := func(text string) bool {
+		return slices.ContainsFunc(strings.Fields(words(strings.ReplaceAll(text, "/", " "))), func(word string) bool {
+			return strings.HasPrefix(word, service) || (alias[service] != "" && strings.HasPrefix(word, alias[service]))
+		})
+	}
+
+	return service != "" && slices.ContainsFunc(texts, says)
+}
+
+var alias = map[string]string{"docker": "container", "kube": "k8s", "gcloud": "gcp", "pgpass": "postgres"}
+
+// Flaws has the kinds of flaws that give a caller no more than a power.
+var Flaws = map[Kind][]string{
+	Command: {"command-injection", "option-injection"}, Code: {"code-injection", "unsafe-deserialization"}, SQL: {"sql-injection"}, Fetch: {"ssrf"},
+	Path: {"path-traversal"},
+}
+
+// Finding returns the finding with which a check shows a declared power.
+func Finding(check string, kind Kind, tool, argument string) findings.Finding {
+	return findings.Finding{
+		Rule: check + "/" + string(kind), Severity: core.Low, Confidence: findings.Certain, Capability: true, Tool: tool,
+		Message: fmt.Sprintf("As it says, the tool %s that it gets in %q.", powers[kind].does, argument),
+	}
+}

@@ -1,0 +1,54 @@
+package purpose_test
+
+import (
+	"testing"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/scan/purpose"
+	"github.com/mcphub/mcphub/internal/format/findings"
+)
+
+func TestDeclares(t *testing.T) {
+	for _, tt := range []struct {
+		tool, description, argument, about string
+		kind                               purpose.Kind
+		want                               bool
+	}{
+		{"run_command", "", "command", "", purpose.Command, true},
+		{"terminal", "Executes a shell command.", "cwd", "", purpose.Command, false},
+		{"count_words", "Counts the words of a file.", "file", "", purpose.Command, false},
+		{"run", "Runs a command from the allowlist.", "command", "", purpose.Command, false},
+		{"runPython", "", "code", "", purpose.Code, true},
+		{"calculate", "Evaluates a JavaScript math expression.", "expression", "", purpose.Code, false},
+		{"query", "Runs a SQL query.", "sql", "", purpose.SQL, true},
+		{"search_users", "Finds users by name.", "query", "", purpose.SQL, false},
+		{"fetch", "", "options.url", "", purpose.Fetch, true},
+		{"get_doc", "Fetches a URL of our documentation.", "url", "", purpose.Fetch, false},
+		{"convert", "Converts a PDF.", "inputPath", "Absolute path of the file", purpose.Path, true},
+		{"create_trigger", "", "body", "SQL statements to execute", purpose.SQL, true},
+		{"create_trigger", "", "table", "Name of the SQL table", purpose.SQL, false},
+		{"generate", "Generates a build via JS code.", "code", "", purpose.Code, true},
+		{"read_note", "Reads a note.", "path", "Absolute paths are not allowed", purpose.Path, false},
+		{"attach", "", "cdp_url", "WebSocket URL to connect to", purpose.Fetch, true},
+		{"lint", "", "cwd", "Working directory (default: workspace root)", purpose.Path, true},
+		{"read_pdf", "Reads one or more PDFs (local/URL).", "url", "", purpose.Fetch, true},
+		{"open_session", "Opens a session.", "command", "Command for background sessions", purpose.Command, true},
+		{"comment", "Adds a comment.", "attachments", "Local files to upload", purpose.Path, true},
+		{"read_note", "Reads a note.", "path", "Path of the note, relative to the vault", purpose.Path, false},
+	} {
+		schema := core.JSON(map[string]any{"properties": map[string]any{tt.argument: map[string]string{"description": tt.about}}})
+		if got := purpose.Declares(core.Capability{Name: tt.tool, Description: tt.description, Schema: schema}, tt.argument, tt.kind); got != tt.want {
+			t.Errorf("%+v: got %v", tt, got)
+		}
+	}
+}
+
+func TestAbout(t *testing.T) {
+	target := &findings.Target{Name: "@acme/k8s-mcp", Capabilities: []core.Capability{{Name: "topology", Description: "Lists containers, by the laws."}}}
+
+	for service, want := range map[string]bool{"kube": true, "docker": true, "aws": false, "": false} {
+		if purpose.About(target, service) != want {
+			t.Errorf("%q: want %v", service, want)
+		}
+	}
+}

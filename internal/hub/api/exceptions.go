@@ -1,0 +1,77 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/wire"
+)
+
+func (s *server) exceptionRoutes(api huma.API) {
+	const who = " A server requires the permission maintain, a namespace the permission manage, and the hub an administrator."
+
+	register(s, api, secured(operation("security", "listExceptions", "GET /api/v1/exceptions", "List exceptions",
+		"Returns the findings and advisories that were accepted for a target."+who, http.StatusNotFound, http.StatusGone)), scanning(s, s.listExceptions))
+
+	add := secured(operation("security", "addException", "POST /api/v1/exceptions", "Accept a finding or an advisory",
+		"Adds an exception, or renews the one for the same finding. Findings stay visible, and a publisher's exception does not change the score."+who,
+		http.StatusNotFound, http.StatusGone, http.StatusConflict))
+	add.DefaultStatus, add.MaxBodyBytes = http.StatusCreated, 16<<10
+	register(s, api, add, scanning(s, s.addException))
+
+	remove := secured(operation("security", "removeException", "DELETE /api/v1/exceptions/{key}", "Remove an exception",
+		"Makes the finding count again."+who, http.StatusGone, http.StatusConflict))
+	remove.DefaultStatus = http.StatusNoContent
+	register(s, api, remove, scanning(s, s.removeException))
+}
+
+// ExceptionTarget says whose exceptions are meant.
+type ExceptionTarget struct {
+	Target string `query:"target" doc:"The name of a server, or a namespace. Default: the whole hub." example:"@acme/postgres" maxLength:"250"`
+}
+
+func (s *server) listExceptions(ctx context.Context, in *ExceptionTarget) (*jsonOut[wire.ExceptionList], error) {
+	actor, err := actorOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	all, err := s.Security.Exceptions.List(ctx, actor, in.Target)
+
+	return &jsonOut[wire.ExceptionList]{Body: wire.ExceptionList{Exceptions: all}}, err
+}
+
+type addExceptionIn struct {
+	ExceptionTarget
+	Body findings.Exception
+}
+
+func (s *server) addException(ctx context.Context, in *addExceptionIn) (*jsonOut[wire.StoredException], error) {
+	actor, err := actorOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	added, err := s.Security.Exceptions.Add(ctx, actor, in.Target, in.Body)
+	if err != nil {
+		return nil, err
+	}
+
+	return &jsonOut[wire.StoredException]{Body: *added}, nil
+}
+
+type removeExceptionIn struct {
+	ExceptionTarget
+	Key string `path:"key" doc:"Key of the exception." example:"0193a6f2-7c1e-7b3a-9d4e-5f6a7b8c9d0e" maxLength:"100"`
+}
+
+func (s *server) removeException(ctx context.Context, in *removeExceptionIn) (*struct{}, error) {
+	actor, err := actorOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	return nil, s.Security.Exceptions.Remove(ctx, actor, in.Target, in.Key)
+}

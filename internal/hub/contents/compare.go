@@ -1,0 +1,182 @@
+package contents
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/rogpeppe/go-internal/diff"
+)
+
+// These are the limits of a page with several files.
+const (
+	pageSize   = 25
+	shownLines = 400 // shownLines is for each file.
+	shownWidth = 500 // shownWidth is in characters.
+	around     = 3   // around is the number of unchanged lines before and after a change.
+)
+
+// Query selects a part of a comparison.
+type Query struct {
+	Page     int                // Page counts from 1. The default is the first.
+	Path     string             // Path selects one file, changed or not, with all its lines.
+	Findings []findings.Finding // Findings are those of the later version. Their lines are shown even if they did not change.
+}
+
+// Compare returns the differences between the files of two versions. With a nil old, all files are new.
+func Compare(ctx context.Context, r Reader, old, new *core.Version, q Query) (*wire.Comparison, error) {
+	before, err := index(ctx, r, old)
+	after, other := index(ctx, r, new)
+
+	if err = cmp.Or(err, other); err != nil {
+		return nil, err
+	}
+
+	all := changedFiles(before, after, q)
+	out := &wire.Comparison{To: new.Version, Total: len(all), Page: max(q.Page, 1), Pages: max(1, (len(all)+pageSize-1)/pageSize)}
+
+	switch {
+	case q.Path != "" && len(all) == 0:
+		return nil, noFile(new, q.Path)
+	case out.Page > out.Pages:
+		return nil, core.Errorf(core.NotFound, "the comparison has only %s", core.Plural(out.Pages, "page"))
+	case old != nil:
+		out.From = old.Version
+	}
+
+	out.Files = all[(out.Page-1)*pageSize : min(len(all), out.Page*pageSize)]
+
+	var paths []string
+	for _, f := range out.Files {
+		paths = append(paths, f.Path)
+	}
+
+	oldTexts, err := read(ctx, r, old, paths...)
+	newTexts, other := read(ctx, r, new, paths...)
+
+	for i, path := range paths {
+		fill(&out.Files[i], oldTexts[path], newTexts[path], q.Path != "")
+	}
+
+	return out, errors.Join(err, other)
+}
+
+// changedFiles returns the files for a query, without their lines.
+func changedFiles(before, after map[string]*wire.File, q Query) []wire.FileChange {
+	both, found := maps.Clone(before), FindingsByFile(q.Findings)
+	maps.Copy(both, after)
+
+	all := []wire.FileChange{}
+
+	for path := range both {
+		f := wire.FileChange{Path: path, Change: wire.Changed, Before: before[path], After: after[path], Lines: []wire.FileLine{}, Findings: []findings.Finding{}}
+
+		switch {
+		case f.After == nil:
+			f.Change = wire.Removed
+		case f.Before == nil:
+			f.Change = wire.Added
+		case *f.Before == *f.After:
+			f.Change = wire.Unchanged
+		}
+
+		if f.After != nil {
+			f.Findings = append(f.Findings, found[path]...)
+		}
+
+		if path == q.Path || (q.Path == "" && (f.Change != wire.Unchanged || len(f.Findings) > 0)) {
+			all = append(all, f)
+		}
+	}
+
+	slices.SortFunc(all, func(a, b wire.FileChange) int {
+		return cmp.Or(min(len(b.Findings), 1)-min(len(a.Findings), 1), cmp.Compare(a.Path, b.Path))
+	})
+
+	return all
+}
+
+// fill sets the lines of a file: all of them if whole is set, or else the changes and the findings.
+func fill(f *wire.FileChange, old, new []byte, whole bool) {
+	if f.Omitted = whyOmitted(f.After, new); f.Omitted != "" {
+		return
+	}
+
+	// A text that replaces a binary or large file must still be readable, so all its lines count as new.
+	if why := whyOmitted(f.Before, old); why != "" {
+		if old = nil; f.After == nil {
+			f.Omitted = why
+		}
+	}
+
+	all := compareLines(old, new)
+	if whole {
+		f.Lines = append(f.Lines, all...)
+		return
+	}
+
+	changed, found := make([]bool, len(all)), make([]bool, len(all))
+
+	for i, line := range all {
+		hit := line.After > 0 && slices.ContainsFunc(f.Findings, func(one findings.Finding) bool { return one.Line == line.After })
+
+		for j := max(0, i-around); j < min(len(all), i+around+1); j++ {
+			changed[j], found[j] = changed[j] || line.Change != wire.Unchanged, found[j] || hit
+		}
+	}
+
+	for i, line := range all {
+		switch {
+		case found[i] || (changed[i] && len(f.Lines) < shownLines): // No amount of other changes pushes a finding off the page.
+			short := human.Fit(line.Text, shownWidth, "…")
+			f.Shortened, line.Text = f.Shortened || short != line.Text, short
+			f.Lines = append(f.Lines, line)
+		case changed[i]:
+			f.Shortened = true
+		}
+	}
+}
+
+// compareLines returns all lines of two texts. The library takes O(n log n) time for any input, but only writes a unified diff.
+func compareLines(old, new []byte) (all []wire.FileLine) {
+	const headerLines = 3
+
+	removed, added := map[int]bool{}, map[int]bool{}
+	before, after, count := 0, 0, 0
+
+	for i, line := range Lines(string(diff.Diff("a", old, "b", new))) {
+		switch {
+		case i < headerLines:
+		case line[0] == '@':
+			_, _ = fmt.Sscanf(line, "@@ -%d,%d +%d", &before, &count, &after) // The library wrote it.
+		case line[0] == '-':
+			removed[before], before = true, before+1
+		case line[0] == '+':
+			added[after], after = true, after+1
+		case line[0] == ' ':
+			before, after = before+1, after+1
+		}
+	}
+
+	a, b := Lines(string(old)), Lines(string(new))
+
+	for i, j := 1, 1; i <= len(a) || j <= len(b); {
+		switch {
+		case removed[i]:
+			all, i = append(all, wire.FileLine{Change: wire.Removed, Before: i, Text: valid(a[i-1])}), i+1
+		case added[j]:
+			all, j = append(all, wire.FileLine{Change: wire.Added, After: j, Text: valid(b[j-1])}), j+1
+		default:
+			all, i, j = append(all, wire.FileLine{Change: wire.Unchanged, Before: i, After: j, Text: valid(b[j-1])}), i+1, j+1
+		}
+	}
+
+	return all
+}

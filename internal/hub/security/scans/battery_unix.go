@@ -1,0 +1,60 @@
+//go:build unix
+
+package scans
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"sync"
+	"time"
+)
+
+// pmset has the last answer of macOS, since idle workers ask often.
+var pmset struct {
+	sync.Mutex
+	asked   time.Time
+	battery bool
+}
+
+// OnBattery reports whether this machine runs on its battery. One that does not say so has none.
+func OnBattery() bool {
+	if runtime.GOOS != "darwin" {
+		return discharging("/sys")
+	}
+
+	pmset.Lock()
+	defer pmset.Unlock()
+
+	if time.Since(pmset.asked) > time.Minute {
+		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+		defer cancel()
+
+		out, _ := exec.CommandContext(ctx, "/usr/bin/pmset", "-g", "batt").Output()
+		pmset.asked, pmset.battery = time.Now(), bytes.Contains(out, []byte("'Battery Power'"))
+	}
+
+	return pmset.battery
+}
+
+// discharging reports whether Linux knows a battery that powers the machine. sys is the directory /sys.
+func discharging(sys string) bool {
+	supplies, _ := filepath.Glob(filepath.Join(sys, "class", "power_supply", "*")) // Other systems have none.
+
+	for _, dir := range supplies {
+		read := func(name string) string {
+			text, _ := os.ReadFile(filepath.Join(dir, name))
+			return strings.TrimSpace(string(text))
+		}
+
+		if read("type") == "Battery" && read("status") == "Discharging" && read("scope") != "Device" { // A mouse is a device.
+			return true
+		}
+	}
+
+	return false
+}

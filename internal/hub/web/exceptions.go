@@ -1,0 +1,98 @@
+package web
+
+import (
+	"net/url"
+	"strings"
+
+	"github.com/a-h/templ"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
+)
+
+// exceptionsView is the page with the exceptions of a server, an organization, or the hub.
+type exceptionsView struct {
+	Parent, Help string
+	OneServer    bool
+	All          []wire.StoredException
+	Form         url.Values
+}
+
+func (s securityPages) exceptionRoutes(mux view.Router) {
+	service := s.Security.Exceptions
+
+	for path, target := range map[string]func(*view.ConsoleRequest) string{
+		"/admin/exceptions":                 func(*view.ConsoleRequest) string { return "" },
+		"/orgs/{org}/exceptions":            func(c *view.ConsoleRequest) string { return c.PathValue("org") },
+		"/manage/{scope}/{name}/exceptions": (*view.ConsoleRequest).Target,
+	} {
+		s.Console(mux, view.Console{
+			Path: path,
+			Show: func(c *view.ConsoleRequest) (templ.Component, error) { return s.exceptions(c, target(c)) },
+			Actions: map[string]view.ConsoleAction{
+				"add": {Run: func(c *view.ConsoleRequest) error {
+					_, err := service.Add(c.Ctx, c.Actor, target(c), findings.Exception{ID: c.Field("id"), Server: c.Field("server"), Package: c.Field("package"),
+						File: c.Field("file"), Tool: c.Field("tool"), Host: c.Field("host"), Reason: c.Field("reason"), Until: c.Field("until")})
+
+					return err
+				}},
+				"remove": {Run: func(c *view.ConsoleRequest) error { return service.Remove(c.Ctx, c.Actor, target(c), c.Field("key")) }},
+			},
+		})
+	}
+}
+
+func (s securityPages) exceptions(c *view.ConsoleRequest, target string) (templ.Component, error) {
+	all, err := s.Security.Exceptions.List(c.Ctx, c.Actor, target)
+	if err != nil {
+		return nil, err
+	}
+
+	c.Titled("Exceptions", "")
+
+	v := &exceptionsView{All: all, Form: c.PostForm, OneServer: strings.Contains(target, "/"), Parent: target}
+	if len(v.Form) == 0 { // A link on the Security tab fills in the finding.
+		v.Form = c.URL.Query()
+	}
+
+	switch {
+	case v.OneServer:
+		v.Help = "Users see your reason next to the finding. It still counts for the score, and in their audits."
+	case target != "":
+		v.Help = "For your private servers, an accepted finding costs no points. For the others, users see your reason, and the finding still counts."
+	default:
+		v.Parent, v.Help = "Administration", "An accepted finding stays visible, but costs no points and holds no version. mcpm applies those for advisories too."
+	}
+
+	return exceptionsPage(c, v), nil
+}
+
+// limitsOf says to what an exception is limited.
+func limitsOf(e findings.Exception, oneServer bool) string {
+	where := findings.Finding{File: e.File, Package: e.Package, Host: e.Host, Tool: e.Tool}.Where()
+	if oneServer || e.Server == "" {
+		return where
+	}
+
+	return strings.TrimSuffix(e.Server+", "+where, ", ")
+}
+
+// acceptPath returns the form with which a visitor can accept a finding, or "".
+func acceptPath(actor core.Actor, name core.Name, f findings.Finding) string {
+	query := url.Values{"id": {f.Rule}, "file": {f.File}, "tool": {f.Tool}, "host": {f.Host}, "package": {f.Package}}
+	if f.Advisory != "" {
+		query = url.Values{"id": {f.Advisory}, "package": {f.Package}}
+	}
+
+	switch {
+	case !f.Counts() || strings.HasPrefix(f.Rule, "recall/"):
+	case actor.Admin():
+		query.Set("server", name.String())
+		return "/admin/exceptions?" + query.Encode() + "#add"
+	case f.Exception == nil && actor.May(core.MayMaintain, string(name)):
+		return view.ManagePath(name) + "/exceptions?" + query.Encode() + "#add"
+	}
+
+	return ""
+}
