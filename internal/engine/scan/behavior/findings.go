@@ -195,8 +195,7 @@ func (o *observation) leaked() (all []findings.Finding) {
 	return all
 }
 
-// accessed reports files that the server's permissions do not cover.
-// accessed reports the first file of each directory.
+// accessed reports the first file of each directory that the server's permissions do not cover.
 func (o *observation) accessed() (all []findings.Finding) {
 	reported := map[string]bool{}
 

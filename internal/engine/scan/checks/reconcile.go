@@ -40,14 +40,17 @@ func reconcile(r *findings.Report, traced []findings.Span) {
 
 	lowerSecondWays(behavior.Findings, followed.Findings)
 
+	if followed.Status == findings.Completed {
+		asSecondOpinion(semgrep, traced)
+	}
+
 	for i := range r.Results {
 		r.Results[i].Findings = withoutCopies(r.Results[i].Findings)
 	}
+}
 
-	if followed.Status != findings.Completed {
-		return
-	}
-
+// asSecondOpinion leaves out Semgrep's findings for the lines that flow has judged.
+func asSecondOpinion(semgrep *findings.Result, traced []findings.Span) {
 	semgrep.Findings = slices.DeleteFunc(semgrep.Findings, func(f findings.Finding) bool {
 		return slices.ContainsFunc(traced, func(s findings.Span) bool {
 			return s.Part == f.Part && s.File == f.File && s.First <= f.Line && f.Line <= s.Last
@@ -89,7 +92,7 @@ func lowerSecondWays(lists ...[]findings.Finding) {
 }
 
 // withoutCopies leaves the first finding for a line that a package has in several files, as in its source and its builds.
-// Signs of malice all stay, so that an exception for one file hides no other.
+// Signs of malice all stay, so that an exception for one file hides no other. So do secrets, whose masked excerpts look alike.
 func withoutCopies(all []findings.Finding) []findings.Finding {
 	kept, first, copies := all[:0], map[[5]string]int{}, map[int][]string{}
 	bare := strings.NewReplacer(`"`, "", "'", "", " ", "", ";", "")
@@ -102,7 +105,9 @@ func withoutCopies(all []findings.Finding) []findings.Finding {
 		}
 
 		i, seen := first[key]
-		if seen && f.Excerpt != "" && !f.Malicious && f.File != kept[i].File && packageOf(f.File) == packageOf(kept[i].File) {
+		stays := f.Excerpt == "" || f.Malicious || strings.HasPrefix(f.Rule, "secrets/")
+
+		if seen && !stays && f.File != kept[i].File && packageOf(f.File) == packageOf(kept[i].File) {
 			copies[i] = append(copies[i], f.File)
 			continue
 		}

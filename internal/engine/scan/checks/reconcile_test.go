@@ -76,6 +76,11 @@ func TestCopiesOfALine(t *testing.T) {
 		t.Errorf("got %+v", left)
 	}
 
+	keys := []findings.Finding{{Rule: "secrets/token", File: "a.js", Excerpt: "ghp_…"}, {Rule: "secrets/token", File: "b.js", Excerpt: "ghp_…"}}
+	if left := withoutCopies(keys); len(left) != 2 {
+		t.Errorf("got %+v", left)
+	}
+
 	if len(got) != 5 || got[0].Message != "Seen. The same is in node_modules/x/src/a.ts." {
 		t.Errorf("got %+v", got)
 	}

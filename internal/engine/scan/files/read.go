@@ -133,8 +133,8 @@ func Masked(text string) string {
 
 var buffers = sync.Pool{New: func() any { return new([chunkSize]byte) }}
 
-// Search calls find with overlapping parts of the file, which are only valid during the call. It returns one finding for
-// each rule and message.
+// Search calls find with overlapping parts of the file, which are only valid during the call. It returns the most severe
+// finding for each rule and message.
 func (f File) Search(ctx context.Context, find func(Text) []findings.Finding) ([]findings.Finding, error) {
 	src, err := os.Open(f.Real)
 	if err != nil {
@@ -158,8 +158,11 @@ func (f File) Search(ctx context.Context, find func(Text) []findings.Finding) ([
 		text.Bytes = buffer[:kept+n]
 
 		for _, found := range find(text) {
-			if !slices.ContainsFunc(all, func(o findings.Finding) bool { return o.Rule == found.Rule && o.Message == found.Message }) {
+			i := slices.IndexFunc(all, func(o findings.Finding) bool { return o.Rule == found.Rule && o.Message == found.Message })
+			if i < 0 {
 				all = append(all, found)
+			} else if found.Severity.Rank() > all[i].Severity.Rank() {
+				all[i] = found
 			}
 		}
 

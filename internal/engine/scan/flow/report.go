@@ -178,7 +178,7 @@ func (m *machine) results(listed map[string]core.Capability) (all []findings.Fin
 	for _, f := range m.found {
 		if found, ok := m.judge(f, listed); ok {
 			kept = append(kept, judged{found, f})
-			open[f.tool] = open[f.tool] || (f.unrooted && found.Severity == core.Low)
+			open[f.tool] = open[f.tool] || (f.unrooted && found.Severity == core.Low && found.Confidence != findings.Possible)
 			mighty[f.tool] = mighty[f.tool] || (found.Capability && (f.kind == commandInjection || f.kind == codeInjection))
 		}
 	}

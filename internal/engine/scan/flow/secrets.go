@@ -134,8 +134,8 @@ func masks(n *syntax.Node) bool {
 	return (n.Op == syntax.String || len(n.Source) < 80) && (strings.Contains(n.Source, "***") || strings.Contains(strings.ToLower(n.Source), "redacted"))
 }
 
-// hidesField matches an object in which a text replaces a secret among the arguments.
-var hidesField = lazyregexp.New(`(?i)(?:password|key|token|secret)["']?\s*:\s*["'][\[<]?(?:\*\*\*|redacted|hidden)`)
+// hidesField matches a field of an object in which a text replaces a secret among the arguments.
+var hidesField = lazyregexp.New(`(?i)(\w+)["']?\s*:\s*["'][\[<]?(?:\*\*\*|redacted|hidden)`)
 
 var secretArgument = lazyregexp.New(`(?i)^(?:password|passphrase|(?:api|secret|private)_?key|(?:api|access|auth)_?token|(?:client_?)?secret)$`)
 
@@ -163,11 +163,7 @@ func (m *machine) logger(c *call) {
 		name := t.name
 
 		if !t.secret() {
-			if t.parent == nil && hidesField.MatchString(c.node.Source[:min(len(c.node.Source), maxText)]) {
-				continue
-			}
-
-			name = "the argument " + m.secretAmong(t)
+			name = "the argument " + m.secretAmong(t, hidesField.FindAllStringSubmatch(c.node.Source[:min(len(c.node.Source), maxText)], -1))
 		}
 
 		// A command that prints the user's own settings is no log.
@@ -182,15 +178,15 @@ func (m *machine) logger(c *call) {
 	}
 }
 
-// secretAmong returns the name of the argument that is a secret, if a taint is one or contains one.
-func (m *machine) secretAmong(t taint) (name string) {
+// secretAmong returns the name of the argument that is a secret, if a taint is one or contains one that is not hidden.
+func (m *machine) secretAmong(t taint, hidden [][]string) (name string) {
 	if secretArgument.MatchString(t.name) {
 		return t.name
 	}
 
 	if d := m.definitions[t.run.tool]; d != nil && d.schema != nil && t.parent == nil {
 		for field := range d.schema.fields {
-			if secretArgument.MatchString(field) {
+			if secretArgument.MatchString(field) && !slices.ContainsFunc(hidden, func(match []string) bool { return match[1] == field }) {
 				name = max(name, field)
 			}
 		}
