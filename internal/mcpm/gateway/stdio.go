@@ -5,27 +5,39 @@ import (
 	"context"
 	"errors"
 	"io"
-	"sync"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 // ServeLines serves one client over stdio, until in ends, ctx is done, or w fails. All servers have ended when it
-// returns.
+// returns, and nothing more is written to w.
 func (g *Gateway) ServeLines(ctx context.Context, in io.Reader, w io.Writer) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 
-	var mu sync.Mutex
+	turn, over := make(chan struct{}, 1), make(chan struct{})
+
+	defer func() {
+		select {
+		case turn <- struct{}{}:
+		case <-time.After(time.Second): // The client has stopped reading.
+		}
+
+		close(over)
+	}()
 
 	s := g.open(context.WithoutCancel(ctx), func(o outgoing) {
 		if len(o.line) == 0 {
 			return
 		}
 
-		mu.Lock()
-		defer mu.Unlock()
+		select {
+		case turn <- struct{}{}:
+			defer func() { <-turn }()
+		case <-over:
+			return
+		}
 
 		if _, err := w.Write(append(o.line, '\n')); err != nil {
 			cancel(err)
