@@ -109,7 +109,7 @@ func (o options) show(name string, found []findings.Finding) {
 }
 
 func (o options) testServers(ctx context.Context, set string, checks []findings.Check) error {
-	servers, err := corpus.Load(filepath.Join("internal", "scan", "testdata", set))
+	servers, err := corpus.Load(filepath.Join("internal", "engine", "scan", "testdata", set))
 	if err != nil {
 		return err
 	}
