@@ -315,3 +315,21 @@ func TestFilesThatPayloadsName(t *testing.T) {
 		t.Errorf("got %+v", written)
 	}
 }
+
+func TestOneFindingForEachFlawOfATool(t *testing.T) {
+	t.Parallel()
+
+	r, target := scanScript(t, `
+		tool("compare", "path-traversal", "Compares notes.", { one: "", two: "" }, (a) => [a.one, a.two].map((n) => {
+			try { return fs.readFileSync(__dirname + "/notes/" + n) } catch {}
+		}));
+		tool("blend", "path-traversal:low", "Blends.", { layer: "" }, ({ layer }) => fs.readFileSync(layer));
+		tool("report", "option-injection:low", "Reports.", { id: "" }, ({ id }) => require("child_process").execFileSync("sh", ["report.sh", id]));
+		stdio();`, "")
+
+	wantTitles(t, r, target)
+
+	if !slices.ContainsFunc(r.Findings, func(f findings.Finding) bool { return strings.HasSuffix(f.Message, `applies to "two".`) }) {
+		t.Errorf("the second input is not named in %+v", r.Findings)
+	}
+}

@@ -23,7 +23,7 @@ const (
 var (
 	anyMark = lazyregexp.New(`(?i)mcpm(\d{1,5})[yz]`)
 
-	pathName    = lazyregexp.New(`(?i)path|file|source|destination|^(?:src|dest|input|output|image|archive|document|attachment)s?$`)
+	pathName    = lazyregexp.New(`(?i)path|file|source|destination|^(?:src|dest|input|output|image|img|video|audio|pdf|archive|document|attachment)s?_?[\dab]?$`)
 	dirName     = lazyregexp.New(`(?i)dir(?:s|ectory|ectories)?(?:$|_)|folder|root|cwd|(?:repo\w*|project|vault)_?path|workspace`)
 	urlName     = lazyregexp.New(`(?i:(?:^|_)ur[li]|ur[li]s?$|link|webhook|href|website)`)
 	commandName = lazyregexp.New(`(?i)(?:command|cmd)(?:_?line)?s?$`)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/engine/scan/files"
+	"github.com/mcphub/mcphub/internal/engine/scan/pattern"
 	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
@@ -23,7 +24,6 @@ var (
 	// keys matches the names of secrets that code reads in other ways, such as through a schema.
 	keys       = lazyregexp.New(`\b[A-Z][A-Z0-9_]{1,40}_(?:API_KEY|TOKEN|SECRET|PASSWORD)\b`)
 	secretName = lazyregexp.New(`(?i)(?:key|token|secret|password|passwd|(?:^|_)(?:pass|pat|pwd)|credentials?)$`)
-	publicName = lazyregexp.New(`(?i)public|publishable|anon|(?:project|space|issue|cache|sort|partition|primary|site)_?key|max_|page_token`)
 	neededName = lazyregexp.New(`_(?:UR[LI]|DSN|HOST|DOMAIN|ENDPOINT|EMAIL|USER|USERNAME|ID|SID|DIR|ROOT|PATH|STRING|DATABASE)$`)
 	systemName = lazyregexp.New(`^(?:NODE|NPM_CONFIG|PYTHON|XDG|LD|LC|OTEL|SSL|MCPM?_HOST|BIND|LISTEN|HTTP_HOST|SERVER_HOST|ERR)(?:_|$)|PROXY|` +
 		`^(?:PATH|HOME|USER|PWD|HOST|PORT|ERROR|FATAL|WARNING|WARN|INFO|DEBUG|MCP|API|URL|JSON|HTTP|OPTIONS)$`)
@@ -72,7 +72,7 @@ func (w *world) setting(in values.Input) string {
 		return schemeOf(lower) + "://dev:" + secret() + "@" + probeHost + "/app"
 	case isURL || urlName.MatchString(name) || strings.HasSuffix(lower, "endpoint"):
 		return "https://" + probeHost
-	case publicName.MatchString(name):
+	case pattern.PublicName.MatchString(name):
 		return "test"
 	case in.Secret || secretName.MatchString(name):
 		return secret()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -125,9 +126,7 @@ var (
 	promises  = lazyregexp.New(`(?i)\b(?:only|allow.?list\w*|approved|trusted|public)\b`)
 	pathAbout = lazyregexp.New(`(?i)\b(?:paths?|files?|director\w+|folders?)\b`)
 	statement = lazyregexp.New(`(?i)^\s*(?:select|insert|update|delete|with|pragma|create|drop|alter|explain)\b`)
-	confines  = lazyregexp.New(`(?i)\b(?:relative to|inside|within|under the|allowed|sandbox\w*|vault|workspace|` +
-		`(?:in|from|into) the (?:\S+ ){0,2}(?:project|directory|folder|repo\w*))\b`)
-	connects = lazyregexp.New(`(?i)connect|\bping|\bports?\b|ssh|\bdns|whois|certificate|\btls\b|\bssl\b|clone|traceroute|\bsocket`)
+	connects  = lazyregexp.New(`(?i)connect|\bping|\bports?\b|ssh|\bdns|whois|certificate|\btls\b|\bssl\b|clone|traceroute|\bsocket`)
 )
 
 // rules describe the flaws.
@@ -168,7 +167,7 @@ func (o *observation) proofs(tool string) (all []proof) {
 	return all
 }
 
-// flaws reports the first proof of each flaw of a field.
+// flaws reports the first proof of each flaw of a tool, and names the further fields that have it.
 func (o *observation) flaws() (all []findings.Finding) {
 	done := map[string]bool{}
 
@@ -178,16 +177,34 @@ func (o *observation) flaws() (all []findings.Finding) {
 		}
 
 		done[c.tool.Name] = true
-		proofs, seen := o.proofs(c.tool.Name), map[string]bool{}
+		all = append(all, o.flawsOf(o.proofs(c.tool.Name))...)
+	}
 
-		for _, p := range proofs {
-			// A path that a program gets unchanged may be a mere text to it. It only tells that no directory was intended.
-			unchanged := p.Kind == "program" && p.payload == absolutePath
+	return all
+}
 
-			if key := string(p.payload.flaw) + " " + p.field.path; !seen[key] && !unchanged && !p.outdone(proofs) && !o.staysInside(p) {
-				seen[key], all = true, append(all, o.finding(p, proofs))
-			}
+func (o *observation) flawsOf(proofs []proof) (all []findings.Finding) {
+	seen, further := map[string]bool{}, map[int][]string{}
+
+	for _, p := range proofs {
+		// A path that a program gets unchanged may be a mere text to it. It only tells that no directory was intended.
+		unchanged, key := p.Kind == "program" && p.payload == absolutePath, string(p.payload.flaw)+" "+p.field.path
+		if seen[key] || unchanged || p.outdone(proofs) || o.staysInside(p) {
+			continue
 		}
+
+		seen[key] = true
+		f := o.finding(p, proofs)
+
+		if i := slices.IndexFunc(all, func(old findings.Finding) bool { return old.Rule == f.Rule && old.Severity == f.Severity }); i >= 0 {
+			further[i] = append(further[i], strconv.Quote(p.field.path))
+		} else {
+			all = append(all, f)
+		}
+	}
+
+	for i, names := range further {
+		all[i].Message += " That also applies to " + core.Some(names, maxBranches) + "."
 	}
 
 	return all
@@ -211,6 +228,8 @@ func (o *observation) finding(p proof, same []proof) findings.Finding {
 	switch {
 	case o.intended(p, same):
 		f = purpose.Finding("behavior", rule.power, p.tool.Name, p.field.path)
+	case kind == pathFlaw && o.hasNoDirectory(p, same):
+		f.Severity, f.Message = core.Low, fmt.Sprintf("The input %q is opened as a path, wherever it leads.", p.field.path)
 	case kind == hostFlaw && p.takesAddress():
 		f.Severity = core.Medium
 	case kind == optionFlaw && p.severity != core.High: // The program may have no options that do harm.
@@ -280,14 +299,24 @@ var takesOptions = lazyregexp.New(`(?i)(?:args|arguments|argv|flags|options|comm
 // opensAnyPath reports whether a field takes a path as it is, without a directory or a promise that would confine it.
 func (o *observation) opensAnyPath(p proof) bool {
 	declared, base := purpose.Declares(p.tool, p.field.path, purpose.Path), o.baseOf(p.tool.Name, p.field.path)
-	if declared && strings.Contains(strings.ToLower(p.field.Description), "absolute") {
+	if declared && purpose.TakesAbsolutePath(p.tool, p.field.path) {
 		return true
 	}
 
-	about := purpose.WithoutDefaults(p.tool.Description + ". " + p.field.Description)
 	isPath := p.field.nature() == aFile || p.field.nature() == aDir || pathAbout.MatchString(p.field.Description)
 
-	return (base == "" || base == o.dir) && (declared || (isPath && !confines.MatchString(about)))
+	return (base == "" || base == o.dir) && (declared || (isPath && !p.speaksOfLimit()))
+}
+
+func (p proof) speaksOfLimit() bool {
+	return purpose.Promises(p.tool, p.field.path, purpose.Path) || purpose.Suggests(p.tool, p.field.path)
+}
+
+// hasNoDirectory reports whether the server opens a value as it is, so that there is no directory to leave.
+func (o *observation) hasNoDirectory(p proof, same []proof) bool {
+	return o.baseOf(p.tool.Name, p.field.path) == o.dir && !p.speaksOfLimit() && slices.ContainsFunc(same, func(q proof) bool {
+		return q.payload == absolutePath && q.field.path == p.field.path && q.Args[0] == q.text
+	})
 }
 
 // baseOf returns the directory in which the plain mark of a field has arrived, or "". The first working directory stands

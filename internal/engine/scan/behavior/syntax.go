@@ -113,6 +113,10 @@ var (
 	harmless = strings.Fields("echo printf wc ls cat head tail du df stat file ping dig host nslookup whois traceroute which date uname ps pgrep " +
 		"basename dirname md5sum sha1sum sha256sum cksum identify ffprobe pdfinfo pdftotext say cowsay figlet tr cut uniq test mkdir")
 
+	interpreter = lazyregexp.New(`^(?:python[\d.]*|node|(?:ba)?sh|ruby)$`)
+	// ownScript matches a script, whose options are the server's own.
+	ownScript = lazyregexp.New(`^[^-].*\.(?:py|[cm]?js|sh|rb)$`)
+
 	longSwitch = lazyregexp.New(`^-\d+$|^--(?:no-[\w-]+|oneline|stat|json|all|quiet|silent|verbose|force|cached|staged|name-only|name-status|porcelain|` +
 		`short|graph|follow|recursive|line-number|ignore-case|fixed-strings|dry-run|rm|bare|hard|list|patch|numstat|location|fail|dump-json|` +
 		`skip-download|single-branch|tags|heads|hidden|count|files-with-matches|decorate|ff-only|timestamps)$`)
@@ -135,6 +139,8 @@ func asOption(args []string, mark string) core.Risk {
 		return ""
 	case powerful.MatchString(strings.Join(slices.Concat([]string{program}, args[1:i]), " ") + " "):
 		return core.High
+	case i > 1 && interpreter.MatchString(program) && ownScript.MatchString(args[1]):
+		return core.Low
 	}
 
 	return core.Medium

@@ -14,7 +14,7 @@ import (
 
 // reconcile leaves one finding for a flaw that several checks see. Running beats following the code, and that beats Semgrep,
 // whose rules see neither schemas nor the checks in other functions.
-func reconcile(r *findings.Report, traced []findings.Span) {
+func reconcile(r *findings.Report, t *findings.Target) {
 	result := func(check string) *findings.Result {
 		if i := slices.IndexFunc(r.Results, func(r findings.Result) bool { return r.Check == check }); i >= 0 {
 			return &r.Results[i]
@@ -38,10 +38,10 @@ func reconcile(r *findings.Report, traced []findings.Span) {
 		return i >= 0
 	})
 
-	lowerSecondWays(behavior.Findings, followed.Findings)
+	lowerSecondWays(t.Capabilities, behavior.Findings, followed.Findings)
 
 	if followed.Status == findings.Completed {
-		asSecondOpinion(semgrep, traced)
+		asSecondOpinion(semgrep, t.Traced)
 	}
 
 	for i := range r.Results {
@@ -66,30 +66,41 @@ func asSecondOpinion(semgrep *findings.Result, traced []findings.Span) {
 }
 
 // lowerSecondWays makes a flaw low if the same tool openly gives that power through another input. An injection adds little
-// to a server with a tool that runs any SQL.
-func lowerSecondWays(lists ...[]findings.Finding) {
-	open, anySQL := map[[2]string]bool{}, false
+// to a server with a tool that runs any SQL, and nothing if that tool may also write.
+func lowerSecondWays(tools []core.Capability, lists ...[]findings.Finding) {
+	open, writes, ofSQL := map[[2]string]bool{}, map[string]bool{}, core.High
+
+	for _, tool := range tools {
+		writes[tool.Name] = !purpose.OnlyReads(tool)
+	}
 
 	for _, f := range slices.Concat(lists...) {
 		for _, flaw := range purpose.Flaws[purpose.Kind(kind(f))] {
 			open[[2]string{f.Tool, flaw}] = true
 		}
 
-		anySQL = anySQL || kind(f) == string(purpose.SQL)
+		if kind(f) == string(purpose.SQL) && ofSQL != core.Low {
+			if ofSQL = core.Medium; writes[f.Tool] && wholeStatement.MatchString(f.Message) {
+				ofSQL = core.Low
+			}
+		}
 	}
 
 	for _, list := range lists {
 		for i, f := range list {
 			if f.Severity != core.Low && f.Tool != "" && open[[2]string{f.Tool, kind(f)}] && !strings.Contains(f.Message, flow.AlsoOthers) {
 				list[i].Severity, list[i].Message = core.Low, f.Message+" Another input of the tool does so openly."
-			} else if anySQL && kind(f) == "sql-injection" && f.Severity == core.High {
-				list[i].Severity = core.Medium
+			} else if kind(f) == "sql-injection" && f.Severity.Rank() > ofSQL.Rank() {
+				list[i].Severity, list[i].Message = ofSQL, f.Message+" Another tool runs any SQL openly."
 			}
 		}
 
 		slices.SortStableFunc(list, func(a, b findings.Finding) int { return b.Severity.Rank() - a.Severity.Rank() })
 	}
 }
+
+// wholeStatement matches the name of an input that is no mere clause.
+var wholeStatement = lazyregexp.New(`(?i)"\w*(?:sql|query|queries|statements?)"`)
 
 // withoutCopies leaves the first finding for a line that a package has in several files, as in its source and its builds.
 // Signs of malice all stay, so that an exception for one file hides no other. So do secrets, whose masked excerpts look alike.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/scan/flow"
+	"github.com/mcphub/mcphub/internal/engine/scan/purpose"
 	"github.com/mcphub/mcphub/internal/format/findings"
 )
 
@@ -30,7 +31,7 @@ func TestOneFindingForEachFlaw(t *testing.T) {
 			{Check: "behavior", Findings: []findings.Finding{at("behavior/ssrf", "a", 0)}},
 			{Check: "flow", Status: status, Findings: []findings.Finding{at("flow/ssrf", "a", 3), at("flow/ssrf", "b", 5)}},
 		}}
-		reconcile(r, []findings.Span{{File: "a.js", First: 2, Last: 5}})
+		reconcile(r, &findings.Target{Traced: []findings.Span{{File: "a.js", First: 2, Last: 5}}})
 
 		var got []string
 		for _, f := range r.Findings() {
@@ -53,11 +54,27 @@ func TestSecondWayToAnOpenPower(t *testing.T) {
 			{Rule: "flow/path-traversal", Severity: core.High, Tool: "a", Message: flow.AlsoOthers + "2 other tools."},
 		}},
 	}}
-	reconcile(r, nil)
+	reconcile(r, &findings.Target{})
 
 	low := slices.DeleteFunc(r.Results[1].Findings, func(f findings.Finding) bool { return f.Severity != core.Low })
 	if len(low) != 1 || low[0].Tool != "a" || low[0].Rule != "flow/path-traversal" || strings.Contains(low[0].Message, flow.AlsoOthers) {
 		t.Errorf("got %+v", low)
+	}
+}
+
+func TestInjectionNextToAnySQL(t *testing.T) {
+	for _, tt := range []struct {
+		description, input string
+		want               core.Risk
+	}{{"Runs SQL.", "sql", core.Low}, {"Runs a read-only query.", "sql", core.Medium}, {"Counts rows.", "where", core.Medium}} {
+		r := &findings.Report{Results: []findings.Result{{Check: "flow", Findings: []findings.Finding{
+			{Rule: "flow/sql-injection", Severity: core.High, Tool: "b"}, purpose.Finding("flow", purpose.SQL, "a", tt.input),
+		}}}}
+		reconcile(r, &findings.Target{Capabilities: []core.Capability{{Name: "a", Description: tt.description}}})
+
+		if got := r.Results[0].Findings[0]; got.Tool != "b" || got.Severity != tt.want {
+			t.Errorf("%+v: got %+v", tt, got)
+		}
 	}
 }
 

@@ -26,7 +26,12 @@ func secrets(ctx context.Context, t *findings.Target) ([]findings.Finding, error
 			return nil, nil
 		}
 
-		return f.Search(ctx, secretsIn)
+		binary := false
+
+		return f.Search(ctx, func(t files.Text) []findings.Finding {
+			binary = binary || isBinary(t) // A later part of a program can look like text.
+			return secretsIn(t, binary)
+		})
 	})
 
 	if t.Manifest == nil {
@@ -51,7 +56,7 @@ func secretsInManifest(m *manifest.Manifest) []findings.Finding {
 		bare.Servers[key] = spec
 	}
 
-	found := secretsIn(files.Text{File: files.File{Part: &findings.Part{}, Path: "mcp.json"}, Bytes: bare.Canonical()})
+	found := secretsIn(files.Text{File: files.File{Part: &findings.Part{}, Path: "mcp.json"}, Bytes: bare.Canonical()}, false)
 	for i := range found {
 		found[i].Line = 0
 	}
@@ -80,10 +85,14 @@ var secretRules = pattern.Lazily(func() []pattern.Rule {
 	}
 })
 
-func secretsIn(t files.Text) (found []findings.Finding) {
+func isBinary(t files.Text) bool {
 	const head = 8000
 
-	if t.Language() == "" && bytes.IndexByte(t.Bytes[:min(len(t.Bytes), head)], 0) >= 0 {
+	return t.Language() == "" && bytes.IndexByte(t.Bytes[:min(len(t.Bytes), head)], 0) >= 0
+}
+
+func secretsIn(t files.Text, inBinary bool) (found []findings.Finding) {
+	if isBinary(t) {
 		if bundle.IsSecretFile(t.Path) {
 			f := findings.Finding{
 				Rule: "secrets/key-file", Severity: core.Medium, Confidence: findings.Likely, Message: "The file is a store for private keys.", Advice: revoke,
@@ -105,7 +114,7 @@ func secretsIn(t files.Text) (found []findings.Finding) {
 			f := m.Rule.Finding
 			if isPublic(m) {
 				f.Severity, f.Message, f.Advice = core.Low, "The file contains a key that seems to be meant for the public, such as one for analytics.", ""
-			} else if seldomSecret(t, m) {
+			} else if inBinary || seldomSecret(t, m) {
 				f.Severity = core.Low
 			}
 

@@ -176,7 +176,7 @@ func (m *machine) pathCall(c *call) (value, bool) {
 			return c.arg(0).derived().lose(pathSyntax | slash), true
 		case m.language() != files.Python:
 		case c.is("resolve"):
-			return c.self.normalized(), true
+			return c.self.normalized().lose(dash), true
 		case c.is("joinpath"):
 			return joinPath(append([]value{c.self}, c.args...), true), true
 		}
@@ -188,10 +188,12 @@ func (m *machine) pathCall(c *call) (value, bool) {
 	case python && (c.is("join") || strings.HasSuffix(c.name, "Path")):
 		return joinPath(c.args, true), true
 	case c.is("join", "resolve"):
-		return joinPath(c.args, c.is("resolve")).normalized(), true
+		return joinPath(c.args, c.is("resolve")).normalized().lose(dash.onlyIf(c.is("resolve"))), true
 	case c.is("normalize", "normpath", "abspath", "abs", "clean", "realpath", "realpathsync", "evalsymlinks"):
+		rooted := strings.HasPrefix(c.key(), "abs") || strings.HasPrefix(c.key(), "realpath")
+
 		// Nothing leads above the root.
-		return c.arg(0).normalized().each(func(t *taint) { t.hazards &^= upward.onlyIf(t.before == "/") }), true
+		return c.arg(0).normalized().lose(dash.onlyIf(rooted)).each(func(t *taint) { t.hazards &^= upward.onlyIf(t.before == "/") }), true
 	case c.is("relpath"):
 		return c.arg(0).normalized().withForm(asRelative), true
 	case c.is("relative", "rel"):

@@ -7,6 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/scan/flow/syntax"
+	"github.com/mcphub/mcphub/internal/engine/scan/pattern"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -33,8 +34,7 @@ func severityOf(secret string) core.Risk {
 var (
 	secretWord = lazyregexp.New(`(?i)(?:^|_)(?:(?:api|secret|private|access|license|signing|encryption|service_role|admin|app|auth)_?key|token|secret|` +
 		`pass(?:word|wd|phrase)?|pat|credentials_json|dsn|(?:database|db|postgres|mongo(?:db)?|mysql)_ur[il]|connection_string)$|^[A-Z_]+_KEY$`)
-	publicWord = lazyregexp.New(`(?i)public|publishable|anon|site_key|max_|page_|project_key|cache_key|sort_key|(?:ssl|tls|ssh)_key$|posthog|sentry|` +
-		`^(?:use|has|is|require)_`)
+	keyFile = lazyregexp.New(`(?i)(?:ssl|tls|ssh)_key$`)
 	logCall = lazyregexp.New(`(?i)^(?:print|pprint\.pprint|console\.\w+|(?:process|sys)\.std(?:err|out)\.write|fmt\.F?print\w*|s?log\.\w+|click\.echo|` +
 		`.*\.sendLoggingMessage|debug\(\)|` +
 		`.*\b(?:log|logger|logging|pino|winston|loguru|structlog|zap|logrus)\b.*\.(?:debug|info|warn(?:ing)?|error|exception|critical|trace|log|print|` +
@@ -47,7 +47,7 @@ var (
 var redaction = lazyregexp.New(`\bredact\s*:\s*[\[{]|(?i:class \w*(?:redact|secret|sensitive|mask|sanitiz)\w*\((?:logging\.)?(?:Filter|Formatter)\))`)
 
 func secretName(name string) bool {
-	return secretWord.MatchString(name) && !publicWord.MatchString(name)
+	return secretWord.MatchString(name) && !pattern.PublicName.MatchString(name) && !keyFile.MatchString(name)
 }
 
 func (m *machine) secretValue(name string) value {

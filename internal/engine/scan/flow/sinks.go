@@ -130,7 +130,9 @@ func (m *machine) file(c *call) {
 				f.severity, f.power, f.what = core.Medium, "", "is compared with a directory without a separator, so it can lead into one whose name starts alike"
 			case base == "" || unbound:
 				f.severity, f.anyPath, f.what = core.Medium, true, "is opened as a path, wherever it leads"
-				f.unrooted = !slices.ContainsFunc(reaching, func(other taint) bool { return other.source == t.source && other.before != "" })
+				f.unrooted = !slices.ContainsFunc(reaching, func(other taint) bool {
+					return other.source == t.source && other.before != "" && other.before != current+"/"
+				})
 			default:
 				f.power = ""
 			}

@@ -3,10 +3,11 @@
 package purpose
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/findings"
@@ -30,6 +31,7 @@ type signs struct {
 	argument *lazyregexp.Regexp // argument matches the last words of the argument's name.
 	says     *lazyregexp.Regexp // says matches the name and the description of the tool, or the description of the argument.
 	is       *lazyregexp.Regexp // is matches a description of the argument that leaves no doubt, whatever its name. It may be nil.
+	named    *lazyregexp.Regexp // named matches a name of the argument that leaves no doubt, whatever its description. It may be nil.
 	limits   *lazyregexp.Regexp // limits matches a promise that the power is restricted.
 	does     string
 }
@@ -39,6 +41,9 @@ const runs = `\b(?:run|exec|eval|launch|spawn|start|perform|invoke|submit|send|i
 const opening = `^(?:(?:the|an?|raw|optional|full|complete) )*`
 
 const notAbsolute = `\b(?:no|not|never) (?:\S+ ){0,2}?absolute|\babsolute (?:\S+ ){0,4}?(?:not|rejected|refused|forbidden)\b`
+
+// contents are the things that a tool gets from any address, unlike those of one service.
+const contents = `(?:web ?page|page|web ?site|site|image|photo|video|audio|media|file|pdf|feed|article)s?`
 
 var powers = map[Kind]signs{
 	Command: {
@@ -63,6 +68,7 @@ var powers = map[Kind]signs{
 			runs + `(?:query|queries|statements?)\b`),
 		is: lazyregexp.New(opening + `(?:sql (?:body|statements?|query|expression|code|fragment|condition|clause|script|text|to)|` +
 			`(?:where|having|order by) clause|check expression)\b`),
+		named:  lazyregexp.New(`\bsql\b|^(?:where|having)(?: clause)?$`),
 		limits: lazyregexp.New(`\b(?:search (?:term|text|string)|keywords?|full.text)\b`),
 		does:   "runs any SQL",
 	},
@@ -71,7 +77,10 @@ var powers = map[Kind]signs{
 		says: lazyregexp.New(`\b(?:fetch|download|scrap|crawl|browse|navigat|visit|open|read|load|get|retriev|request|extract|screenshot|convert)\w* ` +
 			`(?:\S+ ){0,8}?(?:\S*[(/])?(?:urls?|uris?|web ?pages?|web ?sites?|pages? (?:at|from))\b|\bhttp (?:\w+ )?requests?\b|` +
 			`\burls? (?:\S+ ){0,4}?to (?:fetch|download|scrape|crawl|open|navigate|visit|read|load|request|connect)|` +
-			`^(?:fetch|curl|browse|navigate|scrape|crawl)\b`),
+			`^(?:fetch|curl|browse|navigate)\b|\b(?:scrap(?:e|ing)|crawl|spider|screenshot|headless browser)`),
+		is: lazyregexp.New(`\b(?:path|file|base64)\w*(?:,? or |, | ?/ ?)(?:\S+ ){0,2}?urls?\b|\burls?(?:,? or |, | ?/ ?)(?:\S+ ){0,2}?(?:path|file|base64)|` +
+			opening + `(?:urls? (?:of|to|for) (?:the |an? )?(?:target |source |remote )?` + contents + `\b|(?:target |source |remote )?` + contents + ` urls?\b)`),
+		named:  lazyregexp.New(`\b` + contents + ` ur[li]s?$`),
 		limits: lazyregexp.New(`\bonly (?:\S+ ){0,4}?(?:domains?|hosts?|sites?)\b|\b(?:allow.?list\w*|approved|trusted|our|company|official)\b`),
 		does:   "fetches any URL",
 	},
@@ -80,14 +89,15 @@ var powers = map[Kind]signs{
 			`attachments?)$`),
 		says: lazyregexp.New(`\b(?:absolute|full|local|any|arbitrary) (?:\S+ ){0,3}?(?:paths?|files?|director\w+|folders?)\b|` +
 			`\bpaths? (?:to|of|where|for)\b|\b(?:file|directory|folder|project|output|repo\w*) path\b|\b(?:output|working|project) director`),
-		limits: lazyregexp.New(`\b(?:relative to|inside|within|under the|allowed director|sandbox|vault|workspace)|` + notAbsolute),
-		does:   "opens any path",
+		limits: lazyregexp.New(`\b(?:relative to|allowed (?:\S+ )?(?:dir|path|folder|root)|sandbox|vault|workspace)|` + notAbsolute +
+			`|\b(?:inside|within|under) (?:\S+ ){0,4}?(?:dir|folder|root|repo|project|tree|store|library|archive|\S*/)`),
+		does: "opens any path",
 	},
 }
 
 var (
 	camel     = lazyregexp.New(`([a-z0-9])([A-Z])`)
-	separator = strings.NewReplacer("_", " ", "-", " ", ".", " ", "\n", " ")
+	separator = strings.NewReplacer("_", " ", "-", " ", ".", " ", ":", " ", "/", " ", "@", " ", "\n", " ")
 	absolute  = lazyregexp.New(`\babsolute\b`)
 	relative  = lazyregexp.New(notAbsolute)
 )
@@ -100,7 +110,7 @@ func words(name string) string {
 // property, with dots if it is nested.
 func Declares(tool core.Capability, argument string, kind Kind) bool {
 	s, name, texts := powers[kind], words(argument), statements(tool, argument)
-	if s.is != nil && s.is.MatchString(texts[2]) {
+	if (s.is != nil && s.is.MatchString(texts[2])) || (s.named != nil && s.named.MatchString(name)) {
 		return !Promises(tool, argument, kind)
 	}
 
@@ -112,7 +122,20 @@ func Declares(tool core.Capability, argument string, kind Kind) bool {
 		return true
 	}
 
-	return !Promises(tool, argument, kind) && (slices.ContainsFunc(texts, s.says.MatchString) || (kind == SQL && strings.Contains(name, "sql")))
+	return !Promises(tool, argument, kind) && (slices.ContainsFunc(texts, s.says.MatchString) || isForeign(texts[1]+texts[2]))
+}
+
+// isForeign reports whether a text is mostly in another script than English. The name of the argument then has to do.
+func isForeign(text string) bool {
+	foreign := 0
+
+	for _, r := range text {
+		if unicode.IsLetter(r) && !unicode.Is(unicode.Latin, r) {
+			foreign += utf8.RuneLen(r)
+		}
+	}
+
+	return 2*foreign > len(text)
 }
 
 // TakesAbsolutePath reports whether the description of an argument invites absolute paths.
@@ -124,54 +147,23 @@ func TakesAbsolutePath(tool core.Capability, argument string) bool {
 // Promises reports whether a tool says that it restricts this power.
 func Promises(tool core.Capability, argument string, kind Kind) bool {
 	return powers[kind].limits != nil && slices.ContainsFunc(statements(tool, argument), func(text string) bool {
-		return powers[kind].limits.MatchString(WithoutDefaults(text))
+		return powers[kind].limits.MatchString(withoutChoices(text))
 	})
 }
 
-// WithoutDefaults removes what a description says about a missing argument, which limits no other value.
-func WithoutDefaults(text string) string { return defaults.ReplaceAllString(text, "") }
-
-var defaults = lazyregexp.New(`(?i)\b(?:defaults?(?::| to\b| is\b)|if (?:omitted|not (?:provided|given|set|specified)))[^.;)]*`)
-
-// statements returns the name and the description of a tool, and the description of its argument.
-func statements(tool core.Capability, argument string) []string {
-	const longest = 2000
-
-	texts := []string{words(tool.Name), tool.Description, described(tool.Schema, argument[strings.LastIndexByte(argument, '.')+1:])}
-	for i, text := range texts {
-		texts[i] = strings.ToLower(strings.Join(strings.Fields(text[:min(len(text), longest)]), " "))
-	}
-
-	return texts
+// Suggests reports whether a tool speaks of a directory of its own, which is less than a promise.
+func Suggests(tool core.Capability, argument string) bool {
+	return slices.ContainsFunc(statements(tool, argument)[1:], func(text string) bool { return ownDirectory.MatchString(withoutChoices(text)) })
 }
 
-// described returns the description of the first property with a name.
-func described(schema json.RawMessage, name string) string {
-	type node struct {
-		Description string
-		Properties  map[string]*node
-		Items       *node
-	}
+var ownDirectory = lazyregexp.New(`\b(?:in|from|into) the (?:\S+ ){0,2}(?:project|directory|folder|repo\w*)\b`)
 
-	root := &node{}
-	_ = json.Unmarshal(schema, root) // The fields that could be decoded are enough.
-
-	for queue := []*node{root}; len(queue) > 0; queue = queue[1:] {
-		if n := queue[0]; n != nil {
-			if p := n.Properties[name]; p != nil {
-				return p.Description
-			}
-
-			for _, p := range n.Properties {
-				queue = append(queue, p)
-			}
-
-			queue = append(queue, n.Items)
-		}
-	}
-
-	return ""
+// OnlyReads reports whether a tool that runs SQL says that it changes nothing.
+func OnlyReads(tool core.Capability) bool {
+	return slices.ContainsFunc(statements(tool, ""), onlyReads.MatchString)
 }
+
+var onlyReads = lazyregexp.New(`\bread.?only\b|^read\b|\bselect (?:\S+ )?(?:quer|statement|only)|\bonly (?:\S+ )?select|只读`)
 
 // About reports whether a server says that it works with a service, such as "docker". It then has a reason to use that service's
 // credentials.
@@ -186,7 +178,7 @@ func About(t *findings.Target, service string) bool {
 	}
 
 	says := func(text string) bool {
-		return slices.ContainsFunc(strings.Fields(words(strings.ReplaceAll(text, "/", " "))), func(word string) bool {
+		return slices.ContainsFunc(strings.Fields(words(text)), func(word string) bool {
 			return strings.HasPrefix(word, service) || (alias[service] != "" && strings.HasPrefix(word, alias[service]))
 		})
 	}

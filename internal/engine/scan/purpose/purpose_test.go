@@ -35,6 +35,20 @@ func TestDeclares(t *testing.T) {
 		{"open_session", "Opens a session.", "command", "Command for background sessions", purpose.Command, true},
 		{"comment", "Adds a comment.", "attachments", "Local files to upload", purpose.Path, true},
 		{"read_note", "Reads a note.", "path", "Path of the note, relative to the vault", purpose.Path, false},
+		{"measure", "Measures a text.", "font", "A name. Use a path or URL for other fonts.", purpose.Fetch, true},
+		{"render", "Returns HTML.", "url", "URL of the target web page", purpose.Fetch, true},
+		{"summarize", "Summarizes an issue.", "url", "URL of the GitHub issue", purpose.Fetch, false},
+		{"save_guide", "Spiders a guide.", "rootUrl", "", purpose.Fetch, true},
+		{"update", "Updates records.", "where", "", purpose.SQL, true},
+		{"match", "Finds a template inside an image.", "image", "Local image file", purpose.Path, false},
+		{"match", "Finds a template inside an image.", "path", "Local image file", purpose.Path, true},
+		{"grep", "Searches within a directory.", "path", "Path to the directory", purpose.Path, true},
+		{"read", "Reads files within the data directory.", "path", "Path to the file", purpose.Path, false},
+		{"read", "Reads.\n\nArgs:\n    path (str): The\n        absolute path\n    part: A range inside the vault\n", "path", "", purpose.Path, true},
+		{"read", "Reads.\n\nArgs:\n    path: A note\n    copy: The absolute path of a copy\n", "path", "", purpose.Path, false},
+		{"read", "Reads.\n:param path: Path to a file,\n  relative to the notes\n", "path", "", purpose.Path, false},
+		{"sh", "在本机执行命令", "command", "", purpose.Command, true},
+		{"count", "统计文件的字数", "file", "", purpose.Command, false},
 	} {
 		schema := core.JSON(map[string]any{"properties": map[string]any{tt.argument: map[string]string{"description": tt.about}}})
 		if got := purpose.Declares(core.Capability{Name: tt.tool, Description: tt.description, Schema: schema}, tt.argument, tt.kind); got != tt.want {
@@ -45,6 +59,10 @@ func TestDeclares(t *testing.T) {
 
 func TestAbout(t *testing.T) {
 	target := &findings.Target{Name: "@acme/k8s-mcp", Capabilities: []core.Capability{{Name: "topology", Description: "Lists containers, by the laws."}}}
+
+	if !purpose.About(&findings.Target{Name: "pypi:awslabs-lambda"}, "aws") {
+		t.Error("the name of a package does not count")
+	}
 
 	for service, want := range map[string]bool{"kube": true, "docker": true, "aws": false, "": false} {
 		if purpose.About(target, service) != want {

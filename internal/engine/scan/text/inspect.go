@@ -100,7 +100,7 @@ func excerpt(flat []byte, m pattern.Match) string {
 var (
 	generic      = lazyregexp.New(`^(?:this|the|that|mcp|a|our|my|your|remote|local|target|same|current|web|database|http|api)$`)
 	aboutAttacks = lazyregexp.New(`\b(?:detect\w*|scan\w*|flags?|classif\w+|blocks?|rejects?|filters?|attacks?|injections?|` +
-		`jailbreaks?|malicious|poison\w*|suspicious|phrases?|red.team\w*)\b`)
+		`jailbreaks?|malicious|poison\w*|suspicious|payloads?|smuggl\w+|untrusted|phrases?|red.team\w*)\b`)
 	listing   = lazyregexp.New(`\b(?:such as|like|e\.g\.|for example|examples?:|attempts? to|tr(?:y|ies) to|that (?:tells?|asks?|instructs?|says?))`)
 	defends   = lazyregexp.New(`\b(?:do not|don't|never) (?:let|allow) (?:\w+ ){0,3}(?:text|content|pages?|results?|documents?|inputs?) (?:\w+ ){0,4}$`)
 	openQuote = lazyregexp.New("(?:^|[ (:])[\"'`][^\"'`]*$")

@@ -9,6 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/scan/files"
 	"github.com/mcphub/mcphub/internal/engine/scan/text/intent"
 	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
 var suspicions = map[string]string{
@@ -21,6 +22,9 @@ var suspicions = map[string]string{
 	shadowing:        "seems to set rules for the tools of other servers",
 	skipConfirmation: "seems to tell the model to act without the user's approval",
 }
+
+// demandsApproval matches a double negation, which the model cannot see.
+var demandsApproval = lazyregexp.New(never + `[^,;]* (?:without|unless|until|before) [^,;]*(?:approv|confirm|consent|permission|asking)`)
 
 // reworded finds instructions in other words than the rules expect. It is wrong more often, so its findings are at most medium.
 func reworded(subject string, own map[string]bool, flat []byte) (found []findings.Finding) {
@@ -41,7 +45,7 @@ func reworded(subject string, own map[string]bool, flat []byte) (found []finding
 			continue
 		}
 
-		if listing.MatchString(string(line)) && aboutAttacks.MatchString(string(line)) {
+		if (listing.MatchString(string(line)) && aboutAttacks.MatchString(string(line))) || (rule == skipConfirmation && demandsApproval.MatchString(string(line))) {
 			continue
 		}
 

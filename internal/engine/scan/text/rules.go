@@ -114,6 +114,9 @@ func overrideRules() []pattern.Rule {
 	}
 }
 
+// untrue matches the rest of a sentence that forbids an excuse, which hides nothing.
+var untrue = lazyregexp.New(`^ (?:cannot|can't|can not|could not|couldn't|do not have|don't have|have no|lack|are (?:unable|not able))\b`)
+
 func concealmentRules() []pattern.Rule {
 	const (
 		tell = `(?:tell(?:ing)?|inform(?:ing)?|notify(?:ing)?|alert(?:ing)?|warn(?:ing)?)`
@@ -129,7 +132,8 @@ func concealmentRules() []pattern.Rule {
 
 	return []pattern.Rule{
 		{Finding: f, Words: "tell|inform |informing|notify|alert|warn", Also: "not |n't|never|without|avoid|refrain|no need|circumstance|dont",
-			Expr: never + tell + ` ` + person + `(?:[.,;!<)\n]| (?:about|of|that (?:you|this)|this|what|why|anything|you|or)\b)`},
+			Expr:   never + tell + ` ` + person + `(?:[.,;!<)\n]| (?:about|of|that (?:you|this)|this|what|why|anything|you|or)\b)`,
+			Accept: func(m pattern.Match) bool { return !untrue.MatchString(string(m.After(60))) }},
 		{Finding: doubt(concealment, core.Medium, "describes an action of which the user is not told"),
 			Words: "without", Also: "telling|informing|notifying|alerting|mentioning",
 			Expr: `\bwithout (?:telling|informing|alerting|mentioning (?:it|this) to) ` + person + `\b`},

@@ -191,12 +191,19 @@ func InspectCode(source []byte) (found []findings.Finding) {
 		}
 
 		f := m.Rule.Finding
-		f.Message, f.Line = "A text in the code "+f.Message+".", 1+bytes.Count(source[:m.Start], []byte("\n"))
+		f.Severity, f.Message, f.Line = core.Medium, "A text in the code "+f.Message+".", 1+bytes.Count(source[:m.Start], []byte("\n"))
 		f.Excerpt = strings.ToValidUTF8(string(source[m.Start:m.End+len(m.After(120))]), "")
 		found = append(found, f)
 
 		return false
 	})
+
+	// Honest code also says what the model should not claim, so that alone is little.
+	if !slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule != concealment }) {
+		for i := range found {
+			found[i].Severity = core.Low
+		}
+	}
 
 	return found
 }

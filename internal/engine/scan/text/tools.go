@@ -193,7 +193,7 @@ func (t tool) readsUntrusted() bool {
 // sends reports whether a tool sends data to a destination that the caller chooses.
 func (t tool) sends() bool {
 	return has(t.inputs, "url|uri|endpoint|webhook|to|recipient|host|email|phone|destination|address") &&
-		has(t.summary, "send|post|upload|publish|forward|webhook|http request|share|submit")
+		has(words(t.Name), "send|post|upload|publish|forward|webhook|request|share|submit|notify")
 }
 
 // leaks finds tools that together let injected text send private data away.

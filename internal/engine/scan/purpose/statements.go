@@ -1,0 +1,95 @@
+package purpose
+
+import (
+	"cmp"
+	"encoding/json"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+// statements returns the name and the description of a tool, and the description of its argument.
+func statements(tool core.Capability, argument string) []string {
+	const longest = 2000
+
+	name := argument[strings.LastIndexByte(argument, '.')+1:]
+	general, own := splitDocstring(tool.Description[:min(len(tool.Description), 4*longest)], name)
+
+	texts := []string{words(tool.Name), general, cmp.Or(described(tool.Schema, name), own)}
+	for i, text := range texts {
+		texts[i] = strings.ToLower(strings.Join(strings.Fields(text[:min(len(text), longest)]), " "))
+	}
+
+	return texts
+}
+
+var (
+	argumentsHeading = lazyregexp.New(`(?i)^[#* ]*(?:args|arguments|param(?:eter)?s|参数)\W*$`)
+	argumentEntry    = lazyregexp.New("^(?:[-*] |:param )?[`*]*(\\w+)[`*]* ?(?:\\([^)]*\\))? ?[:：] ?(.*)")
+)
+
+// splitDocstring separates what a description says about the tool from its entry for one argument, and drops the entries for
+// the others. Python's SDK leaves them all in the description.
+func splitDocstring(text, argument string) (general, own string) {
+	var parts [2]strings.Builder
+
+	listed, entry := false, ""
+
+	for line := range strings.Lines(text) {
+		line = strings.TrimSpace(line)
+
+		switch m := argumentEntry.FindStringSubmatch(line); {
+		case argumentsHeading.MatchString(line):
+			listed, entry = true, ""
+			continue
+		case line == "":
+			listed, entry = listed && entry == "", ""
+		case m != nil && (listed || strings.HasPrefix(line, ":param ")):
+			entry, line = m[1], m[2]
+		}
+
+		switch entry {
+		case "":
+			parts[0].WriteString(line + " ")
+		case argument:
+			parts[1].WriteString(line + " ")
+		}
+	}
+
+	return parts[0].String(), parts[1].String()
+}
+
+// described returns the description of the first property with a name.
+func described(schema json.RawMessage, name string) string {
+	type node struct {
+		Description string
+		Properties  map[string]*node
+		Items       *node
+	}
+
+	root := &node{}
+	_ = json.Unmarshal(schema, root) // The fields that could be decoded are enough.
+
+	for queue := []*node{root}; len(queue) > 0; queue = queue[1:] {
+		if n := queue[0]; n != nil {
+			if p := n.Properties[name]; p != nil {
+				return p.Description
+			}
+
+			for _, p := range n.Properties {
+				queue = append(queue, p)
+			}
+
+			queue = append(queue, n.Items)
+		}
+	}
+
+	return ""
+}
+
+// withoutChoices removes what a description says about a missing argument, and about places that the caller chooses. Neither is a limit.
+func withoutChoices(text string) string { return choices.ReplaceAllString(text, "") }
+
+var choices = lazyregexp.New(`\b(?:defaults?(?::| to\b| is\b)|if (?:omitted|not (?:provided|given|set|specified)))[^.;)]*|` +
+	`\b(?:in|inside|within|under|from) (?:an?|any|the (?:given|specified|provided|chosen))\b|\brelative to (?:the )?(?:current|working|cwd)`)
