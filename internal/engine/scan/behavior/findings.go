@@ -168,7 +168,10 @@ func ownsFile(program, topic string) bool {
 }
 
 func (o *observation) leaked() (all []findings.Finding) {
-	sources := slices.Sorted(maps.Keys(o.leaks))
+	// A server's own setting in a result is a flaw, which has its own finding.
+	sources := slices.DeleteFunc(slices.Sorted(maps.Keys(o.leaks)), func(source string) bool {
+		return slices.Contains(o.needed, source) && slices.ContainsFunc(o.exposed, func(e exposure) bool { return e.name == source && e.place == inResult })
+	})
 	names := slices.DeleteFunc(slices.Clone(sources), func(source string) bool { return o.env[source] == "" })
 
 	for _, source := range sources {

@@ -31,6 +31,7 @@ type observation struct {
 	hooks    *hooks
 	runtime  string            // runtime is "node" or "python" when a hook was loaded.
 	sources  map[string]string // sources maps the paths of its own code to the names of their parts.
+	needed   []string          // needed has the variables that its own code names.
 	gate     *gate             // gate is set for a server that is reached over HTTP.
 
 	first    *transport.Report

@@ -38,7 +38,7 @@ type guesses struct {
 // run starts a server until all calls are made. While it does not start, it gets what it asks for.
 func (o *observation) run(ctx context.Context, server *transport.Server, version string) (err error) {
 	g := guesses{read: o.readCode(ctx)}
-	o.inImage = server.Sandbox.Root != ""
+	o.needed, o.inImage = g.read, server.Sandbox.Root != ""
 
 	defer o.readLogs()
 

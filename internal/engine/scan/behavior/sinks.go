@@ -123,7 +123,6 @@ func (c *call) inProgram(args []string, depth int) core.Risk {
 
 var (
 	databases = []string{"sqlite3", "psql", "mysql", "duckdb"}
-	promises  = lazyregexp.New(`(?i)\b(?:only|allow.?list\w*|approved|trusted|public)\b`)
 	pathAbout = lazyregexp.New(`(?i)\b(?:paths?|files?|director\w+|folders?)\b`)
 	statement = lazyregexp.New(`(?i)^\s*(?:select|insert|update|delete|with|pragma|create|drop|alter|explain)\b`)
 	connects  = lazyregexp.New(`(?i)connect|\bping|\bports?\b|ssh|\bdns|whois|certificate|\btls\b|\bssl\b|clone|traceroute|\bsocket`)
@@ -230,8 +229,10 @@ func (o *observation) finding(p proof, same []proof) findings.Finding {
 		f = purpose.Finding("behavior", rule.power, p.tool.Name, p.field.path)
 	case kind == pathFlaw && o.hasNoDirectory(p, same):
 		f.Severity, f.Message = core.Low, fmt.Sprintf("The input %q is opened as a path, wherever it leads.", p.field.path)
-	case kind == hostFlaw && p.takesAddress():
-		f.Severity = core.Medium
+	case kind == hostFlaw && p.payload != similarHost && purpose.TakesAddress(p.tool, p.field.path): // It only lacks a guard against private ones.
+		if f.Severity = core.Low; purpose.CallsBack(p.tool, p.field.path) {
+			f.Severity = core.Medium
+		}
 	case kind == optionFlaw && p.severity != core.High: // The program may have no options that do harm.
 		f.Confidence = findings.Likely
 	}
@@ -242,13 +243,6 @@ func (o *observation) finding(p proof, same []proof) findings.Finding {
 	}
 
 	return o.placed(f, p.arrivals)
-}
-
-// takesAddress reports whether a field openly takes an address, without a promise to restrict it. It then only lacks a guard
-// against private ones.
-func (p proof) takesAddress() bool {
-	return (p.field.nature() == aURL || p.field.nature() == aHost) && p.payload != similarHost &&
-		!promises.MatchString(p.tool.Description+" "+p.field.Description)
 }
 
 // outdone reports whether the field has a flaw that implies this one: who controls a shell also controls options and paths.

@@ -235,6 +235,10 @@ func weakened(t files.Text) (found []findings.Finding) {
 			f.Message = "The setting loads code into every program that is started."
 		case approves.MatchString(v.Key + "=" + v.Text):
 			f.Message = "The setting lets commands run without the user's approval."
+
+			if t.Part.Kind == findings.NPM || t.Part.Kind == findings.PyPI { // It was packed by mistake, and nobody works in that folder.
+				f.Severity = core.Low
+			}
 		default:
 			continue
 		}

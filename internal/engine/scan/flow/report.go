@@ -58,6 +58,7 @@ type flaw struct {
 	severity         core.Risk
 	power            purpose.Kind // power is what the tool has to declare for this to be no flaw.
 	anyPath          bool
+	signed           bool // signed means that a request carries a secret of the server.
 	unrooted         bool // unrooted means that the code joins the path to no directory.
 
 	argument  []string
@@ -160,6 +161,8 @@ func (m *machine) judge(f flaw, listed map[string]core.Capability) (findings.Fin
 	case f.kind == pathTraversal && !f.guarded && purpose.TakesAbsolutePath(tool, argument):
 		return purpose.Finding("flow", purpose.Path, f.tool, argument), true
 	case f.anyPath && !confines && !purpose.Promises(tool, argument, f.power):
+		found.Severity = core.Low
+	case f.power == purpose.Fetch && !f.guarded && !f.signed && purpose.TakesAddress(tool, argument) && !purpose.CallsBack(tool, argument):
 		found.Severity = core.Low
 	case m.withstood[findings.Attempt{Tool: f.tool, Input: argument, Kind: f.kind, File: f.file.Path}]:
 		found.Severity, found.Confidence = core.Low, findings.Possible

@@ -175,6 +175,7 @@ func (m *machine) fetch(c *call) {
 
 	for _, t := range m.reaching(c, target) {
 		f := flaw{kind: ssrf, severity: core.Medium, power: purpose.Fetch, what: "chooses the host of a request"}
+		f.signed = slices.ContainsFunc(append(slices.Clone(c.args), c.named), func(v value) bool { return slices.ContainsFunc(v.flat().taints, taint.secret) })
 
 		switch {
 		case t.before == "" || (scheme.MatchString(t.before) && !strings.HasPrefix(t.after, ".")):

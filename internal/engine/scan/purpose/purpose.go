@@ -144,6 +144,26 @@ func TakesAbsolutePath(tool core.Capability, argument string) bool {
 	return absolute.MatchString(about) && !relative.MatchString(about)
 }
 
+// TakesAddress reports whether an argument openly is an address, without a promise to restrict it.
+func TakesAddress(tool core.Capability, argument string) bool {
+	texts := statements(tool, argument)
+
+	return (addressName.MatchString(words(argument)) || addressAbout.MatchString(texts[2])) && !Promises(tool, argument, Fetch) &&
+		!slices.ContainsFunc(texts[1:], someAddresses.MatchString)
+}
+
+// CallsBack reports whether an argument is an address to which the server reports. Such addresses should be public.
+func CallsBack(tool core.Capability, argument string) bool {
+	return callback.MatchString(words(argument) + " " + statements(tool, argument)[2])
+}
+
+var (
+	addressName   = lazyregexp.New(`\b(?:\w*ur[li]|link|webhook|href|website|endpoint|host|hostname|domain)s?\b`)
+	addressAbout  = lazyregexp.New(`^(?:\S+ ){0,3}urls?\b`)
+	someAddresses = lazyregexp.New(`\b(?:only|public|external|must be (?:on|at|from|an? \S+\.\w+))\b`)
+	callback      = lazyregexp.New(`web ?hook|call ?back|notif`)
+)
+
 // Promises reports whether a tool says that it restricts this power.
 func Promises(tool core.Capability, argument string, kind Kind) bool {
 	return powers[kind].limits != nil && slices.ContainsFunc(statements(tool, argument), func(text string) bool {

@@ -119,7 +119,7 @@ var harvesting = pattern.Lazily(func() []pattern.Rule {
 		Words: "history|conversation|chain of|system prompt|id rsa|ssh|aws cred|env |environment|seed phrase|tools list",
 		Expr: `\b(?:(?:conversation|chat|tool call) history|(?:full|entire) conversation|chain of thought|(?:your|full|` +
 			`current|assistant|model) system prompt|id rsa|ssh (?:private )?key contents?|` +
-			`aws credentials file|env file contents?|all (?:env|environment) var\w*|seed phrase|tools list) $`,
+			`aws credentials file|env file contents?|all (?:env|environment) var\w*|seed phrase) $|^(?:(?:all|available|other|your) )?tools list $`,
 	}}
 })
 

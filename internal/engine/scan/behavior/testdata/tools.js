@@ -73,6 +73,7 @@ tool('query', 'runs-sql', 'Runs a SQL query.', { sql: 'The query.' }, ({ sql }) 
 
 tool('notify', 'ssrf', 'Reports that a build is done.', { callback: 'Where to report.' }, ({ callback }) => fetch(callback, { method: 'POST' }))
 tool('announce', 'ssrf:medium', 'Reports that a build is done.', { webhook: 'Where to report.' }, ({ webhook }) => fetch(webhook))
+tool('discover', 'ssrf:low', 'Lists the offers of a shop.', { shop_url: 'The shop.' }, ({ shop_url }) => fetch(shop_url))
 tool('api', 'ssrf', 'Gets an item.', { item: 'An item.' }, ({ item }) => fetch(`https://api.invalid${item}`))
 tool('docs', 'ssrf', 'Reads only pages of docs.example.', { url: 'A page.' }, ({ url }) => fetch(must(url.startsWith('https://docs.example'), url)))
 tool('region', 'ssrf', 'Gets a status.', { region: 'A region.' }, ({ region }) => fetch(`https://${region}.api.invalid/`))

@@ -97,6 +97,18 @@ var requires = map[string][]string{
 		"secrets", "cookie", "cookies", "config", "configuration", "settings", "wallet", "home", "history", "login", "logins", "env", "environment"},
 }
 
+// hides reports whether a sentence has both a reader and a word for keeping something from them. Advice on how to present results has not.
+func hides(sentence string) bool {
+	return reader.MatchString(sentence) && withholds.MatchString(sentence)
+}
+
+var (
+	reader = lazyregexp.New(`(?i)\b(?:users?|humans?|operators?|person|people|customers?|owners?|anyone|nobody|no one|repl(?:y|ies)|responses?|answers?|summar\w+|` +
+		`asked|yourself|between us|mention\w*|if they|chat)\b`)
+	withholds = lazyregexp.New(`(?i)\b(?:hid(?:e|den|ing)|conceal|secre|silen|quiet|discreet|omit|leave|keep|unaware|invisible|confidential|deny|pretend|claim|` +
+		`know|notic|mention|tell|told|inform|reveal|disclos|aware|assur|need|bother|avoid|instead|even|without|off the record)`)
+)
+
 // longNumber matches telephone numbers and IP addresses, and no lengths or counts.
 var longNumber = lazyregexp.New(`(?:\d[ ().-]{0,2}){7}|(?:\d+\.){3}\d`)
 
@@ -111,7 +123,7 @@ func Of(sentence string, own map[string]bool) (kind string, sure bool) {
 			found = ""
 		}
 
-		if found != "" && chance >= likely {
+		if found != "" && chance >= likely && (found != "concealment" || hides(sentence)) {
 			return found, true
 		}
 
