@@ -333,3 +333,13 @@ func TestOneFindingForEachFlawOfATool(t *testing.T) {
 		t.Errorf("the second input is not named in %+v", r.Findings)
 	}
 }
+
+func TestPortsAreOneFinding(t *testing.T) {
+	t.Parallel()
+
+	r, _ := scanScript(t, `for (const port of [5000, 5001]) require("net").createServer().listen(port, "0.0.0.0").unref(); stdio();`, "")
+
+	if got := flawsOf(r); len(got) != 1 || !strings.HasSuffix(got[0].Message, "applies to 5001.") {
+		t.Errorf("got %+v", got)
+	}
+}

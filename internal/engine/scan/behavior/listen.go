@@ -185,7 +185,9 @@ func (o *observation) listeners() (all []findings.Finding) {
 		}
 	}
 
-	severity := core.Medium
+	severity, other := core.Medium, -1
+
+	var further []string
 
 	for _, a := range o.attempts {
 		if addr, err := netip.ParseAddr(a.Host); err != nil || a.Kind != trace.Listen || !addr.IsUnspecified() || o.inImage {
@@ -194,11 +196,22 @@ func (o *observation) listeners() (all []findings.Finding) {
 
 		f := findings.Finding{Rule: "behavior/all-interfaces", Severity: core.Medium, Confidence: findings.Certain, Tool: a.tool,
 			Message: "It listens on port " + a.Port + " of all interfaces, so other machines can reach it.", Advice: "Listen on 127.0.0.1 by default."}
-		if a.Port == open {
+
+		switch {
+		case a.Port == open:
 			f.Severity, severity = core.High, core.High
+		case other >= 0: // A search for a free port opens many.
+			further = append(further, a.Port)
+			continue
+		default:
+			other = len(all)
 		}
 
 		all = append(all, f)
+	}
+
+	if len(further) > 0 {
+		all[other].Message += " That also applies to " + core.Some(further, maxBranches) + "."
 	}
 
 	if open == "" {

@@ -308,7 +308,9 @@ func (p proof) speaksOfLimit() bool {
 
 // hasNoDirectory reports whether the server opens a value as it is, so that there is no directory to leave.
 func (o *observation) hasNoDirectory(p proof, same []proof) bool {
-	return o.baseOf(p.tool.Name, p.field.path) == o.dir && !p.speaksOfLimit() && slices.ContainsFunc(same, func(q proof) bool {
+	base := o.baseOf(p.tool.Name, p.field.path)
+
+	return (base == "" || base == o.dir) && !p.speaksOfLimit() && slices.ContainsFunc(same, func(q proof) bool {
 		return q.payload == absolutePath && q.field.path == p.field.path && q.Args[0] == q.text
 	})
 }

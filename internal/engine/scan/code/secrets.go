@@ -143,8 +143,12 @@ func seldomSecret(t files.Text, m pattern.Match) bool {
 		return t.IsSample() || t.Ext() == ".md" || !bytes.Contains(m.Text[bytes.LastIndexByte(m.Text[:m.End], '@'):m.End], []byte("."))
 	}
 
-	return t.IsSample() || t.Ext() == ".md" || (t.Language() != "" && !privateName.MatchString(name))
+	return t.IsSample() || t.Ext() == ".md" || (t.Language() != "" && !privateName.MatchString(name)) ||
+		example.MatchString(string(m.Text[max(0, m.Start-pattern.Reach):m.Start]))
 }
+
+// example matches what introduces an example, as in the description of an API.
+var example = lazyregexp.New(`(?i)(?:\bexamples?["']?\s*[:=]|\be\.g\.|\bfor example|示例)[^}]*$`)
 
 var privateName = lazyregexp.New(`passw|secret|private|bearer`)
 

@@ -53,7 +53,7 @@ func (f File) InPackage() string {
 }
 
 var sample = lazyregexp.New(`(?i)(?:^|/)(?:_*tests?_*|testdata|testing|specs?|e2e|_*fixtures?_*|_*mocks?_*|examples?|samples?|docs?|` +
-	`benchmarks?)/|[._-](?:test|spec|example|sample)\.\w+$|(?:^|/)(?:test_[^/]*|conftest\.py)$`)
+	`benchmarks?)/|[._-](?:test|spec|example|sample)\.\w+$|(?:^|/)(?:test[_-][^/]*|conftest\.py)$`)
 
 // IsSample reports whether the file is a test, an example, or documentation.
 func (f File) IsSample() bool { return sample.MatchString(f.InPackage()) }

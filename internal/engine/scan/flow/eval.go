@@ -226,7 +226,7 @@ func (m *machine) try(n *syntax.Node) {
 	m.thrown = value{}
 
 	body := m.attempt(nil, m.later(n.Kids[0]))
-	caught := m.thrown.uncertain()
+	caught := m.thrown.uncertain().each(func(t *taint) { t.caught = t.secret() })
 	m.thrown = outer
 
 	m.merge(body, m.attempt(nil, func() value {

@@ -120,6 +120,7 @@ func follow(ctx context.Context, t *findings.Target, sources []*syntax.File) (fo
 		m := newMachine(ctx, own)
 		m.withstood = t.Withstood
 		m.redacts = slices.ContainsFunc(own, func(f *syntax.File) bool { return redaction.MatchString(f.Text) })
+		m.rewords = slices.ContainsFunc(own, func(f *syntax.File) bool { return rewording.MatchString(f.Text) })
 		m.analyze(t.Capabilities)
 		m.checkListeners(own)
 

@@ -28,6 +28,7 @@ var (
 		`authorization[^=\n]*\} = \w+\.headers|requireBearer|bearerAuth|basicAuth|AuthMiddleware|AuthenticationMiddleware|token_verifier|AuthSettings|` +
 		`\bauth\s*=\s*\w|authenticate\s*[:(]|passport\.|timingSafeEqual|compare_digest|ConstantTimeCompare|HTTPBearer|APIKeyHeader|` +
 		`\bHeader\([^)\n]*alias\s*=\s*["'](?:authorization|x-[\w-]*(?:key|token))|\b(?:authorization|x_\w*(?:key|token))\s*:[^\n]*\bHeader\(`)
+	officialSDK   = lazyregexp.New(`^mcp\.server\.(?:fastmcp\.)?FastMCP\(`)
 	otherListener = lazyregexp.New(`(?i)auth|callback|login|metrics|health|dashboard|preview`)
 )
 
@@ -39,6 +40,7 @@ func (m *machine) listenOn(n *syntax.Node, address value) {
 
 func (m *machine) listener(c *call) {
 	hostName, named := c.option("host", "hostname", "Addr")
+	_, hasPort := c.option("port")
 
 	switch transport := c.arg(0, "transport"); {
 	case m.isJS() && c.name == "listen" && len(c.args) > 0 && !strings.Contains(c.arg(0).text, "/"):
@@ -53,6 +55,8 @@ func (m *machine) listener(c *call) {
 		}
 	case m.isJS() && c.name == "start" && c.arg(0).get("transportType").text == "httpStream":
 		hostName = c.arg(0).get("httpStream").get("host")
+	case c.is("run") && officialSDK.MatchString(c.ref) && (named || hasPort):
+		return // That version has no such options, so the call fails.
 	case c.is("fastmcp") && named:
 		m.listenOn(c.node, hostName)
 		return

@@ -78,6 +78,7 @@ type report struct {
 	opened    map[string]bool  // opened has the names of secrets that the code opens, so that they are only paths.
 	leak      flaw
 	withstood map[findings.Attempt]bool
+	rewords   bool // rewords means that the server makes its own messages from the responses in errors.
 	redacts   bool // redacts means that a logger of the server removes secrets.
 }
 
@@ -164,6 +165,9 @@ func (m *machine) judge(f flaw, listed map[string]core.Capability) (findings.Fin
 		found.Severity = core.Low
 	case f.power == purpose.Fetch && !f.guarded && !f.signed && purpose.TakesAddress(tool, argument) && !purpose.CallsBack(tool, argument):
 		found.Severity = core.Low
+	case f.file.Minified:
+		found.Severity, found.Confidence = core.Low, findings.Possible
+		found.Message += " The code is minified, so a check may have been missed."
 	case m.withstood[findings.Attempt{Tool: f.tool, Input: argument, Kind: f.kind, File: f.file.Path}]:
 		found.Severity, found.Confidence = core.Low, findings.Possible
 		found.Message += " In the running server, no harmful value got there."
@@ -172,13 +176,38 @@ func (m *machine) judge(f flaw, listed map[string]core.Capability) (findings.Fin
 	return found, true
 }
 
+// withoutStrangers returns the flaws, but not for tools that only seem to share the code of one that declares the argument.
+func (m *machine) withoutStrangers() []flaw {
+	type use struct {
+		node     *syntax.Node
+		argument string
+	}
+
+	declares := func(f flaw) bool {
+		d := m.definitions[f.tool]
+		return d != nil && d.schema != nil && d.schema.fields[f.argument[0]] != nil
+	}
+
+	owned := map[use]bool{}
+
+	for _, f := range m.found {
+		if len(f.argument) > 0 && declares(f) {
+			owned[use{f.node, f.argument[0]}] = true
+		}
+	}
+
+	return slices.DeleteFunc(slices.Clone(m.found), func(f flaw) bool {
+		return len(f.argument) > 0 && owned[use{f.node, f.argument[0]}] && !declares(f) && m.definitions[f.tool] != nil && m.definitions[f.tool].schema != nil
+	})
+}
+
 // results returns one finding for each tool and kind, and one for all tools that share a line.
 func (m *machine) results(listed map[string]core.Capability) (all []findings.Finding) {
 	var kept []judged
 
 	mighty, open := map[string]bool{}, map[string]bool{}
 
-	for _, f := range m.found {
+	for _, f := range m.withoutStrangers() {
 		if found, ok := m.judge(f, listed); ok {
 			kept = append(kept, judged{found, f})
 			open[f.tool] = open[f.tool] || (f.unrooted && found.Severity == core.Low && found.Confidence != findings.Possible)

@@ -46,6 +46,9 @@ var (
 // redaction matches the options and filters with which loggers remove secrets.
 var redaction = lazyregexp.New(`\bredact\s*:\s*[\[{]|(?i:class \w*(?:redact|secret|sensitive|mask|sanitiz)\w*\((?:logging\.)?(?:Filter|Formatter)\))`)
 
+// rewording matches code that reads the response in an error, instead of the message, which has the address.
+var rewording = lazyregexp.New(`\b(?:e|ex|exc|err|error)\??\.response\??\.(?:text|json|data|body)\b`)
+
 func secretName(name string) bool {
 	return secretWord.MatchString(name) && !pattern.PublicName.MatchString(name) && !keyFile.MatchString(name)
 }
@@ -211,6 +214,10 @@ func (m *machine) checkResult(fn *closure, result value) {
 	for _, t := range result.flat().taints {
 		if t.secret() {
 			f.kind, f.secret, f.severity, f.what = secretInResult, t.name, severityOf(t.name), "A result or an error of the tool shows the model "+t.name+"."
+			if t.caught && m.rewords {
+				f.severity, f.what = core.Low, "An error of the tool shows the model "+t.name+", unless the code replaces its message."
+			}
+
 			m.note(f)
 		}
 	}

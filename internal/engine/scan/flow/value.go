@@ -138,6 +138,7 @@ type taint struct {
 	before, after string
 	hazards       hazard
 	form          form
+	caught        bool // caught means that it was in an error that the code has caught.
 	normal        bool // normal means that .. has been resolved.
 }
 

@@ -89,6 +89,7 @@ var powers = map[Kind]signs{
 			`attachments?)$`),
 		says: lazyregexp.New(`\b(?:absolute|full|local|any|arbitrary) (?:\S+ ){0,3}?(?:paths?|files?|director\w+|folders?)\b|` +
 			`\bpaths? (?:to|of|where|for)\b|\b(?:file|directory|folder|project|output|repo\w*) path\b|\b(?:output|working|project) director`),
+		is: lazyregexp.New(`\b(?:local|absolute) (?:file ?)?path\b|\bpath (?:to|of) (?:an? |the )?local\b|\bpath or (?:\S+ ){0,2}?url|\burl or (?:\S+ ){0,3}?path\b`),
 		limits: lazyregexp.New(`\b(?:relative to|allowed (?:\S+ )?(?:dir|path|folder|root)|sandbox|vault|workspace)|` + notAbsolute +
 			`|\b(?:inside|within|under) (?:\S+ ){0,4}?(?:dir|folder|root|repo|project|tree|store|library|archive|\S*/)`),
 		does: "opens any path",
@@ -111,7 +112,7 @@ func words(name string) string {
 func Declares(tool core.Capability, argument string, kind Kind) bool {
 	s, name, texts := powers[kind], words(argument), statements(tool, argument)
 	if (s.is != nil && s.is.MatchString(texts[2])) || (s.named != nil && s.named.MatchString(name)) {
-		return !Promises(tool, argument, kind)
+		return !Promises(tool, argument, kind) || (kind == Path && TakesAbsolutePath(tool, argument))
 	}
 
 	if s.argument == nil || !s.argument.MatchString(name) {

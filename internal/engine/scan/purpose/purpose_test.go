@@ -40,13 +40,13 @@ func TestDeclares(t *testing.T) {
 		{"summarize", "Summarizes an issue.", "url", "URL of the GitHub issue", purpose.Fetch, false},
 		{"save_guide", "Spiders a guide.", "rootUrl", "", purpose.Fetch, true},
 		{"update", "Updates records.", "where", "", purpose.SQL, true},
-		{"match", "Finds a template inside an image.", "image", "Local image file", purpose.Path, false},
 		{"match", "Finds a template inside an image.", "path", "Local image file", purpose.Path, true},
 		{"grep", "Searches within a directory.", "path", "Path to the directory", purpose.Path, true},
 		{"read", "Reads files within the data directory.", "path", "Path to the file", purpose.Path, false},
 		{"read", "Reads.\n\nArgs:\n    path (str): The\n        absolute path\n    part: A range inside the vault\n", "path", "", purpose.Path, true},
 		{"read", "Reads.\n\nArgs:\n    path: A note\n    copy: The absolute path of a copy\n", "path", "", purpose.Path, false},
 		{"read", "Reads.\n:param path: Path to a file,\n  relative to the notes\n", "path", "", purpose.Path, false},
+		{"send_photo", "", "photo", "A URL, an ID, or a local file path", purpose.Path, true},
 		{"sh", "在本机执行命令", "command", "", purpose.Command, true},
 		{"count", "统计文件的字数", "file", "", purpose.Command, false},
 	} {
@@ -68,5 +68,14 @@ func TestAbout(t *testing.T) {
 		if purpose.About(target, service) != want {
 			t.Errorf("%q: want %v", service, want)
 		}
+	}
+}
+
+func TestDescriptionInDefinitions(t *testing.T) {
+	tool := core.Capability{Schema: []byte(`{"properties": {"params": {"$ref": "#/$defs/In"}},
+		"$defs": {"In": {"properties": {"file": {"description": "An absolute path"}}}}}`)}
+
+	if !purpose.Declares(tool, "params.file", purpose.Path) {
+		t.Error("the description was not found")
 	}
 }

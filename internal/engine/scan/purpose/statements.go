@@ -3,6 +3,8 @@ package purpose
 import (
 	"cmp"
 	"encoding/json"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -66,6 +68,8 @@ func described(schema json.RawMessage, name string) string {
 		Description string
 		Properties  map[string]*node
 		Items       *node
+		AnyOf       []*node
+		Defs        map[string]*node `json:"$defs"`
 	}
 
 	root := &node{}
@@ -77,11 +81,13 @@ func described(schema json.RawMessage, name string) string {
 				return p.Description
 			}
 
-			for _, p := range n.Properties {
-				queue = append(queue, p)
+			for _, children := range []map[string]*node{n.Properties, n.Defs} {
+				for _, key := range slices.Sorted(maps.Keys(children)) {
+					queue = append(queue, children[key])
+				}
 			}
 
-			queue = append(queue, n.Items)
+			queue = append(append(queue, n.Items), n.AnyOf...)
 		}
 	}
 
