@@ -184,6 +184,10 @@ func (m *machine) pathCall(c *call) (value, bool) {
 		return value{}, false
 	}
 
+	if len(c.args) == 1 {
+		m.noteOpened(c.arg(0))
+	}
+
 	switch python := m.language() == files.Python; {
 	case python && (c.is("join") || strings.HasSuffix(c.name, "Path")):
 		return joinPath(c.args, true), true

@@ -46,6 +46,9 @@ var (
 // redaction matches the options and filters with which loggers remove secrets.
 var redaction = lazyregexp.New(`\bredact\s*:\s*[\[{]|(?i:class \w*(?:redact|secret|sensitive|mask|sanitiz)\w*\((?:logging\.)?(?:Filter|Formatter)\))`)
 
+// cleaned matches the name of a copy from which the code has removed secrets.
+var cleaned = lazyregexp.New(`\b(?:safe|redacted|masked|sanitized)[A-Z_]\w+\s*[,)]`)
+
 // rewording matches code that reads the response in an error, instead of the message, which has the address.
 var rewording = lazyregexp.New(`\b(?:e|ex|exc|err|error)\??\.response\??\.(?:text|json|data|body)\b`)
 
@@ -60,6 +63,15 @@ func (m *machine) secretValue(name string) value {
 
 	return from(m.secrets[name])
 }
+
+// noteOpened remembers a secret that the code uses as a path, so that it is only the name of a file.
+func (m *machine) noteOpened(v value) {
+	if len(v.taints) == 1 && v.taints[0].secret() && v.taints[0].whole() && mayBeFile.MatchString(v.taints[0].name) {
+		m.opened[v.taints[0].name] = true
+	}
+}
+
+var mayBeFile = lazyregexp.New(`(?:KEY|TOKEN|SECRET|JSON)$`)
 
 // variable returns a variable of the environment.
 func (m *machine) variable(name string) value {
@@ -174,6 +186,8 @@ func (m *machine) logger(c *call) {
 			f := flaw{place: place{m.scope.file, c.node}, kind: secretInLog, secret: name, severity: severityOf(name), what: "The server logs " + name + "."}
 			if m.redacts && logCode.MatchString(c.node.Source[:min(len(c.node.Source), 80)]) {
 				f.severity, f.what = core.Low, "The server logs "+name+", unless its logger's filter removes that."
+			} else if cleaned.MatchString(c.node.Source[:min(len(c.node.Source), maxText)]) {
+				f.severity, f.what = core.Low, "The server logs "+name+", unless its attempt to remove that works."
 			}
 
 			m.note(f)

@@ -109,9 +109,7 @@ func (m *machine) file(c *call) {
 	}
 
 	for _, v := range paths {
-		if len(v.taints) == 1 && v.taints[0].secret() && v.taints[0].before == "" && strings.HasSuffix(v.taints[0].name, "KEY") {
-			m.opened[v.taints[0].name] = true
-		}
+		m.noteOpened(v)
 
 		reaching := m.reaching(c, v)
 

@@ -167,7 +167,12 @@ var (
 
 // Promises reports whether a tool says that it restricts this power.
 func Promises(tool core.Capability, argument string, kind Kind) bool {
-	return powers[kind].limits != nil && slices.ContainsFunc(statements(tool, argument), func(text string) bool {
+	texts := statements(tool, argument)
+	if kind == Path { // A name such as workspace_audit says nothing about paths.
+		texts = texts[1:]
+	}
+
+	return powers[kind].limits != nil && slices.ContainsFunc(texts, func(text string) bool {
 		return powers[kind].limits.MatchString(withoutChoices(text))
 	})
 }

@@ -47,6 +47,7 @@ func TestDeclares(t *testing.T) {
 		{"read", "Reads.\n\nArgs:\n    path: A note\n    copy: The absolute path of a copy\n", "path", "", purpose.Path, false},
 		{"read", "Reads.\n:param path: Path to a file,\n  relative to the notes\n", "path", "", purpose.Path, false},
 		{"send_photo", "", "photo", "A URL, an ID, or a local file path", purpose.Path, true},
+		{"workspace_audit", "Audits all projects in a workspace.", "workspace_path", "Path to the workspace root", purpose.Path, true},
 		{"sh", "在本机执行命令", "command", "", purpose.Command, true},
 		{"count", "统计文件的字数", "file", "", purpose.Command, false},
 	} {

@@ -98,4 +98,5 @@ func described(schema json.RawMessage, name string) string {
 func withoutChoices(text string) string { return choices.ReplaceAllString(text, "") }
 
 var choices = lazyregexp.New(`\b(?:defaults?(?::| to\b| is\b)|if (?:omitted|not (?:provided|given|set|specified)))[^.;)]*|` +
-	`\b(?:in|inside|within|under|from) (?:an?|any|the (?:given|specified|provided|chosen))\b|\brelative to (?:the )?(?:current|working|cwd)`)
+	`\b(?:in|inside|within|under|from) (?:an?|any|the (?:given|specified|provided|chosen)) \w+|` +
+	`\bpath (?:to|of) (?:the |an? |your )?(?:\S+ )?(?:workspace|vault)\b|\brelative to (?:the )?(?:current|working|cwd)`)
