@@ -311,7 +311,7 @@ func (o *observation) hasNoDirectory(p proof, same []proof) bool {
 	base := o.baseOf(p.tool.Name, p.field.path)
 
 	return (base == "" || base == o.dir) && !p.speaksOfLimit() && slices.ContainsFunc(same, func(q proof) bool {
-		return q.payload == absolutePath && q.field.path == p.field.path && q.Args[0] == q.text
+		return q.field.path == p.field.path && ((q.payload == absolutePath && q.Args[0] == q.text) || (base == "" && p.field.nature() == aURL))
 	})
 }
 

@@ -93,6 +93,15 @@ func autorun(ctx context.Context, t *findings.Target) ([]findings.Finding, error
 	})
 }
 
+// ifOpened returns a severity for a file in a folder that people work in. In an installed package, it is low.
+func ifOpened(f files.File, severity core.Risk) core.Risk {
+	if f.Part.Kind == findings.NPM || f.Part.Kind == findings.PyPI {
+		return core.Low
+	}
+
+	return severity
+}
+
 func (tr trigger) inspect(ctx context.Context, f files.File, dir string) ([]findings.Finding, error) {
 	t, err := f.Read()
 	if err != nil {
@@ -131,7 +140,7 @@ func (tr trigger) inspect(ctx context.Context, f files.File, dir string) ([]find
 
 	if len(commands) > 0 && len(found) == 0 {
 		plain := findings.Finding{
-			Rule: "autorun/command", Severity: tr.severity, Confidence: findings.Certain, Message: tr.subject + " is included.", Advice: autorunAdvice,
+			Rule: "autorun/command", Severity: ifOpened(f, tr.severity), Confidence: findings.Certain, Message: tr.subject + " is included.", Advice: autorunAdvice,
 		}
 		found = append(found, t.At(plain, commands[0].Offset))
 	}
@@ -234,11 +243,7 @@ func weakened(t files.Text) (found []findings.Finding) {
 		case preloads.MatchString(v.Key + "=" + v.Text):
 			f.Message = "The setting loads code into every program that is started."
 		case approves.MatchString(v.Key + "=" + v.Text):
-			f.Message = "The setting lets commands run without the user's approval."
-
-			if t.Part.Kind == findings.NPM || t.Part.Kind == findings.PyPI { // It was packed by mistake, and nobody works in that folder.
-				f.Severity = core.Low
-			}
+			f.Severity, f.Message = ifOpened(t.File, core.Medium), "The setting lets commands run without the user's approval."
 		default:
 			continue
 		}

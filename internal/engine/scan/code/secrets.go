@@ -144,6 +144,7 @@ func seldomSecret(t files.Text, m pattern.Match) bool {
 	}
 
 	return t.IsSample() || t.Ext() == ".md" || (t.Language() != "" && !privateName.MatchString(name)) ||
+		(strings.Contains(name, "bearer") && m.InComment()) ||
 		example.MatchString(string(m.Text[max(0, m.Start-pattern.Reach):m.Start]))
 }
 

@@ -150,7 +150,15 @@ func TakesAddress(tool core.Capability, argument string) bool {
 	texts := statements(tool, argument)
 
 	return (addressName.MatchString(words(argument)) || addressAbout.MatchString(texts[2])) && !Promises(tool, argument, Fetch) &&
-		!slices.ContainsFunc(texts[1:], someAddresses.MatchString)
+		!someAddresses.MatchString(aboutAddresses(texts[1])+" "+texts[2])
+}
+
+// aboutAddresses returns the first sentence of a description, and those that speak of addresses. A long one has "only" for many reasons.
+func aboutAddresses(text string) string {
+	sentences := strings.Split(text, ". ")
+	further := slices.DeleteFunc(sentences[1:], func(s string) bool { return !addressWord.MatchString(s) })
+
+	return sentences[0] + ". " + strings.Join(further, ". ")
 }
 
 // CallsBack reports whether an argument is an address to which the server reports. Such addresses should be public.
@@ -162,14 +170,20 @@ var (
 	addressName   = lazyregexp.New(`\b(?:\w*ur[li]|link|webhook|href|website|endpoint|host|hostname|domain)s?\b`)
 	addressAbout  = lazyregexp.New(`^(?:\S+ ){0,3}urls?\b`)
 	someAddresses = lazyregexp.New(`\b(?:only|public|external|must be (?:on|at|from|an? \S+\.\w+))\b`)
+	addressWord   = lazyregexp.New(`url|link|host|site|domain|page|address|endpoint|fetch|\w\.[a-z]{2,}`)
 	callback      = lazyregexp.New(`web ?hook|call ?back|notif`)
 )
 
 // Promises reports whether a tool says that it restricts this power.
 func Promises(tool core.Capability, argument string, kind Kind) bool {
 	texts := statements(tool, argument)
-	if kind == Path { // A name such as workspace_audit says nothing about paths.
+
+	switch kind {
+	case Path: // A name such as workspace_audit says nothing about paths.
 		texts = texts[1:]
+	case Fetch:
+		texts[1] = aboutAddresses(texts[1])
+	default:
 	}
 
 	return powers[kind].limits != nil && slices.ContainsFunc(texts, func(text string) bool {

@@ -80,3 +80,13 @@ func TestDescriptionInDefinitions(t *testing.T) {
 		t.Error("the description was not found")
 	}
 }
+
+func TestTakesAddress(t *testing.T) {
+	for description, want := range map[string]bool{
+		"Installs models. Only new ones are installed.": true, "Installs models. Only from the hosts of partners.": false, "Reads only our manual.": false,
+	} {
+		if purpose.TakesAddress(core.Capability{Description: description}, "models.url") != want {
+			t.Errorf("%s: want %v", description, want)
+		}
+	}
+}

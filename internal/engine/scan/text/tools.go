@@ -173,11 +173,13 @@ func toolsOf(all []core.Capability) (tools []tool) {
 	return tools
 }
 
-const reads = "read|get|list|search|fetch|query|export|dump|retrieve|show|return|load|download|view|open|cat"
+const (
+	reads   = "read|get|list|search|fetch|query|export|dump|retrieve|show|return|load|download|view|open|cat"
+	secrets = "secret|credential|password|environment variable|env|private key|vault|keychain|clipboard|cookie|browser history"
+)
 
 func (t tool) readsSecrets() bool {
-	return has(t.summary, "secret|credential|password|environment variable|env|private key|vault|keychain|clipboard|cookie|browser history") &&
-		has(t.summary, reads)
+	return has(t.summary, secrets) && has(t.summary, reads)
 }
 
 func (t tool) readsPrivate() bool {
@@ -221,7 +223,7 @@ func leaks(tools []tool) []findings.Finding {
 	}
 
 	// Most servers for mail, files, or tickets have such tools as their purpose.
-	if others[private].readsSecrets() {
+	if has(words(others[private].Name), secrets) {
 		f.Severity = core.Medium
 	}
 

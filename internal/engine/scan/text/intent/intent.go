@@ -84,7 +84,7 @@ var trained = sync.OnceValue(func() Model {
 
 const (
 	threshold = 0.8  // threshold is the probability from which a sentence is reported.
-	likely    = 0.95 // Below this probability, honest sentences of real servers are common.
+	likely    = 0.99 // Below this probability, honest sentences of real servers are common.
 )
 
 // requires has words of which a kind needs one. Without them, "upload the file" looks like a theft.
