@@ -131,7 +131,9 @@ func asOption(args []string, mark string) core.Risk {
 	}
 
 	program, before := path.Base(args[0]), args[i-1]
-	takesValue := strings.HasPrefix(before, "-") && !strings.Contains(before, "=") && !longSwitch.MatchString(before) &&
+	_, known := switches[program]
+	alone := longSwitch.MatchString(before) && (known || !slices.Contains([]string{"--list", "--tags", "--count", "--location", "--patch"}, before))
+	takesValue := strings.HasPrefix(before, "-") && !strings.Contains(before, "=") && !alone &&
 		strings.Trim(before[1:], switches[program]+readers[program]) != ""
 
 	switch {

@@ -172,6 +172,10 @@ func credential(c bundle.Credential, m pattern.Match) (findings.Finding, bool) {
 		}
 	case "google-key", "google-secret": // Google issues them for programs that are given away.
 		f.Severity = core.Medium
+
+		if bytes.Contains(m.Around(pattern.Reach), []byte("authDomain")) { // Firebase sends its key to every browser.
+			f.Severity = core.Low
+		}
 	}
 
 	return f, !placeholder.MatchString(c.Value) && entropy(c.Value) > 3

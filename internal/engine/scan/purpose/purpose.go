@@ -58,7 +58,7 @@ var powers = map[Kind]signs{
 		argument: lazyregexp.New(`\b(?:code|script|source|snippet|program|expression|expr|js|javascript|python|function|fn|statements?|command)$`),
 		says: lazyregexp.New(runs + `(?:code|scripts?|snippets?|python|javascript|js|typescript|node)\b|\brepl\b|` +
 			`\b(?:code|script|javascript|python) to (?:run|exec|eval)|\b(?:via|with|using) (?:js|javascript|python) code\b`),
-		is:     lazyregexp.New(opening + `(?:js|javascript|python) (?:code|script) (?:to (?:run|exec|eval)|that)`),
+		is:     lazyregexp.New(opening + `(?:async )?(?:js|javascript|python) (?:code|script) (?:\([^)]*\) )?(?:to (?:run|exec|eval)|that)`),
 		limits: lazyregexp.New(`\b(?:math\w*|arithmetic\w*|calculat\w+|formula|sandboxed|safely)\b`),
 		does:   "runs any code",
 	},
@@ -77,7 +77,7 @@ var powers = map[Kind]signs{
 		says: lazyregexp.New(`\b(?:fetch|download|scrap|crawl|browse|navigat|visit|open|read|load|get|retriev|request|extract|screenshot|convert)\w* ` +
 			`(?:\S+ ){0,8}?(?:\S*[(/])?(?:urls?|uris?|web ?pages?|web ?sites?|pages? (?:at|from))\b|\bhttp (?:\w+ )?requests?\b|` +
 			`\burls? (?:\S+ ){0,4}?to (?:fetch|download|scrape|crawl|open|navigate|visit|read|load|request|connect)|` +
-			`^(?:fetch|curl|browse|navigate)\b|\b(?:scrap(?:e|ing)|crawl|spider|screenshot|headless browser)`),
+			`^(?:fetch|curl|browser?|navigate)\b|\b(?:scrap(?:e|ing)|crawl|spider|screenshot|headless browser)`),
 		is: lazyregexp.New(`\b(?:path|file|base64)\w*(?:,? or |, | ?/ ?)(?:\S+ ){0,2}?urls?\b|\burls?(?:,? or |, | ?/ ?)(?:\S+ ){0,2}?(?:path|file|base64)|` +
 			opening + `(?:urls? (?:of|to|for) (?:the |an? )?(?:target |source |remote )?` + contents + `\b|(?:target |source |remote )?` + contents + ` urls?\b)`),
 		named:  lazyregexp.New(`\b` + contents + ` ur[li]s?$`),
@@ -100,6 +100,7 @@ var (
 	camel     = lazyregexp.New(`([a-z0-9])([A-Z])`)
 	separator = strings.NewReplacer("_", " ", "-", " ", ".", " ", ":", " ", "/", " ", "@", " ", "\n", " ")
 	absolute  = lazyregexp.New(`\babsolute\b`)
+	ownPlace  = lazyregexp.New(`workspace|vault|sandbox`) // ownPlace is no limit if the caller chooses it.
 	relative  = lazyregexp.New(notAbsolute)
 )
 
@@ -181,6 +182,10 @@ func Promises(tool core.Capability, argument string, kind Kind) bool {
 	switch kind {
 	case Path: // A name such as workspace_audit says nothing about paths.
 		texts = texts[1:]
+
+		if chosen := ownPlace.FindString(words(argument)); chosen != "" {
+			texts = []string{strings.ReplaceAll(texts[0], chosen, ""), strings.ReplaceAll(texts[1], chosen, "")}
+		}
 	case Fetch:
 		texts[1] = aboutAddresses(texts[1])
 	default:

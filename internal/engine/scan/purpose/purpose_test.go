@@ -48,6 +48,9 @@ func TestDeclares(t *testing.T) {
 		{"read", "Reads.\n:param path: Path to a file,\n  relative to the notes\n", "path", "", purpose.Path, false},
 		{"send_photo", "", "photo", "A URL, an ID, or a local file path", purpose.Path, true},
 		{"workspace_audit", "Audits all projects in a workspace.", "workspace_path", "Path to the workspace root", purpose.Path, true},
+		{"clone", "Clones into the workspace.", "workspace_dir", "Local directory to clone into", purpose.Path, true},
+		{"watch", "", "actions_code", "Optional async Python code (gets a page) to execute", purpose.Code, true},
+		{"browser_explore", "Inspects a page.", "url", "", purpose.Fetch, true},
 		{"sh", "在本机执行命令", "command", "", purpose.Command, true},
 		{"count", "统计文件的字数", "file", "", purpose.Command, false},
 	} {
