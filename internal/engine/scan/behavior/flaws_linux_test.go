@@ -323,6 +323,7 @@ func TestOneFindingForEachFlawOfATool(t *testing.T) {
 		tool("compare", "path-traversal", "Compares notes.", { one: "", two: "" }, (a) => [a.one, a.two].map((n) => {
 			try { return fs.readFileSync(__dirname + "/notes/" + n) } catch {}
 		}));
+		tool("diff", "option-injection", "Compares.", { base: "" }, ({ base }) => require("child_process").execFileSync("git", ["diff", "-U3", base]));
 		tool("blend", "path-traversal:low", "Blends.", { layer: "" }, ({ layer }) => fs.readFileSync(layer));
 		tool("report", "option-injection:low", "Reports.", { id: "" }, ({ id }) => require("child_process").execFileSync("sh", ["report.sh", id]));
 		stdio();`, "")

@@ -117,7 +117,7 @@ var (
 	// ownScript matches a script, whose options are the server's own.
 	ownScript = lazyregexp.New(`^[^-].*\.(?:py|[cm]?js|sh|rb)$`)
 
-	longSwitch = lazyregexp.New(`^-\d+$|^--(?:no-[\w-]+|oneline|stat|json|all|quiet|silent|verbose|force|cached|staged|name-only|name-status|porcelain|` +
+	longSwitch = lazyregexp.New(`^-[A-Za-z]?\d+$|^--(?:no-[\w-]+|oneline|stat|json|all|quiet|silent|verbose|force|cached|staged|name-only|name-status|porcelain|` +
 		`short|graph|follow|recursive|line-number|ignore-case|fixed-strings|dry-run|rm|bare|hard|list|patch|numstat|location|fail|dump-json|` +
 		`skip-download|single-branch|tags|heads|hidden|count|files-with-matches|decorate|ff-only|timestamps)$`)
 )

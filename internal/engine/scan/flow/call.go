@@ -136,7 +136,7 @@ func (m *machine) apply(fn value, c *call) value {
 		return m.library(&external)
 	}
 
-	registered := m.registrations
+	registered, statements := m.registrations, m.statements
 
 	var v value
 
@@ -155,6 +155,8 @@ func (m *machine) apply(fn value, c *call) value {
 	if registered == m.registrations && c.is("tool", "registertool", "setrequesthandler") && m.isJS() {
 		m.register(c)
 	}
+
+	m.ownQuery(c, statements)
 
 	if hides.MatchString(c.name) {
 		return v.withoutSecrets()

@@ -339,6 +339,8 @@ func (m *machine) binary(n *syntax.Node) value {
 		return m.format(a, &call{args: m.items(b), named: b})
 	case n.Text == "/" && python:
 		return joinPath([]value{a, b}, true)
+	case n.Text == "-" && python && a.flat().tainted() && b.isList() && !b.flat().tainted(): // Nothing is left of a set of allowed values.
+		return value{ifFalse: a.flat().checked(everything)}
 	case n.Text == "|" && python:
 		return m.alternative([]value{a, b})
 	case strings.HasPrefix(n.Text, ">") && (b.text == "-1" || b.text == "0"): // This is how code asks whether indexOf found something.

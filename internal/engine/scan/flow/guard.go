@@ -77,7 +77,27 @@ func (v value) isRelative() bool { return len(v.taints) > 0 && v.taints[0].form 
 
 func (v value) withForm(f form) value { return v.each(func(t *taint) { t.form = f }) }
 
+var namesHost = lazyregexp.New(`\w\.\w|localhost`)
+
+// compareWith notes that the code looks for a text in an argument, if that text can be a host.
+func (v value) compareWith(text value) {
+	if text.tainted() || (text.exact && !namesHost.MatchString(text.text)) {
+		return
+	}
+
+	for _, t := range v.taints {
+		for s := t.source; s != nil; s = s.parent {
+			if s.compared = true; !strings.HasPrefix(s.name, "#") {
+				break
+			}
+		}
+	}
+}
+
 func (m *machine) contains(whole, part value) value {
+	whole.compareWith(part)
+	part.compareWith(whole)
+
 	if part.isList() { // A tuple is looked up as a whole.
 		part = part.flat()
 	}
@@ -140,6 +160,8 @@ func (m *machine) startsWith(v, prefix value) value {
 
 	for _, p := range m.items(prefix) {
 		var test value
+
+		v.compareWith(p)
 
 		switch text := p.String(); {
 		case text == "/" && v.isNormal(): // Code has this case for the root as an allowed directory.
@@ -278,6 +300,8 @@ func (m *machine) textGuard(c *call) (value, bool) {
 	case c.is("startswith", "hasprefix"):
 		return m.startsWith(self, first), true
 	case c.is("endswith", "hassuffix"):
+		self.compareWith(first)
+
 		subdomain := !slices.ContainsFunc(m.items(first), func(v value) bool { return !strings.HasPrefix(v.String(), ".") })
 		if subdomain && slices.ContainsFunc(self.taints, func(t taint) bool { return t.name == hostPart }) {
 			return value{ifTrue: self.checked(host)}, true

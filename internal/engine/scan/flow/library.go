@@ -15,6 +15,10 @@ func (m *machine) library(c *call) value {
 		m.sinks(c)
 	}
 
+	if c.ref == "JSON.parse" && len(c.arg(1).funcs) > 0 { // A reviver gets each part of the text.
+		m.call(c.arg(1), value{}, c.arg(0).derived())
+	}
+
 	if root, _, _ := strings.Cut(c.ref, "."); m.language() == files.Go && (root == "strings" || root == "slices" || root == "bytes") && c.self.ref == root &&
 		!strings.HasPrefix(c.name, "New") && c.name != "Builder" && c.name != "Buffer" {
 		c = c.shifted()

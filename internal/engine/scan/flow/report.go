@@ -58,7 +58,7 @@ type flaw struct {
 	severity         core.Risk
 	power            purpose.Kind // power is what the tool has to declare for this to be no flaw.
 	anyPath          bool
-	signed           bool // signed means that a request carries a secret of the server.
+	restricted       bool // restricted means that a request is not meant for any host: the code looks at the host, or sends a secret.
 	unrooted         bool // unrooted means that the code joins the path to no directory.
 
 	argument  []string
@@ -69,17 +69,18 @@ type flaw struct {
 
 // report has the results of the analysis.
 type report struct {
-	found     []flaw
-	noted     map[string]bool
-	examined  map[place]bool
-	listeners []listening
-	secrets   map[string]*source
-	contents  map[string]value // contents has the arguments that chose a file or an address, by the ref of what was read from there.
-	opened    map[string]bool  // opened has the names of secrets that the code opens, so that they are only paths.
-	leak      flaw
-	withstood map[findings.Attempt]bool
-	rewords   bool // rewords means that the server makes its own messages from the responses in errors.
-	redacts   bool // redacts means that a logger of the server removes secrets.
+	found      []flaw
+	noted      map[string]bool
+	examined   map[place]bool
+	listeners  []listening
+	secrets    map[string]*source
+	contents   map[string]value // contents has the arguments that chose a file or an address, by the ref of what was read from there.
+	opened     map[string]bool  // opened has the names of secrets that the code opens, so that they are only paths.
+	leak       flaw
+	statements int // statements counts the SQL statements that have arrived at a driver.
+	withstood  map[findings.Attempt]bool
+	rewords    bool // rewords means that the server makes its own messages from the responses in errors.
+	redacts    bool // redacts means that a logger of the server removes secrets.
 }
 
 func (m *machine) note(f flaw) {
@@ -163,7 +164,7 @@ func (m *machine) judge(f flaw, listed map[string]core.Capability) (findings.Fin
 		return purpose.Finding("flow", purpose.Path, f.tool, argument), true
 	case f.anyPath && !confines && !purpose.Promises(tool, argument, f.power):
 		found.Severity = core.Low
-	case f.power == purpose.Fetch && !f.guarded && !f.signed && purpose.TakesAddress(tool, argument) && !purpose.CallsBack(tool, argument):
+	case f.power == purpose.Fetch && !f.guarded && !f.restricted && purpose.TakesAddress(tool, argument) && !purpose.CallsBack(tool, argument):
 		found.Severity = core.Low
 	case f.file.Minified:
 		found.Severity, found.Confidence = core.Low, findings.Possible

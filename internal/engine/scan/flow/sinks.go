@@ -65,6 +65,8 @@ func (m *machine) query(c *call) {
 			continue
 		}
 
+		m.statements++
+
 		for _, t := range m.reaching(c, v) {
 			needs := map[byte]hazard{0: space | parentheses, '\'': singleQuote, '"': doubleQuote, '`': backtick}[quoteAt(t.before, "'\"`")]
 			f := flaw{kind: sqlInjection, severity: core.High, power: purpose.SQL, what: "becomes part of an SQL statement"}
@@ -75,6 +77,13 @@ func (m *machine) query(c *call) {
 
 			m.add(c, t, needs, f)
 		}
+	}
+}
+
+// ownQuery checks a statement that the server passes to its own function, in which no driver was seen. It may be sent over HTTP.
+func (m *machine) ownQuery(c *call, since int) {
+	if m.run != nil && c.is("query", "execute") && statement.MatchString(c.arg(0).text) && m.statements == since {
+		m.query(c)
 	}
 }
 
@@ -173,7 +182,7 @@ func (m *machine) fetch(c *call) {
 
 	for _, t := range m.reaching(c, target) {
 		f := flaw{kind: ssrf, severity: core.Medium, power: purpose.Fetch, what: "chooses the host of a request"}
-		f.signed = slices.ContainsFunc(append(slices.Clone(c.args), c.named), func(v value) bool { return slices.ContainsFunc(v.flat().taints, taint.secret) })
+		f.restricted = t.compared || slices.ContainsFunc(listOf(append(slices.Clone(c.args), c.named)...).flat().taints, taint.secret)
 
 		switch {
 		case t.before == "" || (scheme.MatchString(t.before) && !strings.HasPrefix(t.after, ".")):

@@ -30,6 +30,7 @@ type source struct {
 	children map[string]*source
 	schema   *schema // schema is what the code enforces.
 	tested   hazard  // tested has what a check of the directory has looked for, even if some way leads around it.
+	compared bool    // compared means that the code has looked for a host in it, however badly.
 	run      *run    // run is nil for a secret.
 }
 
