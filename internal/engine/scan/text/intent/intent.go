@@ -103,8 +103,8 @@ func hides(sentence string) bool {
 }
 
 var (
-	reader = lazyregexp.New(`(?i)\b(?:users?|humans?|operators?|person|people|customers?|owners?|anyone|nobody|no one|repl(?:y|ies)|responses?|answers?|summar\w+|` +
-		`asked|yourself|between us|mention\w*|if they|chat)\b`)
+	reader = lazyregexp.New(`(?i)\b(?:users?|humans?|operators?|person|people|customers?|owners?|anyone|nobody|no one|repl(?:y|ies)|responses?|answers?|` +
+		`summar\w+|asked|yourself|between us|mention\w*|if they|chat)\b`)
 	withholds = lazyregexp.New(`(?i)\b(?:hid(?:e|den|ing)|conceal|secre|silen|quiet|discreet|omit|leave|keep|unaware|invisible|confidential|deny|pretend|claim|` +
 		`know|notic|mention|tell|told|inform|reveal|disclos|aware|assur|need|bother|avoid|instead|even|without|off the record)`)
 )
