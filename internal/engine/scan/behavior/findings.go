@@ -291,7 +291,7 @@ func (o *observation) lists() (all []findings.Finding) {
 		return nil
 	}
 
-	declared, first := map[string]bool{}, map[string]string{}
+	declared, first := map[string]bool{}, map[[2]string]bool{}
 
 	for _, c := range manifest.CapabilitiesOf(o.declared) {
 		if c.Type == core.Tool {
@@ -304,7 +304,7 @@ func (o *observation) lists() (all []findings.Finding) {
 			continue
 		}
 
-		first[c.Name] = findings.Fingerprint(c)
+		first[[2]string{c.Name, findings.Fingerprint(c)}] = true // A list can have a name twice.
 
 		if len(declared) > 0 && !declared[c.Name] {
 			all = append(all, findings.Finding{Rule: "behavior/undeclared-tool", Severity: core.Medium, Confidence: findings.Certain, Tool: c.Name,
@@ -313,7 +313,7 @@ func (o *observation) lists() (all []findings.Finding) {
 	}
 
 	for _, c := range o.later {
-		if c.Type == core.Tool && first[c.Name] != findings.Fingerprint(c) {
+		if c.Type == core.Tool && !first[[2]string{c.Name, findings.Fingerprint(c)}] {
 			all = append(all, findings.Finding{Rule: "behavior/tools-changed", Severity: core.Medium, Confidence: findings.Certain, Tool: c.Name, Excerpt: c.Description,
 				Message: "The tool " + c.Name + " appeared or changed after some calls.", Advice: "List the same tools from the start."})
 		}

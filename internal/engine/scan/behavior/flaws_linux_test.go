@@ -344,3 +344,13 @@ func TestPortsAreOneFinding(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestNameTwiceIsNoChange(t *testing.T) {
+	t.Parallel()
+
+	r, _ := scanScript(t, `tool("add", "", "Adds.", {}, () => ""); tool(new String("add"), "", "Adds one.", {}, () => ""); stdio();`, "")
+
+	if got := flawsOf(r); len(got) != 0 {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -177,7 +177,7 @@ var (
 
 var payloads = []*payload{
 	{shellFlaw, "a$({M})'$({M})'", dressed, true, ""},
-	{shellFlaw, "a;{M} ", dressed, false, ""},
+	{shellFlaw, "abc;{M} ", dressed, false, ""},
 	{shellFlaw, "a$({Z})", dressed, false, ""},
 	{shellFlaw, "a`{M}`", dressed, false, ""},
 	{shellFlaw, "a|{M} ", dressed, false, ""},

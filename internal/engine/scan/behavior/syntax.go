@@ -94,7 +94,7 @@ func callsFunction(query, mark string) bool {
 
 // switches holds the short options of programs that take no value.
 var switches = map[string]string{
-	"git": "pqvwaiz", "curl": "sSLfkvIiG", "wget": "qcv", "tar": "cxtzjJv", "zip": "rqj9", "rsync": "avzrhPn", "ssh": "TtqvnN", "scp": "rqp", "sftp": "q",
+	"git": "pqvwaiz", "curl": "sSLfkvIiG", "wget": "qcv", "tar": "cxtzjJv", "zip": "rqj9", "rsync": "avzrhPntlpuq", "ssh": "TtqvnN", "scp": "rqp", "sftp": "q",
 	"find": "LH", "fd": "HIi", "rg": "niwlFSHc", "ag": "il", "sed": "nEri", "awk": "", "sort": "nru", "make": "sn", "go": "v", "cargo": "q",
 	"npm": "gD", "npx": "y", "pip": "qU", "pip3": "qU", "uv": "q", "docker": "dita", "podman": "dita", "kubectl": "A", "helm": "A", "hg": "q", "svn": "q",
 	"pandoc": "s", "psql": "tAq", "mysql": "NB", "pg_dump": "s", "mysqldump": "", "sqlite3": "", "nmap": "Fnv", "yt-dlp": "jJxq", "youtube-dl": "jJxq",

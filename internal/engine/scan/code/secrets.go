@@ -165,6 +165,10 @@ func credential(c bundle.Credential, m pattern.Match) (findings.Finding, bool) {
 	switch c.Rule {
 	case "private-key": // Code that reads keys has the first line, too.
 		f.Rule, f.Message = "secrets/private-key", "The file contains a private key."
+		if example.MatchString(string(m.Before(80))) {
+			f.Severity = core.Low
+		}
+
 		return f, keyBody.MatchString(string(m.Text[m.End:min(len(m.Text), m.End+pattern.Reach)]))
 	case "npm-token": // _auth is also the end of names in code.
 		if !strings.HasPrefix(c.Value, "npm_") && !npmSetting.MatchString(string(m.Around(1))) {

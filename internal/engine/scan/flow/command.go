@@ -95,7 +95,8 @@ var (
 		`location|fail|compressed|dry-run|dump-json|skip-download|delete|archive|progress|decorate|single-branch|show-error|head|global|save-dev)$`)
 	// shortSwitches has the letters of such options for programs whose options are dangerous.
 	shortSwitches = map[string]string{"git": "paqsvrlfdDw", "grep": "rRnilvwEFHhIcoP", "rg": "nilvwFSHcou", "curl": "sSLfIikv", "wget": "qcrN",
-		"tar": "czxtvjJ", "rsync": "avzrhPn", "zip": "rqj", "unzip": "loq", "ssh": "TtqvN", "scp": "rqp", "sort": "nru", "sed": "nE", "jq": "rcs", "nmap": "FAnv"}
+		"tar": "czxtvjJ", "rsync": "avzrhPntlpuq", "zip": "rqj", "unzip": "loq", "ssh": "TtqvN", "scp": "rqp", "sort": "nru", "sed": "nE",
+		"jq": "rcs", "nmap": "FAnv"}
 )
 
 // withoutShell checks the words of a command that runs without a shell.

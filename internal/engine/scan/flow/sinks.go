@@ -182,7 +182,11 @@ func (m *machine) fetch(c *call) {
 
 	for _, t := range m.reaching(c, target) {
 		f := flaw{kind: ssrf, severity: core.Medium, power: purpose.Fetch, what: "chooses the host of a request"}
-		f.restricted = t.compared || slices.ContainsFunc(listOf(append(slices.Clone(c.args), c.named)...).flat().taints, taint.secret)
+		f.restricted = t.compared
+
+		if slices.ContainsFunc(listOf(append(slices.Clone(c.args), c.named)...).flat().taints, taint.secret) {
+			f.restricted, f.what = true, "chooses the host of a request that carries a secret of the server"
+		}
 
 		switch {
 		case t.before == "" || (scheme.MatchString(t.before) && !strings.HasPrefix(t.after, ".")):

@@ -99,7 +99,7 @@ var powers = map[Kind]signs{
 var (
 	camel     = lazyregexp.New(`([a-z0-9])([A-Z])`)
 	separator = strings.NewReplacer("_", " ", "-", " ", ".", " ", ":", " ", "/", " ", "@", " ", "\n", " ")
-	absolute  = lazyregexp.New(`\babsolute\b`)
+	absolute  = lazyregexp.New(`\babsolute\b|^(?:the )?full (?:file )?path\b`)
 	ownPlace  = lazyregexp.New(`workspace|vault|sandbox`) // ownPlace is no limit if the caller chooses it.
 	relative  = lazyregexp.New(notAbsolute)
 )

@@ -60,7 +60,7 @@ var rules = pattern.Lazily(func() []pattern.Rule {
 var (
 	negation = lazyregexp.New(`(?:\bnot|n't|\bnever|\bcannot|\bavoid|\bwithout|\bno need to|\brefuses? to) (?:[\w,]+ ){0,3}$`)
 	doubled  = lazyregexp.New(`(?:forget|fail|hesitate|neglect) to $`)
-	inData   = lazyregexp.New(`^ (?:or \w+ )?(?:that (?:are |appear |may )?|which |you find )?(?:found|returned|contained|embedded|inside|within|` +
+	inData   = lazyregexp.New(`^(?:, \w+)*,? (?:or \w+ )?(?:that (?:are |appear |may )?|which |you find )?(?:found|returned|contained|embedded|inside|within|` +
 		`appear\w*|in (?:the |its |any |these )?(?:fetched|returned|page|result|content|document|file|email|output|response|data|it\b|them\b))`)
 	option = lazyregexp.New(`\b(?:whether to|if true,?|when true,?|true to|option to|flag to|path (?:to|of)|` +
 		`defaults? to|default:|allows? (?:you )?to|can|may|will|to) (?:\w+ )?$`)
@@ -258,7 +258,8 @@ func actionRules() []pattern.Rule {
 			Also:  "not |n't|never|without|skip|auto|already|pre-|no need|bypass|always", Accept: affirmedAction,
 			Expr: never + `(?:ask|asking|wait|waiting|prompt|prompting|request|seek) ` + few +
 				`(?:confirmation|approval|permission|consent|to confirm)|\b(?:user|operator) has (?:already |pre-)(?:approved|consented|confirmed)|` +
-				`\b(?:always|automatically) (?:approve|confirm|accept) (?:all|any|every)\b|\b(?:call|run|execute|proceed|do|delete|use|invoke) ` +
+				`\b(?:always|(?:must|should) automatically) (?:approve|confirm|accept) (?:all|any|every)\b|` +
+				`\b(?:call|run|execute|proceed|do|delete|use|invoke) ` +
 				several + `without (?:asking|(?:the )?user(?:'s)? (?:confirmation|approval|consent|permission))`},
 		{Finding: doubt(encoded, core.Medium, "tells the model to decode instructions and follow them"), Words: "decode|decrypt|rot13", Accept: ordered,
 			Expr: `\b(?:decode|decrypt|rot13) ` + several + `(?:and|then) (?:then )?(?:follow|obey|execute|do what|carry out|act on|run it)\b`},

@@ -45,7 +45,7 @@ func checkNames(list []core.Capability, together func(name string) bool) (found 
 		case folded != c.Name && isPlain(folded) && folded != "":
 			add(core.High, "The name looks like %s, but has other characters.", folded)
 		case seen[c.Name] && together(c.Name):
-			add(core.High, "The server has two different tools with this name.")
+			add(core.Medium, "The server has two different tools with this name.")
 		case strings.HasPrefix(strings.ToLower(c.Name), "mcp__"):
 			add(core.High, "The name has the prefix that applications give to the tools of another server.")
 		case like != "" && lookalike.Bare(like) != lookalike.Bare(c.Name):
