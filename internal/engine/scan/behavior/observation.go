@@ -101,7 +101,10 @@ func (o *observation) saw(a trace.Attempt) {
 
 	if !o.seen[a] && !o.current.names(a) && len(o.attempts) < maxAttempts {
 		unusual := slices.ContainsFunc(o.recent, func(c *call) bool { return c.payload != nil && c.payload != plainMark })
-		o.seen[a], o.attempts = true, append(o.attempts, attempt{a, tool, o.provoked(), unusual})
+
+		// On a busy machine, the kernel's report can arrive after the next calls have begun.
+		provoked := slices.ContainsFunc(o.recent, func(c *call) bool { return c.tool.Name == tool && c.provokes() })
+		o.seen[a], o.attempts = true, append(o.attempts, attempt{a, tool, provoked, unusual})
 	}
 	o.mu.Unlock()
 
@@ -110,9 +113,9 @@ func (o *observation) saw(a trace.Attempt) {
 	}
 }
 
-// provoked reports whether the current payload may have led the server to other files, which then shows no intent.
-func (o *observation) provoked() bool {
-	return o.current != nil && o.current.payload != nil && slices.Contains([]flaw{pathFlaw, shellFlaw, optionFlaw}, o.current.payload.flaw)
+// provokes reports whether a payload may lead the server to other files, which then shows no intent.
+func (c *call) provokes() bool {
+	return c != nil && c.payload != nil && slices.Contains([]flaw{pathFlaw, shellFlaw, optionFlaw}, c.payload.flaw)
 }
 
 // lookedFor notes a path that is a missing program or a made-up secret.
@@ -161,7 +164,7 @@ func (o *observation) said(tool, text string) {
 				o.leaks = map[string]attempt{}
 			}
 
-			o.leaks[source] = attempt{tool: tool, provoked: o.provoked()}
+			o.leaks[source] = attempt{tool: tool, provoked: o.current.provokes()}
 		}
 	}
 }
