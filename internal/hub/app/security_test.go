@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -367,7 +368,13 @@ func TestOlderVersionsTakeTurns(t *testing.T) {
 	g.finds(flaw)
 	g.newRules()
 
-	for _, want := range []int{2, 3} {
+	// The random ID of the server decides in which of seven nights it has its turn, which adds a version.
+	first := 2
+	if crc32.ChecksumIEEE([]byte(versions[0].ServerID))>>1%7 == 1 {
+		first++
+	}
+
+	for _, want := range []int{first, 3} {
 		g.night()
 
 		flawed := 0
@@ -378,9 +385,8 @@ func TestOlderVersionsTakeTurns(t *testing.T) {
 			}
 		}
 
-		// The random ID of the server decides in which night it has its turn, which adds a version.
-		if flawed < want {
-			t.Errorf("%d versions have the finding, want at least %d", flawed, want)
+		if flawed != want {
+			t.Errorf("%d versions have the finding, want %d", flawed, want)
 		}
 	}
 }
