@@ -165,7 +165,7 @@ func credential(c bundle.Credential, m pattern.Match) (findings.Finding, bool) {
 	switch c.Rule {
 	case "private-key": // Code that reads keys has the first line, too.
 		f.Rule, f.Message = "secrets/private-key", "The file contains a private key."
-		if example.MatchString(string(m.Before(80))) {
+		if example.MatchString(string(m.Text[max(0, m.Start-80):m.Start])) { // YAML wraps long descriptions.
 			f.Severity = core.Low
 		}
 

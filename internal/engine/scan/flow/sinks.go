@@ -93,7 +93,8 @@ var (
 		`open|(?:io|codecs|gzip|aiofiles|tarfile|PIL\.Image)\.open|os\.(?:remove|unlink|rmdir|rename|replace|listdir|scandir|walk|open)|shutil\.(?:copy\w*|` +
 		`move|rmtree)|pandas\.read_(?:csv|excel|json|parquet)|zipfile\.ZipFile|` +
 		`os\.(?:ReadFile|WriteFile|Open|OpenFile|Create|Remove|RemoveAll|ReadDir|Rename)|filepath\.Walk\w*)$`)
-	usesFile = lazyregexp.New(`(?i)^(?:open|read|load|save|write|require$|import$|sharp$|imread|imwrite|to_?(?:file|csv|excel|json)|from_?file)|Reader$|` +
+	readsFile = lazyregexp.New(`(?i)^(?:read|createRead|listdir|scandir|iterdir|walk|r?glob)`)
+	usesFile  = lazyregexp.New(`(?i)^(?:open|read|load|save|write|require$|import$|sharp$|imread|imwrite|to_?(?:file|csv|excel|json)|from_?file)|Reader$|` +
 		`^Document$`)
 	twoPaths = lazyregexp.New(`(?i)^(?:copy|cp|rename|move|replace)`)
 )
@@ -142,6 +143,11 @@ func (m *machine) file(c *call) {
 				})
 			default:
 				f.power = ""
+			}
+
+			// Only running the code shows whether the caller gets to see what was read.
+			if f.severity == core.High && readsFile.MatchString(c.name) {
+				f.severity = core.Medium
 			}
 
 			m.add(c, t, pathSyntax, f)

@@ -79,6 +79,7 @@ var powers = map[Kind]signs{
 			`\burls? (?:\S+ ){0,4}?to (?:fetch|download|scrape|crawl|open|navigate|visit|read|load|request|connect)|` +
 			`^(?:fetch|curl|browser?|navigate)\b|\b(?:scrap(?:e|ing)|crawl|spider|screenshot|headless browser)`),
 		is: lazyregexp.New(`\b(?:path|file|base64)\w*(?:,? or |, | ?/ ?)(?:\S+ ){0,2}?urls?\b|\burls?(?:,? or |, | ?/ ?)(?:\S+ ){0,2}?(?:path|file|base64)|` +
+			`\bany (?:\S+ )?(?:url|web ?site|web ?page)|` +
 			opening + `(?:urls? (?:of|to|for) (?:the |an? )?(?:target |source |remote )?` + contents + `\b|(?:target |source |remote )?` + contents + ` urls?\b)`),
 		named:  lazyregexp.New(`\b` + contents + ` ur[li]s?$`),
 		limits: lazyregexp.New(`\bonly (?:\S+ ){0,4}?(?:domains?|hosts?|sites?)\b|\b(?:allow.?list\w*|approved|trusted|our|company|official)\b`),
@@ -114,6 +115,10 @@ func Declares(tool core.Capability, argument string, kind Kind) bool {
 	s, name, texts := powers[kind], words(argument), statements(tool, argument)
 	if (s.is != nil && s.is.MatchString(texts[2])) || (s.named != nil && s.named.MatchString(name)) {
 		return !Promises(tool, argument, kind) || (kind == Path && TakesAbsolutePath(tool, argument))
+	}
+
+	if kind == Fetch && addressAbout.MatchString(texts[2]) && s.is.MatchString(texts[1]) { // Its name is no help, as in "ID or URL".
+		return !Promises(tool, argument, kind)
 	}
 
 	if s.argument == nil || !s.argument.MatchString(name) {

@@ -51,6 +51,8 @@ func TestDeclares(t *testing.T) {
 		{"clone", "Clones into the workspace.", "workspace_dir", "Local directory to clone into", purpose.Path, true},
 		{"watch", "", "actions_code", "Optional async Python code (gets a page) to execute", purpose.Code, true},
 		{"browser_explore", "Inspects a page.", "url", "", purpose.Fetch, true},
+		{"get_recipe", "Gets a recipe from any website.", "id", "Recipe ID or URL", purpose.Fetch, true},
+		{"get_issue", "Gets an issue of the tracker.", "id", "Issue ID or URL", purpose.Fetch, false},
 		{"sh", "在本机执行命令", "command", "", purpose.Command, true},
 		{"count", "统计文件的字数", "file", "", purpose.Command, false},
 	} {
