@@ -94,7 +94,7 @@ suite() {
 	cdn)
 		tests='TestVarnish[A-Za-z]+'
 		services=varnish
-		covers='internal/hub/cdn internal/hub/backend/purge internal/hub/app/testdata/access.txt deploy/varnish'
+		covers='internal/hub/cdn internal/hub/backend/purge internal/hub/app/testdata/access deploy/varnish'
 		budget=60
 		;;
 	regions)

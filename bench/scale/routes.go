@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -18,7 +19,7 @@ import (
 )
 
 // accessRules lists every route, which a test of the hub ensures.
-const accessRules = "internal/hub/app/testdata/access.txt"
+const accessRules = "internal/hub/app/testdata/access/*.txt"
 
 // variants are requests that the list has only in their simplest form. WORD is a word that many servers have.
 var variants = []string{
@@ -34,7 +35,22 @@ var tabs = strings.Fields("capabilities documentation security versions changes 
 
 // routes returns what can be read, with placeholders.
 func routes() ([]string, error) {
-	text, err := os.ReadFile(accessRules)
+	var text []byte
+
+	names, err := filepath.Glob(accessRules)
+	if err == nil && len(names) == 0 {
+		err = fmt.Errorf("no files match %s: run this at the root of the repository", accessRules)
+	}
+
+	for _, name := range names {
+		part, err := os.ReadFile(name)
+		if err != nil {
+			return nil, err
+		}
+
+		text = append(text, part...)
+	}
+
 	all := slices.Clone(variants)
 
 	for line := range strings.Lines(string(text)) {

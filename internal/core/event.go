@@ -26,6 +26,7 @@ const (
 	ActionServerCreated    = "server.created"
 	ActionServerUpdated    = "server.updated"
 	ActionServerRated      = "server.rated"
+	ActionServerSummarized = "server.summarized" // ActionServerSummarized means that the Summary of a server changed.
 	ActionServerRenamed    = "server.renamed"
 	ActionVersionSubmitted = "version.submitted"
 	ActionAccountCreated   = "account.created"

@@ -241,6 +241,9 @@ type Standing struct {
 	Deprecated bool // Deprecated means that the latest version is deprecated.
 	Security   Rating
 	Health     Health
+	Archived   bool
+	Reception  Reception // Reception has no stars.
+	NewSince   time.Time // NewSince is when the server was first published on this hub. It is zero for an imported one.
 }
 
 // VersionTexts are the texts of a version that search uses.

@@ -18,6 +18,7 @@ type Document struct {
 	Installs     int64
 	Score        int // Score is the completeness, 0 to 100.
 	UpdatedAt    time.Time
+	Ranks        map[SearchSort]int64 // Ranks is the result of Server.Ranks.
 }
 
 // Facet is a property by which servers are filtered and counted.
@@ -71,6 +72,20 @@ const (
 	ByName      SearchSort = "name"
 	ByID        SearchSort = "id" // ByID is the fastest order.
 )
+
+// These orders put the best server first, and then the most installed one.
+const (
+	BySecurity SearchSort = "security"
+	ByHealth   SearchSort = "health"
+	ByRating   SearchSort = "rating"
+	ByStars    SearchSort = "stars"
+	ByTokens   SearchSort = "tokens"
+	ByReleased SearchSort = "released"
+	ByVerified SearchSort = "verified"
+)
+
+// RankedSorts are the orders in Document.Ranks.
+var RankedSorts = []SearchSort{BySecurity, ByHealth, ByRating, ByStars, ByTokens, ByReleased, ByVerified}
 
 // MaxSearch is the maximum number of results that can be read of one search.
 const MaxSearch = 1000

@@ -19,6 +19,8 @@ const (
 // Server is a server with its current facts. Packages and tools belong to versions. The facts here are from the latest
 // version, or set by the owner.
 type Server struct {
+	Summary
+
 	ID          string // ID is a UUIDv7.
 	Name        Name
 	Title       string
@@ -36,6 +38,7 @@ type Server struct {
 	Score       int   // Score is the metadata score, 0 to 100; see docs/use/search.md.
 	Security    Rating
 	Health      Health
+	Reception   Reception
 	DistTags    map[string]string
 	CreatedAt   time.Time
 	UpdatedAt   time.Time // UpdatedAt is the last visible change; strictly increasing.
@@ -97,6 +100,16 @@ type Version struct {
 // of the import.
 func (v *Version) PublicationKnown() bool {
 	return !v.Mirrored || v.CreatedAt.Sub(v.PublishedAt).Abs() >= time.Minute
+}
+
+// ReleasedAt returns when the version of a server with this origin was released, or the zero time. The dates of the starter catalog
+// are those of the catalog.
+func (v *Version) ReleasedAt(origin string) time.Time {
+	if !v.PublicationKnown() || origin == "starter" {
+		return time.Time{}
+	}
+
+	return v.PublishedAt
 }
 
 // UnpublishWindow says how long after publishing the owner can unpublish a version.

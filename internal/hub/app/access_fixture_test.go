@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -20,7 +21,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
-// route is a line of testdata/access.txt.
+// route is a line of a file in testdata/access.
 type route struct {
 	rule                      string
 	hidden                    bool
@@ -32,8 +33,17 @@ func (r route) String() string { return r.method + " " + r.path }
 func readRoutes(t testing.TB) (routes []route) {
 	t.Helper()
 
-	text, err := os.ReadFile("testdata/access.txt")
+	var text []byte
+
+	names, err := filepath.Glob("testdata/access/*.txt")
 	must(t, err)
+
+	for _, name := range names {
+		part, err := os.ReadFile(name)
+		must(t, err)
+
+		text = append(text, part...)
+	}
 
 	var rule route
 

@@ -57,7 +57,7 @@ func TestEveryRouteHasARule(t *testing.T) {
 	slices.Sort(ruled)
 
 	if diff := cmp.Diff(slices.Compact(ruled), routes); diff != "" {
-		t.Errorf("testdata/access.txt (-) and the routes of the hub (+) differ:\n%s", diff)
+		t.Errorf("testdata/access (-) and the routes of the hub (+) differ:\n%s", diff)
 	}
 }
 

@@ -3,9 +3,6 @@ package web
 import (
 	"net/http"
 
-	"github.com/mcphub/mcphub/internal/hub/web/account"
-	"github.com/mcphub/mcphub/internal/hub/web/admin"
-	"github.com/mcphub/mcphub/internal/hub/web/signin"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
@@ -54,10 +51,7 @@ func (s *site) routes(mux view.Router) {
 	securityPages{s}.centerRoutes(mux)
 	reviewPages{s}.approvalRoutes(mux)
 
-	signIn := &signin.Pages{Site: s.Site, Providers: s.Providers, SSO: s.SSO, OAuth: s.OAuth}
-	signIn.Routes(mux)
-	(&account.Pages{Site: s.Site, SignIn: signIn, Ownership: s.Ownership, Trusted: s.Trusted}).Routes(mux)
-	(&admin.Pages{Site: s.Site, Ownership: s.Ownership, Settings: s.Settings}).Routes(mux)
+	s.signedInRoutes(mux)
 }
 
 func (s catalogPages) routes(mux view.Router) {

@@ -131,19 +131,16 @@ func (s serverPages) load(w http.ResponseWriter, r *http.Request) (*serverView, 
 	return v, nil
 }
 
-// server shows one of the tabs of a server.
-func (s serverPages) server(w http.ResponseWriter, r *http.Request) error {
-	if !slices.Contains(tabs, r.PathValue("tab")) {
-		return s.NotFound(w, r)
-	}
-
+// open is like load, and adds what serverFrame shows.
+func (s serverPages) open(w http.ResponseWriter, r *http.Request, tab string) (*serverView, error) {
 	v, err := s.load(w, r)
 	if v == nil || err != nil {
-		return err
+		return nil, err
 	}
 
+	v.Tab = tab
 	if err := s.count(r, v); err != nil {
-		return err
+		return nil, err
 	}
 
 	path := v.Base
@@ -154,8 +151,22 @@ func (s serverPages) server(w http.ResponseWriter, r *http.Request) error {
 	v.Frame = s.Frame(r, s.titleOf(v), v.Server.Description, path)
 	v.Section, v.Image, v.Feed = "browse", ui.ServerPath(v.Server.Name)+"/card.png", ui.ServerPath(v.Server.Name)+"/versions.atom"
 	v.Asks, v.Inputs, v.Ways = describe.Asks(v.Manifest), describe.Inputs(v.Manifest), describe.Ways(v.Manifest)
-
 	v.Hidden = hiddenIn(v.Version.Capabilities)
+
+	return v, nil
+}
+
+// server shows one of the tabs of a server.
+func (s serverPages) server(w http.ResponseWriter, r *http.Request) error {
+	if !slices.Contains(tabs, r.PathValue("tab")) {
+		return s.NotFound(w, r)
+	}
+
+	v, err := s.open(w, r, r.PathValue("tab"))
+	if v == nil || err != nil {
+		return err
+	}
+
 	switch v.Tab {
 	case "":
 		v.Data = s.structured(v)

@@ -5,19 +5,11 @@ import (
 	"cmp"
 	"strconv"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
-const (
-	bytesPerToken = 4
-	toolFrame     = 30 // toolFrame says how many bytes a model gets for a tool besides its name, description, and schema.
-	maxTools      = 1000
-)
-
-// DefinitionTokens estimates the tokens of tools whose names, descriptions, and schemas have this size together.
-func DefinitionTokens(tools, size int) int { return tokensOf(size + tools*toolFrame) }
-
-func tokensOf(size int) int { return (size + bytesPerToken - 1) / bytesPerToken }
+const maxTools = 1000
 
 // response notes a line of the server.
 func (s *Session) response(line []byte) {
@@ -113,7 +105,7 @@ func (o *Operation) note(r outcome) (task string) {
 	content := textSize(r.content)
 
 	o.Partial = textOf(r.resultType) == "input_required"
-	o.Tokens = tokensOf(cmp.Or(content, len(r.structured))) // Servers repeat structured content as text, and models get only one of them.
+	o.Tokens = core.TokensOf(cmp.Or(content, len(r.structured))) // Servers repeat structured content as text, and models get only one of them.
 
 	if content > 0 || o.Error != "" {
 		return ""
@@ -173,7 +165,7 @@ func toolsIn(result []byte) map[string]int {
 	for at := range children(list, '[') {
 		tool := at.of(list)
 		if name := textOf(field(tool, "name")); name != "" && len(tools) < maxTools {
-			tools[name] = DefinitionTokens(1, len(name)+len(field(tool, "description"))+len(field(tool, "inputSchema")))
+			tools[name] = core.DefinitionTokens(1, len(name)+len(field(tool, "description"))+len(field(tool, "inputSchema")))
 		}
 	}
 

@@ -25,6 +25,7 @@ type Backend interface {
 	core.Bundles
 	core.Matches
 	core.Healths
+	core.Summaries
 	core.Catalog
 	core.Capabilities
 	core.Accounts

@@ -178,6 +178,20 @@ func standings(t *testing.T, open func(t *testing.T) Backend) {
 		f.ok(f.SetHealth(f.ctx, a.ID, core.HealthUp, core.Event{}))
 		equal(f, "time of the update", f.stored(a).UpdatedAt, before)
 	})
+	each(t, open, "summary and reception stay when the server is saved", func(f *fixture) {
+		a := server("acme/aa")
+		sum, reception := core.Summary{Tokens: 40, ReleasedAt: time.Unix(1e9, 0).UTC(), Archived: true}, core.Reception{Stars: 3, Ratings: 2, Average: 4.35}
+		f.ok(f.Save(f.ctx, a, event("")))
+		f.ok(f.SetSummary(f.ctx, a.ID, "", sum, core.Event{}))
+		f.ok(f.SetSummary(f.ctx, a.ID, "another version", core.Summary{}, core.Event{}))
+		f.ok(f.SetReception(f.ctx, a.ID, reception, core.Event{}))
+		f.ok(f.Save(f.ctx, a, event("")))
+		equal(f, "summary", f.stored(a).Summary, sum)
+		equal(f, "reception", f.stored(a).Reception, reception)
+		got, err := f.Standings(f.ctx, []string{a.ID})
+		f.ok(err)
+		equal(f, "standing", []any{got[a.ID].Archived, got[a.ID].Reception.Average}, []any{true, 4.35})
+	})
 	each(t, open, "Standings leaves unknown ones out", func(f *fixture) {
 		a, b := server("acme/aa"), server("acme/bb")
 		a.Score, b.Score = 70, 0

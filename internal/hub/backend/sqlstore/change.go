@@ -165,6 +165,9 @@ func (c *change) facts(next *versionRow, before string) error {
 		}
 	}
 
+	v := core.Version{Mirrored: next.Mirrored, CreatedAt: instant(next.CreatedAt), PublishedAt: instant(next.PublishedAt)}
+	c.srv.Tokens, c.srv.ReleasedAt = core.ToolTokens(declared), micros(v.ReleasedAt(c.srv.Origin))
+
 	if before != "" {
 		c.b.Addf("DELETE FROM capabilities WHERE server_id = ?", c.srv.ID)
 	}
@@ -183,7 +186,7 @@ func (c *change) facts(next *versionRow, before string) error {
 
 // latestColumns are the columns of a server that facts changes.
 var latestColumns = []string{"latest_id", "latest_version", "latest_state", "latest_package_types", "latest_transports",
-	"latest_runtime", "latest_tools", "latest_resources", "latest_prompts", "updated_at"}
+	"latest_runtime", "latest_tools", "latest_resources", "latest_prompts", "tokens", "released_at", "updated_at"}
 
 // storeServer stores the server after apply: all columns of a new one, and otherwise the facts of its latest version.
 func (c *change) storeServer(isNew, latest bool, display *core.Server) {

@@ -56,6 +56,12 @@ type serverRow struct {
 	Restriction   string `bun:"restriction"`
 	Security      int    `bun:"security"`
 	Health        string `bun:"health"`
+	Tokens        int    `bun:"tokens"`
+	ReleasedAt    int64  `bun:"released_at"`
+	Archived      int    `bun:"archived"`
+	Stars         int    `bun:"stars"`
+	Ratings       int    `bun:"ratings"`
+	Rating        int    `bun:"rating"`
 }
 
 func newServerRow(s *core.Server, now int64) *serverRow {
@@ -86,6 +92,8 @@ func (r *serverRow) hub() *core.Server {
 		Homepage: r.Homepage, Repository: r.Repository, Keywords: r.Keywords, Categories: r.Categories, Icon: r.Icon,
 		Origin: r.Origin, Restriction: core.Visibility(r.Restriction), Latest: latest, Installs: r.Installs, Score: r.Score,
 		Security: ratingOf(r.Security), Health: core.Health(r.Health), DistTags: r.DistTags,
+		Summary:   core.Summary{Tokens: r.Tokens, ReleasedAt: instant(r.ReleasedAt), Archived: r.Archived != 0},
+		Reception: core.Reception{Stars: r.Stars, Ratings: r.Ratings, Average: float64(r.Rating) / 100},
 		CreatedAt: instant(r.CreatedAt), UpdatedAt: instant(r.UpdatedAt)}
 }
 

@@ -127,7 +127,8 @@ func (s *Store) Standings(ctx context.Context, ids []string) (map[string]core.St
 
 	in, args := anyOf(ids)
 
-	rows, err := s.db.Query(ctx, "SELECT id, score, installs, latest_state, security, health FROM servers"+s.db.Standing+" WHERE id IN "+in, args...)
+	rows, err := s.db.Query(ctx, "SELECT id, score, installs, latest_state, security, health, archived, ratings, rating, "+
+		"CASE WHEN origin = '' THEN created_at ELSE 0 END FROM servers"+s.db.Standing+" WHERE id IN "+in, args...)
 	if err != nil {
 		return nil, err
 	}
@@ -137,14 +138,18 @@ func (s *Store) Standings(ctx context.Context, ids []string) (map[string]core.St
 
 	for rows.Next() {
 		var (
-			id, state string
-			st        core.Standing
-			security  int
+			id, state                  string
+			st                         core.Standing
+			security, archived, rating int
+			created                    int64
 		)
-		if err := rows.Scan(&id, &st.Score, &st.Installs, &state, &security, (*string)(&st.Health)); err != nil {
+
+		err := rows.Scan(&id, &st.Score, &st.Installs, &state, &security, (*string)(&st.Health), &archived, &st.Reception.Ratings, &rating, &created)
+		if err != nil {
 			return nil, s.db.Fail(err)
 		}
 
+		st.Archived, st.Reception.Average, st.NewSince = archived != 0, float64(rating)/100, instant(created)
 		st.Deprecated, st.Security = state == string(core.Deprecated), ratingOf(security)
 		out[id] = st
 	}

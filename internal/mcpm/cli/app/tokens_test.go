@@ -18,11 +18,11 @@ func TestTokens(t *testing.T) {
 	}
 
 	named := []core.Capability{{Type: core.Tool, Name: "a"}, {Type: core.Prompt, Name: "b", Description: "x"}}
-	if got := Tokens(named); got != 0 {
+	if got := core.ToolTokens(named); got != 0 {
 		t.Errorf("names alone: %d", got)
 	}
 
-	if got := Tokens([]core.Capability{{Type: core.Tool, Name: "ab", Description: strings.Repeat("x", 368)}}); got != 100 {
+	if got := core.ToolTokens([]core.Capability{{Type: core.Tool, Name: "ab", Description: strings.Repeat("x", 368)}}); got != 100 {
 		t.Errorf("%d, want 100", got)
 	}
 }

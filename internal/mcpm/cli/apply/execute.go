@@ -214,7 +214,7 @@ func (pl *Plan) counts(a *app.App, st installer.Step) string {
 		}
 
 		if c.noun == "tool" && c.n > 0 && c.n == d.Tools && st.New.Manifest != nil {
-			parts[len(parts)-1] += app.TokensText(app.Tokens(manifest.CapabilitiesOf(st.New.Manifest)))
+			parts[len(parts)-1] += app.TokensText(core.ToolTokens(manifest.CapabilitiesOf(st.New.Manifest)))
 		}
 	}
 

@@ -253,7 +253,7 @@ func (o *listOptions) rows(v *view) ([]listed, error) {
 				return nil, err
 			}
 
-			r.Tools, r.Tokens = len(tools), app.Tokens(tools)
+			r.Tools, r.Tokens = len(tools), core.ToolTokens(tools)
 		}
 
 		rows = append(rows, r)
