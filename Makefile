@@ -26,7 +26,7 @@ env: ## print the variables for go commands that share the build cache with thes
 	@echo "export CGO_ENABLED=$$CGO_ENABLED GOFLAGS=\"$$GOFLAGS\""
 
 run: build ## build both programs into bin/ and start a hub on http://localhost:8080
-	bin/mcphub serve
+	bin/mcphub serve --mcpm-program bin/mcpm
 
 build: ## build bin/mcphub and bin/mcpm
 	@mkdir -p bin
@@ -109,6 +109,7 @@ catalog: ## update and scan the servers of the starter catalog, and report what 
 	go run ./tools/catalog -write $(SERVERS)
 	go generate ./internal/format/catalogs
 	go run ./tools/catalogscans $(SERVERS)
+	go run ./tools/catalogprofiles
 	go generate ./internal/format/catalogs ./internal/mcpm/catalog
 	go run ./tools/npmcommon
 

@@ -25,13 +25,48 @@ func (s *Server) ByMaker() bool {
 	return ok && namesVerified[s.Origin] && strings.HasPrefix(RepositoryKey(s.Repository), "https://github.com/"+owner+"/")
 }
 
+// Verified reports whether the publisher has proved to this hub or to the official registry that they own the domain or the GitHub
+// account in the server's name. An archived server has lost its publisher.
+func (s *Server) Verified() bool {
+	scope := s.Name.Scope()
+	return (s.Origin == "" || s.Origin == "official") && strings.Contains(scope, ".") && !strings.HasPrefix(scope, "io.modelcontextprotocol.anonymous") &&
+		!s.Archived
+}
+
+// Maker returns who makes a server: "@acme", "acme.com", or an account at GitHub. It is "" for the entry of a catalog that does not say.
+func (s *Server) Maker() string {
+	scope := s.Name.Scope()
+
+	if curated[s.Origin] {
+		rest, ok := strings.CutPrefix(s.Repository, "https://github.com/")
+		if owner, _, _ := strings.Cut(rest, "/"); ok {
+			return owner
+		}
+
+		return ""
+	}
+
+	if account, ok := strings.CutPrefix(scope, "io.github."); ok {
+		return account
+	}
+
+	labels := strings.Split(scope, ".")
+	if len(labels) == 1 {
+		return "@" + scope
+	}
+
+	slices.Reverse(labels)
+
+	return strings.Join(labels, ".")
+}
+
 // RepositoryKey is the address of a repository as it is compared with others.
 func RepositoryKey(url string) string { return strings.ToLower(url) }
 
 // Listable reports whether a server can be another entry for the package of another publisher: it is the maker's own, or
 // comes from a catalog that lists other people's servers. A publisher who only names a foreign repository stays apart.
 func (s *Server) Listable() bool {
-	return s.Restriction == "" && s.Repository != "" && s.Latest.State == Published && (curated[s.Origin] || s.ByMaker())
+	return s.Restriction == "" && s.Latest.State == Published && ((curated[s.Origin] && s.Repository != "") || s.ByMaker())
 }
 
 // SamePackage returns the listings of the package that a server describes, including the server: the maker's own first,
@@ -56,11 +91,14 @@ func SamePackage(s *Server, inRepository []*Server) []*Server {
 		}
 	}
 
-	slices.SortFunc(out, func(a, b *Server) int {
-		return cmp.Or(first(a.ByMaker(), b.ByMaker()), cmp.Compare(b.Described(), a.Described()), cmp.Compare(b.Installs, a.Installs), cmp.Compare(a.Name, b.Name))
-	})
+	slices.SortFunc(out, CompareListings)
 
 	return out
+}
+
+// CompareListings orders the entries for one package.
+func CompareListings(a, b *Server) int {
+	return cmp.Or(first(a.ByMaker(), b.ByMaker()), cmp.Compare(b.Described(), a.Described()), cmp.Compare(b.Installs, a.Installs), cmp.Compare(a.Name, b.Name))
 }
 
 // first orders what is true before what is not.

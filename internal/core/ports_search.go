@@ -44,12 +44,13 @@ const (
 	FacetSecurity   Facet = "security"  // FacetSecurity is the lowest security score, in steps of 10.
 	FacetTool       Facet = "tool"      // FacetTool is the name of a tool.
 	FacetTransport  Facet = "transport" // FacetTransport is one of stdio, streamable-http, sse.
+	FacetUse        Facet = "use"       // FacetUse is the slug of one of Categories.
 )
 
 // Facets are all facets, in alphabetical order. CONTRIBUTING.md lists what a new one needs.
 var Facets = []Facet{FacetCategory, FacetHealth, FacetHost, FacetIdentifier, FacetLanguage,
 	FacetLicense, FacetOrigin, FacetPackage, FacetPermission, FacetPlatform, FacetPrompt,
-	FacetProtocol, FacetPublisher, FacetResource, FacetRuntime, FacetSecurity, FacetTool, FacetTransport}
+	FacetProtocol, FacetPublisher, FacetResource, FacetRuntime, FacetSecurity, FacetTool, FacetTransport, FacetUse}
 
 // FacetAudience says who can see a server. Users cannot name it.
 const FacetAudience Facet = "audience"

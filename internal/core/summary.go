@@ -108,7 +108,9 @@ func (s *Server) Ranks() map[SearchSort]int64 {
 		ranks[ByHealth] = 1
 	}
 
-	if s.ByMaker() {
+	if s.Verified() {
+		ranks[ByVerified] = 2
+	} else if s.ByMaker() && !s.Archived {
 		ranks[ByVerified] = 1
 	}
 

@@ -19,7 +19,8 @@ const Wildcard = "any"
 // Document returns what is indexed of a server and its latest version, except for who can see it.
 func Document(srv *core.Server, v *core.Version) core.Document {
 	d := core.Document{ID: srv.ID, Name: srv.Name, Title: srv.Title, Description: srv.Description, Readme: v.Readme[:min(len(v.Readme), maxReadme)],
-		Keywords: srv.Keywords, Capabilities: v.Capabilities, Installs: srv.Installs, Score: srv.Described(), UpdatedAt: srv.UpdatedAt}
+		Keywords: srv.Keywords, Capabilities: v.Capabilities, Installs: srv.Installs, Score: srv.Described(), UpdatedAt: srv.UpdatedAt,
+		Ranks: srv.Ranks()}
 	if srv.Latest.State == core.Deprecated || srv.Health.Failing() { // These servers come last when sorted by quality.
 		d.Score = 0
 	}
@@ -32,7 +33,7 @@ func Document(srv *core.Server, v *core.Version) core.Document {
 	d.Labels = core.Labels{
 		core.FacetCategory: srv.Categories, core.FacetPackage: srv.Latest.PackageTypes, core.FacetTransport: srv.Latest.Transports,
 		core.FacetRuntime: listOf(srv.Latest.Runtime), core.FacetLicense: listOf(srv.License), core.FacetPublisher: listOf(srv.Name.Scope()),
-		core.FacetOrigin: {origin}, core.FacetLanguage: languages(srv.Latest),
+		core.FacetOrigin: {origin}, core.FacetLanguage: languages(srv.Latest), core.FacetUse: srv.Uses(),
 		core.FacetHost: {Wildcard}, core.FacetPlatform: {Wildcard}, core.FacetHealth: {string(srv.Health.OrUnknown())},
 	}
 
@@ -155,4 +156,19 @@ func manifestLabels(l core.Labels, m *manifest.Manifest) {
 	add("subprocess", p.Subprocess)
 
 	l[core.FacetPermission] = asks
+}
+
+// Sorts returns the orders that users can ask for.
+func Sorts() []core.SearchSort {
+	return append([]core.SearchSort{core.ByInstalls, core.ByUpdated, core.ByScore, core.ByName}, core.RankedSorts...)
+}
+
+// SortNames lists Sorts for a message.
+func SortNames() string {
+	var names []string
+	for _, sort := range Sorts() {
+		names = append(names, string(sort))
+	}
+
+	return strings.Join(names, ", ")
 }

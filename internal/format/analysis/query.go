@@ -224,10 +224,8 @@ func CheckQuery(q core.SearchQuery) error {
 			WithHint("narrow the search with filters or more words")
 	}
 
-	switch q.Sort {
-	case core.ByRelevance, core.ByInstalls, core.ByUpdated, core.ByScore, core.ByName, core.ByID:
-	default:
-		return core.Errorf(core.Invalid, "unknown sort order %q", q.Sort).WithHint("use installs, updated, score or name")
+	if q.Sort != core.ByRelevance && q.Sort != core.ByID && !slices.Contains(Sorts(), q.Sort) {
+		return core.Errorf(core.Invalid, "unknown sort order %q", q.Sort).WithHint("use one of %s", SortNames())
 	}
 
 	facets := slices.Clone(q.Facets)

@@ -77,6 +77,7 @@ type Report struct {
 	Packages  []Package `json:"packages,omitempty"`
 	History   History   `json:"history,omitzero"`
 	Start     Start     `json:"start,omitzero"`
+	Listing   Listing   `json:"-"`
 }
 
 // Start says whether a server started during a scan. It is zero if the scan did not try.

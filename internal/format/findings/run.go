@@ -52,7 +52,7 @@ func Run(ctx context.Context, t *Target, checks []Check) *Report {
 		r.Results = append(r.Results, c.Result(ctx, t))
 	}
 
-	r.Packages, r.History, r.Start = t.Packages, t.History, t.Start
+	r.Packages, r.History, r.Start, r.Listing = t.Packages, t.History, t.Start, t.Listing
 
 	return r
 }

@@ -23,6 +23,7 @@ type Target struct {
 	Listed       bool            // Listed means that the server itself answered.
 	Unlisted     string          // Unlisted explains why the server did not answer.
 	Start        Start           // Start is the best result of all entries.
+	Listing      Listing
 
 	Parts    []Part
 	Packages []Package
@@ -38,6 +39,12 @@ type Target struct {
 
 	Previous *History // Previous describes the version before this one. It is nil for a first version, or if that version is unknown.
 	History  History
+}
+
+// Listing is what a running server said about itself, for the pages of servers whose manifest does not say it.
+type Listing struct {
+	Capabilities []core.Capability  `json:"capabilities,omitempty"`
+	Examples     []manifest.Example `json:"examples,omitempty"` // Examples has the contents of resources and the texts of prompts.
 }
 
 // Attempt is a kind of flaw, such as "path-traversal", that was tried with an input of a tool whose value arrives in a file.
@@ -145,7 +152,9 @@ func (t *Target) NeedFiles(kinds ...PartKind) error {
 
 // AddListed adds what a running server said. Texts that differ from the declared ones are kept next to them.
 func (t *Target) AddListed(instructions string, listed []core.Capability) {
-	t.Listed = true
+	if !t.Listed {
+		t.Listed, t.Listing.Capabilities = true, listed
+	}
 
 	if t.Twice == nil {
 		t.Twice = map[string]bool{}

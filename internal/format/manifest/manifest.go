@@ -31,6 +31,7 @@ type Manifest struct {
 	Servers         map[string]ServerSpec  `json:"servers,omitempty"`
 	Configuration   map[string]Input       `json:"configuration,omitempty"`
 	Permissions     *Permissions           `json:"permissions,omitempty"`
+	Examples        []Example              `json:"examples,omitempty"`
 	Dependencies    map[string]string      `json:"dependencies,omitempty"`
 	DevDependencies map[string]string      `json:"devDependencies,omitempty"`
 	Overrides       map[string]string      `json:"overrides,omitempty"`

@@ -79,6 +79,7 @@ func (m *Manifest) Validate(purpose Purpose) []core.Issue {
 	v.configuration()
 	v.permissions()
 	v.dependencies()
+	v.examples()
 
 	if n := len(jsonc.Encode(m.PublisherMeta)); len(m.PublisherMeta) > 0 && n > serverjson.MaxPublisherMeta {
 		v.fail(CodeTooLong, "publisherMeta", "%d bytes; at most %d are allowed", n, serverjson.MaxPublisherMeta)

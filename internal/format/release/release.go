@@ -15,6 +15,10 @@ const SumsFile = "SHA256SUMS"
 type Release struct {
 	Version string `json:"version"`
 	Files   []File `json:"files"`
+
+	// Program is the digest of a program, if the hub has packed that instead of importing a release. Platform says where it runs.
+	Program  string `json:"program,omitempty"`
+	Platform string `json:"platform,omitempty"`
 }
 
 // File is a file of a release.

@@ -50,16 +50,15 @@ func (s *Store) Import(ctx context.Context, dir string) (*Release, error) {
 		return nil, err
 	}
 
-	text, err := json.Marshal(r)
-	if err != nil {
-		return nil, err
+	return r, s.replace(ctx, before, r)
+}
+
+func (s *Store) replace(ctx context.Context, before, r *Release) error {
+	if err := s.Settings.SetSetting(ctx, setting, core.JSON(r)); err != nil {
+		return err
 	}
 
-	if err := s.Settings.SetSetting(ctx, setting, text); err != nil {
-		return nil, err
-	}
-
-	return r, s.drop(ctx, before, r)
+	return s.drop(ctx, before, r)
 }
 
 func (s *Store) store(ctx context.Context, dir string, file *File) error {

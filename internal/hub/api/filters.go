@@ -16,6 +16,7 @@ type Filters struct {
 	Runtime    []string `query:"runtime,explode" doc:"docker, node, python, go, binary or remote." example:"node"`
 	License    []string `query:"license,explode" doc:"SPDX expression." example:"MIT"`
 	Category   []string `query:"category,explode" doc:"Category set by the publisher." example:"databases"`
+	Use        []string `query:"use,explode" doc:"Category of this hub, as in the address of its page." example:"data"`
 	Publisher  []string `query:"publisher,explode" doc:"Namespace, with or without @." example:"acme"`
 	Scope      []string `query:"scope,explode" doc:"The same as publisher." example:"acme"`
 	Origin     []string `query:"origin,explode" doc:"here or mirrored." example:"here"`
@@ -42,7 +43,7 @@ func (in *Filters) labels() core.Labels {
 		core.FacetCategory: in.Category, core.FacetPublisher: slices.Concat(in.Publisher, in.Scope), core.FacetOrigin: in.Origin, core.FacetHost: in.Host,
 		core.FacetLanguage: in.Language, core.FacetTool: in.Tool, core.FacetResource: in.Resource, core.FacetPrompt: in.Prompt,
 		core.FacetPermission: in.Permission, core.FacetProtocol: in.Protocol, core.FacetPlatform: in.Platform, core.FacetIdentifier: in.Identifier,
-		core.FacetSecurity: in.Security, core.FacetHealth: in.Health}
+		core.FacetSecurity: in.Security, core.FacetHealth: in.Health, core.FacetUse: in.Use}
 	out := core.Labels{}
 
 	for facet, values := range given {

@@ -14,7 +14,7 @@ import (
 type searchIn struct {
 	Query string `query:"q" doc:"Search text, which can include filters. Long texts are cut off." maxLength:"1000" example:"query a postgres database lang:python"`
 	Filters
-	Sort   core.SearchSort `query:"sort" enum:"installs,updated,score,name" doc:"Default: relevance."`
+	Sort   core.SearchSort `query:"sort" enum:"installs,updated,score,name,security,health,rating,stars,tokens,released,verified" doc:"Default: relevance. The best come first, and unknown values last."`
 	Facets string          `query:"facets" doc:"Facets to count, separated by commas, or all." maxLength:"300" example:"package,transport,license"`
 	Exact  bool            `query:"exact" doc:"Turn off spelling correction."`
 	Limit  int             `query:"limit" minimum:"1" maximum:"100" default:"20" doc:"Maximum number of servers on a page."`

@@ -33,6 +33,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/mirror"
 	"github.com/mcphub/mcphub/internal/hub/oci"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
+	"github.com/mcphub/mcphub/internal/hub/profiles"
 	"github.com/mcphub/mcphub/internal/hub/region"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
@@ -76,6 +77,7 @@ type Hub struct {
 	Uptime     *uptime.Service
 	Status     *status.Service
 	Changes    *changelog.Service
+	Profiles   *profiles.Service
 	Health     *health.Monitor
 	Usage      *usage.Service
 	Handler    http.Handler
@@ -111,8 +113,8 @@ func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) 
 
 	// Each step uses the services of earlier ones. The order is also that of the checks of a new version.
 	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openRegion, h.openSearch, h.seed, h.openCDN,
-		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openChanges, h.openAdvisories, h.openUptime, h.openScans, h.openUsage,
-		h.openBackups, h.openTLS, h.openHandler, h.joinRegions)
+		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openChanges, h.openAdvisories, h.openUptime, h.openProfiles, h.openScans,
+		h.openUsage, h.openBackups, h.openTLS, h.openHandler, h.joinRegions)
 }
 
 func (h *Hub) assemble(ctx context.Context, steps ...func(context.Context) error) (*Hub, error) {

@@ -59,6 +59,13 @@ func (h *Hub) newSite(ctx context.Context, openAPI func() ([]byte, error)) (http
 		h.Jobs.AddTask(jobs.Task{Name: "catalog-preload", Run: h.Registry.Preload, OnWeb: true, Quiet: true})
 	}
 
+	if c.McpmProgram != "" && !h.OnReplica() {
+		h.Jobs.AddTask(jobs.Task{Name: "own-mcpm", OnWeb: true, Run: func(ctx context.Context) error {
+			defer h.Registry.Changed()
+			return h.Releases.ImportProgram(ctx, c.McpmProgram, c.Version)
+		}})
+	}
+
 	site := web.Config{
 		Registry: h.Registry, Ownership: h.Ownership, Search: h.Search, Auth: h.Auth, Usage: h.Usage,
 		Cache: h.counts.Cache("pages", h.cache), Searches: h.counts.Cache("searches", h.searches), Limiter: h.limiter, Client: h.clientOf,
@@ -68,7 +75,7 @@ func (h *Hub) newSite(ctx context.Context, openAPI func() ([]byte, error)) (http
 	site.Uptime, site.Status, site.Changes = h.Uptime, h.Status, h.Changes
 	site.SSO, site.OAuth, site.Trusted = h.SSO, h.OAuth, h.Federation
 	site.Notary, site.Advisories, site.Security, site.SecurityContact = h.Notary, h.Advisories, h.Scans, c.Security.Contact
-	site.Packages = h.packages
+	site.Packages, site.Profiles = h.packages, h.Profiles
 
 	for _, provider := range h.SSO.Providers {
 		site.Providers = append(site.Providers, signin.Provider{ID: provider.ID, Name: provider.Name})
@@ -82,13 +89,28 @@ func (h *Hub) newSite(ctx context.Context, openAPI func() ([]byte, error)) (http
 }
 
 // mcpmWays returns the commands that install mcpm from this hub, if the hub has a release.
-func (h *Hub) mcpmWays(ctx context.Context) []web.McpmWay {
-	if _, err := h.Releases.Release(ctx); err != nil {
+func (h *Hub) mcpmWays(ctx context.Context) (ways []web.McpmWay) {
+	r, err := h.Releases.Release(ctx)
+	if err != nil {
 		return nil
 	}
 
-	return []web.McpmWay{
-		{Label: "Linux and macOS", Command: "curl -fsSL " + h.Config.BaseURL + "/install.sh | sh"},
-		{Label: "Windows", Command: "irm " + h.Config.BaseURL + "/install.ps1 | iex"},
+	note := ""
+	if r.Program != "" {
+		note = "This hub only has mcpm for " + r.Platform + ". On other systems, build it with Go."
 	}
+
+	has := func(system string) bool {
+		return r.Archive(system, "amd64") != nil || r.Archive(system, "arm64") != nil
+	}
+
+	if has("linux") || has("darwin") {
+		ways = append(ways, web.McpmWay{Label: "Linux and macOS", Command: "curl -fsSL " + h.Config.BaseURL + "/install.sh | sh", Note: note})
+	}
+
+	if has("windows") {
+		ways = append(ways, web.McpmWay{Label: "Windows", Command: "irm " + h.Config.BaseURL + "/install.ps1 | iex", Note: note})
+	}
+
+	return ways
 }

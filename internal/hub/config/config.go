@@ -37,6 +37,7 @@ type Config struct {
 	LogFormat      string   `koanf:"log-format"`
 	AccessLog      bool     `koanf:"access-log"`
 	McpmVersion    string   `koanf:"mcpm-version"`
+	McpmProgram    string   `koanf:"mcpm-program"`
 	Playground     string   `koanf:"playground"`
 	RemoteImages   bool     `koanf:"remote-images"`
 	Visibility     string   `koanf:"default-visibility"`
@@ -95,6 +96,7 @@ func addServerFlags(f *pflag.FlagSet) {
 	f.String("log-format", "text", "text or json")
 	f.Bool("access-log", false, "log all requests, not only changes and errors")
 	f.Bool("check-certificate", false, "connect to base-url every minute, and report a certificate that is invalid or expires soon")
+	f.String("mcpm-program", "", "mcpm for this machine, to offer for download until a release is imported; make run sets it")
 	f.String("mcpm-version", "", "latest mcpm version to announce to clients, such as 1.4.2, or none (default this release)")
 }
 

@@ -68,16 +68,18 @@ type Trust struct {
 	PyPI         string   `koanf:"provenance-pypi"`
 	GoProxy      string   `koanf:"provenance-go-proxy"`
 	GitHubToken  string   `koanf:"provenance-github-token" secret:"true"`
+	Repositories bool     `koanf:"repository-figures"`
 }
 
 func addTrustFlags(f *pflag.FlagSet) {
 	f.StringSlice("witnesses", nil, "witnesses that cosign the transparency log, as URL#KEY")
 	f.String("sigstore-root", "", "file with a Sigstore trusted root; with it, scans look for attestations at GitHub, npm, PyPI, and container registries")
 	f.Bool("rebuild", false, "build bundles from their source in a sandbox, and compare the files")
-	f.String("provenance-npm", model.RegistryURLNPM, "npm registry for attestations, rebuilds, and the Files tab")
-	f.String("provenance-pypi", model.RegistryURLPyPI, "Python package index for attestations and the Files tab")
+	f.String("provenance-npm", model.RegistryURLNPM, "npm registry for attestations, rebuilds, readmes, and the Code tab")
+	f.String("provenance-pypi", model.RegistryURLPyPI, "Python package index for attestations, readmes, and the Code tab")
 	f.String("provenance-go-proxy", "", "Go module proxies for rebuilds, as in GOPROXY (default none)")
-	f.String("provenance-github-token", "", "token for GitHub's attestations, for a higher rate limit; better in MCPHUB_PROVENANCE_GITHUB_TOKEN")
+	f.String("provenance-github-token", "", "token for GitHub's attestations and figures, for a higher rate limit; better in MCPHUB_PROVENANCE_GITHUB_TOKEN")
+	f.Bool("repository-figures", true, "ask GitHub for the stars and the last commit of the repositories of public servers")
 }
 
 // Advisories has the settings for advisories and recalls.

@@ -1,13 +1,13 @@
 package contents
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
 	"net/http"
 	"net/url"
-	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -15,8 +15,10 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/safehttp"
+	"github.com/mcphub/mcphub/internal/engine/packages/pypi"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/pep508"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/lib/cache"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -202,46 +204,58 @@ func (r packageReader) archiveOf(ctx context.Context, v *core.Version) (*archive
 }
 
 func (p *Packages) download(ctx context.Context, pkg manifest.Runner, label string) (*archive, error) {
-	address := pkg.Registry + "/" + url.PathEscape(pkg.Name) + "/" + url.PathEscape(pkg.Version)
-	if pkg.Type == model.RegistryTypePyPI {
-		address = pkg.Registry + "/pypi" + strings.TrimPrefix(address, pkg.Registry) + "/json"
-	}
-
-	text, err := p.get(ctx, pkg.Registry, address, maxDescription, label)
+	file, _, err := p.locate(ctx, pkg, label)
 	if err != nil {
 		return nil, err
 	}
 
-	var about struct {
-		Dist struct{ Tarball string }
-		URLs []struct{ URL string }
-	}
+	return p.open(ctx, pkg, file, label)
+}
 
-	_ = json.Unmarshal(text, &about) // Such an answer names no archive.
-
-	file := about.Dist.Tarball
-
-	for _, one := range about.URLs {
-		if preference(one.URL) > preference(file) {
-			file = one.URL
-		}
-	}
-
-	if file == "" {
-		return nil, core.Errorf(core.NotFound, "the registry names no archive for %s", label)
-	}
-
+func (p *Packages) open(ctx context.Context, pkg manifest.Runner, file, label string) (*archive, error) {
 	data, err := p.get(ctx, pkg.Registry, file, maxArchive, label)
 	if err != nil {
 		return nil, err
 	}
 
-	return openArchive(ctx, label, data, strings.HasSuffix(file, ".whl"))
+	return openArchive(ctx, label, data, bytes.HasPrefix(data, []byte("PK")))
+}
+
+// locate returns the address of the archive of a package. PyPI also says when that was uploaded.
+func (p *Packages) locate(ctx context.Context, pkg manifest.Runner, label string) (file string, uploaded time.Time, err error) {
+	address := pkg.Registry + "/" + url.PathEscape(pkg.Name) + "/" + url.PathEscape(pkg.Version)
+	if pkg.Type == model.RegistryTypePyPI {
+		address = pkg.Registry + "/simple/" + url.PathEscape(pep508.Normalize(pkg.Name)) + "/"
+	}
+
+	text, err := p.get(ctx, pkg.Registry, address, maxDescription, label)
+	if err != nil {
+		return "", uploaded, err
+	}
+
+	if pkg.Type == model.RegistryTypePyPI {
+		links, _ := pypi.LinksOf(pep508.Normalize(pkg.Name), pkg.Version, address, text) // Such an answer names no archive.
+		if len(links) > 0 {
+			best := slices.MaxFunc(links, func(a, b pypi.Link) int { return preference(a.Name) - preference(b.Name) })
+			file, uploaded = best.URL, best.Uploaded
+		}
+	} else {
+		var about struct{ Dist struct{ Tarball string } }
+
+		_ = json.Unmarshal(text, &about)
+		file = about.Dist.Tarball
+	}
+
+	if file == "" {
+		return "", uploaded, core.Errorf(core.NotFound, "the registry names no archive for %s", label)
+	}
+
+	return file, uploaded, nil
 }
 
 // preference ranks the files of a release on PyPI by how many machines install them.
-func preference(address string) int {
-	switch name := path.Base(address); {
+func preference(name string) int {
+	switch {
 	case strings.HasSuffix(name, "-any.whl"):
 		return 4
 	case strings.HasSuffix(name, "_x86_64.whl") && strings.Contains(name, "manylinux"):
@@ -266,6 +280,10 @@ func (p *Packages) get(ctx context.Context, base, address string, limit int64, l
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
 		return nil, failed.WithCause(err)
+	}
+
+	if strings.HasPrefix(address, base+"/simple/") {
+		req.Header.Set("Accept", pypi.Accepted)
 	}
 
 	client := p.UserHTTP

@@ -70,9 +70,11 @@ func TestOnlyExactVersionsOfKnownRegistries(t *testing.T) {
 func TestWheelWithinTheHourlyLimit(t *testing.T) {
 	pypi := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
-		case "/pypi/words/1.0/json":
-			fmt.Fprintf(w, `{"urls": [{"url": "http://%s/w-win32.whl"}, {"url": "http://%[1]s/w-none-any.whl"}, {"url": "http://%[1]s/w.tar.gz"}]}`, r.Host)
-		case "/w-none-any.whl":
+		case "/simple/words/":
+			for _, name := range []string{"words-1.0-cp311-cp311-win32.whl", "words-1.0-py3-none-any.whl", "words-1.0.tar.gz", "words-2.0-py3-none-any.whl"} {
+				fmt.Fprintf(w, `<a href="/%s">%[1]s</a>`, name)
+			}
+		case "/words-1.0-py3-none-any.whl":
 			_, _ = w.Write(packed(true, "words/main.py", "print(1)"))
 		default:
 			http.NotFound(w, r)

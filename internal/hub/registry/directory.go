@@ -18,31 +18,28 @@ type listing struct {
 	id          string
 	name        core.Name
 	restriction core.Visibility
-	score       int
-	installs    int64
 	created     time.Time
 	updated     time.Time
-	categories  []int // categories has indexes into the list of all categories.
-	own         bool  // own reports whether the server was published on this hub, so that it may have dependencies.
+	categories  []string
+	own         bool // own reports whether the server was published on this hub, so that it may have dependencies.
 	replaced    bool
 }
 
 // Directory is an overview of the catalog: the servers of each category, new servers, and dependents. It is kept in
 // memory, updated when it is read, and can be rebuilt at any time.
 type Directory struct {
-	s                    *Service
-	mu                   sync.Mutex
-	byID                 map[string]*listing
-	newer                time.Time // The directory includes all changes up to newer.
-	stamp                uint64
-	seen                 int64
-	built                time.Time
-	categories           map[string]int
-	newest, best, byName order
-	restricted           bool    // restricted reports whether some servers are not public.
-	public               outline // public is what everyone sees.
-	stale                map[string]bool
-	dependsOn            map[string][]string // dependsOn has the claims of the dependencies of servers, by ID.
+	s              *Service
+	mu             sync.Mutex
+	byID           map[string]*listing
+	newer          time.Time // The directory includes all changes up to newer.
+	stamp          uint64
+	seen           int64
+	built          time.Time
+	newest, byName order
+	restricted     bool     // restricted reports whether some servers are not public.
+	public         Overview // public is what everyone sees.
+	stale          map[string]bool
+	dependsOn      map[string][]string // dependsOn has the claims of the dependencies of servers, by ID.
 
 	withdrawn []Withdrawal // The oldest withdrawal comes first.
 	tail      jobs.Tail
@@ -68,13 +65,13 @@ func (o *order) update(added []*listing) {
 	o.list = append(merged, kept...)
 }
 
-// outline is the part of a Directory that a viewer sees.
-type outline struct {
-	Overview
-	lists [][]*listing // lists has the servers of each category, the best first.
+// Category is a category with the number of its servers.
+type Category struct {
+	core.Category
+	Servers int
 }
 
-// Overview has the figures of a Directory.
+// Overview has the figures of the part of a Directory that a viewer sees.
 type Overview struct {
 	Servers, Versions int64
 	NewThisWeek       int
@@ -84,18 +81,9 @@ type Overview struct {
 
 // NewDirectory returns an empty directory.
 func NewDirectory(s *Service) *Directory {
-	d := &Directory{s: s, byID: map[string]*listing{}, categories: map[string]int{}, stale: map[string]bool{}, dependsOn: map[string][]string{}}
+	d := &Directory{s: s, byID: map[string]*listing{}, stale: map[string]bool{}, dependsOn: map[string][]string{}}
 	d.newest.compare = func(a, b *listing) int { return cmp.Or(b.created.Compare(a.created), cmp.Compare(a.name, b.name)) }
-	d.best.compare = func(a, b *listing) int {
-		return cmp.Or(cmp.Compare(b.installs, a.installs), cmp.Compare(b.score, a.score), cmp.Compare(a.name, b.name))
-	}
 	d.byName.compare = func(a, b *listing) int { return cmp.Compare(a.name, b.name) }
-
-	for i, u := range categories {
-		for _, w := range u.words {
-			d.categories[w] = i
-		}
-	}
 
 	return d
 }
@@ -157,15 +145,8 @@ func (d *Directory) changed(ctx context.Context) (added []*listing, _ error) {
 }
 
 func (d *Directory) listingOf(srv *core.Server) *listing {
-	l := &listing{id: srv.ID, name: srv.Name, restriction: srv.Restriction, score: srv.Described(), installs: srv.Installs, created: srv.CreatedAt,
-		updated: srv.UpdatedAt, own: !srv.Mirrored()}
-	for _, word := range slices.Concat(srv.Categories, srv.Keywords) {
-		if i, ok := d.categories[fold(word)]; ok && !slices.Contains(l.categories, i) {
-			l.categories = append(l.categories, i)
-		}
-	}
-
-	return l
+	return &listing{id: srv.ID, name: srv.Name, restriction: srv.Restriction, created: srv.CreatedAt, updated: srv.UpdatedAt, own: !srv.Mirrored(),
+		categories: srv.Uses()}
 }
 
 func (d *Directory) put(added []*listing) {
@@ -183,7 +164,7 @@ func (d *Directory) put(added []*listing) {
 		d.byID[l.id] = l
 	}
 
-	for _, o := range []*order{&d.newest, &d.best, &d.byName} {
+	for _, o := range []*order{&d.newest, &d.byName} {
 		o.update(added)
 	}
 
@@ -193,7 +174,7 @@ func (d *Directory) put(added []*listing) {
 func (l *listing) seenBy(v core.Viewer) bool { return v.Sees(l.name, l.restriction) }
 
 // outline returns the outline for the viewer of a request.
-func (d *Directory) outline(ctx context.Context) (o outline, err error) {
+func (d *Directory) outline(ctx context.Context) (o Overview, err error) {
 	if o.Servers, o.Versions, err = d.s.Counts(ctx); err != nil {
 		return o, err
 	}
@@ -217,19 +198,19 @@ func (d *Directory) outline(ctx context.Context) (o outline, err error) {
 		}
 	}
 
-	o.lists = make([][]*listing, len(categories))
+	counts := map[string]int{}
 
-	for _, l := range d.best.list {
-		for _, i := range l.categories {
+	for _, l := range d.byName.list {
+		for _, slug := range l.categories {
 			if l.seenBy(viewer) {
-				o.lists[i] = append(o.lists[i], l)
+				counts[slug]++
 			}
 		}
 	}
 
-	for i, u := range categories {
-		if u.Servers = len(o.lists[i]); u.Servers > 0 {
-			o.Categories = append(o.Categories, u)
+	for _, c := range core.Categories {
+		if counts[c.Slug] > 0 {
+			o.Categories = append(o.Categories, Category{Category: c, Servers: counts[c.Slug]})
 		}
 	}
 
@@ -238,8 +219,8 @@ func (d *Directory) outline(ctx context.Context) (o outline, err error) {
 	return o, nil
 }
 
-// current returns the outline for a request.
-func (d *Directory) current(ctx context.Context) (outline, error) {
+// Overview returns the figures for the viewer.
+func (d *Directory) Overview(ctx context.Context) (Overview, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
@@ -248,36 +229,6 @@ func (d *Directory) current(ctx context.Context) (outline, error) {
 	}
 
 	return d.outline(ctx)
-}
-
-// Overview returns the figures.
-func (d *Directory) Overview(ctx context.Context) (Overview, error) {
-	o, err := d.current(ctx)
-	return o.Overview, err
-}
-
-// InCategory returns the IDs of the first servers in a category, sorted by installs and then by metadata. It fails with
-// NotFound for an unknown category.
-func (d *Directory) InCategory(ctx context.Context, slug string, limit int) (Category, []string, error) {
-	i := slices.IndexFunc(categories, func(u Category) bool { return u.Slug == slug })
-	if i < 0 {
-		return Category{}, nil, core.Errorf(core.NotFound, "unknown category %q", slug).WithHint("see /categories for all categories")
-	}
-
-	o, err := d.current(ctx)
-	if err != nil {
-		return Category{}, nil, err
-	}
-
-	u, ids := categories[i], []string{}
-	first, more := core.First(o.lists[i], limit)
-	u.Servers = len(first) + more
-
-	for _, l := range first {
-		ids = append(ids, l.id)
-	}
-
-	return u, ids, nil
 }
 
 // Named is the name of a server and the time of its last change.

@@ -46,24 +46,11 @@ func TestDirectory(t *testing.T) {
 		t.Errorf("%+v, uses %s", o, got)
 	}
 
-	u, servers, err := d.InCategory(t.Context(), "data", 20)
-	if err != nil || u.Servers != 2 || len(servers) != 2 {
-		t.Errorf("data: %+v %d %v", u, len(servers), err)
-	}
-
-	if u, servers, _ := d.InCategory(t.Context(), "data", 1); u.Servers != 2 || len(servers) != 1 {
-		t.Errorf("the first of %d servers are %d", u.Servers, len(servers))
-	}
-
-	if _, _, err := d.InCategory(t.Context(), "nothing", 20); core.KindOf(err) != core.NotFound {
-		t.Errorf("an unknown use: %v", err)
-	}
-
 	f.clock.add(time.Second)
 	f.publishWith("@acme/bb", "2.0.0", `, "keywords": ["finance"]`) // The tag has moved.
 
-	if u, _, _ := d.InCategory(t.Context(), "data", 20); u.Servers != 1 {
-		t.Errorf("after a change %d are for data", u.Servers)
+	if o, _ := d.Overview(t.Context()); len(o.Categories) != 3 || o.Categories[0].Slug != "data" || o.Categories[0].Servers != 1 {
+		t.Errorf("after a change: %+v", o.Categories)
 	}
 
 	names, _, err := d.Names(t.Context(), 0, 1000)
@@ -86,9 +73,8 @@ func TestDirectoryOfMany(t *testing.T) {
 		t.Errorf("%d names %v", len(names), err)
 	}
 
-	u, first, err := d.InCategory(t.Context(), "data", 20)
-	if err != nil || u.Servers != 250 || len(first) != 20 {
-		t.Errorf("%d servers, the first %d: %v", u.Servers, len(first), err)
+	if o, err := d.Overview(t.Context()); err != nil || o.Categories[0].Servers != 250 {
+		t.Errorf("%+v: %v", o.Categories, err)
 	}
 }
 

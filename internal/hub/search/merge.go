@@ -127,10 +127,20 @@ func (s *Service) listingsOf(ctx context.Context, ids []string) ([][]*core.Serve
 		return nil, err
 	}
 
+	groups, err := s.byRepository(ctx, servers)
+	if err != nil {
+		return nil, err
+	}
+
+	return groups, s.addByPackage(ctx, servers, groups)
+}
+
+// byRepository is like listingsOf, but only compares repositories.
+func (s *Service) byRepository(ctx context.Context, servers []*core.Server) ([][]*core.Server, error) {
 	var keys []string
 
 	for _, srv := range servers {
-		if srv != nil && srv.Listable() {
+		if srv != nil && srv.Listable() && srv.Repository != "" {
 			keys = append(keys, core.RepositoryKey(srv.Repository))
 		}
 	}
@@ -140,10 +150,10 @@ func (s *Service) listingsOf(ctx context.Context, ids []string) ([][]*core.Serve
 		return nil, err
 	}
 
-	out := make([][]*core.Server, len(ids))
+	out := make([][]*core.Server, len(servers))
 
 	for i, srv := range servers {
-		if srv == nil || !srv.Listable() {
+		if srv == nil || !srv.Listable() || srv.Repository == "" {
 			continue
 		}
 

@@ -53,6 +53,29 @@ func TestMerge(t *testing.T) {
 	}
 }
 
+// TestMergeByPackage: an entry of the starter catalog without a repository is the same product as those that start its package.
+func TestMergeByPackage(t *testing.T) {
+	f := newFixture(t)
+
+	for name, entry := range map[string][3]string{
+		"com.stripe/mcp":        {"starter", "", "@stripe/mcp"},
+		"sh.mcpm/stripe":        {"mcpm.sh", "https://github.com/stripe/toolkit", "@stripe/mcp"},
+		"com.docker.mcp/stripe": {"docker/mcp-registry", "https://github.com/stripe/toolkit", "other"},
+		"io.github.else/stripe": {"official", "https://github.com/else/stripe", "@stripe/mcp"},
+	} {
+		f.add(name, "Payments with Stripe", func(s *core.Server, v *core.Version) {
+			s.Origin, s.Repository, v.Mirrored = entry[0], entry[1], true
+			v.Manifest = []byte(`{"servers": {"s": {"package": {"registryType": "npm", "identifier": "` + entry[2] + `", "version": "1.0.0"}}}}`)
+		})
+	}
+
+	must(t, f.Reindex(t.Context()))
+
+	if p := f.page(search.Query{Text: "stripe"}); first(p) != "com.stripe/mcp" || len(p.Results[0].Also) != 2 || len(p.Results) != 2 {
+		t.Errorf("%s, of which the first has %d others", names(p), len(p.Results[0].Also))
+	}
+}
+
 // TestAlike: a long word that is written as it sounds finds what is meant, and a known one stays.
 func TestAlike(t *testing.T) {
 	f := newFixture(t)

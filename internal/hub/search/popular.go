@@ -2,6 +2,7 @@ package search
 
 import (
 	"context"
+	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
 )
@@ -19,7 +20,7 @@ var wellKnown = []string{
 // minPopular is from how many installs on a server counts as popular.
 const minPopular = 50
 
-// Popular returns at most limit servers: verified ones with many installs, given with the most installed first, and then
+// Popular returns at most limit servers: those of known makers with many installs, given with the most installed first, and then
 // well-known ones.
 func (s *Service) Popular(ctx context.Context, installed []*core.Server, limit int) ([]*core.Server, error) {
 	var out []*core.Server
@@ -27,7 +28,7 @@ func (s *Service) Popular(ctx context.Context, installed []*core.Server, limit i
 	seen := map[string]bool{}
 
 	for _, srv := range installed {
-		if len(out) < limit && srv.Installs >= minPopular && srv.ByMaker() && srv.Latest.State == core.Published {
+		if len(out) < limit && srv.Installs >= minPopular && (srv.ByMaker() || srv.Verified()) && !srv.Archived && srv.Latest.State == core.Published {
 			seen[srv.ID] = true
 
 			out = append(out, srv)
@@ -45,7 +46,12 @@ func (s *Service) Popular(ctx context.Context, installed []*core.Server, limit i
 			continue
 		}
 
-		if best := core.SamePackage(list[0], list)[0]; !seen[best.ID] {
+		groups, err := s.listingsOf(ctx, []string{list[0].ID})
+		if err != nil {
+			return nil, err
+		}
+
+		if best := slices.Concat(groups[0], list)[0]; !seen[best.ID] && !best.Archived {
 			out = append(out, best)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -56,29 +57,31 @@ type Config struct {
 
 // Service finds servers. Its methods are safe for concurrent use.
 type Service struct {
-	store          Store
-	index          core.Index
-	audiences      *audiences
-	vectors        core.Vectors
-	embedder       core.Embedder
-	hosts          []string
-	isWord         func(string) bool
-	hasMeaning     func(string) bool // If hasMeaning is nil, every word has a meaning.
-	log            *slog.Logger
-	onChange       func()
-	limiter        *limiter.Limiter
-	sleep          func(context.Context, time.Duration) error
-	markUsed       func()        // markUsed closes inUse.
-	inUse          chan struct{} // inUse is closed at the first search.
-	concepts       conceptLoader
-	standings      recordCache[core.Standing]
-	servers        recordCache[*core.Server]
-	texts          recordCache[versionTexts]           // The key is a version ID.
-	capabilities   recordCache[[]core.CapabilityCount] // The key is a prefix.
-	alikes         recordCache[string]                 // The key is a misspelled word; see readAlikes.
-	repositories   recordCache[[]*core.Server]         // repositories has the listable servers of repositories with several, see merge.
-	textFollower   *follower
-	vectorFollower *follower // vectorFollower is nil without vectors.
+	store           Store
+	index           core.Index
+	audiences       *audiences
+	vectors         core.Vectors
+	embedder        core.Embedder
+	hosts           []string
+	isWord          func(string) bool
+	hasMeaning      func(string) bool // If hasMeaning is nil, every word has a meaning.
+	log             *slog.Logger
+	onChange        func()
+	limiter         *limiter.Limiter
+	sleep           func(context.Context, time.Duration) error
+	markUsed        func()        // markUsed closes inUse.
+	inUse           chan struct{} // inUse is closed at the first search.
+	concepts        conceptLoader
+	standings       recordCache[core.Standing]
+	servers         recordCache[*core.Server]
+	texts           recordCache[versionTexts]           // The key is a version ID.
+	capabilities    recordCache[[]core.CapabilityCount] // The key is a prefix.
+	alikes          recordCache[string]                 // The key is a misspelled word; see readAlikes.
+	repositories    recordCache[[]*core.Server]         // repositories has the listable servers of repositories with several, see merge.
+	products        recordCache[[]*core.Server]         // The key is a server ID; see addByPackage.
+	productsChanged atomic.Bool                         // productsChanged has products cleared again when the index has the change.
+	textFollower    *follower
+	vectorFollower  *follower // vectorFollower is nil without vectors.
 }
 
 // New returns a Service. It does not update the indexes without AddJobs.
@@ -105,9 +108,14 @@ func New(c Config) *Service {
 	s.capabilities = newRecordCache(s.readCapabilities, func(list []core.CapabilityCount) int { return capabilitySize * (3 + len(list)) })
 	s.alikes = newRecordCache(s.readAlikes, func(w string) int { return standingSize + len(w) })
 	s.repositories = newRecordCache(s.readShared, sizeOfServers)
+	s.products = newRecordCache(s.readProducts, sizeOfServers)
 	s.onChange = func() {
 		s.capabilities.cache.Clear()
 		s.alikes.cache.Clear()
+
+		if s.productsChanged.Swap(false) {
+			s.products.cache.Clear()
+		}
 
 		if c.OnChange != nil {
 			c.OnChange()
@@ -129,12 +137,12 @@ func (s *Service) invalidate(found []*core.Server, gone []string) {
 	for _, srv := range found {
 		gone = append(gone, srv.ID)
 		s.texts.invalidate(srv.Latest.VersionID)
-		s.repositories.invalidate(core.RepositoryKey(srv.Repository))
+		s.invalidateListings(srv)
 	}
 
 	for _, id := range gone {
 		if srv, ok := s.servers.cache.Get(id); ok && srv != nil { // The cache has the server from before the change.
-			s.repositories.invalidate(core.RepositoryKey(srv.Repository))
+			s.invalidateListings(srv)
 		}
 
 		s.standings.invalidate(id)
@@ -148,6 +156,7 @@ func (s *Service) invalidateAll() {
 	s.servers.cache.Clear()
 	s.texts.cache.Clear()
 	s.repositories.cache.Clear()
+	s.products.cache.Clear()
 	s.onChange()
 }
 

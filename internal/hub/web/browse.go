@@ -16,13 +16,8 @@ import (
 
 type category = registry.Category
 
-type order struct {
-	key   core.Sort
-	label string
-}
-
-// sorts are the orders of lists. The first one that tells servers apart is the default: by installs, or else by name.
-var sorts = []order{{core.SortInstalls, "Most installed"}, {core.SortName, "Name"}, {core.SortUpdated, "Recently updated"}, {core.SortScore, "Metadata"}}
+// storeSorts are the orders in which the store lists all servers. The search has the others.
+var storeSorts = []core.Sort{core.SortInstalls, core.SortName, core.SortUpdated, core.SortScore}
 
 // list shows one page of a list from the store. What narrows it leads to a search.
 func (s catalogPages) list(r *http.Request, path string, q core.ServerQuery, v *resultsView) error {
@@ -39,7 +34,7 @@ func (s catalogPages) list(r *http.Request, path string, q core.ServerQuery, v *
 		return err
 	}
 
-	if !slices.ContainsFunc(sorts, func(o order) bool { return o.key == q.Sort }) {
+	if !slices.Contains(storeSorts, q.Sort) {
 		q.Sort = core.SortName
 
 		if installed {
@@ -67,13 +62,13 @@ func (s catalogPages) list(r *http.Request, path string, q core.ServerQuery, v *
 	v.narrow("/search", base, found)
 	v.Chosen = nil
 
-	for _, sort := range sorts {
-		if sort.key == core.SortInstalls && !installed && q.Sort != sort.key {
-			continue
+	v.offerSorts(core.SearchSort(q.Sort), false, installed, func(sort core.SearchSort) string {
+		if slices.Contains(storeSorts, core.Sort(sort)) {
+			return address(path, ui.With(params, "sort", string(sort)))
 		}
 
-		v.Sorts = append(v.Sorts, view.Choice{Label: sort.label, URL: address(path, ui.With(params, "sort", string(sort.key))), Selected: sort.key == q.Sort})
-	}
+		return address("/search", ui.With(base, "sort", string(sort)))
+	})
 
 	if len(rows) == q.Limit {
 		rows = rows[:len(rows)-1]
@@ -120,7 +115,7 @@ func (s catalogPages) list(r *http.Request, path string, q core.ServerQuery, v *
 }
 
 func (s catalogPages) browse(w http.ResponseWriter, r *http.Request) error {
-	if len(filterOf(r.URL.Query())) > 0 || r.URL.Query().Get("q") != "" {
+	if len(filterOf(r.URL.Query())) > 0 || r.URL.Query().Get("q") != "" || slices.Contains(core.RankedSorts, core.SearchSort(r.URL.Query().Get("sort"))) {
 		return s.Redirect(w, http.StatusSeeOther, address("/search", ui.Kept(r.URL.Query())))
 	}
 
@@ -137,7 +132,6 @@ func (s catalogPages) browse(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	v.Total = o.Servers
-	v.list(o.Categories)
 
 	return s.Show(w, r, http.StatusOK, resultsPage(v))
 }
@@ -171,19 +165,6 @@ func (s catalogPages) publisher(w http.ResponseWriter, r *http.Request) error {
 	return s.Show(w, r, http.StatusOK, resultsPage(v))
 }
 
-// list replaces the categories that publishers wrote with those of the hub, which are also on the first page.
-func (v *resultsView) list(categories []category) {
-	i := slices.IndexFunc(v.Facets, func(f facetGroup) bool { return f.Name == string(core.FacetCategory) })
-	if i < 0 || len(categories) == 0 {
-		return
-	}
-
-	v.Facets[i].Values = nil
-	for _, c := range categories[:min(len(categories), homeCategories)] { // The navigation leads to all categories.
-		v.Facets[i].Values = append(v.Facets[i].Values, facetValue{Value: c.Slug, Label: c.Label, URL: "/categories/" + c.Slug, Count: int64(c.Servers)})
-	}
-}
-
 type categoriesView struct {
 	*ui.Frame
 	Categories []category
@@ -202,23 +183,19 @@ func (s catalogPages) categories(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s catalogPages) category(w http.ResponseWriter, r *http.Request) error {
-	u, ids, err := s.directory.InCategory(r.Context(), r.PathValue("use"), core.MaxSearch)
-	if err != nil {
-		return err
+	c, ok := core.CategoryOf(r.PathValue("use"))
+	if !ok {
+		return core.Errorf(core.NotFound, "unknown category %.100q", r.PathValue("use")).WithHint("see /categories for all categories")
 	}
 
-	path := "/categories/" + u.Slug
+	path, filter := "/categories/"+c.Slug, filterOf(r.URL.Query())
 	v := &resultsView{
-		Frame:   s.Frame(r, u.Label, "MCP servers for "+strings.ToLower(u.Label)+".", path),
-		Heading: u.Label, Lede: "Based on the categories and keywords that publishers set.",
+		Frame:   s.Frame(r, c.Label, "MCP servers for "+strings.ToLower(c.Label)+".", path),
+		Heading: c.Label, Lede: "Based on the categories and keywords that publishers set.", Fixed: core.FacetUse,
 	}
-	v.Section = "browse"
+	v.Section, filter[core.FacetUse] = "browse", []string{c.Slug}
 
-	if u.Servers > len(ids) {
-		v.Lede += " These are the " + core.Thousands(len(ids)) + " most popular of " + core.Plural(u.Servers, "server") + "; search to find others."
-	}
-
-	found, err := s.find(w, r, path, search.Query{Filter: filterOf(r.URL.Query()), Among: ids}, v)
+	found, err := s.find(w, r, path, search.Query{Filter: filter}, v)
 	if found == nil || err != nil {
 		return err
 	}

@@ -143,3 +143,29 @@ func capitalize(s string) string {
 
 	return string(unicode.ToUpper(first)) + s[size:]
 }
+
+// These functions say so if a fact is unknown, so that it never looks like a good one.
+
+func healthText(srv *core.Server) string {
+	if srv.Health.OrUnknown() == core.HealthUnknown {
+		return "Not checked"
+	}
+
+	return ui.HealthLabel(srv)
+}
+
+func tokensText(n int) string {
+	if n == 0 {
+		return "Unknown"
+	}
+
+	return "About " + core.Rounded(n) + " tokens"
+}
+
+func installsText(n int64) string {
+	if n == 0 {
+		return "None reported"
+	}
+
+	return core.Thousands(n)
+}

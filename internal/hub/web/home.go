@@ -3,9 +3,11 @@ package web
 import (
 	"context"
 	"net/http"
+	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 )
 
@@ -76,30 +78,33 @@ func (s catalogPages) home(w http.ResponseWriter, r *http.Request) error {
 	return s.Show(w, r, http.StatusOK, homePage(v))
 }
 
-// newest fills in the lists of new and of updated servers. A hub that was just filled has neither: everything is from the
-// same import.
+// newest fills in the lists of new and of updated servers. In a hub that was just filled, only what was published on it is new.
 func (s catalogPages) newest(ctx context.Context, v *homeView) error {
-	if int64(v.NewThisWeek) == v.Servers && len(v.Popular) > 0 {
-		return nil
-	}
-
 	newest, err := s.Registry.ByIDs(ctx, v.Overview.Newest[:min(2*homeShort, len(v.Overview.Newest))]) // The page links to the whole list.
 	if err != nil {
 		return err
 	}
 
-	updated, err := s.Registry.Servers(ctx, core.ServerQuery{Sort: core.SortUpdated, Limit: 2 * homeShort})
-	if err != nil {
-		return err
+	if int64(v.NewThisWeek) == v.Servers {
+		newest = slices.DeleteFunc(newest, (*core.Server).Mirrored)
 	}
 
 	if v.Newest, err = s.shortList(ctx, newest); err != nil {
 		return err
 	}
 
-	v.Updated, err = s.shortList(ctx, updated)
+	updated, err := s.Search.Find(ctx, search.Query{Sort: core.ByReleased, Limit: homeShort, Unexplained: true})
+	if err != nil {
+		return err
+	}
 
-	return err
+	for _, res := range updated.Results {
+		if !res.Server.ReleasedAt.IsZero() {
+			v.Updated = append(v.Updated, res.Server)
+		}
+	}
+
+	return nil
 }
 
 // shortList returns the first few servers, one for each package.

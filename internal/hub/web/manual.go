@@ -58,6 +58,7 @@ var manualFiles = []struct{ name, lede string }{
 	{"use/gateway.md", "Use all servers of a project as one MCP server."},
 	{"use/metrics.md", "Find slow, failing, and unused tools, export with OpenTelemetry, and share daily totals."},
 	{"use/assistants.md", "Search for and install servers from a conversation."},
+	{"use/choosing.md", "The facts about a server, what verified means, and comparisons."},
 	{"use/search.md", "Search words, filters, ranking, metadata, and quality."},
 	{"use/health.md", "How the hub checks that servers work: states, incidents, status pages, and SLA reports."},
 	{"use/versions.md", "Version ranges, conflicts, aliases, and overrides."},

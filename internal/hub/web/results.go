@@ -20,6 +20,7 @@ type resultsView struct {
 	Total     int64 // Total is -1 if it is unknown.
 	Notice    string
 	Corrected *view.Choice // Corrected has the corrected query, and a link to the original one.
+	Fixed     core.Facet   // Fixed is a filter that the path of the page sets.
 	Facets    []facetGroup
 	Chosen    []view.Choice // Chosen has the active filters, each with a link that removes it.
 	Sorts     []view.Choice
@@ -115,6 +116,30 @@ type hit struct {
 	*core.Server
 	Why  []core.Reason  // Why says where the query matches.
 	Also []*core.Server // Also has the entries of other catalogs for the same package.
+}
+
+// details returns the facts that matter less.
+func (h hit) details() (facts []string) {
+	if h.Latest.Tools > 0 {
+		facts = append(facts, core.Plural(h.Latest.Tools, "tool"))
+	}
+
+	facts = append(facts, packageWords(h.Latest.PackageTypes), h.License)
+
+	if len(h.Why) > 0 {
+		facts = append(facts, "Matches: "+strings.Join(matches(h.Why), ", "))
+	}
+
+	return slices.DeleteFunc(facts, func(fact string) bool { return fact == "" })
+}
+
+// sorted returns the label of the order.
+func (v *resultsView) sorted() string {
+	if i := slices.IndexFunc(v.Sorts, func(c view.Choice) bool { return c.Selected }); i >= 0 {
+		return v.Sorts[i].Label
+	}
+
+	return ""
 }
 
 // facetGroup is one way to narrow a list.

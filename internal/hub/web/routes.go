@@ -11,7 +11,7 @@ func Paths() (pages, forms []string) {
 	both := []string{"/servers/*path", "/setup", "/login", "/login/*path", "/signup", "/signup/*path", "/account", "/account/*path",
 		"/authorize", "/device", "/unsubscribe", "/manage/*path", "/orgs/*path", "/admin", "/admin/*path", "/security/*path"}
 
-	return append([]string{"/", "/search", "/suggest", "/servers", "/categories", "/categories/:use", "/publishers/:scope",
+	return append([]string{"/", "/search", "/suggest", "/compare", "/servers", "/categories", "/categories/:use", "/publishers/:scope",
 		"/capabilities", "/capabilities/*path", "/start", "/start/:host", "/docs", "/docs/:page", "/docs/api/:operation", "/security",
 		"/feed.atom", "/feeds/:feed", "/sitemap.xml", "/sitemaps/:part", "/robots.txt", "/.well-known/security.txt", "/opensearch.xml", "/favicon.ico", "/card.png",
 		"/status", "/status.atom", "/status/*path", "/assets/*file"}, both...), append(both, "/logout")
@@ -58,6 +58,7 @@ func (s catalogPages) routes(mux view.Router) {
 	mux.HandleFunc("GET /{$}", s.Cached(s.home))
 	mux.HandleFunc("GET /search", s.CachedIn(s.Searches, s.search))
 	mux.HandleFunc("GET /suggest", s.Cached(s.suggest))
+	mux.HandleFunc("GET /compare", s.Cached(s.sideBySide))
 	mux.HandleFunc("GET /servers", s.Cached(s.browse))
 	mux.HandleFunc("GET /categories", s.Cached(s.categories))
 	mux.HandleFunc("GET /categories/{use}", s.Cached(s.category))

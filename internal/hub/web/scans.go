@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"strconv"
+	"time"
 
 	"github.com/a-h/templ"
 	"github.com/mcphub/mcphub/internal/core"
@@ -16,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
 	"github.com/mcphub/mcphub/internal/hub/security/scans"
+	"github.com/mcphub/mcphub/internal/hub/web/ui"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
@@ -109,17 +111,6 @@ func (s *scanView) extent() string {
 }
 
 // scoreColor returns green, amber, or red.
-func scoreColor(points int) string {
-	switch {
-	case points >= 80:
-		return "green"
-	case points >= 60:
-		return "amber"
-	}
-
-	return "red"
-}
-
 // short returns the score in a few words. Every page and badge shows it this way, so that none hides a gap.
 func (s *scanView) short(of string) string {
 	switch score := s.Score; {
@@ -134,9 +125,42 @@ func (s *scanView) short(of string) string {
 	}
 }
 
+// summary returns a text such as "1 high finding, scanned 2 days ago", or "" without a scan.
+func (s *scanView) summary(now time.Time) string {
+	if s.Report == nil {
+		return ""
+	}
+
+	counts := map[core.Risk]int{}
+
+	for _, f := range s.Report.Findings() {
+		if f.Counts() {
+			counts[f.Severity]++
+		}
+	}
+
+	var parts []string
+
+	for _, severity := range []core.Risk{core.Critical, core.High, core.Medium} {
+		if counts[severity] > 0 {
+			parts = append(parts, core.Plural(counts[severity], string(severity)+" finding"))
+		}
+	}
+
+	if len(parts) == 0 {
+		parts = []string{"No medium or high findings"}
+	}
+
+	if at := s.Report.ScannedAt; !at.IsZero() {
+		parts = append(parts, "scanned "+ui.Ago(at, now))
+	}
+
+	return strings.Join(parts, ", ")
+}
+
 // color returns the color of the score. Only a complete scan is green.
 func (s *scanView) color() string {
-	if color := scoreColor(s.Score.Total); s.Score.Measured > 0 && (color != "green" || len(s.Score.Gaps) == 0) {
+	if color := ui.ScoreColor(s.Score.Total); s.Score.Measured > 0 && (color != "green" || len(s.Score.Gaps) == 0) {
 		return color
 	}
 

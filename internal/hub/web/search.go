@@ -8,7 +8,6 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/analysis"
-	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
@@ -20,15 +19,33 @@ type facetHeading struct {
 }
 
 // searchFacets are the filters of results, with their headings, in the order of the page.
-var searchFacets = []facetHeading{{core.FacetCategory, "Category"}, {core.FacetTool, "Tool"},
-	{core.FacetHost, "Works with"}, {core.FacetPlatform, "Platform"}, {core.FacetLanguage, "Language"}, {core.FacetPackage, "Package"},
-	{core.FacetTransport, "Transport"}, {core.FacetLicense, "License"}, {core.FacetPublisher, "Publisher"},
-	{core.FacetPermission, "Permissions"}, {core.FacetSecurity, "Security score"}, {core.FacetHealth, "Health"}, {core.FacetOrigin, "Source"}}
+var searchFacets = []facetHeading{{core.FacetUse, "Category"}, {core.FacetSecurity, "Security score"}, {core.FacetHealth, "Health"},
+	{core.FacetTool, "Tool"}, {core.FacetHost, "Works with"}, {core.FacetPlatform, "Platform"}, {core.FacetLanguage, "Language"},
+	{core.FacetPackage, "Package"}, {core.FacetTransport, "Transport"}, {core.FacetLicense, "License"}, {core.FacetPublisher, "Publisher"},
+	{core.FacetPermission, "Permissions"}, {core.FacetOrigin, "Source"}}
 
-var searchSorts = []struct {
+type order struct {
 	sort  core.SearchSort
 	label string
-}{{core.ByRelevance, "Relevance"}, {core.ByInstalls, "Most installed"}, {core.ByUpdated, "Recently updated"}, {core.ByScore, "Metadata"}, {core.ByName, "Name"}}
+	old   bool // old is for an order that only links have.
+}
+
+// orders are those of all lists of servers.
+var orders = []order{
+	{sort: core.ByRelevance, label: "Relevance"}, {sort: core.ByInstalls, label: "Most installed"}, {sort: core.BySecurity, label: "Security score"},
+	{sort: core.ByRating, label: "Best rated"}, {sort: core.ByStars, label: "Most starred"}, {sort: core.ByHealth, label: "Health"},
+	{sort: core.ByReleased, label: "Recently updated"}, {sort: core.ByTokens, label: "Fewest tokens"}, {sort: core.ByVerified, label: "Verified first"},
+	{sort: core.ByName, label: "Name"}, {sort: core.ByUpdated, label: "Recently changed", old: true}, {sort: core.ByScore, label: "Metadata", old: true},
+}
+
+// offerSorts fills in the orders that tell the servers of a list apart.
+func (v *resultsView) offerSorts(chosen core.SearchSort, words, installed bool, link func(core.SearchSort) string) {
+	for _, o := range orders {
+		if o.sort == chosen || !(o.old || (o.sort == core.ByInstalls && !installed) || (o.sort == core.ByRelevance && !words)) {
+			v.Sorts = append(v.Sorts, view.Choice{Label: o.label, URL: link(o.sort), Selected: o.sort == chosen})
+		}
+	}
+}
 
 // shownValues is how many values of a facet are shown.
 const shownValues = 8
@@ -39,7 +56,7 @@ func (s catalogPages) search(w http.ResponseWriter, r *http.Request) error {
 	query := view.CleanQuery(params.Get("q"))
 
 	filter := filterOf(params)
-	if query == "" && len(filter) == 0 {
+	if query == "" && len(filter) == 0 && params.Get("sort") == "" {
 		return s.Redirect(w, http.StatusSeeOther, "/servers")
 	}
 
@@ -113,14 +130,13 @@ func (s catalogPages) find(w http.ResponseWriter, r *http.Request, path string, 
 	v.Total, v.Notice, v.First = found.Total, found.Notice, q.Offset+1
 
 	params = splitFilters(params, found) // Typed filters become parameters, so that links can remove them.
+	params.Del(string(v.Fixed))
 	v.narrow(path, params, found)
 
-	for _, o := range searchSorts {
-		if (o.sort == core.ByInstalls && !installed && q.Sort != o.sort) || (o.sort == core.ByRelevance && q.Text == "") {
-			continue
-		}
+	v.offerSorts(q.Sort, q.Text != "", installed, func(sort core.SearchSort) string { return address(path, ui.With(params, "sort", string(sort))) })
 
-		v.Sorts = append(v.Sorts, view.Choice{Label: o.label, URL: address(path, ui.With(params, "sort", string(o.sort))), Selected: o.sort == q.Sort})
+	if page == maxPage && found.Total > core.MaxSearch {
+		v.Notice = "only the first " + core.Thousands(core.MaxSearch) + " results can be shown; add words or filters to find the others"
 	}
 
 	for _, res := range found.Results {
@@ -165,7 +181,7 @@ func splitFilters(params url.Values, found *search.Page) url.Values {
 
 // sortOf reads the order from an address. Without words, nothing is more relevant than something else.
 func sortOf(params url.Values, words, installed bool) core.SearchSort {
-	for _, s := range searchSorts {
+	for _, s := range orders {
 		if string(s.sort) == params.Get("sort") && s.sort != core.ByRelevance {
 			return s.sort
 		}
@@ -185,6 +201,10 @@ func sortOf(params url.Values, words, installed bool) core.SearchSort {
 // narrow fills in facets and the filters that are on. Every choice has an address.
 func (v *resultsView) narrow(path string, params url.Values, found *search.Page) {
 	for _, t := range searchFacets {
+		if t.facet == v.Fixed {
+			continue
+		}
+
 		f := facetGroup{Name: string(t.facet), Label: t.label}
 
 		counts, chosen := found.Facets[t.facet], found.Filter[t.facet]
@@ -210,10 +230,10 @@ func (v *resultsView) narrow(path string, params url.Values, found *search.Page)
 			continue // A facet that every result has the same values of narrows nothing.
 		}
 
-		with, label := ui.Adding(path, params, f.Name), labelsOf(t.facet, shown)
+		with := ui.Adding(path, params, f.Name)
 
 		for _, c := range shown {
-			value := facetValue{Value: c.Value, Label: label(c.Value), Count: int64(c.Count), Selected: slices.Contains(chosen, c.Value)}
+			value := facetValue{Value: c.Value, Label: ui.FacetLabel(t.facet, c.Value), Count: int64(c.Count), Selected: slices.Contains(chosen, c.Value)}
 			if value.Selected {
 				value.URL = address(path, ui.Toggled(params, f.Name, c.Value))
 				v.Chosen = append(v.Chosen, view.Choice{Label: t.label + ": " + value.Label, URL: value.URL})
@@ -235,27 +255,6 @@ func (v *resultsView) narrow(path string, params url.Values, found *search.Page)
 		for _, on := range found.Filter[f] {
 			v.Chosen = append(v.Chosen, view.Choice{Label: string(f) + ": " + on, URL: address(path, ui.Toggled(params, string(f), on))})
 		}
-	}
-}
-
-// labelsOf returns how values of a facet are shown. A category has the name that it has in the list of categories, unless two of
-// the values belong to the same one.
-func labelsOf(f core.Facet, shown []core.FacetCount) func(value string) string {
-	if f != core.FacetCategory {
-		return func(value string) string { return ui.FacetLabel(f, value) }
-	}
-
-	uses := map[string]int{}
-	for _, c := range shown {
-		uses[registry.CategoryLabel(c.Value)]++
-	}
-
-	return func(value string) string {
-		if label := registry.CategoryLabel(value); label != "" && uses[label] == 1 {
-			return label
-		}
-
-		return capitalize(value)
 	}
 }
 

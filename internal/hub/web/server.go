@@ -5,20 +5,19 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strings"
-
 	"strconv"
+	"strings"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/capability"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/cdn"
+	"github.com/mcphub/mcphub/internal/hub/profiles"
 	"github.com/mcphub/mcphub/internal/hub/web/describe"
 	"github.com/mcphub/mcphub/internal/hub/web/markdown"
 	"github.com/mcphub/mcphub/internal/hub/web/statuspage"
-	"github.com/mcphub/mcphub/internal/hub/web/svg"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
@@ -29,6 +28,8 @@ type serverView struct {
 	Server     *core.Server
 	Version    *core.Version
 	Manifest   *manifest.Manifest
+	Profile    profiles.Profile
+	Listed     bool // Listed means that the capabilities are those that the server listed in a scan.
 	Count      int
 	Versions   []*core.Version // Versions is only set on pages that list versions. The newest comes first, or the highest for a mirrored server.
 	Exact      bool            // Exact reports whether the address names the version.
@@ -38,6 +39,7 @@ type serverView struct {
 	Inputs     []describe.Input
 	Ways       []describe.Way
 	Host       hostView
+	GetMcpm    []McpmWay
 	Readme     markdown.Page
 	Usage      wire.Metrics
 	Hidden     int // Hidden counts the invisible characters in descriptions.
@@ -59,26 +61,11 @@ type serverView struct {
 	Declined   string // Declined says why they cannot, unless the playground is off.
 }
 
-// linkView has the dependencies and the dependents of a version.
-type linkView struct {
-	DependsOn  []dependency
-	Dependents []core.Name
-	Complete   bool
-	Graph      svg.Graph
-}
-
-type dependency struct {
-	Name  core.Name
-	Range string
-	Dev   bool
-	Here  bool // Here reports whether the server is on this hub.
-}
-
 type tab struct {
 	key, label, count, hint string
 }
 
-var tabs = []string{"", "capabilities", "documentation", "security", "files", "versions", "changes", "dependencies", "activity", "metrics"}
+var tabs = []string{"", "capabilities", "documentation", "reference", "security", "files", "versions", "changes", "dependencies", "activity", "metrics"}
 
 // load reads the server and version of an address. It answers itself, and returns nil, when the address is spelled
 // otherwise than the name.
@@ -122,6 +109,12 @@ func (s serverPages) load(w http.ResponseWriter, r *http.Request) (*serverView, 
 	if v.Manifest, _, err = manifest.Parse(v.Version.Manifest); err != nil {
 		return nil, err
 	}
+
+	if v.Profile, err = s.Profiles.Of(r.Context(), srv, v.Version); err != nil {
+		return nil, err
+	}
+
+	v.Version, v.Listed = v.Profile.Complete(v.Version), v.Profile.Replaces(v.Version)
 
 	if v.Version.Version != srv.Latest.Version {
 		then := manifest.AtVersion(*srv, v.Manifest)
@@ -200,6 +193,8 @@ func (s serverPages) server(w http.ResponseWriter, r *http.Request) error {
 			v.Declined = declined(v.Manifest, v.Version)
 			v.Playable = v.Declined == ""
 		}
+	case "documentation":
+		v.Host, v.GetMcpm = s.hostView(r, v), s.mcpmWays(r.Context())
 	case "security":
 		if v.Scan, err = s.scanView(r.Context(), view.Visitor(r), v.Server, v.Version); err != nil {
 			return err
@@ -239,7 +234,7 @@ func (s serverPages) count(r *http.Request, v *serverView) (err error) {
 }
 
 var tabTitles = map[string]string{
-	"capabilities": "Tools", "documentation": "Configuration", "security": "Security", "files": "Files",
+	"capabilities": "Tools", "documentation": "Setup", "reference": "API reference", "security": "Security", "files": "Files",
 	"versions": "Versions", "changes": "Changes", "dependencies": "Dependencies", "activity": "Activity", "metrics": "Metrics",
 }
 
@@ -279,14 +274,22 @@ func (v *serverView) tabs() []tab {
 		label, _, _ = strings.Cut(capabilityHeading(f), " ")
 	}
 
-	deps := ""
-	if n := len(v.Manifest.Dependencies); n > 0 {
-		deps = strconv.Itoa(n)
+	return []tab{{label: "Overview"}, {"capabilities", label, tools, hint}, {key: "documentation", label: "Setup"}, {key: "security", label: "Security"},
+		{key: "files", label: "Code"}, {"versions", "Versions", strconv.Itoa(v.Count), ""}, {key: "activity", label: "Activity"}}
+}
+
+// tabGroups are the pages that share a tab, which leads to the first.
+var tabGroups = [][]string{{"documentation", "reference"}, {"files", "dependencies"}, {"versions", "changes"}, {"activity", "metrics"}}
+
+// group returns the pages that share a tab with this one.
+func (v *serverView) group() []string {
+	for _, group := range tabGroups {
+		if slices.Contains(group, v.Tab) {
+			return group
+		}
 	}
 
-	return []tab{{label: "Overview"}, {"capabilities", label, tools, hint}, {key: "documentation", label: "Configuration"}, {key: "security", label: "Security"},
-		{key: "files", label: "Files"}, {"versions", "Versions", strconv.Itoa(v.Count), ""}, {key: "changes", label: "Changes"},
-		{"dependencies", "Dependencies", deps, ""}, {key: "activity", label: "Activity"}, {key: "metrics", label: "Metrics"}}
+	return []string{v.Tab}
 }
 
 // installable reports whether mcpm can install this version: it has something that can be locked and started, or brings others.
@@ -297,7 +300,12 @@ func (v *serverView) installable() bool {
 
 // released reports whether the date of a version is that of its release, and not of an import or a catalog.
 func (v *serverView) released(version *core.Version) bool {
-	return version.PublicationKnown() && v.Server.Origin != "starter"
+	return !version.ReleasedAt(v.Server.Origin).IsZero()
+}
+
+// releasedAt returns when this version or its package was released, or the zero time.
+func (v *serverView) releasedAt() time.Time {
+	return cmp.Or(v.Version.ReleasedAt(v.Server.Origin), v.Profile.Package.ReleasedAt)
 }
 
 // install returns the command that installs this version.
@@ -404,8 +412,8 @@ func (s serverPages) structured(v *serverView) any {
 		"name": ui.DisplayTitle(v.Server), "alternateName": v.Server.Name.String(),
 		"description": core.Plain(v.Server.Description), "applicationCategory": "DeveloperApplication", "softwareVersion": v.Version.Version,
 		"url": s.BaseURL + ui.ServerPath(v.Server.Name)}
-	if v.released(v.Version) {
-		d["dateModified"] = v.Version.PublishedAt.UTC().Format("2006-01-02")
+	if at := v.releasedAt(); !at.IsZero() {
+		d["dateModified"] = at.UTC().Format("2006-01-02")
 	}
 
 	if v.Server.License != "" {
@@ -432,99 +440,4 @@ func (s serverPages) anyServer(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	return err
-}
-
-func (s serverPages) links(r *http.Request, v *serverView) (linkView, error) {
-	var out linkView
-
-	for _, group := range []struct {
-		of  map[string]string
-		dev bool
-	}{{v.Manifest.Dependencies, false}, {v.Manifest.DevDependencies, true}} {
-		specs, _ := core.ParseSpecs(group.of) // Invalid names get no link.
-		for _, spec := range specs {
-			d := dependency{Name: spec.Name, Range: spec.Range, Dev: group.dev}
-			if spec.Range == "" {
-				d.Range = "any version"
-			}
-
-			_, err := s.Registry.Server(r.Context(), string(d.Name))
-			d.Here = err == nil
-
-			if err != nil && core.KindOf(err) != core.NotFound {
-				return out, err
-			}
-
-			out.DependsOn = append(out.DependsOn, d)
-		}
-	}
-
-	slices.SortFunc(out.DependsOn, func(a, b dependency) int { return strings.Compare(string(a.Name), string(b.Name)) })
-
-	var err error
-
-	out.Dependents, out.Complete, err = s.directory.Dependents(r.Context(), v.Server.Name)
-
-	var on, by []string
-	for _, d := range out.DependsOn {
-		on = append(on, d.Name.String())
-	}
-
-	for _, n := range out.Dependents {
-		by = append(by, n.String())
-	}
-
-	out.Graph = svg.Dependencies(v.Server.Name.String(), on, by)
-
-	return out, err
-}
-
-// hostView is the AI application that is chosen, and what to put into its file; the zero value is mcpm itself.
-type hostView struct {
-	hosts.Host
-	Text   string
-	Button string // Button is a label such as "Add to VS Code", or "" if the application has no install links.
-	Link   string
-}
-
-func (s serverPages) hostView(r *http.Request, v *serverView) hostView {
-	h, ok := hosts.ByID(r.URL.Query().Get("host"))
-	if !ok {
-		return hostView{}
-	}
-
-	return hostOf(h, v)
-}
-
-// allHosts is read for every server's page; it must not be changed.
-var allHosts = hosts.All()
-
-// How many applications pages name before they fold the others away.
-const (
-	firstHosts = 8
-	tabHosts   = 4
-)
-
-// hostChoices returns the applications to choose from: the first n, with the chosen one among them, and the others.
-func hostChoices(chosen string, n int, url func(hosts.Host) string) (first, more []view.Choice) {
-	for i, h := range allHosts {
-		c := view.Choice{ID: h.ID, Label: h.Name, URL: url(h), Selected: h.ID == chosen}
-		if i < n || c.Selected {
-			first = append(first, c)
-		} else {
-			more = append(more, c)
-		}
-	}
-
-	return first, more
-}
-
-func hostOf(h hosts.Host, v *serverView) hostView {
-	out := hostView{Host: h}
-	key := v.Server.Name.Base()
-	entry := hosts.RunEntry("mcpm", v.Server.Name.String())
-	out.Text, _ = hosts.RunFile(h, key, v.Server.Name.String()) // Without the text, the page still says where the entry goes.
-	out.Button, out.Link = ui.InstallLink(h, key, entry)
-
-	return out
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/limiter"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/playground"
+	"github.com/mcphub/mcphub/internal/hub/profiles"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/uptime"
@@ -47,6 +48,7 @@ type Config struct {
 	Search    *search.Service
 	Auth      *auth.Service
 	Changes   *changelog.Service // Changes may be nil.
+	Profiles  *profiles.Service  // Profiles may be nil.
 	Usage     *usage.Service
 	Cache     core.Cache                 // Cache keeps rendered pages. It may be nil.
 	Searches  core.Cache                 // Searches keeps the expensive pages of results, so that many cheap pages do not evict them. It may be nil.

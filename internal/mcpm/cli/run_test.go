@@ -63,6 +63,16 @@ func TestTestVerb(t *testing.T) {
 	}
 }
 
+func TestTestRunsExamples(t *testing.T) {
+	w := newWorld(t)
+	w.hub.add(t, strings.Replace(clock(t, "1.0.0", `["now"]`), "{", `{"examples": [{"request": "What time is it?"},
+		{"tool": "now", "arguments": {"zone": "a"}, "result": "UTC"}, {"tool": "now", "arguments": {"zone": "a"}, "result": "CET"},
+		{"tool": "now", "skip": true}, {"prompt": "missing"}],`, 1), nil)
+
+	text := w.transcript(cmds("install @acme/clock --yes --no-hosts -q", "test @acme/clock", "test @acme/clock --examples")...)
+	golden(t, "test-examples.txt", protocolRE.ReplaceAllString(text, "protocol     PROTOCOL"))
+}
+
 // host starts mcpm run on pipes, and connects like an AI application.
 func (w *world) host(t *testing.T, args ...string) (*mcp.ClientSession, func() (int, string)) {
 	t.Helper()

@@ -23,7 +23,7 @@ func (x *indexes) listed(ctx context.Context, index Index, name string) ([]*file
 		return filesIn(dir, name)
 	}
 
-	raw, at, err := x.get(ctx, fetch.Request{URL: index.URL, Accept: accepted, Header: index.Header})
+	raw, at, err := x.get(ctx, fetch.Request{URL: index.URL, Accept: Accepted, Header: index.Header})
 	if err != nil {
 		return nil, err
 	}

@@ -33,7 +33,6 @@ const (
 	maxMetadata = 16 << 20 // maxMetadata is in bytes; the largest known has 1 MB, most of it a description.
 	maxWheel    = 8 << 30  // maxWheel is in bytes.
 	maxProjects = 2000
-	accepted    = "application/vnd.pypi.simple.v1+json, application/vnd.pypi.simple.v1+html;q=0.2, text/html;q=0.01"
 )
 
 // indexes answers questions about projects from all configured indexes. Each answer is requested once, so asking early
@@ -198,7 +197,7 @@ func (x *indexes) page(ctx context.Context, index Index, name string) (*page, er
 }
 
 func (x *indexes) pageBelow(ctx context.Context, index Index, base, name string) (*page, error) {
-	raw, at, err := x.get(ctx, fetch.Request{URL: base + "/" + name + "/", Accept: accepted, Header: index.Header})
+	raw, at, err := x.get(ctx, fetch.Request{URL: base + "/" + name + "/", Accept: Accepted, Header: index.Header})
 
 	switch known, _ := errors.AsType[*core.Error](err); {
 	case core.KindOf(err) == core.NotFound || slices.Contains(index.Absent, fetch.Status(err)):

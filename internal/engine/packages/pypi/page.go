@@ -406,3 +406,36 @@ func (p *project) in(s pep508.Specifiers) []bool {
 
 	return out
 }
+
+// Link is a file on the page of a project.
+type Link struct {
+	Name, URL string
+	Uploaded  time.Time // Uploaded is zero if the index does not say it.
+}
+
+// Accepted is the Accept header for the page of a project.
+const Accepted = "application/vnd.pypi.simple.v1+json, application/vnd.pypi.simple.v1+html;q=0.2, text/html;q=0.01"
+
+// LinksOf returns the files of one version, from the page of a project at an address.
+func LinksOf(name, version, at string, raw []byte) (links []Link, err error) {
+	wanted, err := pep508.ParseVersion(version)
+	if err != nil {
+		return nil, err
+	}
+
+	p, err := readPage(name, at, raw)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, r := range collect(name, p.files).releases {
+		for _, f := range append(r.wheels, r.source) {
+			if f != nil && r.version.Compare(wanted) == 0 {
+				uploaded, _ := time.Parse(time.RFC3339, f.uploaded)
+				links = append(links, Link{Name: f.name, URL: f.url, Uploaded: uploaded})
+			}
+		}
+	}
+
+	return links, nil
+}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
@@ -201,14 +202,34 @@ func (o *observation) read(ctx context.Context, session *mcp.ClientSession, list
 
 		o.during(c.Name, nil)
 
-		if text := content(ctx, session, c); text != "" {
+		// Placeholders show the template of a prompt. One that needs numbers refuses them.
+		text := content(ctx, session, c, func(name string) string { return "{" + name + "}" })
+		if text != "" {
+			o.keepExample(c, text)
+		} else if len(c.Inputs()) > 0 {
+			text = content(ctx, session, c, func(string) string { return "1" })
+		}
+
+		if text != "" {
 			o.answered(c.Name, text)
 			o.target.AddListed("", []core.Capability{{Type: c.Type, Name: c.Name, URI: c.URI, Description: text[:min(len(text), maxContent)]}})
 		}
 	}
 }
 
-func content(ctx context.Context, session *mcp.ClientSession, c core.Capability) string {
+func (o *observation) keepExample(c core.Capability, text string) {
+	e, known := manifest.Example{Prompt: c.Name}, &o.target.Listing.Examples
+	if c.Type == core.Resource {
+		e = manifest.Example{Resource: c.URI}
+	}
+
+	if !slices.ContainsFunc(*known, func(e manifest.Example) bool { return e.Uses(c) }) {
+		e.Result = human.Shorten(text, manifest.MaxExampleText)
+		*known = append(*known, e)
+	}
+}
+
+func content(ctx context.Context, session *mcp.ClientSession, c core.Capability, value func(argument string) string) string {
 	ctx, cancel := context.WithTimeout(ctx, callTime)
 	defer cancel()
 
@@ -228,7 +249,7 @@ func content(ctx context.Context, session *mcp.ClientSession, c core.Capability)
 
 	arguments := map[string]string{}
 	for _, name := range c.Inputs() {
-		arguments[name] = "1"
+		arguments[name] = value(name)
 	}
 
 	if r, err := session.GetPrompt(ctx, &mcp.GetPromptParams{Name: c.Name, Arguments: arguments}); err == nil {

@@ -38,7 +38,8 @@ type Job struct {
 // Answer is what the child process prints.
 type Answer struct {
 	*findings.Report
-	Downloads int64 `json:"downloads,omitempty"` // Downloads is in bytes.
+	Downloads int64            `json:"downloads,omitempty"` // Downloads is in bytes.
+	Listed    findings.Listing `json:"listed,omitzero"`
 }
 
 // Serve reads a job, and writes its report. It gives up when the input ends, because the hub has then stopped waiting.
@@ -68,7 +69,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, version string) err
 		return err
 	}
 
-	return json.NewEncoder(out).Encode(Answer{r, fetch.Received.Load()})
+	return json.NewEncoder(out).Encode(Answer{r, fetch.Received.Load(), r.Listing})
 }
 
 // Preparer returns a preparer with a store in the job's directory. It uses the settings of npm, uv, and pip in the environment.

@@ -74,6 +74,10 @@ func newDocument(d core.Document) *document.Document {
 	value(fieldUpdated, descending(d.UpdatedAt.UnixMicro())+" "+d.ID)
 	value(fieldOrder, string(d.Name))
 
+	for _, sort := range core.RankedSorts {
+		value(sortField(sort), descending(d.Ranks[sort])+" "+descending(d.Installs)+" "+d.ID)
+	}
+
 	return doc
 }
 
@@ -85,5 +89,11 @@ func rank(d core.Document) string {
 // descending returns a value that sorts higher numbers first.
 func descending(n int64) string { return fmt.Sprintf("%019d", math.MaxInt64-max(0, n)) }
 
-var sortFields = map[core.SearchSort]string{core.ByRelevance: fieldRank, core.ByScore: fieldRank, core.ByInstalls: fieldInstalls,
-	core.ByUpdated: fieldUpdated, core.ByName: fieldOrder}
+// sortField returns the field with the values for an order.
+func sortField(sort core.SearchSort) string {
+	if sort == core.ByRelevance || sort == core.ByScore {
+		return fieldRank
+	}
+
+	return "by." + string(sort)
+}

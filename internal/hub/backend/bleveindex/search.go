@@ -62,7 +62,7 @@ func (x *Index) search(r *reader, q core.SearchQuery) (out core.SearchResult, er
 	case a != nil && q.Sort == core.ByRelevance:
 		out.Hits, err = x.pageByScore(r, a, q.Offset, q.Limit)
 	default:
-		out.Hits, err = x.pageByField(r, docs, sortFields[q.Sort], q.Offset, q.Limit)
+		out.Hits, err = x.pageByField(r, docs, sortField(q.Sort), q.Offset, q.Limit)
 	}
 
 	if err == nil {

@@ -30,11 +30,16 @@ func mappings() object {
 		facets[string(f)] = keyword
 	}
 
+	ranks := object{}
+	for _, sort := range core.RankedSorts {
+		ranks[string(sort)] = object{"type": "long"}
+	}
+
 	return object{"dynamic": "strict", "_source": object{"enabled": false}, "properties": object{
 		analysis.ExactName: object{"type": "keyword", "doc_values": false}, analysis.NamePrefix: object{"type": "keyword", "doc_values": false},
 		analysis.WordPrefix: text, analysis.Publisher: text, analysis.Name: text, analysis.Tools: text, analysis.Input: text,
 		analysis.Text: text, analysis.Readme: text, analysis.Spell: text,
-		"f":  object{"properties": facets},
+		"f": object{"properties": facets}, "by": object{"properties": ranks},
 		"id": keyword, "score": object{"type": "integer"}, "installs": object{"type": "long"}, "updated": object{"type": "long"}, "order": keyword,
 	}}
 }
@@ -44,9 +49,12 @@ var sorts = map[core.SearchSort][]string{core.ByRelevance: {"score", "installs"}
 	core.ByUpdated: {"updated"}, core.ByName: nil}
 
 func newDocument(d core.Document) object {
-	labels := object{}
+	labels, ranks := object{}, object{}
+	for _, sort := range core.RankedSorts {
+		ranks[string(sort)] = max(0, d.Ranks[sort])
+	}
 
-	out := object{"f": labels, "id": d.ID, "score": d.Score, "installs": max(0, d.Installs), "updated": d.UpdatedAt.UnixMicro(),
+	out := object{"f": labels, "by": ranks, "id": d.ID, "score": d.Score, "installs": max(0, d.Installs), "updated": d.UpdatedAt.UnixMicro(),
 		"order": analysis.Label(string(d.Name))}
 	for _, f := range analysis.Fields(d) {
 		switch facet := f.Facet(); {

@@ -103,6 +103,8 @@ func order(sort core.SearchSort, ranked bool) []object {
 		out = append(out, object{"_score": "desc"})
 	} else if sort == core.ByName {
 		out = append(out, object{"order": "asc"})
+	} else if slices.Contains(core.RankedSorts, sort) {
+		out = append(out, object{"by." + string(sort): "desc"}, object{"installs": "desc"})
 	} else {
 		for _, field := range sorts[sort] {
 			out = append(out, object{field: "desc"})

@@ -280,3 +280,22 @@ func (s *Service) notifyMaintainers(ctx context.Context, v *core.Version, newFin
 		core.Notice{Subject: fmt.Sprintf("%s %s has %s", v.Name, v.Version, core.Plural(len(newFindings), "new security finding")),
 			Text: fmt.Sprintf("%s\n%s/servers/%s/security", b.String(), s.BaseURL, v.Name)})
 }
+
+// Tree returns the packages that the last scan of a version installed, as "NAME VERSION". A nil Service knows none.
+func (s *Service) Tree(ctx context.Context, v *core.Version) (packages []string, err error) {
+	if s == nil {
+		return nil, nil
+	}
+
+	known, err := s.reports().GetOrNew(ctx, v.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, line := range known.Value.Tree {
+		_, rest, _ := strings.Cut(line, " ")
+		packages = append(packages, rest)
+	}
+
+	return packages, nil
+}

@@ -182,6 +182,12 @@ func (s *Service) inChild(ctx context.Context, v *core.Version, m *manifest.Mani
 
 	cost.Downloads = answer.Downloads
 
+	if s.Listed != nil {
+		if err := s.Listed(ctx, v, answer.Listed); err != nil { // The report is more important.
+			s.Log.WarnContext(ctx, "could not keep what a server listed", "server", v.Name, "error", err)
+		}
+	}
+
 	return answer.Report, nil
 }
 

@@ -67,6 +67,9 @@ type Config struct {
 	// Started is called with the result of starting a published version in a scan. It may be nil.
 	Started func(ctx context.Context, v *core.Version, start findings.Start, at time.Time) error
 
+	// Listed is called with what a server said about itself in a scan. It may be nil.
+	Listed func(ctx context.Context, v *core.Version, listing findings.Listing) error
+
 	// Layers reads an image of this hub, see oci.Service.ReadLayers.
 	Layers func(ctx context.Context, image, namespace string, each func(io.Reader) error) (bool, error)
 }

@@ -27,6 +27,10 @@ func FacetLabel(f core.Facet, value string) string {
 		return core.Health(value).Label()
 	}
 
+	if c, ok := core.CategoryOf(value); ok && f == core.FacetUse {
+		return c.Label
+	}
+
 	if f == core.FacetHost {
 		if h, ok := hosts.ByID(value); ok {
 			return h.Name

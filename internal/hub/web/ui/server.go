@@ -104,3 +104,29 @@ func LetterSVG(srv *core.Server) []byte {
 		`<text x="20" y="27" text-anchor="middle" fill="#fff" font-family="system-ui,sans-serif" font-size="19" font-weight="600">%s</text></svg>`,
 		hueColors[Hue(srv.Name)], templ.EscapeString(Letter(srv)))
 }
+
+// ScoreColor returns the color of a security score.
+func ScoreColor(points int) string {
+	switch {
+	case points >= 80:
+		return "green"
+	case points >= 60:
+		return "amber"
+	}
+
+	return "red"
+}
+
+// Rating returns a text such as "4.3 (12 ratings)".
+func Rating(r core.Reception) string {
+	return fmt.Sprintf("%.1f (%s)", r.Average, core.Plural(r.Ratings, "rating"))
+}
+
+// Noun returns the form of a regular noun that follows a number.
+func Noun(n int64, singular string) string {
+	if n == 1 {
+		return singular
+	}
+
+	return singular + "s"
+}

@@ -17,20 +17,22 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/permissions"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
+	"github.com/modelcontextprotocol/go-sdk/mcp"
 	"github.com/spf13/cobra"
 )
 
 type testOptions struct {
 	*app.App
-	global    bool
-	entry     string
-	allowHTTP bool
-	noBuild   bool
-	timeout   time.Duration
-	name      string
-	confined  allow.Flags
-	members   app.MemberFlags
-	answers   []testAnswer
+	global               bool
+	entry                string
+	allowHTTP            bool
+	noBuild              bool
+	examples, noExamples bool
+	timeout              time.Duration
+	name                 string
+	confined             allow.Flags
+	members              app.MemberFlags
+	answers              []testAnswer
 }
 
 func NewTest(a *app.App) *cobra.Command {
@@ -40,7 +42,8 @@ func NewTest(a *app.App) *cobra.Command {
 		Short: "Start a server and check its tools",
 		Long: "Starts a server and compares its tools, resources, and prompts with its manifest. The exit code is 1 if\n" +
 			"they differ. Without a name, it builds and packs the server in the current directory, and tests it in the\n" +
-			"sandbox, as its users will get it. -w and --filter select members of a workspace.",
+			"sandbox, as its users will get it. -w and --filter select members of a workspace.\n\n" +
+			"It also runs the examples in mcp.json. Those of an installed server use your settings, so they need --examples.",
 		Example: "  mcpm test @acme/postgres\n  mcpm test\n  mcpm test --timeout 2m --json\n  mcpm test --filter '@acme/*'",
 		Args:    app.Args(0, 1, "at most one name"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -57,6 +60,8 @@ func NewTest(a *app.App) *cobra.Command {
 	c.Flags().DurationVar(&o.timeout, "timeout", time.Minute, "time limit for the whole test")
 	c.Flags().BoolVar(&o.allowHTTP, "allow-http", false, "allow remote servers without https")
 	c.Flags().BoolVar(&o.noBuild, "no-build", false, "do not run npm run build or go build")
+	c.Flags().BoolVar(&o.examples, "examples", false, "also run the examples of an installed server")
+	c.Flags().BoolVar(&o.noExamples, "no-examples", false, "do not run the examples")
 	o.confined.SandboxFlag(c)
 	o.confined.AllowFlag(c)
 
@@ -71,6 +76,7 @@ type testAnswer struct {
 	Millis      int64                  `json:"startMillis"`
 	Server      *transport.Report      `json:"server"`
 	Differences []permissions.Mismatch `json:"differences"`
+	Examples    []exampleResult        `json:"examples,omitempty"`
 
 	declared int // declared counts tools in the manifest.
 }
@@ -95,14 +101,14 @@ func (o *testOptions) run(ctx context.Context) error {
 		return err
 	}
 
-	var failed error
+	var problem error
 
 	for i, dir := range dirs {
 		o.Dir = dir
 		o.Reload()
 
 		if err := o.one(ctx); err != nil {
-			failed = err
+			problem = err
 
 			if len(o.answers) == i {
 				break
@@ -114,7 +120,7 @@ func (o *testOptions) run(ctx context.Context) error {
 		app.PrintJSON(o.IO, map[string]any{"tested": append([]testAnswer{}, o.answers...)})
 	}
 
-	return failed
+	return problem
 }
 
 func (o *testOptions) one(ctx context.Context) error {
@@ -144,7 +150,14 @@ func (o *testOptions) one(ctx context.Context) error {
 	}
 
 	bar := o.IO.Progress("starting "+progress.Clean(label), 0)
-	r, err := transport.Inspect(ctx, l.Server, client, "mcpm", app.Version)
+
+	var examples []exampleResult
+
+	r, err := transport.Explore(ctx, l.Server, client, "mcpm", app.Version, func(session *mcp.ClientSession, _ *transport.Report) {
+		if !o.noExamples && (o.name == "" || o.examples) {
+			examples = runExamples(ctx, session, in.Manifest.Examples)
+		}
+	})
 
 	bar.Done()
 
@@ -166,7 +179,8 @@ func (o *testOptions) one(ctx context.Context) error {
 		ans.Version = in.Locked.Version
 	}
 
-	ans.OK = len(ans.Differences) == 0
+	ans.Examples = examples
+	ans.OK = len(ans.Differences) == 0 && failed(examples) == 0
 	o.show(ans)
 
 	if !ans.OK {
@@ -206,7 +220,11 @@ func (o *testOptions) show(ans testAnswer) {
 		o.IO.Printf("  %s %-9s%s\n", mark, d.Type, o.IO.Wrap(progress.Clean(d.Name+": "+d.Text), 13))
 	}
 
+	o.showExamples(ans.Examples)
+
 	switch {
+	case len(ans.Differences) == 0 && !ans.OK:
+		o.IO.Notef("%s failed.\n", core.Plural(failed(ans.Examples), "example"))
 	case ans.OK && undeclared(ans):
 		o.IO.Notef("The server works. Its manifest does not declare tools, resources, or prompts to compare.\n")
 	case ans.OK:

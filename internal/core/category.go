@@ -1,22 +1,22 @@
-package registry
+package core
 
 import (
 	"slices"
 	"strings"
+	"sync"
 )
 
 // Category is a group of servers with the same purpose. Since publishers use different words for categories and
 // keywords, each category lists all words that match it.
 type Category struct {
-	Slug    string
-	Label   string
-	Icon    string
-	Servers int
-	words   []string
+	Slug  string
+	Label string
+	Icon  string
+	words []string
 }
 
-// categories are all categories. Their words are in the form that fold returns.
-var categories = []Category{
+// Categories are the categories that the site shows. Their words are in the form that foldCategory returns.
+var Categories = []Category{
 	{Slug: "data", Label: "Databases", Icon: "database",
 		words: []string{"database", "databases", "data", "sql", "postgres", "postgresql", "mysql", "sqlite", "mongodb", "redis", "bigquery",
 			"snowflake", "vectordatabase"}},
@@ -54,8 +54,8 @@ var categories = []Category{
 	{Slug: "home", Label: "Smart home", Icon: "house", words: []string{"iot", "smarthome", "homeautomation", "homeassistant", "hardware", "robotics"}},
 }
 
-// fold normalizes spellings: "Dev Tools", "dev-tools" and "devtools" become equal.
-func fold(word string) string {
+// foldCategory normalizes spellings: "Dev Tools", "dev-tools" and "devtools" become equal.
+func foldCategory(word string) string {
 	return strings.Map(func(r rune) rune {
 		if r == ' ' || r == '-' || r == '_' || r == '&' || r == '/' {
 			return -1
@@ -65,14 +65,35 @@ func fold(word string) string {
 	}, strings.ToLower(word))
 }
 
-// CategoryLabel returns the name of the category that a keyword or category of a server belongs to, or "".
-func CategoryLabel(word string) string {
-	word = fold(word)
-	for _, c := range categories {
-		if slices.Contains(c.words, word) {
-			return c.Label
+var categoryOfWord = sync.OnceValue(func() map[string]string {
+	slugs := map[string]string{}
+
+	for _, c := range Categories {
+		for _, word := range c.words {
+			slugs[word] = c.Slug
 		}
 	}
 
-	return ""
+	return slugs
+})
+
+// CategoryOf returns the category with a slug.
+func CategoryOf(slug string) (Category, bool) {
+	i := slices.IndexFunc(Categories, func(c Category) bool { return c.Slug == slug })
+	if i < 0 {
+		return Category{}, false
+	}
+
+	return Categories[i], true
+}
+
+// Uses returns the slugs of the Categories to which the categories and keywords of a server belong.
+func (s *Server) Uses() (slugs []string) {
+	for _, word := range slices.Concat(s.Categories, s.Keywords) {
+		if slug := categoryOfWord()[foldCategory(word)]; slug != "" && !slices.Contains(slugs, slug) {
+			slugs = append(slugs, slug)
+		}
+	}
+
+	return slugs
 }

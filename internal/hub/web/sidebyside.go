@@ -1,0 +1,177 @@
+package web
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/hub/profiles"
+	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/hub/web/describe"
+	"github.com/mcphub/mcphub/internal/hub/web/ui"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
+)
+
+const (
+	maxCompared   = 4
+	maxCandidates = 6
+)
+
+// sideBySideView compares servers.
+type sideBySideView struct {
+	*ui.Frame
+	Columns    []column
+	Notices    []string
+	Find       string
+	Candidates []*core.Server // Candidates can be added. They match Find, or resemble the first server.
+}
+
+// column is the latest version of one server.
+type column struct {
+	*core.Server
+	Profile     profiles.Profile
+	Score       *scanView
+	Asks        []describe.Ask
+	Needs       []string
+	Tools       []core.Capability
+	Installable bool
+}
+
+// comparisonPath returns the page that compares servers.
+func comparisonPath(servers ...*core.Server) string {
+	params := url.Values{}
+	for _, srv := range servers {
+		params.Add("server", srv.Name.String())
+	}
+
+	return address("/compare", params)
+}
+
+// servers returns the compared servers, except for one, which may be nil.
+func (v *sideBySideView) servers(except *core.Server) (list []*core.Server) {
+	for _, c := range v.Columns {
+		if c.Server != except {
+			list = append(list, c.Server)
+		}
+	}
+
+	return list
+}
+
+func (v *sideBySideView) has(srv *core.Server) bool {
+	return slices.ContainsFunc(v.Columns, func(c column) bool { return c.ID == srv.ID })
+}
+
+func (s catalogPages) sideBySide(w http.ResponseWriter, r *http.Request) error {
+	v := &sideBySideView{Frame: s.Frame(r, "Compare servers", "Compare MCP servers side by side.", ""), Find: view.CleanQuery(r.URL.Query().Get("q"))}
+	v.Section = "browse"
+
+	names, more := core.First(r.URL.Query()["server"], maxCompared)
+	if more > 0 {
+		v.Notices = append(v.Notices, "Up to 4 servers can be compared, so the last "+core.Plural(more, "server")+" had to be left out.")
+	}
+
+	for _, name := range names {
+		c, err := s.column(r.Context(), strings.TrimPrefix(view.CleanQuery(name), "@"))
+
+		switch kind := core.KindOf(err); {
+		case kind == core.NotFound || kind == core.Invalid:
+			v.Notices = append(v.Notices, "No server named “"+view.OneLine(name, 100)+"” was found.")
+		case err != nil:
+			return err
+		case !v.has(c.Server):
+			v.Columns = append(v.Columns, c)
+		}
+	}
+
+	if err := s.candidates(r.Context(), v); err != nil {
+		return err
+	}
+
+	return s.Show(w, r, http.StatusOK, sideBySidePage(v))
+}
+
+func (s catalogPages) column(ctx context.Context, name string) (c column, err error) {
+	if c.Server, err = s.Registry.Server(ctx, name); err != nil {
+		return c, err
+	}
+
+	version, err := s.Registry.VersionOf(ctx, c.Server, "latest")
+	if err != nil {
+		return c, err
+	}
+
+	m, _, err := manifest.Parse(version.Manifest)
+	if err != nil {
+		return c, err
+	}
+
+	if c.Profile, err = s.Profiles.Of(ctx, c.Server, version); err != nil {
+		return c, err
+	}
+
+	page := &serverView{Server: c.Server, Version: c.Profile.Complete(version), Manifest: m, Inputs: describe.Inputs(m)}
+	c.Asks, c.Needs, c.Tools, c.Installable = describe.Asks(m), page.required(), page.ofType(core.Tool), page.installable()
+	c.Score, err = s.scoreOf(ctx, c.Server)
+
+	return c, err
+}
+
+func (s catalogPages) candidates(ctx context.Context, v *sideBySideView) (err error) {
+	switch {
+	case len(v.Columns) == maxCompared:
+	case v.Find != "":
+		found, err := s.Search.Find(ctx, search.Query{Text: v.Find, Limit: maxCandidates, Unexplained: true})
+		if err != nil {
+			return err
+		}
+
+		for _, res := range found.Results {
+			v.Candidates = append(v.Candidates, res.Server)
+		}
+	case len(v.Columns) > 0:
+		if v.Candidates, err = s.Search.Related(ctx, v.Columns[0].Server, maxCandidates); err != nil {
+			s.Log.WarnContext(ctx, "related servers", "error", err) // The page is useful without them.
+		}
+	}
+
+	v.Candidates = slices.DeleteFunc(slices.Clone(v.Candidates), v.has)
+
+	return nil
+}
+
+// toolsText returns a text such as "8 tools, 1 destructive".
+func (c column) toolsText() string {
+	if len(c.Tools) == 0 {
+		return "None listed"
+	}
+
+	text, readOnly, destructive := core.Plural(len(c.Tools), "tool"), 0, 0
+
+	for _, tool := range c.Tools {
+		if a := tool.Annotations; a != nil && a.ReadOnly {
+			readOnly++
+		} else if a != nil && a.Destructive {
+			destructive++
+		}
+	}
+
+	if readOnly > 0 {
+		text += ", " + core.Thousands(readOnly) + " read-only"
+	}
+
+	if destructive > 0 {
+		text += ", " + core.Thousands(destructive) + " destructive"
+	}
+
+	return text
+}
+
+// runsOn says what the machine needs.
+func (c column) runsOn() string {
+	return map[string]string{"node": "Node.js", "python": "Python", "docker": "Docker or Podman"}[c.Latest.Runtime]
+}
