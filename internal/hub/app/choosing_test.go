@@ -66,12 +66,12 @@ func TestStarterServersHelpToChoose(t *testing.T) {
 	w.settle()
 
 	w.shows("/servers/com.microsoft/playwright-mcp", "by microsoft.com", "Open localhost:3000", "From npm:@playwright/mcp@", "Token cost About",
-		"Security score", "Not verified", "!Metadata", "!Released Unknown")
+		"Security score", "Not verified", "!Metadata 9", "!Released Unknown")
 	w.shows("/servers/com.microsoft/playwright-mcp/dependencies", "playwright-core", "in the last scan")
 	w.shows("/servers/com.microsoft/playwright-mcp/documentation?host=cursor", "mcpm install --host cursor com.microsoft/playwright-mcp", "Then ask")
 	w.shows("/servers/com.microsoft/playwright-mcp/reference", "browser_navigate(url: string)", "tools/call")
 	w.shows("/servers/io.github.modelcontextprotocol/server-slack", "Archived. This server is no longer maintained")
-	w.shows("/search?q=postgres", "Security ", " tokens", "updated ", "Databases", "!verified")
+	w.shows("/search?q=postgres", " tokens", "updated ", "Databases", "!verified")
 	w.shows("/", "Recently updated", "Create an account", "mcpm publish")
 }
 
@@ -135,6 +135,7 @@ func TestComparingAndSorting(t *testing.T) {
 		"No server named “@acme/gone”")
 	w.shows("/compare?q=three&server=@acme/one&server=@acme/one", "Add @acme/three")
 	w.shows("/compare?"+strings.Repeat("server=@acme/one&", 6), "the last 2 servers")
+	w.shows("/servers/@acme/one/documentation?host=cursor", "--host cursor")
 	w.shows("/categories/data", "2 servers", "!@acme/three")
 
 	text := w.shows("/search?sort=rating", "Sort: Best rated", "Databases 2")

@@ -173,7 +173,7 @@ func (s *Service) follow(ctx context.Context, events []core.Event) error {
 
 	for _, e := range events {
 		if state, ok := strings.CutPrefix(e.Action, "version."); ok && core.State(state).Visible() {
-			versions = append(versions, e.Subject)
+			versions, servers = append(versions, e.Subject), append(servers, e.Subject) // The subject of an import is the server.
 		} else if e.Action == core.ActionServerCreated || e.Action == core.ActionServerUpdated {
 			servers = append(servers, e.Subject)
 		}

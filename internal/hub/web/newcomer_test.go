@@ -95,9 +95,9 @@ func TestFilters(t *testing.T) {
 	has(t, "home", s.page("GET", "/", nil, 200), `<span>Databases</span> <span class="n">2</span>`)
 
 	page := s.page("GET", "/servers", nil, 200)
-	has(t, "browse", page, `href="/tools/categories/data"`, `<span>Databases</span> <span class="n">2</span>`, `<span>query</span>`)
+	has(t, "browse", page, `href="/tools/search?use=data"`, `<span>Databases</span> <span class="n">2</span>`, `<span>query</span>`)
 	hasNot(t, "browse", page, "only_one")
-	has(t, "search", s.page("GET", "/search?q=tables", nil, 200), `<span>Databases</span> <span class="n">1</span>`, `<span>Web and browsers</span>`)
+	has(t, "search", s.page("GET", "/search?q=tables", nil, 200), `<span>Databases</span> <span class="n">2</span>`, `<span>Web and browsers</span>`)
 }
 
 // TestOverview checks that a server's page shows what its tools do, one command to install it, and its permissions.

@@ -125,10 +125,23 @@ func (s *scanView) short(of string) string {
 	}
 }
 
+// headline is like short, for places that also show the summary. A scan that could not check everything has findings, but no score.
+func (s *scanView) headline() string {
+	if s.Full && s.Score.Measured == 0 {
+		return "No score"
+	}
+
+	return s.short(" of ")
+}
+
 // summary returns a text such as "1 high finding, scanned 2 days ago", or "" without a scan.
 func (s *scanView) summary(now time.Time) string {
 	if s.Report == nil {
 		return ""
+	}
+
+	if !s.Full && s.Score.Measured == 0 {
+		return "Its code has not been checked"
 	}
 
 	counts := map[core.Risk]int{}
@@ -151,6 +164,10 @@ func (s *scanView) summary(now time.Time) string {
 		parts = []string{"No medium or high findings"}
 	}
 
+	if len(s.Score.Gaps) > 0 {
+		parts[len(parts)-1] += " in the checks that ran"
+	}
+
 	if at := s.Report.ScannedAt; !at.IsZero() {
 		parts = append(parts, "scanned "+ui.Ago(at, now))
 	}
@@ -169,8 +186,11 @@ func (s *scanView) color() string {
 
 // scoreOf returns the score of a server's latest version. It reads the report only if there is something to show.
 func (s *site) scoreOf(ctx context.Context, srv *core.Server) (*scanView, error) {
-	if s.Security == nil || srv.Security == (core.Rating{}) {
-		return &scanView{Status: &scans.Status{}}, nil
+	if srv.Security == (core.Rating{}) || s.Security == nil {
+		scanned, err := s.Security.HasReport(ctx, srv.Latest.VersionID)
+		if !scanned {
+			return &scanView{Status: &scans.Status{}}, err
+		}
 	}
 
 	v, err := s.Security.Store.VersionByID(ctx, srv.Latest.VersionID)

@@ -226,7 +226,7 @@ func (v *resultsView) narrow(path string, params url.Values, found *search.Page)
 			}
 		}
 
-		if len(chosen) == 0 && !slices.ContainsFunc(shown, func(c core.FacetCount) bool { return int64(c.Count) != found.Total }) {
+		if len(chosen) == 0 && !slices.ContainsFunc(shown, func(c core.FacetCount) bool { return int64(c.Count) < found.Total }) {
 			continue // A facet that every result has the same values of narrows nothing.
 		}
 

@@ -123,7 +123,8 @@ func TestServer(t *testing.T) {
 	has(t, "capabilities", page, `<span class="hid" title="hidden character">U+200B</span>`,
 		"What to run", "Options: fast, slow", "db://schema", "Inputs of query")
 	has(t, "documentation", s.page("GET", "/servers/@acme/db/documentation", nil, 200),
-		"Where the database is", "secret", "curl "+base+"/api/v1/servers/@acme%2Fdb")
+		"Where the database is", "secret", "mcpm config @acme/db")
+	has(t, "reference", s.page("GET", "/servers/@acme/db/reference", nil, 200), "query(sql: string, mode?: ", "curl "+base+"/api/v1/servers/@acme%2Fdb")
 	has(t, "versions", s.page("GET", "/servers/@acme/db/versions", nil, 200), "2 versions", "/servers/@acme/db/v/1.0.0", "compare?from=1.0.0&amp;to=1.1.0")
 	page = s.page("GET", "/servers/@acme/db/dependencies", nil, 200)
 	has(t, "dependencies", page, "@elsewhere/gone", "not on this hub", "^1.0.0", `<svg class="graph"`)
@@ -478,7 +479,7 @@ func TestKeptApart(t *testing.T) {
 
 	seen := map[string]string{}
 
-	for _, query := range []string{"", "&exact=1", "&sort=name", "&license=MIT", "&license=MIT&license=Apache-2.0", "&language=python",
+	for _, query := range []string{"", "&exact=1", "&sort=name", "&license=MIT", "&license=MIT&license=Apache-2.0", "&lang=python",
 		"&publisher=acme", "&permission=network", "&tool=query", "&host=cursor"} {
 		page := s.page("GET", "/search?q=databasse"+query, nil, 200)
 		if other, ok := seen[page]; ok {

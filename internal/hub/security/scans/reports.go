@@ -299,3 +299,14 @@ func (s *Service) Tree(ctx context.Context, v *core.Version) (packages []string,
 
 	return packages, nil
 }
+
+// HasReport reports whether a version was ever scanned. A nil Service has no reports.
+func (s *Service) HasReport(ctx context.Context, versionID string) (bool, error) {
+	if s == nil {
+		return false, nil
+	}
+
+	known, err := s.reports().GetOrNew(ctx, versionID)
+
+	return err == nil && known.Revision > 0, err
+}

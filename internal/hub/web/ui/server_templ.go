@@ -396,7 +396,7 @@ func moment(t time.Time, text string) templ.Component {
 	})
 }
 
-// ServerFacts shows the facts that decide between servers. It leaves out unknown ones, except for a missing scan.
+// ServerFacts shows the facts that decide between servers. It leaves out unknown ones, except for a missing score.
 func ServerFacts(srv *core.Server, now time.Time) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
@@ -636,7 +636,7 @@ func Security(r core.Rating) templ.Component {
 				return templ_7745c5c3_Err
 			}
 		default:
-			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 44, "<span>Not scanned</span>")
+			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 44, "<span>No security score</span>")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

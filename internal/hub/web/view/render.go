@@ -127,9 +127,9 @@ func (s *Site) CachedIn(cache core.Cache, fn PageFunc) http.HandlerFunc {
 			return
 		}
 
-		key := ""
+		key, query := "", knownQuery(r)
 
-		if uri := knownAddress(r); cache != nil && len(uri) <= maxCachedURI {
+		if uri := r.URL.EscapedPath() + "?" + query; cache != nil && len(uri) <= maxCachedURI {
 			local, seen := s.Registry.Generation()
 			key = "page " + uri + " " + strconv.FormatUint(local, 36) + "." + strconv.FormatInt(seen, 36)
 		}
@@ -138,7 +138,11 @@ func (s *Site) CachedIn(cache core.Cache, fn PageFunc) http.HandlerFunc {
 		if kept == nil {
 			var own *answer
 
-			kept, own = s.renderLimited(w, r, cache, key, fn)
+			// Other visitors get this page, so it must not see more than its key has.
+			known := r.Clone(r.Context())
+			known.URL.RawQuery = query
+
+			kept, own = s.renderLimited(w, known, cache, key, fn)
 			switch {
 			case own != nil:
 				own.header.Set("Cache-Control", NoStore)
@@ -202,12 +206,12 @@ func (s *Site) renderLimited(w http.ResponseWriter, r *http.Request, cache core.
 }
 
 // parameters are all that an address can say next to its path and facets to filter by.
-var parameters = []string{"after", "exact", "from", "page", "path", "prefix", "q", "scope", "shown", "sort", "to", "type"}
+var parameters = []string{"after", "exact", "from", "page", "path", "prefix", "q", "scope", "server", "shown", "sort", "to", "type"}
 
-// knownAddress is the address of a request without parameters that mean nothing: they make no other page.
-func knownAddress(r *http.Request) string {
+// knownQuery is the query of a request without parameters that mean nothing: they make no other page.
+func knownQuery(r *http.Request) string {
 	if r.URL.RawQuery == "" {
-		return r.URL.EscapedPath()
+		return ""
 	}
 
 	kept := url.Values{}
@@ -218,7 +222,7 @@ func knownAddress(r *http.Request) string {
 		}
 	}
 
-	return r.URL.EscapedPath() + "?" + kept.Encode()
+	return kept.Encode()
 }
 
 // public sends a page as it is kept, which caches in between may keep for a moment, too.
