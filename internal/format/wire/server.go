@@ -30,6 +30,14 @@ type Server struct {
 	Installs    int64             `json:"installs" doc:"Number of installs from this hub." example:"1280"`
 	Score       int               `json:"score" doc:"Metadata score, 0 to 100: how complete the description of the server is. Halved for deprecated servers. Not a security score." example:"85"`
 	Health      core.Health       `json:"health,omitempty" doc:"State in the last probes or in the last scan. Missing if the server was never checked." enum:"up,sign-in,not-mcp,down,unknown"`
+	Security    *int              `json:"securityScore,omitempty" doc:"Security score of the latest version, 0 to 100. Missing if it was not scanned." example:"92"`
+	Tokens      int               `json:"tokens,omitempty" doc:"Estimated tokens that the definitions of its tools take in each conversation. Missing if unknown." example:"1240"`
+	Stars       int               `json:"stars,omitempty" doc:"Number of stars on this hub." example:"12"`
+	Ratings     int               `json:"ratings,omitempty" doc:"Number of ratings that count." example:"7"`
+	Rating      float64           `json:"rating,omitempty" doc:"Average of these ratings, 1 to 5." example:"4.3"`
+	Verified    bool              `json:"verified,omitempty" doc:"True if the publisher has proved that they own the domain or GitHub account in the name."`
+	Archived    bool              `json:"archived,omitempty" doc:"True if the server is no longer maintained."`
+	ReleasedAt  time.Time         `json:"releasedAt,omitzero" doc:"When the latest version was released. Missing if unknown."`
 	Visibility  core.Visibility   `json:"visibility,omitempty" doc:"Who can see the server: everyone, everyone with an account, or those with a role for it." enum:"public,internal,private"`
 	Mirrored    bool              `json:"mirrored" doc:"True if the server was imported from another catalog or registry."`
 	Origin      string            `json:"origin,omitempty" doc:"Catalog or registry that the server was imported from." example:"docker/mcp-registry"`

@@ -39,6 +39,7 @@ func cacheable(r *http.Request) bool {
 	return (r.Method == http.MethodGet || r.Method == http.MethodHead) && len(r.RequestURI) <= maxAnswerURI &&
 		r.Header["Authorization"] == nil && r.Header["Mcpm-Command"] == nil && r.Context().Value(registryURLKey{}) == nil &&
 		(strings.HasPrefix(p, "/v0") || strings.HasPrefix(p, "/api/v1/s") || strings.HasPrefix(p, "/api/v1/ca")) &&
+		!strings.HasSuffix(p, "/reviews") && // Reviews change without an event.
 		!strings.Contains(p, "/bundle/") && !(strings.Contains(p, "/versions/") && isMcpm(r.UserAgent())) // Such a request is counted as a download.
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/api/tools"
 	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/changelog"
+	"github.com/mcphub/mcphub/internal/hub/community"
 	"github.com/mcphub/mcphub/internal/hub/health"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
@@ -40,6 +41,7 @@ type Config struct {
 
 	Registry  *registry.Service
 	Usage     *usage.Service
+	Community *community.Service // Community may be nil.
 	Ownership *ownership.Service
 	Search    *search.Service
 	Auth      *auth.Service
@@ -177,6 +179,8 @@ func (s *server) operations(api huma.API) {
 	s.advisoryRoutes(api)
 	s.securityRoutes(api)
 	s.uptimeRoutes(api)
+	s.communityRoutes(api)
+	s.contentModerationRoutes(api)
 
 	for _, version := range []string{"/v0.1", "/v0"} {
 		s.officialReads(api, version)

@@ -28,7 +28,7 @@ func (s *server) moderationRoutes(api huma.API) {
 	register(s, api, report, scanning(s, s.reportToModerators))
 
 	register(s, api, secured(op("listCases", "GET /api/v1/moderation/cases", "List the moderation queue",
-		"Returns the cases that wait for a moderator, urgent ones first. Only for moderators.", http.StatusNotFound)), scanning(s, s.listCases))
+		"Returns the cases about versions that wait for a moderator, urgent ones first. Only for moderators.", http.StatusNotFound)), scanning(s, s.listCases))
 	register(s, api, secured(op("listCasesOfServer", "GET /api/v1/servers/{id}/cases", "List the cases of a server",
 		"Returns the cases that the caller can read, newest first.", http.StatusGone)), scanning(s, s.listCasesOfServer))
 	register(s, api, secured(op("getCase", "GET /api/v1/moderation/cases/{case}", "Get a case",

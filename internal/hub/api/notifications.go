@@ -189,7 +189,7 @@ func (s *server) notificationSettings(ctx context.Context, actor core.Actor, _ *
 
 // NotificationChoices changes NotificationSettings.
 type NotificationChoices struct {
-	Muted []string `json:"muted,omitzero" required:"false" maxItems:"20" doc:"Replaces the muted topics: outages, errors, changes, keys, and jobs." example:"[\"errors\"]"`
+	Muted []string `json:"muted,omitzero" required:"false" maxItems:"20" doc:"Replaces the muted topics: outages, errors, changes, keys, jobs, and community." example:"[\"errors\"]"`
 	Feed  *bool    `json:"feed,omitempty" doc:"With true, the feed gets a new address. With false, it is removed."`
 }
 

@@ -25,6 +25,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/hub/certificates"
 	"github.com/mcphub/mcphub/internal/hub/changelog"
+	"github.com/mcphub/mcphub/internal/hub/community"
 	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/contents"
 	"github.com/mcphub/mcphub/internal/hub/health"
@@ -78,6 +79,7 @@ type Hub struct {
 	Changes    *changelog.Service
 	Health     *health.Monitor
 	Usage      *usage.Service
+	Community  *community.Service
 	Handler    http.Handler
 
 	cache, searches core.Cache
@@ -112,7 +114,7 @@ func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) 
 	// Each step uses the services of earlier ones. The order is also that of the checks of a new version.
 	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openRegion, h.openSearch, h.seed, h.openCDN,
 		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openChanges, h.openAdvisories, h.openUptime, h.openScans, h.openUsage,
-		h.openBackups, h.openTLS, h.openHandler, h.joinRegions)
+		h.openCommunity, h.openBackups, h.openTLS, h.openHandler, h.joinRegions)
 }
 
 func (h *Hub) assemble(ctx context.Context, steps ...func(context.Context) error) (*Hub, error) {
@@ -254,7 +256,7 @@ func (h *Hub) openHandler(ctx context.Context) error {
 		BaseURL: c.BaseURL, Prefix: c.Prefix, Version: c.Version, Commit: c.Commit, Mcpm: c.LatestMcpm(), TrustedProxies: c.TrustedProxies,
 		AllowAnonymous: c.AllowAnonymous, RateLimit: c.RateLimit, KeyRateLimit: c.KeyRateLimit, AccessLog: c.AccessLog,
 	}
-	a.Usage, a.EdgeConfig = h.Usage, h.edge
+	a.Usage, a.Community, a.EdgeConfig = h.Usage, h.Community, h.edge
 	a.Stopping, a.HideMetrics = h.stopping.Load, c.Operation.MetricsAddr != ""
 	a.PagePaths, a.FormPaths = web.Paths()
 	a.OAuth, a.Trusted, a.Notary, a.Advisories, a.Security = h.OAuth, h.Federation, h.Notary, h.Advisories, h.Scans

@@ -68,7 +68,7 @@ func (h *Hub) newSite(ctx context.Context, openAPI func() ([]byte, error)) (http
 	site.Uptime, site.Status, site.Changes = h.Uptime, h.Status, h.Changes
 	site.SSO, site.OAuth, site.Trusted = h.SSO, h.OAuth, h.Federation
 	site.Notary, site.Advisories, site.Security, site.SecurityContact = h.Notary, h.Advisories, h.Scans, c.Security.Contact
-	site.Packages = h.packages
+	site.Packages, site.Community = h.packages, h.Community
 
 	for _, provider := range h.SSO.Providers {
 		site.Providers = append(site.Providers, signin.Provider{ID: provider.ID, Name: provider.Name})

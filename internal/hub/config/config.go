@@ -50,6 +50,7 @@ type Config struct {
 	Advisories Advisories `koanf:",squash"`
 	Security   Security   `koanf:",squash"`
 	Probes     Probes     `koanf:",squash"`
+	Community  Community  `koanf:",squash"`
 	Edge       Edge       `koanf:",squash"`
 	Operation  Operation  `koanf:",squash"`
 	TLS        TLS        `koanf:",squash"`
@@ -73,7 +74,7 @@ var groups = []struct {
 	{"Server", addServerFlags}, {"Storage and search", addStorageFlags}, {"Limits", addLimitFlags}, {"Outgoing connections", addNetworkFlags},
 	{"Catalog", addCatalogFlags}, {"Accounts", addAccountFlags}, {"Trusted publishing", addPublishingFlags}, {"Scans", addSecurityFlags},
 	{"Advisories", addAdvisoryFlags}, {"Log and provenance", addTrustFlags}, {"Health", addProbeFlags},
-	{"CDN and regions", addEdgeFlags},
+	{"Community", addCommunityFlags}, {"CDN and regions", addEdgeFlags},
 	{"Upgrades and monitoring", addOperationFlags}, {"TLS", addTLSFlags}, {"Backups", addBackupFlags},
 }
 

@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"context"
 	"strings"
 
 	"github.com/a-h/templ"
@@ -27,6 +28,13 @@ func (s reviewPages) moderationRoutes(mux view.Router) {
 		}},
 	}})
 
+	s.Console(mux, view.Console{Path: "/account/moderation/content/{case}", Show: s.contentCase, Actions: map[string]view.ConsoleAction{
+		"decide": {Run: func(c *view.ConsoleRequest) error {
+			_, err := m.DecideContent(c.Ctx, c.Actor, c.PathValue("case"), moderation.Action(c.Field("action")), c.Field("reason"))
+			return err
+		}},
+	}})
+
 	s.Console(mux, view.Console{Path: "/admin/moderators", Show: s.moderators, Actions: map[string]view.ConsoleAction{
 		"appoint": {Confirm: true, Run: func(c *view.ConsoleRequest) error {
 			return m.Appoint(c.Ctx, c.Actor, c.Field("name"), moderation.Role(c.Field("role")))
@@ -35,8 +43,10 @@ func (s reviewPages) moderationRoutes(mux view.Router) {
 }
 
 type casesView struct {
-	Cases     []*moderation.Case
-	Total     int
+	moderation.Filter
+	Cases     []moderation.Entry
+	Paging    view.Paging
+	Partial   bool
 	Server    string // Server is the server whose cases are shown, or "" for the queue.
 	Moderator bool
 }
@@ -45,7 +55,10 @@ type casesView struct {
 func (s reviewPages) cases(c *view.ConsoleRequest) (templ.Component, error) {
 	c.Titled("Moderation", "moderation")
 
-	m, v := s.Security.Moderation, &casesView{Server: view.CleanQuery(c.URL.Query().Get("server"))}
+	m, query := s.Security.Moderation, c.URL.Query()
+	v := &casesView{Server: view.CleanQuery(query.Get("server")), Filter: moderation.Filter{
+		Text: view.CleanQuery(query.Get("q")), Kind: moderation.Kind(query.Get("kind")), Category: query.Get("reason"), Status: moderation.Status(query.Get("status")),
+	}}
 
 	var err error
 	if v.Moderator, err = m.Moderates(c.Ctx, c.Actor); err != nil {
@@ -58,17 +71,39 @@ func (s reviewPages) cases(c *view.ConsoleRequest) (templ.Component, error) {
 			return nil, err
 		}
 
-		v.Cases, err = m.History(c.Ctx, c.Actor, srv.ID)
-		v.Total = len(v.Cases)
+		history, err := m.History(c.Ctx, c.Actor, srv.ID)
+		v.Cases, v.Paging = view.Paged(c.Request, caseEntries(history))
 
 		return casesPage(c, v), err
 	}
 
 	if v.Moderator {
-		v.Cases, v.Total, err = m.Queue(c.Ctx, c.Actor)
+		v.Cases, v.Paging, err = view.ReadPage(c.Request, func(ctx context.Context, offset, limit int) (page []moderation.Entry, err error) {
+			page, v.Partial, err = m.Search(ctx, c.Actor, v.Filter, offset, limit)
+			return page, err
+		})
 	}
 
 	return casesPage(c, v), err
+}
+
+func caseEntries(cases []*moderation.Case) (entries []moderation.Entry) {
+	for _, one := range cases {
+		entries = append(entries, one.Entry())
+	}
+
+	return entries
+}
+
+func (s reviewPages) contentCase(c *view.ConsoleRequest) (templ.Component, error) {
+	found, err := s.Security.Moderation.ContentCase(c.Ctx, c.Actor, c.PathValue("case"))
+	if err != nil {
+		return nil, err
+	}
+
+	c.Titled("Reported "+string(found.Content.Kind), "moderation")
+
+	return contentCasePage(c, found), nil
 }
 
 type caseView struct {
@@ -136,17 +171,4 @@ func (s reviewPages) moderators(c *view.ConsoleRequest) (templ.Component, error)
 
 func actionLabel(a moderation.Action) string {
 	return capitalize(strings.ReplaceAll(cmp.Or(string(a), "appeal"), "_", " "))
-}
-
-// summary says in a line why a case exists.
-func summary(c *moderation.Case) string {
-	if n := len(c.Reports); n > 0 && c.Trouble == "" {
-		return core.Plural(n+c.More, "report") + ", " + c.Reports[n-1].Category + ": " + c.Reports[n-1].Message
-	}
-
-	if d := c.Decision(); d != nil && c.Trouble == "" {
-		return d.Reason
-	}
-
-	return c.Trouble
 }

@@ -51,6 +51,7 @@ var topicLabels = map[string]string{
 	alerts.TopicSecurity: "Advisories and quarantines", alerts.TopicOutages: "Outages and maintenance", alerts.TopicErrors: "More errors than usual",
 	alerts.TopicVersions: "New versions", alerts.TopicChanges: "Risky changes", alerts.TopicPublishing: "Decisions about your uploads and servers",
 	alerts.TopicKeys: "Your API keys that expire soon", alerts.TopicJobs: "Failed jobs of the hub, for administrators",
+	alerts.TopicCommunity: "Replies, mentions, reviews, and announcements",
 }
 
 var channelLabels = [][2]string{

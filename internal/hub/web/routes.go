@@ -9,12 +9,13 @@ import (
 // Paths are the addresses of pages, as patterns of internal/hub/api's router. Of those, Forms take POST.
 func Paths() (pages, forms []string) {
 	both := []string{"/servers/*path", "/setup", "/login", "/login/*path", "/signup", "/signup/*path", "/account", "/account/*path",
-		"/authorize", "/device", "/unsubscribe", "/manage/*path", "/orgs/*path", "/admin", "/admin/*path", "/security/*path"}
+		"/authorize", "/device", "/unsubscribe", "/manage/*path", "/orgs/*path", "/admin", "/admin/*path", "/security/*path",
+		"/discussions/*path", "/collections/*path", "/report"}
 
 	return append([]string{"/", "/search", "/suggest", "/servers", "/categories", "/categories/:use", "/publishers/:scope",
 		"/capabilities", "/capabilities/*path", "/start", "/start/:host", "/docs", "/docs/:page", "/docs/api/:operation", "/security",
 		"/feed.atom", "/feeds/:feed", "/sitemap.xml", "/sitemaps/:part", "/robots.txt", "/.well-known/security.txt", "/opensearch.xml", "/favicon.ico", "/card.png",
-		"/status", "/status.atom", "/status/*path", "/assets/*file"}, both...), append(both, "/logout")
+		"/discussions", "/discussions.atom", "/collections", "/status", "/status.atom", "/status/*path", "/assets/*file"}, both...), append(both, "/logout")
 }
 
 // listedMux remembers its routes.
@@ -51,6 +52,7 @@ func (s *site) routes(mux view.Router) {
 	securityPages{s}.centerRoutes(mux)
 	reviewPages{s}.approvalRoutes(mux)
 
+	s.communityRoutes(mux)
 	s.signedInRoutes(mux)
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/cdn"
 	"github.com/mcphub/mcphub/internal/hub/web/describe"
 	"github.com/mcphub/mcphub/internal/hub/web/markdown"
+	"github.com/mcphub/mcphub/internal/hub/web/social"
 	"github.com/mcphub/mcphub/internal/hub/web/statuspage"
 	"github.com/mcphub/mcphub/internal/hub/web/svg"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
@@ -53,6 +54,7 @@ type serverView struct {
 	Score      *scanView   // Score is the scan of the latest version, for the overview.
 	Files      *filesView
 	Activity   *statuspage.Activity
+	Social     social.Head
 	Downloads  int64
 	Playable   bool   // Playable reports whether visitors can try the tools.
 	Followable bool   // Followable reports whether the hub sends notifications.
@@ -152,6 +154,7 @@ func (s serverPages) open(w http.ResponseWriter, r *http.Request, tab string) (*
 	v.Section, v.Image, v.Feed = "browse", ui.ServerPath(v.Server.Name)+"/card.png", ui.ServerPath(v.Server.Name)+"/versions.atom"
 	v.Asks, v.Inputs, v.Ways = describe.Asks(v.Manifest), describe.Inputs(v.Manifest), describe.Ways(v.Manifest)
 	v.Hidden = hiddenIn(v.Version.Capabilities)
+	v.Social = s.social.HeadOf(r, v.Server)
 
 	return v, nil
 }
@@ -241,6 +244,7 @@ func (s serverPages) count(r *http.Request, v *serverView) (err error) {
 var tabTitles = map[string]string{
 	"capabilities": "Tools", "documentation": "Configuration", "security": "Security", "files": "Files",
 	"versions": "Versions", "changes": "Changes", "dependencies": "Dependencies", "activity": "Activity", "metrics": "Metrics",
+	"reviews": "Reviews", "discussions": "Discussions",
 }
 
 func (s serverPages) titleOf(v *serverView) string {
@@ -284,9 +288,9 @@ func (v *serverView) tabs() []tab {
 		deps = strconv.Itoa(n)
 	}
 
-	return []tab{{label: "Overview"}, {"capabilities", label, tools, hint}, {key: "documentation", label: "Configuration"}, {key: "security", label: "Security"},
-		{key: "files", label: "Files"}, {"versions", "Versions", strconv.Itoa(v.Count), ""}, {key: "changes", label: "Changes"},
-		{"dependencies", "Dependencies", deps, ""}, {key: "activity", label: "Activity"}, {key: "metrics", label: "Metrics"}}
+	return v.withCommunityTabs([]tab{{label: "Overview"}, {"capabilities", label, tools, hint}, {key: "documentation", label: "Configuration"},
+		{key: "security", label: "Security"}, {key: "files", label: "Files"}, {"versions", "Versions", strconv.Itoa(v.Count), ""}, {key: "changes", label: "Changes"},
+		{"dependencies", "Dependencies", deps, ""}, {key: "activity", label: "Activity"}, {key: "metrics", label: "Metrics"}})
 }
 
 // installable reports whether mcpm can install this version: it has something that can be locked and started, or brings others.

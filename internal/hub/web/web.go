@@ -1,6 +1,6 @@
 // Package web is the site of the hub. Its pages are rendered on the server, work without JavaScript, and load nothing from
-// other hosts. This package has the public pages, and the routes of all. signin, account, and admin have the other pages, view
-// and ui what all pages share, and the remaining packages single parts of pages.
+// other hosts. This package has the public pages, and the routes of all. social, signin, account, and admin have the other pages,
+// view and ui what all pages share, and the remaining packages single parts of pages.
 package web
 
 import (
@@ -18,6 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/auth/oauth"
 	"github.com/mcphub/mcphub/internal/hub/auth/sso"
 	"github.com/mcphub/mcphub/internal/hub/changelog"
+	"github.com/mcphub/mcphub/internal/hub/community"
 	"github.com/mcphub/mcphub/internal/hub/limiter"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/playground"
@@ -29,6 +30,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/web/admin"
 	"github.com/mcphub/mcphub/internal/hub/web/pictures"
 	"github.com/mcphub/mcphub/internal/hub/web/signin"
+	"github.com/mcphub/mcphub/internal/hub/web/social"
 	"github.com/mcphub/mcphub/internal/hub/web/static"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
@@ -47,6 +49,7 @@ type Config struct {
 	Search    *search.Service
 	Auth      *auth.Service
 	Changes   *changelog.Service // Changes may be nil.
+	Community *community.Service // Community may be nil. It needs Security.
 	Usage     *usage.Service
 	Cache     core.Cache                 // Cache keeps rendered pages. It may be nil.
 	Searches  core.Cache                 // Searches keeps the expensive pages of results, so that many cheap pages do not evict them. It may be nil.
@@ -81,6 +84,7 @@ type site struct {
 	*view.Site
 
 	directory *registry.Directory
+	social    *social.Pages  // social is nil without a community.
 	manual    func() *manual // manual is built on first use, because that takes half as long as the start of a hub.
 }
 

@@ -82,6 +82,7 @@ func newStubHub(t *testing.T) *stubHub {
 	mux.HandleFunc("GET /api/v1/servers/{id}/versions/{version}/publication", h.publication)
 	mux.HandleFunc("DELETE /api/v1/servers/{id}/versions/{version}", h.withdraw)
 	mux.HandleFunc("GET /api/v1/servers/{id}/bundle/{version}", h.bundle)
+	mux.HandleFunc("PUT /api/v1/servers/{id}/review", h.putReview)
 	mux.HandleFunc("POST /api/v1/auth/login", h.login)
 	mux.HandleFunc("POST /api/v1/auth/token", h.token)
 	mux.HandleFunc("POST /api/v1/auth/logout", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })

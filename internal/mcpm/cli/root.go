@@ -37,6 +37,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/migratecmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/publish"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/reportcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/reviewcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/rollback"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/run"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/scancmd"
@@ -246,7 +247,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 		toolcmd.NewTools(a), toolcmd.NewCall(a), update, installcmd.NewUninstall(a),
 	)
 	add(groupUse,
-		searchcmd.NewInfo(a), list.NewList(a), list.NewOutdated(a), list.NewWhy(a), list.NewOpen(a),
+		searchcmd.NewInfo(a), reviewcmd.New(a), list.NewList(a), list.NewOutdated(a), list.NewWhy(a), list.NewOpen(a),
 		config.NewConfig(a), authcmd.NewAuth(a), hostcmd.NewDisable(a), hostcmd.NewEnable(a), rollback.NewRollback(a),
 		run.NewRun(a), run.NewTest(a), gatewaycmd.NewGateway(a), metricscmd.New(a), mcpcmd.New(a, Main),
 		hostcmd.New(a), migratecmd.New(a), ci.NewCI(a), cache.NewCache(a), exportcmd.NewExport(a),

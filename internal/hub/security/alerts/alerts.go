@@ -65,17 +65,19 @@ const (
 	TopicPublishing = "publishing"
 	TopicKeys       = "keys"
 	TopicJobs       = "jobs"
+	TopicCommunity  = "community"
 )
 
-// ServerTopics are the topics about any server. The others of Topics are about the subscriber's own uploads, keys, and hub.
+// ServerTopics are the topics about any server. The others of Topics are about the subscriber's own uploads, keys, hub, and posts.
 var (
 	ServerTopics = []string{TopicSecurity, TopicOutages, TopicErrors, TopicVersions, TopicChanges}
-	Topics       = append(slices.Clone(ServerTopics), TopicPublishing, TopicKeys, TopicJobs)
+	Topics       = append(slices.Clone(ServerTopics), TopicPublishing, TopicKeys, TopicJobs, TopicCommunity)
 )
 
 var topicOf = map[string]string{
 	Quarantined: TopicSecurity, Released: TopicSecurity, Advisory: TopicSecurity, Outage: TopicOutages, Recovered: TopicOutages, Status: TopicOutages,
 	Errors: TopicErrors, NewVersion: TopicVersions, RiskyChange: TopicChanges, Notice: TopicPublishing, KeyExpires: TopicKeys, FailedJobs: TopicJobs,
+	Discussion: TopicCommunity, Reply: TopicCommunity, Mention: TopicCommunity, Answer: TopicCommunity, Review: TopicCommunity, Response: TopicCommunity,
 	Test: "webhook",
 }
 

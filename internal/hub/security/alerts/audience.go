@@ -72,7 +72,7 @@ func (s *Service) responsible(ctx context.Context, a Alert) ([]string, error) {
 		return s.administrators(ctx)
 	case a.Kind == Status:
 		return s.Store.HoldersOf(ctx, core.MayMaintain, a.Within)
-	case a.Topic() == TopicSecurity || a.Topic() == TopicVersions: // Maintainers get notices of their own about these.
+	case a.Topic() == TopicSecurity || a.Topic() == TopicVersions || a.Topic() == TopicCommunity: // Maintainers get notices of their own about these.
 		return nil, nil
 	}
 

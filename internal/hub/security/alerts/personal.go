@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -26,7 +27,7 @@ func (s *Service) tell(ctx context.Context, accountID string, a Alert, reason st
 	)
 
 	for _, sub := range subs {
-		if sub.Webhook != "" && sub.wants(a) && sub.covers(a.Within) && !slices.Contains(hooks, sub.Webhook) {
+		if sub.Webhook != "" && sub.wants(a) && sub.covers(cmp.Or(a.Within, strings.TrimPrefix(a.Server, "@"))) && !slices.Contains(hooks, sub.Webhook) {
 			hooks, changes = append(hooks, sub.Webhook), append(changes, s.enqueueDelivery(delivery{Alert: a, Subscription: sub.ID, Direct: true}))
 		}
 	}

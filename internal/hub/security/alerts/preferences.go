@@ -13,8 +13,8 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// OwnTopics are those about which people get email without a subscription: as maintainers, owners of keys, or administrators.
-var OwnTopics = []string{TopicOutages, TopicErrors, TopicChanges, TopicKeys, TopicJobs}
+// OwnTopics are those about which people get email without a subscription: as maintainers, authors, owners of keys, or administrators.
+var OwnTopics = []string{TopicOutages, TopicErrors, TopicChanges, TopicKeys, TopicJobs, TopicCommunity}
 
 // preferences has the ID of the account as key.
 type preferences struct {

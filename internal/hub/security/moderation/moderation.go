@@ -1,5 +1,5 @@
-// Package moderation keeps the queue of versions that were reported, or that a scan found suspicious, and carries out what
-// moderators decide. Everything but a rejection before publishing can be reversed.
+// Package moderation keeps the queue of versions and content that were reported, or that a scan found suspicious, and carries out
+// what moderators decide. Everything but a rejection before publishing can be reversed.
 package moderation
 
 import (
@@ -30,6 +30,11 @@ type Service struct {
 	Notifier core.Notifier
 	Now      func() time.Time
 	BaseURL  string
+
+	// Reports about content need these fields.
+	Contents Contents
+	Limiter  core.Limiter
+	Inbox    func(ctx context.Context, accountIDs []string, target string, n core.Notice) error
 }
 
 // MaxText is the maximum length of a report or an appeal, in characters.
@@ -63,7 +68,7 @@ func (c *Case) lane() string {
 	return ""
 }
 
-// Queue returns the cases that wait for a moderator: urgent ones, then the oldest. total includes those beyond ShownCases.
+// Queue returns the cases about versions that wait for a moderator: urgent ones, then the oldest. total includes those beyond ShownCases.
 func (s *Service) Queue(ctx context.Context, actor core.Actor) (all []*Case, total int, err error) {
 	if err := s.requireModerator(ctx, actor); err != nil {
 		return nil, 0, err

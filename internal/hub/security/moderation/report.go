@@ -51,7 +51,7 @@ func (s *Service) Report(ctx context.Context, actor core.Actor, ref, version str
 	// There is no event: the audit log of an organization would tell the publisher who reported.
 	c, err := s.update(core.SeeingAll(ctx), v, func(c *Case) (core.Event, error) {
 		c.reopen()
-		c.add(r)
+		c.Reports, c.More = withReport(c.Reports, c.More, r)
 
 		return core.Event{}, nil
 	})
@@ -68,13 +68,14 @@ func (s *Service) Report(ctx context.Context, actor core.Actor, ref, version str
 	return errors.Join(err, s.notifyModerators(ctx, c, "A trusted reporter reported "+r.Category+"."))
 }
 
-func (c *Case) add(r Report) {
-	if len(c.Reports) == keptReports {
-		i := slices.IndexFunc(c.Reports, func(old Report) bool { return !old.Trusted })
-		c.Reports, c.More = slices.Delete(c.Reports, max(i, 0), max(i, 0)+1), c.More+1
+// withReport adds a report to those of a case. more is the number of reports that were not kept.
+func withReport(reports []Report, more int, r Report) ([]Report, int) {
+	if len(reports) == keptReports {
+		i := slices.IndexFunc(reports, func(old Report) bool { return !old.Trusted })
+		reports, more = slices.Delete(reports, max(i, 0), max(i, 0)+1), more+1
 	}
 
-	c.Reports = append(c.Reports, r)
+	return append(reports, r), more
 }
 
 // Flag puts a version into the queue because of a scan. Strong evidence quarantines a published version until a moderator

@@ -1,6 +1,8 @@
 package markdown
 
 import (
+	"slices"
+
 	"github.com/yuin/goldmark"
 	"github.com/yuin/goldmark/ast"
 	"github.com/yuin/goldmark/extension"
@@ -19,15 +21,21 @@ const (
 
 // newParser returns the parser of GitHub's Markdown with limits. Without them a link that never ends is looked for to the end
 // of its paragraph at each bracket, so that the time grows with the square of the text.
-func newParser() parser.Parser {
+func newParser(withHTML bool) parser.Parser {
 	inline := append(parser.DefaultInlineParsers(), util.Prioritized(extension.NewStrikethroughParser(), 500))
+	blocks := parser.DefaultBlockParsers()
+
+	if !withHTML { // These are the priorities of the two parsers for HTML.
+		inline = slices.DeleteFunc(inline, func(p util.PrioritizedValue) bool { return p.Priority == 400 })
+		blocks = slices.DeleteFunc(blocks, func(p util.PrioritizedValue) bool { return p.Priority == 900 })
+	}
+
 	for i, p := range inline {
 		inline[i].Value = bounded{p.Value.(parser.InlineParser)}
 	}
 
 	inline = append(inline, util.Prioritized(extension.NewTaskCheckBoxParser(), 0), util.Prioritized(extension.NewLinkifyParser(), 999))
 
-	blocks := parser.DefaultBlockParsers()
 	for i, p := range blocks {
 		switch p.Priority {
 		case 300, 800: // These are the priorities of the parsers for lists and quotes.

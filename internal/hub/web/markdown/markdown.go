@@ -10,6 +10,7 @@ import (
 	"path"
 	"regexp"
 	"strings"
+	"time"
 
 	"github.com/microcosm-cc/bluemonday"
 	"github.com/yuin/goldmark"
@@ -39,11 +40,14 @@ type Options struct {
 	Link    func(string) string // Link rewrites the target of a link, or returns "" to remove the link.
 	Picture func(string) string // Picture returns where this hub serves a picture. If it returns "" or is nil, the picture becomes a link.
 	Trusted bool                // Trusted marks the hub's own text, whose links are not labeled as user content.
+
+	mentions func(string) [][2]int
+	coloring time.Duration // coloring is the time for highlighting code. The default is maxColoring.
 }
 
 var (
 	markdown = goldmark.New(
-		goldmark.WithParser(newParser()),
+		goldmark.WithParser(newParser(true)),
 		goldmark.WithExtensions(gfm{}),
 		goldmark.WithRendererOptions(html.WithUnsafe()), // The policy below sanitizes the HTML.
 	)
@@ -76,7 +80,9 @@ func newPolicy() *bluemonday.Policy {
 const MaxSource = 256 << 10
 
 // Render renders Markdown.
-func Render(source string, o Options) Page {
+func Render(source string, o Options) Page { return render(markdown, source, o) }
+
+func render(dialect goldmark.Markdown, source string, o Options) Page {
 	if strings.TrimSpace(source) == "" {
 		return Page{}
 	}
@@ -86,7 +92,7 @@ func Render(source string, o Options) Page {
 	}
 
 	var raw bytes.Buffer
-	if err := markdown.Convert([]byte(source), &raw); err != nil { // A buffer does not fail.
+	if err := dialect.Convert([]byte(source), &raw); err != nil { // A buffer does not fail.
 		return plain(source)
 	}
 

@@ -1,6 +1,7 @@
 package markdown
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -20,6 +21,7 @@ type rewriter struct {
 	head  *Heading // head is the open heading.
 	inner strings.Builder
 	pre   bool
+	span  bool // span is set inside of inline code.
 	lang  string
 	code  strings.Builder
 
@@ -27,7 +29,7 @@ type rewriter struct {
 }
 
 func rewrite(clean string, o Options) Page {
-	r := &rewriter{o: o, ids: map[string]int{}, coloring: maxColoring}
+	r := &rewriter{o: o, ids: map[string]int{}, coloring: cmp.Or(o.coloring, maxColoring)}
 	if o.Trusted {
 		r.coloring = time.Hour // The hub's own text is read once, however busy the machine is.
 	}
@@ -60,6 +62,10 @@ func (r *rewriter) write(s string) {
 
 func (r *rewriter) token(t html.Token) {
 	start := t.Type == html.StartTagToken || t.Type == html.SelfClosingTagToken
+	if t.DataAtom == atom.Code {
+		r.span = start
+	}
+
 	switch {
 	case t.Type == html.TextToken:
 		r.words(t.Data)
@@ -98,6 +104,11 @@ func (r *rewriter) words(s string) {
 
 	if r.head != nil {
 		r.head.Text += s
+	}
+
+	if r.o.mentions != nil && !r.span && len(r.links) == 0 {
+		r.write(withMentions(s, r.o.mentions(s)))
+		return
 	}
 
 	r.write(html.EscapeString(s))

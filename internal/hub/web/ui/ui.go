@@ -28,6 +28,8 @@ type Site struct {
 	Now     func() time.Time
 	Icons   bool
 
+	Discussions, Collections bool // These say which pages of the community are on.
+
 	drawn sync.Map // drawn has the results of Once by name.
 }
 
@@ -65,7 +67,7 @@ type Frame struct {
 	Path        string // Path is the canonical path with its query, or "" for pages that search engines should skip.
 	Image       string // Image is the path of the preview picture.
 	Feed        string // Feed is the path of an Atom feed about this page.
-	Section     string // Section is browse, docs, or security.
+	Section     string // Section is browse, community, docs, or security.
 	Query       string
 	Account     string // Account is the name of the signed-in visitor.
 	Data        any    // Data is shown as JSON-LD.

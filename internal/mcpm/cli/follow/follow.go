@@ -35,7 +35,7 @@ func New(a *app.App) *cobra.Command {
 	c.Flags().BoolVarP(&o.global, "global", "g", false, "use servers installed for all projects")
 	c.Flags().BoolVar(&o.remove, "remove", false, "stop following; webhooks stay")
 	c.Flags().BoolVar(&o.inbox, "no-email", false, "only use the inbox on the site")
-	c.Flags().StringSliceVar(&o.topics, "topic", nil, "only these `TOPICS`: security, outages, errors, versions, changes")
+	c.Flags().StringSliceVar(&o.topics, "topic", nil, "only these `TOPICS`: security, outages, errors, versions, changes, community")
 
 	return c
 }

@@ -27,6 +27,8 @@ type installOptions struct {
 	direct  bool
 	hosts   []string
 	args    []string
+
+	collection string
 }
 
 func NewInstall(a *app.App) *cobra.Command {
@@ -42,7 +44,7 @@ func NewInstall(a *app.App) *cobra.Command {
 			"To install two versions of a server, give one an alias: ALIAS@mcpm:NAME@RANGE.",
 		Example: "  mcpm install @acme/postgres\n  mcpm install @acme/postgres@^2.1 io.github.acme/tickets\n" +
 			"  mcpm install npm:@playwright/mcp\n  mcpm install -- npx -y @playwright/mcp@latest --headless\n  mcpm install -g " +
-			"@acme/postgres --yes\n  mcpm install db2@mcpm:@acme/postgres@^1\n  mcpm install",
+			"@acme/postgres --yes\n  mcpm install db2@mcpm:@acme/postgres@^1\n  mcpm install --collection @dana/data-tools\n  mcpm install",
 		RunE: func(c *cobra.Command, args []string) error {
 			o.args = args
 			return serverref.Suggest(c.Context(), o.App, "install", args, o.run(c.Context()))
@@ -58,6 +60,7 @@ func NewInstall(a *app.App) *cobra.Command {
 	c.Flags().BoolVarP(&o.exact, "exact", "E", false, "write the exact version to mcp.json")
 	c.Flags().BoolVar(&o.direct, "direct", false, "install packages themselves, even if the hub describes them")
 	c.Flags().StringSliceVar(&o.hosts, "host", nil, "add only to the AI application `HOST`; repeatable; \"all\" resets the choice")
+	c.Flags().StringVar(&o.collection, "collection", "", "install all servers of the collection `@OWNER/NAME`")
 	c.MarkFlagsMutuallyExclusive("host", "no-hosts")
 
 	return c
@@ -86,6 +89,15 @@ func Try(ctx context.Context, a *app.App, args []string, yes bool) (core.Name, e
 
 func (o *installOptions) run(ctx context.Context) error {
 	begun := o.Now()
+
+	if o.collection != "" {
+		refs, err := o.collected(ctx)
+		if err != nil {
+			return err
+		}
+
+		return o.install(ctx, refs, nil, begun)
+	}
 
 	refs, requests, err := o.asked(ctx)
 	if err != nil {

@@ -37,6 +37,14 @@ func (o *infoOptions) showChecks(s *wire.ServerDetail, registry string) {
 
 	o.IO.Fact("installs", "%d", s.Installs)
 
+	if s.Ratings > 0 {
+		o.IO.Fact("rating", "%.1f out of 5, from %s", s.Rating, core.Plural(s.Ratings, "rating"))
+	}
+
+	if s.Stars > 0 {
+		o.IO.Fact("stars", "%s", core.Thousands(s.Stars))
+	}
+
 	if o.IO.Verbosity > 0 {
 		o.IO.Fact("description", "%d%% complete", s.Score)
 	}

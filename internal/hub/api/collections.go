@@ -1,0 +1,94 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
+)
+
+func (s *server) collectionRoutes(api huma.API) {
+	const one = " /api/v1/collections/{owner}/{collection}"
+
+	register(s, api, communityOperation("listCollections", "GET /api/v1/collections", "List collections",
+		"Returns the public collections, or all of your own.", http.StatusForbidden), communal(s, s.listCollections))
+	register(s, api, secured(creating(communityOperation("createCollection", "POST /api/v1/collections", "Create a collection",
+		"Its name is made from its title.", http.StatusConflict))), communal(s, s.createCollection))
+	register(s, api, communityOperation("getCollection", "GET"+one, "Get a collection",
+		"Returns a public collection, or one of yours, with the servers that you can see."), communal(s, s.getCollection))
+	register(s, api, secured(communityOperation("editCollection", "PUT"+one, "Change a collection",
+		"Replaces its title, description, and visibility. Its name stays.")), communal(s, s.editCollection))
+	register(s, api, secured(communityOperation("deleteCollection", "DELETE"+one, "Delete a collection",
+		"Servers that were installed with it stay installed.", http.StatusConflict)), communal(s, s.deleteCollection))
+	register(s, api, secured(communityOperation("addToCollection", "PUT"+one+"/servers/{id}", "Add a server to a collection",
+		"A collection can have 50 servers.")), communal(s, s.setEntry(true)))
+	register(s, api, secured(communityOperation("removeFromCollection", "DELETE"+one+"/servers/{id}", "Remove a server from a collection",
+		"It is no error if the collection does not have the server.")), communal(s, s.setEntry(false)))
+}
+
+// CollectionRef is a collection in a path.
+type CollectionRef struct {
+	Owner      string `path:"owner" maxLength:"100" example:"dana" doc:"Name of the account."`
+	Collection string `path:"collection" maxLength:"100" example:"data-tools" doc:"Name of the collection."`
+}
+
+type collectionsIn struct {
+	RowPage
+	Mine bool `query:"mine" doc:"List your own collections, including private ones."`
+}
+
+func (s *server) listCollections(ctx context.Context, actor core.Actor, in *collectionsIn) (*jsonOut[wire.CollectionList], error) {
+	q, err := in.query()
+	if err != nil {
+		return nil, err
+	}
+
+	page, last, err := s.Community.ListCollections(ctx, actor, in.Mine, q)
+
+	list := wire.CollectionList{Collections: []wire.Collection{}, NextCursor: in.next(len(page), last)}
+	for _, c := range page {
+		list.Collections = append(list.Collections, c.Collection)
+	}
+
+	return jsonOf(list, err)
+}
+
+func (s *server) createCollection(ctx context.Context, actor core.Actor, in *struct{ Body wire.CollectionFacts }) (*jsonOut[wire.Collection], error) {
+	c, err := s.Community.CreateCollection(ctx, actor, in.Body)
+	return jsonOf(c.Collection, err)
+}
+
+func (s *server) getCollection(ctx context.Context, actor core.Actor, in *CollectionRef) (*jsonOut[wire.Collection], error) {
+	c, err := s.Community.Collection(ctx, actor, in.Owner, in.Collection)
+	return jsonOf(c.Collection, err)
+}
+
+type collectionFactsIn struct {
+	CollectionRef
+	Body wire.CollectionFacts
+}
+
+func (s *server) editCollection(ctx context.Context, actor core.Actor, in *collectionFactsIn) (*jsonOut[wire.Collection], error) {
+	if err := s.Community.EditCollection(ctx, actor, in.Owner, in.Collection, in.Body); err != nil {
+		return nil, err
+	}
+
+	return s.getCollection(ctx, actor, &in.CollectionRef)
+}
+
+func (s *server) deleteCollection(ctx context.Context, actor core.Actor, in *CollectionRef) (*struct{}, error) {
+	return nil, s.Community.DeleteCollection(ctx, actor, in.Owner, in.Collection)
+}
+
+type entryIn struct {
+	CollectionRef
+	ServerRef
+}
+
+func (s *server) setEntry(on bool) func(context.Context, core.Actor, *entryIn) (*struct{}, error) {
+	return func(ctx context.Context, actor core.Actor, in *entryIn) (*struct{}, error) {
+		return nil, s.Community.SetEntry(ctx, actor, in.Owner, in.Collection, in.ID, on)
+	}
+}

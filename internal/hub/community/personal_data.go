@@ -1,0 +1,97 @@
+package community
+
+import (
+	"context"
+	"errors"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// exported is something of a person. It has no server if it is about the hub, or about a server that they can no longer see.
+type exported struct {
+	Server  string `json:"server,omitempty"`
+	Title   string `json:"title,omitempty"`
+	Content any    `json:"content"`
+}
+
+// Export returns everything that the actor has starred, collected, and written, also for features that are off.
+func (s *Service) Export(ctx context.Context, actor core.Actor) (any, error) {
+	if err := mayRead(actor); err != nil {
+		return nil, err
+	}
+
+	ctx = core.WithViewer(ctx, actor.Viewer())
+	id, r := actor.AccountID, s.readerFor(actor)
+	all := map[string][]exported{"stars": {}, "reviews": {}, "responses": {}, "posts": {}, "collections": {}}
+
+	add := func(part, owner string, e exported) error {
+		srv, err := s.visibleServer(ctx, owner)
+		if srv != nil {
+			e.Server = srv.Name.String()
+		}
+
+		all[part] = append(all[part], e)
+
+		return err
+	}
+
+	err := errors.Join(
+		eachOf(ctx, s.stars(), "account", id, func(row *core.Row[star]) error {
+			return add("stars", row.Owner, exported{Content: map[string]any{"starredAt": row.CreatedAt, "counted": row.Value.Counted}})
+		}),
+		eachOf(ctx, s.reviews(), "account", id, func(row *core.Row[review]) error {
+			row.Value.Response = note{} // The response belongs to another person.
+			return add("reviews", row.Owner, exported{Content: r.review(ctx, row)})
+		}),
+		eachOf(ctx, s.reviews(), "responder", id, func(row *core.Row[review]) error {
+			return add("responses", row.Owner, exported{Content: r.writing(ctx, row.Value.Response)})
+		}),
+		eachOf(ctx, s.posts(), "account", id, func(row *core.Row[post]) error {
+			return add("posts", row.Owner, exported{Title: row.Value.Title, Content: r.post(ctx, row)})
+		}),
+		eachOf(ctx, s.collections(), "owner", id, func(row *core.Row[collection]) error {
+			c, err := s.showCollection(ctx, r, row)
+			all["collections"] = append(all["collections"], exported{Content: c.Collection})
+
+			return err
+		}),
+	)
+
+	return all, errors.Join(err, r.err)
+}
+
+// forget removes what a deleted account has starred and written. The database has deleted its collections with it.
+func (s *Service) forget(ctx context.Context, id string) error {
+	err := errors.Join(
+		eachOf(ctx, s.stars(), "account", id, func(row *core.Row[star]) error {
+			return s.writeAndRecount(ctx, row.Owner, s.stars().Deleting(row))
+		}),
+		eachOf(ctx, s.reviews(), "account", id, func(row *core.Row[review]) error {
+			return s.writeAndRecount(ctx, row.Owner, s.reviews().Deleting(row))
+		}),
+		eachOf(ctx, s.reviews(), "responder", id, func(row *core.Row[review]) error {
+			row.Value.Response = note{}
+			return s.reviews().Save(ctx, row, core.Event{})
+		}),
+		eachOf(ctx, s.posts(), "account", id, func(row *core.Row[post]) error {
+			return retry(func() error {
+				current, err := s.posts().Get(ctx, row.Key) // Erasing a reply also changes its first post.
+				if err != nil {
+					return err
+				}
+
+				return s.changePost(ctx, current, erase)
+			})
+		}),
+	)
+	if err != nil {
+		return err
+	}
+
+	row, err := s.raters().GetOrNew(ctx, id)
+	if err != nil || row.Revision == 0 {
+		return err
+	}
+
+	return s.raters().Delete(ctx, row, core.Event{})
+}

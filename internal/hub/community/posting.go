@@ -1,0 +1,245 @@
+package community
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
+)
+
+const maxReplies = 1000
+
+// MayAnnounce reports whether the actor can post announcements about a server, or about the hub for nil.
+func MayAnnounce(actor core.Actor, srv *core.Server) bool {
+	return actor.Admin() || Publishes(actor, srv)
+}
+
+func mayAccept(actor core.Actor, t thread) bool {
+	return personal(actor) && (actor.AccountID == t.Value.Account || MayAnnounce(actor, t.server))
+}
+
+// admitPost counts a post against the limits of its author, unless its form has mistakes.
+func (s *Service) admitPost(ctx context.Context, actor core.Actor, f form, text string) error {
+	standing, err := s.Standing(ctx, actor)
+	if err = cmp.Or(err, f.err(), checkLinks(standing, text), checkMentions(standing, text)); err != nil {
+		return err
+	}
+
+	_, err = s.admit(ctx, actor, postLimit)
+
+	return err
+}
+
+// savePost writes a post with its words for search, and further changes.
+func (s *Service) savePost(ctx context.Context, row *core.Row[post], with ...core.RecordChange) error {
+	words, err := s.indexing(ctx, row)
+	if err != nil {
+		return err
+	}
+
+	defer s.runner.Wake(noticeKind)
+
+	return s.Store.WriteRecords(ctx, core.Event{}, slices.Concat([]core.RecordChange{s.posts().Saving(row)}, with, words)...)
+}
+
+// Start starts a discussion, and returns its first post.
+func (s *Service) Start(ctx context.Context, actor core.Actor, in wire.NewDiscussion) (wire.Post, error) {
+	if err := mayWrite(actor, s.Discussions, "discussions"); err != nil {
+		return wire.Post{}, err
+	}
+
+	owner, srv, err := s.place(ctx, in.Server)
+	if err != nil {
+		return wire.Post{}, err
+	}
+
+	var f form
+
+	p := post{Kind: cmp.Or(in.Kind, Question), Publisher: Publishes(actor, srv), Active: s.Now()}
+
+	switch {
+	case !slices.Contains(Kinds, p.Kind):
+		f.refuse("kind", "the kind must be question, general, or announcement")
+	case p.Kind == Announcement && !MayAnnounce(actor, srv):
+		return wire.Post{}, core.Errorf(core.Forbidden, "only publishers and administrators can post announcements").WithHint("start a general discussion")
+	}
+
+	p.Title = f.title(in.Title, MaxTitle)
+	p.note = note{Account: actor.AccountID, Text: f.required("text", in.Text, MaxPost), At: p.Active}
+
+	if err := s.admitPost(ctx, actor, f, p.Title+"\n"+p.Text); err != nil {
+		return wire.Post{}, err
+	}
+
+	row := &core.Row[post]{Key: core.NewID(), Owner: owner, Value: p}
+	if err := s.savePost(ctx, row, s.enqueueNotice(notice{About: aboutPost, ID: row.Key})); err != nil {
+		return wire.Post{}, err
+	}
+
+	return s.Post(ctx, actor, row.Key)
+}
+
+// Reply adds a post to a discussion.
+func (s *Service) Reply(ctx context.Context, actor core.Actor, discussionID, text string) (wire.Post, error) {
+	if err := mayWrite(actor, s.Discussions, "discussions"); err != nil {
+		return wire.Post{}, err
+	}
+
+	var f form
+
+	text = f.required("text", text, MaxPost)
+	if err := s.admitPost(ctx, actor, f, text); err != nil {
+		return wire.Post{}, err
+	}
+
+	id := core.NewID()
+
+	err := retry(func() error {
+		_, t, err := s.visiblePost(ctx, actor, discussionID)
+
+		switch {
+		case err != nil:
+			return err
+		case t.Value.Hidden != "":
+			return errHidden(t.Value.Hidden)
+		case t.Value.Written >= maxReplies:
+			return core.Errorf(core.Invalid, "a discussion can have at most %s replies", core.Thousands(maxReplies)).WithHint("start a new one")
+		}
+
+		reply := post{note: note{Account: actor.AccountID, Text: text, At: s.Now()}, Publisher: Publishes(actor, t.server)}
+		reply.Discussion, reply.Position = t.Key, t.Value.Written
+		t.Value.Written, t.Value.Replies, t.Value.Active = t.Value.Written+1, t.Value.Replies+1, reply.At
+
+		return s.savePost(ctx, &core.Row[post]{Key: id, Owner: t.Owner, Value: reply}, s.posts().Saving(t.Row), s.enqueueNotice(notice{About: aboutPost, ID: id}))
+	})
+	if err != nil {
+		return wire.Post{}, err
+	}
+
+	return s.Post(ctx, actor, id)
+}
+
+func (s *Service) ownPost(ctx context.Context, actor core.Actor, id string) (*core.Row[post], error) {
+	if err := mayWrite(actor, s.Discussions, "discussions"); err != nil {
+		return nil, err
+	}
+
+	row, _, err := s.visiblePost(ctx, actor, id)
+	if err == nil && row.Value.Account != actor.AccountID {
+		return nil, core.Errorf(core.Forbidden, "only its author can change a post").WithHint("to have it hidden, report it")
+	}
+
+	return row, err
+}
+
+// OwnPost is like Post, but fails with Forbidden unless the actor wrote it.
+func (s *Service) OwnPost(ctx context.Context, actor core.Actor, id string) (wire.Post, error) {
+	if _, err := s.ownPost(ctx, actor, id); err != nil {
+		return wire.Post{}, err
+	}
+
+	return s.Post(ctx, actor, id)
+}
+
+// EditPost replaces the text of a post of the actor. Only accounts that it mentions for the first time are notified.
+func (s *Service) EditPost(ctx context.Context, actor core.Actor, id string, in wire.PostEdit) error {
+	return retry(func() error {
+		row, err := s.ownPost(ctx, actor, id)
+		if err != nil {
+			return err
+		}
+
+		var f form
+
+		p := &row.Value
+		if p.Discussion == "" {
+			p.Title = f.title(cmp.Or(in.Title, p.Title), MaxTitle)
+		}
+
+		text := f.required("text", in.Text, MaxPost)
+		if err := s.admitPost(ctx, actor, f, p.Title+"\n"+text); err != nil {
+			return err
+		}
+
+		if err := p.write(actor, text, s.Now()); err != nil {
+			return err
+		}
+
+		return s.savePost(ctx, row, s.enqueueNotice(notice{About: aboutEdit, ID: id}))
+	})
+}
+
+// DeletePost removes the author and the text of a post of the actor. The replies of others stay.
+func (s *Service) DeletePost(ctx context.Context, actor core.Actor, id string) error {
+	return retry(func() error {
+		row, err := s.ownPost(ctx, actor, id)
+		if err != nil {
+			return err
+		}
+
+		return s.changePost(ctx, row, erase)
+	})
+}
+
+func erase(p *post) { p.Account, p.Text, p.Title, p.Publisher = "", "", "", false }
+
+// changePost deletes, hides, or restores a post, and corrects its discussion.
+func (s *Service) changePost(ctx context.Context, row *core.Row[post], change func(*post)) error {
+	before := flag(row.Value.shown())
+	change(&row.Value)
+
+	if row.Value.Discussion == "" {
+		return s.savePost(ctx, row)
+	}
+
+	first, err := s.posts().Get(ctx, row.Value.Discussion)
+	if err != nil {
+		return err
+	}
+
+	first.Value.Replies += flag(row.Value.shown()) - before
+	if first.Value.Answer == row.Key && !row.Value.shown() {
+		first.Value.Answer = ""
+	}
+
+	return s.savePost(ctx, row, s.posts().Saving(first))
+}
+
+// Accept marks a reply as the answer to a question. Without a reply, it removes the mark.
+func (s *Service) Accept(ctx context.Context, actor core.Actor, discussionID, replyID string) error {
+	if err := mayWrite(actor, s.Discussions, "discussions"); err != nil {
+		return err
+	}
+
+	defer s.runner.Wake(noticeKind)
+
+	return retry(func() error {
+		_, t, err := s.visiblePost(ctx, actor, discussionID)
+		if err != nil {
+			return err
+		}
+
+		if !mayAccept(actor, t) {
+			return core.Errorf(core.Forbidden, "only the author of a question, publishers, and administrators can accept an answer")
+		}
+
+		if t.Value.Answer = replyID; replyID == "" {
+			return s.posts().Save(ctx, t.Row, core.Event{})
+		}
+
+		reply, err := s.posts().GetOrNew(ctx, replyID)
+
+		switch {
+		case err != nil:
+			return err
+		case t.Value.Kind != Question:
+			return core.Errorf(core.Invalid, "only a question can have an accepted answer")
+		case reply.Value.Discussion != t.Key || !reply.Value.shown():
+			return core.Errorf(core.Invalid, "%.50q is not a reply to this question", replyID)
+		}
+
+		return s.Store.WriteRecords(ctx, core.Event{}, s.posts().Saving(t.Row), s.enqueueNotice(notice{About: aboutAnswer, ID: replyID, By: actor.AccountID}))
+	})
+}

@@ -1,0 +1,158 @@
+package community
+
+import (
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
+)
+
+// ActionReception is the event of a server whose stars or rating changed. It does not say who caused that.
+const ActionReception = "server.reception_changed"
+
+// receptions repeats what is stored on the servers. Its revisions put concurrent counts in order.
+func (s *Service) receptions() core.Table[core.Reception] {
+	return core.Table[core.Reception]{Store: s.Store, Kind: "reception", Name: "receptions"}
+}
+
+// writeAndRecount changes stars or reviews. The job repeats the count, in case the hub stops between the two steps.
+func (s *Service) writeAndRecount(ctx context.Context, serverID string, changes ...core.RecordChange) error {
+	if err := s.Store.WriteRecords(ctx, core.Event{}, append(changes, s.enqueueRecount(serverID))...); err != nil {
+		return err
+	}
+
+	return s.recount(ctx, serverID)
+}
+
+func (s *Service) enqueueRecount(serverID string) core.RecordChange {
+	return jobs.Enqueue(recountKind, serverID, serverID, nil, s.Now().Add(time.Minute))
+}
+
+// recount stores the reception of a server. It only adds an event if that has changed, because each event empties the caches.
+func (s *Service) recount(ctx context.Context, serverID string) error {
+	ctx = core.SeeingAll(ctx)
+
+	return retry(func() error {
+		row, err := s.receptions().GetOrNew(ctx, serverID)
+		if err != nil {
+			return err
+		}
+
+		stored := row.Value
+		if row.Value, err = s.count(ctx, serverID); err != nil {
+			return err
+		}
+
+		if row.Owner = serverID; row.Value == stored {
+			return s.receptions().Save(ctx, row, core.Event{})
+		}
+
+		srv, err := s.Store.Server(ctx, serverID)
+		if err != nil {
+			return err
+		}
+
+		defer s.Registry.Changed()
+
+		return s.Store.SetReception(ctx, serverID, row.Value, core.System("").Event(ActionReception, serverID, srv.Name.String()), s.receptions().Saving(row))
+	})
+}
+
+func (s *Service) count(ctx context.Context, serverID string) (r core.Reception, err error) {
+	if s.Stars {
+		if r.Stars, err = s.stars().Count(ctx, core.Query{Owner: serverID, Where: core.Columns{"counted": 1}}); err != nil {
+			return r, err
+		}
+	}
+
+	if !s.Reviews {
+		return r, nil
+	}
+
+	summary, err := s.summarize(ctx, serverID)
+	r.Ratings, r.Average = summary.Ratings, summary.Average
+
+	return r, err
+}
+
+func (s *Service) summarize(ctx context.Context, serverID string) (wire.RatingSummary, error) {
+	summary, sum := wire.RatingSummary{}, 0
+
+	for rating := 1; rating <= MaxRating; rating++ {
+		n, err := s.reviews().Count(ctx, core.Query{Owner: serverID, Where: core.Columns{"counted": rating}})
+		if err != nil {
+			return summary, err
+		}
+
+		summary.ByRating, summary.Ratings, sum = append(summary.ByRating, n), summary.Ratings+n, sum+n*rating
+	}
+
+	if summary.Ratings > 0 {
+		summary.Average = math.Round(100*float64(sum)/float64(summary.Ratings)) / 100
+	}
+
+	listed, err := s.reviews().Count(ctx, core.Query{Owner: serverID, Where: core.Columns{"listed": 1}})
+	summary.Uncounted = max(0, listed-summary.Ratings)
+
+	return summary, err
+}
+
+// recountJob also takes the ratings out of the average whose authors have become publishers of the server.
+func (s *Service) recountJob(ctx context.Context, job *core.Job) error {
+	srv, err := s.visibleServer(ctx, job.Subject)
+	if srv == nil || err != nil {
+		return err
+	}
+
+	publishers, err := s.Store.HoldersOf(ctx, core.MayStage, string(srv.Name))
+	if err != nil {
+		return err
+	}
+
+	for _, id := range publishers {
+		row, err := s.reviews().GetOrNew(ctx, idOf(srv.ID, id))
+		if err == nil && row.Revision > 0 && !row.Value.Publisher {
+			row.Value.Publisher = true
+			err = s.reviews().Save(ctx, row, core.Event{})
+		}
+
+		if err != nil {
+			return err
+		}
+	}
+
+	return s.recount(ctx, srv.ID)
+}
+
+// countedFeatures remembers whether stars and reviews were off when the servers were last counted.
+func (s *Service) countedFeatures() core.Table[[]bool] {
+	return core.Table[[]bool]{Store: s.Store, Kind: "community features"}
+}
+
+// applyFeatures removes stars or ratings from lists and rankings when they are turned off, and brings them back later.
+func (s *Service) applyFeatures(ctx context.Context) error {
+	off := []bool{!s.Stars, !s.Reviews}
+
+	row, err := s.countedFeatures().GetOrNew(ctx, "off")
+	if err != nil || slices.Equal(row.Value, off) || (row.Revision == 0 && s.Stars && s.Reviews) {
+		return err
+	}
+
+	for counted, err := range s.receptions().All(ctx, core.Query{}) {
+		if err != nil {
+			return err
+		}
+
+		if err := s.recount(ctx, counted.Key); err != nil {
+			return err
+		}
+	}
+
+	row.Value = off
+
+	return s.countedFeatures().Save(ctx, row, core.Event{})
+}

@@ -1,0 +1,150 @@
+package community
+
+import (
+	"context"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// Standing says whether the stars and ratings of an account count.
+type Standing struct {
+	Established bool
+	From        time.Time // From is when the account is old enough. It is zero if it already is.
+	Unverified  bool      // Unverified means that its email address is not verified.
+
+	joined time.Time
+}
+
+// Standing returns that of the actor's account.
+func (s *Service) Standing(ctx context.Context, actor core.Actor) (Standing, error) {
+	if err := mayRead(actor); err != nil {
+		return Standing{}, err
+	}
+
+	return s.standingOf(ctx, actor.AccountID)
+}
+
+func (s *Service) standingOf(ctx context.Context, accountID string) (Standing, error) {
+	account, err := s.Store.Account(ctx, accountID)
+	if err != nil {
+		return Standing{}, err
+	}
+
+	verified, err := s.EmailVerified(ctx, account)
+
+	standing := Standing{Unverified: !verified, joined: account.CreatedAt}
+	if from := account.CreatedAt.Add(s.AccountAge); from.After(s.Now()) {
+		standing.From = from
+	}
+
+	standing.Established = verified && !account.Disabled && standing.From.IsZero()
+
+	return standing, err
+}
+
+// rater is the standing with which the stars and reviews of an account are stored.
+type rater struct {
+	Established bool      `json:"established,omitempty"`
+	Waiting     bool      `json:"waiting,omitempty"`
+	Joined      time.Time `json:"joined"`
+}
+
+func (s *Service) raters() core.Table[rater] {
+	return core.Table[rater]{Store: s.Store, Kind: "rater", Name: "raters", Columns: func(r rater) core.Columns {
+		return core.Columns{"waiting": flag(r.Waiting), "joined": r.Joined}
+	}}
+}
+
+// asRater returns whether a new star or review counts, and a change to write with it. That change makes the write lose a race
+// with updateRater, which would otherwise miss it.
+func (s *Service) asRater(ctx context.Context, accountID string) (bool, core.RecordChange, error) {
+	row, err := s.updateRater(ctx, accountID)
+	if err != nil {
+		return false, core.RecordChange{}, err
+	}
+
+	return row.Value.Established, s.raters().Saving(row), nil
+}
+
+// updateRater makes the stars and reviews of an account agree with its standing. It stores the standing last, so that an
+// interrupted update is repeated.
+func (s *Service) updateRater(ctx context.Context, accountID string) (*core.Row[rater], error) {
+	row, err := s.raters().GetOrNew(ctx, accountID)
+	if err != nil {
+		return nil, err
+	}
+
+	standing, err := s.standingOf(ctx, accountID)
+	if err != nil {
+		return nil, err
+	}
+
+	stored := row.Value
+	row.Owner, row.Value = accountID, rater{Established: standing.Established, Waiting: !standing.From.IsZero(), Joined: standing.joined}
+
+	if row.Revision == 0 || (stored.Established == row.Value.Established && stored.Waiting == row.Value.Waiting) {
+		return row, nil
+	}
+
+	err = eachOf(ctx, s.stars(), "account", accountID, func(star *core.Row[star]) error {
+		star.Value.Counted = standing.Established
+		return s.writeAndRecount(ctx, star.Owner, s.stars().Saving(star))
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	err = eachOf(ctx, s.reviews(), "account", accountID, func(review *core.Row[review]) error {
+		review.Value.Established = standing.Established
+		return s.writeAndRecount(ctx, review.Owner, s.reviews().Saving(review))
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	return row, s.raters().Save(ctx, row, core.Event{})
+}
+
+// eachOf calls fn for the rows that have a value in a column.
+func eachOf[T any](ctx context.Context, table core.Table[T], column, value string, fn func(*core.Row[T]) error) error {
+	for row, err := range table.All(ctx, core.Query{Where: core.Columns{column: value}}) {
+		if err != nil {
+			return err
+		}
+
+		if err := fn(row); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// establish updates the accounts that have become old enough.
+func (s *Service) establish(ctx context.Context) error {
+	for row, err := range s.raters().All(ctx, core.Query{Where: core.Columns{"waiting": 1}, OrderBy: "joined"}) {
+		if err != nil || row.Value.Joined.Add(s.AccountAge).After(s.Now()) {
+			return err
+		}
+
+		if err := s.accountChanged(ctx, row.Key); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// accountChanged does nothing for an account that was deleted, which has its own event.
+func (s *Service) accountChanged(ctx context.Context, accountID string) error {
+	err := retry(func() error {
+		_, err := s.updateRater(ctx, accountID)
+		return err
+	})
+	if core.KindOf(err) == core.NotFound {
+		return nil
+	}
+
+	return err
+}

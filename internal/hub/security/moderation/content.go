@@ -1,0 +1,276 @@
+package moderation
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// Kind says what a case is about.
+type Kind string
+
+// These are the kinds. All but Version are content that users wrote.
+const (
+	Version    Kind = "version"
+	Review     Kind = "review"
+	Response   Kind = "response"
+	Post       Kind = "post"
+	Collection Kind = "collection"
+)
+
+// Kinds lists all kinds.
+var Kinds = []Kind{Version, Review, Response, Post, Collection}
+
+// These are the actions for content.
+const (
+	Hide    Action = "hide"
+	Restore Action = "restore"
+	Dismiss Action = "dismiss"
+)
+
+// ContentCategories are the reasons for a report about content.
+var ContentCategories = []string{"spam", "abuse", "impersonation", Malware, "other"}
+
+var contentReportRate = core.Rate{Limit: 20, Window: time.Hour}
+
+// closedDays is how long a case is kept whose content is not hidden.
+const closedDays = 90
+
+// Content is something that a user wrote.
+type Content struct {
+	Kind     Kind      `json:"kind"`
+	ID       string    `json:"id"`
+	AuthorID string    `json:"authorId"`
+	Author   string    `json:"author"`
+	ServerID string    `json:"serverId,omitempty"`
+	Server   core.Name `json:"server,omitempty"`
+	Title    string    `json:"title"`
+	Text     string    `json:"text"`
+	Path     string    `json:"path"`
+}
+
+// Contents is the service that keeps content.
+type Contents interface {
+	// Describe fails with NotFound if the content does not exist, is hidden, or the viewer cannot see it.
+	Describe(ctx context.Context, kind Kind, id string) (Content, error)
+
+	// SetHidden hides content for a reason, or restores it for "". It may fail with NotFound if the content was deleted.
+	SetHidden(ctx context.Context, kind Kind, id, reason string) error
+}
+
+// ContentCase has the reports and decisions about one piece of content.
+type ContentCase struct {
+	ID      string    `json:"id"`
+	Content Content   `json:"content"` // Content is as it was when the case was opened, because its author can edit it.
+	Status  Status    `json:"status"`
+	Since   time.Time `json:"since"`
+	Hidden  bool      `json:"hidden,omitempty"`
+	Reports []Report  `json:"reports"`
+	More    int       `json:"more,omitempty"` // More is the number of reports that were not kept.
+	Steps   []Step    `json:"steps,omitempty"`
+}
+
+// ContentPath returns the path of the page of a case about content.
+func ContentPath(id string) string { return "/account/moderation/content/" + id }
+
+// Actions returns what a moderator can decide now.
+func (c *ContentCase) Actions() []Action {
+	switch {
+	case c.Hidden:
+		return []Action{Restore}
+	case c.Status == Open:
+		return []Action{Dismiss, Hide}
+	}
+
+	return []Action{Hide}
+}
+
+// contentCases has the author as owner.
+func (s *Service) contentCases() core.Table[ContentCase] {
+	return core.Table[ContentCase]{Store: s.Store, Kind: "case", Name: "content_cases", Columns: func(c ContentCase) core.Columns {
+		return core.Columns{"status": string(c.Status), "since": c.Since}
+	}}
+}
+
+// ReportContent puts content into the queue. It hides nothing, so that reports cannot silence anyone. An account's second
+// report about the same text changes nothing.
+func (s *Service) ReportContent(ctx context.Context, actor core.Actor, kind Kind, id string, r Report) (err error) {
+	if !actor.HasAccount() {
+		return core.Errorf(core.Unauthenticated, "a report about content needs an account").WithHint("sign in: mcpm login")
+	}
+
+	if !slices.Contains(ContentCategories, r.Category) {
+		return core.Errorf(core.Invalid, "unknown category %.50q", r.Category).WithHint("use %s", strings.Join(ContentCategories, ", "))
+	}
+
+	if r.Message, err = checkText("message", r.Message, MaxText); err != nil {
+		return err
+	}
+
+	content, err := s.Contents.Describe(ctx, kind, id)
+	if err != nil {
+		return err
+	}
+
+	role, err := s.roleOf(ctx, actor)
+	if err != nil {
+		return err
+	}
+
+	if role == "" && !s.Limiter.Allow(ctx, "content-report:"+actor.AccountID, contentReportRate).OK {
+		return core.Errorf(core.RateLimited, "the limit is %d reports an hour", contentReportRate.Limit).WithHint("try again in a few minutes")
+	}
+
+	r.At, r.By, r.Trusted = s.Now(), actor.Name, role != ""
+
+	for try := 0; ; try++ {
+		if err := s.addContentReport(ctx, content, r); !core.LostRace(err) || try == maxRaces {
+			return err
+		}
+	}
+}
+
+func (s *Service) addContentReport(ctx context.Context, content Content, r Report) error {
+	// The ID includes the author, because another publisher can replace a response.
+	row, err := s.contentCases().GetOrNew(ctx, string(content.Kind)+"-"+content.ID+"-"+content.AuthorID)
+	if err != nil {
+		return err
+	}
+
+	c := &row.Value
+
+	unchanged := c.Content.Text == content.Text && c.Content.Title == content.Title && !c.Hidden
+	if (unchanged || c.Status == Open) && slices.ContainsFunc(c.Reports, func(old Report) bool { return old.By == r.By }) {
+		return nil
+	}
+
+	if c.Status != Open {
+		c.ID, c.Content, c.Status, c.Since, c.Hidden = row.Key, content, Open, r.At, false
+	}
+
+	c.Reports, c.More = withReport(c.Reports, c.More, r)
+	row.Owner, row.ExpiresAt = content.AuthorID, time.Time{}
+
+	return s.contentCases().Save(ctx, row, core.Event{})
+}
+
+// ContentCase returns a case to a moderator. It fails with Forbidden for one in which they have a stake.
+func (s *Service) ContentCase(ctx context.Context, actor core.Actor, id string) (*ContentCase, error) {
+	row, err := s.contentCase(ctx, actor, id)
+	if err != nil {
+		return nil, err
+	}
+
+	return &row.Value, nil
+}
+
+func (s *Service) contentCase(ctx context.Context, actor core.Actor, id string) (*core.Row[ContentCase], error) {
+	if err := s.requireModerator(ctx, actor); err != nil {
+		return nil, err
+	}
+
+	row, err := s.contentCases().Get(ctx, id)
+	if core.KindOf(err) == core.NotFound {
+		return nil, noCase(id)
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	content := &row.Value.Content
+	if content.ServerID != "" {
+		srv, err := s.Store.Server(core.SeeingAll(ctx), content.ServerID)
+		if err != nil {
+			return nil, err
+		}
+
+		content.Server = srv.Name
+	}
+
+	if hasStake(actor, content.AuthorID, content.Server) {
+		return nil, core.Errorf(core.Forbidden, "this case is about your own content or server, so another moderator must decide")
+	}
+
+	return row, nil
+}
+
+// hasStake reports whether a moderator wrote something, or publishes the server that it is about.
+func hasStake(actor core.Actor, authorID string, server core.Name) bool {
+	return !actor.Admin() && (actor.AccountID == authorID || (server != "" && actor.RolesAllow(core.MayStage, string(server))))
+}
+
+// DecideContent hides or restores content, or dismisses the reports. The author learns the reason, unless they are dismissed.
+func (s *Service) DecideContent(ctx context.Context, actor core.Actor, id string, action Action, reason string) (*ContentCase, error) {
+	row, err := s.contentCase(ctx, actor, id)
+	if err != nil {
+		return nil, err
+	}
+
+	c := &row.Value
+	if !slices.Contains(c.Actions(), action) {
+		return nil, core.Errorf(core.Conflict, "the action %.50q is not possible in this case now", action).WithHint("the possible actions are %v", c.Actions())
+	}
+
+	if reason, err = checkText("reason", strings.Join(strings.Fields(reason), " "), MaxReason); err != nil {
+		return nil, err
+	}
+
+	ctx = core.SeeingAll(context.WithoutCancel(ctx))
+
+	// The content changes first. If the hub stops then, the case still offers the same action.
+	if action != Dismiss {
+		err := s.Contents.SetHidden(ctx, c.Content.Kind, c.Content.ID, map[Action]string{Hide: reason}[action])
+		if err != nil && core.KindOf(err) != core.NotFound {
+			return nil, err
+		}
+	}
+
+	step := Step{At: s.Now(), Action: action, Reason: reason, By: actor.Name, ByID: actor.AccountID}
+	c.Status, c.Since, c.Hidden, c.Steps = Decided, step.At, action == Hide, append(c.Steps[max(0, len(c.Steps)-maxSteps):], step)
+
+	if row.ExpiresAt = (time.Time{}); !c.Hidden {
+		row.ExpiresAt = step.At.AddDate(0, 0, closedDays)
+	}
+
+	// The event has none of the content, which must go when its author deletes their account.
+	ev := actor.Event("content."+map[Action]string{Hide: "hidden", Restore: "restored", Dismiss: "kept"}[action], c.Content.ID, "a "+string(c.Content.Kind))
+	ev.Reason = reason
+
+	if err := s.contentCases().Save(ctx, row, ev); err != nil {
+		return nil, err
+	}
+
+	if action != Dismiss {
+		subject := "A moderator " + map[Action]string{Hide: "hid", Restore: "restored"}[action] + " your " + string(c.Content.Kind)
+		err = s.notifyAuthor(ctx, c.Content, subject, reason)
+	}
+
+	return c, err
+}
+
+// notifyAuthor leaves out the address if it names a server that is not public, which the author may no longer see.
+func (s *Service) notifyAuthor(ctx context.Context, content Content, subject, reason string) error {
+	n := core.Notice{Subject: subject, Text: subject + ": " + reason}
+	public := content.ServerID == ""
+
+	if !public {
+		srv, err := s.Store.Server(ctx, content.ServerID)
+		if err != nil {
+			return err
+		}
+
+		public = srv.Restriction == ""
+	}
+
+	if public || content.Kind == Post {
+		n.Text += "\n\n" + s.BaseURL + content.Path
+	}
+
+	s.Notifier.Notify(ctx, content.AuthorID, n)
+
+	return s.Inbox(ctx, []string{content.AuthorID}, "", n)
+}
