@@ -32,7 +32,7 @@ func (s *Service) words() core.Table[word] {
 	}}
 }
 
-// wordsOf returns the words of a text in lower case, and without the s of a plural. In scripts without spaces, each character is a word.
+// wordsOf returns the stems of the words in a text, in lower case. In scripts without spaces, each character is a word.
 func wordsOf(text string) map[string]bool {
 	var spaced strings.Builder
 
@@ -50,16 +50,25 @@ func wordsOf(text string) map[string]bool {
 	found := map[string]bool{}
 
 	for w := range strings.FieldsSeq(spaced.String()) {
-		if len(w) > 3 && !strings.HasSuffix(w, "ss") {
-			w = strings.TrimSuffix(w, "s")
-		}
-
 		if len(w) <= maxWordBytes {
-			found[w] = true
+			found[stem(w)] = true
 		}
 	}
 
 	return found
+}
+
+// stem is the same for most English nouns and their plurals, such as "queries", "caches", and "patches".
+func stem(w string) string {
+	const shortest = 3
+
+	for _, rule := range [][2]string{{"ss", "ss"}, {"ies", "y"}, {"ie", "y"}, {"es", ""}, {"s", ""}, {"e", ""}} {
+		if rest, ok := strings.CutSuffix(w, rule[0]); ok && len(rest) >= shortest {
+			return rest + rule[1]
+		}
+	}
+
+	return w
 }
 
 // indexing returns the changes after which search finds a post by its text, or not at all if it is not shown.

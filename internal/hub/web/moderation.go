@@ -57,7 +57,8 @@ func (s reviewPages) cases(c *view.ConsoleRequest) (templ.Component, error) {
 
 	m, query := s.Security.Moderation, c.URL.Query()
 	v := &casesView{Server: view.CleanQuery(query.Get("server")), Filter: moderation.Filter{
-		Text: view.CleanQuery(query.Get("q")), Kind: moderation.Kind(query.Get("kind")), Category: query.Get("reason"), Status: moderation.Status(query.Get("status")),
+		Text: view.CleanQuery(query.Get("q")), Kind: moderation.Kind(query.Get("kind")),
+		Category: query.Get("reason"), Status: moderation.Status(query.Get("status")),
 	}}
 
 	var err error

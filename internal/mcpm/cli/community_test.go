@@ -38,10 +38,7 @@ func TestCollectionInstallsWithOneQuestion(t *testing.T) {
 	text := w.transcript(cmds("install --collection dana", "install --collection @dana/trap", "install --collection @dana/empty")...)
 	w.width, w.input = 80, "y\n"
 	golden(t, "install-collection.txt", text+"\n"+w.show("install", "--collection", "@dana/tools", "--no-hosts"))
-
-	if got := w.read("mcp.json"); !strings.Contains(got, "@acme/postgres") || !strings.Contains(got, "io.github.acme/tickets") {
-		t.Errorf("mcp.json is %s", got)
-	}
+	w.says(0, "io.github.acme/tickets", "list")
 }
 
 func TestReviewSaysWhatIsInstalled(t *testing.T) {

@@ -139,8 +139,8 @@ func (s *Service) update(ctx context.Context, row *core.Row[Item], change func(*
 // groupTime is how close two notifications must be to belong together.
 const groupTime = 6 * time.Hour
 
-// Groups puts together what belongs together, in the order of the first item of each: the news of one topic about one server, and
-// outages with one cause.
+// Groups puts together what belongs together, in the order of the first item of each: the news of one topic about one server or
+// discussion, and outages with one cause.
 func Groups(items []Item) (groups [][]Item) {
 	at := map[string]int{}
 
@@ -148,6 +148,11 @@ func Groups(items []Item) (groups [][]Item) {
 		a, i := item.Alert, len(groups)
 
 		keys := []string{a.Topic() + " " + a.ServerID + a.Within}
+		if a.Topic() == TopicCommunity {
+			page, _, _ := strings.Cut(a.Path, "#")
+			keys = []string{page}
+		}
+
 		if a.Kind == Outage {
 			keys = append(keys, "cause "+strings.TrimPrefix(a.Text, a.Server))
 		}

@@ -29,7 +29,7 @@ type Entry struct {
 
 func summarize(reports []Report, more int) string {
 	last := reports[len(reports)-1]
-	return core.Plural(len(reports)+more, "report") + ", " + last.Category + ": " + last.Message
+	return core.Plural(len(reports)+more, "report") + ", " + last.Category + ": " + core.Plain(last.Message)
 }
 
 // Entry returns the case as lists show it.
