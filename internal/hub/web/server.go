@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/profiles"
 	"github.com/mcphub/mcphub/internal/hub/web/describe"
 	"github.com/mcphub/mcphub/internal/hub/web/markdown"
+	"github.com/mcphub/mcphub/internal/hub/web/social"
 	"github.com/mcphub/mcphub/internal/hub/web/statuspage"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
@@ -55,6 +56,7 @@ type serverView struct {
 	Score      *scanView   // Score is the scan of the latest version, for the overview.
 	Files      *filesView
 	Activity   *statuspage.Activity
+	Social     social.Head
 	Downloads  int64
 	Playable   bool   // Playable reports whether visitors can try the tools.
 	Followable bool   // Followable reports whether the hub sends notifications.
@@ -145,6 +147,7 @@ func (s serverPages) open(w http.ResponseWriter, r *http.Request, tab string) (*
 	v.Section, v.Image, v.Feed = "browse", ui.ServerPath(v.Server.Name)+"/card.png", ui.ServerPath(v.Server.Name)+"/versions.atom"
 	v.Asks, v.Inputs, v.Ways = describe.Asks(v.Manifest), describe.Inputs(v.Manifest), describe.Ways(v.Manifest)
 	v.Hidden = hiddenIn(v.Version.Capabilities)
+	v.Social = s.social.HeadOf(r, v.Server)
 
 	return v, nil
 }
@@ -236,6 +239,7 @@ func (s serverPages) count(r *http.Request, v *serverView) (err error) {
 var tabTitles = map[string]string{
 	"capabilities": "Tools", "documentation": "Setup", "reference": "API reference", "security": "Security", "files": "Files",
 	"versions": "Versions", "changes": "Changes", "dependencies": "Dependencies", "activity": "Activity", "metrics": "Metrics",
+	"reviews": "Reviews", "discussions": "Discussions",
 }
 
 func (s serverPages) titleOf(v *serverView) string {
@@ -274,8 +278,9 @@ func (v *serverView) tabs() []tab {
 		label, _, _ = strings.Cut(capabilityHeading(f), " ")
 	}
 
-	return []tab{{label: "Overview"}, {"capabilities", label, tools, hint}, {key: "documentation", label: "Setup"}, {key: "security", label: "Security"},
-		{key: "files", label: "Code"}, {"versions", "Versions", strconv.Itoa(v.Count), ""}, {key: "activity", label: "Activity"}}
+	return v.withCommunityTabs([]tab{{label: "Overview"}, {"capabilities", label, tools, hint}, {key: "documentation", label: "Setup"},
+		{key: "security", label: "Security"}, {key: "files", label: "Code"}, {"versions", "Versions", strconv.Itoa(v.Count), ""},
+		{key: "activity", label: "Activity"}})
 }
 
 // tabGroups are the pages that share a tab, which leads to the first.

@@ -200,7 +200,9 @@ func standings(t *testing.T, open func(t *testing.T) Backend) {
 		f.ok(f.AddInstalls(f.ctx, map[string]int64{b.ID: 3}))
 		got, err := f.Standings(f.ctx, []string{a.ID, id(), b.ID, a.ID})
 		f.ok(err)
-		equal(f, "standings", got, map[string]core.Standing{a.ID: {Score: 70}, b.ID: {Installs: 3}})
+		equal(f, "standings", got, map[string]core.Standing{
+			a.ID: {Score: 70, NewSince: f.stored(a).CreatedAt}, b.ID: {Installs: 3, NewSince: f.stored(b).CreatedAt},
+		})
 		got, err = f.Standings(f.ctx, nil)
 		f.ok(err)
 		equal(f, "no IDs", len(got), 0)
