@@ -238,8 +238,8 @@ type Capabilities interface {
 type Standing struct {
 	Score      int
 	Installs   int64
-	Deprecated bool // Deprecated means that the latest version is deprecated.
-	Security   Rating
+	Deprecated bool   // Deprecated means that the latest version is deprecated.
+	Security   Rating // Security is never Complete, which does not matter for the order.
 	Health     Health
 	Archived   bool
 	Reception  Reception // Reception has no stars.

@@ -10,8 +10,9 @@ type Signer interface {
 
 // Rating is a security score.
 type Rating struct {
-	Known  bool // Known is false until a scan has measured something.
-	Points int  // Points is 0 to 100.
+	Known    bool // Known is false until a scan has measured something.
+	Points   int  // Points is 0 to 100.
+	Complete bool // Complete means that no check is missing.
 }
 
 // Ratings stores security scores.

@@ -122,7 +122,7 @@ func (s Score) Rating() core.Rating {
 		return core.Rating{Points: max(s.Total, 1)}
 	}
 
-	return core.Rating{Known: s.Scanned, Points: s.Total}
+	return core.Rating{Known: s.Scanned, Points: s.Total, Complete: s.Scanned && len(s.Gaps) == 0}
 }
 
 // Count returns "3 findings (1 high, 2 low)", or "" if there are none.

@@ -31,6 +31,7 @@ type Server struct {
 	Score       int               `json:"score" doc:"Metadata score, 0 to 100: how complete the description of the server is. Halved for deprecated servers. Not a security score." example:"85"`
 	Health      core.Health       `json:"health,omitempty" doc:"State in the last probes or in the last scan. Missing if the server was never checked." enum:"up,sign-in,not-mcp,down,unknown"`
 	Security    *int              `json:"securityScore,omitempty" doc:"Security score of the latest version, 0 to 100. Missing if it was not scanned." example:"92"`
+	Complete    bool              `json:"securityComplete,omitempty" doc:"True if no check is missing from that score."`
 	Tokens      int               `json:"tokens,omitempty" doc:"Estimated tokens that the definitions of its tools take in each conversation. Missing if unknown." example:"1240"`
 	Stars       int               `json:"stars,omitempty" doc:"Number of stars on this hub." example:"12"`
 	Ratings     int               `json:"ratings,omitempty" doc:"Number of ratings that count." example:"7"`
@@ -54,7 +55,8 @@ func NewServer(s *core.Server) Server {
 	}
 
 	return Server{
-		Security: security, Tokens: s.Tokens, Stars: s.Reception.Stars, Ratings: s.Reception.Ratings, Rating: s.Reception.Average,
+		Security: security, Complete: s.Security.Complete,
+		Tokens: s.Tokens, Stars: s.Reception.Stars, Ratings: s.Reception.Ratings, Rating: s.Reception.Average,
 		Verified: s.Verified(), Archived: s.Archived, ReleasedAt: s.ReleasedAt.UTC(),
 		ID: s.ID, Name: s.Name.String(), Title: s.Title, Description: s.Description,
 		Version: s.Latest.Version, State: s.Latest.State, License: s.License, Homepage: s.Homepage,

@@ -125,11 +125,15 @@ func TestComparingAndSorting(t *testing.T) {
 		"examples": [{"request": "Count <b>this</b>.", "tool": "count", "arguments": {"text": "it's"}, "result": "1 word"}]`)
 	two := w.offer("acme/two", `, "categories": ["Databases"], "permissions": {"network": {"outbound": ["db.example.com:5432"]}}`)
 	w.offer("acme/three", "")
+	w.settle()
 
 	must(t, w.Store.SetReception(ctx, one.ServerID, core.Reception{Ratings: 1, Average: 5}, core.Event{}))
 	must(t, w.Store.SetReception(ctx, two.ServerID, core.Reception{Ratings: 40, Average: 4.5}, core.Event{}))
-	w.settle()
+	must(t, w.Store.SetSecurity(ctx, one.ServerID, one.ID, core.Rating{Known: true, Points: 95}, core.Event{}))
+	must(t, w.Store.SetSecurity(ctx, two.ServerID, two.ID, core.Rating{Known: true, Points: 90, Complete: true}, core.Event{}))
+	must(t, w.Search.Reindex(ctx))
 
+	w.shows("/search?sort=security", "Security 95, incomplete", "Security 90 4.5", "No security score")
 	w.shows("/servers/@acme/one", "Count &lt;b&gt;this&lt;/b&gt;.", `mcpm call @acme/one count &#39;{&#34;text&#34;:&#34;it&#39;\&#39;&#39;s&#34;}&#39;`, "1 word")
 	w.shows("/compare?server=@acme/one&server=@acme/two&server=@acme/gone", "DSN", "db.example.com", "4.5 (40 ratings)", "Token cost Unknown Unknown",
 		"No server named “@acme/gone”")

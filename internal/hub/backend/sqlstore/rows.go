@@ -55,6 +55,7 @@ type serverRow struct {
 	Description   string `bun:"description"`
 	Restriction   string `bun:"restriction"`
 	Security      int    `bun:"security"`
+	Complete      int    `bun:"security_complete"`
 	Health        string `bun:"health"`
 	Tokens        int    `bun:"tokens"`
 	ReleasedAt    int64  `bun:"released_at"`
@@ -91,7 +92,7 @@ func (r *serverRow) hub() *core.Server {
 	return &core.Server{ID: r.ID, Name: core.Name(r.Name), Title: r.Title, Description: r.Description, License: r.License,
 		Homepage: r.Homepage, Repository: r.Repository, Keywords: r.Keywords, Categories: r.Categories, Icon: r.Icon,
 		Origin: r.Origin, Restriction: core.Visibility(r.Restriction), Latest: latest, Installs: r.Installs, Score: r.Score,
-		Security: ratingOf(r.Security), Health: core.Health(r.Health), DistTags: r.DistTags,
+		Security: ratingOf(r.Security, r.Complete), Health: core.Health(r.Health), DistTags: r.DistTags,
 		Summary:   core.Summary{Tokens: r.Tokens, ReleasedAt: instant(r.ReleasedAt), Archived: r.Archived != 0},
 		Reception: core.Reception{Stars: r.Stars, Ratings: r.Ratings, Average: float64(r.Rating) / 100},
 		CreatedAt: instant(r.CreatedAt), UpdatedAt: instant(r.UpdatedAt)}

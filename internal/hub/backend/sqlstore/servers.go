@@ -150,7 +150,7 @@ func (s *Store) Standings(ctx context.Context, ids []string) (map[string]core.St
 		}
 
 		st.Archived, st.Reception.Average, st.NewSince = archived != 0, float64(rating)/100, instant(created)
-		st.Deprecated, st.Security = state == string(core.Deprecated), ratingOf(security)
+		st.Deprecated, st.Security = state == string(core.Deprecated), ratingOf(security, 0)
 		out[id] = st
 	}
 

@@ -13,8 +13,8 @@ import (
 )
 
 // scoreRules rises when stored scores must be calculated again. With 0, servers had a score without a scan of their code.
-// With 1, only severe findings limited a score.
-const scoreRules, scoreRulesName = 2, "security.scores"
+// With 1, only severe findings limited a score. With 2, lists did not know whether a scan was complete.
+const scoreRules, scoreRulesName = 3, "security.scores"
 
 // CorrectScores calculates the scores again that an earlier release stored. It does so once, also after a restore.
 func (s *Service) CorrectScores(ctx context.Context) error {

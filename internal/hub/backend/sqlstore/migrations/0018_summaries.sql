@@ -1,6 +1,7 @@
 -- Oldest schema: 16
 
 -- Lists show these facts. rating is the average times 100. A follower of the events fills tokens and released_at for older rows.
+ALTER TABLE servers ADD COLUMN security_complete BIGINT NOT NULL DEFAULT 0;
 ALTER TABLE servers ADD COLUMN tokens BIGINT NOT NULL DEFAULT 0;
 ALTER TABLE servers ADD COLUMN released_at BIGINT NOT NULL DEFAULT 0;
 ALTER TABLE servers ADD COLUMN archived BIGINT NOT NULL DEFAULT 0;
