@@ -432,6 +432,7 @@ func TestSiteAccessible(t *testing.T) {
 		for _, path := range []string{
 			"/account", "/account/keys", "/account/servers", "/servers/@acme/db", "/manage/@acme/db/health", "/orgs/acme/configuration",
 			"/account/inbox", "/account/alerts", "/manage/@acme/db/exceptions",
+			"/account/profile", "/manage/@acme/db/analytics", "/manage/@acme/db/settings",
 		} {
 			x.open(path)
 			x.sound(b, fmt.Sprintf("%s signed in, %d wide, %s", path, c.width, c.theme))

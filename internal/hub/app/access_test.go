@@ -139,7 +139,7 @@ func (c *company) answers(credential string, server core.Name) map[string]string
 	for _, r := range readRoutes(c.t) {
 		about := strings.Contains(r.path+r.query+r.body, "SERVER") || strings.Contains(r.path, "/servers") ||
 			strings.Contains(r.path, "{name}") || strings.Contains(r.path, "/v2/{")
-		if !about && ((r.rule != "anyone" && r.path != "/account/servers") || r.method == "POST" ||
+		if !about && ((r.rule != "anyone" && r.path != "/account/servers" && r.path != "/account") || r.method == "POST" ||
 			r.path == "/metrics" || r.path == "/readyz" || strings.HasPrefix(r.path, "/openapi")) {
 			continue
 		}

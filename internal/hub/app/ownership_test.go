@@ -57,7 +57,7 @@ func TestInvitationsAndTeams(t *testing.T) {
 	c.does("owner", "POST /orgs/acme/invite", "who=Outsider@example.com&role=reader", saved)
 	c.does("owner", "POST /orgs/acme/invite", "who=new@example.com&role=reader", saved)
 	c.does("outsider", "GET /servers/@acme/vault", "", 404)
-	c.does("outsider", "GET /account/servers", "", 200, "Join acme as reader")
+	c.does("outsider", "GET /account", "", 200, "Join acme as reader")
 
 	id := c.offerTo("outsider")
 	c.does("owner", "POST /api/v1/offers/"+id+"/accept", "", 404)
@@ -72,7 +72,8 @@ func TestInvitationsAndTeams(t *testing.T) {
 	c.does("outsider", "POST /manage/@acme/vault/tag", "tag=beta&version=1.0.0", saved)
 	c.does("outsider", "POST /manage/@acme/vault/state", "version=1.0.0&do=deprecate&message=Use+open", saved)
 	c.does("outsider", "POST /manage/@acme/open/tag", "tag=beta&version=1.0.0", 403)
-	c.does("owner", "GET /manage/@acme/vault", "", 200, "acme/data", "beta", "deprecated", "Use open")
+	c.does("owner", "GET /manage/@acme/vault", "", 200, "beta", "deprecated", "Use open")
+	c.does("owner", "GET /manage/@acme/vault/settings", "", 200, "acme/data")
 
 	c.does("owner", "POST /orgs/acme/role", "member=owner&role=reader", 409, "would have no owner")
 	c.does("outsider", "POST /orgs/acme/remove", "member=outsider", saved)
@@ -176,9 +177,9 @@ func TestAuditLog(t *testing.T) {
 	c.does("owner", "POST /orgs/acme/role", "member=reader&role=publisher", saved)
 	c.does("admin", "POST /admin/standing", "name=outsider&standing=disabled", saved)
 
-	c.does("auditor", "GET /manage/acme/-/audit?q=member", "", 200, "member.updated", "10.0.0.", `Before: {"role":"reader"}`, `After: {"role":"publisher"}`)
+	c.does("auditor", "GET /manage/acme/-/audit?q=member", "", 200, "member.updated", "10.0.0.", "Role: from reader to publisher")
 	c.does("auditor", "GET /manage/acme/-/audit?from=2000-01-01&to=2000-01-02", "", 200, "No events match")
-	c.does("admin", "GET /admin/audit?q=outsider", "", 200, `"disabled":true`)
+	c.does("admin", "GET /admin/audit?q=outsider", "", 200, "Disabled: from no to yes")
 
 	if page := c.does("admin", "GET /admin/settings", "", 200, "embedding-key", "MASKED"); strings.Contains(page, "hidden-key") {
 		t.Error("the settings show a secret")

@@ -41,6 +41,18 @@ func (s *Service) invitations() core.Table[Invitation] {
 // The returned link can be shown to the actor. An administrator's link creates the account directly. Other links lead to the
 // form that asks for the email again, so that the actor cannot claim the address.
 func (s *Service) Invite(ctx context.Context, actor core.Actor, address, next string) (link string, err error) {
+	return s.invite(ctx, actor, address, next, "You are invited to mcphub", s.options.BaseURL)
+}
+
+// InviteMember is like Invite, and tells the recipient which organization and role wait for them.
+func (s *Service) InviteMember(ctx context.Context, actor core.Actor, address, next, org string, role core.MemberRole) error {
+	_, err := s.invite(ctx, actor, address, next, "You are invited to join "+org+" on mcphub",
+		fmt.Sprintf("the organization %s as %s, at %s", org, role, s.options.BaseURL))
+
+	return err
+}
+
+func (s *Service) invite(ctx context.Context, actor core.Actor, address, next, subject, to string) (link string, err error) {
 	if err := validEmail(address); err != nil {
 		return "", err
 	}
@@ -79,8 +91,8 @@ func (s *Service) Invite(ctx context.Context, actor core.Actor, address, next st
 		inviter = "An administrator"
 	}
 
-	s.Mail(ctx, address, core.Notice{Subject: "You are invited to mcphub", Text: fmt.Sprintf(
-		"%s invited you to %s. To create your account, open this link within 7 days:\n\n%s\n", inviter, s.options.BaseURL, link)})
+	s.Mail(ctx, address, core.Notice{Subject: subject, Text: fmt.Sprintf(
+		"%s invited you to %s. To create your account, open this link within 7 days:\n\n%s\n", inviter, to, link)})
 
 	if actor.Admin() || s.options.ProvidersOnly {
 		return link, nil

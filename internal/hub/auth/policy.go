@@ -45,7 +45,7 @@ func (s *Service) requireEmail(ctx context.Context, actor core.Actor) error {
 
 	verified, err := s.EmailVerified(ctx, a)
 	if err == nil && !verified {
-		return core.Errorf(core.Forbidden, "publishing requires a verified email address").WithHint("verify one at %s/account", s.options.BaseURL)
+		return core.Errorf(core.Forbidden, "publishing requires a verified email address").WithHint("verify one at %s/account/email", s.options.BaseURL)
 	}
 
 	return err

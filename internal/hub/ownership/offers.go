@@ -195,7 +195,7 @@ func (s *Service) inviteAddress(ctx context.Context, actor core.Actor, o *Offer,
 	}
 
 	if core.KindOf(err) == core.NotFound {
-		_, err = s.People.Invite(ctx, actor, o.To, OffersPath)
+		err = s.People.InviteMember(ctx, actor, o.To, OffersPath, o.What, o.Role)
 	}
 
 	if core.KindOf(err) == core.Forbidden { // Sign-up is closed; the offer waits for an administrator to create the account.

@@ -36,8 +36,7 @@ func (s *Service) Mine(ctx context.Context, actor core.Actor) ([]*core.Server, e
 		return nil, err
 	}
 
-	own := actor
-	own.Role = core.RoleUser // Not everything belongs to an administrator.
+	own := AsMember(actor)
 
 	for _, scope := range scopes {
 		rows, err := s.InNamespace(ctx, scope)

@@ -52,6 +52,9 @@ func Permitted(actor core.Actor, p core.Permission, target string) error {
 	case actor.RolesAllow(p, target):
 		return core.Errorf(core.Forbidden, "this credential does not allow the action %q for %s", p, ShownTarget(target)).
 			WithHint("sign in yourself, or create an API key with this action")
+	case p == core.MayStage && actor.RolesAllow(core.MayRead, target): // Every upload is checked as this action first.
+		return core.Errorf(core.Forbidden, "publishing to %s requires the role %s", ShownTarget(target), rolesWith(p)).
+			WithHint("ask an owner of %s", ShownTarget(namespace))
 	case actor.RolesAllow(core.MayRead, target) || p == core.MayManage || p.Scope() == core.ScopeRead:
 		return core.Errorf(core.Forbidden, "the action %q for %s requires the role %s", p, ShownTarget(target), rolesWith(p)).
 			WithHint("ask an owner of %s", ShownTarget(namespace))

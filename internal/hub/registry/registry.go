@@ -36,6 +36,7 @@ type Store interface {
 	core.Oversight
 	core.Renames
 	core.Succession
+	Dashboards
 }
 
 // Config configures a Service.

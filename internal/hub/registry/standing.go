@@ -82,8 +82,8 @@ func (s *Service) uploaderLapsed(ctx context.Context, v *core.Version) (*core.Er
 
 // People has the methods of accounts that the registry needs.
 type People interface {
-	// Invite sends an address a link to sign up, which leads to a path of the site.
-	Invite(ctx context.Context, actor core.Actor, address, next string) (link string, err error)
+	// InviteMember sends an address a link to sign up and join an organization, which leads to a path of the site.
+	InviteMember(ctx context.Context, actor core.Actor, address, next, org string, role core.MemberRole) error
 
 	// EmailVerified reports whether an account has proved its address.
 	EmailVerified(ctx context.Context, a *core.Account) (bool, error)

@@ -47,7 +47,7 @@ func TestSetup(t *testing.T) {
 	s.makeAccount("acme", core.RoleUser)
 	has(t, "a name that is taken", s.page("POST", "/setup", form("acme", "boss@example.com", password), 422), `value="acme"`, "exists")
 	has(t, "done", s.page("POST", "/setup", form("boss", "boss@example.com", password), 201), "Welcome, boss", "mcpm login --user boss")
-	has(t, "signed in at once", s.page("GET", "/account", nil, 200), "boss@example.com")
+	has(t, "signed in at once", s.page("GET", "/account/profile", nil, 200), "boss@example.com")
 	used := s.page("GET", "/setup?token="+token, nil, 410)
 	has(t, "used, looking", used, "This setup link has expired", "mcphub admin user add")
 	hasNot(t, "it is no withdrawn version", used, "taken back")
@@ -98,7 +98,8 @@ func TestLogin(t *testing.T) {
 		t.Errorf("a page for one person: Cache-Control %q", cc)
 	}
 
-	has(t, "the account", s.page("GET", "/account", nil, 200), "acme@example.com", "@acme")
+	has(t, "the overview", s.page("GET", "/account", nil, 200), "Needs attention", "@acme")
+	has(t, "the account", s.page("GET", "/account/profile", nil, 200), "acme@example.com", "@acme")
 	has(t, "no servers", s.page("GET", "/account/servers", nil, 200), "No servers yet")
 	s.publish("@acme/notes", "1.0.0", "Keeps notes.", "")
 	has(t, "a server", s.page("GET", "/account/servers", nil, 200), `href="/tools/manage/@acme/notes"`)
@@ -193,7 +194,7 @@ func TestChangePassword(t *testing.T) {
 	elsewhere := &site{t: t, handler: s.handler, cookies: map[string]string{}}
 	elsewhere.signIn("acme")
 	delete(elsewhere.cookies, "mcphub_access") // This cookie expires in minutes.
-	has(t, "the form", s.page("GET", "/account", nil, 200), `action="/tools/account/password"`, `autocomplete="current-password"`, `autocomplete="new-password"`)
+	has(t, "the form", s.page("GET", "/account/profile", nil, 200), `action="/tools/account/password"`, `autocomplete="current-password"`, `autocomplete="new-password"`)
 
 	next := "another good one"
 	has(t, "a wrong old one", s.page("POST", "/account/password", url.Values{"old": {"wrong wrong wrong"}, "password": {next}}, 422),
@@ -203,12 +204,12 @@ func TestChangePassword(t *testing.T) {
 	hasNot(t, "no password is sent back", page, password, `value="short"`)
 
 	if w := s.send("POST", "/account/password", url.Values{"old": {password}, "password": {next}}); w.Code != 303 ||
-		w.Header().Get("Location") != "/tools/account?saved" {
+		w.Header().Get("Location") != "/tools/account/profile?saved" {
 		t.Fatalf("changing it: %d %s", w.Code, w.Body)
 	}
 
 	delete(s.cookies, "mcphub_access")
-	has(t, "still signed in", s.page("GET", "/account?saved", nil, 200), "Password changed")
+	has(t, "still signed in", s.page("GET", "/account/profile?saved", nil, 200), "Password changed")
 
 	if w := elsewhere.send("GET", "/account", nil); w.Code != 303 || len(elsewhere.cookies) != 0 {
 		t.Errorf("another session goes on: %d, %v", w.Code, elsewhere.cookies)

@@ -104,7 +104,16 @@ func (s securityPages) manageAdvisories(c *view.ConsoleRequest) (templ.Component
 	all, err := s.Advisories.Of(c.Ctx, c.Actor, srv)
 	c.Titled("Advisories", "")
 
-	return manageAdvisoriesPage(c, srv, all), err
+	return manageAdvisoriesPage(c, srv, advisoryListing.Of(c.AccountView, all)), err
+}
+
+var advisoryListing = view.Listing[*advisories.Advisory]{
+	Noun: "advisory", Plural: "advisories", Order: "newest first", Search: "Summary or ID",
+	Text: func(a *advisories.Advisory) string {
+		return a.ID + " " + a.Summary + " " + strings.Join(a.Aliases, " ")
+	},
+	Filters: []view.Filter[*advisories.Advisory]{view.FilterBy("state", "Status", "Any status", func(a *advisories.Advisory) string { return string(a.State) },
+		view.Words([]advisories.State{advisories.Draft, advisories.Published, advisories.Withdrawn})...)},
 }
 
 func (s securityPages) editAdvisory(c *view.ConsoleRequest) (templ.Component, error) {

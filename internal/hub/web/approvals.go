@@ -19,7 +19,20 @@ import (
 
 type approvalsView struct {
 	*view.AccountView
-	Reviews []*registry.Review
+	Reviews view.Rows[*registry.Review]
+}
+
+var reviewListing = view.Listing[*registry.Review]{
+	Noun: "version", Order: "oldest first", Search: "Server, version, or uploader",
+	Text: func(r *registry.Review) string {
+		return r.Version.Name.String() + " " + r.Version.Version + " " + r.Hold.By
+	},
+	Filters: []view.Filter[*registry.Review]{{Name: "for", Label: "Waits for", Options: []view.Option[*registry.Review]{
+		{Label: "Waits for anyone"},
+		{Value: "maintainer", Label: "Maintainer", Keep: func(r *registry.Review) bool { return r.Hold.Staged }},
+		{Value: "moderator", Label: "Scan or moderator", Keep: func(r *registry.Review) bool { return r.Hold.Flagged != "" }},
+		{Value: "administrator", Label: "Administrator", Keep: func(r *registry.Review) bool { return r.Hold.Resembles != "" }},
+	}}},
 }
 
 // approvalView is a version in review, with its changes since the latest one.
@@ -42,12 +55,12 @@ func (s reviewPages) approvals(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	v := &approvalsView{AccountView: frame}
-	if v.Reviews, err = s.Registry.Reviews(r.Context(), actor); err != nil {
+	reviews, err := s.Registry.Reviews(r.Context(), actor)
+	if err != nil {
 		return err
 	}
 
-	return s.Show(w, r, http.StatusOK, approvalsPage(v))
+	return s.Show(w, r, http.StatusOK, approvalsPage(&approvalsView{frame, reviewListing.Of(frame, reviews)}))
 }
 
 func (s reviewPages) approval(w http.ResponseWriter, r *http.Request) error {

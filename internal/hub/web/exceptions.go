@@ -15,7 +15,7 @@ import (
 type exceptionsView struct {
 	Parent, Help string
 	OneServer    bool
-	All          []wire.StoredException
+	All          view.Rows[wire.StoredException]
 	Form         url.Values
 }
 
@@ -51,7 +51,19 @@ func (s securityPages) exceptions(c *view.ConsoleRequest, target string) (templ.
 
 	c.Titled("Exceptions", "")
 
-	v := &exceptionsView{All: all, Form: c.PostForm, OneServer: strings.Contains(target, "/"), Parent: target}
+	rows := view.Listing[wire.StoredException]{
+		Noun: "exception", Search: "Finding, server, or reason",
+		Text: func(e wire.StoredException) string {
+			return strings.Join([]string{e.ID, limitsOf(e.Exception, false), e.Reason, e.By}, " ")
+		},
+		Filters: []view.Filter[wire.StoredException]{{Name: "state", Label: "Status", Options: []view.Option[wire.StoredException]{
+			{Label: "Any status"},
+			{Value: "active", Label: "Active", Keep: func(e wire.StoredException) bool { return !e.Expired(c.Now()) }},
+			{Value: "expired", Label: "Expired", Keep: func(e wire.StoredException) bool { return e.Expired(c.Now()) }},
+		}}},
+	}.Of(c.AccountView, all)
+
+	v := &exceptionsView{All: rows, Form: c.PostForm, OneServer: strings.Contains(target, "/"), Parent: target}
 	if len(v.Form) == 0 { // A link on the Security tab fills in the finding.
 		v.Form = c.URL.Query()
 	}

@@ -90,7 +90,7 @@ func TestSignUpPages(t *testing.T) {
 	has(t, "a leaked password",
 		s.page("POST", "/signup/finish", url.Values{"token": {token}, "name": {"newbie"}, "password": {"1234567890"}}, 422), "data breaches")
 	s.goes("/signup/finish", url.Values{"token": {token}, "name": {"newbie"}, "password": {password}}, "/account/keys")
-	has(t, "signed in", s.page("GET", "/account", nil, 200), "new@example.com", "/tools/account/rename", "/tools/account/delete")
+	has(t, "signed in", s.page("GET", "/account/profile", nil, 200), "new@example.com", "/tools/account/rename", "/tools/account/delete")
 	s.page("GET", "/signup/finish?token="+token, nil, 410)
 	s.goes("/logout", url.Values{}, "/")
 
@@ -233,7 +233,7 @@ func TestEmailAndExportPages(t *testing.T) {
 	s.signIn("acme")
 	s.page("POST", "/account/email", url.Values{"email": {"new@example.org"}}, 200)
 	s.page("GET", "/account/email/verify?token="+s.token("new@example.org"), nil, 200)
-	s.goes("/account/email/verify", url.Values{"token": {s.token("new@example.org")}}, "/account?verified")
+	s.goes("/account/email/verify", url.Values{"token": {s.token("new@example.org")}}, "/account/profile?verified")
 
 	a, err := s.store.Account(t.Context(), "new@example.org")
 	must(t, err)

@@ -4,6 +4,9 @@ package account
 import (
 	"github.com/mcphub/mcphub/internal/hub/auth/federation"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
+	"github.com/mcphub/mcphub/internal/hub/security/advisories"
+	"github.com/mcphub/mcphub/internal/hub/security/scans"
+	"github.com/mcphub/mcphub/internal/hub/uptime"
 	"github.com/mcphub/mcphub/internal/hub/web/signin"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
@@ -15,6 +18,11 @@ type Pages struct {
 	SignIn    *signin.Pages
 	Ownership *ownership.Service
 	Trusted   *federation.Service // Trusted is nil if there are no pages about trusted publishers and namespaces.
+
+	Security   *scans.Service // Security, Advisories, and Uptime may be nil.
+	Advisories *advisories.Service
+	Uptime     *uptime.Service
+	Attention  []Source // Attention adds to what the overview shows.
 }
 
 // Routes registers the pages.
@@ -24,7 +32,10 @@ func (s *Pages) Routes(mux view.Router) {
 	s.connectionRoutes(mux)
 	s.keyRoutes(mux)
 	s.publisherRoutes(mux)
-	s.dashboardRoutes(mux)
+	s.overviewRoutes(mux)
+	s.featuredRoutes(mux)
+	s.analyticsRoutes(mux)
+	s.memberRoutes(mux)
 	s.manageRoutes(mux)
 	s.organizationRoutes(mux)
 	s.auditRoutes(mux)

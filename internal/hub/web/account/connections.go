@@ -16,7 +16,7 @@ import (
 type connectionsView struct {
 	*view.AccountView
 	Linkages     []sso.Linkage
-	Applications []*oauth.Connection
+	Applications view.Rows[*oauth.Connection]
 }
 
 func (s *Pages) connections(w http.ResponseWriter, r *http.Request) error {
@@ -32,9 +32,16 @@ func (s *Pages) showConnections(w http.ResponseWriter, r *http.Request, status i
 	v := &connectionsView{AccountView: frame}
 	v.Problem = problem
 
-	if v.Applications, err = s.SignIn.OAuth.Connections(r.Context(), actor); err != nil {
+	applications, err := s.SignIn.OAuth.Connections(r.Context(), actor)
+	if err != nil {
 		return err
 	}
+
+	v.Address = signin.ConnectionsPath
+	v.Applications = view.Listing[*oauth.Connection]{
+		Noun: "application", Search: "Application or publisher",
+		Text: func(a *oauth.Connection) string { return a.Client.Name + " " + signin.ClientOrigin(a.Client) },
+	}.Of(frame, applications)
 
 	if v.Linkages, err = s.SignIn.SSO.Linkages(r.Context(), actor.AccountID); err != nil {
 		return err

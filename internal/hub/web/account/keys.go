@@ -1,8 +1,10 @@
 package account
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,10 +21,11 @@ func (s *Pages) keyRoutes(mux view.Router) {
 
 type keysView struct {
 	*view.AccountView
-	Keys   []*core.Token
+	Keys   view.Rows[*core.Token]
 	Secret string        // Secret is the secret of a new key, which is shown once.
 	Grants []view.Choice // Grants lists the scopes that a key can get; the URL of each is its value.
-	Form   url.Values    // Form has the fields of a refused form.
+	Form   url.Values    // Form has the fields of a refused form, or of a key that is renewed.
+	Renews bool
 }
 
 func (s *Pages) keys(w http.ResponseWriter, r *http.Request) error {
@@ -35,20 +38,58 @@ func (s *Pages) keys(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s *Pages) showKeys(w http.ResponseWriter, r *http.Request, status int, v *keysView, actor core.Actor) error {
-	var err error
-	if v.Keys, err = s.Auth.Keys(r.Context(), actor); err != nil {
+	keys, err := s.Auth.Keys(r.Context(), actor)
+	if err != nil {
 		return err
 	}
 
+	v.Keys = view.Listing[*core.Token]{
+		Noun: "key", Order: "newest first", Search: "Name or start of the key", Text: func(k *core.Token) string { return k.Name + " " + k.Prefix },
+		Filters: []view.Filter[*core.Token]{{Name: "state", Label: "Status", Options: []view.Option[*core.Token]{
+			{Label: "All keys"}, {Value: "expiring", Label: "Expiring soon", Keep: s.expiring},
+			{Value: "unused", Label: "Never used", Keep: func(k *core.Token) bool { return k.LastUsed.IsZero() }},
+		}}},
+	}.Of(v.AccountView, keys)
+
+	for _, k := range keys {
+		if k.ID == r.URL.Query().Get("renew") {
+			v.Form, v.Renews = formOfKey(k), true
+		}
+	}
+
 	for _, c := range []view.Choice{
-		{Label: "Read", URL: "read"}, {Label: "Read and publish", URL: "publish", Selected: true}, {Label: "Full access", URL: "admin"},
+		{Label: "Read", URL: "read"}, {Label: "Read and publish", URL: "publish"}, {Label: "Full access", URL: "admin"},
 	} {
 		if actor.Can(core.Scope(c.URL)) {
+			c.Selected = c.URL == cmp.Or(v.Form.Get("scope"), "publish")
 			v.Grants = append(v.Grants, c)
 		}
 	}
 
 	return s.Show(w, r, status, keysPage(v))
+}
+
+// formOfKey returns the fields that create a key with the same name, permissions, and limits.
+func formOfKey(k *core.Token) url.Values {
+	form := url.Values{"name": {k.Name}}
+
+	for _, scope := range core.Scopes {
+		if slices.Contains(k.Scopes, scope) {
+			form.Set("scope", string(scope))
+		}
+	}
+
+	if l := k.Limit; l != nil {
+		form.Set("targets", strings.Join(l.Targets, ", "))
+		form.Set("addresses", strings.Join(l.Addresses, ", "))
+		form["action"] = view.Words(l.Actions)
+
+		if slices.Contains(l.Actions, core.MayRead) && len(l.Actions) == 1 { // The form has no such action, and without one it allows all.
+			form.Set("scope", string(core.ScopeRead))
+		}
+	}
+
+	return form
 }
 
 // keyTTLs are the lifetimes to choose from for a new key.

@@ -1,18 +1,20 @@
 package account
 
 import (
-	"cmp"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/a-h/templ"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
 func (s *Pages) manageRoutes(mux view.Router) {
+	s.Console(mux, view.Console{Path: serversPath, Show: s.mine})
+
 	r := s.Registry
 
 	share := view.ConsoleAction{Confirm: true, Run: func(c *view.ConsoleRequest) error {
@@ -32,7 +34,7 @@ func (s *Pages) manageRoutes(mux view.Router) {
 		}},
 	}})
 
-	s.Console(mux, view.Console{Path: "/manage/{scope}/{name}", Show: s.manageServer, Actions: map[string]view.ConsoleAction{
+	s.Console(mux, view.Console{Path: "/manage/{scope}/{name}/settings", FormsAbove: true, Show: s.serverSettings, Actions: map[string]view.ConsoleAction{
 		"share": share,
 		"visibility": {Confirm: true, Run: func(c *view.ConsoleRequest) error {
 			return r.SetVisibility(c.Ctx, c.Actor, c.Target(), c.Field("visibility"))
@@ -42,11 +44,13 @@ func (s *Pages) manageRoutes(mux view.Router) {
 			if offer != nil {
 				c.Next = ownership.OffersPath + "?saved"
 			} else if name, err := core.ParseName(c.Field("name")); err == nil {
-				c.Next = view.ManagePath(name) + "?saved"
+				c.Next = view.ManagePath(name) + "/settings?saved"
 			}
 
 			return err
 		}},
+	}})
+	s.Console(mux, view.Console{Path: "/manage/{scope}/{name}", Show: s.manageServer, Actions: map[string]view.ConsoleAction{
 		"state": {Confirm: true, Run: func(c *view.ConsoleRequest) error {
 			_, err := r.ChangeState(c.Ctx, c.Actor, c.Target(), c.Field("version"), registry.Change{To: stateVerbs[c.Field("do")], Message: c.Field("message")})
 			return err
@@ -73,31 +77,25 @@ func verbsFor(c *view.ConsoleRequest, v *core.Version) (verbs []string) {
 	return verbs
 }
 
-// managedView is a namespace or a server for someone with a role for it.
-type managedView struct {
-	Manages, Maintains bool
-	Visibility         core.Visibility
-	Shares             []core.Share
-	Paging             view.Paging // Paging is for the list of servers or versions.
-
-	Scope        string
-	Transferable bool
-	Servers      []*core.Server
-
-	Server   *core.Server
-	Versions []*core.Version
-	Installs view.Chart
-	Feedback registry.Feedback
-	Usage    wire.Metrics
+// settingsView has the settings of a namespace or a server for its owner.
+type settingsView struct {
+	Visibility core.Visibility
+	Shares     view.Rows[core.Share]
 }
 
-func (s *Pages) managed(c *view.ConsoleRequest, target string) (v *managedView, err error) {
-	v = &managedView{Manages: c.May(core.MayManage, target), Maintains: c.May(core.MayMaintain, target)}
-	if v.Manages {
-		v.Shares, err = s.Ownership.Shares(c.Ctx, c.Actor, target)
-	}
+func (s *Pages) settingsOf(c *view.ConsoleRequest, target string, visibility core.Visibility) (*settingsView, error) {
+	shares, err := s.Ownership.Shares(c.Ctx, c.Actor, target)
 
-	return v, err
+	return &settingsView{Visibility: visibility, Shares: view.Listing[core.Share]{
+		Name: "share", Noun: "share", Search: "Person or team", Text: func(h core.Share) string { return h.Holder + " " + string(h.Role) },
+	}.Of(c.AccountView, shares)}, err
+}
+
+type namespaceView struct {
+	Scope        string
+	Transferable bool
+	Servers      *serverRows
+	Settings     *settingsView // Settings is nil unless the visitor manages the namespace.
 }
 
 func (s *Pages) manageNamespace(c *view.ConsoleRequest) (templ.Component, error) {
@@ -106,26 +104,42 @@ func (s *Pages) manageNamespace(c *view.ConsoleRequest) (templ.Component, error)
 		return nil, err
 	}
 
-	c.Titled(view.ShownScope(n.Scope), "")
+	c.Titled(view.ShownScope(n.Scope), "namespaces")
 
-	v, err := s.managed(c, n.Scope)
+	v := &namespaceView{Scope: n.Scope, Transferable: c.Admin || n.Reserved() || strings.Contains(n.Scope, ".")}
+	if c.May(core.MayManage, n.Scope) {
+		visibility, err := s.Registry.DefaultVisibility(c.Ctx, n.Scope)
+		if err != nil {
+			return nil, err
+		}
+
+		if v.Settings, err = s.settingsOf(c, n.Scope, visibility); err != nil {
+			return nil, err
+		}
+	}
+
+	all, err := s.Registry.InNamespace(c.Ctx, n.Scope)
 	if err != nil {
 		return nil, err
 	}
 
-	v.Scope, v.Transferable = n.Scope, c.Admin || n.Reserved() || strings.Contains(n.Scope, ".")
-	if v.Visibility, err = s.Registry.DefaultVisibility(c.Ctx, n.Scope); err != nil {
-		return nil, err
-	}
-
-	all, err := s.Registry.InNamespace(c.Ctx, n.Scope)
-	v.Servers, v.Paging = view.Paged(c.Request, all)
+	v.Servers, err = s.serverList(c, all)
 
 	return namespacePage(c, v), err
 }
 
-// usageDays is how far back the charts of a publisher go.
-const usageDays = 359
+type versionsView struct {
+	Server    *core.Server
+	Maintains bool
+	Versions  view.Rows[*core.Version]
+	Tags      view.Rows[string]
+}
+
+var versionListing = view.Listing[*core.Version]{
+	Noun: "version", Order: "newest first", Search: "Version or reason", Text: func(v *core.Version) string { return v.Version + " " + v.Message },
+	Filters: []view.Filter[*core.Version]{view.FilterBy("state", "Status", "Any status", func(v *core.Version) string { return string(v.State) },
+		view.Words([]core.State{core.Published, core.Deprecated, core.Yanked, core.Quarantined, core.Unpublished})...)},
+}
 
 func (s *Pages) manageServer(c *view.ConsoleRequest) (templ.Component, error) {
 	srv, err := s.Registry.Managed(c.Ctx, c.Actor, core.MayRead, c.Target())
@@ -133,28 +147,24 @@ func (s *Pages) manageServer(c *view.ConsoleRequest) (templ.Component, error) {
 		return nil, err
 	}
 
-	c.Titled(srv.Name.String(), "")
+	c.Titled("Versions", "")
 
-	v, err := s.managed(c, string(srv.Name))
+	versions, err := s.Registry.VersionsOf(c.Ctx, srv)
+	tags := view.Listing[string]{Name: "tag", Noun: "tag", Search: "Tag or version", Text: func(tag string) string { return tag + " " + srv.DistTags[tag] }}
+
+	return manageServerPage(c, &versionsView{Server: srv, Maintains: c.May(core.MayMaintain, string(srv.Name)),
+		Versions: versionListing.Of(c.AccountView, versions), Tags: tags.Of(c.AccountView, slices.Sorted(maps.Keys(srv.DistTags)))}), err
+}
+
+func (s *Pages) serverSettings(c *view.ConsoleRequest) (templ.Component, error) {
+	srv, err := s.Registry.Managed(c.Ctx, c.Actor, core.MayRead, c.Target())
 	if err != nil {
 		return nil, err
 	}
 
-	v.Server, v.Scope, v.Visibility = srv, srv.Name.Scope(), srv.Visibility()
+	c.Titled("Settings", "")
 
-	v.Usage = s.Usage.Metrics(c.Ctx, srv, usageDays)
+	v, err := s.settingsOf(c, string(srv.Name), srv.Visibility())
 
-	var failed [3]error
-
-	v.Versions, failed[0] = s.Registry.VersionsOf(c.Ctx, srv)
-	v.Versions, v.Paging = view.Paged(c.Request, v.Versions)
-
-	days, err := s.Registry.InstallsByDay(c.Ctx, srv.ID, view.ChartDays)
-	v.Installs, failed[1] = view.NewChart(days, view.ChartDays, s.Now()), err
-
-	if c.May(core.MayPublish, string(srv.Name)) {
-		v.Feedback, failed[2] = s.Registry.Feedback(c.Ctx, c.Actor, srv)
-	}
-
-	return manageServerPage(c, v), cmp.Or(failed[:]...)
+	return serverSettingsPage(c, srv, v), err
 }

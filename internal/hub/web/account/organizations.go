@@ -24,9 +24,9 @@ func (s *Pages) organizationRoutes(mux view.Router) {
 		"decline": {Run: func(c *view.ConsoleRequest) error { return s.Ownership.Answer(c.Ctx, c.Actor, c.Field("id"), false) }},
 	}})
 
-	s.Console(mux, view.Console{Path: "/orgs/{org}", Show: s.inOrganization(peoplePage), Actions: s.peopleActions()})
+	s.Console(mux, view.Console{Path: "/orgs/{org}", Show: s.inOrganization(s.organizationOverview)})
 
-	s.Console(mux, view.Console{Path: "/orgs/{org}/settings", Show: s.inOrganization(organizationSettingsPage), Actions: map[string]view.ConsoleAction{
+	s.Console(mux, view.Console{Path: "/orgs/{org}/settings", Show: s.inOrganization(s.organizationSettings), Actions: map[string]view.ConsoleAction{
 		"url": {Confirm: true, Run: func(c *view.ConsoleRequest) error {
 			_, err := s.Ownership.SetRegistryURL(c.Ctx, c.Actor, c.PathValue("org"), c.Field("listing") != "", c.Field("renew") != "")
 			return err
@@ -57,41 +57,10 @@ func (s *Pages) organizationRoutes(mux view.Router) {
 	}})
 }
 
-func (s *Pages) peopleActions() map[string]view.ConsoleAction {
-	return map[string]view.ConsoleAction{
-		"invite": {Confirm: true, Run: func(c *view.ConsoleRequest) error {
-			_, err := s.Ownership.Invite(c.Ctx, c.Actor, c.PathValue("org"), c.Field("who"), core.MemberRole(c.Field("role")))
-			return err
-		}},
-		"role": {Confirm: true, Run: func(c *view.ConsoleRequest) error {
-			return s.Ownership.SetRole(c.Ctx, c.Actor, c.PathValue("org"), c.Field("member"), core.MemberRole(c.Field("role")))
-		}},
-		"remove": {Run: func(c *view.ConsoleRequest) error {
-			if c.Field("member") == c.Actor.Name {
-				c.Next = ownership.OffersPath + "?saved"
-			}
-
-			return s.Ownership.RemoveMember(c.Ctx, c.Actor, c.PathValue("org"), c.Field("member"))
-		}},
-		"create-team": {Run: func(c *view.ConsoleRequest) error {
-			return s.Ownership.CreateTeam(c.Ctx, c.Actor, c.PathValue("org"), c.Field("new-team"))
-		}},
-		"delete-team": {Run: func(c *view.ConsoleRequest) error {
-			return s.Ownership.DeleteTeam(c.Ctx, c.Actor, c.PathValue("org"), c.Field("team"))
-		}},
-		"join-team": {Confirm: true, Run: func(c *view.ConsoleRequest) error {
-			return s.Ownership.SetTeamMember(c.Ctx, c.Actor, c.PathValue("org"), c.Field("team"), c.Field("member"), true)
-		}},
-		"leave-team": {Run: func(c *view.ConsoleRequest) error {
-			return s.Ownership.SetTeamMember(c.Ctx, c.Actor, c.PathValue("org"), c.Field("team"), c.Field("member"), false)
-		}},
-	}
-}
-
 // simply shows a console that needs no data.
 func simply(title string, page func(*view.ConsoleRequest) templ.Component) func(*view.ConsoleRequest) (templ.Component, error) {
 	return func(c *view.ConsoleRequest) (templ.Component, error) {
-		c.Titled(title, "")
+		c.Titled(title, "profile")
 		return page(c), nil
 	}
 }
@@ -123,73 +92,53 @@ func (s *Pages) organizations(c *view.ConsoleRequest) (templ.Component, error) {
 
 	received, sent, err := s.Ownership.Offers(c.Ctx, c.Actor)
 
-	return organizationsPage(c, slices.DeleteFunc(memberships, func(m core.Member) bool { return m.Team() != "" }), received, sent), err
+	organizations := view.Listing[core.Member]{
+		Noun: "organization", Search: "Name", Text: func(m core.Member) string { return m.Organization }, Filters: memberListing.Filters,
+	}.Of(c.AccountView, slices.DeleteFunc(memberships, func(m core.Member) bool { return m.Team() != "" }))
+
+	return organizationsPage(c, organizations, offerList(c, "received", received), offerList(c, "sent", sent)), err
+}
+
+func offerList(c *view.ConsoleRequest, name string, offers []ownership.Offer) view.Rows[ownership.Offer] {
+	return view.Listing[ownership.Offer]{
+		Name: name, Noun: name + " offer", Order: "each valid for a week", Search: "Offer or person",
+		Text: func(o ownership.Offer) string { return offerWords(o) + " " + o.By + " " + o.To },
+	}.Of(c.AccountView, offers)
 }
 
 // organizationView is an organization for one of its members.
 type organizationView struct {
 	*ownership.Organization
 	Manages bool
-	Invited []ownership.Offer
-	Outside []core.OutsideShare
-	URL     string
-	Listing bool
-	Tabs    []view.Choice
 }
 
-// outside returns the members who are not in a team.
-func (o *organizationView) outside(t ownership.Team) (names []string) {
-	for _, m := range o.Members {
-		if _, in := slices.BinarySearch(t.Members, m.Name); !in {
-			names = append(names, m.Name)
-		}
-	}
+type organizationPageFunc func(*view.ConsoleRequest, *organizationView) (templ.Component, error)
 
-	return names
-}
-
-func (s *Pages) inOrganization(page func(*view.ConsoleRequest, *organizationView) templ.Component) func(*view.ConsoleRequest) (templ.Component, error) {
+func (s *Pages) inOrganization(show organizationPageFunc) func(*view.ConsoleRequest) (templ.Component, error) {
 	return func(c *view.ConsoleRequest) (templ.Component, error) {
 		org, err := s.Ownership.Organization(c.Ctx, c.Actor, core.MayRead, c.PathValue("org"))
 		if err != nil {
 			return nil, err
 		}
 
-		c.Titled(org.Name, "")
-
-		o := &organizationView{Organization: org, Manages: c.May(core.MayManage, org.Name), Tabs: []view.Choice{
-			{Label: "People", URL: "/orgs/" + org.Name}, {Label: "Settings", URL: "/orgs/" + org.Name + "/settings"},
-			{Label: "Machines", URL: "/orgs/" + org.Name + "/configuration"}, {Label: "Exceptions", URL: "/orgs/" + org.Name + "/exceptions"},
-			{Label: "Policy", URL: "/orgs/" + org.Name + "/policy"}, {Label: "Status", URL: "/orgs/" + org.Name + "/status"},
-		}}
-		if c.May(core.MayAudit, org.Name) {
-			o.Tabs = append(o.Tabs, view.Choice{Label: "Audit log", URL: auditPath(org.Name)})
-		}
-
-		u, err := s.Ownership.RegistryURL(c.Ctx, c.Actor, org.Name)
-		if err != nil {
-			return nil, err
-		}
-
-		o.Listing = u.Listing
-
-		if u.Secret != "" {
-			o.URL = s.Ownership.URLOf(u)
-		}
-
-		if o.Manages {
-			if o.Outside, err = s.Ownership.OutsideShares(c.Ctx, c.Actor, org); err != nil {
-				return nil, err
-			}
-		}
-
-		_, sent, err := s.Ownership.Offers(c.Ctx, c.Actor)
-		o.Invited = slices.DeleteFunc(sent, func(offer ownership.Offer) bool {
-			return offer.FromID != org.ID || offer.Kind != ownership.OfferMembership
-		})
-
-		return page(c, o), err
+		return show(c, &organizationView{Organization: org, Manages: c.May(core.MayManage, org.Name)})
 	}
+}
+
+func (s *Pages) organizationSettings(c *view.ConsoleRequest, o *organizationView) (templ.Component, error) {
+	c.Titled("Settings", "")
+
+	u, err := s.Ownership.RegistryURL(c.Ctx, c.Actor, o.Name)
+	if err != nil {
+		return nil, err
+	}
+
+	address := ""
+	if u.Secret != "" {
+		address = s.Ownership.URLOf(u)
+	}
+
+	return organizationSettingsPage(c, o, address, u.Listing), nil
 }
 
 // offerWords describes an offer.

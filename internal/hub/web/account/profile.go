@@ -11,8 +11,10 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
+const profilePath = "/account/profile"
+
 func (s *Pages) profileRoutes(mux view.Router) {
-	mux.HandleFunc("GET /account", s.Page(s.account))
+	mux.HandleFunc("GET "+profilePath, s.Page(s.account))
 	mux.HandleFunc("GET /account/export", s.Page(s.exportAccount))
 
 	for _, method := range []string{"GET", "POST"} {
@@ -35,7 +37,7 @@ type profileView struct {
 }
 
 func (s *Pages) account(w http.ResponseWriter, r *http.Request) error {
-	frame, query, err := s.OwnPage(w, r, "", "Your account")
+	frame, query, err := s.OwnPage(w, r, "profile", "Profile")
 	if frame == nil {
 		return err
 	}
@@ -59,7 +61,7 @@ func (s *Pages) account(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s *Pages) changePassword(w http.ResponseWriter, r *http.Request) error {
-	frame, form, err := s.OwnPage(w, r, "", "Your account")
+	frame, form, err := s.OwnPage(w, r, "profile", "Profile")
 	if frame == nil {
 		return err
 	}
@@ -75,7 +77,7 @@ func (s *Pages) changePassword(w http.ResponseWriter, r *http.Request) error {
 		return s.Show(w, r, http.StatusOK, passwordPage(v))
 	}
 
-	next := "/account?saved"
+	next := profilePath + "?saved"
 	if v.Next != "" && view.LocalPath(v.Next) != "/account" {
 		next = v.Next
 	}
@@ -98,7 +100,7 @@ func (s *Pages) changePassword(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s *Pages) changeEmail(w http.ResponseWriter, r *http.Request) error {
-	frame, form, err := s.OwnPage(w, r, "", "Your account")
+	frame, form, err := s.OwnPage(w, r, "profile", "Profile")
 	if frame == nil {
 		return err
 	}
@@ -131,7 +133,7 @@ func (s *Pages) changeEmail(w http.ResponseWriter, r *http.Request) error {
 
 // verifyEmail changes nothing for a GET, since mail programs open links on their own.
 func (s *Pages) verifyEmail(w http.ResponseWriter, r *http.Request) error {
-	frame, form, err := s.OwnPage(w, r, "", "Your account")
+	frame, form, err := s.OwnPage(w, r, "profile", "Profile")
 	if frame == nil {
 		return err
 	}
@@ -149,7 +151,7 @@ func (s *Pages) verifyEmail(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	return s.Redirect(w, http.StatusSeeOther, "/account?verified")
+	return s.Redirect(w, http.StatusSeeOther, profilePath+"?verified")
 }
 
 // exportRate limits the exports of one account, since each searches the whole audit log.

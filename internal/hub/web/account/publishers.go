@@ -34,6 +34,14 @@ type publishingView struct {
 	Form       url.Values          // Form has the fields of a refused form.
 }
 
+var publisherListing = view.Listing[*federation.Publisher]{
+	Noun: "trusted publisher", Search: "Server or repository", Text: func(p *federation.Publisher) string { return p.Server.String() + " " + p.Source() },
+}
+
+var ruleListing = view.Listing[*federation.Settings]{
+	Name: "rule", Noun: "namespace", Search: "Namespace", Text: func(n *federation.Settings) string { return federation.Shown(n.Namespace) },
+}
+
 func (s *Pages) publishing(w http.ResponseWriter, r *http.Request) error {
 	frame, actor, err := s.NewAccountView(w, r, "publishing", "Publishing")
 	if frame == nil || err != nil {
@@ -52,6 +60,7 @@ func (s *Pages) showPublishing(w http.ResponseWriter, r *http.Request, status in
 		return err
 	}
 
+	v.Address = "/account/publishing"
 	v.Issuers = slices.Clone(s.Trusted.Issuers)
 
 	for _, rules := range v.Rules {

@@ -38,7 +38,8 @@ func (s *Pages) securityRoutes(mux view.Router) {
 type accountSecurityView struct {
 	*view.AccountView
 	auth.Factors
-	Sessions     []*core.Token
+	Sessions     view.Rows[*core.Token]
+	Others       bool   // Others reports whether the account has other sessions than this one.
 	Current      string // Current is the ID of this session.
 	PasskeysWork bool
 	Required     bool // Required reports whether the hub requires a second factor.
@@ -56,9 +57,18 @@ func (s *Pages) accountSecurity(w http.ResponseWriter, r *http.Request) error {
 		AccountView: frame, Current: actor.SessionID, PasskeysWork: s.Auth.PasskeysWork(), Required: s.Auth.RequiresMFA(), Retry: query.Has("retry"),
 	}
 
-	if v.Sessions, err = s.Auth.Sessions(r.Context(), actor); err != nil {
+	sessions, err := s.Auth.Sessions(r.Context(), actor)
+	if err != nil {
 		return err
 	}
+
+	v.Others = len(sessions) > 1
+	v.Sessions = view.Listing[*core.Token]{
+		Name: "session", Noun: "active session", Search: "Device, address, or method",
+		Text: func(t *core.Token) string {
+			return deviceOf(t.Login.UserAgent) + " " + t.Login.Address + " " + t.Login.Method
+		},
+	}.Of(frame, sessions)
 
 	if v.Factors, err = s.Auth.FactorsOf(r.Context(), actor.AccountID); err != nil {
 		return err

@@ -19,6 +19,11 @@ type verificationView struct {
 	GitHub     bool                  // GitHub reports whether the namespace belongs to a GitHub account.
 }
 
+var namespaceListing = view.Listing[federation.Namespace]{
+	Noun: "namespace", Order: "in which you have a role", Search: "Namespace or owner",
+	Text: func(n federation.Namespace) string { return federation.Shown(n.Name) + " " + n.Owner },
+}
+
 var proofLabels = map[federation.Method]string{federation.ByDNS: "DNS record", federation.ByHTTP: "Website", federation.ByGitHub: "GitHub"}
 
 func claimIn(form url.Values) federation.Claim {

@@ -3,12 +3,15 @@ package admin
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/a-h/templ"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/uptime/status"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
@@ -21,6 +24,8 @@ type Pages struct {
 
 	Ownership *ownership.Service
 	Settings  []Setting
+	Status    *status.Service // Status may be nil.
+	OpenCases func(context.Context, core.Actor) (int, error)
 }
 
 // Routes registers the pages.
@@ -29,7 +34,8 @@ func (s *Pages) Routes(mux view.Router) {
 
 	r := s.Registry
 
-	s.Console(mux, view.Console{Path: "/admin", Show: s.adminPeople, Actions: map[string]view.ConsoleAction{
+	s.Console(mux, view.Console{Path: "/admin", Show: s.overview, Moved: formerPeoplePage})
+	s.Console(mux, view.Console{Path: peoplePath, FormsAbove: true, Show: s.adminPeople, Actions: map[string]view.ConsoleAction{
 		"standing": {Confirm: true, Run: func(c *view.ConsoleRequest) error {
 			if c.Field("standing") == disabled {
 				return r.SetStanding(c.Ctx, c.Actor, c.Field("name"), core.RoleUser, true)
@@ -45,16 +51,7 @@ func (s *Pages) Routes(mux view.Router) {
 		}},
 	}})
 
-	s.Console(mux, view.Console{Path: "/admin/settings", Show: func(c *view.ConsoleRequest) (templ.Component, error) {
-		if !c.Admin {
-			return nil, core.Errorf(core.Forbidden, "this requires an administrator")
-		}
-
-		c.Titled("Administration", "")
-
-		return adminSettingsPage(c, s.Settings), nil
-	}})
-
+	s.Console(mux, view.Console{Path: "/admin/settings", Show: s.adminSettings})
 	s.Console(mux, view.Console{Path: "/admin/jobs", Show: s.adminJobs, Actions: map[string]view.ConsoleAction{
 		"retry": {Run: func(c *view.ConsoleRequest) error {
 			_, err := r.RetryJobs(c.Ctx, c.Actor)
@@ -63,7 +60,10 @@ func (s *Pages) Routes(mux view.Router) {
 	}})
 }
 
-const disabled = "disabled"
+const (
+	disabled   = "disabled"
+	peoplePath = "/admin/people"
+)
 
 func standingOf(a *core.Account) string {
 	if a.Disabled {
@@ -73,36 +73,106 @@ func standingOf(a *core.Account) string {
 	return string(a.Role)
 }
 
-func (s *Pages) adminPeople(c *view.ConsoleRequest) (templ.Component, error) {
-	c.Titled("Administration", "")
+// formerPeoplePage keeps links working from when the list of people was at /admin.
+func formerPeoplePage(c *view.ConsoleRequest) string {
+	if query := c.URL.Query(); query.Has("q") || query.Has("page") {
+		return peoplePath + "?" + query.Encode()
+	}
 
-	query := core.AccountQuery{Text: c.Filter(), Offset: view.OffsetOf(c.Request), Limit: view.PageRows}
-	rows, total, err := s.Registry.Accounts(c.Ctx, c.Actor, query)
-
-	return adminPeoplePage(c, rows, view.PagingOf(c.Request, query.Offset, total)), err
+	return ""
 }
 
-func (s *Pages) adminNamespaces(c *view.ConsoleRequest) (templ.Component, error) {
-	c.Titled("Administration", "")
+var peopleListing = view.Listing[*core.Account]{Noun: "account", Search: "Name, email, or “disabled”", Filters: []view.Filter[*core.Account]{
+	{Name: "role", Label: "Role", Options: []view.Option[*core.Account]{
+		{Label: "Any role"}, {Value: "user", Label: "Users"}, {Value: "admin", Label: "Administrators"}, {Value: "organization", Label: "Organizations"},
+	}},
+	{Name: "state", Label: "Status", Options: []view.Option[*core.Account]{{Label: "Any status"}, {Value: "enabled", Label: "Enabled"}}},
+}}
 
-	rows, p, err := view.ReadPage(c.Request, func(_ context.Context, offset, limit int) ([]core.Namespace, error) {
-		first, err := s.Registry.AllNamespaces(c.Ctx, c.Actor, c.Filter(), offset+limit)
-		return first[min(offset, len(first)):], err
+func (s *Pages) adminPeople(c *view.ConsoleRequest) (templ.Component, error) {
+	c.Titled("People", "")
+
+	list := peopleListing.Start(c.AccountView)
+
+	accounts, total, err := s.Registry.Accounts(c.Ctx, c.Actor, core.AccountQuery{
+		Text: list.Query, Role: core.Role(list.Value("role")), Enabled: list.Value("state") != "", Offset: list.Offset, Limit: view.ListRows,
 	})
 	if err != nil {
 		return nil, err
 	}
 
+	list.Found(total, true)
+
+	var ids []string
+	for _, a := range accounts {
+		ids = append(ids, a.ID)
+	}
+
+	last, err := s.Registry.LastSignIns(c.Ctx, c.Actor, ids)
+	if err != nil {
+		return nil, err
+	}
+
+	signIns, err := s.SignIns(c.Ctx, ids, last)
+
+	return adminPeoplePage(c, list, accounts, signIns), err
+}
+
+func (s *Pages) adminNamespaces(c *view.ConsoleRequest) (templ.Component, error) {
+	c.Titled("Namespaces", "")
+
+	list := view.Listing[core.Namespace]{Noun: "namespace", Search: "Namespace"}.Start(c.AccountView)
+
+	first, err := s.Registry.AllNamespaces(c.Ctx, c.Actor, strings.TrimPrefix(list.Query, "@"), list.Offset+view.ListRows+1)
+	if err != nil {
+		return nil, err
+	}
+
+	list.Found(len(first), false)
+
+	rows := first[list.Paging.From:list.Paging.To]
 	owners, err := s.Registry.OwnerNames(c.Ctx, c.Actor, rows)
 
-	return adminNamespacesPage(c, rows, p, owners), err
+	return adminNamespacesPage(c, list, rows, owners), err
+}
+
+func (s *Pages) adminSettings(c *view.ConsoleRequest) (templ.Component, error) {
+	c.Titled("Hub settings", "")
+
+	var sources []string
+	for _, setting := range s.Settings {
+		sources = append(sources, setting.From)
+	}
+
+	slices.Sort(sources)
+
+	return adminSettingsPage(c, view.Listing[Setting]{
+		Noun: "setting", Order: "with secrets masked", Search: "Name or value", Text: func(s Setting) string { return s.Name + " " + s.Value },
+		Filters: []view.Filter[Setting]{view.FilterBy("from", "Source", "Any source", func(s Setting) string { return s.From }, slices.Compact(sources)...)},
+	}.Of(c.AccountView, s.Settings)), registry.MustAdminister(c.Actor)
+}
+
+// searchedJobs is how many of the oldest failed jobs a search reads, since the store cannot search them.
+const searchedJobs = 10_000
+
+var jobListing = view.Listing[core.QueuedJob]{
+	Noun: "failed job", Order: "oldest first", Search: "Job, server, or error",
+	Text: func(j core.QueuedJob) string {
+		return j.Kind + " " + j.Name.String() + " " + j.Version + " " + j.LastError
+	},
 }
 
 func (s *Pages) adminJobs(c *view.ConsoleRequest) (templ.Component, error) {
-	c.Titled("Administration", "")
+	c.Titled("Jobs", "")
 
-	offset := view.OffsetOf(c.Request)
-	rows, sum, err := s.Registry.FailedJobs(c.Ctx, c.Actor, offset, view.PageRows)
+	list := jobListing.Start(c.AccountView)
+	if list.Narrowed {
+		jobs, sum, err := s.Registry.FailedJobs(c.Ctx, c.Actor, 0, searchedJobs)
+		return adminJobsPage(c, jobListing.Of(c.AccountView, jobs), sum), err
+	}
 
-	return adminJobsPage(c, rows, view.PagingOf(c.Request, offset, int(sum.Parked)), int(sum.Waiting+sum.Running)), err
+	jobs, sum, err := s.Registry.FailedJobs(c.Ctx, c.Actor, list.Offset, view.ListRows)
+	list.Found(int(sum.Parked), true)
+
+	return adminJobsPage(c, view.Rows[core.QueuedJob]{List: list, Items: jobs}, sum), err
 }

@@ -19,7 +19,7 @@ func (s *Pages) signUpInvitationRoutes(mux view.Router) {
 
 type signUpInvitationsView struct {
 	*view.AccountView
-	Open        []*core.Row[auth.Invitation]
+	Open        view.Rows[*core.Row[auth.Invitation]]
 	Email, Link string
 }
 
@@ -44,9 +44,14 @@ func (s *Pages) signUpInvitations(w http.ResponseWriter, r *http.Request) error 
 		}
 	}
 
-	if v.Open, err = s.Auth.Invitations(r.Context(), actor); err != nil {
+	open, err := s.Auth.Invitations(r.Context(), actor)
+	if err != nil {
 		return err
 	}
+
+	v.Open = view.Listing[*core.Row[auth.Invitation]]{
+		Noun: "open invitation", Search: "Email or sender", Text: func(row *core.Row[auth.Invitation]) string { return row.Key + " " + row.Value.By },
+	}.Of(frame, open)
 
 	return s.Show(w, r, status, signUpInvitationsPage(v))
 }

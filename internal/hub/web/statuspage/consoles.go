@@ -56,14 +56,11 @@ func (s *Pages) announcements(c *view.ConsoleRequest) (templ.Component, error) {
 		}
 	}
 
-	if c.PathValue("org") == "" {
-		c.Titled("Administration", "")
-		return hubAnnouncementsPage(c, all, form), nil
-	}
-
 	c.Titled("Announcements", "")
 
-	return organizationAnnouncementsPage(c, all, form), nil
+	return announcementsPage(c, view.Listing[status.Announcement]{
+		Noun: "announcement", Search: "Title or details", Text: func(a status.Announcement) string { return a.Title + " " + a.Text },
+	}.Of(c.AccountView, all), form), nil
 }
 
 func (s *Pages) saveAnnouncement(c *view.ConsoleRequest) (err error) {

@@ -39,19 +39,22 @@ func (s *Site) Form(w http.ResponseWriter, r *http.Request) (url.Values, error) 
 	return r.PostForm, nil
 }
 
+// AccountView is what all signed-in pages have.
 type AccountView struct {
 	*ui.Frame
-	Who      *core.Account
-	Scopes   []string
-	Admin    bool
-	Tab      string
-	Problem  string
-	Errors   FieldErrors
-	Servers  []*core.Server
-	Feedback []registry.Feedback // Feedback has one entry for each server.
-	Paging   Paging
-	Names    string // Names has the featured servers, one on each line.
-	Saved    bool
+	Who     *core.Account
+	Scopes  []string
+	Admin   bool
+	Tab     string // Tab selects the entry /account/TAB of the sidebar. Without it, the address does.
+	Address string // Address is the path of the page, which differs from that of the request after some forms.
+	Problem string
+	Errors  FieldErrors
+	Paging  Paging
+	Names   string // Names has the featured servers, one on each line.
+	Saved   bool
+
+	query url.Values
+	nav   []NavEntry
 }
 
 // NewAccountView starts a page about the visitor's account. It redirects anonymous visitors to the sign-in page, and returns nil.
@@ -66,8 +69,12 @@ func (s *Site) NewAccountView(w http.ResponseWriter, r *http.Request, tab, title
 		return nil, actor, s.Redirect(w, http.StatusSeeOther, "/login?next="+url.QueryEscape(next))
 	}
 
-	v := &AccountView{Frame: s.Frame(r, title, "", ""), Tab: tab, Admin: actor.Admin()}
+	v := &AccountView{Frame: s.Frame(r, title, "", ""), Tab: tab, Admin: actor.Admin(), Address: r.URL.EscapedPath(), query: r.URL.Query()}
 	if v.Who, err = s.Auth.Account(r.Context(), actor); err != nil {
+		return nil, actor, err
+	}
+
+	if v.nav, err = s.navigation(r.Context(), actor); err != nil {
 		return nil, actor, err
 	}
 
@@ -76,21 +83,6 @@ func (s *Site) NewAccountView(w http.ResponseWriter, r *http.Request, tab, title
 	}
 
 	return v, actor, nil
-}
-
-// accountTabs are the pages of an account.
-var accountTabs = []Choice{
-	{Label: "Security", URL: "security"}, {Label: "Servers", URL: "servers"}, {Label: "Approvals", URL: "approvals"},
-	{Label: "Publishing", URL: "publishing"}, {Label: "API keys", URL: "keys"}, {Label: "Namespaces", URL: "namespaces"},
-	{Label: "Organizations", URL: "organizations"}, {Label: "Connections", URL: "connections"}, {Label: "Inbox", URL: "inbox"},
-	{Label: "Alerts", URL: "alerts"}, {Label: "Moderation", URL: "moderation"},
-}
-
-var AdminTabs = []Choice{
-	{Label: "People", URL: "/admin"}, {Label: "Invitations", URL: "/admin/invitations"}, {Label: "Namespaces", URL: "/admin/namespaces"},
-	{Label: "Settings", URL: "/admin/settings"}, {Label: "Jobs", URL: "/admin/jobs"}, {Label: "Audit log", URL: "/admin/audit"},
-	{Label: "Policy", URL: "/admin/policy"}, {Label: "Moderators", URL: "/admin/moderators"}, {Label: "Featured", URL: "/account/featured"},
-	{Label: "Announcements", URL: "/admin/announcements"}, {Label: "Machines", URL: "/admin/configuration"}, {Label: "Exceptions", URL: "/admin/exceptions"},
 }
 
 // ConfirmationFor returns the page on which a user confirms who they are, if an error asks for that, or else "".

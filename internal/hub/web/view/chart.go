@@ -1,6 +1,7 @@
 package view
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -10,6 +11,7 @@ import (
 const (
 	chartWidth  = 720
 	chartHeight = 120
+	chartBox    = "0 0 720 120"
 )
 
 // Chart is a figure by day, as bars.
@@ -51,3 +53,13 @@ func NewChart(days []core.DayCount, n int, now time.Time) Chart {
 
 // ChartDays is how far back charts go.
 const ChartDays = 90
+
+// outline returns the bars as the data of an SVG path.
+func (c Chart) outline() string {
+	var path []byte
+	for _, b := range c.Bars {
+		path = fmt.Appendf(path, "M%d %dh%dv%dh-%dz", b.X, b.Y, b.W, b.H, b.W)
+	}
+
+	return string(path)
+}

@@ -1,10 +1,12 @@
 package view
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
 	"net/url"
+	"path"
 	"strings"
 
 	"github.com/a-h/templ"
@@ -19,6 +21,12 @@ type Console struct {
 	Path    string
 	Show    func(*ConsoleRequest) (templ.Component, error)
 	Actions map[string]ConsoleAction
+
+	// FormsAbove sends the forms to the parent of Path instead, for pages that were split off from it.
+	FormsAbove bool
+
+	// Moved returns the address to which a request belongs today, or "". It may be nil.
+	Moved func(*ConsoleRequest) string
 }
 
 // ConsoleAction handles one form.
@@ -36,23 +44,45 @@ type ConsoleRequest struct {
 	Here  string // Here is the path of the page.
 	Next  string // Next is where an action leads.
 	Hint  string // Hint belongs to Problem.
+
+	forms string // forms is the path below which the actions are.
 }
 
 func (c *ConsoleRequest) Field(name string) string { return strings.TrimSpace(c.PostForm.Get(name)) }
 
 // Action returns the address of a form.
-func (c *ConsoleRequest) Action(name string) templ.SafeURL { return c.To(c.Here + "/" + name) }
+func (c *ConsoleRequest) Action(name string) templ.SafeURL { return c.To(c.forms + "/" + name) }
+
+// ListAction is like Action for a form in a list. It leads back to the same page of the list, with the same filters.
+func (c *ConsoleRequest) ListAction(name string) templ.SafeURL {
+	return templ.SafeURL(strings.TrimSuffix(string(c.Action(name))+"?"+c.keptQuery().Encode(), "?"))
+}
 
 func (c *ConsoleRequest) May(p core.Permission, target string) bool { return c.Actor.May(p, target) }
 
 // Titled sets the title and the tab of the page.
 func (c *ConsoleRequest) Titled(title, tab string) { c.Title, c.Tab = title, tab }
 
+// Console registers a page and its forms.
 func (s *Site) Console(mux Router, page Console) {
+	forms, below := page.Path, ""
+	if page.FormsAbove {
+		forms, below = path.Dir(page.Path), "/"+path.Base(page.Path)
+	}
+
 	mux.HandleFunc("GET "+page.Path, s.Page(func(w http.ResponseWriter, r *http.Request) error {
-		c, err := s.consoleRequest(w, r, r.URL.EscapedPath())
+		c, err := s.consoleRequest(w, r, strings.TrimSuffix(r.URL.EscapedPath(), below), below)
 		if c == nil {
 			return err
+		}
+
+		switch to, err := s.renamedTo(c); {
+		case err != nil:
+			return err
+		case to != "":
+			return s.Redirect(w, http.StatusFound, to)
+		case page.Moved != nil && page.Moved(c) != "":
+			return s.Redirect(w, http.StatusFound, page.Moved(c))
 		}
 
 		c.Saved = r.URL.Query().Has("saved")
@@ -61,8 +91,8 @@ func (s *Site) Console(mux Router, page Console) {
 	}))
 
 	for name, action := range page.Actions {
-		mux.HandleFunc("POST "+page.Path+"/"+name, s.Page(func(w http.ResponseWriter, r *http.Request) error {
-			c, err := s.consoleRequest(w, r, strings.TrimSuffix(r.URL.EscapedPath(), "/"+name))
+		mux.HandleFunc("POST "+forms+"/"+name, s.Page(func(w http.ResponseWriter, r *http.Request) error {
+			c, err := s.consoleRequest(w, r, strings.TrimSuffix(r.URL.EscapedPath(), "/"+name), below)
 			if c == nil {
 				return err
 			}
@@ -73,13 +103,38 @@ func (s *Site) Console(mux Router, page Console) {
 }
 
 // consoleRequest returns nil if it has asked the visitor to sign in.
-func (s *Site) consoleRequest(w http.ResponseWriter, r *http.Request, here string) (*ConsoleRequest, error) {
+func (s *Site) consoleRequest(w http.ResponseWriter, r *http.Request, forms, below string) (*ConsoleRequest, error) {
 	v, actor, err := s.NewAccountView(w, r, "", "")
 	if v == nil || err != nil {
 		return nil, err
 	}
 
-	return &ConsoleRequest{AccountView: v, Request: r, Actor: actor, Ctx: r.Context(), Here: here, Next: here + "?saved"}, nil
+	v.Address = forms + below
+	next := strings.TrimSuffix(v.Address+"?saved&"+v.keptQuery().Encode(), "&")
+
+	return &ConsoleRequest{AccountView: v, Request: r, Actor: actor, Ctx: r.Context(), Here: v.Address, Next: next, forms: forms}, nil
+}
+
+// renamedTo returns the current address of a page about an organization, namespace, or server that was renamed, or "". Only those who
+// can read it learn the new name.
+func (s *Site) renamedTo(c *ConsoleRequest) (string, error) {
+	name := cmp.Or(c.PathValue("org"), c.Target())
+	if !strings.HasPrefix(c.Here, "/orgs/") && !strings.HasPrefix(c.Here, "/manage/") {
+		return "", nil
+	}
+
+	current, err := s.Registry.CurrentName(c.Ctx, name)
+	if err != nil || strings.EqualFold(current, name) || !c.May(core.MayRead, current) {
+		return "", err
+	}
+
+	// The name follows /orgs or /manage.
+	parts := strings.Split(c.Here, "/")
+	for i, part := range strings.Split(current, "/") {
+		parts[2+i] = url.PathEscape(part)
+	}
+
+	return strings.TrimSuffix(strings.Join(parts, "/")+"?"+c.URL.RawQuery, "?"), nil
 }
 
 func (s *Site) showConsole(w http.ResponseWriter, c *ConsoleRequest, page Console, status int) error {

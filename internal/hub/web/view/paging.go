@@ -70,7 +70,7 @@ func (p Paging) Count(noun string) string {
 		return core.Thousands(p.From+1) + " to " + core.Thousands(p.To) + " of more than " + core.Plural(p.To, noun)
 	}
 
-	if p.Total <= PageRows {
+	if p.To-p.From == p.Total {
 		return core.Plural(p.Total, noun)
 	}
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"unicode"
@@ -23,6 +24,7 @@ type ProblemView struct {
 	Near      []*core.Server
 	Searched  string // Searched is a query to suggest.
 	Versions  string // Versions is the path of the list of versions.
+	SignIn    string // SignIn is the path of the sign-in page, for a visitor who may be looking for a private server.
 }
 
 var ProblemStatus = map[core.Kind]int{
@@ -90,6 +92,9 @@ func (s *Site) suggestInstead(r *http.Request, v *ProblemView, kind core.Kind) {
 	}
 
 	v.Hint, v.Searched = "", cmp.Or(name, scope)
+	if Visitor(r).Anonymous() { // Every missing name gets this link, so it reveals nothing.
+		v.SignIn = "/login?next=" + url.QueryEscape(r.URL.EscapedPath())
+	}
 
 	near, err := s.Search.Similar(r.Context(), strings.TrimSuffix(scope+"/"+name, "/"), 20)
 	if err != nil {

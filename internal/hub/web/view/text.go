@@ -54,3 +54,12 @@ func Noun(n int64, one, many string) string {
 
 // SplitList splits the text of a field at commas and spaces.
 func SplitList(text string) []string { return strings.Fields(strings.ReplaceAll(text, ",", " ")) }
+
+// Capitalized returns a text with its first letter in upper case.
+func Capitalized(s string) string {
+	for _, first := range s {
+		return string(unicode.ToUpper(first)) + strings.TrimPrefix(s, string(first))
+	}
+
+	return ""
+}

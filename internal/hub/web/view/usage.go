@@ -38,15 +38,6 @@ func usageCharts(m wire.Metrics, days int, now time.Time) []usageChart {
 	}
 }
 
-// UsageSpan returns the number of days that charts need to show all figures.
-func UsageSpan(m wire.Metrics, now time.Time) int {
-	if len(m.Days) == 0 {
-		return ChartDays
-	}
-
-	return max(ChartDays, int(now.Sub(m.Days[0].Day)/(24*time.Hour))+1)
-}
-
 // partsOf returns the parts of one kind.
 func partsOf(m wire.Metrics, kind string) (parts []wire.PartFigures) {
 	for _, p := range m.Parts {

@@ -17,19 +17,20 @@ import (
 
 // Config has the services that all pages use.
 type Config struct {
-	Registry  *registry.Service
-	Search    *search.Service
-	Auth      *auth.Service
-	Usage     *usage.Service
-	Cache     core.Cache                 // Cache keeps rendered pages. It may be nil.
-	Limiter   core.Limiter               // Limiter bounds guesses of passwords. It may be nil.
-	Rendering *limiter.Limiter           // Rendering bounds how many pages are rendered at once. It may be nil.
-	Client    func(*http.Request) string // Client returns the address of the caller. If it is nil, the connection decides.
-	UI        *ui.Site
-	BaseURL   string
-	Prefix    string
-	Log       *slog.Logger
-	Now       func() time.Time
+	Registry   *registry.Service
+	Search     *search.Service
+	Auth       *auth.Service
+	Usage      *usage.Service
+	Cache      core.Cache                 // Cache keeps rendered pages. It may be nil.
+	Limiter    core.Limiter               // Limiter bounds guesses of passwords. It may be nil.
+	Rendering  *limiter.Limiter           // Rendering bounds how many pages are rendered at once. It may be nil.
+	Client     func(*http.Request) string // Client returns the address of the caller. If it is nil, the connection decides.
+	UI         *ui.Site
+	Navigation []NavSource // Navigation fills the sidebar of signed-in pages.
+	BaseURL    string
+	Prefix     string
+	Log        *slog.Logger
+	Now        func() time.Time
 }
 
 // Site turns the functions of pages into handlers.

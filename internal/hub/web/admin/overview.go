@@ -1,0 +1,101 @@
+package admin
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/a-h/templ"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/uptime/status"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
+)
+
+const recentEvents = 8
+
+// overviewView is the state of the hub.
+type overviewView struct {
+	Servers, Versions     int64
+	People, Organizations int
+	Checks                []check
+	Services              []status.ServiceStatus
+	Events                []core.Event
+}
+
+// check is one part of the hub's work, with the page that shows more.
+type check struct {
+	Name, State, Path string
+	Trouble           bool
+}
+
+func (s *Pages) overview(c *view.ConsoleRequest) (_ templ.Component, err error) {
+	c.Titled("Administration", "")
+
+	v := new(overviewView)
+	if v.Events, err = s.Registry.AuditLog(c.Ctx, c.Actor, "", core.EventQuery{Limit: recentEvents}); err != nil {
+		return nil, err
+	}
+
+	if v.Servers, v.Versions, err = s.Registry.Counts(c.Ctx); err != nil {
+		return nil, err
+	}
+
+	if _, v.Organizations, err = s.Registry.Accounts(c.Ctx, c.Actor, core.AccountQuery{Role: core.RoleOrganization, Limit: 1}); err != nil {
+		return nil, err
+	}
+
+	if _, v.People, err = s.Registry.Accounts(c.Ctx, c.Actor, core.AccountQuery{Limit: 1}); err != nil {
+		return nil, err
+	}
+
+	v.People -= v.Organizations
+
+	if s.Status != nil {
+		page, err := s.Status.Page(c.Ctx, c.Actor, "", 0)
+		if err != nil {
+			return nil, err
+		}
+
+		v.Services = page.Services
+	}
+
+	v.Checks, err = s.checks(c)
+
+	return overviewPage(c, v), err
+}
+
+func (s *Pages) checks(c *view.ConsoleRequest) ([]check, error) {
+	_, jobs, err := s.Registry.FailedJobs(c.Ctx, c.Actor, 0, 1)
+	if err != nil {
+		return nil, err
+	}
+
+	names, err := s.Registry.NameReviews(c.Ctx, c.Actor)
+	if err != nil {
+		return nil, err
+	}
+
+	cases, err := s.OpenCases(c.Ctx, c.Actor)
+	if err != nil {
+		return nil, err
+	}
+
+	checks := []check{
+		{"Moderation", core.Plural(cases, "open case"), "/account/moderation", cases > 0},
+		{"Jobs", core.Thousands(jobs.Parked) + " failed, " + core.Thousands(jobs.Waiting) + " waiting, " + core.Thousands(jobs.Running) + " running",
+			"/admin/jobs", jobs.Parked > 0},
+		{"Name reviews", core.Thousands(names) + " waiting", "/account/approvals?for=administrator", names > 0},
+	}
+
+	lag := s.Search.Lag()
+	for _, engine := range slices.Sorted(maps.Keys(lag)) {
+		state := "Up to date"
+		if lag[engine] > 0 {
+			state = core.Plural(lag[engine], "event") + " behind"
+		}
+
+		checks = append(checks, check{"Search (" + engine + ")", state, "/status", false})
+	}
+
+	return checks, nil
+}

@@ -1,0 +1,80 @@
+package view
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/a-h/templ"
+
+	"github.com/mcphub/mcphub/internal/hub/web/ui"
+)
+
+var numberListing = Listing[int]{
+	Noun: "number", Search: "Digits", Text: func(n int) string { return fmt.Sprint("No. ", n) },
+	Filters: []Filter[int]{FilterBy("rest", "Rest", "Any", func(n int) string { return fmt.Sprint(n % 2) }, "0", "1")},
+}
+
+func numbersAt(t *testing.T, count int, query string) Rows[int] {
+	values, err := url.ParseQuery(query)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	all := make([]int, count)
+	for i := range all {
+		all[i] = i
+	}
+
+	return numberListing.Of(&AccountView{Frame: &ui.Frame{Site: &ui.Site{Prefix: "/hub"}}, Address: "/numbers", query: values}, all)
+}
+
+func TestListing(t *testing.T) {
+	for _, c := range []struct {
+		count                int
+		query, caption, next string
+	}{
+		{0, "page=7", "0 numbers", ""},
+		{1, "page=-1&rest=nonsense", "1 number", ""},
+		{10_000, "saved", "1 to 25 of 10,000 numbers", "/hub/numbers?page=2"},
+		{10_000, "page=99999999999999999999", "9,976 to 10,000 of 10,000 numbers", ""},
+		{10_000, "rest=1&page=2&days=7", "26 to 50 of 5,000 numbers", "/hub/numbers?days=7&page=3&rest=1"},
+		{10_000, "q=999+NO.&rest=0", "5 numbers", ""},
+	} {
+		rows := numbersAt(t, c.count, c.query)
+		if rows.Caption != c.caption || rows.Paging.Next != c.next || len(rows.Items) > ListRows || rows.Unused() != (c.count == 0) {
+			t.Errorf("%d rows, ?%s: %q, next %q, %d shown", c.count, c.query, rows.Caption, rows.Paging.Next, len(rows.Items))
+		}
+	}
+}
+
+func TestCellsAreLabeledForCards(t *testing.T) {
+	row := templ.ComponentFunc(func(_ context.Context, w io.Writer) error {
+		_, err := io.WriteString(w, strings.Repeat(`<tr><th scope="row">a</th><td class="num"><time>b</time></td><td>c</td></tr>`, 2))
+		return err
+	})
+
+	var html strings.Builder
+	if err := ListTable(numbersAt(t, 30, `q=1&x="><b>`).List, "Name", `<Age>`, "Action").Render(templ.WithChildren(t.Context(), row), &html); err != nil {
+		t.Fatal(err)
+	}
+
+	want := `<tr><th scope="row">a</th><td data-label="&lt;Age&gt;" class="num"><time>b</time></td><td>c</td></tr>`
+	if strings.Count(html.String(), want) != 2 || strings.Contains(html.String(), "<b>") {
+		t.Error(html.String())
+	}
+}
+
+func TestCSVText(t *testing.T) {
+	for cell, want := range map[string]string{
+		"query": "query", "": "", "=1+1": "'=1+1", " +1": "' +1", "-2": "'-2", "@SUM(A1)": "'@SUM(A1)", "\t=1": "'\t'=1", "＝1": "'＝1", "1.10": "'1.10",
+		"a;=1": "a;'=1", "a\n\"=1": "a\n'\"=1", "天气": "天气",
+	} {
+		if got := CSVText(cell); got != want {
+			t.Errorf("%q: got %q, want %q", cell, got, want)
+		}
+	}
+}
