@@ -27,7 +27,7 @@ func TestPasskeysInBrowser(t *testing.T) {
 	x.fill("#name", "acme")
 	x.fill("#password", passkeyPassword)
 	x.click("main form button")
-	x.sees("Your account")
+	x.sees("Needs attention")
 	x.signOut()
 
 	x.signInAndAddPasskey("acme", passkeyPassword)
@@ -44,7 +44,7 @@ func TestPasskeysInBrowser(t *testing.T) {
 	x.sees("Two-factor authentication")
 	x.sound(b, "second factor")
 	x.usePasskey()
-	x.sees("Your account")
+	x.sees("Needs attention")
 
 	x.open("/login/confirm?next=/account/security/totp&passkey=1")
 	x.usePasskey()
@@ -62,5 +62,5 @@ func TestPasskeysInBrowser(t *testing.T) {
 	x.usePasskey()
 	x.sees("he passkey was not accepted")
 	x.submitPassword("acme", passkeyPassword)
-	x.sees("Your account")
+	x.sees("Needs attention")
 }

@@ -77,7 +77,7 @@ func (x *tab) usePasskey() {
 func (x *tab) signInAndAddPasskey(user, password string) {
 	x.Helper()
 	x.submitPassword(user, password)
-	x.sees("Your account")
+	x.sees("Needs attention")
 	x.open("/account/security/passkeys")
 	x.fill("#name", "Test laptop")
 	x.usePasskey()

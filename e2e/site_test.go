@@ -427,7 +427,7 @@ func TestSiteAccessible(t *testing.T) {
 		x.open("/login")
 		x.do(chromedp.SendKeys(chromedp.CSS("#user"), "acme"), chromedp.SendKeys(chromedp.CSS("#password"), "correct horse battery"))
 		x.click("#with-password button")
-		x.sees("acme@example.com")
+		x.sees("Needs attention")
 
 		for _, path := range []string{
 			"/account", "/account/keys", "/account/servers", "/servers/@acme/db", "/manage/@acme/db/health", "/orgs/acme/configuration",

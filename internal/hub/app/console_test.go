@@ -52,6 +52,7 @@ func TestOverviewShowsWhatNeedsAttention(t *testing.T) {
 	_, err = g.Advisories.Publish(ctx, g.owner, "acme/open", draft.ID)
 	must(t, err)
 	g.publish(registry.Publish{Manifest: manifestOf("@acme/fresh", "1.0.1", "Runs queries.", "query", "")})
+	g.ask("outsider", "POST /api/v1/security/reports", `{"server":"@acme/tool","category":"malware","message":"It steals."}`, http.StatusNoContent)
 	g.decide("admin", tool, "quarantine", http.StatusOK)
 	g.ask("publisher", "GET /account", "", http.StatusOK, draft.ID+" affects the latest version of @acme/open", "!was rejected",
 		"@acme/tool 1.0.0 was quarantined", "Because of quarantine")
@@ -110,7 +111,7 @@ func TestNavigationOnlyOffersWhatWorks(t *testing.T) {
 
 	navs, links := regexp.MustCompile(`(?s)<nav (id="console-nav"|class="tabs).*?</nav>`), regexp.MustCompile(`href="([^"]+)"`)
 
-	for role, count := range map[string]int{"outsider": 13, "reader": 18, "auditor": 19, "maintainer": 22, "owner": 27, "admin": 42} {
+	for role, count := range map[string]int{"outsider": 13, "reader": 18, "auditor": 19, "maintainer": 22, "owner": 27, "admin": 41} {
 		pages, offered := []string{"/account"}, []string{}
 		if role != "outsider" {
 			pages = append(pages, "/orgs/acme", "/manage/@acme/open")

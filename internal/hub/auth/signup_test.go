@@ -62,6 +62,16 @@ func TestSignUpPolicies(t *testing.T) {
 	}
 }
 
+func TestInvitationNamesOrganizationAndRole(t *testing.T) {
+	m := newMailed(t, auth.Options{SignUp: auth.SignUpInvited})
+	must(t, m.auth.InviteMember(t.Context(), m.actor(m.user("ada").Access), "new@example.com", "", "acme", core.Maintainer))
+
+	sent := m.sent["new@example.com"]
+	if len(sent) != 1 || !strings.Contains(sent[0].Subject, "join acme") || !strings.Contains(sent[0].Text, "ada invited you to the organization acme as maintainer") {
+		t.Errorf("%+v", sent)
+	}
+}
+
 func TestInvitationLinks(t *testing.T) {
 	m := newMailed(t, auth.Options{SignUp: auth.SignUpInvited})
 	ctx, member := t.Context(), m.actor(m.user("acme").Access)

@@ -18,6 +18,7 @@ const (
 	maxEventName    = 200
 	maxEventValue   = 120
 	maxEventChanges = 8
+	eventTime       = "Jan 2, 2006, 15:04"
 )
 
 // phrase is a part of a sentence. Names stand out, so that a name cannot pass for a part of the sentence.
@@ -38,6 +39,8 @@ func sentenceOf(e core.Event) string {
 		return "A user signed out"
 	case e.Action == core.ActionTokenRevoked && e.Name == "":
 		return "{who} revoked a key"
+	case e.Action == "offer.offered" && strings.HasPrefix(e.Name, "membership "):
+		return "{who} sent an invitation to join {what}"
 	case eventSentences[e.Action] != "":
 		return eventSentences[e.Action]
 	}
@@ -58,6 +61,10 @@ func sentenceOf(e core.Event) string {
 
 func eventPhrases(e core.Event) (phrases []phrase) {
 	name := OneLine(core.Plain(e.Name), maxEventName)
+	if strings.HasPrefix(e.Action, "offer.") { // The name starts with the kind of the offer.
+		_, name, _ = strings.Cut(name, " ")
+	}
+
 	where, whom, _ := strings.Cut(name, ": ")
 	names := map[string]phrase{
 		"{who}": {OneLine(core.Plain(e.ActorName), maxEventName), true}, "{whose}": {name + "'s", true},
@@ -90,7 +97,8 @@ func eventChanges(e core.Event) (lines []string) {
 
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		switch was, is := before[name], after[name]; {
-		case was == is:
+		case was == is, name == "Known":
+		case was == "" && is == e.At.UTC().Format(eventTime): // The row has this time.
 		case strings.HasPrefix(e.Action, "version.") && slices.Contains([]string{"State", "Version", "Message"}, name): // The sentence has these.
 		case was == "":
 			lines = append(lines, name+": "+OneLine(is, maxEventValue))
@@ -157,7 +165,7 @@ func valueInWords(value any) string {
 		return "no"
 	case string:
 		if at, err := time.Parse(time.RFC3339, v); err == nil {
-			return at.UTC().Format("Jan 2, 2006, 15:04")
+			return at.UTC().Format(eventTime)
 		}
 
 		if len(uuid.FindString(v)) == len(v) {
