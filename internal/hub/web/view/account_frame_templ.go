@@ -231,7 +231,7 @@ func withSidebar(v *AccountView, f *ui.Frame) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 10, "Menu</button><nav id=\"console-nav\" class=\"console-nav\" aria-label=\"Your account\" popover><button type=\"button\" class=\"btn console-menu\" popovertarget=\"console-nav\" popovertargetaction=\"hide\">")
+			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 10, "Menu</button><nav id=\"console-nav\" class=\"console-nav\" aria-label=\"Your account\" popover><button type=\"button\" class=\"btn console-menu\" popovertarget=\"console-nav\">")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
