@@ -69,16 +69,17 @@ func onlyIn(t *testing.T, found map[string]string, listed map[string]string, adv
 // TestEveryVerdictKnowsItsGaps: a number or an all-clear is only shown by code that also knows what was not checked.
 func TestEveryVerdictKnowsItsGaps(t *testing.T) {
 	onlyIn(t, filesWith(t, `[sS]core\.Total|\.Security(\.Points|\.Known)|srv\.Security|\]\.Security; |Rating\{[KP]|No known vuln|None known`), map[string]string{
-		"internal/format/findings/coverage.go":     "decides what counts as scanned",
-		"internal/hub/backend/sqlstore/ratings.go": "stores the result of Score.Rating",
-		"internal/hub/security/scans/reports.go":   "stores the result of Score.Rating",
-		"internal/hub/security/scans/scores.go":    "corrects stored ratings",
-		"internal/core/quality.go":                 "says Not scanned without a known rating",
-		"internal/format/analysis/document.go":     "only a known rating passes a filter",
-		"internal/hub/search/fuse.go":              "only lowers the rank",
-		"internal/hub/web/scans.go":                "words the score for all pages and badges",
-		"internal/hub/web/scans.templ":             "says None known only after packages were compared",
-		"internal/mcpm/cli/auditcmd/report.go":     "gives the all-clear only without gaps",
+		"internal/format/findings/coverage.go":          "decides what counts as scanned",
+		"internal/hub/backend/sqlstore/ratings.go":      "stores the result of Score.Rating",
+		"internal/hub/security/scans/reports.go":        "stores the result of Score.Rating",
+		"internal/hub/security/scans/scores.go":         "corrects stored ratings",
+		"internal/core/quality.go":                      "says Not scanned without a known rating",
+		"internal/format/analysis/document.go":          "only a known rating passes a filter",
+		"internal/hub/search/fuse.go":                   "only lowers the rank",
+		"internal/hub/web/account/attention_sources.go": "only chooses which reports to read first",
+		"internal/hub/web/scans.go":                     "words the score for all pages and badges",
+		"internal/hub/web/scans.templ":                  "says None known only after packages were compared",
+		"internal/mcpm/cli/auditcmd/report.go":          "gives the all-clear only without gaps",
 	}, "show a score with Score.String, Report.Brief, or scanView.short, which say when a server is not scanned")
 }
 

@@ -42,7 +42,7 @@ func TestOverviewShowsWhatNeedsAttention(t *testing.T) {
 
 	g.ask("owner", "GET /account", "", http.StatusOK, "@acme/open 1.1.0 waits for your approval", registry.ReviewPath(staged.ID),
 		"@acme/fresh 1.0.0 was rejected", "It has &lt;b&gt;no tests", "is still a draft", "@acme/tool 1.0.0 has 1 high or critical finding",
-		"@acme/open is down", "Users sent 1 report about @acme/tool 1.0.0", "+4,120", "!incomplete")
+		"@acme/open is down", "Users sent 1 report about @acme/tool 1.0.0", "+4,120", "/100", "!list is incomplete")
 	g.ask("publisher", "GET /account", "", http.StatusOK, "was rejected", "!waits for your approval", "!draft")
 	g.ask("reader", "GET /account", "", http.StatusOK, "Nothing needs your attention", "+4,120")
 	g.ask("admin", "GET /account", "", http.StatusOK, "!@acme/")

@@ -30,10 +30,19 @@ func (s *site) signedInRoutes(mux view.Router) {
 	signIn.Routes(mux)
 
 	accounts := &account.Pages{Site: s.Site, SignIn: signIn, Ownership: s.Ownership, Trusted: s.Trusted,
-		Security: s.Security, Advisories: s.Advisories, Uptime: s.Uptime, Attention: []account.Source{s.staffWork}}
+		Security: s.Security, Advisories: s.Advisories, Uptime: s.Uptime, Score: s.shownScore, Attention: []account.Source{s.staffWork}}
 	accounts.Routes(mux)
 
 	(&admin.Pages{Site: s.Site, Ownership: s.Ownership, Settings: s.Settings, Status: s.Status, OpenCases: s.openCases}).Routes(mux)
+}
+
+func (s *site) shownScore(ctx context.Context, srv *core.Server) (text, color string, _ error) {
+	score, err := s.scoreOf(ctx, srv)
+	if err != nil {
+		return "", "", err
+	}
+
+	return score.short("/"), score.color(), nil
 }
 
 func (s *site) inboxEntry(ctx context.Context, actor core.Actor) ([]view.NavEntry, error) {

@@ -2,6 +2,9 @@
 package account
 
 import (
+	"context"
+
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/auth/federation"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
@@ -23,6 +26,9 @@ type Pages struct {
 	Advisories *advisories.Service
 	Uptime     *uptime.Service
 	Attention  []Source // Attention adds to what the overview shows.
+
+	// Score returns the security score of a server in the words of its page, which name gaps, and its color or "".
+	Score func(context.Context, *core.Server) (text, color string, err error)
 }
 
 // Routes registers the pages.

@@ -48,8 +48,9 @@ type serverRows struct {
 
 type serverRow struct {
 	*core.Server
-	Trend    view.Chart
-	Feedback *registry.Feedback // Feedback is nil unless the visitor may publish the server.
+	Trend          view.Chart
+	Verdict, Color string
+	Feedback       *registry.Feedback // Feedback is nil unless the visitor may publish the server.
 }
 
 func (s *Pages) serverRows(c *view.ConsoleRequest, servers []*core.Server) (*serverRows, error) {
@@ -62,6 +63,10 @@ func (s *Pages) serverRows(c *view.ConsoleRequest, servers []*core.Server) (*ser
 		}
 
 		row := serverRow{Server: srv, Trend: view.NewChart(days, registry.FeedbackDays, s.Now())}
+		if row.Verdict, row.Color, err = s.Score(c.Ctx, srv); err != nil {
+			return nil, err
+		}
+
 		if c.May(core.MayPublish, string(srv.Name)) {
 			feedback, err := s.Registry.Feedback(c.Ctx, c.Actor, srv)
 			if err != nil {
@@ -102,15 +107,4 @@ func (s *Pages) mine(c *view.ConsoleRequest) (templ.Component, error) {
 	rows, err := s.serverList(c, all)
 
 	return minePage(c, rows), err
-}
-
-func scoreBadge(points int) string {
-	switch {
-	case points >= 80:
-		return "badge-green"
-	case points >= 60:
-		return "badge-amber"
-	}
-
-	return "badge-red"
 }
