@@ -389,6 +389,9 @@ var sitePages = []string{"/", "/search?q=database", "/search?q=zzzqqq", "/server
 	"/servers/@acme/db/v/1.0.0", "/servers/io.github.modelcontextprotocol/server-everything/capabilities",
 	"/servers/" + longName, "/servers/io.github.acme/arabic", "/search?q=" + url.QueryEscape("天气"),
 	"/servers/@acme/db/activity", "/servers/@acme/db/changes", "/servers/@acme/db/files", "/servers/@acme/db/files?path=README.md",
+	"/compare", "/compare?server=@acme/db&server=com.microsoft/playwright-mcp&server=" + longName, "/search?sort=tokens",
+	"/servers/com.microsoft/playwright-mcp", "/servers/com.microsoft/playwright-mcp/dependencies", "/servers/@acme/db/reference",
+	"/servers/@acme/db/documentation?host=cursor", "/servers/@acme/db/reviews", "/servers/@acme/db/discussions", "/discussions", "/collections",
 	"/status", "/status/incidents", "/status/sla",
 	"/servers/@acme/db?host=vscode", "/categories/data", "/docs/api", "/docs/api/get-api-v1-search",
 	"/docs", "/docs?q=lockfile", "/docs/cli", "/docs/mcp-json", "/docs/deploy", "/start", "/start/vscode", "/security", "/login", "/servers/@acme/nothing"}
@@ -427,11 +430,12 @@ func TestSiteAccessible(t *testing.T) {
 		x.open("/login")
 		x.do(chromedp.SendKeys(chromedp.CSS("#user"), "acme"), chromedp.SendKeys(chromedp.CSS("#password"), "correct horse battery"))
 		x.click("#with-password button")
-		x.sees("acme@example.com")
+		x.sees("Needs attention")
 
 		for _, path := range []string{
 			"/account", "/account/keys", "/account/servers", "/servers/@acme/db", "/manage/@acme/db/health", "/orgs/acme/configuration",
-			"/account/inbox", "/account/alerts", "/manage/@acme/db/exceptions",
+			"/account/stars", "/account/collections", "/account/inbox", "/account/alerts", "/manage/@acme/db/exceptions",
+			"/account/profile", "/manage/@acme/db/analytics", "/manage/@acme/db/settings",
 		} {
 			x.open(path)
 			x.sound(b, fmt.Sprintf("%s signed in, %d wide, %s", path, c.width, c.theme))

@@ -2,10 +2,13 @@ package web
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/community"
+	"github.com/mcphub/mcphub/internal/hub/web/account"
 	"github.com/mcphub/mcphub/internal/hub/web/social"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
@@ -74,4 +77,38 @@ func (s feedPages) discussionsFeed(w http.ResponseWriter, r *http.Request) error
 	path := social.DiscussionsPath(f.Server)
 
 	return s.sendFeedPage(w, "Discussions about "+cmp.Or(f.Server, "this hub"), path+".atom", path, entries, paging)
+}
+
+func (s *site) communityEntries() (entries []view.NavEntry) {
+	if s.Community != nil && s.Community.Stars {
+		entries = append(entries, view.NavEntry{Label: "Stars", Path: "/account/stars", Icon: "star"})
+	}
+
+	if s.Community != nil && s.Community.Collections {
+		entries = append(entries, view.NavEntry{Label: "Collections", Path: "/account/collections", Icon: "bookmark"})
+	}
+
+	return entries
+}
+
+// questions returns the unanswered questions about a person's servers, for their overview.
+func (s *site) questions(ctx context.Context, who account.Subject) (items []account.Item, _ error) {
+	const shown = 25
+
+	if s.Community == nil {
+		return nil, nil
+	}
+
+	list, total, err := s.Community.UnansweredFor(ctx, who.Actor, shown)
+	for _, d := range list {
+		items = append(items, account.Item{Kind: "questions", Text: "A question about " + d.Server + " has no accepted answer", Detail: d.Title,
+			Action: "Answer", Path: d.Path})
+	}
+
+	if more := total - len(list); more > 0 {
+		items = append(items, account.Item{Kind: "questions", Text: core.Count(more, "older question has", "older questions have") + " no accepted answer",
+			Detail: "They are in the Discussions tabs of your servers.", Action: "Open", Path: "/account/servers"})
+	}
+
+	return items, err
 }

@@ -114,6 +114,7 @@ type caseView struct {
 	Others  []*moderation.Case
 	Barred  string // Barred says why this moderator cannot decide.
 	Appeals bool
+	Seen    bool // Seen means that the reader can open the pages of the server.
 }
 
 func (s reviewPages) oneCase(c *view.ConsoleRequest) (templ.Component, error) {
@@ -136,7 +137,9 @@ func (s reviewPages) oneCase(c *view.ConsoleRequest) (templ.Component, error) {
 		return nil, err
 	}
 
-	v := &caseView{Case: found, State: version.State, Appeals: found.Appealable() && c.May(core.MayPublish, string(found.Name))}
+	_, unseen := s.Registry.Server(c.Ctx, found.ServerID) // A moderator has no role for a private server.
+
+	v := &caseView{Case: found, State: version.State, Appeals: found.Appealable() && c.May(core.MayPublish, string(found.Name)), Seen: unseen == nil}
 	if !moderator || version.ID == "" {
 		return casePage(c, v), nil
 	}

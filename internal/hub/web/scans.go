@@ -126,12 +126,12 @@ func (s *scanView) short(of string) string {
 }
 
 // headline is like short, for places that also show the summary. A scan that could not check everything has findings, but no score.
-func (s *scanView) headline() string {
+func (s *scanView) headline(of string) string {
 	if s.Full && s.Score.Measured == 0 {
 		return "No score"
 	}
 
-	return s.short(" of ")
+	return s.short(of)
 }
 
 // summary returns a text such as "1 high finding, scanned 2 days ago", or "" without a scan.

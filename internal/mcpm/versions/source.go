@@ -439,5 +439,6 @@ func (p *Source) NotFound(err error, name core.Name) error {
 			WithHint("mcpm search %s --registry %s", name.Base(), at).WithCause(err)
 	}
 
-	return core.Errorf(core.NotFound, "%s is not on this hub", name).About(name.String()).WithHint("mcpm search %s", name.Base()).WithCause(err)
+	return core.Errorf(core.NotFound, "%s is not on this hub", name).About(name.String()).
+		WithHint("mcpm search %s; for a private server, first run mcpm login", name.Base()).WithCause(err)
 }

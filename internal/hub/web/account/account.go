@@ -2,8 +2,14 @@
 package account
 
 import (
+	"context"
+
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/auth/federation"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
+	"github.com/mcphub/mcphub/internal/hub/security/advisories"
+	"github.com/mcphub/mcphub/internal/hub/security/scans"
+	"github.com/mcphub/mcphub/internal/hub/uptime"
 	"github.com/mcphub/mcphub/internal/hub/web/signin"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
@@ -15,6 +21,14 @@ type Pages struct {
 	SignIn    *signin.Pages
 	Ownership *ownership.Service
 	Trusted   *federation.Service // Trusted is nil if there are no pages about trusted publishers and namespaces.
+
+	Security   *scans.Service // Security, Advisories, and Uptime may be nil.
+	Advisories *advisories.Service
+	Uptime     *uptime.Service
+	Attention  []Source // Attention adds to what the overview shows.
+
+	// Score returns the security score of a server in the words of its page, which name gaps, and its color or "".
+	Score func(context.Context, *core.Server) (text, color string, err error)
 }
 
 // Routes registers the pages.
@@ -24,7 +38,10 @@ func (s *Pages) Routes(mux view.Router) {
 	s.connectionRoutes(mux)
 	s.keyRoutes(mux)
 	s.publisherRoutes(mux)
-	s.dashboardRoutes(mux)
+	s.overviewRoutes(mux)
+	s.featuredRoutes(mux)
+	s.analyticsRoutes(mux)
+	s.memberRoutes(mux)
 	s.manageRoutes(mux)
 	s.organizationRoutes(mux)
 	s.auditRoutes(mux)
