@@ -31,19 +31,22 @@ func main() {
 	vectors := flag.String("vectors", "", "vector index to measure instead of the built-in one: weaviate://HOST:PORT/NAME")
 	duration := flag.Duration("duration", 5*time.Second, "duration of each load test")
 	profile := flag.String("profile", "", "write a CPU profile of the load tests to this file")
+	queries := flag.String("top", "", "print the first ten results of each query in this file instead, over the lists of packages given as arguments")
 
 	flag.Parse()
 
-	if *servers > 0 {
-		if err := latency(context.Background(), *dir, *keep, *profile, *servers, *duration); err != nil {
-			fmt.Fprintln(os.Stderr, "search:", err)
-			os.Exit(1)
-		}
+	var err error
 
-		return
+	switch ctx := context.Background(); {
+	case *queries != "":
+		err = top(ctx, *queries, flag.Args(), *keep)
+	case *servers > 0:
+		err = latency(ctx, *dir, *keep, *profile, *servers, *duration)
+	default:
+		err = run(ctx, *dir, *split, *index, *vectors, *found, *miss)
 	}
 
-	if err := run(context.Background(), *dir, *split, *index, *vectors, *found, *miss); err != nil {
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "search:", err)
 		os.Exit(1)
 	}
