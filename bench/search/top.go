@@ -134,7 +134,7 @@ func openPackages(ctx context.Context, lists []string, keep string) (*sqlstore.S
 	return store, nil
 }
 
-// readPackages returns the packages with "mcp" in their name. A list has one a line, with tabs between its columns: the
+// readPackages returns the packages with "mcp" in their name or summary. A list has one a line, with tabs between its columns: the
 // name first and the summary last. The package @scope/name of npm.tsv becomes npm.scope/name, and one without a scope npm.x/name.
 func readPackages(lists []string) ([]entry, error) {
 	var out []entry
@@ -158,7 +158,7 @@ func readPackages(lists []string) ([]entry, error) {
 			}
 
 			name := core.Name(registry + "." + scope + "/" + base)
-			if strings.Contains(scope+"/"+base, "mcp") && !seen[name.Claim()] {
+			if strings.Contains(strings.ToLower(line), "mcp") && !seen[name.Claim()] {
 				seen[name.Claim()] = true
 
 				out = append(out, entry{Name: name, Description: columns[len(columns)-1], PackageTypes: []string{registry}})
