@@ -10,7 +10,7 @@ import (
 // recorded are the last accepted figures (nDCG@10 by class) of both engines together. Update them here if a change
 // makes search worse on purpose.
 var recorded = map[string]float64{
-	"keyword": 0.948, "paraphrase": 0.788, "typo": 0.948, "capability": 0.856, "non-english": 0.822, "filter": 0.883, "all": 0.858,
+	"keyword": 0.956, "paraphrase": 0.822, "typo": 0.956, "capability": 0.856, "non-english": 0.862, "filter": 0.902, "all": 0.878,
 }
 
 // slack allows for different rounding on other machines.

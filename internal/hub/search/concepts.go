@@ -32,10 +32,11 @@ const (
 	candidateConcepts    = 20   // candidateConcepts is the number of concepts whose examples are compared: those with the nearest centroids.
 )
 
-// conceptIndex holds all concepts, and their centroids in one list for a quick comparison.
+// conceptIndex holds all concepts, their centroids in one list for a quick comparison, and the kinds of the model.
 type conceptIndex struct {
 	concepts  []concept
 	centroids vec.List
+	kinds     *kindIndex
 }
 
 func newConceptIndex(all []concept) *conceptIndex {
@@ -142,6 +143,7 @@ func (c *conceptLoader) load(ctx context.Context, e core.Embedder, wait bool) (*
 	}
 
 	w := newConceptIndex(loaded)
+	w.kinds = newKindIndex(e)
 	c.loaded.Store(w)
 
 	return w, nil
@@ -157,7 +159,7 @@ func compareMatches(a, b conceptMatch) int { return cmp.Compare(b.score, a.score
 
 // addConcepts moves a query toward the concepts that are nearest to it, if it is similar to one of their examples. It
 // uses several concepts because people say the same when they want different things.
-func addConcepts(query []float32, index *conceptIndex) []float32 {
+func addConcepts(query []float32, index *conceptIndex, weight float64) []float32 {
 	if index == nil || len(index.concepts) == 0 || len(index.concepts[0].topic) != len(query) { // The vectors may be from another model.
 		return query
 	}
@@ -197,7 +199,7 @@ func addConcepts(query []float32, index *conceptIndex) []float32 {
 	normalize(sum)
 
 	out := slices.Clone(query)
-	addScaled(out, sum, conceptWeight)
+	addScaled(out, sum, weight)
 
 	if !normalize(out) {
 		return query

@@ -31,7 +31,7 @@ func TestLeaned(t *testing.T) {
 		newConcept([]float32{0, 0, -1, 0}, [][]float32{{0, 0, -1, 0}}),
 	})
 
-	got := addConcepts([]float32{1, 0, 0, 0}, all)
+	got := addConcepts([]float32{1, 0, 0, 0}, all, conceptWeight)
 	if !(got[0] > got[1] && got[1] > got[2] && got[2] > got[3] && got[3] > 0) {
 		t.Errorf("leaned to %v, want to the first most, then the second, hardly the third, and not the fourth", got)
 	}
@@ -41,12 +41,12 @@ func TestLeaned(t *testing.T) {
 	}
 
 	for name, question := range map[string][]float32{"far from all": {0, 1, 0, 0}, "zero": {0, 0, 0, 0}, "of another model": {1, 0}} {
-		if got := addConcepts(question, all); !slices.Equal(got, question) {
+		if got := addConcepts(question, all, conceptWeight); !slices.Equal(got, question) {
 			t.Errorf("%s: %v became %v", name, question, got)
 		}
 	}
 
-	if got := addConcepts([]float32{1, 0, 0, 0}, nil); !slices.Equal(got, []float32{1, 0, 0, 0}) {
+	if got := addConcepts([]float32{1, 0, 0, 0}, nil, conceptWeight); !slices.Equal(got, []float32{1, 0, 0, 0}) {
 		t.Errorf("without concepts it became %v", got)
 	}
 }
@@ -123,7 +123,7 @@ func BenchmarkConcepts(b *testing.B) {
 	})
 	b.Run(fmt.Sprintf("lean/concepts=%d", len(all.concepts)), func(b *testing.B) {
 		for b.Loop() {
-			addConcepts(question[0], all)
+			addConcepts(question[0], all, conceptWeight)
 		}
 	})
 }

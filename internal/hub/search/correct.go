@@ -2,6 +2,7 @@ package search
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"unicode"
@@ -49,6 +50,10 @@ func (s *Service) correct(ctx context.Context, text string) string {
 		if alikes[i] != "" {
 			corrections[w] = alikes[i]
 		}
+	}
+
+	if isRequest(text) { // In a sentence, "webshop" is more likely meant than a server named webshot.
+		maps.DeleteFunc(corrections, func(w, correction string) bool { return !s.isWord(correction) && splitCompound(w, s.isWord) != "" })
 	}
 
 	if len(corrections) == 0 {

@@ -22,3 +22,23 @@ func TestHints(t *testing.T) {
 		}
 	}
 }
+
+// TestToolHints: of equally good servers, the one with the tool that the query names ranks first.
+func TestToolHints(t *testing.T) {
+	f := newFixture(t)
+	tools := map[string]string{"@acme/notes-one": "list_notes", "@acme/notes-two": "notes_list"}
+
+	for name, tool := range tools {
+		f.add(name, "Keeps notes", func(_ *core.Server, v *core.Version) {
+			v.Capabilities = []core.Capability{{Type: core.Tool, Name: tool}}
+		})
+	}
+
+	must(t, f.Reindex(t.Context()))
+
+	for want, tool := range tools {
+		if p := f.page(search.Query{Text: tool}); first(p) != want {
+			t.Errorf("%q finds %q, want %s first", tool, names(p), want)
+		}
+	}
+}

@@ -18,10 +18,17 @@ const (
 	embedBatch = 64
 )
 
+// placeholder is the description that uv gives a new project. One in twenty MCP packages on PyPI still has it.
+const placeholder = "Add your description here"
+
 // Document returns what is indexed of a server and its latest version.
 func Document(srv *core.Server, v *core.Version) core.Document {
 	d := analysis.Document(srv, v)
 	d.Labels[core.FacetAudience] = audienceOf(srv)
+
+	if d.Description == placeholder {
+		d.Description = ""
+	}
 
 	return d
 }
@@ -210,6 +217,8 @@ func (s *Service) vectorDocs(ctx context.Context, servers []*core.Server) ([]cor
 		}
 
 		hubness := hubness(parts, concepts.concepts)
+		concepts.kinds.expandDescription(parts[0])
+
 		for j, p := range parts {
 			parts[j] = adjustDocument(p, hubness)
 		}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/analysis"
@@ -17,7 +18,7 @@ import (
 // How results are ranked. The values were chosen with the evaluation in bench/search.
 const (
 	fusionConstant     = 4    // fusionConstant is k in reciprocal rank fusion. The higher it is, the less the first ranks differ.
-	textWeight         = 0.5  // textWeight is the weight of a rank in the text index.
+	textWeight         = 0.7  // textWeight is the weight of a rank in the text index.
 	vectorWeight       = 2.0  // vectorWeight is the weight of a rank among the vectors.
 	minSimilarity      = 0.30 // minSimilarity is the similarity below which two servers are unrelated.
 	minQuerySimilarity = 0.02 // minQuerySimilarity is the similarity below which a query and a server are unrelated, see hubness.
@@ -25,7 +26,6 @@ const (
 	textLimit          = 100  // textLimit is the number of text matches that are ranked, at least.
 	rerankLimit        = 60   // rerankLimit is the number of best results that are ranked by quality, too.
 	maxWords           = 32   // maxWords is the number of words of a text that are read.
-	maxQualityBonus    = 0.05 // maxQualityBonus is the share of the highest score that quality can add.
 )
 
 // MaxValues is how many values of each facet a page of results has.
@@ -183,7 +183,7 @@ func (s *Service) hasKnownWord(text string) bool {
 }
 
 // searchVectors returns the servers whose meaning is nearest to that of a text. A text that a user typed is compared
-// differently than the description of a server: see addConcepts and adjustQuery.
+// differently than the description of a server: see expandQuery and adjustQuery.
 func (s *Service) searchVectors(ctx context.Context, text string, filter core.Labels, limit int, byUser bool) ([]core.Hit, error) {
 	if s.vectorFollower == nil || strings.TrimSpace(text) == "" || !s.vectorFollower.filled.Load() {
 		return nil, nil
@@ -192,6 +192,10 @@ func (s *Service) searchVectors(ctx context.Context, text string, filter core.La
 	english := analysis.Translate(text, maxWords)
 	if byUser && !s.hasKnownWord(english) {
 		return nil, nil // The vector of unknown words is near to arbitrary servers.
+	}
+
+	if byUser {
+		english = s.withCompoundParts(english)
 	}
 
 	vectors, err := s.embedder.Embed(ctx, []string{english})
@@ -207,7 +211,7 @@ func (s *Service) searchVectors(ctx context.Context, text string, filter core.La
 			return nil, err
 		}
 
-		v, threshold = addConcepts(v, concepts), minQuerySimilarity
+		v, threshold = expandQuery(v, concepts, isRequest(text)), minQuerySimilarity
 	}
 
 	hits, err := s.vectors.Nearest(ctx, core.VectorQuery{Vector: adjustQuery(v, byUser), Filter: s.audiences.filter(ctx, filter), Limit: limit})
@@ -249,30 +253,45 @@ func (s *Service) rank(ctx context.Context, q Query, p *Page, text string, hinte
 
 	s.trimFacets(p)
 
-	vectorHits, _ := nearest()
-	if len(vectorHits) == 0 && len(hinted) == 0 {
-		if q.Sort != core.ByRelevance || strings.TrimSpace(text) == "" {
-			return found.Hits, nil
-		}
-
-		return s.demoteDead(ctx, found.Hits)
+	if q.Sort != core.ByRelevance || strings.TrimSpace(text) == "" {
+		return found.Hits, nil
 	}
+
+	vectorHits, _ := nearest()
 
 	fused := Fuse(found.Hits, vectorHits)
-	best := fused[:min(len(fused), rerankLimit)]
+	if len(vectorHits) == 0 {
+		return fused, s.rerank(ctx, text, hinted, fused, closeness(found.Hits))
+	}
 
-	standings, err := s.standings.get(ctx, idsOf(best))
+	return fused, s.rerank(ctx, text, hinted, fused, closeness(vectorHits))
+}
+
+// rerank sorts the best hits again, by what the indexes do not know.
+func (s *Service) rerank(ctx context.Context, text string, hinted core.Labels, hits []core.Hit, near map[string]float64) error {
+	hits = hits[:min(len(hits), rerankLimit)]
+
+	standings, err := s.standings.get(ctx, idsOf(hits))
 	if err != nil {
-		return nil, err
+		return err
 	}
 
-	addQuality(best, standings)
+	fresh := newcomers(hits, standings, near, time.Now())
+	addQuality(hits, standings, near)
 
-	if err := s.preferTopic(ctx, text, best); err != nil {
-		return nil, err
+	if err := s.preferMentions(ctx, text, hits); err != nil {
+		return err
 	}
 
-	return fused, s.demoteMismatches(ctx, hinted, best)
+	if err := s.preferTopic(ctx, text, hits); err != nil {
+		return err
+	}
+
+	if len(hinted) == 0 { // The new server may not run as the query asks.
+		admitNewcomer(hits, fresh)
+	}
+
+	return s.demoteMismatches(ctx, hinted, hits)
 }
 
 // minScoreShare is the share of the best score below which a match is left out if results are not sorted by relevance.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/analysis"
 )
 
 // hintPenalty is the factor for the score of a server that does not match a hint.
@@ -47,6 +48,8 @@ func extractHints(text string) (remaining string, hinted core.Labels) {
 		return text, nil
 	}
 
+	hinted = toolHints(text)
+
 	for _, h := range hints {
 		at := strings.Index(lower, " "+h.phrase)
 		if at < 0 {
@@ -76,6 +79,23 @@ func extractHints(text string) (remaining string, hinted core.Labels) {
 	}
 
 	return remaining, hinted
+}
+
+// toolHints asks for the tools that a text names, such as list_tables. It returns nil if there are none.
+func toolHints(text string) core.Labels {
+	var names []string
+
+	for _, w := range strings.Fields(analysis.Truncate(text)) {
+		if strings.Contains(strings.Trim(w, "_"), "_") {
+			names = append(names, analysis.NormalizeValue(core.FacetTool, strings.Trim(w, ",.;?!")))
+		}
+	}
+
+	if names == nil {
+		return nil
+	}
+
+	return core.Labels{core.FacetTool: names}
 }
 
 // demoteMismatches lowers the scores of hits that do not match the hints, and sorts the hits again.

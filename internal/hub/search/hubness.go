@@ -21,7 +21,7 @@ const (
 
 // vectorFormat is part of the cursor's name. Change it whenever vectors are computed differently, so that the index is
 // rebuilt.
-const vectorFormat = ".9"
+const vectorFormat = ".10"
 
 // documentLength and queryLength are the lengths of extended vectors before they are normalized.
 var documentLength, queryLength = math.Sqrt(1 + hubnessWeight*hubnessWeight), math.Sqrt2

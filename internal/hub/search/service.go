@@ -1,7 +1,7 @@
 // Package search finds servers by words, by meaning, and by facts such as their license or package type.
 //
 // A text index finds words, and a vector index finds texts with a similar meaning. Find searches both at the same time
-// and combines their rankings by reciprocal rank fusion. Then well-documented and popular servers move up a little, and
+// and combines their rankings by reciprocal rank fusion. Among good matches, popular and sound servers move up, and
 // each result gets the reasons for which it matches.
 //
 // Both indexes follow the event log of the store, each with its own cursor. If one of them is down, only that one falls

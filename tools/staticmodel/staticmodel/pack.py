@@ -22,7 +22,7 @@ def quantise(v):
 
 def write(path, tokens, v, name):
     q, step = quantise(v)
-    slots = 1 << 16
+    slots = 1 << len(tokens).bit_length()
     table = np.full(slots, 0xFFFF, "<u2")
     for i, t in enumerate(tokens):
         h = fnv(t.encode())

@@ -12,10 +12,10 @@ import time
 import torch
 import torch.nn.functional as F
 
-from . import corpus, golden, pack, vocabulary
+from . import corpus, pack, vocabulary
 
 NAME = "static-wishes"
-DIMS = 254  # the hub adds two of its own to each vector (internal/hub/search/crowd.go), and 256 fill whole words of memory
+DIMS = 254  # the hub adds two of its own to each vector (internal/hub/search/hubness.go), and 256 fill whole words of memory
 WORDS, DESCRIPTION = 24, 40  # tokens of a wish and of a description that are looked at
 SAME = 0.6  # cosine from which on two descriptions are of the like: neither is wrong for the other's wishes
 
@@ -120,25 +120,29 @@ def learn(learner, pairs, epochs=4, rate=0.01, batch=512, others=1000, heat=0.07
     return (learner.start + learner.change).detach().numpy()[:-1]
 
 
+def learner(path):
+    tokens, vectors = pack.read(path)
+    return Learner(tokens, vectors[:, :DIMS].copy())  # the last ones say least
+
+
+def pairs(here, lists):
+    """The wishes of the concepts, the kinds and the servers, each with the descriptions that answer it."""
+    out = concepts(f"{here}/../../internal/hub/search/concepts.txt")
+    return out + kinds(f"{here}/wishes/concepts.txt") + kinds(f"{here}/wishes/kinds.txt") + servers(f"{here}/wishes/servers.txt", lists)
+
+
 def main():
     here = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
     p = argparse.ArgumentParser(prog="staticmodel.wishes", description=__doc__)
     p.add_argument("base", help="model.bin of python -m staticmodel")
     p.add_argument("out")
     p.add_argument("--summaries", action="append", default=[], help="list of packages, as for python -m staticmodel; may be repeated")
-    p.add_argument("--golden", default=f"{here}/../../internal/hub/search/embed/testdata")
     cfg = p.parse_args()
     with open(cfg.base, "rb") as f:
         if NAME.encode() in f.read(64):
             raise SystemExit(f"{cfg.base} has learned these wishes: give the model that python -m staticmodel made")
-    tokens, vectors = pack.read(cfg.base)
-    pairs = concepts(f"{here}/../../internal/hub/search/concepts.txt")
-    pairs += kinds(f"{here}/wishes/concepts.txt") + kinds(f"{here}/wishes/kinds.txt") + servers(f"{here}/wishes/servers.txt", cfg.summaries)
-    print(f"{len(pairs)} wishes", flush=True)
-    learner = Learner(tokens, vectors[:, :DIMS].copy())  # the last ones say least
-    print(pack.write(cfg.out, tokens, learn(learner, pairs), f"{NAME}-{DIMS}"), "bytes")
-    with open(f"{here}/queries.txt", encoding="utf-8") as f:
-        golden.write(cfg.golden, learner.tok, cfg.out, f.read().splitlines()[:5])
+    vectors = learn(learner(cfg.base), pairs(here, cfg.summaries))
+    print(pack.write(cfg.out, pack.read(cfg.base)[0], vectors, f"{NAME}-{DIMS}"), "bytes")
 
 
 if __name__ == "__main__":

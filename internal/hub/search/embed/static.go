@@ -18,6 +18,7 @@ var modelFile string
 // Static is the built-in model. It is safe for concurrent use.
 type Static struct {
 	model   *model
+	kinds   *model
 	scratch sync.Pool
 }
 
@@ -30,7 +31,12 @@ func New() (*Static, error) {
 		return nil, err
 	}
 
-	s := &Static{model: m}
+	kinds, err := openModel(kindsFile)
+	if err != nil {
+		return nil, err
+	}
+
+	s := &Static{model: m, kinds: kinds}
 	s.scratch.New = func() any { return &tokenizer{vocab: m} }
 
 	return s, nil
