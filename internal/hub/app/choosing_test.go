@@ -72,7 +72,7 @@ func TestStarterServersHelpToChoose(t *testing.T) {
 	w.shows("/servers/com.microsoft/playwright-mcp/reference", "browser_navigate(url: string)", "tools/call")
 	w.shows("/servers/io.github.modelcontextprotocol/server-slack", "Archived. This server is no longer maintained")
 	w.shows("/search?q=postgres", " tokens", "updated ", "Databases", "!verified")
-	w.shows("/", "Recently updated", "Create an account", "mcpm publish")
+	w.shows("/", "Recently updated", "for an invitation", "mcpm publish")
 }
 
 func TestPackageScanAndRepositoryCompleteAServer(t *testing.T) {

@@ -142,6 +142,7 @@ func TestContentIsHiddenAndRestored(t *testing.T) {
 		g.caseOf(kind, id, "Again.")
 
 		g.ask("moderator", "GET /account/moderation?q=watches&reason=spam&kind="+kind, "", http.StatusOK, "1 case", "1 report, spam")
+		g.ask("moderator", "GET /account", "", http.StatusOK, "1 case waits for a moderator")
 		g.ask("moderator", "GET /account/moderation?q=shoes", "", http.StatusOK, "No case matches")
 		g.ask("moderator", "GET /account/moderation?reason=abuse", "", http.StatusOK, "No case matches")
 		g.ask("anonymous", "GET "+pages[kind], "", http.StatusOK, "Buy watches")
@@ -153,6 +154,7 @@ func TestContentIsHiddenAndRestored(t *testing.T) {
 
 		g.ask("moderator", "POST"+page+"/decide", "action=hide&reason=Advertising.", http.StatusSeeOther)
 		g.ask("anonymous", "GET "+pages[kind], "", http.StatusOK, "!Buy watches")
+		g.ask("admin", "GET /admin/audit?topic=moderation", "", http.StatusOK, "hid", "a "+kind)
 		g.has(g.mailTo("outsider"), "hid your "+kind, "Advertising.", "!auditor")
 		g.ask("moderator", "GET /account/moderation?status=decided&kind="+kind, "", http.StatusOK, "1 case")
 

@@ -47,7 +47,9 @@ func FuzzMetadata(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		var p Package
 
-		if p.readMetadata(text); len(p.Readme) > len(text) {
+		p.readMetadata(text)
+
+		if len(p.Readme) > len(text) {
 			t.Error("the readme is longer than the file")
 		}
 	})

@@ -250,7 +250,7 @@ func (p Profile) summary(srv *core.Server, v *core.Version) core.Summary {
 	}
 
 	// Catalogs say it in the title, and the reference servers were moved to such a repository.
-	sum.Archived = p.Repository.Archived || strings.HasSuffix(strings.ToLower(srv.Title), "(archived)") ||
+	sum.Archived = p.Repository.Archived || p.Package.Deprecated != "" || strings.HasSuffix(strings.ToLower(srv.Title), "(archived)") ||
 		strings.HasPrefix(core.RepositoryKey(srv.Repository), "https://github.com/modelcontextprotocol/servers-archived")
 
 	return sum

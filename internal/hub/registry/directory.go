@@ -373,6 +373,10 @@ func (d *Directory) Withdrawals(ctx context.Context, limit int) ([]Withdrawal, e
 
 func (d *Directory) addWithdrawals(events []core.Event) error {
 	for _, ev := range events {
+		if ev.Action == core.ActionOf(core.Published) || ev.Action == core.ActionOf(core.Deprecated) { // The withdrawal was reversed.
+			d.withdrawn = slices.DeleteFunc(d.withdrawn, func(w Withdrawal) bool { return w.Name+" "+w.Version == ev.Name })
+		}
+
 		for _, state := range []core.State{core.Quarantined, core.Yanked, core.Unpublished} {
 			if ev.Action == core.ActionOf(state) {
 				name, version, _ := strings.Cut(ev.Name, " ")

@@ -167,4 +167,11 @@ func TestMineAndWithdrawals(t *testing.T) {
 	if err != nil || len(list) != 1 || list[0].Name != "@acme/aa" || list[0].Version != "1.0.0" || list[0].State != core.Yanked || list[0].Reason != "broken" {
 		t.Errorf("withdrawn: %+v %v", list, err)
 	}
+
+	_, err = f.ChangeState(t.Context(), acme, "@acme/aa", "1.0.0", registry.Change{To: core.Published})
+	must(t, err)
+
+	if list, err := d.Withdrawals(t.Context(), 10); err != nil || len(list) != 0 {
+		t.Errorf("after it came back: %+v %v", list, err)
+	}
 }

@@ -16,6 +16,7 @@ type homeView struct {
 	*ui.Frame
 	registry.Overview
 	Ways        []McpmWay
+	SignUp      bool
 	Popular     []*core.Server
 	Chosen      bool // Chosen reports whether administrators chose the servers in Popular.
 	Newest      []*core.Server
@@ -38,7 +39,7 @@ const (
 func (s catalogPages) home(w http.ResponseWriter, r *http.Request) error {
 	ctx := r.Context()
 	v := &homeView{Frame: s.Frame(r, "mcphub", "Find the right MCP server. Know what it does before it runs. Install it with one command.", "/")}
-	v.Ways = s.mcpmWays(ctx)
+	v.Ways, v.SignUp = s.mcpmWays(ctx), s.Auth.SignUpOffered()
 	v.NoSearch, v.Feed = true, "/feed.atom"
 	v.Data = map[string]any{"@context": "https://schema.org", "@type": "WebSite", "name": "mcphub", "url": s.BaseURL + "/",
 		"potentialAction": map[string]any{"@type": "SearchAction", "target": s.BaseURL + "/search?q={q}", "query-input": "required name=q"}}

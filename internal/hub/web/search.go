@@ -47,6 +47,8 @@ func (v *resultsView) offerSorts(chosen core.SearchSort, words, installed bool, 
 	}
 }
 
+var securitySteps = []string{"60", "80", "90"}
+
 // shownValues is how many values of a facet are shown.
 const shownValues = 8
 
@@ -210,6 +212,13 @@ func (v *resultsView) narrow(path string, params url.Values, found *search.Page)
 		counts, chosen := found.Facets[t.facet], found.Filter[t.facet]
 		if t.facet == core.FacetTool { // Most names of tools occur once, and lead to a single server.
 			counts = slices.DeleteFunc(slices.Clone(counts), func(c core.FacetCount) bool { return c.Count == 1 && !slices.Contains(chosen, c.Value) })
+		}
+
+		if t.facet == core.FacetSecurity { // Ten steps are too many to choose from.
+			counts = slices.DeleteFunc(slices.Clone(counts), func(c core.FacetCount) bool {
+				return !slices.Contains(securitySteps, c.Value) && !slices.Contains(chosen, c.Value)
+			})
+			slices.Reverse(counts)
 		}
 
 		for _, on := range chosen {

@@ -69,6 +69,19 @@ type centerView struct {
 	ScansHere   string
 }
 
+// reversed reports whether a later alert on this page has released the version that the i-th one is about.
+func (v *centerView) reversed(i int) bool {
+	return slices.ContainsFunc(v.Alerts[:i], func(later alerts.Alert) bool {
+		return later.Kind == alerts.Released && versionIn(later) == versionIn(v.Alerts[i])
+	})
+}
+
+// versionIn returns the name and the version with which the title of an alert starts.
+func versionIn(a alerts.Alert) string {
+	text, _, _ := strings.Cut(a.Title, " was ")
+	return text
+}
+
 type figure struct {
 	Label, Path string
 	Count       int64

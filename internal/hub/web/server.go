@@ -303,6 +303,12 @@ func (v *serverView) installable() bool {
 	return v.Server.Latest.State.Resolvable() && ((len(f.PackageTypes) > 0 && !f.Unstartable()) || len(v.Manifest.Dependencies) > 0)
 }
 
+// undeclared reports whether an imported server runs on the user's machine without saying what it needs there.
+func (v *serverView) undeclared() bool {
+	local := slices.ContainsFunc(v.Version.Facts.PackageTypes, func(kind string) bool { return kind != core.RemotePackage })
+	return local && v.Server.Mirrored() && v.Server.Origin != "starter" && v.Manifest.Permissions == nil
+}
+
 // released reports whether the date of a version is that of its release, and not of an import or a catalog.
 func (v *serverView) released(version *core.Version) bool {
 	return !version.ReleasedAt(v.Server.Origin).IsZero()

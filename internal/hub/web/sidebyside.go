@@ -39,6 +39,7 @@ type column struct {
 	Needs       []string
 	Tools       []core.Capability
 	Installable bool
+	Undeclared  bool // Undeclared means that it runs on the machine, and its catalog has no permissions.
 }
 
 // comparisonPath returns the page that compares servers.
@@ -116,6 +117,7 @@ func (s catalogPages) column(ctx context.Context, name string) (c column, err er
 
 	page := &serverView{Server: c.Server, Version: c.Profile.Complete(version), Manifest: m, Inputs: describe.Inputs(m)}
 	c.Asks, c.Needs, c.Tools, c.Installable = describe.Asks(m), page.required(), page.ofType(core.Tool), page.installable()
+	c.Undeclared = page.undeclared()
 	c.Score, err = s.scoreOf(ctx, c.Server)
 
 	return c, err

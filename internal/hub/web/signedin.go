@@ -31,10 +31,10 @@ func (s *site) signedInRoutes(mux view.Router) {
 
 	accounts := &account.Pages{Site: s.Site, SignIn: signIn, Ownership: s.Ownership, Trusted: s.Trusted,
 		Security: s.Security, Advisories: s.Advisories, Uptime: s.Uptime, Score: s.shownScore,
-		Attention: []account.Source{s.staffWork, s.questions}}
+		Attention: []account.Source{s.staffWork, s.questions, s.unread}}
 	accounts.Routes(mux)
 
-	(&admin.Pages{Site: s.Site, Ownership: s.Ownership, Settings: s.Settings, Status: s.Status, OpenCases: s.openCases}).Routes(mux)
+	(&admin.Pages{Site: s.Site, Ownership: s.Ownership, Settings: s.Settings, Status: s.Status, Advisories: s.Advisories, OpenCases: s.openCases}).Routes(mux)
 }
 
 func (s *site) shownScore(ctx context.Context, srv *core.Server) (text, color string, _ error) {
@@ -54,6 +54,15 @@ func (s *site) inboxEntry(ctx context.Context, actor core.Actor) ([]view.NavEntr
 	unread, err := s.Security.Alerts.Unread(ctx, actor)
 
 	return []view.NavEntry{{Label: "Inbox", Path: "/account/inbox", Icon: "inbox", Count: unread}}, err
+}
+
+func (s *site) unread(ctx context.Context, who account.Subject) ([]account.Item, error) {
+	inbox, err := s.inboxEntry(ctx, who.Actor)
+	if len(inbox) == 0 || inbox[0].Count == 0 {
+		return nil, err
+	}
+
+	return []account.Item{{Kind: "notifications", Text: "Your inbox has unread notifications", Action: "Read", Path: inbox[0].Path}}, err
 }
 
 func (s *site) organizationEntries(ctx context.Context, actor core.Actor) (entries []view.NavEntry, _ error) {
@@ -133,9 +142,7 @@ func (s *site) openCases(ctx context.Context, actor core.Actor) (int, error) {
 		return 0, err
 	}
 
-	_, total, err := s.Security.Moderation.Queue(ctx, actor)
-
-	return total, err
+	return s.Security.Moderation.Waiting(ctx, actor)
 }
 
 // staffWork returns what waits for a moderator or an administrator.

@@ -252,7 +252,7 @@ func TestDishonestHub(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLoggingHub(t)
-			l.expect(0, "Verified: published by @acme with a passkey.", "install @acme/one")
+			l.expect(0, "Signed by the hub. Published by @acme with a passkey.", "install @acme/one")
 			lock := l.read("shop/mcpm-lock.json")
 
 			tt.lie(l)
@@ -269,7 +269,7 @@ func TestDishonestHub(t *testing.T) {
 // TestSplitView: a machine that has never seen the hub notices a fork through the lockfile.
 func TestSplitView(t *testing.T) {
 	l := newLoggingHub(t)
-	l.expect(0, "Verified", "install @acme/one")
+	l.expect(0, "Published by", "install @acme/one")
 
 	l.vars["MCPM_HOME"] = l.path("teammate")
 	l.leaves = append(l.leaves[:7], "no advisory", "more")
@@ -287,7 +287,7 @@ func TestSplitView(t *testing.T) {
 func TestLockedProof(t *testing.T) {
 	l := newLoggingHub(t)
 	l.grows = true
-	l.expect(0, "Verified", "install @acme/one @acme/two @acme/three")
+	l.expect(0, "Published by", "install @acme/one @acme/two @acme/three")
 	lock := l.read("shop/mcpm-lock.json")
 
 	l.rotate(l.rootKey, false)
@@ -388,7 +388,7 @@ func TestPolicies(t *testing.T) {
 // TestResetRepairsLockfiles: after a restore, one command makes the lockfile work on other machines, too.
 func TestResetRepairsLockfiles(t *testing.T) {
 	l := newLoggingHub(t)
-	l.expect(0, "Verified", "install @acme/one")
+	l.expect(0, "Published by", "install @acme/one")
 
 	l.leaves = l.leaves[:7]
 	l.expect(6, "mcpm trust reset", "ci")

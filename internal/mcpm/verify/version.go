@@ -374,6 +374,6 @@ func (r *Result) Label() string {
 	case p.Publisher == "":
 		return "Signed by the hub. Its publisher is unknown."
 	default:
-		return "Verified: published by " + p.Publisher + credentialWords[p.Credential] + "."
+		return "Signed by the hub. Published by " + p.Publisher + credentialWords[p.Credential] + "."
 	}
 }

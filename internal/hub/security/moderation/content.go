@@ -237,7 +237,12 @@ func (s *Service) DecideContent(ctx context.Context, actor core.Actor, id string
 	}
 
 	// The event has none of the content, which must go when its author deletes their account.
-	ev := actor.Event("content."+map[Action]string{Hide: "hidden", Restore: "restored", Dismiss: "kept"}[action], c.Content.ID, "a "+string(c.Content.Kind))
+	what := "a " + string(c.Content.Kind)
+	if c.Content.Server != "" {
+		what += " about " + c.Content.Server.String()
+	}
+
+	ev := actor.Event("moderation."+map[Action]string{Hide: "hidden", Restore: "restored", Dismiss: "kept"}[action], c.Content.ID, what)
 	ev.Reason = reason
 
 	if err := s.contentCases().Save(ctx, row, ev); err != nil {

@@ -174,3 +174,22 @@ func entries[T any](rows iter.Seq2[*core.Row[T], error], entry func(*T) Entry) i
 		}
 	}
 }
+
+// Waiting counts the open cases of all kinds. In a long queue, it includes those in which the actor has a stake.
+func (s *Service) Waiting(ctx context.Context, actor core.Actor) (int, error) {
+	const exact = 100
+
+	page, _, err := s.Search(ctx, actor, Filter{}, 0, exact)
+	if err != nil || len(page) < exact {
+		return len(page), err
+	}
+
+	_, versions, err := s.Queue(ctx, actor)
+	if err != nil {
+		return 0, err
+	}
+
+	content, err := s.contentCases().Count(ctx, core.Query{Where: core.Columns{"status": string(Open)}})
+
+	return versions + content, err
+}

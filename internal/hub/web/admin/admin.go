@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/security/advisories"
 	"github.com/mcphub/mcphub/internal/hub/uptime/status"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
@@ -22,10 +23,11 @@ type Setting struct{ Name, Value, From string }
 type Pages struct {
 	*view.Site
 
-	Ownership *ownership.Service
-	Settings  []Setting
-	Status    *status.Service // Status may be nil.
-	OpenCases func(context.Context, core.Actor) (int, error)
+	Ownership  *ownership.Service
+	Settings   []Setting
+	Status     *status.Service     // Status may be nil.
+	Advisories *advisories.Service // Advisories may be nil.
+	OpenCases  func(context.Context, core.Actor) (int, error)
 }
 
 // Routes registers the pages.

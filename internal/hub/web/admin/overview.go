@@ -7,6 +7,7 @@ import (
 	"github.com/a-h/templ"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/hub/uptime/status"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
@@ -85,6 +86,17 @@ func (s *Pages) checks(c *view.ConsoleRequest) ([]check, error) {
 		{"Jobs", core.Thousands(jobs.Parked) + " failed, " + core.Thousands(jobs.Waiting) + " waiting, " + core.Thousands(jobs.Running) + " running",
 			"/admin/jobs", jobs.Parked > 0},
 		{"Name reviews", core.Thousands(names) + " waiting", "/account/approvals?for=administrator", names > 0},
+	}
+
+	if s.Advisories != nil {
+		switch db, err := s.Advisories.Database(c.Ctx); {
+		case core.KindOf(err) == core.NotFound:
+			checks = append(checks, check{"Advisory database", "Missing, so dependencies are not checked", "/docs/osv", true})
+		case err != nil:
+			return nil, err
+		default:
+			checks = append(checks, check{"Advisory database", "As of " + db.Date().UTC().Format("Jan 2, 2006"), "/docs/osv", s.Now().Sub(db.Date()) > osv.MaxAge})
+		}
 	}
 
 	lag := s.Search.Lag()

@@ -45,6 +45,8 @@ func Asks(m *manifest.Manifest) []Ask {
 			switch {
 			case len(p.Network.Outbound) == 0:
 				add("globe", "No network access.")
+			case slices.Contains(p.Network.Outbound, "*:*"):
+				add("globe", "Connects to any host.")
 			case anyWebsite(p.Network.Outbound):
 				add("globe", "Connects to any website.")
 			default:

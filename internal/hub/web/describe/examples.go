@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/capability"
 	"github.com/mcphub/mcphub/internal/lib/progress"
@@ -101,12 +102,9 @@ func Request(e manifest.Example) string {
 	kind, _ := e.Target()
 	method := map[core.CapabilityType]string{core.Tool: "tools/call", core.Resource: "resources/read", core.Prompt: "prompts/get"}[kind]
 
-	return capability.Pretty(core.JSON(struct {
-		Version string `json:"jsonrpc"`
-		ID      int    `json:"id"`
-		Method  string `json:"method"`
-		Params  params `json:"params"`
-	}{"2.0", 1, method, params{e.Tool + e.Prompt, e.Resource, e.Arguments}}))
+	m := jsonrpc.Message{ID: []byte("1"), Method: method, Params: jsonrpc.Encode(params{e.Tool + e.Prompt, e.Resource, e.Arguments})}
+
+	return capability.Pretty(m.Line())
 }
 
 // Call returns the command for an example of a tool, or "". People paste it into a shell, so a name that could be more than a word has none.

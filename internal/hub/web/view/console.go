@@ -45,6 +45,8 @@ type ConsoleRequest struct {
 	Next  string // Next is where an action leads.
 	Hint  string // Hint belongs to Problem.
 
+	Repeat bool // Repeat means that a form was not carried out, because the user had to confirm first.
+
 	forms string // forms is the path below which the actions are.
 }
 
@@ -85,7 +87,7 @@ func (s *Site) Console(mux Router, page Console) {
 			return s.Redirect(w, http.StatusFound, page.Moved(c))
 		}
 
-		c.Saved = r.URL.Query().Has("saved")
+		c.Saved, c.Repeat = r.URL.Query().Has("saved"), r.URL.Query().Has("retry")
 
 		return s.showConsole(w, c, page, http.StatusOK)
 	}))
@@ -153,7 +155,7 @@ func (s *Site) act(w http.ResponseWriter, c *ConsoleRequest, page Console, actio
 
 	if action.Confirm {
 		if _, err := s.Auth.ConfirmedAccount(c.Ctx, c.Actor); err != nil {
-			return s.ConfirmOr(w, err, c.Here)
+			return s.ConfirmOr(w, err, c.again())
 		}
 	}
 
@@ -163,7 +165,7 @@ func (s *Site) act(w http.ResponseWriter, c *ConsoleRequest, page Console, actio
 	}
 
 	if errors.Is(err, registry.ErrConfirmPasskey) {
-		return s.Redirect(w, http.StatusSeeOther, "/login/confirm?passkey=1&next="+url.QueryEscape(c.Here))
+		return s.Redirect(w, http.StatusSeeOther, "/login/confirm?passkey=1&next="+url.QueryEscape(c.again()))
 	}
 
 	e, ok := errors.AsType[*core.Error](err)
@@ -174,6 +176,11 @@ func (s *Site) act(w http.ResponseWriter, c *ConsoleRequest, page Console, actio
 	c.Problem, c.Hint = e.Message, e.Hint
 
 	return s.showConsole(w, c, page, ProblemStatus[e.Kind])
+}
+
+// again returns the page of a form with its filters, and with a request to send the form again.
+func (c *ConsoleRequest) again() string {
+	return strings.TrimSuffix(c.Here+"?retry&"+c.keptQuery().Encode(), "&")
 }
 
 // TypedAgain returns an error unless a form repeats the name of what it deletes.

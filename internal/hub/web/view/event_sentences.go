@@ -76,9 +76,9 @@ var eventSentences = map[string]string{
 	"team.joined":          "{who} added {whom} to the team {where}",
 	"team.left":            "{who} removed {whom} from the team {where}",
 
-	"content.hidden":             "{who} hid {what}",
-	"content.kept":               "{who} dismissed the reports about {what}",
-	"content.restored":           "{who} restored {what}",
+	"moderation.hidden":          "{who} hid {what}",
+	"moderation.kept":            "{who} dismissed the reports about {what}",
+	"moderation.restored":        "{who} restored {what}",
 	"moderation.appealed":        "{who} appealed the decision about {what}",
 	"moderation.approve":         "{who} approved {what} in moderation",
 	"moderation.ban":             "{who} banned the publisher of {what}",

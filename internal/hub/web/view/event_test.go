@@ -21,8 +21,7 @@ import (
 var composedActions = map[string][]string{
 	"version.": Words([]core.State{core.Submitted, core.Validating, core.Scanning, core.InReview, core.Published, core.Rejected, core.Deprecated,
 		core.Yanked, core.Quarantined, core.Unpublished}),
-	"moderation.":        append(Words(moderation.Actions), "appealed"),
-	"content.":           {"hidden", "restored", "kept"},
+	"moderation.":        append(Words(moderation.Actions), "appealed", "hidden", "restored", "kept"),
 	"member.":            {"updated", "removed"},
 	"offer.":             {"offered", "declined"},
 	"policy.acceptance_": {"added", "removed"},
