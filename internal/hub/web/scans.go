@@ -128,7 +128,7 @@ func (s *scanView) short(of string) string {
 // headline is like short, for places that also show the summary. A scan that could not check everything has findings, but no score.
 func (s *scanView) headline(of string) string {
 	if s.Full && s.Score.Measured == 0 {
-		return "No score"
+		return findings.NotScanned + " completely"
 	}
 
 	return s.short(of)

@@ -86,8 +86,8 @@ func (s serverPages) load(w http.ResponseWriter, r *http.Request) (*serverView, 
 			target += "/" + rest
 		}
 
-		if _, query, _ := strings.Cut(r.RequestURI, "?"); query != "" { // The URL of a cached page lacks unknown parameters.
-			target += "?" + query
+		if r.URL.RawQuery != "" {
+			target += "?" + r.URL.RawQuery
 		}
 
 		return nil, s.Redirect(w, http.StatusMovedPermanently, target)

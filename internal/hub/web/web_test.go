@@ -489,6 +489,9 @@ func TestKeptApart(t *testing.T) {
 		seen[page] = query
 	}
 
+	s.page("GET", "/servers?unknown=first", nil, 200)
+	hasNot(t, "the next visitor", s.page("GET", "/servers", nil, 200), "unknown=first")
+
 	if page := s.page("GET", "/search?q=databasse&utm_source=mail", nil, 200); seen[page] != "" {
 		t.Errorf("a parameter that means nothing makes the page of %q", seen[page])
 	}

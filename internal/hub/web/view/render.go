@@ -7,7 +7,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -127,9 +126,10 @@ func (s *Site) CachedIn(cache core.Cache, fn PageFunc) http.HandlerFunc {
 			return
 		}
 
-		key, query := "", knownQuery(r)
+		key := ""
 
-		if uri := r.URL.EscapedPath() + "?" + query; cache != nil && len(uri) <= maxCachedURI {
+		r, known := withoutTracking(r)
+		if uri := r.URL.EscapedPath() + "?" + r.URL.RawQuery; known && cache != nil && len(uri) <= maxCachedURI {
 			local, seen := s.Registry.Generation()
 			key = "page " + uri + " " + strconv.FormatUint(local, 36) + "." + strconv.FormatInt(seen, 36)
 		}
@@ -138,11 +138,7 @@ func (s *Site) CachedIn(cache core.Cache, fn PageFunc) http.HandlerFunc {
 		if kept == nil {
 			var own *answer
 
-			// Other visitors get this page, so it must not see more than its key has.
-			known := r.Clone(r.Context())
-			known.URL.RawQuery = query
-
-			kept, own = s.renderLimited(w, known, cache, key, fn)
+			kept, own = s.renderLimited(w, r, cache, key, fn)
 			switch {
 			case own != nil:
 				own.header.Set("Cache-Control", NoStore)
@@ -205,24 +201,30 @@ func (s *Site) renderLimited(w http.ResponseWriter, r *http.Request, cache core.
 	return b, nil
 }
 
-// parameters are all that an address can say next to its path and facets to filter by.
+// parameters are those of cached pages, besides the facets.
 var parameters = []string{"after", "exact", "from", "page", "path", "prefix", "q", "scope", "server", "shown", "sort", "to", "type"}
 
-// knownQuery is the query of a request without parameters that mean nothing: they make no other page.
-func knownQuery(r *http.Request) string {
+// withoutTracking returns a request without the parameters that other sites add to links, and whether it has only known ones. A page
+// with others is not cached, since it may depend on them.
+func withoutTracking(r *http.Request) (_ *http.Request, known bool) {
 	if r.URL.RawQuery == "" {
-		return ""
+		return r, true
 	}
 
-	kept := url.Values{}
+	query, known := r.URL.Query(), true
 
-	for name, values := range r.URL.Query() {
-		if slices.Contains(parameters, name) || slices.Contains(core.Facets, core.Facet(name)) {
-			kept[name] = values
+	for name := range query {
+		if strings.HasPrefix(name, "utm_") || slices.Contains([]string{"fbclid", "gclid", "ref"}, name) {
+			query.Del(name)
+		} else if !slices.Contains(parameters, name) && !slices.Contains(core.Facets, core.Facet(name)) {
+			known = false
 		}
 	}
 
-	return kept.Encode()
+	r = r.Clone(r.Context())
+	r.URL.RawQuery = query.Encode()
+
+	return r, known
 }
 
 // public sends a page as it is kept, which caches in between may keep for a moment, too.
