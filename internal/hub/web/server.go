@@ -86,8 +86,8 @@ func (s serverPages) load(w http.ResponseWriter, r *http.Request) (*serverView, 
 			target += "/" + rest
 		}
 
-		if _, query, _ := strings.Cut(r.RequestURI, "?"); query != "" { // The URL of a cached page lacks unknown parameters.
-			target += "?" + query
+		if r.URL.RawQuery != "" {
+			target += "?" + r.URL.RawQuery
 		}
 
 		return nil, s.Redirect(w, http.StatusMovedPermanently, target)
@@ -301,6 +301,12 @@ func (v *serverView) group() []string {
 func (v *serverView) installable() bool {
 	f := v.Version.Facts
 	return v.Server.Latest.State.Resolvable() && ((len(f.PackageTypes) > 0 && !f.Unstartable()) || len(v.Manifest.Dependencies) > 0)
+}
+
+// undeclared reports whether an imported server runs on the user's machine without saying what it needs there.
+func (v *serverView) undeclared() bool {
+	local := slices.ContainsFunc(v.Version.Facts.PackageTypes, func(kind string) bool { return kind != core.RemotePackage })
+	return local && v.Server.Mirrored() && v.Server.Origin != "starter" && v.Manifest.Permissions == nil
 }
 
 // released reports whether the date of a version is that of its release, and not of an import or a catalog.
