@@ -29,6 +29,7 @@ func (s *Server) ByMaker() bool {
 // account in the server's name. An archived server has lost its publisher.
 func (s *Server) Verified() bool {
 	scope := s.Name.Scope()
+
 	return (s.Origin == "" || s.Origin == "official") && strings.Contains(scope, ".") && !strings.HasPrefix(scope, "io.modelcontextprotocol.anonymous") &&
 		!s.Archived
 }

@@ -181,6 +181,7 @@ func standings(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "summary and reception stay when the server is saved", func(f *fixture) {
 		a := server("acme/aa")
 		sum, reception := core.Summary{Tokens: 40, ReleasedAt: time.Unix(1e9, 0).UTC(), Archived: true}, core.Reception{Stars: 3, Ratings: 2, Average: 4.35}
+
 		f.ok(f.Save(f.ctx, a, event("")))
 		f.ok(f.SetSummary(f.ctx, a.ID, "", sum, core.Event{}))
 		f.ok(f.SetSummary(f.ctx, a.ID, "another version", core.Summary{}, core.Event{}))
