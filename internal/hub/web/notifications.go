@@ -128,7 +128,10 @@ func (s securityPages) inbox(c *view.ConsoleRequest) (templ.Component, error) {
 		return nil, err
 	}
 
-	items, paging, err := pageOf(c, s.Security.Alerts.Inbox)
+	items, paging, err := view.SearchPage(c.Request, func(ctx context.Context, offset, limit int) ([]alerts.Item, error) {
+		rows, _, err := s.Security.Alerts.Inbox(ctx, c.Actor, core.Query{Offset: offset, Limit: limit})
+		return rows, err
+	}, func(item alerts.Item) string { return item.Alert.Title + " " + item.Alert.Text })
 
 	return inboxPage(c, alerts.Groups(items), unread, now, paging), err
 }

@@ -166,7 +166,7 @@ func (s serverPages) server(w http.ResponseWriter, r *http.Request) error {
 	switch v.Tab {
 	case "":
 		v.Data = s.structured(v)
-		v.Readme = s.readme(v, nil)
+		v.Readme = s.keptReadme(v)
 
 		if v.Version.Latest {
 			if v.Score, err = s.scoreOf(r.Context(), v.Server); err != nil {

@@ -91,7 +91,7 @@ func (s *Pages) checks(c *view.ConsoleRequest) ([]check, error) {
 	if s.Advisories != nil {
 		switch db, err := s.Advisories.Database(c.Ctx); {
 		case core.KindOf(err) == core.NotFound:
-			checks = append(checks, check{"Advisory database", "Missing, so dependencies are not checked", "/docs/osv", true})
+			checks = append(checks, check{"Advisory database", "Missing", "/docs/osv", true})
 		case err != nil:
 			return nil, err
 		default:

@@ -13,10 +13,16 @@ import (
 )
 
 func (p *Pages) readCollections(r *http.Request, own bool) ([]community.Collection, view.Paging, error) {
-	return view.ReadPage(r, func(ctx context.Context, offset, limit int) ([]community.Collection, error) {
+	read := func(ctx context.Context, offset, limit int) ([]community.Collection, error) {
 		page, _, err := p.Community.ListCollections(ctx, view.Visitor(r), own, core.Query{Offset: offset, Limit: limit})
 		return page, err
-	})
+	}
+
+	if !own {
+		return view.ReadPage(r, read)
+	}
+
+	return view.SearchPage(r, read, func(c community.Collection) string { return c.Title + " " + c.Description })
 }
 
 func (p *Pages) publicCollections(q *request) (templ.Component, error) {

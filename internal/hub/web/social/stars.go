@@ -49,10 +49,10 @@ func (p *Pages) star(q *request) (string, error) {
 func (p *Pages) stars(c *view.ConsoleRequest) (templ.Component, error) {
 	c.Titled("Stars", "stars")
 
-	stars, paging, err := view.ReadPage(c.Request, func(ctx context.Context, offset, limit int) ([]community.Starred, error) {
+	stars, paging, err := view.SearchPage(c.Request, func(ctx context.Context, offset, limit int) ([]community.Starred, error) {
 		page, _, err := p.Community.StarsOf(ctx, c.Actor, core.Query{Offset: offset, Limit: limit})
 		return page, err
-	})
+	}, func(s community.Starred) string { return s.Name + " " + s.Server.Title + " " + s.Server.Description })
 	if err != nil {
 		return nil, err
 	}

@@ -112,17 +112,7 @@ func (l Listing[T]) Start(v *AccountView) *List {
 // Of returns the page that the URL asks for, of a list that is in memory. A row matches if its text has all words of the search.
 func (l Listing[T]) Of(v *AccountView, all []T) Rows[T] {
 	list := l.Start(v)
-	words := strings.Fields(strings.ToLower(list.Query))
-
-	all = slices.DeleteFunc(slices.Clone(all), func(row T) bool {
-		if len(words) == 0 {
-			return false
-		}
-
-		text := strings.ToLower(l.Text(row))
-
-		return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) })
-	})
+	all = matching(all, list.Query, l.Text)
 
 	for _, f := range l.Filters {
 		for _, o := range f.Options {
@@ -140,6 +130,21 @@ func (l Listing[T]) Of(v *AccountView, all []T) Rows[T] {
 	list.Found(len(all), true)
 
 	return Rows[T]{list, all[list.Paging.From:list.Paging.To]}
+}
+
+// matching returns a copy with the rows whose text has all words of a search.
+func matching[T any](all []T, query string, textOf func(T) string) []T {
+	words := strings.Fields(strings.ToLower(query))
+
+	return slices.DeleteFunc(slices.Clone(all), func(row T) bool {
+		if len(words) == 0 {
+			return false
+		}
+
+		text := strings.ToLower(textOf(row))
+
+		return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) })
+	})
 }
 
 // Value returns the value of a filter.
