@@ -3,6 +3,8 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"io"
+	"net/http"
 	"net/url"
 	"os"
 	"os/exec"
@@ -257,7 +259,26 @@ func siteHub(t testing.TB) *hub {
 		}
 	}
 
+	// A busy machine is still building the index of the starter catalog.
+	for end := time.Now().Add(2 * time.Minute); !isIndexed(h, "acme database", "@acme/db"); time.Sleep(200 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatal("the search never finds @acme/db")
+		}
+	}
+
 	return h
+}
+
+func isIndexed(h *hub, query, name string) bool {
+	resp, err := http.Get(h.url + "/api/v1/search?q=" + url.QueryEscape(query))
+	if err != nil {
+		return false
+	}
+	defer resp.Body.Close()
+
+	body, _ := io.ReadAll(resp.Body)
+
+	return strings.Contains(string(body), `"`+name+`"`)
 }
 
 // TestSite walks from the home page to a copied configuration, with and without JavaScript, in light and dark, on a

@@ -11,7 +11,11 @@ const from = (path) => readFileSync('node_modules/' + path, 'utf8')
 execFileSync('node_modules/.bin/tailwindcss', ['--input', 'app.css', '--output', assets + 'app.css', '--minify'], { stdio: ['ignore', 'ignore', 'inherit'] })
 // Each rule of basecoat for inputs repeats its selectors for the class "field", which no page uses.
 const forFields = /\.field>input\[type=[\w-]+\](:not\(:is\([^)]*\)\))?,/g
-writeFileSync(assets + 'app.css', readFileSync(assets + 'app.css', 'utf8').replace(forFields, ''))
+// They also list each type of input, and Tailwind has defaults for browsers that are too old for our colors.
+const allTypes = /\.input\[type=text\](,\.input\[type=[\w-]+\])+/g
+const forOldBrowsers = /@layer properties\{@supports [^{]*\{[^{]*\{[^}]*\}\}\}/
+const css = readFileSync(assets + 'app.css', 'utf8')
+writeFileSync(assets + 'app.css', css.replace(forFields, '').replace(allTypes, '.input[type]').replace(forOldBrowsers, ''))
 writeFileSync(assets + 'htmx.js', from('htmx.org/dist/htmx.min.js'))
 
 const names = readFileSync('icons.txt', 'utf8').split(/\s+/).filter(Boolean).sort()
