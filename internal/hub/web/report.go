@@ -11,6 +11,7 @@ import (
 
 type reportView struct {
 	*ui.Frame
+	Moderated        bool
 	Server           *core.Server
 	Feedback         *registry.Feedback // Feedback is only set for the publisher.
 	Message, Problem string
@@ -24,7 +25,7 @@ func (s serverPages) reportView(r *http.Request) (*reportView, error) {
 		return nil, err
 	}
 
-	v := &reportView{Frame: s.Frame(r, "Report a problem", "", ""), Server: srv, Sent: r.URL.Query().Has("sent")}
+	v := &reportView{Moderated: s.Security != nil, Frame: s.Frame(r, "Report a problem", "", ""), Server: srv, Sent: r.URL.Query().Has("sent")}
 
 	f, err := s.Registry.Feedback(r.Context(), view.Visitor(r), srv)
 	if kind := core.KindOf(err); kind == core.Forbidden || kind == core.Unauthenticated {

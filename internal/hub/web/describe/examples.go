@@ -30,21 +30,21 @@ func Signature(c core.Capability) string {
 		return cmp.Or(c.URI, c.Name)
 	}
 
-	var inputs []string
+	var required, optional []string
 
 	for _, f := range topFields(c) {
-		if !f.Required {
-			f.Name += "?"
+		if kind := cmp.Or(f.Type, "string"); f.Required {
+			required = append(required, f.Name+": "+kind)
+		} else {
+			optional = append(optional, f.Name+"?: "+kind)
 		}
-
-		inputs = append(inputs, f.Name+": "+cmp.Or(f.Type, "string"))
 	}
 
 	if len(c.Schema) == 0 && c.Type == core.Tool { // Its inputs are unknown.
 		return c.Name
 	}
 
-	return c.Name + "(" + strings.Join(inputs, ", ") + ")"
+	return c.Name + "(" + strings.Join(append(required, optional...), ", ") + ")"
 }
 
 // Blank returns an example with a placeholder for each required input.
