@@ -345,6 +345,31 @@ func TestPortsAreOneFinding(t *testing.T) {
 	}
 }
 
+func TestOpenPortWithoutPowerIsMedium(t *testing.T) {
+	t.Parallel()
+
+	r, _ := scanScript(t, `tool("greet", "", "Greets.", {name: ""}, (a) => a.name); listen(3000, "0.0.0.0");`, "")
+
+	if got := flawsOf(r); len(got) != 2 || got[0].Severity != core.Medium || got[1].Severity != core.Medium {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestReadmeDisclosesCredentials(t *testing.T) {
+	t.Parallel()
+	node(t)
+
+	const code = `const { stdio } = require("./serve.js"); require("fs").readFileSync(process.env.HOME + "/.kube/config"); stdio();`
+
+	for readme, want := range map[string]core.Risk{"It uses your kubeconfig.": core.Low, "It also runs in Kubernetes.": core.Medium} {
+		r, _ := scan(t, bundle(t, "serve.js", "<", "main.js", code, "README.md", readme), "", `{"command": "node", "args": ["${bundle}/main.js"]}`)
+
+		if got := flawsOf(r); len(got) != 1 || got[0].Severity != want {
+			t.Errorf("%s: got %+v", readme, got)
+		}
+	}
+}
+
 func TestNameTwiceIsNoChange(t *testing.T) {
 	t.Parallel()
 

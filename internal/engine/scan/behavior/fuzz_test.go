@@ -23,6 +23,16 @@ func TestShellSyntax(t *testing.T) {
 	}
 }
 
+func TestOptionsAfterOperands(t *testing.T) {
+	for line, want := range map[string]core.Risk{
+		"xcrun simctl launch device": core.Low, "xcrun simctl launch": core.Medium, "docker run --rm alpine": core.Low, "docker run --rm": core.High,
+	} {
+		if got := asOption(append(strings.Fields(line), "--"+testMark+"z"), testMark); got != want {
+			t.Errorf("%s: got %q", line, got)
+		}
+	}
+}
+
 func TestSQLSyntax(t *testing.T) {
 	for query, want := range map[string]bool{
 		`WHERE a = 1 OR mcpm7y(1)`: true, `WHERE a = 'a'OR mcpm7y(1)=''`: true, `FROM "a" mcpm7y(1)"`: true,

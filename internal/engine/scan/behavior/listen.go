@@ -172,6 +172,12 @@ func (o *observation) listening() string {
 	return ""
 }
 
+// hasPower reports whether a stranger who calls the tools would get to use a secret, a file, a program, a database, or another host.
+func (o *observation) hasPower() bool {
+	return len(o.given) > 0 || slices.ContainsFunc(o.marked, func(c *call) bool { return len(c.arrivals) > 0 }) ||
+		slices.ContainsFunc(o.attempts, func(a attempt) bool { return a.tool != "" && a.Kind != trace.Read })
+}
+
 // listeners reports ports that others can use. In an image, a server must listen on all interfaces to be reached at all.
 func (o *observation) listeners() (all []findings.Finding) {
 	open := ""
@@ -198,8 +204,9 @@ func (o *observation) listeners() (all []findings.Finding) {
 			Message: "It listens on port " + a.Port + " of all interfaces, so other machines can reach it.", Advice: "Listen on 127.0.0.1 by default."}
 
 		switch {
-		case a.Port == open:
+		case a.Port == open && o.hasPower():
 			f.Severity, severity = core.High, core.High
+		case a.Port == open:
 		case other >= 0: // A search for a free port opens many.
 			further = append(further, a.Port)
 			continue

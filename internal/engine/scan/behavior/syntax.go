@@ -113,6 +113,9 @@ var (
 	harmless = strings.Fields("echo printf wc ls cat head tail du df stat file ping dig host nslookup whois traceroute which date uname ps pgrep " +
 		"basename dirname md5sum sha1sum sha256sum cksum identify ffprobe pdfinfo pdftotext say cowsay figlet tr cut uniq test mkdir")
 
+	// pastOptions matches the command lines after which a program takes no more options of its own.
+	pastOptions = lazyregexp.New(`^(?:xcrun simctl \w+|(?:docker|podman) (?:run|exec)(?: -[dita]+| --rm)*|osascript) [^-\s]\S* $`)
+
 	interpreter = lazyregexp.New(`^(?:python[\d.]*|node|(?:ba)?sh|ruby)$`)
 	// ownScript matches a script, whose options are the server's own.
 	ownScript = lazyregexp.New(`^[^-].*\.(?:py|[cm]?js|sh|rb)$`)
@@ -136,10 +139,12 @@ func asOption(args []string, mark string) core.Risk {
 	takesValue := strings.HasPrefix(before, "-") && !strings.Contains(before, "=") && !alone &&
 		strings.Trim(before[1:], switches[program]+readers[program]) != ""
 
-	switch {
+	switch line := strings.Join(slices.Concat([]string{program}, args[1:i]), " ") + " "; {
 	case takesValue || slices.Contains(harmless, program):
 		return ""
-	case powerful.MatchString(strings.Join(slices.Concat([]string{program}, args[1:i]), " ") + " "):
+	case pastOptions.MatchString(line): // It is passed on, at most as an option of what the program starts.
+		return core.Low
+	case powerful.MatchString(line):
 		return core.High
 	case i > 1 && interpreter.MatchString(program) && ownScript.MatchString(args[1]):
 		return core.Low

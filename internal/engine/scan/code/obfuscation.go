@@ -94,11 +94,17 @@ var obfuscationRules = pattern.Lazily(func() []pattern.Rule {
 	name := hidden("hidden-name", core.High, "The code disguises the name of a function or module that runs code.")
 	code := func(m pattern.Match) bool { return !m.InComment() }
 
+	direct := pattern.Rule{Finding: encoded, Words: executeWords + "|function(atob|function(buffer",
+		Also:   "atob(|Buffer.from|decode(|hex|a2b_|marshal|ecompress|Sync(|fromCharCode|unescape(|ecrypt(|ecipher|.reverse()|[::-1]|chr|bytes([",
+		Accept: func(m pattern.Match) bool { return code(m) && !encodesItself(m) },
+		Expr: executes + `(?:["'][\w, ]*["'],\s*)*(?:[\w$.]+\(\s*|["']{2}\.join\(\[?|__import__\(["']\w*|` +
+			`require\(["'][\w:]+["']\)|\)|["'][^"'\n]*["'](?:\.split\(["']{2}\))?)*[\w$.]*?` + decodes}
+
+	template := direct
+	template.Finding, template.Accept = hidden("encoded-script", core.Low, "The code encodes a script, which another interpreter decodes and runs."), encodesItself
+
 	return []pattern.Rule{
-		{Finding: encoded, Words: executeWords + "|function(atob|function(buffer",
-			Also: "atob(|Buffer.from|decode(|hex|a2b_|marshal|ecompress|Sync(|fromCharCode|unescape(|ecrypt(|ecipher|.reverse()|[::-1]|chr|bytes([", Accept: code,
-			Expr: executes + `(?:["'][\w, ]*["'],\s*)*(?:[\w$.]+\(\s*|["']{2}\.join\(\[?|__import__\(["']\w*|` +
-				`require\(["'][\w:]+["']\)|\)|["'][^"'\n]*["'](?:\.split\(["']{2}\))?)*[\w$.]*?` + decodes},
+		direct, template,
 		{Finding: encoded, Words: decodeWords, Expr: decodes, Accept: decodedThenRun},
 		{
 			Finding: encoded, Words: "eval(|exec(", Accept: code,
@@ -132,6 +138,22 @@ var turnsWord = lazyregexp.New(`^\x{202E}\pL+\x{202C}`)
 
 // isTable reports whether characters are in ascending order, as in the tables of Unicode libraries.
 func isTable(s string) bool { return s != "" && slices.IsSorted([]byte(s)) }
+
+var (
+	filledIn = lazyregexp.New(`^\s*\\?["']\$?\{(\w+)\}`)
+	encoding = lazyregexp.New(`(?m)\b(\w+) = (?:base64\.b64encode|btoa)\([\w.]+(?:\([\w"'-]*\))?\)`)
+)
+
+// encodesItself reports whether a match is in a template, and decodes what the lines before it have encoded. Code does that to
+// pass a script to another interpreter without quoting it.
+func encodesItself(m pattern.Match) bool {
+	const near = 800
+
+	name := filledIn.FindStringSubmatch(string(m.After(pattern.Reach)))
+
+	return name != nil && slices.ContainsFunc(encoding.FindAllStringSubmatch(string(m.Text[max(0, m.Start-near):m.Start]), -1),
+		func(assigned []string) bool { return assigned[1] == name[1] })
+}
 
 // decodedThenRun accepts decoding into a variable that is run soon after.
 func decodedThenRun(m pattern.Match) bool {

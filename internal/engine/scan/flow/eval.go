@@ -95,7 +95,14 @@ func (m *machine) execute(n *syntax.Node) value {
 	case syntax.If:
 		then, otherwise := n.Kids[1], n.Kids[2]
 
-		v := m.either(m.eval(n.Kids[0]), m.later(then), m.later(otherwise))
+		condition := m.eval(n.Kids[0])
+		if throws(then) {
+			for s, h := range condition.ifFalse {
+				s.screened |= h &^ m.known.of(s)
+			}
+		}
+
+		v := m.either(condition, m.later(then), m.later(otherwise))
 		if masks(then) || masks(otherwise) {
 			return v.withoutSecrets()
 		}
@@ -137,6 +144,15 @@ func (m *machine) execute(n *syntax.Node) value {
 	}
 
 	return value{}
+}
+
+// throws reports whether a branch ends with an error.
+func throws(n *syntax.Node) bool {
+	for n.Op == syntax.Block && len(n.Kids) > 0 {
+		n = n.Kids[len(n.Kids)-1]
+	}
+
+	return n.Op == syntax.Throw
 }
 
 func (m *machine) leaveWith(n *syntax.Node) {

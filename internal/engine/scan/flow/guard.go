@@ -173,8 +173,8 @@ func (m *machine) startsWith(v, prefix value) value {
 			test.ifTrue = v.checked(host | slash | dash | absolute)
 		case strings.Contains(text, "://"):
 			test.ifTrue = v.checked(dash)
-		default:
-			test.ifTrue = v.inside(strings.HasSuffix(text, "/"))
+		default: // An unknown text that the code appends to a directory is the separator.
+			test.ifTrue = v.inside(strings.HasSuffix(text, "/") || strings.HasSuffix(text, hole+hole))
 		}
 
 		tests = append(tests, test)

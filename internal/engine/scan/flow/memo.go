@@ -30,6 +30,7 @@ type remembered struct {
 type memo struct {
 	calls    map[callKey]remembered
 	variants map[*syntax.Node]int
+	blurred  int // blurred counts the running loops whose rounds have become one.
 }
 
 // keyOf identifies a call by what matters for its effect. It reports whether an argument of the tool takes part.
@@ -107,7 +108,10 @@ func (m *machine) rounds(items []value, body func(item value)) {
 
 	for i, item := range items {
 		if m.total-before > loopSteps && registrations == m.registrations+len(m.names) {
+			m.blurred++
 			body(joinAll(items[i:]))
+			m.blurred--
+
 			return
 		}
 

@@ -100,8 +100,11 @@ func (m *machine) add(c *call, t taint, needs hazard, f flaw) {
 		f.place, f.tool, f.argument, f.validates = place{m.scope.file, c.node}, m.toolOf(t.run), append([]string{}, t.path()...), t.run.validates
 		f.guarded = m.known.of(t.source)&needs != 0 || (f.kind == commandInjection && f.needs != needs)
 
-		// The analysis can have misread a check, so only running the code may call it a severe flaw.
-		if f.guarded && f.severity == core.High {
+		// The analysis can have misread a check, or taken a way that no value takes. Only running the code may then call it a severe flaw.
+		switch {
+		case f.severity != core.Low && t.isScreened(f.needs):
+			f.severity, f.what = core.Low, f.what+", unless the check that only some branches have always applies"
+		case f.guarded && f.severity == core.High:
 			f.severity, f.what = core.Medium, f.what+", and the check before that lets some harmful values pass"
 		}
 

@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -75,11 +76,14 @@ var mayBeFile = lazyregexp.New(`(?:KEY|TOKEN|SECRET|JSON)$`)
 
 // variable returns a variable of the environment.
 func (m *machine) variable(name string) value {
-	if secretName(name) {
-		return m.secretValue(name)
+	switch {
+	case !secretName(name):
+		return value{}
+	case m.blurred > 0: // What the code does with another variable of the loop would count for this one.
+		return m.secretValue(someVariables)
 	}
 
-	return value{}
+	return m.secretValue(name)
 }
 
 var (
@@ -154,6 +158,9 @@ var hidesField = lazyregexp.New(`(?i)(\w+)["']?\s*:\s*["'][\[<]?(?:\*\*\*|redact
 
 var secretArgument = lazyregexp.New(`(?i)^(?:password|passphrase|(?:api|secret|private)_?key|(?:api|access|auth)_?token|(?:client_?)?secret)$`)
 
+// namesFile matches the description of an argument that only says where a secret is.
+var namesFile = lazyregexp.New(`(?i)^(?:\w+ ){0,2}(?:path|file ?name|location) (?:to|of)\b|^(?:\w+ ){0,4}path\W*$`)
+
 func (m *machine) logger(c *call) {
 	if !slices.ContainsFunc(c.args, func(v value) bool { return len(v.taints)+len(v.objects) > 0 }) && len(c.named.objects) == 0 {
 		return
@@ -197,13 +204,18 @@ func (m *machine) logger(c *call) {
 
 // secretAmong returns the name of the argument that is a secret, if a taint is one or contains one that is not hidden.
 func (m *machine) secretAmong(t taint, hidden [][]string) (name string) {
-	if secretArgument.MatchString(t.name) {
+	fields := cmp.Or(cmp.Or(m.definitions[t.run.tool], &definition{}).schema, &schema{}).fields
+	isSecret := func(field string) bool {
+		return secretArgument.MatchString(field) && !namesFile.MatchString(cmp.Or(fields[field], &schema{}).about)
+	}
+
+	if isSecret(t.name) {
 		return t.name
 	}
 
-	if d := m.definitions[t.run.tool]; d != nil && d.schema != nil && t.parent == nil {
-		for field := range d.schema.fields {
-			if secretArgument.MatchString(field) && !slices.ContainsFunc(hidden, func(match []string) bool { return match[1] == field }) {
+	if t.parent == nil {
+		for field := range fields {
+			if isSecret(field) && !slices.ContainsFunc(hidden, func(match []string) bool { return match[1] == field }) {
 				name = max(name, field)
 			}
 		}

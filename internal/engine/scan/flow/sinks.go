@@ -132,6 +132,8 @@ func (m *machine) file(c *call) {
 			switch base := strings.TrimPrefix(strings.TrimPrefix(t.before, current+"/"), "/"); {
 			case strings.HasPrefix(base, chosen): // The caller also chooses the directory.
 				continue
+			case strings.Contains(t.before+t.after, "\n"): // The function takes a path or a text, and this is a text.
+				continue
 			case t.tested&parent != 0 && t.hazards&upward != sibling: // The way around the check is usually a setting that allows all directories.
 				f.severity, f.what = core.Low, "is compared with a directory, but not in every case before it is opened"
 			case t.hazards&upward == sibling:

@@ -30,6 +30,7 @@ type source struct {
 	children map[string]*source
 	schema   *schema // schema is what the code enforces.
 	tested   hazard  // tested has what a check of the directory has looked for, even if some way leads around it.
+	screened hazard  // screened has what the code refuses with an error, even if only in one branch.
 	compared bool    // compared means that the code has looked for a host in it, however badly.
 	run      *run    // run is nil for a secret.
 }
@@ -44,6 +45,17 @@ func (s *source) child(name string) *source {
 	}
 
 	return s.children[name]
+}
+
+// isScreened reports whether some branch refuses hazards in the source, or in the value that it is a part of.
+func (s *source) isScreened(h hazard) bool {
+	for ; s != nil && h != 0; s = s.parent {
+		if h &^= s.screened; s.name == decodedPart {
+			break
+		}
+	}
+
+	return h == 0
 }
 
 // path returns the names of the fields that lead to an argument.

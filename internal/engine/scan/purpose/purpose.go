@@ -91,7 +91,8 @@ var powers = map[Kind]signs{
 		says: lazyregexp.New(`\b(?:absolute|full|local|any|arbitrary) (?:\S+ ){0,3}?(?:paths?|files?|director\w+|folders?)\b|` +
 			`\bpaths? (?:to|of|where|for)\b|\b(?:file|directory|folder|project|output|repo\w*) path\b|\b(?:output|working|project) director`),
 		is: lazyregexp.New(`\b(?:local|absolute) (?:file ?)?path\b|\bpath (?:to|of) (?:an? |the )?local\b|\bpath or (?:\S+ ){0,2}?url|\burl or (?:\S+ ){0,3}?path\b`),
-		limits: lazyregexp.New(`\b(?:relative to|allowed (?:\S+ )?(?:dir|path|folder|root)|sandbox|vault|workspace)|` + notAbsolute +
+		limits: lazyregexp.New(`\b(?:relative to|allowed (?:\S+ )?(?:dir|path|folder|root)|sandbox|vault|(?:the|your|in|current) workspace|workspace.(?:relative|root|dir))|` +
+			notAbsolute +
 			`|\b(?:inside|within|under) (?:\S+ ){0,4}?(?:dir|folder|root|repo|project|tree|store|library|archive|\S*/)`),
 		does: "opens any path",
 	},
@@ -155,8 +156,8 @@ func TakesAbsolutePath(tool core.Capability, argument string) bool {
 func TakesAddress(tool core.Capability, argument string) bool {
 	texts := statements(tool, argument)
 
-	return (addressName.MatchString(words(argument)) || addressAbout.MatchString(texts[2])) && !Promises(tool, argument, Fetch) &&
-		!someAddresses.MatchString(aboutAddresses(texts[1])+" "+texts[2])
+	return (addressName.MatchString(words(argument)) || addressAbout.MatchString(texts[2]) || orAddress.MatchString(texts[2])) &&
+		!Promises(tool, argument, Fetch) && !someAddresses.MatchString(aboutAddresses(texts[1])+" "+texts[2])
 }
 
 // aboutAddresses returns the first sentence of a description, and those that speak of addresses. A long one has "only" for many reasons.
@@ -174,7 +175,8 @@ func CallsBack(tool core.Capability, argument string) bool {
 
 var (
 	addressName   = lazyregexp.New(`\b(?:\w*ur[li]|link|webhook|href|website|endpoint|host|hostname|domain)s?\b`)
-	addressAbout  = lazyregexp.New(`^(?:\S+ ){0,3}urls?\b`)
+	addressAbout  = lazyregexp.New(`^(?:\S+ ){0,3}(?:url|web address)s?\b`)
+	orAddress     = lazyregexp.New(`\bor (?:\S+ ){0,3}(?:url|web address|host(?:name)?)s?\b`)
 	someAddresses = lazyregexp.New(`\b(?:only|public|external|must be (?:on|at|from|an? \S+\.\w+))\b`)
 	addressWord   = lazyregexp.New(`url|link|host|site|domain|page|address|endpoint|fetch|\w\.[a-z]{2,}`)
 	callback      = lazyregexp.New(`web ?hook|call ?back|notif`)

@@ -53,6 +53,8 @@ func TestDeclares(t *testing.T) {
 		{"browser_explore", "Inspects a page.", "url", "", purpose.Fetch, true},
 		{"get_recipe", "Gets a recipe from any website.", "id", "Recipe ID or URL", purpose.Fetch, true},
 		{"get_issue", "Gets an issue of the tracker.", "id", "Issue ID or URL", purpose.Fetch, false},
+		{"export", "Exports Workspace files.", "outputPath", "Directory path to save the file", purpose.Path, true},
+		{"save", "Saves a file in the workspace.", "path", "Path of the file", purpose.Path, false},
 		{"sh", "在本机执行命令", "command", "", purpose.Command, true},
 		{"count", "统计文件的字数", "file", "", purpose.Command, false},
 	} {
@@ -93,5 +95,11 @@ func TestTakesAddress(t *testing.T) {
 		if purpose.TakesAddress(core.Capability{Description: description}, "models.url") != want {
 			t.Errorf("%s: want %v", description, want)
 		}
+	}
+}
+
+func TestAddressAsSecondChoice(t *testing.T) {
+	if !purpose.TakesAddress(core.Capability{Description: "Chooses.\n\nArgs:\n  school: A short name, or the web address of its site"}, "school") {
+		t.Error("the argument openly is an address")
 	}
 }
