@@ -31,9 +31,10 @@ type Accounts interface {
 
 // AccountQuery selects accounts. An empty field selects all of them.
 type AccountQuery struct {
-	Role    Role
-	Enabled bool   // Enabled leaves out disabled accounts.
-	Text    string // Text is a part of "NAME EMAIL ROLE", where the role of a disabled account is "disabled".
+	Role     Role
+	Enabled  bool   // Enabled leaves out disabled accounts.
+	Disabled bool   // Disabled leaves out the others.
+	Text     string // Text is a part of "NAME EMAIL ROLE", where the role of a disabled account is "disabled".
 
 	After  string // After is the name of the last account on the previous page.
 	Offset int

@@ -39,6 +39,10 @@ func HostInWords(host string) string {
 		return "the host in " + name
 	}
 
+	if host == "*:*" {
+		return "any host"
+	}
+
 	return host
 }
 

@@ -19,7 +19,7 @@ type SearchQuery struct {
 	License   string
 	Category  string
 	Scope     string
-	Sort      string // Sort is installs, updated, score or name. It is "" for the best match first.
+	Sort      string // Sort is a core.SearchSort. It is "" for the best match first.
 	Cursor    string
 	Limit     int // If Limit is 0, the hub chooses.
 }

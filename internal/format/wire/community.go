@@ -95,6 +95,7 @@ func (c Collection) Ref() string { return "@" + c.Owner + "/" + c.Name }
 // CollectionList is a page of collections.
 type CollectionList struct {
 	Collections []Collection `json:"collections" doc:"The newest comes first."`
+	Notice      string       `json:"notice,omitempty" example:"Only the newest 2,000 collections were searched." doc:"Set if a search left out older collections."`
 	NextCursor  string       `json:"nextCursor,omitempty" example:"eyJLZXkiOiI0NzExIn0" doc:"The cursor of the next page. It is missing on the last page."`
 }
 
@@ -130,11 +131,18 @@ type Discussion struct {
 	Replies  int       `json:"replies" example:"3" doc:"The number of replies that are neither deleted nor hidden."`
 	Answer   string    `json:"answer,omitempty" example:"0193a7c2-5f1e-7b3a-9c4d-2e8f6a1b0c3e" doc:"ID of the accepted reply."`
 	ActiveAt time.Time `json:"activeAt" doc:"When the last post was written."`
+	DiscussionMarks
+}
+
+// DiscussionMarks are what publishers and moderators set on a discussion.
+type DiscussionMarks struct {
+	Locked bool `json:"locked,omitempty" doc:"Only publishers and moderators can reply and edit."`
+	Pinned bool `json:"pinned,omitempty" doc:"It comes first in lists."`
 }
 
 // DiscussionList is a page of discussions.
 type DiscussionList struct {
-	Discussions []Discussion `json:"discussions" doc:"The most recently active comes first. In a search, the newest match does."`
+	Discussions []Discussion `json:"discussions" doc:"Pinned ones come first, then the most recently active. In a search, the newest match does."`
 	Notice      string       `json:"notice,omitempty" example:"Only the newest 500 posts with these words were searched." doc:"Set if a search left out older posts."`
 	NextCursor  string       `json:"nextCursor,omitempty" example:"eyJLZXkiOiI0NzExIn0" doc:"The cursor of the next page. It is missing on the last page."`
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/community"
 )
 
 func (s *server) collectionRoutes(api huma.API) {
@@ -36,7 +37,8 @@ type CollectionRef struct {
 
 type collectionsIn struct {
 	RowPage
-	Mine bool `query:"mine" doc:"List your own collections, including private ones."`
+	Mine bool   `query:"mine" doc:"List your own collections, including private ones."`
+	Text string `query:"q" maxLength:"200" example:"data" doc:"Words that the title or the description must have."`
 }
 
 func (s *server) listCollections(ctx context.Context, actor core.Actor, in *collectionsIn) (*jsonOut[wire.CollectionList], error) {
@@ -45,10 +47,10 @@ func (s *server) listCollections(ctx context.Context, actor core.Actor, in *coll
 		return nil, err
 	}
 
-	page, last, err := s.Community.ListCollections(ctx, actor, in.Mine, q)
+	found, err := s.Community.ListCollections(ctx, actor, community.CollectionFilter{Own: in.Mine, Text: in.Text}, q)
 
-	list := wire.CollectionList{Collections: []wire.Collection{}, NextCursor: in.next(len(page), last)}
-	for _, c := range page {
+	list := wire.CollectionList{Collections: []wire.Collection{}, Notice: found.Notice, NextCursor: in.next(len(found.Page), found.Last)}
+	for _, c := range found.Page {
 		list.Collections = append(list.Collections, c.Collection)
 	}
 

@@ -24,6 +24,8 @@ func (s *server) discussionRoutes(api huma.API) {
 		"For the author of the question, the publishers of the server, and administrators.")), communal(s, s.acceptAnswer))
 	register(s, api, secured(communityOperation("clearAnswer", "DELETE /api/v1/discussions/{post}/answer", "Mark a question as unanswered",
 		"The reply stays.")), communal(s, s.clearAnswer))
+	register(s, api, secured(communityOperation("markDiscussion", "PUT /api/v1/discussions/{post}/marks", "Lock or pin a discussion",
+		"For the publishers of the server, and moderators. It replaces both marks.")), communal(s, s.markDiscussion))
 	register(s, api, secured(communityOperation("editPost", "PUT /api/v1/posts/{post}", "Edit your post",
 		"It is marked as edited.")), communal(s, s.editPost))
 	register(s, api, secured(communityOperation("deletePost", "DELETE /api/v1/posts/{post}", "Delete your post",
@@ -113,6 +115,15 @@ func (s *server) acceptAnswer(ctx context.Context, actor core.Actor, in *answerI
 
 func (s *server) clearAnswer(ctx context.Context, actor core.Actor, in *PostRef) (*struct{}, error) {
 	return nil, s.Community.Accept(ctx, actor, in.Post, "")
+}
+
+type marksIn struct {
+	PostRef
+	Body wire.DiscussionMarks
+}
+
+func (s *server) markDiscussion(ctx context.Context, actor core.Actor, in *marksIn) (*struct{}, error) {
+	return nil, s.Community.Mark(ctx, actor, in.Post, in.Body)
 }
 
 type postEditIn struct {

@@ -76,7 +76,7 @@ func (s *server) searchCases(ctx context.Context, actor core.Actor, in *queueIn)
 
 // ContentDecision is what a moderator decides about content.
 type ContentDecision struct {
-	Action string `json:"action" enum:"hide,restore,dismiss" doc:"dismiss closes the case, and leaves the content as it is."`
+	Action string `json:"action" enum:"hide,suspend,restore,dismiss" doc:"suspend also keeps the author from writing for 30 days. dismiss only closes the case."`
 	Reason string `json:"reason" maxLength:"400" example:"Advertising." doc:"Why."`
 }
 

@@ -16,7 +16,7 @@ func (h *Hub) openCommunity(context.Context) error {
 	h.Community = &community.Service{
 		Features: community.Features{Stars: c.Stars, Collections: c.Collections, Reviews: c.Reviews, Discussions: c.Discussions},
 		Store:    h.Store, Registry: h.Registry, Alerts: h.Scans.Alerts, Limiter: h.limiter, EmailVerified: h.Auth.EmailVerified,
-		AccountAge: c.AccountAge, Now: Now,
+		Moderates: h.Scans.Moderation.Moderates, AccountAge: c.AccountAge, Now: Now,
 	}
 	h.Community.AddJobs(h.Jobs)
 	h.Auth.AddExport("community", h.Community.Export)

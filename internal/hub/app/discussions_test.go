@@ -143,8 +143,8 @@ func TestContentIsHiddenAndRestored(t *testing.T) {
 
 		g.ask("moderator", "GET /account/moderation?q=watches&reason=spam&kind="+kind, "", http.StatusOK, "1 case", "1 report, spam")
 		g.ask("moderator", "GET /account", "", http.StatusOK, "1 case waits for a moderator")
-		g.ask("moderator", "GET /account/moderation?q=shoes", "", http.StatusOK, "No case matches")
-		g.ask("moderator", "GET /account/moderation?reason=abuse", "", http.StatusOK, "No case matches")
+		g.ask("moderator", "GET /account/moderation?q=shoes", "", http.StatusOK, "No cases match")
+		g.ask("moderator", "GET /account/moderation?reason=abuse", "", http.StatusOK, "No cases match")
 		g.ask("anonymous", "GET "+pages[kind], "", http.StatusOK, "Buy watches")
 
 		if kind != "collection" {
@@ -156,7 +156,7 @@ func TestContentIsHiddenAndRestored(t *testing.T) {
 		g.ask("anonymous", "GET "+pages[kind], "", http.StatusOK, "!Buy watches")
 		g.ask("admin", "GET /admin/audit?topic=moderation", "", http.StatusOK, "hid", "a "+kind)
 		g.has(g.mailTo("outsider"), "hid your "+kind, "Advertising.", "!auditor")
-		g.ask("moderator", "GET /account/moderation?status=decided&kind="+kind, "", http.StatusOK, "1 case")
+		g.ask("moderator", "GET /account/moderation?status=decided&kind="+kind, "", http.StatusOK, "1 case", "<strong>Hide</strong>")
 
 		switch kind {
 		case "review":
@@ -182,7 +182,7 @@ func TestContentIsHiddenAndRestored(t *testing.T) {
 func TestModerationQueueHasPages(t *testing.T) {
 	g := newCommunity(t, noWaiting)
 
-	for i := range view.PageRows + 1 {
+	for i := range view.ListRows + 1 {
 		author := g.actor([]string{"reader", "owner"}[i%2])
 
 		p, err := g.Community.Start(t.Context(), author, wire.NewDiscussion{Title: fmt.Sprintf("Offer %d!", i), Text: "Buy."})
@@ -190,8 +190,8 @@ func TestModerationQueueHasPages(t *testing.T) {
 		must(t, g.Scans.Moderation.ReportContent(t.Context(), g.actor("admin"), moderation.Post, p.ID, moderation.Report{Category: "spam", Message: "Spam."}))
 	}
 
-	g.ask("admin", "GET /account/moderation?q=offer", "", http.StatusOK, "Offer 99!", "!Offer 100!", "page=2&amp;q=offer")
-	g.ask("admin", "GET /account/moderation?q=offer&page=2", "", http.StatusOK, "Offer 100!", "!Offer 99!")
+	g.ask("admin", "GET /account/moderation?q=offer", "", http.StatusOK, "Offer 24!", "!Offer 25!", "page=2&amp;q=offer")
+	g.ask("admin", "GET /account/moderation?q=offer&page=2", "", http.StatusOK, "Offer 25!", "!Offer 24!")
 }
 
 const hostileText = `</textarea></title>"><script>evil()</script><img src=x onerror=evil()>]]>` + "\u202e"

@@ -65,35 +65,83 @@ func (s *Service) showCollection(ctx context.Context, r *reader, row *core.Row[c
 	return out, cmp.Or(err, r.err)
 }
 
-// ListCollections returns a page of the public collections, or of all that the actor owns, the newest first. q only chooses the page.
-func (s *Service) ListCollections(ctx context.Context, actor core.Actor, own bool, q core.Query) (page []Collection, last core.Cursor, err error) {
+// CollectionFilter selects collections.
+type CollectionFilter struct {
+	Own  bool   // Own selects all that the actor owns, instead of the public ones.
+	Text string // Text has words that the title or the description must have.
+}
+
+// CollectionPage is a page of collections, the newest first.
+type CollectionPage struct {
+	Page   []Collection
+	Last   core.Cursor
+	Notice string // Notice is set if a search left out older collections.
+}
+
+// maxSearchedCollections is how many collections a search reads, since they have no index of words.
+const maxSearchedCollections = 2000
+
+// ListCollections returns a page of collections. q only chooses the page.
+func (s *Service) ListCollections(ctx context.Context, actor core.Actor, f CollectionFilter, q core.Query) (list CollectionPage, err error) {
 	if err := require(s.Collections, "collections"); err != nil {
-		return nil, last, err
+		return list, err
 	}
 
 	q.Owner, q.Where, q.Descending = "", core.Columns{"listed": 1}, true
 
-	if own {
+	if f.Own {
 		if err := mayRead(actor); err != nil {
-			return nil, last, err
+			return list, err
 		}
 
 		q.Owner, q.Where = actor.AccountID, nil
 	}
 
-	rows, err := s.collections().Page(ctx, q)
+	var rows []*core.Row[collection]
+
+	if f.Text == "" {
+		rows, err = s.collections().Page(ctx, q)
+	} else {
+		rows, list.Notice, err = s.searchCollections(ctx, strings.Fields(strings.ToLower(f.Text)), q)
+	}
+
 	r := s.readerFor(actor)
 
 	for _, row := range rows {
 		c, err := s.showCollection(ctx, r, row)
 		if err != nil {
-			return nil, last, err
+			return list, err
 		}
 
-		page, last = append(page, c), row.Cursor
+		list.Page, list.Last = append(list.Page, c), row.Cursor
 	}
 
-	return page, last, err
+	return list, err
+}
+
+func (s *Service) searchCollections(ctx context.Context, words []string, q core.Query) (page []*core.Row[collection], notice string, _ error) {
+	offset, limit, read := q.Offset, q.Limit, 0
+	q.Offset, q.Limit = 0, 0
+
+	for row, err := range s.collections().All(ctx, q) {
+		if read++; err != nil || len(page) == limit {
+			return page, "", err
+		}
+
+		if read > maxSearchedCollections {
+			return page, "Only the newest " + core.Plural(maxSearchedCollections, "collection") + " were searched.", nil
+		}
+
+		switch text := strings.ToLower(row.Value.Title + " " + row.Value.Description); {
+		case slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) }):
+		case offset > 0:
+			offset--
+		default:
+			page = append(page, row)
+		}
+	}
+
+	return page, "", nil
 }
 
 // visibleCollection fails in the same way for a collection that does not exist, and for one that the actor cannot see.

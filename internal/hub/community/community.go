@@ -3,6 +3,7 @@
 package community
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -35,6 +36,7 @@ type Service struct {
 	Alerts        *alerts.Service
 	Limiter       core.Limiter
 	EmailVerified func(context.Context, *core.Account) (bool, error)
+	Moderates     func(context.Context, core.Actor) (bool, error)
 	AccountAge    time.Duration // AccountAge is the age from which an account is established.
 	Now           func() time.Time
 
@@ -139,7 +141,7 @@ const newAccountsPerNetwork = 5
 // admit counts an action against its limit, and returns the standing of the actor.
 func (s *Service) admit(ctx context.Context, actor core.Actor, l limit) (Standing, error) {
 	standing, err := s.Standing(ctx, actor)
-	if err != nil {
+	if err = cmp.Or(err, s.notSuspended(ctx, actor)); err != nil {
 		return standing, err
 	}
 

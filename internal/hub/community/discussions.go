@@ -47,6 +47,7 @@ type post struct {
 	Replies int       `json:"replies,omitempty"` // Replies counts those that are shown, and Written all.
 	Written int       `json:"written,omitempty"`
 	Active  time.Time `json:"active,omitzero"`
+	wire.DiscussionMarks
 }
 
 func (p post) deleted() bool { return p.Account == "" }
@@ -68,6 +69,10 @@ func (s *Service) posts() core.Table[post] {
 		kind := ""
 		if p.listed() {
 			kind = p.Kind
+		}
+
+		if p.Pinned { // Lists are sorted by this column.
+			p.Active = p.Active.AddDate(100, 0, 0)
 		}
 
 		return core.Columns{
@@ -99,6 +104,7 @@ func (r *reader) post(ctx context.Context, row *core.Row[post]) wire.Post {
 func (r *reader) discussion(ctx context.Context, t thread) wire.Discussion {
 	p := t.Value
 	out := wire.Discussion{Post: r.post(ctx, t.Row), Kind: p.Kind, Title: p.Title, Replies: p.Replies, Answer: p.Answer, ActiveAt: p.Active}
+	out.DiscussionMarks = p.DiscussionMarks
 
 	if out.Deleted {
 		out.Title = deletedTitle
@@ -154,6 +160,7 @@ type Thread struct {
 	wire.Discussion
 	Accepted  *wire.Post // Accepted is the accepted answer, or nil.
 	MayAccept bool
+	MayLead   bool
 }
 
 // Discussion returns the discussion that a post starts, or replies to.
@@ -165,6 +172,10 @@ func (s *Service) Discussion(ctx context.Context, actor core.Actor, postID strin
 
 	r := s.readerFor(actor)
 	out := &Thread{Discussion: r.discussion(ctx, t), MayAccept: t.Value.Kind == Question && mayAccept(actor, t)}
+
+	if out.MayLead, err = s.MayLead(ctx, actor, t.server); err != nil {
+		return nil, err
+	}
 
 	if t.Value.Answer != "" {
 		answer, err := s.posts().Get(ctx, t.Value.Answer)
@@ -238,7 +249,7 @@ func (s *Service) Subject(ctx context.Context, ref string) (*core.Server, error)
 	return srv, err
 }
 
-// ListDiscussions returns a page of discussions, the most recently active first. q only chooses the page.
+// ListDiscussions returns a page of discussions, pinned ones and then the most recently active first. q only chooses the page.
 func (s *Service) ListDiscussions(ctx context.Context, actor core.Actor, f Filter, q core.Query) (list wire.DiscussionList, last core.Cursor, err error) {
 	owner, srv, err := s.place(ctx, f.Server)
 	if err != nil {

@@ -11,13 +11,8 @@ import (
 
 const maxReplies = 1000
 
-// MayAnnounce reports whether the actor can post announcements about a server, or about the hub for nil.
-func MayAnnounce(actor core.Actor, srv *core.Server) bool {
-	return actor.Admin() || Publishes(actor, srv)
-}
-
 func mayAccept(actor core.Actor, t thread) bool {
-	return personal(actor) && (actor.AccountID == t.Value.Account || MayAnnounce(actor, t.server))
+	return personal(actor) && (actor.AccountID == t.Value.Account || actor.Admin() || Publishes(actor, t.server))
 }
 
 // admitPost counts a post against the limits of its author, unless its form has mistakes.
@@ -59,11 +54,14 @@ func (s *Service) Start(ctx context.Context, actor core.Actor, in wire.NewDiscus
 
 	p := post{Kind: cmp.Or(in.Kind, Question), Publisher: Publishes(actor, srv), Active: s.Now()}
 
-	switch {
-	case !slices.Contains(Kinds, p.Kind):
+	if !slices.Contains(Kinds, p.Kind) {
 		f.refuse("kind", "the kind must be question, general, or announcement")
-	case p.Kind == Announcement && !MayAnnounce(actor, srv):
-		return wire.Post{}, core.Errorf(core.Forbidden, "only publishers and administrators can post announcements").WithHint("start a general discussion")
+	}
+
+	if p.Kind == Announcement {
+		if err := s.mustLead(ctx, actor, srv, "post announcements", "start a general discussion"); err != nil {
+			return wire.Post{}, err
+		}
 	}
 
 	p.Title = f.title(in.Title, MaxTitle)
@@ -108,6 +106,10 @@ func (s *Service) Reply(ctx context.Context, actor core.Actor, discussionID, tex
 			return core.Errorf(core.Invalid, "a discussion can have at most %s replies", core.Thousands(maxReplies)).WithHint("start a new one")
 		}
 
+		if err := s.unlocked(ctx, actor, t); err != nil {
+			return err
+		}
+
 		reply := post{note: note{Account: actor.AccountID, Text: text, At: s.Now()}, Publisher: Publishes(actor, t.server)}
 		reply.Discussion, reply.Position = t.Key, t.Value.Written
 		t.Value.Written, t.Value.Replies, t.Value.Active = t.Value.Written+1, t.Value.Replies+1, reply.At
@@ -148,6 +150,15 @@ func (s *Service) EditPost(ctx context.Context, actor core.Actor, id string, in 
 	return retry(func() error {
 		row, err := s.ownPost(ctx, actor, id)
 		if err != nil {
+			return err
+		}
+
+		_, t, err := s.visiblePost(ctx, actor, id)
+		if err != nil {
+			return err
+		}
+
+		if err := s.unlocked(ctx, actor, t); err != nil {
 			return err
 		}
 

@@ -48,6 +48,8 @@ type rater struct {
 	Established bool      `json:"established,omitempty"`
 	Waiting     bool      `json:"waiting,omitempty"`
 	Joined      time.Time `json:"joined"`
+
+	Suspension suspension `json:"suspension,omitzero"`
 }
 
 func (s *Service) raters() core.Table[rater] {
@@ -81,7 +83,8 @@ func (s *Service) updateRater(ctx context.Context, accountID string) (*core.Row[
 	}
 
 	stored := row.Value
-	row.Owner, row.Value = accountID, rater{Established: standing.Established, Waiting: !standing.From.IsZero(), Joined: standing.joined}
+	row.Owner = accountID
+	row.Value = rater{Established: standing.Established, Waiting: !standing.From.IsZero(), Joined: standing.joined, Suspension: stored.Suspension}
 
 	if row.Revision == 0 || (stored.Established == row.Value.Established && stored.Waiting == row.Value.Waiting) {
 		return row, nil

@@ -2,8 +2,10 @@ package mirror
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/catalogs"
@@ -36,7 +38,7 @@ type ImportEntry struct {
 }
 
 // Import stores entries of other catalogs as mirrored servers. It skips invalid and blocked entries, and only fails if
-// the store does. Importing the same entries again changes nothing.
+// the store does. Importing the same entries again changes no server.
 func (s *Service) Import(ctx context.Context, actor core.Actor, entries []catalogs.Entry) (*ImportReport, error) {
 	lists, err := s.Lists(ctx, actor) // Lists fails unless the actor is an administrator.
 	if err != nil {
@@ -56,7 +58,23 @@ func (s *Service) Import(ctx context.Context, actor core.Actor, entries []catalo
 		report.add(row)
 	}
 
-	return report, nil
+	return report, s.Store.SetSetting(ctx, lastImportKey, core.JSON(s.Now()))
+}
+
+const lastImportKey = "mirror.last_import"
+
+// LastImport returns when an import or a sync last read a catalog, or the zero time.
+func (s *Service) LastImport(ctx context.Context) (at time.Time, _ error) {
+	data, err := s.Store.Setting(ctx, lastImportKey)
+	if core.KindOf(err) == core.NotFound {
+		return at, nil
+	}
+
+	if err == nil {
+		err = json.Unmarshal(data, &at)
+	}
+
+	return at, err
 }
 
 func (s *Service) importOne(ctx context.Context, actor core.Actor, e *catalogs.Entry, lists *Lists) (ImportEntry, error) {

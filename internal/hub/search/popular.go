@@ -20,6 +20,15 @@ var wellKnown = []string{
 // minPopular is from how many installs on a server counts as popular.
 const minPopular = 50
 
+func isPopular(srv *core.Server) bool {
+	return srv.Installs >= minPopular && (srv.ByMaker() || srv.Verified()) && !srv.Archived && srv.Latest.State == core.Published
+}
+
+// NeedsMoreCandidates reports whether Popular would pass over one of the most installed servers, and could take a later one.
+func NeedsMoreCandidates(first []*core.Server) bool {
+	return first[len(first)-1].Installs >= minPopular && slices.ContainsFunc(first, func(srv *core.Server) bool { return !isPopular(srv) })
+}
+
 // Popular returns at most limit servers: those of known makers with many installs, given with the most installed first, and then
 // well-known ones.
 func (s *Service) Popular(ctx context.Context, installed []*core.Server, limit int) ([]*core.Server, error) {
@@ -28,7 +37,7 @@ func (s *Service) Popular(ctx context.Context, installed []*core.Server, limit i
 	seen := map[string]bool{}
 
 	for _, srv := range installed {
-		if len(out) < limit && srv.Installs >= minPopular && (srv.ByMaker() || srv.Verified()) && !srv.Archived && srv.Latest.State == core.Published {
+		if len(out) < limit && isPopular(srv) {
 			seen[srv.ID] = true
 
 			out = append(out, srv)

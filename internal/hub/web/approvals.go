@@ -177,12 +177,8 @@ func (s reviewPages) approveVersion(w http.ResponseWriter, r *http.Request) erro
 	}
 
 	v, err := s.Registry.Approve(r.Context(), actor, r.PathValue("id"))
-	if to := view.ConfirmationFor(err, registry.ReviewPath(r.PathValue("id"))); to != "" {
-		return s.Redirect(w, http.StatusSeeOther, to)
-	}
-
 	if err != nil {
-		return err
+		return s.ConfirmOr(w, r, err, registry.ReviewPath(r.PathValue("id")))
 	}
 
 	if v.State == core.InReview {

@@ -2,7 +2,6 @@ package web
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"strconv"
 	"strings"
@@ -18,8 +17,15 @@ type configurationView struct {
 	Parent, ParentPath string
 	Hub                string
 	Text, Comment      string // Text and Comment fill the form.
-	History            []notary.ConfigurationRevision
-	Paging             view.Paging
+	History            view.Rows[notary.ConfigurationRevision]
+}
+
+var revisionListing = view.Listing[notary.ConfigurationRevision]{
+	Noun: "revision", Order: "newest first", Search: "Author, comment, or rule",
+	Text: func(r notary.ConfigurationRevision) string { return r.Author + " " + r.Comment + " " + string(r.Rules) },
+	Filters: []view.Filter[notary.ConfigurationRevision]{
+		view.FilterIf("restores", "Kind", func(r notary.ConfigurationRevision) bool { return r.Restores != 0 }, [3]string{"All revisions", "Restored", "Edited"}),
+	},
 }
 
 // configurationRoutes serves the operator's page with the same handlers, since its path has no organization.
@@ -53,8 +59,8 @@ func (s securityPages) configurationForm(c *view.ConsoleRequest) (templ.Componen
 		v.Text, v.Comment = c.Field("rules"), c.Field("comment")
 	}
 
-	v.History, v.Paging, err = view.ReadPage(c.Request, func(ctx context.Context, offset, limit int) ([]notary.ConfigurationRevision, error) {
-		return s.Notary.ConfigurationHistory(ctx, c.Actor, org, offset, limit)
+	v.History, err = revisionListing.Read(c.AccountView, func(offset, limit int) ([]notary.ConfigurationRevision, error) {
+		return s.Notary.ConfigurationHistory(c.Ctx, c.Actor, org, offset, limit)
 	})
 
 	c.Titled("Managed configuration", "")

@@ -49,17 +49,12 @@ func (s catalogPages) home(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	installed, err := s.Registry.Servers(ctx, core.ServerQuery{Sort: core.SortInstalls, Limit: maxInstalled})
-	if err != nil {
-		return err
-	}
-
 	if v.Popular, err = s.Registry.Featured(ctx); err != nil {
 		return err
 	}
 
 	if v.Chosen = len(v.Popular) > 0; !v.Chosen {
-		if v.Popular, err = s.Search.Popular(ctx, installed, homeTiles); err != nil {
+		if v.Popular, err = s.popular(ctx); err != nil {
 			return err
 		}
 	}
@@ -77,6 +72,20 @@ func (s catalogPages) home(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	return s.Show(w, r, http.StatusOK, homePage(v))
+}
+
+// popular only reads all candidates if the first ones do not fill the tiles, and later ones still have installs.
+func (s catalogPages) popular(ctx context.Context) ([]*core.Server, error) {
+	installed, err := s.Registry.Servers(ctx, core.ServerQuery{Sort: core.SortInstalls, Limit: homeTiles})
+	if err == nil && len(installed) == homeTiles && search.NeedsMoreCandidates(installed) {
+		installed, err = s.Registry.Servers(ctx, core.ServerQuery{Sort: core.SortInstalls, Limit: maxInstalled})
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	return s.Search.Popular(ctx, installed, homeTiles)
 }
 
 // newest fills in the lists of new and of updated servers. In a hub that was just filled, only what was published on it is new.

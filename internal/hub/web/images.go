@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -22,7 +21,6 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/web/pictures"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
-	"github.com/mcphub/mcphub/internal/lib/cache"
 )
 
 const (
@@ -114,30 +112,6 @@ func (s serverPages) readme(v *serverView, found func(id, src string)) markdown.
 
 			return s.Prefix + ui.VersionPath(v.Server.Name, v.Version.Version) + "/pictures/" + id
 		}})
-}
-
-const keptReadmes = 8 << 20 // keptReadmes is in bytes.
-
-// newReadmes returns the cache of rendered readmes. A long one takes several times as long as the rest of its page.
-func newReadmes() cache.Cache[markdown.Page] {
-	return cache.New(cache.Options[markdown.Page]{
-		Max:  keptReadmes,
-		Size: func(key string, p markdown.Page) uint32 { return uint32(len(key) + 2*len(p.HTML)) },
-		TTL:  func(markdown.Page) time.Duration { return time.Hour },
-	})
-}
-
-// keptReadme is readme with a cache. The readme of a package can arrive later, and links depend on the name and the repository.
-func (s serverPages) keptReadme(v *serverView) markdown.Page {
-	key := fmt.Sprint(v.Version.ID, " ", len(v.Version.Readme), " ", v.Server.Name, " ", v.Server.Repository)
-
-	page, ok := s.readmes.Get(key)
-	if !ok {
-		page = s.readme(v, nil)
-		s.readmes.Set(key, page)
-	}
-
-	return page
 }
 
 // servable reports whether this hub can serve a picture of a readme.

@@ -2,7 +2,7 @@ package web
 
 import (
 	"cmp"
-	"context"
+	"slices"
 	"strings"
 
 	"github.com/a-h/templ"
@@ -43,25 +43,34 @@ func (s reviewPages) moderationRoutes(mux view.Router) {
 }
 
 type casesView struct {
-	moderation.Filter
-	Cases     []moderation.Entry
-	Paging    view.Paging
+	view.Rows[moderation.Entry]
 	Partial   bool
 	Server    string // Server is the server whose cases are shown, or "" for the queue.
 	Moderator bool
 }
 
+var (
+	// queueListing has no functions, because the service searches the queue.
+	queueListing = view.Listing[moderation.Entry]{Noun: "case", Search: "Search cases", Filters: []view.Filter[moderation.Entry]{
+		view.FilterBy[moderation.Entry]("status", "Status", "Waiting", nil, string(moderation.Urgent), string(moderation.Appealed), string(moderation.Decided)),
+		view.FilterBy[moderation.Entry]("kind", "Kind", "Any kind", nil, view.Words(moderation.Kinds)...),
+		view.FilterBy[moderation.Entry]("reason", "Reason", "Any reason", nil,
+			slices.Compact(slices.Sorted(slices.Values(slices.Concat(moderation.Categories, moderation.ContentCategories))))...),
+	}}
+	historyListing = view.Listing[moderation.Entry]{
+		Noun: "case", Order: "newest first", Search: "Search cases", Text: func(e moderation.Entry) string { return e.Title + " " + e.Summary },
+		Filters: []view.Filter[moderation.Entry]{view.FilterBy("status", "Status", "Any status", func(e moderation.Entry) string { return string(e.Status) },
+			string(moderation.Open), string(moderation.Appealed), string(moderation.Decided))},
+	}
+)
+
 // cases shows the queue, or with ?server= the cases of one server.
-func (s reviewPages) cases(c *view.ConsoleRequest) (templ.Component, error) {
+func (s reviewPages) cases(c *view.ConsoleRequest) (_ templ.Component, err error) {
 	c.Titled("Moderation", "moderation")
 
-	m, query := s.Security.Moderation, c.URL.Query()
-	v := &casesView{Server: view.CleanQuery(query.Get("server")), Filter: moderation.Filter{
-		Text: view.CleanQuery(query.Get("q")), Kind: moderation.Kind(query.Get("kind")),
-		Category: query.Get("reason"), Status: moderation.Status(query.Get("status")),
-	}}
+	m := s.Security.Moderation
+	v := &casesView{Server: view.CleanQuery(c.URL.Query().Get("server")), Rows: view.Rows[moderation.Entry]{List: queueListing.Start(c.AccountView)}}
 
-	var err error
 	if v.Moderator, err = m.Moderates(c.Ctx, c.Actor); err != nil {
 		return nil, err
 	}
@@ -73,16 +82,17 @@ func (s reviewPages) cases(c *view.ConsoleRequest) (templ.Component, error) {
 		}
 
 		history, err := m.History(c.Ctx, c.Actor, srv.ID)
-		v.Cases, v.Paging = view.Paged(c.Request, caseEntries(history))
+		v.Rows = historyListing.Of(c.AccountView, caseEntries(history))
 
 		return casesPage(c, v), err
 	}
 
 	if v.Moderator {
-		v.Cases, v.Paging, err = view.ReadPage(c.Request, func(ctx context.Context, offset, limit int) (page []moderation.Entry, err error) {
-			page, v.Partial, err = m.Search(ctx, c.Actor, v.Filter, offset, limit)
-			return page, err
-		})
+		f := moderation.Filter{Text: v.Query, Kind: moderation.Kind(v.Value("kind")), Category: v.Value("reason"), Status: moderation.Status(v.Value("status"))}
+
+		v.Items, v.Partial, err = m.Search(c.Ctx, c.Actor, f, v.Offset, view.ListRows+1)
+		v.Found(v.Offset+len(v.Items), false)
+		v.Items, _ = core.First(v.Items, view.ListRows)
 	}
 
 	return casesPage(c, v), err
@@ -170,7 +180,11 @@ func (s reviewPages) moderators(c *view.ConsoleRequest) (templ.Component, error)
 
 	all, err := s.Security.Moderation.Appointments(c.Ctx, c.Actor)
 
-	return moderatorsPage(c, all), err
+	return moderatorsPage(c, view.Listing[moderation.Appointment]{
+		Noun: "appointment", Search: "Name", Text: func(a moderation.Appointment) string { return a.Name },
+		Filters: []view.Filter[moderation.Appointment]{view.FilterBy("role", "Role", "Any role", func(a moderation.Appointment) string { return string(a.Role) },
+			string(moderation.Moderator), string(moderation.TrustedReporter))},
+	}.Of(c.AccountView, all)), err
 }
 
 func actionLabel(a moderation.Action) string {

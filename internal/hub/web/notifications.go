@@ -2,9 +2,11 @@ package web
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/a-h/templ"
@@ -78,8 +80,7 @@ func (s securityPages) subscribe(c *view.ConsoleRequest) error {
 }
 
 type subscriptionsView struct {
-	All      []alerts.Subscription
-	Paging   view.Paging
+	All      view.Rows[alerts.Subscription]
 	Settings alerts.Settings
 	Form     url.Values
 }
@@ -97,25 +98,44 @@ func (s securityPages) subscriptions(c *view.ConsoleRequest) (_ templ.Component,
 	}
 
 	all, err := s.Security.Alerts.Subscriptions(c.Ctx, c.Actor)
-	v.All, v.Paging = view.Paged(c.Request, all)
+	v.All = subscriptionListing.Of(c.AccountView, all)
 
 	return subscriptionsPage(c, v), err
 }
 
-// pageOf adapts a method with a cursor to a list with numbered pages.
-func pageOf[T any](c *view.ConsoleRequest, read func(context.Context, core.Actor, core.Query) ([]T, core.Cursor, error)) ([]T, view.Paging, error) {
-	return view.ReadPage(c.Request, func(ctx context.Context, offset, limit int) ([]T, error) {
-		rows, _, err := read(ctx, c.Actor, core.Query{Offset: offset, Limit: limit})
-		return rows, err
-	})
-}
+var (
+	subscriptionListing = view.Listing[alerts.Subscription]{
+		Noun: "subscription", Search: "Server, topic, or webhook",
+		Text: func(sub alerts.Subscription) string {
+			return subscribed(sub.Target) + " " + strings.Join(sub.About(), " ") + " " + sub.Webhook
+		},
+		Filters: []view.Filter[alerts.Subscription]{
+			view.FilterBy("by", "Channel", "Any channel", alerts.Subscription.Channel, alerts.ByEmail, alerts.ByInbox, alerts.ByWebhook),
+		},
+	}
+	deliveryListing = view.Listing[alerts.Delivery]{
+		Noun: "delivery", Plural: "deliveries", Order: "newest first", Search: "Notification or webhook",
+		Text: func(d alerts.Delivery) string { return d.Alert.Title + " " + d.Alert.ID + " " + d.Webhook },
+		Filters: []view.Filter[alerts.Delivery]{
+			view.FilterBy("state", "Status", "Any status", func(d alerts.Delivery) string { return d.State }, alerts.Delivered, alerts.Retrying, alerts.Failed),
+		},
+	}
+	inboxListing = view.Listing[alerts.Item]{
+		Noun: "notification", Order: "newest first", Search: "Search notifications",
+		Text: func(item alerts.Item) string { return item.Alert.Title + " " + item.Alert.Text },
+		Filters: []view.Filter[alerts.Item]{
+			view.FilterIf("unread", "Status", func(item alerts.Item) bool { return !item.Read }, [3]string{"Read or not", "Unread", "Read"}),
+			view.FilterBy("topic", "Topic", "Any topic", func(item alerts.Item) string { return item.Alert.Topic() }, slices.Sorted(maps.Keys(topicLabels))...),
+		},
+	}
+)
 
 func (s securityPages) deliveries(c *view.ConsoleRequest) (templ.Component, error) {
 	c.Titled("Deliveries of webhooks", "alerts")
 
-	log, paging, err := pageOf(c, s.Security.Alerts.Deliveries)
+	log, err := deliveryListing.Read(c.AccountView, view.ByOffset(c, s.Security.Alerts.Deliveries))
 
-	return deliveriesPage(c, log, paging), err
+	return deliveriesPage(c, log), err
 }
 
 func (s securityPages) inbox(c *view.ConsoleRequest) (templ.Component, error) {
@@ -128,12 +148,9 @@ func (s securityPages) inbox(c *view.ConsoleRequest) (templ.Component, error) {
 		return nil, err
 	}
 
-	items, paging, err := view.SearchPage(c.Request, func(ctx context.Context, offset, limit int) ([]alerts.Item, error) {
-		rows, _, err := s.Security.Alerts.Inbox(ctx, c.Actor, core.Query{Offset: offset, Limit: limit})
-		return rows, err
-	}, func(item alerts.Item) string { return item.Alert.Title + " " + item.Alert.Text })
+	items, err := inboxListing.Read(c.AccountView, view.ByOffset(c, s.Security.Alerts.Inbox))
 
-	return inboxPage(c, alerts.Groups(items), unread, now, paging), err
+	return inboxPage(c, items, unread, now), err
 }
 
 func (s feedPages) inboxFeed(w http.ResponseWriter, r *http.Request) error {

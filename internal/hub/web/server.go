@@ -53,7 +53,7 @@ type serverView struct {
 	Installs   view.Chart
 	Build      *core.Build // Build is nil unless a trusted publisher uploaded the version.
 	Scan       *scanView   // Scan is nil on a hub without scans.
-	Score      *scanView   // Score is the scan of the latest version, for the overview.
+	Score      verdict     // Score is only set on the overview of the latest version.
 	Files      *filesView
 	Activity   *statuspage.Activity
 	Social     social.Head
@@ -108,7 +108,7 @@ func (s serverPages) load(w http.ResponseWriter, r *http.Request) (*serverView, 
 		v.Base = ui.VersionPath(srv.Name, number)
 	}
 
-	if v.Manifest, _, err = manifest.Parse(v.Version.Manifest); err != nil {
+	if v.Manifest, err = s.kept.manifest(v.Version); err != nil {
 		return nil, err
 	}
 
@@ -169,7 +169,7 @@ func (s serverPages) server(w http.ResponseWriter, r *http.Request) error {
 		v.Readme = s.keptReadme(v)
 
 		if v.Version.Latest {
-			if v.Score, err = s.scoreOf(r.Context(), v.Server); err != nil {
+			if v.Score, err = s.verdictOf(r.Context(), v.Server); err != nil {
 				return err
 			}
 		}
@@ -409,6 +409,10 @@ func hiddenIn(list []core.Capability) int {
 	n := 0
 	for _, c := range list {
 		n += markdown.Hidden(c.Description) + markdown.Hidden(c.Name) + markdown.Hidden(c.Title)
+		if !markdown.JSONMayHide(string(c.Schema)) {
+			continue
+		}
+
 		for _, f := range capability.Fields(c.Schema) {
 			n += markdown.Hidden(f.Name) + markdown.Hidden(f.Meaning)
 		}

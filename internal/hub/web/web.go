@@ -29,14 +29,12 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/uptime/status"
 	"github.com/mcphub/mcphub/internal/hub/usage"
 	"github.com/mcphub/mcphub/internal/hub/web/admin"
-	"github.com/mcphub/mcphub/internal/hub/web/markdown"
 	"github.com/mcphub/mcphub/internal/hub/web/pictures"
 	"github.com/mcphub/mcphub/internal/hub/web/signin"
 	"github.com/mcphub/mcphub/internal/hub/web/social"
 	"github.com/mcphub/mcphub/internal/hub/web/static"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
-	"github.com/mcphub/mcphub/internal/lib/cache"
 )
 
 //go:generate go tool templ generate
@@ -88,7 +86,7 @@ type site struct {
 	*view.Site
 
 	directory *registry.Directory
-	readmes   cache.Cache[markdown.Page]
+	kept      kept
 	social    *social.Pages  // social is nil without a community.
 	manual    func() *manual // manual is built on first use, because that takes half as long as the start of a hub.
 }
@@ -107,7 +105,7 @@ func New(c Config) http.Handler {
 		c.Now = time.Now
 	}
 
-	s := &site{Config: c, directory: c.Registry.Directory(), readmes: newReadmes(), manual: sync.OnceValue(func() *manual { return newManual(c.Prefix) })}
+	s := &site{Config: c, directory: c.Registry.Directory(), kept: newKept(), manual: sync.OnceValue(func() *manual { return newManual(c.Prefix) })}
 	s.Site = &view.Site{Config: view.Config{
 		Registry: c.Registry, Search: c.Search, Auth: c.Auth, Cache: c.Cache, Limiter: c.Limiter, Rendering: c.Rendering, Client: c.Client,
 		BaseURL: c.BaseURL, Prefix: c.Prefix, Log: c.Log, Now: c.Now, Usage: c.Usage,

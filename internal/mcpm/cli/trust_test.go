@@ -297,7 +297,7 @@ func TestLockedProof(t *testing.T) {
 
 		for _, command := range []string{"install", "ci", "ci --offline", "update"} {
 			if code, _, errs := l.mcpm(strings.Fields(strings.Replace(command, "install", "install --yes --no-hosts --no-start", 1))...); code != 0 ||
-				strings.Contains(errs, "Not verified") || l.read("shop/mcpm-lock.json") != lock {
+				strings.Contains(errs, "Not proven") || l.read("shop/mcpm-lock.json") != lock {
 				t.Fatalf("%s: exit %d, or the lockfile changed: %s", command, code, errs)
 			}
 		}
@@ -311,10 +311,10 @@ func TestLockedProof(t *testing.T) {
 	l.write("shop/mcpm-lock.json", lock)
 	l.rotate(l.rootKey, true)
 	l.expect(0, "All files match", "ci")
-	l.expect(0, "Not verified", "ci --offline")
+	l.expect(0, "Not proven", "ci --offline")
 	l.expect(0, "up to date", "install")
 
-	if _, _, errs := l.mcpm("ci", "--offline"); strings.Contains(errs, "Not verified") {
+	if _, _, errs := l.mcpm("ci", "--offline"); strings.Contains(errs, "Not proven") {
 		t.Errorf("the proofs of a revoked key stay: %s", errs)
 	}
 }
@@ -323,8 +323,8 @@ func TestLockedProof(t *testing.T) {
 func TestHubWithoutLog(t *testing.T) {
 	l := newLoggingHub(t)
 	l.forge = func(d *wire.VersionDetail) { d.Proof = nil }
-	l.expect(0, "Not verified: the hub does not sign what it offers.", "install @acme/one")
-	l.expect(0, "Not verified in a transparency log: @acme/one.", "ci")
+	l.expect(0, "Not proven: the hub does not sign what it offers.", "install @acme/one")
+	l.expect(0, "Not proven in a transparency log: @acme/one.", "ci")
 	lock := l.read("shop/mcpm-lock.json")
 
 	l.write("home/.mcpmrc", `{"policy": {"requireLog": true}}`)

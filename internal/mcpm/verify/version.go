@@ -363,9 +363,9 @@ func (r *Result) Label() string {
 	case r.Catalog == store.Official:
 		return "Not verified: its publisher and its code. Its permissions were not tested."
 	case r.Live:
-		return "Not verified: the hub does not sign what it offers."
+		return "Not proven: the hub does not sign what it offers."
 	default:
-		return "Not verified: the lockfile has no proof that this machine can check."
+		return "Not proven: the lockfile has no proof that this machine can check."
 	}
 
 	switch p := r.Logged.Statement.Predicate; {

@@ -202,7 +202,7 @@ func accountPages(t *testing.T, open func(t *testing.T) Backend) {
 
 		for want, q := range map[string]core.AccountQuery{
 			"ada carl of 2": {Role: core.RoleAdmin, Enabled: true}, "bob of 1": {Text: "DISABLED"}, "of 0": {Text: "%"},
-			"carl dora of 4": {After: "bob"}, "bob carl of 4": {Offset: 1},
+			"carl dora of 4": {After: "bob"}, "bob carl of 4": {Offset: 1}, "of 1": {Disabled: true, After: "bob"},
 		} {
 			q.Limit = 2
 			page, err := f.Accounts(f.ctx, q)

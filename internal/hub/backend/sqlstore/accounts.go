@@ -66,6 +66,10 @@ func (s *Store) selectAccounts(q core.AccountQuery) *bun.SelectQuery {
 		sel.Where("NOT disabled")
 	}
 
+	if q.Disabled {
+		sel.Where("disabled")
+	}
+
 	if q.Text != "" {
 		sel.Where(s.db.Contains+"(name || ' ' || email || ' ' || CASE WHEN disabled THEN 'disabled' ELSE role END, ?) > 0", strings.ToLower(q.Text))
 	}

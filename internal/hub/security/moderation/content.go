@@ -27,6 +27,7 @@ var Kinds = []Kind{Version, Review, Response, Post, Collection}
 // These are the actions for content.
 const (
 	Hide    Action = "hide"
+	Suspend Action = "suspend"
 	Restore Action = "restore"
 	Dismiss Action = "dismiss"
 )
@@ -35,6 +36,9 @@ const (
 var ContentCategories = []string{"spam", "abuse", "impersonation", Malware, "other"}
 
 var contentReportRate = core.Rate{Limit: 20, Window: time.Hour}
+
+// SuspendedDays is how long a suspended author cannot write.
+const SuspendedDays = 30
 
 // closedDays is how long a case is kept whose content is not hidden.
 const closedDays = 90
@@ -59,6 +63,9 @@ type Contents interface {
 
 	// SetHidden hides content for a reason, or restores it for "". It may fail with NotFound if the content was deleted.
 	SetHidden(ctx context.Context, kind Kind, id, reason string) error
+
+	// SetSuspended keeps an account from writing until a time, because of a case. The zero time lifts what that case has set.
+	SetSuspended(ctx context.Context, accountID, caseID, reason string, until time.Time) error
 }
 
 // ContentCase has the reports and decisions about one piece of content.
@@ -80,12 +87,12 @@ func ContentPath(id string) string { return "/account/moderation/content/" + id 
 func (c *ContentCase) Actions() []Action {
 	switch {
 	case c.Hidden:
-		return []Action{Restore}
+		return []Action{Restore, Suspend}
 	case c.Status == Open:
-		return []Action{Dismiss, Hide}
+		return []Action{Dismiss, Hide, Suspend}
 	}
 
-	return []Action{Hide}
+	return []Action{Hide, Suspend}
 }
 
 // contentCases has the author as owner.
@@ -222,15 +229,12 @@ func (s *Service) DecideContent(ctx context.Context, actor core.Actor, id string
 	ctx = core.SeeingAll(context.WithoutCancel(ctx))
 
 	// The content changes first. If the hub stops then, the case still offers the same action.
-	if action != Dismiss {
-		err := s.Contents.SetHidden(ctx, c.Content.Kind, c.Content.ID, map[Action]string{Hide: reason}[action])
-		if err != nil && core.KindOf(err) != core.NotFound {
-			return nil, err
-		}
+	if err := s.carryOut(ctx, c, action, reason); err != nil {
+		return nil, err
 	}
 
 	step := Step{At: s.Now(), Action: action, Reason: reason, By: actor.Name, ByID: actor.AccountID}
-	c.Status, c.Since, c.Hidden, c.Steps = Decided, step.At, action == Hide, append(c.Steps[max(0, len(c.Steps)-maxSteps):], step)
+	c.Status, c.Since, c.Hidden, c.Steps = Decided, step.At, action == Hide || action == Suspend, append(c.Steps[max(0, len(c.Steps)-maxSteps):], step)
 
 	if row.ExpiresAt = (time.Time{}); !c.Hidden {
 		row.ExpiresAt = step.At.AddDate(0, 0, closedDays)
@@ -242,7 +246,7 @@ func (s *Service) DecideContent(ctx context.Context, actor core.Actor, id string
 		what += " about " + c.Content.Server.String()
 	}
 
-	ev := actor.Event("moderation."+map[Action]string{Hide: "hidden", Restore: "restored", Dismiss: "kept"}[action], c.Content.ID, what)
+	ev := actor.Event("moderation."+map[Action]string{Hide: "hidden", Suspend: "suspended", Restore: "restored", Dismiss: "kept"}[action], c.Content.ID, what)
 	ev.Reason = reason
 
 	if err := s.contentCases().Save(ctx, row, ev); err != nil {
@@ -251,10 +255,35 @@ func (s *Service) DecideContent(ctx context.Context, actor core.Actor, id string
 
 	if action != Dismiss {
 		subject := "A moderator " + map[Action]string{Hide: "hid", Restore: "restored"}[action] + " your " + string(c.Content.Kind)
+		if action == Suspend {
+			subject = "A moderator hid your " + string(c.Content.Kind) + ", and suspended you from writing for " + core.Plural(SuspendedDays, "day")
+		}
+
 		err = s.notifyAuthor(ctx, c.Content, subject, reason)
 	}
 
 	return c, err
+}
+
+func (s *Service) carryOut(ctx context.Context, c *ContentCase, action Action, reason string) (err error) {
+	switch action {
+	case Dismiss:
+		return nil
+	case Suspend:
+		err = s.Contents.SetSuspended(ctx, c.Content.AuthorID, c.ID, reason, s.Now().AddDate(0, 0, SuspendedDays))
+	case Restore:
+		err, reason = s.Contents.SetSuspended(ctx, c.Content.AuthorID, c.ID, "", time.Time{}), ""
+	}
+
+	if err != nil {
+		return err
+	}
+
+	if err := s.Contents.SetHidden(ctx, c.Content.Kind, c.Content.ID, reason); core.KindOf(err) != core.NotFound {
+		return err
+	}
+
+	return nil
 }
 
 // notifyAuthor leaves out the address if it names a server that is not public, which the author may no longer see.

@@ -19,6 +19,7 @@ type Entry struct {
 	Urgent  bool      `json:"urgent" doc:"Whether users may be at risk, or a publisher is blocked."`
 	Since   time.Time `json:"since" doc:"When the case got its status."`
 	Summary string    `json:"summary" example:"2 reports, spam: It only links to a shop." doc:"Why the case exists."`
+	Outcome Action    `json:"outcome,omitempty" example:"hide" doc:"The last decision, if the case is decided."`
 	Path    string    `json:"path" example:"/account/moderation/0193a6f2-7c1e-7b3a-9d4e-5f6a7b8c9d0e" doc:"The path of its page."`
 
 	reports  []Report
@@ -32,11 +33,19 @@ func summarize(reports []Report, more int) string {
 	return core.Plural(len(reports)+more, "report") + ", " + last.Category + ": " + core.Plain(last.Message)
 }
 
+func outcome(status Status, steps []Step) Action {
+	if status != Decided || len(steps) == 0 {
+		return ""
+	}
+
+	return steps[len(steps)-1].Action
+}
+
 // Entry returns the case as lists show it.
 func (c *Case) Entry() Entry {
 	e := Entry{
 		ID: c.ID, Kind: Version, Title: c.Label(), Status: c.Status, Urgent: c.lane() == urgentLane, Since: c.Since, Summary: c.Trouble, Path: Path(c.ID),
-		reports: c.Reports, server: c.Name,
+		Outcome: outcome(c.Status, c.Steps), reports: c.Reports, server: c.Name,
 	}
 
 	switch d := c.Decision(); {
@@ -56,6 +65,7 @@ func (c *ContentCase) Entry() Entry {
 
 	return Entry{
 		ID: c.ID, Kind: about.Kind, Title: about.Title, Status: c.Status, Since: c.Since, Summary: summarize(c.Reports, c.More), Path: ContentPath(c.ID),
+		Outcome: outcome(c.Status, c.Steps),
 		reports: c.Reports, text: about.Author + " " + about.Server.String() + " " + about.Text, server: about.Server, authorID: about.AuthorID,
 	}
 }

@@ -15,7 +15,7 @@ import (
 
 type connectionsView struct {
 	*view.AccountView
-	Linkages     []sso.Linkage
+	Linkages     view.Rows[sso.Linkage]
 	Applications view.Rows[*oauth.Connection]
 }
 
@@ -41,13 +41,25 @@ func (s *Pages) showConnections(w http.ResponseWriter, r *http.Request, status i
 	v.Applications = view.Listing[*oauth.Connection]{
 		Noun: "application", Search: "Application or publisher",
 		Text: func(a *oauth.Connection) string { return a.Client.Name + " " + signin.ClientOrigin(a.Client) },
+		Filters: []view.Filter[*oauth.Connection]{
+			view.FilterIf("publishes", "Permissions", func(a *oauth.Connection) bool { return a.Scope == core.ScopePublish },
+				[3]string{"Any permission", "Publish", "Only read"}),
+		},
 	}.Of(frame, applications)
 
-	if v.Linkages, err = s.SignIn.SSO.Linkages(r.Context(), actor.AccountID); err != nil {
+	linkages, err := s.SignIn.SSO.Linkages(r.Context(), actor.AccountID)
+	if err != nil {
 		return err
 	}
 
-	if len(v.Linkages) > 0 {
+	v.Linkages = view.Listing[sso.Linkage]{
+		Name: "provider", Noun: "provider", Search: "Provider or user", Text: func(l sso.Linkage) string { return l.Name + " " + l.Label },
+		Filters: []view.Filter[sso.Linkage]{
+			view.FilterIf("linked", "Status", func(l sso.Linkage) bool { return !l.Since.IsZero() }, [3]string{"All providers", "Linked", "Not linked"}),
+		},
+	}.Of(frame, linkages)
+
+	if len(linkages) > 0 {
 		view.AllowFormsToLeave(w)
 	}
 
@@ -57,9 +69,8 @@ func (s *Pages) showConnections(w http.ResponseWriter, r *http.Request, status i
 // changeConnections returns the handler of a form that names a provider or an application.
 func (s *Pages) changeConnections(change func(w http.ResponseWriter, r *http.Request, id string) error) view.PageFunc {
 	return func(w http.ResponseWriter, r *http.Request) error {
-		back := "?next=" + url.QueryEscape(signin.ConnectionsPath)
 		if view.Visitor(r).Anonymous() {
-			return s.Redirect(w, http.StatusSeeOther, "/login"+back)
+			return s.Redirect(w, http.StatusSeeOther, "/login?next="+url.QueryEscape(signin.ConnectionsPath))
 		}
 
 		form, err := s.Form(w, r)
@@ -69,7 +80,7 @@ func (s *Pages) changeConnections(change func(w http.ResponseWriter, r *http.Req
 
 		switch err = change(w, r, form.Get("id")); {
 		case errors.Is(err, auth.ErrConfirm):
-			return s.Redirect(w, http.StatusSeeOther, "/login/confirm"+back)
+			return s.ConfirmOr(w, r, err, signin.ConnectionsPath)
 		case core.KindOf(err) == core.Conflict:
 			return s.showConnections(w, r, http.StatusConflict, err.Error())
 		}

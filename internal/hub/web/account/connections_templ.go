@@ -57,7 +57,7 @@ func connectionsPage(v *connectionsView) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			if len(v.Linkages) > 0 {
+			if !v.Linkages.Unused() {
 				templ_7745c5c3_Err = linkedProviders(v).Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
@@ -118,7 +118,7 @@ func linkedProviders(v *connectionsView) templ.Component {
 				}()
 			}
 			ctx = templ.InitializeContext(ctx)
-			for _, l := range v.Linkages {
+			for _, l := range v.Linkages.Items {
 				templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 4, "<tr><th scope=\"row\">")
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
@@ -279,7 +279,7 @@ func linkedProviders(v *connectionsView) templ.Component {
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = view.ConsoleTable(core.Plural(len(v.Linkages), "provider"), "Provider", "User", "Linked", "Action").Render(templ.WithChildren(ctx, templ_7745c5c3_Var4), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = view.ListTable(v.Linkages.List, "Provider", "User", "Linked", "Action").Render(templ.WithChildren(ctx, templ_7745c5c3_Var4), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

@@ -88,6 +88,9 @@ func (s *Pages) settingsOf(c *view.ConsoleRequest, target string, visibility cor
 
 	return &settingsView{Visibility: visibility, Shares: view.Listing[core.Share]{
 		Name: "share", Noun: "share", Search: "Person or team", Text: func(h core.Share) string { return h.Holder + " " + string(h.Role) },
+		Filters: []view.Filter[core.Share]{
+			view.FilterBy("role", "Role", "Any role", func(h core.Share) string { return string(h.Role) }, view.Words(core.MemberRoles)...),
+		},
 	}.Of(c.AccountView, shares)}, err
 }
 

@@ -61,6 +61,9 @@ var memberListing = view.Listing[core.Member]{
 
 var outsideListing = view.Listing[core.OutsideShare]{
 	Name: "outside", Noun: "share", Search: "Person or server", Text: func(h core.OutsideShare) string { return h.Holder + " " + shownTarget(h.Target) },
+	Filters: []view.Filter[core.OutsideShare]{
+		view.FilterBy("role", "Role", "Any role", func(h core.OutsideShare) string { return string(h.Role) }, view.Words(core.MemberRoles)...),
+	},
 }
 
 func (s *Pages) members(c *view.ConsoleRequest, o *organizationView) (templ.Component, error) {
@@ -107,6 +110,9 @@ func teams(c *view.ConsoleRequest, o *organizationView) (templ.Component, error)
 	if name == "" {
 		return teamsPage(c, o, view.Listing[ownership.Team]{
 			Noun: "team", Search: "Team or member", Text: func(t ownership.Team) string { return t.Name + " " + strings.Join(t.Members, " ") },
+			Filters: []view.Filter[ownership.Team]{
+				view.FilterIf("members", "Members", func(t ownership.Team) bool { return len(t.Members) > 0 }, [3]string{"All teams", "With members", "Empty"}),
+			},
 		}.Of(c.AccountView, o.Teams)), nil
 	}
 

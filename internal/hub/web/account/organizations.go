@@ -103,6 +103,10 @@ func offerList(c *view.ConsoleRequest, name string, offers []ownership.Offer) vi
 	return view.Listing[ownership.Offer]{
 		Name: name, Noun: name + " offer", Order: "each valid for a week", Search: "Offer or person",
 		Text: func(o ownership.Offer) string { return offerWords(o) + " " + o.By + " " + o.To },
+		Filters: []view.Filter[ownership.Offer]{
+			view.FilterBy("kind", "Kind", "Any kind", func(o ownership.Offer) string { return string(o.Kind) },
+				view.Words([]ownership.OfferKind{ownership.OfferMembership, ownership.OfferServer, ownership.OfferNamespace})...),
+		},
 	}.Of(c.AccountView, offers)
 }
 

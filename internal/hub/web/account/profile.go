@@ -70,7 +70,7 @@ func (s *Pages) changePassword(w http.ResponseWriter, r *http.Request) error {
 	v := &profileView{AccountView: frame, Leaked: form.Has("leaked"), Next: form.Get("next")}
 
 	if _, err := s.Auth.PasswordOwner(r.Context(), actor); err != nil {
-		return s.ConfirmOr(w, err, r.URL.RequestURI())
+		return s.ConfirmOr(w, r, err, r.URL.RequestURI())
 	}
 
 	if r.Method != http.MethodPost {
@@ -106,7 +106,7 @@ func (s *Pages) changeEmail(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	if _, err := s.Auth.ConfirmedAccount(r.Context(), view.Visitor(r)); err != nil {
-		return s.ConfirmOr(w, err, "/account/email")
+		return s.ConfirmOr(w, r, err, "/account/email")
 	}
 
 	v := &profileView{AccountView: frame, Email: strings.TrimSpace(form.Get("email"))}
@@ -169,7 +169,7 @@ func (s *Pages) exportAccount(w http.ResponseWriter, r *http.Request) error {
 
 	data, err := s.Auth.Export(r.Context(), view.Visitor(r))
 	if err != nil {
-		return s.ConfirmOr(w, err, "/account/export")
+		return s.ConfirmOr(w, r, err, "/account/export")
 	}
 
 	if data.Providers, err = s.linkedIdentities(r.Context(), v.Who.ID); err != nil {

@@ -36,6 +36,9 @@ type publishingView struct {
 
 var publisherListing = view.Listing[*federation.Publisher]{
 	Noun: "trusted publisher", Search: "Server or repository", Text: func(p *federation.Publisher) string { return p.Server.String() + " " + p.Source() },
+	Filters: []view.Filter[*federation.Publisher]{
+		view.FilterIf("stages", "Approval", func(p *federation.Publisher) bool { return p.StageOnly }, [3]string{"All publishers", "Only stage", "Publish"}),
+	},
 }
 
 var ruleListing = view.Listing[*federation.Settings]{
@@ -88,8 +91,8 @@ func (s *Pages) publishingForm(change func(*http.Request, core.Actor, url.Values
 		}
 
 		err = change(r, actor, form)
-		if to := view.ConfirmationFor(err, "/account/publishing"); to != "" {
-			return s.Redirect(w, http.StatusSeeOther, to)
+		if view.ConfirmationFor(err, "") != "" {
+			return s.ConfirmOr(w, r, err, "/account/publishing")
 		}
 
 		if status := frame.ShowRefusal(err); status != 0 {

@@ -38,23 +38,23 @@ func (s *Pages) securityRoutes(mux view.Router) {
 type accountSecurityView struct {
 	*view.AccountView
 	auth.Factors
+	Keys         view.Rows[auth.Passkey]
 	Sessions     view.Rows[*core.Token]
 	Others       bool   // Others reports whether the account has other sessions than this one.
 	Current      string // Current is the ID of this session.
 	PasskeysWork bool
 	Required     bool // Required reports whether the hub requires a second factor.
-	Retry        bool // Retry reports whether a confirmation interrupted a change.
 }
 
 func (s *Pages) accountSecurity(w http.ResponseWriter, r *http.Request) error {
-	frame, query, err := s.OwnPage(w, r, "security", "Security")
+	frame, _, err := s.OwnPage(w, r, "security", "Security")
 	if frame == nil {
 		return err
 	}
 
 	actor := view.Visitor(r)
 	v := &accountSecurityView{
-		AccountView: frame, Current: actor.SessionID, PasskeysWork: s.Auth.PasskeysWork(), Required: s.Auth.RequiresMFA(), Retry: query.Has("retry"),
+		AccountView: frame, Current: actor.SessionID, PasskeysWork: s.Auth.PasskeysWork(), Required: s.Auth.RequiresMFA(),
 	}
 
 	sessions, err := s.Auth.Sessions(r.Context(), actor)
@@ -68,11 +68,22 @@ func (s *Pages) accountSecurity(w http.ResponseWriter, r *http.Request) error {
 		Text: func(t *core.Token) string {
 			return deviceOf(t.Login.UserAgent) + " " + t.Login.Address + " " + t.Login.Method
 		},
+		Filters: []view.Filter[*core.Token]{
+			view.FilterIf("factor", "Second factor", func(t *core.Token) bool { return t.Login.Factor > core.OneFactor },
+				[3]string{"All sessions", "With a second factor", "Without one"}),
+		},
 	}.Of(frame, sessions)
 
 	if v.Factors, err = s.Auth.FactorsOf(r.Context(), actor.AccountID); err != nil {
 		return err
 	}
+
+	v.Keys = view.Listing[auth.Passkey]{
+		Name: "passkey", Noun: "passkey", Search: "Name", Text: func(p auth.Passkey) string { return p.Name },
+		Filters: []view.Filter[auth.Passkey]{
+			view.FilterIf("unused", "Use", func(p auth.Passkey) bool { return p.LastUsed.IsZero() }, [3]string{"All passkeys", "Never used", "Used"}),
+		},
+	}.Of(frame, v.Passkeys)
 
 	return s.Show(w, r, http.StatusOK, accountSecurityPage(v))
 }
@@ -86,7 +97,7 @@ func (s *Pages) securityChange(change func(*http.Request, core.Actor, string) er
 		}
 
 		if err := change(r, view.Visitor(r), form.Get("id")); err != nil && core.KindOf(err) != core.NotFound {
-			return s.ConfirmOr(w, err, securityPath+"?retry")
+			return s.ConfirmOr(w, r, err, securityPath)
 		}
 
 		return s.Redirect(w, http.StatusSeeOther, securityPath)
@@ -123,7 +134,7 @@ func (s *Pages) addPasskey(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	if v.Challenge, err = s.Auth.BeginPasskey(r.Context(), view.Visitor(r)); err != nil {
-		return s.ConfirmOr(w, err, again)
+		return s.ConfirmOr(w, r, err, again)
 	}
 
 	return s.Show(w, r, status, addPasskeyPage(v))
@@ -148,7 +159,7 @@ func (s *Pages) addTOTP(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	if v.TOTP, err = s.Auth.BeginTOTP(r.Context(), view.Visitor(r), form.Get("state")); err != nil {
-		return s.ConfirmOr(w, err, r.URL.Path)
+		return s.ConfirmOr(w, r, err, r.URL.Path)
 	}
 
 	code, err := v.TOTP.Key.Image(240, 240)
@@ -175,13 +186,13 @@ func (s *Pages) newRecoveryCodes(w http.ResponseWriter, r *http.Request) error {
 	v := &factorView{AccountView: frame, Next: securityPath}
 	v.Codes, err = s.Auth.NewRecoveryCodes(r.Context(), view.Visitor(r))
 
-	return s.factorAdded(w, r, v, err, securityPath+"?retry")
+	return s.factorAdded(w, r, v, err, securityPath)
 }
 
 // factorAdded answers an attempt to add a factor. again is where a confirmation returns to.
 func (s *Pages) factorAdded(w http.ResponseWriter, r *http.Request, v *factorView, err error, again string) error {
 	if err != nil {
-		return s.ConfirmOr(w, err, again)
+		return s.ConfirmOr(w, r, err, again)
 	}
 
 	s.SignIn.RenewScopes(w, view.Visitor(r))

@@ -22,6 +22,9 @@ type verificationView struct {
 var namespaceListing = view.Listing[federation.Namespace]{
 	Noun: "namespace", Order: "in which you have a role", Search: "Namespace or owner",
 	Text: func(n federation.Namespace) string { return federation.Shown(n.Name) + " " + n.Owner },
+	Filters: []view.Filter[federation.Namespace]{
+		view.FilterIf("verified", "Verified", func(n federation.Namespace) bool { return n.Proof != nil }, [3]string{"All namespaces", "Verified", "Not verified"}),
+	},
 }
 
 var proofLabels = map[federation.Method]string{federation.ByDNS: "DNS record", federation.ByHTTP: "Website", federation.ByGitHub: "GitHub"}

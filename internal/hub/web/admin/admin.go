@@ -84,11 +84,13 @@ func formerPeoplePage(c *view.ConsoleRequest) string {
 	return ""
 }
 
-var peopleListing = view.Listing[*core.Account]{Noun: "account", Search: "Name, email, or “disabled”", Filters: []view.Filter[*core.Account]{
+var peopleListing = view.Listing[*core.Account]{Noun: "account", Search: "Name or email", Filters: []view.Filter[*core.Account]{
 	{Name: "role", Label: "Role", Options: []view.Option[*core.Account]{
 		{Label: "Any role"}, {Value: "user", Label: "Users"}, {Value: "admin", Label: "Administrators"}, {Value: "organization", Label: "Organizations"},
 	}},
-	{Name: "state", Label: "Status", Options: []view.Option[*core.Account]{{Label: "Any status"}, {Value: "enabled", Label: "Enabled"}}},
+	{Name: "state", Label: "Status", Options: []view.Option[*core.Account]{
+		{Label: "Any status"}, {Value: "enabled", Label: "Enabled"}, {Value: disabled, Label: "Disabled"},
+	}},
 }}
 
 func (s *Pages) adminPeople(c *view.ConsoleRequest) (templ.Component, error) {
@@ -97,7 +99,8 @@ func (s *Pages) adminPeople(c *view.ConsoleRequest) (templ.Component, error) {
 	list := peopleListing.Start(c.AccountView)
 
 	accounts, total, err := s.Registry.Accounts(c.Ctx, c.Actor, core.AccountQuery{
-		Text: list.Query, Role: core.Role(list.Value("role")), Enabled: list.Value("state") != "", Offset: list.Offset, Limit: view.ListRows,
+		Text: list.Query, Role: core.Role(list.Value("role")), Enabled: list.Value("state") == "enabled", Disabled: list.Value("state") == disabled,
+		Offset: list.Offset, Limit: view.ListRows,
 	})
 	if err != nil {
 		return nil, err

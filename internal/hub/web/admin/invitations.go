@@ -51,6 +51,10 @@ func (s *Pages) signUpInvitations(w http.ResponseWriter, r *http.Request) error 
 
 	v.Open = view.Listing[*core.Row[auth.Invitation]]{
 		Noun: "open invitation", Search: "Email or sender", Text: func(row *core.Row[auth.Invitation]) string { return row.Key + " " + row.Value.By },
+		Filters: []view.Filter[*core.Row[auth.Invitation]]{
+			view.FilterIf("admin", "Sender", func(row *core.Row[auth.Invitation]) bool { return row.Value.ByAdmin },
+				[3]string{"Any sender", "Administrators", "Others"}),
+		},
 	}.Of(frame, open)
 
 	return s.Show(w, r, status, signUpInvitationsPage(v))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/hub/mirror"
 	"github.com/mcphub/mcphub/internal/hub/uptime/status"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
@@ -97,6 +98,15 @@ func (s *Pages) checks(c *view.ConsoleRequest) ([]check, error) {
 		default:
 			checks = append(checks, check{"Advisory database", "As of " + db.Date().UTC().Format("Jan 2, 2006"), "/docs/osv", s.Now().Sub(db.Date()) > osv.MaxAge})
 		}
+	}
+
+	imported, err := mirror.New(s.Registry).LastImport(c.Ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	if !imported.IsZero() {
+		checks = append(checks, check{"Catalogs", "Last imported on " + imported.UTC().Format("Jan 2, 2006"), "/docs/import", false})
 	}
 
 	lag := s.Search.Lag()

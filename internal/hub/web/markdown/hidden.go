@@ -3,6 +3,8 @@ package markdown
 import (
 	"fmt"
 	"unicode"
+
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
 // Piece is a part of a text: words as they are, or the name of a character that cannot be seen.
@@ -55,7 +57,19 @@ func Hidden(s string) int {
 	return n
 }
 
+// JSONMayHide reports whether a text in a JSON document can have such characters, which is much quicker than decoding it.
+func JSONMayHide(document string) bool {
+	return Hidden(document) > 0 || unusualEscape.MatchString(document)
+}
+
+// unusualEscape matches the escapes for all but white space and printable ASCII.
+var unusualEscape = lazyregexp.New(`\\(?:[bf]|u(?:[^0]|0[^0]|00[^2-7]|007[fF]))`)
+
 func hidden(r rune) bool {
+	if r >= ' ' && r <= '~' {
+		return false
+	}
+
 	switch r {
 	case '\n', '\t', '\r', 0x200D: // U+200D joins the parts of an emoji.
 		return false

@@ -101,8 +101,18 @@ func render(dialect goldmark.Markdown, source string, o Options) Page {
 		return plain(source)
 	}
 
-	return rewrite(clean, o)
+	return rewrite(alerts.Replace(clean), o)
 }
+
+// alerts turns the marks with which GitHub's readmes start a quote into headings of it.
+var alerts = func() *strings.Replacer {
+	var pairs []string
+	for _, kind := range []string{"Note", "Tip", "Important", "Warning", "Caution"} {
+		pairs = append(pairs, "<blockquote>\n<p>[!"+strings.ToUpper(kind)+"]", "<blockquote>\n<p><strong>"+kind+":</strong>")
+	}
+
+	return strings.NewReplacer(pairs...)
+}()
 
 // plain shows a text as it was typed.
 func plain(source string) Page {

@@ -1,10 +1,12 @@
 package markdown_test
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/web/markdown"
 )
 
@@ -150,5 +152,26 @@ func TestPictures(t *testing.T) {
 		if got := markdown.Render(source, o).HTML; !strings.Contains(got, want) {
 			t.Errorf("%s: %s", source, got)
 		}
+	}
+}
+
+func TestAlerts(t *testing.T) {
+	got := markdown.Render("> [!NOTE]\n> It needs a key.\n\n    > [!TIP]\n", markdown.Options{}).HTML
+	if !strings.Contains(got, "<strong>Note:</strong>\nIt needs a key.") || !strings.Contains(got, "[!TIP]") {
+		t.Error(got)
+	}
+}
+
+func TestJSONMayHide(t *testing.T) {
+	for r := range rune(0x3200) {
+		for _, document := range []string{fmt.Sprintf(`"\u%04x"`, r), fmt.Sprintf(`"\u%04X"`, r), string(core.JSON(string(r)))} {
+			if markdown.Hidden(string(r)) > 0 && !markdown.JSONMayHide(document) {
+				t.Errorf("%s hides a character", document)
+			}
+		}
+	}
+
+	if markdown.JSONMayHide(`{"a": "\u003cé\n"}`) {
+		t.Error("ordinary text counts")
 	}
 }

@@ -3,6 +3,7 @@ package social
 import (
 	"context"
 	"net/http"
+	"strings"
 
 	"github.com/a-h/templ"
 
@@ -12,34 +13,49 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
-func (p *Pages) readCollections(r *http.Request, own bool) ([]community.Collection, view.Paging, error) {
-	read := func(ctx context.Context, offset, limit int) ([]community.Collection, error) {
-		page, _, err := p.Community.ListCollections(ctx, view.Visitor(r), own, core.Query{Offset: offset, Limit: limit})
-		return page, err
-	}
-
-	if !own {
-		return view.ReadPage(r, read)
-	}
-
-	return view.SearchPage(r, read, func(c community.Collection) string { return c.Title + " " + c.Description })
+// collectionsView is a page of the public collections.
+type collectionsView struct {
+	community.CollectionFilter
+	community.CollectionPage
+	paging view.Paging
 }
 
-func (p *Pages) publicCollections(q *request) (templ.Component, error) {
+func (p *Pages) publicCollections(q *request) (_ templ.Component, err error) {
 	q.Frame = p.Frame(q.r, "Collections", "Lists of servers that install with one command.", "/collections")
 	q.Section = "community"
 
-	all, paging, err := p.readCollections(q.r, false)
+	v := &collectionsView{CollectionFilter: community.CollectionFilter{Text: view.CleanQuery(q.param("q"))}}
+	v.Page, v.paging, err = view.ReadPage(q.r, func(ctx context.Context, offset, limit int) ([]community.Collection, error) {
+		found, err := p.Community.ListCollections(ctx, q.actor, v.CollectionFilter, core.Query{Offset: offset, Limit: limit})
+		v.Notice = found.Notice
 
-	return collectionsPage(q, all, paging), err
+		return found.Page, err
+	})
+
+	return collectionsPage(q, v), err
+}
+
+func (p *Pages) collectionsOf(r *http.Request) ([]community.Collection, error) {
+	found, err := p.Community.ListCollections(r.Context(), view.Visitor(r), community.CollectionFilter{Own: true}, core.Query{Limit: community.MaxCollections})
+	return found.Page, err
+}
+
+var collectionListing = view.Listing[community.Collection]{
+	Noun: "collection", Order: "newest first", Search: "Search your collections",
+	Text: func(c community.Collection) string {
+		return c.Title + " " + c.Description + " " + strings.Join(c.Servers, " ")
+	},
+	Filters: []view.Filter[community.Collection]{
+		view.FilterIf("public", "Visibility", func(c community.Collection) bool { return c.Public }, [3]string{"Public or not", "Public", "Private"}),
+	},
 }
 
 func (p *Pages) ownCollections(c *view.ConsoleRequest) (templ.Component, error) {
 	c.Titled("Collections", "collections")
 
-	all, paging, err := p.readCollections(c.Request, true)
+	all, err := p.collectionsOf(c.Request)
 
-	return ownCollectionsPage(c, all, paging), err
+	return ownCollectionsPage(c, collectionListing.Of(c.AccountView, all)), err
 }
 
 func (p *Pages) collection(q *request) (templ.Component, error) {
@@ -92,9 +108,9 @@ func (p *Pages) chooseCollections(q *request) (templ.Component, error) {
 
 	q.Title = "Save to a collection"
 
-	all, paging, err := p.readCollections(q.r, true)
+	all, err := p.collectionsOf(q.r)
 
-	return savePage(q, srv, all, paging), err
+	return savePage(q, srv, all), err
 }
 
 func (p *Pages) saveTo(on bool) func(*request) (string, error) {

@@ -98,7 +98,9 @@ func (p *Pages) newDiscussion(q *request) (templ.Component, error) {
 
 	q.Title, q.Section = "New discussion", "community"
 
-	return newDiscussionPage(q, server, community.MayAnnounce(q.actor, srv)), nil
+	leads, err := p.Community.MayLead(q.r.Context(), q.actor, srv)
+
+	return newDiscussionPage(q, server, leads), err
 }
 
 func (p *Pages) start(q *request) (string, error) {
@@ -139,6 +141,11 @@ func (p *Pages) reply(q *request) (string, error) {
 
 func (p *Pages) accept(q *request) (string, error) {
 	return q.r.URL.EscapedPath(), p.Community.Accept(q.r.Context(), q.actor, q.r.PathValue("post"), q.form.Get("reply"))
+}
+
+func (p *Pages) mark(q *request) (string, error) {
+	marks := wire.DiscussionMarks{Locked: q.form.Get("locked") == "true", Pinned: q.form.Get("pinned") == "true"}
+	return q.r.URL.EscapedPath(), p.Community.Mark(q.r.Context(), q.actor, q.r.PathValue("post"), marks)
 }
 
 func (p *Pages) editForm(q *request) (templ.Component, error) {

@@ -51,7 +51,7 @@ func (p *Pages) Routes(mux view.Router) {
 
 	p.handle(mux, "/discussions", p.hubDiscussions, nil)
 	p.handle(mux, "/discussions/new", signedIn(p.newDiscussion), actions{"": p.start})
-	p.handle(mux, "/discussions/{post}", p.discussion, actions{"": p.reply, "accept": p.accept})
+	p.handle(mux, "/discussions/{post}", p.discussion, actions{"": p.reply, "accept": p.accept, "mark": p.mark})
 	p.handle(mux, "/discussions/{post}/edit", signedIn(p.editForm), actions{"": p.edit, "delete": p.deletePost})
 
 	p.handle(mux, "/collections", p.publicCollections, nil)

@@ -1,7 +1,6 @@
 package social
 
 import (
-	"context"
 	"net/http"
 
 	"github.com/a-h/templ"
@@ -46,18 +45,25 @@ func (p *Pages) star(q *request) (string, error) {
 	return next, p.Community.SetStar(q.r.Context(), q.actor, srv.ID, q.form.Get("on") != "")
 }
 
+var starListing = view.Listing[community.Starred]{
+	Noun: "star", Order: "newest first", Search: "Search your stars",
+	Text: func(s community.Starred) string { return s.Name + " " + s.Server.Title + " " + s.Server.Description },
+	Filters: []view.Filter[community.Starred]{{Name: "state", Label: "Status", Options: []view.Option[community.Starred]{
+		{Label: "All servers"},
+		{Value: "failing", Label: "Failing", Keep: func(s community.Starred) bool { return s.Server.Health.Failing() }},
+		{Value: "deprecated", Label: "Deprecated", Keep: func(s community.Starred) bool { return s.Server.Latest.State == core.Deprecated }},
+	}}},
+}
+
 func (p *Pages) stars(c *view.ConsoleRequest) (templ.Component, error) {
 	c.Titled("Stars", "stars")
 
-	stars, paging, err := view.SearchPage(c.Request, func(ctx context.Context, offset, limit int) ([]community.Starred, error) {
-		page, _, err := p.Community.StarsOf(ctx, c.Actor, core.Query{Offset: offset, Limit: limit})
-		return page, err
-	}, func(s community.Starred) string { return s.Name + " " + s.Server.Title + " " + s.Server.Description })
+	stars, err := starListing.Read(c.AccountView, view.ByOffset(c, p.Community.StarsOf))
 	if err != nil {
 		return nil, err
 	}
 
 	note, err := p.standingNote(c.Request, "stars")
 
-	return starsPage(c, stars, paging, note), err
+	return starsPage(c, stars, note), err
 }

@@ -60,6 +60,9 @@ func (s *Pages) announcements(c *view.ConsoleRequest) (templ.Component, error) {
 
 	return announcementsPage(c, view.Listing[status.Announcement]{
 		Noun: "announcement", Search: "Title or details", Text: func(a status.Announcement) string { return a.Title + " " + a.Text },
+		Filters: []view.Filter[status.Announcement]{
+			view.FilterBy("kind", "Kind", "Any kind", func(a status.Announcement) string { return a.Kind }, status.Maintenance, status.Report),
+		},
 	}.Of(c.AccountView, all), form), nil
 }
 

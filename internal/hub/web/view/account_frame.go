@@ -52,6 +52,7 @@ type AccountView struct {
 	Paging  Paging
 	Names   string // Names has the featured servers, one on each line.
 	Saved   bool
+	Repeat  bool // Repeat means that a form was not carried out, because the user had to confirm first.
 
 	query url.Values
 	nav   []NavEntry
@@ -70,6 +71,8 @@ func (s *Site) NewAccountView(w http.ResponseWriter, r *http.Request, tab, title
 	}
 
 	v := &AccountView{Frame: s.Frame(r, title, "", ""), Tab: tab, Admin: actor.Admin(), Address: r.URL.EscapedPath(), query: r.URL.Query()}
+	v.Repeat = v.query.Has("retry")
+
 	if v.Who, err = s.Auth.Account(r.Context(), actor); err != nil {
 		return nil, actor, err
 	}
@@ -90,7 +93,9 @@ func ConfirmationFor(err error, next string) string {
 	switch {
 	case errors.Is(err, registry.ErrConfirmPasskey):
 		return "/login/confirm?passkey=1&next=" + url.QueryEscape(next)
-	case errors.Is(err, registry.ErrConfirm):
+	case errors.Is(err, auth.ErrConfirmPasskey):
+		return "/login/confirm?next=" + url.QueryEscape(next) + "&passkey=" + PasskeyOrRecovery
+	case errors.Is(err, registry.ErrConfirm), errors.Is(err, auth.ErrConfirm):
 		return "/login/confirm?next=" + url.QueryEscape(next)
 	}
 
@@ -112,13 +117,16 @@ func (v *AccountView) ShowRefusal(err error) int {
 	return ProblemStatus[e.Kind]
 }
 
-// ConfirmOr sends the user to confirm and then to next, if err asks for a confirmation. Otherwise it returns err.
-func (s *Site) ConfirmOr(w http.ResponseWriter, err error, next string) error {
-	switch to := "/login/confirm?next=" + url.QueryEscape(next); {
-	case errors.Is(err, auth.ErrConfirm):
+// ConfirmOr sends the user to confirm and then to next, if err asks for a confirmation. Otherwise it returns err. A form is not
+// sent again, so the page then says that nothing has changed.
+func (s *Site) ConfirmOr(w http.ResponseWriter, r *http.Request, err error, next string) error {
+	if r.Method == http.MethodPost {
+		path, query, _ := strings.Cut(next, "?")
+		next = strings.TrimSuffix(path+"?retry&"+query, "&")
+	}
+
+	if to := ConfirmationFor(err, next); to != "" {
 		return s.Redirect(w, http.StatusSeeOther, to)
-	case errors.Is(err, auth.ErrConfirmPasskey):
-		return s.Redirect(w, http.StatusSeeOther, to+"&passkey="+PasskeyOrRecovery)
 	}
 
 	return err

@@ -45,8 +45,6 @@ type ConsoleRequest struct {
 	Next  string // Next is where an action leads.
 	Hint  string // Hint belongs to Problem.
 
-	Repeat bool // Repeat means that a form was not carried out, because the user had to confirm first.
-
 	forms string // forms is the path below which the actions are.
 }
 
@@ -87,7 +85,7 @@ func (s *Site) Console(mux Router, page Console) {
 			return s.Redirect(w, http.StatusFound, page.Moved(c))
 		}
 
-		c.Saved, c.Repeat = r.URL.Query().Has("saved"), r.URL.Query().Has("retry")
+		c.Saved = r.URL.Query().Has("saved")
 
 		return s.showConsole(w, c, page, http.StatusOK)
 	}))
@@ -155,7 +153,7 @@ func (s *Site) act(w http.ResponseWriter, c *ConsoleRequest, page Console, actio
 
 	if action.Confirm {
 		if _, err := s.Auth.ConfirmedAccount(c.Ctx, c.Actor); err != nil {
-			return s.ConfirmOr(w, err, c.again())
+			return s.ConfirmOr(w, c.Request, err, c.again())
 		}
 	}
 
@@ -165,7 +163,7 @@ func (s *Site) act(w http.ResponseWriter, c *ConsoleRequest, page Console, actio
 	}
 
 	if errors.Is(err, registry.ErrConfirmPasskey) {
-		return s.Redirect(w, http.StatusSeeOther, "/login/confirm?passkey=1&next="+url.QueryEscape(c.again()))
+		return s.ConfirmOr(w, c.Request, err, c.again())
 	}
 
 	e, ok := errors.AsType[*core.Error](err)
@@ -178,9 +176,9 @@ func (s *Site) act(w http.ResponseWriter, c *ConsoleRequest, page Console, actio
 	return s.showConsole(w, c, page, ProblemStatus[e.Kind])
 }
 
-// again returns the page of a form with its filters, and with a request to send the form again.
+// again returns the page of a form with its filters.
 func (c *ConsoleRequest) again() string {
-	return strings.TrimSuffix(c.Here+"?retry&"+c.keptQuery().Encode(), "&")
+	return strings.TrimSuffix(c.Here+"?"+c.keptQuery().Encode(), "?")
 }
 
 // TypedAgain returns an error unless a form repeats the name of what it deletes.
@@ -232,9 +230,6 @@ func ManagePath(name core.Name) string {
 
 // ShownScope returns "@acme" or "com.acme".
 func ShownScope(scope string) string { return strings.TrimSuffix(core.Name(scope+"/x").String(), "/x") }
-
-// Filter returns the text by which a list is filtered.
-func (c *ConsoleRequest) Filter() string { return CleanQuery(c.URL.Query().Get("q")) }
 
 // EditAdvisoriesPath returns the page on which the advisories of a server are written.
 func EditAdvisoriesPath(name core.Name) string { return ManagePath(name) + "/advisories" }

@@ -77,6 +77,7 @@ var eventSentences = map[string]string{
 	"team.left":            "{who} removed {whom} from the team {where}",
 
 	"moderation.hidden":          "{who} hid {what}",
+	"moderation.suspended":       "{who} hid {what}, and suspended its author",
 	"moderation.kept":            "{who} dismissed the reports about {what}",
 	"moderation.restored":        "{who} restored {what}",
 	"moderation.appealed":        "{who} appealed the decision about {what}",

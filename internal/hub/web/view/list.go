@@ -53,6 +53,13 @@ func FilterBy[T any](name, label, all string, property func(T) string, values ..
 	return f
 }
 
+// FilterIf returns a filter that divides the rows in two. labels name all rows, those for which is reports true, and the others.
+func FilterIf[T any](name, label string, is func(T) bool, labels [3]string) Filter[T] {
+	return Filter[T]{Name: name, Label: label, Options: []Option[T]{
+		{Label: labels[0]}, {Value: "yes", Label: labels[1], Keep: is}, {Value: "no", Label: labels[2], Keep: func(row T) bool { return !is(row) }},
+	}}
+}
+
 // List is the state of a Listing in one request.
 type List struct {
 	Query    string
@@ -66,6 +73,7 @@ type List struct {
 	noun, plural, suffix string
 	fields               []listField
 	shown                int
+	partial              bool // partial means that the search gave up after maxSearched rows.
 }
 
 type listField struct {
@@ -130,6 +138,28 @@ func (l Listing[T]) Of(v *AccountView, all []T) Rows[T] {
 	list.Found(len(all), true)
 
 	return Rows[T]{list, all[list.Paging.From:list.Paging.To]}
+}
+
+// maxSearched is how many rows of the store a search or a filter reads.
+const maxSearched = 5000
+
+// Read is like Of, for a list in the store that has no index for its search and filters. read returns the newest rows first.
+func (l Listing[T]) Read(v *AccountView, read func(offset, limit int) ([]T, error)) (Rows[T], error) {
+	list := l.Start(v)
+	if !list.Narrowed {
+		page, err := read(list.Offset, ListRows+1)
+		list.Found(list.Offset+len(page), false)
+
+		return Rows[T]{list, page[:list.shown]}, err
+	}
+
+	all, err := read(0, maxSearched+1)
+	all, more := core.First(all, maxSearched)
+
+	rows := l.Of(v, all)
+	rows.partial = more > 0
+
+	return rows, err
 }
 
 // matching returns a copy with the rows whose text has all words of a search.

@@ -4,12 +4,18 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net/http/httptest"
 	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/a-h/templ"
 
+	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 )
 
@@ -75,6 +81,60 @@ func TestCSVText(t *testing.T) {
 	} {
 		if got := CSVText(cell); got != want {
 			t.Errorf("%q: got %q, want %q", cell, got, want)
+		}
+	}
+}
+
+func TestListInTheStore(t *testing.T) {
+	for query, want := range map[string]string{
+		"page=2": "26 to 50 of more than 50 numbers", "page=400": "9,976 to 10,000 of 10,000 numbers", "rest=1": "1 to 25 of 2,500 numbers",
+	} {
+		rows, err := numberListing.Read(numbersAt(t, 0, query).view, func(offset, limit int) (page []int, _ error) {
+			for n := offset; n < min(offset+limit, 10_000); n++ {
+				page = append(page, n)
+			}
+
+			return page, nil
+		})
+		if err != nil || rows.Caption != want || len(rows.Items) != ListRows || rows.partial != rows.Narrowed {
+			t.Errorf("%s: %q with %d rows, %v", query, rows.Caption, len(rows.Items), err)
+		}
+	}
+}
+
+// A signed-in page that shows rows or page links by itself has no search and no filters.
+func TestSignedInListsAreListings(t *testing.T) {
+	summaries := []string{"attention.templ", "overview.templ"} // They show the first rows, and link to the list.
+
+	for _, pattern := range []string{"account/*", "admin/*", "statuspage/consoles", "approvals", "configuration", "exceptions", "moderation*", "notifications"} {
+		names, _ := filepath.Glob("../" + pattern + ".templ")
+		if len(names) == 0 {
+			t.Errorf("no template matches %s", pattern)
+		}
+
+		for _, name := range names {
+			text, err := os.ReadFile(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			own := regexp.MustCompile(`view\.(?:ConsoleTable|PageLinks)|<table`).Find(text)
+			if own != nil && !slices.Contains(summaries, filepath.Base(name)) {
+				t.Errorf("%s uses %s instead of ListTable or ListEntries", name, own)
+			}
+		}
+	}
+}
+
+func TestInterruptedFormSaysSo(t *testing.T) {
+	for method, want := range map[string]string{"GET": "/keys?q=a", "POST": "/keys?retry&q=a"} {
+		w := httptest.NewRecorder()
+		if err := new(Site).ConfirmOr(w, httptest.NewRequestWithContext(t.Context(), method, "/", nil), auth.ErrConfirm, "/keys?q=a"); err != nil {
+			t.Fatal(err)
+		}
+
+		if got := w.Header().Get("Location"); got != "/login/confirm?next="+url.QueryEscape(want) {
+			t.Errorf("%s leads to %s", method, got)
 		}
 	}
 }

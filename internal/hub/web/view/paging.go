@@ -16,8 +16,6 @@ type Paging struct {
 	From, To, Total int    // From is the number of rows before the page.
 	Previous, Next  string // These addresses are empty at the ends of the list.
 	Uncounted       bool   // Uncounted means that more rows follow, and Total is only a lower bound.
-	Query           string // Query is the search of SearchPage.
-	Partial         bool   // Partial means that the search gave up after maxSearched rows.
 }
 
 // Paged returns the rows on the page that a request asks for. Tables use it instead of a limit, so that every row can be
@@ -38,22 +36,12 @@ func ReadPage[T any](r *http.Request, read func(ctx context.Context, offset, lim
 	return rows[:p.To-p.From], p, err
 }
 
-const maxSearched = 5000
-
-// SearchPage is ReadPage with a search in the parameter q, for a person's own lists, which have no index of words.
-func SearchPage[T any](r *http.Request, read func(ctx context.Context, offset, limit int) ([]T, error), text func(T) string) ([]T, Paging, error) {
-	query := CleanQuery(r.URL.Query().Get("q"))
-	if query == "" {
-		return ReadPage(r, read)
+// ByOffset adapts a method with a cursor to Listing.Read.
+func ByOffset[T any](c *ConsoleRequest, read func(context.Context, core.Actor, core.Query) ([]T, core.Cursor, error)) func(int, int) ([]T, error) {
+	return func(offset, limit int) ([]T, error) {
+		rows, _, err := read(c.Ctx, c.Actor, core.Query{Offset: offset, Limit: limit})
+		return rows, err
 	}
-
-	all, err := read(r.Context(), 0, maxSearched+1)
-	all, more := core.First(all, maxSearched)
-
-	rows, p := Paged(r, matching(all, query, text))
-	p.Query, p.Partial = query, more > 0
-
-	return rows, p, err
 }
 
 // OffsetOf returns the number of rows before the page that a request asks for. An invalid number means the first page.

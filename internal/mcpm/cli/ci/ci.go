@@ -164,7 +164,7 @@ func (o *ciOptions) report(scope *workspaces.Selection, names, unverified []core
 	o.IO.Notef("Installed %s%s. All files match the lockfile.\n", core.Plural(len(names), "server"), of)
 
 	if len(unproven) > 0 {
-		o.IO.Notef("Not verified in a transparency log: %s.\n", core.List(unproven))
+		o.IO.Notef("Not proven in a transparency log: %s.\n", core.List(unproven))
 	}
 }
 

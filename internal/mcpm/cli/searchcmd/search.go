@@ -44,7 +44,7 @@ func NewSearch(a *app.App) *cobra.Command {
 	}
 	f := c.Flags()
 	f.IntVar(&o.query.Limit, "limit", 20, "number of results, up to 100")
-	f.StringVar(&o.query.Sort, "sort", "", "sort by installs, updated, score, or name instead of relevance")
+	f.StringVar(&o.query.Sort, "sort", "", "sort by installs, updated, security, health, rating, stars, tokens, score, or name instead of relevance")
 	f.IntVar(&o.page, "page", 1, "show page `N` of the results")
 	f.StringVar(&o.query.Cursor, "cursor", "", "continue after the previous page")
 	f.StringVar(&o.query.Package, "package", "", "only packages of this `TYPE`: npm, pypi, oci, mcpb, nuget, cargo, bundle, remote")
