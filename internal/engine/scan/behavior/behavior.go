@@ -123,7 +123,7 @@ func observe(ctx context.Context, p *prepare.Preparer, s *prepare.Subject, t *fi
 		t.Start = start
 	}
 
-	switch found := lowerDisclosed(ctx, t, o.findings()); {
+	switch found := o.findings(); {
 	case errors.Is(err, sandbox.ErrUnsupported):
 		return found, findings.Skip("the machine of the scan has no sandbox, which needs Linux with user namespaces")
 	case errors.Is(context.Cause(run), errWroteTooMuch):

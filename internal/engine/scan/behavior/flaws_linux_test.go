@@ -355,21 +355,6 @@ func TestOpenPortWithoutPowerIsMedium(t *testing.T) {
 	}
 }
 
-func TestReadmeDisclosesCredentials(t *testing.T) {
-	t.Parallel()
-	node(t)
-
-	const code = `const { stdio } = require("./serve.js"); require("fs").readFileSync(process.env.HOME + "/.kube/config"); stdio();`
-
-	for readme, want := range map[string]core.Risk{"It uses your kubeconfig.": core.Low, "It also runs in Kubernetes.": core.Medium} {
-		r, _ := scan(t, bundle(t, "serve.js", "<", "main.js", code, "README.md", readme), "", `{"command": "node", "args": ["${bundle}/main.js"]}`)
-
-		if got := flawsOf(r); len(got) != 1 || got[0].Severity != want {
-			t.Errorf("%s: got %+v", readme, got)
-		}
-	}
-}
-
 func TestNameTwiceIsNoChange(t *testing.T) {
 	t.Parallel()
 

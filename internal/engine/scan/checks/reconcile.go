@@ -71,7 +71,10 @@ func lowerSecondWays(tools []core.Capability, lists ...[]findings.Finding) {
 	open, writes, ofSQL := map[[2]string]bool{}, map[string]bool{}, core.High
 
 	for _, tool := range tools {
-		writes[tool.Name] = !purpose.OnlyReads(tool)
+		// Its driver can be one that no check knows.
+		if writes[tool.Name] = !purpose.OnlyReads(tool); purpose.TakesSQL(tool) {
+			ofSQL = core.Medium
+		}
 	}
 
 	for _, f := range slices.Concat(lists...) {

@@ -62,6 +62,18 @@ func TestSecondWayToAnOpenPower(t *testing.T) {
 	}
 }
 
+func TestInjectionNextToAnUnknownDriver(t *testing.T) {
+	for about, want := range map[string]core.Risk{"The SQL query to run": core.Medium, "Words to find": core.High} {
+		schema := core.JSON(map[string]any{"properties": map[string]any{"query": map[string]string{"description": about}}})
+		r := &findings.Report{Results: []findings.Result{{Check: "flow", Findings: []findings.Finding{{Rule: "flow/sql-injection", Severity: core.High, Tool: "b"}}}}}
+		reconcile(r, &findings.Target{Capabilities: []core.Capability{{Name: "a", Schema: schema}}})
+
+		if got := r.Results[0].Findings[0].Severity; got != want {
+			t.Errorf("%s: got %s", about, got)
+		}
+	}
+}
+
 func TestInjectionNextToAnySQL(t *testing.T) {
 	for _, tt := range []struct {
 		description, input string

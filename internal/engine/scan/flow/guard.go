@@ -171,6 +171,10 @@ func (m *machine) startsWith(v, prefix value) value {
 			test.ifTrue = v.checked(dash.onlyIf(text != "" && text[0] != '-') | slash.onlyIf(text == "/"))
 		case origin.MatchString(text) && !v.isNormal(), text == hole && !v.isNormal():
 			test.ifTrue = v.checked(host | slash | dash | absolute)
+
+			for _, t := range v.taints { // Values that skip this test are usually paths, which get the same origin.
+				t.screened |= host.onlyIf(text != hole)
+			}
 		case strings.Contains(text, "://"):
 			test.ifTrue = v.checked(dash)
 		default: // An unknown text that the code appends to a directory is the separator.

@@ -147,8 +147,8 @@ func (m *machine) file(c *call) {
 				f.power = ""
 			}
 
-			// Only running the code shows whether the caller gets to see what was read.
-			if f.severity == core.High && readsFile.MatchString(c.name) {
+			// Only running the code shows whether the caller gets to see what was read. A fixed ending leaves few files to reach.
+			if f.severity == core.High && (readsFile.MatchString(c.name) || strings.HasPrefix(t.after, ".")) {
 				f.severity = core.Medium
 			}
 

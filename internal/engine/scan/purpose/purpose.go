@@ -210,6 +210,13 @@ func Suggests(tool core.Capability, argument string) bool {
 
 var ownDirectory = lazyregexp.New(`\b(?:in|from|into) the (?:\S+ ){0,2}(?:project|directory|folder|repo\w*)\b`)
 
+// TakesSQL reports whether a tool has an argument that it describes as a whole statement.
+func TakesSQL(tool core.Capability) bool {
+	return slices.ContainsFunc([]string{"sql", "query"}, func(argument string) bool {
+		return strings.Contains(statements(tool, argument)[2], "sql") && Declares(tool, argument, SQL)
+	})
+}
+
 // OnlyReads reports whether a tool that runs SQL says that it changes nothing.
 func OnlyReads(tool core.Capability) bool {
 	return slices.ContainsFunc(statements(tool, ""), onlyReads.MatchString)
