@@ -167,10 +167,10 @@ func TestCollectionsOfServers(t *testing.T) {
 	g.ask("outsider", "GET"+page, "", http.StatusOK, "Private", "--collection", "@acme/open")
 	g.ask("outsider", "GET /account/collections", "", http.StatusOK, "Data tools!")
 	g.ask("outsider", "GET /account/collections?q=tools+DATA", "", http.StatusOK, "Data tools!")
-	g.ask("outsider", "GET /account/collections?q=other", "", http.StatusOK, "Nothing matches", "!Data tools!")
+	g.ask("outsider", "GET /account/collections?q=other", "", http.StatusOK, "No collections match", "!Data tools!")
 	g.ask("outsider", "POST "+openPagePath+"/star", "on=1", http.StatusSeeOther)
 	g.ask("outsider", "GET /account/stars?q=queries", "", http.StatusOK, "1 star")
-	g.ask("outsider", "GET /account/inbox?q=queries", "", http.StatusOK, "Nothing matches")
+	g.ask("outsider", "GET /account/inbox?q=queries", "", http.StatusOK, "No notifications match")
 
 	for _, role := range []string{"anonymous", "reader", "admin"} {
 		g.ask(role, "GET"+api, "", http.StatusNotFound)

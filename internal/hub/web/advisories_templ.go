@@ -1137,7 +1137,7 @@ func advisoryEditor(action templ.SafeURL, form url.Values, button string) templ.
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 82, "<label class=\"line\"><input type=\"checkbox\" name=\"malicious\"")
+		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 82, "<label class=\"line flex-nowrap\"><input type=\"checkbox\" name=\"malicious\"")
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

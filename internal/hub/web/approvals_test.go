@@ -40,7 +40,7 @@ func TestApprovalAsksForPasskey(t *testing.T) {
 	has(t, "the queue", s.page("GET", "/account/approvals", nil, http.StatusOK), "@acme/notes")
 	has(t, "the version", s.page("GET", path, nil, http.StatusOK), "https://notes.example.com/mcp", "Confirm with a passkey")
 
-	if to := s.send("POST", path+"/approve", url.Values{}).Header().Get("Location"); to != "/tools/login/confirm?passkey=1&next="+url.QueryEscape(path) {
+	if to := s.send("POST", path+"/approve", url.Values{}).Header().Get("Location"); to != "/tools/login/confirm?passkey=1&next="+url.QueryEscape(path+"?retry") {
 		t.Errorf("approving leads to %q", to)
 	}
 

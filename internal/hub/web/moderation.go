@@ -176,7 +176,7 @@ func (s reviewPages) oneCase(c *view.ConsoleRequest) (templ.Component, error) {
 }
 
 func (s reviewPages) moderators(c *view.ConsoleRequest) (templ.Component, error) {
-	c.Titled("Administration", "")
+	c.Titled("Moderators", "")
 
 	all, err := s.Security.Moderation.Appointments(c.Ctx, c.Actor)
 

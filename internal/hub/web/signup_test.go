@@ -251,7 +251,7 @@ func TestEmailAndExportPages(t *testing.T) {
 
 	s.now = s.now.Add(core.ConfirmWindow)
 	s.goes("/account/export", nil, "/login/confirm?next=%2Faccount%2Fexport")
-	s.goes("/account/email", url.Values{"email": {"third@example.org"}}, "/login/confirm?next=%2Faccount%2Femail")
+	s.goes("/account/email", url.Values{"email": {"third@example.org"}}, "/login/confirm?next=%2Faccount%2Femail%3Fretry")
 }
 
 func TestLeakedPasswordAtSignIn(t *testing.T) {

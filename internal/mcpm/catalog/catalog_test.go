@@ -73,6 +73,12 @@ func TestEverydayWords(t *testing.T) {
 	}
 }
 
+func TestOrderThatNeedsAHub(t *testing.T) {
+	if _, err := new(Public).Search(t.Context(), wire.SearchQuery{Text: "sql", Sort: "rating"}); err == nil || !strings.Contains(err.Error(), "needs a hub") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestPages(t *testing.T) {
 	all, _ := search(t, &Public{}, wire.SearchQuery{Text: "sql", Package: "pypi", Sort: "name", Limit: 100})
 	got, res := search(t, &Public{}, wire.SearchQuery{Text: "sql", Package: "pypi", Sort: "name", Limit: 2})

@@ -56,6 +56,10 @@ func (p *Public) Search(ctx context.Context, q wire.SearchQuery) (*wire.SearchRe
 		return nil, err
 	}
 
+	if slices.Contains(core.RankedSorts, core.SearchSort(at.Query.Sort)) {
+		return nil, core.Errorf(core.Invalid, "sorting by %s needs a hub", at.Query.Sort).WithHint("sort by updated, score, or name")
+	}
+
 	tested, err := starterIndex()
 	if err != nil {
 		return nil, err

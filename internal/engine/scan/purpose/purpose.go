@@ -91,8 +91,8 @@ var powers = map[Kind]signs{
 		says: lazyregexp.New(`\b(?:absolute|full|local|any|arbitrary) (?:\S+ ){0,3}?(?:paths?|files?|director\w+|folders?)\b|` +
 			`\bpaths? (?:to|of|where|for)\b|\b(?:file|directory|folder|project|output|repo\w*) path\b|\b(?:output|working|project) director`),
 		is: lazyregexp.New(`\b(?:local|absolute) (?:file ?)?path\b|\bpath (?:to|of) (?:an? |the )?local\b|\bpath or (?:\S+ ){0,2}?url|\burl or (?:\S+ ){0,3}?path\b`),
-		limits: lazyregexp.New(`\b(?:relative to|allowed (?:\S+ )?(?:dir|path|folder|root)|sandbox|vault|(?:the|your|in|current) workspace|workspace.(?:relative|root|dir))|` +
-			notAbsolute +
+		limits: lazyregexp.New(`\b(?:relative to|allowed (?:\S+ )?(?:dir|path|folder|root)|sandbox|vault|` +
+			`(?:the|your|in|current) workspace|workspace.(?:relative|root|dir))|` + notAbsolute +
 			`|\b(?:inside|within|under) (?:\S+ ){0,4}?(?:dir|folder|root|repo|project|tree|store|library|archive|\S*/)`),
 		does: "opens any path",
 	},

@@ -422,7 +422,7 @@ func organizationSettingsPage(c *view.ConsoleRequest, o *organizationView, addre
 							}()
 						}
 						ctx = templ.InitializeContext(ctx)
-						templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 18, "<div class=\"stack gap-2 w-full\"><label class=\"line\"><input type=\"checkbox\" name=\"listing\"")
+						templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 18, "<div class=\"stack gap-2 w-full\"><label class=\"line flex-nowrap\"><input type=\"checkbox\" name=\"listing\"")
 						if templ_7745c5c3_Err != nil {
 							return templ_7745c5c3_Err
 						}
@@ -437,7 +437,7 @@ func organizationSettingsPage(c *view.ConsoleRequest, o *organizationView, addre
 							return templ_7745c5c3_Err
 						}
 						if address != "" {
-							templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 21, "<label class=\"line\"><input type=\"checkbox\" name=\"renew\">Renew the address. The current addresses of all members stop working</label>")
+							templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 21, "<label class=\"line flex-nowrap\"><input type=\"checkbox\" name=\"renew\">Renew the address. The current addresses of all members stop working</label>")
 							if templ_7745c5c3_Err != nil {
 								return templ_7745c5c3_Err
 							}
