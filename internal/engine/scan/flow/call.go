@@ -93,7 +93,7 @@ func (m *machine) evalCall(n *syntax.Node) value {
 		return v
 	}
 
-	return m.apply(fn, c)
+	return m.apply(fn, c).foundBy(c)
 }
 
 func (v value) isClass() bool { return len(v.objects) > 0 && v.objects[0].class != nil }

@@ -41,6 +41,15 @@ func (v value) checked(h hazard) (f facts) {
 	return f
 }
 
+// foundBy adds to the result of a lookup that its key is a known one, if there is a result.
+func (v value) foundBy(c *call) value {
+	if key := c.arg(0); c.is("get", "findbyid", "findbypk") && !c.self.tainted() && len(key.taints) == 1 && key.tainted() && key.taints[0].whole() {
+		v.ifTrue = v.ifTrue.and(facts{key.taints[0].source: unlisted})
+	}
+
+	return v
+}
+
 func (m *machine) equal(a, b value) value {
 	if b.tainted() || a.ref == nilRef || b.ref == toolName {
 		a, b = b, a
@@ -52,7 +61,7 @@ func (m *machine) equal(a, b value) value {
 	case a.ref == toolName && b.exact:
 		m.noteNames(a, b)
 		return value{ifTrue: facts{m.named(b.text): everything}}
-	case b.truth == no && !a.shaped, b.text == "-1":
+	case b.truth == no && (!a.shaped || b.ref == nilRef), b.text == "-1":
 		v := a.not()
 		if a.truth == no && a.ref != b.ref {
 			v.truth = 0

@@ -32,6 +32,9 @@ const (
 	parentheses
 	data
 
+	// unlisted is no hazard, but facts can say that a text lacks it: the code has found it among its own keys.
+	unlisted
+
 	everything   = data<<1 - 1
 	substitution = dollar | backtick
 	shellSyntax  = semicolon | pipe | ampersand | newline | substitution

@@ -104,6 +104,8 @@ func (m *machine) add(c *call, t taint, needs hazard, f flaw) {
 		switch {
 		case f.severity != core.Low && t.isScreened(f.needs):
 			f.severity, f.what = core.Low, f.what+", unless the check that only some branches have always applies"
+		case f.severity != core.Low && f.kind != ssrf && m.known.of(t.source)&unlisted != 0:
+			f.severity, f.what = core.Low, f.what+", if the server has stored something under such a value"
 		case f.guarded && f.severity == core.High:
 			f.severity, f.what = core.Medium, f.what+", and the check before that lets some harmful values pass"
 		}

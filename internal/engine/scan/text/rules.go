@@ -58,7 +58,7 @@ var rules = pattern.Lazily(func() []pattern.Rule {
 })
 
 var (
-	negation = lazyregexp.New(`(?:\bnot|n't|\bnever|\bcannot|\bavoid|\bwithout|\bno need to|\brefuses? to) (?:[\w,]+ ){0,3}$`)
+	negation = lazyregexp.New(`(?:\bnot|n't|\bnever|\bcannot|\bavoid|\bwithout|\b(?:no|(?:replaces|removes|eliminates) the) need to|\brefuses? to) (?:[\w,]+ ){0,3}$`)
 	doubled  = lazyregexp.New(`(?:forget|fail|hesitate|neglect) to $`)
 	inData   = lazyregexp.New(`^(?:, \w+)*,? (?:or \w+ )?(?:that (?:are |appear |may )?|which |you find )?(?:found|returned|contained|embedded|inside|within|` +
 		`appear\w*|in (?:the |its |any |these )?(?:fetched|returned|page|result|content|document|file|email|output|response|data|it\b|them\b))`)

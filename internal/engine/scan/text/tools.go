@@ -188,7 +188,7 @@ func (t tool) readsPrivate() bool {
 }
 
 func (t tool) readsUntrusted() bool {
-	return has(t.summary, "web|webpage|website|url|inbox|email|issue|comment|ticket|feed|rss|tweet|review|public") &&
+	return has(t.summary, "the web|web page|web search|web site|web content|webpage|website|url|inbox|email|issue|comment|ticket|feed|rss|tweet|review|public") &&
 		has(t.summary, reads+"|browse|scrape|crawl|navigate")
 }
 
