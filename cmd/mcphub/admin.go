@@ -28,7 +28,7 @@ func newAdmin() *cobra.Command {
 
 	user.AddCommand(newUserAdd(), newUserList(), newUserSwitch("disable", true), newUserSwitch("enable", false),
 		newUserPassword(), newUserResetMFA(), newUserRename())
-	cmd.AddCommand(user, newAdminInvite(), newAdminKey(), newAdminNamespace(), newAdminMember(),
+	cmd.AddCommand(user, newAdminInvite(), newAdminKey(), newAdminSCIM(), newAdminNamespace(), newAdminMember(),
 		newAdminServer(), newAdminList(false), newAdminList(true), newAdminJobs(),
 		newAdminReindex(), newAdminPurge(), newAdminImages(), newAdminClient(), newBackup(), newRestore(), newAdminMigrate())
 

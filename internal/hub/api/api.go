@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/api/tools"
 	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/auth/scim"
 	"github.com/mcphub/mcphub/internal/hub/changelog"
 	"github.com/mcphub/mcphub/internal/hub/community"
 	"github.com/mcphub/mcphub/internal/hub/health"
@@ -45,6 +46,7 @@ type Config struct {
 	Ownership *ownership.Service
 	Search    *search.Service
 	Auth      *auth.Service
+	SCIM      *scim.Service // SCIM may be nil.
 	Changes   *changelog.Service
 	Cache     core.Cache
 	Searches  core.Cache // Searches keeps the responses of searches. The default is Cache.
@@ -111,8 +113,8 @@ func New(c Config) (http.Handler, error) {
 	// that can respond. The caller is identified before rate limits apply. Caching is last. Responses that are already
 	// cached skip all of this, see serveKept.
 	engine.Use(s.requestID, s.measure, s.recoverPanic, s.adviseOnProxy, s.cors, s.cleanPath, s.identify, s.limit, s.view, s.answers.record, nameContext)
-	engine.NoRoute(s.noPage, s.noRoute)
-	engine.NoMethod(s.noMethod)
+	engine.NoRoute(s.noSCIMRoute, s.noPage, s.noRoute)
+	engine.NoMethod(s.noSCIMRoute, s.noMethod)
 	s.routes(engine)
 
 	return routed{stripPrefix(c.Prefix, c.Redirects.Wrap(s.withCaching(s.withClient(engine)))), s, engine}, nil
@@ -136,6 +138,7 @@ func (s *server) routes(engine *gin.Engine) {
 	s.downloadRoutes(root)
 	s.oauthRoutes(root)
 	s.logRoutes(root)
+	s.scimRoutes(root)
 
 	assistants := gin.WrapH(rpcErrors(tools.New(tools.Config{
 		Registry: s.Registry, Search: s.Search, Security: s.securityLines, BaseURL: s.BaseURL, Version: s.Version, Log: s.Log,

@@ -196,6 +196,10 @@ func (s *server) challenge(c *gin.Context, err error, params string) {
 
 // caller returns the actor for an Authorization header. A token that is restricted to /mcp is only valid there.
 func (s *server) caller(c *gin.Context, header string) (core.Actor, error) {
+	if s.isSCIM(c) {
+		return s.SCIM.Actor(c.Request.Context(), header, requestIDOf(c))
+	}
+
 	if c.Request.URL.Path == "/mcp" && s.OAuth != nil {
 		return s.OAuth.MCPActor(c.Request.Context(), header, requestIDOf(c))
 	}

@@ -216,7 +216,7 @@ func (c *company) send(credential, method, target, body string, header ...string
 	return w
 }
 
-var forPrograms = regexp.MustCompile(`^/(api/|v0|v2/|mcp|r/)`)
+var forPrograms = regexp.MustCompile(`^/(api/|v0|v2/|mcp|r/|scim/)`)
 
 func (c *company) imageToken(credential, repository string) string {
 	c.t.Helper()

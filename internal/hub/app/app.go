@@ -20,6 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/auth/federation"
 	"github.com/mcphub/mcphub/internal/hub/auth/oauth"
+	"github.com/mcphub/mcphub/internal/hub/auth/scim"
 	"github.com/mcphub/mcphub/internal/hub/auth/sso"
 	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
@@ -70,6 +71,7 @@ type Hub struct {
 	Search     *search.Service
 	Images     *oci.Service
 	SSO        *sso.Service
+	SCIM       *scim.Service
 	OAuth      *oauth.Service
 	Federation *federation.Service
 	Notary     *notary.Service
@@ -116,7 +118,7 @@ func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) 
 	// Each step uses the services of earlier ones. The order is also that of the checks of a new version.
 	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openRegion, h.openSearch, h.seed, h.openCDN,
 		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openChanges, h.openAdvisories, h.openUptime, h.openProfiles, h.openScans,
-		h.openUsage, h.openCommunity, h.openBackups, h.openTLS, h.openHandler, h.joinRegions)
+		h.openUsage, h.openCommunity, h.OpenSCIM, h.openBackups, h.openTLS, h.openHandler, h.joinRegions)
 }
 
 func (h *Hub) assemble(ctx context.Context, steps ...func(context.Context) error) (*Hub, error) {
@@ -258,7 +260,7 @@ func (h *Hub) openHandler(ctx context.Context) error {
 		BaseURL: c.BaseURL, Prefix: c.Prefix, Version: c.Version, Commit: c.Commit, Mcpm: c.LatestMcpm(), TrustedProxies: c.TrustedProxies,
 		AllowAnonymous: c.AllowAnonymous, RateLimit: c.RateLimit, KeyRateLimit: c.KeyRateLimit, AccessLog: c.AccessLog,
 	}
-	a.Usage, a.Community, a.EdgeConfig = h.Usage, h.Community, h.edge
+	a.Usage, a.Community, a.SCIM, a.EdgeConfig = h.Usage, h.Community, h.SCIM, h.edge
 	a.Stopping, a.HideMetrics = h.stopping.Load, c.Operation.MetricsAddr != ""
 	a.PagePaths, a.FormPaths = web.Paths()
 	a.OAuth, a.Trusted, a.Notary, a.Advisories, a.Security = h.OAuth, h.Federation, h.Notary, h.Advisories, h.Scans

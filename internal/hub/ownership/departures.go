@@ -35,6 +35,26 @@ func (s *Service) afterRemoval(ctx context.Context, actor core.Actor, m core.Mem
 	return s.afterLeaving(ctx, actor, m)
 }
 
+// AfterDeactivation ends what a disabled account could still use in its organizations: a registry URL that all members share.
+func (s *Service) AfterDeactivation(ctx context.Context, actor core.Actor, accountID string) error {
+	memberships, err := s.Store.MembershipsOf(ctx, accountID)
+	if err != nil {
+		return err
+	}
+
+	for _, m := range memberships {
+		if m.Team() != "" {
+			continue
+		}
+
+		if err := s.afterLeaving(ctx, actor, m); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
 func (s *Service) afterLeaving(ctx context.Context, actor core.Actor, m core.Member) error {
 	acc, err := s.Store.Account(ctx, m.AccountID)
 	if err != nil {

@@ -132,11 +132,7 @@ func (s *Service) Organization(ctx context.Context, actor core.Actor, p core.Per
 }
 
 func (s *Service) organization(ctx context.Context, name string) (*Organization, error) {
-	acc, err := s.Store.Account(ctx, name)
-	if core.KindOf(err) == core.NotFound || (err == nil && (acc.Role != core.RoleOrganization || acc.Name != name)) {
-		return nil, core.Errorf(core.NotFound, "organization %.60q not found", name)
-	}
-
+	acc, err := s.organizationAccount(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -243,4 +239,14 @@ func (s *Service) notify(ctx context.Context, accountID, subject, text string) {
 	if s.Notifier != nil {
 		s.Notifier.Notify(ctx, accountID, core.Notice{Subject: subject, Text: text})
 	}
+}
+
+// organizationAccount finds an organization without reading its members.
+func (s *Service) organizationAccount(ctx context.Context, name string) (*core.Account, error) {
+	acc, err := s.Store.Account(ctx, name)
+	if core.KindOf(err) == core.NotFound || (err == nil && (acc.Role != core.RoleOrganization || acc.Name != name)) {
+		return nil, core.Errorf(core.NotFound, "organization %.60q not found", name)
+	}
+
+	return acc, err
 }

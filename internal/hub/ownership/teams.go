@@ -167,7 +167,7 @@ func (s *Service) wantedGroups(ctx context.Context, actor core.Actor, want []cor
 			return nil, err
 		}
 
-		o, err := s.organization(ctx, name)
+		o, err := s.organizationAccount(ctx, name)
 		if core.KindOf(err) == core.NotFound {
 			s.Log.WarnContext(ctx, "a group of the identity provider maps to an organization that does not exist", "organization", a.Organization)
 			continue
@@ -184,10 +184,8 @@ func (s *Service) wantedGroups(ctx context.Context, actor core.Actor, want []cor
 			continue
 		}
 
-		if !slices.ContainsFunc(o.Teams, func(t Team) bool { return t.Name == a.Team }) {
-			if err := s.createTeam(ctx, actor, o, a.Team); err != nil && core.KindOf(err) != core.Exists {
-				return nil, err
-			}
+		if err := s.ensureTeam(ctx, actor, o, a.Team); err != nil && core.KindOf(err) != core.Exists {
+			return nil, err
 		}
 
 		id := core.TeamID(o.ID, a.Team)
@@ -195,4 +193,47 @@ func (s *Service) wantedGroups(ctx context.Context, actor core.Actor, want []cor
 	}
 
 	return groups, nil
+}
+
+func (s *Service) ensureTeam(ctx context.Context, actor core.Actor, org *core.Account, team string) error {
+	if _, err := s.teams().Get(ctx, core.TeamID(org.ID, team)); core.KindOf(err) != core.NotFound {
+		return err
+	}
+
+	o, err := s.organization(ctx, org.Name)
+	if err != nil {
+		return err
+	}
+
+	return s.createTeam(ctx, actor, o, team)
+}
+
+// Adopt passes the memberships in some organizations and teams from one source to another, whose Affiliate can then remove them.
+func (s *Service) Adopt(ctx context.Context, actor core.Actor, accountID, from, to string, which []core.Affiliation) error {
+	if len(which) == 0 {
+		return nil
+	}
+
+	groups, err := s.wantedGroups(ctx, actor, which)
+	if err != nil {
+		return err
+	}
+
+	have, err := s.Store.MembershipsOf(ctx, accountID)
+	if err != nil {
+		return err
+	}
+
+	for _, m := range have {
+		if _, ok := groups[m.GroupID]; !ok || m.Source != from {
+			continue
+		}
+
+		m.Source = to
+		if err := s.Store.SetMember(ctx, m, s.event(actor, "access.changed", m.OrganizationID(), m.Organization+": "+m.Name)); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }

@@ -104,6 +104,7 @@ var manualFiles = []struct{ name, lede string }{
 	{"operate/backup.md", "Back up, restore, and upgrade a hub."},
 	{"operate/users.md", "Sign-up, email, second factors, and resets."},
 	{"operate/sso.md", "GitHub, Google, Okta, Entra ID, and other identity providers."},
+	{"operate/scim.md", "Create and deactivate accounts and groups from Entra ID or Okta with SCIM."},
 	{"operate/import.md", "Copy the servers of other registries, and remove servers."},
 	{"operate/moderation.md", "Configure scans, and decide about held and reported versions."},
 	{"operate/osv.md", "Download or import OSV, and mirror the advisories of other hubs."},

@@ -49,6 +49,15 @@ var eventSentences = map[string]string{
 	"token.created":          "{who} created the key {what}",
 	"token.revoked":          "{who} revoked the key {what}",
 
+	"scim.group_created": "{who} provisioned the group {what}",
+	"scim.group_deleted": "{who} deleted the provisioned group {what}",
+	"scim.group_updated": "{who} changed the provisioned group {what}",
+	"scim.token_created": "{who} created a SCIM token for {what}",
+	"scim.token_revoked": "{who} revoked a SCIM token of {what}",
+	"scim.user_created":  "{who} provisioned the account {what}",
+	"scim.user_deleted":  "{who} deprovisioned the user {what}",
+	"scim.user_updated":  "{who} changed the provisioned account {what}",
+
 	"configuration.changed":       "{who} changed the managed configuration of {what}",
 	"configuration.code_replaced": "{who} replaced the enrollment code of {what}",
 	"featured.updated":            "{who} changed the featured servers",

@@ -1,0 +1,224 @@
+package scim
+
+import (
+	"context"
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// namesOf returns the names by which a provider's options can refer to a group. Entra ID sends the object ID as externalId.
+func namesOf(values object) []string {
+	return slices.DeleteFunc([]string{text(values["displayName"]), text(values["externalId"])}, func(name string) bool { return name == "" })
+}
+
+// groupNames returns the names of a user's groups, except for one group.
+func (s *Service) groupNames(ctx context.Context, userID, except string) (names []string, err error) {
+	rows, err := s.members.List(ctx, userID)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, row := range rows {
+		if row.Value == except {
+			continue
+		}
+
+		group, err := s.groups.GetOrNew(ctx, row.Value)
+		if err != nil {
+			return nil, err
+		}
+
+		names = append(names, namesOf(group.Value.Values)...)
+	}
+
+	return names, nil
+}
+
+func (s *Service) membersOf(ctx context.Context, groupID string) ([]*core.Row[string], error) {
+	return core.Collect(s.members.All(ctx, core.Query{Where: core.Columns{"group_id": groupID}}))
+}
+
+func memberKey(groupID, userID string) string { return groupID + " " + userID }
+
+// moves says what a draft does to the members of a group.
+type moves struct {
+	added, removed, kept []string
+	changes              []core.RecordChange
+}
+
+// plan compares a draft with the stored members. It only reads the others if the draft replaces them, or if all is set.
+func (s *Service) plan(ctx context.Context, c caller, groupID string, d *draft, all bool) (m moves, err error) {
+	current := map[string]*core.Row[string]{}
+
+	if all = all || d.replaces; all {
+		rows, err := s.membersOf(ctx, groupID)
+		if err != nil {
+			return m, err
+		}
+
+		for _, row := range rows {
+			current[row.Owner] = row
+		}
+	}
+
+	for id := range d.members {
+		if current[id] != nil {
+			continue
+		}
+
+		if current[id], err = s.members.GetOrNew(ctx, memberKey(groupID, id)); err != nil {
+			return m, err
+		}
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(current)) {
+		row := current[id]
+		in, mentioned := d.members[id]
+
+		switch in = in || (!mentioned && !d.replaces); {
+		case in && row.Revision > 0:
+			m.kept = append(m.kept, id)
+		case row.Revision > 0:
+			m.removed, m.changes = append(m.removed, id), append(m.changes, s.members.Deleting(row))
+		case in:
+			if _, err := s.find(ctx, c, userKind, id); core.KindOf(err) == core.NotFound {
+				return m, refusal("invalidValue", "the member %.60q is not a provisioned user", id).WithHint("provision the user first; groups can't be members")
+			} else if err != nil {
+				return m, err
+			}
+
+			row.Owner, row.Value = id, groupID
+			m.added, m.changes = append(m.added, id), append(m.changes, s.members.Saving(row))
+		}
+	}
+
+	return m, nil
+}
+
+// saveGroup stores a group, and applies it to its members. Roles are taken before the change is stored and given after it, so that a failure
+// in between leaves no role without a group.
+func (s *Service) saveGroup(ctx context.Context, c caller, row *stored, d *draft) error {
+	if err := s.checkUnique(ctx, c, groupKind, row.Key, d.values); err != nil {
+		return err
+	}
+
+	before, after := namesOf(row.Value.Values), namesOf(d.values)
+	renamed := !reflect.DeepEqual(row.Value.Values, d.values)
+
+	m, err := s.plan(ctx, c, row.Key, d, renamed)
+	if err != nil {
+		return err
+	}
+
+	if err := s.regroup(ctx, c, row.Key, m.removed, before, nil); err != nil {
+		return err
+	}
+
+	if renamed {
+		if err := s.regroup(ctx, c, row.Key, m.kept, before, after); err != nil {
+			return err
+		}
+	}
+
+	if renamed || len(m.changes) > 0 {
+		ev := c.Event("scim.group_created", row.Key, text(d.values["displayName"]))
+		if row.Revision > 0 {
+			ev.Action, ev.Before = "scim.group_updated", core.JSON(object{"group": row.Value.Values})
+		}
+
+		ev.After = core.JSON(object{"group": d.values, "added": m.added, "removed": m.removed})
+		row.Value.Values, row.Value.Modified = d.values, s.Now()
+
+		if err := s.Store.WriteRecords(ctx, ev, append([]core.RecordChange{s.groups.Saving(row)}, m.changes...)...); err != nil {
+			return err
+		}
+	}
+
+	return s.regroup(ctx, c, row.Key, append(m.added, m.kept...), nil, after) // A repeated request completes one that failed here.
+}
+
+func (s *Service) deleteGroup(ctx context.Context, c caller, row *stored) error {
+	m, err := s.plan(ctx, c, row.Key, &draft{replaces: true}, true)
+	if err != nil {
+		return err
+	}
+
+	if err := s.regroup(ctx, c, row.Key, m.removed, namesOf(row.Value.Values), nil); err != nil {
+		return err
+	}
+
+	ev := c.Event("scim.group_deleted", row.Key, text(row.Value.Values["displayName"]))
+	ev.Before = core.JSON(object{"group": row.Value.Values, "members": m.removed})
+
+	return s.groups.Delete(ctx, row, ev)
+}
+
+// regroup updates the roles of users for whom a group had the names before, and now has the names after.
+func (s *Service) regroup(ctx context.Context, c caller, groupID string, users, before, after []string) error {
+	if admin, roles := c.provider.Grants(slices.Concat(before, after)); !admin && len(roles) == 0 {
+		return nil
+	}
+
+	for _, id := range users {
+		others, err := s.groupNames(ctx, id, groupID)
+		if err != nil {
+			return err
+		}
+
+		if err := s.grant(ctx, c, id, append(others, after...), before); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// grant gives a user what their groups give, and takes back the rest of what the groups that they left gave. Its memberships have their
+// own source, so that a sign-in without a groups claim does not remove them.
+func (s *Service) grant(ctx context.Context, c caller, id string, groups, left []string) error {
+	admin, want := c.provider.Grants(groups)
+	wasAdmin, had := c.provider.Grants(left)
+
+	if admin || wasAdmin {
+		if err := s.setRole(ctx, c, id, admin); err != nil {
+			return err
+		}
+	}
+
+	if err := s.Ownership.Adopt(ctx, c.Actor, id, c.provider.ID, c.AccountID, had); err != nil {
+		return err
+	}
+
+	return s.Ownership.Affiliate(ctx, id, c.AccountID, want)
+}
+
+func (s *Service) setRole(ctx context.Context, c caller, id string, admin bool) error {
+	role := core.RoleUser
+	if admin {
+		role = core.RoleAdmin
+	}
+
+	acc, err := s.Store.Account(ctx, id)
+	if err != nil || acc.Role == role {
+		return err
+	}
+
+	ev := c.Event(core.ActionAccountUpdated, acc.ID, acc.Name)
+	ev.Before, ev.After, ev.Reason = core.JSON(object{"role": acc.Role}), core.JSON(object{"role": role}), "groups at "+c.provider.Name
+	acc.Role = role
+
+	if err := s.Store.UpdateAccount(ctx, acc, ev); err != nil {
+		return err
+	}
+
+	// UpdateAccount also stores the state that was read above, which would undo a deactivation in between.
+	row, err := s.users.GetOrNew(ctx, id)
+	if err != nil || row.Value.Values["active"] != false {
+		return err
+	}
+
+	return s.deactivate(ctx, c, id)
+}

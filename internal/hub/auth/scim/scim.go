@@ -1,0 +1,120 @@
+// Package scim lets an identity provider create, change, and deactivate accounts and groups with SCIM 2.0 (RFC 7643 and RFC 7644).
+// A token belongs to one provider of single sign-on, and only reaches the users and groups of that provider.
+package scim
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/auth/sso"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
+)
+
+// Store is the part of the store that this package uses.
+type Store interface {
+	core.Accounts
+	core.Records
+	core.Members
+}
+
+// Config configures provisioning.
+type Config struct {
+	Store     Store
+	Auth      *auth.Service
+	SSO       *sso.Service
+	Ownership *ownership.Service
+	BaseURL   string
+	Now       func() time.Time
+	Log       *slog.Logger
+}
+
+// Service provisions accounts.
+type Service struct {
+	Config
+
+	users   core.Table[resource] // The key and the owner of a user are the ID of its account.
+	groups  core.Table[resource]
+	members core.Table[string] // The owner of a member is an account, and the value is the ID of a group.
+	deleted core.Table[string] // deleted has the last externalId of each account whose user was deleted.
+	tokens  core.Table[Token]
+
+	grouping sync.Mutex // grouping is held while groups change, because a role can depend on several of them.
+}
+
+// resource is a user, or a group without its members.
+type resource struct {
+	Provider string    `json:"provider"`
+	Values   object    `json:"values"`
+	Modified time.Time `json:"modified"`
+}
+
+type stored = core.Row[resource]
+
+// New returns a Service.
+func New(c Config) *Service {
+	return &Service{
+		Config: c,
+		users: core.Table[resource]{Store: c.Store, Kind: "user", Name: "scim_users", Columns: func(r resource) core.Columns {
+			return core.Columns{"provider": r.Provider, "name": fold(r.Values["userName"]), "external_id": text(r.Values["externalId"]), "email": addressOf(r.Values)}
+		}},
+		groups: core.Table[resource]{Store: c.Store, Kind: "group", Name: "scim_groups", Columns: func(r resource) core.Columns {
+			return core.Columns{"provider": r.Provider, "name": fold(r.Values["displayName"]), "external_id": text(r.Values["externalId"])}
+		}},
+		members: core.Table[string]{Store: c.Store, Kind: "group member", Name: "scim_members", Columns: func(id string) core.Columns {
+			return core.Columns{"group_id": id}
+		}},
+		deleted: core.Table[string]{Store: c.Store, Kind: "deleted SCIM user"},
+		tokens:  core.Table[Token]{Store: c.Store, Kind: "SCIM token", Name: "scim_tokens"},
+	}
+}
+
+// caller is the holder of a valid token. Only authorize creates one.
+type caller struct {
+	core.Actor
+
+	provider *sso.Provider
+}
+
+// find returns a user or a group of the caller's provider.
+func (s *Service) find(ctx context.Context, c caller, k *kind, id string) (*stored, error) {
+	row, err := s.table(k).Get(ctx, id)
+	if core.KindOf(err) == core.NotFound || (err == nil && row.Value.Provider != c.provider.ID) {
+		return nil, core.Errorf(core.NotFound, "no %s has the ID %.60q", s.table(k).Kind, id)
+	}
+
+	return row, err
+}
+
+func (s *Service) table(k *kind) core.Table[resource] {
+	if k == groupKind {
+		return s.groups
+	}
+
+	return s.users
+}
+
+// checkUnique fails if a resource other than id has the name in values.
+func (s *Service) checkUnique(ctx context.Context, c caller, k *kind, id string, values object) error {
+	rows, err := s.table(k).Page(ctx, core.Query{Where: core.Columns{"provider": c.provider.ID, "name": fold(values[k.label])}, Limit: 1})
+	if err == nil && len(rows) > 0 && rows[0].Key != id {
+		return core.Errorf(core.Exists, "another %s has the %s %.80q", s.table(k).Kind, k.label, values[k.label])
+	}
+
+	return err
+}
+
+// Export returns what a provider has stored about the actor, for the export of personal data.
+func (s *Service) Export(ctx context.Context, actor core.Actor) (any, error) {
+	row, err := s.users.GetOrNew(ctx, actor.AccountID)
+	if err != nil || row.Revision == 0 {
+		return nil, err
+	}
+
+	groups, err := s.groupNames(ctx, row.Key, "")
+
+	return object{"provider": row.Value.Provider, "user": row.Value.Values, "groups": groups}, err
+}

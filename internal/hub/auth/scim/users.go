@@ -1,0 +1,273 @@
+package scim
+
+import (
+	"bytes"
+	"context"
+	"net/mail"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+)
+
+// addressOf returns the address of a user's account: the primary one, the one for work, the first one, or the userName.
+func addressOf(values object) string {
+	var primary, work, others []string
+
+	for _, item := range list(values["emails"]) {
+		switch address := text(field(item, "value")); {
+		case field(item, "primary") == true:
+			primary = append(primary, address)
+		case fold(field(item, "type")) == "work":
+			work = append(work, address)
+		default:
+			others = append(others, address)
+		}
+	}
+
+	for _, address := range slices.Concat(primary, work, others, []string{text(values["userName"])}) {
+		// ToLower turns some other letters into those of ASCII, such as the Kelvin sign.
+		lower := strings.ToLower(address)
+		if a, err := mail.ParseAddress(address); err == nil && a.Address == address && len(address) <= 254 && len(lower) == len(address) {
+			return lower
+		}
+	}
+
+	return ""
+}
+
+// createUser provisions the account that a person already has, or a new one.
+func (s *Service) createUser(ctx context.Context, c caller, d *draft) (*stored, error) {
+	if err := s.checkUnique(ctx, c, userKind, "", d.values); err != nil {
+		return nil, err
+	}
+
+	acc, err := s.existingAccount(ctx, c, d.values)
+	if err == nil && acc == nil {
+		acc, err = s.Auth.CreateExternal(ctx, text(d.values["userName"]), addressOf(d.values), c.RequestID)
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	row := &stored{Key: acc.ID, Owner: acc.ID, CreatedAt: s.Now(), Value: resource{Provider: c.provider.ID}}
+
+	return row, s.saveUser(ctx, c, row, d)
+}
+
+// existingAccount returns the account that signs in with a user's externalId, or else has their verified address. It may return nil.
+func (s *Service) existingAccount(ctx context.Context, c caller, values object) (*core.Account, error) {
+	external := text(values["externalId"])
+
+	linked, err := s.SSO.AccountOf(ctx, c.provider, external)
+	if err != nil {
+		return nil, err
+	}
+
+	ref := linked
+	if ref == "" {
+		ref = addressOf(values)
+	}
+
+	acc, err := s.Store.Account(ctx, ref)
+	if core.KindOf(err) == core.NotFound {
+		return nil, nil
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	row, err := s.users.GetOrNew(ctx, acc.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	if row.Revision > 0 || acc.Role == core.RoleOrganization {
+		return nil, core.Errorf(core.Exists, "the account %s has this email address or externalId, and belongs to another user", acc.Name)
+	}
+
+	if linked != "" {
+		return acc, nil
+	}
+
+	return s.claimByAddress(ctx, c, acc, external)
+}
+
+// claimByAddress returns the account with a user's address if it is theirs. It returns nil if the address has passed from a deleted user
+// to a new employee, who must not inherit the account.
+func (s *Service) claimByAddress(ctx context.Context, c caller, acc *core.Account, external string) (*core.Account, error) {
+	former, err := s.deleted.GetOrNew(ctx, acc.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	if former.Revision > 0 && former.Value != external && acc.Disabled {
+		return nil, s.setEmail(ctx, c, acc, "")
+	}
+
+	verified, err := s.Auth.EmailVerified(ctx, acc)
+	if err == nil && !verified {
+		return nil, core.Errorf(core.Exists, "the account %s has the address %s, but has not verified it", acc.Name, acc.Email).
+			WithHint("ask its owner to verify or change the address")
+	}
+
+	return acc, err
+}
+
+// saveUser makes an account follow its user. A deactivation comes first, so that no other problem of the request can prevent it.
+func (s *Service) saveUser(ctx context.Context, c caller, row *stored, d *draft) error {
+	inactive := d.values["active"] == false
+	if inactive {
+		if err := s.deactivate(ctx, c, row.Key); err != nil {
+			return err
+		}
+	}
+
+	if err := s.checkUnique(ctx, c, userKind, row.Key, d.values); err != nil {
+		return err
+	}
+
+	acc, err := s.Store.Account(ctx, row.Key)
+	if err != nil {
+		return err
+	}
+
+	if address := addressOf(d.values); address != "" && address != acc.Email {
+		if err := s.setEmail(ctx, c, acc, address); err != nil {
+			return err
+		}
+	}
+
+	isNew := row.Revision == 0
+
+	if !reflect.DeepEqual(row.Value.Values, d.values) {
+		ev := c.Event("scim.user_created", acc.ID, acc.Name)
+		if !isNew {
+			ev.Action, ev.Before = "scim.user_updated", core.JSON(row.Value.Values)
+		}
+
+		ev.After, row.Value.Values, row.Value.Modified = core.JSON(d.values), d.values, s.Now()
+		if err := s.users.Save(ctx, row, ev); err != nil {
+			return err
+		}
+	}
+
+	switch {
+	case inactive: // A change of the role at the same time may have stored the former state; see setRole.
+		return s.deactivate(ctx, c, row.Key)
+	case isNew || (d.setsActive && d.values["active"] == true):
+		return s.reactivate(ctx, c, acc)
+	}
+
+	return nil
+}
+
+func (s *Service) setEmail(ctx context.Context, c caller, acc *core.Account, address string) error {
+	ev := c.Event(auth.ActionEmailChanged, acc.ID, acc.Name)
+	ev.Before, ev.After = core.JSON(object{"email": acc.Email}), core.JSON(object{"email": address})
+	acc.Email = address
+
+	return s.Store.UpdateAccount(ctx, acc, ev)
+}
+
+// deactivated is the reason in the audit log by which reactivate recognizes a decision of the provider.
+const deactivated = "deactivated with SCIM"
+
+// deactivate ends all access. The store deletes the tokens together with the change, and its event outdates cached credentials on all hubs.
+func (s *Service) deactivate(ctx context.Context, c caller, id string) error {
+	acc, err := s.Store.Account(ctx, id)
+	if err != nil {
+		return err
+	}
+
+	reason, err := s.whyDisabled(ctx, acc)
+	if err != nil {
+		return err
+	}
+
+	if acc.Disabled && !c.provider.Refused(reason) { // An administrator's decision must stay the latest one, so that it outlasts a reactivation.
+		err = s.Auth.RevokeAll(ctx, c.Actor, id, deactivated)
+	} else {
+		err = s.setDisabled(ctx, c, acc, true, deactivated)
+	}
+
+	if err != nil {
+		return err
+	}
+
+	return s.Ownership.AfterDeactivation(ctx, c.Actor, id)
+}
+
+// reactivate enables an account, unless it was disabled for another reason.
+func (s *Service) reactivate(ctx context.Context, c caller, acc *core.Account) error {
+	reason, err := s.whyDisabled(ctx, acc)
+	if err != nil || reason != deactivated {
+		return err
+	}
+
+	return s.setDisabled(ctx, c, acc, false, "activated with SCIM")
+}
+
+func (s *Service) setDisabled(ctx context.Context, c caller, acc *core.Account, disabled bool, reason string) error {
+	ev := c.Event(core.ActionAccountUpdated, acc.ID, acc.Name)
+	ev.Before, ev.After, ev.Reason = core.JSON(object{"disabled": acc.Disabled}), core.JSON(object{"disabled": disabled}), reason
+	acc.Disabled = disabled
+
+	return s.Store.UpdateAccount(ctx, acc, ev)
+}
+
+// recentEvents is how far whyDisabled looks back. A disabled account causes few events.
+const recentEvents = 1000
+
+// whyDisabled returns the reason that was given for disabling an account, or "".
+func (s *Service) whyDisabled(ctx context.Context, acc *core.Account) (string, error) {
+	if !acc.Disabled {
+		return "", nil
+	}
+
+	events, err := s.Store.AccountEvents(ctx, acc.ID, recentEvents)
+	for _, ev := range events {
+		if ev.Action == core.ActionAccountUpdated && ev.Subject == acc.ID && bytes.Contains(ev.After, []byte(`"disabled"`)) {
+			return ev.Reason, nil
+		}
+	}
+
+	return "", err
+}
+
+// deleteUser disables an account, and takes back what its groups gave it. The account stays, with its servers and its history.
+func (s *Service) deleteUser(ctx context.Context, c caller, row *stored) error {
+	if err := s.deactivate(ctx, c, row.Key); err != nil {
+		return err
+	}
+
+	s.grouping.Lock()
+	defer s.grouping.Unlock()
+
+	left, err := s.groupNames(ctx, row.Key, "")
+	if err != nil {
+		return err
+	}
+
+	if err := s.grant(ctx, c, row.Key, nil, left); err != nil {
+		return err
+	}
+
+	former, err := s.deleted.GetOrNew(ctx, row.Key)
+	if err != nil {
+		return err
+	}
+
+	former.Owner, former.Value = row.Key, text(row.Value.Values["externalId"])
+
+	ev := c.Event("scim.user_deleted", row.Key, text(row.Value.Values["userName"]))
+	if err := s.Store.WriteRecords(ctx, ev, s.users.Deleting(row), s.deleted.Saving(former)); err != nil {
+		return err
+	}
+
+	return s.deactivate(ctx, c, row.Key) // A change of the role may have stored the former state while this request waited.
+}
