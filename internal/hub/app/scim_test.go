@@ -276,6 +276,10 @@ func TestSCIMUsers(t *testing.T) {
 		t.Error("the new employee has the old account")
 	}
 
+	if name := p.account(p.user("github")).Name; strings.Contains(name, "github") {
+		t.Errorf("a user has the name %s, which passes for a maker", name)
+	}
+
 	// The provider can't lift the decision of an administrator.
 	must(t, p.Auth.SetDisabled(t.Context(), core.System(""), p.account("ada"), true))
 	p.patch("/Users/"+p.account("ada").ID, `{"op":"replace","path":"active","value":false}`, 200)

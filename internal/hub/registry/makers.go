@@ -176,7 +176,7 @@ func (s *Service) CheckName(ctx context.Context, actor core.Actor, name string) 
 		return nil
 	}
 
-	makers, err := s.makers(ctx)
+	makers, err := s.makersForName(ctx)
 	if err != nil {
 		return err
 	}

@@ -78,6 +78,8 @@ type Service struct {
 	names      nameList
 	directory  *Directory
 	popular    popularNames
+
+	recentMakers recentMakers
 }
 
 // New returns a Service. Reading and publishing work without AddJobs, but bundles then wait for another process.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
 // addressOf returns the address of a user's account: the primary one, the one for work, the first one, or the userName.
@@ -46,7 +47,7 @@ func (s *Service) createUser(ctx context.Context, c caller, d *draft) (*stored, 
 
 	acc, err := s.existingAccount(ctx, c, d.values)
 	if err == nil && acc == nil {
-		acc, err = s.Auth.CreateExternal(ctx, text(d.values["userName"]), addressOf(d.values), c.RequestID)
+		acc, err = s.Auth.CreateExternal(registry.ForManyNames(ctx), text(d.values["userName"]), addressOf(d.values), c.RequestID)
 	}
 
 	if err != nil {
