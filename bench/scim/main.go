@@ -1,5 +1,5 @@
 // Command scim measures how long a hub takes to provision a company. It sends what Entra ID sends: a lookup and a creation for each user
-// and group, and then the members. bench/README.md has the command that starts the hub.
+// and group, and then the members. The hub should map the groups g0, g1, and so on to teams, with options such as group=g0:acme/t0:reader.
 package main
 
 import (
