@@ -276,7 +276,7 @@ func TestSCIMUsers(t *testing.T) {
 		t.Error("the new employee has the old account")
 	}
 
-	if name := p.account(p.user("github")).Name; strings.Contains(name, "github") {
+	if name := p.account(p.user("microsoft")).Name; strings.Contains(name, "microsoft") {
 		t.Errorf("a user has the name %s, which passes for a maker", name)
 	}
 
