@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"net/url"
+	"os"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/wneessen/go-mail"
@@ -37,18 +40,19 @@ func parseServer(text string) (*server, error) {
 	}
 
 	s := &server{host: u.Hostname(), options: []mail.Option{mail.WithPort(port), mail.WithTimeout(sendTimeout)}}
-	auth := mail.SMTPAuthAutoDiscover
 
 	switch {
-	case u.Scheme == "smtps":
+	case u.Scheme == "smtps" || (port == 465 && u.RawQuery == ""): // This port never starts without TLS.
 		s.options = append(s.options, mail.WithSSL())
 	case u.RawQuery == "tls=off" || core.Loopback(u.Host):
-		s.options, auth = append(s.options, mail.WithTLSPolicy(mail.NoTLS)), mail.SMTPAuthPlainNoEnc
+		s.options = append(s.options, mail.WithTLSPolicy(mail.NoTLS))
 	}
 
+	// Relays often offer NTLM or CRAM-MD5 without being able to check them, so those come last. The TLS policy protects the password.
 	if u.User != nil {
+		auth := mail.WithOpportunisticSMTPAuth(mail.SMTPAuthPlainNoEnc, mail.SMTPAuthLoginNoEnc)
 		password, _ := u.User.Password()
-		s.options = append(s.options, mail.WithSMTPAuth(auth), mail.WithUsername(u.User.Username()), mail.WithPassword(password))
+		s.options = append(s.options, auth, mail.WithUsername(u.User.Username()), mail.WithPassword(password))
 	}
 
 	if _, err := mail.NewClient(s.host, s.options...); err != nil {
@@ -59,7 +63,7 @@ func parseServer(text string) (*server, error) {
 }
 
 func (s *server) deliver(ctx context.Context, m *mail.Msg) error {
-	c, err := mail.NewClient(s.host, s.options...)
+	c, err := mail.NewClient(s.host, append(slices.Clip(s.options), mail.WithHELO(greeting(m)))...)
 	if err != nil {
 		return err
 	}
@@ -71,8 +75,20 @@ func (s *server) deliver(ctx context.Context, m *mail.Msg) error {
 	return nil
 }
 
-// permanent reports whether the server has refused a message for good.
+// greeting returns the name for EHLO. Many relays refuse one without a domain, such as that of a container.
+func greeting(m *mail.Msg) string {
+	if host, err := os.Hostname(); err == nil && strings.Contains(host, ".") {
+		return host
+	}
+
+	sender := m.GetFrom()[0].Address
+
+	return sender[strings.LastIndex(sender, "@")+1:]
+}
+
+// permanent reports whether the server has refused a message for good. The operator can fix a refused sender, and a missing
+// sign-in (530).
 func permanent(err error) bool {
 	e, ok := errors.AsType[*mail.SendError](err)
-	return ok && e.ErrorCode() >= 500
+	return ok && e.ErrorCode() >= 500 && e.ErrorCode() != 530 && e.Reason != mail.ErrSMTPMailFrom
 }
