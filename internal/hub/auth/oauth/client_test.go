@@ -88,6 +88,11 @@ func documents(t *testing.T) (*httptest.Server, *atomic.Int64) {
 			id += "-of-another"
 		case "/secret":
 			more = `, "token_endpoint_auth_method": "client_secret_basic"`
+		case "/signed":
+			more = `, "token_endpoint_auth_method": "private_key_jwt", "token_endpoint_auth_methods_supported": ["private_key_jwt"]`
+		case "/chatgpt":
+			more = `, "token_endpoint_auth_method": "private_key_jwt", "token_endpoint_auth_methods_supported": ["none", "private_key_jwt"],
+				"grant_types": ["authorization_code", "refresh_token"], "response_types": ["code"], "token_endpoint_auth_signing_alg": "RS256"`
 		case "/large":
 			more = strings.Repeat(" ", 20<<10)
 		}
@@ -119,6 +124,18 @@ func TestClientIDMetadataDocument(t *testing.T) {
 	} {
 		f.page(authURL(f.config(server.URL+path)), "", 400, want)
 	}
+}
+
+func TestDocumentWithSeveralAuthMethods(t *testing.T) {
+	server, _ := documents(t)
+	f := newFixture(t, "", server.Client())
+	c := f.config(server.URL + "/chatgpt")
+
+	token, err := f.refresh(c, f.token(c, param("resource", f.BaseURL+"/mcp?login")))
+	f.must(err)
+	f.send("POST", "/mcp?login", listTools, bearer(token.AccessToken), 200, "search_servers")
+
+	f.page(authURL(f.config(server.URL+"/signed")), "", 400, "none")
 }
 
 func TestDocumentsOnThisMachineAreRefused(t *testing.T) {

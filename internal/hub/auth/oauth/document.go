@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -83,22 +84,28 @@ func (s *Service) keepDocument(ctx context.Context, row *core.Row[Client], m Met
 }
 
 func (s *Service) fetch(ctx context.Context, id string) (Metadata, error) {
-	var m Metadata
+	var doc struct {
+		Metadata
+		AuthMethods []string `json:"token_endpoint_auth_methods_supported"`
+	}
 
 	data, err := s.get(ctx, id)
-	if err != nil || json.Unmarshal(data, &m) != nil { // The reason could tell about the hub's network.
-		return m, refuse(InvalidClient, "cannot read the application's metadata at %s", id).
+	if err != nil || json.Unmarshal(data, &doc) != nil { // The reason could tell about the hub's network.
+		return Metadata{}, refuse(InvalidClient, "cannot read the application's metadata at %s", id).
 			WithHint("it must be public JSON of at most %d KiB, without redirects", maxDocument>>10)
 	}
 
+	m := doc.Metadata
 	if m.ID != id {
 		return m, refuse(InvalidClient, "the metadata at %s has another client_id", id).WithHint("client_id must be the URL of the document")
 	}
 
-	if m.AuthMethod = cmp.Or(m.AuthMethod, "none"); m.AuthMethod != "none" {
-		return m, refuse(InvalidClient, "the metadata at %s must have the token_endpoint_auth_method none", id)
+	// With a list, the single method is only a preference. ChatGPT prefers private_key_jwt, and uses none if the hub lacks that.
+	if cmp.Or(m.AuthMethod, "none") != "none" && !slices.Contains(doc.AuthMethods, "none") {
+		return m, refuse(InvalidClient, "the metadata at %s must have none in token_endpoint_auth_method or token_endpoint_auth_methods_supported", id)
 	}
 
+	m.AuthMethod = "none"
 	err = m.check()
 
 	return m, err
