@@ -238,14 +238,7 @@ func (s *Service) CreateExternal(ctx context.Context, name, email, requestID str
 
 // namesNear returns usernames to try, the best first.
 func namesNear(wanted string) []string {
-	wanted, _, _ = strings.Cut(strings.ToLower(wanted), "@")
-	words := strings.FieldsFunc(wanted, func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
-
-	base := strings.Join(words, "-")
-	if base == "" {
-		base = "user"
-	}
-
+	base := Username(wanted)
 	names := []string{base}
 	base = strings.TrimRight(base[:min(len(base), core.MaxScope-7)], "-") // This leaves room for a number.
 

@@ -26,9 +26,10 @@ type Purpose string
 
 // Purposes.
 const (
-	SignIn  Purpose = "sign-in"
-	Link    Purpose = "link"    // Link adds the identity to the signed-in account.
-	Confirm Purpose = "confirm" // Confirm proves again who the user is.
+	SignIn      Purpose = "sign-in"
+	SignInAgain Purpose = "sign-in-again" // SignInAgain follows a sign-out, so the provider asks who the user is.
+	Link        Purpose = "link"          // Link adds the identity to the signed-in account.
+	Confirm     Purpose = "confirm"       // Confirm proves again who the user is.
 )
 
 // flow is a visit to a provider. The browser keeps it, encrypted, so visitors cannot fill the database.
@@ -45,6 +46,7 @@ type Result struct {
 	Next    string
 	Account *core.Account // Account is the account to sign in with Login, or nil for other purposes.
 	Login   core.Login
+	Hint    string // Hint is for SignOutURL. It is encrypted, and empty if the provider needs none.
 }
 
 // Begin returns the URL to send the browser to, and the secret that the same browser must bring to Finish.
@@ -76,7 +78,7 @@ func (s *Service) Begin(ctx context.Context, actor core.Actor, id string, purpos
 	switch {
 	case purpose != SignIn && !p.asksAgain():
 		options = append(options, oauth2.SetAuthURLParam("prompt", "select_account"))
-	case purpose == Confirm:
+	case purpose == Confirm, purpose == SignInAgain:
 		options = append(options, oauth2.SetAuthURLParam("prompt", "login"), oauth2.SetAuthURLParam("max_age", "0"))
 	}
 
@@ -90,13 +92,17 @@ func (s *Service) providerContext(ctx context.Context) (context.Context, context
 func (s *Service) oauthConfig(ctx context.Context, p *Provider) (*oauth2.Config, error) {
 	endpoint, err := p.protocol.endpoint(ctx)
 	if err != nil {
-		return nil, core.Errorf(core.Unavailable, "cannot reach %s", p.Name).WithHint("try again, or tell an administrator of this hub").WithCause(err)
+		return nil, unreachable(p, err)
 	}
 
 	// Each provider has its own callback, so that one cannot pass for another.
 	return &oauth2.Config{
 		ClientID: p.clientID, ClientSecret: p.clientSecret, Endpoint: endpoint, Scopes: p.scopes, RedirectURL: s.BaseURL + "/login/with/" + p.ID + "/callback",
 	}, nil
+}
+
+func unreachable(p *Provider, cause error) error {
+	return core.Errorf(core.Unavailable, "cannot reach %s", p.Name).WithHint("try again, or tell an administrator of this hub").WithCause(cause)
 }
 
 // Finish takes the query with which a provider sent the browser back, and does what Begin was called for.
@@ -129,6 +135,10 @@ func (s *Service) Finish(ctx context.Context, actor core.Actor, id, secret strin
 		out.Login.At = user.At
 	}
 
+	if p.signOut {
+		out.Hint = s.Auth.Encrypt(hintPurpose(p), user.IDToken)
+	}
+
 	switch f.Purpose {
 	case Link:
 		err = s.linkOwn(ctx, actor, p, user)
@@ -151,7 +161,7 @@ func (s *Service) openFlow(actor core.Actor, p *Provider, secret string, q url.V
 	text, ok := s.Auth.Decrypt("sso "+p.ID, secret)
 	ok = ok && json.Unmarshal([]byte(text), f) == nil && subtle.ConstantTimeCompare([]byte(f.State), []byte(q.Get("state"))) == 1
 
-	if !ok || s.Now().Sub(f.Started) > FlowTTL || (f.Purpose != SignIn && (f.Session == "" || f.Session != actor.SessionID)) {
+	if !ok || s.Now().Sub(f.Started) > FlowTTL || ((f.Purpose == Link || f.Purpose == Confirm) && (f.Session == "" || f.Session != actor.SessionID)) {
 		return nil, core.Errorf(core.Forbidden, "this sign-in has expired, or began in another browser").WithHint("sign in again")
 	}
 

@@ -22,9 +22,11 @@ const (
 type Identity struct {
 	Issuer  string `json:"issuer"`
 	Subject string `json:"subject"`
-	Label   string `json:"label"`             // Label is the address or name at the time of linking.
+	Label   string `json:"label"`             // Label is the name, or the last address that the account shared with the user.
 	Admin   bool   `json:"admin,omitempty"`   // Admin reports whether the user was in an admin group at the last sign-in.
 	Created bool   `json:"created,omitempty"` // Created reports whether the first sign-in created the account.
+
+	OpenUntil time.Time `json:"openUntil,omitzero"` // OpenUntil is how long a vacant identity waits for its user; see Release.
 }
 
 func (p *Provider) key(user *profile) string {
@@ -55,7 +57,7 @@ func (s *Service) Linkages(ctx context.Context, accountID string) ([]Linkage, er
 
 	for i, p := range s.Providers {
 		all[i] = Linkage{ID: p.ID, Name: p.Name}
-		if row := p.in(rows); row != nil {
+		if row := p.in(rows); row != nil && !row.Value.vacant() {
 			all[i].Label, all[i].Since = row.Value.Label, row.CreatedAt
 		}
 	}
@@ -81,11 +83,12 @@ func (s *Service) link(ctx context.Context, actor core.Actor, p *Provider, user 
 		return nil, err
 	}
 
-	if p.in(rows) != nil { // The address may have passed to a new employee.
+	former := p.in(rows)
+	if former != nil && !former.Value.vacant() { // The address may have passed to a new employee.
 		return nil, core.Errorf(core.Exists, "this account is already linked to a user at %s", p.Name).WithHint("sign in to it, and unlink that user first")
 	}
 
-	row, err := s.saveIdentity(ctx, actor, p, user, false)
+	row, err := s.saveIdentity(ctx, actor, p, user, former, false)
 	if err == nil {
 		s.notify(ctx, actor, p.Name+" was linked to your account", fmt.Sprintf("The user %q at %s can now sign in as %s.", row.Value.Label, p.Name, actor.Name))
 	}
@@ -93,7 +96,10 @@ func (s *Service) link(ctx context.Context, actor core.Actor, p *Provider, user 
 	return row, err
 }
 
-func (s *Service) saveIdentity(ctx context.Context, actor core.Actor, p *Provider, user *profile, created bool) (*core.Row[Identity], error) {
+// saveIdentity stores a new identity. It takes the place of a vacant one, unless that is nil.
+func (s *Service) saveIdentity(
+	ctx context.Context, actor core.Actor, p *Provider, user *profile, vacant *core.Row[Identity], created bool,
+) (*core.Row[Identity], error) {
 	row := &core.Row[Identity]{Key: p.key(user), Owner: actor.AccountID, Value: Identity{
 		Issuer: p.issuer, Subject: user.Subject, Created: created, Label: fmt.Sprintf("%.254s", cmp.Or(user.Email, user.Username, user.Subject)),
 	}}
@@ -101,12 +107,23 @@ func (s *Service) saveIdentity(ctx context.Context, actor core.Actor, p *Provide
 	ev := actor.Event(ActionLinked, actor.AccountID, p.Name)
 	ev.After = core.JSON(map[string]string{"issuer": p.issuer, "subject": user.Subject})
 
-	err := s.identities.Save(ctx, row, ev)
+	var changes []core.RecordChange
+
+	if vacant != nil {
+		row.Value.Admin, row.Value.Created = vacant.Value.Admin, vacant.Value.Created
+		changes = append(changes, s.identities.Deleting(vacant))
+	}
+
+	err := s.Store.WriteRecords(ctx, ev, append(changes, s.identities.Saving(row))...)
 	if core.KindOf(err) == core.Exists {
 		return nil, core.Errorf(core.Exists, "this user at %s is linked to another account", p.Name).WithHint("sign in with %s, and unlink it there first", p.Name)
 	}
 
-	return row, err
+	if err != nil {
+		return nil, err
+	}
+
+	return s.identities.Get(ctx, row.Key)
 }
 
 // Unlink removes the actor's identity at a provider, and what its groups gave them. It keeps the last way to sign in.
@@ -160,7 +177,7 @@ func (s *Service) otherWays(
 	ctx context.Context, acc *core.Account, rows []*core.Row[Identity], without *core.Row[Identity],
 ) (kept []core.RecordChange, err error) {
 	for _, row := range rows {
-		if row != without && slices.ContainsFunc(s.Providers, func(p *Provider) bool { return p.issuer == row.Value.Issuer }) {
+		if row != without && !row.Value.vacant() && slices.ContainsFunc(s.Providers, func(p *Provider) bool { return p.issuer == row.Value.Issuer }) {
 			kept = append(kept, s.identities.Saving(row))
 		}
 	}

@@ -72,11 +72,13 @@ func (o *openID) profile(ctx context.Context, token *oauth2.Token, nonce string,
 		return nil, err
 	}
 
+	signed.lift(o.groupsClaim)
+
 	if id.Nonce != nonce || id.Subject == "" || cmp.Or(signed.text("azp"), o.clientID) != o.clientID {
 		return nil, errors.New("the ID token has another nonce or azp, or no subject")
 	}
 
-	user := &profile{Factor: factorOf(signed.list("amr"))}
+	user := &profile{IDToken: raw, Factor: factorOf(signed.list("amr"))}
 	if user.Subject, err = o.subject(found, signed); err != nil {
 		return nil, err
 	}
@@ -90,7 +92,8 @@ func (o *openID) profile(ctx context.Context, token *oauth2.Token, nonce string,
 		all, user.Unsure = signed, err
 	}
 
-	user.Username, user.Groups, user.Gap = all.text("preferred_username"), all.list(o.groupsClaim), o.gapIn(all)
+	user.Username, user.Name = all.text("preferred_username"), all.text("name")
+	user.Groups, user.Gap = all.list(o.groupsClaim), o.gapIn(all)
 
 	if verified, stated := all.emailVerified(); verified || (!stated && user.Unsure == nil && o.vouchesForEmail()) {
 		user.Email = all.text("email")
@@ -184,12 +187,33 @@ func (o *openID) complete(ctx context.Context, found *oidc.Provider, token *oaut
 		delete(all, "email_verified") // This claim is about the other address.
 	}
 
+	all.lift(o.groupsClaim)
 	maps.Copy(all, signed)
 
 	return all, nil
 }
 
 type claims map[string]any
+
+// lift makes a nested claim, such as realm_access.roles, available under its whole path.
+func (c claims) lift(path string) {
+	if value := c.at(path); value != nil {
+		c[path] = value
+	}
+}
+
+// at returns the claim at a path with dots, or nil. Names can have dots, too: those of Auth0 are URLs.
+func (c claims) at(path string) any {
+	value := c[path]
+
+	for i := len(path) - 1; value == nil && i > 0; i-- {
+		if inner, ok := c[path[:i]].(map[string]any); ok && path[i] == '.' {
+			value = claims(inner).at(path[i+1:])
+		}
+	}
+
+	return value
+}
 
 func (c claims) text(name string) string {
 	text, _ := c[name].(string)

@@ -29,6 +29,7 @@ type Provider struct {
 	trustEmail             bool     // trustEmail signs in to the account with the same address.
 	emailsVerified         bool     // emailsVerified counts addresses as verified, unless the provider says otherwise.
 	omitsEmpty             bool     // omitsEmpty means that a user without the claim has no groups.
+	signOut                bool     // signOut continues a sign-out at the provider.
 	tenants                []string // tenants limits a multi-tenant issuer, unless it is empty.
 	factor                 core.Factor
 
@@ -106,7 +107,9 @@ func (p *Provider) set(name, value string) (problem string) {
 		"client-id": &p.clientID, "client-secret": &p.clientSecret, "groups-claim": &p.groupsClaim,
 	}
 	lists := map[string]*[]string{"scope": &p.scopes, "require-group": &p.required, "admin-group": &p.admins, "tenant": &p.tenants}
-	switches := map[string]*bool{"company": &p.company, "trust-email": &p.trustEmail, "emails-verified": &p.emailsVerified, "omits-empty-groups": &p.omitsEmpty}
+	switches := map[string]*bool{
+		"company": &p.company, "trust-email": &p.trustEmail, "emails-verified": &p.emailsVerified, "omits-empty-groups": &p.omitsEmpty, "sign-out": &p.signOut,
+	}
 	factor, isFactor := factors[value]
 
 	switch {
@@ -115,7 +118,7 @@ func (p *Provider) set(name, value string) (problem string) {
 	case switches[name] != nil:
 		*switches[name] = true
 	case value == "" || !optionRE.MatchString(name): // The text may be a part of a secret.
-		return "options have the form NAME=VALUE, except company, trust-email, emails-verified, and omits-empty-groups; write spaces as %20"
+		return "options have the form NAME=VALUE, except company, trust-email, emails-verified, omits-empty-groups, and sign-out; write spaces as %20"
 	case texts[name] != nil:
 		*texts[name] = value
 	case lists[name] != nil:
@@ -187,6 +190,8 @@ func (p *Provider) check() (problem string) {
 		return "issuer is required, and URLs must use https"
 	case p.company && len(p.required) == 0 && (p.kind == typeGoogle || p.issuer == githubURL):
 		return "anyone can have an account at " + p.Name + ", so company requires require-group"
+	case p.signOut && p.kind != typeOIDC:
+		return "sign-out is only for the type oidc"
 	case len(p.tenants) > 0 && !p.multiTenant():
 		return "tenant is only for issuers that end in /common/v2.0 or /organizations/v2.0"
 	case p.multiTenant() && len(p.tenants) == 0 && (p.company || p.trustEmail || p.emailsVerified || p.usesGroups()):

@@ -1,7 +1,6 @@
 package sso
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net/mail"
@@ -31,7 +30,7 @@ func (s *Service) signIn(ctx context.Context, p *Provider, user *profile, reques
 		return nil, err
 	}
 
-	if err := s.adoptEmail(ctx, acc, user, requestID); err != nil {
+	if err := s.followEmail(ctx, p, row, acc, user, requestID); err != nil {
 		return nil, err
 	}
 
@@ -65,17 +64,15 @@ func (s *Service) firstSignIn(ctx context.Context, p *Provider, user *profile, r
 		}
 	}
 
-	name, _, _ := strings.Cut(cmp.Or(user.Username, user.Email, "user"), "@")
-
-	if acc, err = s.Auth.CreateExternal(ctx, name, user.Email, requestID); err != nil {
+	if acc, err = s.Auth.CreateExternal(ctx, auth.Username(user.Username, user.Email, user.Name), user.Email, requestID); err != nil {
 		return nil, err
 	}
 
-	return s.saveIdentity(ctx, core.Actor{AccountID: acc.ID, Name: acc.Name, RequestID: requestID}, p, user, true)
+	return s.saveIdentity(ctx, core.Actor{AccountID: acc.ID, Name: acc.Name, RequestID: requestID}, p, user, nil, true)
 }
 
-// sameEmail returns the account with the user's address, or nil. A match is only enough if the operator trusts the provider, and
-// both sides have verified the address: otherwise, either side could claim the other's account.
+// sameEmail returns the account with the user's address, or nil. A match is only enough if the operator trusts the provider or
+// released the account, and both sides have verified the address: otherwise, either side could claim the other's account.
 func (s *Service) sameEmail(ctx context.Context, p *Provider, user *profile) (*core.Account, error) {
 	if !strings.Contains(user.Email, "@") { // The store would also find names and IDs.
 		return nil, nil
@@ -95,9 +92,16 @@ func (s *Service) sameEmail(ctx context.Context, p *Provider, user *profile) (*c
 		return nil, err
 	}
 
+	awaited, err := s.awaited(ctx, p, acc)
+	if err != nil {
+		return nil, err
+	}
+
 	// ToLower turns some other letters into those of ASCII, such as the Kelvin sign.
 	same := len(user.Email) == len(acc.Email) && strings.EqualFold(user.Email, acc.Email)
-	if !p.trustEmail || !verified || !same || acc.Disabled || acc.Role == core.RoleOrganization {
+	trusted := awaited || (p.trustEmail && !acc.Disabled)
+
+	if !trusted || !verified || !same || acc.Role == core.RoleOrganization {
 		return nil, core.Errorf(core.Exists, "an account with the email address %s already exists", user.Email).
 			WithHint("sign in to that account, and link %s under Connections", p.Name)
 	}
@@ -105,30 +109,62 @@ func (s *Service) sameEmail(ctx context.Context, p *Provider, user *profile) (*c
 	return acc, nil
 }
 
-// adoptEmail gives the user's verified address to an account that was created without one, and so cannot publish.
-func (s *Service) adoptEmail(ctx context.Context, acc *core.Account, user *profile, requestID string) error {
-	if a, err := mail.ParseAddress(user.Email); acc.Email != "" || err != nil || a.Address != user.Email {
+// followEmail gives the user's verified address to an account that has none, and so cannot publish. An account that a company's
+// provider created also follows later changes, unless its user chose another address.
+func (s *Service) followEmail(ctx context.Context, p *Provider, row *core.Row[Identity], acc *core.Account, user *profile, requestID string) error {
+	address := strings.ToLower(user.Email) // The length changes for lookalikes of ASCII letters, such as the Kelvin sign.
+	if a, err := mail.ParseAddress(address); err != nil || a.Address != address || len(address) != len(user.Email) || len(address) > 254 {
 		return nil
 	}
 
-	changed := *acc
-	changed.Email = strings.ToLower(user.Email)
-	ev := core.System(requestID).Event(auth.ActionEmailChanged, acc.ID, acc.Name)
-	ev.After = core.JSON(map[string]string{"email": changed.Email})
+	follows := acc.Email == "" || (p.company && row.Value.Created && strings.EqualFold(acc.Email, row.Value.Label))
+	if follows && acc.Email != address {
+		if err := s.setEmail(ctx, p, acc, address, requestID); err != nil {
+			return err
+		}
+	}
 
-	err := s.Store.UpdateAccount(ctx, &changed, ev)
+	if acc.Email != address || row.Value.Label == user.Email {
+		return nil
+	}
+
+	row.Value.Label = user.Email
+
+	return s.identities.Save(ctx, row, core.Event{})
+}
+
+// setEmail changes the address of an account and notifies the previous one, unless another account has the address.
+func (s *Service) setEmail(ctx context.Context, p *Provider, acc *core.Account, address, requestID string) error {
+	verified, err := s.Auth.EmailVerified(ctx, acc)
+	if err != nil {
+		return err
+	}
+
+	changed := *acc
+	changed.Email = address
+	ev := core.System(requestID).Event(auth.ActionEmailChanged, acc.ID, acc.Name)
+	ev.Before, ev.After = core.JSON(map[string]string{"email": acc.Email}), core.JSON(map[string]string{"email": address})
+
+	err = s.Store.UpdateAccount(ctx, &changed, ev)
 	if core.KindOf(err) == core.Exists {
-		s.Log.WarnContext(ctx, "an account has no email address, because another account has that of its user", "account", acc.Name, "email", changed.Email,
+		s.Log.WarnContext(ctx, "an account does not get the email address of its user, because another account has it", "account", acc.Name, "email", address,
 			"fix", "if both are the same person, they can link the provider to the other account under Connections")
 
 		return nil
 	}
 
-	if err == nil {
-		*acc = changed
+	if err != nil {
+		return err
 	}
 
-	return err
+	if verified {
+		s.Auth.Mail(ctx, acc.Email, core.Notice{Subject: "Your email address was changed", Text: "Your address at " + p.Name + " has changed, so the account " +
+			acc.Name + " now uses " + address + ".\n\nIf you did not expect this, contact an administrator of " + s.BaseURL + "."})
+	}
+
+	*acc = changed
+
+	return nil
 }
 
 // confirm records in the actor's session that they have just signed in again.

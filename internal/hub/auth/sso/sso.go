@@ -57,8 +57,10 @@ func New(c Config) *Service {
 type profile struct {
 	Subject  string
 	Username string
+	Name     string // Name is the full name.
 	Email    string // Email is only set if the provider verified it.
 	Groups   []string
+	IDToken  string
 	Factor   core.Factor
 	At       time.Time // At is when the user signed in at the provider, or zero.
 

@@ -231,6 +231,7 @@ func TestProviderSettings(t *testing.T) {
 		"id=google company":                 "requires require-group",
 		"id=github trust-email=false":       "takes no value",
 		"id=github group=a:b:boss":          "GROUP:ORGANIZATION",
+		"id=github sign-out":                "only for the type oidc",
 		"id=github factor=2":                "unknown factor 2",
 		"id=github colour=red":              "unknown option colour",
 		"id=github client-secret=a hunter":  "NAME=VALUE",

@@ -165,14 +165,7 @@ func (s *Pages) Enter(w http.ResponseWriter, session *auth.Session, next string)
 	return s.Redirect(w, http.StatusSeeOther, view.LocalPath(next))
 }
 
-func secondStepOf(r *http.Request) string {
-	c, err := r.Cookie(secondStepCookie)
-	if err != nil {
-		return ""
-	}
-
-	return c.Value
-}
+func secondStepOf(r *http.Request) string { return cookieOf(r, secondStepCookie) }
 
 func (s *Pages) secondFactorForm(w http.ResponseWriter, r *http.Request) error {
 	return s.showSecondFactor(w, r, http.StatusOK, &loginView{Next: view.LocalPath(r.URL.Query().Get("next"))})
@@ -230,24 +223,4 @@ func (s *Pages) secondFactor(w http.ResponseWriter, r *http.Request) error {
 	s.SetCookie(w, secondStepCookie, "", -1)
 
 	return s.Enter(w, session, form.Get("next"))
-}
-
-func (s *Pages) logout(w http.ResponseWriter, r *http.Request) error {
-	if c, err := r.Cookie(view.RenewCookie); err == nil && c.Value != "" {
-		if err := s.Auth.Logout(r.Context(), c.Value, w.Header().Get("X-Request-Id")); err != nil {
-			return err
-		}
-	}
-
-	// If identify has just renewed the session, the token in the cookie is used up and names none.
-	if actor := view.Visitor(r); actor.InPerson() {
-		if err := s.Auth.EndSession(r.Context(), actor, actor.SessionID); err != nil {
-			return err
-		}
-	}
-
-	w.Header().Del("Set-Cookie") // The cookies of the ended session must not be renewed.
-	s.Forget(w)
-
-	return s.Redirect(w, http.StatusSeeOther, "/")
 }

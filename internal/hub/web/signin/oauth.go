@@ -27,6 +27,8 @@ func (s *Pages) oauthRoutes(mux view.Router) {
 
 	mux.HandleFunc("GET /login/with/{provider}", s.Page(s.toProvider))
 	mux.HandleFunc("GET /login/with/{provider}/callback", s.Page(s.fromProvider))
+	mux.HandleFunc("GET /login/with/{provider}/logout", s.Page(s.logoutAtProvider))
+	mux.HandleFunc("POST /login/with/{provider}/backchannel-logout", s.Page(s.logoutByProvider))
 }
 
 // forSignedIn has visitors sign in, or confirm who they are if the page requires it, and then return to the same URL.

@@ -17,6 +17,10 @@ const maxProviderCookie = 4000
 
 func (s *Pages) toProvider(w http.ResponseWriter, r *http.Request) error {
 	purpose := sso.SignIn
+	if cookieOf(r, signedOutCookie) != "" {
+		purpose = sso.SignInAgain
+	}
+
 	if r.URL.Query().Get("confirm") == "1" && !view.Visitor(r).Anonymous() {
 		purpose = sso.Confirm
 	}
@@ -40,15 +44,11 @@ func (s *Pages) VisitProvider(w http.ResponseWriter, r *http.Request, id string,
 }
 
 func (s *Pages) fromProvider(w http.ResponseWriter, r *http.Request) error {
-	secret := ""
-	if c, err := r.Cookie(providerCookie); err == nil {
-		secret = c.Value
-	}
-
+	id := r.PathValue("provider")
 	actor := view.Visitor(r)
 	actor.RequestID = w.Header().Get("X-Request-Id")
 
-	result, err := s.SSO.Finish(r.Context(), actor, r.PathValue("provider"), secret, r.URL.Query())
+	result, err := s.SSO.Finish(r.Context(), actor, id, cookieOf(r, providerCookie), r.URL.Query())
 	if err != nil {
 		return s.providerFailed(w, r, err)
 	}
@@ -59,14 +59,23 @@ func (s *Pages) fromProvider(w http.ResponseWriter, r *http.Request) error {
 		return s.Redirect(w, http.StatusSeeOther, result.Next)
 	}
 
+	s.setProviderCookie(w, id, signedOutCookie, "")
+	s.setProviderCookie(w, id, hintCookie, result.Hint)
+
 	return s.finishLogin(w, r, result.Account, result.Login, result.Next)
 }
 
-// providerFailed logs the cause of an error, which the operator needs to fix the settings, and visitors must not see.
 func (s *Pages) providerFailed(w http.ResponseWriter, r *http.Request, err error) error {
-	if cause := errors.Unwrap(err); cause != nil && r.Method == http.MethodGet {
-		s.Log.Warn("sign-in with a provider failed", "request_id", w.Header().Get("X-Request-Id"), "path", r.URL.Path, "error", view.OneLine(cause.Error(), 500))
+	if r.Method == http.MethodGet {
+		s.logCause(w, r, "sign-in with a provider failed", err)
 	}
 
 	return err
+}
+
+// logCause logs the cause of an error, which the operator needs to fix the settings, and visitors must not see.
+func (s *Pages) logCause(w http.ResponseWriter, r *http.Request, message string, err error) {
+	if cause := errors.Unwrap(err); cause != nil {
+		s.Log.Warn(message, "request_id", w.Header().Get("X-Request-Id"), "path", r.URL.Path, "error", view.OneLine(cause.Error(), 500))
+	}
 }

@@ -61,6 +61,19 @@ func (p *Provider) SetUser(c Claims) {
 	p.user = c
 }
 
+// LogoutToken returns the token by which the provider reports that a user has signed out.
+func (p *Provider) LogoutToken(c Claims) string {
+	claims := jwt.MapClaims{
+		"iss": p.URL, "aud": "hub", "iat": p.now().Unix(), "exp": p.now().Add(2 * time.Minute).Unix(), "jti": rand.Text(), "sid": rand.Text(),
+		"events": Claims{"http://schemas.openid.net/event/backchannel-logout": Claims{}},
+	}
+	maps.Copy(claims, c)
+
+	signed, _ := jwt.NewWithClaims(jwt.SigningMethodES256, claims).SignedString(p.key) // The hub refuses an empty token.
+
+	return signed
+}
+
 func (p *Provider) serve(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -79,6 +92,7 @@ func (p *Provider) serve(w http.ResponseWriter, r *http.Request) {
 		out = Claims{
 			"issuer": issuer, "authorization_endpoint": p.URL + "/login/oauth/authorize", "token_endpoint": p.URL + "/login/oauth/access_token",
 			"jwks_uri": p.URL + "/keys", "userinfo_endpoint": p.URL + "/userinfo", "id_token_signing_alg_values_supported": []string{"ES256"},
+			"end_session_endpoint": p.URL + "/logout",
 		}
 	case "/keys":
 		out = jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: p.key.Public(), Algorithm: "ES256"}}}
