@@ -58,6 +58,7 @@ func (r strictRelay) serve(c *textproto.Conn) {
 			say("354 go on")
 
 			_, _ = c.ReadDotBytes() // The next read fails, too.
+
 			r.delivered <- credentials
 
 			say("250 ok")
@@ -105,7 +106,9 @@ func (r strictRelay) send(t *testing.T) (parked int64) {
 func TestMechanisms(t *testing.T) {
 	for offered, want := range map[string]string{"LOGIN": "hub p@ss", "GSSAPI NTLM LOGIN": "hub p@ss", "CRAM-MD5 LOGIN": "hub p@ss", "CRAM-MD5": "hub "} {
 		r := strictRelay{offered, "250 ok", make(chan string, 9)}
-		if r.send(t); len(r.delivered) != 1 || !strings.HasPrefix(<-r.delivered, want) {
+		r.send(t)
+
+		if len(r.delivered) != 1 || !strings.HasPrefix(<-r.delivered, want) {
 			t.Errorf("a relay with %s did not get one message from %q", offered, want)
 		}
 	}
