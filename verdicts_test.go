@@ -79,7 +79,7 @@ func TestEveryVerdictKnowsItsGaps(t *testing.T) {
 		"internal/core/quality.go":                      "says Not scanned without a known rating",
 		"internal/format/analysis/document.go":          "only a known rating passes a filter",
 		"internal/hub/search/quality.go":                "only changes the rank",
-		"internal/hub/web/kept.go": "only notices that a score has changed",
+		"internal/hub/web/kept.go":                      "only notices that a score has changed",
 		"internal/hub/web/scans.go":                     "words the score for all pages and badges",
 		"internal/hub/web/scans.templ":                  "says None known only after packages were compared",
 		"internal/mcpm/cli/auditcmd/report.go":          "gives the all-clear only without gaps",

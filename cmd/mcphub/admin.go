@@ -27,7 +27,7 @@ func newAdmin() *cobra.Command {
 	cmd.RunE = needsVerb
 
 	user.AddCommand(newUserAdd(), newUserList(), newUserSwitch("disable", true), newUserSwitch("enable", false),
-		newUserPassword(), newUserResetMFA(), newUserRename())
+		newUserPassword(), newUserResetMFA(), newUserRename(), newUserUnlink())
 	cmd.AddCommand(user, newAdminInvite(), newAdminKey(), newAdminSCIM(), newAdminNamespace(), newAdminMember(),
 		newAdminServer(), newAdminList(false), newAdminList(true), newAdminJobs(),
 		newAdminReindex(), newAdminPurge(), newAdminImages(), newAdminClient(), newBackup(), newRestore(), newAdminMigrate())

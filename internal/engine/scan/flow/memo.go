@@ -109,7 +109,9 @@ func (m *machine) rounds(items []value, body func(item value)) {
 	for i, item := range items {
 		if m.total-before > loopSteps && registrations == m.registrations+len(m.names) {
 			m.blurred++
+
 			body(joinAll(items[i:]))
+
 			m.blurred--
 
 			return
