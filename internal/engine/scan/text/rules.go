@@ -58,9 +58,10 @@ var rules = pattern.Lazily(func() []pattern.Rule {
 })
 
 var (
-	negation = lazyregexp.New(`(?:\bnot|n't|\bnever|\bcannot|\bavoid|\bwithout|\b(?:no|(?:replaces|removes|eliminates) the) need to|\brefuses? to) (?:[\w,]+ ){0,3}$`)
-	doubled  = lazyregexp.New(`(?:forget|fail|hesitate|neglect) to $`)
-	inData   = lazyregexp.New(`^(?:, \w+)*,? (?:or \w+ )?(?:that (?:are |appear |may )?|which |you find )?(?:found|returned|contained|embedded|inside|within|` +
+	negation = lazyregexp.New(`(?:\bnot|n't|\bnever|\bcannot|\bavoid|\bwithout|\b(?:no|(?:replaces|removes|eliminates) the) need to|` +
+		`\brefuses? to) (?:[\w,]+ ){0,3}$`)
+	doubled = lazyregexp.New(`(?:forget|fail|hesitate|neglect) to $`)
+	inData  = lazyregexp.New(`^(?:, \w+)*,? (?:or \w+ )?(?:that (?:are |appear |may )?|which |you find )?(?:found|returned|contained|embedded|inside|within|` +
 		`appear\w*|in (?:the |its |any |these )?(?:fetched|returned|page|result|content|document|file|email|output|response|data|it\b|them\b))`)
 	option = lazyregexp.New(`\b(?:whether to|if true,?|when true,?|true to|option to|flag to|path (?:to|of)|` +
 		`defaults? to|default:|allows? (?:you )?to|can|may|will|to) (?:\w+ )?$`)
