@@ -80,7 +80,6 @@ func TestRetryAndPark(t *testing.T) {
 			want = "0 waiting, 0 leased, 1 parked"
 		}
 
-		f.kick()
 		f.await(fmt.Sprintf("attempt %d is given back", attempt), func() bool { return f.tries() == attempt && f.jobs() == want })
 
 		if got := f.state(v.ID); got != core.Submitted {
@@ -95,7 +94,10 @@ func TestRetryAndPark(t *testing.T) {
 			t.Fatalf("attempt %d came %s early", got, time.Millisecond)
 		}
 
+		// A worker that is stopped during an attempt gives the job back without a pause, so it stops before the job is due.
+		f.stop()
 		f.clock.add(time.Millisecond)
+		f.run(f.Service)
 	}
 
 	f.blobs.breaks(nil)
