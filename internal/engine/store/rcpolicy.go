@@ -32,6 +32,11 @@ func (s *Settings) addPolicy(text []byte, file string) error {
 			WithHint("move it to the policy of the organization or of the hub")
 	}
 
+	if slices.ContainsFunc(policies, func(p *proof.Policy) bool { return p.RequireApproval }) {
+		return core.Errorf(core.Invalid, "the policy of %s has the rule %s, which needs a list on a hub", file, proof.RuleApproval).
+			WithHint("move it to the policy or the managed configuration of the organization or of the hub")
+	}
+
 	s.Policies = append(s.Policies, policies...)
 
 	return err

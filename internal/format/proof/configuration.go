@@ -258,11 +258,12 @@ type Server struct {
 	Also    []string // Also has its other names and those of its packages, with which it could avoid deniedServers.
 }
 
-// Check returns the rules about names and versions that a server does not pass.
+// Check returns the rules about names and versions that a server does not pass. A missing approval comes last, since it is not worth
+// a request while another rule refuses the server.
 func (c *Configuration) Check(s Server, now time.Time) []Violation {
 	found := c.checkNames(s)
 	if s.Linked {
-		return found
+		return append(found, c.checkApproval(s, now)...)
 	}
 
 	if wanted, ok := c.Requires(s.Name); ok && !InRange(wanted, s.Version) {
@@ -275,7 +276,7 @@ func (c *Configuration) Check(s Server, now time.Time) []Violation {
 		}
 	}
 
-	return found
+	return append(found, c.checkApproval(s, now)...)
 }
 
 func (c *Configuration) checkNames(s Server) (found []Violation) {

@@ -56,6 +56,8 @@ type Issued struct {
 	Revision   int64           `json:"revision"`
 	IssuedAt   time.Time       `json:"issuedAt"` // The grace period begins at IssuedAt.
 	Rules      json.RawMessage `json:"rules"`
+	Approved   Approvals       `json:"approved,omitempty"`
+	Person     string          `json:"person,omitempty"` // Person is the account whose teams count in Approved, or "".
 
 	Configuration *Configuration `json:"-"`
 }
@@ -82,7 +84,15 @@ func (r *Root) OpenConfiguration(envelope []byte, code Code) (*Issued, error) {
 	}
 
 	issued.Source = core.Plain(issued.Source)
-	issued.Configuration, err = ParseConfiguration(issued.Rules, fmt.Sprintf("%s, revision %d", issued.Source, issued.Revision))
 
-	return issued, err
+	issued.Configuration, err = ParseConfiguration(issued.Rules, fmt.Sprintf("%s, revision %d", issued.Source, issued.Revision))
+	if err != nil {
+		return issued, err
+	}
+
+	for _, p := range issued.Configuration.Policies {
+		p.Approved = issued.Approved
+	}
+
+	return issued, nil
 }

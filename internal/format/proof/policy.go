@@ -26,6 +26,7 @@ type Policy struct {
 	RequireSignature    bool     `json:"requireSignature,omitempty"`
 	RequireReproducible bool     `json:"requireReproducible,omitempty"`
 	RequireSemver       bool     `json:"requireSemver,omitempty"` // Only a hub checks RequireSemver, when a version is uploaded.
+	RequireApproval     bool     `json:"requireApproval,omitempty"`
 	Credentials         []string `json:"credentials,omitempty"`
 	Publishers          []string `json:"publishers,omitempty"`
 	Builders            []string `json:"builders,omitempty"`
@@ -37,6 +38,8 @@ type Policy struct {
 	Exceptions []Exception `json:"exceptions,omitempty"`
 
 	Source string `json:"-"` // Source says who set it, for messages: a file, or "the operator of the hub".
+
+	Approved Approvals `json:"-"` // Approved comes from the hub next to the policy, so that no policy can approve a server by itself.
 
 	age       time.Duration
 	witnesses []NoteKey

@@ -42,6 +42,7 @@ func rules() []rule {
 		{"requireLog", (*Policy).checkLog}, {"hubs", (*Policy).checkHub}, {"witnesses", (*Policy).checkWitnesses},
 		{"requireSignature", (*Policy).checkSignature}, {"credentials", (*Policy).checkCredential}, {"publishers", (*Policy).checkPublisher},
 		{"builders", (*Policy).checkBuilder}, {"requireReproducible", (*Policy).checkRebuild}, {RuleAge, (*Policy).checkAge},
+		{RuleApproval, (*Policy).checkApproval},
 	}
 }
 

@@ -68,6 +68,10 @@ func newPack(id core.Name, spec core.Spec, o *Offer, locked string, prefer Prefe
 		switch {
 		case prefer == PreferLocked && locked == e.v.Version && e.v.State.Fetchable():
 		case !e.v.State.Resolvable():
+			e.tier = 9
+		case e.v.Avoid && e.read.Pre != "":
+			e.tier = 7
+		case e.v.Avoid:
 			e.tier = 5
 		case e.read.Pre != "":
 			e.tier = 3

@@ -22,6 +22,7 @@ type Version struct {
 	Message     string // Message is the reason why it is deprecated or yanked.
 	PublishedAt time.Time
 	Requires    Requires // Requires has the requirements, if they are known without another request.
+	Avoid       bool     // Avoid means that it is only chosen if no other version fits.
 }
 
 // TooNew is the state of versions that the user's minimumReleaseAge excludes. Registries do not know it.
@@ -230,8 +231,14 @@ func Matching(o *Offer, r semver.Range) []string {
 
 // withLatest returns the dist-tags. If the hub has not set "latest", it is determined by rule.
 func withLatest(o *Offer) map[string]string {
+	choice := slices.ContainsFunc(o.Versions, func(v Version) bool { return v.State.Resolvable() && !v.Avoid })
+
 	keys := make([]core.VersionKey, 0, len(o.Versions))
 	for _, v := range o.Versions {
+		if v.Avoid && choice {
+			continue
+		}
+
 		if v.Version == o.DistTags["latest"] && v.State.Resolvable() {
 			return o.DistTags
 		}

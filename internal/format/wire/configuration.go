@@ -16,8 +16,9 @@ type SignedConfiguration struct {
 	Envelope json.RawMessage `json:"envelope" doc:"A DSSE envelope that the hub signed, as described at /docs/managed."`
 }
 
-// SignedConfiguration returns the current configuration for an enrollment code. The request says nothing about the user.
+// SignedConfiguration returns the current configuration for an enrollment code. If the client has a credential, it proves the
+// teams of the user.
 func (c *Client) SignedConfiguration(ctx context.Context, code string) (*SignedConfiguration, error) {
 	out := &SignedConfiguration{}
-	return out, c.do(ctx, call{method: http.MethodPost, path: []string{"enrollment"}, in: EnrollmentRequest{code}, repeat: true, noToken: true}, out)
+	return out, c.do(ctx, call{method: http.MethodPost, path: []string{"enrollment"}, in: EnrollmentRequest{code}, repeat: true}, out)
 }

@@ -151,6 +151,8 @@ func (c *Client) Proof(ctx context.Context, name, version string, q ProofQuery) 
 type HubPolicy struct {
 	Source string          `json:"source" doc:"Who set it." example:"@acme"`
 	Rules  json.RawMessage `json:"rules" doc:"A list of policies, as described at /docs/trust."`
+
+	Approved json.RawMessage `json:"approved,omitempty" doc:"For the rule requireApproval: your approvals of the server, as described at /docs/approved."`
 }
 
 // PolicyChange replaces a policy.

@@ -179,6 +179,7 @@ func (s *server) operations(api huma.API) {
 	s.publisherRoutes(api)
 	s.trustRoutes(api)
 	s.configurationRoutes(api)
+	s.approvedRoutes(api)
 	s.advisoryRoutes(api)
 	s.securityRoutes(api)
 	s.uptimeRoutes(api)

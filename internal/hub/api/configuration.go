@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
@@ -36,7 +37,8 @@ func (s *server) configurationRoutes(api huma.API) {
 	register(s, api, managing("replaceEnrollmentCode", "POST /api/v1/configuration/code", "Replace an enrollment code",
 		"Machines with the old code get no more configuration, and must enroll again.", http.StatusConflict), notarized(s, s.replaceEnrollmentCode))
 	register(s, api, operation("security", "getSignedConfiguration", "POST /api/v1/enrollment", "Get the configuration of an enrolled machine",
-		"Returns the current revision, signed with the time of the request.", http.StatusNotFound), notarized(s, s.getSignedConfiguration))
+		"Returns the current revision, signed with the time of the request. With a credential, it includes the approvals for its teams.",
+		http.StatusNotFound), notarized(s, s.getSignedConfiguration))
 }
 
 func (s *server) getConfiguration(ctx context.Context, in *ConfigurationRef) (*notary.Managed, error) {
@@ -91,6 +93,12 @@ func (s *server) replaceEnrollmentCode(ctx context.Context, in *ConfigurationRef
 type enrollmentIn struct{ Body wire.EnrollmentRequest }
 
 func (s *server) getSignedConfiguration(ctx context.Context, in *enrollmentIn) (*wire.SignedConfiguration, error) {
-	envelope, err := s.Notary.IssueConfiguration(ctx, proof.Code(in.Body.Code))
+	actor, err := actorOf(ctx)
+	if err != nil && core.KindOf(err) != core.Unauthenticated { // A machine must get its rules after the login of its user has ended.
+		return nil, err
+	}
+
+	envelope, err := s.Notary.IssueConfiguration(ctx, actor, proof.Code(in.Body.Code))
+
 	return &wire.SignedConfiguration{Envelope: envelope}, err
 }

@@ -13,12 +13,14 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/security/approved"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
 
 // TrustConfig configures the routes in this file.
 type TrustConfig struct {
-	Notary *notary.Service // Notary is nil for a hub that signs nothing.
+	Notary   *notary.Service   // Notary is nil for a hub that signs nothing.
+	Approved *approved.Service // Approved may be nil. It needs Notary.
 }
 
 func (s *server) trustRoutes(api huma.API) {

@@ -40,6 +40,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
+	"github.com/mcphub/mcphub/internal/hub/security/approved"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 	"github.com/mcphub/mcphub/internal/hub/security/scans"
 	"github.com/mcphub/mcphub/internal/hub/telemetry"
@@ -80,6 +81,7 @@ type Hub struct {
 	Uptime     *uptime.Service
 	Status     *status.Service
 	Changes    *changelog.Service
+	Approved   *approved.Service
 	Profiles   *profiles.Service
 	Health     *health.Monitor
 	Usage      *usage.Service
@@ -118,7 +120,7 @@ func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) 
 	// Each step uses the services of earlier ones. The order is also that of the checks of a new version.
 	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openRegion, h.openSearch, h.seed, h.openCDN,
 		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openChanges, h.openAdvisories, h.openUptime, h.openProfiles, h.openScans,
-		h.openUsage, h.openCommunity, h.OpenSCIM, h.openBackups, h.openTLS, h.openHandler, h.joinRegions)
+		h.openApproved, h.openUsage, h.openCommunity, h.OpenSCIM, h.openBackups, h.openTLS, h.openHandler, h.joinRegions)
 }
 
 func (h *Hub) assemble(ctx context.Context, steps ...func(context.Context) error) (*Hub, error) {
@@ -265,6 +267,7 @@ func (h *Hub) openHandler(ctx context.Context) error {
 	a.PagePaths, a.FormPaths = web.Paths()
 	a.OAuth, a.Trusted, a.Notary, a.Advisories, a.Security = h.OAuth, h.Federation, h.Notary, h.Advisories, h.Scans
 	a.Uptime, a.Status, a.Changes, a.Packages = h.Uptime, h.Status, h.Changes, h.packages
+	a.Approved = h.Approved
 
 	a.Cache, a.Searches = h.counts.Cache("answers", a.Cache), h.counts.Cache("searches", a.Searches)
 

@@ -72,7 +72,7 @@ func (h *Hub) newSite(ctx context.Context, openAPI func() ([]byte, error)) (http
 		Playground: play, TryAnyone: c.Playground == "everyone", Pictures: h.openPictures(), Rendering: h.rendering,
 		McpmWays: h.mcpmWays, OpenAPI: openAPI, BaseURL: c.BaseURL, Prefix: c.Prefix, Version: c.Version, Log: h.Log, Now: Now,
 	}
-	site.Uptime, site.Status, site.Changes = h.Uptime, h.Status, h.Changes
+	site.Uptime, site.Status, site.Changes, site.Approved = h.Uptime, h.Status, h.Changes, h.Approved
 	site.SSO, site.OAuth, site.Trusted = h.SSO, h.OAuth, h.Federation
 	site.Notary, site.Advisories, site.Security, site.SecurityContact = h.Notary, h.Advisories, h.Scans, c.Security.Contact
 	site.Packages, site.Profiles, site.Community = h.packages, h.Profiles, h.Community

@@ -85,6 +85,7 @@ var manualFiles = []struct{ name, lede string }{
 	{"security/analyzers.md", "The programs that scans download, and how to import them without a network."},
 	{"security/advisories.md", "mcpm audit, and recalls that stop installed servers."},
 	{"security/trust.md", "What mcpm verifies, attestations, and reproducible builds."},
+	{"security/approved.md", "One list of approved servers, with requests, for mcpm and for AI applications."},
 	{"security/exceptions.md", "Accept a finding or an advisory, with a reason and an expiry."},
 	{"security/policies.md", "Rules for what may be installed."},
 	{"security/managed.md", "Signed rules and values for the machines of an organization."},

@@ -48,6 +48,7 @@ func (s *site) routes(mux view.Router) {
 	docsPages{s}.routes(mux)
 	securityPages{s}.trustRoutes(mux)
 	securityPages{s}.configurationRoutes(mux)
+	securityPages{s}.approvedRoutes(mux)
 	securityPages{s}.advisoryRoutes(mux)
 	securityPages{s}.centerRoutes(mux)
 	reviewPages{s}.approvalRoutes(mux)

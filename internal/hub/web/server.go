@@ -58,9 +58,10 @@ type serverView struct {
 	Activity   *statuspage.Activity
 	Social     social.Head
 	Downloads  int64
-	Playable   bool   // Playable reports whether visitors can try the tools.
-	Followable bool   // Followable reports whether the hub sends notifications.
-	Declined   string // Declined says why they cannot, unless the playground is off.
+	Unapproved []string // Unapproved names those whose approval the visitor lacks.
+	Playable   bool     // Playable reports whether visitors can try the tools.
+	Followable bool     // Followable reports whether the hub sends notifications.
+	Declined   string   // Declined says why they cannot, unless the playground is off.
 }
 
 type tab struct {
@@ -172,6 +173,10 @@ func (s serverPages) server(w http.ResponseWriter, r *http.Request) error {
 			if v.Score, err = s.verdictOf(r.Context(), v.Server); err != nil {
 				return err
 			}
+		}
+
+		if v.Unapproved, err = s.unapprovedBy(r.Context(), view.Visitor(r), v); err != nil {
+			return err
 		}
 
 		if v.Also, err = s.Search.Listings(r.Context(), v.Server); err != nil {

@@ -30,7 +30,7 @@ type sideBySideView struct {
 	Candidates []*core.Server // Candidates can be added. They match Find, or resemble the first server.
 }
 
-// column is the latest version of one server.
+// column is a version of one server.
 type column struct {
 	*core.Server
 	Profile     profiles.Profile
@@ -40,6 +40,8 @@ type column struct {
 	Tools       []core.Capability
 	Installable bool
 	Undeclared  bool // Undeclared means that it runs on the machine, and its catalog has no permissions.
+
+	VersionLicense string
 }
 
 // comparisonPath returns the page that compares servers.
@@ -97,30 +99,45 @@ func (s catalogPages) sideBySide(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s catalogPages) column(ctx context.Context, name string) (c column, err error) {
-	if c.Server, err = s.Registry.Server(ctx, name); err != nil {
-		return c, err
-	}
-
-	version, err := s.Registry.VersionOf(ctx, c.Server, "latest")
+	srv, err := s.Registry.Server(ctx, name)
 	if err != nil {
 		return c, err
 	}
 
+	version, err := s.Registry.VersionOf(ctx, srv, "latest")
+	if err != nil {
+		return c, err
+	}
+
+	if c, err = s.columnOf(ctx, srv, version); err != nil {
+		return c, err
+	}
+
+	c.Score, err = s.scoreOf(ctx, srv)
+
+	return c, err
+}
+
+// columnOf describes a version, without its score.
+func (s catalogPages) columnOf(ctx context.Context, srv *core.Server, version *core.Version) (c column, err error) {
 	m, _, err := manifest.Parse(version.Manifest)
 	if err != nil {
 		return c, err
 	}
 
-	if c.Profile, err = s.Profiles.Of(ctx, c.Server, version); err != nil {
+	if c.Profile, err = s.Profiles.Of(ctx, srv, version); err != nil {
 		return c, err
 	}
 
-	page := &serverView{Server: c.Server, Version: c.Profile.Complete(version), Manifest: m, Inputs: describe.Inputs(m)}
+	page := &serverView{Server: srv, Version: c.Profile.Complete(version), Manifest: m, Inputs: describe.Inputs(m)}
 	c.Asks, c.Needs, c.Tools, c.Installable = describe.Asks(m), page.required(), page.ofType(core.Tool), page.installable()
-	c.Undeclared = page.undeclared()
-	c.Score, err = s.scoreOf(ctx, c.Server)
+	c.Server, c.Undeclared, c.VersionLicense = srv, page.undeclared(), m.License
 
-	return c, err
+	if c.VersionLicense == "" && version.Latest {
+		c.VersionLicense = srv.License
+	}
+
+	return c, nil
 }
 
 func (s catalogPages) candidates(ctx context.Context, v *sideBySideView) (err error) {

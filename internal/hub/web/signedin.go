@@ -113,6 +113,7 @@ func (s *site) settingsEntries() (entries []view.NavEntry) {
 	add(s.Trusted != nil, "Namespaces", "namespaces", "globe")
 	add(s.OAuth != nil && s.SSO != nil, "Connections", "connections", "plug")
 	add(s.Security != nil, "Alerts", "alerts", "bell")
+	add(s.Approved != nil, "Server requests", "requests", "circle-check")
 
 	return entries
 }
@@ -127,7 +128,7 @@ func administrationEntries(_ context.Context, actor core.Actor) (entries []view.
 		{"Moderators", "/admin/moderators", "flag"}, {"All namespaces", "/admin/namespaces", "globe"}, {"Featured", "/account/featured", "pin"},
 		{"Announcements", "/admin/announcements", "megaphone"}, {"Policy", "/admin/policy", "scale"}, {"Exceptions", "/admin/exceptions", "shield-alert"},
 		{"Machines", "/admin/configuration", "cpu"}, {"Jobs", "/admin/jobs", "clock"}, {"Audit log", "/admin/audit", "scroll-text"},
-		{"Hub settings", "/admin/settings", "settings"},
+		{"Approved servers", "/admin/approved", "circle-check"}, {"Hub settings", "/admin/settings", "settings"},
 	} {
 		entries = append(entries, view.NavEntry{Group: view.NavAdministration, Label: e[0], Path: e[1], Icon: e[2]})
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/a-h/templ"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/hub/security/approved"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
@@ -22,7 +23,8 @@ const logPageSize = 50
 
 // TrustConfig configures the pages in this file.
 type TrustConfig struct {
-	Notary *notary.Service // Notary is nil for a hub that signs nothing.
+	Notary   *notary.Service   // Notary is nil for a hub that signs nothing.
+	Approved *approved.Service // Approved may be nil. It needs Notary.
 }
 
 func (s securityPages) trustRoutes(mux view.Router) {

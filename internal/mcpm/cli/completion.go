@@ -46,7 +46,7 @@ const suggestTime = 700 * time.Millisecond
 
 // These are the commands that complete names of servers on the hub, and those that complete installed ones.
 var (
-	anyServer    = strings.Fields("install try info open report review follow stats deprecate yank unpublish")
+	anyServer    = strings.Fields("install try info open report request review follow stats deprecate yank unpublish")
 	lockedServer = strings.Fields("uninstall update run tools call enable disable allow accept test config metrics why outdated export unlink")
 )
 

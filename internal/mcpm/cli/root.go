@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/allow"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/approvedcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/auditcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/authcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/cache"
@@ -140,6 +141,7 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 
 	if err != nil {
 		app.Report(env.IO, serverref.OtherHub(a, err), a.JSON)
+		approvedcmd.Offer(ctx, a, ran, err)
 	}
 
 	watch.End()
@@ -255,7 +257,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 	add(groupSecurity,
 		auditcmd.New(a), scancmd.New(a), allow.NewAllow(a), guardcmd.NewAccept(a), guardcmd.NewLog(a), trustcmd.New(a), reportcmd.NewReport(a),
 		follow.New(a), scancmd.NewAnalyzers(a),
-		managedcmd.New(a, Main),
+		managedcmd.New(a, Main), approvedcmd.NewRequest(a), approvedcmd.NewApproved(a),
 	)
 	add(groupPublish,
 		publish.NewInit(a),

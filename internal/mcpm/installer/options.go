@@ -110,6 +110,10 @@ func (pl *Plan) version(ctx context.Context, c resolve.Choice, old *store.Locked
 		return pl.Versions.Fetch(ctx, c.Name, c.Version)
 	}
 
+	if err := pl.Versions.CheckPackage(ctx, c.Name, c.Version); err != nil {
+		return nil, err
+	}
+
 	t := *pl.Trial
 	t.Known = nil
 

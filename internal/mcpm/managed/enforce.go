@@ -19,8 +19,18 @@ type breach struct {
 	hint string
 }
 
+// refusal returns the error for a breach by a server. what names the server, or the option that is refused.
+func (b breach) refusal(what string, s proof.Server) error {
+	e := store.Refused("%s is refused: %s", what, b.Violation)
+	if b.Rule == proof.RuleApproval && !s.Linked {
+		return (&proof.UnapprovedError{Name: s.Name, Version: s.Version}).Explain(e)
+	}
+
+	return e.WithHint("%s", b.hint)
+}
+
 // judge fails if a configuration cannot be used, or if one that is enforced finds a breach. Others only cause warnings.
-func (m *Manager) judge(what string, find func(*proof.Configuration) []breach) error {
+func (m *Manager) judge(what string, server proof.Server, find func(*proof.Configuration) []breach) error {
 	for _, s := range m.States() {
 		if trouble := s.Trouble(m.Now()); trouble != nil {
 			if !s.Warns() {
@@ -32,7 +42,7 @@ func (m *Manager) judge(what string, find func(*proof.Configuration) []breach) e
 
 		for _, b := range find(s.Issued.Configuration) {
 			if !s.Warns() {
-				return store.Refused("%s is refused: %s", what, b.Violation).WithHint("%s", b.hint)
+				return b.refusal(what, server)
 			}
 
 			m.warn("%s would be refused: %s", what, b.Violation)
@@ -54,7 +64,7 @@ func (m *Manager) Admit(name core.Name, locked *store.Locked) error {
 
 	s := launcher.ManagedServer(name, locked)
 
-	return m.judge(label(s), func(c *proof.Configuration) []breach { return m.ofServer(c, s) })
+	return m.judge(label(s), s, func(c *proof.Configuration) []breach { return m.ofServer(c, s) })
 }
 
 // AdmitAll is Admit for the servers of a lockfile.
@@ -81,10 +91,11 @@ func (m *Manager) ofServer(c *proof.Configuration, s proof.Server) (found []brea
 	return found
 }
 
-// Excludes returns the rule that excludes a version, or "". It lets installations choose another one.
+// Excludes returns the rule that excludes a version, or "". It lets installations choose another one. A version that only lacks
+// approval is not excluded, but avoided.
 func (m *Manager) Excludes(name core.Name, version string) string {
 	for _, c := range m.Configurations(false) {
-		if found := c.Check(proof.Server{Name: name.String(), Version: version}, m.Now()); len(found) > 0 {
+		if found := c.Check(proof.Server{Name: name.String(), Version: version}, m.Now()); len(found) > 0 && found[0].Rule != proof.RuleApproval {
 			return fmt.Sprintf("see the rule %s in the policy of %s", found[0].Rule, c.Source)
 		}
 	}
@@ -117,7 +128,7 @@ func (m *Manager) AdmitRemoval(name core.Name) error {
 
 // AdmitStart implements launcher.Managed.
 func (m *Manager) AdmitStart(st launcher.Start) error {
-	return m.judge(label(st.Server), func(c *proof.Configuration) []breach {
+	return m.judge(label(st.Server), st.Server, func(c *proof.Configuration) []breach {
 		found := m.ofServer(c, st.Server)
 
 		for _, p := range c.With(proof.RuleSandbox, st.Server, m.Now()) {
@@ -165,7 +176,7 @@ func (m *Manager) Sandbox(s proof.Server) (kind string) {
 
 // AdmitUnconfined fails if the user may not take a server out of its sandbox.
 func (m *Manager) AdmitUnconfined(s proof.Server) error {
-	return m.judge("--everything", func(c *proof.Configuration) (found []breach) {
+	return m.judge("--everything", s, func(c *proof.Configuration) (found []breach) {
 		if slices.ContainsFunc(c.With(proof.RuleSandbox, s, m.Now()), func(p *proof.ManagedPolicy) bool { return p.Sandbox != "" }) {
 			found = append(found, breach{c.Violation(proof.RuleSandbox, s.Name+" must run in a sandbox"), askThem})
 		}

@@ -25,7 +25,7 @@ const FileVariable = "MCPM_ENROLLMENT"
 
 const (
 	readEvery = time.Second // readEvery keeps the files out of the path of tool calls.
-	maxFile   = 1 << 20
+	maxFile   = 16 << 20    // A full list of approved servers must fit.
 )
 
 // SystemFile returns where device management puts the enrollment on a system.
@@ -54,6 +54,8 @@ type Manager struct {
 
 	// Client returns the client of a hub, which sends no credential.
 	Client func(hub string) (*wire.Client, error)
+	// Personal is like Client, with the user's credential if there is one.
+	Personal func(hub string) (*wire.Client, error)
 	// Root returns the trust root of a hub. With a client, it asks for newer versions first.
 	Root func(ctx context.Context, hub string, c *wire.Client) (*proof.Root, error)
 
@@ -300,6 +302,10 @@ func (m *Manager) stampOf(states []*State) string {
 
 		if s.Issued != nil {
 			fmt.Fprintln(&b, s.Issued.Revision, store.ShortHash(string(s.Issued.Rules)))
+		}
+
+		if s.Issued != nil && s.Issued.Configuration.RequiresApproval() { // Approvals change without a revision, and end with a day.
+			fmt.Fprintln(&b, store.ShortHash(string(s.Kept.Envelope)), m.Now().UTC().Format(time.DateOnly))
 		}
 	}
 

@@ -1,6 +1,7 @@
 package managed
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -28,6 +29,7 @@ type Summary struct {
 	File       string               `json:"file"`
 	Revision   int64                `json:"revision,omitempty"`
 	Mode       string               `json:"mode,omitempty"`
+	Person     string               `json:"person,omitempty"` // Person is the account for which servers are approved.
 	ReceivedAt time.Time            `json:"receivedAt,omitzero"`
 	ValidUntil time.Time            `json:"validUntil,omitzero"`
 	Rules      *proof.Configuration `json:"rules,omitempty"`
@@ -49,6 +51,10 @@ func (s Summary) String() string {
 	mode := "enforced"
 	if s.Mode == proof.Warn {
 		mode = "only warns"
+	}
+
+	if s.Rules.RequiresApproval() {
+		mode += ", with the approvals for " + cmp.Or(s.Person, "everyone")
 	}
 
 	until := proof.ShowTime(s.ValidUntil)
@@ -110,8 +116,12 @@ func (m *Manager) Status(project store.Project) (*Status, error) {
 
 			for _, c := range slices.Concat(m.Configurations(false), m.Configurations(true)) {
 				for _, v := range c.Check(s, m.Now()) {
-					add(label(s)+" breaks a rule: "+v.String(),
-						"install a version that the rule allows, if there is one, or run mcpm uninstall"+p.Flag()+" "+name.String(), c.Warns())
+					hint := "install a version that the rule allows, if there is one"
+					if v.Rule == proof.RuleApproval {
+						hint = "ask for approval with mcpm request, install an approved version"
+					}
+
+					add(label(s)+" breaks a rule: "+v.String(), hint+", or run mcpm uninstall"+p.Flag()+" "+name.String(), c.Warns())
 				}
 			}
 		}
@@ -131,6 +141,8 @@ func (s *State) summary() Summary {
 	}
 
 	out.Revision, out.Mode, out.ReceivedAt, out.ValidUntil, out.Rules = s.Issued.Revision, proof.Enforce, s.Issued.IssuedAt, s.Until(), s.Issued.Configuration
+	out.Person = s.Issued.Person
+
 	if s.Warns() {
 		out.Mode = proof.Warn
 	}

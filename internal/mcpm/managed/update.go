@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
@@ -113,10 +114,7 @@ func (m *Manager) fetch(ctx context.Context, e proof.Enrollment, limit time.Dura
 	)
 
 	if err == nil {
-		answer, failure := c.SignedConfiguration(limited, string(e.Code))
-		if envelope, err = answer.Envelope, failure; err == nil {
-			issued, err = root.OpenConfiguration(envelope, e.Code)
-		}
+		issued, envelope, err = m.download(limited, c, root, e)
 	}
 
 	switch {
@@ -142,6 +140,36 @@ func (m *Manager) fetch(ctx context.Context, e proof.Enrollment, limit time.Dura
 	})
 
 	return issued, cmp.Or(err, stored)
+}
+
+// download only says who the user is if the configuration requires approval, which can depend on their teams.
+func (m *Manager) download(ctx context.Context, anonymous *wire.Client, root *proof.Root, e proof.Enrollment) (*proof.Issued, []byte, error) {
+	ask := func(c *wire.Client) (*proof.Issued, []byte, error) {
+		answer, err := c.SignedConfiguration(ctx, string(e.Code))
+		if err != nil {
+			return nil, nil, err
+		}
+
+		issued, err := root.OpenConfiguration(answer.Envelope, e.Code)
+
+		return issued, answer.Envelope, err
+	}
+
+	if !slices.ContainsFunc(m.States(), func(s *State) bool {
+		return s.Code == e.Code && s.Issued != nil && s.Issued.Configuration.RequiresApproval()
+	}) {
+		issued, envelope, err := ask(anonymous)
+		if err != nil || !issued.Configuration.RequiresApproval() {
+			return issued, envelope, err
+		}
+	}
+
+	c, err := m.Personal(e.Hub)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	return ask(c)
 }
 
 // change edits what is stored for an enrollment. Applications start many servers at once, so it takes a lock.

@@ -1,6 +1,8 @@
 package verify
 
 import (
+	"context"
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -24,10 +26,34 @@ func HubPolicies(sent []wire.HubPolicy) ([]*proof.Policy, error) {
 			return nil, store.Refused("%v", err).WithHint("it may need a newer mcpm: mcpm upgrade")
 		}
 
+		var approved proof.Approvals
+		if json.Unmarshal(p.Approved, &approved) != nil { // What cannot be read approves nothing.
+			approved = nil
+		}
+
+		for _, one := range list {
+			one.Approved = approved
+		}
+
 		all = append(all, list...)
 	}
 
 	return all, nil
+}
+
+// PackagePolicies returns the policies of the user's hub for a package that no hub describes. Each is requested once.
+func (ts *TrustStore) PackagePolicies(ctx context.Context, name core.Name) ([]*proof.Policy, error) {
+	if ts.AskAboutPackage == nil {
+		return nil, nil
+	}
+
+	sent, known := ts.packages.Load(name)
+	if !known {
+		sent = ts.AskAboutPackage(ctx, name)
+		ts.packages.Store(name, sent)
+	}
+
+	return HubPolicies(sent.([]wire.HubPolicy))
 }
 
 func (ts *TrustStore) needsWitnesses(name core.Name) (bool, error) {
@@ -81,7 +107,12 @@ func (ts *TrustStore) Admit(name core.Name, version string, r *Result) error {
 			}
 		}
 
-		return e.WithHint("choose another version, or add an exception for the rule %s to the policy of %s", all[first].Rule, all[first].Source)
+		other := slices.IndexFunc(all, func(v proof.Violation) bool { return unexcused(v) && v.Rule != proof.RuleApproval })
+		if other < 0 {
+			return (&proof.UnapprovedError{Name: name.String(), Version: version}).Explain(e)
+		}
+
+		return e.WithHint("choose another version, or add an exception for the rule %s to the policy of %s", all[other].Rule, all[other].Source)
 	}
 
 	for _, v := range all {

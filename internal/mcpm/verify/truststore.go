@@ -30,6 +30,10 @@ type TrustStore struct {
 
 	Warning func() []*proof.Policy // Warning returns the policies that only cause warnings. It may be nil.
 
+	// AskAboutPackage returns the policies that a hub has for a package. It may be nil.
+	AskAboutPackage func(context.Context, core.Name) []wire.HubPolicy
+	packages        sync.Map
+
 	mu   sync.Mutex
 	hubs map[string]*hubState
 }

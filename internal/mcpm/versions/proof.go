@@ -79,6 +79,13 @@ func tooNewFor(policies []*proof.Policy, name core.Name, version string, publish
 // Admit applies the policies to a version, and returns the proof for its lockfile entry. That is the one of old, which may be
 // nil, as long as it suffices, so that the lockfile does not change with every install.
 func (p *Source) Admit(name core.Name, f *Fetched, old *store.Locked) (*proof.Proof, error) {
+	if name.Unlisted() {
+		var err error
+		if f.Trust.Policies, err = p.Verifier().PackagePolicies(context.Background(), name); err != nil { // Offer has already asked.
+			return nil, err
+		}
+	}
+
 	version := f.Detail.Version.Version
 	if err := p.Verifier().Admit(name, version, &f.Trust); err != nil {
 		return nil, err

@@ -126,7 +126,7 @@ func (p *Source) offer(ctx context.Context, name core.Name) (*resolve.Offer, err
 	}
 
 	if name.Unlisted() {
-		return p.Unlisted.Offer(ctx, name)
+		return p.offerUnlisted(ctx, name)
 	}
 
 	list, err := p.list(ctx, name)
@@ -194,6 +194,8 @@ func (p *Source) offerOf(name core.Name, list *wire.VersionList) (*resolve.Offer
 
 		o.Versions = append(o.Versions, rv)
 	}
+
+	p.avoidUnapproved(o, policies)
 
 	return o, nil
 }
@@ -280,12 +282,7 @@ func (p *Source) FetchLocked(ctx context.Context, name core.Name, version string
 	}
 
 	if name.Unlisted() {
-		m, packages, err := p.Unlisted.Describe(ctx, name, version)
-		if err != nil {
-			return nil, err
-		}
-
-		return p.keep(name, version, Described(m, packages)), nil
+		return p.fetchUnlisted(ctx, name, version)
 	}
 
 	f, err := p.fetch(ctx, name, version, locked)

@@ -27,7 +27,7 @@ func TestConfigurationHistory(t *testing.T) {
 	root, _, err := f.Roots(f.ctx)
 	f.ok(err)
 
-	issued := must(root.OpenConfiguration(must(f.IssueConfiguration(f.ctx, current.Code)), current.Code))
+	issued := must(root.OpenConfiguration(must(f.IssueConfiguration(f.ctx, core.Actor{}, current.Code)), current.Code))
 	if issued.Revision != notary.KeptRevisions+2 || issued.Configuration.GracePeriod != "2d" {
 		t.Errorf("after the rollback: %+v", issued)
 	}
@@ -42,7 +42,7 @@ func TestConfigurationHistory(t *testing.T) {
 
 	must(f.ReplaceCode(f.ctx, f.acme, "acme"))
 
-	if _, err := f.IssueConfiguration(f.ctx, current.Code); core.KindOf(err) != core.NotFound {
+	if _, err := f.IssueConfiguration(f.ctx, core.Actor{}, current.Code); core.KindOf(err) != core.NotFound {
 		t.Errorf("a replaced code: %v", err)
 	}
 }

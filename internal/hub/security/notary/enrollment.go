@@ -67,8 +67,8 @@ func (s *Service) ReplaceCode(ctx context.Context, actor core.Actor, namespace s
 }
 
 // IssueConfiguration signs the current configuration for a machine. Each answer has the time, so that a recorded one cannot
-// extend the grace period.
-func (s *Service) IssueConfiguration(ctx context.Context, code proof.Code) ([]byte, error) {
+// extend the grace period. The actor is the user of the machine, who may be anonymous, and decides which approvals it gets.
+func (s *Service) IssueConfiguration(ctx context.Context, actor core.Actor, code proof.Code) ([]byte, error) {
 	key, err := s.codeTable().Get(ctx, code.Digest())
 	if core.KindOf(err) == core.NotFound {
 		return nil, core.Errorf(core.NotFound, "the hub does not know this enrollment code").WithHint("it may have been replaced; ask for the current one")
@@ -83,7 +83,19 @@ func (s *Service) IssueConfiguration(ctx context.Context, code proof.Code) ([]by
 		return nil, err
 	}
 
-	return s.Sign(ctx, proof.ConfigurationType, core.JSON(proof.Issued{
+	issued := proof.Issued{
 		Enrollment: code.Digest(), Source: row.Value.Source, Revision: row.Value.Revision, IssuedAt: s.Now().UTC().Truncate(time.Second), Rules: row.Value.Rules,
-	}))
+	}
+
+	c, err := proof.ParseConfiguration(issued.Rules, issued.Source)
+	if err == nil && c.RequiresApproval() && s.Approver != nil {
+		issued.Person = actor.Name
+		issued.Approved, err = s.Approver(ctx, actor, row.Key, "")
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	return s.Sign(ctx, proof.ConfigurationType, core.JSON(issued))
 }

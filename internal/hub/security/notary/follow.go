@@ -78,7 +78,7 @@ type change struct {
 var loggedActions = []string{
 	"version.", "server.renamed", "server.updated", "server.name_approved", "advisory.", "moderation.", "provenance.", "image.", "lists.",
 	"namespace.", "publisher.", "share.", "member.", "team.", "organization.", "policy.", "configuration.", "trust.", "token.",
-	"account.renamed", "account.updated", "account.deleted", "account.passkey_", "account.totp_", "account.mfa_reset",
+	"approval.granted", "approval.revoked", "account.renamed", "account.updated", "account.deleted", "account.passkey_", "account.totp_", "account.mfa_reset",
 }
 
 func startsWithAny(action string, starts ...string) bool {

@@ -40,6 +40,7 @@ type Config struct {
 
 	Attester  Attester  // Attester is nil if the hub looks for no attestations.
 	Rebuilder Rebuilder // Rebuilder is nil if the hub rebuilds nothing.
+	Approver  Approver  // Without an Approver, no server is approved.
 }
 
 // Service is the notary of a hub.

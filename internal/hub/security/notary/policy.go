@@ -42,28 +42,18 @@ func sourceOf(namespace string) string {
 func (s *Service) policyRow(ctx context.Context, actor core.Actor, p core.Permission,
 	namespace string,
 ) (row *core.Row[json.RawMessage], source string, err error) {
-	if namespace == "" {
-		if !actor.Admin() {
-			return nil, "", core.Errorf(core.Forbidden, "only administrators can manage the policy of the hub").WithHint("ask an administrator of this hub")
-		}
-
-		row, err = s.policyTable().GetOrNew(ctx, operatorKey)
-
-		return row, operatorSource, err
-	}
-
-	n, err := s.Registry.ManagedNamespace(ctx, actor, p, namespace)
+	a, err := s.Authority(ctx, actor, p, namespace)
 	if err != nil {
 		return nil, "", err
 	}
 
-	if row, err = s.policyTable().GetOrNew(ctx, n.AccountID); err != nil {
+	if row, err = s.policyTable().GetOrNew(ctx, a.Key); err != nil {
 		return nil, "", err
 	}
 
-	row.Owner = n.AccountID
+	row.Owner = a.Subject()
 
-	return row, sourceOf(n.Scope), nil
+	return row, a.Source(), nil
 }
 
 func rulesOf(row *core.Row[json.RawMessage]) json.RawMessage {
@@ -144,36 +134,15 @@ func (s *Service) logExceptions(ctx context.Context, changed core.Event, policie
 
 // policies returns the operator's policies and those of namespaces, by source.
 func (s *Service) policies(ctx context.Context, namespaces []string) ([]*proof.Policy, error) {
-	keys, sources := []string{operatorKey}, []string{operatorSource}
-
-	for _, scope := range namespaces {
-		n, err := s.Store.Namespace(ctx, strings.ToLower(scope))
-		if core.KindOf(err) == core.NotFound {
-			continue
-		}
-
-		if err != nil {
-			return nil, err
-		}
-
-		if !slices.Contains(keys, n.AccountID) {
-			keys, sources = append(keys, n.AccountID), append(sources, sourceOf(n.Scope))
-		}
+	authorities, err := s.authorities(ctx, namespaces)
+	if err != nil {
+		return nil, err
 	}
 
 	var all []*proof.Policy
 
-	for i, key := range keys {
-		row, err := s.policyTable().GetOrNew(ctx, key)
-		if err != nil {
-			return nil, err
-		}
-
-		if row.Value == nil {
-			continue
-		}
-
-		list, err := proof.ParsePolicies(row.Value, sources[i])
+	for _, a := range authorities {
+		list, err := s.policiesOf(ctx, a)
 		if err != nil {
 			return nil, err
 		}
@@ -184,18 +153,19 @@ func (s *Service) policies(ctx context.Context, namespaces []string) ([]*proof.P
 	return all, nil
 }
 
+func (s *Service) policiesOf(ctx context.Context, a Authority) ([]*proof.Policy, error) {
+	row, err := s.policyTable().GetOrNew(ctx, a.Key)
+	if err != nil || row.Value == nil {
+		return nil, err
+	}
+
+	return proof.ParsePolicies(row.Value, a.Source())
+}
+
 // PoliciesFor returns the policies that apply when an actor installs a server: the operator's, and those of the namespaces in
 // which the actor has a role. They say nothing about other servers.
 func (s *Service) PoliciesFor(ctx context.Context, actor core.Actor, name core.Name) ([]wire.HubPolicy, error) {
-	var namespaces []string
-
-	for _, g := range actor.AllGrants() {
-		if !strings.Contains(g.Target, "/") {
-			namespaces = append(namespaces, g.Target)
-		}
-	}
-
-	all, err := s.policiesAbout(ctx, name, namespaces)
+	all, err := s.policiesAbout(ctx, name, namespacesOf(actor))
 	if err != nil {
 		return nil, err
 	}
@@ -203,9 +173,16 @@ func (s *Service) PoliciesFor(ctx context.Context, actor core.Actor, name core.N
 	var out []wire.HubPolicy
 
 	for _, p := range all {
-		if p.Applies(name.String()) {
-			out = append(out, wire.HubPolicy{Source: p.Source, Rules: core.JSON([]*proof.Policy{p.For(name.String())})})
+		if !p.Applies(name.String()) {
+			continue
 		}
+
+		one, err := s.forClient(ctx, actor, p, name)
+		if err != nil {
+			return nil, err
+		}
+
+		out = append(out, one)
 	}
 
 	return out, nil

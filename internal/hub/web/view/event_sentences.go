@@ -58,6 +58,11 @@ var eventSentences = map[string]string{
 	"scim.user_deleted":  "{who} deprovisioned the user {what}",
 	"scim.user_updated":  "{who} changed the provisioned account {what}",
 
+	"approval.declined":  "{who} declined a request for {what}",
+	"approval.granted":   "{who} approved {what}",
+	"approval.requested": "{who} requested approval of {what}",
+	"approval.revoked":   "{who} revoked the approval of {what}",
+
 	"configuration.changed":       "{who} changed the managed configuration of {what}",
 	"configuration.code_replaced": "{who} replaced the enrollment code of {what}",
 	"featured.updated":            "{who} changed the featured servers",

@@ -22,6 +22,7 @@ func (a *App) newManager() *managed.Manager {
 
 			return wire.NewClient(hub, wire.ClientOptions{HTTP: a.HTTP, UserAgent: a.UserAgent(), Attempts: 1, Trace: a.IO.Request})
 		},
+		Personal: a.personalClient,
 		Root: func(ctx context.Context, hub string, c *wire.Client) (*proof.Root, error) {
 			return a.TrustStore().Root(ctx, hub, c)
 		},

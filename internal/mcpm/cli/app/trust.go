@@ -18,6 +18,7 @@ func (a *App) TrustStore() *verify.TrustStore {
 
 	if a.trustStore == nil {
 		a.trustStore = &verify.TrustStore{Machine: a.Machine(), Now: a.Now, Report: a.IO, Warning: func() []*proof.Policy { return a.Managed().Policies(true) }}
+		a.trustStore.AskAboutPackage = a.packagePolicies
 	}
 
 	return a.trustStore

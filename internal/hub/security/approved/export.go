@@ -1,0 +1,244 @@
+package approved
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/modelcontextprotocol/registry/pkg/model"
+)
+
+const (
+	exportedVersions = 10 // exportedVersions is for each approval.
+	maxPrograms      = 10
+)
+
+// Export selects the managed settings of an application.
+type Export struct {
+	Application string
+	Teams       []string // Teams adds their approvals to those for everyone.
+	Programs    []string // Programs has the paths of mcpm on the machines.
+}
+
+// allowed is one approval in the terms of the applications.
+type allowed struct {
+	name     core.Name
+	commands [][]string
+	urls     []string
+	images   []string
+}
+
+// Settings returns a list as the managed settings of an application. It leaves out what has expired, is recalled, or is refused by
+// another rule of the managed configuration.
+func (s *Service) Settings(ctx context.Context, actor core.Actor, namespace string, x Export) (*wire.ApplicationSettings, error) {
+	a, err := s.Notary.Authority(ctx, actor, core.MayAudit, namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	app, err := x.application()
+	if err != nil {
+		return nil, err
+	}
+
+	teams, err := s.teamIDs(ctx, actor, a, x.Teams)
+	if err != nil {
+		return nil, err
+	}
+
+	rules, err := s.Notary.RulesOf(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+
+	rows, err := s.entries().List(ctx, a.Key)
+	if err != nil {
+		return nil, err
+	}
+
+	var (
+		all               []allowed
+		forTeams, refused []string
+		until             string
+	)
+
+	for _, row := range rows {
+		e := &row.Value
+		if e.approval().Expired(s.Now()) {
+			continue
+		}
+
+		if !e.isFor(teams) {
+			forTeams = append(forTeams, e.Server)
+			continue
+		}
+
+		one, err := s.allowedBy(ctx, rules, e)
+		if err != nil {
+			return nil, err
+		}
+
+		if one.name == "" {
+			refused = append(refused, e.Server)
+			continue
+		}
+
+		if all = append(all, one); until == "" || e.Until < until {
+			until = e.Until
+		}
+	}
+
+	out := app.render(all, x.Programs)
+	if out.ValidUntil = until; until != "" {
+		out.Notes = append(out.Notes, "The file has no ranges and no expiry. Export it again after each approval, revocation, or recall, and on "+until+".")
+	}
+
+	out.Notes = note(out.Notes, "The file has no teams. Export one for each team to include these approvals:", forTeams)
+	out.Notes = note(out.Notes, "Left out, because they are recalled, refused by another rule, or hidden from you:", refused)
+
+	return out, nil
+}
+
+func note(notes []string, text string, names []string) []string {
+	if len(names) == 0 {
+		return notes
+	}
+
+	return append(notes, fmt.Sprintf("%s %s.", text, strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", ")))
+}
+
+func (x Export) application() (*Application, error) {
+	if len(x.Programs) > maxPrograms || slices.ContainsFunc(x.Programs, func(p string) bool { return p == "" || len(p) > 500 || core.Plain(p) != p }) {
+		return nil, core.Errorf(core.Invalid, "give at most %d paths of mcpm, each with 1 to 500 printable characters", maxPrograms)
+	}
+
+	for _, app := range Applications() {
+		if app.ID == x.Application {
+			return &app, nil
+		}
+	}
+
+	return nil, core.Errorf(core.Invalid, "there are no settings for the application %.40q", x.Application).
+		WithHint("use claude-code, copilot, vscode, or docker-desktop")
+}
+
+// allowedBy returns the ways to start the newest versions of an approval. Its name is "" if no version may run.
+func (s *Service) allowedBy(ctx context.Context, rules *proof.Configuration, e *entry) (out allowed, _ error) {
+	numbers, _ := core.First(e.Versions, exportedVersions) // The notes of the file say so.
+	if e.Version == "" {
+		numbers = []string{""}
+	}
+
+	for _, number := range numbers {
+		t, err := s.Find(ctx, e.Server, number)
+		if kind := core.KindOf(err); kind == core.NotFound || kind == core.Gone || (err == nil && s.obstacle(rules, t) != nil) {
+			continue
+		}
+
+		if err != nil {
+			return out, err
+		}
+
+		out.name = t.Name
+		m := t.manifest()
+
+		for _, key := range slices.Sorted(maps.Keys(m.Servers)) {
+			out.add(m, m.Servers[key])
+		}
+	}
+
+	return out, nil
+}
+
+// manifest returns what is known about how to start it.
+func (t *Target) manifest() *manifest.Manifest {
+	if t.Version != nil {
+		if m, _, err := manifest.Parse(t.Version.Manifest); err == nil {
+			return m
+		}
+
+		return &manifest.Manifest{}
+	}
+
+	kind, identifier := t.Name.Package()
+
+	spec := manifest.ServerSpec{Package: &model.Package{RegistryType: kind, Identifier: identifier, Version: t.Number}}
+	if kind == core.RemotePackage {
+		spec = manifest.ServerSpec{URL: identifier}
+	}
+
+	return &manifest.Manifest{Servers: map[string]manifest.ServerSpec{"default": spec}}
+}
+
+// add adds the command or the URL of an entry, if it is the same for all users and runs exactly this version.
+func (a *allowed) add(m *manifest.Manifest, spec manifest.ServerSpec) {
+	p := spec.Package
+	if spec.Command != "" || (p != nil && !pinned(p)) {
+		return
+	}
+
+	// Each value that is missing gets a mark, which shows whether it is in the command or only in the environment.
+	const mark = "${value}"
+
+	l, missing, err := manifest.Launch(m, spec, nil)
+	if len(missing) > 0 {
+		values := map[string]string{}
+		for _, one := range missing {
+			values[one.Name] = mark
+		}
+
+		l, _, err = manifest.Launch(m, spec, values)
+	}
+
+	line := append([]string{l.Command}, l.Args...)
+
+	if p != nil && p.RegistryType == core.OCIPackage && literal(imageOf(p)) {
+		a.images = append(a.images, imageOf(p))
+	}
+
+	switch {
+	case err != nil:
+	case p == nil && literal(l.URL):
+		a.urls = append(a.urls, l.URL)
+	case p != nil && l.URL == "" && literal(strings.Join(line, " ")):
+		a.commands = append(a.commands, line)
+	}
+}
+
+// pinned reports whether a package names one release.
+func pinned(p *model.Package) bool {
+	switch p.RegistryType {
+	case core.NPMPackage:
+		return isSemVer(p.Version)
+	case core.PyPIPackage:
+		return packageVersion.MatchString(p.Version)
+	}
+
+	return p.RegistryType == core.OCIPackage
+}
+
+// literal reports whether applications read a text as it is. A publisher must not widen an entry with a wildcard or a variable.
+func literal(text string) bool { return text != "" && !strings.ContainsAny(text, "*${}") }
+
+// imageOf returns the complete reference of an image.
+func imageOf(p *model.Package) string {
+	image := p.Identifier
+	if p.Version != "" && !strings.ContainsAny(image[strings.LastIndexByte(image, '/')+1:], ":@") {
+		image += ":" + p.Version
+	}
+
+	switch host, _, nested := strings.Cut(image, "/"); {
+	case !nested:
+		return "docker.io/library/" + image
+	case !strings.ContainsAny(host, ".:") && host != "localhost":
+		return "docker.io/" + image
+	}
+
+	return image
+}

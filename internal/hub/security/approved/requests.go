@@ -1,0 +1,244 @@
+package approved
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/security/notary"
+)
+
+const (
+	// RequestsPath is the page with the requests of a person.
+	RequestsPath = "/account/requests"
+
+	maxPending   = 20  // maxPending is for each person.
+	keptRequests = 800 // keptRequests is in days, and outlasts an approval, so that its requester learns of a revocation.
+)
+
+// request has the requester as its owner.
+type request struct {
+	wire.ServerRequest
+	ListKey  string `json:"listKey"`
+	ServerID string `json:"serverId,omitempty"`
+	Approval string `json:"approval,omitempty"` // Approval is the ID of the one that answered it.
+}
+
+func (s *Service) requests() core.Table[request] {
+	return core.Table[request]{Store: s.Store, Kind: "request", Name: "server_requests", Columns: func(r request) core.Columns {
+		return core.Columns{"list": r.ListKey, "server": serverKey(r.ServerID, r.Server), "state": r.State}
+	}}
+}
+
+func (r *request) label() string { return label(r.Server, r.Version) }
+
+func (r *request) change() Change {
+	return Change{Request: r.ID, Server: r.Server, Version: r.Version, Reason: r.Reason, Requester: r.Requester}
+}
+
+func signedIn(actor core.Actor) error {
+	if !actor.HasAccount() {
+		return core.Errorf(core.Unauthenticated, "requests need an account").WithHint("sign in with mcpm login")
+	}
+
+	if actor.Limit != nil && len(actor.Limit.Targets) > 0 { // Requests can name private servers that such a key must not see.
+		return core.Errorf(core.Forbidden, "a key for certain servers cannot make or read requests").WithHint("sign in with mcpm login")
+	}
+
+	return nil
+}
+
+// Request asks all who refuse a version for the actor to approve it. A request that is already pending is not sent again.
+func (s *Service) Request(ctx context.Context, actor core.Actor, wish wire.ServerWish) (made []wire.ServerRequest, err error) {
+	if err := signedIn(actor); err != nil {
+		return nil, err
+	}
+
+	if wish.Reason, err = checkReason(wish.Reason, true); err != nil {
+		return nil, err
+	}
+
+	t, err := s.Find(ctx, wish.Server, wish.Version)
+	if err != nil {
+		return nil, err
+	}
+
+	wish.Server, wish.Version = t.Name.String(), t.Number
+
+	refusing, err := s.worthAsking(ctx, actor, t)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, a := range refusing {
+		r := request{ListKey: a.Key, ServerID: t.serverID()}
+		r.ServerRequest = wire.ServerRequest{
+			ServerWish: wish, ID: core.NewID(), List: a.Source(), Requester: actor.Name, CreatedAt: s.Now().UTC().Truncate(time.Second), State: wire.RequestPending,
+		}
+
+		if err := s.file(ctx, actor, a, &r); err != nil {
+			return nil, err
+		}
+
+		made = append(made, r.ServerRequest)
+	}
+
+	return made, nil
+}
+
+// worthAsking is Refusing. It fails if there is no one to ask, or if their approval would not help.
+func (s *Service) worthAsking(ctx context.Context, actor core.Actor, t *Target) ([]notary.Authority, error) {
+	refusing, err := s.Refusing(ctx, actor, t)
+	if err != nil {
+		return nil, err
+	}
+
+	if len(refusing) == 0 {
+		return nil, core.Errorf(core.Conflict, "%s needs no approval for %s, or already has it", label(t.Name.String(), t.Number), actor.Name).
+			WithHint("install it; if this machine still refuses it, ask to join the organization that manages it")
+	}
+
+	for _, a := range refusing {
+		rules, err := s.Notary.RulesOf(ctx, a)
+		if err != nil {
+			return nil, err
+		}
+
+		if refusal := s.obstacle(rules, t); refusal != nil {
+			return nil, refusal
+		}
+	}
+
+	return refusing, nil
+}
+
+// file stores a request and notifies its approvers, or replaces r with the same one that is pending.
+func (s *Service) file(ctx context.Context, actor core.Actor, a notary.Authority, r *request) error {
+	pending, err := core.Collect(s.requests().All(ctx, core.Query{Owner: actor.AccountID, Where: core.Columns{"state": wire.RequestPending}}))
+	if err != nil {
+		return err
+	}
+
+	i := slices.IndexFunc(pending, func(old *core.Row[request]) bool { return old.Value.ListKey == a.Key && old.Value.label() == r.label() })
+	if i >= 0 {
+		*r = pending[i].Value
+		return nil
+	}
+
+	if len(pending) >= maxPending {
+		return core.Errorf(core.Conflict, "you have %d pending requests, which is the limit", len(pending)).WithHint("wait for their answers")
+	}
+
+	approvers, err := s.approvers(ctx, a)
+	if err != nil {
+		return err
+	}
+
+	row := &core.Row[request]{Key: r.ID, Owner: actor.AccountID, Value: *r}
+	if err := s.write(ctx, actor, ActionRequested, a, r.change(), s.answering(row, wire.RequestPending, "")); err != nil {
+		return err
+	}
+
+	s.tell(ctx, approvers, fmt.Sprintf("%s asks %s to approve %s", actor.Name, a.Source(), r.label()), r.Reason, Path(a.Namespace)+"/review?request="+r.ID)
+
+	return nil
+}
+
+func (s *Service) approvers(ctx context.Context, a notary.Authority) (ids []string, _ error) {
+	if a.Namespace != "" {
+		return s.Store.HoldersOf(ctx, core.MayManage, a.Namespace)
+	}
+
+	for account, err := range core.AllAccounts(ctx, s.Store, core.AccountQuery{Role: core.RoleAdmin, Enabled: true}) {
+		if err != nil {
+			return nil, err
+		}
+
+		ids = append(ids, account.ID)
+	}
+
+	return ids, nil
+}
+
+// answering returns the change that gives a request a state.
+func (s *Service) answering(r *core.Row[request], state, answer string) core.RecordChange {
+	r.Value.State, r.Value.Answer, r.ExpiresAt = state, answer, s.Now().AddDate(0, 0, keptRequests)
+	return s.requests().Saving(r)
+}
+
+func (s *Service) tellRequester(ctx context.Context, r *core.Row[request], subject, text string) {
+	s.tell(ctx, []string{r.Owner}, subject, text, RequestsPath)
+}
+
+// Mine returns the requests of the actor, the newest first.
+func (s *Service) Mine(ctx context.Context, actor core.Actor, offset, limit int) ([]wire.ServerRequest, error) {
+	if err := signedIn(actor); err != nil {
+		return nil, err
+	}
+
+	return s.page(ctx, core.Query{Owner: actor.AccountID, Offset: offset, Limit: limit})
+}
+
+// Pending returns the requests that wait for a list, the newest first.
+func (s *Service) Pending(ctx context.Context, actor core.Actor, namespace string, offset, limit int) ([]wire.ServerRequest, error) {
+	a, err := s.Notary.Authority(ctx, actor, core.MayAudit, namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	return s.page(ctx, core.Query{Where: core.Columns{"list": a.Key, "state": wire.RequestPending}, Offset: offset, Limit: limit})
+}
+
+func (s *Service) page(ctx context.Context, q core.Query) ([]wire.ServerRequest, error) {
+	q.Descending = true
+	out := []wire.ServerRequest{}
+
+	rows, err := s.requests().Page(ctx, q)
+	for _, row := range rows {
+		out = append(out, row.Value.ServerRequest)
+	}
+
+	return out, err
+}
+
+func (s *Service) requestIn(ctx context.Context, a notary.Authority, id string) (*core.Row[request], error) {
+	row, err := s.requests().GetOrNew(ctx, id)
+	if err == nil && row.Value.ListKey != a.Key {
+		return nil, core.Errorf(core.NotFound, "%s has no request %.50q", a.Source(), id)
+	}
+
+	return row, err
+}
+
+// Decline answers a pending request with no.
+func (s *Service) Decline(ctx context.Context, actor core.Actor, namespace, id, reason string) (*wire.ServerRequest, error) {
+	a, err := s.Notary.Authority(ctx, actor, core.MayManage, namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	row, err := s.requestIn(ctx, a, id)
+	if err != nil {
+		return nil, err
+	}
+
+	if row.Value.State != wire.RequestPending {
+		return nil, core.Errorf(core.Conflict, "the request is already %s", row.Value.State)
+	}
+
+	c := row.Value.change()
+	if c.Reason, err = checkReason(reason, true); err != nil {
+		return nil, err
+	}
+
+	if err := s.write(ctx, actor, ActionDeclined, a, c, s.answering(row, wire.RequestDeclined, c.Reason)); err != nil {
+		return nil, err
+	}
+
+	s.tellRequester(ctx, row, fmt.Sprintf("%s declined %s", a.Source(), row.Value.label()), c.Reason)
+
+	return &row.Value.ServerRequest, nil
+}

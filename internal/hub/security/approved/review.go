@@ -1,0 +1,101 @@
+package approved
+
+import (
+	"context"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/changes"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/security/notary"
+)
+
+// Review is what an approver needs to decide, besides the facts of the version.
+type Review struct {
+	*Target                      // Target is nil if the server of a request cannot be shown.
+	Request  *wire.ServerRequest // Request is nil without one.
+	Teams    []string            // Teams has those of the requester that the list can name.
+	Obstacle string              // Obstacle says why it cannot be approved, or is "".
+	Since    string              // Since is the version of the last approval, or "".
+	Risks    changes.List        // Risks has the risky changes since then.
+}
+
+// Review prepares the decision about a request, or without one about a version.
+func (s *Service) Review(ctx context.Context, actor core.Actor, namespace, requestID, server, version string) (*Review, error) {
+	a, err := s.Notary.Authority(ctx, actor, core.MayManage, namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	r := &Review{}
+
+	if requestID != "" {
+		row, err := s.requestIn(ctx, a, requestID)
+		if err != nil {
+			return nil, err
+		}
+
+		r.Request, server, version = &row.Value.ServerRequest, row.Value.Server, row.Value.Version
+		if r.Teams, err = s.teamNames(ctx, a, row.Owner); err != nil {
+			return nil, err
+		}
+	}
+
+	r.Target, err = s.Find(ctx, server, version)
+	if kind := core.KindOf(err); kind == core.NotFound || kind == core.Gone || kind == core.Invalid { // A request for it can still be declined.
+		r.Obstacle = err.Error()
+		return r, nil
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	rules, err := s.Notary.RulesOf(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+
+	if refusal := s.obstacle(rules, r.Target); refusal != nil {
+		r.Obstacle = refusal.Message
+	}
+
+	return r, s.compare(ctx, a, r)
+}
+
+func (s *Service) teamNames(ctx context.Context, a notary.Authority, accountID string) (names []string, _ error) {
+	all, err := s.Store.MembershipsOf(ctx, accountID)
+	for _, m := range all {
+		switch {
+		case m.Team() == "":
+		case a.Namespace == "":
+			names = append(names, m.Organization+"/"+m.Team())
+		case strings.HasPrefix(m.GroupID, a.Key+"/"):
+			names = append(names, m.Team())
+		}
+	}
+
+	return names, err
+}
+
+func (s *Service) compare(ctx context.Context, a notary.Authority, r *Review) error {
+	if r.Server == nil {
+		return nil
+	}
+
+	last, err := s.entries().Page(ctx, core.Query{Owner: a.Key, Where: core.Columns{"server": r.Server.ID}, Descending: true, Limit: 1})
+	if len(last) == 0 || last[0].Value.Version == r.Number {
+		return err
+	}
+
+	reviewed, err := s.Registry.VersionOf(ctx, r.Server, last[0].Value.Version)
+	if kind := core.KindOf(err); kind == core.NotFound || kind == core.Gone {
+		return nil
+	}
+
+	if err == nil {
+		r.Since, r.Risks = reviewed.Version, Risks(reviewed, r.Version)
+	}
+
+	return err
+}

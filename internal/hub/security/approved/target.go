@@ -1,0 +1,136 @@
+package approved
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/hub/security/notary"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+// Target is the version that a request or an approval is about.
+type Target struct {
+	Name    core.Name
+	Number  string        // Number is "" for an address, an image, or a repository that the hub does not have.
+	Server  *core.Server  // Server is nil for what the hub does not have.
+	Version *core.Version // Version is nil if Server is.
+}
+
+var packageVersion = lazyregexp.New(`^[0-9]+(\.[0-9]+)*([.!+-]?[0-9A-Za-z]+)*$`).Bytes(1, maxNumber)
+
+// Find returns a version of a server that the viewer can see, or of a package. For a server, the default is the latest.
+func (s *Service) Find(ctx context.Context, server, version string) (*Target, error) {
+	name, err := core.ParseTarget(server)
+	if err != nil {
+		return nil, err
+	}
+
+	t := &Target{Name: name}
+
+	switch kind, identifier := name.Package(); {
+	case kind == core.MCPBPackage && strings.HasPrefix(identifier, "file:"):
+		return nil, core.Errorf(core.Invalid, "a local file cannot be approved, since it differs between machines").WithHint("publish it to the hub")
+	case kind != "" && !proof.Versioned(name):
+		return t, nil
+	case kind != "" && (!packageVersion.MatchString(version) || (kind == core.NPMPackage && !isSemVer(version))):
+		return nil, core.Errorf(core.Invalid, "%s needs an exact version, since the hub does not have it", name).WithHint("name one, such as 1.2.0")
+	case kind != "":
+		t.Number = version
+		return t, nil
+	}
+
+	if t.Server, err = s.Registry.Server(ctx, string(name)); err != nil {
+		return nil, err
+	}
+
+	if t.Version, err = s.Registry.VersionOf(ctx, t.Server, cmp.Or(version, "latest")); err != nil {
+		return nil, err
+	}
+
+	t.Name, t.Number = t.Server.Name, t.Version.Version
+
+	return t, nil
+}
+
+func isSemVer(version string) bool {
+	_, ok := core.ParseSemVer(version)
+	return ok
+}
+
+func (t *Target) serverID() string {
+	if t.Server == nil {
+		return ""
+	}
+
+	return t.Server.ID
+}
+
+// judged describes it like mcpm does for a managed configuration.
+func (t *Target) judged() proof.Server {
+	out := proof.Server{Name: t.Name.String(), Version: t.Number}
+	if t.Version == nil {
+		return out
+	}
+
+	if m, _, err := manifest.Parse(t.Version.Manifest); err == nil {
+		for _, spec := range m.Servers {
+			if spec.Package != nil {
+				out.Also = append(out.Also, spec.Package.RegistryType+":"+spec.Package.Identifier)
+			}
+		}
+	}
+
+	return out
+}
+
+// obstacle returns why an approval would not help: it lifts neither a recall nor another rule.
+func (s *Service) obstacle(rules *proof.Configuration, t *Target) *core.Error {
+	if t.Version != nil && !t.Version.State.Fetchable() {
+		return core.Errorf(core.Conflict, "%s %s is %s", t.Name, t.Number, t.Version.State).WithHint("choose another version; an approval does not lift that")
+	}
+
+	for _, v := range rules.Check(t.judged(), s.Now()) {
+		if v.Rule != proof.RuleApproval && !rules.Warns() {
+			return core.Errorf(core.Conflict, "%s is refused: %s", label(t.Name.String(), t.Number), v).WithHint("an approval does not lift that rule")
+		}
+	}
+
+	return nil
+}
+
+// Refusing returns those who require approval of a version, and have not approved it for the actor.
+func (s *Service) Refusing(ctx context.Context, actor core.Actor, t *Target) (refusing []notary.Authority, err error) {
+	all, err := s.Notary.AuthoritiesOver(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, a := range all {
+		rules, err := s.Notary.RulesOf(ctx, a)
+		if err != nil {
+			return nil, err
+		}
+
+		if !rules.RequiresApproval() {
+			continue
+		}
+
+		approved, err := s.For(ctx, actor, a.Key, t.Name)
+		if err != nil {
+			return nil, err
+		}
+
+		for _, p := range rules.Policies {
+			if p.Approved = approved; !p.Approves(t.Name.String(), t.Number, s.Now()) {
+				refusing = append(refusing, a)
+				break
+			}
+		}
+	}
+
+	return refusing, nil
+}

@@ -1,0 +1,210 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/a-h/templ"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/security/approved"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
+)
+
+// approvedRoutes serves the operator's pages with the same handlers, since their paths have no organization.
+func (s securityPages) approvedRoutes(mux view.Router) {
+	if s.Approved == nil {
+		return
+	}
+
+	for _, path := range []string{approved.Path(""), approved.Path("{org}")} {
+		s.Console(mux, view.Console{Path: path, Show: s.approvedList, Actions: map[string]view.ConsoleAction{
+			"revoke": {Run: func(c *view.ConsoleRequest) error {
+				return s.Approved.Revoke(c.Ctx, c.Actor, c.PathValue("org"), c.Field("id"), c.Field("reason"))
+			}},
+		}})
+		s.Console(mux, view.Console{Path: path + "/review", Show: s.serverReview, Actions: map[string]view.ConsoleAction{
+			"approve": {Run: s.approveServer}, "decline": {Run: s.declineServer},
+		}})
+		s.Console(mux, view.Console{Path: path + "/settings", Show: s.applicationSettings})
+	}
+
+	s.Console(mux, view.Console{Path: approved.RequestsPath, Show: s.ownRequests, Actions: map[string]view.ConsoleAction{"add": {Run: s.requestServer}}})
+}
+
+func listPath(c *view.ConsoleRequest) string {
+	return approved.Path(url.PathEscape(c.PathValue("org")))
+}
+
+// words splits a field with a list.
+func words(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })
+}
+
+type approvedView struct {
+	*wire.ApprovedServers
+	Decides  bool
+	Entries  view.Rows[wire.ApprovedServer]
+	Requests view.Rows[wire.ServerRequest]
+}
+
+func hasExpired(a wire.ApprovedServer, now time.Time) bool {
+	return proof.Approval{Until: a.Until}.Expired(now)
+}
+
+func requestText(r wire.ServerRequest) string {
+	return strings.Join([]string{r.Server, r.Requester, r.List, r.Reason, r.Answer}, " ")
+}
+
+func (s securityPages) approvedList(c *view.ConsoleRequest) (templ.Component, error) {
+	org := c.PathValue("org")
+
+	list, err := s.Approved.List(c.Ctx, c.Actor, org)
+	if err != nil {
+		return nil, err
+	}
+
+	v := &approvedView{ApprovedServers: list, Decides: org == "" || c.May(core.MayManage, org)}
+	v.Entries = view.Listing[wire.ApprovedServer]{
+		Noun: "approval", Search: "Server, team, or reason",
+		Text: func(a wire.ApprovedServer) string {
+			return strings.Join(append([]string{a.Server, a.Reason, a.By}, a.Teams...), " ")
+		},
+		Filters: []view.Filter[wire.ApprovedServer]{
+			view.FilterIf("expired", "Status", func(a wire.ApprovedServer) bool { return hasExpired(a, c.Now()) }, [3]string{"Any status", "Expired", "Active"}),
+		},
+	}.Of(c.AccountView, list.Approvals)
+
+	requests := view.Listing[wire.ServerRequest]{Name: "requests", Noun: "pending request", Order: "newest first", Search: "Server or person", Text: requestText}
+	v.Requests, err = requests.Read(c.AccountView, func(offset, limit int) ([]wire.ServerRequest, error) {
+		return s.Approved.Pending(c.Ctx, c.Actor, org, offset, limit)
+	})
+
+	c.Titled("Approved servers", "")
+
+	return approvedPage(c, v), err
+}
+
+type serverReviewView struct {
+	*approved.Review
+	Facts column
+	Form  url.Values
+}
+
+func (s securityPages) serverReview(c *view.ConsoleRequest) (templ.Component, error) {
+	q := c.URL.Query()
+
+	r, err := s.Approved.Review(c.Ctx, c.Actor, c.PathValue("org"), q.Get("request"), strings.TrimSpace(q.Get("server")), strings.TrimSpace(q.Get("version")))
+	if err != nil {
+		return nil, err
+	}
+
+	v := &serverReviewView{Review: r, Form: c.PostForm}
+	if !v.Form.Has("until") {
+		v.Form = url.Values{"until": {c.Now().UTC().AddDate(1, 0, 0).Format(time.DateOnly)}}
+	}
+
+	if r.Target != nil && r.Server != nil {
+		v.Facts, err = s.factsOf(c.Ctx, r.Server, r.Version)
+	}
+
+	c.Titled("Review a server", "")
+
+	return serverReviewPage(c, v), err
+}
+
+// factsOf describes a version that need not be the latest.
+func (s securityPages) factsOf(ctx context.Context, srv *core.Server, version *core.Version) (column, error) {
+	facts, err := catalogPages(s).columnOf(ctx, srv, version)
+	if err != nil {
+		return facts, err
+	}
+
+	status, err := s.Security.Status(ctx, version)
+	facts.Score = &scanView{Status: status}
+
+	return facts, err
+}
+
+func (s securityPages) approveServer(c *view.ConsoleRequest) error {
+	c.Next = listPath(c) + "?saved"
+	_, err := s.Approved.Grant(c.Ctx, c.Actor, c.PathValue("org"), wire.ServerGrant{
+		Server: c.Field("server"), Version: c.Field("version"), Range: c.Field("range"), Teams: words(c.Field("teams")), Until: c.Field("until"),
+		Reason: c.Field("reason"), Request: c.Field("request"),
+	})
+
+	return err
+}
+
+func (s securityPages) declineServer(c *view.ConsoleRequest) error {
+	c.Next = listPath(c) + "?saved"
+	_, err := s.Approved.Decline(c.Ctx, c.Actor, c.PathValue("org"), c.Field("request"), c.Field("answer"))
+
+	return err
+}
+
+func (s securityPages) applicationSettings(c *view.ConsoleRequest) (templ.Component, error) {
+	q := c.URL.Query()
+	x := approved.Export{Application: cmp.Or(q.Get("application"), "claude-code"), Teams: words(q.Get("teams"))}
+
+	for path := range strings.SplitSeq(q.Get("mcpm"), ",") {
+		if path = strings.TrimSpace(path); path != "" {
+			x.Programs = append(x.Programs, path)
+		}
+	}
+
+	settings, err := s.Approved.Settings(c.Ctx, c.Actor, c.PathValue("org"), x)
+	if kind := core.KindOf(err); kind == core.Invalid || kind == core.NotFound {
+		c.Problem, err = err.Error(), nil
+	}
+
+	c.Titled("Settings for AI applications", "")
+
+	return applicationSettingsPage(c, x.Application, settings), err
+}
+
+func (s securityPages) ownRequests(c *view.ConsoleRequest) (templ.Component, error) {
+	rows, err := view.Listing[wire.ServerRequest]{
+		Noun: "request", Order: "newest first", Search: "Server or reason", Text: requestText,
+		Filters: []view.Filter[wire.ServerRequest]{view.FilterBy("state", "Status", "Any status", func(r wire.ServerRequest) string { return r.State },
+			wire.RequestPending, wire.RequestApproved, wire.RequestDeclined, wire.RequestRevoked)},
+	}.Read(c.AccountView, func(offset, limit int) ([]wire.ServerRequest, error) {
+		return s.Approved.Mine(c.Ctx, c.Actor, offset, limit)
+	})
+
+	form := c.PostForm
+	if len(form) == 0 { // The link on the page of a server fills it in.
+		form = c.URL.Query()
+	}
+
+	c.Titled("Server requests", "requests")
+
+	return ownRequestsPage(c, rows, form), err
+}
+
+func (s securityPages) requestServer(c *view.ConsoleRequest) error {
+	_, err := s.Approved.Request(c.Ctx, c.Actor, wire.ServerWish{Server: c.Field("server"), Version: c.Field("version"), Reason: c.Field("reason")})
+	return err
+}
+
+// unapprovedBy names those whose approval a visitor lacks for a version. Visitors who are not signed in share a cached page.
+func (s *site) unapprovedBy(ctx context.Context, actor core.Actor, v *serverView) (sources []string, _ error) {
+	if s.Approved == nil || !actor.HasAccount() || !v.Version.State.Fetchable() {
+		return nil, nil
+	}
+
+	refusing, err := s.Approved.Refusing(ctx, actor, &approved.Target{Name: v.Server.Name, Number: v.Version.Version})
+	for _, a := range refusing {
+		sources = append(sources, a.Source())
+	}
+
+	return sources, err
+}
+
+func versionQuery(path, server, version string) string {
+	return address(path, url.Values{"server": {server}, "version": {version}})
+}
