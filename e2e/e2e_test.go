@@ -149,7 +149,7 @@ var passedOn = append([]string{"GOPROXY", "GOFLAGS", "GOSUMDB", "GONOSUMDB", "GO
 	"NODE_EXTRA_CA_CERTS", "REQUESTS_CA_BUNDLE", "UV_NATIVE_TLS", "UV_HTTP_TIMEOUT", "npm_config_update_notifier", "MCPHUB_TEST_POSTGRES", "GOCOVERDIR"},
 	isolated...)
 
-// condition implements [has:PROGRAM] and [catalogs].
+// condition implements [has:PROGRAM], [netns], and [postgres].
 func condition(cond string) (bool, error) {
 	switch name, arg, _ := strings.Cut(cond, ":"); name {
 	case "has":
@@ -158,6 +158,8 @@ func condition(cond string) (bool, error) {
 		}
 
 		return true, prepare(arg)
+	case "netns":
+		return exec.Command("unshare", "-n", "ip", "link", "set", "lo", "up").Run() == nil, nil
 	case "postgres":
 		return present("PostgreSQL (MCPHUB_TEST_POSTGRES)", os.Getenv("MCPHUB_TEST_POSTGRES") != "")
 	}

@@ -113,6 +113,7 @@ Start a hub with all data in ./data:
 	root.AddCommand(newServe(), newConfigCmd(), newImport(), newSync(), newScan(), newAnalyzers(), admin, newHealth(), newSmoke(), newVersion())
 	addTrustCommands(root, admin)
 	addAdvisoryCommands(root, admin)
+	admin.AddCommand(newAdminIsolated())
 	showSettings(root)
 
 	return root

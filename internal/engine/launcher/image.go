@@ -11,7 +11,7 @@ import (
 
 // useLockedImage makes a container start from the locked digest of its image. It fails with NotFound if the image is
 // not locked.
-func useLockedImage(e *store.Locked, s *transport.Server) error {
+func (ln *Launcher) useLockedImage(e *store.Locked, s *transport.Server) error {
 	at, ok := images.In(s.Command, s.Args)
 	if !ok {
 		return nil
@@ -27,7 +27,7 @@ func useLockedImage(e *store.Locked, s *transport.Server) error {
 		return core.Errorf(core.NotFound, "its image %s is not locked", progress.Clean(s.Args[at]))
 	}
 
-	s.Args[at] = ref.At(digest)
+	s.Args[at] = ln.Packages.ImageSource(e, ref).At(digest)
 
 	return nil
 }

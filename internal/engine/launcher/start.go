@@ -25,7 +25,7 @@ func (ln *Launcher) startPinned(e *store.Locked, s *transport.Server, confined b
 	}
 
 	if !ok {
-		return useLockedImage(e, s)
+		return ln.useLockedImage(e, s)
 	}
 
 	tree, doc, err := ln.Packages.Open(e, packages.PackageOf(r), false)

@@ -38,7 +38,7 @@ func (pm *Manager) pinImage(ctx context.Context, ref images.Reference, e, old *s
 			return err
 		}
 
-		if digest, err = images.Resolve(ctx, ref, access, access); err != nil {
+		if digest, err = images.Resolve(ctx, pm.currentSource(e, ref), access, access); err != nil {
 			return err
 		}
 	}
@@ -50,13 +50,19 @@ func (pm *Manager) pinImage(ctx context.Context, ref images.Reference, e, old *s
 }
 
 // fetchImage makes the container engine pull a locked image.
-func (pm *Manager) fetchImage(ctx context.Context, art store.Artifact) error {
+func (pm *Manager) fetchImage(ctx context.Context, e *store.Locked, art store.Artifact) error {
 	f, err := pm.fetcher()
 	if err != nil {
 		return err
 	}
 
-	return f.Fetch(ctx, images.Reference{Repository: art.Identifier}.At(art.Integrity), art.Identifier+" "+art.Version)
+	return f.Fetch(ctx, pm.currentSource(e, images.Reference{Repository: art.Identifier}).At(art.Integrity), art.Identifier+" "+art.Version)
+}
+
+// currentSource is ImageSource after asking the hub.
+func (pm *Manager) currentSource(e *store.Locked, ref images.Reference) images.Reference {
+	pm.isolatedHub()
+	return pm.ImageSource(e, ref)
 }
 
 // Pull makes the container engine pull an image before a server starts.

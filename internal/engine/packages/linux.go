@@ -19,7 +19,7 @@ var debianGlibc = [2]int{2, 36}
 func (pm *Manager) ForLinux() *Manager {
 	return &Manager{
 		Machine: pm.Machine, Report: pm.Report, HTTP: pm.HTTP, UserAgent: pm.UserAgent, Engines: pm.Engines,
-		NamedRegistries: pm.NamedRegistries, Trace: pm.Trace, Token: pm.Token, forLinux: true,
+		NamedRegistries: pm.NamedRegistries, Trace: pm.Trace, Token: pm.Token, Hub: pm.Hub, forLinux: true,
 	}
 }
 

@@ -45,6 +45,8 @@ type Manager struct {
 	Trace func(method, url, answer string, took time.Duration)
 	// Token returns the user's token for a hub, or "".
 	Token func(ctx context.Context, registry string) (string, error)
+	// Hub returns the URL of the user's hub, or "". If that is isolated, all packages come from it. It may be nil, and needs HTTP and Token.
+	Hub func() string
 	// Avoid reports whether a version should only be chosen if no other fits. It may be nil, and is set before the first lock.
 	Avoid func(kind, name, version string) bool
 
@@ -61,6 +63,8 @@ type Manager struct {
 	noted  sync.Map
 	typed  sync.Map // typed has the registries that Trust was called with.
 	line   line
+
+	isolation isolation
 
 	onlyPython sync.Map // onlyPython has the version of Python that LimitToPython set, by the name of the server.
 }
@@ -231,7 +235,7 @@ func (pm *Manager) pin(ctx context.Context, p Package) (store.Artifact, error) {
 
 	t := pm.tools()
 
-	t.Limits = ages.String()
+	t.Limits = ages.String() + pm.isolatedHub()
 	t.NPM = func() (*npm.Engine, error) { return pm.npmEngine(ctx, p.Registry) }
 	t.PyPI = func() (*pypi.Engine, error) {
 		e, _, err := pm.engineFor(ctx, p)
@@ -324,7 +328,7 @@ func (pm *Manager) Fetch(ctx context.Context, e *store.Locked) error {
 	for i := range e.Artifacts {
 		art := &e.Artifacts[i]
 		if art.Type == model.RegistryTypeOCI && art.Integrity != "" {
-			if err := pm.fetchImage(ctx, *art); err != nil {
+			if err := pm.fetchImage(ctx, e, *art); err != nil {
 				return err
 			}
 		}

@@ -71,6 +71,12 @@ func (pm *Manager) npmEngine(ctx context.Context, registry string) (*npm.Engine,
 
 	pm.confine(client, named)
 
+	if hub, at := pm.fromHub(h, registry); hub != nil {
+		client, outside = hub, hub
+
+		config.Only(at + "npm")
+	}
+
 	wait, err := pm.waits(s, core.NPMPackage)
 	if err != nil {
 		return nil, err
@@ -154,6 +160,10 @@ func (pm *Manager) engineWith(registry string, python Python) (*pypi.Engine, Pyt
 	}
 
 	pm.confine(client, named)
+
+	if hub, at := pm.fromHub(h, registry); hub != nil {
+		e.Fetch, e.Indexes = hub, []pypi.Index{{URL: at + "simple"}}
+	}
 
 	if pm.pypi == nil {
 		pm.pypi = map[string]*pypi.Engine{}

@@ -22,8 +22,14 @@ func (pm *Manager) Archives(ctx context.Context) (archives.Manager, error) {
 	return archives.Manager{
 		Home: h, Platform: store.Platform, OS: runtime.GOOS, UserHome: pm.UserHome, Offline: pm.Offline,
 		Project: func() string { return store.FindProject(pm.Dir).Owner().Dir },
-		Client:  func() *http.Client { return archives.NewClient(pm.UserAgent, err == nil && s.PrivateDownloads) },
-		Begin:   func(label string) func() { return pm.Report.Progress(label, 0).Done }, Warnf: pm.Report.Warnf,
+		Client: func() *http.Client {
+			if hub := pm.isolatedHub(); hub != "" {
+				return pm.toHub(hub)
+			}
+
+			return archives.NewClient(pm.UserAgent, err == nil && s.PrivateDownloads)
+		},
+		Begin: func(label string) func() { return pm.Report.Progress(label, 0).Done }, Warnf: pm.Report.Warnf,
 		Engine: func(name, rng string) string { return pm.VersionFor(ctx, name, rng) },
 	}, err
 }

@@ -39,6 +39,7 @@ type Config struct {
 	SecurityConfig
 	UptimeConfig
 	EdgeConfig
+	IsolatedConfig
 
 	Registry  *registry.Service
 	Usage     *usage.Service
@@ -139,6 +140,7 @@ func (s *server) routes(engine *gin.Engine) {
 	s.oauthRoutes(root)
 	s.logRoutes(root)
 	s.scimRoutes(root)
+	s.isolatedRoutes(root)
 
 	assistants := gin.WrapH(rpcErrors(tools.New(tools.Config{
 		Registry: s.Registry, Search: s.Search, Security: s.securityLines, BaseURL: s.BaseURL, Version: s.Version, Log: s.Log,

@@ -263,6 +263,7 @@ func (h *Hub) openHandler(ctx context.Context) error {
 		AllowAnonymous: c.AllowAnonymous, RateLimit: c.RateLimit, KeyRateLimit: c.KeyRateLimit, AccessLog: c.AccessLog,
 	}
 	a.Usage, a.Community, a.SCIM, a.EdgeConfig = h.Usage, h.Community, h.SCIM, h.edge
+	a.Depot = h.depot()
 	a.Stopping, a.HideMetrics = h.stopping.Load, c.Operation.MetricsAddr != ""
 	a.PagePaths, a.FormPaths = web.Paths()
 	a.OAuth, a.Trusted, a.Notary, a.Advisories, a.Security = h.OAuth, h.Federation, h.Notary, h.Advisories, h.Scans

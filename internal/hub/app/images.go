@@ -12,7 +12,7 @@ import (
 // NewImages returns the registry for container images, which are stored next to the bundles.
 func (h *Hub) NewImages(ctx context.Context) (*oci.Service, error) {
 	return oci.New(context.WithoutCancel(ctx), oci.Config{
-		Catalog: h.Registry, Auth: h.Auth, Storage: h.Blobs.Images(), Limiter: h.limiter, Client: h.clientOf,
+		Catalog: imageCatalog{h.Registry, h.depot()}, Auth: h.Auth, Storage: h.Blobs.Images(), Limiter: h.limiter, Client: h.clientOf,
 		BaseURL: h.Config.BaseURL, Quota: h.Config.Quota, Log: h.Log, Now: Now, Downloads: h.edge.Redirects,
 	})
 }

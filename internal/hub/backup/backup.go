@@ -6,6 +6,7 @@ import (
 	"archive/tar"
 	"compress/gzip"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -15,7 +16,6 @@ import (
 	"filippo.io/age"
 	"github.com/distribution/distribution/v3/registry/storage/driver"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/core/digest"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
@@ -147,8 +147,8 @@ func incomplete(from Source, check registry.BundleCheck) error {
 // missing.
 func addBundles(ctx context.Context, blobs core.Blobs, out *tar.Writer, n *Contents, partial bool) error {
 	return blobs.List(ctx, func(digest string) error {
-		data, err := readBlob(ctx, blobs, digest)
-		if core.KindOf(err) == core.NotFound { // It was removed after it was listed.
+		size, err := copyBlob(ctx, blobs, digest, io.Discard) // An entry that has begun cannot be left out.
+		if core.KindOf(err) == core.NotFound {                // It was removed after it was listed.
 			return nil
 		}
 
@@ -166,35 +166,33 @@ func addBundles(ctx context.Context, blobs core.Blobs, out *tar.Writer, n *Conte
 
 		n.Bundles++
 
-		if err := out.WriteHeader(&tar.Header{Name: "blobs/" + strings.ReplaceAll(digest, ":", "/"), Mode: 0o600, Size: int64(len(data))}); err != nil {
+		if err := out.WriteHeader(&tar.Header{Name: "blobs/" + strings.ReplaceAll(digest, ":", "/"), Mode: 0o600, Size: size}); err != nil {
 			return err
 		}
 
-		_, err = out.Write(data)
+		_, err = copyBlob(ctx, blobs, digest, out)
 
 		return err
 	})
 }
 
-// readBlob reads a bundle, which is never larger than registry.DefaultMaxBundle, and compares it with its digest.
-func readBlob(ctx context.Context, blobs core.Blobs, want string) ([]byte, error) {
+// copyBlob copies a blob, and compares it with its digest. The packages of an isolated hub can be too large for memory.
+func copyBlob(ctx context.Context, blobs core.Blobs, want string, to io.Writer) (int64, error) {
 	r, err := blobs.Open(ctx, want, 0, -1)
 	if err != nil {
-		return nil, err
+		return 0, err
 	}
 	defer r.Close()
 
-	data, err := io.ReadAll(io.LimitReader(r, registry.DefaultMaxBundle+1))
-	if err != nil {
-		return nil, err
-	}
+	sum := sha256.New()
 
-	if got := digest.SHA256(data); got != want {
-		return nil, core.Errorf(core.Integrity, "no backup was written: the bundle %s is damaged", want).
+	size, err := io.Copy(io.MultiWriter(to, sum), r)
+	if err == nil && fmt.Sprintf("sha256:%x", sum.Sum(nil)) != want {
+		return 0, core.Errorf(core.Integrity, "no backup was written: the bundle %s is damaged", want).
 			WithHint("restore the file, or write the backup without it: --partial")
 	}
 
-	return data, nil
+	return size, err
 }
 
 // addRecords dumps the database into a temporary file first, because tar needs the size before the content.

@@ -108,6 +108,7 @@ var manualFiles = []struct{ name, lede string }{
 	{"operate/scim.md", "Create and deactivate accounts and groups from Entra ID or Okta with SCIM."},
 	{"operate/import.md", "Copy the servers of other registries, and remove servers."},
 	{"operate/moderation.md", "Configure scans, and decide about held and reported versions."},
+	{"operate/isolated.md", "Carry servers with their packages, images, and advisories to a hub without internet."},
 	{"operate/osv.md", "Download or import OSV, and mirror the advisories of other hubs."},
 	{"operate/keys.md", "Rotate keys, and set up witnesses, attestations, and rebuilds."},
 	{"reference/cli.md", "The commands of mcpm, with their flags."},

@@ -85,6 +85,11 @@ func (s *Service) TakeOver(ctx context.Context, actor core.Actor, t Takeover) (*
 		return nil, err
 	}
 
+	return s.apply(ctx, actor, row, export)
+}
+
+// apply stores what a verified export says, together with the record of its hub.
+func (s *Service) apply(ctx context.Context, actor core.Actor, row *core.Row[upstream], export *osv.Export) (*SyncReport, error) {
 	report, source := &SyncReport{Origin: row.Key}, &row.Value
 	before := core.JSON(source.Quarantines)
 

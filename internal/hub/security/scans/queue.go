@@ -148,6 +148,9 @@ func (s *Service) reportFor(ctx context.Context, v *core.Version, reuse bool) (*
 	} else if reuse && known.Revision > 0 {
 		s.notifyMaintainers(ctx, v, known.Value.Findings()) // The upload form and other clients do not show the findings.
 		return &known.Value, nil
+	} else if known.Value.Carried && known.Value.Full { // A scan without the internet would know less.
+		_, err := s.refresh(ctx, &known.Value)
+		return &known.Value, err
 	}
 
 	r, err := s.scan(ctx, v, s.full())
@@ -197,6 +200,10 @@ func (s *Service) afterChange(ctx context.Context, ev core.Event) error {
 	var before, after struct {
 		VersionID string
 		State     core.State
+	}
+
+	if ev.Action == actionCarried {
+		return s.rate(ctx, ev.Subject)
 	}
 
 	if !strings.HasPrefix(ev.Action, "version.") || json.Unmarshal(ev.After, &after) != nil {

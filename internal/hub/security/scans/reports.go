@@ -30,6 +30,8 @@ type storedReport struct {
 
 	Tree []string `json:"tree,omitempty"` // Tree lists all packages as "ECOSYSTEM NAME VERSION", to compare them with later advisories.
 
+	Carried bool `json:"carried,omitempty"` // Carried marks the report of another hub, which came with its version in a file.
+
 	Declared []findings.Exception `json:"declared,omitempty"` // Declared has the exceptions in the publisher's bundle.
 }
 

@@ -39,6 +39,16 @@ func (a *App) findNoHub() bool {
 	return s.Registry == store.None || a.Offline || !a.hasLocalHub(s.Registry)
 }
 
+// hubForPackages returns the hub that is asked whether it serves packages, or "".
+func (a *App) hubForPackages() string {
+	s, err := a.Settings()
+	if err != nil || a.WithoutHub() || !store.IsHub(s.Registry) || a.notAHub(s.Registry) != nil {
+		return ""
+	}
+
+	return s.Registry
+}
+
 // LockedHub returns the first hub in the project's lockfile that is not just the hub of a scope, or "".
 func (a *App) LockedHub() string {
 	s, err := a.Settings()

@@ -1,0 +1,172 @@
+package pypi
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
+	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
+	"github.com/mcphub/mcphub/internal/format/pep508"
+	"golang.org/x/sync/errgroup"
+)
+
+// gathering collects the wheels for some interpreters.
+type gathering struct {
+	wheels  map[*file]fetch.Item
+	skipped []error // skipped says why interpreters cannot install the package.
+}
+
+// add takes all wheels of a release that fit, because the best one for a new system does not work on an older one.
+func (g *gathering) add(t *target, name string, r *release) {
+	for i, n := range r.tagsOf() {
+		if f := r.wheels[i]; t.tags.Best([]wheel.Name{n}) >= 0 && t.supports(f.python) && !t.tooNew(f) {
+			g.wheels[f] = fetch.Item{
+				Kind: fetch.PyPI, Name: name, Version: r.version.String(), File: f.name, Released: f.uploaded, Python: f.python, Yanked: f.yanked,
+			}
+		}
+	}
+}
+
+// Gather passes the wheels that some interpreters need for a package to a sink. It returns why some of them cannot install it, and
+// fails if none can. It builds nothing.
+func (e *Engine) Gather(ctx context.Context, want Package, pythons []wheel.Python, sink fetch.Sink) (skipped []error, err error) {
+	root, err := want.requirements()
+	if err != nil {
+		return nil, err
+	}
+
+	ctx, cancel := context.WithCancel(ctx)
+
+	sent, x, solved := &early{}, e.begin().indexes, &grid{}
+	defer sent.running.Wait()
+	defer cancel()
+
+	first := &search{ctx: ctx, x: x, root: root, sent: sent}
+
+	g, err := forEach(pythons, func(g *gathering, t *target) error {
+		if first.all = append(first.all, t); first.era == nil {
+			first.era = x.eraOf(ctx, t, root[0])
+		}
+
+		s := &search{ctx: ctx, x: x, t: t, root: root, era: first.era, all: []*target{t}, sent: sent, prefer: solved.preferred(), tries: triesHere}
+
+		found, err := s.run()
+		if err == nil {
+			solved.add(t, found)
+		}
+
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	for _, t := range first.patches(solved) {
+		i := slices.IndexFunc(pythons, func(p wheel.Python) bool { return p.Platform == t.python.Platform && p.Version == t.python.Version })
+		if i < 0 {
+			continue
+		}
+
+		t.python.Glibc, t.python.Musl = pythons[i].Glibc, pythons[i].Musl
+		t.tags = t.python.Tags()
+
+		if err := first.elsewhere(solved, []*target{t}); err != nil {
+			return nil, err
+		}
+	}
+
+	for _, c := range solved.cells {
+		for name, p := range c.found {
+			g.add(c.target, name, p.release)
+		}
+	}
+
+	return g.skipped, e.pass(ctx, g, sink)
+}
+
+// GatherLocked is Gather for packages that are already locked.
+func (e *Engine) GatherLocked(ctx context.Context, packages map[string]json.RawMessage, pythons []wheel.Python, sink fetch.Sink) ([]error, error) {
+	x := e.begin().indexes
+
+	g, err := forEach(pythons, func(g *gathering, t *target) error {
+		t.locked = true
+
+		parts, err := needed(packages, t)
+		if err != nil {
+			return err
+		}
+
+		for _, p := range parts {
+			if err := x.locate(ctx, p, t); err != nil {
+				return err
+			}
+		}
+
+		for _, p := range parts {
+			project, err := x.project(ctx, p.name)
+			if err != nil {
+				return err
+			}
+
+			i := slices.IndexFunc(project.releases, func(r *release) bool { return slices.Contains(r.wheels, p.file) })
+			g.add(t, pep508.Normalize(p.name), project.releases[i])
+		}
+
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	return g.skipped, e.pass(ctx, g, sink)
+}
+
+// forEach calls choose for each interpreter, and skips those for which nothing fits.
+func forEach(pythons []wheel.Python, choose func(*gathering, *target) error) (*gathering, error) {
+	g := &gathering{wheels: map[*file]fetch.Item{}}
+
+	var first error
+
+	for _, python := range pythons {
+		t, err := newTarget(python)
+		if err != nil {
+			return nil, err
+		}
+
+		switch err = choose(g, t); core.KindOf(err) {
+		case core.NotFound, core.Invalid, core.Conflict:
+			first = cmp.Or(first, err)
+			g.skipped = append(g.skipped, core.Errorf(core.Invalid, "Python 3.%d on %s", python.Version[1], python.Platform).WithCause(err))
+		default:
+			if err != nil {
+				return nil, err
+			}
+		}
+	}
+
+	if len(g.skipped) == len(pythons) {
+		return nil, cmp.Or[error](first, core.Errorf(core.Invalid, "no version of Python is chosen"))
+	}
+
+	return g, nil
+}
+
+func (e *Engine) pass(ctx context.Context, g *gathering, sink fetch.Sink) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(8)
+
+	for f, item := range g.wheels {
+		group.Go(func() error {
+			if err := e.indexes.measure(ctx, f, false); err != nil {
+				return err
+			}
+
+			return sink(item, "sha256:"+f.sha256, func() (*fetch.Archive, error) { return download(ctx, e.Fetch, e.Indexes, f) })
+		})
+	}
+
+	return group.Wait()
+}

@@ -1,0 +1,114 @@
+package api
+
+import (
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
+	"github.com/mcphub/mcphub/internal/format/pep508"
+	"github.com/mcphub/mcphub/internal/hub/mirror/depot"
+)
+
+// IsolatedConfig configures the packages of an isolated hub.
+type IsolatedConfig struct {
+	Depot *depot.Depot // Depot may be nil.
+}
+
+const simpleJSON = "application/vnd.pypi.simple.v1+json"
+
+// isolatedRoutes registers the protocols of npm and PyPI, which are not part of the OpenAPI document.
+func (s *server) isolatedRoutes(root *gin.RouterGroup) {
+	if s.Depot == nil {
+		return
+	}
+
+	root.GET(fetch.HubPath+"*path", func(c *gin.Context) {
+		c.Header("Cache-Control", "private, no-cache")
+		c.Header("X-Content-Type-Options", "nosniff")
+		c.Header("Content-Security-Policy", "default-src 'none'; sandbox")
+
+		if err := s.serveIsolated(c); err != nil {
+			s.problem(c, err)
+		}
+	})
+}
+
+func (s *server) serveIsolated(c *gin.Context) error {
+	ctx, source := c.Request.Context(), ""
+
+	path := strings.TrimPrefix(c.Request.URL.Path, fetch.HubPath)
+	if rest, ok := strings.CutPrefix(path, "from/"); ok {
+		source, path, _ = strings.Cut(rest, "/")
+	}
+
+	send := func(kind string, body []byte, err error) error {
+		if err == nil {
+			c.Data(http.StatusOK, kind, body)
+		}
+
+		return err
+	}
+
+	switch kind, rest, _ := strings.Cut(path, "/"); kind {
+	case "status":
+		isolated, err := s.Depot.Isolated(ctx)
+		return send("application/json", core.JSON(map[string]bool{"isolated": isolated}), err)
+	case "files":
+		return s.serveItem(c, fetch.Item{Kind: fetch.File, Name: rest})
+	case "npm":
+		name, file, isFile := strings.Cut(rest, "/-/")
+		if isFile {
+			return s.serveItem(c, fetch.Item{Kind: fetch.NPM, Source: source, Name: name, File: file})
+		}
+
+		body, err := s.Depot.NPM(ctx, source, name)
+
+		return send("application/json", body, err)
+	case "simple":
+		name, file, isFile := strings.Cut(rest, "/")
+		if isFile {
+			return s.serveItem(c, fetch.Item{Kind: fetch.PyPI, Source: source, Name: pep508.Normalize(name), File: file})
+		}
+
+		form := "text/html; charset=utf-8"
+		if strings.Contains(c.GetHeader("Accept"), simpleJSON) {
+			form = simpleJSON
+		}
+
+		body, err := s.Depot.Simple(ctx, source, name, form == simpleJSON)
+
+		return send(form, body, err)
+	}
+
+	return core.Errorf(core.NotFound, "%.200s does not exist", c.Request.URL.Path).WithHint("packages are below npm/ and simple/")
+}
+
+func (s *server) serveItem(c *gin.Context, want fetch.Item) error {
+	ctx := c.Request.Context()
+
+	item, err := s.Depot.File(ctx, want)
+	if err != nil {
+		return err
+	}
+
+	if _, err := s.Depot.Blobs.Size(ctx, item.Digest); err != nil {
+		return core.Errorf(core.Unavailable, "this hub cannot read %s %s", item.Name, item.File).
+			WithHint("ask its operator to import a full file again").WithCause(err)
+	}
+
+	file := &blobFile{size: item.Size, open: func(offset, length int64) (io.ReadCloser, error) {
+		return s.Depot.Blobs.Open(ctx, item.Digest, offset, length)
+	}}
+	defer file.Close()
+
+	c.Header("Content-Type", "application/octet-stream")
+	c.Header("ETag", `"`+item.Digest+`"`)
+	http.ServeContent(c.Writer, c.Request, "", time.Time{}, file)
+
+	return nil
+}
