@@ -24,24 +24,3 @@ func newAdminInvite() *cobra.Command {
 			})
 		}}
 }
-
-func newUserResetMFA() *cobra.Command {
-	return &cobra.Command{Use: "reset-mfa NAME", Short: "Remove the second factors of an account and end its sessions", Args: cobra.ExactArgs(1),
-		Example: "  mcphub admin user reset-mfa acme",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
-				a, err := h.Store.Account(ctx, args[0])
-				if err != nil {
-					return err
-				}
-
-				if err := h.Auth.ResetMFA(ctx, adminActor, a); err != nil {
-					return err
-				}
-
-				fmt.Fprintf(cmd.OutOrStdout(), "Removed the passkeys, authenticator app, and recovery codes of %s.\n", a.Name)
-
-				return nil
-			})
-		}}
-}

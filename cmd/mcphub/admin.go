@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,7 +12,6 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/app"
-	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/lib/input"
@@ -23,12 +20,9 @@ import (
 func newAdmin() *cobra.Command {
 	cmd := &cobra.Command{Use: "admin", Short: "Manage accounts, servers, images, and backups",
 		Long: "Manage a hub from a machine that can reach its database. The hub can be running or stopped."}
-	user := &cobra.Command{Use: "user", Short: "Manage accounts", RunE: needsVerb}
 	cmd.RunE = needsVerb
 
-	user.AddCommand(newUserAdd(), newUserList(), newUserSwitch("disable", true), newUserSwitch("enable", false),
-		newUserPassword(), newUserResetMFA(), newUserRename(), newUserUnlink())
-	cmd.AddCommand(user, newAdminInvite(), newAdminKey(), newAdminSCIM(), newAdminNamespace(), newAdminMember(),
+	cmd.AddCommand(newAdminUser(), newAdminInvite(), newAdminKey(), newAdminSCIM(), newAdminNamespace(), newAdminMember(),
 		newAdminServer(), newAdminList(false), newAdminList(true), newAdminJobs(),
 		newAdminReindex(), newAdminPurge(), newAdminImages(), newAdminClient(), newBackup(), newRestore(), newAdminMigrate())
 
@@ -92,50 +86,6 @@ func isFile(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-func newUserAdd() *cobra.Command {
-	var (
-		email string
-		admin bool
-	)
-
-	cmd := &cobra.Command{
-		Use: "add NAME", Short: "Create an account; the password is read from standard input", Args: cobra.ExactArgs(1),
-		Example: `  mcphub admin user add acme --email dev@acme.example
-  printf %s "$PASSWORD" | mcphub admin user add root-admin --email ops@acme.example --admin`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			password, err := readPassword(cmd)
-			if err != nil {
-				return err
-			}
-
-			role := core.RoleUser
-			if admin {
-				role = core.RoleAdmin
-			}
-
-			return withNewHub(cmd, func(ctx context.Context, h *app.Hub) error {
-				a, err := h.Auth.CreateAccount(ctx, adminActor, auth.NewAccount{Name: args[0], Email: email, Password: password, Role: role})
-				if err != nil {
-					return err
-				}
-
-				if err := h.Ownership.ClaimNamespace(ctx, adminActor, a.Name, a.ID); err != nil { // This approves a name that resembles a maker's.
-					return err
-				}
-
-				fmt.Fprintf(cmd.OutOrStdout(), "Created account %s. It can publish to @%s.\n", a.Name, a.Name)
-
-				return nil
-			})
-		},
-	}
-	cmd.Flags().StringVar(&email, "email", "", "email address")
-	cmd.Flags().BoolVar(&admin, "admin", false, "create an administrator")
-	_ = cmd.MarkFlagRequired("email") // The flag exists.
-
-	return cmd
-}
-
 // readPassword asks on a terminal, hidden and twice, and reads one line otherwise.
 func readPassword(cmd *cobra.Command) (string, error) {
 	if f, ok := cmd.InOrStdin().(*os.File); ok && term.IsTerminal(int(f.Fd())) {
@@ -170,62 +120,6 @@ func readPassword(cmd *cobra.Command) (string, error) {
 	}
 
 	return password, nil
-}
-
-func newUserList() *cobra.Command {
-	return &cobra.Command{Use: "list", Short: "List accounts", Args: cobra.NoArgs, Example: "  mcphub admin user list",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
-				all, err := core.Collect(core.AllAccounts(ctx, h.Store, core.AccountQuery{}))
-				if err != nil {
-					return err
-				}
-
-				w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 4, 2, ' ', 0)
-				fmt.Fprintln(w, "name\temail\trole\tstate\tnamespaces")
-
-				for _, a := range all {
-					spaces, err := h.Store.NamespacesOf(ctx, a.ID)
-					if err != nil {
-						return err
-					}
-
-					state := "active"
-					if a.Disabled {
-						state = "disabled"
-					}
-
-					fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", a.Name, a.Email, a.Role, state, strings.Join(spaces, ", "))
-				}
-
-				return w.Flush()
-			})
-		}}
-}
-
-func newUserSwitch(verb string, disabled bool) *cobra.Command {
-	short := "Enable a disabled account"
-	if disabled {
-		short = "Disable an account and end its sessions and keys"
-	}
-
-	return &cobra.Command{Use: verb + " NAME", Short: short, Args: cobra.ExactArgs(1), Example: "  mcphub admin user " + verb + " acme",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
-				a, err := h.Store.Account(ctx, args[0])
-				if err != nil {
-					return err
-				}
-
-				if err := h.Auth.SetDisabled(ctx, adminActor, a, disabled); err != nil {
-					return err
-				}
-
-				fmt.Fprintf(cmd.OutOrStdout(), "%s is %sd\n", a.Name, verb)
-
-				return nil
-			})
-		}}
 }
 
 func newUserPassword() *cobra.Command {

@@ -37,6 +37,9 @@ type ClientOptions struct {
 	// 401 the function is called once more with the token that was refused, so that it can get a newer.
 	Token func(ctx context.Context, rejected string) (string, error)
 
+	// Discreet sends the token only if the hub requires sign-in, for requests that should say nothing about the user.
+	Discreet bool
+
 	UserAgent string
 	HTTP      *http.Client  // The default client has a timeout for each step of a connection.
 	Attempts  int           // Attempts says how often a repeatable request is tried. The default is 4.
@@ -53,6 +56,9 @@ type Client struct {
 	opts ClientOptions
 	http *http.Client
 }
+
+// SignInHeader marks the refusal of a hub that requires sign-in. Clients then send their token also with anonymous requests.
+const SignInHeader = "Mcphub-Sign-In"
 
 // NewClient makes a client for the hub at base, an http or https URL that may carry a path prefix.
 func NewClient(base string, opts ClientOptions) (*Client, error) {
@@ -145,7 +151,9 @@ type call struct {
 	in      any
 	body    func() (io.ReadCloser, int64, error) // body returns a body that is not JSON. It is called for each attempt.
 	repeat  bool                                 // repeat means that the request is safe to send twice.
-	noToken bool                                 // noToken means that login and refresh carry no token.
+	noToken bool                                 // noToken withholds the token, unless the hub requires sign-in for the request.
+
+	required bool // required is set after the hub has said so.
 }
 
 // do runs a call and decodes its JSON answer into out, which may be nil.
@@ -211,6 +219,13 @@ func (c *Client) send(ctx context.Context, r call) (resp *http.Response, err err
 // request with a new one.
 func (c *Client) authorized(ctx context.Context, r call, rejected *string) (*http.Response, error) {
 	resp, token, err := c.once(ctx, r, *rejected)
+	if err == nil && resp.StatusCode == http.StatusUnauthorized && resp.Header.Get(SignInHeader) != "" && c.withholdsToken(r) {
+		resp.Body.Close()
+
+		r.required = true
+		resp, token, err = c.once(ctx, r, *rejected)
+	}
+
 	if err != nil || resp.StatusCode != http.StatusUnauthorized || token == "" || *rejected != "" {
 		return resp, err
 	}
@@ -225,6 +240,11 @@ func (c *Client) authorized(ctx context.Context, r call, rejected *string) (*htt
 	resp, _, err = c.once(ctx, r, token)
 
 	return resp, err
+}
+
+// withholdsToken reports whether a request is sent without the token that the client may have.
+func (c *Client) withholdsToken(r call) bool {
+	return c.opts.Token != nil && (r.noToken || c.opts.Discreet) && !r.required
 }
 
 // once makes one HTTP request. It returns the token it sent.
@@ -268,7 +288,7 @@ func (c *Client) once(ctx context.Context, r call, rejected string) (*http.Respo
 	}
 
 	token := ""
-	if c.opts.Token != nil && !r.noToken {
+	if c.opts.Token != nil && !c.withholdsToken(r) {
 		if token, err = c.opts.Token(ctx, rejected); err != nil {
 			return nil, "", err
 		}

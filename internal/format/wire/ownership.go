@@ -19,6 +19,8 @@ type Organization struct {
 type Member struct {
 	Name string `json:"name" doc:"Name of the person, organization, or team." example:"ada"`
 	Role string `json:"role" doc:"What the role allows is described in the manual." enum:"owner,maintainer,publisher,reader,auditor"`
+
+	ServiceAccount bool `json:"serviceAccount,omitempty" doc:"Whether the member is a service account."`
 }
 
 // MemberList is a list of names with roles.

@@ -35,6 +35,8 @@ func (s *server) accountRoutes(api huma.API) {
 	register(s, api, secured(op("getAccount", "GET /api/v1/me", "Get the current account",
 		"Returns the account of the credential, with its namespaces and permissions.")), s.me)
 
+	s.peopleRoutes(api)
+
 	if s.ImageUsage != nil {
 		register(s, api, secured(op("getImageUsage", "GET /api/v1/namespaces/{namespace}/images", "Get the container image storage of a namespace",
 			"Returns how much of its quota a namespace uses. Requires permission to publish to it.")), s.imageUsage)

@@ -40,6 +40,7 @@ type Config struct {
 	UptimeConfig
 	EdgeConfig
 	IsolatedConfig
+	AccountsConfig
 
 	Registry  *registry.Service
 	Usage     *usage.Service
@@ -113,7 +114,7 @@ func New(c Config) (http.Handler, error) {
 	// The order matters: the request ID comes first, so that everything else can log it. Metrics include all middleware
 	// that can respond. The caller is identified before rate limits apply. Caching is last. Responses that are already
 	// cached skip all of this, see serveKept.
-	engine.Use(s.requestID, s.measure, s.recoverPanic, s.adviseOnProxy, s.cors, s.cleanPath, s.identify, s.limit, s.view, s.answers.record, nameContext)
+	engine.Use(s.requestID, s.measure, s.recoverPanic, s.adviseOnProxy, s.cors, s.cleanPath, s.identify, s.limit, s.view, s.gate, s.answers.record, nameContext)
 	engine.NoRoute(s.noSCIMRoute, s.noPage, s.noRoute)
 	engine.NoMethod(s.noSCIMRoute, s.noMethod)
 	s.routes(engine)

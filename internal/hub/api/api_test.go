@@ -20,6 +20,8 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/api"
 	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/auth/people"
+	"github.com/mcphub/mcphub/internal/hub/auth/sso"
 	"github.com/mcphub/mcphub/internal/hub/backend/bleveindex"
 	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/backend/memcache"
@@ -73,6 +75,8 @@ func newHub(t testing.TB, change func(*api.Config)) *hubUnderTest {
 			return &wire.ImageUsage{Namespace: namespace, Bytes: 7, Quota: 10}, h.registry.MayPushImages(actor, namespace)
 		}}
 
+	c.Ownership.Auth = h.auth
+	c.People = &people.Service{Store: store, Auth: h.auth, SSO: sso.New(sso.Config{Store: store}), Registry: h.registry, Ownership: c.Ownership, Now: clock}
 	c.Changes = &changelog.Service{Store: store, Now: clock}
 	c.Uptime = uptime.New(uptime.Config{Store: store, Series: store, Registry: h.registry, Sealer: h.auth, Now: clock, Scope: uptime.Off})
 	c.Status = status.New(status.Config{Store: store, Registry: h.registry, Uptime: c.Uptime, Now: clock})

@@ -21,6 +21,11 @@ func (s *server) withCaching(routes http.Handler) http.Handler {
 		return s.withViewer(s.withImages(plainRequest(s.Caching.Wrap(next))))
 	}
 
+	if s.RequireSignIn { // Cached responses would skip the gate.
+		s.Caching.Private = true
+		return prepared(routes)
+	}
+
 	if s.Caching.Purged {
 		return prepared(s.serveKept(routes))
 	}

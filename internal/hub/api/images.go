@@ -18,7 +18,7 @@ func (s *server) withImages(next http.Handler) http.Handler {
 		return next
 	}
 
-	images := s.Caching.Wrap(s.Images)
+	images := s.Caching.Wrap(s.gateImages())
 
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/v2" && !strings.HasPrefix(r.URL.Path, "/v2/") {

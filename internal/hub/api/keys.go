@@ -36,12 +36,7 @@ func (s *server) listKeys(ctx context.Context, _ *struct{}) (*jsonOut[wire.KeyLi
 		return nil, err
 	}
 
-	out := &jsonOut[wire.KeyList]{Body: wire.KeyList{Keys: make([]wire.Key, len(tokens))}}
-	for i, t := range tokens {
-		out.Body.Keys[i] = key(t)
-	}
-
-	return out, nil
+	return &jsonOut[wire.KeyList]{Body: wire.KeyList{Keys: keysOf(tokens)}}, nil
 }
 
 func key(t *core.Token) wire.Key {

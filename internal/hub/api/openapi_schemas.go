@@ -7,6 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
@@ -30,7 +31,7 @@ var enums = map[reflect.Type]enum{
 	reflect.TypeFor[core.Kind](): {"ErrorKind", "Stable error code.",
 		[]any{core.NotFound, core.Invalid, core.Malformed, core.Exists, core.Conflict, core.Unauthenticated, core.Forbidden, core.Gone, core.TooLarge,
 			core.RateLimited, core.Unavailable, core.Integrity, kindInternal}},
-	reflect.TypeFor[core.Role]():           {"Role", "Role of an account.", []any{core.RoleUser, core.RoleAdmin}},
+	reflect.TypeFor[core.Role]():           {"Role", "Role of an account.", []any{core.RoleUser, core.RoleAdmin, auth.RoleService}},
 	reflect.TypeFor[core.Scope]():          {"Scope", "Permission of a credential.", []any{core.ScopeRead, core.ScopePublish, core.ScopeAdmin}},
 	reflect.TypeFor[core.CapabilityType](): {"CapabilityType", "What a server offers.", []any{core.Tool, core.Resource, core.Prompt}},
 	reflect.TypeFor[core.Severity]():       {"Severity", "How serious an issue is.", []any{core.SeverityError, core.SeverityWarning, core.SeverityInfo}},

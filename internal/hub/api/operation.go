@@ -74,6 +74,10 @@ func register[I, O any](s *server, api huma.API, op huma.Operation, fn func(cont
 	huma.Register(api, op, func(ctx context.Context, in *I) (*O, error) {
 		out, err := fn(ctx, in)
 		if err != nil {
+			if actor, ok := ctx.Value(keyActor).(core.Actor); ok {
+				err = s.Auth.Explain(ctx, actor, err)
+			}
+
 			return nil, s.fail(ctx, contextRequestID(ctx), err)
 		}
 

@@ -52,7 +52,7 @@ type OrganizationRef struct {
 // MemberRef is a member in a path.
 type MemberRef struct {
 	OrganizationRef
-	Member string `path:"member" maxLength:"40" example:"ada" doc:"Username of the member."`
+	Member string `path:"member" maxLength:"100" example:"ada" doc:"Username of the member."`
 }
 
 // TeamRef is a team in a path.
@@ -86,6 +86,8 @@ type (
 
 func (s *server) organizationRoutes(api huma.API) {
 	op := ownersOperation
+
+	s.serviceAccountRoutes(api)
 
 	register(s, api, op("listOrganizations", "GET /api/v1/orgs", "List your organizations", "Returns each with your role in it."), reading(s.organizations))
 	register(s, api, op("createOrganization", "POST /api/v1/orgs", "Create an organization", "You become its owner."),
@@ -174,7 +176,7 @@ func (s *server) organization(ctx context.Context, actor core.Actor, in *Organiz
 
 	out := wire.Organization{Name: o.Name, Namespaces: orEmpty(o.Namespaces), Members: []wire.Member{}, Teams: []wire.Team{}}
 	for _, m := range o.Members {
-		out.Members = append(out.Members, wire.Member{Name: m.Name, Role: string(m.Role)})
+		out.Members = append(out.Members, wire.Member{Name: m.Name, Role: string(m.Role), ServiceAccount: ownership.IsServiceAccount(m.Name)})
 	}
 
 	for _, t := range o.Teams {

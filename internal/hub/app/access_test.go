@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/api"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
@@ -115,6 +116,10 @@ func TestAccess(t *testing.T) {
 			w := send()
 			after, err := c.Store.LastEvent(t.Context())
 			must(t, err)
+
+			if r.rule == "proof" && !jobs.ChangedBetween(t.Context(), c.Store, before, after) { // A failed sign-in must be in the log.
+				after = before
+			}
 
 			may := slices.Contains(strings.Fields(allowed[r.rule]), role) && (role != "key" || r.rule == "anyone" || forPrograms.MatchString(r.path))
 			if refuses(r, role, w) == may || (!may && after != before) || (w.Code >= 500 && r.rule != "none" && r.rule != "proof" && r.path != "/readyz") {

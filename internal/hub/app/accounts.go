@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net"
+	"net/mail"
 	"net/url"
 	"path/filepath"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/web/brand"
 )
 
 // openAuth opens accounts and email.
@@ -33,8 +35,15 @@ func (h *Hub) openAuth(ctx context.Context) (err error) {
 		host = cmp.Or(u.Hostname(), host)
 	}
 
+	h.brand, err = brand.Load(brand.Settings{Name: s.HubName, Logo: s.HubLogo, Contact: s.HubContact, Terms: s.Terms, Privacy: s.Privacy})
+	if err != nil {
+		return err
+	}
+
+	sender := mail.Address{Name: h.brand.Name(), Address: "noreply@" + host}
+
 	outbox, err := email.Open(email.Config{
-		URL: s.SMTP, Dir: filepath.Join(c.Data, "mail"), From: cmp.Or(s.MailFrom, "mcphub <noreply@"+host+">"),
+		URL: s.SMTP, Dir: filepath.Join(c.Data, "mail"), From: cmp.Or(s.MailFrom, sender.String()), Signature: h.brand.Signature(c.BaseURL),
 		Store: h.Store, Log: h.Log, Now: Now, Count: h.counts.Email(email.Results),
 	})
 	if err != nil {
@@ -48,8 +57,10 @@ func (h *Hub) openAuth(ctx context.Context) (err error) {
 		return err
 	}
 
+	h.Ownership.Auth = h.Auth
+
 	return h.Auth.Configure(auth.Options{
-		BaseURL: c.BaseURL, Mailer: outbox, Log: h.Log, Count: h.counts.SignIns(auth.SignInResults),
+		BaseURL: c.BaseURL, HubName: h.brand.Name(), Mailer: outbox, Log: h.Log, Count: h.counts.SignIns(auth.SignInResults),
 		SignUp: auth.SignUp(s.SignUp), Domains: s.SignUpDomains, ProvidersOnly: s.SSOOnly,
 		RequireMFA: s.RequireMFA, PasskeyThreshold: s.PasskeyThreshold,
 		LeakedURL: s.LeakedURL, LeakedClient: OperatorClient(c, time.Minute),

@@ -48,6 +48,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/uptime/status"
 	"github.com/mcphub/mcphub/internal/hub/usage"
 	"github.com/mcphub/mcphub/internal/hub/web"
+	"github.com/mcphub/mcphub/internal/hub/web/brand"
 )
 
 // Hub has the backends and services of a hub.
@@ -88,6 +89,7 @@ type Hub struct {
 	Community  *community.Service
 	Handler    http.Handler
 
+	brand           brand.Brand
 	cache, searches core.Cache
 	limiter         core.Limiter
 	failures        core.Limiter // failures counts wrong secrets.
@@ -264,6 +266,7 @@ func (h *Hub) openHandler(ctx context.Context) error {
 	}
 	a.Usage, a.Community, a.SCIM, a.EdgeConfig = h.Usage, h.Community, h.SCIM, h.edge
 	a.Depot = h.depot()
+	a.RequireSignIn, a.People = c.Accounts.RequireSignIn, h.People()
 	a.Stopping, a.HideMetrics = h.stopping.Load, c.Operation.MetricsAddr != ""
 	a.PagePaths, a.FormPaths = web.Paths()
 	a.OAuth, a.Trusted, a.Notary, a.Advisories, a.Security = h.OAuth, h.Federation, h.Notary, h.Advisories, h.Scans

@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/api"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/hub/health"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/region"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
@@ -109,10 +110,12 @@ func (h *Hub) dropOutdated() func(context.Context) {
 	var known atomic.Int64
 
 	return func(ctx context.Context) {
-		if last, err := h.Store.LastEvent(ctx); err != nil || known.Load() != last {
+		last, err := h.Store.LastEvent(ctx)
+		if err != nil || jobs.ChangedBetween(ctx, h.Store, known.Load(), last) {
 			h.Registry.Changed()
-			known.Store(last)
 		}
+
+		known.Store(last)
 	}
 }
 

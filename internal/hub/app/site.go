@@ -75,6 +75,7 @@ func (h *Hub) newSite(ctx context.Context, openAPI func() ([]byte, error)) (http
 	site.Uptime, site.Status, site.Changes, site.Approved = h.Uptime, h.Status, h.Changes, h.Approved
 	site.SSO, site.OAuth, site.Trusted = h.SSO, h.OAuth, h.Federation
 	site.Notary, site.Advisories, site.Security, site.SecurityContact = h.Notary, h.Advisories, h.Scans, c.Security.Contact
+	site.AccountsConfig = web.AccountsConfig{Brand: h.brand, RequireSignIn: c.Accounts.RequireSignIn, People: h.People(), SCIM: h.SCIM}
 	site.Packages, site.Profiles, site.Community = h.packages, h.Profiles, h.Community
 
 	for _, provider := range h.SSO.Providers {

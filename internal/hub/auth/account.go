@@ -14,6 +14,7 @@ import (
 type NewAccount struct {
 	Name, Email, Password string
 	Role                  core.Role
+	NoPassword            bool // NoPassword is for a user who sets one with a reset link, or uses single sign-on.
 }
 
 // CreateAccount validates and stores a new account. The caller checks permissions.
@@ -30,7 +31,15 @@ func (s *Service) CreateAccount(ctx context.Context, actor core.Actor, n NewAcco
 func (s *Service) prepare(ctx context.Context, n NewAccount) (*core.Account, error) {
 	name, nameErr := validName(n)
 
-	hash, err := s.newPasswordHash(ctx, n.Password)
+	var (
+		hash string
+		err  error
+	)
+
+	if !n.NoPassword {
+		hash, err = s.newPasswordHash(ctx, n.Password)
+	}
+
 	if err != nil && core.KindOf(err) != core.Invalid {
 		return nil, err
 	}

@@ -26,6 +26,7 @@ type Attempt struct {
 	Limiter core.Limiter // Limiter may be nil.
 	Network string       // Network is the address of the client.
 	User    string       // User is the name as it was typed, or "".
+	Method  string       // Method replaces that of a Failure in the audit log. It may be empty.
 }
 
 // Try runs check unless too many attempts have failed, and counts it only if the secret was wrong. Attempts from one network or
@@ -68,6 +69,10 @@ func (s *Service) Try(ctx context.Context, a Attempt, check func() error) error 
 	err := check()
 	if errors.Is(err, errWrongSecret) {
 		s.Count(WrongSecret)
+	}
+
+	if f, ok := errors.AsType[*Failure](err); ok {
+		s.RecordFailure(ctx, Failure{Account: f.Account, Method: cmp.Or(a.Method, f.Method), Reason: f.Reason})
 	}
 
 	if errors.Is(err, errWrongSecret) || (err != nil && ctx.Err() != nil) { // Hanging up does not make a guess free.

@@ -34,6 +34,7 @@ type Store interface {
 	core.Settings
 	core.Events
 	core.Renames
+	OwnerRecords
 }
 
 // Service authenticates requests.
@@ -53,6 +54,7 @@ type Service struct {
 	networkTurns keyLocks
 	userTurns    keyLocks
 	sharing      Sharing
+	failures     failureBudget
 }
 
 // New returns a Service. It reads or creates the signing key.
@@ -143,7 +145,7 @@ func (s *Service) tokenActor(ctx context.Context, c *claims, requestID string) (
 		a.SessionID, a.Login = t.Family, t.Login
 	}
 
-	return a, nil
+	return s.withinRules(ctx, a, s.credentialOf(ctx, a, nil))
 }
 
 // ViewerOf returns what an account can see today. It fails with Unauthenticated if the account is disabled or gone.
@@ -154,6 +156,7 @@ func (s *Service) ViewerOf(ctx context.Context, accountID string) (core.Viewer, 
 }
 
 // accountActor reads an account and its roles at the same time, since every request with a credential waits for both.
+// The caller must apply withinRules.
 func (s *Service) accountActor(ctx context.Context, id, requestID string) (core.Actor, error) {
 	var (
 		spaces []string
@@ -176,6 +179,10 @@ func (s *Service) accountActor(ctx context.Context, id, requestID string) (core.
 
 	if err != nil {
 		return core.Actor{}, err
+	}
+
+	if acc.Role == RoleService { // Its namespace only reserves its name.
+		spaces = nil
 	}
 
 	return core.Actor{AccountID: acc.ID, Name: acc.Name, Role: acc.Role, Namespaces: spaces, Grants: grants, RequestID: requestID}, nil

@@ -210,7 +210,7 @@ func (s *Service) useCode(ctx context.Context, a *core.Account, code string, l *
 
 	if !correct {
 		return core.Errorf(core.Unauthenticated, "the code is incorrect or was already used").
-			WithHint("enter the next code of your authenticator app, or a recovery code").WithCause(errWrongSecret)
+			WithHint("enter the next code of your authenticator app, or a recovery code").WithCause(&Failure{a, MethodCode, "wrong code"})
 	}
 
 	l.Factor, l.At, l.Recovery = core.SecondFactor, s.now(), action == ActionRecoveryCodeUsed

@@ -90,8 +90,9 @@ func (s *Service) ImageActor(ctx context.Context, token, service, requestID stri
 	}
 
 	a.Scopes, a.Login.Factor = c.Scopes, c.Factor
+	a, err = s.withinRules(ctx, a, s.credentialOf(ctx, a, nil))
 
-	return a, c.Access, nil
+	return a, c.Access, err
 }
 
 // imageKeyActor returns the actor of the key that an image token was issued for, with the limits of that key.

@@ -17,7 +17,12 @@ func Secret(password string) bool {
 // any username, or the password of the account with that username or email address. It fails with Unauthenticated.
 func (s *Service) Basic(ctx context.Context, user, password, requestID string) (core.Actor, error) {
 	if Secret(password) {
-		return s.Actor(ctx, "Bearer "+password, requestID)
+		a, err := s.Actor(ctx, "Bearer "+password, requestID)
+		if core.KindOf(err) == core.Unauthenticated && strings.HasPrefix(password, KeyPrefix) { // Access tokens expire all the time.
+			s.RecordFailure(ctx, Failure{Method: MethodDocker, Reason: "invalid API key"})
+		}
+
+		return a, err
 	}
 
 	acc, err := s.CheckPassword(ctx, user, password)
@@ -31,12 +36,18 @@ func (s *Service) Basic(ctx context.Context, user, password, requestID string) (
 	}
 
 	if missing {
+		s.RecordFailure(ctx, Failure{Account: acc, Method: MethodDocker, Reason: "correct password without the second factor"})
+
 		return core.Actor{}, core.Errorf(core.Unauthenticated, "this account has a second factor, so its password does not work here").
 			WithHint("use an API key as the password")
 	}
 
 	a, err := s.accountActor(ctx, acc.ID, requestID)
+	if err != nil {
+		return core.Actor{}, err
+	}
+
 	a.Scopes = s.sessionScopes(acc, core.Login{})
 
-	return a, err
+	return s.withinRules(ctx, a, s.credentialOf(ctx, a, nil))
 }

@@ -41,12 +41,12 @@ func (s *Service) invitations() core.Table[Invitation] {
 // The returned link can be shown to the actor. An administrator's link creates the account directly. Other links lead to the
 // form that asks for the email again, so that the actor cannot claim the address.
 func (s *Service) Invite(ctx context.Context, actor core.Actor, address, next string) (link string, err error) {
-	return s.invite(ctx, actor, address, next, "You are invited to mcphub", s.options.BaseURL)
+	return s.invite(ctx, actor, address, next, "You are invited to "+s.hubName(), s.options.BaseURL)
 }
 
 // InviteMember is like Invite, and tells the recipient which organization and role wait for them.
 func (s *Service) InviteMember(ctx context.Context, actor core.Actor, address, next, org string, role core.MemberRole) error {
-	_, err := s.invite(ctx, actor, address, next, "You are invited to join "+org+" on mcphub",
+	_, err := s.invite(ctx, actor, address, next, "You are invited to join "+org+" on "+s.hubName(),
 		fmt.Sprintf("the organization %s as %s, at %s", org, role, s.options.BaseURL))
 
 	return err
@@ -164,3 +164,5 @@ func (s *Service) RevokeInvitation(ctx context.Context, actor core.Actor, addres
 func adminsOnly() error {
 	return core.Errorf(core.Forbidden, "only administrators can do this").WithHint("ask an administrator of this hub")
 }
+
+func (s *Service) hubName() string { return cmp.Or(s.options.HubName, "mcphub") }

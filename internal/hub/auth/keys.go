@@ -71,7 +71,11 @@ func (s *Service) holderOf(ctx context.Context, t *core.Token, requestID string)
 		a.Limit = &limit
 	}
 
-	return a, nil
+	if t.Guest != nil { // Its token lasts minutes, and depends on the owner who admitted it.
+		return a, nil
+	}
+
+	return s.withinRules(ctx, a, s.credentialOf(ctx, a, t))
 }
 
 // KeyRequest describes a new API key.
@@ -111,6 +115,10 @@ func (s *Service) CreateKey(ctx context.Context, actor core.Actor, r KeyRequest)
 	}
 
 	if err := s.mayLendPasskey(ctx, actor, scopes); err != nil {
+		return nil, "", err
+	}
+
+	if err := s.checkKeyLife(ctx, actor, limit, r.TTL); err != nil {
 		return nil, "", err
 	}
 
@@ -265,4 +273,14 @@ func (s *Service) RevokeKey(ctx context.Context, actor core.Actor, id string) er
 	}
 
 	return s.store.RevokeToken(ctx, actor.AccountID, id, s.event(core.ActionTokenRevoked, actor.AccountID, actor.Name, id, "", actor.RequestID))
+}
+
+// KeysOf lists the API keys of an account. The caller checks permissions.
+func (s *Service) KeysOf(ctx context.Context, accountID string) ([]*core.Token, error) {
+	return s.store.TokensOf(ctx, accountID, s.now())
+}
+
+// RevokeKeyOf revokes a key of an account, and appends ev. The caller checks permissions.
+func (s *Service) RevokeKeyOf(ctx context.Context, accountID, id string, ev core.Event) error {
+	return s.store.RevokeToken(ctx, accountID, id, ev)
 }

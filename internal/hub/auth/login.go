@@ -80,14 +80,14 @@ func (s *Service) CheckPassword(ctx context.Context, user, password string) (*co
 			return nil, verr
 		}
 
-		if ok && err == nil && !acc.Disabled {
+		if ok && err == nil && !acc.Disabled && acc.Role != RoleService {
 			return acc, s.storeAsTyped(ctx, acc, password)
 		}
 	}
 
-	if err != nil || !ok || acc.Disabled || acc.PasswordHash == "" {
+	if err != nil || !ok || acc.Disabled || acc.PasswordHash == "" || acc.Role == RoleService {
 		return nil, core.Errorf(core.Unauthenticated, "incorrect username or password").
-			WithHint("reset the password on the sign-in page, or an administrator can run: mcphub admin user password NAME").WithCause(errWrongSecret)
+			WithHint("reset the password on the sign-in page, or an administrator can run: mcphub admin user password NAME").WithCause(passwordFailure(acc, ok))
 	}
 
 	return acc, nil

@@ -29,6 +29,7 @@ type Mailer interface {
 // Options are the operator's settings for accounts. The zero value turns all policies off.
 type Options struct {
 	BaseURL string // BaseURL is used for links in email, and as the origin of passkeys.
+	HubName string // HubName is used in invitations. It may be empty.
 	Mailer  Mailer // Mailer may be nil.
 	Log     *slog.Logger
 	Count   func(result string) // Count gets one of SignInResults. It may be nil.

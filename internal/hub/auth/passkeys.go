@@ -248,13 +248,13 @@ func (s *Service) usePasskey(ctx context.Context, a *core.Account, purpose strin
 
 	parsed, err := protocol.ParseCredentialRequestResponseBytes([]byte(p.Passkey))
 	if err != nil {
-		return nil, wrongPasskey(err)
+		return nil, wrongPasskey(a, err)
 	}
 
 	if a == nil {
 		a, err = s.store.Account(ctx, string(parsed.Response.UserHandle))
 		if core.KindOf(err) == core.NotFound || (err == nil && a.Disabled) {
-			return nil, wrongPasskey(err)
+			return nil, wrongPasskey(a, err)
 		}
 
 		if err != nil {
@@ -267,7 +267,7 @@ func (s *Service) usePasskey(ctx context.Context, a *core.Account, purpose strin
 	err = s.updateFactors(ctx, a.ID, func(f *factors) (core.Event, error) {
 		credential, err := s.relyingParty.ValidateLogin(passkeyUser{a, f.Passkeys}, t.Value, parsed)
 		if err != nil || credential.Authenticator.CloneWarning {
-			return core.Event{}, wrongPasskey(err)
+			return core.Event{}, wrongPasskey(a, err)
 		}
 
 		used := &f.Passkeys[f.passkeyIndex(credential.ID)]
@@ -282,7 +282,13 @@ func (s *Service) usePasskey(ctx context.Context, a *core.Account, purpose strin
 	return a, t.spend(ctx, s)
 }
 
-func wrongPasskey(cause error) error {
+// wrongPasskey refuses a passkey for an account, which is nil if it is unknown.
+func wrongPasskey(a *core.Account, cause error) error {
+	f := &Failure{Account: a, Method: MethodPasskey, Reason: "wrong passkey"}
+	if a != nil && a.Disabled {
+		f.Reason = "the account is disabled"
+	}
+
 	return core.Errorf(core.Unauthenticated, "the passkey was not accepted").WithHint("try again, or use another method").
-		WithCause(errors.Join(errWrongSecret, cause))
+		WithCause(errors.Join(f, cause))
 }

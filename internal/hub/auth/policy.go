@@ -16,10 +16,10 @@ type Popularity interface {
 }
 
 // Condition returns the condition for changes to servers and namespaces: a verified email address for publishing, and the
-// second factor that the operator requires. CI jobs and the hub itself are exempt.
+// second factor that the operator requires. CI jobs, service accounts, and the hub itself are exempt.
 func (s *Service) Condition(servers Popularity) func(context.Context, core.Actor, core.Permission, string) error {
 	return func(ctx context.Context, actor core.Actor, p core.Permission, target string) error {
-		if actor.Build != nil || actor.AccountID == core.System("").AccountID || actor.AccountID == "anonymous" {
+		if actor.Build != nil || actor.Role == RoleService || actor.AccountID == core.System("").AccountID || actor.AccountID == "anonymous" {
 			return nil
 		}
 

@@ -3,6 +3,7 @@ package auth
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
 )
@@ -31,7 +32,11 @@ func (s *Service) ActorOf(ctx context.Context, accountID string) (core.Actor, er
 	a, err := s.accountActor(ctx, accountID, "")
 	a.Scopes, a.Login.Factor = core.Scopes, core.PasskeyFactor
 
-	return a, err
+	if err != nil || a.Role == RoleService {
+		return a, err
+	}
+
+	return s.withinRules(ctx, a, credential{hasFactor: func() (bool, error) { return s.HasSecondFactor(ctx, accountID) }})
 }
 
 // GuestInForce fails with Forbidden if what admitted a guest to some targets has ended.
@@ -60,6 +65,33 @@ func (s *Service) RevokeAll(ctx context.Context, actor core.Actor, accountID, re
 	}
 
 	return s.endSessions(ctx, actor, accountID, func(*core.Token) bool { return true })
+}
+
+// RevokeOne ends the session or revokes the API key of an account that has an ID. The caller checks permissions.
+func (s *Service) RevokeOne(ctx context.Context, actor core.Actor, accountID, id, reason string) error {
+	session, err := s.store.Session(ctx, id, s.now())
+	if err == nil && session.AccountID == accountID {
+		return s.endSessions(ctx, actor, accountID, func(t *core.Token) bool { return t.Family == id })
+	}
+
+	if err != nil && core.KindOf(err) != core.NotFound {
+		return err
+	}
+
+	keys, err := s.store.TokensOf(ctx, accountID, s.now())
+	if err != nil {
+		return err
+	}
+
+	i := slices.IndexFunc(keys, func(t *core.Token) bool { return t.ID == id })
+	if i < 0 {
+		return core.Errorf(core.NotFound, "the account has no session or key with the ID %.60q", id).WithHint("it may have ended already")
+	}
+
+	ev := actor.Event(core.ActionTokenRevoked, id, keys[i].Name)
+	ev.Reason = reason
+
+	return s.store.RevokeToken(ctx, accountID, id, ev)
 }
 
 // checkName is Rights.CheckName for a visitor, as an error about the field of a form.

@@ -25,7 +25,7 @@ const ActionSessionStarted = "session.started"
 
 // StartSession signs in a user whom the caller has authenticated. Without scopes, the session can do all that the account can.
 func (s *Service) StartSession(ctx context.Context, acc *core.Account, l core.Login, scopes []core.Scope, requestID string) (*Session, error) {
-	if acc.Disabled || acc.Role == core.RoleOrganization {
+	if acc.Disabled || acc.Role == core.RoleOrganization || acc.Role == RoleService {
 		return nil, core.Errorf(core.Unauthenticated, "this account is disabled or was deleted").WithHint("ask an administrator of this hub")
 	}
 

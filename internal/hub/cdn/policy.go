@@ -29,7 +29,8 @@ const (
 
 // Policy sets Cache-Control, Vary, and the tags of responses.
 type Policy struct {
-	Purged bool // Purged reports whether the shared caches are purged after changes, and may therefore keep responses longer.
+	Purged  bool // Purged reports whether the shared caches are purged after changes, and may therefore keep responses longer.
+	Private bool // Private keeps all responses out of shared caches, for a hub that requires sign-in.
 }
 
 // Wrap applies the policy to all responses of a handler. Paths must not have the path of base-url.
@@ -66,7 +67,7 @@ func (p Policy) apply(h http.Header, r *http.Request, status int) {
 	}
 
 	t := targetOf(r.URL)
-	if t.class == private || !forEveryone(r) {
+	if p.Private || t.class == private || !forEveryone(r) {
 		h.Set("Cache-Control", unshared(t.class, own))
 		return
 	}

@@ -76,6 +76,10 @@ func (c *Config) complete() error {
 		return err
 	}
 
+	if err := c.checkSignIn(); err != nil {
+		return err
+	}
+
 	return c.checkEdge()
 }
 

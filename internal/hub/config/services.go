@@ -3,6 +3,7 @@ package config
 import (
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -21,9 +22,37 @@ type Accounts struct {
 	PasskeyThreshold int64    `koanf:"passkey-threshold"`
 	LeakedURL        string   `koanf:"leaked-passwords-url"`
 	Providers        []string `koanf:"sso-providers" secret:"true"`
+	RequireSignIn    bool     `koanf:"require-sign-in"`
+
+	HubName    string `koanf:"hub-name"`
+	HubLogo    string `koanf:"hub-logo"`
+	HubContact string `koanf:"hub-contact"`
+	Terms      string `koanf:"terms"`
+	Privacy    string `koanf:"privacy"`
+}
+
+// checkSignIn refuses settings that would let visitors without an account into a hub that requires sign-in.
+func (c *Config) checkSignIn() error {
+	other := ""
+
+	switch {
+	case !c.Accounts.RequireSignIn:
+		return nil
+	case c.AllowAnonymous:
+		other = "allow-anonymous-publish"
+	case c.Publishing.OpenLogins:
+		other = "publisher-logins"
+	case c.Edge.Downloads == "cdn":
+		other = "downloads=cdn"
+	default:
+		return nil
+	}
+
+	return core.Errorf(core.Invalid, "require-sign-in does not work with %s, which serves visitors without an account", other).WithHint("remove one of them")
 }
 
 func addAccountFlags(f *pflag.FlagSet) {
+	f.Bool("require-sign-in", false, "show nothing to visitors without an account, not even public servers")
 	f.String("signup", string(auth.SignUpClosed), "who can create an account: closed, invite, domain, or open")
 	f.StringSlice("signup-domains", nil, "email domains for --signup domain, such as example.com")
 	f.Bool("sso-only", false, "sign in only with identity providers: no passwords, sign-up form, or resets")
@@ -35,6 +64,11 @@ func addAccountFlags(f *pflag.FlagSet) {
 	f.String("leaked-passwords-url", "", "range API for leaked passwords, such as https://api.pwnedpasswords.com/range (default only the built-in list)")
 	f.StringSlice("sso-providers", nil,
 		"identity providers to sign in with, such as 'id=github client-id=ID client-secret=SECRET'; better in MCPHUB_SSO_PROVIDERS")
+	f.String("hub-name", "", "name of this hub in pages, feeds, and email (default mcphub)")
+	f.String("hub-logo", "", "PNG, JPEG, or SVG file with the logo of this hub")
+	f.String("hub-contact", "", "email address or URL at which users get help")
+	f.String("terms", "", "Markdown file or URL with the terms of use")
+	f.String("privacy", "", "Markdown file or URL with the privacy policy")
 }
 
 // Publishing has the settings for trusted publishing and verified namespaces.

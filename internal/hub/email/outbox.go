@@ -58,6 +58,8 @@ type Config struct {
 	Log   *slog.Logger
 	Now   func() time.Time
 	Count func(result string) // Count gets one of Results for each attempt. It may be nil.
+
+	Signature string // Signature ends each message. It may be empty.
 }
 
 // Outbox queues messages as jobs, so that a crash loses none. Messages contain secret links, so they are encrypted: the
@@ -235,6 +237,11 @@ func (o *Outbox) compose(m message) (*mail.Msg, error) {
 	composed.SetGenHeader("Auto-Submitted", "auto-generated")
 	composed.SetDateWithValue(m.Date)
 	composed.SetMessageIDWithValue(cmp.Or(m.Notice.ID, m.ID) + sender[strings.LastIndex(sender, "@"):])
+
+	if o.config.Signature != "" {
+		m.Text = strings.TrimRight(m.Text, "\n") + "\n\n-- \n" + o.config.Signature
+	}
+
 	composed.SetBodyString(mail.TypeTextPlain, m.Text)
 
 	if m.Unsubscribe != "" { // With these, mail programs offer a button (RFC 8058). Some do not unfold the address.

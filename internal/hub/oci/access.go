@@ -162,7 +162,7 @@ func (s *Service) authorize(r *http.Request, q *request, action string) (*caller
 	}
 
 	if err := s.Catalog.Authorize(r.Context(), c.Actor, needed[action], server); err != nil {
-		return nil, err
+		return nil, s.Auth.Explain(r.Context(), c.Actor, err)
 	}
 
 	if !auth.Grants(c.access, q.name, action) {
@@ -178,4 +178,28 @@ func (s *Service) record(ctx context.Context, c *caller, action string, q *reque
 	ev.After = core.JSON(map[string]any{"digest": dgst})
 
 	s.Catalog.Record(ctx, ev)
+}
+
+// RefuseAnonymous answers a request whose token has no account, for a hub that requires sign-in, and reports whether it did.
+func (s *Service) RefuseAnonymous(w http.ResponseWriter, r *http.Request) bool {
+	c, err := s.caller(r)
+	if err == nil && !c.Anonymous() && c.AccountID != "anonymous" {
+		return false
+	}
+
+	scope := "" // Clients ask for a token with the scope of the challenge.
+
+	if q, err := parsePath(r.URL.Path); err == nil {
+		switch scope = "repository:" + q.name + ":" + pull; {
+		case r.Method == http.MethodDelete && q.kind != "uploads":
+			scope += "," + remove
+		case q.kind == "uploads" || (r.Method != http.MethodGet && r.Method != http.MethodHead):
+			scope += "," + push
+		}
+	}
+
+	w.Header().Set("Docker-Distribution-Api-Version", "registry/2.0")
+	s.fail(w, r, s.unauthorized(r, scope, err))
+
+	return true
 }

@@ -80,6 +80,10 @@ func (s *Service) AddMember(ctx context.Context, actor core.Actor, org, person s
 		return core.Errorf(core.Invalid, "%s is an organization; only people can be members", acc.Name)
 	}
 
+	if err := cmp.Or(checkRoleOf(acc.Name, role), s.staysInside(ctx, acc, o.ID)); err != nil {
+		return err
+	}
+
 	if err := s.forgetRemoval(ctx, o.ID, acc.ID); err != nil {
 		return err
 	}

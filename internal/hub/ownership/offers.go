@@ -169,6 +169,10 @@ func (s *Service) Invite(ctx context.Context, actor core.Actor, org, who string,
 		return nil, core.Errorf(core.Invalid, "%s is an organization; only people can be members", who)
 	}
 
+	if err := s.staysInside(ctx, acc, o.ID); err != nil {
+		return nil, err
+	}
+
 	offer.ToID = acc.ID
 	if err := s.offer(ctx, actor, offer); err != nil {
 		return nil, err

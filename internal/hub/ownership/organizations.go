@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
@@ -57,7 +58,7 @@ func mayOwn(actor core.Actor) error {
 	switch {
 	case actor.Anonymous():
 		return core.Errorf(core.Unauthenticated, "you are not signed in").WithHint("sign in: mcpm login")
-	case !actor.HasAccount() || !actor.CredentialAllows(core.MayManage, actor.Name):
+	case !actor.HasAccount() || actor.Role == auth.RoleService || !actor.CredentialAllows(core.MayManage, actor.Name):
 		return core.Errorf(core.Forbidden, "this credential does not allow the action %q", core.MayManage).
 			WithHint("sign in yourself, or create an API key with this action")
 	}
@@ -195,6 +196,10 @@ func (s *Service) SetRole(ctx context.Context, actor core.Actor, org, member str
 		return err
 	}
 
+	if err := checkRoleOf(m.Name, role); err != nil {
+		return err
+	}
+
 	ev := s.Registry.ChangeEvent(actor, "member.updated", o.ID, o.Name+": "+m.Name, "role", m.Role, role)
 
 	m.Role, m.Source = role, "" // A provider no longer decides it.
@@ -222,6 +227,10 @@ func (s *Service) RemoveMember(ctx context.Context, actor core.Actor, org, membe
 	m, err := s.memberOf(ctx, o, member)
 	if err != nil {
 		return err
+	}
+
+	if IsServiceAccount(m.Name) { // It cannot exist without its organization.
+		return s.deleteServiceAccount(ctx, actor, m)
 	}
 
 	if err := s.Store.RemoveMember(ctx, o.ID, m.AccountID,

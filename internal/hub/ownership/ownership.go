@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
@@ -14,6 +15,7 @@ import (
 type Service struct {
 	Registry *registry.Service
 	Store    registry.Store
+	Auth     *auth.Service   // Auth is needed for rules and service accounts.
 	People   registry.People // People is nil if the hub cannot invite by email.
 	Notifier core.Notifier   // Notifier is nil if the hub sends no email.
 	Log      *slog.Logger

@@ -130,7 +130,7 @@ func (s *Service) holderID(ctx context.Context, t shared, holder string) (string
 	}
 
 	if !isTeam && acc.Role != core.RoleOrganization {
-		return acc.ID, nil
+		return acc.ID, s.staysInside(ctx, acc, t.ownerID)
 	}
 
 	if !isTeam || acc.ID != t.ownerID { // The teams of others are not public.

@@ -220,6 +220,10 @@ func (s *Service) RenameAccount(ctx context.Context, actor core.Actor, old, name
 		return err
 	}
 
+	if IsServiceAccount(acc.Name) { // The name marks it.
+		return core.Errorf(core.Conflict, "%s is a service account, so it can't be renamed", acc.Name).WithHint("create another one")
+	}
+
 	if name, err = core.ParseAccountName(name, actor.Admin()); err != nil || name == acc.Name {
 		return err
 	}
@@ -268,6 +272,10 @@ func (s *Service) DeleteAccount(ctx context.Context, actor core.Actor, name stri
 
 	owners, err := s.Store.HoldersOf(ctx, core.MayManage, acc.Name)
 	if err != nil {
+		return err
+	}
+
+	if err := s.deleteServiceAccounts(ctx, actor, acc.ID); err != nil {
 		return err
 	}
 

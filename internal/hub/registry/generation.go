@@ -8,12 +8,14 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
 
 // generation identifies the state of all visible data. The stamp covers what has no event, such as a search index that catches up.
 type generation struct {
 	stamp atomic.Uint64
-	seen  atomic.Int64 // seen is the latest known event of any process.
+	seen  atomic.Int64 // seen is the latest known event of any process that changed something.
+	read  atomic.Int64 // read is the latest event that was examined.
 
 	shared core.Cache // shared is nil unless hubs share a cache.
 	agreed uint64     // agreed is the last stamp from there. Only one task uses it.
@@ -38,7 +40,7 @@ func (s *Service) followOthers(ctx context.Context) error {
 	}
 
 	last, err := s.store.LastEvent(ctx)
-	if err == nil {
+	if err == nil && jobs.ChangedBetween(ctx, s.store, s.generation.read.Swap(last), last) {
 		s.generation.seen.Store(last)
 	}
 

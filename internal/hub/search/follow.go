@@ -126,7 +126,9 @@ func (f *follower) update(ctx context.Context) error {
 			return err
 		}
 
-		defer f.s.onChange()
+		if !jobs.Quiet(events) {
+			defer f.s.onChange()
+		}
 
 		return f.s.store.SetCursor(ctx, f.cursor, events[len(events)-1].Seq)
 	})
@@ -165,7 +167,7 @@ func (f *follower) followOther(ctx context.Context, last int64) error {
 		return err
 	}
 
-	if before := f.indexedEvent.Swap(cursor); before != cursor {
+	if jobs.ChangedBetween(ctx, f.s.store, f.indexedEvent.Swap(cursor), cursor) {
 		f.s.invalidateAll()
 	}
 

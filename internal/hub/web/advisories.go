@@ -198,7 +198,7 @@ func (s securityPages) advisoryFeed(w http.ResponseWriter, r *http.Request) erro
 			Summary: a.ID + " affects " + strings.Join(a.Affected, ", ") + ". " + view.OneLine(cmp.Or(a.Reason, core.WithoutMarkup(a.Details)), 500)})
 	}
 
-	return s.sendFeedPage(w, "Security advisories on mcphub", advisoriesPath+".atom", advisoriesPath, entries, p)
+	return s.sendFeedPage(w, "Security advisories on "+s.UI.HubName(), advisoriesPath+".atom", advisoriesPath, entries, p)
 }
 
 // advisoryArchive sends all advisories in the layout of OSV's exports.

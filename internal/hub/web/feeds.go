@@ -56,8 +56,9 @@ type atomEntry struct {
 const feedSize = 50
 
 func (s *site) feedOf(title, self, page string, entries []atomEntry) atomFeed {
-	f := atomFeed{Title: title, ID: s.BaseURL + self, Author: atomAuthor{Name: "mcphub"}, Entries: entries, Updated: time.Unix(0, 0).UTC().Format(time.RFC3339),
-		Links: []atomLink{{Rel: "self", Type: "application/atom+xml", Href: s.BaseURL + self}, {Rel: "alternate", Type: "text/html", Href: s.BaseURL + page}}}
+	f := atomFeed{Title: title, ID: s.BaseURL + self, Author: atomAuthor{Name: s.UI.HubName()}, Entries: entries,
+		Updated: time.Unix(0, 0).UTC().Format(time.RFC3339),
+		Links:   []atomLink{{Rel: "self", Type: "application/atom+xml", Href: s.BaseURL + self}, {Rel: "alternate", Type: "text/html", Href: s.BaseURL + page}}}
 	for _, e := range entries {
 		f.Updated = max(f.Updated, e.Updated)
 	}
@@ -92,7 +93,7 @@ func (s feedPages) changesFeed(w http.ResponseWriter, r *http.Request) error {
 		entries = append(entries, s.entry(srv, srv.UpdatedAt))
 	}
 
-	return s.sendLatest(w, "Recently updated on mcphub", "/feed.atom", "/servers?sort=updated", entries)
+	return s.sendLatest(w, "Recently updated on "+s.UI.HubName(), "/feed.atom", "/servers?sort=updated", entries)
 }
 
 // feed answers the feeds below /feeds.
@@ -117,11 +118,11 @@ func (s feedPages) feed(w http.ResponseWriter, r *http.Request) error {
 			entries = append(entries, e)
 		}
 
-		return s.sendLatest(w, "New servers on mcphub", "/feeds/new.atom", "/", entries)
+		return s.sendLatest(w, "New servers on "+s.UI.HubName(), "/feeds/new.atom", "/", entries)
 	case "inbox.atom":
 		return s.inboxFeed(w, r)
 	case "changes.atom":
-		return s.historyFeed(w, r, nil, "Changes of servers on mcphub", "/feeds/changes.atom", "/servers?sort=updated")
+		return s.historyFeed(w, r, nil, "Changes of servers on "+s.UI.HubName(), "/feeds/changes.atom", "/servers?sort=updated")
 	case "security.atom":
 		list, err := s.directory.Withdrawals(r.Context(), feedSize)
 		if err != nil {
@@ -135,7 +136,7 @@ func (s feedPages) feed(w http.ResponseWriter, r *http.Request) error {
 				Updated: wd.At.UTC().Format(time.RFC3339), Link: atomLink{Rel: "alternate", Type: "text/html", Href: link}, Summary: describe.Sentence(wd.Reason)})
 		}
 
-		return s.sendLatest(w, "Withdrawn versions on mcphub", "/feeds/security.atom", "/security", entries)
+		return s.sendLatest(w, "Withdrawn versions on "+s.UI.HubName(), "/feeds/security.atom", "/security", entries)
 	}
 
 	return s.NotFound(w, r)
@@ -301,7 +302,7 @@ func (s feedPages) openSearch(w http.ResponseWriter, _ *http.Request) error {
 		Text    string   `xml:"Description"`
 		URL     address  `xml:"Url"`
 	}{
-		Name: "mcphub", Text: "MCP servers on " + strings.TrimPrefix(strings.TrimPrefix(s.BaseURL, "https://"), "http://"),
+		Name: s.UI.HubName(), Text: "MCP servers on " + strings.TrimPrefix(strings.TrimPrefix(s.BaseURL, "https://"), "http://"),
 		URL: address{"text/html", s.BaseURL + "/search?q={searchTerms}"},
 	})
 	if err != nil {

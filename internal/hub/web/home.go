@@ -38,10 +38,10 @@ const (
 
 func (s catalogPages) home(w http.ResponseWriter, r *http.Request) error {
 	ctx := r.Context()
-	v := &homeView{Frame: s.Frame(r, "mcphub", "Find the right MCP server. Know what it does before it runs. Install it with one command.", "/")}
+	v := &homeView{Frame: s.Frame(r, s.UI.HubName(), "Find the right MCP server. Know what it does before it runs. Install it with one command.", "/")}
 	v.Ways, v.SignUp = s.mcpmWays(ctx), s.Auth.SignUpOffered()
 	v.NoSearch, v.Feed = true, "/feed.atom"
-	v.Data = map[string]any{"@context": "https://schema.org", "@type": "WebSite", "name": "mcphub", "url": s.BaseURL + "/",
+	v.Data = map[string]any{"@context": "https://schema.org", "@type": "WebSite", "name": s.UI.HubName(), "url": s.BaseURL + "/",
 		"potentialAction": map[string]any{"@type": "SearchAction", "target": s.BaseURL + "/search?q={q}", "query-input": "required name=q"}}
 
 	var err error

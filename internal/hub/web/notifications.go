@@ -177,7 +177,7 @@ func (s feedPages) inboxFeed(w http.ResponseWriter, r *http.Request) error {
 
 	w.Header().Set("Cache-Control", view.NoStore)
 
-	return s.sendFeedPage(w, "Your inbox on mcphub", "/feeds/inbox.atom", "/account/inbox", entries, paging)
+	return s.sendFeedPage(w, "Your inbox on "+s.UI.HubName(), "/feeds/inbox.atom", "/account/inbox", entries, paging)
 }
 
 // unsubscribe only acts on a POST, because filters for email open the links in it.

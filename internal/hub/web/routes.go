@@ -15,7 +15,8 @@ func Paths() (pages, forms []string) {
 	return append([]string{"/", "/search", "/suggest", "/compare", "/servers", "/categories", "/categories/:use", "/publishers/:scope",
 		"/capabilities", "/capabilities/*path", "/start", "/start/:host", "/docs", "/docs/:page", "/docs/api/:operation", "/security",
 		"/feed.atom", "/feeds/:feed", "/sitemap.xml", "/sitemaps/:part", "/robots.txt", "/.well-known/security.txt", "/opensearch.xml", "/favicon.ico", "/card.png",
-		"/discussions", "/discussions.atom", "/collections", "/status", "/status.atom", "/status/*path", "/assets/*file"}, both...), append(both, "/logout")
+		"/discussions", "/discussions.atom", "/collections", "/status", "/status.atom", "/status/*path", "/assets/*file",
+		"/logo", "/terms", "/privacy"}, both...), append(both, "/logout")
 }
 
 // listedMux remembers its routes.
@@ -53,6 +54,7 @@ func (s *site) routes(mux view.Router) {
 	securityPages{s}.centerRoutes(mux)
 	reviewPages{s}.approvalRoutes(mux)
 
+	s.Brand.Routes(mux, s.Site)
 	s.communityRoutes(mux)
 	s.signedInRoutes(mux)
 }

@@ -156,7 +156,7 @@ func (s securityPages) alertsFeed(w http.ResponseWriter, r *http.Request) error 
 			Link: atomLink{Rel: "alternate", Type: "text/html", Href: s.BaseURL + a.Path}, Summary: describe.Sentence(a.Text)})
 	}
 
-	return s.sendFeedPage(w, "Security alerts on mcphub", "/security/alerts.atom", "/security", entries, p)
+	return s.sendFeedPage(w, "Security alerts on "+s.UI.HubName(), "/security/alerts.atom", "/security", entries, p)
 }
 
 type abuseView struct {

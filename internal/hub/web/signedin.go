@@ -34,7 +34,8 @@ func (s *site) signedInRoutes(mux view.Router) {
 		Attention: []account.Source{s.staffWork, s.questions, s.unread}}
 	accounts.Routes(mux)
 
-	(&admin.Pages{Site: s.Site, Ownership: s.Ownership, Settings: s.Settings, Status: s.Status, Advisories: s.Advisories, OpenCases: s.openCases}).Routes(mux)
+	(&admin.Pages{Site: s.Site, Ownership: s.Ownership, Settings: s.Settings, Status: s.Status, Advisories: s.Advisories, OpenCases: s.openCases,
+		People: s.People, SCIM: s.SCIM}).Routes(mux)
 }
 
 func (s *site) shownScore(ctx context.Context, srv *core.Server) (text, color string, _ error) {
@@ -128,7 +129,8 @@ func administrationEntries(_ context.Context, actor core.Actor) (entries []view.
 		{"Moderators", "/admin/moderators", "flag"}, {"All namespaces", "/admin/namespaces", "globe"}, {"Featured", "/account/featured", "pin"},
 		{"Announcements", "/admin/announcements", "megaphone"}, {"Policy", "/admin/policy", "scale"}, {"Exceptions", "/admin/exceptions", "shield-alert"},
 		{"Machines", "/admin/configuration", "cpu"}, {"Jobs", "/admin/jobs", "clock"}, {"Audit log", "/admin/audit", "scroll-text"},
-		{"Approved servers", "/admin/approved", "circle-check"}, {"Hub settings", "/admin/settings", "settings"},
+		{"Approved servers", "/admin/approved", "circle-check"},
+		{"Provisioning", "/admin/provisioning", "network"}, {"Hub settings", "/admin/settings", "settings"},
 	} {
 		entries = append(entries, view.NavEntry{Group: view.NavAdministration, Label: e[0], Path: e[1], Icon: e[2]})
 	}

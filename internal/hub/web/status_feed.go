@@ -73,5 +73,5 @@ func (s feedPages) statusFeed(w http.ResponseWriter, r *http.Request) error {
 	slices.SortStableFunc(entries, func(a, b atomEntry) int { return strings.Compare(b.Updated, a.Updated) })
 	entries, _ = core.First(entries, feedSize)
 
-	return s.sendLatest(w, "Status of "+cmp.Or(page.Organization, "mcphub"), path+".atom", path, entries)
+	return s.sendLatest(w, "Status of "+cmp.Or(page.Organization, s.UI.HubName()), path+".atom", path, entries)
 }

@@ -44,6 +44,7 @@ type Config struct {
 	TrustConfig
 	AdvisoryConfig
 	SecurityConfig
+	AccountsConfig
 
 	Registry  *registry.Service
 	Ownership *ownership.Service
@@ -94,6 +95,7 @@ type site struct {
 type handler struct {
 	http.HandlerFunc
 	routes []string
+	site   *site
 }
 
 // Routes returns the patterns of all pages and forms.
@@ -111,6 +113,8 @@ func New(c Config) http.Handler {
 		BaseURL: c.BaseURL, Prefix: c.Prefix, Log: c.Log, Now: c.Now, Usage: c.Usage,
 		UI: &ui.Site{Prefix: c.Prefix, BaseURL: c.BaseURL, Version: c.Version, Assets: static.Load(), Now: c.Now, Icons: c.Pictures.Remote()},
 	}}
+	s.UI.Brand, s.UI.RequiresSignIn = c.Brand.Links(c.Prefix), c.RequireSignIn
+
 	mux := &listedMux{ServeMux: http.NewServeMux()}
 	s.routes(mux)
 	mux.Handle("GET /assets/", s.UI.Assets)
@@ -124,7 +128,7 @@ func New(c Config) http.Handler {
 	guard.SetDenyHandler(s.Page(s.Foreign))
 	pages := guard.Handler(mux)
 
-	return handler{routes: mux.routes, HandlerFunc: func(w http.ResponseWriter, r *http.Request) {
+	return handler{site: s, routes: mux.routes, HandlerFunc: func(w http.ResponseWriter, r *http.Request) {
 		r = r.WithContext(core.SeeingPublic(r.Context())) // Only cookies count, since pages without them are cached.
 
 		if p := r.URL.Path; path.Clean(p) != p { // The mux would send it elsewhere, without our prefix.

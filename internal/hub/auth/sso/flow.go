@@ -123,11 +123,11 @@ func (s *Service) Finish(ctx context.Context, actor core.Actor, id, secret strin
 			s.Auth.Count(auth.ProviderFailed)
 		}
 
-		return nil, err
+		return nil, s.refused(ctx, p, nil, err)
 	}
 
 	if err := s.admit(ctx, p, user, actor.RequestID); err != nil {
-		return nil, err
+		return nil, s.refused(ctx, p, user, err)
 	}
 
 	out := &Result{Next: f.Next, Login: core.Login{Method: p.ID, Factor: max(user.Factor, p.factor), At: s.Now()}}
@@ -149,7 +149,11 @@ func (s *Service) Finish(ctx context.Context, actor core.Actor, id, secret strin
 
 		err = s.confirm(ctx, actor, p, user, out.Login)
 	default:
-		out.Account, err = s.signIn(ctx, p, user, actor.RequestID)
+		if out.Account, err = s.signIn(ctx, p, user, actor.RequestID); err != nil {
+			return out, s.refused(ctx, p, user, err)
+		}
+
+		err = s.Auth.NoteProviderFactor(ctx, out.Account.ID, out.Login.Factor)
 	}
 
 	return out, err

@@ -200,3 +200,27 @@ func (s *Service) notify(ctx context.Context, actor core.Actor, subject, text st
 		Subject: subject, Text: text + "\n\nIf you did not expect this, review your account: " + s.BaseURL + "/account/connections",
 	})
 }
+
+// LinkedIdentity is an identity of an account, as administrators see it.
+type LinkedIdentity struct {
+	Provider string // Provider is the name, or the issuer if the hub no longer has that provider.
+	Issuer   string
+	Label    string
+	Since    time.Time
+}
+
+// Identities lists the users of providers who can sign in to an account. The caller checks permissions.
+func (s *Service) Identities(ctx context.Context, accountID string) (all []LinkedIdentity, _ error) {
+	rows, err := s.identities.List(ctx, accountID)
+
+	for _, row := range slices.DeleteFunc(rows, func(r *core.Row[Identity]) bool { return r.Value.vacant() }) {
+		linked := LinkedIdentity{Provider: row.Value.Issuer, Issuer: row.Value.Issuer, Label: row.Value.Label, Since: row.CreatedAt}
+		if i := slices.IndexFunc(s.Providers, func(p *Provider) bool { return p.issuer == linked.Issuer }); i >= 0 {
+			linked.Provider = s.Providers[i].Name
+		}
+
+		all = append(all, linked)
+	}
+
+	return all, err
+}

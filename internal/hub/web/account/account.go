@@ -42,6 +42,7 @@ func (s *Pages) Routes(mux view.Router) {
 	s.featuredRoutes(mux)
 	s.analyticsRoutes(mux)
 	s.memberRoutes(mux)
+	s.serviceAccountRoutes(mux)
 	s.manageRoutes(mux)
 	s.organizationRoutes(mux)
 	s.auditRoutes(mux)

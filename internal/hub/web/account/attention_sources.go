@@ -28,6 +28,7 @@ const (
 func (s *Pages) sources() []Source {
 	return []Source{
 		s.waitingVersions, stoppedVersions, s.openAdvisories, s.seriousFindings, s.incidents, userReports, s.openOffers, s.expiringKeys, s.unverifiedEmail,
+		s.missingFactor,
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"github.com/a-h/templ"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth/people"
+	"github.com/mcphub/mcphub/internal/hub/auth/scim"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
@@ -24,6 +26,8 @@ type Pages struct {
 	*view.Site
 
 	Ownership  *ownership.Service
+	People     *people.Service
+	SCIM       *scim.Service // SCIM may be nil.
 	Settings   []Setting
 	Status     *status.Service     // Status may be nil.
 	Advisories *advisories.Service // Advisories may be nil.
@@ -33,20 +37,15 @@ type Pages struct {
 // Routes registers the pages.
 func (s *Pages) Routes(mux view.Router) {
 	s.signUpInvitationRoutes(mux)
+	s.peopleRoutes(mux)
+
+	if s.SCIM != nil {
+		s.provisioningRoutes(mux)
+	}
 
 	r := s.Registry
 
 	s.Console(mux, view.Console{Path: "/admin", Show: s.overview, Moved: formerPeoplePage})
-	s.Console(mux, view.Console{Path: peoplePath, FormsAbove: true, Show: s.adminPeople, Actions: map[string]view.ConsoleAction{
-		"standing": {Confirm: true, Run: func(c *view.ConsoleRequest) error {
-			if c.Field("standing") == disabled {
-				return r.SetStanding(c.Ctx, c.Actor, c.Field("name"), core.RoleUser, true)
-			}
-
-			return r.SetStanding(c.Ctx, c.Actor, c.Field("name"), core.Role(c.Field("standing")), false)
-		}},
-	}})
-
 	s.Console(mux, view.Console{Path: "/admin/namespaces", Show: s.adminNamespaces, Actions: map[string]view.ConsoleAction{
 		"assign": {Confirm: true, Run: func(c *view.ConsoleRequest) error {
 			return s.Ownership.ClaimNamespace(c.Ctx, c.Actor, c.Field("namespace"), strings.TrimPrefix(c.Field("owner"), "@"))
@@ -87,6 +86,7 @@ func formerPeoplePage(c *view.ConsoleRequest) string {
 var peopleListing = view.Listing[*core.Account]{Noun: "account", Search: "Name or email", Filters: []view.Filter[*core.Account]{
 	{Name: "role", Label: "Role", Options: []view.Option[*core.Account]{
 		{Label: "Any role"}, {Value: "user", Label: "Users"}, {Value: "admin", Label: "Administrators"}, {Value: "organization", Label: "Organizations"},
+		{Value: "service", Label: "Service accounts"},
 	}},
 	{Name: "state", Label: "Status", Options: []view.Option[*core.Account]{
 		{Label: "Any status"}, {Value: "enabled", Label: "Enabled"}, {Value: disabled, Label: "Disabled"},
@@ -98,7 +98,7 @@ func (s *Pages) adminPeople(c *view.ConsoleRequest) (templ.Component, error) {
 
 	list := peopleListing.Start(c.AccountView)
 
-	accounts, total, err := s.Registry.Accounts(c.Ctx, c.Actor, core.AccountQuery{
+	accounts, total, err := s.People.List(c.Ctx, c.Actor, core.AccountQuery{
 		Text: list.Query, Role: core.Role(list.Value("role")), Enabled: list.Value("state") == "enabled", Disabled: list.Value("state") == disabled,
 		Offset: list.Offset, Limit: view.ListRows,
 	})

@@ -27,6 +27,9 @@ type Site struct {
 	Assets  *static.Files
 	Now     func() time.Time
 	Icons   bool
+	Brand   Brand
+
+	RequiresSignIn bool
 
 	Discussions, Collections bool // These say which pages of the community are on.
 

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"strconv"
 	"strings"
 
 	"github.com/a-h/templ"
@@ -45,10 +46,25 @@ type ConsoleRequest struct {
 	Next  string // Next is where an action leads.
 	Hint  string // Hint belongs to Problem.
 
+	// Secret is set by an action that has created one. The page is then shown at once, since no address may contain it.
+	Secret string
+
 	forms string // forms is the path below which the actions are.
 }
 
 func (c *ConsoleRequest) Field(name string) string { return strings.TrimSpace(c.PostForm.Get(name)) }
+
+// Days returns the number in a field of RowDays, or 0 if it is empty.
+func (c *ConsoleRequest) Days(name string) (int, error) {
+	const most = 3650
+
+	days, err := strconv.Atoi(cmp.Or(c.Field(name), "0"))
+	if err != nil || days < 0 || days > most {
+		return 0, core.Errorf(core.Invalid, "%.20q is not a number of days between 1 and %d", c.Field(name), most).WithHint("leave it empty for no limit")
+	}
+
+	return days, nil
+}
 
 // Action returns the address of a form.
 func (c *ConsoleRequest) Action(name string) templ.SafeURL { return c.To(c.forms + "/" + name) }
@@ -158,6 +174,11 @@ func (s *Site) act(w http.ResponseWriter, c *ConsoleRequest, page Console, actio
 	}
 
 	err := action.Run(c)
+	if err == nil && c.Secret != "" {
+		c.PostForm = nil // The fields start empty again.
+		return s.showConsole(w, c, page, http.StatusCreated)
+	}
+
 	if err == nil {
 		return s.Redirect(w, http.StatusSeeOther, c.Next)
 	}
@@ -171,7 +192,7 @@ func (s *Site) act(w http.ResponseWriter, c *ConsoleRequest, page Console, actio
 		return err
 	}
 
-	c.Problem, c.Hint = e.Message, e.Hint
+	c.Problem, c.Hint, c.Secret = e.Message, e.Hint, ""
 
 	return s.showConsole(w, c, page, ProblemStatus[e.Kind])
 }

@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -39,6 +40,8 @@ func sentenceOf(e core.Event) string {
 		return "A user signed out"
 	case e.Action == core.ActionTokenRevoked && e.Name == "":
 		return "{who} revoked a key"
+	case e.Action == auth.ActionSignInFailed && e.Name == "":
+		return "A sign-in to an unknown account failed"
 	case e.Action == "offer.offered" && strings.HasPrefix(e.Name, "membership "):
 		return "{who} sent an invitation to join {what}"
 	case eventSentences[e.Action] != "":

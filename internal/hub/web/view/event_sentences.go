@@ -46,11 +46,18 @@ var eventSentences = map[string]string{
 	"session.confirmed":      "{who} confirmed their sign-in",
 	"session.ended":          "{who} ended a session",
 	"session.started":        "{who} signed in",
+	"signin.failed":          "A sign-in as {what} failed",
 	"signup.accepted":        "{who} accepted the invitation to sign up",
 	"signup.invited":         "{who} invited {what} to sign up",
 	"signup.revoked":         "{who} revoked the invitation of {what}",
 	"token.created":          "{who} created the key {what}",
 	"token.revoked":          "{who} revoked the key {what}",
+
+	"member.service_account_created": "{who} created the service account {whom} in {where}",
+	"member.service_account_deleted": "{who} deleted the service account {whom} of {where}",
+	"organization.rules_changed":     "{who} changed the rules for credentials of {what}",
+	"token.service_key_created":      "{who} created a key for the service account {whom}",
+	"token.service_key_revoked":      "{who} revoked a key of the service account {whom}",
 
 	"scim.group_created": "{who} provisioned the group {what}",
 	"scim.group_deleted": "{who} deleted the provisioned group {what}",

@@ -99,7 +99,7 @@ type tab struct {
 }
 
 var organizationTabs = []tab{
-	{"Overview", "", core.MayRead}, {"Members", "/members", core.MayRead}, {"Teams", "/teams", core.MayRead},
+	{"Overview", "", core.MayRead}, {"Members", "/members", core.MayRead}, {"Teams", "/teams", core.MayRead}, {"Credentials", "/credentials", core.MayManage},
 	{"Policy", "/policy", core.MayManage}, {"Exceptions", "/exceptions", core.MayManage}, {"Machines", "/configuration", core.MayManage},
 	{"Approved", "/approved", core.MayAudit},
 	{"Announcements", "/announcements", core.MayMaintain}, {"Audit log", "/audit", core.MayAudit}, {"Settings", "/settings", core.MayRead},

@@ -41,7 +41,7 @@ func hasSession(r *http.Request) bool {
 // identify adds the visitor to a request. It renews a session whose access token has expired, and removes the cookies of an ended
 // one.
 func (s *Site) identify(w http.ResponseWriter, r *http.Request) *http.Request {
-	if !hasSession(r) {
+	if !hasSession(r) || Visitor(r).InPerson() { // InSession has identified the visitor of a hub that requires sign-in.
 		return r
 	}
 
@@ -74,6 +74,12 @@ func (s *Site) identify(w http.ResponseWriter, r *http.Request) *http.Request {
 	s.Remember(w, session)
 
 	return r.WithContext(context.WithValue(ctx, visitorKey{}, actor))
+}
+
+// InSession reports whether the cookies of a request have a user's own session. The request that it returns has that visitor.
+func (s *Site) InSession(w http.ResponseWriter, r *http.Request) (*http.Request, bool) {
+	r = s.identify(w, r)
+	return r, Visitor(r).InPerson()
 }
 
 func (s *Site) Remember(w http.ResponseWriter, session *auth.Session) {

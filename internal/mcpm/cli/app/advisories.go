@@ -20,14 +20,15 @@ const AdvisoryPatience = 3 * time.Second
 // extractTime limits how long an installation waits for advisories.
 const extractTime = 15 * time.Second
 
-// Advisories returns a hub for requests about advisories. They have no credential, so they say nothing about the user.
+// Advisories returns a hub for requests about advisories. They say nothing about the user, unless the hub requires sign-in.
 func (a *App) Advisories(url string) (*recalls.Remote, error) {
 	h, err := a.Store()
 	if err != nil {
 		return nil, err
 	}
 
-	c, err := wire.NewClient(url, wire.ClientOptions{HTTP: a.HTTP, UserAgent: a.UserAgent(), Attempts: 1, Trace: a.IO.Request})
+	c, err := wire.NewClient(url, wire.ClientOptions{HTTP: a.HTTP, UserAgent: a.UserAgent(), Attempts: 1, Trace: a.IO.Request,
+		Discreet: true, Token: func(ctx context.Context, rejected string) (string, error) { return a.token(ctx, url, rejected) }})
 	if err != nil {
 		return nil, err
 	}

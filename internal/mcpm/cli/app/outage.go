@@ -97,7 +97,7 @@ func (a *App) healthAt(hub string, name core.Name) (*wire.HealthReport, error) {
 	}
 
 	h, err := c.ServerHealth(ctx, string(name))
-	if core.KindOf(err) != core.NotFound {
+	if kind := core.KindOf(err); kind != core.NotFound && kind != core.Unauthenticated {
 		return h, err
 	}
 

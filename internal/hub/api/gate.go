@@ -1,0 +1,126 @@
+package api
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/gin-gonic/gin"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/auth/people"
+)
+
+// AccountsConfig says who can use the hub, and lets administrators manage them.
+type AccountsConfig struct {
+	RequireSignIn bool // RequireSignIn closes all routes but openRoutes to visitors without an account.
+	People        *people.Service
+}
+
+// openRoutes are all that a visitor can reach on a hub that requires sign-in. They are paths, or patterns of the router. Those that
+// end in a slash include the patterns below them.
+var openRoutes = []string{
+	// These routes lead into an account and out of it, also at identity providers and for CI jobs.
+	"/login", "/login/", "/logout", "/signup", "/signup/", "/setup", "/authorize", "/device", "/oauth/",
+	"/api/v1/auth/", "/v0.1/auth/", "/v0/auth/", "/v2/token",
+
+	// These requests carry a secret of their own.
+	"/scim/v2/", "/api/v1/enrollment", "/api/v1/enrollment/", "/unsubscribe", "/feeds/inbox.atom",
+
+	// These are discovery documents. Enrolled machines need the public keys to check their configuration.
+	"/.well-known/", "/api/v1/trust",
+
+	// The sign-in page needs these.
+	"/assets/", "/favicon.ico", "/logo", "/terms", "/privacy",
+
+	// Users install mcpm before they can sign in with it.
+	"/install.sh", "/install.ps1", "/api/v1/mcpm", "/api/v1/mcpm/:file",
+
+	"/healthz", "/readyz",
+}
+
+func isOpen(route string) bool {
+	return slices.ContainsFunc(openRoutes, func(open string) bool {
+		return route == open || (strings.HasSuffix(open, "/") && strings.HasPrefix(route, open))
+	})
+}
+
+// sessionReader is a site that finds the session in the cookies of a request. The request that it returns has the visitor.
+type sessionReader interface {
+	SignedIn(w http.ResponseWriter, r *http.Request) (*http.Request, bool)
+}
+
+// imageGuard is a container registry that refuses requests without an account, in the format of its protocol.
+type imageGuard interface {
+	RefuseAnonymous(w http.ResponseWriter, r *http.Request) (refused bool)
+}
+
+// gate refuses visitors without an account if the hub requires sign-in. It runs for every request, including those without a route.
+func (s *server) gate(c *gin.Context) {
+	if !s.RequireSignIn || s.HealthOnly || isOpen(c.FullPath()) || slices.Contains(openRoutes, c.Request.URL.EscapedPath()) {
+		return
+	}
+
+	ctx := c.Request.Context()
+	if u, ok := ctx.Value(registryURLKey{}).(registryURL); ok && u.err == nil {
+		return
+	}
+
+	actor, err := actorOf(ctx)
+	if err == nil && !actor.Anonymous() && actor.AccountID != "anonymous" {
+		return
+	}
+
+	if pages, ok := s.Pages.(sessionReader); ok {
+		if r, signedIn := pages.SignedIn(c.Writer, c.Request); signedIn {
+			c.Request = r
+			return
+		}
+	}
+
+	s.askToSignIn(c, err)
+}
+
+// askToSignIn sends a browser to the sign-in page, and tells other clients what to do. rejected is the error of their credential, or nil.
+func (s *server) askToSignIn(c *gin.Context, rejected error) {
+	r, params := c.Request, `error="invalid_token", `
+
+	err := rejected
+	if err == nil || !hasBearer(r) { // Other schemes may be meant for a proxy.
+		params, err = "", core.Errorf(core.Unauthenticated, "the hub at %s requires sign-in", s.BaseURL).WithHint("sign in: mcpm login; or use an API key")
+	}
+
+	c.Header(wire.SignInHeader, "required")
+
+	switch {
+	case r.URL.Path == "/mcp":
+		s.challenge(c, err, params)
+	case s.Pages != nil && !hasBearer(r) && strings.Contains(r.Header.Get("Accept"), "text/html"):
+		next := r.URL.RequestURI()
+		if r.Method != http.MethodGet {
+			next = "/"
+		}
+
+		c.Redirect(http.StatusSeeOther, s.Prefix+"/login?next="+url.QueryEscape(next))
+		c.Abort()
+	default:
+		s.problem(c, err)
+	}
+}
+
+// gateImages is gate for the container registry, which is in front of the router.
+func (s *server) gateImages() http.Handler {
+	if !s.RequireSignIn {
+		return s.Images
+	}
+
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch guard, ok := s.Images.(imageGuard); {
+		case !ok:
+			imageProblem(w, http.StatusUnauthorized, "UNAUTHORIZED", "authentication required")
+		case isOpen(r.URL.Path) || !guard.RefuseAnonymous(w, r):
+			s.Images.ServeHTTP(w, r)
+		}
+	})
+}

@@ -1,0 +1,169 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/auth/people"
+)
+
+// UserRef is an account in a path.
+type UserRef struct {
+	User string `path:"user" maxLength:"254" example:"ada" doc:"Name, email address, or ID of the account."`
+}
+
+type (
+	usersIn struct {
+		Query  string `query:"q" maxLength:"200" example:"ada" doc:"A part of the name or the email address."`
+		Role   string `query:"role" enum:"user,admin,organization,service" doc:"Only accounts with this role."`
+		State  string `query:"state" enum:"enabled,disabled" doc:"Only accounts in this state."`
+		Cursor string `query:"cursor" maxLength:"500" doc:"The nextCursor of the previous page."`
+		Limit  int    `query:"limit" minimum:"1" maximum:"500" default:"100" doc:"How many accounts to return."`
+	}
+	newUserIn    struct{ Body wire.NewUser }
+	userChangeIn struct {
+		UserRef
+		Body wire.UserChange
+	}
+	unlinkingIn struct {
+		UserRef
+		Body wire.Unlinking
+	}
+	userCredentialIn struct {
+		UserRef
+		Credential string `path:"credential" maxLength:"100" example:"0198f000-0000-7000-8000-000000000001" doc:"ID of the session or key."`
+	}
+)
+
+// done adapts a change that returns the account.
+func done(_ *core.Account, err error) error { return err }
+
+func (s *server) peopleRoutes(api huma.API) {
+	op := func(id, route, summary, description string) huma.Operation {
+		return secured(accountOperation(id, route, summary, description+" Requires an administrator.", http.StatusConflict))
+	}
+
+	register(s, api, op("listUsers", "GET /api/v1/users", "List and search accounts", "Returns people, organizations, and service accounts."), reading(s.users))
+	register(s, api, op("getUser", "GET /api/v1/users/{user}", "Get an account",
+		"Returns it with its providers, organizations, sessions, and keys."), reading(s.userDetails))
+
+	create := op("createUser", "POST /api/v1/users", "Create an account", "Works whatever the policy for signing up is.")
+	create.DefaultStatus = http.StatusCreated
+	register(s, api, create, reading(func(ctx context.Context, a core.Actor, in *newUserIn) (wire.User, error) {
+		b := in.Body
+		n := auth.NewAccount{Name: b.Name, Email: b.Email, Password: b.Password, NoPassword: b.Password == "", Role: core.Role(b.Role)}
+
+		return userOr(s.People.Create(ctx, a, n))
+	}))
+
+	register(s, api, op("changeUser", "PATCH /api/v1/users/{user}", "Disable or enable an account, or change its role", "You can't change your own."),
+		reading(func(ctx context.Context, a core.Actor, in *userChangeIn) (wire.User, error) {
+			return userOr(s.People.Change(ctx, a, in.User, people.Change{Role: core.Role(in.Body.Role), Disabled: in.Body.Disabled}))
+		}))
+	register(s, api, op("deleteUser", "DELETE /api/v1/users/{user}", "Delete an account", "Its published versions stay available."),
+		changing(func(ctx context.Context, a core.Actor, in *UserRef) error {
+			return done(s.People.Delete(ctx, a, in.User))
+		}))
+	register(s, api, op("revokeUserCredentials", "DELETE /api/v1/users/{user}/credentials", "End all sessions and revoke all keys of an account",
+		"Its user can sign in again."),
+		changing(func(ctx context.Context, a core.Actor, in *UserRef) error {
+			return done(s.People.RevokeAll(ctx, a, in.User))
+		}))
+	register(s, api, op("revokeUserCredential", "DELETE /api/v1/users/{user}/credentials/{credential}", "End a session or revoke a key of an account",
+		"It stops working immediately."),
+		changing(func(ctx context.Context, a core.Actor, in *userCredentialIn) error {
+			return done(s.People.Revoke(ctx, a, in.User, in.Credential))
+		}))
+	register(s, api, op("resetUserFactors", "DELETE /api/v1/users/{user}/second-factors", "Remove the second factors of an account", "Also ends its sessions."),
+		changing(func(ctx context.Context, a core.Actor, in *UserRef) error {
+			return done(s.People.ResetFactors(ctx, a, in.User))
+		}))
+	register(s, api, op("unlinkUser", "POST /api/v1/users/{user}/unlink", "Unlink an identity provider from an account",
+		"For 7 days, the provider's user with the account's email address can then sign in to it."),
+		changing(func(ctx context.Context, a core.Actor, in *unlinkingIn) error {
+			return done(s.People.Unlink(ctx, a, in.User, in.Body.Issuer, in.Body.NewPerson))
+		}))
+}
+
+func userOf(a *core.Account) wire.User {
+	return wire.User{ID: a.ID, Name: a.Name, Email: a.Email, Role: string(a.Role), Disabled: a.Disabled, CreatedAt: a.CreatedAt.UTC()}
+}
+
+func userOr(a *core.Account, err error) (wire.User, error) {
+	if err != nil {
+		return wire.User{}, err
+	}
+
+	return userOf(a), nil
+}
+
+func keysOf(tokens []*core.Token) []wire.Key {
+	keys := make([]wire.Key, len(tokens))
+	for i, t := range tokens {
+		keys[i] = key(t)
+	}
+
+	return keys
+}
+
+func (s *server) users(ctx context.Context, actor core.Actor, in *usersIn) (wire.UserList, error) {
+	q := core.AccountQuery{Text: in.Query, Role: core.Role(in.Role), Enabled: in.State == "enabled", Disabled: in.State == "disabled", Limit: in.Limit + 1}
+
+	if in.Cursor != "" {
+		if err := decodeCursor(in.Cursor, &q.After); err != nil {
+			return wire.UserList{}, err
+		}
+	}
+
+	accounts, total, err := s.People.List(ctx, actor, q)
+	out := wire.UserList{Users: []wire.User{}, Total: total}
+
+	accounts, more := core.First(accounts, in.Limit)
+	for _, a := range accounts {
+		out.Users = append(out.Users, userOf(a))
+	}
+
+	if more > 0 {
+		out.NextCursor = encodeCursor(accounts[len(accounts)-1].Name)
+	}
+
+	return out, err
+}
+
+func (s *server) userDetails(ctx context.Context, actor core.Actor, in *UserRef) (wire.UserDetails, error) {
+	d, err := s.People.Details(ctx, actor, in.User)
+	if err != nil {
+		return wire.UserDetails{}, err
+	}
+
+	out := wire.UserDetails{
+		User: userOf(d.Account), HasPassword: d.PasswordHash != "", Passkeys: len(d.Factors.Passkeys), AuthenticatorApp: d.Factors.TOTP,
+		LastSignIn: d.LastSignIn.UTC(), Namespaces: orEmpty(d.Namespaces), Keys: keysOf(d.Keys),
+		Organizations: []wire.Member{}, Teams: []string{}, Providers: []wire.UserProvider{}, Sessions: []wire.UserSession{},
+	}
+
+	for _, m := range d.Memberships {
+		if m.Team() == "" {
+			out.Organizations = append(out.Organizations, wire.Member{Name: m.Organization, Role: string(m.Role)})
+		} else {
+			out.Teams = append(out.Teams, m.Organization+"/"+m.Team())
+		}
+	}
+
+	for _, i := range d.Identities {
+		out.Providers = append(out.Providers, wire.UserProvider{Name: i.Provider, Issuer: i.Issuer, User: i.Label, LinkedAt: i.Since.UTC()})
+	}
+
+	for _, t := range d.Sessions {
+		l := t.Login
+		out.Sessions = append(out.Sessions, wire.UserSession{
+			ID: t.Family, Method: l.Method, Application: l.Application, Address: l.Address, StartedAt: l.Started.UTC(),
+		})
+	}
+
+	return out, nil
+}

@@ -1,0 +1,127 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
+)
+
+// ServiceAccountRef is a service account in a path.
+type ServiceAccountRef struct {
+	OrganizationRef
+	Member string `path:"member" maxLength:"100" example:"ci" doc:"Name of the service account, in full or as it was given at its creation."`
+}
+
+type (
+	organizationRulesIn struct {
+		OrganizationRef
+		Body wire.OrganizationRules
+	}
+	newServiceAccountIn struct {
+		OrganizationRef
+		Body wire.NewServiceAccount
+	}
+	newServiceKeyIn struct {
+		ServiceAccountRef
+		Body wire.NewServiceKey
+	}
+	serviceKeyIn struct {
+		ServiceAccountRef
+		Key string `path:"key" maxLength:"100" example:"0198f000-0000-7000-8000-000000000001" doc:"ID of the key."`
+	}
+)
+
+// serviceAccountRoutes are about the credentials that act for an organization.
+func (s *server) serviceAccountRoutes(api huma.API) {
+	op := ownersOperation
+	creating := func(id, route, summary, description string) huma.Operation {
+		o := op(id, route, summary, description)
+		o.DefaultStatus = http.StatusCreated
+
+		return o
+	}
+
+	register(s, api, op("getOrganizationSecurity", "GET /api/v1/orgs/{org}/security", "Get the rules for credentials",
+		"Returns to owners the rules, and the people who have no second factor."), reading(s.organizationSecurity))
+	register(s, api, op("setOrganizationSecurity", "PUT /api/v1/orgs/{org}/security", "Set the rules for credentials",
+		"They apply at once, also to existing keys and sessions."),
+		changing(func(ctx context.Context, a core.Actor, in *organizationRulesIn) error {
+			return s.Ownership.SetRules(ctx, a, in.Org, auth.Rules{MaxKeyDays: in.Body.MaxKeyDays, RequireFactor: in.Body.RequireSecondFactor})
+		}))
+
+	register(s, api, op("listServiceAccounts", "GET /api/v1/orgs/{org}/service-accounts", "List service accounts",
+		"Returns them with their keys to owners."), reading(s.serviceAccounts))
+	register(s, api, creating("createServiceAccount", "POST /api/v1/orgs/{org}/service-accounts", "Create a service account",
+		"It is a member, so the operations for members change its role and teams."),
+		reading(func(ctx context.Context, a core.Actor, in *newServiceAccountIn) (wire.ServiceAccount, error) {
+			m, err := s.Ownership.CreateServiceAccount(ctx, a, in.Org, in.Body.Name, core.MemberRole(in.Body.Role))
+			return serviceAccountOf(ownership.ServiceAccount{Member: m}), err
+		}))
+	register(s, api, op("deleteServiceAccount", "DELETE /api/v1/orgs/{org}/service-accounts/{member}", "Delete a service account",
+		"Its keys stop working immediately."),
+		changing(func(ctx context.Context, a core.Actor, in *ServiceAccountRef) error {
+			return s.Ownership.DeleteServiceAccount(ctx, a, in.Org, in.Member)
+		}))
+	register(s, api, creating("createServiceKey", "POST /api/v1/orgs/{org}/service-accounts/{member}/keys", "Create a key for a service account",
+		"Requires an access token: an API key can't create keys. Only this response has the secret."), reading(s.newServiceKey))
+	register(s, api, op("revokeServiceKey", "DELETE /api/v1/orgs/{org}/service-accounts/{member}/keys/{key}", "Revoke a key of a service account",
+		"The key stops working immediately."),
+		changing(func(ctx context.Context, a core.Actor, in *serviceKeyIn) error {
+			return s.Ownership.RevokeServiceKey(ctx, a, in.Org, in.Member, in.Key)
+		}))
+}
+
+func (s *server) organizationSecurity(ctx context.Context, actor core.Actor, in *OrganizationRef) (out wire.OrganizationSecurity, _ error) {
+	o, err := s.Ownership.Organization(ctx, actor, core.MayManage, in.Org)
+	if err != nil {
+		return out, err
+	}
+
+	rules, err := s.Ownership.Rules(ctx, actor, o)
+	if err != nil {
+		return out, err
+	}
+
+	without, err := s.Ownership.WithoutFactor(ctx, actor, o)
+	out.MaxKeyDays, out.RequireSecondFactor, out.WithoutSecondFactor = rules.MaxKeyDays, rules.RequireFactor, []string{}
+
+	for _, m := range without {
+		out.WithoutSecondFactor = append(out.WithoutSecondFactor, m.Name)
+	}
+
+	return out, err
+}
+
+func serviceAccountOf(a ownership.ServiceAccount) wire.ServiceAccount {
+	return wire.ServiceAccount{Name: a.Name, Role: string(a.Role), CreatedAt: a.Since.UTC(), Keys: keysOf(a.Keys)}
+}
+
+func (s *server) serviceAccounts(ctx context.Context, actor core.Actor, in *OrganizationRef) (wire.ServiceAccountList, error) {
+	out := wire.ServiceAccountList{ServiceAccounts: []wire.ServiceAccount{}}
+
+	o, err := s.Ownership.Organization(ctx, actor, core.MayManage, in.Org)
+	if err != nil {
+		return out, err
+	}
+
+	all, err := s.Ownership.ServiceAccounts(ctx, actor, o)
+	for _, a := range all {
+		out.ServiceAccounts = append(out.ServiceAccounts, serviceAccountOf(a))
+	}
+
+	return out, err
+}
+
+func (s *server) newServiceKey(ctx context.Context, actor core.Actor, in *newServiceKeyIn) (wire.NewKey, error) {
+	t, secret, err := s.Ownership.CreateServiceKey(ctx, actor, in.Org, in.Member, in.Body.Name, in.Body.Days)
+	if err != nil {
+		return wire.NewKey{}, err
+	}
+
+	return wire.NewKey{Key: key(t), Secret: secret}, nil
+}

@@ -1,0 +1,103 @@
+package auth
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// providerFactors says for each account whether its last single sign-on had a second factor. Its keys outlive that session.
+func (s *Service) providerFactors() core.Table[bool] {
+	return core.Table[bool]{Store: s.store, Kind: "provider factor"}
+}
+
+// NoteProviderFactor remembers how strongly an identity provider has just checked the user of an account.
+func (s *Service) NoteProviderFactor(ctx context.Context, accountID string, f core.Factor) error {
+	row, err := s.providerFactors().GetOrNew(ctx, accountID)
+	if err != nil || (row.Revision > 0 && row.Value == (f >= core.SecondFactor)) {
+		return err
+	}
+
+	row.Owner, row.Value = accountID, f >= core.SecondFactor
+	if err := s.providerFactors().Save(ctx, row, core.Event{}); !core.LostRace(err) {
+		return err
+	}
+
+	return nil
+}
+
+// HasSecondFactor reports whether an account has a second factor on the hub, or used one at its identity provider.
+func (s *Service) HasSecondFactor(ctx context.Context, accountID string) (bool, error) {
+	f, err := s.FactorsOf(ctx, accountID)
+	if err != nil || f.Strongest >= core.SecondFactor {
+		return err == nil, err
+	}
+
+	row, err := s.providerFactors().GetOrNew(ctx, accountID)
+	if err != nil || row.Revision > 0 {
+		return err == nil && row.Value, err
+	}
+
+	sessions, err := s.store.SessionsOf(ctx, accountID, s.now()) // Earlier releases kept no record.
+
+	return slices.ContainsFunc(sessions, func(t *core.Token) bool { return t.Login.Factor >= core.SecondFactor && t.Login.Application == "" }), err
+}
+
+// keyHasFactor reports whether the keys of an account count as having a second factor. That of a provider is not enough if the
+// password alone can create a key.
+func (s *Service) keyHasFactor(ctx context.Context, accountID string) (bool, error) {
+	a, err := s.store.Account(ctx, accountID)
+	if err != nil || a.Role == RoleService {
+		return err == nil, err
+	}
+
+	if a.PasswordHash == "" || s.options.ProvidersOnly {
+		return s.HasSecondFactor(ctx, accountID)
+	}
+
+	f, err := s.FactorsOf(ctx, accountID)
+
+	return f.Strongest >= core.SecondFactor, err
+}
+
+// WithSecondFactor is HasSecondFactor for many accounts, by name. It does not look at sessions.
+func (s *Service) WithSecondFactor(ctx context.Context, names []string) (map[string]bool, error) {
+	all := map[string]bool{}
+
+	for some := range slices.Chunk(names, 1000) { // Each account owns the namespace with its name.
+		own, err := s.store.RecordsOfOwners(ctx, s.factorsTable().Kind, some)
+		if err != nil {
+			return nil, err
+		}
+
+		provided, err := s.store.RecordsOfOwners(ctx, s.providerFactors().Kind, some)
+		if err != nil {
+			return nil, err
+		}
+
+		for _, name := range some {
+			var f factors
+
+			all[name] = string(provided[name]) == "true" || (json.Unmarshal(own[name], &f) == nil && f.strongest() >= core.SecondFactor)
+		}
+	}
+
+	return all, nil
+}
+
+// MayRequireFactor fails if an owner would lock themselves out by requiring a second factor.
+func (s *Service) MayRequireFactor(ctx context.Context, actor core.Actor) (err error) {
+	has := actor.Admin() || actor.Login.Factor >= core.SecondFactor
+	if !has && actor.KeyID != "" {
+		has, err = s.keyHasFactor(ctx, actor.AccountID)
+	}
+
+	if err != nil || has {
+		return err
+	}
+
+	return core.Errorf(core.Conflict, "you would lose access, because you signed in without a second factor").
+		WithHint("add one at %s/account/security first", s.options.BaseURL)
+}

@@ -1,0 +1,45 @@
+package admin
+
+import (
+	"time"
+
+	"github.com/a-h/templ"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth/scim"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
+)
+
+func (s *Pages) provisioningRoutes(mux view.Router) {
+	s.Console(mux, view.Console{Path: "/admin/provisioning", Show: s.provisioning, Actions: map[string]view.ConsoleAction{
+		"create": {Confirm: true, Run: func(c *view.ConsoleRequest) error {
+			if err := registry.MustAdminister(c.Actor); err != nil {
+				return err
+			}
+
+			days, err := c.Days("days")
+			if err == nil {
+				c.Secret, err = s.SCIM.CreateToken(c.Ctx, c.Actor, c.Field("provider"), time.Duration(days)*24*time.Hour)
+			}
+
+			return err
+		}},
+		"revoke": {Run: func(c *view.ConsoleRequest) error { return s.SCIM.RevokeToken(c.Ctx, c.Actor, c.Field("id")) }},
+	}})
+}
+
+func (s *Pages) provisioning(c *view.ConsoleRequest) (templ.Component, error) {
+	c.Titled("Provisioning", "")
+
+	tokens, err := s.SCIM.Tokens(c.Ctx, c.Actor)
+
+	var providers []string
+	for _, p := range s.SCIM.SSO.Providers {
+		providers = append(providers, p.ID)
+	}
+
+	return provisioningPage(c, providers, s.BaseURL+scim.Prefix, view.Listing[*core.Row[scim.Token]]{
+		Noun: "token", Search: "Provider or ID", Text: func(t *core.Row[scim.Token]) string { return t.Value.Provider + " " + t.Value.ID },
+	}.Of(c.AccountView, tokens)), err
+}
