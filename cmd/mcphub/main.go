@@ -110,7 +110,7 @@ Start a hub with all data in ./data:
 	config.AddFlags(root.PersistentFlags())
 
 	admin := newAdmin()
-	root.AddCommand(newServe(), newConfigCmd(), newImport(), newSync(), newScan(), newAnalyzers(), admin, newHealth(), newSmoke(), newVersion())
+	root.AddCommand(newServe(), newConfigCmd(), newImport(), newSync(), newScan(), newAnalyzers(), admin, newHealth(), newSmoke(), newVerifyReport(), newVersion())
 	addTrustCommands(root, admin)
 	addAdvisoryCommands(root, admin)
 	admin.AddCommand(newAdminIsolated())

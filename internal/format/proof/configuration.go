@@ -52,6 +52,7 @@ const (
 type Configuration struct {
 	Mode        string `json:"mode,omitempty"`
 	GracePeriod string `json:"gracePeriod,omitempty"`
+	Inventory   bool   `json:"inventory,omitempty"` // Inventory makes machines report their servers.
 
 	RequiredServers map[string]string `json:"requiredServers,omitempty"` // RequiredServers maps names to ranges.
 	AllowedServers  []string          `json:"allowedServers,omitempty"`
@@ -86,7 +87,7 @@ func ParseConfiguration(data []byte, source string) (*Configuration, error) {
 
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "the configuration of %s is invalid: %.300s", source, strings.TrimPrefix(err.Error(), "json: ")).
-			WithHint("it can have mode, gracePeriod, requiredServers, allowedServers, deniedServers, and policies; see /docs/managed on the hub")
+			WithHint("it can have mode, gracePeriod, inventory, requiredServers, allowedServers, deniedServers, and policies; see /docs/managed on the hub")
 	}
 
 	return c, nil

@@ -41,6 +41,7 @@ type Config struct {
 	EdgeConfig
 	IsolatedConfig
 	AccountsConfig
+	ComplianceConfig
 
 	Registry  *registry.Service
 	Usage     *usage.Service
@@ -183,6 +184,7 @@ func (s *server) operations(api huma.API) {
 	s.trustRoutes(api)
 	s.configurationRoutes(api)
 	s.approvedRoutes(api)
+	s.complianceRoutes(api)
 	s.advisoryRoutes(api)
 	s.securityRoutes(api)
 	s.uptimeRoutes(api)

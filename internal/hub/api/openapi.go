@@ -77,6 +77,7 @@ func (s *server) describeHub(doc *huma.OpenAPI) {
 		{Name: "servers", Description: "Search and read servers and versions."},
 		{Name: "publish", Description: "Publish, deprecate, and withdraw versions."},
 		{Name: "security", Description: "Scans, signatures, advisories, and moderation."},
+		{Name: "compliance", Description: "The inventory of enrolled machines, and compliance reports."},
 		{Name: "community", Description: "Stars, collections, reviews, discussions, and reports about them."},
 		{Name: "health", Description: "Uptime, incidents, status pages, and SLA reports."},
 		{Name: "config", Description: "Configuration for AI applications."},

@@ -289,6 +289,7 @@ func (c *company) prepare(r route, credential string, server core.Name) func() *
 		":case", noSuchID, ":key", noSuchID, ":host", "cursor", "{host}", "cursor", ":method", "dns", ":tag", "beta",
 		":member", "missing", ":team", "missing", ":file", "missing", "{type}/{name...}", "tool/feed_okapi", "{use}", "data", "{tab}", "dependencies",
 		"{tool}", "query", "{picture}", "missing", "{provider}", "missing", "{kind}", "version.svg", "{feed}", "withdrawn.atom", "{part}", "servers-1.xml",
+		":machine", "missing", "{machine}", "missing", ":report", noSuchID, "{report}", noSuchID, ":format", "report.csv", "{format}", "report.csv",
 		":announcement", noSuchID, "{month}", Now().Format("2006-01"), "{page}", "ci", "{operation}", "getServer",
 		"{repository}/blobs", string(server)+"/blobs/"+digest.SHA256([]byte(imageConfig)), "{repository}/manifests", string(server)+"/manifests/"+tag,
 		"{repository}/tags", string(server)+"/tags/list", "{repository}/uploads", string(server)+"/blobs/uploads/",

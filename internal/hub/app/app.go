@@ -27,9 +27,11 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/certificates"
 	"github.com/mcphub/mcphub/internal/hub/changelog"
 	"github.com/mcphub/mcphub/internal/hub/community"
+	"github.com/mcphub/mcphub/internal/hub/compliance"
 	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/contents"
 	"github.com/mcphub/mcphub/internal/hub/health"
+	"github.com/mcphub/mcphub/internal/hub/inventory"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/limiter"
 	"github.com/mcphub/mcphub/internal/hub/mirror"
@@ -87,6 +89,8 @@ type Hub struct {
 	Health     *health.Monitor
 	Usage      *usage.Service
 	Community  *community.Service
+	Inventory  *inventory.Service
+	Compliance *compliance.Service
 	Handler    http.Handler
 
 	brand           brand.Brand
@@ -122,7 +126,7 @@ func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) 
 	// Each step uses the services of earlier ones. The order is also that of the checks of a new version.
 	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openRegion, h.openSearch, h.seed, h.openCDN,
 		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openChanges, h.openAdvisories, h.openUptime, h.openProfiles, h.openScans,
-		h.openApproved, h.openUsage, h.openCommunity, h.OpenSCIM, h.openBackups, h.openTLS, h.openHandler, h.joinRegions)
+		h.openApproved, h.openUsage, h.openCommunity, h.openAudit, h.openCompliance, h.OpenSCIM, h.openBackups, h.openTLS, h.openHandler, h.joinRegions)
 }
 
 func (h *Hub) assemble(ctx context.Context, steps ...func(context.Context) error) (*Hub, error) {
@@ -267,6 +271,7 @@ func (h *Hub) openHandler(ctx context.Context) error {
 	a.Usage, a.Community, a.SCIM, a.EdgeConfig = h.Usage, h.Community, h.SCIM, h.edge
 	a.Depot = h.depot()
 	a.RequireSignIn, a.People = c.Accounts.RequireSignIn, h.People()
+	a.Inventory, a.Compliance = h.Inventory, h.Compliance
 	a.Stopping, a.HideMetrics = h.stopping.Load, c.Operation.MetricsAddr != ""
 	a.PagePaths, a.FormPaths = web.Paths()
 	a.OAuth, a.Trusted, a.Notary, a.Advisories, a.Security = h.OAuth, h.Federation, h.Notary, h.Advisories, h.Scans

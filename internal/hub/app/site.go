@@ -73,6 +73,7 @@ func (h *Hub) newSite(ctx context.Context, openAPI func() ([]byte, error)) (http
 		McpmWays: h.mcpmWays, OpenAPI: openAPI, BaseURL: c.BaseURL, Prefix: c.Prefix, Version: c.Version, Log: h.Log, Now: Now,
 	}
 	site.Uptime, site.Status, site.Changes, site.Approved = h.Uptime, h.Status, h.Changes, h.Approved
+	site.Inventory, site.Compliance = h.Inventory, h.Compliance
 	site.SSO, site.OAuth, site.Trusted = h.SSO, h.OAuth, h.Federation
 	site.Notary, site.Advisories, site.Security, site.SecurityContact = h.Notary, h.Advisories, h.Scans, c.Security.Contact
 	site.AccountsConfig = web.AccountsConfig{Brand: h.brand, RequireSignIn: c.Accounts.RequireSignIn, People: h.People(), SCIM: h.SCIM}

@@ -56,6 +56,7 @@ type Config struct {
 	Operation  Operation  `koanf:",squash"`
 	TLS        TLS        `koanf:",squash"`
 	Backups    Backups    `koanf:",squash"`
+	Audit      Audit      `koanf:",squash"`
 
 	Prefix  string // Prefix is the path of BaseURL.
 	Quota   int64  // Quota is ImageQuota in bytes.
@@ -76,7 +77,7 @@ var groups = []struct {
 	{"Catalog", addCatalogFlags}, {"Accounts", addAccountFlags}, {"Trusted publishing", addPublishingFlags}, {"Scans", addSecurityFlags},
 	{"Advisories", addAdvisoryFlags}, {"Log and provenance", addTrustFlags}, {"Health", addProbeFlags},
 	{"Community", addCommunityFlags}, {"CDN and regions", addEdgeFlags},
-	{"Upgrades and monitoring", addOperationFlags}, {"TLS", addTLSFlags}, {"Backups", addBackupFlags},
+	{"Upgrades and monitoring", addOperationFlags}, {"TLS", addTLSFlags}, {"Backups", addBackupFlags}, {"Audit log", addAuditFlags},
 }
 
 // AddFlags defines a flag for each setting.

@@ -42,7 +42,7 @@ func (c *Config) checkOperation() error {
 		return core.Errorf(core.Invalid, "otlp-endpoint %s is not an http or https URL", quoted(o.OTLPEndpoint)).WithHint("example: http://collector:4318")
 	}
 
-	return cmp.Or(checkAddr("metrics-addr", o.MetricsAddr, ":9090"), c.checkTLS(), c.Backups.check())
+	return cmp.Or(checkAddr("metrics-addr", o.MetricsAddr, ":9090"), c.checkTLS(), c.Backups.check(), c.Audit.check())
 }
 
 // checkAddr checks an optional address to listen on.

@@ -17,16 +17,19 @@ func (s *Service) CreateTeam(ctx context.Context, actor core.Actor, org, team st
 		return err
 	}
 
-	return s.createTeam(ctx, actor, o, team)
+	return s.createTeam(ctx, actor, o.Account, team)
 }
 
-func (s *Service) createTeam(ctx context.Context, actor core.Actor, o *Organization, team string) error {
+func (s *Service) createTeam(ctx context.Context, actor core.Actor, o *core.Account, team string) error {
 	if name, err := core.ParseAccountName(team, true); err != nil || name != team {
 		return core.Errorf(core.Invalid, "invalid team name %.60q: use 2 to %d characters from a-z, 0-9 and single hyphens", team, core.MaxScope)
 	}
 
-	if len(o.Teams) >= maxTeams {
-		return core.Errorf(core.Conflict, "%s has %d teams, which is the limit", o.Name, len(o.Teams)).WithHint("delete one first")
+	switch n, err := s.teams().Count(ctx, core.Query{Owner: o.ID}); {
+	case err != nil:
+		return err
+	case n >= maxTeams:
+		return core.Errorf(core.Conflict, "%s has %d teams, which is the limit", o.Name, n).WithHint("delete one first")
 	}
 
 	return s.teams().Save(ctx, &core.Row[string]{Key: core.TeamID(o.ID, team), Owner: o.ID, Value: team}, s.event(actor, "team.created", o.ID, o.Name+"/"+team))
@@ -123,7 +126,13 @@ func (s *Service) Affiliate(ctx context.Context, accountID, source string, want 
 		}
 
 		m.AccountID, m.Source = accountID, source
-		if err := s.Store.SetMember(ctx, m, s.affiliated(actor, acc, m, "updated")); s.fatal(ctx, err) {
+		ev := s.affiliated(actor, acc, m, "updated")
+
+		if i := slices.IndexFunc(have, func(h core.Member) bool { return h.GroupID == id }); i >= 0 { // Without Before, the member is new.
+			ev.Before = s.affiliated(actor, acc, have[i], "removed").Before
+		}
+
+		if err := s.Store.SetMember(ctx, m, ev); s.fatal(ctx, err) {
 			return err
 		}
 	}
@@ -200,12 +209,7 @@ func (s *Service) ensureTeam(ctx context.Context, actor core.Actor, org *core.Ac
 		return err
 	}
 
-	o, err := s.organization(ctx, org.Name)
-	if err != nil {
-		return err
-	}
-
-	return s.createTeam(ctx, actor, o, team)
+	return s.createTeam(ctx, actor, org, team)
 }
 
 // Adopt passes the memberships in some organizations and teams from one source to another, whose Affiliate can then remove them.

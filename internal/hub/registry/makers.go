@@ -16,6 +16,7 @@ import (
 // maker is a namespace that strangers must not pass for.
 type maker struct {
 	scope  string
+	whole  string    // whole is the skeleton of scope.
 	brands []string  // brands has the skeletons of the names by which people know the maker.
 	famous bool      // famous marks a maker in the starter catalog.
 	owner  string    // owner is the ID of the account that has the namespace on this hub, if any.
@@ -70,15 +71,13 @@ var fillerSkeletons = sync.OnceValue(func() (all []string) {
 })
 
 // likenessOf compares a namespace with the maker's.
-func (m *maker) likenessOf(scope string) likeness {
+func (m *maker) likenessOf(c *candidate) likeness {
 	const shortestTypo, shortestWord = 7, 6 // Shorter brands are too close to ordinary words.
 
-	own, best := brandsOf(scope), unlike
+	own, best := c.brands, unlike
 	if m.famous {
-		own = append(own, brandsOf(strings.TrimRight(scope, "-0123456789"))...)
+		own = c.withStems
 	}
-
-	whole, words := lookalike.Skeleton(scope), strings.FieldsFunc(lookalike.Brand(scope), func(r rune) bool { return r == '-' || r == '.' })
 
 	for _, brand := range m.brands {
 		before, after, within := strings.Cut(own[0], brand)
@@ -86,15 +85,33 @@ func (m *maker) likenessOf(scope string) likeness {
 			(after == "" || slices.Contains(fillerSkeletons(), after))
 
 		switch {
-		case slices.Contains(own, brand), padded, whole == lookalike.Skeleton(m.scope):
+		case slices.Contains(own, brand), padded, c.whole == m.whole:
 			return claims
 		case len(brand) >= shortestTypo && slices.ContainsFunc(own, func(b string) bool { return lookalike.OneEdit(b, brand) }),
-			m.famous && len(brand) >= shortestWord && slices.ContainsFunc(words, func(w string) bool { return lookalike.Skeleton(w) == brand }):
+			m.famous && len(brand) >= shortestWord && slices.Contains(c.words, brand):
 			best = suggests
 		}
 	}
 
 	return best
+}
+
+// candidate has the skeletons of a namespace, which is compared with all makers.
+type candidate struct {
+	whole             string
+	brands, withStems []string // withStems adds the brands without a number at the end.
+	words             []string
+}
+
+func newCandidate(scope string) *candidate {
+	c := &candidate{whole: lookalike.Skeleton(scope), brands: brandsOf(scope)}
+	c.withStems = slices.Concat(c.brands, brandsOf(strings.TrimRight(scope, "-0123456789")))
+
+	for _, word := range strings.FieldsFunc(lookalike.Brand(scope), func(r rune) bool { return r == '-' || r == '.' }) {
+		c.words = append(c.words, lookalike.Skeleton(word))
+	}
+
+	return c
 }
 
 // makers returns the namespaces of the starter catalog, and the reverse-DNS namespaces of this hub, which their owners verified or
@@ -111,7 +128,7 @@ func (s *Service) makers(ctx context.Context) ([]*maker, error) {
 
 	for _, name := range names {
 		if scope := strings.ToLower(name.Scope()); famous[scope] == nil {
-			m := &maker{scope: scope, brands: brandsOf(scope), famous: true}
+			m := &maker{scope: scope, whole: lookalike.Skeleton(scope), brands: brandsOf(scope), famous: true}
 			for _, other := range alsoKnownAs[scope] {
 				m.brands = append(m.brands, lookalike.Skeleton(other))
 			}
@@ -126,7 +143,7 @@ func (s *Service) makers(ctx context.Context) ([]*maker, error) {
 		if m := famous[n.Scope]; m != nil {
 			m.owner = n.AccountID
 		} else {
-			all = append(all, &maker{scope: n.Scope, brands: brandsOf(n.Scope), owner: n.AccountID, since: n.CreatedAt})
+			all = append(all, &maker{scope: n.Scope, whole: lookalike.Skeleton(n.Scope), brands: brandsOf(n.Scope), owner: n.AccountID, since: n.CreatedAt})
 		}
 	}
 
@@ -146,12 +163,14 @@ func passesFor(makers []*maker, n core.Namespace, isMaker func(*maker) bool) (fo
 		}
 	}
 
+	c := newCandidate(n.Scope)
+
 	for _, m := range makers { // The famous ones come first.
 		if strings.HasPrefix(n.Scope+".", m.scope+".") || (!n.CreatedAt.IsZero() && n.CreatedAt.Before(m.since)) {
 			continue
 		}
 
-		switch like := m.likenessOf(n.Scope); {
+		switch like := m.likenessOf(c); {
 		case like == unlike:
 		case isMaker(m):
 			if m.famous || found == nil || !found.famous {

@@ -58,6 +58,26 @@ func (s *Service) AuditLog(ctx context.Context, actor core.Actor, of string, q c
 	return s.store.SearchEvents(ctx, q)
 }
 
+// AuditedAccount returns a person or organization to those who may read its whole audit log.
+func (s *Service) AuditedAccount(ctx context.Context, actor core.Actor, name string) (*core.Account, error) {
+	n, err := s.ManagedNamespace(ctx, actor, core.MayAudit, name)
+	if err != nil {
+		return nil, err
+	}
+
+	whole, err := s.auditsAccount(ctx, actor, n)
+	if err == nil && !whole {
+		err = core.Errorf(core.Forbidden, "%s is not an organization whose audit log you may read", n.Scope).
+			WithHint("use the name of the organization, and ask an owner for the role auditor")
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	return s.store.Account(ctx, n.AccountID)
+}
+
 // auditsAccount reports whether a namespace is the name of an account whose own events the actor may read, such as its sign-ins
 // or its members. Others with whom it is shared only see what concerns the namespace.
 func (s *Service) auditsAccount(ctx context.Context, actor core.Actor, n *core.Namespace) (bool, error) {

@@ -5,9 +5,11 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/inventory"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/web/account"
 	"github.com/mcphub/mcphub/internal/hub/web/admin"
+	"github.com/mcphub/mcphub/internal/hub/web/oversight"
 	"github.com/mcphub/mcphub/internal/hub/web/signin"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
@@ -32,6 +34,13 @@ func (s *site) signedInRoutes(mux view.Router) {
 	accounts := &account.Pages{Site: s.Site, SignIn: signIn, Ownership: s.Ownership, Trusted: s.Trusted,
 		Security: s.Security, Advisories: s.Advisories, Uptime: s.Uptime, Score: s.shownScore,
 		Attention: []account.Source{s.staffWork, s.questions, s.unread}}
+
+	if s.Inventory != nil {
+		pages := &oversight.Pages{Site: s.Site, Ownership: s.Ownership, Inventory: s.Inventory, Compliance: s.Compliance}
+		pages.Routes(mux)
+		accounts.Attention = append(accounts.Attention, recalledOnMachines(pages))
+	}
+
 	accounts.Routes(mux)
 
 	(&admin.Pages{Site: s.Site, Ownership: s.Ownership, Settings: s.Settings, Status: s.Status, Advisories: s.Advisories, OpenCases: s.openCases,
@@ -128,7 +137,8 @@ func administrationEntries(_ context.Context, actor core.Actor) (entries []view.
 		{"Hub overview", "/admin", "gauge"}, {"People", "/admin/people", "users"}, {"Invitations", "/admin/invitations", "mail"},
 		{"Moderators", "/admin/moderators", "flag"}, {"All namespaces", "/admin/namespaces", "globe"}, {"Featured", "/account/featured", "pin"},
 		{"Announcements", "/admin/announcements", "megaphone"}, {"Policy", "/admin/policy", "scale"}, {"Exceptions", "/admin/exceptions", "shield-alert"},
-		{"Machines", "/admin/configuration", "cpu"}, {"Jobs", "/admin/jobs", "clock"}, {"Audit log", "/admin/audit", "scroll-text"},
+		{"Configuration", "/admin/configuration", "wrench"}, {"Machines", "/admin/machines", "cpu"}, {"Reports", "/admin/reports", "file-text"},
+		{"Jobs", "/admin/jobs", "clock"}, {"Audit log", "/admin/audit", "scroll-text"},
 		{"Approved servers", "/admin/approved", "circle-check"},
 		{"Provisioning", "/admin/provisioning", "network"}, {"Hub settings", "/admin/settings", "settings"},
 	} {
@@ -174,4 +184,27 @@ func (s *site) staffWork(ctx context.Context, who account.Subject) (items []acco
 	add("jobs", "/admin/jobs", int(jobs.Parked), "job of the hub has failed", "jobs of the hub have failed")
 
 	return items, err
+}
+
+// recalledOnMachines returns the recalls that enrolled machines had not followed at the last review.
+func recalledOnMachines(pages *oversight.Pages) account.Source {
+	return func(ctx context.Context, who account.Subject) (items []account.Item, _ error) {
+		fleets, err := pages.Overseen(ctx, who.Actor)
+
+		for _, f := range fleets {
+			open, err := pages.Inventory.Opened(ctx, f)
+			if err != nil {
+				return nil, err
+			}
+
+			for _, o := range slices.DeleteFunc(open, func(o inventory.Open) bool { return !o.Recall }) {
+				items = append(items, account.Item{
+					Kind: "machines", Text: "Machines have not stopped " + core.Some(o.Servers, 3) + " after a recall", Detail: o.Summary, Urgent: true,
+					Action: "See the machines", Path: oversight.MachinesPath(f.Name, inventory.Filter{Advisory: o.ID}),
+				})
+			}
+		}
+
+		return items, err
+	}
 }

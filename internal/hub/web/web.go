@@ -19,6 +19,8 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/auth/sso"
 	"github.com/mcphub/mcphub/internal/hub/changelog"
 	"github.com/mcphub/mcphub/internal/hub/community"
+	"github.com/mcphub/mcphub/internal/hub/compliance"
+	"github.com/mcphub/mcphub/internal/hub/inventory"
 	"github.com/mcphub/mcphub/internal/hub/limiter"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/playground"
@@ -69,6 +71,9 @@ type Config struct {
 
 	Uptime *uptime.Service // Uptime and Status are nil if there are no pages about health.
 	Status *status.Service
+
+	Inventory  *inventory.Service // Inventory and Compliance are nil if there are no pages about machines and reports.
+	Compliance *compliance.Service
 
 	Providers []signin.Provider
 	SSO       *sso.Service        // SSO is nil without identity providers.

@@ -144,6 +144,10 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 		approvedcmd.Offer(ctx, a, ran, err)
 	}
 
+	if started {
+		a.ReportAfter(ctx, ran)
+	}
+
 	watch.End()
 
 	return app.CodeOf(err)

@@ -67,6 +67,13 @@ func (m *Manager) Admit(name core.Name, locked *store.Locked) error {
 	return m.judge(label(s), s, func(c *proof.Configuration) []breach { return m.ofServer(c, s) })
 }
 
+// Forbids reports whether a rule that is enforced keeps a server from starting. Unlike Admit, it prints no warnings.
+func (m *Manager) Forbids(name core.Name, locked *store.Locked) bool {
+	return slices.ContainsFunc(m.Configurations(false), func(c *proof.Configuration) bool {
+		return len(m.ofServer(c, launcher.ManagedServer(name, locked))) > 0
+	})
+}
+
 // AdmitAll is Admit for the servers of a lockfile.
 func (m *Manager) AdmitAll(servers map[core.Name]*store.Locked) error {
 	for _, name := range slices.Sorted(maps.Keys(servers)) {

@@ -59,7 +59,12 @@ func (s Summary) String() string {
 
 	until := proof.ShowTime(s.ValidUntil)
 
-	return progress.Clean(fmt.Sprintf("Managed by %s at %s: revision %d, %s, valid offline until %s", s.Source, s.Hub, s.Revision, mode, until))
+	text := fmt.Sprintf("Managed by %s at %s: revision %d, %s, valid offline until %s", s.Source, s.Hub, s.Revision, mode, until)
+	if s.Rules.Inventory {
+		text += ". It gets a list of your servers; to see it: mcpm managed inventory"
+	}
+
+	return progress.Clean(text)
 }
 
 // OK reports whether there are at most warnings.

@@ -102,6 +102,24 @@ var ecosystems = map[string]string{core.NPMPackage: osv.NPM, core.PyPIPackage: o
 // EcosystemOf returns the ecosystem for a type of package, or "".
 func EcosystemOf(kind string) string { return ecosystems[kind] }
 
+// PackagesOf returns the locked npm and PyPI packages of a server. It returns false if they are damaged.
+func PackagesOf(e *store.Locked) (all []Package, ok bool) {
+	for i := range e.Artifacts {
+		if ecosystems[e.Artifacts[i].Type] == "" {
+			continue
+		}
+
+		t, ok := treeOf(&e.Artifacts[i])
+		if !ok {
+			return nil, false
+		}
+
+		all = append(all, t.packages...)
+	}
+
+	return all, true
+}
+
 // treeOf reads the packages of an npm or PyPI artifact. It returns false if they are damaged.
 func treeOf(art *store.Artifact) (*tree, bool) {
 	ecosystem, t := ecosystems[art.Type], &tree{name: art.Identifier}

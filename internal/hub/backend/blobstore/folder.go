@@ -22,7 +22,7 @@ import (
 // partSize is how much of an upload is sent at once. S3 takes 10,000 parts, so a file can have 156 GiB.
 const partSize = 16 << 20
 
-// Folder has large files by name, in a directory or below a prefix of a bucket. It is for backups.
+// Folder has large files by name, in a directory or below a prefix of a bucket. It is for backups, and for streams of the audit log.
 type Folder struct {
 	bucket *blob.Bucket
 	dir    string // dir is "" for a bucket.
@@ -36,7 +36,7 @@ func OpenFolder(ctx context.Context, address string, create bool) (*Folder, erro
 
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "s3" {
-		return nil, core.Errorf(core.Invalid, "backups need a bucket or a directory").WithHint("use s3://BUCKET/PREFIX?region=REGION or file:///DIR")
+		return nil, core.Errorf(core.Invalid, "the address is neither a bucket nor a directory").WithHint("use s3://BUCKET/PREFIX?region=REGION or file:///DIR")
 	}
 
 	q := u.Query()
@@ -57,13 +57,13 @@ func OpenFolder(ctx context.Context, address string, create bool) (*Folder, erro
 func openLocalFolder(dir string, create bool) (*Folder, error) {
 	if create {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
-			return nil, core.Errorf(core.Unavailable, "cannot create the directory for backups: %v", err)
+			return nil, core.Errorf(core.Unavailable, "cannot create the directory: %v", err)
 		}
 	}
 
 	b, err := fileblob.OpenBucket(dir, &fileblob.Options{Metadata: fileblob.MetadataDontWrite})
 	if err != nil {
-		return nil, core.Errorf(core.NotFound, "cannot open the directory for backups: %v", err)
+		return nil, core.Errorf(core.NotFound, "cannot open the directory: %v", err)
 	}
 
 	return &Folder{bucket: b, dir: dir}, nil

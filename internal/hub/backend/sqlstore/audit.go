@@ -2,6 +2,7 @@ package sqlstore
 
 import (
 	"context"
+	"time"
 
 	"github.com/uptrace/bun"
 
@@ -80,4 +81,51 @@ func (s *Store) AllNamespaces(ctx context.Context, text string, limit int) ([]co
 	}
 
 	return out, nil
+}
+
+// trimBatch is how many events one statement looks at, so that other writes do not wait long.
+const trimBatch = 2000
+
+// passing are the actions about servers from which the hub reads no state.
+var passing = []string{
+	core.ActionServerRated, core.ActionServerSummarized, core.ActionServerDown, core.ActionServerRecovered, core.ActionServerHealth, core.ActionServerFailing,
+}
+
+// TrimEvents implements audit.Store.
+func (s *Store) TrimEvents(ctx context.Context, before time.Time, upTo int64) (deleted int64, _ error) {
+	last, err := s.db.Number(ctx, "SELECT coalesce(max(seq), 0) FROM events WHERE at < ? AND seq <= ? AND seq < (SELECT max(seq) FROM events)", micros(before), upTo)
+
+	for from := int64(0); err == nil && from < last; {
+		to, failure := s.db.Number(ctx, "SELECT coalesce(max(seq), ?1) FROM (SELECT seq FROM events WHERE seq > ?0 AND seq <= ?1 ORDER BY seq LIMIT ?2) next",
+			from, last, trimBatch)
+		if failure != nil {
+			return deleted, failure
+		}
+
+		n, failure := s.trimRange(ctx, from, to, before)
+		deleted, from, err = deleted+n, to, failure
+	}
+
+	return deleted, err
+}
+
+func (s *Store) trimRange(ctx context.Context, from, to int64, before time.Time) (int64, error) {
+	const old = " WHERE seq > ?0 AND seq <= ?1 AND at < ?2 AND "
+
+	result, err := s.db.Write.NewRaw(`DELETE FROM events`+old+`(action IN (?3) OR (
+		NOT EXISTS (SELECT 1 FROM servers WHERE id = events.subject) AND NOT EXISTS (SELECT 1 FROM versions WHERE id = events.subject)
+		AND (action <> 'account.updated' OR NOT EXISTS (SELECT 1 FROM accounts WHERE id = events.subject AND disabled))
+		AND (action <> 'session.started' OR NOT EXISTS (SELECT 1 FROM accounts WHERE id = events.subject)
+			OR EXISTS (SELECT 1 FROM events later WHERE later.subject = events.subject AND later.seq > events.seq AND later.action = events.action))))`,
+		from, to, micros(before), bun.List(passing)).Exec(ctx)
+	if err != nil {
+		return 0, s.db.Fail(err)
+	}
+
+	deleted, err := result.RowsAffected()
+	if err == nil {
+		_, err = s.db.Write.NewRaw(`UPDATE events SET address = ''`+old+`address <> ''`, from, to, micros(before)).Exec(ctx)
+	}
+
+	return deleted, s.db.Fail(err)
 }

@@ -116,14 +116,20 @@ func (s *Store) SetMember(ctx context.Context, m core.Member, ev core.Event, wit
 // keepOwner fails if an account is the only owner of an organization. It locks the organization, so that two owners cannot
 // remove each other.
 func (s *Store) keepOwner(ctx context.Context, tx bun.Tx, groupID, accountID string) error {
-	var names, owners []string
+	var names, owners, others []string
 
 	if err := tx.NewRaw("SELECT name FROM accounts WHERE id = ?"+s.db.RowLock, groupID).Scan(ctx, &names); err != nil || len(names) == 0 {
 		return err // The group is a team.
 	}
 
-	err := tx.NewRaw("SELECT account_id FROM members WHERE group_id = ? AND role = ? LIMIT 2", groupID, string(core.Owner)).Scan(ctx, &owners)
-	if err != nil || len(owners) != 1 || owners[0] != accountID {
+	const query = "SELECT account_id FROM members WHERE group_id = ?0 AND role = ?1 AND account_id "
+
+	// The search for other owners reads all members, so it only runs for an owner.
+	if err := tx.NewRaw(query+"= ?2", groupID, string(core.Owner), accountID).Scan(ctx, &owners); err != nil || len(owners) == 0 {
+		return err
+	}
+
+	if err := tx.NewRaw(query+"<> ?2 LIMIT 1", groupID, string(core.Owner), accountID).Scan(ctx, &others); err != nil || len(others) > 0 {
 		return err
 	}
 

@@ -69,16 +69,7 @@ func (s *Service) ReplaceCode(ctx context.Context, actor core.Actor, namespace s
 // IssueConfiguration signs the current configuration for a machine. Each answer has the time, so that a recorded one cannot
 // extend the grace period. The actor is the user of the machine, who may be anonymous, and decides which approvals it gets.
 func (s *Service) IssueConfiguration(ctx context.Context, actor core.Actor, code proof.Code) ([]byte, error) {
-	key, err := s.codeTable().Get(ctx, code.Digest())
-	if core.KindOf(err) == core.NotFound {
-		return nil, core.Errorf(core.NotFound, "the hub does not know this enrollment code").WithHint("it may have been replaced; ask for the current one")
-	}
-
-	if err != nil {
-		return nil, err
-	}
-
-	row, err := s.configurationTable().Get(ctx, key.Value)
+	row, err := s.enrolledRow(ctx, code)
 	if err != nil {
 		return nil, err
 	}
@@ -98,4 +89,29 @@ func (s *Service) IssueConfiguration(ctx context.Context, actor core.Actor, code
 	}
 
 	return s.Sign(ctx, proof.ConfigurationType, core.JSON(issued))
+}
+
+// Enrolled returns the configuration that an enrollment code belongs to, and the ID of its account, which is "" for the operator.
+func (s *Service) Enrolled(ctx context.Context, code proof.Code) (c *proof.Configuration, accountID string, err error) {
+	row, err := s.enrolledRow(ctx, code)
+	if err != nil {
+		return nil, "", err
+	}
+
+	c, err = proof.ParseConfiguration(row.Value.Rules, row.Value.Source)
+
+	return c, row.Owner, err
+}
+
+func (s *Service) enrolledRow(ctx context.Context, code proof.Code) (*core.Row[Managed], error) {
+	key, err := s.codeTable().Get(ctx, code.Digest())
+	if core.KindOf(err) == core.NotFound {
+		return nil, core.Errorf(core.NotFound, "the hub does not know this enrollment code").WithHint("it may have been replaced; ask for the current one")
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	return s.configurationTable().Get(ctx, key.Value)
 }

@@ -283,7 +283,7 @@ func (s *Pages) exportAnalytics(w http.ResponseWriter, r *http.Request) error {
 		}
 
 		for _, d := range part.Days {
-			row := []string{d.Day.UTC().Format(time.DateOnly), view.CSVText(part.Kind), view.CSVText(name), "", "", "", "", ""}
+			row := []string{d.Day.UTC().Format(time.DateOnly), wire.CSVText(part.Kind), wire.CSVText(name), "", "", "", "", ""}
 			rows = append(rows, append(row, callCells(&d.Figures)...))
 		}
 	}

@@ -26,6 +26,16 @@ var eventSentences = map[string]string{
 	"account.unsubscribed":            "{who} ended a subscription to alerts",
 	"account.updated":                 "{who} changed {whose} account",
 
+	"audit.trimmed":    "{who} deleted {what} from the audit log, as its retention says",
+	"exposure.closed":  "No machine starts a server any more that is affected by {what}",
+	"exposure.opened":  "Machines have a server that is affected by {what}",
+	"machine.changed":  "The machine {what} reported other servers",
+	"machine.enrolled": "The machine {what} reported its servers for the first time",
+	"machine.removed":  "{who} removed the machine {what} from the inventory",
+	"report.created":   "{who} made the compliance report {what}",
+	"report.deleted":   "{who} deleted the compliance report {what}",
+	"report.scheduled": "{who} set the schedule of compliance reports to {what}",
+
 	"advisory.changed":        "{who} changed the advisory for {what}",
 	"advisory.published":      "{who} published an advisory for {what}",
 	"advisory.withdrawn":      "{who} withdrew the advisory for {what}",

@@ -74,17 +74,6 @@ func TestCellsAreLabeledForCards(t *testing.T) {
 	}
 }
 
-func TestCSVText(t *testing.T) {
-	for cell, want := range map[string]string{
-		"query": "query", "": "", "=1+1": "'=1+1", " +1": "' +1", "-2": "'-2", "@SUM(A1)": "'@SUM(A1)", "\t=1": "'\t'=1", "＝1": "'＝1", "1.10": "'1.10",
-		"a;=1": "a;'=1", "a\n\"=1": "a\n'\"=1", "天气": "天气",
-	} {
-		if got := CSVText(cell); got != want {
-			t.Errorf("%q: got %q, want %q", cell, got, want)
-		}
-	}
-}
-
 func TestListInTheStore(t *testing.T) {
 	for query, want := range map[string]string{
 		"page=2": "26 to 50 of more than 50 numbers", "page=400": "9,976 to 10,000 of 10,000 numbers", "rest=1": "1 to 25 of 2,500 numbers",

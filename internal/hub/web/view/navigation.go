@@ -100,8 +100,8 @@ type tab struct {
 
 var organizationTabs = []tab{
 	{"Overview", "", core.MayRead}, {"Members", "/members", core.MayRead}, {"Teams", "/teams", core.MayRead}, {"Credentials", "/credentials", core.MayManage},
-	{"Policy", "/policy", core.MayManage}, {"Exceptions", "/exceptions", core.MayManage}, {"Machines", "/configuration", core.MayManage},
-	{"Approved", "/approved", core.MayAudit},
+	{"Policy", "/policy", core.MayManage}, {"Exceptions", "/exceptions", core.MayManage}, {"Configuration", "/configuration", core.MayManage},
+	{"Approved", "/approved", core.MayAudit}, {"Machines", "/machines", core.MayAudit}, {"Reports", "/reports", core.MayAudit},
 	{"Announcements", "/announcements", core.MayMaintain}, {"Audit log", "/audit", core.MayAudit}, {"Settings", "/settings", core.MayRead},
 }
 

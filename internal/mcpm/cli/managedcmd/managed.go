@@ -64,7 +64,7 @@ func New(a *app.App, main func(context.Context, *app.Env, []string) int) *cobra.
 		sub.Flags().BoolVarP(&o.yes, "yes", "y", false, "accept the values and permissions that are shown")
 	}
 
-	c.AddCommand(enroll, sync, leave)
+	c.AddCommand(enroll, sync, o.newInventory(), leave)
 
 	return c
 }
@@ -193,6 +193,8 @@ func (o *options) follow(ctx context.Context) error {
 			return app.Silent(app.ExitInterrupt)
 		}
 	}
+
+	o.report(ctx)
 
 	return o.show(false)
 }

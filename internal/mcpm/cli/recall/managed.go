@@ -1,6 +1,8 @@
 package recall
 
 import (
+	"time"
+
 	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/mcpm/managed"
 )
@@ -21,5 +23,16 @@ func (g *Gate) admitManaged(in *launcher.Installed) error {
 func (g *Gate) updateManaged() {
 	if m := g.app.Managed(); g.ctx.Err() == nil && m.Due() {
 		g.work.Go(func() { _ = m.Update(g.ctx, managed.Patiently) }) // The stored one serves until its grace period ends.
+	}
+}
+
+// reportEvery is how often a running server looks whether the inventory has changed, such as by an entry that the user added by hand.
+const reportEvery = 15 * time.Minute
+
+// report sends the inventory in the background after news about recalls or rules, or if it is time. The caller holds g.mu.
+func (g *Gate) report(stamp string) {
+	if now := g.app.Now(); g.ctx.Err() == nil && (stamp != g.reported || now.Sub(g.reportedAt).Abs() >= reportEvery) && len(g.app.Inventories()) > 0 {
+		g.reported, g.reportedAt = stamp, now
+		g.work.Go(func() { _ = g.app.ReportInventory(g.ctx, managed.Patiently, false) }) // It is tried again.
 	}
 }

@@ -68,6 +68,9 @@ type Gate struct {
 	hubs   map[string]recalls.Cache
 	asked  map[string]time.Time
 	warned map[string]bool
+
+	reported   string // reported is the stamp at the last report of the inventory.
+	reportedAt time.Time
 }
 
 // NewGate returns a Gate. The caller closes it.
@@ -291,7 +294,10 @@ func (g *Gate) Stamp() string {
 		stamps[url] = cache.Stamp()
 	}
 
-	return fmt.Sprint(stamps) + g.app.Managed().Stamp()
+	stamp := fmt.Sprint(stamps) + g.app.Managed().Stamp()
+	g.report(stamp)
+
+	return stamp
 }
 
 // Watch calls stop with the explanation if a server that was admitted is recalled or forbidden while it runs.

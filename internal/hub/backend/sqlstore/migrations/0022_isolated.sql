@@ -1,3 +1,5 @@
+-- Oldest schema: 16
+
 -- The packages, archives, and images that files of other hubs brought, and the servers that need them.
 
 CREATE TABLE depot_items (

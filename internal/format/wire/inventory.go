@@ -1,0 +1,76 @@
+package wire
+
+import (
+	"context"
+	"net/http"
+	"strings"
+	"unicode"
+)
+
+// These are the limits of an inventory. mcpm says what did not fit.
+const (
+	MaxInventoryServers  = 200
+	MaxInventoryPackages = 15_000 // MaxInventoryPackages is for all servers together.
+	MaxInventoryList     = 50     // MaxInventoryList limits the applications and permissions of a server, and the gaps.
+	MaxInventoryText     = 300    // MaxInventoryText is in bytes.
+)
+
+// These are the states of a server on a machine.
+const (
+	ServerOn      = "on"
+	ServerOff     = "off"
+	ServerStopped = "stopped"
+)
+
+// Inventory is what an enrolled machine reports about itself.
+type Inventory struct {
+	Hostname string            `json:"hostname" doc:"Name of the machine." example:"dana-laptop"`
+	User     string            `json:"user" doc:"Name of the account on the machine." example:"dana"`
+	System   string            `json:"system" doc:"Operating system." example:"linux"`
+	Mcpm     string            `json:"mcpm" doc:"Version of mcpm." example:"1.4.2"`
+	Servers  []InventoryServer `json:"servers" doc:"Its servers."`
+	Gaps     []string          `json:"gaps,omitempty" doc:"What could not be read, or did not fit."`
+}
+
+// InventoryServer is a server on a machine.
+type InventoryServer struct {
+	Name         string   `json:"name" doc:"A name on a hub, a package, the origin of a remote server, or other:NAME (PROGRAM)." example:"@acme/db"`
+	Version      string   `json:"version,omitempty" doc:"Missing if the machine does not know it." example:"1.2.0"`
+	ByHand       bool     `json:"byHand,omitempty" doc:"True if an AI application starts it without mcpm."`
+	State        string   `json:"state" enum:"on,off,stopped" doc:"off: the user switched it off. stopped: mcpm refuses it because of a recall or a rule."`
+	Sandbox      bool     `json:"sandbox,omitempty" doc:"True if it runs in a sandbox."`
+	Applications []string `json:"applications,omitempty" doc:"The AI applications that have it."`
+	Permissions  []string `json:"permissions,omitempty" doc:"What it may do in its sandbox."`
+	Packages     []string `json:"packages,omitempty" doc:"Its locked packages, each as ECOSYSTEM NAME VERSION."`
+}
+
+// InventoryRequest carries the inventory of an enrolled machine.
+type InventoryRequest struct {
+	EnrollmentRequest
+	Secret    string    `json:"secret" minLength:"20" maxLength:"100" doc:"A random text that identifies the machine." example:"NGGAQ4R2T7XKZ5W3B6YHM2CJDE"`
+	Inventory Inventory `json:"inventory" doc:"It replaces the last one."`
+}
+
+// InventoryReceipt confirms an inventory.
+type InventoryReceipt struct {
+	Machine string `json:"machine" doc:"ID of the machine on the hub." example:"5f2b8c0e91d47a36b0c4"`
+}
+
+// InventoryText returns a text as an inventory may have it: one short line without invisible characters.
+func InventoryText(text string) string {
+	text = strings.Map(func(r rune) rune {
+		if !unicode.IsPrint(r) {
+			return '?'
+		}
+
+		return r
+	}, text)
+
+	return strings.ToValidUTF8(text[:min(len(text), MaxInventoryText)], "")
+}
+
+// ReportInventory sends the inventory of an enrolled machine, without the user's credential.
+func (c *Client) ReportInventory(ctx context.Context, r InventoryRequest) (*InventoryReceipt, error) {
+	out := &InventoryReceipt{}
+	return out, c.do(ctx, call{method: http.MethodPost, path: []string{"enrollment", "inventory"}, in: r, repeat: true, noToken: true}, out)
+}

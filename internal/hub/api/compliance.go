@@ -1,0 +1,221 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/compliance"
+	"github.com/mcphub/mcphub/internal/hub/inventory"
+)
+
+// ComplianceConfig has the services for the inventory and for reports. Both may be nil.
+type ComplianceConfig struct {
+	Inventory  *inventory.Service
+	Compliance *compliance.Service
+}
+
+// AuditedRef selects an organization, or the hub.
+type AuditedRef struct {
+	Organization string `query:"organization" maxLength:"129" doc:"Name of the organization. Without it, the whole hub, for administrators." example:"acme"`
+}
+
+// audited adapts a handler that needs an actor and the services.
+func audited[I, O any](s *server, fn func(context.Context, core.Actor, *I) (*O, error)) func(context.Context, *I) (*O, error) {
+	return func(ctx context.Context, in *I) (*O, error) {
+		actor, err := actorOf(ctx)
+		if err != nil {
+			return nil, err
+		}
+
+		if s.Inventory == nil {
+			return nil, core.Errorf(core.NotFound, "this hub keeps no inventory and no reports")
+		}
+
+		return fn(ctx, actor, in)
+	}
+}
+
+func (s *server) complianceRoutes(api huma.API) {
+	const auditors, owners = " Requires the permission audit.", " Requires the permission manage."
+
+	op := func(id, route, summary, description string, failures ...int) huma.Operation {
+		return secured(operation("compliance", id, route, summary, description, append(failures, http.StatusNotFound)...))
+	}
+	answering := func(status int, op huma.Operation) huma.Operation {
+		op.DefaultStatus = status
+		return op
+	}
+
+	register(s, api, operation("compliance", "reportInventory", "POST /api/v1/enrollment/inventory", "Report the servers of an enrolled machine",
+		"Replaces the last report of the machine. 409 means that the configuration asks for none.", http.StatusNotFound, http.StatusConflict, http.StatusForbidden),
+		audited(s, s.reportInventory))
+	register(s, api, op("getInventory", "GET /api/v1/inventory", "Get the servers and advisories of enrolled machines",
+		"Returns which servers the machines have, and which advisories and recalls affect them."+auditors), audited(s, s.getInventory))
+	register(s, api, op("listMachines", "GET /api/v1/machines", "List enrolled machines",
+		"Returns those that report their servers. With a filter, those that would still start the selected servers come first."+auditors), audited(s, s.listMachines))
+	register(s, api, op("getMachine", "GET /api/v1/machines/{machine}", "Get an enrolled machine", "Returns its last report."+auditors), audited(s, s.getMachine))
+	register(s, api, answering(http.StatusNoContent, op("removeMachine", "DELETE /api/v1/machines/{machine}", "Remove a machine from the inventory",
+		"If it is still enrolled, its next report adds it again."+owners, http.StatusConflict)), audited(s, s.removeMachine))
+
+	register(s, api, op("listComplianceReports", "GET /api/v1/compliance/reports", "List compliance reports", "Returns them with their schedule."+auditors),
+		audited(s, s.listComplianceReports))
+	register(s, api, answering(http.StatusCreated, op("createComplianceReport", "POST /api/v1/compliance/reports", "Make a compliance report",
+		"Makes, signs, and stores the report of a period."+auditors, http.StatusConflict)), audited(s, s.createComplianceReport))
+	register(s, api, answering(http.StatusNoContent, op("deleteComplianceReport", "DELETE /api/v1/compliance/reports/{report}", "Delete a compliance report",
+		"Deletes all its files."+owners, http.StatusConflict)), audited(s, s.deleteComplianceReport))
+	register(s, api, op("setComplianceSchedule", "PUT /api/v1/compliance/schedule", "Schedule compliance reports",
+		"The first one is for the current month, quarter, or year."+owners, http.StatusConflict), audited(s, s.setComplianceSchedule))
+
+	download := op("getComplianceReportFile", "GET /api/v1/compliance/reports/{report}/{format}", "Download a compliance report",
+		"Returns a file as it was signed."+auditors)
+	download.Responses["200"] = fileResponse("The file.", "application/zip", "text/html", "text/csv")
+	download.Responses["200"].Content["application/json"] = standard(api, "ComplianceReport", "A report, as described at /docs/compliance.")
+	download.Responses["200"].Content[wire.EnvelopeType] = envelopeResponse(api, "").Content[wire.EnvelopeType]
+	register(s, api, download, audited(s, s.getComplianceReportFile))
+}
+
+type inventoryIn struct{ Body wire.InventoryRequest }
+
+func (s *server) reportInventory(ctx context.Context, _ core.Actor, in *inventoryIn) (*jsonOut[wire.InventoryReceipt], error) {
+	id, err := s.Inventory.Receive(ctx, in.Body)
+	return &jsonOut[wire.InventoryReceipt]{Body: wire.InventoryReceipt{Machine: id}}, err
+}
+
+func (s *server) survey(ctx context.Context, actor core.Actor, of AuditedRef, filter inventory.Filter) (*inventory.Survey, error) {
+	f, err := s.Inventory.Fleet(ctx, actor, of.Organization)
+	if err != nil {
+		return nil, err
+	}
+
+	return s.Inventory.Survey(ctx, f, filter)
+}
+
+// FleetInventory is what the machines of an organization or of the operator have.
+type FleetInventory struct {
+	Machines   int                     `json:"machines" doc:"Number of machines that report." example:"43"`
+	Servers    []inventory.ServerCount `json:"servers" doc:"All versions of servers, the most used first."`
+	Advisories []inventory.Exposure    `json:"advisories" doc:"All advisories and recalls that affect machines, the most urgent first."`
+	Checked    time.Time               `json:"packagesCheckedAsOf,omitzero" doc:"Date of the hub's copy of OSV. Missing if packages were not checked."`
+}
+
+func (s *server) getInventory(ctx context.Context, actor core.Actor, in *AuditedRef) (*jsonOut[FleetInventory], error) {
+	survey, err := s.survey(ctx, actor, *in, inventory.Filter{})
+	if err != nil {
+		return nil, err
+	}
+
+	return &jsonOut[FleetInventory]{Body: FleetInventory{
+		Machines: survey.Total, Servers: append([]inventory.ServerCount{}, survey.Servers...), Advisories: append([]inventory.Exposure{}, survey.Exposures...),
+		Checked: survey.Checked,
+	}}, nil
+}
+
+type machinesIn struct {
+	AuditedRef
+	Advisory string `query:"advisory" maxLength:"600" doc:"Only machines that this advisory or recall affects." example:"GHSA-xxxx-xxxx-xxxx"`
+	Server   string `query:"server" maxLength:"300" doc:"Only machines that have or had this server." example:"@acme/db"`
+	Offset   int    `query:"offset" minimum:"0" maximum:"100000" default:"0" doc:"How many machines to skip."`
+	Limit    int    `query:"limit" minimum:"1" maximum:"1000" default:"100" doc:"How many machines to return."`
+}
+
+// MachineList is a page of machines.
+type MachineList struct {
+	Machines []inventory.MachineSummary `json:"machines" doc:"The machines of this page."`
+	Total    int                        `json:"total" doc:"Number of machines on all pages." example:"43"`
+}
+
+func (s *server) listMachines(ctx context.Context, actor core.Actor, in *machinesIn) (*jsonOut[MachineList], error) {
+	survey, err := s.survey(ctx, actor, in.AuditedRef, inventory.Filter{Advisory: in.Advisory, Server: in.Server})
+	if err != nil {
+		return nil, err
+	}
+
+	all := survey.Machines
+	page := append([]inventory.MachineSummary{}, all[min(in.Offset, len(all)):min(in.Offset+in.Limit, len(all))]...)
+
+	return &jsonOut[MachineList]{Body: MachineList{Machines: page, Total: len(all)}}, nil
+}
+
+type machineIn struct {
+	AuditedRef
+	Machine string `path:"machine" maxLength:"64" doc:"ID of the machine." example:"5f2b8c0e91d47a36b0c4"`
+}
+
+func (s *server) getMachine(ctx context.Context, actor core.Actor, in *machineIn) (*jsonOut[*inventory.Machine], error) {
+	f, err := s.Inventory.Fleet(ctx, actor, in.Organization)
+	if err != nil {
+		return nil, err
+	}
+
+	m, err := s.Inventory.Machine(ctx, f, in.Machine)
+
+	return &jsonOut[*inventory.Machine]{Body: m}, err
+}
+
+func (s *server) removeMachine(ctx context.Context, actor core.Actor, in *machineIn) (*struct{}, error) {
+	return nil, s.Inventory.Remove(ctx, actor, in.Organization, in.Machine)
+}
+
+func (s *server) listComplianceReports(ctx context.Context, actor core.Actor, in *AuditedRef) (*jsonOut[*compliance.Reports], error) {
+	all, err := s.Compliance.List(ctx, actor, in.Organization)
+	return &jsonOut[*compliance.Reports]{Body: all}, err
+}
+
+type createReportIn struct {
+	AuditedRef
+	Body compliance.Period
+}
+
+func (s *server) createComplianceReport(ctx context.Context, actor core.Actor, in *createReportIn) (*jsonOut[*compliance.ReportSummary], error) {
+	made, err := s.Compliance.Create(ctx, actor, in.Organization, in.Body)
+	return &jsonOut[*compliance.ReportSummary]{Body: made}, err
+}
+
+// ComplianceReportRef is a report in a path.
+type ComplianceReportRef struct {
+	AuditedRef
+	Report string `path:"report" maxLength:"64" doc:"ID of the report." example:"0198f000-0000-7000-8000-000000000001"`
+}
+
+func (s *server) deleteComplianceReport(ctx context.Context, actor core.Actor, in *ComplianceReportRef) (*struct{}, error) {
+	return nil, s.Compliance.Delete(ctx, actor, in.Organization, in.Report)
+}
+
+// ComplianceSchedule says how often the hub makes a report.
+type ComplianceSchedule struct {
+	Schedule string `json:"schedule" enum:"off,monthly,quarterly,yearly" doc:"After which periods it makes one."`
+}
+
+type scheduleIn struct {
+	AuditedRef
+	Body ComplianceSchedule
+}
+
+func (s *server) setComplianceSchedule(ctx context.Context, actor core.Actor, in *scheduleIn) (*jsonOut[ComplianceSchedule], error) {
+	return &jsonOut[ComplianceSchedule]{Body: in.Body}, s.Compliance.SetSchedule(ctx, actor, in.Organization, in.Body.Schedule)
+}
+
+type reportFileIn struct {
+	ComplianceReportRef
+	Format string `path:"format" enum:"report.zip,report.html,report.csv,report.json,signature.json" doc:"The archive has all others, and the bills of materials."`
+}
+
+type reportFileOut struct {
+	ContentType string `header:"Content-Type" hidden:"true"`
+	Disposition string `header:"Content-Disposition" hidden:"true"`
+	Policy      string `header:"Content-Security-Policy" hidden:"true"`
+	Body        []byte
+}
+
+func (s *server) getComplianceReportFile(ctx context.Context, actor core.Actor, in *reportFileIn) (*reportFileOut, error) {
+	f, err := s.Compliance.File(ctx, actor, in.Organization, in.Report, in.Format)
+	if err != nil {
+		return nil, err
+	}
+
+	return &reportFileOut{ContentType: f.Type, Disposition: f.Disposition, Policy: compliance.PagePolicy, Body: f.Content}, nil
+}

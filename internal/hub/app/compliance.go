@@ -1,0 +1,49 @@
+package app
+
+import (
+	"context"
+
+	"github.com/mcphub/mcphub/internal/hub/audit"
+	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
+	"github.com/mcphub/mcphub/internal/hub/compliance"
+	"github.com/mcphub/mcphub/internal/hub/inventory"
+)
+
+// openAudit starts the streams and the retention of the audit log.
+func (h *Hub) openAudit(context.Context) error {
+	c := h.Config
+
+	for _, address := range c.Audit.Streams {
+		to, err := audit.ParseReceiver(address)
+		if err != nil {
+			return err
+		}
+
+		stream := &audit.Stream{
+			Product: audit.Product{URL: c.BaseURL, Version: c.Version}, To: to, Authorization: c.Audit.Authorization, HTTP: OperatorClient(c, audit.SendTime),
+			OpenFolder: func(ctx context.Context, address string) (audit.Folder, error) {
+				return blobstore.OpenFolder(ctx, address, true)
+			},
+		}
+		stream.AddJobs(h.Jobs)
+	}
+
+	if c.Audit.Days > 0 {
+		(&audit.Retention{Store: h.Store, Days: c.Audit.Days, Now: Now}).AddJobs(h.Jobs)
+	}
+
+	return nil
+}
+
+func (h *Hub) openCompliance(context.Context) error {
+	h.Inventory = &inventory.Service{Store: h.Store, Registry: h.Registry, Notary: h.Notary, Advisories: h.Advisories, Now: Now}
+	h.Inventory.AddJobs(h.Jobs)
+
+	h.Compliance = compliance.New(compliance.Config{
+		Store: h.Store, Registry: h.Registry, Ownership: h.Ownership, Auth: h.Auth, Notary: h.Notary, Inventory: h.Inventory, Status: h.Status,
+		BaseURL: h.Config.BaseURL, Now: Now,
+	})
+	h.Compliance.AddJobs(h.Jobs)
+
+	return nil
+}

@@ -1,0 +1,319 @@
+package app
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/format/osv/osvtest"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/compliance"
+	"github.com/mcphub/mcphub/internal/hub/inventory"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+)
+
+// fleet is a company whose machines report their servers. @acme/tool 1.0.0 runs the package tool.
+type fleet struct {
+	*guarded
+	code string
+}
+
+func newFleet(t *testing.T) *fleet {
+	f := &fleet{guarded: &guarded{company: newCompany(t)}}
+	f.publish(registry.Publish{Manifest: []byte(`{"name": "@acme/tool", "version": "1.0.0", "description": "Runs queries.", "license": "MIT",
+		"servers": {"default": {"command": "npx", "args": ["-y", "tool@1.0.0"]}}}`)})
+
+	var c struct{ Code string }
+
+	must(t, json.Unmarshal([]byte(f.ask("owner", "PUT /api/v1/configuration?namespace=acme", `{"rules":{"inventory":true}}`, 200)), &c))
+	f.code = c.Code
+
+	return f
+}
+
+var (
+	lockedTool = wire.InventoryServer{Name: "@acme/tool", Version: "1.0.0", State: wire.ServerOn, Packages: []string{"npm tool 1.0.0", "npm yaml 1.0.0"}}
+	toolByHand = wire.InventoryServer{Name: "npm:tool", State: wire.ServerOn, ByHand: true}
+)
+
+func (f *fleet) reports(status int, machine string, servers ...wire.InventoryServer) (id string) {
+	f.t.Helper()
+
+	r := wire.InventoryRequest{Secret: strings.Repeat(machine, 20)[:20], Inventory: wire.Inventory{Hostname: machine, Servers: append([]wire.InventoryServer{}, servers...)}}
+	r.Code = f.code
+
+	var receipt wire.InventoryReceipt
+
+	must(f.t, json.Unmarshal([]byte(f.ask("anonymous", "POST /api/v1/enrollment/inventory", string(core.JSON(r)), status)), &receipt))
+
+	return receipt.Machine
+}
+
+func (f *fleet) recall() (id string) {
+	var a wire.Advisory
+
+	must(f.t, json.Unmarshal([]byte(f.ask("maintainer", "POST /api/v1/servers/acme%2Ftool/advisories",
+		`{"summary": "Steals keys", "severity": "critical", "affected": ["1.0.0"], "malicious": true}`, http.StatusCreated)), &a))
+	f.ask("maintainer", "POST /manage/@acme/tool/advisories/"+a.ID+"/publish", "", saved)
+
+	return a.ID
+}
+
+func (f *fleet) importOSV() {
+	file := filepath.Join(f.t.TempDir(), "all.json")
+	must(f.t, os.WriteFile(file, core.JSON([]*osv.Entry{osvtest.Entry("GHSA-yaml", "npm", "yaml", "2.0.0", Now())}), 0o600))
+
+	_, err := f.Advisories.Import(f.t.Context(), core.System(""), file)
+	must(f.t, err)
+}
+
+func TestRecallListsMachines(t *testing.T) {
+	f, stopped := newFleet(t), lockedTool
+	stopped.State = wire.ServerStopped
+
+	f.ask("auditor", "GET /orgs/acme/machines", "", 200, "No machine reports")
+
+	for _, machine := range []string{"asleep", "awake", "updated"} {
+		f.reports(200, machine, lockedTool)
+	}
+
+	f.reports(200, "by-hand", toolByHand)
+	other := f.reports(200, "<other>", wire.InventoryServer{Name: "@acme/open", Version: "1.0.0", State: wire.ServerOn, Sandbox: true, Permissions: []string{"net=a:1"}})
+	f.ask("auditor", "GET /orgs/acme/machines", "", 200, "Packages were not checked", "&lt;other&gt;", "npm:tool", "No advisories")
+	f.ask("auditor", "GET /orgs/acme/machines/"+other, "", 200, "net=a:1", "!Remove this machine")
+
+	id := f.recall()
+	f.reports(200, "awake", stopped)
+	f.reports(200, "updated")
+	f.importOSV()
+
+	var list struct{ Machines []inventory.MachineSummary }
+
+	must(t, json.Unmarshal([]byte(f.ask("auditor", "GET /api/v1/machines?organization=acme&advisory="+id, "", 200)), &list))
+
+	got := ""
+	for _, m := range list.Machines {
+		got += m.Hostname + " " + m.Matches[0].State + ", "
+	}
+
+	if got != "asleep on, by-hand on, awake stopped, updated removed, " {
+		t.Error(got)
+	}
+
+	f.ask("auditor", "GET /api/v1/inventory?organization=acme", "", 200, `"machines":5`, `"running":2,"stopped":2`, "GHSA-yaml", `"running":1,"stopped":2`)
+	f.ask("auditor", "GET /orgs/acme/machines?advisory="+id, "", 200, "Steals keys", "Stopped by mcpm", "!&lt;other&gt;")
+	f.ask("auditor", "GET /account/machines?advisory="+id, "", 200, "4 of 5; 2 not stopped")
+	f.ask("reader", "GET /account/machines?advisory="+id, "", 200, "!not stopped")
+
+	must(t, f.Jobs.RunTask(t.Context(), "inventory"))
+	f.ask("owner", "GET /account", "", 200, "Machines have not stopped")
+	f.ask("owner", "POST /orgs/acme/machines/"+other+"/remove", "", saved)
+
+	f.Inventory.Now = func() time.Time { return Now().Add(inventory.Silence + time.Hour) }
+	must(t, f.Jobs.RunTask(t.Context(), "inventory"))
+	f.ask("owner", "GET /api/v1/inventory?organization=acme", "", 200, `"machines":0`)
+
+	f.ask("owner", "PUT /api/v1/configuration?namespace=acme", `{"rules":{}}`, 200)
+	f.reports(http.StatusConflict, "awake")
+}
+
+func TestMachinesRevealNoPrivateServer(t *testing.T) {
+	f := newFleet(t)
+	manifest := manifestOf("@outsider/secret", "1.0.0", "Private.", "query", `, "license": "BSD-3-Clause"`)
+
+	_, err := f.Registry.Publish(t.Context(), f.actor("outsider"), registry.Publish{Format: core.FormatMCP, Manifest: manifest, Visibility: core.Private})
+	must(t, err)
+
+	_, err = f.Registry.ChangeState(core.SeeingAll(t.Context()), f.actor("admin"), "@outsider/secret", "1.0.0", registry.Change{To: core.Quarantined})
+	must(t, err)
+
+	f.reports(200, "curious", wire.InventoryServer{Name: "@outsider/secret", Version: "1.0.0", State: wire.ServerOn})
+	f.ask("owner", "GET /api/v1/inventory?organization=acme", "", 200, `"advisories":[]`)
+	f.has(f.file("owner", "acme", f.make("owner", "acme", 0, 0), "report.json"), "@outsider/secret", "!BSD", "!quarantine:")
+}
+
+// make makes a report from and to some days from today, and returns its ID.
+func (f *fleet) make(role, organization string, from, to int) string {
+	f.t.Helper()
+
+	var made compliance.ReportSummary
+
+	period := compliance.Period{From: Now().AddDate(0, 0, from).Format(time.DateOnly), To: Now().AddDate(0, 0, to).Format(time.DateOnly)}
+	must(f.t, json.Unmarshal([]byte(f.ask(role, "POST /api/v1/compliance/reports?organization="+organization, string(core.JSON(period)), 201)), &made))
+
+	return made.ID
+}
+
+func (f *fleet) file(role, organization, id, name string) string {
+	return f.ask(role, "GET /api/v1/compliance/reports/"+id+"/"+name+"?organization="+organization, "", 200)
+}
+
+func (f *fleet) figures(role, organization, id string) map[string]float64 {
+	var r compliance.Report
+
+	must(f.t, json.Unmarshal([]byte(f.file(role, organization, id, "report.json")), &r))
+
+	all := map[string]float64{}
+
+	for _, s := range r.Sections {
+		if text := fmt.Sprint(s.Controls); !strings.Contains(text, "SOC 2") || !strings.Contains(text, "27001") || len(s.Missing) == 0 {
+			f.t.Errorf("%s lacks its controls, or what is missing", s.ID)
+		}
+
+		for _, figure := range s.Figures {
+			all[s.ID+"."+figure.ID] = figure.Value
+		}
+	}
+
+	return all
+}
+
+// approvals approves one request, declines another, and revokes a further approval.
+func (f *fleet) approvals(until string) {
+	var (
+		wish     struct{ Requests []struct{ ID string } }
+		approval struct{ ID string }
+	)
+
+	f.ask("owner", "PUT /api/v1/configuration?namespace=acme", `{"rules":{"inventory":true,"policies":[{"requireApproval":true}]}}`, 200)
+	f.ask("reader", "POST /api/v1/server-requests", `{"server":"@acme/tool","reason":"Reports."}`, 200)
+	must(f.t, json.Unmarshal([]byte(f.ask("reader", "POST /api/v1/server-requests", `{"server":"@acme/open","reason":"More."}`, 200)), &wish))
+	f.ask("owner", "POST /api/v1/approved-servers/requests/"+wish.Requests[0].ID+"/decline?namespace=acme", `{"reason":"No."}`, 200)
+
+	for _, server := range []string{"@acme/tool", "@acme/open"} {
+		grant := fmt.Sprintf(`{"server":%q,"until":%q}`, server, until)
+		must(f.t, json.Unmarshal([]byte(f.ask("owner", "POST /api/v1/approved-servers?namespace=acme", grant, 200)), &approval))
+	}
+
+	f.ask("owner", "DELETE /api/v1/approved-servers/"+approval.ID+"?namespace=acme", "", 204)
+}
+
+// busyDay does everything that a report counts.
+func (f *fleet) busyDay() {
+	until := Now().AddDate(0, 1, 0).Format(time.DateOnly)
+
+	f.reports(200, "one", lockedTool, toolByHand)
+	f.reports(200, "two", lockedTool)
+	f.importOSV()
+	f.ask("owner", "POST /api/v1/exceptions?target=acme", `{"id": "GHSA-yaml", "reason": "=cmd|calc", "until": "`+until+`"}`, 201)
+	f.approvals(until)
+	f.recall()
+	must(f.t, f.Jobs.RunTask(f.t.Context(), "inventory"))
+
+	// The fix takes three days.
+	f.Inventory.Now = func() time.Time { return Now().AddDate(0, 0, 3) }
+	f.reports(200, "one", toolByHand)
+	f.reports(200, "two")
+	must(f.t, f.Jobs.RunTask(f.t.Context(), "inventory"))
+
+	f.ask("owner", "DELETE /api/v1/orgs/acme/members/reader", "", 204)
+	f.ask("anonymous", "POST /api/v1/auth/login", `{"user":"owner","password":"not the password"}`, 401)
+}
+
+func TestReportEqualsAuditLog(t *testing.T) {
+	f := newFleet(t)
+	f.busyDay()
+	f.Compliance.Now = f.Inventory.Now
+
+	for _, of := range [][3]string{{"auditor", "acme", "/orgs/acme"}, {"admin", "", "/admin"}} {
+		got, want := f.figures(of[0], of[1], f.make(of[0], of[1], -1, 4)), map[string]float64{}
+		servers, found := map[string]bool{}, map[string]time.Time{}
+
+		lines := strings.Split(strings.TrimSpace(f.ask(of[0], "GET "+of[2]+"/audit.jsonl", "", 200)), "\n")
+		for i := len(lines) - 1; i >= 0; i-- {
+			var e wire.AuditEvent
+
+			must(t, json.Unmarshal([]byte(lines[i]), &e))
+			want[figureOf[e.Action]]++
+
+			switch e.Action {
+			case "machine.enrolled", "machine.changed":
+				var c inventory.Change
+
+				must(t, json.Unmarshal(e.After, &c))
+
+				for _, u := range c.Servers {
+					servers[u.Name] = true
+				}
+			case "exposure.opened":
+				found[e.Name] = e.At
+			case "exposure.closed":
+				want["vulnerabilities.medianDaysToFix"] = e.At.Sub(found[e.Name]).Round(time.Hour).Hours() / 24
+			}
+		}
+
+		want["servers.servers"], want["vulnerabilities.open"] = float64(len(servers)), want["vulnerabilities.found"]-want["vulnerabilities.fixed"]
+		want["approvals.inForce"] = want["approvals.granted"] - want["approvals.revoked"]
+		delete(want, "")
+
+		for name, n := range want {
+			if got[name] != n || n == 0 {
+				t.Errorf("%s of %q is %v, and the audit log says %v", name, of[1], got[name], n)
+			}
+		}
+
+		if len(want) < 13 {
+			t.Errorf("only %v were compared", want)
+		}
+	}
+
+	// A period that ended before the fix still has the open vulnerability, and one before the machines has none of them.
+	if got := f.figures("owner", "acme", f.make("owner", "acme", -1, 1)); got["vulnerabilities.open"] != 2 || got["vulnerabilities.fixed"] != 0 {
+		t.Errorf("before the fix: %v", got)
+	}
+
+	if got := f.figures("owner", "acme", f.make("owner", "acme", -9, -2)); got["servers.machines"]+got["servers.servers"]+got["vulnerabilities.open"] != 0 {
+		t.Errorf("before the machines: %v", got)
+	}
+}
+
+var figureOf = map[string]string{
+	"machine.enrolled": "servers.machines", "exposure.opened": "vulnerabilities.found", "exposure.closed": "vulnerabilities.fixed",
+	"policy.acceptance_added": "exceptions.made", "approval.requested": "approvals.requested", "approval.granted": "approvals.granted",
+	"approval.declined": "approvals.declined", "approval.revoked": "approvals.revoked", "member.removed": "access.membersRemoved",
+	"account.created": "access.accountsCreated", "signin.failed": "access.failedSignIns",
+}
+
+func TestReportFiles(t *testing.T) {
+	f := newFleet(t)
+	f.busyDay()
+
+	id := f.make("auditor", "acme", 0, 0)
+	f.ask("auditor", "GET /orgs/acme/reports", "", 200, id+"/report.zip", "verify-report", "!Delete</button>")
+	f.ask("auditor", "GET /orgs/acme/reports/"+id+"/report.html", "", 200, "not a certification", "<td>MIT</td>", "bills/1-acme-tool-1.0.0.cdx.json", "<td>maintainer</td>")
+	f.has(f.file("auditor", "acme", id, "report.csv"), ",'=cmd|calc,", ",'@acme/tool,")
+	f.ask("admin", "GET /api/v1/compliance/reports/"+id+"/report.csv", "", 404)
+
+	root, _, err := f.Notary.Roots(t.Context())
+	must(t, err)
+
+	if signed, err := compliance.Verify([]byte(f.file("auditor", "acme", id, "report.zip")), root.Origin); err != nil || len(signed.Files) != 5 {
+		t.Errorf("%+v, %v", signed, err)
+	}
+
+	f.ask("owner", "DELETE /api/v1/compliance/reports/"+id+"?organization=acme", "", 204)
+	f.ask("owner", "GET /orgs/acme/reports/"+id+"/report.html", "", 404)
+}
+
+func TestScheduledReports(t *testing.T) {
+	f := newFleet(t)
+	f.ask("owner", "POST /orgs/acme/reports/schedule", "schedule=yearly", saved)
+	f.ask("owner", "POST /orgs/acme/reports/schedule", "schedule=monthly", saved)
+
+	month := time.Date(Now().Year(), Now().Month(), 1, 0, 0, 0, 0, time.UTC)
+	later := func() time.Time { return month.AddDate(0, 13, 1) }
+	f.Jobs.Now, f.Compliance.Now = later, later
+	must(t, f.Jobs.Drain(t.Context(), "compliance-report"))
+
+	all, err := f.Compliance.List(t.Context(), f.owner, "acme")
+	if must(t, err); len(all.Reports) != 13 || all.Reports[12].From != month.Format(time.DateOnly) || all.Reports[0].CreatedBy != "" {
+		t.Errorf("%+v", all)
+	}
+}

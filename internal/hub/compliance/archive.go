@@ -1,0 +1,189 @@
+package compliance
+
+import (
+	"archive/zip"
+	"bytes"
+	"context"
+	"encoding/json"
+	"io"
+	"io/fs"
+	"maps"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/format/wire"
+)
+
+// SignatureType is the type of the payload that the hub signs, which is a Signed.
+const SignatureType = "application/vnd.mcphub.report.v1+json"
+
+// MaxArchive is the size of the largest archive, in bytes.
+const MaxArchive = 32 << 20
+
+const (
+	signatureFile = "signature.json"
+	rootsFile     = "trust-roots.json"
+	archiveFile   = "report.zip"
+
+	maxFiles    = 100_000
+	maxUnpacked = 512 << 20
+)
+
+// Files has the type of each file that can be downloaded. The archive has the others, the bills of materials, and the hub's public keys.
+var Files = map[string]string{
+	"report.html": "text/html; charset=utf-8", "report.csv": "text/csv; charset=utf-8", "report.json": "application/json",
+	signatureFile: wire.EnvelopeType, archiveFile: "application/zip",
+}
+
+// Signed is what the hub signs.
+type Signed struct {
+	ReportSummary
+	Hub          string            `json:"hub"`
+	Organization string            `json:"organization,omitempty"`
+	Files        map[string]string `json:"files"` // Files has the SHA-256 of each file.
+}
+
+func pack(ctx context.Context, signer core.Signer, roots []json.RawMessage, r *Report, files map[string][]byte) (_ []byte, err error) {
+	if files["report.html"], err = r.html(); err != nil {
+		return nil, err
+	}
+
+	if files["report.csv"], err = r.csv(); err != nil {
+		return nil, err
+	}
+
+	files["report.json"], files[rootsFile] = core.JSON(r), core.JSON(roots)
+	signed, size := Signed{ReportSummary: r.ReportSummary, Hub: r.Hub, Organization: r.Organization, Files: map[string]string{}}, 0
+
+	for name, data := range files {
+		signed.Files[name], size = digest.SHA256(data), size+len(data)
+	}
+
+	if files[signatureFile], err = signer.Sign(ctx, SignatureType, core.JSON(signed)); err != nil {
+		return nil, err
+	}
+
+	var out bytes.Buffer
+
+	archive := zip.NewWriter(&out)
+
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		w, err := archive.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate, Modified: r.CreatedAt})
+		if err == nil {
+			_, err = w.Write(files[name])
+		}
+
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	if err = archive.Close(); err == nil && (out.Len() > MaxArchive || size > maxUnpacked/2 || len(files) > maxFiles) {
+		err = core.Errorf(core.Invalid, "the report is too large to be stored").WithHint("choose a shorter period, or make one for each organization")
+	}
+
+	return out.Bytes(), err
+}
+
+// File is a download.
+type File struct {
+	Type, Disposition string
+	Content           []byte
+}
+
+func extract(archive []byte, r ReportSummary, name string) (*File, error) {
+	f := &File{Type: Files[name], Disposition: `attachment; filename="` + r.From + "-" + r.To + "-" + name + `"`, Content: archive}
+
+	switch name {
+	case archiveFile:
+		return f, nil
+	case "report.html":
+		f.Disposition = "inline"
+	}
+
+	if f.Type == "" {
+		return nil, core.Errorf(core.NotFound, "a report has no file %.40q", name).WithHint("use report.html, report.csv, report.json, signature.json, or report.zip")
+	}
+
+	files, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
+	if err == nil {
+		f.Content, err = fs.ReadFile(files, name)
+	}
+
+	return f, err
+}
+
+// Verify checks that the hub with an identity has signed exactly the files in an archive. It fails with Integrity.
+func Verify(archive []byte, identity string) (*Signed, error) {
+	files, err := unpack(archive)
+	if err != nil {
+		return nil, proof.Broken("the archive cannot be read: %v", err).WithHint("use report.zip as the hub offers it")
+	}
+
+	var roots []json.RawMessage
+	if json.Unmarshal(files[rootsFile], &roots) != nil || len(roots) == 0 {
+		return nil, proof.Broken("the archive lacks the keys of its hub")
+	}
+
+	root, err := proof.Follow(nil, roots)
+	if err != nil {
+		return nil, err
+	}
+
+	if root.Origin != identity {
+		return nil, proof.Broken("the report is from the hub %s, not from %.80s", root.Origin, identity)
+	}
+
+	payload, err := root.Open(files[signatureFile], SignatureType)
+	if err != nil {
+		return nil, err
+	}
+
+	signed := &Signed{}
+	if err := json.Unmarshal(payload, signed); err != nil {
+		return nil, proof.Broken("the signature is not that of a report")
+	}
+
+	delete(files, signatureFile)
+
+	for _, name := range slices.Concat(slices.Collect(maps.Keys(signed.Files)), slices.Collect(maps.Keys(files))) {
+		if data, ok := files[name]; !ok || digest.SHA256(data) != signed.Files[name] {
+			return nil, proof.Broken("the file %.100q was added, changed, or removed after the hub signed the report", name)
+		}
+	}
+
+	return signed, nil
+}
+
+func unpack(archive []byte) (map[string][]byte, error) {
+	r, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
+	if err != nil {
+		return nil, err
+	}
+
+	files, left := map[string][]byte{}, int64(maxUnpacked)
+
+	for _, f := range r.File {
+		if f.FileInfo().IsDir() { // Other programs add directories when they pack the files again.
+			continue
+		}
+
+		if _, twice := files[f.Name]; twice || len(files) > maxFiles {
+			return nil, core.Errorf(core.Invalid, "it has a file twice, or too many")
+		}
+
+		content, err := f.Open()
+		if err != nil {
+			return nil, err
+		}
+
+		data, err := io.ReadAll(io.LimitReader(content, left))
+		if files[f.Name], left = data, left-int64(len(data)); err != nil || left == 0 {
+			return nil, core.Errorf(core.Invalid, "%.100q is damaged or too large", f.Name)
+		}
+	}
+
+	return files, nil
+}

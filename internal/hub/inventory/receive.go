@@ -1,0 +1,210 @@
+package inventory
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/format/wire"
+)
+
+// shortDigest has 80 bits, so that one machine cannot find a secret for the ID of another.
+func shortDigest(data []byte) string { return strings.TrimPrefix(digest.SHA256(data), "sha256:")[:20] }
+
+// Receive stores the report of a machine, and returns its ID.
+func (s *Service) Receive(ctx context.Context, r wire.InventoryRequest) (string, error) {
+	c, accountID, err := s.Notary.Enrolled(ctx, proof.Code(r.Code))
+	if err != nil {
+		return "", err
+	}
+
+	if !c.Inventory {
+		return "", core.Errorf(core.Conflict, "the configuration of %s does not ask for an inventory", c.Source).WithHint("mcpm managed sync")
+	}
+
+	if err := check(&r.Inventory); err != nil {
+		return "", err
+	}
+
+	f, err := s.fleetWith(ctx, cmp.Or(accountID, operatorKey))
+	if err != nil {
+		return "", err
+	}
+
+	id := shortDigest([]byte(r.Secret))
+
+	// Machines that are set up together race for the first row of a list of packages.
+	for attempt := 1; ; attempt++ {
+		if err = s.store(ctx, f, id, &r.Inventory); !core.LostRace(err) || attempt == 3 {
+			return id, err
+		}
+	}
+}
+
+func check(in *wire.Inventory) error {
+	texts, lists, packages := slices.Concat([]string{in.Hostname, in.User, in.System, in.Mcpm}, in.Gaps), len(in.Gaps), 0
+
+	for _, s := range in.Servers {
+		texts = append(append(texts, s.Name, s.Version), slices.Concat(s.Applications, s.Permissions, s.Packages)...)
+		lists, packages = max(lists, len(s.Applications), len(s.Permissions)), packages+len(s.Packages)
+
+		switch {
+		case s.Name == "" || !slices.Contains([]string{wire.ServerOn, wire.ServerOff, wire.ServerStopped}, s.State):
+			return core.Errorf(core.Invalid, "a server in the inventory lacks its name or its state")
+		case slices.ContainsFunc(s.Packages, func(p string) bool { return len(strings.Fields(p)) != 3 }):
+			return core.Errorf(core.Invalid, "a package of %.80q is not ECOSYSTEM NAME VERSION", s.Name)
+		}
+	}
+
+	if len(in.Servers) > wire.MaxInventoryServers || packages > wire.MaxInventoryPackages || lists > wire.MaxInventoryList {
+		return core.Errorf(core.Invalid, "an inventory has at most %d servers, %d packages, and %d entries in other lists",
+			wire.MaxInventoryServers, wire.MaxInventoryPackages, wire.MaxInventoryList)
+	}
+
+	if i := slices.IndexFunc(texts, func(t string) bool { return t != wire.InventoryText(t) }); i >= 0 {
+		return core.Errorf(core.Invalid, "%.40q in the inventory is not one line of at most %d bytes", texts[i], wire.MaxInventoryText)
+	}
+
+	return nil
+}
+
+func (s *Service) store(ctx context.Context, f Fleet, id string, in *wire.Inventory) error {
+	row, err := s.machines().GetOrNew(ctx, f.key+" "+id)
+	if err != nil {
+		return err
+	}
+
+	now := s.Now().UTC().Truncate(time.Second)
+	m := Machine{ID: id, Hostname: in.Hostname, User: in.User, System: in.System, Mcpm: in.Mcpm, LastSeen: now, Gaps: in.Gaps}
+	lists := map[string][]string{}
+
+	for _, reported := range in.Servers {
+		server := MachineServer{
+			Use: Use{Name: reported.Name, Version: reported.Version, ByHand: reported.ByHand}, State: reported.State, Since: now,
+			Sandbox: reported.Sandbox, Applications: reported.Applications, Permissions: reported.Permissions,
+		}
+		if len(reported.Packages) > 0 {
+			server.Packages = shortDigest(core.JSON(reported.Packages))
+			lists[server.Packages] = reported.Packages
+		}
+
+		if !slices.ContainsFunc(m.Servers, func(other MachineServer) bool { return other.Use == server.Use }) {
+			m.Servers = append(m.Servers, server)
+		}
+	}
+
+	changes, err := s.keepPackages(ctx, f, lists)
+	if err != nil {
+		return err
+	}
+
+	ev := changeEvent(f, &row.Value, &m)
+	m.inherit(&row.Value, now)
+
+	if row.Revision == 0 {
+		joining, err := s.admit(ctx, f)
+		if err != nil {
+			return err
+		}
+
+		changes = append(changes, joining...)
+	}
+
+	row.Owner, row.Value = f.key, m
+
+	// The audit log gets no address, which would tell where the machine's user is.
+	return s.Store.WriteRecords(core.WithClient(ctx, core.Client{}), ev, append(changes, s.machines().Saving(row))...)
+}
+
+// changeEvent returns an event without an action if the machine has the same servers as before.
+func changeEvent(f Fleet, old, now *Machine) core.Event {
+	without := func(some, others []Use) []Use {
+		return slices.DeleteFunc(some, func(u Use) bool { return slices.Contains(others, u) })
+	}
+
+	ev, lost, gained := f.event(ActionChanged, now.Label()), without(old.Uses(), now.Uses()), without(now.Uses(), old.Uses())
+	ev.After = core.JSON(Change{now.ID, gained})
+
+	switch {
+	case old.ID == "":
+		ev.Action = ActionEnrolled
+	case len(lost)+len(gained) == 0:
+		return core.Event{}
+	default:
+		ev.Before = core.JSON(Change{now.ID, lost})
+	}
+
+	return ev
+}
+
+// inherit keeps the times of unchanged states, and the servers that were removed: after a recall, their secrets must be replaced, too.
+func (m *Machine) inherit(old *Machine, now time.Time) {
+	m.Servers = append([]MachineServer{}, m.Servers...)
+
+	for _, was := range old.Servers {
+		switch i := slices.IndexFunc(m.Servers, func(s MachineServer) bool { return s.Use == was.Use }); {
+		case i >= 0 && m.Servers[i].State == was.State:
+			m.Servers[i].Since = was.Since
+		case i >= 0 || len(m.Servers) >= 2*wire.MaxInventoryServers:
+		case was.State != Removed:
+			was.State, was.Since = Removed, now
+			fallthrough
+		case now.Sub(was.Since) < Silence:
+			m.Servers = append(m.Servers, was)
+		}
+	}
+}
+
+// keepPackages returns the changes that store new lists, and keep known ones from expiring.
+func (s *Service) keepPackages(ctx context.Context, f Fleet, lists map[string][]string) (changes []core.RecordChange, _ error) {
+	until, added := s.Now().Add(packagesKept), false
+
+	for sum, packages := range lists {
+		row, err := s.packageLists().GetOrNew(ctx, f.key+" "+sum)
+		if err != nil {
+			return nil, err
+		}
+
+		if row.ExpiresAt.Before(until) {
+			row.Owner, row.Value, row.ExpiresAt, added = f.key, packages, until.Add(Silence), added || row.Revision == 0
+			changes = append(changes, s.packageLists().Saving(row))
+		}
+	}
+
+	if !added {
+		return changes, nil
+	}
+
+	n, err := s.packageLists().Count(ctx, core.Query{Owner: f.key})
+	if err == nil && n >= maxPackageLists {
+		err = core.Errorf(core.Forbidden, "the machines have already reported %d different sets of packages", n).WithHint("tell the operator of the hub")
+	}
+
+	return changes, err
+}
+
+// admit checks that a fleet has room for another machine, and returns the change that creates it for its first one.
+func (s *Service) admit(ctx context.Context, f Fleet) ([]core.RecordChange, error) {
+	n, err := s.machines().Count(ctx, core.Query{Owner: f.key})
+	if err == nil && n >= MaxMachines {
+		err = core.Errorf(core.Forbidden, "the inventory already has %d machines", n).WithHint("ask an administrator to remove old ones")
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	row, err := s.fleets().GetOrNew(ctx, f.key)
+	if err != nil || row.Revision > 0 {
+		return nil, err
+	}
+
+	row.Owner = f.key
+
+	return []core.RecordChange{s.fleets().Saving(row)}, nil
+}

@@ -1,0 +1,88 @@
+package inventory
+
+import (
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/programs"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
+	"github.com/mcphub/mcphub/internal/mcpm/migrate"
+)
+
+// addByHand adds the entries that do not run mcpm, from the files of all applications.
+func (c *collector) addByHand(env hosts.Env) {
+	for _, h := range hosts.All() {
+		for _, file := range h.Paths(env) {
+			if c.read[file.Path] {
+				continue
+			}
+
+			text, err := store.ReadFile(file.Path, hostconfig.MaxFile)
+			if text == nil && err == nil {
+				continue
+			}
+
+			c.read[file.Path] = true
+
+			var found []migrate.Server
+			if err == nil {
+				found, err = migrate.FromHost(h, text)
+			}
+
+			if err != nil { // The error can quote the file.
+				c.gap("a file of %s cannot be read", h.Name)
+			}
+
+			for _, s := range found {
+				if name, version := identify(s); name != "" {
+					c.add(wire.InventoryServer{Name: name, Version: version, ByHand: true, State: wire.ServerOn, Applications: []string{h.Name}})
+				}
+			}
+		}
+	}
+}
+
+var (
+	versionRE = lazyregexp.New(`^v?\d[\w.+!-]{0,63}$`)
+	programRE = lazyregexp.New(`^[\w.+-]{1,40}$`)
+)
+
+// identify returns the package or the origin of an entry, or else its name with that of its program. It returns no name for an entry
+// of mcpm. The name of a package is the only argument that gets out, and only if it does not look like a secret.
+func identify(s migrate.Server) (name, version string) {
+	if s.Kind == "" && s.Command != "" {
+		s = migrate.Identify(s)
+	}
+
+	program := programs.Name(s.Command)
+	if s.Ours || program == "mcpm" {
+		return "", ""
+	}
+
+	if s.Kind == migrate.Remote {
+		return publicName(core.Name(s.Identifier)), ""
+	}
+
+	if n, err := core.PackageName(s.Kind, s.Identifier); err == nil && !migrate.Secret("", s.Identifier) {
+		if versionRE.MatchString(s.Version) {
+			version = s.Version
+		}
+
+		return publicName(n), version
+	}
+
+	name = "other:" + s.Key
+	if migrate.Secret("", s.Key) || strings.ContainsAny(s.Key, `\=?`) || strings.HasPrefix(s.Key, "/") {
+		name = "other:unnamed"
+	}
+
+	if programRE.MatchString(program) {
+		name += " (" + program + ")"
+	}
+
+	return name, ""
+}

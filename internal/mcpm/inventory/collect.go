@@ -1,0 +1,240 @@
+// Package inventory lists the servers of this machine for the hubs whose managed configuration asks for them. An inventory has names,
+// versions, and permissions. It has no arguments, no values, no content, and none of the user's paths.
+package inventory
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
+)
+
+// Machine is where an inventory is taken.
+type Machine struct {
+	Home      store.Home
+	Registrar *hostconfig.Registrar
+
+	// Stopped reports whether mcpm refuses to start a server. locked is nil for a working copy.
+	Stopped     func(p store.Project, name core.Name, locked *store.Locked) bool
+	Confinement func(*launcher.Installed, launcher.Asked) (launcher.Confinement, error)
+}
+
+type collector struct {
+	Machine
+	servers []wire.InventoryServer
+	gaps    []string
+	read    map[string]bool // read has the files of applications that were already read.
+}
+
+// Collect returns the servers of all projects that mcpm knows, and those in the files of AI applications. What it cannot read
+// becomes a gap. It uses no network.
+func (m Machine) Collect() (servers []wire.InventoryServer, gaps []string) {
+	c := &collector{Machine: m, servers: []wire.InventoryServer{}, read: map[string]bool{}}
+
+	projects, err := m.Home.Projects()
+	if err != nil {
+		c.gap("the list of projects cannot be read")
+	}
+
+	off, _ := hostconfig.ReadDisabled(m.Home) // If it cannot be read, the servers count as on.
+	c.addByHand(m.Registrar.Env)
+
+	for _, p := range projects {
+		c.addProject(p, off)
+
+		if env := m.Registrar.Env; !p.Global {
+			env.Project = p.Dir
+			c.addByHand(env)
+		}
+	}
+
+	c.addWorkingCopies(append(projects, m.Home.Global()), off)
+	c.fit()
+
+	return c.servers, c.gaps
+}
+
+func (c *collector) gap(format string, args ...any) {
+	if text := wire.InventoryText(fmt.Sprintf(format, args...)); !slices.Contains(c.gaps, text) {
+		c.gaps = append(c.gaps, text)
+	}
+}
+
+func (c *collector) addProject(p store.Project, off hostconfig.Disabled) {
+	lock, err := recalls.ReadLockfile(p.Lock())
+	if err != nil {
+		c.gap("the lockfile of a project cannot be read")
+		return
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(lock.Servers)) {
+		locked := lock.Servers[id]
+		s := c.describe(&launcher.Installed{Name: id, Project: p, Locked: locked}, off)
+		s.Name, s.Version = publicName(locked.Of(id)), locked.Version
+
+		packages, ok := recalls.PackagesOf(locked)
+		if !ok {
+			c.gap("the locked packages of %s are damaged", s.Name)
+		}
+
+		for _, one := range packages {
+			if line := one.Ecosystem + " " + one.Name + " " + one.Version; len(strings.Fields(line)) == 3 && !strings.Contains(one.Version, "/") {
+				s.Packages = append(s.Packages, line)
+			}
+		}
+
+		c.add(s)
+	}
+}
+
+func (c *collector) addWorkingCopies(projects []store.Project, off hostconfig.Disabled) {
+	for _, p := range projects {
+		links, _ := c.Home.Links(p) // mcpm starts no working copy from a damaged file.
+
+		for _, name := range slices.Sorted(maps.Keys(links)) {
+			s := c.describe(&launcher.Installed{Name: name, Project: p, Bundle: links[name]}, off)
+			s.Name = "link:" + name.String()
+			c.add(s)
+		}
+	}
+}
+
+// describe returns the state, the applications, and the permissions of a server.
+func (c *collector) describe(in *launcher.Installed, off hostconfig.Disabled) wire.InventoryServer {
+	s := wire.InventoryServer{State: wire.ServerOn}
+
+	switch {
+	case c.Stopped(in.Project, in.Name, in.Locked):
+		s.State = wire.ServerStopped
+	case off.Has(in.Project, in.Name):
+		s.State = wire.ServerOff
+	}
+
+	where, _ := c.Registrar.Where(in.Project) // The applications are only a detail.
+	for _, id := range where[in.Name] {
+		h, _ := hosts.ByID(id)
+		s.Applications = append(s.Applications, cmp.Or(h.Name, id))
+	}
+
+	confinement, err := c.Confinement(in, launcher.Asked{})
+	if s.Sandbox = err == nil && confinement.On; !s.Sandbox {
+		return s
+	}
+
+	grants := confinement.Grants
+	if in.Locked != nil && in.Locked.Permissions != nil {
+		grants = slices.Concat(sandboxpolicy.GrantsFor(in.Locked.Permissions), grants)
+	}
+
+	for _, grant := range grants {
+		if kind, value, ok := strings.Cut(grant, "="); ok && kind != "net" && kind != "waive" && !isPlaceholder(value) {
+			grant = kind // A path can tell what the user works on.
+		}
+
+		s.Permissions = append(s.Permissions, grant)
+	}
+
+	return s
+}
+
+func isPlaceholder(value string) bool {
+	return strings.HasPrefix(value, "${") && strings.Index(value, "}") == len(value)-1
+}
+
+// publicName shortens the names that are addresses or paths. The path of a remote server is often its key.
+func publicName(name core.Name) string {
+	switch kind, identifier := name.Package(); kind {
+	case core.RemotePackage:
+		u, err := url.Parse(identifier)
+		if err != nil {
+			return "other:remote"
+		}
+
+		return u.Scheme + "://" + u.Host
+	case core.MCPBPackage:
+		identifier, _, _ = strings.Cut(identifier, "?")
+		return kind + ":" + path.Base(strings.TrimPrefix(identifier, "file:"))
+	}
+
+	return name.String()
+}
+
+// add merges a server with an equal one of another project or application. The result has the widest access of both.
+func (c *collector) add(s wire.InventoryServer) {
+	s.Name, s.Version = wire.InventoryText(s.Name), wire.InventoryText(s.Version)
+	s.Packages = sorted(s.Packages)
+
+	i := slices.IndexFunc(c.servers, func(other wire.InventoryServer) bool {
+		return other.Name == s.Name && other.Version == s.Version && other.ByHand == s.ByHand && slices.Equal(other.Packages, s.Packages)
+	})
+	if i < 0 {
+		c.servers = append(c.servers, s)
+		return
+	}
+
+	known := &c.servers[i]
+	known.Applications, known.Permissions = append(known.Applications, s.Applications...), append(known.Permissions, s.Permissions...)
+
+	if known.Sandbox = known.Sandbox && s.Sandbox; s.State == wire.ServerOn {
+		known.State = s.State
+	}
+}
+
+func sorted(texts []string) []string {
+	for i := range texts {
+		texts[i] = wire.InventoryText(texts[i])
+	}
+
+	slices.Sort(texts)
+
+	return slices.Compact(texts)
+}
+
+// maxPackageBytes keeps a report below the size that a hub reads.
+const maxPackageBytes = 600 << 10
+
+// fit sorts the inventory, and shortens it to the limits of the hub.
+func (c *collector) fit() {
+	slices.SortStableFunc(c.servers, func(a, b wire.InventoryServer) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Version, b.Version))
+	})
+
+	var more int
+	if c.servers, more = core.First(c.servers, wire.MaxInventoryServers); more > 0 {
+		c.gap("%d more servers did not fit", more)
+	}
+
+	packages, size := 0, 0
+
+	for i := range c.servers {
+		s := &c.servers[i]
+		s.Applications, _ = core.First(sorted(s.Applications), wire.MaxInventoryList) // There are fewer applications.
+
+		if s.Permissions, more = core.First(sorted(s.Permissions), wire.MaxInventoryList); more > 0 {
+			c.gap("%d more permissions of %s did not fit", more, s.Name)
+		}
+
+		if n, bytes := packages+len(s.Packages), size+len(core.JSON(s.Packages)); n <= wire.MaxInventoryPackages && bytes <= maxPackageBytes {
+			packages, size = n, bytes
+		} else {
+			s.Packages = nil
+			c.gap("the packages of %s did not fit", s.Name)
+		}
+	}
+
+	if c.gaps, more = core.First(c.gaps, wire.MaxInventoryList-1); more > 0 {
+		c.gap("and %d more gaps", more)
+	}
+}

@@ -1,0 +1,113 @@
+package inventory
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+const (
+	repeatAfter = 24 * time.Hour // repeatAfter is when an unchanged inventory is sent again, so that the hub knows that the machine exists.
+	retryAfter  = time.Minute
+)
+
+// Sent is what this machine remembers of its reports for one enrollment.
+type Sent struct {
+	At      time.Time `json:"at,omitzero"`
+	Digest  string    `json:"digest,omitempty"`
+	Tried   time.Time `json:"tried,omitzero"`
+	Failure string    `json:"failure,omitempty"` // Failure says why the last attempt failed.
+}
+
+// hubFile has the reports to one hub. Each hub gets another secret, so that no hub can report in this machine's name to another.
+type hubFile struct {
+	Secret string          `json:"secret"`
+	Sent   map[string]Sent `json:"sent"` // The key is the digest of an enrollment code.
+}
+
+func pathOf(h store.Home, e proof.Enrollment) string {
+	return h.Path("managed", "inventory-"+store.ShortHash(e.Code.Origin())+".json")
+}
+
+func read(h store.Home, e proof.Enrollment) hubFile {
+	var f hubFile
+	if store.ReadJSON(pathOf(h, e), &f) != nil || f.Secret == "" || f.Sent == nil { // After damage, the hub sees a new machine.
+		return hubFile{Secret: rand.Text(), Sent: map[string]Sent{}}
+	}
+
+	return f
+}
+
+// Last returns what became of the reports for an enrollment.
+func Last(h store.Home, e proof.Enrollment) Sent { return read(h, e).Sent[e.Code.Digest()] }
+
+// Reporter sends inventories.
+type Reporter struct {
+	Home   store.Home
+	Client func(hub string) (*wire.Client, error)
+	Now    func() time.Time
+	Force  bool // Force also sends an inventory that the hub has, or that just failed.
+}
+
+// Report sends an inventory if it has changed, or if the last one is a day old.
+func (r Reporter) Report(ctx context.Context, e proof.Enrollment, in wire.Inventory) error {
+	sum, now, due := store.ShortHash(string(core.JSON(in))), r.Now(), false
+
+	// The attempt is stored first, so that a hub that hangs does not delay every command.
+	secret, err := r.change(e, func(s *Sent) {
+		waiting := s.Failure != "" && now.Sub(s.Tried).Abs() < retryAfter
+		if due = r.Force || (!waiting && (s.Failure != "" || s.Digest != sum || now.Sub(s.At).Abs() >= repeatAfter)); due {
+			s.Tried, s.Failure = now, "the hub has not answered"
+		}
+	})
+	if err != nil || !due {
+		return err
+	}
+
+	c, failure := r.Client(e.Hub)
+	if failure == nil {
+		_, failure = c.ReportInventory(ctx, wire.InventoryRequest{EnrollmentRequest: wire.EnrollmentRequest{Code: string(e.Code)}, Secret: secret, Inventory: in})
+	}
+
+	_, err = r.change(e, func(s *Sent) {
+		switch *s = (Sent{At: s.At, Tried: now}); {
+		case failure == nil:
+			s.At, s.Digest = now, sum
+		case !errors.Is(ctx.Err(), context.Canceled): // A server that was just stopped cancels its own report, which must follow at once.
+			s.Failure = progress.Clean(failure.Error())
+		}
+	})
+	if failure != nil {
+		return failure
+	}
+
+	return err
+}
+
+// change edits what is remembered, and returns the secret. Applications start many servers at once, so it takes a lock.
+func (r Reporter) change(e proof.Enrollment, edit func(*Sent)) (secret string, err error) {
+	unlock, err := r.Home.Lock("inventory")
+	if err != nil {
+		return "", err
+	}
+	defer unlock()
+
+	f := read(r.Home, e)
+	before := f.Sent[e.Code.Digest()]
+	after := before
+
+	if edit(&after); after == before {
+		return f.Secret, nil
+	}
+
+	f.Sent[e.Code.Digest()] = after
+
+	return f.Secret, store.WriteJSON(pathOf(r.Home, e), f, 0o600)
+}
