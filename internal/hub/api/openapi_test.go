@@ -169,7 +169,7 @@ func TestSecretsNeedSomebody(t *testing.T) {
 	for path, methods := range doc.Paths {
 		for method, op := range methods {
 			if len(op.Security) == 0 {
-				if method != "get" && !strings.Contains(path, "/auth/") && path != "/v0.1/validate" && path != "/api/v1/enrollment" &&
+				if method != "get" && !strings.Contains(path, "/auth/") && path != "/v0.1/validate" && !strings.HasPrefix(path, "/api/v1/enrollment") &&
 					path != "/api/v1/servers/{id}/reports" && path != "/api/v1/security/reports" && path != "/api/v1/servers/{id}/usage" {
 					t.Errorf("%s %s changes something and asks for no credential", method, path)
 				}

@@ -108,7 +108,7 @@ var manualFiles = []struct{ name, lede string }{
 	{"operate/users.md", "Sign-up, email, second factors, and resets."},
 	{"operate/sso.md", "GitHub, Google, Okta, Entra ID, Keycloak, SAML, and LDAP."},
 	{"operate/scim.md", "Create and deactivate accounts and groups from Entra ID or Okta with SCIM."},
-	{"operate/audit-log.md", "Failed sign-ins, retention, and streams in OCSF."},
+	{"operate/audit-log.md", "Streams in OCSF, and retention."},
 	{"operate/import.md", "Copy the servers of other registries, and remove servers."},
 	{"operate/moderation.md", "Configure scans, and decide about held and reported versions."},
 	{"operate/isolated.md", "Carry servers with their packages, images, and advisories to a hub without internet."},
