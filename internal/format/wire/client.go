@@ -40,6 +40,10 @@ type ClientOptions struct {
 	// Discreet sends the token only if the hub requires sign-in, for requests that should say nothing about the user.
 	Discreet bool
 
+	// Enrollment is the code of an enrolled machine, or "". A hub that requires sign-in gets it before the token, so that recalls also
+	// reach a machine whose user is signed out.
+	Enrollment string
+
 	UserAgent string
 	HTTP      *http.Client  // The default client has a timeout for each step of a connection.
 	Attempts  int           // Attempts says how often a repeatable request is tried. The default is 4.
@@ -59,6 +63,9 @@ type Client struct {
 
 // SignInHeader marks the refusal of a hub that requires sign-in. Clients then send their token also with anonymous requests.
 const SignInHeader = "Mcphub-Sign-In"
+
+// EnrollmentHeader carries ClientOptions.Enrollment.
+const EnrollmentHeader = "Mcphub-Enrollment"
 
 // NewClient makes a client for the hub at base, an http or https URL that may carry a path prefix.
 func NewClient(base string, opts ClientOptions) (*Client, error) {
@@ -154,6 +161,7 @@ type call struct {
 	noToken bool                                 // noToken withholds the token, unless the hub requires sign-in for the request.
 
 	required bool // required is set after the hub has said so.
+	enrolled bool // enrolled sends the enrollment code.
 }
 
 // do runs a call and decodes its JSON answer into out, which may be nil.
@@ -219,7 +227,18 @@ func (c *Client) send(ctx context.Context, r call) (resp *http.Response, err err
 // request with a new one.
 func (c *Client) authorized(ctx context.Context, r call, rejected *string) (*http.Response, error) {
 	resp, token, err := c.once(ctx, r, *rejected)
-	if err == nil && resp.StatusCode == http.StatusUnauthorized && resp.Header.Get(SignInHeader) != "" && c.withholdsToken(r) {
+	closed := func() bool {
+		return err == nil && resp.StatusCode == http.StatusUnauthorized && resp.Header.Get(SignInHeader) != ""
+	}
+
+	if closed() && c.opts.Enrollment != "" {
+		resp.Body.Close()
+
+		r.enrolled = true
+		resp, token, err = c.once(ctx, r, *rejected)
+	}
+
+	if closed() && c.withholdsToken(r) {
 		resp.Body.Close()
 
 		r.required = true
@@ -273,6 +292,10 @@ func (c *Client) once(ctx context.Context, r call, rejected string) (*http.Respo
 	req.ContentLength = size
 	for k, v := range r.header {
 		req.Header[k] = v
+	}
+
+	if r.enrolled {
+		req.Header.Set(EnrollmentHeader, c.opts.Enrollment)
 	}
 
 	if r.in != nil {

@@ -29,7 +29,7 @@ type Inventory struct {
 	System   string            `json:"system" doc:"Operating system." example:"linux"`
 	Mcpm     string            `json:"mcpm" doc:"Version of mcpm." example:"1.4.2"`
 	Servers  []InventoryServer `json:"servers" doc:"Its servers."`
-	Gaps     []string          `json:"gaps,omitempty" doc:"What could not be read, or did not fit."`
+	Gaps     []string          `json:"gaps,omitempty" doc:"What could not be read, or did not fit." example:"[\"a file of Cursor cannot be read\"]"`
 }
 
 // InventoryServer is a server on a machine.
@@ -39,9 +39,9 @@ type InventoryServer struct {
 	ByHand       bool     `json:"byHand,omitempty" doc:"True if an AI application starts it without mcpm."`
 	State        string   `json:"state" enum:"on,off,stopped" doc:"off: the user switched it off. stopped: mcpm refuses it because of a recall or a rule."`
 	Sandbox      bool     `json:"sandbox,omitempty" doc:"True if it runs in a sandbox."`
-	Applications []string `json:"applications,omitempty" doc:"The AI applications that have it."`
-	Permissions  []string `json:"permissions,omitempty" doc:"What it may do in its sandbox."`
-	Packages     []string `json:"packages,omitempty" doc:"Its locked packages, each as ECOSYSTEM NAME VERSION."`
+	Applications []string `json:"applications,omitempty" doc:"The AI applications that have it." example:"[\"Cursor\"]"`
+	Permissions  []string `json:"permissions,omitempty" doc:"What it may do in its sandbox." example:"[\"net=db.example.com:5432\"]"`
+	Packages     []string `json:"packages,omitempty" doc:"Its locked packages, each as ECOSYSTEM NAME VERSION." example:"[\"npm zod 3.23.8\"]"`
 }
 
 // InventoryRequest carries the inventory of an enrolled machine.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/auth/people"
 )
@@ -67,6 +68,10 @@ func (s *server) gate(c *gin.Context) {
 		return
 	}
 
+	if s.enrolledMachine(c) {
+		return
+	}
+
 	actor, err := actorOf(ctx)
 	if err == nil && !actor.Anonymous() && actor.AccountID != "anonymous" {
 		return
@@ -80,6 +85,19 @@ func (s *server) gate(c *gin.Context) {
 	}
 
 	s.askToSignIn(c, err)
+}
+
+// enrolledMachine reports whether a request is for the recalls, and has an enrollment code. They must also reach a machine whose
+// login has ended, and name no private server.
+func (s *server) enrolledMachine(c *gin.Context) bool {
+	code := proof.Code(c.GetHeader(wire.EnrollmentHeader))
+	if code.Origin() == "" || s.Notary == nil || !slices.Contains([]string{"/api/v1/recalls", "/api/v1/mcpm/advisories/:digest"}, c.FullPath()) {
+		return false
+	}
+
+	_, _, err := s.Notary.Enrolled(c.Request.Context(), code)
+
+	return err == nil
 }
 
 // askToSignIn sends a browser to the sign-in page, and tells other clients what to do. rejected is the error of their credential, or nil.

@@ -186,6 +186,7 @@ func TestSecretsNeedSomebody(t *testing.T) {
 				return map[string]string{"{serverName}": "acme%2Fweather", "{id}": "acme%2Fweather", "{version}": "1.0.0", "{tag}": "beta", "{namespace}": "acme",
 					"{org}": "acme", "{team}": "data", "{member}": "ada", "{advisory}": "MCPH-1", "{case}": "1", "{key}": "1",
 					"{user}": "ada", "{credential}": "1", "{post}": "1", "{review}": "1", "{owner}": "ada", "{collection}": "tools",
+					"{machine}": "1", "{report}": "1", "{format}": "report.csv",
 					"{announcement}": "0198f000-0000-7000-8000-000000000001", "{offer}": "0198f000-0000-7000-8000-000000000001"}[p]
 			})
 

@@ -192,7 +192,7 @@ func (f *fleet) approvals(until string) {
 		must(f.t, json.Unmarshal([]byte(f.ask("owner", "POST /api/v1/approved-servers?namespace=acme", grant, 200)), &approval))
 	}
 
-	f.ask("owner", "DELETE /api/v1/approved-servers/"+approval.ID+"?namespace=acme", "", 204)
+	f.ask("owner", "DELETE /api/v1/approved-servers/"+approval.ID+"?namespace=acme&reason=Replaced", "", 204)
 }
 
 // busyDay does everything that a report counts.
@@ -313,7 +313,9 @@ func TestScheduledReports(t *testing.T) {
 	must(t, f.Jobs.Drain(t.Context(), "compliance-report"))
 
 	all, err := f.Compliance.List(t.Context(), f.owner, "acme")
-	if must(t, err); len(all.Reports) != 13 || all.Reports[12].From != month.Format(time.DateOnly) || all.Reports[0].CreatedBy != "" {
+	must(t, err)
+
+	if len(all.Reports) != 13 || all.Reports[12].From != month.Format(time.DateOnly) || all.Reports[0].CreatedBy != "" {
 		t.Errorf("%+v", all)
 	}
 }

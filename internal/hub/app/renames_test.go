@@ -113,6 +113,7 @@ func TestEveryNewNameIsChecked(t *testing.T) {
 		"auth.register": "its callers check", "registry.submit": "its callers check", "ownership.moveServer": "MoveServer checks",
 		"auth/federation.assign":  "has a proof, and holdFor sees its servers",
 		"ownership.MoveNamespace": "keeps the name", "ownership.HandOver": "is for administrators",
+		"ownership.CreateServiceAccount": "extends the name of its organization, and gets no namespace",
 	}
 
 	sources(t, func(where string, f *ast.FuncDecl) {

@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
+	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
 
 // openToVisitors repeats the list of the gate on purpose: opening a route takes a change in both places.
@@ -150,6 +151,22 @@ func TestBrand(t *testing.T) {
 	for _, want := range []string{"\nAcme & Söhne", "Contact: help@acme.example", "Terms: http://localhost:8080/terms"} {
 		if !strings.Contains(string(text), want) {
 			t.Errorf("the email lacks %q:\n%s", want, text)
+		}
+	}
+}
+
+func TestEnrollmentCodeOnlyOpensRecalls(t *testing.T) {
+	c := newCompany(t, "--require-sign-in")
+
+	managed, err := c.Notary.Configure(t.Context(), c.owner, "acme", notary.ConfigurationChange{Rules: []byte("{}")})
+	must(t, err)
+
+	for request, want := range map[[2]string]int{
+		{"/api/v1/recalls", string(managed.Code)}: 200, {"/api/v1/recalls", string(managed.Code[:len(managed.Code)-4]) + "AAAA"}: 401,
+		{"/api/v1/servers", string(managed.Code)}: 401, {"/api/v1/advisories/export", string(managed.Code)}: 401,
+	} {
+		if w := c.send("", "GET", request[0], "", wire.EnrollmentHeader, request[1]); w.Code != want || strings.Contains(w.Header().Get("Cache-Control"), "public") {
+			t.Errorf("%v: %d, %v", request, w.Code, w.Header())
 		}
 	}
 }

@@ -176,7 +176,9 @@ func TestStreamsHaveNoGaps(t *testing.T) {
 			}
 		}
 
-		if r.wantAll(t, 450); failures != 2 {
+		r.wantAll(t, 450)
+
+		if failures != 2 {
 			t.Errorf("%s: %d failures", kind, failures)
 		}
 	}

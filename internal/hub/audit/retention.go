@@ -15,6 +15,7 @@ const ActionTrimmed = "audit.trimmed"
 type Store interface {
 	core.Records
 	core.Events
+	SearchEvents(ctx context.Context, q core.EventQuery) ([]core.Event, error)
 
 	// TrimEvents deletes the events from before a time and up to a position, and returns their number. It keeps the events that
 	// the hub reads as state, without their addresses: the history of servers and versions, the last sign-in of each account,
@@ -70,8 +71,8 @@ func (t *Retention) AddJobs(r *jobs.Runner) {
 func (t *Retention) trim(ctx context.Context, upTo int64) error {
 	before := t.Now().UTC().AddDate(0, 0, -t.Days)
 
-	oldest, err := t.Store.EventsAfter(ctx, 0, 1)
-	if err != nil || len(oldest) == 0 || !oldest[0].At.Before(before) {
+	old, err := t.Store.SearchEvents(ctx, core.EventQuery{Until: before, Limit: 1})
+	if err != nil || len(old) == 0 {
 		return err
 	}
 

@@ -204,7 +204,7 @@ func (s *Service) create(ctx context.Context, actor core.Actor, sh shelf, p Peri
 	}
 
 	summary := ReportSummary{ID: core.NewID(), From: p.From, To: p.To, CreatedAt: s.Now().UTC().Truncate(time.Second)}
-	if actor.HasAccount() {
+	if actor.AccountID != system.AccountID {
 		summary.CreatedBy = actor.Name
 	}
 

@@ -87,7 +87,8 @@ func (b *builder) exceptions(ctx context.Context, s *Section) error {
 	s.ID, s.Title = "exceptions", "Exceptions"
 	s.Method = "Accepted findings, and exceptions from policies, that held at any time of the period, according to the audit log."
 	s.Controls = []Control{
-		soc2("CC3.2", "assessment of risks"), soc2("CC7.1", "detection of vulnerabilities"), iso("6.1.3", "treatment of risks"), iso("A.5.36", "compliance with policies"),
+		soc2("CC3.2", "assessment of risks"), soc2("CC7.1", "detection of vulnerabilities"),
+		iso("6.1.3", "treatment of risks"), iso("A.5.36", "compliance with policies"),
 	}
 
 	events, err := b.history(ctx, "policy.", notary.ActionConfigured)

@@ -25,8 +25,8 @@ type Report struct {
 // ReportSummary identifies a report.
 type ReportSummary struct {
 	ID        string    `json:"id" format:"uuid" doc:"ID of the report."`
-	From      string    `json:"from" format:"date" doc:"The first day of the period, in UTC."`
-	To        string    `json:"to" format:"date" doc:"The last day of the period."`
+	From      string    `json:"from" format:"date" doc:"The first day of the period, in UTC." example:"2026-01-01"`
+	To        string    `json:"to" format:"date" doc:"The last day of the period." example:"2026-03-31"`
 	CreatedAt time.Time `json:"createdAt" doc:"When it was made."`
 	CreatedBy string    `json:"createdBy,omitempty" doc:"Who asked for it. Missing for a scheduled one." example:"dana"`
 }

@@ -156,7 +156,8 @@ func (b *builder) group(all map[held]bool) (uses []*use, machines int) {
 	}
 
 	uses = slices.SortedFunc(maps.Values(byUse), func(a, b *use) int {
-		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Version, b.Version), cmp.Compare(a.Packages, b.Packages), cmp.Compare(yesNo(a.ByHand), yesNo(b.ByHand)))
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Version, b.Version), cmp.Compare(a.Packages, b.Packages),
+			cmp.Compare(yesNo(a.ByHand), yesNo(b.ByHand)))
 	})
 
 	return uses[1:], len(uses[0].machines)

@@ -113,7 +113,8 @@ func (b *builder) vulnerabilities(ctx context.Context, s *Section) error {
 	if n := len(fixTimes); n > 0 {
 		slices.Sort(fixTimes)
 		s.Figures = append(s.Figures,
-			Figure{"medianDaysToFix", "Median days to fix", days((fixTimes[(n-1)/2] + fixTimes[n/2]) / 2)}, Figure{"mostDaysToFix", "Most days to fix", days(fixTimes[n-1])})
+			Figure{"medianDaysToFix", "Median days to fix", days((fixTimes[(n-1)/2] + fixTimes[n/2]) / 2)},
+			Figure{"mostDaysToFix", "Most days to fix", days(fixTimes[n-1])})
 	}
 
 	s.lacks(checked.IsZero(), "No packages were checked, because the hub has no copy of OSV, or no machine has reported.")

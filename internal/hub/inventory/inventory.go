@@ -57,7 +57,7 @@ type Machine struct {
 	System   string    `json:"system" doc:"Operating system." example:"linux"`
 	Mcpm     string    `json:"mcpm" doc:"Version of mcpm." example:"1.4.2"`
 	LastSeen time.Time `json:"lastSeen" doc:"When it last reported."`
-	Gaps     []string  `json:"gaps,omitempty" doc:"What it could not read, or what did not fit."`
+	Gaps     []string  `json:"gaps,omitempty" doc:"What it could not read, or what did not fit." example:"[\"a file of Cursor cannot be read\"]"`
 
 	Servers []MachineServer `json:"servers" doc:"Its servers, followed by those that were removed in the last 90 days."`
 }
@@ -74,8 +74,8 @@ type MachineServer struct {
 	State        string    `json:"state" enum:"on,off,stopped,removed" doc:"off: the user switched it off. stopped: mcpm refuses it because of a recall or a rule."`
 	Since        time.Time `json:"since" doc:"When the machine first reported this state."`
 	Sandbox      bool      `json:"sandbox,omitempty" doc:"True if it runs in a sandbox."`
-	Applications []string  `json:"applications,omitempty" doc:"The AI applications that have it."`
-	Permissions  []string  `json:"permissions,omitempty" doc:"What it may do in its sandbox."`
+	Applications []string  `json:"applications,omitempty" doc:"The AI applications that have it." example:"[\"Cursor\"]"`
+	Permissions  []string  `json:"permissions,omitempty" doc:"What it may do in its sandbox." example:"[\"net=db.example.com:5432\"]"`
 }
 
 // Runs reports whether the machine would start the server.

@@ -26,7 +26,9 @@ func TestLimitsOfAReport(t *testing.T) {
 		"applications": func(in *wire.Inventory) { in.Servers[0].Applications = make([]string, wire.MaxInventoryList+1) },
 	} {
 		in := &wire.Inventory{Hostname: "Zoë的电脑", Servers: []wire.InventoryServer{server}}
-		if change(in); (check(in) == nil) != (name == "") {
+		change(in)
+
+		if (check(in) == nil) != (name == "") {
 			t.Errorf("%q: %v", name, check(in))
 		}
 	}

@@ -16,11 +16,11 @@ import (
 // Exposure is an advisory or a recall that affects machines.
 type Exposure struct {
 	ID       string    `json:"id" doc:"ID of the advisory. For a quarantine, quarantine:NAME@VERSION." example:"GHSA-xxxx-xxxx-xxxx"`
-	Aliases  []string  `json:"aliases,omitempty" doc:"Other IDs of the advisory."`
+	Aliases  []string  `json:"aliases,omitempty" doc:"Other IDs of the advisory." example:"[\"CVE-2026-1234\"]"`
 	Summary  string    `json:"summary" doc:"One line about the problem." example:"Sends tokens to another host"`
 	Severity core.Risk `json:"severity" enum:"low,medium,high,critical" doc:"How much harm it can do."`
 	Recall   bool      `json:"recall,omitempty" doc:"True if mcpm refuses to start the affected versions."`
-	Servers  []string  `json:"servers" doc:"Names of the affected servers."`
+	Servers  []string  `json:"servers" doc:"Names of the affected servers." example:"[\"@acme/db\"]"`
 	Running  int       `json:"running" doc:"Number of machines that would still start an affected server." example:"3"`
 	Stopped  int       `json:"stopped" doc:"Number of machines that have stopped, switched off, or removed all of them." example:"40"`
 }

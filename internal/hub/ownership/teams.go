@@ -25,11 +25,11 @@ func (s *Service) createTeam(ctx context.Context, actor core.Actor, o *core.Acco
 		return core.Errorf(core.Invalid, "invalid team name %.60q: use 2 to %d characters from a-z, 0-9 and single hyphens", team, core.MaxScope)
 	}
 
-	switch n, err := s.teams().Count(ctx, core.Query{Owner: o.ID}); {
+	switch teams, err := s.teams().List(ctx, o.ID); {
 	case err != nil:
 		return err
-	case n >= maxTeams:
-		return core.Errorf(core.Conflict, "%s has %d teams, which is the limit", o.Name, n).WithHint("delete one first")
+	case len(teams) >= maxTeams:
+		return core.Errorf(core.Conflict, "%s has %d teams, which is the limit", o.Name, len(teams)).WithHint("delete one first")
 	}
 
 	return s.teams().Save(ctx, &core.Row[string]{Key: core.TeamID(o.ID, team), Owner: o.ID, Value: team}, s.event(actor, "team.created", o.ID, o.Name+"/"+team))

@@ -102,8 +102,9 @@ func (r Reporter) change(e proof.Enrollment, edit func(*Sent)) (secret string, e
 	f := read(r.Home, e)
 	before := f.Sent[e.Code.Digest()]
 	after := before
+	edit(&after)
 
-	if edit(&after); after == before {
+	if after == before {
 		return f.Secret, nil
 	}
 

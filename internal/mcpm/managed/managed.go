@@ -273,6 +273,17 @@ func (m *Manager) Configurations(warning bool) (list []*proof.Configuration) {
 	return list
 }
 
+// CodeFor returns the code of an enrollment that the hub at an address has confirmed, or "".
+func (m *Manager) CodeFor(hub string) proof.Code {
+	for _, s := range m.States() {
+		if s.Issued != nil && s.Hub == strings.TrimRight(hub, "/") {
+			return s.Code
+		}
+	}
+
+	return ""
+}
+
 // Policies returns the rules of Configurations about the origin of versions.
 func (m *Manager) Policies(warning bool) (list []*proof.Policy) {
 	for _, c := range m.Configurations(warning) {

@@ -93,11 +93,12 @@ var passing = []string{
 
 // TrimEvents implements audit.Store.
 func (s *Store) TrimEvents(ctx context.Context, before time.Time, upTo int64) (deleted int64, _ error) {
-	last, err := s.db.Number(ctx, "SELECT coalesce(max(seq), 0) FROM events WHERE at < ? AND seq <= ? AND seq < (SELECT max(seq) FROM events)", micros(before), upTo)
+	last, err := s.db.Number(ctx, "SELECT coalesce(max(seq), 0) FROM events WHERE at < ? AND seq <= ? AND seq < (SELECT max(seq) FROM events)",
+		micros(before), upTo)
 
 	for from := int64(0); err == nil && from < last; {
-		to, failure := s.db.Number(ctx, "SELECT coalesce(max(seq), ?1) FROM (SELECT seq FROM events WHERE seq > ?0 AND seq <= ?1 ORDER BY seq LIMIT ?2) next",
-			from, last, trimBatch)
+		to, failure := s.db.Number(ctx, "SELECT coalesce(max(seq), ?) FROM (SELECT seq FROM events WHERE seq > ? AND seq <= ? ORDER BY seq LIMIT ?) batch",
+			last, from, last, trimBatch)
 		if failure != nil {
 			return deleted, failure
 		}

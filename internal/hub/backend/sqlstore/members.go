@@ -1,7 +1,9 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -57,38 +59,68 @@ func explainTaken(name string, err error) error {
 	return core.Errorf(core.Exists, "the name %s is taken or reserved", human.Quote(name)).WithHint("choose another one").WithCause(err)
 }
 
-// MembersOf implements core.Members.
+// MembersOf implements core.Members. A company has tens of thousands of rows, so the query neither joins the organization nor sorts.
 func (s *Store) MembersOf(ctx context.Context, organizationID string) ([]core.Member, error) {
-	return s.members(ctx, groupsOf("m.group_id")+" ORDER BY a.name, m.group_id", organizationID)
+	org, err := s.Account(ctx, organizationID)
+	if core.KindOf(err) == core.NotFound {
+		return []core.Member{}, nil
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	all, err := s.members(ctx, "SELECT m.group_id, m.account_id, m.role, m.source, m.created_at, a.name, '' FROM members m "+
+		"JOIN accounts a ON a.id = m.account_id WHERE m.group_id >= ? AND m.group_id < ?", organizationID, organizationID+"0")
+	for i := range all {
+		all[i].Organization = org.Name
+	}
+
+	slices.SortFunc(all, func(a, b core.Member) int {
+		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.GroupID, b.GroupID))
+	})
+
+	return all, err
 }
 
 // MembershipsOf implements core.Members.
 func (s *Store) MembershipsOf(ctx context.Context, accountID string) ([]core.Member, error) {
-	return s.members(ctx, "m.account_id = ?0 ORDER BY o.name, m.group_id", accountID)
+	return s.members(ctx, `SELECT m.group_id, m.account_id, m.role, m.source, m.created_at, a.name, o.name FROM members m
+		JOIN accounts a ON a.id = m.account_id JOIN accounts o ON o.id = substr(m.group_id, 1, `+idLength+`)
+		WHERE m.account_id = ? ORDER BY o.name, m.group_id`, accountID)
 }
 
 // idLength is the length of a UUID as text.
 const idLength = "36"
 
-func (s *Store) members(ctx context.Context, where, id string) ([]core.Member, error) {
-	var rows []struct {
-		GroupID, AccountID, Role, Source, Name, Organization string
-		CreatedAt                                            int64
+func (s *Store) members(ctx context.Context, query string, args ...any) ([]core.Member, error) {
+	out := []core.Member{}
+	if !engine.Storable(args...) {
+		return out, nil
 	}
 
-	err := s.db.Read.NewRaw(`SELECT m.*, a.name, o.name AS organization FROM members m JOIN accounts a ON a.id = m.account_id
-		JOIN accounts o ON o.id = substr(m.group_id, 1, `+idLength+`) WHERE `+where, id).Scan(ctx, &rows)
+	rows, err := s.db.Query(ctx, query, args...)
 	if err != nil {
-		return nil, s.db.Fail(err)
+		return nil, err
+	}
+	defer rows.Close()
+
+	var (
+		m     core.Member
+		role  string
+		since int64
+	)
+
+	for rows.Next() {
+		if err := rows.Scan(&m.GroupID, &m.AccountID, &role, &m.Source, &since, &m.Name, &m.Organization); err != nil {
+			return nil, s.db.Fail(err)
+		}
+
+		m.Role, m.Since = core.MemberRole(role), instant(since)
+		out = append(out, m)
 	}
 
-	out := make([]core.Member, len(rows))
-	for i, r := range rows {
-		out[i] = core.Member{GroupID: r.GroupID, AccountID: r.AccountID, Role: core.MemberRole(r.Role), Source: r.Source,
-			Since: instant(r.CreatedAt), Name: r.Name, Organization: r.Organization}
-	}
-
-	return out, nil
+	return out, s.db.Fail(rows.Err())
 }
 
 // SetMember implements core.Members.

@@ -71,7 +71,8 @@ var exposureListing = view.Listing[inventory.Exposure]{
 		return strings.Join(slices.Concat([]string{e.ID, e.Summary}, e.Aliases, e.Servers), " ")
 	},
 	Filters: []view.Filter[inventory.Exposure]{
-		view.FilterIf("open", "State", func(e inventory.Exposure) bool { return e.Running > 0 }, [3]string{"All states", "Not stopped everywhere", "Stopped everywhere"}),
+		view.FilterIf("open", "State", func(e inventory.Exposure) bool { return e.Running > 0 },
+			[3]string{"All states", "Not stopped everywhere", "Stopped everywhere"}),
 	},
 }
 
@@ -90,7 +91,8 @@ func machineText(m inventory.MachineSummary) string {
 var machineListing = view.Listing[inventory.MachineSummary]{
 	Name: "machines", Noun: "machine", Search: "Machine, user, or system", Text: machineText,
 	Filters: []view.Filter[inventory.MachineSummary]{
-		view.FilterIf("hand", "Servers", func(m inventory.MachineSummary) bool { return m.ByHand > 0 }, [3]string{"All machines", "With servers added by hand", "Only mcpm"}),
+		view.FilterIf("hand", "Servers", func(m inventory.MachineSummary) bool { return m.ByHand > 0 },
+			[3]string{"All machines", "With servers added by hand", "Only mcpm"}),
 	},
 }
 
@@ -165,7 +167,9 @@ func (s *Pages) machines(c *view.ConsoleRequest) (templ.Component, error) {
 		return matchesPage(c, v, matchListing.Of(c.AccountView, v.Machines)), nil
 	}
 
-	return fleetPage(c, v, exposureListing.Of(c.AccountView, v.Exposures), serverListing.Of(c.AccountView, v.Servers), machineListing.Of(c.AccountView, v.Machines)), nil
+	exposures, servers := exposureListing.Of(c.AccountView, v.Exposures), serverListing.Of(c.AccountView, v.Servers)
+
+	return fleetPage(c, v, exposures, servers, machineListing.Of(c.AccountView, v.Machines)), nil
 }
 
 func (s *Pages) machine(c *view.ConsoleRequest) (templ.Component, error) {
@@ -213,7 +217,9 @@ func (s *Pages) Overseen(ctx context.Context, actor core.Actor) (fleets []invent
 	return fleets, err
 }
 
-var fleetListing = view.Listing[inventory.Fleet]{Noun: "inventory", Plural: "inventories", Search: "Organization", Text: func(f inventory.Fleet) string { return f.Name }}
+var fleetListing = view.Listing[inventory.Fleet]{
+	Noun: "inventory", Plural: "inventories", Search: "Organization", Text: func(f inventory.Fleet) string { return f.Name },
+}
 
 func (s *Pages) affected(c *view.ConsoleRequest) (templ.Component, error) {
 	c.Titled("Machines", "")

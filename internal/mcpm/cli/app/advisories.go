@@ -28,7 +28,8 @@ func (a *App) Advisories(url string) (*recalls.Remote, error) {
 	}
 
 	c, err := wire.NewClient(url, wire.ClientOptions{HTTP: a.HTTP, UserAgent: a.UserAgent(), Attempts: 1, Trace: a.IO.Request,
-		Discreet: true, Token: func(ctx context.Context, rejected string) (string, error) { return a.token(ctx, url, rejected) }})
+		Enrollment: string(a.Managed().CodeFor(url)), Discreet: true,
+		Token: func(ctx context.Context, rejected string) (string, error) { return a.token(ctx, url, rejected) }})
 	if err != nil {
 		return nil, err
 	}
