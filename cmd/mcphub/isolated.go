@@ -164,7 +164,7 @@ func newIsolatedImport() *cobra.Command {
 				if dry {
 					verb, next = "Verified", "Nothing was imported.\n"
 				} else if summary.Repeated {
-					verb = "Already imported"
+					verb = "Imported again"
 				}
 
 				if err = printShipment(cmd, summary, asJSON, verb, next); err == nil && len(summary.LeftOut) > 0 {
@@ -201,8 +201,8 @@ func printShipment(cmd *cobra.Command, s *isolated.Summary, asJSON bool, verb, n
 		kind = "increment"
 	}
 
-	_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s the %s %.19s: %s, %s, %s.\n%s",
-		verb, kind, s.ID, core.Plural(len(s.Versions), "version"), core.Plural(s.Files, "part"), human.Bytes(s.Bytes), next)
+	_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s the %s %.19s: %s, %s, %s, %s.\n%s", verb, kind, s.ID, core.Plural(len(s.Versions), "version"),
+		core.Plural(s.Files, "part"), human.Bytes(s.Bytes), core.Count(s.Notices, "advisory or recall of the hub", "advisories and recalls of the hub"), next)
 
 	return err
 }

@@ -2,13 +2,13 @@ package main
 
 import (
 	"fmt"
+	"io"
 
 	"github.com/spf13/cobra"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/hub/compliance"
-	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
 func newVerifyReport() *cobra.Command {
@@ -23,7 +23,13 @@ func newVerifyReport() *cobra.Command {
 					WithHint("take it from the page Reports on the hub, and not from the report itself")
 			}
 
-			archive, err := input.File(args[0], 2*compliance.MaxArchive)
+			file, err := openFile(args[0])
+			if err != nil {
+				return err
+			}
+			defer file.Close()
+
+			archive, err := io.ReadAll(io.LimitReader(file, 2*compliance.MaxArchive)) // What is cut off is no archive.
 			if err != nil {
 				return core.Errorf(core.Invalid, "cannot read %s: %v", args[0], err)
 			}

@@ -162,7 +162,12 @@ func (r *Report) Brief(score Score) []string {
 	if _, capabilities := Split(r.Findings()); len(capabilities) > 0 {
 		var texts []string
 		for _, f := range capabilities {
-			texts = append(texts, strings.TrimSuffix(f.Message, "."))
+			text := strings.TrimSuffix(f.Message, ".")
+			if does, ok := strings.CutPrefix(text, "As it says, the tool "); ok && f.Tool != "" {
+				text = core.Plain(f.Tool) + " " + does
+			}
+
+			texts = append(texts, text)
 		}
 
 		lines = append(lines, "Declared capabilities: "+core.Some(texts, 3))

@@ -120,7 +120,7 @@ func (e *UnapprovedError) Ref() string {
 
 // Explain makes it the cause of a refusal, and adds the command that asks for approval.
 func (e *UnapprovedError) Explain(refusal *core.Error) *core.Error {
-	return refusal.WithCause(e).WithHint("to ask for approval: mcpm request %s --reason REASON\napprovals for your teams only count after mcpm login",
+	return refusal.WithCause(e).WithHint("to ask for approval: mcpm request %s --reason REASON\nan approval for a team only counts while you are signed in",
 		shell.Quote(e.Ref()))
 }
 

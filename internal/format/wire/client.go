@@ -64,6 +64,9 @@ type Client struct {
 // SignInHeader marks the refusal of a hub that requires sign-in. Clients then send their token also with anonymous requests.
 const SignInHeader = "Mcphub-Sign-In"
 
+// HiddenByRule is in the error about a missing server if a rule of its organization may be the reason. The reason follows it.
+const HiddenByRule = ", or is hidden from you: "
+
 // EnrollmentHeader carries ClientOptions.Enrollment.
 const EnrollmentHeader = "Mcphub-Enrollment"
 

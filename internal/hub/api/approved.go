@@ -25,11 +25,11 @@ func (s *server) approvedRoutes(api huma.API) {
 		"Returns the whole list of an organization or of the hub."+reading), approving(s, s.listApprovedServers))
 	register(s, api, op("approveServer", "POST "+list, "Approve a server",
 		"Adds or renews an approval, and answers the pending requests that it covers."+writing, http.StatusConflict, http.StatusGone), approving(s, s.approveServer))
-	register(s, api, op("exportApprovedServers", "GET "+list+"/settings", "Export approved servers",
+	register(s, api, op("exportApprovedServers", "GET /api/v1/application-settings", "Export approved servers",
 		"Returns the list as the managed settings of an AI application."+reading), approving(s, s.exportApprovedServers))
-	register(s, api, op("listPendingRequests", "GET "+list+"/requests", "List pending requests",
+	register(s, api, op("listPendingRequests", "GET /api/v1/pending-requests", "List pending requests",
 		"Returns the requests for servers that wait for a decision."+reading), approving(s, s.listPendingRequests))
-	register(s, api, op("declineRequest", "POST "+list+"/requests/{key}/decline", "Decline a request",
+	register(s, api, op("declineRequest", "POST /api/v1/pending-requests/{key}/decline", "Decline a request",
 		"The requester gets the reason."+writing, http.StatusConflict), approving(s, s.declineRequest))
 	register(s, api, op("requestServer", "POST /api/v1/server-requests", "Request a server",
 		"Asks each organization and the operator for approval, if they require it for you.", http.StatusConflict, http.StatusGone), approving(s, s.requestServer))

@@ -126,7 +126,7 @@ func TestApprovedServers(t *testing.T) {
 	g.ask("owner", "GET /orgs/acme/approved", "", 200, "Needs approval again: 1.2.0")
 	g.ask("owner", "GET /orgs/acme/approved/review?server=@acme/db&version=1.2.0", "", 200, "Risky changes since 1.0.0", "delete_table")
 	g.ask("auditor", "GET /orgs/acme/approved/settings", "", 200, "!mcp.example.com", "has no teams")
-	g.ask("auditor", "GET /api/v1/approved-servers/settings?namespace=acme&application=copilot&team=backend", "", 200, "mcp.example.com/db", g.until)
+	g.ask("auditor", "GET /api/v1/application-settings?namespace=acme&application=copilot&team=backend", "", 200, "mcp.example.com/db", g.until)
 
 	must(t, g.Ownership.SetTeamMember(t.Context(), g.owner, "acme", "backend", "reader", false))
 	g.wantOnMachine("reader", "@acme/db", all, "")

@@ -185,7 +185,7 @@ func (f *fleet) approvals(until string) {
 	f.ask("owner", "PUT /api/v1/configuration?namespace=acme", `{"rules":{"inventory":true,"policies":[{"requireApproval":true}]}}`, 200)
 	f.ask("reader", "POST /api/v1/server-requests", `{"server":"@acme/tool","reason":"Reports."}`, 200)
 	must(f.t, json.Unmarshal([]byte(f.ask("reader", "POST /api/v1/server-requests", `{"server":"@acme/open","reason":"More."}`, 200)), &wish))
-	f.ask("owner", "POST /api/v1/approved-servers/requests/"+wish.Requests[0].ID+"/decline?namespace=acme", `{"reason":"No."}`, 200)
+	f.ask("owner", "POST /api/v1/pending-requests/"+wish.Requests[0].ID+"/decline?namespace=acme", `{"reason":"No."}`, 200)
 
 	for _, server := range []string{"@acme/tool", "@acme/open"} {
 		grant := fmt.Sprintf(`{"server":%q,"until":%q}`, server, until)
@@ -318,4 +318,43 @@ func TestScheduledReports(t *testing.T) {
 	if len(all.Reports) != 13 || all.Reports[12].From != month.Format(time.DateOnly) || all.Reports[0].CreatedBy != "" {
 		t.Errorf("%+v", all)
 	}
+}
+
+// TestLeaverInReport: provisioning has its actor in the log, and a member who was deactivated no longer counts as having access.
+func TestLeaverInReport(t *testing.T) {
+	p := newProvisioned(t)
+	f := &fleet{guarded: &guarded{company: p.company}}
+
+	id := p.scim("POST", "/Users", `{"userName": "bo@example.com", "name": {"givenName": "Bjørn", "familyName": "Ødegård"}}`, 201)
+	p.scim("POST", "/Groups", `{"displayName": "backend", "members": [{"value": "`+id+`"}]}`, 201)
+	f.ask("admin", "GET /admin/people?q=%C3%98deg", "", 200, "bo@example.com", "!owner@example.com")
+	f.ask("admin", "GET /api/v1/audit?q=team.joined", "", 200, "acme/backend: bo")
+
+	before := f.figures("owner", "acme", f.make("owner", "acme", 0, 0))
+	p.scim("PATCH", "/Users/"+id, `{"Operations": [{"op": "replace", "path": "active", "value": false}]}`, 200)
+
+	after := f.figures("owner", "acme", f.make("owner", "acme", 0, 0))
+	if after["access.people"] != before["access.people"]-1 || after["access.disabled"] != 1 || after["access.membersAdded"] != 1 {
+		t.Errorf("from %v to %v", before, after)
+	}
+
+	f.ask("owner", "GET /orgs/acme/members?q=bo", "", 200, "Disabled")
+	f.has(f.file("admin", "", f.make("admin", "", 0, 0), "report.csv"), "account created,bo,user,scim:idp")
+}
+
+func TestRecallEndsAnApproval(t *testing.T) {
+	const export = "GET /api/v1/application-settings?namespace=acme&application=claude-code"
+
+	f := newFleet(t)
+	f.approvals(Now().AddDate(0, 1, 0).Format(time.DateOnly))
+	f.ask("reader", "POST /api/v1/server-requests", `{"server":"@acme/open","reason":"Again."}`, 200)
+	f.ask("owner", "GET /account", "", 200, "Requests for servers wait for @acme")
+	f.ask("owner", export, "", 200, "tool@1.0.0")
+
+	f.recall()
+	must(t, f.Advisories.Enforce(t.Context()))
+	must(t, f.Jobs.Drain(t.Context(), "approved-servers"))
+	f.ask("owner", export, "", 200, "!tool@1.0.0", "Left out")
+	f.ask("owner", "GET /orgs/acme/approved", "", 200, "None available")
+	f.ask("reader", "POST /api/v1/server-requests", `{"server":"@acme/tool","version":"1.0.0","reason":"Please."}`, 409, "is recalled")
 }

@@ -147,7 +147,7 @@ func TestStrangersCannotPassForMakers(t *testing.T) {
 
 	c.does("outsider", "POST /account/rename/save", "name=stripe", 422, "reserved for the maker")
 
-	if acc, err := c.Auth.CreateExternal(t.Context(), "Microsoft", "", ""); err != nil || acc.Name != "user" {
+	if acc, err := c.Auth.CreateExternal(t.Context(), core.Actor{}, "Microsoft", ""); err != nil || acc.Name != "user" {
 		t.Errorf("a provider's user becomes %v, %v", acc, err)
 	}
 

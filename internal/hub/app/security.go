@@ -91,7 +91,7 @@ func (h *Hub) openScans(context.Context) error {
 		Dir: filepath.Join(dir, "work"), Analyzers: filepath.Join(dir, "analyzers"), Environ: scannerEnvironment(os.Environ(), dir, h.Config.EgressProxy),
 		Workers: settings.Workers, Nightly: strings.TrimSuffix(settings.Nightly, "off"),
 		Memo: filepath.Join(dir, "findings"), Budget: budget, OnBattery: scans.OnBattery,
-		AllowPrivate: h.Config.AllowPrivate, Layers: h.Images.ReadLayers,
+		AllowPrivate: h.Config.AllowPrivate, Offline: h.Config.Offline, Layers: h.Images.ReadLayers,
 		Options: h.checkOptions, Started: h.Uptime.NoteStart, Listed: h.Profiles.NoteListing, Finished: h.counts.Scans(checks.Names()),
 	}
 

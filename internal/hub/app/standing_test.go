@@ -133,6 +133,7 @@ var otherKinds = map[string]string{
 	"used proof": "restricts", "unverified email": "restricts", "default visibility": "is a setting of the owner", "version origin": "describes",
 	"email domain check": "is the hub's own", "missing email domain": "is the hub's own",
 	"renewal": "repeats tokens that are checked at each use", "rate limit": "restricts", "logout token": "restricts",
+	"provider factor": "needs an enabled account", "auth.RulesKind": "restricts",
 	"notification": "is checked when it is read", "delivery": "is checked when it is read", "notification preferences": "needs an enabled account",
 }
 

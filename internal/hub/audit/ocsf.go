@@ -49,6 +49,7 @@ var kinds = map[string]kind{
 	"account.codes_locked": {accountChange, 9}, "account.totp_added": {accountChange, 10}, "account.passkey_added": {accountChange, 10},
 	"account.totp_removed": {accountChange, 11}, "account.passkey_removed": {accountChange, 11}, "account.mfa_reset": {accountChange, 11},
 
+	"member.service_account_created": {groupManagement, 3}, "member.service_account_deleted": {groupManagement, 4},
 	"member.updated": {groupManagement, 1}, "member.added": {groupManagement, 3}, "team.joined": {groupManagement, 3},
 	"member.removed": {groupManagement, 4}, "team.left": {groupManagement, 4},
 }

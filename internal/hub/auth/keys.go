@@ -203,6 +203,16 @@ func (s *Service) storeKey(ctx context.Context, actor core.Actor, t *core.Token,
 	}
 
 	ev := s.event(core.ActionTokenCreated, actor.AccountID, actor.Name, t.ID, t.Name, actor.RequestID)
+
+	if actor.AccountID != t.AccountID {
+		owner, err := s.store.Account(ctx, t.AccountID)
+		if err != nil {
+			return "", err
+		}
+
+		ev.Reason = "for " + owner.Name
+	}
+
 	ev.After = core.JSON(struct {
 		Account string       `json:"account"`
 		Scopes  []core.Scope `json:"scopes"`

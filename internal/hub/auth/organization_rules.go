@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
 )
 
 // RoleService marks a service account. It belongs to one organization, acts only with API keys, and cannot sign in.
@@ -184,7 +185,7 @@ func (s *Service) Explain(ctx context.Context, actor core.Actor, err error) erro
 	}
 
 	if e.Kind == core.NotFound {
-		why = e.Message + ", or is hidden from you: " + why
+		why = e.Message + wire.HiddenByRule + why
 	}
 
 	return core.Errorf(e.Kind, "%s", why).WithHint("%s", hint)

@@ -91,7 +91,12 @@ func (s *Service) Logout(ctx context.Context, refresh, requestID string) error {
 		return err
 	}
 
-	return s.store.RevokeToken(ctx, t.AccountID, t.ID, s.event(core.ActionTokenRevoked, t.AccountID, "", t.ID, "login", requestID))
+	owner, err := s.store.Account(ctx, t.AccountID)
+	if err != nil {
+		return err
+	}
+
+	return s.store.RevokeToken(ctx, t.AccountID, t.ID, s.event(core.ActionTokenRevoked, owner.ID, owner.Name, t.ID, "login", requestID))
 }
 
 // session returns the next tokens of the session that a token belongs to.

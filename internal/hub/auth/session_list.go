@@ -45,12 +45,17 @@ func (s *Service) endSessions(ctx context.Context, actor core.Actor, accountID s
 		return err
 	}
 
+	owner, err := s.store.Account(ctx, accountID)
+	if err != nil {
+		return err
+	}
+
 	for _, t := range all {
 		if !chosen(t) {
 			continue
 		}
 
-		ev := actor.Event(ActionSessionEnded, accountID, "")
+		ev := actor.Event(ActionSessionEnded, accountID, owner.Name)
 		ev.Before = core.JSON(t.Login)
 
 		if err := s.store.RevokeToken(ctx, accountID, t.ID, ev); err != nil && core.KindOf(err) != core.NotFound {

@@ -168,7 +168,7 @@ func (s *Service) FinishSignUp(ctx context.Context, token, name, password, reque
 	}
 
 	// Addresses are unique, so parallel requests create one account. A name that is taken does not use up the link.
-	if err := s.register(ctx, a, requestID); err != nil {
+	if err := s.register(ctx, core.Actor{RequestID: requestID}, a); err != nil {
 		return nil, "", err
 	}
 
@@ -176,8 +176,8 @@ func (s *Service) FinishSignUp(ctx context.Context, token, name, password, reque
 }
 
 // register stores an account that its user created, and uses up their invitation.
-func (s *Service) register(ctx context.Context, a *core.Account, requestID string) error {
-	ev := s.event(core.ActionAccountCreated, a.ID, a.Name, a.ID, a.Name, requestID)
+func (s *Service) register(ctx context.Context, by core.Actor, a *core.Account) error {
+	ev := s.event(core.ActionAccountCreated, cmp.Or(by.AccountID, a.ID), cmp.Or(by.Name, a.Name), a.ID, a.Name, by.RequestID)
 	ev.After = core.JSON(map[string]any{"email": a.Email, "role": a.Role})
 
 	if err := s.store.CreateAccount(ctx, a, ev); err != nil {
@@ -194,8 +194,8 @@ func (s *Service) register(ctx context.Context, a *core.Account, requestID strin
 
 // CreateExternal creates an account without a password for a user of an identity provider, with a free name near the wanted
 // one. The caller has verified the address, which may be empty, and checked MaySignUp. It fails with Exists if the address
-// belongs to an account.
-func (s *Service) CreateExternal(ctx context.Context, name, email, requestID string) (*core.Account, error) {
+// belongs to an account. The actor is anonymous if the user is signing in.
+func (s *Service) CreateExternal(ctx context.Context, by core.Actor, name, email string) (*core.Account, error) {
 	if email != "" {
 		if err := validEmail(email); err != nil {
 			return nil, err
@@ -225,7 +225,7 @@ func (s *Service) CreateExternal(ctx context.Context, name, email, requestID str
 
 		a := &core.Account{ID: core.NewID(), Name: candidate, Email: strings.ToLower(email), Role: core.RoleUser, CreatedAt: s.now()}
 
-		switch err := s.register(ctx, a, requestID); {
+		switch err := s.register(ctx, by, a); {
 		case err == nil:
 			return a, nil
 		case core.KindOf(err) != core.Exists:

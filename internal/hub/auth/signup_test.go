@@ -109,13 +109,13 @@ func TestCreateExternal(t *testing.T) {
 
 	for i, c := range [][2]string{{"Jane Doe", "jane-doe"}, {"jane.doe@example.com", "jane-doe-2"}, {"admin", "admin-2"}, {"李", "user"}, {"x", "x-2"},
 		{strings.Repeat("a", 100), strings.Repeat("a", 32) + "-2"}} {
-		a, err := m.auth.CreateExternal(t.Context(), c[0], fmt.Sprintf("U%d@example.com", i), "")
+		a, err := m.auth.CreateExternal(t.Context(), core.Actor{}, c[0], fmt.Sprintf("U%d@example.com", i))
 		if err != nil || a.Name != c[1] || a.PasswordHash != "" {
 			t.Errorf("%q: %+v %v", c[0], a, err)
 		}
 	}
 
-	m.fails("an address that is taken", errorOf(m.auth.CreateExternal(t.Context(), "other", "u0@example.com", "")), core.Exists)
+	m.fails("an address that is taken", errorOf(m.auth.CreateExternal(t.Context(), core.Actor{}, "other", "u0@example.com")), core.Exists)
 	must(t, m.auth.RequestReset(t.Context(), "u0@example.com"))
 
 	if m.token("u0@example.com") != "" {

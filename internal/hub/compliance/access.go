@@ -16,6 +16,7 @@ import (
 // person is a row of those who have access.
 type person struct {
 	id, name, role, through, more string
+	disabled                      bool
 }
 
 const peoplePage = 500
@@ -37,6 +38,9 @@ func (b *builder) access(ctx context.Context, s *Section) error {
 	if err != nil {
 		return err
 	}
+
+	all := len(people)
+	people = slices.DeleteFunc(people, func(p person) bool { return p.disabled })
 
 	t, leaders, weak := s.table("people", "People", append(columns, "Second factor", "Last sign-in")...), 0, 0
 
@@ -70,6 +74,11 @@ func (b *builder) access(ctx context.Context, s *Section) error {
 	}
 
 	s.count("people", "People and service accounts", len(people))
+
+	if b.name != "" {
+		s.count("disabled", "Disabled members, who are not listed", all-len(people))
+	}
+
 	s.count("leaders", "Owners or administrators", leaders)
 	s.count("withoutSecondFactor", "People without a second factor", weak)
 	s.lacks(true, "The list of people is that of the day of this report, not of the end of the period.")
@@ -102,6 +111,13 @@ func (b *builder) members(ctx context.Context) (people []person, _ error) {
 		if a.Member != nil {
 			p.id, p.role, p.through = a.Member.AccountID, string(a.Member.Role), cmp.Or(a.Member.Source, "an owner")
 		}
+
+		account, err := b.Store.Account(ctx, cmp.Or(p.id, p.name))
+		if err != nil {
+			return nil, err
+		}
+
+		p.disabled = account.Disabled
 
 		shares := a.Shares
 		for _, team := range a.Teams {
@@ -172,7 +188,7 @@ func changeOf(e core.Event) (kind, role string) {
 	_, _ = json.Unmarshal(e.Before, &before), json.Unmarshal(e.After, &after) // Other events have none of these values.
 
 	switch {
-	case before.Team+after.Team != "": // Identity providers also log teams as changes of members.
+	case before.Team+after.Team != "": // Earlier releases logged the teams from identity providers like this.
 		return "", ""
 	case e.Action == "member.updated" && before.Role == "":
 		return changeKinds["member.added"], after.Role
@@ -216,7 +232,8 @@ func (b *builder) accessChanges(ctx context.Context, s *Section) error {
 	}
 
 	s.lacks(b.name == "", "Of very many failed sign-ins in one hour, the audit log only has the first ones.")
-	s.lacks(b.name != "", "Sign-ins and disabled accounts are only in the report of the hub. Its administrators also have access, and are not listed here.")
+	s.lacks(b.name != "", "Sign-ins, and when accounts were disabled, are only in the report of the hub. "+
+		"Its administrators also have access, and are not listed here.")
 	b.needsLog(s, b.from)
 
 	return nil

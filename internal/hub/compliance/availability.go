@@ -39,7 +39,7 @@ func (b *builder) availability(ctx context.Context, s *Section) error {
 				missed++
 			}
 
-			t.add(name, service.Name, strconv.FormatInt(service.ObservedSeconds/3600, 10), strconv.FormatFloat(*service.Uptime, 'f', 3, 64),
+			t.add(name, service.Name, strconv.FormatFloat(float64(service.ObservedSeconds)/3600, 'f', 2, 64), strconv.FormatFloat(*service.Uptime, 'f', 3, 64),
 				verdict(service.UptimeMet), percentile(service), verdict(service.P95Met))
 		}
 	}
@@ -48,7 +48,7 @@ func (b *builder) availability(ctx context.Context, s *Section) error {
 	s.count("missed", "Of those, with a missed target", missed)
 	s.lacks(unobserved > 0, "There are no figures for "+core.Count(unobserved, "month of a service", "months of services")+
 		": the hub did not exist yet, or the server is not probed.")
-	s.lacks(true, "The hub measures itself, so an outage of the network in front of it is missing.")
+	s.lacks(true, "The figures only cover the observed hours. The hub measures itself, so an outage of the network in front of it is missing.")
 
 	return nil
 }

@@ -26,6 +26,7 @@ const (
 const (
 	maxReports = 500
 	maxDays    = 731
+	maxTime    = 10 * time.Minute
 	maxWait    = 30 * time.Second
 )
 
@@ -176,6 +177,10 @@ func (s *Service) Create(ctx context.Context, actor core.Actor, organization str
 	if err != nil {
 		return nil, err
 	}
+
+	// A large report takes seconds. It is also stored if its page was closed meanwhile.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), maxTime)
+	defer cancel()
 
 	return s.create(ctx, actor, sh, p)
 }

@@ -50,7 +50,7 @@ func (g *grant) holdsAt(t time.Time) bool {
 
 // list adds the grants that held at any time of the period to a table. It counts those made in the period, and those that hold at its end.
 func (b *builder) list(l *ledger, t *Table) (made, holding int) {
-	t.Columns = append(t.Columns, "Made", "By", "Expires", "Ended early")
+	t.Columns = append(t.Columns, "Made", "By", "Last day", "Ended early")
 
 	for _, g := range l.all {
 		if b.during(g.made.At) {
@@ -63,7 +63,12 @@ func (b *builder) list(l *ledger, t *Table) (made, holding int) {
 			holding++
 		}
 
-		t.add(slices.Concat(g.cells, []string{minute(g.made.At), actorOf(g.made), cmp.Or(minute(g.expires), "never"), minute(g.ended)})...)
+		lastDay := "none"
+		if !g.expires.IsZero() {
+			lastDay = g.expires.AddDate(0, 0, -1).Format(time.DateOnly)
+		}
+
+		t.add(slices.Concat(g.cells, []string{minute(g.made.At), actorOf(g.made), lastDay, minute(g.ended)})...)
 	}
 
 	return made, holding

@@ -21,6 +21,15 @@ var page = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{"number": number, "minute": minute, "controls": controls}).Parse(pageText))
 })
 
+// printedRows keeps the page short enough to print.
+const printedRows = 200
+
+// Printed returns the rows that the page shows.
+func (t *Table) Printed() [][]string { return t.Rows[:min(len(t.Rows), printedRows)] }
+
+// Unprinted returns the number of rows that only the other formats have.
+func (t *Table) Unprinted() int { return len(t.Rows) - len(t.Printed()) }
+
 // PagePolicy is the Content-Security-Policy for the files of a report. The page of an earlier release has other styles, so they
 // cannot be named by a digest.
 const PagePolicy = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"

@@ -65,7 +65,7 @@ func days(d time.Duration) float64 { return math.Round(d.Hours()/24*10) / 10 }
 func (b *builder) vulnerabilities(ctx context.Context, s *Section) error {
 	s.ID, s.Title = "vulnerabilities", "Vulnerabilities and time to fix"
 	s.Method = "An advisory or a recall is open from when the hub finds it in a reported server or its packages, until no machine would start " +
-		"an affected server. The hub looks every ten minutes. An exception does not close it."
+		"an affected server. The hub looks every ten minutes. An exception does not close it, and a recall counts as critical."
 	s.Controls = []Control{soc2("CC7.1", "detection of vulnerabilities"), soc2("CC7.4", "response to incidents"), iso("A.8.8", "technical vulnerabilities")}
 
 	all, checked, err := b.exposures(ctx)

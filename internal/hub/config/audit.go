@@ -21,7 +21,7 @@ type Audit struct {
 }
 
 func addAuditFlags(f *pflag.FlagSet) {
-	f.StringSlice("audit-stream", nil, "receivers of the audit log in OCSF: https://..., syslog://HOST:PORT, syslog+tls://..., s3://BUCKET/PREFIX, or file:///DIR")
+	f.StringSlice("audit-stream", nil, "receivers of the audit log in OCSF: https://..., syslog://HOST:PORT (also with +tls), s3://BUCKET/PREFIX, or file:///DIR")
 	f.String("audit-stream-authorization", "", "Authorization header for receivers with HTTP; better in MCPHUB_AUDIT_STREAM_AUTHORIZATION")
 	f.Int("audit-retention-days", 0, "days after which events are deleted from the audit log, 0 to keep them forever")
 }

@@ -151,9 +151,14 @@ func (s *Service) fatal(ctx context.Context, err error) bool {
 }
 
 func (s *Service) affiliated(actor core.Actor, acc *core.Account, m core.Member, how string) core.Event {
+	if m.Team() != "" {
+		action := map[string]string{"updated": "team.joined", "removed": "team.left"}[how]
+		return s.event(actor, action, m.OrganizationID(), m.Organization+"/"+m.Team()+": "+acc.Name)
+	}
+
 	ev := s.event(actor, "member."+how, m.OrganizationID(), m.Organization+": "+acc.Name)
 
-	state := core.JSON(map[string]string{"role": string(m.Role), "team": m.Team()})
+	state := core.JSON(map[string]string{"role": string(m.Role)})
 	if how == "removed" {
 		ev.Before = state
 	} else {

@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/security/approved"
+	"github.com/mcphub/mcphub/internal/hub/web/account"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
@@ -105,7 +106,7 @@ func (s securityPages) serverReview(c *view.ConsoleRequest) (templ.Component, er
 
 	v := &serverReviewView{Review: r, Form: c.PostForm}
 	if !v.Form.Has("until") {
-		v.Form = url.Values{"until": {c.Now().UTC().AddDate(1, 0, 0).Format(time.DateOnly)}}
+		v.Form = url.Values{"until": {c.Now().UTC().AddDate(1, 0, 0).Format(time.DateOnly)}, "teams": {strings.Join(r.Suggested(), ", ")}}
 	}
 
 	if r.Target != nil && r.Server != nil {
@@ -207,4 +208,33 @@ func (s *site) unapprovedBy(ctx context.Context, actor core.Actor, v *serverView
 
 func versionQuery(path, server, version string) string {
 	return address(path, url.Values{"server": {server}, "version": {version}})
+}
+
+// pendingRequests returns the lists in which requests wait for a person.
+func (s *site) pendingRequests(ctx context.Context, who account.Subject) (items []account.Item, _ error) {
+	if s.Approved == nil {
+		return nil, nil
+	}
+
+	all, err := s.Notary.AuthoritiesOver(ctx, who.Actor)
+
+	for _, a := range all {
+		if !who.Actor.Admin() && (a.Namespace == "" || !who.Actor.May(core.MayManage, a.Namespace)) {
+			continue
+		}
+
+		waiting, err := s.Approved.Pending(ctx, who.Actor, a.Namespace, 0, 1)
+		if err != nil {
+			return nil, err
+		}
+
+		if len(waiting) > 0 {
+			items = append(items, account.Item{
+				Kind: "requests", Text: "Requests for servers wait for " + a.Source(), Detail: waiting[0].Requester + " asks for " + waiting[0].Server,
+				Action: "Review", Path: approved.Path(a.Namespace),
+			})
+		}
+	}
+
+	return items, err
 }

@@ -33,7 +33,7 @@ func (s *site) signedInRoutes(mux view.Router) {
 
 	accounts := &account.Pages{Site: s.Site, SignIn: signIn, Ownership: s.Ownership, Trusted: s.Trusted,
 		Security: s.Security, Advisories: s.Advisories, Uptime: s.Uptime, Score: s.shownScore,
-		Attention: []account.Source{s.staffWork, s.questions, s.unread}}
+		Attention: []account.Source{s.staffWork, s.pendingRequests, s.questions, s.unread}}
 
 	if s.Inventory != nil {
 		pages := &oversight.Pages{Site: s.Site, Ownership: s.Ownership, Inventory: s.Inventory, Compliance: s.Compliance}

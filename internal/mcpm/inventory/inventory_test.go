@@ -28,7 +28,7 @@ func TestEntriesByHandHaveNoValues(t *testing.T) {
 		`"url": "https://me:sesame@a.example/mcp"`:                                                                "other:mine ",
 		`"command": "/home/sesame/bin/node", "args": ["/home/sesame/index.js"]`:                                   "other:mine (node) ",
 		`"command": "npx", "args": ["/home/sesame/server"]`:                                                       "other:mine (npx) ",
-		`"command": "server --key sesame"`:                                                                        "other:mine (server) ",
+		`"command": "server --key sesame"`:                                                                        "other:mine ",
 		`"command": "/usr/bin/mcpm", "args": ["run", "@acme/db", "-C", "/home/sesame"]`:                           " ",
 	} {
 		found, err := migrate.FromHost(cursor, []byte(`{"mcpServers": {"mine": {`+entry+`}}}`))

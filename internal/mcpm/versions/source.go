@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -425,7 +426,7 @@ func (alone) Needs(context.Context, core.Name, string) (resolve.Needs, error) {
 
 // NotFound adds a hint to an error about a server that its registry does not have.
 func (p *Source) NotFound(err error, name core.Name) error {
-	if core.KindOf(err) != core.NotFound || p.IsPublic(name, nil) {
+	if core.KindOf(err) != core.NotFound || p.IsPublic(name, nil) || strings.Contains(err.Error(), wire.HiddenByRule) {
 		return err
 	}
 

@@ -35,7 +35,7 @@ type Item struct {
 	Python   string          `json:"python,omitempty"`   // Python has the versions of Python that a wheel supports.
 	Yanked   bool            `json:"yanked,omitempty"`
 
-	Digest string `json:"digest,omitempty"` // Digest is "" for an npm package for other systems, which is only described.
+	Digest string `json:"digest,omitempty"` // Digest is "" for what is only described, such as an npm package for other systems.
 	Size   int64  `json:"size,omitempty"`
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
@@ -16,7 +17,8 @@ import (
 // gathering collects the wheels for some interpreters.
 type gathering struct {
 	wheels  map[*file]fetch.Item
-	skipped []error // skipped says why interpreters cannot install the package.
+	dates   []fetch.Item // dates are releases without a file.
+	skipped []error      // skipped says why interpreters cannot install the package.
 }
 
 // add takes all wheels of a release that fit, because the best one for a new system does not work on an older one.
@@ -27,6 +29,26 @@ func (g *gathering) add(t *target, name string, r *release) {
 				Kind: fetch.PyPI, Name: name, Version: r.version.String(), File: f.name, Released: f.uploaded, Python: f.python, Yanked: f.yanked,
 			}
 		}
+	}
+}
+
+// addDate names the release that was current in the era of the package. An isolated hub only has the chosen releases, so without it, a
+// machine would not know the major version of that time, and would take a newer one that another server needs. No Python fits its tag.
+func (g *gathering) addDate(e *era, p *project, chosen *release) {
+	if e == nil || e.until.IsZero() || p.name == e.own {
+		return
+	}
+
+	last := e.last(p)
+	if last == nil || last == chosen {
+		return
+	}
+
+	item := fetch.Item{Kind: fetch.PyPI, Name: p.name, Version: last.version.String(), Released: last.first().uploaded}
+	item.File = strings.ReplaceAll(item.Name, "-", "_") + "-" + item.Version + "-py0-none-any.whl"
+
+	if !slices.ContainsFunc(g.dates, func(known fetch.Item) bool { return known.File == item.File }) {
+		g.dates = append(g.dates, item)
 	}
 }
 
@@ -80,7 +102,13 @@ func (e *Engine) Gather(ctx context.Context, want Package, pythons []wheel.Pytho
 
 	for _, c := range solved.cells {
 		for name, p := range c.found {
+			project, err := x.project(ctx, name)
+			if err != nil {
+				return nil, err
+			}
+
 			g.add(c.target, name, p.release)
+			g.addDate(first.era, project, p.release)
 		}
 	}
 
@@ -155,6 +183,12 @@ func forEach(pythons []wheel.Python, choose func(*gathering, *target) error) (*g
 }
 
 func (e *Engine) pass(ctx context.Context, g *gathering, sink fetch.Sink) error {
+	for _, item := range g.dates {
+		if err := sink(item, "", nil); err != nil {
+			return err
+		}
+	}
+
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(8)
 

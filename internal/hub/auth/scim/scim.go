@@ -59,7 +59,12 @@ func New(c Config) *Service {
 	return &Service{
 		Config: c,
 		users: core.Table[resource]{Store: c.Store, Kind: "user", Name: "scim_users", Columns: func(r resource) core.Columns {
-			return core.Columns{"provider": r.Provider, "name": fold(r.Values["userName"]), "external_id": text(r.Values["externalId"]), "email": addressOf(r.Values)}
+			name := r.Values["name"]
+
+			return core.Columns{
+				"provider": r.Provider, "name": fold(r.Values["userName"]), "external_id": text(r.Values["externalId"]), "email": addressOf(r.Values),
+				"person": fold(r.Values["displayName"]) + " " + fold(field(name, "givenName")) + " " + fold(field(name, "familyName")),
+			}
 		}},
 		groups: core.Table[resource]{Store: c.Store, Kind: "group", Name: "scim_groups", Columns: func(r resource) core.Columns {
 			return core.Columns{"provider": r.Provider, "name": fold(r.Values["displayName"]), "external_id": text(r.Values["externalId"])}

@@ -47,7 +47,7 @@ func (s *Service) createUser(ctx context.Context, c caller, d *draft) (*stored, 
 
 	acc, err := s.existingAccount(ctx, c, d.values)
 	if err == nil && acc == nil {
-		acc, err = s.Auth.CreateExternal(registry.ForManyNames(ctx), text(d.values["userName"]), addressOf(d.values), c.RequestID)
+		acc, err = s.Auth.CreateExternal(registry.ForManyNames(ctx), c.Actor, text(d.values["userName"]), addressOf(d.values))
 	}
 
 	if err != nil {

@@ -64,7 +64,7 @@ func (s *Service) firstSignIn(ctx context.Context, p *Provider, user *profile, r
 		}
 	}
 
-	if acc, err = s.Auth.CreateExternal(ctx, auth.Username(user.Username, user.Email, user.Name), user.Email, requestID); err != nil {
+	if acc, err = s.Auth.CreateExternal(ctx, core.Actor{RequestID: requestID}, auth.Username(user.Username, user.Email, user.Name), user.Email); err != nil {
 		return nil, err
 	}
 

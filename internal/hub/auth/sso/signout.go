@@ -127,12 +127,17 @@ func (s *Service) endSessions(ctx context.Context, actor core.Actor, accountID, 
 		return err
 	}
 
+	owner, err := s.Store.Account(ctx, accountID)
+	if err != nil {
+		return err
+	}
+
 	for _, t := range sessions {
 		if !chosen(t.Login) {
 			continue
 		}
 
-		ev := actor.Event(auth.ActionSessionEnded, accountID, "")
+		ev := actor.Event(auth.ActionSessionEnded, accountID, owner.Name)
 		ev.Before, ev.Reason = core.JSON(t.Login), reason
 
 		if err := s.Store.RevokeToken(ctx, accountID, t.ID, ev); err != nil && core.KindOf(err) != core.NotFound {

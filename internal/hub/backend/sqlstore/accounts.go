@@ -71,7 +71,8 @@ func (s *Store) selectAccounts(q core.AccountQuery) *bun.SelectQuery {
 	}
 
 	if q.Text != "" {
-		sel.Where(s.db.Contains+"(name || ' ' || email || ' ' || CASE WHEN disabled THEN 'disabled' ELSE role END, ?) > 0", strings.ToLower(q.Text))
+		sel.Where(s.db.Contains+"(name || ' ' || email || ' ' || CASE WHEN disabled THEN 'disabled' ELSE role END, ?0) > 0 "+
+			"OR id IN (SELECT owner FROM scim_users WHERE "+s.db.Contains+"(person, ?0) > 0)", strings.ToLower(q.Text))
 	}
 
 	if q.After != "" {

@@ -39,6 +39,6 @@ func (s *Store) UpdateSession(ctx context.Context, id string, l core.Login) erro
 		b := engine.NewBatch(tx)
 		b.Addf("UPDATE tokens SET details = ? WHERE family = ? AND family <> ''", detailsOf(core.TokenDetails{Login: l}), id)
 
-		return s.finishAccess(ctx, b, core.Event{Action: "session.confirmed", Subject: id})
+		return s.finishAccess(ctx, b, core.Event{Action: "session.updated", Subject: id})
 	})
 }

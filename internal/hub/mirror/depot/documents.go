@@ -97,6 +97,10 @@ func (d *Depot) Simple(ctx context.Context, source, name string, asJSON bool) ([
 			Name: item.File, URL: d.BaseURL + fetch.PathOf(source) + "simple/" + name + "/" + url.PathEscape(item.File), Size: item.Size,
 			Hashes: map[string]string{"sha256": strings.TrimPrefix(item.Digest, "sha256:")}, Python: item.Python, Uploaded: item.Released, Yanked: item.Yanked,
 		}
+		if item.Digest == "" { // The release only gives its date.
+			clear(f.Hashes)
+		}
+
 		files, versions = append(files, f), append(versions, item.Version)
 
 		yanked := ""
@@ -105,7 +109,7 @@ func (d *Depot) Simple(ctx context.Context, source, name string, asJSON bool) ([
 		}
 
 		page = fmt.Appendf(page, `<a href="%s" data-requires-python="%s"%s>%s</a><br>`+"\n",
-			html.EscapeString(f.URL+"#sha256="+f.Hashes["sha256"]), html.EscapeString(f.Python), yanked, html.EscapeString(f.Name))
+			html.EscapeString(strings.TrimSuffix(f.URL+"#sha256="+f.Hashes["sha256"], "#sha256=")), html.EscapeString(f.Python), yanked, html.EscapeString(f.Name))
 	}
 
 	if !asJSON {

@@ -119,7 +119,7 @@ func (s *Service) Write(ctx context.Context, actor core.Actor, x Export, to io.W
 	}
 
 	summary := summarize(&e.list, id, root.Origin)
-	summary.LeftOut, summary.Warnings = e.leftOut, e.warnings
+	summary.LeftOut, summary.Warnings, summary.Notices = e.leftOut, e.warnings, e.catalog.Advisories.Count()
 
 	for _, srv := range e.catalog.Servers {
 		for _, v := range srv.Versions {

@@ -65,7 +65,8 @@ func (s *Service) Read(ctx context.Context, actor core.Actor, from io.ReaderAt, 
 		m.host = u.Host
 	}
 
-	if superseded, err := m.admit(ctx); err != nil || superseded {
+	superseded, err := m.admit(ctx)
+	if err != nil {
 		return m.Summary, err
 	}
 
@@ -73,7 +74,9 @@ func (s *Service) Read(ctx context.Context, actor core.Actor, from io.ReaderAt, 
 		return nil, err
 	}
 
-	if !dry {
+	m.Notices = m.catalog.Advisories.Count()
+
+	if !dry && !superseded {
 		return m.Summary, m.run(ctx)
 	}
 

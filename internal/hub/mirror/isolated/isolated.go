@@ -55,6 +55,7 @@ type Summary struct {
 	Created  time.Time `json:"created"`
 	Base     string    `json:"base,omitempty"`
 	Versions []string  `json:"versions"`
+	Notices  int       `json:"advisories"` // Notices is the number of the hub's advisories and quarantines about the servers.
 	Files    int       `json:"files"`
 	Bytes    int64     `json:"bytes"`
 	Repeated bool      `json:"repeated,omitempty"` // Repeated means that the file was imported before.

@@ -20,6 +20,9 @@ type Carried struct {
 	Lifted   map[string]time.Time `json:"lifted,omitempty"`
 }
 
+// Count returns the number of the hub's own advisories and quarantines.
+func (c *Carried) Count() int { return len(c.Advisories) + len(c.Quarantines) }
+
 // CarriedFor returns the advisories and quarantines of some servers by their IDs, including private ones.
 func (s *Service) CarriedFor(ctx context.Context, actor core.Actor, servers map[string]bool) (*Carried, error) {
 	if !actor.Admin() {

@@ -141,7 +141,8 @@ func (s *Service) checkUntil(until string) error {
 	first, last := now.Format(time.DateOnly), now.AddDate(MaxYears, 0, 0).Format(time.DateOnly)
 
 	if _, err := time.Parse(time.DateOnly, until); err != nil || until < first || until > last {
-		return core.Errorf(core.Invalid, "the expiry is %.20q, but must be a day from %s to %s", until, first, last).WithHint("choose the last day of the approval")
+		return core.Errorf(core.Invalid, "the expiry is %.20q, but must be a day from %s to %s", until, first, last).
+			WithHint("give the last day of the approval; in mcpm, with --until")
 	}
 
 	return nil

@@ -91,6 +91,10 @@ func (s *Service) Request(ctx context.Context, actor core.Actor, wish wire.Serve
 
 // worthAsking is Refusing. It fails if there is no one to ask, or if their approval would not help.
 func (s *Service) worthAsking(ctx context.Context, actor core.Actor, t *Target) ([]notary.Authority, error) {
+	if refusal := t.withdrawn(); refusal != nil {
+		return nil, refusal
+	}
+
 	refusing, err := s.Refusing(ctx, actor, t)
 	if err != nil {
 		return nil, err

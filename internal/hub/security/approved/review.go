@@ -2,6 +2,7 @@ package approved
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -17,6 +18,7 @@ type Review struct {
 	Teams    []string            // Teams has those of the requester that the list can name.
 	Obstacle string              // Obstacle says why it cannot be approved, or is "".
 	Since    string              // Since is the version of the last approval, or "".
+	Earlier  []string            // Earlier has the teams of the last approval.
 	Risks    changes.List        // Risks has the risky changes since then.
 }
 
@@ -63,6 +65,15 @@ func (s *Service) Review(ctx context.Context, actor core.Actor, namespace, reque
 	return r, s.compare(ctx, a, r)
 }
 
+// Suggested returns the teams with which the form begins, so that an approval for everyone is a choice.
+func (r *Review) Suggested() []string {
+	if r.Request == nil || slices.ContainsFunc(r.Teams, func(team string) bool { return slices.Contains(r.Earlier, team) }) {
+		return r.Earlier
+	}
+
+	return r.Teams
+}
+
 func (s *Service) teamNames(ctx context.Context, a notary.Authority, accountID string) (names []string, _ error) {
 	all, err := s.Store.MembershipsOf(ctx, accountID)
 	for _, m := range all {
@@ -84,8 +95,12 @@ func (s *Service) compare(ctx context.Context, a notary.Authority, r *Review) er
 	}
 
 	last, err := s.entries().Page(ctx, core.Query{Owner: a.Key, Where: core.Columns{"server": r.Server.ID}, Descending: true, Limit: 1})
-	if len(last) == 0 || last[0].Value.Version == r.Number {
+	if len(last) == 0 {
 		return err
+	}
+
+	if r.Earlier = last[0].Value.Teams; last[0].Value.Version == r.Number {
+		return nil
 	}
 
 	reviewed, err := s.Registry.VersionOf(ctx, r.Server, last[0].Value.Version)

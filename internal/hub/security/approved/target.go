@@ -8,6 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
@@ -89,8 +90,8 @@ func (t *Target) judged() proof.Server {
 
 // obstacle returns why an approval would not help: it lifts neither a recall nor another rule.
 func (s *Service) obstacle(rules *proof.Configuration, t *Target) *core.Error {
-	if t.Version != nil && !t.Version.State.Fetchable() {
-		return core.Errorf(core.Conflict, "%s %s is %s", t.Name, t.Number, t.Version.State).WithHint("choose another version; an approval does not lift that")
+	if refusal := t.withdrawn(); refusal != nil {
+		return refusal
 	}
 
 	for _, v := range rules.Check(t.judged(), s.Now()) {
@@ -100,6 +101,22 @@ func (s *Service) obstacle(rules *proof.Configuration, t *Target) *core.Error {
 	}
 
 	return nil
+}
+
+// available reports whether a version can be installed. A recalled one is only yanked.
+func available(v *core.Version) bool { return v.State.Fetchable() && !registry.Recalled(v) }
+
+func (t *Target) withdrawn() *core.Error {
+	if t.Version == nil || available(t.Version) {
+		return nil
+	}
+
+	state := string(t.Version.State)
+	if t.Version.State.Fetchable() {
+		state = "recalled"
+	}
+
+	return core.Errorf(core.Conflict, "%s %s is %s", t.Name, t.Number, state).WithHint("choose another version; an approval does not lift that")
 }
 
 // Refusing returns those who require approval of a version, and have not approved it for the actor.

@@ -127,13 +127,13 @@ func (e *entry) sort(all []*core.Version, samePublisher bool) (covered, held []s
 		return core.CompareVersions(b.Version, b.PublishedAt, a.Version, a.PublishedAt)
 	})
 
-	i := slices.IndexFunc(all, func(v *core.Version) bool { return v.Version == e.Version && v.State.Fetchable() })
+	i := slices.IndexFunc(all, func(v *core.Version) bool { return v.Version == e.Version && available(v) })
 
 	for at, v := range all {
 		switch {
 		case at == i:
 			covered = append(covered, v.Version)
-		case !v.State.Fetchable() || len(v.Version) > maxNumber || !proof.InRange(e.Range, v.Version) || len(covered) >= maxVersions:
+		case !available(v) || len(v.Version) > maxNumber || !proof.InRange(e.Range, v.Version) || len(covered) >= maxVersions:
 		case slices.Contains(e.Versions, v.Version) || (samePublisher && i >= 0 && len(Risks(all[i], v)) == 0):
 			covered = append(covered, v.Version)
 		case len(held) < maxVersions:

@@ -38,7 +38,7 @@ func Carry(ctx context.Context, store Store, actor core.Actor, v *core.Version, 
 	old := &row.Value
 
 	better := report.Full && !(old.Full && old.Carried) // The other hub had the internet.
-	newer := report.Full == old.Full && report.ScannedAt.After(old.ScannedAt)
+	newer := report.Full == old.Full && report.ScannedAt.After(old.ScannedAt) && (report.Count > 0 || old.Count == 0)
 
 	if row.Revision > 0 && !better && !newer {
 		return nil

@@ -143,12 +143,17 @@ func (s *Service) rescan(ctx context.Context, id string, reuse bool) error {
 }
 
 func (s *Service) reportFor(ctx context.Context, v *core.Version, reuse bool) (*storedReport, error) {
-	if known, err := s.reports().GetOrNew(ctx, v.ID); err != nil {
+	known, err := s.reports().GetOrNew(ctx, v.ID)
+	if err != nil {
 		return nil, err
-	} else if reuse && known.Revision > 0 {
+	}
+
+	if reuse && known.Revision > 0 {
 		s.notifyMaintainers(ctx, v, known.Value.Findings()) // The upload form and other clients do not show the findings.
 		return &known.Value, nil
-	} else if known.Value.Carried && known.Value.Full { // A scan without the internet would know less.
+	}
+
+	if known.Value.Carried && known.Value.Full { // A scan without the internet would know less.
 		_, err := s.refresh(ctx, &known.Value)
 		return &known.Value, err
 	}
@@ -160,6 +165,14 @@ func (s *Service) reportFor(ctx context.Context, v *core.Version, reuse bool) (*
 
 	if err != nil {
 		return nil, err
+	}
+
+	if s.Offline && known.Value.Full && known.Value.Count > 0 && r.Count == 0 { // The hub could not download what the last scan has read.
+		if _, err := s.refresh(ctx, &known.Value); err != nil {
+			return nil, err
+		}
+
+		return &known.Value, s.reports().Save(ctx, known, core.Event{})
 	}
 
 	newFindings, err := s.saveReport(ctx, v, r)

@@ -32,9 +32,10 @@ func (s *Pages) auditRoutes(mux view.Router) {
 // auditListing has topics whose values are the start of their actions.
 var auditListing = view.Listing[core.Event]{Noun: "event", Search: "Name, actor, or action", Filters: []view.Filter[core.Event]{
 	{Name: "topic", Label: "Topic", Options: []view.Option[core.Event]{
-		{Label: "All topics"}, {Value: "account", Label: "Accounts"}, {Value: "advisory", Label: "Advisories"}, {Value: "token", Label: "Keys"},
+		{Label: "All topics"}, {Value: "account", Label: "Accounts"}, {Value: "advisory", Label: "Advisories"}, {Value: "approval", Label: "Approvals"},
+		{Value: "signin", Label: "Failed sign-ins"}, {Value: "token", Label: "Keys"}, {Value: "machine", Label: "Machines"},
 		{Value: "member", Label: "Members"}, {Value: "moderation", Label: "Moderation"}, {Value: "namespace", Label: "Namespaces"},
-		{Value: "policy", Label: "Policies"}, {Value: "server", Label: "Servers"}, {Value: "share", Label: "Shares"},
+		{Value: "policy", Label: "Policies"}, {Value: "scim", Label: "Provisioning"}, {Value: "server", Label: "Servers"}, {Value: "share", Label: "Shares"},
 		{Value: "session", Label: "Sign-ins"}, {Value: "signin", Label: "Failed sign-ins"},
 		{Value: "team", Label: "Teams"}, {Value: "version", Label: "Versions"},
 	}},

@@ -88,6 +88,17 @@ func (s *Pages) members(c *view.ConsoleRequest, o *organizationView) (templ.Comp
 		return nil, err
 	}
 
+	for _, m := range v.Members.Items {
+		account, err := s.Registry.AccountNamed(c.Ctx, m.Name)
+		if err != nil {
+			return nil, err
+		}
+
+		signIn := v.SignIns[m.AccountID]
+		signIn.Disabled = account.Disabled
+		v.SignIns[m.AccountID] = signIn
+	}
+
 	outside, err := s.Ownership.OutsideShares(c.Ctx, c.Actor, o.Organization)
 	if err != nil {
 		return nil, err

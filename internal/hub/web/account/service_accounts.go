@@ -79,6 +79,9 @@ func (s *Pages) credentials(c *view.ConsoleRequest, o *organizationView) (templ.
 	}
 
 	v := new(credentialsView)
+	if v.Rules, err = s.Ownership.Rules(c.Ctx, c.Actor, o.Organization); err != nil {
+		return nil, err
+	}
 
 	var keys []serviceKey
 
@@ -86,6 +89,10 @@ func (s *Pages) credentials(c *view.ConsoleRequest, o *organizationView) (templ.
 		v.Names = append(v.Names, a.Name)
 
 		for _, key := range a.Keys {
+			if end := key.CreatedAt.Add(v.Rules.MaxKeyLife()); v.Rules.MaxKeyDays > 0 && (key.ExpiresAt.IsZero() || key.ExpiresAt.After(end)) {
+				key.ExpiresAt = end // The key only has access to this organization, so the rule ends it.
+			}
+
 			keys = append(keys, serviceKey{key, a.Name})
 		}
 	}
@@ -97,9 +104,8 @@ func (s *Pages) credentials(c *view.ConsoleRequest, o *organizationView) (templ.
 		Name: "keys", Noun: "key", Search: "Key or account", Text: func(k serviceKey) string { return k.Name + " " + k.Holder },
 	}.Of(c.AccountView, keys)
 	v.Without = view.Listing[core.Member]{Name: "without", Noun: "person", Plural: "people", Search: "Name", Text: memberListing.Text}.Of(c.AccountView, without)
-	v.Rules, err = s.Ownership.Rules(c.Ctx, c.Actor, o.Organization)
 
-	return credentialsPage(c, v), err
+	return credentialsPage(c, v), nil
 }
 
 // missingFactor names the namespaces that are closed to a person until they use a second factor.

@@ -116,6 +116,10 @@ func loadDocument(setting, value string) (document, error) {
 	}
 
 	source, shift := string(text), 0
+	if title, rest, _ := strings.Cut(source, "\n"); strings.HasPrefix(strings.ToLower(title), "# "+setting) { // The page has this title already.
+		source = rest
+	}
+
 	if strings.HasPrefix(source, "# ") || strings.Contains(source, "\n# ") { // The page has the only main heading.
 		shift = 1
 	}

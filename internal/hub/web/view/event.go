@@ -38,6 +38,12 @@ func sentenceOf(e core.Event) string {
 	switch {
 	case e.Action == core.ActionTokenRevoked && e.Name == "login" && e.ActorName == "":
 		return "A user signed out"
+	case e.Action == core.ActionTokenRevoked && e.Name == "login":
+		return "{who} signed out"
+	case e.Action == auth.ActionSessionEnded && e.Name != "login" && e.Name != "" && e.Actor != e.Subject:
+		return "{who} ended a session of {what}"
+	case e.Action == "member.updated" && len(e.Before) == 0 && len(e.After) > 0: // An identity provider has added the member.
+		return "{who} added {whom} to {where}"
 	case e.Action == core.ActionTokenRevoked && e.Name == "":
 		return "{who} revoked a key"
 	case e.Action == auth.ActionSignInFailed && e.Name == "":

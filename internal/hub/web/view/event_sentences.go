@@ -54,6 +54,7 @@ var eventSentences = map[string]string{
 	"identity.linked":        "{who} linked their account to {what}",
 	"identity.unlinked":      "{who} unlinked an account from {what}",
 	"session.confirmed":      "{who} confirmed their sign-in",
+	"session.updated":        "A session got a new sign-in or second factor",
 	"session.ended":          "{who} ended a session",
 	"session.started":        "{who} signed in",
 	"signin.failed":          "A sign-in as {what} failed",

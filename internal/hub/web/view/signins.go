@@ -9,8 +9,9 @@ import (
 
 // SignIn says how an account signs in, and when it last did.
 type SignIn struct {
-	Factor core.Factor
-	Last   time.Time
+	Factor   core.Factor
+	Last     time.Time
+	Disabled bool
 }
 
 // SignIns adds the second factors of accounts to their last sign-ins. The service that returned those has checked the permission.
@@ -23,7 +24,7 @@ func (s *Site) SignIns(ctx context.Context, accountIDs []string, last map[string
 			return nil, err
 		}
 
-		all[id] = SignIn{factors.Strongest, last[id]}
+		all[id] = SignIn{Factor: factors.Strongest, Last: last[id]}
 	}
 
 	return all, nil

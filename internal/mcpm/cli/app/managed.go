@@ -32,7 +32,8 @@ func (a *App) newManager() *managed.Manager {
 // UpdateManaged gets the current configuration for commands that change or check what is installed. It must be called before the
 // settings are read, which include its policies.
 func (a *App) UpdateManaged(ctx context.Context, c *cobra.Command) {
-	if c.Parent() == c.Root() && slices.Contains([]string{"install", "ci", "update", "try", "rollback", "migrate", "status", "doctor", "managed"}, c.Name()) {
+	commands := []string{"install", "ci", "update", "outdated", "try", "rollback", "migrate", "status", "doctor", "managed"}
+	if c.Parent() == c.Root() && slices.Contains(commands, c.Name()) {
 		_ = a.Managed().Update(ctx, managed.InCommand) // The stored one serves until its grace period ends.
 	}
 }

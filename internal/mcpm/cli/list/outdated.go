@@ -51,6 +51,7 @@ type aged struct {
 	old         bool
 	public      bool // public means that no hub was asked.
 	who         []string
+	unapproved  string
 	beyond      bool       // beyond means that the latest version is outside of the range in mcp.json.
 	Spelled     string     `json:"name"`
 	Server      string     `json:"server,omitempty"` // Server is the server behind an alias.
@@ -134,6 +135,12 @@ func (o *outdatedOptions) run(ctx context.Context) error {
 
 	o.sum(v, rows, len(all))
 
+	for _, r := range all {
+		if r.unapproved != "" {
+			o.IO.Notef("%s %s needs approval: mcpm request %[1]s@%[2]s --reason REASON\n", r.name, r.unapproved)
+		}
+	}
+
 	if slices.ContainsFunc(names, func(id core.Name) bool { return hp.IsPublic(v.of(id), v.lock.Servers[id]) }) {
 		o.IO.Notef("No hub is configured; the versions are from %s.\n", hp.Public().Sources())
 	}
@@ -203,6 +210,8 @@ func (o *outdatedOptions) age(ctx context.Context, hp *versions.Source, v *view,
 		return r, err
 	}
 
+	r.unapproved = newestUnapproved(ctx, hp, offer, r.Latest)
+
 	_, direct := v.direct[id]
 	newer := hp.Newer(ctx, name, r.Latest, r.Locked)
 	r.old = r.State != "" || (r.Wanted != "" && r.Wanted != r.Locked) || (direct && (r.Wanted == "" || newer))
@@ -216,6 +225,17 @@ func (o *outdatedOptions) age(ctx context.Context, hp *versions.Source, v *view,
 	}
 
 	return r, err
+}
+
+// newestUnapproved returns the highest release above a version that only lacks an approval, or "".
+func newestUnapproved(ctx context.Context, hp *versions.Source, offer *resolve.Offer, above string) (newest string) {
+	for _, v := range offer.Versions {
+		if v.Avoid && v.State.Resolvable() && !strings.Contains(v.Version, "-") && hp.Newer(ctx, offer.Name, v.Version, above) {
+			newest, above = v.Version, v.Version
+		}
+	}
+
+	return newest
 }
 
 // judge sets the state of the locked version.

@@ -100,7 +100,9 @@ func (o *options) printReceivers() error {
 // report first gets the recalls, so that the hub learns that this machine has stopped those servers.
 func (o *options) report(ctx context.Context) {
 	for _, s := range o.Inventories() {
-		_ = o.UpdateRecalls(ctx, s.Hub) // If this fails, the server is reported as on.
+		if err := o.UpdateRecalls(ctx, s.Hub); err != nil {
+			o.IO.Warnf("recalls may be missing: %v", err)
+		}
 	}
 
 	if err := o.ReportInventory(ctx, managed.Patiently, true); err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
@@ -93,8 +94,11 @@ func (g *Gate) Close() {
 // Admit returns an error with the explanation if a server is recalled or forbidden, and warns of its vulnerabilities. Once a day,
 // it first asks the hub, but does not wait for a slow one.
 func (g *Gate) Admit(in *launcher.Installed) error {
-	if err := g.admitManaged(in); err != nil || in.Locked == nil {
-		return err
+	refusal := g.admitManaged(in)
+
+	// A recall also ends an approval, and says more: which secrets to replace.
+	if _, unapproved := errors.AsType[*proof.UnapprovedError](refusal); (refusal != nil && !unapproved) || in.Locked == nil {
+		return refusal
 	}
 
 	auditor, err := keptAuditor(g.app)
@@ -131,6 +135,10 @@ func (g *Gate) Admit(in *launcher.Installed) error {
 
 	if recalls := result.Recalls(); len(recalls) > 0 {
 		return Explain(g.app, in, recalls)
+	}
+
+	if refusal != nil {
+		return refusal
 	}
 
 	if len(result.Findings) > 0 {
@@ -313,13 +321,13 @@ func (g *Gate) Watch(in *launcher.Installed, stop func(error)) {
 
 			seen = stamp
 
-			if err := g.app.Managed().Admit(in.Name, in.Locked); err != nil {
-				stop(err)
+			if recalls := g.app.Recalls().Of(in.Project, in.Name, in.Locked); len(recalls) > 0 {
+				stop(Explain(g.app, in, recalls))
 				return
 			}
 
-			if recalls := g.app.Recalls().Of(in.Project, in.Name, in.Locked); len(recalls) > 0 {
-				stop(Explain(g.app, in, recalls))
+			if err := g.app.Managed().Admit(in.Name, in.Locked); err != nil {
+				stop(err)
 				return
 			}
 		}

@@ -19,3 +19,6 @@ CREATE TABLE machine_packages (
 );
 CREATE INDEX machine_packages_owner ON machine_packages (owner, created_at, key);
 CREATE INDEX machine_packages_expiry ON machine_packages (expires_at) WHERE expires_at <> 0;
+
+-- The full names of a provisioned user in lower case, for the search of administrators.
+ALTER TABLE scim_users ADD COLUMN person {text} NOT NULL DEFAULT '';
