@@ -161,6 +161,7 @@ func (r *Report) Brief(score Score) []string {
 
 	if _, capabilities := Split(r.Findings()); len(capabilities) > 0 {
 		var texts []string
+
 		for _, f := range capabilities {
 			text := strings.TrimSuffix(f.Message, ".")
 			if does, ok := strings.CutPrefix(text, "As it says, the tool "); ok && f.Tool != "" {

@@ -331,6 +331,7 @@ func TestLeaverInReport(t *testing.T) {
 	f.ask("admin", "GET /api/v1/audit?q=team.joined", "", 200, "acme/backend: bo")
 
 	before := f.figures("owner", "acme", f.make("owner", "acme", 0, 0))
+
 	p.scim("PATCH", "/Users/"+id, `{"Operations": [{"op": "replace", "path": "active", "value": false}]}`, 200)
 
 	after := f.figures("owner", "acme", f.make("owner", "acme", 0, 0))

@@ -112,6 +112,7 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 // syslog dies in the middle of a batch that it fails.
 func (r *receiver) syslog(t *testing.T) string {
 	l := must(net.Listen("tcp", "127.0.0.1:0"))
+
 	t.Cleanup(func() { l.Close() })
 
 	go func() {

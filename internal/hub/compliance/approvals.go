@@ -47,6 +47,7 @@ func (b *builder) approvals(ctx context.Context, s *Section) error {
 	}
 
 	granted, holding := b.list(l, grants)
+
 	s.count("requested", "Requests", counts[approved.ActionRequested])
 	s.count("granted", "Granted or renewed", granted)
 	s.count("declined", "Declined", counts[approved.ActionDeclined])

@@ -87,6 +87,7 @@ var hostile = []string{"=1+1", "+1", "-1", "@SUM(A1)", "a,=1", "1.10", `<script>
 func signedArchive() (archive []byte, identity string) {
 	signing, s := notary.NewKey(), Section{ID: "servers"}
 	root := proof.FirstRoot(notary.NewKey(), signing, day("2026-01-01"))
+
 	s.table("servers", "Versions", "Server").add(append([]string{}, hostile...)...)
 
 	r := &Report{Organization: "=acme", Sections: []Section{s}}

@@ -40,6 +40,7 @@ func (l *ledger) begin(key string, g *grant) {
 func (l *ledger) end(key string, at time.Time) {
 	if g := l.current[key]; g != nil {
 		g.ended = at
+
 		delete(l.current, key)
 	}
 }

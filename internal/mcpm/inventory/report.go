@@ -84,6 +84,7 @@ func (r Reporter) Report(ctx context.Context, e proof.Enrollment, in wire.Invent
 			s.Failure = progress.Clean(failure.Error())
 		}
 	})
+
 	if failure != nil {
 		return failure
 	}
