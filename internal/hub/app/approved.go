@@ -13,6 +13,7 @@ func (h *Hub) openApproved(context.Context) error {
 		BaseURL: h.Scans.Alerts.BaseURL, Now: Now,
 	}
 	h.Approved.AddJobs(h.Jobs)
+	h.Auth.AddExport("serverRequests", h.Approved.PersonalData)
 	h.Notary.Approver = h.Approved.For
 
 	return nil

@@ -352,6 +352,10 @@ func TestRecallEndsAnApproval(t *testing.T) {
 	f.ask("owner", "GET /account", "", 200, "Requests for servers wait for @acme")
 	f.ask("owner", export, "", 200, "tool@1.0.0")
 
+	own, err := f.Approved.PersonalData(t.Context(), f.actor("reader"))
+	must(t, err)
+	f.has(string(core.JSON(own)), "Again.", "Reports.")
+
 	f.recall()
 	must(t, f.Advisories.Enforce(t.Context()))
 	must(t, f.Jobs.Drain(t.Context(), "approved-servers"))

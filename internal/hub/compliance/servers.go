@@ -129,7 +129,7 @@ func (b *builder) servers(ctx context.Context, s *Section) error {
 	s.lacks(withGaps > 0, core.Plural(withGaps, "machine")+" could not report everything.")
 	s.lacks(unlicensed > 0, "The hub knows no license for "+core.Plural(unlicensed, "version")+".")
 	s.lacks(len(b.bills) < len(uses), "There is no bill of materials for "+core.Plural(len(uses)-len(b.bills), "version")+
-		": remote servers, images, programs, and servers that were added by hand have no locked packages.")
+		": remote servers, images, some bundles, and servers that were added by hand have no locked packages.")
 	s.lacks(len(b.bills) > 0, "The bills of materials have the names and versions of packages, without their licenses.")
 	b.needsLog(s, b.from)
 

@@ -186,6 +186,18 @@ func (s *Service) Mine(ctx context.Context, actor core.Actor, offset, limit int)
 	return s.page(ctx, core.Query{Owner: actor.AccountID, Offset: offset, Limit: limit})
 }
 
+// PersonalData returns all requests of the actor, for the export of personal data.
+func (s *Service) PersonalData(ctx context.Context, actor core.Actor) (any, error) {
+	rows, err := s.requests().List(ctx, actor.AccountID)
+	all := []wire.ServerRequest{}
+
+	for _, row := range rows {
+		all = append(all, row.Value.ServerRequest)
+	}
+
+	return all, err
+}
+
 // Pending returns the requests that wait for a list, the newest first.
 func (s *Service) Pending(ctx context.Context, actor core.Actor, namespace string, offset, limit int) ([]wire.ServerRequest, error) {
 	a, err := s.Notary.Authority(ctx, actor, core.MayAudit, namespace)
