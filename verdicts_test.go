@@ -119,6 +119,17 @@ func TestEveryPathChecksRecalls(t *testing.T) {
 		"internal/hub/security/scans/scan.go":             "scans it",
 		"internal/hub/security/scans/republished.go":      "compares it with a new version",
 	}, "call registry.RefuseRecalled before the hub hands out or runs a bundle")
+
+	onlyIn(t, filesWith(t, `State\.Fetchable\(\)`), map[string]string{
+		"internal/format/resolve/pack.go":                 "keeps a locked version, which mcpm then compares with the recalls",
+		"internal/hub/registry/recalls.go":                "defines Available",
+		"internal/hub/mirror/isolated/export.go":          "has skipped recalled versions",
+		"internal/hub/security/advisories/quarantines.go": "looks for the end of a quarantine",
+		"internal/hub/security/approved/target.go":        "says why a version is not available",
+		"internal/hub/security/scans/nightly.go":          "scans it",
+		"internal/hub/security/scans/policy.go":           "judges a scan",
+		"internal/hub/security/scans/queue.go":            "scans it",
+	}, "use registry.Available, since a recalled version is only yanked")
 }
 
 // TestOneCacheLibrary protects the compile time: each further use of otter generates its code again in many packages.

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -194,6 +196,10 @@ func printShipment(cmd *cobra.Command, s *isolated.Summary, asJSON bool, verb, n
 
 	for _, text := range s.LeftOut {
 		fmt.Fprintf(cmd.ErrOrStderr(), "left out %s\n", progress.Clean(text))
+	}
+
+	for _, versions := range slices.Sorted(maps.Keys(s.Node)) {
+		fmt.Fprintln(cmd.ErrOrStderr(), progress.Clean(fmt.Sprintf("machines need Node.js %.100s for %s", versions, core.Some(s.Node[versions], 5))))
 	}
 
 	kind := "file"

@@ -29,9 +29,23 @@ func newAdminUser() *cobra.Command {
 // changeUser runs a change of an account, and prints what report says about it.
 func changeUser(cmd *cobra.Command, change func(context.Context, *people.Service) (*core.Account, error), report func(*core.Account) string) error {
 	return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
+		admins := core.AccountQuery{Role: core.RoleAdmin, Enabled: true}
+
+		before, err := h.Store.CountAccounts(ctx, admins)
+		if err != nil {
+			return err
+		}
+
 		a, err := change(ctx, h.People())
-		if err == nil {
-			fmt.Fprintln(cmd.OutOrStdout(), report(a))
+		if err != nil {
+			return err
+		}
+
+		fmt.Fprintln(cmd.OutOrStdout(), report(a))
+
+		after, err := h.Store.CountAccounts(ctx, admins)
+		if err == nil && before > 0 && after == 0 {
+			fmt.Fprintln(cmd.ErrOrStderr(), "warning: the hub has no administrator now; to appoint one: mcphub admin user role NAME admin")
 		}
 
 		return err

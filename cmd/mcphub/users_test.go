@@ -39,4 +39,8 @@ func TestUserCommands(t *testing.T) {
 			t.Errorf("%s: exit %d: %s", args, code, errs)
 		}
 	}
+
+	if code, _, errs := command(t, "admin", "user", "disable", "ada", "--data", data); code != 0 || !strings.Contains(errs, "no administrator now") {
+		t.Errorf("exit %d: %s", code, errs)
+	}
 }

@@ -1,6 +1,7 @@
 package packages
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -17,6 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/packages/npm"
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi"
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
+	"github.com/mcphub/mcphub/internal/engine/packages/toolchain"
 	"github.com/mcphub/mcphub/internal/format/bundle"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/mcpb"
@@ -84,11 +86,14 @@ func ParseTargets(names, pythons []string) (t Targets, _ error) {
 type Gathered struct {
 	Images  []images.Reference
 	Skipped []error // Skipped has an error for each interpreter that cannot install the server.
+	Node    string  // Node is the range of Node.js that the server asks for, or "".
 }
 
 // Gather passes everything that Lock and Fetch would download for a server to a sink, except for images. bundled is the
 // manifest.PackagesFile of its bundle, or nil. It runs no code of packages, and needs neither Node.js nor Python.
 func (pm *Manager) Gather(ctx context.Context, m *manifest.Manifest, bundled []byte, t Targets, sink fetch.Sink) (g Gathered, err error) {
+	g.Node = m.Engines[toolchain.Node]
+
 	if bundled != nil {
 		if g.Skipped, err = pm.gatherBundled(ctx, m, bundled, t, sink); err != nil {
 			return g, err
@@ -121,10 +126,7 @@ func (pm *Manager) Gather(ctx context.Context, m *manifest.Manifest, bundled []b
 
 		r, ok, err := manifest.RunnerIn(m, spec)
 		if err == nil && ok {
-			var skipped []error
-
-			skipped, err = pm.gatherPackage(ctx, PackageOf(r), t, sink)
-			g.Skipped = append(g.Skipped, skipped...)
+			err = pm.gatherPackage(ctx, PackageOf(r), t, sink, &g)
 		}
 
 		if err != nil {
@@ -135,7 +137,7 @@ func (pm *Manager) Gather(ctx context.Context, m *manifest.Manifest, bundled []b
 	return g, nil
 }
 
-func (pm *Manager) gatherPackage(ctx context.Context, p Package, t Targets, all fetch.Sink) ([]error, error) {
+func (pm *Manager) gatherPackage(ctx context.Context, p Package, t Targets, all fetch.Sink, g *Gathered) error {
 	sink := func(item fetch.Item, sum string, download func() (*fetch.Archive, error)) error {
 		if item.Kind != fetch.File {
 			item.Source = fetch.SourceOf(p.Registry)
@@ -147,23 +149,31 @@ func (pm *Manager) gatherPackage(ctx context.Context, p Package, t Targets, all 
 	if p.Type == model.RegistryTypePyPI {
 		e, _, err := pm.engineWith(p.Registry, Python{Python: t.Pythons[0]})
 		if err != nil {
-			return nil, err
+			return err
 		}
 
-		return e.Gather(ctx, pypi.Package{Name: p.Name, Version: p.Version, Extras: p.Extras, With: p.With}, t.Pythons, sink)
+		skipped, err := e.Gather(ctx, pypi.Package{Name: p.Name, Version: p.Version, Extras: p.Extras, With: p.With}, t.Pythons, sink)
+		g.Skipped = append(g.Skipped, skipped...)
+
+		return err
 	}
 
 	art, err := pm.pin(ctx, p)
 	if err != nil {
-		return nil, err
+		return err
 	}
 
 	doc, err := DocumentOf(&art)
 	if err != nil {
-		return nil, err
+		return err
 	}
 
-	return pm.gatherLocked(ctx, doc, t, sink)
+	_, versions := doc.node()
+	g.Node = cmp.Or(g.Node, versions)
+
+	_, err = pm.gatherLocked(ctx, doc, t, sink) // Only Python skips interpreters.
+
+	return err
 }
 
 func (pm *Manager) gatherBundled(ctx context.Context, m *manifest.Manifest, raw []byte, t Targets, sink fetch.Sink) ([]error, error) {

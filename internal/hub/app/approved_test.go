@@ -107,6 +107,7 @@ func TestApprovedServers(t *testing.T) {
 	g.ask("owner", "GET /account/inbox", "", 200, "reader asks @acme")
 	g.ask("owner", "GET /orgs/acme/approved", "", 200, "2 pending requests", "!<b>Reports")
 	g.ask("owner", "GET /orgs/acme/approved/review?request="+id, "", 200, "Their teams: backend", " of 100", "mcp.example.com", "1 tool", "MIT", "Health")
+	g.ask("owner", "GET /orgs/acme/approved/review?request="+id, "", 200, `value="backend"`)
 
 	form := "server=@acme/db&version=1.0.0&range=^1&teams=backend&reason=Fine.&until=" + g.until
 	g.does("owner", "POST /orgs/acme/approved/review/approve?request="+other, form+"&request="+other, 409, "does not cover")
@@ -124,7 +125,8 @@ func TestApprovedServers(t *testing.T) {
 	g.wantOnMachine("publisher", "@acme/db", all, "")
 	g.wantOnMachine("anonymous", "@acme/db", all, "")
 	g.ask("owner", "GET /orgs/acme/approved", "", 200, "Needs approval again: 1.2.0")
-	g.ask("owner", "GET /orgs/acme/approved/review?server=@acme/db&version=1.2.0", "", 200, "Risky changes since 1.0.0", "delete_table")
+	g.ask("owner", "GET /orgs/acme/approved/review?server=@acme/db&version=1.2.0", "", 200, "Risky changes since 1.0.0", "delete_table",
+		`value="backend"`, "The last approval was for backend.")
 	g.ask("auditor", "GET /orgs/acme/approved/settings", "", 200, "!mcp.example.com", "has no teams")
 	g.ask("auditor", "GET /api/v1/application-settings?namespace=acme&application=copilot&team=backend", "", 200, "mcp.example.com/db", g.until)
 

@@ -339,18 +339,27 @@ func TestLeaverInReport(t *testing.T) {
 		t.Errorf("from %v to %v", before, after)
 	}
 
+	if after["access.membersDisabled"] != 1 {
+		t.Error(after)
+	}
+
+	f.ask("admin", "GET /admin/provisioning", "", 200, "1 user", "1 group")
+	f.ask("owner", "GET /orgs/acme/audit?topic=member", "", 200, "disabled the account of")
 	f.ask("owner", "GET /orgs/acme/members?q=bo", "", 200, "Disabled")
 	f.has(f.file("admin", "", f.make("admin", "", 0, 0), "report.csv"), "account created,bo,user,scim:idp")
 }
 
 func TestRecallEndsAnApproval(t *testing.T) {
-	const export = "GET /api/v1/application-settings?namespace=acme&application=claude-code"
+	const (
+		export     = "GET /api/v1/application-settings?namespace=acme&application=claude-code"
+		allowsTool = `\"@acme/tool\"` // The notes name it without quotes.
+	)
 
 	f := newFleet(t)
 	f.approvals(Now().AddDate(0, 1, 0).Format(time.DateOnly))
 	f.ask("reader", "POST /api/v1/server-requests", `{"server":"@acme/open","reason":"Again."}`, 200)
 	f.ask("owner", "GET /account", "", 200, "Requests for servers wait for @acme")
-	f.ask("owner", export, "", 200, "tool@1.0.0")
+	f.ask("owner", export, "", 200, allowsTool, "!Left out")
 
 	own, err := f.Approved.PersonalData(t.Context(), f.actor("reader"))
 	must(t, err)
@@ -359,7 +368,8 @@ func TestRecallEndsAnApproval(t *testing.T) {
 	f.recall()
 	must(t, f.Advisories.Enforce(t.Context()))
 	must(t, f.Jobs.Drain(t.Context(), "approved-servers"))
-	f.ask("owner", export, "", 200, "!tool@1.0.0", "Left out")
+	f.ask("owner", export, "", 200, "!"+allowsTool, "Left out")
+	f.ask("reader", "GET /servers/@acme/tool", "", 200, "!Request approval")
 	f.ask("owner", "GET /orgs/acme/approved", "", 200, "None available")
 	f.ask("reader", "POST /api/v1/server-requests", `{"server":"@acme/tool","version":"1.0.0","reason":"Please."}`, 409, "is recalled")
 }

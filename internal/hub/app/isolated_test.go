@@ -314,3 +314,23 @@ func TestImagesForAnIsolatedHub(t *testing.T) {
 		t.Error(n, err)
 	}
 }
+
+func TestFileNamesNodeVersions(t *testing.T) {
+	b := newBorder(t)
+	b.registry = npmtest.Start(t, func(name, version string) map[string]string {
+		files := npmtest.Program(name, version)
+		files["package.json"] = strings.Replace(files["package.json"], `"bin"`, `"engines": {"node": ">=22"}, "bin"`, 1)
+
+		return files
+	})
+	b.publish("@acme/app", "1.0.0", "npx -y lib@1.0.0", "", core.Public)
+	b.publish("@acme/strict", "1.0.0", "npx -y lib@1.0.0", `, "engines": {"node": "^24"}`, core.Public)
+
+	file, written := b.export(nil, "@acme/app", "@acme/strict")
+
+	for _, s := range []*isolated.Summary{written, b.take(file, "")} {
+		if got := fmt.Sprint(s.Node); got != "map[>=22:[@acme/app 1.0.0] ^24:[@acme/strict 1.0.0]]" {
+			t.Error(got)
+		}
+	}
+}

@@ -304,7 +304,7 @@ func TestRequiredSecondFactor(t *testing.T) {
 	p.page(reader, "GET /servers/@acme/vault", "", 404, "acme requires a second factor")
 	p.page(reader, "GET /account", "", 200, "@acme requires a second factor")
 	p.page(reader, "GET /api/v1/servers/acme%2Fopen", "", 200)
-	p.page("", listing, "", 404)
+	p.page("", listing, "", 404, "requires a second factor")
 
 	p.page(p.addAuthenticator("reader"), vault, "", 200)
 	p.page(key, vault, "", 200)

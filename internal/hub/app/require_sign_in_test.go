@@ -141,6 +141,7 @@ func TestBrand(t *testing.T) {
 	c.page("", "GET /terms", "", 200, "<strong>kind</strong>", "!x()</script>")
 	c.page("", "GET /privacy", "", 302)
 	c.page("", "GET /logo", "", 200, "<svg")
+	c.page("", "GET /favicon.ico", "", 302, "/logo?v=")
 	c.page(c.credential("reader"), "GET /servers", "", 200, frame...)
 	c.page(c.credential("reader"), "GET /feed.atom", "", 200, "updated on Acme &amp; Söhne")
 

@@ -236,9 +236,7 @@ func (s *Service) RevokeLeaked(ctx context.Context, secret, place, requestID str
 
 	t, err := s.store.TokenByHash(ctx, hashSecret(secret), s.now())
 	if err == nil {
-		ev := core.System(requestID).Event(core.ActionTokenRevoked, t.ID, t.Name)
-		ev.Reason = "reported by a secret scanner: " + place
-		err = s.store.RevokeToken(ctx, t.AccountID, t.ID, ev)
+		err = s.revoke(ctx, core.System(requestID), t, "reported by a secret scanner: "+place)
 	}
 
 	if core.KindOf(err) == core.NotFound {

@@ -56,10 +56,7 @@ func (s *Service) RevokeAll(ctx context.Context, actor core.Actor, accountID, re
 	}
 
 	for _, key := range keys {
-		ev := actor.Event(core.ActionTokenRevoked, key.ID, key.Name)
-		ev.Reason = reason
-
-		if err := s.store.RevokeToken(ctx, accountID, key.ID, ev); err != nil && core.KindOf(err) != core.NotFound {
+		if err := s.revoke(ctx, actor, key, reason); err != nil && core.KindOf(err) != core.NotFound {
 			return err
 		}
 	}
@@ -88,10 +85,20 @@ func (s *Service) RevokeOne(ctx context.Context, actor core.Actor, accountID, id
 		return core.Errorf(core.NotFound, "the account has no session or key with the ID %.60q", id).WithHint("it may have ended already")
 	}
 
-	ev := actor.Event(core.ActionTokenRevoked, id, keys[i].Name)
-	ev.Reason = reason
+	return s.revoke(ctx, actor, keys[i], reason)
+}
 
-	return s.store.RevokeToken(ctx, accountID, id, ev)
+// revoke revokes a key for its owner. The event names the owner, since many people call a key "laptop".
+func (s *Service) revoke(ctx context.Context, actor core.Actor, key *core.Token, reason string) error {
+	owner, err := s.store.Account(ctx, key.AccountID)
+	if err != nil {
+		return err
+	}
+
+	ev := actor.Event(core.ActionTokenRevoked, key.ID, key.Name)
+	ev.Reason, ev.Before = reason, core.JSON(map[string]string{"account": owner.Name})
+
+	return s.store.RevokeToken(ctx, key.AccountID, key.ID, ev)
 }
 
 // checkName is Rights.CheckName for a visitor, as an error about the field of a form.

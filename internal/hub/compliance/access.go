@@ -176,6 +176,7 @@ func (b *builder) accounts(ctx context.Context) (people []person, _ error) {
 var changeKinds = map[string]string{
 	core.ActionAccountCreated: "account created", "account.deleted": "account deleted", "member.added": "member added",
 	"member.removed": "member removed", "member.updated": "role changed", "share.updated": "share changed",
+	"member.disabled": "member disabled", "member.enabled": "member enabled",
 }
 
 // changeOf returns how an event changes access, or "", and the role afterwards.
@@ -232,8 +233,7 @@ func (b *builder) accessChanges(ctx context.Context, s *Section) error {
 	}
 
 	s.lacks(b.name == "", "Of very many failed sign-ins in one hour, the audit log only has the first ones.")
-	s.lacks(b.name != "", "Sign-ins, and when accounts were disabled, are only in the report of the hub. "+
-		"Its administrators also have access, and are not listed here.")
+	s.lacks(b.name != "", "Sign-ins are only in the report of the hub. Its administrators also have access, and are not listed here.")
 	b.needsLog(s, b.from)
 
 	return nil

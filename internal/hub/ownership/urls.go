@@ -203,9 +203,26 @@ func (s *Service) ViewerOfURL(ctx context.Context, secret string) (v core.Viewer
 		return core.Viewer{}, false, err
 	}
 
-	if v.Namespaces = slices.DeleteFunc(v.Namespaces, func(n string) bool { return !actor.May(core.MayRead, n) }); len(v.Namespaces) == 0 {
-		return v, false, unknown
+	if v.Namespaces = slices.DeleteFunc(v.Namespaces, func(n string) bool { return !actor.May(core.MayRead, n) }); len(v.Namespaces) > 0 {
+		return v, row.Value.Listing, nil
 	}
 
-	return v, row.Value.Listing, nil
+	if err == nil && s.lacksFactor(ctx, orgID, holder) {
+		return v, false, core.Errorf(core.NotFound, "this registry URL is paused, because its organization requires a second factor").
+			WithHint("add one at %s/account/security", s.BaseURL)
+	}
+
+	return v, false, unknown
+}
+
+// lacksFactor reports whether the rules of an organization lock out an account. It only explains a refusal, so errors count as no.
+func (s *Service) lacksFactor(ctx context.Context, orgID, accountID string) bool {
+	rules, err := s.rules().Get(ctx, orgID)
+	if err != nil || !rules.Value.RequireFactor {
+		return false
+	}
+
+	has, err := s.Auth.HasSecondFactor(ctx, accountID)
+
+	return err == nil && !has
 }

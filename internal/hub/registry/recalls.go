@@ -15,6 +15,9 @@ func Recalled(v *core.Version) bool {
 	return v.State == core.Quarantined || (v.State == core.Yanked && strings.HasPrefix(v.Message, RecallMark))
 }
 
+// Available reports whether a version can be installed. Its state does not tell, since a recalled version is only yanked.
+func Available(v *core.Version) bool { return v.State.Fetchable() && !Recalled(v) }
+
 // RefuseRecalled fails with Forbidden and the reason for a recalled version.
 func RefuseRecalled(v *core.Version) error {
 	if !Recalled(v) {

@@ -88,7 +88,7 @@ func (r *run) download(ctx context.Context) (string, error) {
 	}
 
 	for _, s := range found.Servers {
-		if !s.State.Fetchable() {
+		if !s.State.Resolvable() { // The hub refuses a yanked version if it is recalled.
 			continue
 		}
 

@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/approved"
 	"github.com/mcphub/mcphub/internal/hub/web/account"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
@@ -194,7 +195,7 @@ func (s securityPages) requestServer(c *view.ConsoleRequest) error {
 
 // unapprovedBy names those whose approval a visitor lacks for a version. Visitors who are not signed in share a cached page.
 func (s *site) unapprovedBy(ctx context.Context, actor core.Actor, v *serverView) (sources []string, _ error) {
-	if s.Approved == nil || !actor.HasAccount() || !v.Version.State.Fetchable() {
+	if s.Approved == nil || !actor.HasAccount() || !registry.Available(v.Version) {
 		return nil, nil
 	}
 

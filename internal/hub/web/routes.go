@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"net/http"
 
 	"github.com/mcphub/mcphub/internal/hub/web/view"
@@ -100,7 +101,7 @@ func (s feedPages) routes(mux view.Router) {
 	mux.HandleFunc("GET /opensearch.xml", s.Cached(s.openSearch))
 	mux.HandleFunc("GET /card.png", s.Cached(s.homeCard))
 	mux.HandleFunc("GET /favicon.ico", func(w http.ResponseWriter, r *http.Request) {
-		http.Redirect(w, r, s.UI.Asset("mark.svg"), http.StatusFound)
+		http.Redirect(w, r, cmp.Or(s.UI.Brand.Logo, s.UI.Asset("mark.svg")), http.StatusFound)
 	})
 }
 

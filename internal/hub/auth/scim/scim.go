@@ -112,6 +112,22 @@ func (s *Service) checkUnique(ctx context.Context, c caller, k *kind, id string,
 	return err
 }
 
+// Count returns to an administrator how many users and groups a provider has provisioned.
+func (s *Service) Count(ctx context.Context, actor core.Actor, provider string) (users, groups int, err error) {
+	if !actor.Admin() {
+		return 0, 0, core.Errorf(core.Forbidden, "only administrators can see what is provisioned")
+	}
+
+	q := core.Query{Where: core.Columns{"provider": provider}}
+	if users, err = s.users.Count(ctx, q); err != nil {
+		return 0, 0, err
+	}
+
+	groups, err = s.groups.Count(ctx, q)
+
+	return users, groups, err
+}
+
 // Export returns what a provider has stored about the actor, for the export of personal data.
 func (s *Service) Export(ctx context.Context, actor core.Actor) (any, error) {
 	row, err := s.users.GetOrNew(ctx, actor.AccountID)

@@ -58,6 +58,32 @@ func members(t *testing.T, open func(t *testing.T) Backend) {
 		f.ok(err)
 		equal(f, "outside shares", shares, []core.OutsideShare{{Target: "acme", Holder: "bob", Role: core.Reader, GivenBy: "ada", Lapsed: true}})
 	})
+	each(t, open, "organizations learn once that a member is disabled or enabled, but not why", func(f *fixture) {
+		ada, bob := f.person("ada"), f.person("bob")
+		org := f.organization("acme", ada)
+
+		f.organization("other", ada)
+		f.ok(f.SetMember(f.ctx, core.Member{GroupID: org.ID, AccountID: bob.ID, Role: core.Reader}, core.Event{}))
+		f.ok(f.SetMember(f.ctx, core.Member{GroupID: core.TeamID(org.ID, "data"), AccountID: bob.ID}, core.Event{}))
+
+		for _, bob.Disabled = range []bool{false, true, true, false} {
+			f.ok(f.UpdateAccount(f.ctx, bob, core.Event{ActorName: "root", Reason: "ill"}))
+		}
+
+		f.ok(f.SuspendAccount(f.ctx, bob.ID, core.Event{ActorName: "hub"}))
+
+		events, err := f.SearchEvents(f.ctx, core.EventQuery{Text: "abled", Limit: 10})
+		f.ok(err)
+
+		var got []string
+
+		for _, e := range events {
+			equal(f, "subject", e.Subject, org.ID)
+			got = append(got, e.ActorName+" "+e.Action+" "+e.Name+e.Reason)
+		}
+
+		equal(f, "events", got, []string{"hub member.disabled acme: bob", "root member.enabled acme: bob", "root member.disabled acme: bob"})
+	})
 	each(t, open, "roles come from organizations, teams, and shares, and end with the membership", func(f *fixture) {
 		ada, bob := f.person("ada"), f.person("bob")
 		org, db := f.organization("acme", ada), server("acme/db")

@@ -166,6 +166,11 @@ func (s *Store) UpdateAccount(ctx context.Context, a *core.Account, ev core.Even
 			return err
 		}
 
+		told, err := s.standingEvents(ctx, tx, a.ID, a.Disabled, ev)
+		if err != nil {
+			return err
+		}
+
 		res, err := tx.NewUpdate().Model(row).Column("role", "password_hash", "email", "disabled").WherePK().Exec(ctx)
 		if err != nil {
 			return err
@@ -182,7 +187,7 @@ func (s *Store) UpdateAccount(ctx context.Context, a *core.Account, ev core.Even
 			b.Addf("DELETE FROM tokens WHERE account_id = ? AND kind = ?", a.ID, string(core.TokenRefresh))
 		}
 
-		s.appendEvents(ctx, b, newEvent(ev, core.ActionAccountUpdated, a.ID, a.Name, s.stamp(0)))
+		s.appendEvents(ctx, b, append(told, newEvent(ev, core.ActionAccountUpdated, a.ID, a.Name, s.stamp(0)))...)
 
 		return b.Exec(ctx)
 	})
@@ -191,6 +196,27 @@ func (s *Store) UpdateAccount(ctx context.Context, a *core.Account, ev core.Even
 	}
 
 	return err
+}
+
+// standingEvents returns an event for each organization of an account that is about to be disabled or enabled, since their owners
+// cannot read the events of accounts. The reason is not for them.
+func (s *Store) standingEvents(ctx context.Context, tx bun.Tx, id string, disabled bool, cause core.Event) ([]eventRow, error) {
+	var orgs []struct{ ID, Name string }
+
+	err := tx.NewRaw(`SELECT o.id, o.name || ': ' || a.name AS name FROM members m JOIN accounts a ON a.id = m.account_id
+		JOIN accounts o ON o.id = m.group_id WHERE m.account_id = ? AND a.disabled <> ? ORDER BY o.name`, id, disabled).Scan(ctx, &orgs)
+
+	action := "member.enabled"
+	if disabled {
+		action = "member.disabled"
+	}
+
+	rows := make([]eventRow, len(orgs))
+	for i, o := range orgs {
+		rows[i] = newEvent(core.Event{At: cause.At, Actor: cause.Actor, ActorName: cause.ActorName, RequestID: cause.RequestID}, action, o.ID, o.Name, s.stamp(0))
+	}
+
+	return rows, err
 }
 
 // AccountEvents implements core.Accounts.

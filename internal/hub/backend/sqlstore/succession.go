@@ -50,8 +50,14 @@ func (s *Store) VacateName(ctx context.Context, id, name string, ev core.Event) 
 // SuspendAccount implements core.Succession.
 func (s *Store) SuspendAccount(ctx context.Context, id string, ev core.Event) error {
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
+		told, err := s.standingEvents(ctx, tx, id, true, ev)
+		if err != nil {
+			return err
+		}
+
 		b := engine.NewBatch(tx)
 		b.Addf("UPDATE accounts SET disabled = TRUE WHERE id = ?", id)
+		s.appendEvents(ctx, b, told...)
 
 		return s.finishAccess(ctx, b, ev)
 	})

@@ -123,7 +123,7 @@ func (s *Service) Write(ctx context.Context, actor core.Actor, x Export, to io.W
 
 	for _, srv := range e.catalog.Servers {
 		for _, v := range srv.Versions {
-			summary.Versions = append(summary.Versions, label(srv.Name, v.Version))
+			summary.add(srv.Name, v)
 		}
 	}
 
@@ -333,7 +333,7 @@ func (e *export) version(ctx context.Context, c chosen) (_ *version, err error) 
 		addItem(e.catalog.Items, item)
 	}
 
-	out.Needs = slices.Sorted(maps.Keys(items))
+	out.Needs, out.Node = slices.Sorted(maps.Keys(items)), rest.Node
 
 	return out, nil
 }

@@ -82,7 +82,7 @@ func (s *Service) Read(ctx context.Context, actor core.Actor, from io.ReaderAt, 
 
 	for _, srv := range m.catalog.Servers {
 		for _, v := range srv.Versions {
-			m.Versions = append(m.Versions, label(srv.Name, v.Version))
+			m.add(srv.Name, v)
 		}
 	}
 
@@ -238,7 +238,7 @@ func (m *importing) server(ctx context.Context, from *server) error {
 		what := label(from.Name, v.Version)
 
 		if err := m.version(ctx, from, v); err == nil {
-			m.Versions = append(m.Versions, what)
+			m.add(from.Name, v)
 		} else if err := m.refuse(what, err); err != nil {
 			return err
 		}

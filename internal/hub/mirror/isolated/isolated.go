@@ -61,10 +61,19 @@ type Summary struct {
 	Repeated bool      `json:"repeated,omitempty"` // Repeated means that the file was imported before.
 	LeftOut  []string  `json:"leftOut,omitempty"`  // LeftOut names the versions that are missing, with the reasons.
 	Warnings []string  `json:"warnings,omitempty"`
+
+	Node map[string][]string `json:"node,omitempty"` // Node has the versions that need a range of Node.js, which the file does not carry.
+}
+
+func (s *Summary) add(name core.Name, v *version) {
+	what := label(name, v.Version)
+	if s.Versions = append(s.Versions, what); v.Node != "" {
+		s.Node[v.Node] = append(s.Node[v.Node], what)
+	}
 }
 
 func summarize(l *shipment.List, id, origin string) *Summary {
-	s := &Summary{ID: id, Origin: origin, Created: l.Created, Base: l.Base, Files: len(l.Blobs), Versions: []string{}}
+	s := &Summary{ID: id, Origin: origin, Created: l.Created, Base: l.Base, Files: len(l.Blobs), Versions: []string{}, Node: map[string][]string{}}
 	for _, b := range l.Blobs {
 		s.Bytes += b.Size
 	}
@@ -114,6 +123,7 @@ type version struct {
 	Released   time.Time       `json:"released,omitzero"`
 	Bundle     *bundled        `json:"bundle,omitempty"`
 	Report     json.RawMessage `json:"report,omitempty"`
+	Node       string          `json:"node,omitempty"`
 	Needs      []string        `json:"needs,omitempty"` // Needs has keys of catalog.Items.
 }
 

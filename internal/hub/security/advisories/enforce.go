@@ -54,7 +54,7 @@ func (s *Service) Enforce(ctx context.Context) error {
 	}
 
 	for _, v := range wanted {
-		if v.State.Fetchable() && !registry.Recalled(v.Version) {
+		if registry.Available(v.Version) {
 			err = errors.Join(err, s.yank(ctx, v))
 		}
 	}

@@ -103,11 +103,8 @@ func (s *Service) obstacle(rules *proof.Configuration, t *Target) *core.Error {
 	return nil
 }
 
-// available reports whether a version can be installed. A recalled one is only yanked.
-func available(v *core.Version) bool { return v.State.Fetchable() && !registry.Recalled(v) }
-
 func (t *Target) withdrawn() *core.Error {
-	if t.Version == nil || available(t.Version) {
+	if t.Version == nil || registry.Available(t.Version) {
 		return nil
 	}
 

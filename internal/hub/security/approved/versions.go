@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/changelog"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
 // These limit the versions of one approval besides the reviewed one, since every machine gets all of them.
@@ -127,13 +128,13 @@ func (e *entry) sort(all []*core.Version, samePublisher bool) (covered, held []s
 		return core.CompareVersions(b.Version, b.PublishedAt, a.Version, a.PublishedAt)
 	})
 
-	i := slices.IndexFunc(all, func(v *core.Version) bool { return v.Version == e.Version && available(v) })
+	i := slices.IndexFunc(all, func(v *core.Version) bool { return v.Version == e.Version && registry.Available(v) })
 
 	for at, v := range all {
 		switch {
 		case at == i:
 			covered = append(covered, v.Version)
-		case !available(v) || len(v.Version) > maxNumber || !proof.InRange(e.Range, v.Version) || len(covered) >= maxVersions:
+		case !registry.Available(v) || len(v.Version) > maxNumber || !proof.InRange(e.Range, v.Version) || len(covered) >= maxVersions:
 		case slices.Contains(e.Versions, v.Version) || (samePublisher && i >= 0 && len(Risks(all[i], v)) == 0):
 			covered = append(covered, v.Version)
 		case len(held) < maxVersions:

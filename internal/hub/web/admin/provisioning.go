@@ -33,13 +33,23 @@ func (s *Pages) provisioning(c *view.ConsoleRequest) (templ.Component, error) {
 	c.Titled("Provisioning", "")
 
 	tokens, err := s.SCIM.Tokens(c.Ctx, c.Actor)
-
-	var providers []string
-	for _, p := range s.SCIM.SSO.Providers {
-		providers = append(providers, p.ID)
+	if err != nil {
+		return nil, err
 	}
 
-	return provisioningPage(c, providers, s.BaseURL+scim.Prefix, view.Listing[*core.Row[scim.Token]]{
+	var providers, counts []string
+
+	for _, p := range s.SCIM.SSO.Providers {
+		users, groups, err := s.SCIM.Count(c.Ctx, c.Actor, p.ID)
+		if err != nil {
+			return nil, err
+		}
+
+		providers = append(providers, p.ID)
+		counts = append(counts, p.ID+" has provisioned "+core.Plural(users, "user")+" and "+core.Plural(groups, "group")+".")
+	}
+
+	return provisioningPage(c, providers, counts, s.BaseURL+scim.Prefix, view.Listing[*core.Row[scim.Token]]{
 		Noun: "token", Search: "Provider or ID", Text: func(t *core.Row[scim.Token]) string { return t.Value.Provider + " " + t.Value.ID },
-	}.Of(c.AccountView, tokens)), err
+	}.Of(c.AccountView, tokens)), nil
 }

@@ -98,6 +98,8 @@ var eventSentences = map[string]string{
 	"trust.rotated":               "{who} rotated the signing keys of this hub",
 
 	"member.added":         "{whom} joined {where}",
+	"member.disabled":      "{who} disabled the account of {whom}, a member of {where}",
+	"member.enabled":       "{who} enabled the account of {whom}, a member of {where}",
 	"member.removed":       "{who} removed {whom} from {where}",
 	"member.updated":       "{who} changed the role of {whom} in {where}",
 	"offer.declined":       "{who} declined or withdrew an offer for {what}",
