@@ -20,8 +20,9 @@ type Approvals map[string][]Approval
 // in a range have a risky change.
 type Approval struct {
 	Versions []string `json:"versions,omitempty"`
-	Any      bool     `json:"any,omitempty"` // Any is for addresses, images, and repositories, whose name says what runs.
-	Until    string   `json:"until"`         // Until is the last day, in UTC.
+	Recalled []string `json:"recalled,omitempty"` // Recalled explains a refusal on a machine that has not got the recall yet.
+	Any      bool     `json:"any,omitempty"`      // Any is for addresses, images, and repositories, whose name says what runs.
+	Until    string   `json:"until"`              // Until is the last day, in UTC.
 }
 
 // ApprovalKey identifies a server in all its spellings. It is a digest, because an enrollment code must not reveal the names of
@@ -60,6 +61,11 @@ func (p *Policy) checkApproval(f *Facts) string {
 	return p.whyUnapproved(f)
 }
 
+const whyRecalled = "this version was recalled"
+
+// Recalled reports whether a version lacks an approval because it was recalled.
+func (v Violation) Recalled() bool { return v.Rule == RuleApproval && v.Why == whyRecalled }
+
 func (p *Policy) whyUnapproved(f *Facts) string {
 	if !p.RequireApproval {
 		return ""
@@ -71,6 +77,8 @@ func (p *Policy) whyUnapproved(f *Facts) string {
 		switch covered, expired := a.Covers(f.Version), a.Expired(f.Now); {
 		case covered && !expired:
 			return ""
+		case slices.Contains(a.Recalled, f.Version):
+			return whyRecalled
 		case covered:
 			why = "its approval expired on " + a.Until
 		case !expired && len(a.Versions) > 0:
@@ -101,9 +109,10 @@ func (c *Configuration) checkApproval(s Server, now time.Time) []Violation {
 	return nil
 }
 
-// UnapprovedError is the cause of a refusal that an approval would end.
+// UnapprovedError is the cause of a refusal for the lack of an approval.
 type UnapprovedError struct {
 	Name, Version string
+	Recalled      bool // Recalled means that it cannot be approved.
 }
 
 // Error implements error.
@@ -120,6 +129,10 @@ func (e *UnapprovedError) Ref() string {
 
 // Explain makes it the cause of a refusal, and adds the command that asks for approval.
 func (e *UnapprovedError) Explain(refusal *core.Error) *core.Error {
+	if e.Recalled {
+		return refusal.WithCause(e).WithHint("choose another version; if this one is installed, mcpm audit says what to do")
+	}
+
 	return refusal.WithCause(e).WithHint("to ask for approval: mcpm request %s --reason REASON\nan approval for a team only counts while you are signed in",
 		shell.Quote(e.Ref()))
 }

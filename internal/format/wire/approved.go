@@ -60,7 +60,11 @@ type ApprovedServer struct {
 	CreatedAt time.Time `json:"createdAt" doc:"When it was approved."`
 	Versions  []string  `json:"versions,omitempty" doc:"The versions that it covers now, the highest first." example:"[\"1.2.1\",\"1.2.0\"]"`
 	Held      []string  `json:"held,omitempty" doc:"The versions in its range that need approval again." example:"[\"1.3.0\"]"`
+	NoTools   bool      `json:"toolsUnknown,omitempty" doc:"True if the reviewed version lists no tools, so that new tools in its range go unnoticed."`
 }
+
+// ToolsUnknown is the warning for a range that starts at a version without a list of tools.
+const ToolsUnknown = "it does not list its tools, so a later version in the range can add or change tools without another approval"
 
 // ApprovedServers is a list of approved servers.
 type ApprovedServers struct {

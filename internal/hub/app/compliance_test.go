@@ -346,7 +346,8 @@ func TestLeaverInReport(t *testing.T) {
 	f.ask("admin", "GET /admin/provisioning", "", 200, "1 user", "1 group")
 	f.ask("owner", "GET /orgs/acme/audit?topic=member", "", 200, "disabled the account of")
 	f.ask("owner", "GET /orgs/acme/members?q=bo", "", 200, "Disabled")
-	f.has(f.file("admin", "", f.make("admin", "", 0, 0), "report.csv"), "account created,bo,user,scim:idp")
+	f.has(f.file("admin", "", f.make("admin", "", 0, 0), "report.csv"), "account created,bo,user,scim:idp",
+		"member added,acme: bo,reader,provider scim:idp")
 }
 
 func TestRecallEndsAnApproval(t *testing.T) {
@@ -372,4 +373,40 @@ func TestRecallEndsAnApproval(t *testing.T) {
 	f.ask("reader", "GET /servers/@acme/tool", "", 200, "!Request approval")
 	f.ask("owner", "GET /orgs/acme/approved", "", 200, "None available")
 	f.ask("reader", "POST /api/v1/server-requests", `{"server":"@acme/tool","version":"1.0.0","reason":"Please."}`, 409, "is recalled")
+}
+
+func TestMembersInReportAddUp(t *testing.T) {
+	f := newFleet(t)
+
+	for _, name := range []string{"ci", "old"} {
+		_, err := f.Ownership.CreateServiceAccount(t.Context(), f.owner, "acme", name, core.Reader)
+		must(t, err)
+	}
+
+	must(t, f.Ownership.DeleteServiceAccount(t.Context(), f.owner, "acme", "old"))
+	f.ask("admin", "DELETE /api/v1/users/reader", "", 204)
+	f.ask("admin", "PATCH /api/v1/users/auditor", `{"disabled":true}`, 200)
+
+	got := f.figures("owner", "acme", f.make("owner", "acme", -1, 1))
+	if got["access.membersRemoved"] != 2 || got["access.membersAdded"]-2 != got["access.people"]+got["access.disabled"] {
+		t.Error(got)
+	}
+}
+
+func TestRangeWithoutListedTools(t *testing.T) {
+	const list = "GET /api/v1/approved-servers?namespace=acme"
+
+	f := newFleet(t)
+	f.ask("owner", "GET /orgs/acme/approved/review?server=@acme/tool", "", 200, "does not list its tools")
+	f.ask("owner", "POST /api/v1/approved-servers?namespace=acme",
+		`{"server":"@acme/tool","range":"^1","until":"`+Now().AddDate(0, 1, 0).Format(time.DateOnly)+`"}`, 200, `"toolsUnknown":true`)
+
+	for _, next := range [][2]string{{"1.1.0", ""}, {"1.2.0", `, "capabilities": {"tools": ["query"]}`}} {
+		f.publish(registry.Publish{Manifest: fmt.Appendf(nil, `{"name": "@acme/tool", "version": %q, "description": "Runs queries.", "license": "MIT",
+			"servers": {"default": {"command": "npx", "args": ["-y", "tool@1.0.0"]%s}}}`, next[0], next[1])})
+	}
+
+	must(t, f.Jobs.Drain(t.Context(), "approved-servers"))
+	f.ask("owner", list, "", 200, `"versions":["1.1.0","1.0.0"]`, `"held":["1.2.0"]`)
+	f.ask("owner", "GET /orgs/acme/approved", "", 200, "Tools are not compared")
 }

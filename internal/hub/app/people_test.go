@@ -314,6 +314,7 @@ func TestRequiredSecondFactor(t *testing.T) {
 
 	strong := p.throughProvider(eva("pwd", "mfa"))
 	p.page(strong, vault, "", 200)
+	p.page(owner, "GET /orgs/acme/members?q=eva", "", 200, "At provider")
 	p.page(weak, vault, "", 404)
 	p.api(strong, "POST /api/v1/keys", `{"name":"x"}`, 201, &evas)
 	p.page(evas.Secret, vault, "", 200)
@@ -390,4 +391,18 @@ func TestFailedSignIns(t *testing.T) {
 	if generation() == before {
 		t.Error("a change does not invalidate them")
 	}
+}
+
+func TestWeakCredentialIsStillBound(t *testing.T) {
+	p := newProvisioned(t)
+	owner := p.addAuthenticator("owner")
+
+	p.page(owner, "PUT /api/v1/policy?namespace=acme", `{"rules":{"requireApproval":true}}`, 200)
+	p.page(owner, "PUT /api/v1/orgs/acme/security", `{"maxKeyDays":0,"requireSecondFactor":true}`, 204)
+
+	weak := p.credential("publisher")
+
+	p.page(weak, "GET /api/v1/servers/acme%2Fopen/versions/1.0.0?proof=true", "", 200, "requireApproval")
+	p.page(weak, "POST /api/v1/server-requests", `{"server":"@acme/open","reason":"Reports."}`, 200, "pending")
+	p.page(weak, "PUT /api/v1/servers/acme%2Fopen/review", `{"rating":5}`, 403, "you publish")
 }

@@ -125,7 +125,12 @@ func (s *Service) Review(ctx context.Context, actor core.Actor, ref string, in w
 		return nil, err
 	}
 
-	if Publishes(actor, srv) {
+	person, err := s.Registry.WithAllRoles(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	if Publishes(person, srv) {
 		return nil, core.Errorf(core.Forbidden, "you publish %s, so you cannot rate it", srv.Name).WithHint("you can respond to its reviews")
 	}
 

@@ -176,7 +176,8 @@ func (b *builder) accounts(ctx context.Context) (people []person, _ error) {
 var changeKinds = map[string]string{
 	core.ActionAccountCreated: "account created", "account.deleted": "account deleted", "member.added": "member added",
 	"member.removed": "member removed", "member.updated": "role changed", "share.updated": "share changed",
-	"member.disabled": "member disabled", "member.enabled": "member enabled",
+	"member.disabled": "member disabled", "member.enabled": "member enabled", "organization.created": "member added",
+	"member.service_account_created": "member added", "member.service_account_deleted": "member removed",
 }
 
 // changeOf returns how an event changes access, or "", and the role afterwards.
@@ -215,6 +216,10 @@ func (b *builder) accessChanges(ctx context.Context, s *Section) error {
 		}
 
 		if kind, role := changeOf(e); kind != "" {
+			if e.Action == "organization.created" {
+				e.Name, role = e.Name+": "+e.ActorName, string(core.Owner)
+			}
+
 			t.add(minute(e.At), kind, e.Name, role, actorOf(e))
 			kinds[kind]++
 		}

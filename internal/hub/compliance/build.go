@@ -133,10 +133,14 @@ func (b *builder) last() time.Time {
 	return b.end
 }
 
+// actorOf names who made a change. The hub has the command or the provider for which it acts as the ID of the request.
 func actorOf(e core.Event) string {
-	if e.Actor == system.AccountID {
-		return "the hub"
+	switch {
+	case e.Actor != system.AccountID:
+		return e.ActorName
+	case e.RequestID == "mcphub admin" || strings.HasPrefix(e.RequestID, "provider "):
+		return e.RequestID
 	}
 
-	return e.ActorName
+	return "the hub"
 }

@@ -66,7 +66,8 @@ func (s *Service) SetRules(ctx context.Context, actor core.Actor, org string, r 
 
 	for _, m := range affected {
 		s.notify(ctx, m.AccountID, o.Name+" now requires a second factor", "You have no access to the organization "+o.Name+
-			" until you add a passkey or an authenticator app:\n\n"+s.BaseURL+"/account/security")
+			" until you sign in with one. A second factor at your identity provider counts. To add a passkey or an authenticator app here:\n\n"+
+			s.BaseURL+"/account/security")
 	}
 
 	return nil

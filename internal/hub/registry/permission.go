@@ -35,6 +35,21 @@ func (s *Service) ConditionsMet(ctx context.Context, actor core.Actor, p core.Pe
 	return nil
 }
 
+// WithAllRoles returns an actor with the roles that the rules for credentials have taken from it. Use it to decide what binds a person,
+// so that a weak credential frees them of nothing, and never to allow something.
+func (s *Service) WithAllRoles(ctx context.Context, actor core.Actor) (core.Actor, error) {
+	if !actor.HasAccount() {
+		return actor, nil
+	}
+
+	_, grants, err := s.store.GrantsOf(ctx, actor.AccountID)
+	if len(grants) > len(actor.Grants) {
+		actor.Grants = grants
+	}
+
+	return actor, err
+}
+
 // Permitted checks the roles and the credential of an actor.
 func Permitted(actor core.Actor, p core.Permission, target string) error {
 	namespace, _, _ := strings.Cut(target, "/")

@@ -46,6 +46,11 @@ func (p *avoiding) Offer(ctx context.Context, name core.Name) (*resolve.Offer, e
 	rest := *offer
 	rest.Versions = slices.DeleteFunc(slices.Clone(offer.Versions), func(v resolve.Version) bool { return p.avoid(name, v.Version, lastResort) })
 
+	// A version that needs approval is only a fix if there is no other, even outside of the range.
+	if slices.ContainsFunc(rest.Versions, func(v resolve.Version) bool { return v.State.Resolvable() && !v.Avoid }) {
+		rest.Versions = slices.DeleteFunc(rest.Versions, func(v resolve.Version) bool { return v.Avoid })
+	}
+
 	return &rest, nil
 }
 

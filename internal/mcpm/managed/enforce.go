@@ -23,7 +23,7 @@ type breach struct {
 func (b breach) refusal(what string, s proof.Server) error {
 	e := store.Refused("%s is refused: %s", what, b.Violation)
 	if b.Rule == proof.RuleApproval && !s.Linked {
-		return (&proof.UnapprovedError{Name: s.Name, Version: s.Version}).Explain(e)
+		return (&proof.UnapprovedError{Name: s.Name, Version: s.Version, Recalled: b.Recalled()}).Explain(e)
 	}
 
 	return e.WithHint("%s", b.hint)

@@ -122,7 +122,9 @@ func (m *Manager) Status(project store.Project) (*Status, error) {
 			for _, c := range slices.Concat(m.Configurations(false), m.Configurations(true)) {
 				for _, v := range c.Check(s, m.Now()) {
 					hint := "install a version that the rule allows, if there is one"
-					if v.Rule == proof.RuleApproval {
+					if v.Recalled() {
+						hint = "see what to do with mcpm audit" + p.Flag()
+					} else if v.Rule == proof.RuleApproval {
 						hint = "ask for approval with mcpm request, install an approved version"
 					}
 

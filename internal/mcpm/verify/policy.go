@@ -109,7 +109,7 @@ func (ts *TrustStore) Admit(name core.Name, version string, r *Result) error {
 
 		other := slices.IndexFunc(all, func(v proof.Violation) bool { return unexcused(v) && v.Rule != proof.RuleApproval })
 		if other < 0 {
-			return (&proof.UnapprovedError{Name: name.String(), Version: version}).Explain(e)
+			return (&proof.UnapprovedError{Name: name.String(), Version: version, Recalled: all[first].Recalled()}).Explain(e)
 		}
 
 		return e.WithHint("choose another version, or add an exception for the rule %s to the policy of %s", all[other].Rule, all[other].Source)

@@ -198,18 +198,23 @@ func (s *Store) UpdateAccount(ctx context.Context, a *core.Account, ev core.Even
 	return err
 }
 
-// standingEvents returns an event for each organization of an account that is about to be disabled or enabled, since their owners
-// cannot read the events of accounts. The reason is not for them.
+// standingEvents is memberEvents for an account that is about to be disabled or enabled, unless it already is.
 func (s *Store) standingEvents(ctx context.Context, tx bun.Tx, id string, disabled bool, cause core.Event) ([]eventRow, error) {
-	var orgs []struct{ ID, Name string }
-
-	err := tx.NewRaw(`SELECT o.id, o.name || ': ' || a.name AS name FROM members m JOIN accounts a ON a.id = m.account_id
-		JOIN accounts o ON o.id = m.group_id WHERE m.account_id = ? AND a.disabled <> ? ORDER BY o.name`, id, disabled).Scan(ctx, &orgs)
-
 	action := "member.enabled"
 	if disabled {
 		action = "member.disabled"
 	}
+
+	return s.memberEvents(ctx, tx, action, cause, "m.account_id = ? AND a.disabled <> ?", id, disabled)
+}
+
+// memberEvents returns an event for each organization of an account, since their owners cannot read the events of accounts. The reason
+// is not for them. The condition is about the membership m, the account a, and the organization o.
+func (s *Store) memberEvents(ctx context.Context, tx bun.Tx, action string, cause core.Event, condition string, args ...any) ([]eventRow, error) {
+	var orgs []struct{ ID, Name string }
+
+	err := tx.NewRaw(`SELECT o.id, o.name || ': ' || a.name AS name FROM members m JOIN accounts a ON a.id = m.account_id
+		JOIN accounts o ON o.id = m.group_id WHERE `+condition+` ORDER BY o.name`, args...).Scan(ctx, &orgs)
 
 	rows := make([]eventRow, len(orgs))
 	for i, o := range orgs {

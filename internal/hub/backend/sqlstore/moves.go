@@ -190,6 +190,11 @@ func (s *Store) DeleteAccount(ctx context.Context, id string, reservedUntil time
 			}
 		}
 
+		told, err := s.memberEvents(ctx, tx, "member.removed", ev, "m.account_id = ? AND o.id <> ?", id, ev.Subject)
+		if err != nil {
+			return err
+		}
+
 		b := engine.NewBatch(tx)
 		for _, scope := range scopes {
 			dropAccess(b, scope)
@@ -204,6 +209,7 @@ func (s *Store) DeleteAccount(ctx context.Context, id string, reservedUntil time
 		b.Addf("DELETE FROM trusted_publishers WHERE owner = ?", id)
 		b.Addf("DELETE FROM tokens WHERE account_id = ?", id)
 		b.Addf("DELETE FROM accounts WHERE id = ?", id)
+		s.appendEvents(ctx, b, told...)
 
 		return s.finishAccess(ctx, b, ev)
 	})

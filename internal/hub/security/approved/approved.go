@@ -75,6 +75,7 @@ type entry struct {
 	Publisher string   `json:"publisher,omitempty"` // Publisher is the ID of the owner of its namespace when it was approved.
 	Names     []string `json:"names"`               // Names also has the former ones, which lockfiles can still have.
 	TeamIDs   []string `json:"teamIds,omitempty"`
+	Recalled  []string `json:"recalled,omitempty"`
 }
 
 func (s *Service) entries() core.Table[entry] {
@@ -87,7 +88,7 @@ func (s *Service) entries() core.Table[entry] {
 func serverKey(id, name string) string { return cmp.Or(id, proof.ApprovalKey(name)) }
 
 func (e *entry) approval() proof.Approval {
-	return proof.Approval{Versions: e.Versions, Any: e.Version == "", Until: e.Until}
+	return proof.Approval{Versions: e.Versions, Recalled: e.Recalled, Any: e.Version == "", Until: e.Until}
 }
 
 // isFor reports whether it counts for a member of these teams.

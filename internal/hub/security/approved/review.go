@@ -16,6 +16,8 @@ type Review struct {
 	*Target                      // Target is nil if the server of a request cannot be shown.
 	Request  *wire.ServerRequest // Request is nil without one.
 	Teams    []string            // Teams has those of the requester that the list can name.
+	Disabled bool                // Disabled means that the account of the requester is.
+	NoTools  bool                // NoTools means that the version lists none, so that later ones cannot be compared.
 	Obstacle string              // Obstacle says why it cannot be approved, or is "".
 	Since    string              // Since is the version of the last approval, or "".
 	Earlier  []string            // Earlier has the teams of the last approval.
@@ -41,6 +43,13 @@ func (s *Service) Review(ctx context.Context, actor core.Actor, namespace, reque
 		if r.Teams, err = s.teamNames(ctx, a, row.Owner); err != nil {
 			return nil, err
 		}
+
+		requester, err := s.Store.Account(ctx, row.Owner)
+		if err != nil {
+			return nil, err
+		}
+
+		r.Disabled = requester.Disabled
 	}
 
 	r.Target, err = s.Find(ctx, server, version)
@@ -93,6 +102,8 @@ func (s *Service) compare(ctx context.Context, a notary.Authority, r *Review) er
 	if r.Server == nil {
 		return nil
 	}
+
+	r.NoTools = !listsTools(r.Version)
 
 	last, err := s.entries().Page(ctx, core.Query{Owner: a.Key, Where: core.Columns{"server": r.Server.ID}, Descending: true, Limit: 1})
 	if len(last) == 0 {

@@ -117,6 +117,17 @@ func (s *Service) cover(ctx context.Context, e *entry) error {
 
 	e.Server, e.Names = srv.Name.String(), append([]string{string(srv.Name)}, former...)
 	e.Versions, e.Held = e.sort(all, publisher == e.Publisher)
+	e.Recalled = nil
+
+	for _, v := range all {
+		if v.Version == e.Version {
+			e.NoTools = e.Range != e.Version && !listsTools(v)
+		}
+
+		if registry.Recalled(v) && len(v.Version) <= maxNumber && len(e.Recalled) < maxVersions {
+			e.Recalled = append(e.Recalled, v.Version)
+		}
+	}
 
 	return nil
 }
@@ -149,15 +160,19 @@ func (e *entry) sort(all []*core.Version, samePublisher bool) (covered, held []s
 func Risks(reviewed, v *core.Version) changes.List {
 	list, unknown, err := changelog.Compare(reviewed, v)
 
-	switch f := reviewed.Facts; {
+	switch {
 	case err != nil:
 		list = append(list, wire.Change{Class: changes.Risky, Text: "its manifest cannot be compared"})
-	case unknown && f.Tools+f.Prompts+f.Resources > 0:
+	case unknown && listsTools(reviewed):
 		list = append(list, wire.Change{Class: changes.Risky, Text: "it no longer lists its tools"})
+	case unknown && listsTools(v):
+		list = append(list, wire.Change{Class: changes.Risky, Text: "it lists tools, and the reviewed version did not"})
 	}
 
 	return list.Of(changes.Risky)
 }
+
+func listsTools(v *core.Version) bool { return v.Facts.Tools+v.Facts.Prompts+v.Facts.Resources > 0 }
 
 // publisherOf returns the ID of the owner of a server's namespace, or "".
 func (s *Service) publisherOf(ctx context.Context, srv *core.Server) (string, error) {

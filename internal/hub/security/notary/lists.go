@@ -71,20 +71,27 @@ func (s *Service) authorities(ctx context.Context, namespaces []string) ([]Autho
 	return all, nil
 }
 
-// namespacesOf returns the namespaces in which an actor has a role.
-func namespacesOf(actor core.Actor) (namespaces []string) {
+// namespacesOf returns the namespaces in which an actor has a role, also one that its credential cannot use.
+func (s *Service) namespacesOf(ctx context.Context, actor core.Actor) (namespaces []string, _ error) {
+	actor, err := s.Registry.WithAllRoles(ctx, actor)
+
 	for _, g := range actor.AllGrants() {
 		if !strings.Contains(g.Target, "/") {
 			namespaces = append(namespaces, g.Target)
 		}
 	}
 
-	return namespaces
+	return namespaces, err
 }
 
 // AuthoritiesOver returns those whose rules apply to an actor.
 func (s *Service) AuthoritiesOver(ctx context.Context, actor core.Actor) ([]Authority, error) {
-	return s.authorities(ctx, namespacesOf(actor))
+	namespaces, err := s.namespacesOf(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	return s.authorities(ctx, namespaces)
 }
 
 // RulesOf returns the managed configuration of an authority, with its policy on the hub among the policies. The caller checks who
@@ -137,7 +144,12 @@ func (s *Service) PackagePolicies(ctx context.Context, actor core.Actor, target 
 		return nil, err
 	}
 
-	all, err := s.policies(ctx, namespacesOf(actor))
+	namespaces, err := s.namespacesOf(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	all, err := s.policies(ctx, namespaces)
 	if err != nil {
 		return nil, err
 	}

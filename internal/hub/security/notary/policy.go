@@ -165,7 +165,12 @@ func (s *Service) policiesOf(ctx context.Context, a Authority) ([]*proof.Policy,
 // PoliciesFor returns the policies that apply when an actor installs a server: the operator's, and those of the namespaces in
 // which the actor has a role. They say nothing about other servers.
 func (s *Service) PoliciesFor(ctx context.Context, actor core.Actor, name core.Name) ([]wire.HubPolicy, error) {
-	all, err := s.policiesAbout(ctx, name, namespacesOf(actor))
+	namespaces, err := s.namespacesOf(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	all, err := s.policiesAbout(ctx, name, namespaces)
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 // SignIn says how an account signs in, and when it last did.
 type SignIn struct {
 	Factor   core.Factor
+	Provider bool // Provider means that only its identity provider asks for a second factor.
 	Last     time.Time
 	Disabled bool
 }
@@ -24,7 +25,12 @@ func (s *Site) SignIns(ctx context.Context, accountIDs []string, last map[string
 			return nil, err
 		}
 
-		all[id] = SignIn{Factor: factors.Strongest, Last: last[id]}
+		has, err := s.Auth.HasSecondFactor(ctx, id)
+		if err != nil {
+			return nil, err
+		}
+
+		all[id] = SignIn{Factor: factors.Strongest, Provider: has && factors.Strongest == core.OneFactor, Last: last[id]}
 	}
 
 	return all, nil

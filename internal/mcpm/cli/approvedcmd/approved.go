@@ -107,6 +107,10 @@ func (o *options) list(ctx context.Context, c *wire.Client, _ []string) error {
 		o.IO.Printf("No server is approved.\n")
 	default:
 		table.Print(o.IO)
+
+		for _, a := range list.Approvals {
+			o.warn(a)
+		}
 	}
 
 	if !list.Enforced {
@@ -130,12 +134,20 @@ func (o *options) add(ctx context.Context, c *wire.Client, args []string) error 
 	}
 
 	o.IO.Printf("%s\n", progress.Clean("Approved "+strings.TrimSpace(a.Server+" "+a.Range)+" until "+a.Until+"."))
-
-	if len(a.Held) > 0 {
-		o.IO.Warnf("these versions in the range need their own approval: %s", progress.Clean(strings.Join(a.Held, ", ")))
-	}
+	o.warn(*a)
 
 	return nil
+}
+
+// warn says what the range of an approval does not cover or check.
+func (o *options) warn(a wire.ApprovedServer) {
+	if len(a.Held) > 0 {
+		o.IO.Warnf("%s", progress.Clean(a.Server+": these versions in the range need their own approval: "+strings.Join(a.Held, ", ")))
+	}
+
+	if a.NoTools {
+		o.IO.Warnf("%s: %s", progress.Clean(a.Server), wire.ToolsUnknown)
+	}
 }
 
 func (o *options) revoke(ctx context.Context, c *wire.Client, args []string) error {

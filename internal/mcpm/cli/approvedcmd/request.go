@@ -45,7 +45,7 @@ func NewRequest(a *app.App) *cobra.Command {
 // Offer asks on a terminal whether to request the server that a command has refused. The command has failed in any case.
 func Offer(ctx context.Context, a *app.App, ran *cobra.Command, refusal error) {
 	unapproved, ok := errors.AsType[*proof.UnapprovedError](refusal)
-	if !ok || a.JSON || a.Offline || !a.IO.Interactive() || !slices.Contains([]string{"install", "update", "try"}, ran.Name()) {
+	if !ok || unapproved.Recalled || a.JSON || a.Offline || !a.IO.Interactive() || !slices.Contains([]string{"install", "update", "try"}, ran.Name()) {
 		return
 	}
 

@@ -43,6 +43,7 @@ func (o *publishOptions) tools(ctx context.Context, p *release, m *manifest.Mani
 		o.IO.Warnf("the server did not start on this machine: %s", reason(err))
 	case !declared:
 		o.step("server", "starts%s", r.where)
+		o.IO.Notef("mcp.json lists no tools, so users cannot see how they change. To list them: mcpm init --probe\n")
 	case len(r.wrong) == 0:
 		o.step("tools", "match mcp.json%s", r.where)
 	default:

@@ -114,6 +114,10 @@ func (g *Gate) Admit(in *launcher.Installed) error {
 	hubs := g.follow(auditor, in)
 	fresh := g.ask(startWait)
 
+	if g.catchUp(refusal, hubs) {
+		auditor.Close()
+	}
+
 	result, err := auditor.Check(in.Name, in.Locked)
 	if recalls := result.Recalls(); (err != nil || (len(recalls) > 0 && (!fresh || recalls[0].Package != nil))) && !g.app.Offline {
 		auditor.Close()
@@ -151,6 +155,16 @@ func (g *Gate) Admit(in *launcher.Installed) error {
 	}
 
 	return LogAccepted(g.app, overruled)
+}
+
+// catchUp gets the recalls if a managed configuration has told of one first, and reports whether it did.
+func (g *Gate) catchUp(refusal error, hubs []recalls.Cache) bool {
+	e, ok := errors.AsType[*proof.UnapprovedError](refusal)
+	if ok = ok && e.Recalled && !g.app.Offline; ok {
+		update(g.ctx, g.app, hubs)
+	}
+
+	return ok
 }
 
 // warn prints each warning once.
@@ -321,13 +335,21 @@ func (g *Gate) Watch(in *launcher.Installed, stop func(error)) {
 
 			seen = stamp
 
+			refusal := g.app.Managed().Admit(in.Name, in.Locked)
+			if refusal != nil && in.Locked != nil {
+				if auditor, err := keptAuditor(g.app); err == nil {
+					g.catchUp(refusal, g.follow(auditor, in))
+					auditor.Close()
+				}
+			}
+
 			if recalls := g.app.Recalls().Of(in.Project, in.Name, in.Locked); len(recalls) > 0 {
 				stop(Explain(g.app, in, recalls))
 				return
 			}
 
-			if err := g.app.Managed().Admit(in.Name, in.Locked); err != nil {
-				stop(err)
+			if refusal != nil {
+				stop(refusal)
 				return
 			}
 		}
