@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/mirror/isolated"
 	"github.com/mcphub/mcphub/internal/lib/atomicfile"
@@ -32,6 +33,7 @@ func newIsolatedExport() *cobra.Command {
 	var (
 		x           isolated.Export
 		list, since string
+		lockfiles   []string
 		asJSON      bool
 	)
 
@@ -43,6 +45,10 @@ func newIsolatedExport() *cobra.Command {
   mcphub admin isolated export february.tar --since january.tar`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if x.Servers, err = namesIn(list); err != nil {
+				return err
+			}
+
+			if x.Lockfiles, err = readLockfiles(lockfiles); err != nil {
 				return err
 			}
 
@@ -70,6 +76,7 @@ func newIsolatedExport() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&list, "list", "", "`FILE` with one server in each line")
+	cmd.Flags().StringArrayVar(&lockfiles, "lockfile", nil, "add the servers of a project's mcpm-lock.json `FILE`, with the packages that it locks; repeatable")
 	cmd.Flags().StringVar(&since, "since", "", "write an increment: continue an earlier `FILE`, and leave out what it has")
 	cmd.Flags().StringSliceVar(&x.Platforms, "platform", nil, "platforms of the machines (default linux-x64,darwin-arm64,win32-x64)")
 	cmd.Flags().StringSliceVar(&x.Pythons, "python", nil, "versions of Python on the machines (default 3.10 to 3.14)")
@@ -98,6 +105,23 @@ func exportTo(ctx context.Context, h *app.Hub, x isolated.Export, path string) (
 	}
 
 	return summary, err
+}
+
+func readLockfiles(paths []string) (all []*store.Lockfile, _ error) {
+	for _, path := range paths {
+		lock, err := store.ReadLockfile(path)
+		if err != nil {
+			return nil, err
+		}
+
+		if len(lock.Servers) == 0 {
+			return nil, core.Errorf(core.NotFound, "%s does not exist, or locks no server", path).WithHint("name the mcpm-lock.json of a project")
+		}
+
+		all = append(all, lock)
+	}
+
+	return all, nil
 }
 
 // namesIn returns the lines of a file without comments, or nothing for "".

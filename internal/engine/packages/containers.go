@@ -38,7 +38,7 @@ func (pm *Manager) pinImage(ctx context.Context, ref images.Reference, e, old *s
 			return err
 		}
 
-		if digest, err = images.Resolve(ctx, pm.currentSource(e, ref), access, access); err != nil {
+		if digest, err = images.Resolve(ctx, pm.CurrentSource(e, ref), access, access); err != nil {
 			return err
 		}
 	}
@@ -56,11 +56,11 @@ func (pm *Manager) fetchImage(ctx context.Context, e *store.Locked, art store.Ar
 		return err
 	}
 
-	return f.Fetch(ctx, pm.currentSource(e, images.Reference{Repository: art.Identifier}).At(art.Integrity), art.Identifier+" "+art.Version)
+	return f.Fetch(ctx, pm.CurrentSource(e, images.Reference{Repository: art.Identifier}).At(art.Integrity), art.Identifier+" "+art.Version)
 }
 
-// currentSource is ImageSource after asking the hub.
-func (pm *Manager) currentSource(e *store.Locked, ref images.Reference) images.Reference {
+// CurrentSource is ImageSource after asking the hub.
+func (pm *Manager) CurrentSource(e *store.Locked, ref images.Reference) images.Reference {
 	pm.isolatedHub()
 	return pm.ImageSource(e, ref)
 }

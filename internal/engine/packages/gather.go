@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi"
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
 	"github.com/mcphub/mcphub/internal/engine/packages/toolchain"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/bundle"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/mcpb"
@@ -137,14 +138,58 @@ func (pm *Manager) Gather(ctx context.Context, m *manifest.Manifest, bundled []b
 	return g, nil
 }
 
-func (pm *Manager) gatherPackage(ctx context.Context, p Package, t Targets, all fetch.Sink, g *Gathered) error {
-	sink := func(item fetch.Item, sum string, download func() (*fetch.Archive, error)) error {
-		if item.Kind != fetch.File {
-			item.Source = fetch.SourceOf(p.Registry)
+// GatherEntry adds to the result of Gather what the entry of a lockfile has locked. Bundles and archives do not change, so Gather
+// has those.
+func (pm *Manager) GatherEntry(ctx context.Context, e *store.Locked, t Targets, sink fetch.Sink, g *Gathered) error {
+	for i := range e.Artifacts {
+		art := &e.Artifacts[i]
+
+		if art.Type == model.RegistryTypeOCI && art.Integrity != "" {
+			ref, err := images.Parse(images.Reference{Repository: art.Identifier}.At(art.Integrity))
+			if err != nil {
+				return err
+			}
+
+			g.Images = append(g.Images, ref)
 		}
 
-		return all(item, sum, download)
+		if art.Tree == nil || art.Type == model.RegistryTypeMCPB {
+			continue
+		}
+
+		doc, err := DocumentOf(art)
+		if err != nil {
+			return err
+		}
+
+		if doc.OfBundle() {
+			continue
+		}
+
+		skipped, err := pm.gatherLocked(ctx, doc, t, fromRegistry(doc.Registry, sink))
+		if err != nil {
+			return err
+		}
+
+		g.Skipped = append(g.Skipped, skipped...)
 	}
+
+	return nil
+}
+
+// fromRegistry marks the packages that pass to a sink with their registry.
+func fromRegistry(registry string, sink fetch.Sink) fetch.Sink {
+	return func(item fetch.Item, sum string, download func() (*fetch.Archive, error)) error {
+		if item.Kind != fetch.File {
+			item.Source = fetch.SourceOf(registry)
+		}
+
+		return sink(item, sum, download)
+	}
+}
+
+func (pm *Manager) gatherPackage(ctx context.Context, p Package, t Targets, all fetch.Sink, g *Gathered) error {
+	sink := fromRegistry(p.Registry, all)
 
 	if p.Type == model.RegistryTypePyPI {
 		e, _, err := pm.engineWith(p.Registry, Python{Python: t.Pythons[0]})

@@ -3,6 +3,7 @@ package packages
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
 	"github.com/mcphub/mcphub/internal/engine/packages/images"
 	"github.com/mcphub/mcphub/internal/engine/store"
@@ -149,6 +151,18 @@ func (pm *Manager) fromHub(h store.Home, registry string) (*fetch.Client, string
 	}
 
 	return client, hub + fetch.PathOf(fetch.SourceOf(registry))
+}
+
+// notExported gives the true reason if the packages of an isolated hub fail with an error of some kind. It returns others unchanged.
+func (pm *Manager) notExported(err error, kind core.Kind, advice string) error {
+	if e, ok := errors.AsType[*core.Error](err); ok && e.Kind == kind && pm.isolatedHub() != "" {
+		told := *e // Several servers can share the error of one download.
+		told.Message = err.Error()
+
+		return told.WithHint("the isolated hub %s only has the packages that its operator exported\n%s", pm.isolatedHub(), advice)
+	}
+
+	return err
 }
 
 // ImageSource returns the name under which the container engine gets an image of a server. It makes no request.

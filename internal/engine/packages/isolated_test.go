@@ -57,10 +57,10 @@ func TestArchivesAndImagesComeFromAnIsolatedHub(t *testing.T) {
 		}
 	}
 
-	want("connected", start().currentSource(e, ref), ref.Repository)
+	want("connected", start().CurrentSource(e, ref), ref.Repository)
 	isolated.Store(true)
-	want("isolated", start().currentSource(e, ref), carried)
-	want("pushed to the hub", start().currentSource(e, images.Reference{Repository: carried}), carried)
+	want("isolated", start().CurrentSource(e, ref), carried)
+	want("pushed to the hub", start().CurrentSource(e, images.Reference{Repository: carried}), carried)
 
 	keeper, err := start().Archives(t.Context())
 	if err != nil {
@@ -73,11 +73,11 @@ func TestArchivesAndImagesComeFromAnIsolatedHub(t *testing.T) {
 
 	hub.Close()
 	want("at a start", start().ImageSource(e, ref), carried)
-	want("in an outage", start().currentSource(e, ref), carried)
+	want("in an outage", start().CurrentSource(e, ref), carried)
 
 	env["MCPM_HUB_PACKAGES"] = "off"
 
-	want("turned off", start().currentSource(e, ref), ref.Repository)
+	want("turned off", start().CurrentSource(e, ref), ref.Repository)
 }
 
 func TestParseTargets(t *testing.T) {

@@ -188,6 +188,8 @@ func (pm *Manager) lockPackage(ctx context.Context, p Package, e, old *store.Loc
 	p.offer = true
 
 	art, err := pm.pin(ctx, p)
+
+	err = pm.notExported(err, core.Conflict, "ask them to add your platform and version of Python")
 	if err == nil {
 		put(e, art)
 	}
@@ -351,7 +353,7 @@ func (pm *Manager) Fetch(ctx context.Context, e *store.Locked) error {
 		}
 
 		if err := pm.fetchTree(ctx, h, art, doc, e.RuntimeOf(art.Tree)); err != nil {
-			return err
+			return pm.notExported(err, core.NotFound, "ask them to export your lockfile and platform, or uninstall the server and install it again")
 		}
 	}
 

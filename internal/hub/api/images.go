@@ -1,6 +1,8 @@
 package api
 
 import (
+	"context"
+	"errors"
 	"log/slog"
 	"net/http"
 	"runtime/debug"
@@ -84,7 +86,7 @@ func (s *server) logImages(r *http.Request, w *statusWriter, took time.Duration)
 	}
 
 	level := slog.LevelInfo
-	if status >= 500 {
+	if status >= 500 && !errors.Is(r.Context().Err(), context.Canceled) {
 		level = slog.LevelError
 	}
 

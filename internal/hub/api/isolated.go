@@ -33,6 +33,7 @@ func (s *server) isolatedRoutes(root *gin.RouterGroup) {
 		c.Header("Content-Security-Policy", "default-src 'none'; sandbox")
 
 		if err := s.serveIsolated(c); err != nil {
+			s.logFailure(c.Request.Context(), requestIDOf(c), err)
 			s.problem(c, err)
 		}
 	})

@@ -107,7 +107,7 @@ func (s *server) measure(c *gin.Context) {
 	}
 
 	level := slog.LevelInfo
-	if status >= 500 {
+	if status >= 500 && !errors.Is(c.Request.Context().Err(), context.Canceled) { // A client that hangs up is no fault of the hub.
 		level = slog.LevelError
 	}
 

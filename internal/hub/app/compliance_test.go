@@ -335,7 +335,7 @@ func TestLeaverInReport(t *testing.T) {
 	p.scim("PATCH", "/Users/"+id, `{"Operations": [{"op": "replace", "path": "active", "value": false}]}`, 200)
 
 	after := f.figures("owner", "acme", f.make("owner", "acme", 0, 0))
-	if after["access.people"] != before["access.people"]-1 || after["access.disabled"] != 1 || after["access.membersAdded"] != 1 {
+	if after["access.people"] != before["access.people"]-1 || after["access.disabled"] != 1 || after["access.membersAdded"] != 2 { // The founder counts.
 		t.Errorf("from %v to %v", before, after)
 	}
 
@@ -347,7 +347,7 @@ func TestLeaverInReport(t *testing.T) {
 	f.ask("owner", "GET /orgs/acme/audit?topic=member", "", 200, "disabled the account of")
 	f.ask("owner", "GET /orgs/acme/members?q=bo", "", 200, "Disabled")
 	f.has(f.file("admin", "", f.make("admin", "", 0, 0), "report.csv"), "account created,bo,user,scim:idp",
-		"member added,acme: bo,reader,provider scim:idp")
+		"member added,acme: bo,publisher,provider scim:idp")
 }
 
 func TestRecallEndsAnApproval(t *testing.T) {
@@ -377,6 +377,7 @@ func TestRecallEndsAnApproval(t *testing.T) {
 
 func TestMembersInReportAddUp(t *testing.T) {
 	f := newFleet(t)
+	before := f.figures("owner", "acme", f.make("owner", "acme", -1, 1))
 
 	for _, name := range []string{"ci", "old"} {
 		_, err := f.Ownership.CreateServiceAccount(t.Context(), f.owner, "acme", name, core.Reader)
@@ -388,9 +389,13 @@ func TestMembersInReportAddUp(t *testing.T) {
 	f.ask("admin", "PATCH /api/v1/users/auditor", `{"disabled":true}`, 200)
 
 	got := f.figures("owner", "acme", f.make("owner", "acme", -1, 1))
-	if got["access.membersRemoved"] != 2 || got["access.membersAdded"]-2 != got["access.people"]+got["access.disabled"] {
-		t.Error(got)
+	for name, change := range map[string]float64{"membersAdded": 2, "membersRemoved": 2, "membersDisabled": 1, "people": -1, "disabled": 1} {
+		if name = "access." + name; got[name]-before[name] != change {
+			t.Errorf("%s went from %v to %v", name, before[name], got[name])
+		}
 	}
+
+	f.has(f.file("owner", "acme", f.make("owner", "acme", -1, 1), "report.csv"), "member added,acme: owner,owner,owner")
 }
 
 func TestRangeWithoutListedTools(t *testing.T) {

@@ -15,8 +15,11 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/engine/packages"
 	"github.com/mcphub/mcphub/internal/engine/packages/images"
 	"github.com/mcphub/mcphub/internal/engine/packages/npm/npmtest"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/format/osv/osvtest"
 	"github.com/mcphub/mcphub/internal/hub/backup"
@@ -32,6 +35,8 @@ type border struct {
 	out, in  *guarded
 	registry string
 	origin   string
+
+	lockfiles []*store.Lockfile
 }
 
 func newBorder(t *testing.T) *border {
@@ -63,7 +68,7 @@ func (b *border) export(since []byte, servers ...string) ([]byte, *isolated.Summ
 	must(t, err)
 
 	x := isolated.Export{Choice: shipment.Choice{Servers: servers}, Environ: []string{"npm_config_registry=" + b.registry}, Report: progress.Silent}
-	if since != nil {
+	if x.Lockfiles = b.lockfiles; since != nil {
 		x.Since = bytes.NewReader(since)
 	}
 
@@ -333,4 +338,87 @@ func TestFileNamesNodeVersions(t *testing.T) {
 			t.Error(got)
 		}
 	}
+}
+
+func TestFullFileCarriesWithdrawals(t *testing.T) {
+	b, ctx := newBorder(t), t.Context()
+	for _, name := range []string{"@acme/app", "@acme/bad", "@acme/old"} {
+		b.publish(name, "1.0.0", "npx -y lib@1.0.0", "", core.Public)
+	}
+
+	first, _ := b.export(nil, "@acme/*")
+	b.take(first, "")
+
+	for name, state := range map[string]core.State{"acme/bad": core.Quarantined, "acme/old": core.Yanked} {
+		_, err := b.out.Registry.ChangeState(ctx, core.System(""), name, "1.0.0", registry.Change{To: state, Message: "No."})
+		must(t, err)
+	}
+
+	narrow, _ := b.export(nil, "@acme/app")
+	b.in.has(fmt.Sprint(b.take(narrow, "").Warnings), "does not cover @acme/bad", "@acme/old")
+
+	named, _ := b.export(nil, "@acme/bad")
+	b.take(named, "")
+
+	if v := b.version("acme/bad", "1.0.0"); !registry.Recalled(v) {
+		t.Error("the recalled version is", v.State)
+	}
+
+	whole, written := b.export(nil, "@acme/*")
+	b.in.has(fmt.Sprint(written.Warnings), "@acme/old is withdrawn")
+	b.in.has(fmt.Sprint(b.take(whole, "").Warnings), "!does not cover")
+
+	if v := b.version("acme/old", "1.0.0"); v.State != core.Yanked {
+		t.Error("the yanked version is", v.State)
+	}
+}
+
+func TestLockfileForAnIsolatedHub(t *testing.T) {
+	b := newBorder(t)
+	files := npmtest.Handler(func(name, version string) map[string]string {
+		files := npmtest.Program(name, version)
+		if name == "lib" {
+			files["package.json"] = strings.Replace(files["package.json"], `"bin"`, `"dependencies": {"dep": "^1.0.0"}, "bin"`, 1)
+		}
+
+		return files
+	})
+
+	// When the project was locked, the latest versions were others.
+	then := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		answer := httptest.NewRecorder()
+		files.ServeHTTP(answer, r)
+		w.Write(bytes.Replace(answer.Body.Bytes(), []byte(`"latest":"1.0.0"`), []byte(`"latest":"1.1.0"`), 1))
+	}))
+	defer then.Close()
+
+	now := httptest.NewServer(files)
+	defer now.Close()
+
+	m, _, err := manifest.Parse(b.publish("@acme/app", "1.0.0", "npx -y lib@1.0.0", "", core.Public).Manifest)
+	must(t, err)
+
+	home, entry := t.TempDir(), &store.Locked{Version: "1.0.0"}
+	pm := &packages.Manager{Report: progress.Silent, Engines: &packages.Engines{}, Machine: store.Machine{
+		Settings: func() (*store.Settings, error) { return &store.Settings{}, nil },
+		Home:     func() (store.Home, error) { return store.Home{Dir: home}, nil },
+		Getenv:   func(string) string { return "" },
+		Environ:  func() []string { return []string{"npm_config_registry=" + then.URL} },
+		UserHome: home, Dir: home,
+	}}
+
+	defer pm.Close()
+
+	must(t, pm.Lock(t.Context(), m, entry, nil))
+
+	b.registry, b.lockfiles = now.URL, []*store.Lockfile{{Servers: map[core.Name]*store.Locked{"acme/app": entry, "npm:other": {Version: "1.0.0"}}}}
+
+	_, err = b.out.Registry.ChangeState(t.Context(), b.out.owner, "acme/app", "1.0.0", registry.Change{To: core.Yanked, Message: "Old."})
+	must(t, err)
+
+	file, written := b.export(nil)
+	b.in.has(fmt.Sprint(written.Warnings), "npm:other of a lockfile")
+	b.take(file, "")
+	b.get("anonymous", "/isolated/npm/dep/-/dep-1.0.0.tgz", http.StatusOK)
+	b.get("anonymous", "/isolated/npm/dep/-/dep-1.1.0.tgz", http.StatusOK)
 }

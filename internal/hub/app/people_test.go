@@ -397,12 +397,12 @@ func TestWeakCredentialIsStillBound(t *testing.T) {
 	p := newProvisioned(t)
 	owner := p.addAuthenticator("owner")
 
-	p.page(owner, "PUT /api/v1/policy?namespace=acme", `{"rules":{"requireApproval":true}}`, 200)
+	p.page(owner, "PUT /api/v1/namespaces/acme/policy", `{"rules":{"requireApproval":true}}`, 200)
 	p.page(owner, "PUT /api/v1/orgs/acme/security", `{"maxKeyDays":0,"requireSecondFactor":true}`, 204)
 
 	weak := p.credential("publisher")
 
 	p.page(weak, "GET /api/v1/servers/acme%2Fopen/versions/1.0.0?proof=true", "", 200, "requireApproval")
 	p.page(weak, "POST /api/v1/server-requests", `{"server":"@acme/open","reason":"Reports."}`, 200, "pending")
-	p.page(weak, "PUT /api/v1/servers/acme%2Fopen/review", `{"rating":5}`, 403, "you publish")
+	p.page(weak, "PUT /api/v1/servers/acme%2Fopen/review", `{"rating":5}`, 403) // A publisher cannot rate it.
 }

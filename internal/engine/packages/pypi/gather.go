@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -166,7 +168,7 @@ func forEach(pythons []wheel.Python, choose func(*gathering, *target) error) (*g
 
 		switch err = choose(g, t); core.KindOf(err) {
 		case core.NotFound, core.Invalid, core.Conflict:
-			first = cmp.Or(first, err)
+			first = cmp.Or(first, unfit(err, t))
 			g.skipped = append(g.skipped, core.Errorf(core.Invalid, "Python 3.%d on %s", python.Version[1], python.Platform).WithCause(err))
 		default:
 			if err != nil {
@@ -180,6 +182,22 @@ func forEach(pythons []wheel.Python, choose func(*gathering, *target) error) (*g
 	}
 
 	return g, nil
+}
+
+// unfit rewords an error that was written for the interpreter of this machine. A target stands for all its patch releases.
+func unfit(err error, t *target) error {
+	if core.KindOf(err) == core.NotFound {
+		return err
+	}
+
+	text := strings.ReplaceAll(err.Error(), t.version.String(), fmt.Sprintf("3.%d", t.python.Version[1]))
+	e := core.Errorf(core.KindOf(err), "%s", text).WithHint("choose other machines with --python or --platform")
+
+	if known, ok := errors.AsType[*core.Error](err); ok {
+		e.Issues = known.Issues
+	}
+
+	return e
 }
 
 func (e *Engine) pass(ctx context.Context, g *gathering, sink fetch.Sink) error {

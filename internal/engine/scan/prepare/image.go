@@ -120,6 +120,8 @@ func (p *Preparer) layers(ctx context.Context, ref images.Reference, locked *sto
 	}
 
 	digest := packages.LockedImage(locked, ref)
+	ref = p.Packages.CurrentSource(cmp.Or(locked, &store.Locked{}), ref)
+
 	if digest == "" {
 		if digest, err = images.Resolve(ctx, ref, access, access); err != nil {
 			return nil, nil, err

@@ -50,6 +50,8 @@ const LatestKey = "latest"
 type Import struct {
 	ID      string `json:"id"`
 	Created int64  `json:"created"` // Created is in microseconds.
+
+	Names []core.Name `json:"names,omitempty"` // Names has the servers of all files. Only the row of a hub has it.
 }
 
 // Imports has each imported file by its ID, the newest one of each hub by its identity, and LatestKey.

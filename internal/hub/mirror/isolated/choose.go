@@ -7,8 +7,10 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/semver"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
 // maxVersions limits the versions in one file.
@@ -22,7 +24,7 @@ type chosen struct {
 }
 
 // matching returns the versions that the operator means by NAME, NAME@RANGE, or NAMESPACE/*.
-func (s *Service) matching(ctx context.Context, text string) (all []chosen, _ error) {
+func (e *export) matching(ctx context.Context, text string) (all []chosen, _ error) {
 	namespace, whole := strings.CutSuffix(text, "/*")
 	if !whole {
 		name, rng := text, ""
@@ -35,7 +37,7 @@ func (s *Service) matching(ctx context.Context, text string) (all []chosen, _ er
 			return nil, err
 		}
 
-		return s.fitting(ctx, parsed, rng)
+		return e.fitting(ctx, parsed, rng)
 	}
 
 	scope, err := core.ParseScope(namespace)
@@ -43,19 +45,21 @@ func (s *Service) matching(ctx context.Context, text string) (all []chosen, _ er
 		return nil, err
 	}
 
+	found := false
+
 	for q := (core.ServerQuery{Sort: core.SortName, Limit: 100, Scope: scope}); ; {
-		page, err := s.Store.List(ctx, q)
+		page, err := e.Store.List(ctx, q)
 		if err != nil {
 			return nil, err
 		}
 
 		for _, srv := range page {
-			latest, err := s.fitting(ctx, srv.Name, "")
+			latest, err := e.fitting(ctx, srv.Name, "")
 			if err != nil && core.KindOf(err) != core.NotFound {
 				return nil, err
 			}
 
-			all, q.After = append(all, latest...), &core.ServerAfter{Name: srv.Name}
+			all, found, q.After = append(all, latest...), found || err == nil, &core.ServerAfter{Name: srv.Name}
 		}
 
 		if len(page) < q.Limit {
@@ -63,21 +67,22 @@ func (s *Service) matching(ctx context.Context, text string) (all []chosen, _ er
 		}
 	}
 
-	if len(all) == 0 {
+	if !found {
 		return nil, core.Errorf(core.NotFound, "the namespace %s has no servers that can be installed", namespace)
 	}
 
 	return all, nil
 }
 
-// fitting returns the versions in a range that can be installed, the highest first.
-func (s *Service) fitting(ctx context.Context, name core.Name, text string) (all []chosen, _ error) {
-	srv, err := s.Store.Server(ctx, string(name))
+// fitting returns the versions in a range that can be installed, the highest first. If all of them are withdrawn, it returns none, and
+// the file carries that news, since the other hub may still offer them.
+func (e *export) fitting(ctx context.Context, name core.Name, text string) (all []chosen, _ error) {
+	srv, err := e.Store.Server(ctx, string(name))
 	if err != nil {
 		return nil, err
 	}
 
-	versions, err := s.Store.Versions(ctx, srv.ID)
+	versions, err := e.Store.Versions(ctx, srv.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -87,20 +92,49 @@ func (s *Service) fitting(ctx context.Context, name core.Name, text string) (all
 
 	rng, invalid := semver.ParseRange(text)
 
+	what, withdrawn := strings.TrimSuffix(name.String()+"@"+text, "@"), false
+
 	for _, v := range versions {
-		if v.State.Resolvable() && (v.Version == text || (invalid == nil && rng.Fits(v.Version, tags))) {
+		fits := v.Version == text || (invalid == nil && rng.Fits(v.Version, tags))
+		locked := v.Version == text && e.locked[label(name, text)] != nil // A yank does not break lockfiles.
+
+		if (fits && v.State.Resolvable()) || (locked && registry.Available(v)) {
 			all = append(all, chosen{server: srv, Version: v})
 		}
+
+		withdrawn = withdrawn || ((fits || text == "") && slices.Contains([]core.State{core.Yanked, core.Quarantined, core.Unpublished}, v.State))
 	}
 
-	if len(all) == 0 {
-		return nil, core.Errorf(core.NotFound, "%s has no version that can be installed", strings.TrimSuffix(name.String()+"@"+text, "@")).
-			WithHint("see its versions with mcpm info %s", name)
+	if len(all) == 0 && withdrawn {
+		e.list.Names = append(e.list.Names, srv.Name)
+		e.warn("%s is withdrawn; the file only has its yanks and recalls", what)
+	} else if len(all) == 0 {
+		return nil, core.Errorf(core.NotFound, "%s has no version that can be installed", what).WithHint("see its versions with mcpm info %s", name)
 	}
 
 	slices.SortStableFunc(all, func(a, b chosen) int { return semver.Compare(b.Version.Version, a.Version.Version) })
 
 	return all, nil
+}
+
+// addLockfiles chooses the versions in the lockfiles.
+func (e *export) addLockfiles() {
+	e.locked = map[string][]*store.Locked{}
+
+	for _, lock := range e.Lockfiles {
+		for _, id := range slices.Sorted(maps.Keys(lock.Servers)) {
+			entry := lock.Servers[id]
+
+			name := entry.Of(id)
+			if name.Unlisted() {
+				e.warn("%s of a lockfile is not a server on a hub; to carry it, publish it", name)
+				continue
+			}
+
+			what := label(name, entry.Version)
+			e.Servers, e.locked[what] = append(slices.Clip(e.Servers), name.String()+"@"+entry.Version), append(e.locked[what], entry)
+		}
+	}
 }
 
 // choose returns the named versions, and the highest fitting version of each server that they need.
@@ -119,7 +153,7 @@ func (e *export) choose(ctx context.Context) ([]chosen, error) {
 	for _, text := range e.list.Choice.Servers {
 		found, err := e.matching(ctx, text)
 
-		// An increment must still carry the news that all versions were withdrawn.
+		// A server of the base that is gone must not keep the news about the others from the isolated hub.
 		if core.KindOf(err) == core.NotFound && !slices.Contains(e.Servers, text) {
 			e.warn("%v", err)
 		} else if err := e.leaveOut(ctx, text, err); err != nil {
@@ -162,13 +196,13 @@ func (e *export) complete(ctx context.Context, c *chosen) (needs []chosen, err e
 
 	for _, id := range slices.Sorted(maps.Keys(specs)) {
 		found, err := e.fitting(ctx, specs[id].Name, specs[id].Range)
-		if core.KindOf(err) == core.NotFound { // Failing would also keep the recall of that server from the isolated hub.
-			e.warn("%s cannot be installed without its dependency: %v", label(c.server.Name, c.Version.Version), err)
-			continue
+		if err != nil && core.KindOf(err) != core.NotFound {
+			return nil, err
 		}
 
-		if err != nil {
-			return nil, err
+		if len(found) == 0 { // Failing would also keep the recall of that server from the isolated hub.
+			e.warn("%s cannot be installed without its dependency %s %s", label(c.server.Name, c.Version.Version), specs[id].Name, specs[id].Range)
+			continue
 		}
 
 		needs = append(needs, found[0])

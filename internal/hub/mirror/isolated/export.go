@@ -33,6 +33,9 @@ type Export struct {
 	Since   io.ReaderAt // Since is the base of an increment, or nil. Its servers are chosen, too.
 	Partial bool        // Partial leaves out what cannot be downloaded.
 
+	// Lockfiles add their servers, also with the packages that they lock, which may be older than today's choice.
+	Lockfiles []*store.Lockfile
+
 	// Environ and UserHome have the operator's settings of npm, uv, and pip.
 	Environ  []string
 	UserHome string
@@ -48,6 +51,7 @@ type export struct {
 	targets  packages.Targets
 	packages *packages.Manager
 	spool    *spool
+	locked   map[string][]*store.Locked // locked has the entries of the lockfiles by label.
 
 	leftOut, warnings []string
 }
@@ -102,9 +106,13 @@ func (s *Service) Write(ctx context.Context, actor core.Actor, x Export, to io.W
 		Service: s, Export: x, catalog: catalog{Items: map[string]fetch.Item{}, Images: map[string]image{}},
 		spool: &spool{dir: dir, known: map[string]shipment.Blob{}, earlier: map[string]bool{}},
 	}
+	e.addLockfiles()
+
 	if err := e.begin(root.Origin); err != nil {
 		return nil, err
 	}
+
+	x.Report.Notef("Exporting as the hub at %s; if it has another address, add --base-url.\n", e.list.Hub)
 
 	e.packages = e.manager(filepath.Join(dir, "home"))
 	defer e.packages.Close()
@@ -167,7 +175,7 @@ func (e *export) begin(origin string) (err error) {
 	}
 
 	if choice.Servers = unique(choice.Servers, e.Servers); len(choice.Servers) == 0 {
-		return core.Errorf(core.Invalid, "no servers are chosen").WithHint("name them as NAME, NAME@RANGE, or NAMESPACE/*, or use --since")
+		return core.Errorf(core.Invalid, "no servers are chosen").WithHint("name them as NAME, NAME@RANGE, or NAMESPACE/*, or use --since or --lockfile")
 	}
 
 	e.list.Choice = choice
@@ -267,6 +275,8 @@ func (e *export) server(ctx context.Context, name core.Name, carried []*version)
 		out.States[v.Version] = state{v.State, v.Message, v.Replacement}
 	}
 
+	// A version can be recalled while its packages are downloaded.
+	out.Versions = slices.DeleteFunc(out.Versions, func(v *version) bool { return out.States[v.Version].State == "" })
 	e.catalog.Servers = append(e.catalog.Servers, out)
 
 	return srv.ID, err
@@ -295,7 +305,7 @@ func (e *export) version(ctx context.Context, c chosen) (_ *version, err error) 
 
 	items := map[string]fetch.Item{}
 
-	rest, err := e.packages.Gather(ctx, c.manifest, locked, e.targets, func(item fetch.Item, sum string, download func() (*fetch.Archive, error)) error {
+	sink := func(item fetch.Item, sum string, download func() (*fetch.Archive, error)) error {
 		if download != nil {
 			b, err := e.spool.add(sum, func() (io.ReadCloser, error) { return opened(download()) })
 			if err != nil {
@@ -311,9 +321,17 @@ func (e *export) version(ctx context.Context, c chosen) (_ *version, err error) 
 		addItem(items, item)
 
 		return nil
-	})
+	}
+
+	rest, err := e.packages.Gather(ctx, c.manifest, locked, e.targets, sink)
 	if err != nil {
 		return nil, err
+	}
+
+	for _, entry := range e.locked[label(c.server.Name, out.Version)] {
+		if err := e.packages.GatherEntry(ctx, entry, e.targets, sink, &rest); err != nil {
+			return nil, err
+		}
 	}
 
 	for _, ref := range rest.Images {

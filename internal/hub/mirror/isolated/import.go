@@ -118,6 +118,8 @@ func (m *importing) admit(ctx context.Context) (superseded bool, _ error) {
 		return false, core.Errorf(core.Invalid, "the file is from %s, which is in the future", moment(f.Created)).WithHint("check the clocks of both hubs")
 	}
 
+	m.warnOfUncovered(newest.Value.Names)
+
 	if f.Base != "" {
 		if _, err := imports.Get(ctx, f.Base); core.KindOf(err) == core.NotFound {
 			return false, core.Errorf(core.Conflict, "the file is an increment, and its base from %s was not imported here", moment(f.BaseCreated)).
@@ -128,6 +130,24 @@ func (m *importing) admit(ctx context.Context) (superseded bool, _ error) {
 	}
 
 	return false, m.Advisories.CheckSource(ctx, f.Root, f.Roots)
+}
+
+// warnOfUncovered names the servers of earlier files about which this one says nothing. The hub goes on offering them.
+func (m *importing) warnOfUncovered(earlier []core.Name) {
+	covered := unique(m.file.Names)
+
+	var names []string
+
+	for _, name := range earlier {
+		if _, ok := slices.BinarySearch(covered, name); !ok {
+			names = append(names, name.String())
+		}
+	}
+
+	if len(names) > 0 {
+		m.Warnings = append(m.Warnings, "the file does not cover "+core.Some(names, 20)+" of earlier files, so their recalls and yanks are missing; "+
+			"name them in the next export")
+	}
 }
 
 func (m *importing) run(ctx context.Context) (err error) {
@@ -183,7 +203,10 @@ func (m *importing) record(ctx context.Context) error {
 			return err
 		}
 
-		row.Value = depot.Import{ID: m.ID, Created: m.Created.UnixMicro()}
+		if row.Value.ID, row.Value.Created = m.ID, m.Created.UnixMicro(); key == m.Origin {
+			row.Value.Names = unique(row.Value.Names, m.file.Names)
+		}
+
 		changes = append(changes, m.Depot.Imports().Saving(row))
 	}
 
