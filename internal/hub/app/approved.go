@@ -2,7 +2,10 @@ package app
 
 import (
 	"context"
+	"errors"
 
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/hub/security/approved"
 )
 
@@ -10,7 +13,10 @@ import (
 func (h *Hub) openApproved(context.Context) error {
 	h.Approved = &approved.Service{
 		Store: h.Store, Registry: h.Registry, Ownership: h.Ownership, Notary: h.Notary, Notifier: h.Auth, Inbox: h.Scans.Alerts.Keep,
-		BaseURL: h.Scans.Alerts.BaseURL, Now: Now,
+		Listed: h.Profiles.Listed, BaseURL: h.Scans.Alerts.BaseURL, Now: Now,
+	}
+	h.Scans.Listed = func(ctx context.Context, v *core.Version, l findings.Listing) error {
+		return errors.Join(h.Profiles.NoteListing(ctx, v, l), h.Approved.Refresh(ctx, v.ServerID))
 	}
 	h.Approved.AddJobs(h.Jobs)
 	h.Auth.AddExport("serverRequests", h.Approved.PersonalData)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/format/osv/osvtest"
 	"github.com/mcphub/mcphub/internal/format/wire"
@@ -414,4 +415,24 @@ func TestRangeWithoutListedTools(t *testing.T) {
 	must(t, f.Jobs.Drain(t.Context(), "approved-servers"))
 	f.ask("owner", list, "", 200, `"versions":["1.1.0","1.0.0"]`, `"held":["1.2.0"]`)
 	f.ask("owner", "GET /orgs/acme/approved", "", 200, "Tools are not compared")
+
+	scanned := func(version string, tools ...string) {
+		v, err := f.Registry.Version(t.Context(), "acme/tool", version)
+		must(t, err)
+
+		var l findings.Listing
+		for _, name := range tools {
+			l.Capabilities = append(l.Capabilities, core.Capability{Type: core.Tool, Name: name})
+		}
+
+		must(t, f.Scans.Listed(t.Context(), v, l))
+	}
+
+	scanned("1.0.0", "query")
+	f.ask("owner", list, "", 200, `"held":["1.2.0","1.1.0"]`, "!toolsUnknown")
+	scanned("1.1.0", "query", "delete_table")
+	f.ask("owner", list, "", 200, `"held":["1.2.0","1.1.0"]`)
+	f.ask("owner", "GET /orgs/acme/approved/review?server=@acme/tool&version=1.1.0", "", 200, "delete_table", "!does not list its tools")
+	scanned("1.1.0", "query")
+	f.ask("owner", list, "", 200, `"versions":["1.1.0","1.0.0"]`)
 }

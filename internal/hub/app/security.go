@@ -92,7 +92,7 @@ func (h *Hub) openScans(context.Context) error {
 		Workers: settings.Workers, Nightly: strings.TrimSuffix(settings.Nightly, "off"),
 		Memo: filepath.Join(dir, "findings"), Budget: budget, OnBattery: scans.OnBattery,
 		AllowPrivate: h.Config.AllowPrivate, Offline: h.Config.Offline, Layers: h.Images.ReadLayers,
-		Options: h.checkOptions, Started: h.Uptime.NoteStart, Listed: h.Profiles.NoteListing, Finished: h.counts.Scans(checks.Names()),
+		Options: h.checkOptions, Started: h.Uptime.NoteStart, Finished: h.counts.Scans(checks.Names()),
 	}
 
 	if settings.Scan != "quick" {

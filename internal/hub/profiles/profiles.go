@@ -75,6 +75,12 @@ func (s *Service) Of(ctx context.Context, srv *core.Server, v *core.Version) (p 
 	return p, err
 }
 
+// Listed returns what a version listed in a scan, or nil.
+func (s *Service) Listed(ctx context.Context, v *core.Version) ([]core.Capability, error) {
+	l, err := valueOf(ctx, s.listings(), v.ID)
+	return l.Capabilities, err
+}
+
 func valueOf[T any](ctx context.Context, table core.Table[T], key string) (value T, err error) {
 	row, err := table.GetOrNew(ctx, key)
 	if err != nil {

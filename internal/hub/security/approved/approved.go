@@ -64,6 +64,7 @@ type Service struct {
 	Notary    *notary.Service
 	Notifier  core.Notifier
 	Inbox     func(ctx context.Context, accountIDs []string, target string, n core.Notice) error
+	Listed    func(context.Context, *core.Version) ([]core.Capability, error) // Listed returns what a version listed in a scan.
 	BaseURL   string
 	Now       func() time.Time
 }

@@ -17,7 +17,7 @@ type Review struct {
 	Request  *wire.ServerRequest // Request is nil without one.
 	Teams    []string            // Teams has those of the requester that the list can name.
 	Disabled bool                // Disabled means that the account of the requester is.
-	NoTools  bool                // NoTools means that the version lists none, so that later ones cannot be compared.
+	NoTools  bool                // NoTools means that its tools are unknown, so that later ones cannot be compared.
 	Obstacle string              // Obstacle says why it cannot be approved, or is "".
 	Since    string              // Since is the version of the last approval, or "".
 	Earlier  []string            // Earlier has the teams of the last approval.
@@ -103,7 +103,12 @@ func (s *Service) compare(ctx context.Context, a notary.Authority, r *Review) er
 		return nil
 	}
 
-	r.NoTools = !listsTools(r.Version)
+	known, err := s.knowsTools(ctx, r.Version)
+	if err != nil {
+		return err
+	}
+
+	r.NoTools = !known
 
 	last, err := s.entries().Page(ctx, core.Query{Owner: a.Key, Where: core.Columns{"server": r.Server.ID}, Descending: true, Limit: 1})
 	if len(last) == 0 {
@@ -120,7 +125,8 @@ func (s *Service) compare(ctx context.Context, a notary.Authority, r *Review) er
 	}
 
 	if err == nil {
-		r.Since, r.Risks = reviewed.Version, Risks(reviewed, r.Version)
+		r.Since = reviewed.Version
+		r.Risks, err = s.risks(ctx, reviewed, r.Version)
 	}
 
 	return err

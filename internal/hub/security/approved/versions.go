@@ -54,12 +54,17 @@ func (s *Service) handleEvents(ctx context.Context, events []core.Event) error {
 
 		done[id] = true
 
-		if err := s.refresh(ctx, core.Query{Where: core.Columns{"server": id}}); err != nil {
+		if err := s.Refresh(ctx, id); err != nil {
 			return err
 		}
 	}
 
 	return nil
+}
+
+// Refresh updates the approvals of a server.
+func (s *Service) Refresh(ctx context.Context, serverID string) error {
+	return s.refresh(ctx, core.Query{Where: core.Columns{"server": serverID}})
 }
 
 func (s *Service) refresh(ctx context.Context, q core.Query) error {
@@ -116,60 +121,108 @@ func (s *Service) cover(ctx context.Context, e *entry) error {
 	}
 
 	e.Server, e.Names = srv.Name.String(), append([]string{string(srv.Name)}, former...)
-	e.Versions, e.Held = e.sort(all, publisher == e.Publisher)
 	e.Recalled = nil
 
 	for _, v := range all {
-		if v.Version == e.Version {
-			e.NoTools = e.Range != e.Version && !listsTools(v)
-		}
-
 		if registry.Recalled(v) && len(v.Version) <= maxNumber && len(e.Recalled) < maxVersions {
 			e.Recalled = append(e.Recalled, v.Version)
+		}
+	}
+
+	return s.sort(ctx, e, all, publisher == e.Publisher)
+}
+
+// sort divides the versions in the range. An approval trusts a publisher, so after a transfer it gains no version. Neither does it
+// without the reviewed version to compare with.
+func (s *Service) sort(ctx context.Context, e *entry, all []*core.Version, samePublisher bool) error {
+	slices.SortFunc(all, func(a, b *core.Version) int {
+		return core.CompareVersions(b.Version, b.PublishedAt, a.Version, a.PublishedAt)
+	})
+
+	i := slices.IndexFunc(all, func(v *core.Version) bool { return v.Version == e.Version && registry.Available(v) })
+	settled := e.Versions
+
+	if i >= 0 && e.Range != e.Version {
+		known, err := s.knowsTools(ctx, all[i])
+		if err != nil {
+			return err
+		}
+
+		if e.NoTools && known { // The covered versions were never compared.
+			settled = nil
+		}
+
+		e.NoTools = !known
+	}
+
+	e.Versions, e.Held = nil, nil
+
+	for at, v := range all {
+		covered := at == i
+		if !covered && (!registry.Available(v) || len(v.Version) > maxNumber || !proof.InRange(e.Range, v.Version) || len(e.Versions) >= maxVersions) {
+			continue
+		}
+
+		if covered = covered || slices.Contains(settled, v.Version); !covered && samePublisher && i >= 0 {
+			risks, err := s.risks(ctx, all[i], v)
+			if err != nil {
+				return err
+			}
+
+			covered = len(risks) == 0
+		}
+
+		if covered {
+			e.Versions = append(e.Versions, v.Version)
+		} else if len(e.Held) < maxVersions {
+			e.Held = append(e.Held, v.Version)
 		}
 	}
 
 	return nil
 }
 
-// sort divides the versions in the range. An approval trusts a publisher, so after a transfer it gains no version. Neither does it
-// without the reviewed version to compare with.
-func (e *entry) sort(all []*core.Version, samePublisher bool) (covered, held []string) {
-	slices.SortFunc(all, func(a, b *core.Version) int {
-		return core.CompareVersions(b.Version, b.PublishedAt, a.Version, a.PublishedAt)
-	})
-
-	i := slices.IndexFunc(all, func(v *core.Version) bool { return v.Version == e.Version && registry.Available(v) })
-
-	for at, v := range all {
-		switch {
-		case at == i:
-			covered = append(covered, v.Version)
-		case !registry.Available(v) || len(v.Version) > maxNumber || !proof.InRange(e.Range, v.Version) || len(covered) >= maxVersions:
-		case slices.Contains(e.Versions, v.Version) || (samePublisher && i >= 0 && len(Risks(all[i], v)) == 0):
-			covered = append(covered, v.Version)
-		case len(held) < maxVersions:
-			held = append(held, v.Version)
-		}
-	}
-
-	return covered, held
-}
-
-// Risks returns the changes since a reviewed version for which another needs approval again. What cannot be compared is one.
-func Risks(reviewed, v *core.Version) changes.List {
+// risks returns the changes since a reviewed version for which another needs approval again. What cannot be compared is one.
+func (s *Service) risks(ctx context.Context, reviewed, v *core.Version) (changes.List, error) {
 	list, unknown, err := changelog.Compare(reviewed, v)
+	with := func(text string) (changes.List, error) {
+		return append(list.Of(changes.Risky), wire.Change{Class: changes.Risky, Text: text}), nil
+	}
 
 	switch {
 	case err != nil:
-		list = append(list, wire.Change{Class: changes.Risky, Text: "its manifest cannot be compared"})
-	case unknown && listsTools(reviewed):
-		list = append(list, wire.Change{Class: changes.Risky, Text: "it no longer lists its tools"})
-	case unknown && listsTools(v):
-		list = append(list, wire.Change{Class: changes.Risky, Text: "it lists tools, and the reviewed version did not"})
+		return with("its manifest cannot be compared")
+	case !unknown:
+		return list.Of(changes.Risky), nil
+	case listsTools(reviewed):
+		return with("it no longer lists its tools")
+	case listsTools(v):
+		return with("it lists tools, and the reviewed version did not")
 	}
 
-	return list.Of(changes.Risky)
+	// Neither manifest has tools, so what the two listed in their scans decides.
+	was, err := s.Listed(ctx, reviewed)
+	if err != nil || len(was) == 0 {
+		return list.Of(changes.Risky), err
+	}
+
+	is, err := s.Listed(ctx, v)
+	if err == nil && len(is) == 0 {
+		return with("no scan has seen its tools")
+	}
+
+	return append(list, changes.Capabilities(was, is)...).Of(changes.Risky), err
+}
+
+// knowsTools reports whether the manifest or a scan of a version says what it offers.
+func (s *Service) knowsTools(ctx context.Context, v *core.Version) (bool, error) {
+	if listsTools(v) {
+		return true, nil
+	}
+
+	listed, err := s.Listed(ctx, v)
+
+	return len(listed) > 0, err
 }
 
 func listsTools(v *core.Version) bool { return v.Facts.Tools+v.Facts.Prompts+v.Facts.Resources > 0 }
