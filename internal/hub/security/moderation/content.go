@@ -198,7 +198,12 @@ func (s *Service) contentCase(ctx context.Context, actor core.Actor, id string) 
 		content.Server = srv.Name
 	}
 
-	if hasStake(actor, content.AuthorID, content.Server) {
+	person, err := s.Registry.WithAllRoles(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	if hasStake(person, content.AuthorID, content.Server) {
 		return nil, core.Errorf(core.Forbidden, "this case is about your own content or server, so another moderator must decide")
 	}
 

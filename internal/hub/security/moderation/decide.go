@@ -43,7 +43,12 @@ func (s *Service) Decide(ctx context.Context, actor core.Actor, id string, actio
 		return nil, err
 	}
 
-	if err := MayDecide(actor, c); err != nil {
+	person, err := s.Registry.WithAllRoles(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := MayDecide(person, c); err != nil {
 		return nil, err
 	}
 

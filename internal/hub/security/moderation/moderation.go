@@ -151,6 +151,11 @@ func (s *Service) visibleCases(ctx context.Context, actor core.Actor, rows ...*c
 		return nil, err
 	}
 
+	person, err := s.Registry.WithAllRoles(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
 	v, err := s.Store.VersionByID(core.SeeingAll(ctx), rows[0].Key) // The version has the current name of the server.
 	if err != nil && core.KindOf(err) != core.NotFound {
 		return nil, err
@@ -163,7 +168,7 @@ func (s *Service) visibleCases(ctx context.Context, actor core.Actor, rows ...*c
 		}
 
 		switch own := actor.RolesAllow(core.MayPublish, string(c.Name)) && actor.CredentialAllows(core.MayRead, string(c.Name)); {
-		case moderator && (actor.Admin() || !own):
+		case moderator && (actor.Admin() || !person.RolesAllow(core.MayPublish, string(c.Name))):
 			all = append(all, c)
 		case own && (len(c.Steps) > 0 || c.Trouble != ""):
 			all = append(all, c.forPublisher())

@@ -113,3 +113,28 @@ func TestBanOutlastsATransferAndEndsWithAnApproval(t *testing.T) {
 	must(t, err)
 	must(t, s.NotBanned(t.Context(), owner, core.MayPublish, "globex/db"))
 }
+
+// The rules of an organization take roles from a weak credential. That must not make its holder impartial.
+func TestWeakCredentialCannotModerateItsOwnServer(t *testing.T) {
+	ctx, store := t.Context(), openStore(t)
+	s, weak := newHub(store, &conform.Mailbox{}), conform.Person(t, store, "mia")
+	org := &core.Account{ID: core.NewID(), Name: "acme", Role: core.RoleOrganization}
+
+	must(t, store.CreateOrganization(ctx, org, weak.AccountID, core.Event{}))
+	must(t, s.Appoint(ctx, admin, "mia", moderation.Moderator))
+
+	v := conform.Publish(t, store, "acme/db", "1.0.0", "")
+	must(t, report(t, s, core.Actor{}, "acme/db"))
+
+	if _, err := s.Decide(ctx, weak, v.ID, moderation.Approve, "It is fine."); err == nil {
+		t.Error("she approved her own server")
+	}
+
+	if c, err := s.Case(ctx, weak, v.ID); err == nil {
+		t.Errorf("she reads the reports: %+v", c.Reports)
+	}
+
+	if page, _, err := s.Search(ctx, weak, moderation.Filter{}, 0, 10); err != nil || len(page) != 0 {
+		t.Error(page, err)
+	}
+}

@@ -111,6 +111,11 @@ func (s *Service) Search(ctx context.Context, actor core.Actor, f Filter, offset
 		return nil, false, err
 	}
 
+	person, err := s.Registry.WithAllRoles(ctx, actor)
+	if err != nil {
+		return nil, false, err
+	}
+
 	for _, lane := range s.lanes(ctx, f) {
 		skipped := 0
 
@@ -118,7 +123,7 @@ func (s *Service) Search(ctx context.Context, actor core.Actor, f Filter, offset
 			switch {
 			case err != nil:
 				return nil, false, err
-			case hasStake(actor, e.authorID, e.server) || !f.matches(e):
+			case hasStake(person, e.authorID, e.server) || !f.matches(e):
 				skipped++
 			case offset > 0:
 				offset--
