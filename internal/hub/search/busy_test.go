@@ -143,3 +143,33 @@ func TestDegraded(t *testing.T) {
 	f.index.stuck.Store(false)
 	f.await("it works again", func() bool { return len(f.Degraded()) == 0 && f.Lag()["index"] == 0 })
 }
+
+// lateIndex calls after at the end of a rebuild, before the follower reads the events since then.
+type lateIndex struct {
+	core.Index
+	after func()
+}
+
+func (i *lateIndex) Rebuild(ctx context.Context, fill func(func(context.Context, []core.Document) error) error) error {
+	defer i.after()
+
+	return i.Index.Rebuild(ctx, fill)
+}
+
+// TestEventsDuringAnUpdateCount: an engine that fails on an event that arrived during its update is reported as behind.
+func TestEventsDuringAnUpdateCount(t *testing.T) {
+	f := newFixture(t)
+	f.add("@acme/notes", "notes", nil)
+
+	index := &lateIndex{Index: f.index, after: sync.OnceFunc(func() {
+		f.index.stuck.Store(true)
+		f.add("@acme/letters", "letters", nil)
+	})}
+	s := search.New(search.Config{Store: f.store, Index: index, Log: quiet, Worker: "late"})
+	f.run(s)
+	f.await("the index is degraded", func() bool { _, is := s.Degraded()["index"]; return is })
+
+	if d := s.Degraded()["index"]; d.Behind == 0 || s.Lag()["index"] == 0 {
+		t.Errorf("%+v, with a lag of %d", d, s.Lag()["index"])
+	}
+}

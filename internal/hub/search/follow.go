@@ -57,6 +57,9 @@ func (f *follower) lag() int64 {
 	return lag
 }
 
+// noteEvent counts the events up to one for the lag.
+func (f *follower) noteEvent(seq int64) { f.lastEvent.Store(max(f.lastEvent.Load(), seq)) }
+
 // poll brings the engine up to date, and records a failure.
 func (f *follower) poll(ctx context.Context) error {
 	err := f.catchUp(ctx)
@@ -122,6 +125,8 @@ func (f *follower) update(ctx context.Context) error {
 	tail := jobs.Tail{Seq: cursor, Batch: eventBatch}
 
 	err = tail.Read(ctx, f.s.store, func(events []core.Event) error {
+		f.noteEvent(events[len(events)-1].Seq) // The batch can have events that arrived during this update.
+
 		if err := f.applyEvents(ctx, events); err != nil {
 			return err
 		}
@@ -328,7 +333,7 @@ func (f *follower) rebuildIndex(ctx context.Context) error {
 	}
 
 	f.s.log.Info("rebuilt", "engine", f.name, "servers", servers, "took", time.Since(start))
-	f.lastEvent.Store(max(f.lastEvent.Load(), last))
+	f.noteEvent(last)
 	f.indexedEvent.Store(last)
 	f.filled.Store(true)
 	f.recordSuccess()
