@@ -301,3 +301,23 @@ func TestListedKindsHaveATable(t *testing.T) {
 		}
 	}
 }
+
+// A key or a session without a second factor has fewer roles than its person, so it would pass a refusal that is meant for a role.
+func TestRefusalsByRoleUseAllRoles(t *testing.T) {
+	hasRole := regexp.MustCompile(`(^|[ (])(actor\.(RolesAllow|May|Owns)\(|(\w+\.)?(Publishes|hasStake)\(actor\b)`)
+
+	for _, f := range functions(t, "internal/hub") {
+		for node := range ast.Preorder(f.decl) {
+			check, ok := node.(*ast.IfStmt)
+			if !ok || !hasRole.MatchString(types.ExprString(check.Cond)) || len(check.Body.List) != 1 {
+				continue
+			}
+
+			if slices.ContainsFunc(f.callsOf("core.Errorf"), func(c *ast.CallExpr) bool {
+				return check.Body.Pos() < c.Pos() && c.End() < check.Body.End() && types.ExprString(c.Args[0]) == "core.Forbidden"
+			}) {
+				f.report(t, check, "check the result of Registry.WithAllRoles, and call it person")
+			}
+		}
+	}
+}
