@@ -39,7 +39,7 @@ func (pm *Manager) pinImage(ctx context.Context, ref images.Reference, e, old *s
 		}
 
 		if digest, err = images.Resolve(ctx, pm.CurrentSource(e, ref), access, access); err != nil {
-			return err
+			return pm.notExported(err, core.NotFound, exportServer)
 		}
 	}
 
@@ -56,7 +56,10 @@ func (pm *Manager) fetchImage(ctx context.Context, e *store.Locked, art store.Ar
 		return err
 	}
 
-	return f.Fetch(ctx, pm.CurrentSource(e, images.Reference{Repository: art.Identifier}).At(art.Integrity), art.Identifier+" "+art.Version)
+	err = f.Fetch(ctx, pm.CurrentSource(e, images.Reference{Repository: art.Identifier}).At(art.Integrity), art.Identifier+" "+art.Version)
+
+	// Engines do not say reliably why a pull failed.
+	return pm.notExported(err, core.Unavailable, "check that your container engine trusts that hub, or "+exportLockfile)
 }
 
 // CurrentSource is ImageSource after asking the hub.

@@ -27,6 +27,12 @@ const (
 	tokenTime = time.Minute // tokenTime is how long one token is used for downloads. Getting it can mean asking the keychain.
 )
 
+// These say what to do about something that an isolated hub lacks.
+const (
+	exportServer   = "ask them to export this version of the server"
+	exportLockfile = "ask them to export your lockfile and platform, or uninstall the server and install it again"
+)
+
 // isolation is what a manager has learned about its hub.
 type isolation struct {
 	once sync.Once

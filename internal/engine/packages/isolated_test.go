@@ -2,6 +2,7 @@ package packages
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -30,6 +31,8 @@ func TestArchivesAndImagesComeFromAnIsolatedHub(t *testing.T) {
 			fmt.Fprintf(w, `{"isolated": %v}`, isolated.Load())
 		case r.URL.Path == "/isolated/files/"+fetch.FileKey(archive):
 			fmt.Fprint(w, "content")
+		default:
+			w.WriteHeader(http.StatusNotFound)
 		}
 	}))
 	defer hub.Close()
@@ -40,9 +43,12 @@ func TestArchivesAndImagesComeFromAnIsolatedHub(t *testing.T) {
 			Report: progress.Silent, HTTP: hub.Client().Transport, Hub: func() string { return hub.URL },
 			Token: func(context.Context, string) (string, error) { return "mine", nil },
 			Machine: store.Machine{
-				Settings: func() (*store.Settings, error) { return &store.Settings{Registry: hub.URL}, nil },
-				Home:     func() (store.Home, error) { return home, nil },
-				Getenv:   func(name string) string { return env[name] },
+				Settings: func() (*store.Settings, error) {
+					return &store.Settings{Registry: hub.URL, Sources: store.Sources{NodeMirror: store.DefaultNodeMirror}}, nil
+				},
+				Home:    func() (store.Home, error) { return home, nil },
+				Getenv:  func(name string) string { return env[name] },
+				Environ: func() []string { return nil },
 			},
 		}
 	}
@@ -69,6 +75,23 @@ func TestArchivesAndImagesComeFromAnIsolatedHub(t *testing.T) {
 
 	if sum, err := keeper.SHA256(t.Context(), archive); err != nil || "sha256:"+sum != digest.SHA256([]byte("content")) {
 		t.Error(sum, err)
+	}
+
+	_, missingArchive := keeper.SHA256(t.Context(), "https://files.invalid/b.mcpb")
+	_, missingNode := start().offer(t.Context(), need{name: "node"})
+
+	for _, err := range []error{missingArchive, missingNode, start().downloadRuntime(t.Context(), home, &store.Runtime{Name: "node"}, "Node.js")} {
+		if e, ok := errors.AsType[*core.Error](err); !ok || !strings.Contains(e.Hint, "the isolated hub") {
+			t.Errorf("the hint does not name the isolated hub: %#v", err)
+		}
+	}
+
+	for mirror, wanted := range map[string]string{"": store.None, "https://node.invalid": "https://node.invalid"} {
+		env["NVM_NODEJS_ORG_MIRROR"] = mirror
+
+		if source, err := start().source("node"); err != nil || source.URL != wanted {
+			t.Errorf("Node.js comes from %s, not %s: %v", source.URL, wanted, err)
+		}
 	}
 
 	hub.Close()

@@ -188,8 +188,6 @@ func (pm *Manager) lockPackage(ctx context.Context, p Package, e, old *store.Loc
 	p.offer = true
 
 	art, err := pm.pin(ctx, p)
-
-	err = pm.notExported(err, core.Conflict, "ask them to add your platform and version of Python")
 	if err == nil {
 		put(e, art)
 	}
@@ -246,7 +244,7 @@ func (pm *Manager) pin(ctx context.Context, p Package) (store.Artifact, error) {
 
 	doc, err := t.Resolve(ctx, p)
 	if err != nil {
-		return store.Artifact{}, err
+		return store.Artifact{}, pm.notExported(err, core.Conflict, "ask them to add your platform and version of Python")
 	}
 
 	raw, err := doc.Canonical()
@@ -353,7 +351,7 @@ func (pm *Manager) Fetch(ctx context.Context, e *store.Locked) error {
 		}
 
 		if err := pm.fetchTree(ctx, h, art, doc, e.RuntimeOf(art.Tree)); err != nil {
-			return pm.notExported(err, core.NotFound, "ask them to export your lockfile and platform, or uninstall the server and install it again")
+			return pm.notExported(err, core.NotFound, exportLockfile)
 		}
 	}
 

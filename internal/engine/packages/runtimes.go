@@ -142,7 +142,7 @@ func (pm *Manager) offer(ctx context.Context, n need) (*store.Runtime, error) {
 	}
 
 	if source.URL == store.None {
-		return nil, core.Errorf(core.NotFound, "%s", n).WithHint("%s", yourself)
+		return nil, pm.notExported(core.Errorf(core.NotFound, "%s", n).WithHint("%s", yourself), core.NotFound, useMirror(n.name)+", or "+yourself)
 	}
 
 	if pm.Downloads == nil || !pm.Downloads.MayDownload() {
@@ -167,6 +167,8 @@ func (pm *Manager) offer(ctx context.Context, n need) (*store.Runtime, error) {
 
 	return r, err
 }
+
+func useMirror(name string) string { return "set " + name + "Mirror in ~/.mcpmrc" }
 
 // source returns where a runtime comes from. Connections have the proxies and certificates of its package managers.
 func (pm *Manager) source(name string) (source toolchain.Source, err error) {
@@ -193,6 +195,10 @@ func (pm *Manager) source(name string) (source toolchain.Source, err error) {
 	}
 
 	if s.From(name+"Mirror") == "" {
+		if pm.isolatedHub() != "" { // The default is on the internet.
+			source.URL = store.None
+		}
+
 		source.URL = cmp.Or(strings.TrimRight(pm.Getenv(variable), "/"), source.URL)
 
 		if name == toolchain.Python && pm.Getenv("UV_PYTHON_DOWNLOADS") == "never" {
@@ -238,8 +244,9 @@ func (pm *Manager) downloadRuntime(ctx context.Context, h store.Home, r *store.R
 	}
 
 	if source.URL == store.None {
-		return store.Refused("the lockfile asks for %s, but your settings turn such downloads off", title).
-			WithHint("set %sMirror in ~/.mcpmrc; or uninstall the server and install it again to use this machine's own", r.Name)
+		advice := useMirror(r.Name) + "; or uninstall the server and install it again to use this machine's own"
+
+		return pm.notExported(store.Refused("the lockfile asks for %s, but such downloads are turned off", title).WithHint("%s", advice), store.RefusedKind, advice)
 	}
 
 	defer pm.progress("downloading " + title)()

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"runtime"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/archives"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/manifest"
@@ -30,7 +31,8 @@ func (pm *Manager) Archives(ctx context.Context) (archives.Manager, error) {
 			return archives.NewClient(pm.UserAgent, err == nil && s.PrivateDownloads)
 		},
 		Begin: func(label string) func() { return pm.Report.Progress(label, 0).Done }, Warnf: pm.Report.Warnf,
-		Engine: func(name, rng string) string { return pm.VersionFor(ctx, name, rng) },
+		Explain: func(err error) error { return pm.notExported(err, core.NotFound, exportServer) },
+		Engine:  func(name, rng string) string { return pm.VersionFor(ctx, name, rng) },
 	}, err
 }
 

@@ -35,6 +35,7 @@ type Manager struct {
 	Begin   func(label string) (done func()) // Begin reports slow operations.
 	Engine  func(name, rng string) string    // Engine returns the best version of node or python for a range, or "".
 	Warnf   func(format string, args ...any)
+	Explain func(error) error // Explain can give a better hint for a failed download. It may be nil.
 }
 
 // Locked returns the locked archive of a package, or nil. It fails with Integrity if the lockfile was changed.

@@ -53,6 +53,10 @@ func (k Manager) download(ctx context.Context, url string, from int64) (io.ReadC
 			WithHint("if you trust this address, set MCPM_PRIVATE_DOWNLOADS=1, or privateDownloads in ~/.mcpmrc").WithCause(err)
 	}
 
+	if err != nil && k.Explain != nil {
+		return nil, k.Explain(err)
+	}
+
 	return body, err
 }
 
