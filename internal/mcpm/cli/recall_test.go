@@ -99,7 +99,7 @@ func TestAuditNamesItsGaps(t *testing.T) {
 
 	w.vars["npm_config_registry"] = npmtest.Start(t, func(name, version string) map[string]string {
 		files := npmtest.Program(name, version)
-		if name == "tool" {
+		if strings.HasPrefix(name, "tool") {
 			files["package.json"] = strings.Replace(files["package.json"], "{", `{"dependencies": {"lib": "1.0.0"},`, 1)
 		}
 
@@ -111,6 +111,8 @@ func TestAuditNamesItsGaps(t *testing.T) {
 	w.says(5, "Not checked: no package", "audit --offline")
 	w.says(5, `"nothingChecked": true`, "audit --offline --json")
 	w.says(1, "This needs another version of tool", "audit")
+	w.says(0, "", "install npm:toolbox@1.0.0 --yes --no-hosts --no-start")
+	w.says(1, "The same goes for toolbox.", "audit")
 }
 
 // TestFindingsComeBeforeTheQuestion also covers a hub of an earlier release, which sends a score without saying what it checked.

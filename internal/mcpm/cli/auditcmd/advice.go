@@ -38,7 +38,7 @@ func (o *options) advise(ctx context.Context, auditor *recalls.Auditor, out *out
 			id := out.findings[i].Server
 			o.IO.Notef("No fix fits the ranges in mcp.json. To move %s to %s, which may have breaking changes, run %s --force\n", id, o.fixer.OutOfRange[id], command)
 		} else {
-			o.IO.Notef("No fixed version is available. Ask the publisher, or remove the server: %s\n", remove)
+			o.IO.Notef("No fixed version is available. Ask the publisher, or remove the server: %s\n%s", remove, others(out, worst.Server))
 		}
 
 		return
@@ -59,8 +59,25 @@ func (o *options) advise(ctx context.Context, auditor *recalls.Auditor, out *out
 			look = fmt.Sprintf("mcpm info %s --versions", name)
 		}
 
-		o.IO.Notef("This needs another version of %s. To look for one: %s\nTo remove it: %s\n", worst.Server, look, remove)
+		o.IO.Notef("This needs another version of %s. To look for one: %s\nTo remove it: %s\n%s", worst.Server, look, remove, others(out, worst.Server))
 	}
+}
+
+// others returns a line that names the other servers with findings, or "".
+func others(out *outcome, first core.Name) string {
+	var names []string
+
+	for _, f := range out.findings {
+		if f.Server != first {
+			names = append(names, f.Server.String())
+		}
+	}
+
+	if len(names) == 0 {
+		return ""
+	}
+
+	return "The same goes for " + core.Some(slices.Compact(names), 10) + ".\n"
 }
 
 // fixedServers reports whether advisories name a fixed version of a server, within its range in mcp.json or beyond it.
