@@ -3,8 +3,12 @@ package wire
 import (
 	"context"
 	"net/http"
+	"net/url"
+	"path"
 	"strings"
 	"unicode"
+
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // These are the limits of an inventory. mcpm says what did not fit.
@@ -67,6 +71,24 @@ func InventoryText(text string) string {
 	}, text)
 
 	return strings.ToValidUTF8(text[:min(len(text), MaxInventoryText)], "")
+}
+
+// InventoryName shortens the names that are addresses or paths. The path of a remote server is often its key.
+func InventoryName(name core.Name) string {
+	switch kind, identifier := name.Package(); kind {
+	case core.RemotePackage:
+		u, err := url.Parse(identifier)
+		if err != nil {
+			return "other:remote"
+		}
+
+		return u.Scheme + "://" + u.Host
+	case core.MCPBPackage:
+		identifier, _, _ = strings.Cut(identifier, "?")
+		return kind + ":" + path.Base(strings.TrimPrefix(identifier, "file:"))
+	}
+
+	return name.String()
 }
 
 // ReportInventory sends the inventory of an enrolled machine, without the user's credential.

@@ -36,7 +36,7 @@ func (h *Hub) openAudit(context.Context) error {
 }
 
 func (h *Hub) openCompliance(context.Context) error {
-	h.Inventory = &inventory.Service{Store: h.Store, Registry: h.Registry, Notary: h.Notary, Advisories: h.Advisories, Now: Now}
+	h.Inventory = &inventory.Service{Store: h.Store, Registry: h.Registry, Notary: h.Notary, Advisories: h.Advisories, Approved: h.Approved, Now: Now}
 	h.Inventory.AddJobs(h.Jobs)
 
 	h.Compliance = compliance.New(compliance.Config{

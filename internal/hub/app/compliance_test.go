@@ -125,6 +125,24 @@ func TestRecallListsMachines(t *testing.T) {
 	f.reports(http.StatusConflict, "awake")
 }
 
+func TestMachinesShowApprovals(t *testing.T) {
+	f := newFleet(t)
+	f.publish(registry.Publish{Manifest: []byte(`{"name": "@acme/pinned", "version": "1.0.0", "description": "Runs queries.", "license": "MIT",
+		"servers": {"default": {"package": {"registryType": "npm", "identifier": "pinned", "version": "3.0.0", "transport": {"type": "stdio"}}}}}`)})
+
+	id := f.reports(200, "mixed", lockedTool, wire.InventoryServer{Name: "npm:pinned", Version: "3.0.0", State: wire.ServerOn, ByHand: true})
+	f.reports(200, "cleaned", lockedTool)
+	f.reports(200, "cleaned")
+	f.ask("auditor", "GET /api/v1/inventory?organization=acme", "", 200, "!approval")
+
+	f.ask("owner", "POST"+approvedList, `{"server":"@acme/pinned","until":"`+Now().AddDate(0, 1, 0).Format(time.DateOnly)+`"}`, 200)
+	f.ask("auditor", "GET /api/v1/inventory?organization=acme", "", 200,
+		`"version":"1.0.0","machines":1,"approval":"missing"`, `"byHand":true,"machines":1,"approval":"approved"`)
+	f.ask("auditor", "GET /orgs/acme/machines?machines-unapproved=yes&servers-unapproved=yes", "", 200, "1 not approved", "Not approved", "!cleaned", "!npm:pinned")
+	f.ask("auditor", "GET /orgs/acme/machines/"+id, "", 200, ">Not approved<", ">Approved<")
+	f.has(f.file("owner", "acme", f.make("owner", "acme", 0, 0), "report.json"), `"not approved"`, `"approved"`, "is about the day of this report")
+}
+
 func TestMachinesRevealNoPrivateServer(t *testing.T) {
 	f := newFleet(t)
 	manifest := manifestOf("@outsider/secret", "1.0.0", "Private.", "query", `, "license": "BSD-3-Clause"`)

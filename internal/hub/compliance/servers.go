@@ -16,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/cyclonedx"
 	"github.com/mcphub/mcphub/internal/hub/inventory"
+	"github.com/mcphub/mcphub/internal/hub/security/approved"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -94,8 +95,13 @@ func (b *builder) servers(ctx context.Context, s *Section) error {
 		return err
 	}
 
+	list, err := b.standings(ctx)
+	if err != nil {
+		return err
+	}
+
 	uses, machines := b.group(all)
-	t := s.table("servers", "Versions", "Server", "Version", "Added", "Machines", "License", "Packages", "Bill of materials")
+	t := s.table("servers", "Versions", "Server", "Version", "Added", "Machines", "License", "Packages", "Bill of materials", "Approval today")
 	names, byHand, unlicensed := map[string]bool{}, map[string]bool{}, 0
 
 	for _, u := range uses {
@@ -117,7 +123,8 @@ func (b *builder) servers(ctx context.Context, s *Section) error {
 			unlicensed++
 		}
 
-		t.add(u.Name, u.Version, added, strconv.Itoa(len(u.machines)), cmp.Or(license, "unknown"), count, bill)
+		approval := cmp.Or(list.Of(u.Name, u.Version, u.ByHand).String(), "no list")
+		t.add(u.Name, u.Version, added, strconv.Itoa(len(u.machines)), cmp.Or(license, "unknown"), count, bill, approval)
 	}
 
 	s.count("machines", "Machines", machines)
@@ -127,6 +134,7 @@ func (b *builder) servers(ctx context.Context, s *Section) error {
 	s.lacks(machines == 0, `No machine reported its servers. Set "inventory": true in the managed configuration, and enroll the machines.`)
 	s.lacks(true, "Machines that are not enrolled are missing, and the hub cannot check what a machine reports.")
 	s.lacks(withGaps > 0, core.Plural(withGaps, "machine")+" could not report everything.")
+	s.lacks(list != nil, "The column of approvals is about the day of this report. The section Approvals has those of the period.")
 	s.lacks(unlicensed > 0, "The hub knows no license for "+core.Plural(unlicensed, "version")+".")
 	s.lacks(len(b.bills) < len(uses), "There is no bill of materials for "+core.Plural(len(uses)-len(b.bills), "version")+
 		": remote servers, images, some bundles, and servers that were added by hand have no locked packages.")
@@ -134,6 +142,16 @@ func (b *builder) servers(ctx context.Context, s *Section) error {
 	b.needsLog(s, b.from)
 
 	return nil
+}
+
+// standings returns the list of the organization, or the operator's in the report of the hub.
+func (b *builder) standings(ctx context.Context) (*approved.Standings, error) {
+	f, err := b.Inventory.Fleet(ctx, system, b.name)
+	if err != nil {
+		return nil, err
+	}
+
+	return b.Inventory.Standings(ctx, f)
 }
 
 // group returns the uses by name, and the number of machines. A machine that is in two fleets counts once.

@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
+	"github.com/mcphub/mcphub/internal/hub/security/approved"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
 
@@ -46,6 +47,7 @@ type Service struct {
 	Registry   *registry.Service
 	Notary     *notary.Service
 	Advisories *advisories.Service
+	Approved   *approved.Service
 	Now        func() time.Time
 }
 
@@ -76,6 +78,8 @@ type MachineServer struct {
 	Sandbox      bool      `json:"sandbox,omitempty" doc:"True if it runs in a sandbox."`
 	Applications []string  `json:"applications,omitempty" doc:"The AI applications that have it." example:"[\"Cursor\"]"`
 	Permissions  []string  `json:"permissions,omitempty" doc:"What it may do in its sandbox." example:"[\"net=db.example.com:5432\"]"`
+
+	Approval approved.Standing `json:"approval,omitempty" enum:"approved,teams,unknown,expired,missing" doc:"What the list of approved servers says now, if one is in use."`
 }
 
 // Runs reports whether the machine would start the server.
@@ -203,6 +207,20 @@ func (s *Service) Machines(ctx context.Context, f Fleet) iter.Seq2[*Machine, err
 	}
 }
 
+// Standings returns the list of approved servers of a fleet's owner.
+func (s *Service) Standings(ctx context.Context, f Fleet) (*approved.Standings, error) {
+	return s.Approved.Standings(ctx, notary.Authority{Key: f.key, Namespace: f.Name})
+}
+
+// compare sets the approvals of the servers that a machine still has.
+func (m *Machine) compare(list *approved.Standings) {
+	for i, s := range m.Servers {
+		if s.State != Removed {
+			m.Servers[i].Approval = list.Of(s.Name, s.Version, s.ByHand)
+		}
+	}
+}
+
 // Machine returns one machine of a fleet.
 func (s *Service) Machine(ctx context.Context, f Fleet, id string) (*Machine, error) {
 	row, err := s.machines().Get(ctx, f.key+" "+id)
@@ -210,7 +228,10 @@ func (s *Service) Machine(ctx context.Context, f Fleet, id string) (*Machine, er
 		return nil, err
 	}
 
-	return &row.Value, nil
+	list, err := s.Standings(ctx, f)
+	row.Value.compare(list)
+
+	return &row.Value, err
 }
 
 // Packages returns the locked packages of a server as "ECOSYSTEM NAME VERSION", or nil if they are not known.

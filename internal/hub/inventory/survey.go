@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
+	"github.com/mcphub/mcphub/internal/hub/security/approved"
 )
 
 // Exposure is an advisory or a recall that affects machines.
@@ -31,6 +32,8 @@ type ServerCount struct {
 	Version  string `json:"version,omitempty" doc:"Missing if the machines do not know it." example:"1.2.0"`
 	ByHand   bool   `json:"byHand,omitempty" doc:"True if AI applications start it without mcpm."`
 	Machines int    `json:"machines" doc:"Number of machines that have it." example:"43"`
+
+	Approval approved.Standing `json:"approval,omitempty" enum:"approved,teams,unknown,expired,missing" doc:"What the list of approved servers says now, if one is in use."`
 }
 
 // MachineSummary is a machine without its servers.
@@ -43,6 +46,8 @@ type MachineSummary struct {
 	Servers  int       `json:"servers" doc:"Number of its servers." example:"6"`
 	ByHand   int       `json:"byHand" doc:"Number of those that were added without mcpm." example:"1"`
 	Gaps     int       `json:"gaps,omitempty" doc:"Number of things that it could not report." example:"1"`
+
+	Unapproved int `json:"unapproved,omitempty" doc:"Number of its servers whose approval is missing or has expired." example:"1"`
 
 	Matches []MachineServer `json:"matches,omitempty" doc:"With a filter: the servers that it selects."`
 }
@@ -61,6 +66,7 @@ type Filter struct {
 // Survey is the state of a fleet.
 type Survey struct {
 	Total     int
+	HasList   bool             // HasList reports whether the owner uses a list of approved servers.
 	Machines  []MachineSummary // Machines has those of the filter, by name. Those that still run what it selects come first.
 	Servers   []ServerCount    // Servers has the most used first.
 	Exposures []Exposure       // Exposures has the most urgent first.
@@ -84,6 +90,11 @@ func (s *Service) Survey(ctx context.Context, f Fleet, filter Filter) (*Survey, 
 		return nil, err
 	}
 
+	list, err := s.Standings(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+
 	matcher, err := s.Advisories.NewMatcher(ctx)
 	if err != nil {
 		return nil, err
@@ -91,12 +102,14 @@ func (s *Service) Survey(ctx context.Context, f Fleet, filter Filter) (*Survey, 
 	defer matcher.Close()
 
 	v := &surveyor{Service: s, fleet: f, filter: filter, matcher: matcher, affecting: map[Use][]*Exposure{}, exposures: map[string]*Exposure{}}
-	out, counts := &Survey{Checked: matcher.Meta.Date()}, map[ServerCount]int{}
+	out, counts := &Survey{HasList: list != nil, Checked: matcher.Meta.Date()}, map[ServerCount]int{}
 
 	for m, err := range s.Machines(ctx, f) {
 		if err != nil {
 			return nil, err
 		}
+
+		m.compare(list)
 
 		summary, err := v.visit(ctx, m)
 		if err != nil {
@@ -118,7 +131,7 @@ func (s *Service) Survey(ctx context.Context, f Fleet, filter Filter) (*Survey, 
 	}
 
 	for server, n := range counts {
-		server.Machines = n
+		server.Machines, server.Approval = n, list.Of(server.Name, server.Version, server.ByHand)
 		out.Servers = append(out.Servers, server)
 	}
 
@@ -183,6 +196,10 @@ func (v *surveyor) visit(ctx context.Context, m *Machine) (MachineSummary, error
 
 		if server.State != Removed && server.ByHand {
 			out.ByHand++
+		}
+
+		if server.Approval.Lacking() {
+			out.Unapproved++
 		}
 
 		if v.filter != (Filter{}) && (v.filter.Server == "" || strings.EqualFold(v.filter.Server, server.Name)) &&

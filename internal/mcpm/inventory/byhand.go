@@ -63,8 +63,8 @@ func identify(s migrate.Server) (name, version string) {
 		return "", ""
 	}
 
-	if s.Kind == migrate.Remote {
-		return publicName(core.Name(s.Identifier)), ""
+	if s.Origin != "" {
+		return s.Origin, ""
 	}
 
 	if n, err := core.PackageName(s.Kind, s.Identifier); err == nil && !migrate.Secret("", s.Identifier) {
@@ -72,7 +72,7 @@ func identify(s migrate.Server) (name, version string) {
 			version = s.Version
 		}
 
-		return publicName(n), version
+		return wire.InventoryName(n), version
 	}
 
 	name = "other:" + s.Key

@@ -6,8 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"net/url"
-	"path"
 	"slices"
 	"strings"
 
@@ -82,7 +80,7 @@ func (c *collector) addProject(p store.Project, off hostconfig.Disabled) {
 	for _, id := range slices.Sorted(maps.Keys(lock.Servers)) {
 		locked := lock.Servers[id]
 		s := c.describe(&launcher.Installed{Name: id, Project: p, Locked: locked}, off)
-		s.Name, s.Version = publicName(locked.Of(id)), locked.Version
+		s.Name, s.Version = wire.InventoryName(locked.Of(id)), locked.Version
 
 		packages, ok := recalls.PackagesOf(locked)
 		if !ok {
@@ -151,24 +149,6 @@ func (c *collector) describe(in *launcher.Installed, off hostconfig.Disabled) wi
 
 func isPlaceholder(value string) bool {
 	return strings.HasPrefix(value, "${") && strings.Index(value, "}") == len(value)-1
-}
-
-// publicName shortens the names that are addresses or paths. The path of a remote server is often its key.
-func publicName(name core.Name) string {
-	switch kind, identifier := name.Package(); kind {
-	case core.RemotePackage:
-		u, err := url.Parse(identifier)
-		if err != nil {
-			return "other:remote"
-		}
-
-		return u.Scheme + "://" + u.Host
-	case core.MCPBPackage:
-		identifier, _, _ = strings.Cut(identifier, "?")
-		return kind + ":" + path.Base(strings.TrimPrefix(identifier, "file:"))
-	}
-
-	return name.String()
 }
 
 // add merges a server with an equal one of another project or application. The result has the widest access of both.

@@ -38,6 +38,7 @@ type Server struct {
 	Identifier string // Identifier is a package, image without tag and digest, URL without query, or name.
 	Version    string // Version is the requested version. It is "" for any.
 	Range      string // Range is the requested range of versions, such as ^1.2.
+	Origin     string // Origin is the scheme and host of a server on another machine, even if Why is set.
 	Why        string // Why is the reason why it cannot be identified, as a sentence.
 
 	Command   string
@@ -166,10 +167,17 @@ func (s *Server) reach(address string) {
 		return
 	}
 
-	switch host := u.Hostname(); {
+	host := u.Hostname()
+
+	local := host == "localhost" || strings.HasPrefix(host, "127.") || host == "::1" || host == "host.docker.internal"
+	if !local && !Reference(u.Host) {
+		s.Origin = strings.ToLower(u.Scheme + "://" + u.Host)
+	}
+
+	switch {
 	case Reference(address):
 		s.fail("its address contains placeholders of the application")
-	case host == "localhost" || strings.HasPrefix(host, "127.") || host == "::1" || host == "host.docker.internal":
+	case local:
 		s.fail("it runs on this machine (" + u.Host + "), so mcpm cannot identify it")
 	case u.User != nil:
 		s.fail("its address contains a password")

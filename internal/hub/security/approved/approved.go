@@ -77,6 +77,7 @@ type entry struct {
 	Names     []string `json:"names"`               // Names also has the former ones, which lockfiles can still have.
 	TeamIDs   []string `json:"teamIds,omitempty"`
 	Recalled  []string `json:"recalled,omitempty"`
+	Starts    []start  `json:"starts,omitempty"`
 }
 
 func (s *Service) entries() core.Table[entry] {

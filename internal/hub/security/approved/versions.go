@@ -129,7 +129,13 @@ func (s *Service) cover(ctx context.Context, e *entry) error {
 		}
 	}
 
-	return s.sort(ctx, e, all, publisher == e.Publisher)
+	if err := s.sort(ctx, e, all, publisher == e.Publisher); err != nil {
+		return err
+	}
+
+	e.noteStarts(all)
+
+	return nil
 }
 
 // sort divides the versions in the range. An approval trusts a publisher, so after a transfer it gains no version. Neither does it

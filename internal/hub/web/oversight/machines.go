@@ -167,9 +167,15 @@ func (s *Pages) machines(c *view.ConsoleRequest) (templ.Component, error) {
 		return matchesPage(c, v, matchListing.Of(c.AccountView, v.Machines)), nil
 	}
 
-	exposures, servers := exposureListing.Of(c.AccountView, v.Exposures), serverListing.Of(c.AccountView, v.Servers)
+	servers, machines := serverListing, machineListing
+	if v.HasList {
+		servers.Filters = append(slices.Clip(servers.Filters), view.FilterIf("unapproved", "Approval",
+			func(s inventory.ServerCount) bool { return s.Approval.Lacking() }, [3]string{"Any approval", "Not approved or expired", "All others"}))
+		machines.Filters = append(slices.Clip(machines.Filters), view.FilterIf("unapproved", "Approval",
+			func(m inventory.MachineSummary) bool { return m.Unapproved > 0 }, [3]string{"Any approval", "With unapproved servers", "All others"}))
+	}
 
-	return fleetPage(c, v, exposures, servers, machineListing.Of(c.AccountView, v.Machines)), nil
+	return fleetPage(c, v, exposureListing.Of(c.AccountView, v.Exposures), servers.Of(c.AccountView, v.Servers), machines.Of(c.AccountView, v.Machines)), nil
 }
 
 func (s *Pages) machine(c *view.ConsoleRequest) (templ.Component, error) {

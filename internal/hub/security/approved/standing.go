@@ -1,0 +1,183 @@
+package approved
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/security/notary"
+	"github.com/modelcontextprotocol/registry/pkg/model"
+)
+
+// Standing is what a list says about a server that a machine reports. It is "" if the list is not in use.
+type Standing string
+
+// These are the standings.
+const (
+	Approved Standing = "approved"
+	ForTeams Standing = "teams"   // ForTeams may not count for the machine, which does not report the login of its user.
+	Unknown  Standing = "unknown" // Unknown means that the report lacks the version or the address that would decide.
+	Expired  Standing = "expired"
+	Missing  Standing = "missing"
+)
+
+// Lacking reports whether no approval in force can cover the server.
+func (s Standing) Lacking() bool { return s == Expired || s == Missing }
+
+// String returns it in words.
+func (s Standing) String() string {
+	return map[Standing]string{Approved: "approved", ForTeams: "for some teams", Unknown: "cannot tell", Expired: "expired", Missing: "not approved"}[s]
+}
+
+// start is a package or a remote server as a machine reports it if an application starts it without mcpm.
+type start struct {
+	Name    string `json:"name"`
+	Version string `json:"version,omitempty"`
+}
+
+// startOf gives all spellings of a package the same value.
+func startOf(name core.Name, version string) start {
+	kind, identifier := name.Package()
+	if kind != core.OCIPackage {
+		return start{wire.InventoryName(name), version}
+	}
+
+	image, _, _ := strings.Cut(imageOf(&model.Package{Identifier: identifier, Version: version}), "@")
+	if i := strings.LastIndexByte(image, ':'); i > strings.LastIndexByte(image, '/') {
+		return start{kind + ":" + image[:i], image[i+1:]}
+	}
+
+	return start{Name: kind + ":" + image}
+}
+
+// startsOf returns the pinned packages and the remote servers of a manifest, which the managed settings also allow.
+func startsOf(m *manifest.Manifest) (all []start) {
+	for _, key := range slices.Sorted(maps.Keys(m.Servers)) {
+		switch spec := m.Servers[key]; {
+		case spec.Command != "":
+		case spec.Package == nil:
+			all = append(all, startOf(core.Name(spec.URL), ""))
+		case pinned(spec.Package) || spec.Package.RegistryType == core.MCPBPackage:
+			all = append(all, startOf(core.Name(spec.Package.RegistryType+":"+spec.Package.Identifier), spec.Package.Version))
+		}
+	}
+
+	return all
+}
+
+// noteStarts keeps the starts of the covered versions, so that a survey of machines reads no manifests.
+func (e *entry) noteStarts(all []*core.Version) {
+	const maxStarts = 10 * maxVersions
+
+	e.Starts = nil
+
+	for _, v := range all {
+		if !slices.Contains(e.Versions, v.Version) {
+			continue
+		}
+
+		for _, one := range startsOf((&Target{Version: v}).manifest()) {
+			if len(e.Starts) < maxStarts && len(one.Name)+len(one.Version) <= wire.MaxInventoryText && !slices.Contains(e.Starts, one) {
+				e.Starts = append(e.Starts, one)
+			}
+		}
+	}
+}
+
+// Standings compares reported servers with one list. It is nil if that has no approvals, and no rule requires any.
+type Standings struct {
+	now     time.Time
+	byName  map[string][]*entry
+	byStart map[start][]*entry // byStart also has each start without its version. Names are approval keys.
+}
+
+// Standings reads a list. The caller checks who may learn of it.
+func (s *Service) Standings(ctx context.Context, a notary.Authority) (*Standings, error) {
+	rules, err := s.Notary.RulesOf(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+
+	rows, err := s.entries().List(ctx, a.Key)
+	if err != nil || (len(rows) == 0 && !rules.RequiresApproval()) {
+		return nil, err
+	}
+
+	l := &Standings{now: s.Now(), byName: map[string][]*entry{}, byStart: map[start][]*entry{}}
+	for _, row := range rows {
+		l.add(&row.Value)
+	}
+
+	return l, nil
+}
+
+func (l *Standings) add(e *entry) {
+	for _, name := range e.Names {
+		key := proof.ApprovalKey(name)
+		l.byName[key] = append(l.byName[key], e)
+	}
+
+	starts, keys := e.Starts, map[start]bool{}
+	if e.ServerID == "" {
+		starts = startsOf((&Target{Name: core.Name(e.Server), Number: e.Version}).manifest())
+	}
+
+	for _, one := range starts {
+		key := proof.ApprovalKey(one.Name)
+		keys[start{key, one.Version}], keys[start{Name: key}] = true, true
+	}
+
+	for key := range keys {
+		l.byStart[key] = append(l.byStart[key], e)
+	}
+}
+
+// Of returns the standing of a server with the name and version of an inventory.
+func (l *Standings) Of(name, version string, byHand bool) Standing {
+	if l == nil {
+		return ""
+	}
+
+	kind, _ := core.Name(name).Package()
+	shortened := kind == core.RemotePackage || kind == core.MCPBPackage
+
+	if !byHand && !shortened {
+		covering := slices.DeleteFunc(slices.Clone(l.byName[proof.ApprovalKey(name)]), func(e *entry) bool { return !e.approval().Covers(version) })
+		return l.best(covering)
+	}
+
+	key := startOf(core.Name(name), version)
+	if key.Name = proof.ApprovalKey(key.Name); shortened {
+		key.Version = ""
+	}
+
+	found := l.best(l.byStart[key])
+	if key.Version == "" && !found.Lacking() {
+		return Unknown
+	}
+
+	return found
+}
+
+func (l *Standings) best(covering []*entry) Standing {
+	found := Missing
+
+	for _, e := range covering {
+		switch expired := e.approval().Expired(l.now); {
+		case !expired && len(e.TeamIDs) == 0:
+			return Approved
+		case !expired:
+			found = ForTeams
+		case found == Missing:
+			found = Expired
+		}
+	}
+
+	return found
+}
