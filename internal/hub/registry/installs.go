@@ -46,6 +46,11 @@ func (c *counter) take() map[string]int64 {
 type installCounts struct {
 	installs, downloads counter
 
+	public, internal anyInstalls
+}
+
+// anyInstalls caches whether the servers of an audience have installs.
+type anyInstalls struct {
 	any  atomic.Bool  // any reports whether the store has installs.
 	none atomic.Int64 // none is the Unix time at which the store had no installs.
 }
@@ -53,28 +58,34 @@ type installCounts struct {
 // noneFor is how many seconds the absence of installs is cached, since checking all servers is slow.
 const noneFor = 60
 
-// Installed reports whether any server was installed from this hub, or was imported with installs.
+// Installed reports whether any server was installed from this hub, or was imported with installs. Viewers share the answer, so private
+// servers do not count, and internal ones only for those who see them.
 func (s *Service) Installed(ctx context.Context) (bool, error) {
-	if s.installs.any.Load() {
+	known, audience := &s.installs.public, core.Viewer{Internal: core.ViewerOf(ctx).Internal}
+	if audience.Internal {
+		known = &s.installs.internal
+	}
+
+	if known.any.Load() {
 		return true, nil
 	}
 
 	now := s.now().Unix()
-	if now-s.installs.none.Load() < noneFor {
+	if now-known.none.Load() < noneFor {
 		return false, nil
 	}
 
-	most, err := s.store.List(ctx, core.ServerQuery{Sort: core.SortInstalls, Limit: 1})
+	most, err := s.store.List(core.WithViewer(ctx, audience), core.ServerQuery{Sort: core.SortInstalls, Limit: 1})
 	if err != nil {
 		return false, err
 	}
 
 	if len(most) == 0 || most[0].Installs == 0 {
-		s.installs.none.Store(now)
+		known.none.Store(now)
 		return false, nil
 	}
 
-	s.installs.any.Store(true)
+	known.any.Store(true)
 
 	return true, nil
 }
