@@ -35,6 +35,23 @@ concurrent() {
 	light | grep -vE '^\./(e2e|bench)' | among $(containing '^[[:space:]]+go [a-z]|\.Go\(|sync\.(Mutex|RWMutex|Map)|atomic\.[A-Z]|AfterFunc\(') || true
 }
 
+# These tests compute, or send thousands of requests one after another, and take minutes with the race detector. They run without it.
+# TestEveryRouteIsReached still requests each route with it.
+long='TestAccess|TestPrivateServersDoNotShow|TestWithdrawalsArePurged|TestNothingPrivateInASharedCache|TestEveryRouteFollowsARename'
+long+='|TestStarterServersHelpToChoose|TestVSCode|TestContractWithRealServers|TestLongFilteredList|TestOpenAPI|TestCrawl|TestAnchors'
+long+='|TestSearchLikeBruteForce|TestLockFitsEverywhere|TestRandomChoices|TestSourceChoices|TestMarkers|TestAgainstBruteForce|TestHostile'
+long+='|TestArchivesHaveLimits|TestInsertRemoveGolden|TestAllOperationsWorkOnTheNextSchema'
+
+# The tests of these packages run one after another, and take longest. If they started last, the other cores would be idle.
+slowest=(./internal/hub/app ./internal/mcpm/cli)
+
+slowest_first() {
+	local all
+	all=$(cat)
+	among "${slowest[@]}" <<<"$all"
+	without "${slowest[@]}" <<<"$all"
+}
+
 # start SERVICE... starts services, and tells the tests where they are.
 start() {
 	if [ $# -gt 0 ]; then
@@ -62,9 +79,9 @@ run_light() { run "$1" "$2" -skip "^($skip)\$" "${@:3}"; }
 # the time. SQLite's driver must not be left out: the linker could take its copy of sync.Map for the whole program, and the
 # detector would miss what that orders.
 run_race() {
-	CGO_ENABLED=1 run_light "race tests" 480 -race -short \
+	CGO_ENABLED=1 skip="$skip|$long" run_light "race tests" 480 -race -short \
 		-gcflags='modernc.org/sqlite/lib=-race=false' -gcflags='modernc.org/libc/...=-race=false' \
-		-gcflags='golang.org/x/crypto/scrypt=-race=false' "$@" $(concurrent)
+		-gcflags='golang.org/x/crypto/scrypt=-race=false' "$@" $(concurrent | slowest_first)
 }
 
 # run_in_wine runs the tests of mcpm's packages that use files or processes, built for Windows. Only a hub runs most of the scans.
@@ -150,9 +167,11 @@ race)
 	run_race "$@"
 	;;
 ci)
-	# A package whose tests are the same with -short and -race only runs with the detector.
+	# A package whose tests are the same with -short and -race only runs with the detector, except for its long tests.
+	only_race=$(concurrent | without $(containing 'testing\.Short\(\)|go:build.*(race|cgo)'))
 	start postgres s3 tools
-	run_light tests 480 $(light | without $(concurrent | without $(containing 'testing\.Short\(\)|go:build.*(race|cgo)')))
+	run_light tests 480 $(light | without $only_race | slowest_first)
+	run "long tests" 180 -run "^($long)\$" $(among $(containing "^func ($long)\(") <<<"$only_race" | slowest_first)
 	run_race
 	;;
 cover)

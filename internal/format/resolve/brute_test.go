@@ -187,10 +187,7 @@ func graph(r *rand.Rand) string {
 // TestAgainstBruteForce: on small graphs, the solver gives the same result as trying everything, with all preferences,
 // or both find none, and its advice works. The result is always the same.
 func TestAgainstBruteForce(t *testing.T) {
-	rounds := 1500
-	if testing.Short() {
-		rounds = 300
-	}
+	const rounds = 1500
 
 	solved, refused := 0, 0
 

@@ -29,10 +29,6 @@ type workshop struct {
 func newWorkshop(t *testing.T, language, program string, change func(*api.Config)) *workshop {
 	t.Helper()
 
-	if testing.Short() {
-		t.Skip("runs programs of other projects")
-	}
-
 	for _, name := range []string{"bash", program} {
 		if _, err := exec.LookPath(name); err != nil && os.Getenv("MCPHUB_TEST_ALL") != "1" {
 			t.Skipf("needs %s", name)

@@ -260,11 +260,8 @@ func TestCrawl(t *testing.T) {
 	queue := []string{"/", "/setup", "/login"}
 
 	html5 := 0
-	for len(queue) > 0 {
-		if testing.Short() && html5 >= 80 {
-			return // With the race detector, all of them take minutes.
-		}
 
+	for len(queue) > 0 {
 		target := queue[0]
 		queue = queue[1:]
 
@@ -321,17 +318,25 @@ func TestCrawl(t *testing.T) {
 
 // TestAnchors: links to sections of the manual work.
 func TestAnchors(t *testing.T) {
-	s := newSite(t)
+	s, pages := newSite(t), map[string]string{}
+	page := func(path string) string {
+		if pages[path] == "" {
+			pages[path] = s.page("GET", path, nil, 200)
+		}
+
+		return pages[path]
+	}
+
 	for _, m := range regexp.MustCompile(`href="/tools(/docs/[a-z-]+)"`).FindAllStringSubmatch(s.page("GET", "/docs", nil, 200), -1) {
 		if m[1] == "/docs/api" {
 			continue
 		}
 
-		text := s.page("GET", m[1], nil, 200)
+		text := page(m[1])
 		for _, a := range regexp.MustCompile(`href="(?:/tools(/docs/[a-z-]+))?#([^"]+)"`).FindAllStringSubmatch(text, -1) {
 			on := text
 			if a[1] != "" {
-				on = s.page("GET", a[1], nil, 200)
+				on = page(a[1])
 			}
 
 			if !strings.Contains(on, ` id="`+a[2]+`"`) {
