@@ -79,7 +79,7 @@ func (ln *Launcher) chooseRuntime(ctx context.Context, name core.Name, m *manife
 
 	path, version, fits := ln.Packages.Engines.Choose(ctx, engine, rng)
 	if !fits {
-		ln.Report.Warnf("%s needs %s %s, but this machine has %s; %s", name, engine, progress.Clean(rng), version, packages.HowToGet[engine])
+		ln.Report.Warnf("%s needs %s %s, but this machine has %s; %s", name, engine, progress.Clean(rng), version, ln.Packages.HowToGet(engine))
 	}
 
 	if path != "" {

@@ -31,10 +31,10 @@ type Engines struct {
 	versions map[string]string // versions is indexed by command.
 }
 
-// HowToGet says how to install another version of "node" or "python". It need not be the one on PATH.
-var HowToGet = map[string]string{
-	"node":   "mcpm install --yes downloads an official build; or install it from https://nodejs.org, or with nvm, fnm, or mise",
-	"python": "mcpm install --yes downloads an official build; or install it from https://www.python.org, or with uv, pyenv, or mise",
+// installYourself says how to install another version of "node" or "python". It need not be the one on PATH.
+var installYourself = map[string]string{
+	"node":   "install it from https://nodejs.org, or with nvm, fnm, or mise",
+	"python": "install it from https://www.python.org, or with uv, pyenv, or mise",
 }
 
 // engineTime is the timeout for a program to print its version.

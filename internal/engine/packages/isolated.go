@@ -29,6 +29,7 @@ const (
 
 // These say what to do about something that an isolated hub lacks.
 const (
+	exportPackage  = "ask them to export a server that needs it, or run mcpm login if it is private"
 	exportServer   = "ask them to export this version of the server"
 	exportLockfile = "ask them to export your lockfile and platform, or uninstall the server and install it again"
 )
@@ -161,11 +162,11 @@ func (pm *Manager) fromHub(h store.Home, registry string) (*fetch.Client, string
 
 // notExported gives the true reason if the packages of an isolated hub fail with an error of some kind. It returns others unchanged.
 func (pm *Manager) notExported(err error, kind core.Kind, advice string) error {
-	if e, ok := errors.AsType[*core.Error](err); ok && e.Kind == kind && pm.isolatedHub() != "" {
+	if e, ok := errors.AsType[*core.Error](err); ok && e.Kind == kind && !errors.Is(err, errNoRuntime) && pm.isolatedHub() != "" {
 		told := *e // Several servers can share the error of one download.
 		told.Message = err.Error()
 
-		return told.WithHint("the isolated hub %s only has the packages that its operator exported\n%s", pm.isolatedHub(), advice)
+		return told.WithHint("the isolated hub %s only has the packages that its operator exported; %s", pm.isolatedHub(), advice)
 	}
 
 	return err

@@ -80,9 +80,9 @@ func TestArchivesAndImagesComeFromAnIsolatedHub(t *testing.T) {
 	_, missingArchive := keeper.SHA256(t.Context(), "https://files.invalid/b.mcpb")
 	_, missingNode := start().offer(t.Context(), need{name: "node"})
 
-	for _, err := range []error{missingArchive, missingNode, start().downloadRuntime(t.Context(), home, &store.Runtime{Name: "node"}, "Node.js")} {
-		if e, ok := errors.AsType[*core.Error](err); !ok || !strings.Contains(e.Hint, "the isolated hub") {
-			t.Errorf("the hint does not name the isolated hub: %#v", err)
+	for _, err := range []error{missingArchive, missingNode} {
+		if e, ok := errors.AsType[*core.Error](err); !ok || !strings.HasPrefix(e.Hint, "the isolated hub") || strings.Contains(e.Hint, "https:") {
+			t.Errorf("the hint is not for an isolated hub: %#v", err)
 		}
 	}
 

@@ -233,7 +233,7 @@ func (pm *Manager) has(ctx context.Context, n *need) bool {
 // this machine only has others, it offers a download.
 func (pm *Manager) VersionFor(ctx context.Context, name, rng string) string {
 	n := need{name: name, versions: rng}
-	if HowToGet[name] == "" || pm.has(ctx, &n) || n.have == "" || pm.Downloads == nil {
+	if installYourself[name] == "" || pm.has(ctx, &n) || n.have == "" || pm.Downloads == nil {
 		_, version, _ := pm.Engines.Choose(ctx, name, rng)
 		return version
 	}

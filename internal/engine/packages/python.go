@@ -71,11 +71,11 @@ func (t Tools) Python(ctx context.Context, version string) (Python, error) {
 	}
 
 	if known, ok := errors.AsType[*core.Error](broken); ok && version == "" {
-		return Python{}, known.WithHint("%s", HowToGet["python"])
+		return Python{}, known.WithHint("%s", installYourself["python"]).WithCause(errNoRuntime)
 	}
 
 	return Python{}, core.Errorf(core.NotFound, "a PyPI package needs %s, which is not installed", strings.TrimSpace("Python "+version)).
-		WithHint("%s", HowToGet["python"])
+		WithHint("%s", installYourself["python"]).WithCause(errNoRuntime)
 }
 
 func (t Tools) pythonAt(ctx context.Context, command ...string) (Python, error) {

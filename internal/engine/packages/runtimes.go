@@ -27,6 +27,9 @@ type DownloadConsent interface {
 	ConfirmDownload(ctx context.Context, reason, offer string) (bool, error)
 }
 
+// errNoRuntime is the cause of errors about a missing runtime, which an export for an isolated hub cannot supply.
+var errNoRuntime = errors.New("no runtime fits")
+
 // need is a runtime that this machine lacks.
 type need struct {
 	name     string
@@ -97,7 +100,7 @@ func (pm *Manager) provide(ctx context.Context, n need) (*store.Runtime, error) 
 	switch {
 	case r != nil:
 	case o.declined[n.name]:
-		return nil, store.Refused("%s", n).WithHint("%s", HowToGet[n.name])
+		return nil, store.Refused("%s", n).WithHint("%s", pm.HowToGet(n.name))
 	case err != nil:
 		return nil, err
 	default:
@@ -134,7 +137,7 @@ func (pm *Manager) stored(n need) (best *store.Runtime) {
 
 // offer finds a build, and asks the user.
 func (pm *Manager) offer(ctx context.Context, n need) (*store.Runtime, error) {
-	yourself := HowToGet[n.name][strings.Index(HowToGet[n.name], "install it"):]
+	yourself := installYourself[n.name]
 
 	source, err := pm.source(n.name)
 	if err != nil {
@@ -142,11 +145,11 @@ func (pm *Manager) offer(ctx context.Context, n need) (*store.Runtime, error) {
 	}
 
 	if source.URL == store.None {
-		return nil, pm.notExported(core.Errorf(core.NotFound, "%s", n).WithHint("%s", yourself), core.NotFound, useMirror(n.name)+", or "+yourself)
+		return nil, core.Errorf(core.NotFound, "%s", n).WithHint("%s", pm.HowToGet(n.name)).WithCause(errNoRuntime)
 	}
 
 	if pm.Downloads == nil || !pm.Downloads.MayDownload() {
-		return nil, core.Errorf(core.NotFound, "%s", n).WithHint("%s", HowToGet[n.name])
+		return nil, core.Errorf(core.NotFound, "%s", n).WithHint("%s", pm.HowToGet(n.name)).WithCause(errNoRuntime)
 	}
 
 	r, err := source.Find(ctx, n.fits)
@@ -157,18 +160,17 @@ func (pm *Manager) offer(ctx context.Context, n need) (*store.Runtime, error) {
 	}
 
 	if r == nil {
-		return nil, core.Errorf(core.NotFound, "%s, and %s has no such build for %s", n, source.Host(), source.Platform).WithHint("%s", yourself)
+		return nil, core.Errorf(core.NotFound, "%s, and %s has no such build for %s", n, source.Host(), source.Platform).
+			WithHint("%s", yourself).WithCause(errNoRuntime)
 	}
 
 	yes, err := pm.Downloads.ConfirmDownload(ctx, n.String(), fmt.Sprintf("%s %s from %s", toolchain.Title(n.name), r.Version, source.Host()))
 	if err == nil && !yes {
-		err = store.Refused("%s", n).WithHint("%s", HowToGet[n.name])
+		err = store.Refused("%s", n).WithHint("%s", pm.HowToGet(n.name))
 	}
 
 	return r, err
 }
-
-func useMirror(name string) string { return "set " + name + "Mirror in ~/.mcpmrc" }
 
 // source returns where a runtime comes from. Connections have the proxies and certificates of its package managers.
 func (pm *Manager) source(name string) (source toolchain.Source, err error) {
@@ -182,33 +184,57 @@ func (pm *Manager) source(name string) (source toolchain.Source, err error) {
 		return source, err
 	}
 
-	source = toolchain.Source{Name: name, URL: s.NodeMirror, Platform: store.RuntimePlatform()}
-	options, variable := npm.ReadConfig(pm.Environ(), pm.UserHome, "").Options(pm.Environ()), "NVM_NODEJS_ORG_MIRROR"
+	source = toolchain.Source{Name: name, URL: pm.mirror(s, name, pm.isolatedHub() != ""), Platform: store.RuntimePlatform()}
 
+	options := npm.ReadConfig(pm.Environ(), pm.UserHome, "").Options(pm.Environ())
 	if name == toolchain.Python {
 		settings, err := pm.pypiConfig()
 		if err != nil {
 			return source, err
 		}
 
-		source.URL, options, variable = s.PythonMirror, settings.Options(), "UV_PYTHON_INSTALL_MIRROR"
-	}
-
-	if s.From(name+"Mirror") == "" {
-		if pm.isolatedHub() != "" { // The default is on the internet.
-			source.URL = store.None
-		}
-
-		source.URL = cmp.Or(strings.TrimRight(pm.Getenv(variable), "/"), source.URL)
-
-		if name == toolchain.Python && pm.Getenv("UV_PYTHON_DOWNLOADS") == "never" {
-			source.URL = store.None
-		}
+		options = settings.Options()
 	}
 
 	source.Fetch, err = pm.client(h, options)
 
 	return source, err
+}
+
+// mirror returns the address of the builds of a runtime, or store.None.
+func (pm *Manager) mirror(s *store.Settings, name string, isolated bool) string {
+	address, variable := s.NodeMirror, "NVM_NODEJS_ORG_MIRROR"
+	if name == toolchain.Python {
+		address, variable = s.PythonMirror, "UV_PYTHON_INSTALL_MIRROR"
+	}
+
+	switch {
+	case s.From(name+"Mirror") != "":
+		return address
+	case name == toolchain.Python && pm.Getenv("UV_PYTHON_DOWNLOADS") == "never":
+		return store.None
+	case isolated: // The default is on the internet.
+		address = store.None
+	}
+
+	return cmp.Or(strings.TrimRight(pm.Getenv(variable), "/"), address)
+}
+
+// HowToGet says how to get another version of "node" or "python", and is "" for other programs. It makes no request.
+func (pm *Manager) HowToGet(name string) string {
+	s, err := pm.Settings()
+	if err != nil || installYourself[name] == "" {
+		return installYourself[name]
+	}
+
+	switch isolated := !pm.ownSources() && pm.knownIsolated(s.Registry); {
+	case pm.mirror(s, name, isolated) != store.None:
+		return "mcpm install --yes downloads an official build; or " + installYourself[name]
+	case isolated:
+		return fmt.Sprintf("the isolated hub has no %s; install it yourself, or set %sMirror in ~/.mcpmrc to a mirror in your network", toolchain.Title(name), name)
+	}
+
+	return installYourself[name]
 }
 
 // fetchRuntime puts a runtime into the store, unless that has it, and returns its program.
@@ -244,9 +270,8 @@ func (pm *Manager) downloadRuntime(ctx context.Context, h store.Home, r *store.R
 	}
 
 	if source.URL == store.None {
-		advice := useMirror(r.Name) + "; or uninstall the server and install it again to use this machine's own"
-
-		return pm.notExported(store.Refused("the lockfile asks for %s, but such downloads are turned off", title).WithHint("%s", advice), store.RefusedKind, advice)
+		return store.Refused("the lockfile asks for %s, but your settings or your isolated hub turn such downloads off", title).
+			WithHint("set %sMirror in ~/.mcpmrc; or uninstall the server and install it again to use this machine's own", r.Name)
 	}
 
 	defer pm.progress("downloading " + title)()

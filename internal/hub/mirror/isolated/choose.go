@@ -32,6 +32,10 @@ func (e *export) matching(ctx context.Context, text string) (all []chosen, _ err
 			name, rng = text[:i], text[i+1:]
 		}
 
+		if core.Name(name).Unlisted() {
+			return nil, core.Errorf(core.Invalid, "%.100q is not a server on this hub", name).WithHint("publish or import a server that runs it, and export that")
+		}
+
 		parsed, err := core.ParseMirrorName(name)
 		if err != nil {
 			return nil, err

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/packages"
 	"github.com/mcphub/mcphub/internal/engine/packages/archives"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
@@ -55,7 +54,7 @@ func (o *doctorOptions) runtimes(ctx context.Context) []finding {
 	}
 
 	if who := needed[model.RegistryTypePyPI]; len(who) > 0 && !python {
-		out = append(out, finding{Name: "PyPI", Status: problem, Text: core.List(who) + " needs Python", Hint: packages.HowToGet["python"]})
+		out = append(out, finding{Name: "PyPI", Status: problem, Text: core.List(who) + " needs Python", Hint: o.Packages().HowToGet("python")})
 	}
 
 	return append(out, o.downloaded()...)
@@ -104,7 +103,7 @@ func (o *doctorOptions) runtime(ctx context.Context, r runtime, who []string) fi
 
 	switch {
 	case len(who) > 0 && f.Text == "":
-		f.Status, f.Text, f.Hint = problem, fmt.Sprintf("not found, %s: %s", r.what, core.List(who)), packages.HowToGet[r.name]
+		f.Status, f.Text, f.Hint = problem, fmt.Sprintf("not found, %s: %s", r.what, core.List(who)), o.Packages().HowToGet(r.name)
 	case len(who) > 0:
 		f.Status = problem
 	case f.Text == "":
