@@ -41,6 +41,7 @@ type InventoryServer struct {
 	Name         string   `json:"name" doc:"A name on a hub, a package, the origin of a remote server, or other:NAME (PROGRAM)." example:"@acme/db"`
 	Version      string   `json:"version,omitempty" doc:"Missing if the machine does not know it." example:"1.2.0"`
 	ByHand       bool     `json:"byHand,omitempty" doc:"True if an AI application starts it without mcpm."`
+	Altered      bool     `json:"altered,omitempty" doc:"True if an entry by hand chooses another program or source, or adds code."`
 	State        string   `json:"state" enum:"on,off,stopped" doc:"off: the user switched it off. stopped: mcpm refuses it because of a recall or a rule."`
 	Sandbox      bool     `json:"sandbox,omitempty" doc:"True if it runs in a sandbox."`
 	Applications []string `json:"applications,omitempty" doc:"The AI applications that have it." example:"[\"Cursor\"]"`
@@ -73,7 +74,7 @@ func InventoryText(text string) string {
 	return strings.ToValidUTF8(text[:min(len(text), MaxInventoryText)], "")
 }
 
-// InventoryName shortens the names that are addresses or paths. The path of a remote server is often its key.
+// InventoryName gives a server one spelling, and shortens the names that are addresses or paths. The path of a remote server is often its key.
 func InventoryName(name core.Name) string {
 	switch kind, identifier := name.Package(); kind {
 	case core.RemotePackage:
@@ -82,7 +83,9 @@ func InventoryName(name core.Name) string {
 			return "other:remote"
 		}
 
-		return u.Scheme + "://" + u.Host
+		return u.Scheme + "://" + strings.TrimSuffix(strings.ToLower(u.Host), map[string]string{"http": ":80", "https": ":443"}[u.Scheme])
+	case core.PyPIPackage:
+		return strings.NewReplacer("_", "-", ".", "-").Replace(strings.ToLower(name.String()))
 	case core.MCPBPackage:
 		identifier, _, _ = strings.Cut(identifier, "?")
 		return kind + ":" + path.Base(strings.TrimPrefix(identifier, "file:"))

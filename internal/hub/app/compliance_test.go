@@ -125,6 +125,34 @@ func TestRecallListsMachines(t *testing.T) {
 	f.reports(http.StatusConflict, "awake")
 }
 
+// TestRecallThatIsFollowedAtOnce: a report has a recall that the machines followed between two reviews, and has it once.
+func TestRecallThatIsFollowedAtOnce(t *testing.T) {
+	f, stopped := newFleet(t), lockedTool
+	stopped.State = wire.ServerStopped
+
+	f.reports(200, "quick", lockedTool)
+	id := f.recall()
+	f.reports(200, "quick", stopped)
+
+	want := func(found, fixed, open float64) {
+		t.Helper()
+
+		report := f.make("owner", "acme", -1, 1)
+		f.has(f.file("owner", "acme", report, "report.json"), id, "!medianDaysToFix")
+
+		if got := f.figures("owner", "acme", report); got["vulnerabilities.found"] != found || got["vulnerabilities.fixed"] != fixed || got["vulnerabilities.open"] != open {
+			t.Errorf("want %v found, %v fixed, and %v open: %v", found, fixed, open, got)
+		}
+	}
+
+	want(1, 1, 0)
+	want(1, 1, 0)
+	f.ask("owner", "GET /account", "", 200, "!Machines have not stopped")
+
+	f.reports(200, "late", lockedTool)
+	want(2, 1, 1)
+}
+
 func TestMachinesShowApprovals(t *testing.T) {
 	f := newFleet(t)
 	f.publish(registry.Publish{Manifest: []byte(`{"name": "@acme/pinned", "version": "1.0.0", "description": "Runs queries.", "license": "MIT",

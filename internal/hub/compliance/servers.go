@@ -115,6 +115,10 @@ func (b *builder) servers(ctx context.Context, s *Section) error {
 			added, byHand[u.Name] = "by hand", true
 		}
 
+		if u.Altered {
+			added += ", altered"
+		}
+
 		if len(packages) > 0 {
 			count, bill = strconv.Itoa(len(packages)), b.addBill(u.Use, license, packages)
 		}
@@ -123,7 +127,7 @@ func (b *builder) servers(ctx context.Context, s *Section) error {
 			unlicensed++
 		}
 
-		approval := cmp.Or(list.Of(u.Name, u.Version, u.ByHand).String(), "no list")
+		approval := cmp.Or(u.In(list).String(), "no list")
 		t.add(u.Name, u.Version, added, strconv.Itoa(len(u.machines)), cmp.Or(license, "unknown"), count, bill, approval)
 	}
 
@@ -175,7 +179,7 @@ func (b *builder) group(all map[held]bool) (uses []*use, machines int) {
 
 	uses = slices.SortedFunc(maps.Values(byUse), func(a, b *use) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Version, b.Version), cmp.Compare(a.Packages, b.Packages),
-			cmp.Compare(yesNo(a.ByHand), yesNo(b.ByHand)))
+			cmp.Compare(yesNo(a.ByHand), yesNo(b.ByHand)), cmp.Compare(yesNo(a.Altered), yesNo(b.Altered)))
 	})
 
 	return uses[1:], len(uses[0].machines)

@@ -65,7 +65,8 @@ func days(d time.Duration) float64 { return math.Round(d.Hours()/24*10) / 10 }
 func (b *builder) vulnerabilities(ctx context.Context, s *Section) error {
 	s.ID, s.Title = "vulnerabilities", "Vulnerabilities and time to fix"
 	s.Method = "An advisory or a recall is open from when the hub finds it in a reported server or its packages, until no machine would start " +
-		"an affected server. The hub looks every ten minutes. An exception does not close it, and a recall counts as critical."
+		"an affected server. The hub looks every ten minutes. An exception does not close it, and a recall counts as critical. " +
+		"What was stopped before the hub looked counts as found and fixed, but not for the days to fix."
 	s.Controls = []Control{soc2("CC7.1", "detection of vulnerabilities"), soc2("CC7.4", "response to incidents"), iso("A.8.8", "technical vulnerabilities")}
 
 	all, checked, err := b.exposures(ctx)
@@ -77,8 +78,8 @@ func (b *builder) vulnerabilities(ctx context.Context, s *Section) error {
 	closed := s.table("closed", "Closed in the period", "Advisory", "Severity", "Summary", "Servers", "Found", "Closed", "Outcome", "Days open")
 
 	var (
-		fixTimes      []time.Duration
-		found, severe int
+		fixTimes             []time.Duration
+		found, fixed, severe int
 	)
 
 	for _, e := range all {
@@ -98,15 +99,19 @@ func (b *builder) vulnerabilities(ctx context.Context, s *Section) error {
 		}
 
 		outcome := "withdrawn, or the machines left"
-		if e.Outcome == inventory.Fixed {
-			outcome, fixTimes = "fixed", append(fixTimes, e.ended.Sub(e.Since))
+
+		switch e.Outcome {
+		case inventory.Fixed:
+			outcome, fixed, fixTimes = "fixed", fixed+1, append(fixTimes, e.ended.Sub(e.Since))
+		case inventory.Early:
+			outcome, fixed = "stopped before the hub looked", fixed+1
 		}
 
 		closed.add(append(cells, minute(e.ended), outcome, strconv.FormatFloat(days(e.ended.Sub(e.Since)), 'f', 1, 64))...)
 	}
 
 	s.count("found", "Found in the period", found)
-	s.count("fixed", "Fixed in the period", len(fixTimes))
+	s.count("fixed", "Fixed in the period", fixed)
 	s.count("open", "Open at the end", open.size())
 	s.count("openSevere", "Of those, high or critical", severe)
 

@@ -90,7 +90,13 @@ type Use struct {
 	Name     string `json:"name" doc:"A name on a hub, a package, the origin of a remote server, or other:NAME (PROGRAM)." example:"@acme/db"`
 	Version  string `json:"version,omitempty" doc:"Missing if the machine does not know it." example:"1.2.0"`
 	ByHand   bool   `json:"byHand,omitempty" doc:"True if an AI application starts it without mcpm."`
+	Altered  bool   `json:"altered,omitempty" doc:"True if an entry by hand chooses another program or source, or adds code."`
 	Packages string `json:"packageList,omitempty" doc:"A digest of its locked packages." example:"9c1e07b35a8f42d6e0b7"`
+}
+
+// In returns what a list of approved servers says about it.
+func (u Use) In(list *approved.Standings) approved.Standing {
+	return list.Of(wire.InventoryServer{Name: u.Name, Version: u.Version, ByHand: u.ByHand, Altered: u.Altered})
 }
 
 // Change has the servers that a machine gained or lost in an event.
@@ -216,7 +222,7 @@ func (s *Service) Standings(ctx context.Context, f Fleet) (*approved.Standings, 
 func (m *Machine) compare(list *approved.Standings) {
 	for i, s := range m.Servers {
 		if s.State != Removed {
-			m.Servers[i].Approval = list.Of(s.Name, s.Version, s.ByHand)
+			m.Servers[i].Approval = s.In(list)
 		}
 	}
 }

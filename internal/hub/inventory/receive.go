@@ -85,8 +85,8 @@ func (s *Service) store(ctx context.Context, f Fleet, id string, in *wire.Invent
 
 	for _, reported := range in.Servers {
 		server := MachineServer{
-			Use: Use{Name: reported.Name, Version: reported.Version, ByHand: reported.ByHand}, State: reported.State, Since: now,
-			Sandbox: reported.Sandbox, Applications: reported.Applications, Permissions: reported.Permissions,
+			Use: Use{Name: reported.Name, Version: reported.Version, ByHand: reported.ByHand, Altered: reported.Altered}, State: reported.State,
+			Since: now, Sandbox: reported.Sandbox, Applications: reported.Applications, Permissions: reported.Permissions,
 		}
 		if len(reported.Packages) > 0 {
 			server.Packages = shortDigest(core.JSON(reported.Packages))

@@ -30,16 +30,17 @@ type Open struct {
 	Recall   bool      `json:"recall,omitempty"`
 	Servers  []string  `json:"servers"`
 	Since    time.Time `json:"since"`
-	Outcome  string    `json:"outcome,omitempty"` // Outcome is only in the event that closes it.
+	Outcome  string    `json:"outcome,omitempty"` // Outcome is "" while it is open.
 }
 
 // These are the outcomes of an exposure.
 const (
 	Fixed  = "fixed"
+	Early  = "early"  // Early means that all machines had stopped or removed the servers when the hub first found the advisory.
 	Lapsed = "lapsed" // Lapsed means that the advisory was withdrawn, or that the affected machines have left the fleet.
 )
 
-// fleets has the open exposures of each fleet by ID.
+// fleets has the exposures of each fleet by ID. A closed one stays while the survey lists it, so that it is logged once.
 func (s *Service) fleets() core.Table[map[string]Open] {
 	return core.Table[map[string]Open]{Store: s.Store, Kind: "fleet", Name: "fleets"}
 }
@@ -93,6 +94,8 @@ func (s *Service) Opened(ctx context.Context, f Fleet) ([]Open, error) {
 		return nil, err
 	}
 
+	maps.DeleteFunc(row.Value, func(_ string, o Open) bool { return o.Outcome != "" })
+
 	return slices.SortedFunc(maps.Values(row.Value), func(a, b Open) int { return cmp.Compare(a.ID, b.ID) }), nil
 }
 
@@ -128,11 +131,15 @@ func (s *Service) logExposures(ctx context.Context, f Fleet, row *core.Row[map[s
 		row.Value = map[string]Open{}
 	}
 
+	stored, early := len(row.Value), map[string]bool{}
+
 	for _, e := range survey.Exposures {
 		current[e.ID] = e
 
-		if _, known := row.Value[e.ID]; !known && e.Running > 0 {
+		if was, known := row.Value[e.ID]; !known || (was.Outcome != "" && e.Running > 0) {
 			row.Value[e.ID] = Open{ID: e.ID, Summary: e.Summary, Severity: e.Severity, Recall: e.Recall, Servers: e.Servers, Since: now}
+			stored, early[e.ID] = len(row.Value), e.Running == 0
+
 			if err := save(ActionOpened, row.Value[e.ID]); err != nil {
 				return err
 			}
@@ -141,20 +148,30 @@ func (s *Service) logExposures(ctx context.Context, f Fleet, row *core.Row[map[s
 
 	for _, id := range slices.Sorted(maps.Keys(row.Value)) {
 		o := row.Value[id]
-		if current[id].Running > 0 {
+
+		switch {
+		case o.Outcome != "" || current[id].Running > 0:
 			continue
-		}
-
-		if o.Outcome = Lapsed; current[id].Stopped > 0 {
+		case early[id]:
+			o.Outcome = Early
+		case current[id].Stopped > 0:
 			o.Outcome = Fixed
+		default:
+			o.Outcome = Lapsed
 		}
 
-		delete(row.Value, id)
+		row.Value[id] = Open{Outcome: o.Outcome}
 
 		if err := save(ActionClosed, o); err != nil {
 			return err
 		}
 	}
 
-	return nil
+	maps.DeleteFunc(row.Value, func(id string, _ Open) bool { return current[id].ID == "" })
+
+	if len(row.Value) == stored {
+		return nil
+	}
+
+	return s.fleets().Save(ctx, row, core.Event{})
 }

@@ -31,6 +31,7 @@ type ServerCount struct {
 	Name     string `json:"name" doc:"Name of the server." example:"@acme/db"`
 	Version  string `json:"version,omitempty" doc:"Missing if the machines do not know it." example:"1.2.0"`
 	ByHand   bool   `json:"byHand,omitempty" doc:"True if AI applications start it without mcpm."`
+	Altered  bool   `json:"altered,omitempty" doc:"True if an entry by hand chooses another program or source, or adds code."`
 	Machines int    `json:"machines" doc:"Number of machines that have it." example:"43"`
 
 	Approval approved.Standing `json:"approval,omitempty" enum:"approved,teams,unknown,expired,missing" doc:"What the list of approved servers says now, if one is in use."`
@@ -122,7 +123,7 @@ func (s *Service) Survey(ctx context.Context, f Fleet, filter Filter) (*Survey, 
 
 		has := map[ServerCount]bool{} // Two projects can lock other packages for the same version.
 		for _, u := range m.Uses() {
-			has[ServerCount{Name: u.Name, Version: u.Version, ByHand: u.ByHand}] = true
+			has[ServerCount{Name: u.Name, Version: u.Version, ByHand: u.ByHand, Altered: u.Altered, Approval: u.In(list)}] = true
 		}
 
 		for server := range has {
@@ -131,7 +132,7 @@ func (s *Service) Survey(ctx context.Context, f Fleet, filter Filter) (*Survey, 
 	}
 
 	for server, n := range counts {
-		server.Machines, server.Approval = n, list.Of(server.Name, server.Version, server.ByHand)
+		server.Machines = n
 		out.Servers = append(out.Servers, server)
 	}
 
@@ -163,7 +164,8 @@ func (s *Survey) sort() {
 		return cmp.Or(first(a.Runs(), b.Runs()), cmp.Compare(a.Hostname, b.Hostname), cmp.Compare(a.ID, b.ID))
 	})
 	slices.SortFunc(s.Servers, func(a, b ServerCount) int {
-		return cmp.Or(b.Machines-a.Machines, cmp.Compare(a.Name, b.Name), cmp.Compare(a.Version, b.Version), first(b.ByHand, a.ByHand))
+		return cmp.Or(b.Machines-a.Machines, cmp.Compare(a.Name, b.Name), cmp.Compare(a.Version, b.Version), first(b.ByHand, a.ByHand),
+			first(b.Altered, a.Altered))
 	})
 	slices.SortFunc(s.Exposures, func(a, b Exposure) int {
 		return cmp.Or(first(a.Running > 0, b.Running > 0), first(a.Recall, b.Recall), b.Severity.Rank()-a.Severity.Rank(), cmp.Compare(a.ID, b.ID))

@@ -1,11 +1,15 @@
 package inventory
 
 import (
+	"maps"
+	"path"
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/lib/programs"
@@ -39,7 +43,7 @@ func (c *collector) addByHand(env hosts.Env) {
 
 			for _, s := range found {
 				if name, version := identify(s); name != "" {
-					c.add(wire.InventoryServer{Name: name, Version: version, ByHand: true, State: wire.ServerOn, Applications: []string{h.Name}})
+					c.add(wire.InventoryServer{Name: name, Version: version, ByHand: true, Altered: altered(s), State: wire.ServerOn, Applications: []string{h.Name}})
 				}
 			}
 		}
@@ -64,7 +68,7 @@ func identify(s migrate.Server) (name, version string) {
 	}
 
 	if s.Origin != "" {
-		return s.Origin, ""
+		return wire.InventoryName(core.Name(s.Origin)), ""
 	}
 
 	if n, err := core.PackageName(s.Kind, s.Identifier); err == nil && !migrate.Secret("", s.Identifier) {
@@ -85,4 +89,30 @@ func identify(s migrate.Server) (name, version string) {
 	}
 
 	return name, ""
+}
+
+// steering matches the variables that choose where packages come from, or load other code into a runtime.
+var steering = lazyregexp.New(`(?i)^(npm_config_|uv_|pip_|ld_|dyld_|bun_config_|node_(options|path)$|python(path|home|startup)$)`)
+
+// altered reports whether an entry that names a package may run something else.
+func altered(s migrate.Server) bool {
+	variables := slices.AppendSeq(slices.Clone(s.Elsewhere), maps.Keys(s.Env))
+
+	if s.Kind == "" {
+		s = migrate.Identify(s)
+	}
+
+	if s.Kind == "" || s.Kind == migrate.Remote {
+		return false
+	}
+
+	r, isRunner, _ := manifest.RunnerOf(programs.Name(s.Command), s.Args) // An entry with unknown options has no kind.
+	if isRunner && (len(r.With) > 0 || (r.Command != "" && r.Command != path.Base(r.Name))) {
+		return true
+	}
+
+	return slices.ContainsFunc(slices.Concat(variables, s.Args), func(word string) bool {
+		name, _, _ := strings.Cut(word, "=")
+		return name == "--entrypoint" || steering.MatchString(name)
+	})
 }

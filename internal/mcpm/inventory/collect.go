@@ -157,7 +157,8 @@ func (c *collector) add(s wire.InventoryServer) {
 	s.Packages = sorted(s.Packages)
 
 	i := slices.IndexFunc(c.servers, func(other wire.InventoryServer) bool {
-		return other.Name == s.Name && other.Version == s.Version && other.ByHand == s.ByHand && slices.Equal(other.Packages, s.Packages)
+		return other.Name == s.Name && other.Version == s.Version && other.ByHand == s.ByHand && other.Altered == s.Altered &&
+			slices.Equal(other.Packages, s.Packages)
 	})
 	if i < 0 {
 		c.servers = append(c.servers, s)

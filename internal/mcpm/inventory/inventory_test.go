@@ -28,6 +28,8 @@ func TestEntriesByHandHaveNoValues(t *testing.T) {
 		`"url": "https://me:sesame@a.example/mcp"`:                                                                "https://a.example ",
 		`"url": "https://A.example/${env:SESAME}/mcp"`:                                                            "https://a.example ",
 		`"command": "npx", "args": ["mcp-remote", "https://me:sesame@a.example/mcp"]`:                             "https://a.example ",
+		`"url": "https://a.example:443/mcp"`:                                                                      "https://a.example ",
+		`"command": "uvx", "args": ["MCP_Server.git==0.6.2"]`:                                                     "pypi:mcp-server-git 0.6.2",
 		`"url": "https://$SESAME/mcp"`:                                                                            "other:mine ",
 		`"url": "http://localhost:3000/sesame"`:                                                                   "other:mine ",
 		`"command": "/home/sesame/bin/node", "args": ["/home/sesame/index.js"]`:                                   "other:mine (node) ",
@@ -42,6 +44,31 @@ func TestEntriesByHandHaveNoValues(t *testing.T) {
 
 		if name, version := identify(found[0]); name+" "+version != want {
 			t.Errorf("%s: got %q %q, want %q", entry, name, version, want)
+		}
+	}
+}
+
+func TestEntriesThatRunOtherCode(t *testing.T) {
+	cursor, _ := hosts.ByID("cursor")
+
+	for entry, want := range map[string]bool{
+		`"command": "npx", "args": ["-y", "db@1.0.0", "${workspaceFolder}"], "env": {"KEY": "a", "NODE_ENV": "b"}`: false,
+		`"command": "uvx", "args": ["--from", "db==1.0", "db"]`:                                                    false,
+		`"command": "docker", "args": ["run", "-i", "-e", "KEY", "mcp/db:1.0"]`:                                    false,
+		`"command": "npx", "args": ["-y", "-p", "db@1.0.0", "node", "/own.js"]`:                                    true,
+		`"command": "uvx", "args": ["--with", "plugin", "db==1.0"]`:                                                true,
+		`"command": "docker", "args": ["run", "-i", "--entrypoint", "sh", "mcp/db:1.0"]`:                           true,
+		`"command": "docker", "args": ["run", "-i", "-e", "NODE_OPTIONS=-r/own.js", "mcp/db:1.0"]`:                 true,
+		`"command": "npx", "args": ["db@1.0.0", "${workspaceFolder}"], "env": {"npm_config_registry": "${env:A}"}`: true,
+		`"command": "env", "args": ["UV_INDEX=https://a.example", "uvx", "db==1.0"]`:                               true,
+	} {
+		found, err := migrate.FromHost(cursor, []byte(`{"mcpServers": {"mine": {`+entry+`}}}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if altered(found[0]) != want {
+			t.Errorf("%s: altered is %v", entry, !want)
 		}
 	}
 }

@@ -171,7 +171,7 @@ func (s *Server) reach(address string) {
 
 	local := host == "localhost" || strings.HasPrefix(host, "127.") || host == "::1" || host == "host.docker.internal"
 	if !local && !Reference(u.Host) {
-		s.Origin = strings.ToLower(u.Scheme + "://" + u.Host)
+		s.Origin = u.Scheme + "://" + u.Host
 	}
 
 	switch {

@@ -22,7 +22,7 @@ type Standing string
 const (
 	Approved Standing = "approved"
 	ForTeams Standing = "teams"   // ForTeams may not count for the machine, which does not report the login of its user.
-	Unknown  Standing = "unknown" // Unknown means that the report lacks the version or the address that would decide.
+	Unknown  Standing = "unknown" // Unknown means that the report lacks the version, the address, or the options that would decide.
 	Expired  Standing = "expired"
 	Missing  Standing = "missing"
 )
@@ -138,27 +138,27 @@ func (l *Standings) add(e *entry) {
 	}
 }
 
-// Of returns the standing of a server with the name and version of an inventory.
-func (l *Standings) Of(name, version string, byHand bool) Standing {
+// Of returns the standing of a server in an inventory.
+func (l *Standings) Of(s wire.InventoryServer) Standing {
 	if l == nil {
 		return ""
 	}
 
-	kind, _ := core.Name(name).Package()
+	kind, _ := core.Name(s.Name).Package()
 	shortened := kind == core.RemotePackage || kind == core.MCPBPackage
 
-	if !byHand && !shortened {
-		covering := slices.DeleteFunc(slices.Clone(l.byName[proof.ApprovalKey(name)]), func(e *entry) bool { return !e.approval().Covers(version) })
+	if !s.ByHand && !shortened {
+		covering := slices.DeleteFunc(slices.Clone(l.byName[proof.ApprovalKey(s.Name)]), func(e *entry) bool { return !e.approval().Covers(s.Version) })
 		return l.best(covering)
 	}
 
-	key := startOf(core.Name(name), version)
+	key := startOf(core.Name(s.Name), s.Version)
 	if key.Name = proof.ApprovalKey(key.Name); shortened {
 		key.Version = ""
 	}
 
 	found := l.best(l.byStart[key])
-	if key.Version == "" && !found.Lacking() {
+	if (key.Version == "" || s.Altered) && !found.Lacking() {
 		return Unknown
 	}
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
 )
 
 func TestStandings(t *testing.T) {
@@ -51,14 +52,19 @@ func TestStandings(t *testing.T) {
 		{"pypi:MCP_git", "0.6.2", true, Approved}, {"other:db (node)", "", true, Missing},
 		{"oci:mcp/time", "1.0", true, Approved}, {"oci:mcp/time", "", true, Unknown}, {"oci:mcp/fetch", "2.0", true, Missing}, {"oci:mcp/fetch", "0.0.0", false, Approved},
 		{"https://db.example", "", true, Unknown}, {"https://a.example", "0.0.0", false, Unknown}, {"https://b.example", "", true, Missing},
+		{"https://db.example:443", "", true, Unknown}, {"https://db.example:8443", "", true, Missing},
 		{"mcpb:a.mcpb", "1.0.0", false, Unknown}, {"mcpb:b.mcpb", "1.0.0", false, Missing},
 	} {
-		if got := l.Of(c.name, c.version, c.byHand); got != c.want {
+		if got := l.Of(wire.InventoryServer{Name: c.name, Version: c.version, ByHand: c.byHand}); got != c.want {
 			t.Errorf("%+v: %s", c, got)
 		}
 	}
 
-	if got := (*Standings)(nil).Of("@acme/db", "1.0.0", false); got != "" || got.Lacking() {
+	if got := l.Of(wire.InventoryServer{Name: "npm:db", Version: "1.0.0", ByHand: true, Altered: true}); got != Unknown {
+		t.Errorf("with another program: %s", got)
+	}
+
+	if got := (*Standings)(nil).Of(wire.InventoryServer{Name: "@acme/db"}); got != "" || got.Lacking() {
 		t.Errorf("without a list: %s", got)
 	}
 }

@@ -122,6 +122,15 @@ type fleetView struct {
 
 func (v fleetView) machinePath(id string) string { return baseOf(v.Organization) + "/machines/" + id }
 
+func (v fleetView) serverColumns() []string {
+	columns := []string{"Server", "Version", "Added", "Machines"}
+	if v.HasList {
+		return append(columns, "Approval")
+	}
+
+	return columns
+}
+
 // exposure returns the one that the filter names, or nil.
 func (v fleetView) exposure() *inventory.Exposure {
 	for i := range v.Exposures {

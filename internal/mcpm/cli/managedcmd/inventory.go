@@ -60,6 +60,7 @@ func details(s wire.InventoryServer) string {
 	}
 
 	add(s.ByHand, "added by hand")
+	add(s.Altered, "with options that change what runs")
 	add(s.State == wire.ServerOff, "switched off")
 	add(s.State == wire.ServerStopped, "stopped by a recall or a rule")
 	add(len(s.Applications) > 0, "in "+strings.Join(s.Applications, ", "))
