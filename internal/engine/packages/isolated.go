@@ -29,7 +29,6 @@ const (
 
 // These say what to do about something that an isolated hub lacks.
 const (
-	exportPackage  = "ask them to export a server that needs it, or run mcpm login if it is private"
 	exportServer   = "ask them to export this version of the server"
 	exportLockfile = "ask them to export your lockfile and platform, or uninstall the server and install it again"
 )
@@ -153,9 +152,7 @@ func (pm *Manager) fromHub(h store.Home, registry string) (*fetch.Client, string
 	}
 
 	client := pm.clientWith(h, pm.toHub(hub))
-	client.Note = func() string {
-		return "packages come from the isolated hub " + hub + ": ask its operator to import the server, or run mcpm login if it is private"
-	}
+	client.Advice = "packages come from the isolated hub " + hub + ": ask its operator to import the server, or run mcpm login if it is private"
 
 	return client, hub + fetch.PathOf(fetch.SourceOf(registry))
 }

@@ -243,10 +243,6 @@ func (pm *Manager) pin(ctx context.Context, p Package) (store.Artifact, error) {
 	}
 
 	doc, err := t.Resolve(ctx, p)
-	if err != nil && p.Registry == "" { // A registry that the user typed can be in their own network.
-		err = pm.notExported(err, core.NotFound, exportPackage)
-	}
-
 	if err != nil {
 		return store.Artifact{}, pm.notExported(err, core.Conflict, "ask them to add your platform and version of Python")
 	}

@@ -43,6 +43,9 @@ type Client struct {
 	// Note returns a likely reason why a registry refuses a request or lacks a package, or "". It may be nil.
 	Note func() string
 
+	// Advice replaces the usual hints for these cases, for a registry that does not come from the settings of npm or pip.
+	Advice string
+
 	warned sync.Map
 }
 
@@ -181,7 +184,7 @@ func (c *Client) Hint(sent http.Header, usual string) string {
 		return usual + "\n" + c.Note()
 	}
 
-	return usual
+	return cmp.Or(c.Advice, usual)
 }
 
 // refused converts the status of an answer.
