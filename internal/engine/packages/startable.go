@@ -32,7 +32,7 @@ func (pm *Manager) Archives(ctx context.Context) (archives.Manager, error) {
 		},
 		Begin: func(label string) func() { return pm.Report.Progress(label, 0).Done }, Warnf: pm.Report.Warnf,
 		Explain: func(err error) error { return pm.notExported(err, core.NotFound, exportServer) },
-		Engine:  func(name, rng string) string { return pm.VersionFor(ctx, name, rng) },
+		Engine:  func(name, rng string) string { return pm.VersionFor(ctx, name, rng) }, HowToGet: pm.HowToGet,
 	}, err
 }
 

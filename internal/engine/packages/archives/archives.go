@@ -36,6 +36,8 @@ type Manager struct {
 	Engine  func(name, rng string) string    // Engine returns the best version of node or python for a range, or "".
 	Warnf   func(format string, args ...any)
 	Explain func(error) error // Explain can give a better hint for a failed download. It may be nil.
+
+	HowToGet func(name string) string // HowToGet says how to get another version of node or python.
 }
 
 // Locked returns the locked archive of a package, or nil. It fails with Integrity if the lockfile was changed.
@@ -142,7 +144,7 @@ func (k Manager) checkRuntimes(s *mcpb.Start) error {
 
 		if !r.Fits(have, nil) {
 			return core.Errorf(core.Forbidden, "it needs %s %s, but this machine has %s", name, progress.Clean(want), have).
-				WithHint("mcpm install --yes downloads an official build; or install another version of %s yourself", name)
+				WithHint("%s", k.HowToGet(name))
 		}
 	}
 

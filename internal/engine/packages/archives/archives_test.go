@@ -87,6 +87,7 @@ func (s *shelf) keeper(t *testing.T) archives.Manager {
 	return archives.Manager{
 		Home: store.Home{Dir: t.TempDir()}, Platform: platform, OS: "linux", UserHome: "/home/ann", Client: s.Client,
 		Begin: func(string) func() { return func() {} }, Engine: func(_, _ string) string { return "22.11.0" }, Warnf: t.Logf,
+		HowToGet: func(name string) string { return "get " + name },
 	}
 }
 
