@@ -1,10 +1,11 @@
 # mcphub: `make run` starts a hub, and `make test` tests it. Both work on a fresh machine with Go.
 export CGO_ENABLED ?= 0
 # All targets use the same flags, so that each package is compiled once. Without the tag, Gin brings 9 MB of unused codecs.
+# The linker drops the information for debuggers from programs and tests, so the compiler need not write it.
 # The compiler spends a third of its time on garbage collection; with COMPILER_MEMORY to spare, it rarely collects.
 COMPILER_MEMORY ?= 1500MiB
-export GOFLAGS := $(filter-out -trimpath -tags=nomsgpack '-toolexec=env GOGC=off GOMEMLIMIT=%',$(GOFLAGS)) \
-	-trimpath -tags=nomsgpack '-toolexec=env GOGC=off GOMEMLIMIT=$(COMPILER_MEMORY)'
+SHARED_FLAGS = -trimpath -tags=nomsgpack -gcflags=all=-dwarf=false '-toolexec=env GOGC=off GOMEMLIMIT=$(COMPILER_MEMORY)'
+export GOFLAGS := $(strip $(filter-out $(SHARED_FLAGS) GOMEMLIMIT=%,$(GOFLAGS)) $(SHARED_FLAGS))
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 COMMIT  ?= $(shell git rev-parse --short HEAD 2>/dev/null)
 LDFLAGS  = -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
