@@ -12,9 +12,35 @@ type Regexp struct {
 	compiled func() *regexp.Regexp
 }
 
-// New returns the expression, uncompiled. One that is wrong panics at its first use: each needs a test that uses it.
+var (
+	mu       sync.Mutex
+	declared []*Regexp
+)
+
+// New returns the expression, uncompiled. An invalid one panics at its first use, or in CompileAll. Call New only for
+// package-level variables, because the result is never freed.
 func New(expr string) *Regexp {
-	return &Regexp{compiled: sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })}
+	r := &Regexp{compiled: sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })}
+
+	mu.Lock()
+	defer mu.Unlock()
+
+	declared = append(declared, r)
+
+	return r
+}
+
+// CompileAll compiles all expressions of the program and returns their number. It panics for an invalid one, so that a test of
+// each program finds it before a user does.
+func CompileAll() int {
+	mu.Lock()
+	defer mu.Unlock()
+
+	for _, r := range declared {
+		r.compiled()
+	}
+
+	return len(declared)
 }
 
 // MatchString is [regexp.Regexp.MatchString].
