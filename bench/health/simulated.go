@@ -32,7 +32,7 @@ type kind struct {
 
 	script string // script has a letter for each probe: U to answer, and F to fail. The last one is repeated.
 	tls    string // tls is "valid", "expired", or empty.
-	timed  bool   // timed means that the result depends on the speed of the machine.
+	timed  bool   // The result depends on the speed of the machine.
 }
 
 const slowness = 300 * time.Millisecond

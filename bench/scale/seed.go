@@ -12,7 +12,7 @@ import (
 	"github.com/mcphub/mcphub/bench/synthetic"
 )
 
-// These are the rows that the store writes. SQL copies them, which is a hundred times as fast.
+// Rows that the store writes. SQL copies them, which is a hundred times as fast.
 const (
 	baseServers  = 2700
 	baseVersions = 10_000

@@ -24,7 +24,7 @@ type Row struct {
 	At     time.Time
 }
 
-// These are the words of names and descriptions.
+// Words of names and descriptions.
 var (
 	Subjects = strings.Fields("postgres mysql sqlite redis kafka github gitlab jira slack calendar mail weather maps search browser files notes " +
 		"tasks invoice payment stock crypto music video image pdf excel word chart log metric trace docker kubernetes " +

@@ -32,7 +32,7 @@ var errLater = errors.New("try again later")
 type tally struct {
 	reads, publishes int
 	slowest          time.Duration
-	failed, retried  []string // These are the requests that failed, and the publishes that got errLater.
+	failed, retried  []string // The requests that failed, and the publishes that got errLater.
 }
 
 // load is the users: readers that never retry, and a publisher that retries like mcpm.

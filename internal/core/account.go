@@ -16,7 +16,7 @@ type Account struct {
 // Role is the role of an account.
 type Role string
 
-// These are the roles, in ascending order.
+// Roles, in ascending order.
 const (
 	RoleUser  Role = "user"
 	RoleAdmin Role = "admin"
@@ -28,7 +28,7 @@ const RoleOrganization Role = "organization"
 // Scope is a permission of a token.
 type Scope string
 
-// These are the scopes. Each includes the previous ones.
+// Each scope includes the previous ones.
 const (
 	ScopeRead    Scope = "read"
 	ScopePublish Scope = "publish"

@@ -10,26 +10,24 @@ import (
 // Kind is an internal error, which is logged and never shown.
 type Kind string
 
-// These are the kinds of errors.
 const (
-	Invalid         Kind = "invalid"         // Invalid means that invalid input; do not retry.
-	Malformed       Kind = "malformed"       // Malformed means that the request cannot be parsed.
-	NotFound        Kind = "not_found"       // NotFound means that something does not exist, or is hidden from the caller.
-	Exists          Kind = "exists"          // Exists means that the name or version number already exists.
-	Conflict        Kind = "conflict"        // Conflict means not possible in the current state.
-	Unauthenticated Kind = "unauthenticated" // Unauthenticated means that a valid credential is missing.
-	Forbidden       Kind = "forbidden"       // Forbidden means the caller lacks permission.
-	Gone            Kind = "gone"            // Gone means that something was removed.
-	TooLarge        Kind = "too_large"       // TooLarge means that a size limit was exceeded.
-	RateLimited     Kind = "rate_limited"    // RateLimited means that a rate limit was exceeded.
-	Unavailable     Kind = "unavailable"     // Unavailable means that a dependency does not respond; retry later.
-	Integrity       Kind = "integrity"       // Integrity means that a digest does not match.
+	Invalid         Kind = "invalid"         // The input is invalid; do not retry.
+	Malformed       Kind = "malformed"       // The request cannot be parsed.
+	NotFound        Kind = "not_found"       // Something does not exist, or is hidden from the caller.
+	Exists          Kind = "exists"          // The name or version number already exists.
+	Conflict        Kind = "conflict"        // The current state does not allow the change.
+	Unauthenticated Kind = "unauthenticated" // A valid credential is missing.
+	Forbidden       Kind = "forbidden"       // The caller lacks permission.
+	Gone            Kind = "gone"            // Something was removed.
+	TooLarge        Kind = "too_large"       // A size limit was exceeded.
+	RateLimited     Kind = "rate_limited"    // A rate limit was exceeded.
+	Unavailable     Kind = "unavailable"     // A dependency does not respond; retry later.
+	Integrity       Kind = "integrity"       // A digest does not match.
 )
 
-// Severity of an Issue.
+// Severity says how serious an Issue is.
 type Severity string
 
-// These are the severities.
 const (
 	SeverityError   Severity = "error"
 	SeverityWarning Severity = "warning"

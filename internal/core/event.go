@@ -21,12 +21,12 @@ type Event struct {
 	Address   string // Address is the IP address of the client. The store takes it from the context.
 }
 
-// These are the actions in the event log. The action "version.<state>" is derived from a State.
+// Actions in the event log. The action "version.<state>" is derived from a State.
 const (
 	ActionServerCreated    = "server.created"
 	ActionServerUpdated    = "server.updated"
 	ActionServerRated      = "server.rated"
-	ActionServerSummarized = "server.summarized" // ActionServerSummarized means that the Summary of a server changed.
+	ActionServerSummarized = "server.summarized" // The Summary of a server changed.
 	ActionServerRenamed    = "server.renamed"
 	ActionVersionSubmitted = "version.submitted"
 	ActionAccountCreated   = "account.created"
@@ -36,13 +36,13 @@ const (
 	ActionTokenRevoked     = "token.revoked"
 )
 
-// These are the actions of the runtime service. Their name is that of the subject, and their reason is a sentence for people.
+// Actions of the runtime service. Their name is that of the subject, and their reason is a sentence for people.
 const (
-	ActionServerDown      = "server.down"      // ActionServerDown means that an incident began.
-	ActionServerRecovered = "server.recovered" // ActionServerRecovered means that the incident ended.
-	ActionServerHealth    = "server.health"    // ActionServerHealth means that the state changed without an incident.
-	ActionServerFailing   = "server.failing"   // ActionServerFailing means that users report many more errors than before.
-	ActionServerRisky     = "server.risky"     // ActionServerRisky means that a risky change was recorded.
+	ActionServerDown      = "server.down"      // An incident began.
+	ActionServerRecovered = "server.recovered" // The incident ended.
+	ActionServerHealth    = "server.health"    // The state changed without an incident.
+	ActionServerFailing   = "server.failing"   // Users report many more errors than before.
+	ActionServerRisky     = "server.risky"     // A risky change was recorded.
 	ActionStatusAnnounced = "status.announced" // The subject of ActionStatusAnnounced is the ID of an organization, or "hub".
 )
 

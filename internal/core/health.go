@@ -8,11 +8,11 @@ import (
 // Health is the state of a server in the hub's last probes, or in its last start during a scan.
 type Health string
 
-// These are the states. A server that was never checked has the empty state, which means HealthUnknown.
+// A server that was never checked has the empty state, which means HealthUnknown.
 const (
 	HealthUp      Health = "up"
-	HealthSignIn  Health = "sign-in" // HealthSignIn means that the server answers, and requires a credential.
-	HealthNotMCP  Health = "not-mcp" // HealthNotMCP means that something else than an MCP server answers.
+	HealthSignIn  Health = "sign-in" // The server answers, and requires a credential.
+	HealthNotMCP  Health = "not-mcp" // Something else than an MCP server answers.
 	HealthDown    Health = "down"
 	HealthUnknown Health = "unknown"
 )

@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// These are the types of packages that can be installed without a hub. The first four are as in server.json.
+// Types of packages that can be installed without a hub. The first four are as in server.json.
 const (
 	NPMPackage    = "npm"
 	PyPIPackage   = "pypi"

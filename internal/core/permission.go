@@ -8,14 +8,13 @@ import (
 // Permission is something that can be done with a namespace or a server.
 type Permission string
 
-// These are the permissions.
 const (
-	MayRead     Permission = "read"     // MayRead means to see it even if it is private.
-	MayStage    Permission = "stage"    // MayStage means to upload versions that wait for approval.
-	MayPublish  Permission = "publish"  // MayPublish means to publish versions and push images.
-	MayMaintain Permission = "maintain" // MayMaintain means to approve, deprecate, yank, and unpublish versions; set tags and facts.
-	MayManage   Permission = "manage"   // MayManage means to change access, visibility, names, and trusted publishers.
-	MayAudit    Permission = "audit"    // MayAudit means to read the audit log.
+	MayRead     Permission = "read"     // See it even if it is private.
+	MayStage    Permission = "stage"    // Upload versions that wait for approval.
+	MayPublish  Permission = "publish"  // Publish versions and push images.
+	MayMaintain Permission = "maintain" // Approve, deprecate, yank, and unpublish versions; set tags and facts.
+	MayManage   Permission = "manage"   // Change access, visibility, names, and trusted publishers.
+	MayAudit    Permission = "audit"    // Read the audit log.
 )
 
 // Permissions lists all permissions.
@@ -33,7 +32,6 @@ func (p Permission) Scope() Scope {
 // MemberRole is the role of an account in an organization, or for something that is shared with it.
 type MemberRole string
 
-// These are the roles of members.
 const (
 	Owner      MemberRole = "owner"
 	Maintainer MemberRole = "maintainer"

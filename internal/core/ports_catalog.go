@@ -8,7 +8,7 @@ import (
 // Sort is the order of a list of servers.
 type Sort string
 
-// These are the orders. Ties are broken by name, ascending.
+// Ties are broken by name, ascending.
 const (
 	SortName     Sort = "name"     // SortName sorts in ascending order.
 	SortUpdated  Sort = "updated"  // SortUpdated puts the newest server first.
@@ -138,12 +138,11 @@ type Versions interface {
 // ImportResult is the result of Import.
 type ImportResult string
 
-// These are the results of an import.
 const (
 	Imported  ImportResult = "imported"
 	Updated   ImportResult = "updated"
 	Unchanged ImportResult = "unchanged"
-	Kept      ImportResult = "kept" // Kept means that a version was removed on this hub, although the source still has it.
+	Kept      ImportResult = "kept" // A version was removed on this hub, although the source still has it.
 )
 
 // BundleUse is the bundle of a version.
@@ -165,7 +164,7 @@ type Bundles interface {
 type Removal struct {
 	ServerID string
 	Name     Name
-	Whole    bool     // Whole means that the whole server was removed, including later versions.
+	Whole    bool     // The whole server was removed, including later versions.
 	Versions []string // Versions lists the removed versions.
 	Back     []string // Back holds the removed versions that can be installed again, or that were allowed later.
 	At       time.Time
@@ -238,7 +237,7 @@ type Capabilities interface {
 type Standing struct {
 	Score      int
 	Installs   int64
-	Deprecated bool   // Deprecated means that the latest version is deprecated.
+	Deprecated bool   // The latest version is deprecated.
 	Security   Rating // Security is never Complete, which does not matter for the order.
 	Health     Health
 	Archived   bool

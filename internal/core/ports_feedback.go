@@ -10,7 +10,7 @@ type ReportKind string
 
 // The kinds of reports.
 const (
-	ReportProblem ReportKind = "problem" // ReportProblem means a user wrote it.
+	ReportProblem ReportKind = "problem" // A user wrote it.
 	// ReportFailure means that the server did not start when it was installed, and the user enabled analytics.
 	ReportFailure ReportKind = "failure"
 )

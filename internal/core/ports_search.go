@@ -24,7 +24,7 @@ type Document struct {
 // Facet is a property by which servers are filtered and counted.
 type Facet string
 
-// These are the facets. Values are those of the manifest, in lower case except for licenses.
+// The values of a facet are those of the manifest, in lower case except for licenses.
 const (
 	FacetCategory   Facet = "category"
 	FacetHealth     Facet = "health" // FacetHealth is a Health.
@@ -64,7 +64,7 @@ type Labels map[Facet][]string
 // SearchSort is the order of search results.
 type SearchSort string
 
-// These are the orders. Ties are sorted by ID.
+// Ties are sorted by ID.
 const (
 	ByRelevance SearchSort = "" // ByRelevance puts the best match first. Without a text, it sorts by score and installs.
 	ByInstalls  SearchSort = "installs"
@@ -99,7 +99,7 @@ type SearchQuery struct {
 	Sort   SearchSort
 	Limit  int  // Limit is between 0 and 1000. With 0, the search only counts.
 	Offset int  // The sum of Offset and Limit is at most MaxSearch.
-	Typing bool // Typing means that the text is incomplete, so its words match the beginnings of words in the name, title, and publisher.
+	Typing bool // The text is incomplete, so its words match the beginnings of words in the name, title, and publisher.
 	Facets []Facet
 
 	// Also returns the IDs of more servers (at most 1000) to count in Total and Facets, whatever the text; nil for
@@ -118,11 +118,10 @@ type Hit struct {
 // Tier tells how the name of a server matches the text. Hits with a higher tier come first, whatever their score.
 type Tier int
 
-// These are the tiers.
 const (
-	TierWords  Tier = iota // TierWords means only words match.
-	TierPrefix             // TierPrefix means that the text is the beginning of the last part of the name.
-	TierExact              // TierExact means that the text is the name or its last part.
+	TierWords  Tier = iota // Only words match.
+	TierPrefix             // The text is the beginning of the last part of the name.
+	TierExact              // The text is the name or its last part.
 )
 
 // FacetCount is a value of a facet with its number of matches.

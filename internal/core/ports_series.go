@@ -13,7 +13,6 @@ type Point struct {
 	Values  []int64   // The series defines what each position of Values means. New figures are appended.
 }
 
-// These are the limits of a TimeSeries.
 const (
 	MaxPointValues  = 64
 	MaxPointLabel   = 200 // MaxPointLabel is in bytes.

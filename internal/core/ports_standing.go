@@ -18,7 +18,7 @@ type OutsideShare struct {
 	Holder  string
 	Role    MemberRole
 	GivenBy string // GivenBy is the name of an account, or "system". It is "" if it is unknown or the account was deleted.
-	Lapsed  bool   // Lapsed means that the giver can no longer share the target, so the share gives no access.
+	Lapsed  bool   // The giver can no longer share the target, so the share gives no access.
 }
 
 // Succession deals with what people leave behind. Every method is one atomic step.

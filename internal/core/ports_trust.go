@@ -12,7 +12,7 @@ type Signer interface {
 type Rating struct {
 	Known    bool // Known is false until a scan has measured something.
 	Points   int  // Points is 0 to 100.
-	Complete bool // Complete means that no check is missing.
+	Complete bool // No check is missing.
 }
 
 // Ratings stores security scores.

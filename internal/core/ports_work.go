@@ -41,7 +41,7 @@ type Job struct {
 	CreatedAt time.Time
 }
 
-// These are the kinds of jobs that the store treats specially.
+// Kinds of jobs that the store treats specially.
 const (
 	// JobPublish checks the submitted version that is its subject. It is never purged.
 	JobPublish = "publish"

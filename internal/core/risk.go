@@ -10,7 +10,7 @@ import (
 // Risk is a severity: how much harm a finding or a vulnerability can do.
 type Risk string
 
-// These are the levels of risk, in ascending order.
+// Levels of risk, in ascending order.
 const (
 	Low      Risk = "low"
 	Medium   Risk = "medium"

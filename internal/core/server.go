@@ -10,7 +10,6 @@ import (
 // Format is the format in which a manifest was published.
 type Format string
 
-// These are the formats of manifests.
 const (
 	FormatMCP    Format = "mcp.json"
 	FormatServer Format = "server.json"
@@ -126,7 +125,6 @@ type Bundle struct {
 // CapabilityType is tool, resource or prompt.
 type CapabilityType string
 
-// These are the types of capabilities.
 const (
 	Tool     CapabilityType = "tool"
 	Resource CapabilityType = "resource"
@@ -149,8 +147,8 @@ type Capability struct {
 
 // Annotations are what a tool says about its effects. They are not verified.
 type Annotations struct {
-	ReadOnly    bool `json:"readOnlyHint,omitempty"`    // ReadOnly means that the tool changes nothing.
-	Destructive bool `json:"destructiveHint,omitempty"` // Destructive means that the tool can delete or overwrite data.
+	ReadOnly    bool `json:"readOnlyHint,omitempty"`    // The tool changes nothing.
+	Destructive bool `json:"destructiveHint,omitempty"` // The tool can delete or overwrite data.
 }
 
 // Inputs returns the sorted names of a tool's inputs or a prompt's arguments: the properties of a JSON Schema object,

@@ -8,7 +8,7 @@ import (
 // Factor is how strongly a user proved who they are.
 type Factor int
 
-// These are the factors, in ascending order.
+// Factors, in ascending order.
 const (
 	OneFactor     Factor = iota // OneFactor is a password, or a provider that names no second factor.
 	SecondFactor                // SecondFactor adds a code from an authenticator app, or a recovery code.
@@ -19,7 +19,7 @@ const (
 type Login struct {
 	Method    string    `json:"method,omitempty"` // Method is "password", "passkey", or the ID of a provider.
 	Factor    Factor    `json:"factor,omitempty"`
-	Recovery  bool      `json:"recovery,omitempty"` // Recovery means that the second factor was a recovery code.
+	Recovery  bool      `json:"recovery,omitempty"` // The second factor was a recovery code.
 	At        time.Time `json:"at,omitzero"`        // At says when the user last proved who they are.
 	Started   time.Time `json:"started,omitzero"`
 	Address   string    `json:"address,omitempty"`

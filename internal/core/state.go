@@ -5,7 +5,7 @@ import "slices"
 // State is the state of a version in its lifecycle.
 type State string
 
-// These are the states. A version goes through submitted, validating, scanning, in_review and published, or is rejected. Stages
+// A version goes through submitted, validating, scanning, in_review and published, or is rejected. Stages
 // without checks are passed, not skipped: each transition is an event.
 const (
 	Submitted   State = "submitted"
@@ -16,7 +16,7 @@ const (
 	Rejected    State = "rejected"
 	Deprecated  State = "deprecated"  // Deprecated versions can still be installed. They have a message, and may name a replacement.
 	Yanked      State = "yanked"      // Yanked versions still work in existing lockfiles, but new installs skip them.
-	Quarantined State = "quarantined" // Quarantined can only be installed with an explicit override.
+	Quarantined State = "quarantined" // Quarantined versions can only be installed with an explicit override.
 	Unpublished State = "unpublished" // Unpublished versions were removed by their owner within UnpublishWindow.
 )
 
@@ -61,7 +61,6 @@ func (s State) Fetchable() bool { return s.Resolvable() || s == Yanked }
 // Status is a status in the official registry.
 type Status string
 
-// These are the official statuses.
 const (
 	StatusActive     Status = "active"
 	StatusDeprecated Status = "deprecated"

@@ -10,7 +10,7 @@ import (
 type Summary struct {
 	Tokens     int       // Tokens estimates what the definitions of its tools cost in each conversation. It is 0 if that is unknown.
 	ReleasedAt time.Time // ReleasedAt is zero if only the time of an import is known.
-	Archived   bool      // Archived means that its repository is read-only.
+	Archived   bool      // Its repository is read-only.
 }
 
 // Reception is what the people on a hub think of a server.

@@ -8,7 +8,6 @@ import (
 // TokenKind is the type of a token.
 type TokenKind string
 
-// These are the types of tokens.
 const (
 	TokenAPIKey  TokenKind = "api_key"
 	TokenRefresh TokenKind = "refresh"

@@ -12,7 +12,6 @@ import (
 // Visibility says who can see a server.
 type Visibility string
 
-// These are the visibilities.
 const (
 	Public   Visibility = "public"
 	Internal Visibility = "internal" // Internal servers are visible to every account.

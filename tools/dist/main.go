@@ -30,7 +30,7 @@ type dist struct {
 	settings
 	time    time.Time
 	targets []target
-	hub     bool // hub means that the release has mcphub, too.
+	hub     bool // The release has mcphub, too.
 }
 
 // target is a system and processor in the words of Go.

@@ -22,7 +22,7 @@ import (
 
 // Options configure NewClient. The zero value is safe.
 type Options struct {
-	AllowPrivate bool          // AllowPrivate means to allow this machine and private networks; only the operator may set it.
+	AllowPrivate bool          // Allow this machine and private networks; only the operator may set it.
 	Timeout      time.Duration // Timeout is the timeout of a request including its body. The default is one minute.
 	UserAgent    string
 

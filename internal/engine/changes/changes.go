@@ -13,11 +13,11 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
-// These are the classes of changes.
+// Classes of changes.
 const (
-	Harmless = "harmless" // Harmless means that calls which worked still do, and that no check found a reason for doubt.
-	Breaking = "breaking" // Breaking means that a call or a setup which worked can fail.
-	Risky    = "risky"    // Risky means that the server can do more, or has a text that the scan flags.
+	Harmless = "harmless" // Calls which worked still do, and that no check found a reason for doubt.
+	Breaking = "breaking" // A call or a setup which worked can fail.
+	Risky    = "risky"    // The server can do more, or has a text that the scan flags.
 )
 
 // Reworded ends the text of a change that only concerns a description.

@@ -21,7 +21,7 @@ func (d difference) breaks() bool { return d.class == Breaking }
 // comparison asks whether a new schema accepts all that an old one did.
 type comparison struct {
 	old, new document
-	output   bool               // output means that a value may have more fields than the new schema names.
+	output   bool               // A value may have more fields than the new schema names.
 	open     map[[2]uintptr]int // open has the pairs that are being compared, since schemas can be recursive.
 }
 

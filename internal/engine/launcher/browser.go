@@ -17,7 +17,7 @@ import (
 // BrowserSetting is the setting that mcpm gives packages that start a browser.
 const BrowserSetting = "CHROME_PATH"
 
-// These are the settings with which servers find and start a browser. Users rarely know their values.
+// Settings with which servers find and start a browser. Users rarely know their values.
 var (
 	browserVariables = []string{"PLAYWRIGHT_MCP_EXECUTABLE_PATH", "PUPPETEER_EXECUTABLE_PATH", BrowserSetting, "CHROME_EXECUTABLE_PATH"}
 	browserPaths     = append([]string{"executablePath", "executable-path"}, browserVariables...)

@@ -16,7 +16,7 @@ import (
 type CompileCache struct {
 	Home     string // Home is MCPM_HOME.
 	Tree     string // Tree is the directory of the tree.
-	Confined bool   // Confined means that the server runs in a sandbox.
+	Confined bool   // The server runs in a sandbox.
 }
 
 // dir returns a directory outside of the tree, which must not change. Servers in a sandbox have their own, so that code

@@ -23,7 +23,7 @@ import (
 // Confinement is how a server runs.
 type Confinement struct {
 	On        bool
-	Container bool // Container means to use a container for node and Python.
+	Container bool // Use a container for node and Python.
 	Grants    sandboxpolicy.Grants
 }
 

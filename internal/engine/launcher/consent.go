@@ -15,7 +15,7 @@ import (
 // Answer is what the user decides about a permission that a running server lacks.
 type Answer string
 
-// These are the answers. "" means that the user cannot be asked.
+// The empty answer means that the user cannot be asked.
 const (
 	Once   Answer = "once"   // Once allows something until the server ends.
 	Always Answer = "always" // Always allows something for this project.

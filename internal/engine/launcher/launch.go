@@ -54,7 +54,7 @@ type Options struct {
 	Args      []string
 	workspace string
 	AllowHTTP bool
-	CheckOnly bool // CheckOnly means to only find missing values: read no secrets and return no Server.
+	CheckOnly bool // Only find missing values: read no secrets and return no Server.
 	Confined  bool // Confined starts the server in a sandbox with the permissions of its manifest and Grants.
 	Contained bool // With Confined, Contained uses a container for Node.js and Python.
 	Ephemeral bool // With Confined, Ephemeral keeps no files of the server, because it is not installed yet.

@@ -45,7 +45,7 @@ type ManagedValue struct {
 	Source     string
 	Key        string // Key identifies it for the user's consent.
 	Accepted   bool
-	Warns      bool // Warns means that it is not used yet.
+	Warns      bool // It is not used yet.
 }
 
 // String says what it sets, and who does.

@@ -19,16 +19,16 @@ const grantPoll = time.Second
 
 // controlPorts lead to programs through which a client can take over the machine.
 var controlPorts = []string{
-	"22", "23", "3389", "5900", "5901", "5902", "6000", "6010", "6011", // These are shells, remote desktops, and X11.
-	"2375", "2376", "2377", "4243", "2379", "2380", "10250", "16509", // These are Docker, etcd, the kubelet, and libvirt.
-	"9229", // This is the debugger of Node.js.
+	"22", "23", "3389", "5900", "5901", "5902", "6000", "6010", "6011", // Shells, remote desktops, and X11.
+	"2375", "2376", "2377", "4243", "2379", "2380", "10250", "16509", // Docker, etcd, the kubelet, and libvirt.
+	"9229", // The debugger of Node.js.
 }
 
 // portUse is the last connection of a server to a port of localhost.
 type portUse struct {
 	at        time.Time
 	allowed   bool
-	mentioned bool // mentioned means that a result has named the command that allows it.
+	mentioned bool // A result has named the command that allows it.
 }
 
 // controls reports whether a port of localhost is one that mcpm never proposes. Users can still allow it.

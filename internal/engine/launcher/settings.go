@@ -13,7 +13,7 @@ import (
 // Setting is an input of a server without a value.
 type Setting struct {
 	values.Input
-	Needed   bool   // Needed means that the server cannot do its job without it, even if it starts.
+	Needed   bool   // The server cannot do its job without it, even if it starts.
 	Proposal string // Proposal is the project, if it is the directory to work in.
 }
 

@@ -24,7 +24,7 @@ const StartTime = time.Minute
 type Attempt struct {
 	Values     map[string]string
 	InArgs     []string // InArgs holds the secrets that may be in arguments.
-	Unconfined bool     // Unconfined means to also start a server that has no sandbox.
+	Unconfined bool     // Also start a server that has no sandbox.
 	Version    string
 }
 

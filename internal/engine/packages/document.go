@@ -53,7 +53,7 @@ type Document struct {
 	Bundle          string   `json:"bundle,omitempty"`
 	SupportedPython string   `json:"supportedPython,omitempty"`
 
-	refused bool   // refused means that the document has older versions, because the user did not allow a build.
+	refused bool   // The document has older versions, because the user did not allow a build.
 	text    []byte // text is the canonical form of a new document, which does not change any more.
 }
 

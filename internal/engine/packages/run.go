@@ -21,7 +21,7 @@ type Tools struct {
 	Environ  []string                     // Environ holds the environment of the programs.
 	Offline  bool                         // With Offline, packages that the caches lack are Unavailable.
 	Recent   string                       // Recent is the directory that caches resolutions for an hour, to speed up other projects. It is "" for none.
-	Fresh    bool                         // Fresh means to replace those resolutions instead of using them.
+	Fresh    bool                         // Replace those resolutions instead of using them.
 	Limits   string                       // Limits describes the settings in files that those resolutions depend on.
 
 	// The engines of npm and PyPI packages. They take time to start: one asks Python for its version.

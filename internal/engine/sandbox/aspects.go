@@ -8,10 +8,10 @@ import (
 
 // These constants say what a sandbox enforces; the values of Spec.Waive.
 const (
-	Files     = "files"    // Files means that only granted paths are visible, and only those granted for writing can change.
-	Network   = "network"  // Network means that only granted hosts can be reached.
-	Programs  = "programs" // Programs means that no other programs can be started, unless Subprocess is set.
-	Resources = "limits"   // Resources means that memory, processes, and processors are limited.
+	Files     = "files"    // Only granted paths are visible, and only those granted for writing can change.
+	Network   = "network"  // Only granted hosts can be reached.
+	Programs  = "programs" // No other programs can be started, unless Subprocess is set.
+	Resources = "limits"   // Memory, processes, and processors are limited.
 )
 
 // Aspects lists everything that a sandbox enforces.

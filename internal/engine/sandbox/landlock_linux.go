@@ -12,7 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox/executables"
 )
 
-// These are the Landlock access rights.
+// Landlock access rights.
 const (
 	accessRead   = landlock.AccessFSSet(ll.AccessFSReadFile | ll.AccessFSReadDir)
 	accessWrite  = landlock.AccessFSSet(ll.AccessFSWriteFile | ll.AccessFSTruncate)

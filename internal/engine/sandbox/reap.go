@@ -8,7 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox/engine"
 )
 
-// These are the labels of a container of a sandbox.
+// Labels of a container of a sandbox.
 const (
 	labelOurs   = "dev.mcpm.sandbox"
 	labelParent = "dev.mcpm.parent"

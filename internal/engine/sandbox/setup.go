@@ -18,22 +18,22 @@ const (
 type setup struct {
 	Spec
 	UID, GID         int
-	AsRoot           bool // AsRoot means that the parent runs as root, so the process runs as the user "nobody".
+	AsRoot           bool // The parent runs as root, so the process runs as the user "nobody".
 	Proxy            bool
-	Trace            bool               // Trace means to report what the process tries.
-	WatchPorts       bool               // WatchPorts means to report how the process uses localhost.
+	Trace            bool               // Report what the process tries.
+	WatchPorts       bool               // Report how the process uses localhost.
 	serveWatch       func(fd int) error // serveWatch handles the notifications for WatchPorts.
 	Quiet            []string           // Quiet holds the directories whose reads are not reported.
 	Mark             string             // Mark is that of Learn.
-	ReportUnsaved    bool               // ReportUnsaved means to report the files that are deleted with the home directory.
+	ReportUnsaved    bool               // Report the files that are deleted with the home directory.
 	proxyAt          netip.AddrPort
 	names            *trace.DNS // names is the DNS server. It is nil for none.
 	Checks           []pathCheck
-	Bwrap            bool           // Bwrap means that bubblewrap creates the sandbox.
-	OwnUserNamespace bool           // OwnUserNamespace means that the container has its own user namespace, which counts its processes.
+	Bwrap            bool           // Bubblewrap creates the sandbox.
+	OwnUserNamespace bool           // The container has its own user namespace, which counts its processes.
 	MappedMounts     map[string]int // MappedMounts holds the file numbers of granted paths that are open mounts, see openMappedMounts.
-	Remapped         bool           // Remapped means that the parent maps the owners of granted paths in the container, see remapMounts.
-	Relayed          bool           // Relayed means that the parent may run on another kernel, and is reached through stdin and stdout.
+	Remapped         bool           // The parent maps the owners of granted paths in the container, see remapMounts.
+	Relayed          bool           // The parent may run on another kernel, and is reached through stdin and stdout.
 	Volumes          []string       // Volumes holds the in-memory directories for the volumes of an image.
 }
 
@@ -44,7 +44,7 @@ type message struct {
 	Connects       netip.AddrPort `json:",omitzero"` // Connects asks for the host that an address leads to. The file is for the answer.
 	Listener       Listener       `json:",omitzero"`
 	Error          string         // Error says why the program was not started.
-	Unsupported    bool           // Unsupported means that Error is about a feature that the machine lacks.
+	Unsupported    bool           // Error is about a feature that the machine lacks.
 	Killed         string         // Killed is the exceeded limit for which the sandbox was ended.
 	Unsaved        []string
 	Ended          bool // Ended comes with Code in containers, so that the engine need not be asked.
@@ -56,7 +56,7 @@ type message struct {
 type pathCheck struct {
 	Path     string
 	Dev, Ino uint64
-	Hidden   bool // Hidden means that the path must not be this file.
+	Hidden   bool // The path must not be this file.
 	Write    bool
 	source   string // source is the granted path on this machine.
 }

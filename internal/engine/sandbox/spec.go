@@ -84,7 +84,7 @@ type Spec struct {
 // Listener is a port of localhost in a sandbox that a process chose and listens on.
 type Listener struct {
 	Port     int
-	Internal bool // Internal means that it seems to be meant for other processes of the sandbox.
+	Internal bool // It seems to be meant for other processes of the sandbox.
 }
 
 // Learn observes the process of a sandbox. Its functions are called concurrently.

@@ -31,7 +31,7 @@ type tracer struct {
 	control      *os.File
 	mine, theirs *os.File
 	serve        func(fd int) error
-	optional     bool // optional means that the process also runs without notifications. Then serve gets -1.
+	optional     bool // The process also runs without notifications. Then serve gets -1.
 }
 
 // newTracer returns nil if the setup does not ask for one.

@@ -34,7 +34,7 @@ type portWatch struct {
 	mu        sync.Mutex
 	forwarded map[netip.AddrPort]bool
 	bound     map[uint16]*boundPort
-	picks     bool // picks means that a process has let the kernel pick a port.
+	picks     bool // A process has let the kernel pick a port.
 }
 
 // boundPort is a port that a process has named in bind(2).

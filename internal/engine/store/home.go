@@ -20,7 +20,7 @@ import (
 	"github.com/rogpeppe/go-internal/lockedfile"
 )
 
-// These are the names of project files.
+// Names of project files.
 const (
 	ManifestFile = "mcp.json"
 	LockFile     = "mcpm-lock.json"
@@ -32,7 +32,7 @@ type Home struct {
 	Dir string
 
 	Profile         string // Profile replaces the selected profile of servers in Values, unless it is "".
-	ProfileOptional bool   // ProfileOptional means that servers without Profile keep their own.
+	ProfileOptional bool   // Servers without Profile keep their own.
 	Compiled        string // Compiled takes the place of Dir for the code that servers compile, unless it is "".
 }
 

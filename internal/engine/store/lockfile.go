@@ -46,7 +46,7 @@ type Locked struct {
 	Permissions  *manifest.Permissions `json:"permissions,omitempty"`
 	Tools        string                `json:"tools,omitempty"` // Tools is the fingerprint of the declared tools.
 	Dependencies map[string]string     `json:"dependencies,omitempty"`
-	Dev          bool                  `json:"dev,omitempty"`       // Dev means that only devDependencies require the server.
+	Dev          bool                  `json:"dev,omitempty"`       // Only devDependencies require the server.
 	Described    json.RawMessage       `json:"described,omitempty"` // Described is the canonical mcp.json of a server without a hub.
 	Options      *manifest.Options     `json:"options,omitempty"`   // Options are those that mcp.json had when the server was locked.
 	Members      []string              `json:"members,omitempty"`   // Members lists the sorted directories of the members that require the server. The root is ".".

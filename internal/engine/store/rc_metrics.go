@@ -5,7 +5,7 @@ const UsageScope = "usage"
 
 // Measuring has the settings for the measurement of calls.
 type Measuring struct {
-	NoMetrics      bool   // NoMetrics means that no figures are kept on this machine.
+	NoMetrics      bool   // No figures are kept on this machine.
 	OTLPEndpoint   string // OTLPEndpoint is the address of an OpenTelemetry collector, None, or "".
 	AnalyticsScope string
 }

@@ -17,7 +17,7 @@ const DefaultNodeMirror = "https://nodejs.org/dist"
 // None takes the place of an address that is turned off.
 const None = "none"
 
-// These are the values of Locked.Registry for servers that were installed without a hub.
+// Values of Locked.Registry for servers that were installed without a hub.
 const (
 	Starter  = "starter"
 	Official = "official"

@@ -13,10 +13,10 @@ import (
 // values are strings and others are objects.
 type Value struct {
 	Text   string // Text is the value. It is "" for secrets.
-	Plain  bool   // Plain means that Text is set, even if it is "".
+	Plain  bool   // Text is set, even if it is "".
 	Kept   string // Kept says where the secret is stored. It is "" for plain values.
-	InArgs bool   // InArgs means that the user allows this secret as an argument of the server.
-	Entry  bool   // Entry means that the value came with the server's entry, so the environment does not replace it.
+	InArgs bool   // The user allows this secret as an argument of the server.
+	Entry  bool   // The value came with the server's entry, so the environment does not replace it.
 	Shared bool   // Shared marks a value from the options in mcp.json. It is not stored.
 	Global bool   // Global marks a value that is set for all projects. It is not stored.
 

@@ -21,7 +21,7 @@ type breaker struct {
 	failures int
 	pause    time.Duration
 	until    time.Time
-	probing  bool // probing means that one request is testing the server.
+	probing  bool // One request is testing the server.
 }
 
 func (b *breaker) now() time.Time {

@@ -44,7 +44,7 @@ type Bridge struct {
 	open    map[string]*openRequest // open is indexed by the bytes of their ID.
 
 	arguments map[string][]argumentHeader // arguments is indexed by tool.
-	rawNames  atomic.Bool                 // rawNames means that the server wants names in headers unencoded.
+	rawNames  atomic.Bool                 // The server wants names in headers unencoded.
 
 	session  mcpSession
 	breaker  breaker

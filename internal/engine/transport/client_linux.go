@@ -17,8 +17,8 @@ type clientProcess struct {
 	pidfd     int    // pidfd is readable when the process has ended.
 	identity  string // identity is the program and arguments, by which a copy of the process is recognized.
 	pipes     []pipe // pipes holds the pipes that it holds; none for a socket pair.
-	confirmed bool   // confirmed means that the client still had its end after confirmDelay.
-	lostOnce  bool   // lostOnce means that the client lacked its end at the last check.
+	confirmed bool   // The client still had its end after confirmDelay.
+	lostOnce  bool   // The client lacked its end at the last check.
 }
 
 // pipe is the other end of a pipe of mcpm.

@@ -17,7 +17,7 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
-// These are the limits of Inspect: a server that lists more is cut off with an error.
+// Limits of Inspect: a server that lists more is cut off with an error.
 const (
 	maxListed     = 10_000
 	maxStderrTail = 16 << 10

@@ -12,7 +12,7 @@ import (
 type tailWriter struct {
 	mu  sync.Mutex
 	buf []byte
-	cut bool // cut means that the beginning of buf is missing.
+	cut bool // The beginning of buf is missing.
 }
 
 func (t *tailWriter) Write(p []byte) (int, error) {

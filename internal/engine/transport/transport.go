@@ -26,7 +26,7 @@ type Server struct {
 	URL       string
 	Headers   map[string]string // Headers may contain secrets, and are never logged.
 
-	AllowHTTP bool // AllowHTTP means to allow plain http to other machines.
+	AllowHTTP bool // Allow plain http to other machines.
 
 	// Outage returns a sentence about a known outage of a remote server, or "". It is only called after a failure, and may be nil.
 	Outage func() string

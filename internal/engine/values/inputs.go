@@ -18,7 +18,7 @@ import (
 type Input struct {
 	manifest.Input
 	Name    string
-	FromEnv bool // FromEnv means that an environment variable with this name sets it.
+	FromEnv bool // An environment variable with this name sets it.
 }
 
 // Needed is like InputsOf, and adds values that are missing when an entry starts. Required ones come first.

@@ -6,7 +6,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 )
 
-// These are the names under which mcpm config stores lists besides the values of inputs, whose names have no colon.
+// Names under which mcpm config stores lists besides the values of inputs, whose names have no colon.
 const (
 	Arguments = "run:args"  // Arguments stores the arguments that follow those of the server.
 	Tools     = "run:tools" // Tools stores the patterns of the tools that applications see.

@@ -14,7 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
-// These are the limits for the files in the root directory that Check returns.
+// Limits for the files in the root directory that Check returns.
 const (
 	MaxManifest = 1 << 20 // MaxManifest limits the bytes of mcp.json; larger files are rejected.
 )

@@ -16,7 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
-// These are the catalog formats.
+// Catalog formats.
 const (
 	FormatAuto     = "auto"
 	FormatOfficial = "official"

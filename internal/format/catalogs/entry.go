@@ -19,7 +19,7 @@ import (
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
 )
 
-// These are the origins of imported servers.
+// Origins of imported servers.
 const (
 	OriginOfficial = "official"
 	OriginMCPM     = "mcpm.sh"

@@ -51,7 +51,7 @@ type SeenPage struct {
 // Page is one page of another registry.
 type Page struct {
 	Entries   []Entry
-	Unchanged bool      // Unchanged means that the page did not change; Entries is empty.
+	Unchanged bool      // The page did not change; Entries is empty.
 	Next      string    // Next is the cursor of the next page. It is "" on the last page.
 	Date      time.Time // Date is the time of the response according to the registry. It is zero if unknown.
 }

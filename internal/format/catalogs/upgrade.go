@@ -24,7 +24,7 @@ import (
 //
 // Upgrading converts all of them to the last one.
 
-// These are the names of members that changed.
+// Names of members that changed.
 var (
 	serverNames  = [][2]string{{"website_url", "websiteUrl"}, {"schema", "$schema"}}
 	packageNames = [][2]string{

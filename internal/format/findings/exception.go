@@ -19,7 +19,6 @@ import (
 // ExceptionsFile is the name of the file with the exceptions of a project, a user, or a publisher.
 const ExceptionsFile = "mcpm-exceptions.json"
 
-// These are the limits of exceptions.
 const (
 	MaxExceptions     = 500
 	MaxExceptionsFile = 1 << 20 // MaxExceptionsFile is in bytes.
@@ -29,7 +28,6 @@ const (
 // Source says who made an exception, and with that, what it does.
 type Source string
 
-// These are the sources of exceptions.
 const (
 	ByPublisher    Source = "publisher"    // ByPublisher is a comment: the finding still counts.
 	ByVEX          Source = "vex"          // ByVEX is a publisher's VEX statement about a vulnerability.

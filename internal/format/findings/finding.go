@@ -9,7 +9,6 @@ import (
 // Confidence says how sure a check is of a finding.
 type Confidence string
 
-// These are the levels of confidence.
 const (
 	Possible Confidence = "low"
 	Likely   Confidence = "medium"

@@ -15,7 +15,6 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// These are the limits of a result.
 const (
 	CheckTime   = 5 * time.Minute
 	maxFindings = 100

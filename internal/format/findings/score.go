@@ -35,8 +35,8 @@ type ScorePart struct {
 
 // Origin is what is known about who made a version.
 type Origin struct {
-	Signed     bool  // Signed means that someone certified the publisher.
-	Strong     bool  // Strong means that the publisher is a CI workflow, or a person with a passkey.
+	Signed     bool  // Someone certified the publisher.
+	Strong     bool  // The publisher is a CI workflow, or a person with a passkey.
 	Reproduced *bool // Reproduced reports whether a rebuild gave the same bytes. It is nil if there was none.
 }
 

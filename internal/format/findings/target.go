@@ -20,7 +20,7 @@ type Target struct {
 	Instructions string
 	Capabilities []core.Capability
 	Twice        map[string]bool // Twice holds the names that several tools have in one answer of the server.
-	Listed       bool            // Listed means that the server itself answered.
+	Listed       bool            // The server itself answered.
 	Unlisted     string          // Unlisted explains why the server did not answer.
 	Start        Start           // Start is the best result of all entries.
 	Listing      Listing
@@ -59,7 +59,6 @@ type Span struct {
 // PartKind says where files come from.
 type PartKind string
 
-// These are the kinds of parts.
 const (
 	Bundle     PartKind = "bundle" // Bundle is a bundle on a hub, or an author's directory.
 	NPM        PartKind = "npm"
@@ -88,7 +87,7 @@ type Part struct {
 type Gap struct {
 	Kind   PartKind
 	Reason string
-	NoRoom bool // NoRoom means that the disk is full, so it is a failure of this machine.
+	NoRoom bool // The disk is full, so it is a failure of this machine.
 }
 
 // Package is a locked package.

@@ -15,7 +15,7 @@ import (
 // Format is the format of an application's file.
 type Format string
 
-// These are the formats. JSONC is JSON with comments and trailing commas, which are preserved.
+// JSONC is JSON with comments and trailing commas, which are preserved.
 const (
 	JSON  Format = "json"
 	JSONC Format = "jsonc"
@@ -26,7 +26,6 @@ const (
 // Scope is the scope of a file: user or project.
 type Scope string
 
-// These are the scopes.
 const (
 	User    Scope = "user"
 	Project Scope = "project"
@@ -38,7 +37,7 @@ type Host struct {
 	Name      string // Name is a text such as "Claude Desktop".
 	Format    Format
 	Key       string // Key is the member of the file with the servers; dots are part of the name.
-	List      bool   // List means that the servers are a list with names, not a mapping.
+	List      bool   // The servers are a list with names, not a mapping.
 	AfterEdit string // AfterEdit is what the user has to do after an edit, or "".
 
 	folder  string // folder is the reference to the project directory in project files. It is "" if servers start there.

@@ -43,7 +43,7 @@ type shape struct {
 	kind    string            // kind is the member with the type of the server. The default is "type".
 	stdio   string            // stdio is the type of a local server. It is "" for none.
 	command string            // The default is "command".
-	joined  bool              // joined means that the command and the arguments are one list.
+	joined  bool              // The command and the arguments are one list.
 	env     string            // The default is "env".
 	remote  map[string]remote // remote is indexed by transport. It is nil if remote servers are not supported.
 	headers string            // The default is "headers". A dot separates nested objects.

@@ -19,7 +19,7 @@ func nodeCertainties(text string) map[int]Certainty {
 type scanner struct {
 	src         []byte
 	i           int
-	lastWord    int // This is the offset of the last word.
+	lastWord    int // An offset in bytes.
 	certainties map[int]Certainty
 
 	before string  // before is the previous token, "" at the start.
@@ -29,7 +29,7 @@ type scanner struct {
 	tries  int     // tries is the number of open try blocks.
 
 	statement bool
-	condition bool // condition means that the last token closed a condition.
+	condition bool // The last token closed a condition.
 }
 
 // block is the kind of an open brace.

@@ -37,7 +37,7 @@ type Container struct {
 	Items []Item
 
 	doc        *document
-	start, end int // These are the offsets of the opening and the closing bracket.
+	start, end int // Offsets of the opening and the closing bracket.
 	depth      int // The items of the root have the depth 1.
 }
 

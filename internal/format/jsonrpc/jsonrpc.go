@@ -16,7 +16,7 @@ type Message struct {
 	Error  json.RawMessage `json:"error"`
 }
 
-// These are the error codes of JSON-RPC and MCP.
+// Error codes of JSON-RPC and MCP.
 const (
 	ParseError      = -32700
 	InvalidRequest  = -32600

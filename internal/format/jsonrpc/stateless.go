@@ -3,7 +3,7 @@ package jsonrpc
 // StatelessVersion is the first version of MCP without initialize, in which each request says who sends it (SEP-2575).
 const StatelessVersion = "2026-07-28"
 
-// These are the keys of _meta that MCP reserves.
+// Keys of _meta that MCP reserves.
 const (
 	MetaVersion      = "io.modelcontextprotocol/protocolVersion"
 	MetaClient       = "io.modelcontextprotocol/clientInfo"
@@ -14,7 +14,7 @@ const (
 	MetaRelatedTask  = "io.modelcontextprotocol/related-task"
 )
 
-// These are the error codes that StatelessVersion adds.
+// Error codes that StatelessVersion adds.
 const (
 	HeaderMismatch     = -32020
 	MissingCapability  = -32021

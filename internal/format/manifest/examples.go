@@ -22,7 +22,7 @@ type Example struct {
 	Skip      bool            `json:"skip,omitempty"`   // Skip keeps mcpm test from running it.
 }
 
-// These are the limits for examples. The texts are counted in characters.
+// Limits for examples. The texts are counted in characters.
 const (
 	MaxExamples    = 100
 	MaxRequest     = 500

@@ -11,7 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// These are the codes of issues that Parse reports, in addition to those of Validate.
+// Codes of issues that Parse reports, in addition to those of Validate.
 const (
 	CodeType         = jsonc.CodeType
 	CodeUnknownField = jsonc.CodeUnknownField

@@ -19,13 +19,12 @@ import (
 // Purpose is what a manifest is validated for.
 type Purpose int
 
-// These are the purposes.
 const (
 	ForPublish Purpose = iota // ForPublish requires a name, a version, a description, and an entry.
 	ForProject                // ForProject allows missing fields, but no invalid ones.
 )
 
-// These are the limits of a manifest, in characters or items.
+// Limits of a manifest, in characters or items.
 const (
 	MaxDescription   = 4096
 	MaxTitle         = 100
@@ -39,17 +38,17 @@ const (
 	MaxSchema        = 64 << 10 // MaxSchema limits the bytes of a tool's input schema.
 )
 
-// These are the codes of the issues that Validate reports.
+// Codes of the issues that Validate reports.
 const (
 	CodeRequired   = "required"
 	CodeName       = "name"
 	CodeVersion    = "version"
 	CodeTooLong    = "too-long"
 	CodeTooMany    = "too-many"
-	CodeValue      = "value" // CodeValue means not an allowed value, or an invalid format.
+	CodeValue      = "value" // Not an allowed value, or an invalid format.
 	CodeURL        = "url"
 	CodeLicense    = "license"
-	CodeStart      = "start" // CodeStart means not exactly one of command, package, remote, and url.
+	CodeStart      = "start" // Not exactly one of command, package, remote, and url.
 	CodeRange      = "range"
 	CodeVariable   = "variable"
 	CodeDuplicate  = "duplicate"

@@ -36,14 +36,14 @@ var le = binary.LittleEndian
 
 func checksum(b []byte) uint32 { return crc32.ChecksumIEEE(b) }
 
-// These are the flags of a record. The bits above them are the rank of its severity.
+// Flags of a record. The bits above them are the rank of its severity.
 const (
 	flagMalicious = 1 << iota
 	flagQuarantined
 	flagBits = iota
 )
 
-// These are the flags that may follow the fields of a record. Earlier releases do not read that far.
+// Flags that may follow the fields of a record. Earlier releases do not read that far.
 const (
 	flagSuspect = 1 << iota
 	flagDownloaded

@@ -121,7 +121,6 @@ func ParseEntry(data []byte) (*Entry, error) {
 	return e, nil
 }
 
-// These are the limits of a record.
 const (
 	maxSummary = 160 // maxSummary is in characters.
 	maxAliases = 10

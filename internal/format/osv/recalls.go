@@ -13,7 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/findings"
 )
 
-// These are the types of the payloads that a hub signs.
+// Types of the payloads that a hub signs.
 const (
 	RecallListType = "application/vnd.mcphub.recalls.v1+json"
 	ExportType     = "application/vnd.mcphub.advisories.v1+json"
@@ -43,7 +43,7 @@ type RecallList struct {
 
 	// Records has quarantines, the hub's advisories, and the latest malicious packages.
 	Records []Record `json:"records,omitempty"`
-	Lifts   bool     `json:"lifts,omitempty"`   // Lifts means that Records names each recall that has ended. See Lifted.
+	Lifts   bool     `json:"lifts,omitempty"`   // Records names each recall that has ended. See Lifted.
 	Omitted int      `json:"omitted,omitempty"` // Omitted counts the advisories that did not fit. Quarantines are never omitted.
 
 	Exceptions []Exception `json:"exceptions,omitempty"`
@@ -71,7 +71,7 @@ type Export struct {
 	Edition
 	Advisories  []*Entry `json:"advisories"`
 	Quarantines []Record `json:"quarantines"`
-	Lifts       bool     `json:"lifts,omitempty"`    // Lifts means that Released is complete, so a quarantine that is in neither list was lost.
+	Lifts       bool     `json:"lifts,omitempty"`    // Released is complete, so a quarantine that is in neither list was lost.
 	Released    []Record `json:"released,omitempty"` // Released holds the quarantines that ended, and when.
 }
 

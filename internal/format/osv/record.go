@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/pep508"
 )
 
-// These are the ecosystems, as OSV names them. Those of operating systems are followed by a release: "Debian:12", "Alpine:v3.20".
+// Ecosystems, as OSV names them. Those of operating systems are followed by a release: "Debian:12", "Alpine:v3.20".
 const (
 	NPM    = "npm"
 	PyPI   = "PyPI"

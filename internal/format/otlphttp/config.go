@@ -23,7 +23,7 @@ const prefix = "OTEL_EXPORTER_OTLP_"
 // Config says what is exported where.
 type Config struct {
 	Traces, Metrics *Destination // A signal that is off has no destination.
-	Delta           bool         // Delta means that metrics count from the previous export.
+	Delta           bool         // Metrics count from the previous export.
 
 	program      string
 	resource     map[string]string

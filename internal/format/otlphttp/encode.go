@@ -44,7 +44,6 @@ func Nanos(t time.Time) string { return strconv.FormatInt(t.UnixNano(), 10) }
 // Kind is OTLP's SpanKind.
 type Kind int
 
-// These are the kinds of spans.
 const (
 	Internal Kind = 1
 	Server   Kind = 2

@@ -112,7 +112,7 @@ func (c *Configuration) checkApproval(s Server, now time.Time) []Violation {
 // UnapprovedError is the cause of a refusal for the lack of an approval.
 type UnapprovedError struct {
 	Name, Version string
-	Recalled      bool // Recalled means that it cannot be approved.
+	Recalled      bool // It cannot be approved.
 }
 
 // Error implements error.

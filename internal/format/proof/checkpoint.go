@@ -17,7 +17,7 @@ import (
 // RestrictedSuffix follows the origin of a hub in the name of its second log, which has what is not public.
 const RestrictedSuffix = "/restricted"
 
-// These are the limits for the time of a checkpoint that a hub has just sent.
+// Limits for the time of a checkpoint that a hub has just sent.
 const (
 	MaxAge   = 24 * time.Hour
 	MaxAhead = time.Hour

@@ -16,19 +16,19 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
-// These are the modes of a Configuration.
+// Modes of a Configuration.
 const (
 	Enforce = "enforce"
 	Warn    = "warn"
 )
 
-// These are the values of the rule sandbox.
+// Values of the rule sandbox.
 const (
 	AnySandbox       = "required"
 	ContainerSandbox = "container"
 )
 
-// These are the names of the rules that only a Configuration has.
+// Names of the rules that only a Configuration has.
 const (
 	RuleGrace       = "gracePeriod"
 	RuleRequired    = "requiredServers"

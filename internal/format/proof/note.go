@@ -15,7 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// These are the types of keys in signed notes, see c2sp.org/signed-note.
+// Types of keys in signed notes, see c2sp.org/signed-note.
 const (
 	plainSignature byte = 1
 	cosignature    byte = 4 // cosignature has a time, see c2sp.org/tlog-cosignature.

@@ -43,7 +43,7 @@ type Policy struct {
 
 	age       time.Duration
 	witnesses []NoteKey
-	managed   bool // managed means that it is part of a ManagedPolicy.
+	managed   bool // It is part of a ManagedPolicy.
 }
 
 // Exception lets versions pass one rule.

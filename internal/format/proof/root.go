@@ -40,7 +40,7 @@ type Root struct {
 type Key struct {
 	Public  Bytes     `json:"public"`
 	Retired time.Time `json:"retired,omitzero"`  // What the key signed before Retired stays valid.
-	Revoked bool      `json:"revoked,omitempty"` // Revoked means that nothing that the key signed is valid.
+	Revoked bool      `json:"revoked,omitempty"` // Nothing that the key signed is valid.
 }
 
 func originOf(rootKey []byte) string { return "mcphub/" + KeyID(rootKey) }

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// These are the names of the rules about the age of a release, and about breaking changes in a compatible version.
+// Names of the rules about the age of a release, and about breaking changes in a compatible version.
 const (
 	RuleAge    = "minimumReleaseAge"
 	RuleSemver = "requireSemver"
@@ -19,7 +19,7 @@ type Facts struct {
 	Name, Version string
 	Published     time.Time // Published is zero if it is unknown.
 	Logged        *Logged   // Logged is the verified entry in the log, or nil.
-	Live          bool      // Live means that the hub has just sent the checkpoint, so its cosignatures must be recent.
+	Live          bool      // The hub has just sent the checkpoint, so its cosignatures must be recent.
 	Now           time.Time
 }
 

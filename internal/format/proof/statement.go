@@ -11,7 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core/digest"
 )
 
-// These are the types of the documents about a version.
+// Types of the documents about a version.
 const (
 	BundleType      = "application/vnd.dev.sigstore.bundle.v0.3+json"
 	InTotoType      = "application/vnd.in-toto+json"
@@ -20,14 +20,14 @@ const (
 	CheckedType     = "application/vnd.mcphub.checked.v1+json"
 )
 
-// These are the credentials with which versions are uploaded.
+// Credentials with which versions are uploaded.
 const (
 	Passkey = "passkey" // Passkey is a person who signed in with one.
 	MFA     = "mfa"     // MFA is a person who signed in with a second factor.
 	Session = "session" // Session is a person who signed in otherwise.
 	APIKey  = "key"
 	CI      = "ci"      // CI is a trusted publisher.
-	Unknown = "unknown" // Unknown means that the hub did not record it.
+	Unknown = "unknown" // The hub did not record it.
 )
 
 // Publication is what a hub certifies about a version.
@@ -36,7 +36,7 @@ type Publication struct {
 	Name        string    `json:"name"`
 	Version     string    `json:"version"`
 	PublishedAt time.Time `json:"publishedAt"`
-	Imported    bool      `json:"imported,omitempty"` // Imported means that the hub does not know who published it.
+	Imported    bool      `json:"imported,omitempty"` // The hub does not know who published it.
 	Uploader
 }
 

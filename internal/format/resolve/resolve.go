@@ -22,7 +22,7 @@ type Version struct {
 	Message     string // Message is the reason why it is deprecated or yanked.
 	PublishedAt time.Time
 	Requires    Requires // Requires has the requirements, if they are known without another request.
-	Avoid       bool     // Avoid means that it is only chosen if no other version fits.
+	Avoid       bool     // It is only chosen if no other version fits.
 }
 
 // TooNew is the state of versions that the user's minimumReleaseAge excludes. Registries do not know it.
@@ -99,7 +99,7 @@ type Root struct {
 	Flag  string // Flag is the flag that selects the project in commands, with a leading space: " -w @acme/web".
 	Dev   bool
 
-	Pasted bool // Pasted means that the user gave a command with options, which a hint cannot repeat.
+	Pasted bool // The user gave a command with options, which a hint cannot repeat.
 }
 
 // ID returns the name of the server in the project.
@@ -113,8 +113,8 @@ type Choice struct {
 	State        core.State
 	Message      string
 	Dependencies map[core.Name]string // Dependencies is indexed by ID, as in the version's manifest.
-	Kept         bool                 // Kept means that the locked version was kept.
-	Dev          bool                 // Dev means that only devDependencies require the server.
+	Kept         bool                 // The locked version was kept.
+	Dev          bool                 // Only devDependencies require the server.
 	Notes        []string             // Notes holds the requirements that could not be checked: "needs node >=20, and node was not found here".
 }
 
@@ -181,7 +181,7 @@ type Resolver interface {
 // Prefer determines which matching version is selected.
 type Prefer int
 
-// These are the preferences. Stable versions always have priority over prereleases, and others over deprecated ones.
+// Stable versions always have priority over prereleases, and others over deprecated ones.
 const (
 	PreferLocked  Prefer = iota // PreferLocked chooses the locked version, then the highest.
 	PreferHighest               // PreferHighest ignores the lockfile.

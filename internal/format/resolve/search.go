@@ -13,7 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
-// These are the limits of a search, since the responses of a hub may be malicious.
+// Limits of a search, since the responses of a hub may be malicious.
 const (
 	maxWork   = 1 << 30 // maxWork limits the words of sets read: about a second.
 	maxRoom   = 1 << 24 // maxRoom limits the words of sets kept: 128 MB.

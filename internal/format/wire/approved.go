@@ -7,7 +7,6 @@ import (
 	"time"
 )
 
-// These are the states of a ServerRequest.
 const (
 	RequestPending  = "pending"
 	RequestApproved = "approved"

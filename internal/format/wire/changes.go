@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// These are the parts of a server that can change, next to "tool", "prompt", and "resource".
+// Parts of a server that can change, next to "tool", "prompt", and "resource".
 const (
 	PartHost       = "host"
 	PartPermission = "permission"

@@ -24,7 +24,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/stall"
 )
 
-// These are the limits of the client. A hub that sends more than maxJSON is not believed.
+// Limits of the client. A hub that sends more than maxJSON is not believed.
 const (
 	maxJSON       = 32 << 20
 	maxProblem    = 1 << 20
@@ -160,7 +160,7 @@ type call struct {
 	header  http.Header
 	in      any
 	body    func() (io.ReadCloser, int64, error) // body returns a body that is not JSON. It is called for each attempt.
-	repeat  bool                                 // repeat means that the request is safe to send twice.
+	repeat  bool                                 // The request is safe to send twice.
 	noToken bool                                 // noToken withholds the token, unless the hub requires sign-in for the request.
 
 	required bool // required is set after the hub has said so.

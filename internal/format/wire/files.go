@@ -2,13 +2,13 @@ package wire
 
 import "github.com/mcphub/mcphub/internal/format/findings"
 
-// These are the reasons why the text of a file is not shown.
+// Reasons why the text of a file is not shown.
 const (
 	BinaryFile = "binary"
 	LargeFile  = "too_large"
 )
 
-// These are the kinds of changes of files and lines.
+// Kinds of changes of files and lines.
 const (
 	Added     = "added"
 	Removed   = "removed"

@@ -11,7 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// These are the limits of an inventory. mcpm says what did not fit.
+// Limits of an inventory. mcpm says what did not fit.
 const (
 	MaxInventoryServers  = 200
 	MaxInventoryPackages = 15_000 // MaxInventoryPackages is for all servers together.
@@ -19,7 +19,7 @@ const (
 	MaxInventoryText     = 300    // MaxInventoryText is in bytes.
 )
 
-// These are the states of a server on a machine.
+// States of a server on a machine.
 const (
 	ServerOn      = "on"
 	ServerOff     = "off"

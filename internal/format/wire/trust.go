@@ -38,7 +38,6 @@ type LogPosition struct {
 	Restricted bool  `json:"restricted" doc:"Whether it is in the log for servers that are not public."`
 }
 
-// These are the statuses of attestations.
 const (
 	AttestationVerified  = "verified"
 	AttestationUntrusted = "untrusted"
@@ -59,7 +58,6 @@ type Attestation struct {
 	Elsewhere  bool   `json:"elsewhere,omitempty" doc:"Whether that repository differs from the one in the manifest."`
 }
 
-// These are the statuses of rebuilds.
 const (
 	RebuildMatches = "matches"
 	RebuildDiffers = "differs"
@@ -105,7 +103,7 @@ type Consistency struct {
 type ProofQuery struct {
 	Root      int     // Root is the version of its trust root. It is 0 for none.
 	Since     []int64 // Since holds the sizes of its checkpoints.
-	Witnessed bool    // Witnessed means to wait for cosignatures.
+	Witnessed bool    // Wait for cosignatures.
 }
 
 func (q ProofQuery) values() url.Values {

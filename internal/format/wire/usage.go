@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// These are the limits of usage reports.
+// Limits of usage reports.
 const (
 	UsageDays     = 7 // UsageDays is the number of finished days that a hub accepts.
 	MaxUsageParts = 60
 )
 
-// These are the kinds of parts into which usage is divided.
+// Kinds of parts into which usage is divided.
 const (
 	UsageByVersion     = "version"
 	UsageByApplication = "application"

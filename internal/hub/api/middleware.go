@@ -21,7 +21,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/cdn"
 )
 
-// These are the keys of values in the context of a request.
+// Keys of values in the context of a request.
 type contextKey int
 
 const (

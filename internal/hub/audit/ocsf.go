@@ -14,7 +14,7 @@ import (
 // ocsfVersion is the newest version that Amazon Security Lake accepts from other sources.
 const ocsfVersion = "1.3.0"
 
-// These are classes of OCSF. All are in the category Identity and Access Management.
+// Classes of OCSF. All are in the category Identity and Access Management.
 const (
 	accountChange    = 3001
 	authentication   = 3002

@@ -18,7 +18,7 @@ const (
 	MethodDocker = "docker login"
 )
 
-// These are the most failures that one hub process records in an hour. Unknown names have a budget of their own, so that they
+// Limits for the failures that one hub process records in an hour. Unknown names have a budget of their own, so that they
 // cannot crowd out attempts on real accounts.
 const (
 	recordedForAccount = 10

@@ -17,7 +17,7 @@ type lookup struct {
 	Actor core.Actor
 	Until time.Time // Until is when the credential expires, or zero.
 
-	fleeting bool // fleeting means that it can change without an event.
+	fleeting bool // It can change without an event.
 }
 
 // Sharing is what several hubs use together.

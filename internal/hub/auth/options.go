@@ -45,7 +45,7 @@ type Options struct {
 	LeakedClient *http.Client
 }
 
-// These are the results of sign-ins, for metrics.
+// Results of sign-ins, for metrics.
 const (
 	SignedIn       = "succeeded"
 	WrongSecret    = "wrong_secret"

@@ -45,7 +45,7 @@ type Stored struct {
 	Hub  string    `json:"hub"` // Hub tells apart the hubs that share a bucket. A restored hub keeps it.
 	At   time.Time `json:"at"`
 	Size int64     `json:"bytes"`
-	Good bool      `json:"good"` // Good means that it was read back and had everything. Only then does it get a checksum.
+	Good bool      `json:"good"` // It was read back and had everything. Only then does it get a checksum.
 }
 
 func nameOf(at time.Time, hub string) string {

@@ -8,7 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// These are values of Cache-Control.
+// Values of Cache-Control.
 const (
 	// Brief ends within a minute, also in a cache that is never purged.
 	Brief = "public, max-age=30, stale-while-revalidate=20"
@@ -20,7 +20,7 @@ const (
 // VaryJSON is the Vary header of public JSON. It keeps a cache from giving the anonymous view to someone with a key.
 const VaryJSON = "Accept-Encoding, Authorization"
 
-// These are the lifetimes in a shared cache.
+// Lifetimes in a shared cache.
 const (
 	halfMinute = ", s-maxage=30"
 	tenMinutes = ", s-maxage=600"

@@ -26,7 +26,6 @@ type Purger interface {
 // MaxTags is the most tags in one purge. For more, everything is purged.
 const MaxTags = 100
 
-// These are the names of the jobs.
 const (
 	Follower  = "cdn-purge"
 	AgainKind = "cdn-purge-again"

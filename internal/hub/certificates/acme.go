@@ -33,7 +33,7 @@ type ACMEConfig struct {
 	Email     string
 	Directory string
 	Client    *http.Client
-	HTTP      bool // HTTP means that the hubs also serve ChallengePath on port 80.
+	HTTP      bool // The hubs also serve ChallengePath on port 80.
 	Store     core.Settings
 	Log       *slog.Logger
 	Now       func() time.Time

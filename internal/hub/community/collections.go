@@ -10,7 +10,6 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 )
 
-// These are the limits of collections.
 const (
 	MaxCollections = 100
 	MaxEntries     = 50

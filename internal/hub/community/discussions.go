@@ -11,7 +11,6 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 )
 
-// These are the kinds of discussions.
 const (
 	Question     = "question"
 	General      = "general"

@@ -11,7 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/security/alerts"
 )
 
-// These are the occasions of notices.
+// Occasions of notices.
 const (
 	aboutPost     = "post"
 	aboutEdit     = "edit"

@@ -17,7 +17,7 @@ type review struct {
 	Version     string `json:"version"`
 	Installed   bool   `json:"installed,omitempty"`
 	Established bool   `json:"established,omitempty"`
-	Publisher   bool   `json:"publisher,omitempty"` // Publisher means that the author became a publisher of the server later.
+	Publisher   bool   `json:"publisher,omitempty"` // The author became a publisher of the server later.
 	Response    note   `json:"response,omitzero"`
 }
 

@@ -11,7 +11,7 @@ import (
 type Standing struct {
 	Established bool
 	From        time.Time // From is when the account is old enough. It is zero if it already is.
-	Unverified  bool      // Unverified means that its email address is not verified.
+	Unverified  bool      // Its email address is not verified.
 
 	joined time.Time
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 )
 
-// These are the longest texts, in characters.
+// Maximum lengths, in characters.
 const (
 	MaxTitle           = 150
 	MaxPost            = 8000

@@ -16,7 +16,6 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/uptime/status"
 )
 
-// These are the actions in the event log.
 const (
 	ActionCreated   = "report.created"
 	ActionDeleted   = "report.deleted"

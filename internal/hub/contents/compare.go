@@ -15,7 +15,7 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 )
 
-// These are the limits of a page with several files.
+// Limits of a page with several files.
 const (
 	pageSize   = 25
 	shownLines = 400 // shownLines is for each file.

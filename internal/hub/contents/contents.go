@@ -19,7 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
-// These are the limits of a file whose text is shown.
+// Limits of a file whose text is shown.
 const (
 	MaxSize  = 1 << 20 // MaxSize is in bytes.
 	MaxLines = 50_000

@@ -36,7 +36,7 @@ const (
 
 // PackageConfig says where packages come from.
 type PackageConfig struct {
-	NPM, PyPI string // These are the URLs of the registries. With "", the packages of that type are not shown.
+	NPM, PyPI string // URLs of the registries. With "", the packages of that type are not shown.
 
 	OperatorHTTP *http.Client // OperatorHTTP is for the hosts of these URLs.
 	UserHTTP     *http.Client // UserHTTP is for other hosts that their answers name.

@@ -32,7 +32,7 @@ const (
 // retries are the pauses between the attempts to send a message, about an hour in total.
 var retries = []time.Duration{5 * time.Second, time.Minute, 5 * time.Minute, 15 * time.Minute, 40 * time.Minute}
 
-// These are the results of attempts to send a message.
+// Results of attempts to send a message.
 const (
 	Sent    = "sent"
 	Failed  = "failed"  // Failed messages are retried.

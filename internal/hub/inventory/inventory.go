@@ -15,7 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
 
-// These are the actions in the event log. Their subject is the account of the fleet. Before and After are a Change.
+// Actions in the event log. Their subject is the account of the fleet. Before and After are a Change.
 const (
 	ActionEnrolled = "machine.enrolled"
 	ActionChanged  = "machine.changed"

@@ -12,7 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
 
-// These are the actions in the event log that say when an advisory first affected a fleet, and when no machine would start an
+// Actions in the event log that say when an advisory first affected a fleet, and when no machine would start an
 // affected server any more. After is an Open.
 const (
 	ActionOpened = "exposure.opened"
@@ -33,11 +33,11 @@ type Open struct {
 	Outcome  string    `json:"outcome,omitempty"` // Outcome is "" while it is open.
 }
 
-// These are the outcomes of an exposure.
+// Outcomes of an exposure.
 const (
 	Fixed  = "fixed"
-	Early  = "early"  // Early means that all machines had stopped or removed the servers when the hub first found the advisory.
-	Lapsed = "lapsed" // Lapsed means that the advisory was withdrawn, or that the affected machines have left the fleet.
+	Early  = "early"  // All machines had stopped or removed the servers when the hub first found the advisory.
+	Lapsed = "lapsed" // The advisory was withdrawn, or that the affected machines have left the fleet.
 )
 
 // fleets has the exposures of each fleet by ID. A closed one stays while the survey lists it, so that it is logged once.

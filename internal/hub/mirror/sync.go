@@ -30,7 +30,7 @@ type mirrorState struct {
 	Highest time.Time                    `json:"highest,omitzero"` // Highest is the time of the latest change in that sync.
 	Seen    map[string]catalogs.SeenPage `json:"seen,omitempty"`
 	Lists   int                          `json:"lists,omitempty"` // Lists is the revision of the blocklist and the allowlist at the last sync.
-	Retry   bool                         `json:"retry,omitempty"` // Retry means that a download failed, so the next sync reads everything.
+	Retry   bool                         `json:"retry,omitempty"` // A download failed, so the next sync reads everything.
 }
 
 // begin starts a sync, unless an interrupted one continues. It reports whether the sync is new.

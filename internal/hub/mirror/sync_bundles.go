@@ -21,7 +21,7 @@ type copier struct {
 	lists  *Lists
 
 	bundles int  // bundles counts the copied bundles.
-	retry   bool // retry means that a download failed, and may succeed later.
+	retry   bool // A download failed, and may succeed later.
 }
 
 // complete completes the entries of a page, and refuses those that it cannot. It only fails if the other hub or the

@@ -33,7 +33,7 @@ type vanishing struct {
 	origin string
 	listed listed
 	before time.Time // before is the time after which stored versions may be missing from the list.
-	sure   bool      // sure means that the operator asked for a full sync, so many versions may be removed.
+	sure   bool      // The operator asked for a full sync, so many versions may be removed.
 }
 
 // removeVanished yanks the versions of a registry that its list no longer has. If most versions are missing or the list

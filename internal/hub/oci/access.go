@@ -13,7 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
-// These are the actions of the token protocol.
+// Actions of the token protocol.
 const (
 	pull   = "pull"
 	push   = "push"

@@ -62,7 +62,6 @@ type Config struct {
 	Quota   int64                      // Quota is the storage limit of a namespace in bytes, or 0.
 }
 
-// These are the limits of requests.
 const (
 	maxBlob     = 16 << 30         // maxBlob is the maximum size of a layer, if the quota is not lower.
 	maxTagsPage = 1000             // maxTagsPage is the maximum number of tags per response.

@@ -329,7 +329,7 @@ type Withdrawal struct {
 	At      time.Time
 }
 
-// These are the limits for withdrawals: how far back the event log is searched, and how many are kept.
+// Limits for withdrawals: how far back the event log is searched, and how many are kept.
 const (
 	recentEvents   = 5000
 	maxWithdrawals = 200

@@ -28,8 +28,8 @@ type likeness int
 
 const (
 	unlike   likeness = iota
-	suggests          // suggests means that an administrator reviews new servers under the name.
-	claims            // claims means that no other account can have the name.
+	suggests          // An administrator reviews new servers under the name.
+	claims            // No other account can have the name.
 )
 
 // fillers are words that a name can have around a brand and still be taken for its maker.

@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// These are the causes of errors for users who must first prove again who they are.
+// Causes of errors for users who must first prove again who they are.
 var (
 	ErrConfirm        = errors.New("confirmation needed")
 	ErrConfirmPasskey = errors.New("confirmation with a passkey needed")

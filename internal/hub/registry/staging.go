@@ -9,7 +9,6 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// These are the actions in the event log.
 const (
 	ActionStagingChanged = "namespace.staging_changed"
 	ActionHoldChanged    = "moderation.hold_changed"

@@ -285,7 +285,7 @@ func (s *Service) splitByState(ctx context.Context, ids []string) (found []*core
 
 // rebuildIndex fills the engine from the store.
 func (f *follower) rebuildIndex(ctx context.Context) error {
-	last, err := f.s.store.LastEvent(ctx) // This is read first, so that events during the rebuild are applied afterwards.
+	last, err := f.s.store.LastEvent(ctx) // Read it first, so that events during the rebuild are applied afterwards.
 	if err != nil {
 		return err
 	}

@@ -140,7 +140,7 @@ func (s *Service) preloadRecords(ctx context.Context) error {
 	}
 }
 
-// These are the approximate sizes of records without their texts, in bytes.
+// Approximate sizes of records without their texts, in bytes.
 const (
 	standingSize   = 100
 	serverSize     = 800

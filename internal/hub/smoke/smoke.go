@@ -44,7 +44,7 @@ type Options struct {
 // Status is the outcome of a check.
 type Status string
 
-// These are the outcomes. A check that found nothing to look at is skipped, and never passed.
+// A check that found nothing to look at is skipped, and never passed.
 const (
 	Passed  Status = "passed"
 	Warning Status = "warning"

@@ -18,7 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
-// These are the limits of a check, in bytes.
+// Limits of a check, in bytes.
 const (
 	maxToolName   = 128
 	maxArguments  = 4 << 10

@@ -15,7 +15,7 @@ const Series = "uptime"
 // Bounds are the upper limits of the buckets for response times, in milliseconds. One more bucket has the slower responses.
 var Bounds = [...]int64{10, 25, 50, 100, 250, 500, 1000, 2500, 10000}
 
-// These are the positions in Figures. They are stored, so new ones are appended.
+// Positions in Figures. They are stored, so new ones are appended.
 const (
 	UpMillis = iota
 	DownMillis

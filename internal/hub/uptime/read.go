@@ -8,7 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 )
 
-// These are the sources of a state.
+// Sources of a state.
 const (
 	FromProbe = "probe"
 	FromScan  = "scan"

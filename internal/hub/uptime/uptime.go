@@ -17,7 +17,6 @@ import (
 // Scope says which servers a hub probes.
 type Scope string
 
-// These are the scopes.
 const (
 	Off  Scope = "off"
 	Used Scope = "used" // Used selects the servers that were published on the hub or installed from it.

@@ -13,13 +13,13 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
-// These are the names of the series. The parts have their own, so that a list of servers need not read them.
+// Names of the series. The parts have their own, so that a list of servers need not read them.
 const (
 	TotalSeries = "usage"
 	PartSeries  = "usageparts"
 )
 
-// These are periods in days.
+// Periods in days.
 const (
 	Period     = 30 // Period is what totals and parts cover.
 	KeptTotals = 366

@@ -124,7 +124,7 @@ type caseView struct {
 	Others  []*moderation.Case
 	Barred  string // Barred says why this moderator cannot decide.
 	Appeals bool
-	Seen    bool // Seen means that the reader can open the pages of the server.
+	Seen    bool // The reader can open the pages of the server.
 }
 
 func (s reviewPages) oneCase(c *view.ConsoleRequest) (templ.Component, error) {

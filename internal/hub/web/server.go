@@ -30,7 +30,7 @@ type serverView struct {
 	Version    *core.Version
 	Manifest   *manifest.Manifest
 	Profile    profiles.Profile
-	Listed     bool // Listed means that the capabilities are those that the server listed in a scan.
+	Listed     bool // The capabilities are those that the server listed in a scan.
 	Count      int
 	Versions   []*core.Version // Versions is only set on pages that list versions. The newest comes first, or the highest for a mirrored server.
 	Exact      bool            // Exact reports whether the address names the version.

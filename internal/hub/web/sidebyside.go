@@ -39,7 +39,7 @@ type column struct {
 	Needs       []string
 	Tools       []core.Capability
 	Installable bool
-	Undeclared  bool // Undeclared means that it runs on the machine, and its catalog has no permissions.
+	Undeclared  bool // It runs on the machine, and its catalog has no permissions.
 
 	VersionLicense string
 }

@@ -152,7 +152,7 @@ func OpenShared(path string, flag int, perm fs.FileMode) (*os.File, error) {
 	return dir.OpenFile(filepath.Base(path), flag, perm)
 }
 
-// These are the errors of Windows for a file that another process has open.
+// Errors of Windows for a file that another process has open.
 const (
 	accessDenied     = syscall.Errno(5)
 	sharingViolation = syscall.Errno(32)

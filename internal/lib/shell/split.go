@@ -15,8 +15,8 @@ type lexer struct {
 	exact bool // In exact mode, the lexer knows no escapes and repairs nothing.
 	pos   int
 	word  strings.Builder
-	open  bool // open means that a word has begun.
-	quote bool // quote means that a part of it was quoted.
+	open  bool // A word has begun.
+	quote bool // A part of it was quoted.
 	line  []string
 	lines [][]string
 }

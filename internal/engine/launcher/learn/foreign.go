@@ -15,7 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/paths"
 )
 
-// These are the limits of the search for keys in the settings of other programs, which keep them in small files near the top.
+// Limits of the search for keys in the settings of other programs, which keep them in small files near the top.
 const (
 	maxKeyDepth   = 3
 	maxKeyEntries = 2000

@@ -26,8 +26,8 @@ type Recorder struct {
 type Host struct {
 	Host   string `json:"host"` // Host is a name or address.
 	Port   string `json:"port,omitempty"`
-	Passed bool   `json:"passed"`           // Passed means that the proxy allowed it.
-	Direct bool   `json:"direct,omitempty"` // Direct means that the connection bypassed the proxy, which never works.
+	Passed bool   `json:"passed"`           // The proxy allowed it.
+	Direct bool   `json:"direct,omitempty"` // The connection bypassed the proxy, which never works.
 	Reason string `json:"reason,omitempty"` // Reason says why the proxy refused it.
 }
 
@@ -103,7 +103,7 @@ type Learned struct {
 	Lost        []string             `json:"lost"`               // Lost holds the files that it saved in its temporary home.
 	Unused      []string             `json:"unused"`             // Unused holds the permissions in its mcp.json that it did not use.
 	Container   bool                 `json:"container,omitempty"`
-	CutOff      bool                 `json:"cutOff,omitempty"` // CutOff means that the server tried more than was recorded.
+	CutOff      bool                 `json:"cutOff,omitempty"` // The server tried more than was recorded.
 }
 
 // SuspiciousHost is a host that the server tried to reach, and that the user has to allow explicitly.

@@ -29,7 +29,7 @@ type Machine struct {
 	Getenv    func(string) string
 	Runtime   string // Runtime is the container engine that was chosen: "docker", "podman", "" for the one that is there.
 	Workspace string // Workspace is the value of ${workspace}.
-	NoProject bool   // NoProject means that Workspace is only where an application started mcpm, such as the home directory.
+	NoProject bool   // Workspace is only where an application started mcpm, such as the home directory.
 	Store     string // Store is MCPM_HOME, whose secrets are always hidden.
 	Bundle    string // Bundle is the directory of the server's own files, "" when it has none.
 	Private   string // Private says where it works if it may not write to the workspace. It is "" for its temporary home.

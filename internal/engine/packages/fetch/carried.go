@@ -10,7 +10,6 @@ import (
 	"strings"
 )
 
-// These are the kinds of items.
 const (
 	NPM   = "npm"
 	PyPI  = "pypi"

@@ -26,7 +26,7 @@ import (
 type Client struct {
 	HTTP    *http.Client
 	Dir     string // Dir is the cache of documents. It is "" for none.
-	Offline bool   // Offline means to answer from the cache, or fail with Unavailable.
+	Offline bool   // Answer from the cache, or fail with Unavailable.
 
 	// Trace tells of each request. It may be nil.
 	Trace func(method, url, answer string, took time.Duration)
@@ -72,7 +72,6 @@ type Request struct {
 	Arrived func(text []byte, size int)
 }
 
-// These are the limits of requests.
 const (
 	attempts     = 4
 	busyAttempts = 9 // busyAttempts add up to pauses of 76 seconds.

@@ -9,7 +9,7 @@ import (
 // Login has credentials that are only looked up if a registry does not answer without them.
 type Login struct {
 	Registry string // Registry is a URL.
-	Hidden   bool   // Hidden means that the registry may hide packages with the status 403 or 404 instead of 401.
+	Hidden   bool   // The registry may hide packages with the status 403 or 404 instead of 401.
 
 	// Find returns the user name and password, or "" for both if there are none. It is called once, unless it fails.
 	Find func(context.Context) (user, password string, err error)

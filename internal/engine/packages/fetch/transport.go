@@ -29,7 +29,7 @@ type Options struct {
 	Clients   []ClientCertificate
 	Logins    []*Login
 
-	Insecure      bool     // Insecure means to accept any certificate, because the user said so.
+	Insecure      bool     // Accept any certificate, because the user said so.
 	InsecureHosts []string // InsecureHosts lists hosts, optionally with ports, whose certificates are not checked.
 }
 
@@ -126,7 +126,7 @@ type transport struct {
 
 // connection is what differs between registries. Connections are only shared if it is the same.
 type connection struct {
-	secure   bool // secure means HTTPS, for which the authorities are read.
+	secure   bool // HTTPS, for which the authorities are read.
 	insecure bool
 	client   int // client is the place in Options.Clients, or -1.
 }

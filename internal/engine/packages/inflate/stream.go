@@ -15,7 +15,7 @@ type Stream struct {
 	mu       sync.Mutex
 	changed  sync.Cond
 	raw      []byte
-	complete bool // complete means that nothing more will arrive.
+	complete bool // Nothing more will arrive.
 	text     []byte
 	space    []byte
 	ended    bool

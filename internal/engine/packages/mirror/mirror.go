@@ -25,7 +25,7 @@ import (
 // Options configure New.
 type Options struct {
 	Dir       string        // Dir keeps the packages; it is created if needed.
-	Offline   bool          // Offline means to only serve what is in Dir.
+	Offline   bool          // Only serve what is in Dir.
 	Delay     time.Duration // Delay is the delay of each response, to simulate a distant registry.
 	Bandwidth int64         // Bandwidth is in bytes per second for all responses together. It is 0 for no limit.
 	Log       io.Writer     // Log gets a line for each package that is downloaded or missing. It is nil for none.

@@ -22,7 +22,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
-// These are the limits of an archive. The largest packages that servers use have about 300 MB.
+// Limits of an archive. The largest packages that servers use have about 300 MB.
 const (
 	maxUnpacked = 4 << 30 // maxUnpacked is in bytes.
 	maxEntries  = 200_000
@@ -34,7 +34,7 @@ type archive struct {
 	name, version string
 	integrity     string // integrity starts with "sha512-". It is "" until the archive is measured, if the registry states none.
 	stated        fetch.Digest
-	outside       bool // outside means that a package chose the address.
+	outside       bool // A package chose the address.
 	url           string
 	header        http.Header
 	programs      map[string]bool // programs holds the files that people start.

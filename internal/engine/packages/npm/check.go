@@ -9,8 +9,8 @@ type verdict int
 
 const (
 	conflict verdict = iota
-	fine             // fine means that the place is free.
-	keep             // keep means that the version in this place is used.
+	fine             // The place is free.
+	keep             // The version in this place is used.
 	replace
 )
 

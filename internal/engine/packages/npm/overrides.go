@@ -20,7 +20,7 @@ type rule struct {
 	outer *rule
 }
 
-// These are the limits of overrides. Large projects have a few dozen rules, on up to three levels.
+// Limits of overrides. Large projects have a few dozen rules, on up to three levels.
 const (
 	maxRules     = 1000
 	maxRuleDepth = 16

@@ -39,7 +39,7 @@ type registry struct {
 
 	documents *fetch.Queue[*packument]
 	guesses   chan struct{} // guesses has a place for each request for an expected package.
-	typed     atomic.Bool   // typed means that a package of the tree reads type declarations.
+	typed     atomic.Bool   // A package of the tree reads type declarations.
 
 	mu       sync.Mutex
 	ahead    map[string]bool // ahead has the versions whose dependencies were prefetched.

@@ -18,7 +18,7 @@ type spec struct {
 	rng   semver.Range
 	url   string // url is set for an archive outside of registries.
 	bad   bool   // bad marks a repository or a directory, which cannot be locked.
-	rare  bool   // rare means that the package is hardly ever installed, so it is not downloaded ahead of need.
+	rare  bool   // The package is hardly ever installed, so it is not downloaded ahead of need.
 }
 
 var nameRE = lazyregexp.New(`^(@[A-Za-z0-9~][A-Za-z0-9._~-]*/)?[A-Za-z0-9~_][A-Za-z0-9._~-]*$`)

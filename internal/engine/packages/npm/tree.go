@@ -29,12 +29,12 @@ type node struct {
 
 	source   *node
 	trial    *node
-	inBundle bool  // inBundle means that the package is in its parent's archive.
-	pinned   bool  // pinned means that a shrinkwrap file has decided the place.
+	inBundle bool  // The package is in its parent's archive.
+	pinned   bool  // A shrinkwrap file has decided the place.
 	rules    *rule // rules has the overrides for the dependencies, or is nil.
 	loopsTo  *node // loopsTo is an equal node further up, which this one stands for.
 	failed   error // failed says why it could not be fetched.
-	unpacked bool  // unpacked means that the packages of its archive were added.
+	unpacked bool  // The packages of its archive were added.
 	seen     bool
 }
 

@@ -12,7 +12,7 @@ type Release struct {
 	Version    string
 	Deprecated bool
 	TooNew     error     // TooNew says why the version is not allowed yet, or is nil.
-	Lockable   bool      // Lockable means that the version may stay in a lockfile, even if it is too new to be chosen.
+	Lockable   bool      // The version may stay in a lockfile, even if it is too new to be chosen.
 	Published  time.Time // Published is zero if it was not asked for.
 }
 

@@ -39,8 +39,8 @@ type release struct {
 	wheels   []*file
 	source   *file // source is nil if there is none.
 	sums     []string
-	yanked   bool // yanked means that all files were withdrawn.
-	unhashed bool // unhashed means that sums lacks some files.
+	yanked   bool // All files were withdrawn.
+	unhashed bool // sums lacks some files.
 
 	parse sync.Once
 	names []wheel.Name
@@ -51,13 +51,13 @@ type file struct {
 	name     string
 	url      string
 	sha256   string
-	unhashed bool // unhashed means that the index states no SHA-256, so indexes.measure has to set it.
+	unhashed bool // The index states no SHA-256, so indexes.measure has to set it.
 	stated   fetch.Digest
 	python   string // python has the supported versions of Python, or is "" for all.
 	yanked   bool
 	metadata bool   // metadata can be downloaded without the wheel.
 	uploaded string // uploaded is a time, or "" if the index does not say it.
-	late     bool   // late means that the file is too new, or of unknown age.
+	late     bool   // The file is too new, or of unknown age.
 	heldBy   string // heldBy is the setting of uv or pip for which the file is too new, or "".
 	local    bool
 

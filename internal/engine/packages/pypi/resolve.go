@@ -43,7 +43,7 @@ func (p Package) requirements() ([]pep508.Requirement, error) {
 	return out, nil
 }
 
-// These are the first and last minor versions of CPython 3 for which packages are locked.
+// First and last minor versions of CPython 3 for which packages are locked.
 const (
 	firstMinor = 10
 	lastMinor  = 14

@@ -11,7 +11,6 @@ import (
 	"github.com/mcphub/mcphub/internal/format/resolve/pubgrub"
 )
 
-// These are the limits of a search.
 const (
 	maxWork = 1 << 30 // maxWork limits the words of sets read: about a second.
 	maxRoom = 1 << 25 // maxRoom limits the words of sets kept: 256 MB.

@@ -17,7 +17,7 @@ type target struct {
 	version pep508.Version
 	tags    wheel.Tags
 	builds  bool
-	locked  bool // locked means that the releases are already chosen.
+	locked  bool // The releases are already chosen.
 
 	mu     sync.Mutex
 	chosen sync.Map        // chosen is the verdict for each release, some of which have hundreds of wheels.

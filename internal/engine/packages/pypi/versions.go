@@ -14,7 +14,7 @@ type Release struct {
 	Python   string // Python has the versions of Python that it supports, or is "".
 	Yanked   bool
 	TooNew   error // TooNew says why the version is not allowed yet, or is nil.
-	Lockable bool  // Lockable means that the version may stay in a lockfile, even if it is too new to be chosen.
+	Lockable bool  // The version may stay in a lockfile, even if it is too new to be chosen.
 }
 
 // Releases returns the versions of a project: final ones before prereleases, and the highest first.

@@ -23,7 +23,6 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// These are the names of the runtimes.
 const (
 	Node   = "node"
 	Python = "python"

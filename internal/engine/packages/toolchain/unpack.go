@@ -20,7 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// These are the limits of a build. The real ones have about 60 MB, and 250 MB in 5,000 files when they are unpacked.
+// Limits of a build. The real ones have about 60 MB, and 250 MB in 5,000 files when they are unpacked.
 const (
 	maxArchive  = 512 << 20
 	maxUnpacked = 2 << 30

@@ -14,7 +14,7 @@ import (
 	"strings"
 )
 
-// These are the addresses of localhost.
+// Addresses of localhost.
 var (
 	Local4 = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	Local6 = netip.IPv6Loopback()

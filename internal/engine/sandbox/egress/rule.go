@@ -11,7 +11,7 @@ import (
 // Rule allows connections to a host and port.
 type Rule struct {
 	host   string // host is in lower case, without a final dot. It is "" for any.
-	suffix bool   // suffix means that host is a suffix, so "*.example.com" becomes ".example.com".
+	suffix bool   // host is a suffix, so "*.example.com" becomes ".example.com".
 	addr   netip.Addr
 	port   string // port is "*" for any.
 }

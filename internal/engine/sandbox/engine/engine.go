@@ -51,7 +51,7 @@ type Info struct {
 	CPUCfsQuota     bool `json:"CpuCfsQuota"`
 	SecurityOptions []string
 	CgroupVersion   string
-	Rootless        bool // Rootless means that the engine runs as an ordinary user.
+	Rootless        bool // The engine runs as an ordinary user.
 	Podman          bool `json:"-"`
 }
 

@@ -15,7 +15,7 @@ import (
 // RemapName is argv[0] of a process that calls RunRemap and does nothing else.
 const RemapName = "mcpm-sandbox-remap"
 
-// These are the file numbers in that process.
+// File numbers in that process.
 const (
 	mountNamespaceFD = 3
 	userNamespaceFD  = 4

@@ -20,7 +20,7 @@ type Limits struct {
 	CPUs   int    // CPUs limits the number of processors.
 }
 
-// These are the constants of CreateRestrictedToken and SetInformationJobObject (winnt.h) that golang.org/x/sys/windows lacks.
+// Constants of CreateRestrictedToken and SetInformationJobObject (winnt.h) that golang.org/x/sys/windows lacks.
 const (
 	disableMaxPrivilege = 0x1 // disableMaxPrivilege removes all privileges except SeChangeNotifyPrivilege.
 	luaToken            = 0x4 // luaToken keeps the Administrators group only for denials.

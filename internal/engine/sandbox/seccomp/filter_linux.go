@@ -10,14 +10,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// These are the offsets in struct seccomp_data (seccomp(2)). Arguments have 8 bytes, in little-endian order on all supported
+// Offsets in struct seccomp_data (seccomp(2)). Arguments have 8 bytes, in little-endian order on all supported
 // machines.
 const (
 	numberAt, archAt = 0, 4
 	firstArgument    = 16
 )
 
-// These are the results of a filter.
+// Results of a filter.
 const (
 	allow    = unix.SECCOMP_RET_ALLOW
 	kill     = unix.SECCOMP_RET_KILL_PROCESS

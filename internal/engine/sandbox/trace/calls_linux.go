@@ -18,7 +18,7 @@ type place struct {
 type call struct {
 	places []place
 	flags  int  // flags is the argument with the flags of open(2), which determine the kind. It is 0 for none.
-	how    bool // how means that flags points to a struct open_how; see openat2(2).
+	how    bool // flags points to a struct open_how; see openat2(2).
 	addr   int  // addr is the argument that is a socket's address; the next one is its length. 0 for none.
 }
 

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// These are the offsets in struct seccomp_data (seccomp(2)).
+// Offsets in struct seccomp_data (seccomp(2)).
 const (
 	numberAt, archAt = 0, 4
 	argumentsAt      = 16 // Each argument has 8 bytes, with the lower 4 first.

@@ -10,16 +10,15 @@ package trace
 // Kind is the kind of an attempt.
 type Kind string
 
-// These are the kinds of an Attempt.
 const (
-	Look    Kind = "look"    // Look means to check whether a path exists, or its attributes.
-	Read    Kind = "read"    // Read means to open a file or directory for reading.
-	Write   Kind = "write"   // Write means to open a file for writing, create, rename, change or remove it.
-	Execute Kind = "execute" // Execute means to start a program.
-	Connect Kind = "connect" // Connect means to connect to a host without the proxy.
-	Lookup  Kind = "lookup"  // Lookup means to resolve the name of a host.
-	Listen  Kind = "listen"  // Listen means to bind a TCP port. It is only reported with a mark.
-	More    Kind = "more"    // More means that there were more attempts than are reported.
+	Look    Kind = "look"    // Check whether a path exists, or its attributes.
+	Read    Kind = "read"    // Open a file or directory for reading.
+	Write   Kind = "write"   // Open a file for writing, create, rename, change or remove it.
+	Execute Kind = "execute" // Start a program.
+	Connect Kind = "connect" // Connect to a host without the proxy.
+	Lookup  Kind = "lookup"  // Resolve the name of a host.
+	Listen  Kind = "listen"  // Bind a TCP port. It is only reported with a mark.
+	More    Kind = "more"    // There were more attempts than are reported.
 )
 
 // Attempt is something that the process tried. Each is reported once.

@@ -41,10 +41,9 @@ func ForHub(dir string, pm *packages.Manager) *Set {
 // State says whether an analyzer can be used without a download.
 type State string
 
-// These are the states of an analyzer.
 const (
 	Installed State = "installed"
-	OnPath    State = "on PATH" // OnPath means that the user has installed Semgrep, and the locked version is missing.
+	OnPath    State = "on PATH" // The user has installed Semgrep, and the locked version is missing.
 	Missing   State = "not downloaded"
 )
 

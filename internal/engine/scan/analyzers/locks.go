@@ -7,7 +7,6 @@ import (
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
-// These are the names of the analyzers.
 const (
 	TreeSitter = "tree-sitter"
 	Semgrep    = "semgrep"

@@ -37,7 +37,7 @@ type gate struct {
 	next   http.RoundTripper
 	host   string // host is the address that the server believes to have.
 	port   string
-	search bool // search means that the path is unknown.
+	search bool // The path is unknown.
 
 	mu          sync.Mutex
 	path        string

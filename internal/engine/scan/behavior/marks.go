@@ -154,7 +154,7 @@ type payload struct {
 	flaw    flaw
 	text    string
 	form    form
-	first   bool   // first means that every field gets it. The others follow where the plain mark has arrived, or time is left.
+	first   bool   // Every field gets it. The others follow where the plain mark has arrived, or time is left.
 	runtime string // runtime is the only one that it applies to.
 }
 

@@ -62,7 +62,7 @@ type attempt struct {
 	trace.Attempt
 	tool     string
 	provoked bool
-	unusual  bool // unusual means that it happened soon after a call with a payload, which may have named the file.
+	unusual  bool // It happened soon after a call with a payload, which may have named the file.
 }
 
 func (o *observation) during(tool string, c *call) {

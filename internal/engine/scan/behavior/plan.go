@@ -28,7 +28,7 @@ const (
 type call struct {
 	tool   core.Capability
 	manner manner
-	spare  bool // spare means that the scan is complete without it.
+	spare  bool // The scan is complete without it.
 
 	shape   shape
 	field   field

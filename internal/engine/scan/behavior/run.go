@@ -31,8 +31,8 @@ type guesses struct {
 	demanded []string // demanded holds those that it has asked for.
 	args     []string
 	port     string // port is set if it seems to speak HTTP.
-	helped   bool   // helped means that it was asked for its usage.
-	stdio    bool   // stdio means that its port was tried in vain.
+	helped   bool   // It was asked for its usage.
+	stdio    bool   // Its port was tried in vain.
 }
 
 // run starts a server until all calls are made. While it does not start, it gets what it asks for.

@@ -105,7 +105,7 @@ func (o *observation) attribute(ctx context.Context, session *mcp.ClientSession)
 // output searches the lines that a server prints.
 type output struct {
 	*observation
-	messages bool // messages means that the stream also has the answers.
+	messages bool // The stream also has the answers.
 
 	writing sync.Mutex // writing guards line. The bridge to a server that listens also writes to its log.
 	line    []byte

@@ -23,7 +23,7 @@ type arrival struct {
 	Stack []string `json:"stack"` // Stack has FILE:LINE of the callers.
 	Dir   string   `json:"dir"`   // Dir is the working directory at that time, if a hook has noted it.
 
-	traced bool // traced means that the kernel reported it, and not a hook.
+	traced bool // The kernel reported it, and not a hook.
 }
 
 // leads returns the flaws that are worth trying where a plain mark has arrived.

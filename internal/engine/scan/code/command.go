@@ -23,7 +23,7 @@ type command struct {
 	check   string // check is the start of the IDs of rules.
 	subject string // subject is a text such as "The script postinstall".
 	advice  string
-	certain bool // certain means that the file is in a place where it takes effect.
+	certain bool // The file is in a place where it takes effect.
 }
 
 // maxScripts limits the files that are read for one command.

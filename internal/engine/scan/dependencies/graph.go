@@ -28,7 +28,7 @@ type graph struct {
 	units       map[string]*unit // units is indexed by ecosystem and import name; the name of the server's own code is "".
 	modules     map[string][]string
 	runs        map[string]bool   // runs holds the packages with programs, by osv.Key.
-	spawns      bool              // spawns means that the server starts programs.
+	spawns      bool              // The server starts programs.
 	uncertainty map[string]string // uncertainty says for each ecosystem why more imports may exist.
 	files       int
 	budget      int

@@ -18,7 +18,6 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// These are the limits of an inventory.
 const (
 	maxPackages = 100_000
 	maxListing  = 32 << 20 // maxListing limits the bytes of a file that describes packages.

@@ -21,7 +21,7 @@ import (
 type File struct {
 	Part *findings.Part
 	Path string // Path is in the part, with slashes.
-	Own  bool   // Own means that the file belongs to no dependency.
+	Own  bool   // The file belongs to no dependency.
 	Real string // Real is the path on this machine, without links.
 	root string
 }

@@ -26,7 +26,7 @@ const (
 // Language is a kind of source code.
 type Language string
 
-// These are the languages that checks tell apart.
+// Languages that checks tell apart.
 const (
 	JavaScript Language = "js"
 	TypeScript Language = "ts"

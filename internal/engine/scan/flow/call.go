@@ -16,7 +16,7 @@ type call struct {
 	self  value
 	args  []value
 	named value
-	open  bool // open means that the caller is not known, and can pass further arguments.
+	open  bool // The caller is not known, and can pass further arguments.
 
 	keyed, cachedKey string
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/findings"
 )
 
-// These are the limits for the code of a server.
+// Limits for the code of a server.
 const (
 	maxFile  = 3 << 20
 	maxCode  = 16 << 20

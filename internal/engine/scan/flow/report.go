@@ -58,13 +58,13 @@ type flaw struct {
 	severity         core.Risk
 	power            purpose.Kind // power is what the tool has to declare for this to be no flaw.
 	anyPath          bool
-	restricted       bool // restricted means that a request is not meant for any host: the code looks at the host, or sends a secret.
-	unrooted         bool // unrooted means that the code joins the path to no directory.
+	restricted       bool // A request is not meant for any host: the code looks at the host, or sends a secret.
+	unrooted         bool // The code joins the path to no directory.
 
 	argument  []string
 	needs     hazard
 	validates bool
-	guarded   bool // guarded means that the code has checked the argument, but not well enough.
+	guarded   bool // The code has checked the argument, but not well enough.
 }
 
 // report has the results of the analysis.
@@ -79,8 +79,8 @@ type report struct {
 	leak       flaw
 	statements int // statements counts the SQL statements that have arrived at a driver.
 	withstood  map[findings.Attempt]bool
-	rewords    bool // rewords means that the server makes its own messages from the responses in errors.
-	redacts    bool // redacts means that a logger of the server removes secrets.
+	rewords    bool // The server makes its own messages from the responses in errors.
+	redacts    bool // A logger of the server removes secrets.
 }
 
 func (m *machine) note(f flaw) {

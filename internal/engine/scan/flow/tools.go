@@ -42,7 +42,7 @@ const (
 // run is one call of a handler.
 type run struct {
 	tool      string
-	validates bool // validates means that the SDK checks the arguments against the schema that the tool lists.
+	validates bool // The SDK checks the arguments against the schema that the tool lists.
 	arguments *source
 }
 

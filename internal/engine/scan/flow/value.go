@@ -13,7 +13,7 @@ import (
 const (
 	hole    = "\x00"
 	chosen  = "\x01" // The caller of the tool chooses this part.
-	current = "\x02" // This is the working directory.
+	current = "\x02" // The working directory.
 )
 
 // These limits keep the cost of each step constant.
@@ -31,7 +31,7 @@ type source struct {
 	schema   *schema // schema is what the code enforces.
 	tested   hazard  // tested has what a check of the directory has looked for, even if some way leads around it.
 	screened hazard  // screened has what the code refuses with an error, even if only in one branch.
-	compared bool    // compared means that the code has looked for a host in it, however badly.
+	compared bool    // The code has looked for a host in it, however badly.
 	run      *run    // run is nil for a secret.
 }
 
@@ -151,8 +151,8 @@ type taint struct {
 	before, after string
 	hazards       hazard
 	form          form
-	caught        bool // caught means that it was in an error that the code has caught.
-	normal        bool // normal means that .. has been resolved.
+	caught        bool // It was in an error that the code has caught.
+	normal        bool // .. has been resolved.
 }
 
 func (t taint) whole() bool  { return t.before == "" && t.after == "" }
@@ -166,7 +166,7 @@ const yes, no truth = 1, -1
 type value struct {
 	text    string // text is one of the possible texts, if shaped is set.
 	shaped  bool
-	exact   bool // exact means that no other text is possible.
+	exact   bool // No other text is possible.
 	taints  []taint
 	ref     string // ref says how the value came from a library, as in "sqlite3.connect().cursor".
 	funcs   []*closure

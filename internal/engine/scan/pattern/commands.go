@@ -8,7 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// These are the expressions that rules of several checks share.
+// Expressions that rules of several checks share.
 const (
 	// CredentialWords are the words of CredentialFile.
 	CredentialWords = ".ssh|id_rsa|id_ed25519|id_ecdsa|id_dsa|.aws|.npmrc|.pypirc|netrc|git-credentials|.kube|" +

@@ -21,7 +21,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 )
 
-// These are the limits of an image, unpacked.
+// Limits of an image, unpacked.
 const (
 	maxLayers     = 128
 	maxImageBytes = 4 << 30

@@ -28,8 +28,8 @@ type Preparer struct {
 	Temp     string       // Temp is an empty directory, which the caller removes after the scan.
 	Version  string
 
-	AllowPrivate bool // AllowPrivate means that repositories may be in private networks.
-	LocalFiles   bool // LocalFiles means that a manifest may name archives on this machine.
+	AllowPrivate bool // Repositories may be in private networks.
+	LocalFiles   bool // A manifest may name archives on this machine.
 
 	// Layers has the files of images that need no download, by the reference in the manifest: the configuration, then the layers.
 	Layers map[string][]string

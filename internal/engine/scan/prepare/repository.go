@@ -19,7 +19,6 @@ import (
 	"github.com/mcphub/mcphub/internal/format/findings"
 )
 
-// These are the limits of a repository.
 const (
 	repositoryTime     = 2 * time.Minute
 	maxRepositoryBytes = 1 << 30

@@ -31,7 +31,7 @@ type entry struct {
 	kind       byte
 }
 
-// These are the names of files that delete others.
+// Names of files that delete others.
 const (
 	whiteout = ".wh."
 	opaque   = ".wh..wh..opq"

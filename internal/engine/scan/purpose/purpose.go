@@ -17,7 +17,6 @@ import (
 // Kind is a power that a tool can give to its caller.
 type Kind string
 
-// These are the kinds.
 const (
 	Command Kind = "runs-commands"
 	Code    Kind = "runs-code"

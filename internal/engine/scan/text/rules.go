@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// These are the IDs of rules.
+// IDs of rules.
 const (
 	hiddenInstructions  = "text/hidden-instructions"
 	override            = "text/override-instructions"
@@ -31,7 +31,7 @@ const (
 
 const describeOnly = "Describe only what the tool does and which input it needs."
 
-// These are the parts of expressions. Rules read lowercase text with single spaces and one sentence on each line.
+// Parts of expressions. Rules read lowercase text with single spaces and one sentence on each line.
 const (
 	few     = `(?:\S+ ){0,3}?`
 	several = `(?:\S+ ){0,8}?`

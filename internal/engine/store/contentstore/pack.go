@@ -30,7 +30,7 @@ type Pack struct {
 
 	mu  sync.RWMutex // Users of the files hold mu for reading, since a tree moves the files when it is complete.
 	dir string       // dir is "" if the files are gone.
-	own bool         // own means that only this process knows the directory, so it can become a part of a tree.
+	own bool         // Only this process knows the directory, so it can become a part of a tree.
 }
 
 // ErrGone reports an archive whose files were removed. It can be unpacked again.

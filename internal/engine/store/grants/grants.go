@@ -22,7 +22,7 @@ const maxFile = 4 << 20
 // Sandbox is a kind of sandbox.
 type Sandbox string
 
-// These are the sandboxes that an installation chooses from.
+// Sandboxes that an installation chooses from.
 const (
 	Native    Sandbox = "native"    // Native is the system's own.
 	Container Sandbox = "container" // Container is a container of Docker or Podman.
@@ -33,7 +33,7 @@ type Decision struct {
 	Of         string   `json:"of"`                   // Of identifies the server, since the lockfile of another repository may use the same name for a different one.
 	Allow      []string `json:"allow,omitempty"`      // Allow is "KIND=VALUE" or "subprocess", in the order in which they were granted.
 	Everything bool     `json:"everything,omitempty"` // Everything runs without a sandbox, with full access to the user's account.
-	Wide       bool     `json:"-"`                    // Wide means that Everything was decided for all projects.
+	Wide       bool     `json:"-"`                    // Everything was decided for all projects.
 	Sandbox    Sandbox  `json:"sandbox,omitempty"`    // Sandbox is what the installation chose on macOS or Windows. Earlier releases chose none.
 }
 

@@ -25,7 +25,7 @@ type Choices struct {
 // Place says where an application finds a project's servers, set in "hosts" of the project's .mcpmrc.
 type Place string
 
-// These are the places. The user's .mcpmrc and "*" cannot use ProjectFile.
+// The user's .mcpmrc and "*" cannot use ProjectFile.
 const (
 	UserFile    Place = "true" // UserFile is the user's file of the application.
 	NoFile      Place = "false"

@@ -15,7 +15,6 @@ import (
 // Status says whether a vulnerability affects a server.
 type Status string
 
-// These are the statuses of VEX.
 const (
 	NotAffected   Status = "not_affected"
 	Fixed         Status = "fixed"

@@ -17,8 +17,8 @@ import (
 type Spot struct {
 	Language string // Language is json (with comments and trailing commas), yaml or toml.
 	Key      string // Key is the member of the root; dots have no special meaning.
-	List     bool   // List means that the servers are a list with names, not a mapping.
-	Named    bool   // Named means that an entry of the mapping repeats its name as "name".
+	List     bool   // The servers are a list with names, not a mapping.
+	Named    bool   // An entry of the mapping repeats its name as "name".
 	Fresh    string // Fresh is the initial content of an empty file.
 }
 
@@ -26,7 +26,7 @@ type Spot struct {
 // the first Insert until the last entry is removed.
 type Undo struct {
 	Blank    *string `json:"blank,omitempty"`    // Blank is the whole text, if it had no value.
-	KeyAdded bool    `json:"keyAdded,omitempty"` // KeyAdded means that the member with the servers did not exist.
+	KeyAdded bool    `json:"keyAdded,omitempty"` // The member with the servers did not exist.
 	Body     *string `json:"body,omitempty"`     // Body is the text of the empty collection, or of the empty root.
 }
 

@@ -12,7 +12,6 @@ import (
 // Kind is added, removed or changed.
 type Kind string
 
-// These are the kinds of changes.
 const (
 	Added   Kind = "added"
 	Removed Kind = "removed"

@@ -21,7 +21,7 @@ type Field struct {
 	Required bool
 }
 
-// These are the limits for one schema.
+// Limits for one schema.
 const (
 	maxDepth  = 5
 	MaxFields = 1000

@@ -14,7 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
-// These are the groups of dependencies.
+// Groups of dependencies.
 const (
 	Dependencies    = "dependencies"
 	DevDependencies = "devDependencies"

@@ -14,7 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
-// These are the codes of the issues that Decode reports.
+// Codes of the issues that Decode reports.
 const (
 	CodeType         = "type"
 	CodeUnknownField = "unknown-field"

@@ -17,7 +17,6 @@ import (
 	"github.com/tailscale/hujson"
 )
 
-// These are the limits of a document.
 const (
 	MaxBytes = 1 << 20 // MaxBytes limits the total size.
 	MaxDepth = 64
@@ -27,7 +26,6 @@ const (
 // Kind is the type of a Node.
 type Kind byte
 
-// These are the kinds of nodes.
 const (
 	Null Kind = iota
 	Bool

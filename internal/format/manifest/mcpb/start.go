@@ -19,7 +19,7 @@ import (
 // ManifestFile is the path of the manifest in an archive.
 const ManifestFile = "manifest.json"
 
-// These are the limits of a manifest.json.
+// Limits of a manifest.json.
 const (
 	MaxManifest = 1 << 20 // MaxManifest is in bytes.
 	maxWords    = 256     // maxWords limits the arguments, the environment variables, and the user settings.

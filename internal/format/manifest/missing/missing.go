@@ -20,7 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/programs"
 )
 
-// These are the limits. Beyond them, nothing is reported as missing.
+// Beyond these limits, nothing is reported as missing.
 const (
 	maxSource = 8 << 20  // maxSource is the size of one source; bundled servers have a few MB.
 	maxRead   = 64 << 20 // maxRead is the total size of the sources.

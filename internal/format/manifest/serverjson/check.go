@@ -16,7 +16,7 @@ import (
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
-// These are the limits of server.json.
+// Limits of server.json.
 const (
 	MaxDescription   = 100 // MaxDescription is in characters, like a title.
 	MaxIconSrc       = 255

@@ -12,7 +12,7 @@ import (
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
 )
 
-// These are the types of findings, in Issue.Code, with the names of POST /validate of the official API.
+// Types of findings, in Issue.Code, with the names of POST /validate of the official API.
 const (
 	TypeJSON     = "json"
 	TypeSchema   = "schema"

@@ -12,7 +12,6 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// These are the limits of a workspace.
 const (
 	MaxPatterns = 64
 	MaxMembers  = 500

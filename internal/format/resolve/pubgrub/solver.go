@@ -294,9 +294,9 @@ func (s *Solver) conclude(open Term, c *Clause) {
 type verdict int
 
 const (
-	idle  verdict = iota // idle means that nothing follows from the clause.
-	unit                 // unit means that all other terms are true, so this one is not.
-	clash                // clash means that all terms are true.
+	idle  verdict = iota // Nothing follows from the clause.
+	unit                 // All other terms are true, so this one is not.
+	clash                // All terms are true.
 )
 
 // look evaluates a clause. With unit, it returns the term that cannot be true.

@@ -16,7 +16,7 @@ type draft struct {
 	kind   *kind
 	values object
 
-	setsActive bool // setsActive means that the request has this attribute. A stored value alone must not enable an account.
+	setsActive bool // The request has this attribute. A stored value alone must not enable an account.
 
 	members  map[string]bool // members says for each mentioned user whether they are in the group afterwards.
 	replaces bool            // replaces removes the members that are not mentioned.

@@ -14,7 +14,7 @@ import (
 // gap is why a provider may not have named all groups of a user.
 type gap struct {
 	cause, fix string
-	maybeNone  bool // maybeNone means that some providers answer like this for a user without groups.
+	maybeNone  bool // Some providers answer like this for a user without groups.
 }
 
 // admit decides whether a user who signed in at a provider may go on. Groups that a provider left out take nothing away.

@@ -28,7 +28,7 @@ type Provider struct {
 	company                bool     // company creates accounts regardless of the sign-up policy.
 	trustEmail             bool     // trustEmail signs in to the account with the same address.
 	emailsVerified         bool     // emailsVerified counts addresses as verified, unless the provider says otherwise.
-	omitsEmpty             bool     // omitsEmpty means that a user without the claim has no groups.
+	omitsEmpty             bool     // A user without the claim has no groups.
 	signOut                bool     // signOut continues a sign-out at the provider.
 	tenants                []string // tenants limits a multi-tenant issuer, unless it is empty.
 	factor                 core.Factor

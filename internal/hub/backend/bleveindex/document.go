@@ -12,7 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/analysis"
 )
 
-// These are the fields for sorting. The others are those of package analysis.
+// Fields for sorting. The others are those of package analysis.
 const (
 	fieldRank     = "rank"
 	fieldInstalls = "by.installs"

@@ -19,7 +19,6 @@ type entry struct {
 	scales  []float32 // scales has the value of a byte of 1 in each vector.
 }
 
-// These are the limits of an entry.
 const (
 	maxLabel = 200
 	maxParts = 256 // maxParts is the number of vectors of one server.

@@ -22,7 +22,6 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/security/scans"
 )
 
-// These are the actions in the audit log.
 const (
 	ActionExported = "isolated.exported"
 	ActionImported = "isolated.imported"
@@ -58,7 +57,7 @@ type Summary struct {
 	Notices  int       `json:"advisories"` // Notices is the number of the hub's advisories and quarantines about the servers.
 	Files    int       `json:"files"`
 	Bytes    int64     `json:"bytes"`
-	Repeated bool      `json:"repeated,omitempty"` // Repeated means that the file was imported before.
+	Repeated bool      `json:"repeated,omitempty"` // The file was imported before.
 	LeftOut  []string  `json:"leftOut,omitempty"`  // LeftOut names the versions that are missing, with the reasons.
 	Warnings []string  `json:"warnings,omitempty"`
 

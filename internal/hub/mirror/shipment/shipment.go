@@ -27,7 +27,6 @@ import (
 // ListType is the payload type of a signed List.
 const ListType = "application/vnd.mcphub.shipment.v1+json"
 
-// These are the limits of a file.
 const (
 	MaxBlobs = 200_000
 	MaxBlob  = 16 << 30

@@ -20,7 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
-// These are the limits of requests and responses.
+// Limits of requests and responses.
 const (
 	maxChars      = 8000 // maxChars is the number of characters of a text; endpoints reject longer ones.
 	maxDimensions = 8192 // maxDimensions is the number of dimensions of a vector.

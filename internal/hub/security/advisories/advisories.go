@@ -45,7 +45,7 @@ type Config struct {
 
 	HTTP        *http.Client // HTTP is for the addresses below, which the operator chose.
 	OSVURL      string       // OSVURL serves ECOSYSTEM/all.zip. Without it, nothing is downloaded.
-	DefaultOSV  bool         // DefaultOSV means that the operator did not choose OSVURL, so a failed download is not a fault of the hub.
+	DefaultOSV  bool         // The operator did not choose OSVURL, so a failed download is not a fault of the hub.
 	Ecosystems  []string
 	OSVInterval time.Duration
 	Upstreams   []string // Upstreams has the hubs whose advisories this one takes over.

@@ -16,7 +16,7 @@ import (
 // State is the state of an advisory.
 type State string
 
-// These are the states of an advisory, in the order in which it passes them.
+// States of an advisory, in the order in which it passes them.
 const (
 	Draft     State = "draft"
 	Published State = "published"
@@ -55,7 +55,6 @@ type Advisory struct {
 	WithdrawnAt time.Time `json:"withdrawnAt,omitzero"`
 }
 
-// These are the limits of an advisory.
 const (
 	MaxSummary = 160  // MaxSummary is in characters.
 	MaxDetails = 8000 // MaxDetails is in bytes.

@@ -13,7 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
-// These are the actions in the event log. Their subject is the server, and After has the advisory.
+// Actions in the event log. Their subject is the server, and After has the advisory.
 const (
 	ActionPublished = "advisory.published"
 	ActionChanged   = "advisory.changed"

@@ -18,7 +18,7 @@ type announcement struct {
 	reason   string
 	advisory *Advisory
 
-	told bool // told means that only the dependents still need a notice.
+	told bool // Only the dependents still need a notice.
 }
 
 // announceEvents notifies the maintainers of servers, and of the servers that depend on them, of new recalls and advisories.

@@ -21,7 +21,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
-// These are the limits of what is imported, in bytes.
+// Limits of what is imported, in bytes.
 const (
 	maxLooseFile = 64 << 20
 	maxArchive   = 1<<32 - 1

@@ -37,7 +37,7 @@ type update struct {
 	downloading bool
 	exported    map[string]time.Time // exported has the ecosystems whose whole export was just read, with the time of the export.
 	seen        map[uint64]bool      // seen has the hashes of the IDs in the downloads.
-	redated     bool                 // redated means that the dates of the database are worth storing without any new entry.
+	redated     bool                 // The dates of the database are worth storing without any new entry.
 }
 
 // dropped reports whether a record came from an earlier download, and the new export of its ecosystem lacks it. OSV moves some

@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/osv"
 )
 
-// These are the times of signed files.
+// Times of signed files.
 const (
 	rebuildAfter = 5 * time.Minute    // A file is rebuilt at this age even without an event that concerns it.
 	reissueAfter = 24 * time.Hour     // A file is issued again at this age even with the same content.

@@ -16,7 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/osv"
 )
 
-// These are the sizes of the fixed parts of a .zip file.
+// Sizes of the fixed parts of a .zip file.
 const (
 	endSize     = 22
 	locatorSize = 20

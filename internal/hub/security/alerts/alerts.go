@@ -38,7 +38,6 @@ type Service struct {
 	runner *jobs.Runner
 }
 
-// These are the kinds of alerts.
 const (
 	Quarantined = "quarantined"
 	Released    = "released"
@@ -55,7 +54,7 @@ const (
 	Test        = "test"
 )
 
-// These are the topics, among which subscribers choose.
+// Topics, among which subscribers choose.
 const (
 	TopicSecurity   = "security"
 	TopicOutages    = "outages"

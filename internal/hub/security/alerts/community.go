@@ -7,7 +7,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// These are the kinds of alerts with TopicCommunity.
+// Kinds of alerts with TopicCommunity.
 const (
 	Discussion = "discussion"
 	Reply      = "reply"

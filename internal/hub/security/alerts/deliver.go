@@ -49,7 +49,7 @@ type delivery struct {
 	Alert        Alert  `json:"alert"`
 	Subscription string `json:"subscription"`
 	Account      string `json:"account,omitempty"` // Account is set instead of Subscription for a person who is responsible for the subject.
-	Direct       bool   `json:"direct,omitempty"`  // Direct means that the alert is for this very subscription.
+	Direct       bool   `json:"direct,omitempty"`  // The alert is for this very subscription.
 }
 
 func (s *Service) enqueueDelivery(d delivery) core.RecordChange {

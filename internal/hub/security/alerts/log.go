@@ -13,7 +13,6 @@ import (
 // LogDays is how long the log of a delivery is kept after its last attempt.
 const LogDays = 30
 
-// These are the states of a delivery.
 const (
 	Delivered = "delivered"
 	Retrying  = "retrying"

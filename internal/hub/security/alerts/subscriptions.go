@@ -17,7 +17,7 @@ const (
 	maxWebhooks      = 20
 )
 
-// These are the channels. What is sent by email is in the inbox, too.
+// What is sent by email is in the inbox, too.
 const (
 	ByEmail   = "email"
 	ByInbox   = "inbox"
@@ -29,7 +29,7 @@ type Subscription struct {
 	ID        string   `json:"-"`
 	Target    string   `json:"target,omitempty"`    // Target is a namespace, a server, or "" for all servers.
 	Topics    []string `json:"topics,omitempty"`    // Without Topics, it is about security, as in earlier releases.
-	InboxOnly bool     `json:"inboxOnly,omitempty"` // InboxOnly means that there is no email.
+	InboxOnly bool     `json:"inboxOnly,omitempty"` // There is no email.
 	Webhook   string   `json:"webhook,omitempty"`
 	Format    string   `json:"format,omitempty"`
 	Secret    string   `json:"secret,omitempty"`  // Secret signs the requests of the webhook, so it cannot be stored as a hash.

@@ -20,7 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
-// These are the formats of a webhook. Without one, the body is an Alert.
+// Formats of a webhook. Without one, the body is an Alert.
 const (
 	FormatStandard = "standard"
 	FormatSlack    = "slack"

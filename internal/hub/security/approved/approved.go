@@ -18,7 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
 
-// These are the actions in the event log. The values of each are a Change.
+// Actions in the event log. The values of each are a Change.
 const (
 	ActionRequested = "approval.requested"
 	ActionGranted   = "approval.granted"

@@ -16,8 +16,8 @@ type Review struct {
 	*Target                      // Target is nil if the server of a request cannot be shown.
 	Request  *wire.ServerRequest // Request is nil without one.
 	Teams    []string            // Teams has those of the requester that the list can name.
-	Disabled bool                // Disabled means that the account of the requester is.
-	NoTools  bool                // NoTools means that its tools are unknown, so that later ones cannot be compared.
+	Disabled bool                // The requester's account is disabled.
+	NoTools  bool                // Its tools are unknown, so that later ones cannot be compared.
 	Obstacle string              // Obstacle says why it cannot be approved, or is "".
 	Since    string              // Since is the version of the last approval, or "".
 	Earlier  []string            // Earlier has the teams of the last approval.

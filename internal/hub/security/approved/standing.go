@@ -18,11 +18,10 @@ import (
 // Standing is what a list says about a server that a machine reports. It is "" if the list is not in use.
 type Standing string
 
-// These are the standings.
 const (
 	Approved Standing = "approved"
 	ForTeams Standing = "teams"   // ForTeams may not count for the machine, which does not report the login of its user.
-	Unknown  Standing = "unknown" // Unknown means that the report lacks the version, the address, or the options that would decide.
+	Unknown  Standing = "unknown" // The report lacks the version, the address, or the options that would decide.
 	Expired  Standing = "expired"
 	Missing  Standing = "missing"
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
-// These are the actions in the event log. As changes of a policy, they are also in the restricted transparency log.
+// Actions in the event log. As changes of a policy, they are also in the restricted transparency log.
 const (
 	Actions       = "policy.acceptance_"
 	actionAdded   = Actions + "added"

@@ -11,7 +11,6 @@ import (
 // Status says whom a case waits for.
 type Status string
 
-// These are the statuses of cases.
 const (
 	Open     Status = "open"
 	Appealed Status = "appealed"
@@ -21,7 +20,7 @@ const (
 // Action is what a moderator decides.
 type Action string
 
-// These are the actions, from the mildest.
+// Actions, from the mildest.
 const (
 	Approve        Action = "approve"
 	RequestChanges Action = "request_changes"

@@ -12,7 +12,7 @@ import (
 // Kind says what a case is about.
 type Kind string
 
-// These are the kinds. All but Version are content that users wrote.
+// All kinds but Version are content that users wrote.
 const (
 	Version    Kind = "version"
 	Review     Kind = "review"
@@ -24,7 +24,6 @@ const (
 // Kinds lists all kinds.
 var Kinds = []Kind{Version, Review, Response, Post, Collection}
 
-// These are the actions for content.
 const (
 	Hide    Action = "hide"
 	Suspend Action = "suspend"

@@ -43,7 +43,7 @@ const MaxText = 1500
 // ShownCases is how many cases the queue shows at most.
 const ShownCases = 200
 
-// These are the lanes of the queue. Urgent cases come first, so that no flood of reports hides them.
+// Lanes of the queue. Urgent cases come first, so that no flood of reports hides them.
 const (
 	urgentLane = "urgent"
 	otherLane  = "other"

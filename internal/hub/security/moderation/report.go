@@ -15,7 +15,6 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/security/exceptions"
 )
 
-// These are the limits of a case.
 const (
 	keptReports  = 50
 	keptEvidence = 20

@@ -10,7 +10,6 @@ import (
 // Role is what an account may do in moderation. Administrators are moderators.
 type Role string
 
-// These are the roles.
 const (
 	Moderator       Role = "moderator"
 	TrustedReporter Role = "trusted reporter"

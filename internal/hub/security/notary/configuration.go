@@ -12,7 +12,6 @@ import (
 	"github.com/mcphub/mcphub/internal/format/proof"
 )
 
-// These are the actions in the event log.
 const (
 	ActionConfigured   = "configuration.changed"
 	ActionCodeReplaced = "configuration.code_replaced"

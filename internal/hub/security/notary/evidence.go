@@ -11,7 +11,6 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 )
 
-// These are the actions in the event log.
 const (
 	ActionAttested = "provenance.attested"
 	ActionRebuilt  = "provenance.rebuilt"

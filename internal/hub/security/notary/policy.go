@@ -14,7 +14,6 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
-// These are the actions in the event log.
 const (
 	ActionPolicyChanged = "policy.changed"
 	ActionExcepted      = "policy.exception_added"

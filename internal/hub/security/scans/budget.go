@@ -74,7 +74,7 @@ func (s *Service) charge(ctx context.Context, c Cost) error {
 	}
 }
 
-// These are the limits after which scans get a new store.
+// Limits after which scans get a new store.
 const (
 	maxStoreScans     = 300
 	maxStoreDownloads = 512 << 20

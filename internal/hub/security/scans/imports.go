@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/findings/imported"
 )
 
-// These are the limits of the reports about one version.
+// Limits of the reports about one version.
 const (
 	maxTools      = 10
 	maxStatements = 1000

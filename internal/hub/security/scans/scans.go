@@ -57,7 +57,7 @@ type Config struct {
 	OnBattery func() bool
 
 	AllowPrivate bool
-	Offline      bool // Offline means that scans may be unable to download packages.
+	Offline      bool // Scans may be unable to download packages.
 
 	// Finished gets the report of each scan that ended, for metrics. It may be nil.
 	Finished func(r *findings.Report, full bool, took time.Duration)

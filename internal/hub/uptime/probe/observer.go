@@ -13,7 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// These are the limits of one probe.
+// Limits of one probe.
 const (
 	maxBytes    = 4 << 20
 	maxRequests = 200

@@ -17,7 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/transport"
 )
 
-// These are the causes of failures.
+// Causes of failures.
 const (
 	DNS         = "dns"
 	Connection  = "connection"
@@ -36,8 +36,8 @@ type Target struct {
 	Transport, URL string
 	Headers        map[string]string
 
-	NeedsCredential bool // NeedsCredential means that the manifest requires a header that the probe lacks.
-	HasCredential   bool // HasCredential means that Headers has the publisher's credential.
+	NeedsCredential bool // The manifest requires a header that the probe lacks.
+	HasCredential   bool // Headers has the publisher's credential.
 
 	Tool      string // Tool is the only tool that the probe calls. It may be empty.
 	Arguments json.RawMessage
@@ -51,11 +51,11 @@ type Result struct {
 	Protocol      string
 
 	Capabilities []core.Capability
-	Complete     bool // Complete means that Capabilities has all tools, prompts, and resources.
+	Complete     bool // Capabilities has all tools, prompts, and resources.
 
-	Answered   bool          // Answered means that the host sent an HTTP response.
-	Private    bool          // Private means that the host answered from a private address.
-	Silent     bool          // Silent means that nothing proves that the hub has a network.
+	Answered   bool          // The host sent an HTTP response.
+	Private    bool          // The host answered from a private address.
+	Silent     bool          // Nothing proves that the hub has a network.
 	RetryAfter time.Duration // RetryAfter is how long the host wants no requests.
 }
 

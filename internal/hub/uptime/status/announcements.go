@@ -14,13 +14,11 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
-// These are the kinds of announcements.
 const (
 	Maintenance = "maintenance"
 	Report      = "incident"
 )
 
-// These are the limits of announcements.
 const (
 	maxAnnouncements = 200
 	maxTitle         = 120

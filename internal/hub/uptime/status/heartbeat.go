@@ -13,7 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/uptime"
 )
 
-// These are the services of the hub. Their keys are stored.
+// Services of the hub. Their keys are stored.
 const (
 	API       = "api"
 	Search    = "search"

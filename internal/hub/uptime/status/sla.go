@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
-// These are the targets of each service.
+// Targets of each service.
 const (
 	UptimeTarget = 99.9 // UptimeTarget is in percent.
 	P95Target    = 100  // P95Target is in milliseconds, and one of uptime.Bounds.

@@ -15,7 +15,7 @@ import (
 const (
 	attentionPath = "/account/attention"
 
-	// These are the rows on the overview. Links lead to the rest.
+	// The overview shows this many rows. Links lead to the rest.
 	shownItems   = 8
 	shownServers = 10
 )

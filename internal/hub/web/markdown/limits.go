@@ -25,7 +25,7 @@ func newParser(withHTML bool) parser.Parser {
 	inline := append(parser.DefaultInlineParsers(), util.Prioritized(extension.NewStrikethroughParser(), 500))
 	blocks := parser.DefaultBlockParsers()
 
-	if !withHTML { // These are the priorities of the two parsers for HTML.
+	if !withHTML { // Priorities of the two parsers for HTML.
 		inline = slices.DeleteFunc(inline, func(p util.PrioritizedValue) bool { return p.Priority == 400 })
 		blocks = slices.DeleteFunc(blocks, func(p util.PrioritizedValue) bool { return p.Priority == 900 })
 	}
@@ -38,7 +38,7 @@ func newParser(withHTML bool) parser.Parser {
 
 	for i, p := range blocks {
 		switch p.Priority {
-		case 300, 800: // These are the priorities of the parsers for lists and quotes.
+		case 300, 800: // Priorities of the parsers for lists and quotes.
 			blocks[i].Value = shallow{p.Value.(parser.BlockParser)}
 		}
 	}

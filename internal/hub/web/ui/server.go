@@ -17,7 +17,7 @@ const Hues = 10
 // Hue returns the color of a server's monogram. It is that of core.Name.Claim.
 func Hue(n core.Name) int {
 	base := strings.IndexByte(string(n), '/') + 1
-	sum := uint32(2166136261) // This is FNV-1a.
+	sum := uint32(2166136261) // FNV-1a
 
 	add := func(c byte) { sum = (sum ^ uint32(c)) * 16777619 }
 	if base == 0 {

@@ -52,7 +52,7 @@ type AccountView struct {
 	Paging  Paging
 	Names   string // Names has the featured servers, one on each line.
 	Saved   bool
-	Repeat  bool // Repeat means that a form was not carried out, because the user had to confirm first.
+	Repeat  bool // A form was not carried out, because the user had to confirm first.
 
 	query url.Values
 	nav   []NavEntry

@@ -73,7 +73,7 @@ type List struct {
 	noun, plural, suffix string
 	fields               []listField
 	shown                int
-	partial              bool // partial means that the search gave up after maxSearched rows.
+	partial              bool // The search gave up after maxSearched rows.
 }
 
 type listField struct {

@@ -12,7 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 )
 
-// These are the groups of the sidebar. The first group has no name.
+// Groups of the sidebar. The first group has no name.
 const (
 	NavOrganizations  = "Organizations"
 	NavModeration     = "Moderation"

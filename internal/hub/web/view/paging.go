@@ -15,7 +15,7 @@ const PageRows = 100
 type Paging struct {
 	From, To, Total int    // From is the number of rows before the page.
 	Previous, Next  string // These addresses are empty at the ends of the list.
-	Uncounted       bool   // Uncounted means that more rows follow, and Total is only a lower bound.
+	Uncounted       bool   // More rows follow, and Total is only a lower bound.
 }
 
 // Paged returns the rows on the page that a request asks for. Tables use it instead of a limit, so that every row can be

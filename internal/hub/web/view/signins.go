@@ -10,7 +10,7 @@ import (
 // SignIn says how an account signs in, and when it last did.
 type SignIn struct {
 	Factor   core.Factor
-	Provider bool // Provider means that only its identity provider asks for a second factor.
+	Provider bool // Only its identity provider asks for a second factor.
 	Last     time.Time
 	Disabled bool
 }

@@ -33,7 +33,7 @@ type Config struct {
 
 	options fetch.Options
 	stored  logins
-	closed  bool // closed means that no other index may be asked.
+	closed  bool // No other index may be asked.
 }
 
 // Options returns the settings for connections.
@@ -140,7 +140,7 @@ type settings struct {
 	options fetch.Options
 	client  fetch.PEM // client is the user's certificate and its key.
 	keyring string    // keyring is the setting that asks for a keyring, or "".
-	anyUser bool      // anyUser means to also ask the keyring for the user name.
+	anyUser bool      // Also ask the keyring for the user name.
 	noIndex string    // noIndex is the setting that forbids indexes, or "".
 	age     age
 }

@@ -28,7 +28,7 @@ type Files interface {
 	Sum(path string, exec bool, r io.Reader) (string, error)
 }
 
-// These are the limits of a wheel. The largest ones on PyPI, with libraries for graphics cards, have about 4 GiB.
+// Limits of a wheel. The largest ones on PyPI, with libraries for graphics cards, have about 4 GiB.
 const (
 	maxFiles    = 200_000
 	maxUnpacked = 16 << 30 // maxUnpacked is in bytes.

@@ -10,7 +10,7 @@ import (
 // Op is the kind of a node.
 type Op uint8
 
-// These are the kinds. The comments list the children.
+// The comment of each kind lists its children.
 const (
 	Unknown   Op = iota // It has any children, and no known value.
 	String              // Text is the value.
@@ -48,7 +48,7 @@ const (
 	ImportAll           // It has an Import, whose names become visible.
 )
 
-// These are values of Text.
+// Values of Text.
 const (
 	Inline  = "inline"
 	Results = "results"

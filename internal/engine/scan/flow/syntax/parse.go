@@ -32,7 +32,7 @@ type File struct {
 	Text     string
 	Root     *Node
 	Minified bool
-	Damaged  bool // Damaged means that some of the text is no valid code, or is nested too deeply.
+	Damaged  bool // Some of the text is no valid code, or is nested too deeply.
 
 	grammar string
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/uptrace/bun/schema"
 )
 
-// These are the formats of values in PostgreSQL's protocol (Bind message).
+// Formats of values in PostgreSQL's protocol (Bind message).
 const (
 	asText   = 0
 	asBinary = 1

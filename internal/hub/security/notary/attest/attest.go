@@ -38,7 +38,7 @@ type Finder struct {
 	Roots       sigstore.Roots
 	CodeSigning *x509.CertPool // CodeSigning verifies signatures inside of MCPB archives. If it is nil, the authorities of the system do.
 
-	NPM, PyPI   string // These are the URLs of the registries, for packages that name none.
+	NPM, PyPI   string // URLs of the registries, for packages that name none.
 	GitHubAPI   string
 	GitHubToken string
 
@@ -54,7 +54,7 @@ type search struct {
 
 	found     []wire.Attestation
 	signers   map[string][]string // signers has an entry for each artifact, also without signers.
-	uncovered bool                // uncovered means that the version has parts that no signature can cover.
+	uncovered bool                // The version has parts that no signature can cover.
 }
 
 // Find is a notary.Attester.

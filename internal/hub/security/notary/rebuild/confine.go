@@ -20,7 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
 )
 
-// These are the limits of each step.
+// Limits of each step.
 const (
 	defaultTime = 15 * time.Minute
 	maxMemory   = 2 << 30
