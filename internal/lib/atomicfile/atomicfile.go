@@ -2,7 +2,7 @@
 // or the new one, never half of it, even after a power failure.
 //
 // Windows neither renames nor removes a file that is open, so all renames, and all removals of a file that was opened, go
-// through this package. rules_test.go checks that.
+// through this package.
 package atomicfile
 
 import (

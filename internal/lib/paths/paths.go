@@ -1,5 +1,5 @@
 // Package paths compares and lists paths of this machine. Windows separates names with a backslash, and Windows and macOS
-// usually ignore letter case, so comparing paths as text gives wrong answers there. rules_test.go finds code that does.
+// usually ignore letter case, so comparing paths as text gives wrong answers there.
 package paths
 
 import (

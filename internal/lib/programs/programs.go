@@ -1,6 +1,5 @@
 // Package programs names and starts other programs in the same way on all systems. On Windows, names of programs have
 // extensions and any letter case, and npm, npx, and many others are batch files, whose arguments cmd.exe interprets.
-// rules_test.go finds code that bypasses this package.
 package programs
 
 import (
