@@ -42,6 +42,9 @@ npm_() {
 # The program for Windows cannot start here, so only the last line of the script may fail.
 powershell() {
 	rm -f ~/.mcpmrc
+	MCPM_INSTALL_ONLY=1 MCPM_INSTALL_DIR=~/windows pwsh -NoProfile -Command "irm $HUB/install.ps1 | iex"
+	[ ! -e ~/.mcpmrc ] || return 1
+
 	MCPM_INSTALL_DIR=~/windows pwsh -NoProfile -Command "irm $HUB/install.ps1 | iex"
 	[ "$(head -c 2 ~/windows/mcpm.exe)" = MZ ] && grep -qF "$HUB" ~/.mcpmrc
 }

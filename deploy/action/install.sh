@@ -22,9 +22,10 @@ installer=install.sh
 curl --fail --silent --show-error --location --proto-redir =https --retry 3 --output "$RUNNER_TEMP/$installer" "$url/$installer" ||
 	fail "Cannot download $url/$installer. A hub offers it after mcphub admin client import; otherwise set download-url."
 
-# The installer would write the hub into ~/.mcpmrc, which outlives the job on a self-hosted runner.
+# The installer would write the hub into ~/.mcpmrc, and on Windows change the user's PATH. Both outlive the job on a
+# self-hosted runner.
 if [ "$RUNNER_OS" = Windows ]; then
-	powershell -NoProfile -ExecutionPolicy Bypass -File "$RUNNER_TEMP/$installer"
+	MCPM_INSTALL_ONLY=1 powershell -NoProfile -ExecutionPolicy Bypass -File "$RUNNER_TEMP/$installer"
 else
 	HOME=$RUNNER_TEMP PATH=$MCPM_INSTALL_DIR:$PATH sh "$RUNNER_TEMP/$installer"
 fi

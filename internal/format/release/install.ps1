@@ -1,5 +1,6 @@
 # Installs mcpm, the package manager for MCP servers, for the current user. MCPM_INSTALL_DIR sets the directory.
 # It downloads one archive, compares it with its SHA-256 digest, and adds the directory to your PATH.
+# With MCPM_INSTALL_ONLY=1, it changes neither your PATH nor ~/.mcpmrc.
 & {
   # Inside the block, since iex would keep them in the user's session.
   $ErrorActionPreference = 'Stop'
@@ -30,13 +31,14 @@
   }
 
   $rc = Join-Path $HOME '.mcpmrc'
-  if ($settings) {
+  $configure = $env:MCPM_INSTALL_ONLY -ne '1'
+  if ($configure -and $settings) {
     if (Test-Path $rc) { Write-Host "Your settings are unchanged. To use this hub, add this to ${rc}: $settings" }
     else { [IO.File]::WriteAllText($rc, "$settings`n") }
   }
 
   $path = [Environment]::GetEnvironmentVariable('Path', 'User')
-  if (($path -split ';') -notcontains $dir) {
+  if ($configure -and ($path -split ';') -notcontains $dir) {
     [Environment]::SetEnvironmentVariable('Path', "$path;$dir".Trim(';'), 'User')
     Write-Host 'Start a new terminal to use mcpm.'
   }
