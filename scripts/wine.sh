@@ -54,12 +54,12 @@ debian_mirror() {
 
 # unpack_wine gives apt an empty system, so that it downloads all libraries. The folder gets its name when it is complete.
 unpack_wine() {
-	local new=$system.new deb mirror=${MCPHUB_DEBIAN_MIRROR:-$(debian_mirror)}
+	local new=$system.new deb mirror=${MCPHUB_TEST_DEBIAN_MIRROR:-$(debian_mirror)}
 	local apt=(apt-get --yes -o "Dir::State=$new/apt" -o "Dir::State::Status=$new/apt/status" -o "Dir::Cache=$new/apt"
 		-o "Dir::Etc::SourceList=$new/apt/sources.list" -o Dir::Etc::SourceParts=- -o APT::Sandbox::User=root -o Acquire::Retries=3)
 
 	if [ -z "$mirror" ]; then
-		echo "apt has no source for Debian; set MCPHUB_DEBIAN_MIRROR to the address of one" >&2
+		echo "apt has no source for Debian; set MCPHUB_TEST_DEBIAN_MIRROR to the address of one" >&2
 		return 1
 	fi
 

@@ -21,7 +21,7 @@ jobs:
   image:
     name: 4 Image
     needs: test
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     outputs:
       tag: ${{ steps.version.outputs.tag }}
@@ -29,13 +29,13 @@ jobs:
       - uses: actions/checkout@v6
         with: {persist-credentials: false, fetch-depth: 0}
       - uses: actions/setup-go@v6
-        with: {go-version-file: go.mod}
+        with: {go-version: 1.26.x, check-latest: true}
       - id: version
         run: tag=$(git describe --tags --always) && echo "tag=$tag" >>"$GITHUB_OUTPUT"
       - run: make image VERSION="$TAG" IMAGE="mcphub:$TAG" && docker save --output image.tar "mcphub:$TAG"
         env:
           TAG: ${{ steps.version.outputs.tag }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with: {name: image, path: image.tar, retention-days: 30}
 
   staging:

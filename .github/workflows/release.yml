@@ -17,7 +17,7 @@ jobs:
 
   release:
     needs: test
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     environment: release
     permissions:
@@ -32,11 +32,11 @@ jobs:
         with: {persist-credentials: false}
       # Other runs can write to the cache, so a release does not use it.
       - uses: actions/setup-go@v6
-        with: {go-version-file: go.mod, cache: false}
+        with: {go-version: 1.26.x, check-latest: true, cache: false}
       - uses: sigstore/cosign-installer@v4.0.0
-      - uses: docker/setup-qemu-action@v3
-      - uses: docker/setup-buildx-action@v3
-      - uses: docker/login-action@v3
+      - uses: docker/setup-qemu-action@v4
+      - uses: docker/setup-buildx-action@v4
+      - uses: docker/login-action@v4
         with:
           registry: ghcr.io
           username: ${{ github.actor }}
@@ -50,9 +50,9 @@ jobs:
         env:
           IMAGE: ghcr.io/${{ github.repository }}
       - run: deploy/pipeline/release.sh sign
-      - uses: actions/attest-build-provenance@v3
+      - uses: actions/attest@v4
         with: {subject-checksums: dist/SHA256SUMS}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with: {name: package-managers, path: "dist/*/**", if-no-files-found: ignore}
       - run: deploy/pipeline/release.sh publish
         env:

@@ -19,7 +19,7 @@ permissions:
 
 jobs:
   roll-out:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 120
     environment:
       name: ${{ inputs.environment }}
@@ -35,13 +35,13 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with: {persist-credentials: false}
-      - uses: aws-actions/configure-aws-credentials@v5
+      - uses: aws-actions/configure-aws-credentials@v6
         with:
           role-to-assume: ${{ vars.AWS_ROLE }}
           aws-region: ${{ vars.AWS_REGION }}
           role-duration-seconds: 7200
       - if: inputs.new
-        uses: actions/download-artifact@v4
+        uses: actions/download-artifact@v8
         with: {name: image}
       - name: Push the image
         if: inputs.new

@@ -33,7 +33,7 @@ need_systems() {
 	mkdir -p "$systems"
 
 	{
-		[ -x "$systems/root/usr/bin/apt-get" ] || debootstrap --variant=minbase trixie "$systems/root"
+		[ -x "$systems/root/usr/bin/apt-get" ] || debootstrap --variant=minbase trixie "$systems/root" ${MCPHUB_TEST_DEBIAN_MIRROR:+"$MCPHUB_TEST_DEBIAN_MIRROR"}
 		install_into "$systems/root" $hub_packages
 		pack_system "$systems/root" "$systems/base.tar"
 		install_into "$systems/root" $service_packages

@@ -62,7 +62,7 @@ make_stand_ins() {
 # run_workflow FILE EVENT OPTION... runs the jobs for Linux on this machine.
 run_workflow() {
 	: >"$CALLS"
-	(cd repository && PATH=$work/stand-ins:$PATH act "$2" --workflows "$1" --platform ubuntu-latest=-self-hosted --matrix runner:ubuntu-latest \
+	(cd repository && PATH=$work/stand-ins:$PATH act "$2" --workflows "$1" --platform ubuntu-24.04=-self-hosted --matrix runner:ubuntu-24.04 \
 		--action-offline-mode --no-cache-server --artifact-server-addr 127.0.0.1 --cache-server-addr 127.0.0.1 --container-daemon-socket - \
 		--secret GITHUB_TOKEN=none "${replaced[@]}" "${@:3}") >logs/act 2>&1
 }
@@ -120,7 +120,7 @@ test_deployment() {
 	done
 
 	run_workflow .github/workflows/deploy.yml push "${variables[@]}"
-	expect_calls 'make lint' 'make test-ci' 'make vulnerabilities' 'make image' 'docker push' "--expect-version $version"
+	expect_calls 'make lint' 'make test-full' 'make race' 'make test-containers' 'make vulnerabilities' 'make image' 'docker push' "--expect-version $version"
 	expect_image "$version"
 	passed "all eight stages"
 

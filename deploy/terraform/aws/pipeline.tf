@@ -1,4 +1,5 @@
 # This role has what deploy/pipeline/aws.sh needs. Only one environment of one repository can assume it.
+# GitHub's tokens name a repository that was created since July 15, 2026 as OWNER@ID/NAME@ID.
 resource "aws_iam_role" "deploy" {
   count = var.github == null ? 0 : 1
   name  = "${var.name}-deploy"

@@ -109,7 +109,7 @@ variable "alarm_emails" {
 }
 
 variable "github" {
-  description = "GitHub environment that may deploy: OWNER/REPOSITORY, its name, and the account's OIDC provider for GitHub."
+  description = "GitHub environment that may deploy: the repository as OWNER@ID/NAME@ID (OWNER/NAME if its tokens have no IDs), the name of the environment, and the account's OIDC provider for GitHub."
   type        = object({ repository = string, environment = string, provider_arn = string })
   default     = null
 }
