@@ -20,7 +20,7 @@ var singletons = []struct {
 	{`/semver(/v\d)?$`, []string{"format/semver"}, "use format/semver for ranges, and core.ParseSemVer for versions"},
 	{`^\^\[(A-Z)?a-z\]\[(A-Z)?a-z0-9(\._)?-\](\*|\{0,63\})\$$`, []string{"format/semver"}, "use semver.IsTag or semver.ValidHubTag"},
 	{`/hujson$`, []string{"format/jsonedit", "format/manifest/jsonc", "lib/input"}, "use jsonedit to change JSON, and input to read it"},
-	{`^2\.0$|json:"jsonrpc|"jsonrpc":`, []string{"format/jsonrpc", "hub/api", "mcpm/cli/authcmd"}, "use jsonrpc.Message"},
+	{`^2\.0$|json:"jsonrpc|"jsonrpc":`, []string{"format/jsonrpc", "hub/api", "mcpm/cli/runcmd"}, "use jsonrpc.Message"},
 	{`^'\\''$`, []string{"lib/shell"}, "use shell.Quote or shell.QuotePOSIX"},
 	{`%\.\df ?[kKMG]i?B\b`, []string{"lib/human"}, "use human.Bytes"},
 	{`json:"(bom-ref|bomFormat)`, []string{"format/cyclonedx", "format/findings/imported"}, "use the types of format/cyclonedx"},

@@ -45,7 +45,7 @@ var barriers = []struct {
 	{from: []string{"hub/backend"}, to: []string{"hub"}, but: []string{"hub/backend/bleveindex", "hub/backend/opensearch", "hub/backend/localvec"}, why: "backends know no services"},
 	{from: []string{"hub"}, to: []string{"hub/api", "hub/web"}, but: []string{"hub/app"}, why: "services know nothing of HTTP"},
 	{from: []string{"mcpm"}, to: []string{"mcpm/cli"}, why: "only commands have a terminal"},
-	{from: []string{"mcpm/cli/apply", "mcpm/cli/auditcmd", "mcpm/cli/migratecmd"}, to: []string{"mcpm/cli/installcmd", "mcpm/cli/hostcmd"}, why: "what commands share is in apply and app"},
+	{from: []string{"mcpm/cli/installcmd", "mcpm/cli/securitycmd"}, to: []string{"mcpm/cli/browsecmd", "mcpm/cli/publishcmd", "mcpm/cli/setupcmd"}, why: "what commands share is in app, recall, and installcmd"},
 	{from: []string{"mcpm/cli"}, to: []string{"engine/sandbox"}, why: "commands start servers through the launcher"},
 	{from: []string{"mcpm/guard"}, to: []string{"engine/launcher", "engine/transport", "engine/sandbox"}, why: "the guard starts nothing, so it can be tested alone"},
 	{from: []string{"mcpm/migrate", "mcpm/snippet"}, to: []string{"engine"}, why: "readers open nothing, so they can be fuzzed"},

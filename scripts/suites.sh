@@ -27,7 +27,7 @@ suite() {
 	containers)
 		tests='TestDocker|TestDockerScripts|TestPodmanScripts|TestOtherClients|TestContainer[A-Za-z]+|TestRootless'
 		services='engines oras'
-		covers='internal/engine/sandbox internal/engine/launcher internal/engine/packages/images internal/hub/oci internal/hub/backend/blobstore internal/mcpm/cli/publish e2e/testdata/docker'
+		covers='internal/engine/sandbox internal/engine/launcher internal/engine/packages/images internal/hub/oci internal/hub/backend/blobstore internal/mcpm/cli/publishcmd e2e/testdata/docker'
 		budget=480
 		;;
 	api-clients)
@@ -48,7 +48,7 @@ suite() {
 	templates)
 		tests=TestTemplates
 		services='tools actionlint'
-		covers='internal/mcpm/templates internal/mcpm/cli/publish/template.go internal/engine/project e2e/testdata/templates'
+		covers='internal/mcpm/templates internal/mcpm/cli/publishcmd/template.go internal/engine/project e2e/testdata/templates'
 		budget=360
 		;;
 	failover)
@@ -82,7 +82,7 @@ suite() {
 	otlp)
 		tests='TestCollector[A-Za-z]*'
 		services=otelcol
-		covers='internal/mcpm/meter internal/mcpm/cli/metricscmd internal/format/otlphttp internal/hub/telemetry scripts/otelcol scripts/metrics.sh'
+		covers='internal/mcpm/meter internal/mcpm/cli/runcmd/meters.go internal/mcpm/cli/runcmd/metrics.go internal/mcpm/cli/runcmd/metrics_print.go internal/mcpm/cli/runcmd/analytics.go internal/format/otlphttp internal/hub/telemetry scripts/otelcol scripts/metrics.sh'
 		budget=60
 		;;
 	operation)

@@ -85,8 +85,8 @@ func (r *dist) built(name string, t target) string {
 
 func (r *dist) build(name string, t target) (string, error) {
 	flags := "-s -w -X github.com/mcphub/mcphub/internal/mcpm/cli/app.version=" + r.version +
-		" -X github.com/mcphub/mcphub/internal/mcpm/cli/upgrade.published=" + r.published() +
-		" -X github.com/mcphub/mcphub/internal/mcpm/cli/upgrade.address=" + r.url
+		" -X github.com/mcphub/mcphub/internal/mcpm/cli/installcmd.releasePublished=" + r.published() +
+		" -X github.com/mcphub/mcphub/internal/mcpm/cli/installcmd.releaseURL=" + r.url
 	if name == "mcphub" {
 		flags = "-s -w -X main.version=" + r.version
 	}

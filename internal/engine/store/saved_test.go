@@ -21,7 +21,7 @@ func TestNoDirectoryOfAServerIsRemoved(t *testing.T) {
 		"engine/launcher/compiled.go":         "compiled code",
 		"engine/sandbox/container_linux.go":   "the socket of a container",
 		"engine/sandbox/seatbelt/box_unix.go": "the home directory of a server that is not installed",
-		"mcpm/cli/cache/cache.go":             "descriptions of packages",
+		"mcpm/cli/setupcmd/cache.go":          "descriptions of packages",
 		"mcpm/meter/usage/files.go":           "the figures about calls",
 		"mcpm/sandboxcheck/selftest.go":       "the files of a self-test",
 		"mcpm/trial/trial.go":                 "the working directory of a server that is not installed",

@@ -92,7 +92,7 @@ func validCycloneDX(t *testing.T, text string) {
 	c := jsonschema.NewCompiler()
 
 	for _, name := range []string{"bom-1.6.schema.json", "spdx.schema.json", "jsf-0.82.schema.json"} {
-		raw, err := os.ReadFile(filepath.Join("export", "testdata", name))
+		raw, err := os.ReadFile(filepath.Join("testdata", "schemas", name))
 		if err != nil {
 			t.Fatal(err)
 		}

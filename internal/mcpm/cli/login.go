@@ -11,7 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/authcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/runcmd"
 	"github.com/spf13/cobra"
 )
 
@@ -185,7 +185,7 @@ func (o *loginOptions) withOAuth(ctx context.Context, registry string) (*wire.Se
 	}
 
 	issuer := c.Issuer(ctx)
-	if !authcmd.SameHub(issuer, c.Base()) {
+	if !runcmd.SameHub(issuer, c.Base()) {
 		if issuer != "" {
 			o.IO.Warnf("this hub only supports the browser at its public address: mcpm login --registry %s", shell.Quote(progress.Clean(issuer)))
 		}
@@ -198,7 +198,7 @@ func (o *loginOptions) withOAuth(ctx context.Context, registry string) (*wire.Se
 		return nil, ctx.Err()
 	}
 
-	token, err := authcmd.HubLogin{App: o.App, Hub: c, Issuer: issuer}.Token(ctx, o.browser || (!o.noBrowser && authcmd.HasBrowser(o.App)))
+	token, err := runcmd.HubLogin{App: o.App, Hub: c, Issuer: issuer}.Token(ctx, o.browser || (!o.noBrowser && runcmd.HasBrowser(o.App)))
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
-// Package cli is mcpm. This package has the root command, help, completion, and the commands about the account. Each other
-// command is in a package below, and addCommands lists them all: an options struct, a constructor that declares the flags, and a
-// run method that does the work. What they share is in app; output goes through term.
+// Package cli is mcpm. This package has the root command, help, completion, and the commands about the account. The other
+// commands are in the packages below whose names end in cmd, and addCommands lists them all. A command is an options struct,
+// a constructor that declares the flags, and a run method that does the work. What they share is in app and recall; output
+// goes through term.
 package cli
 
 import (
@@ -15,40 +16,13 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/allow"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/approvedcmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/auditcmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/authcmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/cache"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/ci"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/config"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/doctor"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/exportcmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/follow"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/gatewaycmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/guardcmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/hostcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/browsecmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/link"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/list"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/managedcmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/mcpcmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/metricscmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/migratecmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/publish"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/reportcmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/reviewcmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/rollback"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/run"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/scancmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/searchcmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/stats"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/toolcmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/trustcmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/updatecheck"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/upgrade"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/publishcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/runcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/securitycmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/setupcmd"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
@@ -87,7 +61,7 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 	}
 
 	if err == nil && (c.Name() == "install" || c.Name() == "try") {
-		separated, ours, err := installcmd.Separate(c, args)
+		separated, ours, err := installcmd.SeparateArgs(c, args)
 		if err != nil {
 			app.Report(env.IO, err, slices.Contains(args, "--json"))
 			return app.CodeOf(err)
@@ -104,8 +78,8 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 	markStart(root, &started)
 
 	var (
-		watch  *updatecheck.Watch
-		warner *auditcmd.Warner
+		watch  *setupcmd.UpdateWatch
+		warner *securitycmd.Warner
 	)
 
 	begin := root.PersistentPreRunE
@@ -119,8 +93,8 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 			a.UpdateManaged(c.Context(), c)
 			keepFlags(a, root, from)
 
-			watch = updatecheck.Start(a, c.Name(), app.Version)
-			warner = auditcmd.Start(a, c)
+			watch = setupcmd.WatchUpdates(a, c.Name(), app.Version)
+			warner = securitycmd.NewWarner(a, c)
 		}
 
 		return err
@@ -140,8 +114,8 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 	}
 
 	if err != nil {
-		app.Report(env.IO, serverref.OtherHub(a, err), a.JSON)
-		approvedcmd.Offer(ctx, a, ran, err)
+		app.Report(env.IO, app.SuggestOtherHub(a, err), a.JSON)
+		securitycmd.OfferRequest(ctx, a, ran, err)
 	}
 
 	if started {
@@ -215,7 +189,7 @@ func newRoot(a *app.App) *cobra.Command {
 	f.BoolVar(&a.Offline, "offline", false, "do not use the network")
 	f.StringVarP(&a.DirFlag, "dir", "C", "", "run in `DIR`")
 	addCommands(root, a)
-	serverref.AcceptPasted(a, root)
+	app.AcceptPasted(a, root)
 	root.SetHelpCommand(newHelp(a))
 	root.SetHelpCommandGroupID(groupAccount)
 	fitHelp(root, a)
@@ -239,7 +213,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 			root.AddCommand(c)
 
 			if slices.Contains(withTried, c.Name()) {
-				serverref.AcceptTried(a, c)
+				app.AcceptTried(a, c)
 			}
 
 			if slices.Contains(withProfile, c.Name()) {
@@ -249,36 +223,36 @@ func addCommands(root *cobra.Command, a *app.App) {
 	}
 	update := installcmd.NewUpdate(a)
 	add(groupEveryday,
-		searchcmd.NewSearch(a), toolcmd.NewTry(a), installcmd.NewInstall(a), toolcmd.NewStatus(a),
-		toolcmd.NewTools(a), toolcmd.NewCall(a), update, installcmd.NewUninstall(a),
+		browsecmd.NewSearch(a), runcmd.NewTry(a), installcmd.NewInstall(a), runcmd.NewStatus(a),
+		runcmd.NewTools(a), runcmd.NewCall(a), update, installcmd.NewUninstall(a),
 	)
 	add(groupUse,
-		searchcmd.NewInfo(a), reviewcmd.New(a), list.NewList(a), list.NewOutdated(a), list.NewWhy(a), list.NewOpen(a),
-		config.NewConfig(a), authcmd.NewAuth(a), hostcmd.NewDisable(a), hostcmd.NewEnable(a), rollback.NewRollback(a),
-		run.NewRun(a), run.NewTest(a), gatewaycmd.NewGateway(a), metricscmd.New(a), mcpcmd.New(a, Main),
-		hostcmd.New(a), migratecmd.New(a), ci.NewCI(a), cache.NewCache(a), exportcmd.NewExport(a),
+		browsecmd.NewInfo(a), browsecmd.NewReview(a), browsecmd.NewList(a), browsecmd.NewOutdated(a), browsecmd.NewWhy(a), browsecmd.NewOpen(a),
+		setupcmd.NewConfig(a), runcmd.NewAuth(a), setupcmd.NewDisable(a), setupcmd.NewEnable(a), installcmd.NewRollback(a),
+		runcmd.NewRun(a), runcmd.NewTest(a), runcmd.NewGateway(a), runcmd.NewMetrics(a), runcmd.NewMCP(a, Main),
+		setupcmd.NewHosts(a), installcmd.NewMigrate(a), installcmd.NewCI(a), setupcmd.NewCache(a), installcmd.NewExport(a),
 	)
 	add(groupSecurity,
-		auditcmd.New(a), scancmd.New(a), allow.NewAllow(a), guardcmd.NewAccept(a), guardcmd.NewLog(a), trustcmd.New(a), reportcmd.NewReport(a),
-		follow.New(a), scancmd.NewAnalyzers(a),
-		managedcmd.New(a, Main), approvedcmd.NewRequest(a), approvedcmd.NewApproved(a),
+		securitycmd.NewAudit(a), securitycmd.NewScan(a), runcmd.NewAllow(a), runcmd.NewAccept(a), runcmd.NewLog(a), securitycmd.NewTrust(a), browsecmd.NewReport(a),
+		browsecmd.NewFollow(a), securitycmd.NewAnalyzers(a),
+		securitycmd.NewManaged(a, Main), securitycmd.NewRequest(a), securitycmd.NewApproved(a),
 	)
 	add(groupPublish,
-		publish.NewInit(a),
-		publish.NewPublish(a),
-		link.NewLink(a),
-		link.NewUnlink(a),
-		stats.NewStats(a), publish.NewDeprecate(a),
-		publish.NewYank(a),
-		publish.NewUnpublish(a),
+		publishcmd.NewInit(a),
+		publishcmd.NewPublish(a),
+		publishcmd.NewLink(a),
+		publishcmd.NewUnlink(a),
+		publishcmd.NewStats(a), publishcmd.NewDeprecate(a),
+		publishcmd.NewYank(a),
+		publishcmd.NewUnpublish(a),
 	)
 	add(groupAccount,
 		newLogin(a),
 		newLogout(a),
 		newWhoami(a),
-		metricscmd.NewAnalytics(a),
-		doctor.NewDoctor(a),
-		upgrade.New(a, update),
+		runcmd.NewAnalytics(a),
+		setupcmd.NewDoctor(a),
+		installcmd.NewUpgrade(a, update),
 		newVersion(a),
 		newCompletion(a),
 	)

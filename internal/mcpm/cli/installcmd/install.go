@@ -1,5 +1,3 @@
-// Package installcmd is mcpm install, uninstall, and update. Each first makes a plan with package installer, and
-// then carries it out with package apply.
 package installcmd
 
 import (
@@ -8,8 +6,6 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/apply"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
 	"github.com/mcphub/mcphub/internal/mcpm/installer"
 	"github.com/mcphub/mcphub/internal/mcpm/nameref"
 	"github.com/mcphub/mcphub/internal/mcpm/trial"
@@ -19,7 +15,7 @@ import (
 
 type installOptions struct {
 	*app.App
-	apply.Options
+	changeOptions
 	members app.MemberFlags
 	global  bool
 	dev     bool
@@ -32,7 +28,7 @@ type installOptions struct {
 }
 
 func NewInstall(a *app.App) *cobra.Command {
-	o := &installOptions{App: a, Options: apply.Options{Verb: "install"}}
+	o := &installOptions{App: a, changeOptions: changeOptions{Verb: "install"}}
 	c := &cobra.Command{
 		Use: "install [NAME[@RANGE]|PACKAGE|URL...]", Aliases: []string{"i", "add"},
 		Short: "Install servers and add them to your AI applications",
@@ -47,7 +43,7 @@ func NewInstall(a *app.App) *cobra.Command {
 			"@acme/postgres --yes\n  mcpm install db2@mcpm:@acme/postgres@^1\n  mcpm install --collection @dana/data-tools\n  mcpm install",
 		RunE: func(c *cobra.Command, args []string) error {
 			o.args = args
-			return serverref.Suggest(c.Context(), o.App, "install", args, o.run(c.Context()))
+			return app.SuggestServers(c.Context(), o.App, "install", args, o.run(c.Context()))
 		},
 	}
 	o.Flags(c)
@@ -73,7 +69,7 @@ func Try(ctx context.Context, a *app.App, args []string, yes bool) (core.Name, e
 		return "", err
 	}
 
-	o := &installOptions{App: a, Options: apply.Options{Verb: "install", Trying: true, Yes: yes, PreferLocked: true}, args: args}
+	o := &installOptions{App: a, changeOptions: changeOptions{Verb: "install", Trying: true, Yes: yes, PreferLocked: true}, args: args}
 
 	refs, requests, err := o.asked(ctx)
 	if err != nil {
@@ -108,7 +104,7 @@ func (o *installOptions) run(ctx context.Context) error {
 }
 
 func (o *installOptions) install(ctx context.Context, refs []nameref.Ref, requests map[core.Name]*trial.Request, begun time.Time) (err error) {
-	if o.ProjectLock, err = apply.LockProject(ctx, o.App, o.global); err != nil {
+	if o.ProjectLock, err = lockProject(ctx, o.App, o.global); err != nil {
 		return err
 	}
 	defer o.ProjectLock.Release()
@@ -128,7 +124,7 @@ func (o *installOptions) install(ctx context.Context, refs []nameref.Ref, reques
 		return err
 	}
 
-	pl, err := apply.NewPlan(o.App, scope, command)
+	pl, err := newChangePlan(o.App, scope, command)
 	if err != nil {
 		return err
 	}
@@ -139,7 +135,7 @@ func (o *installOptions) install(ctx context.Context, refs []nameref.Ref, reques
 		return err
 	}
 
-	if pl.Hosts, err = apply.ChosenHosts(o.App, o.hosts); err != nil {
+	if pl.Hosts, err = chosenHosts(o.App, o.hosts); err != nil {
 		return err
 	}
 

@@ -10,22 +10,20 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/apply"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
 	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
 	"github.com/spf13/cobra"
 )
 
 type uninstallOptions struct {
 	*app.App
-	apply.Options
+	changeOptions
 	members app.MemberFlags
 	global  bool
 	args    []string
 }
 
 func NewUninstall(a *app.App) *cobra.Command {
-	o := &uninstallOptions{App: a, Options: apply.Options{Verb: "uninstall"}}
+	o := &uninstallOptions{App: a, changeOptions: changeOptions{Verb: "uninstall"}}
 	c := &cobra.Command{
 		Use: "uninstall NAME...", Aliases: []string{"rm", "remove", "un"},
 		Short: "Remove servers, also from your AI applications",
@@ -45,12 +43,12 @@ func NewUninstall(a *app.App) *cobra.Command {
 func (o *uninstallOptions) run(ctx context.Context) error {
 	begun := o.Now()
 
-	refs, err := serverref.AllInstalled(o.App, o.args, o.global)
+	refs, err := app.InstalledRefs(o.App, o.args, o.global)
 	if err != nil {
 		return err
 	}
 
-	if o.ProjectLock, err = apply.LockProject(ctx, o.App, o.global); err != nil {
+	if o.ProjectLock, err = lockProject(ctx, o.App, o.global); err != nil {
 		return err
 	}
 	defer o.ProjectLock.Release()
@@ -60,7 +58,7 @@ func (o *uninstallOptions) run(ctx context.Context) error {
 		return err
 	}
 
-	pl, err := apply.NewPlan(o.App, scope, "")
+	pl, err := newChangePlan(o.App, scope, "")
 	if err != nil {
 		return err
 	}

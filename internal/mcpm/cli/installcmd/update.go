@@ -5,15 +5,13 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/apply"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
 	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
 	"github.com/spf13/cobra"
 )
 
 type updateOptions struct {
 	*app.App
-	apply.Options
+	changeOptions
 	members app.MemberFlags
 	global  bool
 	latest  bool
@@ -21,7 +19,7 @@ type updateOptions struct {
 }
 
 func NewUpdate(a *app.App) *cobra.Command {
-	o := &updateOptions{App: a, Options: apply.Options{Verb: "update"}}
+	o := &updateOptions{App: a, changeOptions: changeOptions{Verb: "update"}}
 	c := &cobra.Command{
 		Use: "update [NAME...]", Aliases: []string{"up"},
 		Short: "Update servers within the ranges in mcp.json",
@@ -43,12 +41,12 @@ func NewUpdate(a *app.App) *cobra.Command {
 func (o *updateOptions) run(ctx context.Context) error {
 	begun := o.Now()
 
-	refs, err := serverref.AllInstalled(o.App, o.args, o.global)
+	refs, err := app.InstalledRefs(o.App, o.args, o.global)
 	if err != nil {
 		return err
 	}
 
-	if o.ProjectLock, err = apply.LockProject(ctx, o.App, o.global); err != nil {
+	if o.ProjectLock, err = lockProject(ctx, o.App, o.global); err != nil {
 		return err
 	}
 	defer o.ProjectLock.Release()
@@ -58,7 +56,7 @@ func (o *updateOptions) run(ctx context.Context) error {
 		return err
 	}
 
-	pl, err := apply.NewPlan(o.App, scope, "")
+	pl, err := newChangePlan(o.App, scope, "")
 	if err != nil {
 		return err
 	}

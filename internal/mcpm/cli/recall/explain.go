@@ -13,8 +13,6 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/guardcmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/permissions"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 )
@@ -130,7 +128,7 @@ func describeAccess(a *app.App, in *launcher.Installed, add func(label, text str
 		return false
 	}
 
-	asks := slices.DeleteFunc(permissions.Of(in.Manifest), func(ask permissions.Ask) bool {
+	asks := slices.DeleteFunc(app.AsksOf(in.Manifest), func(ask app.Ask) bool {
 		return ask.Kind == "secrets" || ask.Kind == "values" || ask.Kind == "limits"
 	})
 	if len(asks)+len(c.Grants) == 0 {
@@ -155,7 +153,7 @@ func describeAccess(a *app.App, in *launcher.Installed, add func(label, text str
 func secretsOf(a *app.App, in *launcher.Installed) []string {
 	names, declared := map[string]bool{}, map[string]bool{}
 
-	for _, ask := range permissions.Of(in.Manifest) {
+	for _, ask := range app.AsksOf(in.Manifest) {
 		declared[ask.Name] = ask.Secret
 
 		if ask.Secret && a.Launcher().Given(ask.Name) != "" {
@@ -193,7 +191,7 @@ func activity(a *app.App, in *launcher.Installed) string {
 
 	tools := map[string]int{}
 
-	err = audit.Read(guardcmd.LogDir(h.Dir), func(e audit.Entry) error {
+	err = audit.Read(audit.DirIn(h.Dir), func(e audit.Entry) error {
 		if e.Server != in.Name.String() || (e.Version != "" && e.Version != in.Version()) || e.Direction == "list" || e.Decision == audit.Asked {
 			return nil
 		}

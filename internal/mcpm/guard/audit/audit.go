@@ -52,6 +52,9 @@ const (
 	maxText  = 300 // maxText limits the bytes of a name or a reason.
 )
 
+// DirIn returns the directory of the log in mcpm's home.
+func DirIn(home string) string { return filepath.Join(home, "log") }
+
 // Log writes entries to files in a directory. It does nothing if Dir is empty.
 type Log struct {
 	Dir string

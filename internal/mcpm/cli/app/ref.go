@@ -1,0 +1,193 @@
+package app
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
+	"github.com/mcphub/mcphub/internal/mcpm/nameref"
+)
+
+// InstalledRef parses an argument that names an installed server. The scope is optional if only one server has the name.
+// It looks for aliases first, and in the project before the global servers, or with global the other way round. It
+// fails with Invalid if several servers match, and with NotFound if none does.
+func InstalledRef(a *App, s string, global bool) (nameref.Ref, error) {
+	full, others, err := findByShortName(a, s, global)
+	if err != nil {
+		return nameref.Ref{}, err
+	}
+
+	if full.name != "" {
+		return nameref.ParseLocal(full.name.String() + full.rng)
+	}
+
+	if base, _ := cutRange(s); canBeShort(base) {
+		e := core.Errorf(core.NotFound, "%q is not installed", progress.Clean(base))
+		if near := jsonc.Nearest(base, others); near != "" {
+			return nameref.Ref{}, e.WithHint("did you mean %s?", near)
+		}
+
+		return nameref.Ref{}, e.WithHint("to list installed servers: mcpm list; to find others: mcpm search %s", shell.Quote(base))
+	}
+
+	return nameref.ParseRef(s)
+}
+
+// InstalledRefs parses several arguments, and refuses duplicates.
+func InstalledRefs(a *App, args []string, global bool) ([]nameref.Ref, error) {
+	return nameref.ParseRefs(args, func(s string) (nameref.Ref, error) { return InstalledRef(a, s, global) })
+}
+
+// KnownRef parses an argument that names any server. Without a scope, it names an installed one. An alias returns the
+// server behind it.
+func KnownRef(a *App, s string) (nameref.Ref, error) {
+	full, _, err := findByShortName(a, s, false)
+	if err != nil {
+		return nameref.Ref{}, err
+	}
+
+	if full.name != "" {
+		return nameref.ParseRef(full.aliasOf.String() + full.rng)
+	}
+
+	return nameref.ParseRef(s)
+}
+
+// match is the installed server that an argument without a scope names.
+type match struct {
+	name    core.Name
+	aliasOf core.Name // aliasOf is the server behind an alias.
+	rng     string    // rng is "@" and what was written after it.
+}
+
+// findByShortName finds the installed server for an argument without a scope. others are the names of installed servers, for
+// suggestions.
+func findByShortName(a *App, s string, global bool) (full match, others []string, err error) {
+	base, rng := cutRange(s)
+	if !canBeShort(base) {
+		return match{}, nil, nil
+	}
+
+	h, err := a.Store()
+	if err != nil {
+		return match{}, nil, err
+	}
+
+	places := []store.Project{store.FindProject(a.Dir), h.Global()}
+	if global {
+		slices.Reverse(places)
+	}
+
+	var running []match // running has the servers that only match by their package.
+
+	for _, p := range places {
+		names, lock, err := namesIn(h, p)
+		if err != nil {
+			return match{}, nil, err
+		}
+
+		if of, ok := names[core.Name(base)]; ok {
+			return match{core.Name(base), of, rng}, others, nil
+		}
+
+		var fit []match
+
+		for _, n := range slices.SortedFunc(maps.Keys(names), CompareNames) {
+			others = append(others, n.Base())
+
+			if strings.EqualFold(n.Base(), base) || packageIs(names[n], base) {
+				fit = append(fit, match{n, names[n], rng})
+			} else if runsPackage(lock.Servers[n], base) {
+				running = append(running, match{n, names[n], rng})
+			}
+		}
+
+		switch len(fit) {
+		case 0:
+		case 1:
+			return fit[0], others, nil
+		default:
+			var all []string
+			for _, m := range fit {
+				all = append(all, m.name.String())
+			}
+
+			return match{}, nil, Usage("several installed servers are named %s: %s", progress.Clean(base), core.List(all)).
+				WithHint("use the full name, such as %s", all[0])
+		}
+	}
+
+	if len(running) == 1 {
+		return running[0], others, nil
+	}
+
+	return match{}, others, nil
+}
+
+// runsPackage reports whether a server runs the package with a name or nickname. A user who asked for the package and got a
+// catalog's entry for it goes on with the name that they know.
+func runsPackage(e *store.Locked, name string) bool {
+	return e != nil && slices.ContainsFunc(e.Artifacts, func(a store.Artifact) bool {
+		id := a.Type + ":" + a.Identifier
+		return core.Name(id).Unlisted() && (id == name || core.Nickname(id) == name)
+	})
+}
+
+// packageIs reports whether a server is a package with a name, such as excel-mcp-server, which the project calls excel.
+func packageIs(server core.Name, name string) bool {
+	_, identifier := server.Package()
+	return identifier != "" && (string(server) == name || strings.EqualFold(identifier[strings.LastIndexByte(identifier, '/')+1:], name))
+}
+
+// namesIn returns the names of a project's locked and linked servers and its aliases, each with its server.
+func namesIn(h store.Home, p store.Project) (map[core.Name]core.Name, *store.Lockfile, error) {
+	lock, err := store.ReadLock(p)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	links, err := h.Links(p)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	names := map[core.Name]core.Name{}
+	for n := range links {
+		names[n] = n
+	}
+
+	if m, _, err := store.ReadManifest(p); err == nil && m != nil { // Commands that need mcp.json report errors in it.
+		asked, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies)
+		for n, spec := range asked {
+			if n.IsAlias() {
+				names[n] = spec.Name
+			}
+		}
+	}
+
+	for n, e := range lock.Servers {
+		names[n] = e.Of(n)
+	}
+
+	return names, lock, nil
+}
+
+// cutRange splits NAME@RANGE.
+func cutRange(s string) (name, rng string) {
+	if i := strings.LastIndexByte(s, '@'); i > 0 && s[i-1] != ':' {
+		return s[:i], s[i:]
+	}
+
+	return s, ""
+}
+
+// canBeShort reports whether an argument is a name without a scope, not a path or an incomplete name.
+func canBeShort(s string) bool {
+	return s != "" && len(s) <= nameref.MaxRef &&
+		(core.Name(s).Unlisted() || (!strings.ContainsAny(s, `/\`) && !strings.HasPrefix(s, "@") && !strings.HasPrefix(s, ".")))
+}

@@ -1,0 +1,141 @@
+package app
+
+import (
+	"net/url"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/lib/input"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
+	"github.com/mcphub/mcphub/internal/mcpm/nameref"
+	"github.com/mcphub/mcphub/internal/mcpm/snippet"
+	"github.com/spf13/cobra"
+)
+
+// AcceptPasted makes every command below c whose usage starts with NAME take names as people paste them.
+func AcceptPasted(a *App, c *cobra.Command) {
+	for _, sub := range c.Commands() {
+		AcceptPasted(a, sub)
+	}
+
+	words, run := strings.Fields(c.Use), c.RunE
+	if len(words) < 2 || !strings.Contains(words[1], "NAME") || run == nil {
+		return
+	}
+
+	several, installs := strings.Contains(words[1], "..."), strings.Contains(words[1], "URL")
+
+	c.RunE = func(c *cobra.Command, args []string) (err error) {
+		for i, arg := range args {
+			if (i > 0 && !several) || i == c.ArgsLenAtDash() {
+				break
+			}
+
+			if args[i], err = pasted(a, c, arg, installs); err != nil {
+				return err
+			}
+
+			if installs && snippet.Is(args[i]) && !core.Name(args[i]).Unlisted() {
+				break // The rest belongs to a pasted command.
+			}
+		}
+
+		for {
+			if err = run(c, args); err == nil {
+				return nil
+			}
+
+			if err = resolve(c.Context(), a, err, args, c.Name() == "info"); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// pasted returns the name in an argument that has quotes or punctuation around it, or that is the address of a page.
+// Everything else stays as it is. With installs, other addresses are those of remote servers.
+func pasted(a *App, c *cobra.Command, arg string, installs bool) (string, error) {
+	if len(arg) > nameref.MaxRef {
+		return arg, nil
+	}
+
+	text := input.Pasted(strings.TrimRight(input.Pasted(arg), ",;"))
+	if !strings.HasPrefix(text, "http://") && !strings.HasPrefix(text, "https://") {
+		if _, err := nameref.ParseAsked(text); err != nil {
+			return arg, nil
+		}
+
+		return text, nil
+	}
+
+	found, _ := snippet.Parse([]string{text}) // The command explains what is wrong.
+	if len(found) == 1 && (found[0].Type == core.NPMPackage || found[0].Type == core.PyPIPackage) && !installs {
+		return found[0].Type + ":" + found[0].ID, nil
+	}
+
+	base, ref := page(text)
+	if ref.Name == "" {
+		return text, nil
+	}
+
+	client, err := a.CatalogFor(ref.Name)
+	if err != nil {
+		return "", err
+	}
+
+	name := ref.Name.String()
+	if ref.Given {
+		name += "@" + ref.Rng.String()
+	}
+
+	switch {
+	case sameHub(base, client.Base()):
+		return name, nil
+	case installs && (!strings.Contains(text, "/@") || (len(found) == 1 && found[0].ID != text)):
+		return text, nil
+	}
+
+	other := "another hub than " + client.Base()
+	if !store.IsHub(client.Base()) {
+		other = "a hub, and none is configured"
+	}
+
+	// The same name can be another publisher's server on this hub.
+	return "", Usage("%s is a page of %s", progress.Clean(text), other).
+		WithHint("%s %s --registry %s", c.CommandPath(), shell.Quote(name), shell.Quote(base))
+}
+
+// page returns the hub and the server of an address such as https://HUB/servers/@acme/notes/v/1.0.0/security.
+func page(address string) (base string, ref nameref.Ref) {
+	u, err := url.Parse(address)
+	if err != nil {
+		return "", nameref.Ref{}
+	}
+
+	prefix, rest, _ := strings.Cut(u.Path, "/servers/")
+
+	parts := strings.Split(strings.TrimRight(rest, "./"), "/")
+	if len(parts) < 2 {
+		return "", nameref.Ref{}
+	}
+
+	name := parts[0] + "/" + parts[1]
+	if len(parts) > 3 && (parts[2] == "v" || parts[2] == "versions") {
+		name += "@" + parts[3]
+	}
+
+	ref, _ = nameref.ParseRef(name)
+
+	return u.Scheme + "://" + u.Host + strings.TrimSuffix(strings.TrimSuffix(prefix, "/api/v1"), "/v0.1"), ref
+}
+
+// sameHub reports whether two addresses lead to one hub. Those on this machine have several names.
+func sameHub(one, other string) bool {
+	a, errA := url.Parse(one)
+	b, errB := url.Parse(other)
+
+	return errA == nil && errB == nil && a.Path == b.Path &&
+		(strings.EqualFold(a.Host, b.Host) || (core.Loopback(a.Host) && core.Loopback(b.Host) && a.Port() == b.Port()))
+}

@@ -1,0 +1,105 @@
+package installcmd
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/changes"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/installer"
+	"github.com/mcphub/mcphub/internal/mcpm/versions"
+)
+
+// showChange prints what an update changes in one server.
+func showChange(ctx context.Context, a *app.App, st installer.Step, confined bool) {
+	leap := versions.Leap(st.Previous.Version, st.Version)
+	if leap != "" {
+		leap = " (" + leap + ")"
+	}
+
+	fmt.Fprintf(a.IO.Err, "  %s %s -> %s%s\n", a.IO.Accent(st.ID().String()), st.Previous.Version, st.Version, leap)
+
+	handed := handedOver(st)
+	if st.Old == nil {
+		showLines(a, handed)
+		fmt.Fprintf(a.IO.Err, "    the old version is not on this machine, so the changes are unknown\n")
+		showNew(a, st, originOf(ctx, a, st), confined)
+
+		return
+	}
+
+	lines := append(handed, app.CapabilityChanges(st.Old, st.New.Manifest)...)
+	lines = append(lines, app.InputChanges(st.Old, st.New.Manifest)...)
+	lines = append(lines, app.PermissionChanges(st.Old, st.New.Manifest)...)
+	showLines(a, lines)
+
+	list := changes.Versions(st.Old, st.New.Manifest)
+	showClasses(a, list)
+
+	if len(lines) == len(handed) && len(list) == 0 {
+		same, whole := app.SameTools(st.New.Manifest)
+
+		same += ", same permissions"
+		if !whole {
+			same += "; tools are checked when it starts"
+		}
+
+		fmt.Fprintf(a.IO.Err, "    %s\n", a.IO.Wrap(same, 4))
+	}
+}
+
+// maxSerious is how many risky or breaking changes an update names without -v.
+const maxSerious = 8
+
+// showClasses says which changes are risky or breaking.
+func showClasses(a *app.App, list changes.List) {
+	for _, class := range []string{changes.Risky, changes.Breaking} {
+		serious, more := core.First(list.Of(class), maxSerious)
+		if a.IO.Verbosity > 0 {
+			serious, more = list.Of(class), 0
+		}
+
+		label := class
+
+		for _, c := range serious {
+			fmt.Fprintf(a.IO.Err, "    %s%s\n", a.IO.Yellow(fmt.Sprintf("%-12s", label)), a.IO.Wrap(progress.Clean(c.Text), 16))
+			label = ""
+		}
+
+		if more > 0 {
+			fmt.Fprintf(a.IO.Err, "    %-12sand %d more (-v shows all)\n", "", more)
+		}
+	}
+
+	if list.Class() == changes.Harmless {
+		fmt.Fprintf(a.IO.Err, "    no risky or breaking change in what it declares\n")
+	}
+}
+
+// showLines prints differences, grouped by kind.
+func showLines(a *app.App, lines []app.Difference) {
+	label := ""
+
+	for _, l := range lines {
+		shown := l.Label
+		if shown == label {
+			shown = ""
+		}
+
+		label = l.Label
+
+		mark := l.Mark
+		switch mark {
+		case "+":
+			mark = a.IO.Green(mark)
+		case "-":
+			mark = a.IO.Red(mark)
+		default:
+			mark = a.IO.Yellow(mark)
+		}
+
+		fmt.Fprintf(a.IO.Err, "    %-12s%s %s\n", shown, mark, a.IO.Wrap(progress.Clean(l.Plain()), 18))
+	}
+}

@@ -1,0 +1,399 @@
+package installcmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/charmbracelet/x/ansi"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/installer"
+	"github.com/mcphub/mcphub/internal/mcpm/versions"
+	"golang.org/x/sync/errgroup"
+)
+
+// consent shows the permissions of new servers and the changes of updates, and asks the user to confirm.
+func (o *changeOptions) consent(ctx context.Context, a *app.App, pl *changePlan) error {
+	var asking []installer.Step
+
+	for _, st := range pl.Steps {
+		d := st.New.Detail
+		for _, n := range st.Notes {
+			a.IO.Warnf("%s", progress.Clean(fmt.Sprintf("%s %s %s", st.ID(), st.Version, n)))
+		}
+
+		warnState(a, st.ID(), st.Version, d.State, d.Message, d.Replacement)
+
+		if st.Previous == nil || st.Previous.Version != st.Version {
+			asking = append(asking, st)
+		}
+	}
+
+	if err := o.review(ctx, a, pl, asking); err != nil {
+		return err
+	}
+
+	quiet := a.IO.Verbosity < 0 && (o.Yes || !a.IO.Interactive())
+	if a.JSON || len(asking) == 0 || quiet {
+		for _, st := range asking {
+			for _, d := range handedOver(st) {
+				a.IO.Warnf("%s", progress.Clean(fmt.Sprintf("%s %s comes from another %s: %s", st.ID(), st.Version, d.Label, d.Text)))
+			}
+
+			showScan(a, st, true)
+		}
+
+		return o.decide(ctx, a, pl, asking, false)
+	}
+
+	origins := originsOf(ctx, a, asking)
+
+	for i, st := range asking {
+		if st.Previous == nil {
+			shown, err := o.withProposal(ctx, a, pl, st)
+			if err != nil {
+				return err
+			}
+
+			showNew(a, shown, origins[i], pl.confined(a, st))
+		} else {
+			showChange(ctx, a, st, pl.confined(a, st))
+		}
+
+		if !st.Name.Unlisted() {
+			fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Dim(a.IO.Wrap(progress.Clean(st.New.Trust.Label()), 2)))
+		}
+
+		showScan(a, st, false)
+	}
+
+	return o.decide(ctx, a, pl, asking, true)
+}
+
+// decide returns the answer: from --yes, from the user, or no. It also asks about servers without declared permissions,
+// because they may run with full access.
+func (o *changeOptions) decide(ctx context.Context, a *app.App, pl *changePlan, asking []installer.Step, shown bool) error {
+	showOutside(a, asking)
+	o.showManaged(a, asking)
+
+	switch {
+	case len(asking) == 0 || o.DryRun:
+		return nil
+	case o.Yes || !a.IO.Interactive():
+		if err := o.refuseWidened(asking, shown); err != nil || o.Yes {
+			return err
+		}
+	}
+
+	switch {
+	case !a.IO.Interactive() || !shown:
+		var names []string
+		for _, st := range asking {
+			names = append(names, st.ID().String())
+		}
+
+		verb := "install"
+		if o.Trying {
+			verb = "try"
+		}
+
+		return app.Usage("Confirmation needed to %s %s", verb, core.List(names)).WithHint("check the permissions, then run again with --yes")
+	}
+
+	return o.ProjectLock.Ask(ctx, pl.Sources(), func() error { return o.ask(ctx, a, asking) })
+}
+
+// ask asks the user, and shows details as often as they want.
+func (o *changeOptions) ask(ctx context.Context, a *app.App, asking []installer.Step) error {
+	question, answers := "  Install? [y/N/d for details]", "nyd"
+
+	switch {
+	case o.Trying:
+		question = "  Try it? [y/N/d for details]"
+	case o.Verb == "update":
+		question = "  Update? [y/N/d for details]"
+	case o.Verb == "install":
+		question, answers = "  Install? [y/N/d for details/c to customize]", "nydc"
+	}
+
+	for {
+		asked := a.Now()
+		answer, err := a.IO.Choose(ctx, question, answers)
+		o.waited += a.Now().Sub(asked)
+
+		switch {
+		case err != nil:
+			return err
+		case answer == 'y' || answer == 'c':
+			o.everySetting = answer == 'c'
+			return nil
+		case answer == 'n':
+			return app.ErrDeclined
+		}
+
+		for _, st := range asking {
+			showDetails(a, st)
+		}
+	}
+}
+
+// refuseWidened refuses versions that need more permissions than before, which --yes alone does not accept: a trusted
+// server must not get more access without the user's knowledge. It doesn't repeat what was already shown.
+func (o *changeOptions) refuseWidened(asking []installer.Step, shown bool) error {
+	if o.widen {
+		return nil
+	}
+
+	var (
+		issues []core.Issue
+		names  []string
+	)
+
+	for _, st := range asking {
+		wider := widened(st)
+		for _, w := range wider {
+			if shown {
+				break
+			}
+
+			issues = append(issues, core.Issue{Message: progress.Clean(fmt.Sprintf("%s %s -> %s   %s", st.ID(), st.Previous.Version, st.Version, w))})
+		}
+
+		if len(wider) > 0 {
+			names = append(names, st.ID().String())
+		}
+	}
+
+	if len(names) == 0 {
+		return nil
+	}
+
+	verb := "needs"
+	if len(names) > 1 {
+		verb = "need"
+	}
+
+	return store.Refused("%s %s more permissions than before. No changes were made.", core.List(names), verb).WithIssues(issues).
+		WithHint("to accept them, run again with --yes --accept-permissions")
+}
+
+// needs returns the flags that accept a plan without a question, and the servers that need more permissions than
+// before.
+func (pl *changePlan) needs() (flags, wider []string) {
+	for _, st := range pl.Steps {
+		if st.Previous != nil && st.Previous.Version == st.Version {
+			continue
+		}
+
+		flags = []string{"--yes"}
+
+		if len(widened(st)) > 0 {
+			wider = append(wider, st.ID().String())
+		}
+	}
+
+	if len(wider) > 0 {
+		flags = append(flags, "--accept-permissions")
+	}
+
+	return flags, wider
+}
+
+// answerNeeded says after --dry-run what will be asked, and which flags answer it.
+func (pl *changePlan) answerNeeded() string {
+	flags, wider := pl.needs()
+	switch {
+	case len(flags) == 0:
+		return ""
+	case len(wider) == 1:
+		return " In scripts, add " + strings.Join(flags, " ") + ": " + wider[0] + " needs more permissions than before."
+	case len(wider) > 1:
+		return " In scripts, add " + strings.Join(flags, " ") + ": " + core.List(wider) + " need more permissions than before."
+	}
+
+	return " In scripts, add --yes."
+}
+
+// widened returns the permissions that a new version adds. If the old manifest is no longer stored, it compares with
+// the permissions in the lockfile.
+func widened(st installer.Step) []string {
+	if st.Previous == nil {
+		return nil
+	}
+
+	old, new := st.Old, st.New.Manifest
+	if old == nil {
+		old, new = &manifest.Manifest{Permissions: st.Previous.Permissions}, &manifest.Manifest{Permissions: new.Permissions}
+	}
+
+	var out []string
+
+	for _, d := range app.PermissionChanges(old, new) {
+		if d.Mark == "+" {
+			out = append(out, strings.TrimSuffix(d.Text, app.NewMark))
+		}
+	}
+
+	return out
+}
+
+// handedOver returns changes of the publisher or hub of a server.
+func handedOver(st installer.Step) []app.Difference {
+	if st.Previous == nil {
+		return nil
+	}
+
+	return app.PublisherChanges(st.Previous, st.New.Entry())
+}
+
+// showNew prints what users should know before they install a server for the first time.
+func showNew(a *app.App, st installer.Step, origin string, confined bool) {
+	d := st.New.Detail
+
+	source := app.SourceOf(st.New.Registry, versions.Publisher(d), origin)
+	if kind, _ := st.Name.Package(); kind != "" {
+		source = unlistedSource[kind]
+	}
+
+	if st.New.LocalCopy != nil {
+		source = "from the lockfile of " + st.New.LocalCopy.Place + ", offline"
+	}
+
+	if !st.Direct {
+		source += ", required by another server"
+	}
+
+	head := a.IO.Accent(stepLabel(st)) + "   " + progress.Clean(source)
+	if a.IO.Width > 0 && ansi.StringWidth(head)+2 > a.IO.Width {
+		head = a.IO.Accent(stepLabel(st)) + "\n" + progress.Clean(source)
+	}
+
+	fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Wrap(head, 4))
+
+	list := app.AsksOf(st.New.Manifest)
+	asks := slices.ContainsFunc(list, func(ask app.Ask) bool { return ask.Name == "" })
+
+	if len(list) > 0 {
+		heading := "Permissions and settings:"
+		if !asks {
+			heading = "Settings:"
+		}
+
+		fmt.Fprintf(a.IO.Err, "  %s\n", heading)
+		app.PrintAsks(a.IO, a.IO.Err, list)
+	}
+
+	if away := app.RemoteHosts(st.New.Manifest); len(away) > 0 {
+		where := progress.Clean(core.List(away))
+		if !slices.ContainsFunc(away, func(host string) bool { return !core.Loopback(host) }) {
+			fmt.Fprintf(a.IO.Err, "  %s\n",
+				a.IO.Wrap("It connects to "+where+" on this machine. The program that listens there receives what your AI application sends.", 2))
+
+			return
+		}
+
+		fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Wrap("It runs at "+where+". What your AI application sends to it leaves this machine.", 2))
+
+		return
+	}
+
+	if !asks {
+		text := "Permissions: none. It runs in a sandbox without network access, and can only read its own files."
+		if !confined {
+			text = "Permissions: full access to your account. It runs without a sandbox."
+		}
+
+		fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Wrap(text, 2))
+
+		return
+	}
+
+	text := "It runs in a sandbox with only these permissions. To add more, use mcpm allow."
+	if !confined {
+		text = "It runs without a sandbox, with full access to your account."
+	}
+
+	fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Dim(a.IO.Wrap(text, 2)))
+}
+
+// unlistedSource says where packages come from that no hub describes.
+var unlistedSource = map[string]string{
+	core.NPMPackage: "from npm, not from a hub", core.PyPIPackage: "from PyPI, not from a hub", core.OCIPackage: "a container image, not from a hub",
+	core.MCPBPackage: "an archive, not from a hub", core.GitPackage: "from a Git repository, not from a hub",
+	core.RemotePackage: "a remote server, not from a hub",
+}
+
+// originsOf asks for the origins of all new servers at the same time.
+func originsOf(ctx context.Context, a *app.App, steps []installer.Step) []string {
+	origins := make([]string, len(steps))
+
+	var group errgroup.Group
+
+	group.SetLimit(installer.Concurrency)
+
+	for i, st := range steps {
+		if st.Previous != nil {
+			continue
+		}
+
+		group.Go(func() error {
+			origins[i] = originOf(ctx, a, st)
+			return nil
+		})
+	}
+
+	_ = group.Wait()
+
+	return origins
+}
+
+// originOf returns the catalog or registry that the hub imported a server from, "" if it cannot be asked.
+func originOf(ctx context.Context, a *app.App, st installer.Step) string {
+	if !st.New.Detail.Mirrored || st.New.LocalCopy != nil {
+		return ""
+	}
+
+	c, err := a.ClientAt(st.New.Registry)
+	if err != nil {
+		return ""
+	}
+
+	origin, _ := c.Origin(ctx, st.New.Detail.Name)
+
+	return origin
+}
+
+func showDetails(a *app.App, st installer.Step) {
+	m := st.New.Manifest
+	fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Accent(stepLabel(st)))
+
+	if m.Description != "" {
+		fmt.Fprintf(a.IO.Err, "    %s\n", a.IO.Wrap(progress.Clean(m.Description), 4))
+	}
+
+	for _, c := range manifest.CapabilitiesOf(m) {
+		fmt.Fprintf(a.IO.Err, "    %-9s%s\n", c.Type, a.IO.Wrap(strings.TrimSpace(a.IO.Accent(progress.Clean(c.Name))+"  "+cleanLines(c.Description)), 13))
+	}
+
+	for _, art := range st.New.Entry().Artifacts {
+		fmt.Fprintf(a.IO.Err, "    %-9s%s\n", art.Type, progress.Clean(strings.TrimSpace(art.Identifier+" "+art.Version+" "+art.Integrity)))
+	}
+}
+
+// cleanLines makes untrusted text safe to display, and keeps its lines. It removes empty ones.
+func cleanLines(s string) string {
+	var lines []string
+
+	for line := range strings.Lines(s) {
+		if line = strings.TrimRight(progress.Clean(line), " "); line != "" {
+			lines = append(lines, line)
+		}
+	}
+
+	return strings.Join(lines, "\n")
+}

@@ -1,0 +1,101 @@
+package installcmd
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/installer"
+	"github.com/mcphub/mcphub/internal/mcpm/trial"
+)
+
+// maxRetries limits the rounds in which a server that does not start is proposed more.
+const maxRetries = 3
+
+// retryStart proposes what a new server lacked, and starts it again. The start before the user's consent ends at the first
+// refusal, so it cannot show what a server needs once it has the project.
+func (o *changeOptions) retryStart(ctx context.Context, a *app.App, pl *changePlan, st *installer.Step, in *launcher.Installed, attempt launcher.Attempt) error {
+	for round := 0; round < maxRetries && st.Failure != nil && st.Previous == nil && !a.Assisted && !launcher.WritesItself(st.Failure); round++ {
+		more, err := o.allowLacking(ctx, a, pl, st, in, attempt)
+		if err == nil && !more {
+			more, err = o.allowLogin(ctx, a, pl, in)
+		}
+
+		if err != nil || !more {
+			return err
+		}
+
+		st.Started, st.Failure = a.Launcher().Try(ctx, in, attempt)
+	}
+
+	return ctx.Err()
+}
+
+// allowLacking adds the permissions that the sandbox refused at the start, if mcpm proposed the others, too.
+func (o *changeOptions) allowLacking(ctx context.Context, a *app.App, pl *changePlan, st *installer.Step, in *launcher.Installed, attempt launcher.Attempt) (bool, error) {
+	_, proposed := pl.proposals[st.ID()]
+	if proposed = proposed && st.New.Registry == store.Official; !proposed && !trial.Described(st.Name) {
+		return false, nil
+	}
+
+	lacking := trial.Proposable(a.Launcher().Lacking(ctx, in, attempt))
+	if lacking == nil {
+		return false, nil
+	}
+
+	a.IO.Notef("  To start, %s also needs:\n", st.ID())
+
+	if a.IO.Verbosity >= 0 || o.Asks(a) {
+		app.PrintAsks(a.IO, a.IO.Err, app.AsksOf(&manifest.Manifest{Permissions: lacking}))
+	}
+
+	if yes, err := o.agrees(ctx, a, pl, "  Allow? [y/N]", o.Yes); err != nil || !yes {
+		return false, err
+	}
+
+	if proposed {
+		pl.propose(st.ID(), lacking)
+		return true, pl.grantProposals(o.ProjectLock.Home)
+	}
+
+	err := pl.Widen(st, lacking)
+	in.Manifest = st.New.Manifest
+
+	return true, err
+}
+
+// allowLogin asks for the user's login for the service that a server is named after. --yes does not answer that.
+func (o *changeOptions) allowLogin(ctx context.Context, a *app.App, pl *changePlan, in *launcher.Installed) (bool, error) {
+	login, lacks := a.Launcher().LackingLogin(in)
+	if !lacks {
+		return false, nil
+	}
+
+	question := a.IO.Wrap(fmt.Sprintf("%s does not start. May it %s? [y/N]", in.Name, login.Action()), 2)
+	if yes, err := o.agrees(ctx, a, pl, "  "+question, false); err != nil || !yes {
+		return false, err
+	}
+
+	pl.proposals[in.Name] = append(pl.proposals[in.Name], login.Permission())
+
+	return true, pl.grantProposals(o.ProjectLock.Home)
+}
+
+// agrees asks the user, or returns otherwise if they cannot be asked.
+func (o *changeOptions) agrees(ctx context.Context, a *app.App, pl *changePlan, question string, otherwise bool) (yes bool, err error) {
+	if !o.Asks(a) {
+		return otherwise, nil
+	}
+
+	err = o.whileAsking(ctx, a, pl, func() error {
+		answer, err := a.IO.Choose(ctx, question, "ny")
+		yes = answer == 'y'
+
+		return err
+	})
+
+	return yes, err
+}

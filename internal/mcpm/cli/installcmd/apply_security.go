@@ -1,0 +1,132 @@
+package installcmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/catalog"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
+	"github.com/mcphub/mcphub/internal/mcpm/installer"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
+	"golang.org/x/sync/errgroup"
+)
+
+// scanPatience says how long an installation waits for the hub's scan reports.
+const scanPatience = 10 * time.Second
+
+// refuseRecalls fails if the plan brings a recalled or forbidden version to this machine. It is called before the user is asked,
+// and again once the packages are known. It returns the vulnerabilities.
+func (o *changeOptions) refuseRecalls(ctx context.Context, a *app.App, pl *changePlan) ([]recalls.Finding, error) {
+	servers := recall.Servers{}
+
+	for _, st := range pl.Steps {
+		// A version that stays must not keep other servers from being fixed or removed.
+		if o.Verb == "install" || st.Previous == nil || st.Previous.Version != st.Version {
+			servers[st.ID()] = pl.Next.Servers[st.ID()]
+		}
+	}
+
+	if err := a.Managed().AdmitAll(servers); err != nil {
+		return nil, err
+	}
+
+	known, err := recall.Look(ctx, a, pl.Owner, servers)
+	if err != nil {
+		return nil, err
+	}
+
+	hint := "choose another version or another server"
+	if o.Verb == "install" {
+		hint += "; to install it for an analysis, add --no-start"
+	}
+
+	if o.noStart {
+		return known.Findings, nil
+	}
+
+	return known.Findings, known.Refuse(hint)
+}
+
+// review gets what is known about the security of new versions, so that the user learns it before the question.
+func (o *changeOptions) review(ctx context.Context, a *app.App, pl *changePlan, asking []installer.Step) error {
+	limited, cancel := context.WithTimeout(ctx, scanPatience)
+	defer cancel()
+
+	var group errgroup.Group
+	group.SetLimit(installer.Concurrency)
+
+	reports := make([]*wire.Security, len(asking))
+
+	for i, st := range asking {
+		if st.New.Registry == store.Starter {
+			reports[i] = catalog.Scan(digest.SHA256(st.New.Canonical))
+			continue
+		}
+
+		if st.Name.Unlisted() || st.New.LocalCopy != nil || a.Offline {
+			continue
+		}
+
+		group.Go(func() error {
+			if c, err := a.ClientAt(st.New.Registry); err == nil {
+				if s, err := c.Security(limited, string(st.Name), st.Version); err == nil { // Otherwise it counts as not scanned.
+					reports[i] = s
+				}
+			}
+
+			return nil
+		})
+	}
+
+	vulnerable, err := o.refuseRecalls(ctx, a, pl)
+	_ = group.Wait()
+
+	for i, st := range asking {
+		st.New.Security = reports[i]
+
+		own := slices.DeleteFunc(slices.Clone(vulnerable), func(f recalls.Finding) bool { return f.Server != st.ID() })
+		if len(own) > 0 && err == nil {
+			a.IO.Warnf("%s has %s, such as %s", stepLabel(st), recall.Count(own), strings.TrimPrefix(own[0].ID+": "+own[0].Title(), ": "))
+		}
+	}
+
+	return err
+}
+
+// showScan prints the result of the hub's scan. With onlyFindings, a version without findings gets no line.
+func showScan(a *app.App, st installer.Step, onlyFindings bool) {
+	name := st.Name.String()
+	if st.Previous != nil && !st.Name.Unlisted() { // Otherwise it means the installed version.
+		name += "@" + st.Version
+	}
+
+	lines, found := []string{"Security score: " + findings.NotScanned + ". To scan it: mcpm scan " + name}, false
+
+	if s := st.New.Security; s != nil {
+		r := &findings.Report{Results: s.Checks}
+		lines, found = r.Brief(s.Score), r.Count() != ""
+
+		if st.New.Registry == store.Starter {
+			lines = catalog.ScanLines(s)
+		}
+	}
+
+	if found {
+		a.IO.Warnf("%s has security findings", stepLabel(st))
+	} else if onlyFindings {
+		return
+	}
+
+	for _, line := range lines {
+		fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Wrap(progress.Clean(line), 4))
+	}
+}

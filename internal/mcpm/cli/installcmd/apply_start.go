@@ -1,0 +1,165 @@
+package installcmd
+
+import (
+	"context"
+	"errors"
+	"runtime"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/installer"
+	"golang.org/x/sync/errgroup"
+)
+
+// setUp configures the downloaded servers and starts each new version once, before the project changes.
+func (o *changeOptions) setUp(ctx context.Context, a *app.App, pl *changePlan) error {
+	if o.Verb != "install" && o.Verb != "update" {
+		return nil
+	}
+
+	for _, st := range pl.Steps {
+		if err := o.configure(ctx, a, pl, st); err != nil {
+			return err
+		}
+	}
+
+	var group errgroup.Group
+
+	group.SetLimit(runtime.GOMAXPROCS(0))
+
+	installed, attempts := make([]*launcher.Installed, len(pl.Steps)), make([]launcher.Attempt, len(pl.Steps))
+
+	for i := range pl.Steps {
+		st := &pl.Steps[i]
+		if !o.starts(*st) {
+			continue
+		}
+
+		s := pl.setupOf(st.ID())
+		installed[i] = &launcher.Installed{Name: st.ID(), Project: pl.PartOf(st.ID()).Project, Locked: pl.Next.Servers[st.ID()], Manifest: st.New.Manifest}
+		attempts[i] = launcher.Attempt{Values: s.values, InArgs: s.inArgs, Unconfined: o.Asks(a), Version: app.Version}
+
+		group.Go(func() error {
+			st.Started, st.Failure = a.Launcher().Try(ctx, installed[i], attempts[i])
+			return ctx.Err()
+		})
+	}
+
+	if err := group.Wait(); err != nil {
+		return err
+	}
+
+	for i := range pl.Steps {
+		st := &pl.Steps[i]
+		if err := o.retryStart(ctx, a, pl, st, installed[i], attempts[i]); err != nil {
+			return err
+		}
+
+		if err := pl.explainTools(ctx, a, *st, installed[i], attempts[i]); err != nil {
+			return err
+		}
+
+		if err := o.judgeStart(ctx, a, pl, *st, installed[i]); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+func (o *changeOptions) starts(st installer.Step) bool {
+	return !o.noStart && !o.Trying && (st.Previous == nil || st.Previous.Version != st.Version)
+}
+
+// judgeStart decides about a server that does not start. Scripts rely on installing servers from a hub before their
+// databases run, so for them it is a warning.
+func (o *changeOptions) judgeStart(ctx context.Context, a *app.App, pl *changePlan, st installer.Step, in *launcher.Installed) error {
+	if st.Failure == nil {
+		return nil
+	}
+
+	e := core.Errorf(core.Unavailable, "%s does not start: %s", st.ID(), st.Failure).WithCause(st.Failure)
+
+	cause, ok := errors.AsType[*core.Error](st.Failure)
+	if ok {
+		e.Issues = cause.Issues
+	}
+
+	login, lacksLogin := a.Launcher().LackingLogin(in) // mcpm allow only works for a server that is installed.
+	lacksLogin = lacksLogin && !launcher.WritesItself(st.Failure)
+
+	if st.Name.Unlisted() && !o.Asks(a) && !lacksLogin {
+		advice := "check its arguments and variables"
+		if launcher.WritesItself(st.Failure) {
+			advice = cause.Hint
+		}
+
+		return app.No(e.WithHint("%s; to install it anyway, add --no-start", advice))
+	}
+
+	a.IO.Warnf("%s", progress.Clean(e.Message))
+
+	issues, more := core.First(e.Issues, 3)
+	for _, issue := range issues {
+		a.IO.Notef("  %s\n", progress.Clean(issue.Message))
+	}
+
+	if more > 0 {
+		a.IO.Notef("  and %s\n", core.Count(more, "more line", "more lines"))
+	}
+
+	if cause != nil && cause.Hint != "" {
+		a.IO.Notef("hint: %s\n", progress.Clean(cause.Hint))
+	}
+
+	if lacksLogin {
+		a.IO.Notef("hint: to let it %s: mcpm allow%s %s %s\n", login.Action(), pl.Owner.Flag(), st.ID(), login.Permission())
+	}
+
+	reportFailure(ctx, a, st)
+
+	if !o.Asks(a) {
+		return nil
+	}
+
+	return o.whileAsking(ctx, a, pl, func() error {
+		answer, err := a.IO.Choose(ctx, "  Keep it anyway? [y/N]", "ny")
+		if err == nil && answer != 'y' {
+			return app.ErrDeclined
+		}
+
+		return err
+	})
+}
+
+// reportFailure says how to tell the publisher about a server that does not start. With analytics, it also counts the
+// failure, without the server's output.
+func reportFailure(ctx context.Context, a *app.App, st installer.Step) {
+	if st.Name.Unlisted() || st.New.Detail.Mirrored {
+		return
+	}
+
+	a.IO.Notef("hint: to tell its publisher: mcpm report %s@%s \"MESSAGE\"\n", st.Name, st.Version)
+
+	if s, err := a.Settings(); err != nil || !s.Analytics || a.Offline {
+		return
+	}
+
+	if c, err := a.ClientFor(st.Name); err == nil { // Older hubs take no reports, and the installation does not depend on it.
+		_ = c.Report(ctx, string(st.Name), wire.NewReport{Kind: string(core.ReportFailure), Version: st.Version, Platform: runtime.GOOS + "/" + runtime.GOARCH})
+	}
+}
+
+// failing returns the servers that did not start.
+func (pl *changePlan) failing() (names []string) {
+	for _, st := range pl.Steps {
+		if st.Failure != nil {
+			names = append(names, st.ID().String())
+		}
+	}
+
+	return names
+}

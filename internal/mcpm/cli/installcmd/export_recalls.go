@@ -1,0 +1,50 @@
+package installcmd
+
+import (
+	"context"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
+)
+
+// checkRecalls refuses to export a recalled server in a form that runs without mcpm. An SBOM describes what is installed, so it only
+// gets a warning.
+func (o *exportOptions) checkRecalls(ctx context.Context) error {
+	p, err := o.Project(o.Global)
+	if err != nil {
+		return err
+	}
+
+	servers := recall.Servers{}
+
+	if len(o.Names) == 0 {
+		lock, err := store.ReadLock(p)
+		if err != nil {
+			return err
+		}
+
+		servers = lock.Servers
+	}
+
+	for _, name := range o.Names {
+		if in, err := o.App.Launcher().Find(name, o.Global); err == nil && in.Locked != nil { // The export explains errors.
+			servers[name], p = in.Locked, in.Project
+		}
+	}
+
+	if !slices.Contains([]string{formatSBOM, formatCycloneDX, formatSPDX}, o.format) {
+		return recall.Admit(ctx, o.App, p, servers, recall.WayOut(p))
+	}
+
+	known, err := recall.Look(ctx, o.App, p, servers)
+	if err != nil {
+		return err
+	}
+
+	for _, f := range known.Recalls() {
+		o.IO.Warnf("%s", recall.Sentence(&f))
+	}
+
+	return nil
+}

@@ -1,0 +1,59 @@
+package publishcmd
+
+import (
+	"context"
+	"path"
+
+	"github.com/mcphub/mcphub/internal/engine/packages/images"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+)
+
+// describe reads the labels of an image. From here on, the image is named by its digest, so that exactly this one is
+// started.
+func (o *initOptions) describe(ctx context.Context) error {
+	if len(o.env) > 0 || o.transport != "" {
+		return app.Usage("--env and --transport cannot be combined with --from-image, which reads them from the image").
+			WithHint("omit them, and edit mcp.json afterwards")
+	}
+
+	bar := o.IO.Progress("reading "+o.fromImage, 0)
+	defer bar.Done()
+
+	ref, digest, access, err := locate(ctx, o.App, o.fromImage)
+	if err != nil {
+		return err
+	}
+
+	m, warnings, err := images.Describe(ctx, ref, digest, access)
+	if err != nil {
+		return err
+	}
+
+	bar.Done()
+
+	for _, w := range warnings {
+		o.IO.Warnf("%s", progress.Clean(w))
+	}
+
+	if m.Name == "" {
+		m.Name = path.Base(ref.Repository)
+	}
+
+	o.described = m
+
+	return nil
+}
+
+// image returns the manifest of an image, with the answers and flags.
+func (o *initOptions) image(said *manifest.Manifest) *manifest.Manifest {
+	m := *o.described
+
+	m.Name, m.Version, m.Description, m.License = said.Name, said.Version, said.Description, said.License
+	if said.Title != "" {
+		m.Title = said.Title
+	}
+
+	return &m
+}

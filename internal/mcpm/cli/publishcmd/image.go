@@ -1,0 +1,235 @@
+package publishcmd
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/images"
+	"github.com/mcphub/mcphub/internal/format/bundle"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+)
+
+// imageEntry returns the key of the entry to publish as a container image. It returns false if mcp.json has none, or
+// starts an existing image.
+func imageEntry(m *manifest.Manifest) (string, bool, error) {
+	if m.Runtime != "docker" {
+		return "", false, nil
+	}
+
+	var keys []string
+
+	for _, key := range slices.Sorted(maps.Keys(m.Servers)) {
+		if c := filepath.Base(m.Servers[key].Command); c != "." && c != "docker" && c != "podman" {
+			keys = append(keys, key)
+		}
+	}
+
+	if len(keys) > 1 {
+		return "", false, app.Usage("\"runtime\": \"docker\" supports one command, but mcp.json has %s", core.List(keys)).
+			WithHint("remove all but one")
+	}
+
+	return strings.Join(keys, ""), len(keys) == 1, nil
+}
+
+// image builds the image of a server if mcp.json asks for one, and replaces the command by it.
+func (o *publishOptions) image(ctx context.Context, p *release) error {
+	key, wanted, err := imageEntry(p.manifest)
+	if o.fromImage != "" {
+		return o.existing(ctx, p, key)
+	}
+
+	if err != nil || !wanted {
+		if err == nil && (o.base != "" || o.assemble) {
+			err = app.Usage("--base and --assemble require \"runtime\": \"docker\" and a command in mcp.json")
+		}
+
+		return err
+	}
+
+	files, err := o.choose(p)
+	if err != nil {
+		return err
+	}
+
+	p.files = files
+	spec := p.manifest.Servers[key]
+
+	r := images.Recipe{Root: p.project.Dir, Files: files, Command: spec.Command, Args: spec.Args, Base: o.base, Labels: labels(p.manifest)}
+	if err := o.make(ctx, p, r); err != nil {
+		return err
+	}
+
+	s, err := o.Settings()
+	if err != nil {
+		return err
+	}
+
+	p.repository = images.HostOf(s.RegistryFor(p.name)) + "/" + string(p.name)
+	p.started(key, images.Reference{Repository: p.repository}.At(p.image.Digest), p.image.Rest)
+
+	return nil
+}
+
+// make builds the Dockerfile if there is one, and otherwise assembles the image.
+func (o *publishOptions) make(ctx context.Context, p *release, r images.Recipe) (err error) {
+	dockerfile := func(f bundle.File) bool { return f.Path == "Dockerfile" }
+	if o.assemble || !slices.ContainsFunc(r.Files, dockerfile) {
+		access, err := o.Packages().ImageAccess()
+		if err != nil {
+			return err
+		}
+
+		r.Files = slices.DeleteFunc(slices.Clone(r.Files), dockerfile)
+		p.image, err = images.Assemble(ctx, access, r)
+
+		return err
+	}
+
+	if o.base != "" {
+		return app.Usage("--base cannot be combined with a Dockerfile").WithHint("to ignore the Dockerfile, add --assemble")
+	}
+
+	client, err := o.Packages().Engine()
+	if err != nil {
+		return core.Errorf(core.Unavailable, "the Dockerfile needs a container engine: %v", err).
+			WithHint("start Docker or Podman, or ignore the Dockerfile: mcpm publish --assemble").WithCause(err)
+	}
+	defer client.Close()
+
+	bar := o.IO.Progress("building", 0)
+	defer bar.Done()
+
+	p.image, p.unbuild, err = images.Build(ctx, client, r, func(said string) { o.IO.Debugf("%s\n", progress.Clean(said)) })
+
+	return err
+}
+
+// locate finds the digest of an image, and where to get it.
+func locate(ctx context.Context, a *app.App, name string) (ref images.Reference, digest string, access images.Access, err error) {
+	if ref, err = images.Parse(name); err != nil {
+		return ref, "", access, err
+	}
+
+	if access, err = a.Packages().ImageAccess(); err != nil {
+		return ref, "", access, err
+	}
+
+	digest, err = images.Resolve(ctx, ref, access, access)
+
+	return ref, digest, access, err
+}
+
+// existing publishes an image that is already in a registry.
+func (o *publishOptions) existing(ctx context.Context, p *release, key string) error {
+	ref, digest, _, err := locate(ctx, o.App, o.fromImage)
+	if err != nil {
+		return err
+	}
+
+	if key == "" {
+		if len(p.manifest.Servers) > 1 {
+			return app.Usage("--from-image requires one entry in \"servers\"; mcp.json has %d", len(p.manifest.Servers)).WithHint("remove all but one")
+		}
+
+		for key = range p.manifest.Servers { //nolint:revive // there is at most one
+		}
+
+		key = cmp.Or(key, "default")
+	}
+
+	spec := p.manifest.Servers[key]
+
+	args := spec.Args
+	if at, ok := images.In(spec.Command, args); ok {
+		args = args[at+1:]
+	} else {
+		_, args = images.Split(args)
+	}
+
+	p.started(key, ref.At(digest), args)
+
+	return nil
+}
+
+// started makes an entry start an image with these arguments.
+func (p *release) started(key, ref string, args []string) {
+	m := *p.manifest
+
+	m.Servers = maps.Clone(m.Servers)
+	if m.Servers == nil {
+		m.Servers = map[string]manifest.ServerSpec{}
+	}
+
+	spec := m.Servers[key]
+	spec.Env = maps.Clone(spec.Env)
+	run := []string{"run", "-i", "--rm"}
+
+	for _, name := range slices.Sorted(maps.Keys(spec.Env)) {
+		spec.Env[name] = images.Inside(spec.Env[name])
+		run = append(run, "-e", name)
+	}
+
+	spec.Command, spec.Package, spec.Args = "docker", nil, append(append(run, ref), args...)
+	m.Servers[key] = spec
+	p.manifest, p.canonical, p.reference = &m, m.Canonical(), ref
+}
+
+// labels returns the labels of an image.
+func labels(m *manifest.Manifest) map[string]string {
+	out := map[string]string{
+		"io.modelcontextprotocol.server.name": strings.TrimPrefix(m.Name, "@"), // The official registry requires this label.
+		"org.opencontainers.image.version":    m.Version,
+	}
+	put := func(name, value string) {
+		if value != "" {
+			out["org.opencontainers.image."+name] = value
+		}
+	}
+	put("title", m.Title)
+	put("description", m.Description)
+	put("licenses", m.License)
+	put("url", m.Homepage)
+
+	if m.Repository != nil {
+		put("source", m.Repository.URL)
+	}
+
+	return out
+}
+
+// pushImage uploads the image, except for the layers that the hub has.
+func (o *publishOptions) pushImage(ctx context.Context, c *wire.Client, p *release) error {
+	if p.image == nil {
+		return nil
+	}
+
+	access, err := o.Packages().ImageAccess()
+	if err != nil {
+		return err
+	}
+
+	if p.job != nil {
+		access.Hubs, access.Token = []string{c.Base()}, func(context.Context, string) (string, error) { return p.job.Token, nil }
+	}
+
+	m := images.Meter{Report: o.IO, Label: "pushing"}
+	defer m.Done()
+
+	if err := images.Push(ctx, access, p.repository, strings.ReplaceAll(p.manifest.Version, "+", "-"), p.image, m.Set); err != nil {
+		return err
+	}
+
+	m.Done()
+	o.step("pushed", "%s:%s", p.repository, strings.ReplaceAll(p.manifest.Version, "+", "-"))
+
+	return nil
+}

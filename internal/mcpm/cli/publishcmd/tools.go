@@ -1,0 +1,166 @@
+package publishcmd
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/engine/project"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+)
+
+// tools starts the server as its users will, and refuses to publish it if it only works without the sandbox, or if its
+// tools differ from mcp.json, because the guard of all users would block them. If the server cannot start on this machine
+// at all, it is published with a warning. It skips remote servers that declare no tools, because there is nothing to start
+// or compare.
+func (o *publishOptions) tools(ctx context.Context, p *release, m *manifest.Manifest) error {
+	declared := slices.ContainsFunc(manifest.CapabilitiesOf(m), func(c core.Capability) bool { return c.Type == core.Tool })
+	if o.noTest || (!declared && len(app.RemoteHosts(m)) > 0) {
+		return nil
+	}
+
+	r, err := o.test(ctx, p, m)
+
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case r.refused != nil:
+		return app.No(core.Errorf(core.Invalid, "the server starts with your rights, but not in the sandbox of its users").
+			WithIssues([]core.Issue{{Message: progress.Clean(reason(r.refused))}}).
+			WithHint("add what it needs to \"permissions\" in mcp.json; to find out what: mcpm link . && mcpm run --learn %s", p.name))
+	case err != nil && declared:
+		o.IO.Warnf("the tools were not compared with mcp.json, because the server did not start: %s", reason(err))
+	case err != nil:
+		o.IO.Warnf("the server did not start on this machine: %s", reason(err))
+	case !declared:
+		o.step("server", "starts%s", r.where)
+		o.IO.Notef("mcp.json lists no tools, so users cannot see how they change. To list them: mcpm init --probe\n")
+	case len(r.wrong) == 0:
+		o.step("tools", "match mcp.json%s", r.where)
+	default:
+		in := ""
+		if o.DirFlag != "" || o.members.Any() || p.project.Dir != o.Dir {
+			in = " -C " + shell.Quote(p.project.Dir)
+		}
+
+		return app.No(core.Errorf(core.Invalid, "the tools of the server do not match mcp.json; the guard would block them").
+			WithIssues(r.wrong).WithHint("to update mcp.json: mcpm init --probe%s; to skip this check: mcpm publish --no-test", in))
+	}
+
+	return nil
+}
+
+// tested is the result of a start.
+type tested struct {
+	wrong   []core.Issue // wrong holds the differences between its tools and mcp.json.
+	where   string       // where is " in the sandbox", or "".
+	refused error        // refused is the error of the start in the sandbox, if only that start failed.
+}
+
+// test installs the packed server and starts it.
+func (o *publishOptions) test(ctx context.Context, p *release, m *manifest.Manifest) (r tested, err error) {
+	s, err := o.Settings()
+	if err != nil {
+		return r, err
+	}
+
+	options := launcher.Options{Bundle: p.project.Dir, Confined: s.Sandbox, Contained: s.Contained}
+
+	if p.reference == "" && project.Installable(m) {
+		var archive io.ReaderAt
+		if p.archive != nil {
+			archive = p.archive
+		}
+
+		if p.installed, err = p.packer.Install(ctx, m, archive, p.bundle); err != nil {
+			return r, err
+		}
+
+		options.Bundle, options.Packed = p.installed.Bundle, p.installed.Locked
+
+		if options.Confined, err = o.Launcher().SandboxedByDefault(); err != nil {
+			return r, err
+		}
+	}
+
+	if r.wrong, err = o.compare(ctx, p, m, options); err == nil && options.Confined && len(app.RemoteHosts(m)) == 0 {
+		r.where = " in the sandbox"
+	}
+
+	if err == nil || !options.Confined || s.Sandbox { // An author who asks for the sandbox gets no start outside of it.
+		return r, err
+	}
+
+	confined := err
+	options.Confined = false
+
+	if r.wrong, err = o.compare(ctx, p, m, options); err != nil {
+		return r, err
+	}
+
+	if core.KindOf(confined) == core.Unavailable {
+		r.refused = confined
+	} else {
+		o.IO.Warnf("the server was tested without the sandbox: %s", reason(confined))
+	}
+
+	return r, nil
+}
+
+// reason returns an error on one line, with the first line of the server's output if it exited.
+func reason(err error) string {
+	text := err.Error()
+	if e := (*core.Error)(nil); errors.As(err, &e) && len(e.Issues) > 0 {
+		first := e.Issues[0].Message
+		if cause := e.Err; (cause == nil || cause.Error() != first) && !strings.Contains(text, first) {
+			text += " (" + first + ")"
+		}
+	}
+
+	return text
+}
+
+// compare starts the server and returns the differences between its tools and mcp.json.
+func (o *publishOptions) compare(ctx context.Context, p *release, m *manifest.Manifest, options launcher.Options) ([]core.Issue, error) {
+	ctx, cancel := context.WithTimeout(ctx, launcher.StartTime)
+	defer cancel()
+
+	options.Ephemeral = true
+
+	l, err := o.Launcher().Launch(ctx, p.project, p.name, m, options)
+	if err != nil {
+		return nil, err
+	}
+
+	if len(l.Missing) > 0 {
+		var names []string
+		for _, x := range l.Missing {
+			names = append(names, x.Name)
+		}
+
+		return nil, app.Usage("it needs %s", core.List(names))
+	}
+
+	r, err := transport.Inspect(ctx, l.Server, o.HTTP, "mcpm", app.Version)
+	if err != nil {
+		return nil, (&launcher.Installed{Bundle: p.project.Dir, Packed: options.Packed}).StartError(l.Server, err)
+	}
+
+	var wrong []core.Issue
+
+	for _, d := range app.Mismatches(manifest.CapabilitiesOf(&manifest.Manifest{Servers: map[string]manifest.ServerSpec{l.Key: l.Spec}}), r.Capabilities) {
+		if d.Type == core.Tool {
+			wrong = append(wrong, core.Issue{Severity: core.SeverityError, Message: d.Name + ": " + d.Text})
+		}
+	}
+
+	return wrong, nil
+}

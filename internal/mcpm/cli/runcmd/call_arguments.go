@@ -1,0 +1,152 @@
+package runcmd
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+)
+
+// schema is the part of a JSON schema that says how to read a value from a word.
+type schema struct {
+	Type        any               `json:"type"`
+	Title       string            `json:"title"`
+	Description string            `json:"description"`
+	Enum        []any             `json:"enum"`
+	Default     json.RawMessage   `json:"default"`
+	Items       *schema           `json:"items"`
+	AnyOf       []schema          `json:"anyOf"`
+	OneOf       []schema          `json:"oneOf"`
+	Properties  map[string]schema `json:"properties"`
+	Required    []string          `json:"required"`
+}
+
+// types returns the types that a value may have, except null. There are none if the schema does not say.
+func (s schema) types() (types []string) {
+	list, _ := s.Type.([]any)
+	for _, t := range append(list, s.Type) {
+		if name, ok := t.(string); ok && name != "null" {
+			types = append(types, name)
+		}
+	}
+
+	for _, alternative := range slices.Concat(s.AnyOf, s.OneOf) {
+		types = append(types, alternative.types()...)
+	}
+
+	return slices.Compact(types)
+}
+
+func (s schema) kind() string { return cmp.Or(strings.Join(s.types(), " or "), "any type") }
+
+func (s schema) choices() (choices []string) {
+	for _, v := range s.Enum {
+		choices = append(choices, fmt.Sprint(v))
+	}
+
+	return choices
+}
+
+// names returns the properties, the required ones first.
+func (s schema) names() []string {
+	names := slices.Sorted(maps.Keys(s.Properties))
+	optional := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(s.Required, name) })
+
+	return append(slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(s.Required, name) }), optional...)
+}
+
+// items returns the schema of the items of an array.
+func (s schema) items() schema {
+	for _, alternative := range slices.Concat([]schema{s}, s.AnyOf, s.OneOf) {
+		if alternative.Items != nil {
+			return *alternative.Items
+		}
+	}
+
+	return schema{}
+}
+
+// jsonTypes returns the types of a schema that a text has when it is read as JSON.
+func jsonTypes(text string) []string {
+	var v any
+	if json.Unmarshal([]byte(text), &v) != nil {
+		return nil
+	}
+
+	switch v := v.(type) {
+	case bool:
+		return []string{"boolean"}
+	case float64:
+		if v == math.Trunc(v) {
+			return []string{"integer", "number"}
+		}
+
+		return []string{"number"}
+	case []any:
+		return []string{"array"}
+	case map[string]any:
+		return []string{"object"}
+	}
+
+	return nil
+}
+
+// value converts a word to a value of the schema. A text stays a text wherever the schema allows one.
+func (s schema) value(word string) (json.RawMessage, bool) {
+	types, fits := s.types(), jsonTypes(word)
+
+	switch {
+	case slices.Contains(types, "string") || (len(types) == 0 && len(fits) == 0):
+		return jsonrpc.Encode(word), true
+	case len(types) == 0 || slices.ContainsFunc(fits, func(t string) bool { return slices.Contains(types, t) }):
+		return json.RawMessage(word), true
+	case slices.Contains(types, "array"):
+		item, ok := s.items().value(word)
+		return json.RawMessage("[" + string(item) + "]"), ok
+	}
+
+	return nil, false
+}
+
+// arguments converts words of the form KEY=VALUE to the arguments of a tool. Repeating a key adds to an array.
+func (s schema) arguments(words []string) (map[string]json.RawMessage, *core.Error) {
+	arguments := map[string]json.RawMessage{}
+
+	for _, word := range words {
+		key, text, ok := strings.Cut(word, "=")
+		if !ok {
+			return nil, app.Usage("%s is not of the form KEY=VALUE", human.Quote(word))
+		}
+
+		p, known := s.Properties[key]
+		if !known && len(s.Properties) > 0 {
+			return nil, app.Usage("the tool has no parameter %s; it has %s", human.Quote(key), core.List(s.names()))
+		}
+
+		value, ok := p.value(text)
+		if !ok {
+			return nil, app.Usage("%s must be of the type %s; it is %s", key, p.kind(), human.Quote(text))
+		}
+
+		if earlier := arguments[key]; earlier != nil {
+			var first, second []json.RawMessage
+			if json.Unmarshal(earlier, &first) != nil || json.Unmarshal(value, &second) != nil {
+				return nil, app.Usage("%s is given twice", key)
+			}
+
+			value = jsonrpc.Encode(append(first, second...))
+		}
+
+		arguments[key] = value
+	}
+
+	return arguments, nil
+}

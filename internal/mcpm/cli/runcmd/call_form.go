@@ -1,0 +1,75 @@
+package runcmd
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
+)
+
+// askForm answers elicitation/create in the terminal. An empty answer to a required field declines.
+func askForm(ctx context.Context, t *term.IO, params json.RawMessage) (any, error) {
+	var form struct {
+		Message string `json:"message"`
+		Schema  schema `json:"requestedSchema"`
+	}
+
+	_ = json.Unmarshal(params, &form) // What cannot be read is not asked.
+
+	for line := range strings.Lines(form.Message) {
+		fmt.Fprintln(t.Err, t.Wrap(progress.Clean(strings.TrimSuffix(line, "\n")), 2))
+	}
+
+	declined, content := map[string]string{"action": "decline"}, map[string]json.RawMessage{}
+
+	if len(form.Schema.Properties) == 0 {
+		if answer, err := t.Choose(ctx, "Accept? [y/N]", "ny"); err != nil || answer != 'y' {
+			return declined, err
+		}
+	}
+
+	for _, name := range form.Schema.names() {
+		value, err := askField(ctx, t, name, form.Schema.Properties[name])
+		if err != nil || (value == nil && slices.Contains(form.Schema.Required, name)) {
+			return declined, err
+		}
+
+		if value != nil {
+			content[name] = value
+		}
+	}
+
+	return map[string]any{"action": "accept", "content": content}, nil
+}
+
+// askField asks until the answer is valid or empty.
+func askField(ctx context.Context, t *term.IO, name string, field schema) (json.RawMessage, error) {
+	choices := field.choices()
+	if field.kind() == "boolean" {
+		choices = []string{"true", "false"}
+	}
+
+	question := cmp.Or(field.Title, name)
+	if len(choices) > 0 {
+		question += " (" + strings.Join(choices, ", ") + ")"
+	}
+
+	for {
+		word, err := t.Line(ctx, progress.Clean(question), "")
+		if err != nil || word == "" {
+			return nil, err
+		}
+
+		if value, ok := field.value(word); ok && (len(choices) == 0 || slices.Contains(choices, word)) {
+			return value, nil
+		}
+
+		t.Warnf("%s is not a valid answer", human.Quote(word))
+	}
+}

@@ -1,0 +1,150 @@
+package runcmd
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
+	"github.com/mcphub/mcphub/internal/mcpm/gateway"
+	"github.com/spf13/cobra"
+)
+
+// target has the flags that choose a server and say how it starts.
+type target struct {
+	*app.App
+	global    bool
+	yes       bool
+	allowHTTP bool
+	confined  sandboxFlags
+}
+
+func (o *target) flags(c *cobra.Command) {
+	c.Flags().BoolVarP(&o.global, "global", "g", false, "use the server installed for all projects")
+	c.Flags().BoolVarP(&o.yes, "yes", "y", false, "accept the permissions of a server that is not installed")
+	c.Flags().BoolVar(&o.allowHTTP, "allow-http", false, "allow remote servers without https")
+	o.confined.SandboxFlag(c)
+	o.confined.AllowFlag(c)
+}
+
+// find returns the server that an argument names. One that is not installed is tried, if the argument says where it is from.
+func (o *target) find(ctx context.Context, arg string) (*launcher.Installed, error) {
+	r, err := app.InstalledRef(o.App, arg, o.global)
+
+	if !o.global && strings.ContainsAny(arg, ":/") && (r.Given || !app.IsInstalled(o.App, arg)) {
+		r.Name, err = installcmd.Try(ctx, o.App, []string{arg}, o.yes)
+	} else if r.Given {
+		err = app.Usage("an installed server has its locked version; omit the version of %s", r.Name)
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	return o.admit(ctx, r.Name)
+}
+
+// admit returns an installed server, unless it was recalled.
+func (o *target) admit(ctx context.Context, name core.Name) (*launcher.Installed, error) {
+	in, err := app.Startable(ctx, o.App, name, o.global)
+	if err != nil {
+		return nil, err
+	}
+
+	gate := recall.NewGate(ctx, o.App)
+	defer gate.Close()
+
+	return in, gate.Admit(in)
+}
+
+// connect prepares a server with its sandbox and its guard, as mcpm run does. ask may be nil.
+func (o *target) connect(ctx context.Context, in *launcher.Installed, ask func(json.RawMessage) (any, error)) (*gateway.Client, error) {
+	l, err := o.confined.Launch(ctx, o.App, in, launcher.Options{AllowHTTP: o.allowHTTP})
+	if err != nil {
+		return nil, err
+	}
+
+	guards := newGuardSet(o.App)
+	guards.Silent = o.IO.Verbosity <= 0
+
+	g, err := guards.For(in, l)
+	if err != nil {
+		return nil, err
+	}
+
+	g.Confined(o.Launcher().Supervise(in, l))
+
+	log := io.Discard
+	if o.IO.Verbosity > 0 {
+		log = o.IO.Err
+	}
+
+	open := func(ctx context.Context) (*transport.Conn, error) {
+		c, err := guards.Open(ctx, in, l.Server, g, log)
+		if err == nil && g != nil {
+			g.Conn(ctx, c)
+		}
+
+		return c, err
+	}
+
+	return gateway.Dial(ctx, gateway.Member{Name: in.Name.String(), Open: open}, app.Version, ask), nil
+}
+
+// tool is the definition of a tool.
+type tool struct {
+	Name        string `json:"name"`
+	Description string `json:"description"`
+	Schema      schema `json:"inputSchema"`
+
+	raw json.RawMessage
+}
+
+// toolsOf starts a server and returns its tools.
+func (o *target) toolsOf(ctx context.Context, in *launcher.Installed, c *gateway.Client) ([]tool, error) {
+	list, err := c.Tools(ctx)
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+
+	if err != nil {
+		return nil, core.Errorf(core.Unavailable, "%s does not work: %v", in.Name, err).
+			WithHint("to see all of its output: mcpm test%s %s", in.Project.Flag(), in.Name)
+	}
+
+	tools := make([]tool, len(list))
+	for i, raw := range list {
+		_ = json.Unmarshal(raw, &tools[i]) // What is unusual in a schema is left to the server.
+		tools[i].raw = raw
+	}
+
+	return tools, nil
+}
+
+// named returns the tool with a name.
+func named(tools []tool, name string, in *launcher.Installed) (tool, error) {
+	var names []string
+
+	for _, t := range tools {
+		if t.Name == name {
+			return t, nil
+		}
+
+		names = append(names, t.Name)
+	}
+
+	e := core.Errorf(core.NotFound, "%s offers no tool named %s", in.Name, human.Quote(name))
+	if near := jsonc.Nearest(name, names); near != "" {
+		return tool{}, e.WithHint("did you mean %s?", near)
+	}
+
+	return tool{}, e.WithHint("mcpm tools%s %s", in.Project.Flag(), in.Name)
+}

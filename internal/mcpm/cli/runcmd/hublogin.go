@@ -1,0 +1,141 @@
+package runcmd
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/url"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"golang.org/x/oauth2"
+)
+
+// hubAnswerTime is the time limit for signing in to a hub, which may include creating an account.
+const hubAnswerTime = 10 * time.Minute
+
+var errNoBrowser = errors.New("no browser")
+
+// HubLogin signs in to a hub with OAuth.
+type HubLogin struct {
+	*app.App
+	Hub    *wire.Client
+	Issuer string
+}
+
+// HasBrowser reports whether a browser would open on the user's screen.
+func HasBrowser(a *app.App) bool {
+	if a.Getenv("SSH_CONNECTION")+a.Getenv("SSH_TTY") != "" {
+		return false
+	}
+
+	return a.OS == "darwin" || a.OS == "windows" || a.Getenv("DISPLAY")+a.Getenv("WAYLAND_DISPLAY")+a.Getenv("WSL_DISTRO_NAME") != ""
+}
+
+// SameHub reports whether a hub has the address at which it was reached. If not, it could pass a sign-in on to another hub, and
+// get the code. This machine has several names.
+func SameHub(issuer, registry string) bool {
+	a, errA := url.Parse(issuer)
+	b, errB := url.Parse(registry)
+
+	return issuer == registry || (errA == nil && errB == nil && core.Loopback(a.Host) && core.Loopback(b.Host) && a.Port() == b.Port() && a.Path == b.Path)
+}
+
+// Token returns the tokens of a new session. It uses a device code unless browser is set and one opens.
+func (l HubLogin) Token(ctx context.Context, browser bool) (*oauth2.Token, error) {
+	ctx, cancel := context.WithTimeout(context.WithValue(ctx, oauth2.HTTPClient, l.Hub.HTTP()), hubAnswerTime)
+	defer cancel()
+
+	config := &oauth2.Config{ClientID: "mcpm", Endpoint: oauth2.Endpoint{
+		AuthURL: l.Issuer + "/authorize", TokenURL: l.Hub.Base() + "/oauth/token", DeviceAuthURL: l.Hub.Base() + "/oauth/device", AuthStyle: oauth2.AuthStyleInParams,
+	}}
+
+	if browser {
+		token, err := l.withBrowser(ctx, *config)
+		if !errors.Is(err, errNoBrowser) {
+			return token, l.failure(err)
+		}
+
+		l.IO.Notef("Could not open a browser.\n\n")
+	}
+
+	token, err := l.withDeviceCode(ctx, config)
+
+	return token, l.failure(err)
+}
+
+func (l HubLogin) withBrowser(ctx context.Context, config oauth2.Config) (*oauth2.Token, error) {
+	back, err := listen(0)
+	if err != nil {
+		return nil, errNoBrowser
+	}
+	defer back.close()
+
+	state, verifier := rand.Text(), oauth2.GenerateVerifier()
+	back.expect(state)
+
+	config.RedirectURL = back.url
+	address := config.AuthCodeURL(state, oauth2.S256ChallengeOption(verifier))
+	l.IO.Notef("Sign in with your browser. If it does not open, go to:\n  %s\n%s\n",
+		address, l.IO.Dim("No browser here? Press Ctrl+C and run: mcpm login --no-browser"))
+
+	waiting, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+
+	go func() { // Some browsers only return when they are closed.
+		if l.Browse(address) != nil {
+			stop(errNoBrowser)
+		}
+	}()
+
+	found, err := back.wait(waiting)
+
+	switch {
+	case errors.Is(err, context.Canceled):
+		return nil, context.Cause(waiting)
+	case err != nil:
+		return nil, err
+	case found.Iss != l.Issuer:
+		return nil, core.Errorf(core.Forbidden, "the sign-in came from %q instead of %s", progress.Clean(found.Iss), l.Issuer).
+			WithHint("check the address of the hub")
+	}
+
+	return config.Exchange(ctx, found.Code, oauth2.VerifierOption(verifier))
+}
+
+func (l HubLogin) withDeviceCode(ctx context.Context, config *oauth2.Config) (*oauth2.Token, error) {
+	codes, err := config.DeviceAuth(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	// Even with --quiet: the sign-in cannot finish without it.
+	fmt.Fprintf(l.IO.Err, "To sign in, open this page on any device:\n  %s/device\nand enter this code:\n  %s\n",
+		l.Issuer, l.IO.Bold(progress.Clean(codes.UserCode)))
+	l.IO.Notef("%s\n", l.IO.Dim("Waiting for your approval. Press Ctrl+C to cancel."))
+
+	return config.DeviceAccessToken(ctx, codes)
+}
+
+// failure turns an error of the sign-in into one for the user.
+func (l HubLogin) failure(err error) error {
+	refusal, refused := errors.AsType[*oauth2.RetrieveError](err)
+
+	switch {
+	case err == nil || core.KindOf(err) != "" || errors.Is(err, context.Canceled):
+		return err
+	case errors.Is(err, context.DeadlineExceeded) || (refused && refusal.ErrorCode == "expired_token"):
+		return core.Errorf(core.Unauthenticated, "the sign-in was not approved in time").WithHint("try again: mcpm login")
+	case refused && refusal.ErrorCode == "access_denied":
+		return core.Errorf(core.Forbidden, "the sign-in was denied in the browser").WithHint("try again: mcpm login")
+	case refused && refusal.ErrorDescription != "":
+		return core.Errorf(core.Unauthenticated, "the sign-in failed: %s", progress.Clean(refusal.ErrorDescription)).WithHint("try again: mcpm login")
+	}
+
+	return core.Errorf(core.Unavailable, "cannot sign in to %s: %.200s", l.Hub.Base(), progress.Clean(err.Error())).
+		WithHint("try again, or use a password: mcpm login --user NAME")
+}

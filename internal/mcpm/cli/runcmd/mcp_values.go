@@ -1,0 +1,143 @@
+package runcmd
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/nameref"
+)
+
+const (
+	maxFields = 20
+	maxHelp   = 300 // maxHelp limits the bytes of the description of a field.
+)
+
+// needed returns the name of a server and the settings without which it cannot work.
+func (o *mcpOptions) needed(ctx context.Context, in installIn, isInstalled bool) (core.Name, []launcher.Setting, error) {
+	ref, err := nameref.ParseRef(in.Name)
+	if err != nil {
+		return "", nil, err
+	}
+
+	if isInstalled {
+		return ref.Name, o.lacking(ref.Name, nil), nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, readTime)
+	defer cancel()
+
+	// If the manifest is not available, the result of the installation names what is missing.
+	var server wire.ServerDetail
+	if json.Unmarshal([]byte(o.verb(ctx, "info", "--json", "--", in.Name).out), &server) != nil || server.LatestVersion == nil {
+		return ref.Name, nil, nil
+	}
+
+	m, _, err := manifest.Parse(server.LatestVersion.Manifest)
+	if err != nil {
+		return ref.Name, nil, nil
+	}
+
+	return ref.Name, o.lacking(ref.Name, m), nil
+}
+
+// lacking returns the needed settings of a manifest that have no value. m is nil for that of the installed server. A
+// server that cannot be read lacks nothing: its start reports the error.
+func (o *mcpOptions) lacking(name core.Name, m *manifest.Manifest) []launcher.Setting {
+	global := o.DirFlag == ""
+
+	p, err := o.Project(global)
+	if err != nil {
+		return nil
+	}
+
+	if m == nil {
+		in, err := o.Launcher().Find(name, global)
+		if err != nil {
+			return nil
+		}
+
+		m = in.Manifest
+	}
+
+	open, _ := o.Launcher().Unset(p, name, m)
+
+	return slices.DeleteFunc(open, func(s launcher.Setting) bool { return !s.Needed })
+}
+
+// plain returns the settings for the form. MCP forbids asking for secrets in forms.
+func plain(needed []launcher.Setting) []launcher.Setting {
+	fields := slices.DeleteFunc(slices.Clone(needed), func(s launcher.Setting) bool { return s.Secret })
+	return fields[:min(len(fields), maxFields)] // The result of the installation names what is still missing.
+}
+
+// form returns the schema of a form. Its fields are optional, so that users can set a value later.
+func form(fields []launcher.Setting) json.RawMessage {
+	properties := map[string]any{}
+
+	for _, s := range fields {
+		field := map[string]any{"type": "string", "title": progress.Clean(s.Name)}
+		if help := strings.TrimSuffix(s.Description, ".") + app.Join(". Example: ", s.Placeholder); help != "" {
+			field["description"] = human.Shorten(progress.Clean(strings.TrimPrefix(help, ". ")), maxHelp)
+		}
+
+		switch {
+		case len(s.Choices) > 0:
+			field["enum"] = s.Choices
+		case s.Type == "boolean":
+			field["enum"] = []string{"true", "false"}
+		case s.Proposal != "":
+			field["default"] = s.Proposal
+		}
+
+		properties[s.Name] = field
+	}
+
+	schema, _ := json.Marshal(map[string]any{"type": "object", "properties": properties})
+
+	return schema
+}
+
+// entered checks the answers to a form, and returns the flags of mcpm config that store them.
+func entered(fields []launcher.Setting, answers map[string]any) ([]string, error) {
+	var flags []string
+
+	for _, s := range fields {
+		value, _ := answers[s.Name].(string)
+		if value == "" {
+			continue
+		}
+
+		if err := s.Check(value); err != nil {
+			return nil, fmt.Errorf("%w; nothing was changed. Call install_server again to ask the user again", err)
+		}
+
+		flags = append(flags, "--set="+s.Name+"="+value)
+	}
+
+	return flags, nil
+}
+
+// outcome returns the result for an installed server, with what it still needs.
+func (o *mcpOptions) outcome(name core.Name, said string) installed {
+	out := installed{Installed: true, Said: said}
+
+	for _, s := range o.lacking(name, nil) {
+		out.Needs, out.Command = append(out.Needs, s.Name), o.configCommand(name)
+	}
+
+	return out
+}
+
+func (o *mcpOptions) configCommand(name core.Name) string {
+	return strings.Join(slices.Concat([]string{"mcpm", "config"}, o.scope(), []string{name.String()}), " ")
+}

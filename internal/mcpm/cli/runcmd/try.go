@@ -1,0 +1,65 @@
+package runcmd
+
+import (
+	"io/fs"
+
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
+	"github.com/spf13/cobra"
+)
+
+// NewTry makes mcpm try.
+func NewTry(a *app.App) *cobra.Command {
+	o := &target{App: a}
+	c := &cobra.Command{
+		Use:   "try NAME[@RANGE]|PACKAGE|URL",
+		Short: "Try a server without installing it",
+		Long: "Starts a server in the sandbox, and changes neither your project nor your AI applications. It takes what mcpm\n" +
+			"install takes, and asks for the same permissions.\n\n" +
+			"In a terminal, it lists the tools, which you can then use with mcpm call. If a program is connected to stdin,\n" +
+			"it runs the server for that program, like npx.",
+		Example: "  mcpm try npm:time-mcp\n  mcpm try @acme/postgres@^2\n  mcpm try --yes -- uvx mcp-server-git --repository .",
+		Args:    app.Args(1, -1, "a server, a package, or a command"),
+		RunE: func(c *cobra.Command, args []string) error {
+			name, err := installcmd.Try(c.Context(), a, args, o.yes)
+			if err != nil {
+				return app.SuggestServers(c.Context(), a, "try", args, err)
+			}
+
+			if hasClient(a) {
+				return serveInstalled(c.Context(), a, name, o.confined, o.allowHTTP)
+			}
+
+			in, err := o.admit(c.Context(), name)
+			if err != nil {
+				return err
+			}
+
+			if err := o.showTools(c.Context(), in, nil); err != nil {
+				return err
+			}
+
+			a.IO.Notef("To call one: mcpm call %s TOOL KEY=VALUE. Nothing was installed; to keep the server, use mcpm install.\n", name)
+
+			return nil
+		},
+	}
+	c.Flags().BoolVarP(&o.yes, "yes", "y", false, "accept the permissions without asking")
+	c.Flags().BoolVar(&o.allowHTTP, "allow-http", false, "allow remote servers without https")
+	o.confined.SandboxFlag(c)
+	o.confined.AllowFlag(c)
+	a.BuildFlag(c.Flags())
+
+	return c
+}
+
+// hasClient reports whether stdin can carry messages, unlike a terminal or the null device.
+func hasClient(a *app.App) bool {
+	if a.JSON || a.Files[0] == nil {
+		return false
+	}
+
+	info, err := a.Files[0].Stat()
+
+	return err == nil && info.Mode()&fs.ModeCharDevice == 0
+}

@@ -1,0 +1,76 @@
+package securitycmd
+
+import (
+	"context"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
+	"github.com/spf13/cobra"
+)
+
+// warning are the commands that end with a warning about vulnerable servers.
+var warning = []string{"install", "update", "outdated"}
+
+// Warner warns of recalls and vulnerabilities after another command.
+type Warner struct {
+	app    *app.App
+	global bool
+}
+
+// NewWarner returns the Warner of a command, or nil if it has none.
+func NewWarner(a *app.App, c *cobra.Command) *Warner {
+	dryRun, _ := c.Flags().GetBool("dry-run")
+	if dryRun || c.Parent() != c.Root() || !slices.Contains(warning, c.Name()) {
+		return nil
+	}
+
+	w := &Warner{app: a}
+	w.global, _ = c.Flags().GetBool("global")
+
+	return w
+}
+
+// End prints the warnings. It never fails the command.
+func (w *Warner) End(ctx context.Context) {
+	if w == nil {
+		return
+	}
+
+	if err := w.warn(ctx); err != nil {
+		w.app.IO.Debugf("mcpm: could not check for vulnerabilities: %s\n", progress.Clean(err.Error()))
+	}
+}
+
+func (w *Warner) warn(ctx context.Context) error {
+	project, err := w.app.Project(w.global)
+	if err != nil {
+		return err
+	}
+
+	lock, err := recalls.ReadLockfile(project.Lock())
+	if err != nil {
+		return err
+	}
+
+	known, err := recall.Look(ctx, w.app, project, lock.Servers)
+	if err != nil {
+		return err
+	}
+
+	for _, doubt := range slices.Concat(known.StaleReasons, known.Overruled) {
+		w.app.IO.Warnf("%s", doubt)
+	}
+
+	for _, f := range known.Recalls() {
+		w.app.IO.Warnf("%s %s was recalled and will not start: %s", f.Server, f.Locked.Version, recall.Why(&f))
+	}
+
+	if len(known.Findings) > 0 {
+		w.app.IO.Warnf("found %s. For details, run mcpm audit%s", recall.Count(known.Findings), project.Flag())
+	}
+
+	return nil
+}

@@ -1,0 +1,221 @@
+package securitycmd
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/safehttp"
+	"github.com/mcphub/mcphub/internal/engine/scan/checks"
+	"github.com/mcphub/mcphub/internal/engine/scan/prepare"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
+	"github.com/mcphub/mcphub/internal/mcpm/nameref"
+	"github.com/spf13/cobra"
+)
+
+type scanOptions struct {
+	*app.App
+	global, sarif, strict, yes bool
+	level                      string
+	only                       []string
+}
+
+// NewScan returns the command.
+func NewScan(a *app.App) *cobra.Command {
+	o := &scanOptions{App: a}
+	c := &cobra.Command{
+		Use: "scan [DIR|NAME]", Short: "Check a server for security problems",
+		Long: "Runs the checks of a hub on a directory, a server, or a package, which need not be installed. It starts the\n" +
+			"server in the sandbox, without a network. The exit code is 1 for a severe finding, or if a check failed. It is 5\n" +
+			"if the code could not be read.",
+		Example: "  mcpm scan\n  mcpm scan @acme/postgres\n  mcpm scan npm:some-mcp-server --sarif > scan.sarif",
+		Args:    app.Args(0, 1, "at most one directory or name"),
+		RunE:    func(c *cobra.Command, args []string) error { return o.run(c.Context(), append(args, ".")[0]) },
+	}
+	c.Flags().BoolVarP(&o.global, "global", "g", false, "use the server installed for all projects")
+	c.Flags().BoolVar(&o.strict, "strict", false, "also fail if a check did not run")
+	c.Flags().BoolVarP(&o.yes, "yes", "y", false, "download large analyzers without asking")
+	c.Flags().BoolVar(&o.sarif, "sarif", false, "print SARIF")
+	c.Flags().StringVar(&o.level, "level", "high", "the lowest `SEVERITY` that fails: low, medium, high, or critical")
+	c.Flags().StringSliceVar(&o.only, "checks", nil, "run only these `CHECKS`")
+
+	return c
+}
+
+func (o *scanOptions) run(ctx context.Context, arg string) error {
+	level, err := core.ParseRisk(o.level)
+	if err = cmp.Or(err, checks.Known(o.only)); err != nil {
+		return err
+	}
+
+	s, err := o.Settings()
+	if err != nil {
+		return err
+	}
+
+	p := prepare.Preparer{Packages: o.Packages(), Version: app.Version, AllowPrivate: s.PrivateDownloads, LocalFiles: true,
+		HTTP: safehttp.NewClient(safehttp.Options{AllowPrivate: s.PrivateDownloads, UserAgent: o.UserAgent(), Proxy: http.ProxyFromEnvironment})}
+	p.Packages.Builds, p.Packages.Downloads, p.Packages.Unbuilt = nil, nil, true // Nothing of the server runs before it is observed.
+
+	subject, err := o.subject(ctx, &p, arg)
+	if err != nil {
+		return err
+	}
+
+	database, err := recall.Database(ctx, o.App)
+	if err != nil {
+		return err
+	}
+
+	set, err := o.analyzers(ctx, subject)
+	if err != nil {
+		return err
+	}
+
+	bar := o.IO.Progress("scanning", 0)
+	r, err := checks.Scan(ctx, p, subject, checks.Options{Only: o.only, Database: database, Analyzers: set, Memo: filepath.Join(set.Dir, "findings")})
+
+	bar.Done()
+
+	if err != nil {
+		return err
+	}
+
+	if err := o.accept(r, arg); err != nil {
+		return err
+	}
+
+	if err := o.show(r); err != nil {
+		return err
+	}
+
+	if why := r.Fails(level); why != "" {
+		o.IO.Notef("Failed: %s.\n", why)
+		return app.Silent(app.ExitNo)
+	}
+
+	why := r.Unread()
+	if i := slices.IndexFunc(r.Results, func(result findings.Result) bool { return result.Status == findings.NotRun }); o.strict && i >= 0 {
+		why = cmp.Or(why, "the check "+r.Results[i].Check+" did not run")
+	}
+
+	if why == "" {
+		return nil
+	}
+
+	o.IO.Notef("Failed: the scan is incomplete: %s.\n", why)
+
+	return app.Silent(app.CodeOf(core.Errorf(core.Unavailable, "incomplete")))
+}
+
+func (o *scanOptions) show(r *findings.Report) error {
+	score := r.Score(findings.Origin{})
+
+	switch {
+	case o.sarif:
+		o.IO.Printf("%s\n", r.SARIF())
+	case o.JSON:
+		app.PrintJSON(o.IO, findings.Scored{Report: r, Score: score})
+	default:
+		return r.Print(o.IO.Out, score, findings.Style{Wrap: o.IO.Wrap, Paint: func(r core.Risk, text string) string {
+			return []func(string) string{o.IO.Dim, o.IO.Dim, o.IO.Yellow, o.IO.Red, o.IO.Red}[r.Rank()](text)
+		}})
+	}
+
+	return nil
+}
+
+// subject finds what an argument means: a directory, an installed server as it is locked, or else the newest version.
+func (o *scanOptions) subject(ctx context.Context, p *prepare.Preparer, arg string) (*prepare.Subject, error) {
+	dir := arg
+	if !filepath.IsAbs(dir) {
+		dir = filepath.Join(o.Dir, arg)
+	}
+
+	if info, err := os.Stat(dir); err == nil && info.IsDir() {
+		return p.Directory(ctx, dir)
+	}
+
+	if filepath.IsAbs(arg) || strings.HasPrefix(arg, ".") {
+		return nil, core.Errorf(core.NotFound, "%s is not a directory", arg)
+	}
+
+	if core.Name(arg).Unlisted() {
+		ref, err := nameref.ParseAsked(arg)
+		if err != nil {
+			return nil, err
+		}
+
+		ref.Name = ref.Of
+
+		return o.download(ctx, ref)
+	}
+
+	ref, err := app.InstalledRef(o.App, arg, o.global)
+	if err != nil {
+		return nil, err
+	}
+
+	in, err := o.Launcher().Find(ref.Name, o.global)
+
+	switch {
+	case ref.Given || core.KindOf(err) == core.NotFound:
+		return o.download(ctx, ref)
+	case err != nil:
+		return nil, err
+	case in.Locked == nil:
+		return p.Directory(ctx, in.Bundle)
+	}
+
+	return &prepare.Subject{Manifest: in.Published, Locked: in.Locked, Bundle: in.Bundle}, nil
+}
+
+// download fetches the manifest and the bundle of a version. It installs nothing.
+func (o *scanOptions) download(ctx context.Context, ref nameref.Ref) (*prepare.Subject, error) {
+	source := o.Versions(nil)
+
+	version, err := source.Find(ctx, ref.Name, ref.Rng)
+	if err != nil {
+		return nil, err
+	}
+
+	if kind, _ := ref.Name.Package(); slices.Contains([]string{core.NPMPackage, core.PyPIPackage, core.OCIPackage, core.RemotePackage}, kind) {
+		m, err := manifest.Draft(ref.Name, version)
+		return &prepare.Subject{Manifest: m}, err
+	}
+
+	describer := o.Trial(store.FindProject(o.Dir), nil)
+	describer.NoStart, source.Unlisted = true, describer
+
+	f, err := source.Fetch(ctx, ref.Name, version)
+	if err != nil {
+		return nil, err
+	}
+
+	s := &prepare.Subject{Manifest: f.Manifest, Locked: cmp.Or(f.Locked, f.Entry())}
+
+	b := s.Locked.Bundle()
+	if b == nil {
+		return s, nil
+	}
+
+	h, err := o.Store()
+	if err == nil && !h.HasBundle(*b) {
+		err = source.FetchBundle(ctx, h, ref.Name, version, *b)
+	}
+
+	if err == nil {
+		s.Bundle, _, err = h.OpenBundle(*b)
+	}
+
+	return s, err
+}

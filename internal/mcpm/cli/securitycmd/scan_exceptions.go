@@ -1,0 +1,91 @@
+package securitycmd
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
+)
+
+// accept applies the exceptions of the user and of the current project. Those in another directory are the publisher's, which are
+// shown and change nothing.
+func (o *scanOptions) accept(r *findings.Report, arg string) error {
+	project, err := o.Project(o.global)
+	if err != nil {
+		return err
+	}
+
+	personal, err := recalls.ReadExceptions(o.Machine(), store.Project{}, o.Now())
+	if err != nil {
+		return err
+	}
+
+	all, err := recalls.ReadExceptions(o.Machine(), project, o.Now())
+	if err != nil {
+		return err
+	}
+
+	if !filepath.IsAbs(arg) {
+		arg = filepath.Join(o.Dir, arg)
+	}
+
+	if info, err := os.Stat(arg); err != nil || !info.IsDir() {
+		r.Accept(all, o.Now())
+		return o.logAccepted(r)
+	}
+
+	declared, err := recalls.ReadExceptionsFile(filepath.Join(arg, findings.ExceptionsFile), findings.ByPublisher, o.Now())
+	if err != nil {
+		o.IO.Warnf("%v", err)
+	}
+
+	r.Accept(append(all, declared...), o.Now())
+
+	if n := distrustProject(r, personal, o.Now()); n > 0 {
+		o.IO.Warnf("%s in this project accepts %s. For the users of the server, that changes nothing", findings.ExceptionsFile, core.Plural(n, "finding"))
+	}
+
+	return o.logAccepted(r)
+}
+
+// distrustProject takes back what a project has accepted of the malware in its own code, since it may be a stranger's that was just
+// cloned. It returns the number of other findings that only the project has accepted.
+func distrustProject(r *findings.Report, personal []findings.Exception, now time.Time) (accepted int) {
+	for _, result := range r.Results {
+		for i := range result.Findings {
+			f := &result.Findings[i]
+
+			switch {
+			case f.Exception == nil || f.Counts():
+			case slices.ContainsFunc(personal, func(e findings.Exception) bool { return !e.Expired(now) && e.Covers(r.Name, *f) }):
+			case f.Malicious && f.Advisory == "":
+				f.Exception = new(*f.Exception)
+				f.Exception.Source = findings.ByPublisher
+			default:
+				accepted++
+			}
+		}
+	}
+
+	return accepted
+}
+
+func (o *scanOptions) logAccepted(r *findings.Report) error {
+	for _, f := range r.Findings() {
+		if f.Exception == nil || f.Counts() {
+			continue
+		}
+
+		if err := recall.LogException(o.App, r.Name, r.Version, f.Where(), f.Exception); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}

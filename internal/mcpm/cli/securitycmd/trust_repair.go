@@ -1,0 +1,165 @@
+package securitycmd
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/store/projectlock"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
+	"github.com/mcphub/mcphub/internal/mcpm/verify"
+)
+
+// repair brings this machine in line with a hub that has another history now. It is also the output of mcpm trust reset --json.
+type repair struct {
+	app *app.App
+
+	Hub       string   `json:"hub"`
+	Lockfiles []string `json:"lockfiles,omitempty"`
+	Problems  []string `json:"problems,omitempty"` // Problems lists what only a person can solve.
+}
+
+func (r *repair) problem(format string, args ...any) {
+	r.Problems = append(r.Problems, fmt.Sprintf(format, args...))
+	r.app.IO.Warnf(format, args...)
+}
+
+func (r *repair) run(ctx context.Context) error {
+	h, err := r.app.Store()
+	if err != nil {
+		return err
+	}
+
+	if err := recalls.Of(h, r.Hub).Reset(); err != nil {
+		return err
+	}
+
+	projects, err := h.Projects()
+	if err != nil {
+		return err
+	}
+
+	for _, global := range []bool{false, true} {
+		if p, err := r.app.Project(global); err == nil {
+			projects = append(projects, p)
+		}
+	}
+
+	seen := map[string]bool{}
+
+	for _, p := range projects {
+		if p = p.Owner(); seen[p.Lock()] {
+			continue
+		}
+
+		seen[p.Lock()] = true
+
+		if err := r.project(ctx, h, p); err != nil && ctx.Err() == nil {
+			r.problem("could not repair %s: %v; run mcpm trust reset again once that is solved", p.Lock(), err)
+		}
+	}
+
+	return ctx.Err()
+}
+
+// project replaces the proofs in a lockfile that are from the hub's lost history. Without that, every other machine refuses it.
+func (r *repair) project(ctx context.Context, h store.Home, p store.Project) error {
+	if _, err := os.Stat(p.Lock()); err != nil {
+		return nil
+	}
+
+	turn, err := projectlock.Acquire(ctx, r.app.IO, h, p)
+	if err != nil {
+		return err
+	}
+	defer turn.Release()
+
+	lock, err := store.ReadLockfile(p.Lock())
+	if err != nil {
+		return err
+	}
+
+	renewed, ofHub := 0, recall.Servers{}
+
+	for _, id := range lock.Names() {
+		e := lock.Servers[id]
+		if strings.TrimRight(e.Registry, "/") != strings.TrimRight(r.Hub, "/") || e.Log == nil {
+			continue
+		}
+
+		ofHub[id] = e
+
+		changed, err := r.renew(ctx, p, id, e)
+		if err != nil {
+			return err
+		}
+
+		if changed {
+			renewed++
+		}
+	}
+
+	if renewed > 0 {
+		text, err := lock.Bytes()
+		if err != nil {
+			return err
+		}
+
+		if err := store.WriteFile(p.Lock(), text, 0o644); err != nil {
+			return err
+		}
+
+		r.Lockfiles = append(r.Lockfiles, p.Lock())
+		r.app.IO.Notef("Replaced %s in %s. If it is under version control, commit it.\n", core.Plural(renewed, "proof"), p.Lock())
+	}
+
+	known, err := recall.Look(ctx, r.app, store.FindProject(r.app.Dir), ofHub)
+	if err != nil {
+		return err
+	}
+
+	for _, f := range known.Recalls() {
+		r.problem("%s: %s", p.Dir, recall.Sentence(&f))
+	}
+
+	return nil
+}
+
+// renew gives an entry a new proof if it needs one, and the hub still has exactly the locked files.
+func (r *repair) renew(ctx context.Context, p store.Project, id core.Name, e *store.Locked) (changed bool, err error) {
+	if r.app.Offline {
+		return false, core.Errorf(core.Unavailable, "new proofs need the hub, and --offline is set")
+	}
+
+	c, err := r.app.ClientAt(r.Hub)
+	if err != nil {
+		return false, err
+	}
+
+	d, proven, err := r.app.TrustStore().Version(ctx, c, verify.Request{Name: e.Of(id), Version: e.Version, Locked: e})
+	update := fmt.Sprintf("mcpm -C %q install %s@latest", p.Dir, id)
+
+	if p.Global {
+		update = fmt.Sprintf("mcpm install -g %s@latest", id)
+	}
+
+	switch k := core.KindOf(err); {
+	case k == core.NotFound || k == core.Gone:
+		r.problem("%s: the hub no longer has %s %s, or you are not signed in. Ask its publisher to publish it again, and "+
+			"repeat mcpm trust reset. If the hub has another version, you can also run %s", p.Dir, id, e.Version, update)
+	case err != nil:
+		return false, err
+	case d.ManifestDigest != e.Manifest || (e.Bundle() != nil && (d.Bundle == nil || d.Bundle.Integrity != e.Bundle().Integrity)):
+		r.problem("%s: %s %s on the hub differs from the locked version. If its publisher confirms that, uninstall it and install it again", p.Dir, id, e.Version)
+	case proven.Renew:
+		e.Log = proven.Proof
+		return true, nil
+	}
+
+	return false, nil
+}

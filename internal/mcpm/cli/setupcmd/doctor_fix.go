@@ -1,0 +1,111 @@
+package setupcmd
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
+)
+
+// mend repairs problems, and prints each step before it starts. It returns what it repaired. It warns about failures,
+// which the next check then finds again.
+func (o *doctorOptions) mend(ctx context.Context, found []finding) (done []string) {
+	if has(found, fixStore) {
+		o.IO.Notef("Downloading missing and changed files.\n")
+
+		if v, err := verifyCache(ctx, o.App, true); err != nil {
+			o.IO.Warnf("the installed files were not repaired: %v", err)
+		} else {
+			if v.Repaired > 0 {
+				done = append(done, "fetched "+core.Plural(v.Repaired, "server")+" again")
+			}
+
+			for _, i := range v.Bad {
+				o.IO.Warnf("%s", i.Message)
+			}
+		}
+	}
+
+	if has(found, fixHosts) {
+		done = append(done, o.mendHosts()...)
+	}
+
+	for _, d := range done {
+		o.IO.Notef("  %s\n", d)
+	}
+
+	return done
+}
+
+func has(found []finding, fix string) bool {
+	return slices.ContainsFunc(found, func(f finding) bool { return f.Fix == fix })
+}
+
+// mendHosts restores the entries of mcpm in the files of AI applications, like mcpm install. It keeps what users added
+// to them, and the backup from before the first entry.
+func (o *doctorOptions) mendHosts() (done []string) {
+	fail := func(err error) []string {
+		o.IO.Warnf("the AI applications were not repaired: %v", err)
+		return done
+	}
+
+	r, err := o.Registrar(false)
+	if err != nil {
+		return fail(err)
+	}
+
+	m, err := o.machine(r)
+	if err != nil {
+		return fail(err)
+	}
+
+	tell := func(changes []hostconfig.Change) {
+		for _, c := range changes {
+			switch c.Action {
+			case "added", "updated", "removed":
+				done = append(done, fmt.Sprintf("%s: %s %s", c.Host.Name, c.Action, c.Key))
+			case "failed":
+				o.IO.Warnf("%s was not changed: %v", c.Host.Name, c.Err)
+			}
+		}
+	}
+	names := map[string][]core.Name{}
+	places := slices.SortedFunc(maps.Keys(m.recorded), func(a, b place) int { return app.CompareNames(a.name, b.name) })
+	byDir := map[string]place{}
+
+	for _, at := range places {
+		if gone(at.project) {
+			changes, err := r.Unregister(at.project, []core.Name{at.name})
+			if err != nil {
+				return fail(err)
+			}
+
+			tell(changes)
+
+			continue
+		}
+
+		if have, err := m.locked(at.project, at.name); err == nil && have {
+			names[at.project.Dir] = append(names[at.project.Dir], at.name)
+			byDir[at.project.Dir] = at
+		}
+	}
+
+	for _, dir := range slices.Sorted(maps.Keys(names)) {
+		p := byDir[dir].project
+		o.IO.Notef("Repairing the entries of %s,%s.\n", core.Plural(len(names[dir]), "server"), where(p))
+
+		changes, err := r.Register(p, names[dir])
+		if err != nil {
+			return fail(err)
+		}
+
+		tell(changes)
+	}
+
+	return done
+}

@@ -1,0 +1,363 @@
+package setupcmd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/format/manifest/workspace"
+	"github.com/mcphub/mcphub/internal/lib/programs"
+	"github.com/mcphub/mcphub/internal/lib/shell"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
+	"github.com/mcphub/mcphub/internal/mcpm/sandboxcheck"
+)
+
+// maxHostFile is the maximum size of a configuration file.
+const maxHostFile = 64 << 20
+
+// place is a server in a project.
+type place struct {
+	project store.Project
+	name    core.Name
+}
+
+// machine is what the entries of AI applications are compared with.
+type machine struct {
+	locks    map[string]*store.Lockfile  // locks is indexed by directory of the project.
+	recorded map[place][]string          // recorded holds the applications to which mcpm added it.
+	edited   map[string]map[place]string // edited has the entries of mcpm that were edited by hand, by application.
+	gone     map[string]map[place]bool   // gone has the entries that were deleted, by application.
+	global   store.Project
+	home     store.Home
+}
+
+func (o *doctorOptions) machine(r *hostconfig.Registrar) (*machine, error) {
+	m := &machine{
+		locks: map[string]*store.Lockfile{}, recorded: map[place][]string{},
+		edited: map[string]map[place]string{}, gone: map[string]map[place]bool{}, global: r.Home.Global(), home: r.Home,
+	}
+
+	projects, err := o.projects()
+	if err != nil {
+		return nil, err
+	}
+
+	look, err := o.Registrar(true)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, p := range slices.Clone(projects) { // Each member has its own entries.
+		dirs, _ := workspace.Members(p.Dir) // Errors in mcp.json are reported elsewhere.
+		for _, dir := range dirs {
+			projects = append(projects, store.Project{Dir: filepath.Join(p.Dir, filepath.FromSlash(dir)), Root: p.Dir})
+		}
+	}
+
+	left, err := r.Recorded()
+	if err != nil {
+		return nil, err
+	}
+
+	for _, w := range left {
+		if gone(w.Project) {
+			projects = append(projects, w.Project)
+		}
+	}
+
+	for _, p := range projects {
+		where, err := r.Where(p)
+		if err != nil {
+			return nil, err
+		}
+
+		for name, ids := range where {
+			m.recorded[place{p, name}] = ids
+		}
+
+		if len(where) == 0 || gone(p) {
+			continue
+		}
+
+		changes, err := look.Register(p, slices.Collect(maps.Keys(where)))
+		if err != nil {
+			return nil, err
+		}
+
+		for _, c := range changes {
+			switch c.Action {
+			case "kept":
+				if m.edited[c.Host.ID] == nil {
+					m.edited[c.Host.ID] = map[place]string{}
+				}
+
+				m.edited[c.Host.ID][place{p, c.Server}] = c.Key
+			case "added":
+				if m.gone[c.Host.ID] == nil {
+					m.gone[c.Host.ID] = map[place]bool{}
+				}
+
+				m.gone[c.Host.ID][place{p, c.Server}] = true
+			}
+		}
+	}
+
+	return m, nil
+}
+
+// locked reports whether a server is locked or linked in a project, or globally, where mcpm run looks next.
+func (m *machine) locked(p store.Project, name core.Name) (bool, error) {
+	for _, at := range []store.Project{p, m.global} {
+		links, err := m.home.Links(at)
+		if err != nil {
+			return false, err
+		}
+
+		if dir := links[name]; dir != "" {
+			info, err := os.Stat(filepath.Join(dir, store.ManifestFile))
+			return err == nil && info.Mode().IsRegular(), nil
+		}
+
+		lock := m.locks[at.Dir]
+		if lock == nil {
+			var err error
+			if lock, err = store.ReadLock(at); err != nil {
+				return false, err
+			}
+
+			m.locks[at.Dir] = lock
+		}
+
+		if lock.Servers[name] != nil {
+			return true, nil
+		}
+	}
+
+	return false, nil
+}
+
+// hosts checks the configuration files of all AI applications on this machine.
+func (o *doctorOptions) hosts(context.Context) []finding {
+	r, err := o.Registrar(true)
+	if err != nil {
+		return []finding{{Name: "files", Status: problem, Text: err.Error()}}
+	}
+
+	m, err := o.machine(r)
+	if err != nil {
+		return []finding{{Name: "records", Status: problem, Text: err.Error(), Hint: "correct or remove this file"}}
+	}
+
+	var (
+		out     []finding
+		without []string
+	)
+
+	found := r.Found()
+	for _, h := range found {
+		list := o.host(h, r.Env, m)
+		if len(list) == 0 {
+			without = append(without, h.Name)
+		}
+
+		out = append(out, list...)
+	}
+
+	if len(found) == 0 {
+		return []finding{{Name: "none", Status: absent, Text: "no supported AI application found"}}
+	}
+
+	if len(without) > 0 {
+		out = append(out, finding{Name: "others", Status: absent, Text: core.List(without) + ": no servers from mcpm"})
+	}
+
+	return out
+}
+
+// host compares the entries of one AI application with the installed servers.
+func (o *doctorOptions) host(h hosts.Host, env hosts.Env, m *machine) []finding {
+	path := h.UserPath(env)
+	if path == "" {
+		return nil
+	}
+
+	say := func(s sandboxcheck.Status, fix, hint, format string, args ...any) finding {
+		return finding{Name: h.Name, Status: s, Text: fmt.Sprintf(format, args...), Hint: hint, Fix: fix}
+	}
+
+	text, err := store.ReadFile(path, maxHostFile)
+	if err != nil {
+		return []finding{say(problem, "", "check the permissions of the file", "%v", err)}
+	}
+
+	entries, err := h.Entries(text)
+	if err != nil {
+		hint := "correct the file"
+		if e := (*core.Error)(nil); errors.As(err, &e) && e.Hint != "" {
+			hint = e.Hint
+		}
+
+		return []finding{say(problem, "", hint, "%s cannot be read: %v", path, err)}
+	}
+
+	var out []finding
+
+	seen := map[place]bool{}
+
+	for _, key := range slices.Sorted(maps.Keys(entries)) {
+		at, command, ok := o.entry(h, entries[key], m)
+		if !ok {
+			continue
+		}
+
+		seen[at] = true
+
+		fix := ""
+		if slices.Contains(m.recorded[at], h.ID) {
+			fix = fixHosts
+		}
+
+		if why := o.broken(command); why != "" {
+			hint := "change the command in the entry to the path of mcpm"
+			if fix != "" {
+				hint = "mcpm doctor --fix"
+			}
+
+			out = append(out, say(problem, fix, hint, "%q starts %s, %s", app.Short(key), app.Short(command), why))
+
+			continue
+		}
+
+		if members := hosts.Misplaced(h, entries[key]); len(members) > 0 {
+			out = append(out, say(problem, fix, "mcpm doctor --fix",
+				"%q has both a command and settings of a remote server (%s); %s may reject the whole file", app.Short(key), strings.Join(members, ", "), h.Name))
+
+			continue
+		}
+
+		switch have, err := m.locked(at.project, at.name); {
+		case err != nil:
+			out = append(out, say(problem, "", "restore the lockfile from version control", "%q: %v", app.Short(key), err))
+		case !have && gone(at.project):
+			hint := "remove the entry"
+			if fix != "" {
+				hint = "mcpm doctor --fix"
+			}
+
+			out = append(out, say(problem, fix, hint, "%q starts %s%s, which no longer exists", app.Short(key), at.name, where(at.project)))
+		case !have:
+			out = append(out, say(problem, "", "mcpm install "+o.flags(at.project)+at.name.String()+", or remove the entry",
+				"%q starts %s, which is not installed%s", app.Short(key), at.name, strings.TrimSuffix(where(at.project), forAllProjects)))
+		}
+	}
+
+	for at, ids := range m.recorded {
+		have, err := m.locked(at.project, at.name)
+		if !slices.Contains(ids, h.ID) || seen[at] || err != nil || !have {
+			continue
+		}
+
+		if key, ok := m.edited[h.ID][at]; ok {
+			out = append(out, say(notice, "", "mcpm hosts sync --force"+o.sync(at.project),
+				"%q was edited by hand and no longer runs %s%s", app.Short(key), at.name, where(at.project)))
+		} else if m.gone[h.ID][at] { // Otherwise it is in the project's own file.
+			out = append(out, say(notice, fixHosts, "mcpm doctor --fix", "the entry of %s%s is missing", at.name, where(at.project)))
+		}
+	}
+
+	slices.SortStableFunc(out, func(a, b finding) int { return strings.Compare(a.Text, b.Text) })
+
+	if len(out) == 0 && len(seen) > 0 {
+		out = append(out, say(fine, "", "", "%s, up to date", core.Plural(len(seen), "server")))
+	}
+
+	return out
+}
+
+// gone reports whether the directory of a project was deleted.
+func gone(p store.Project) bool {
+	_, err := os.Stat(p.Dir)
+	return !p.Global && errors.Is(err, fs.ErrNotExist)
+}
+
+// entry parses an entry that runs mcpm: the server, its project, and the program.
+func (o *doctorOptions) entry(h hosts.Host, value json.RawMessage, m *machine) (at place, command string, ok bool) {
+	line := hosts.Runs(h, value)
+	if len(line) < 3 || line[1] != "run" {
+		return at, "", false
+	}
+
+	base := programs.Name(line[0])
+
+	name, err := core.ParseLocalName(line[2])
+	if err != nil || (base != "mcpm" && line[0] != o.Exe) {
+		return at, "", false
+	}
+
+	at = place{m.global, name}
+	if i := slices.Index(line, "-C"); i > 0 && i+1 < len(line) {
+		at.project = store.ProjectAt(filepath.Clean(line[i+1]))
+	}
+
+	return at, line[0], true
+}
+
+// broken returns why a command cannot be started, or "".
+func (o *doctorOptions) broken(command string) string {
+	if !strings.ContainsAny(command, `/\`) {
+		if _, err := o.Machine().LookPath(command); err != nil {
+			return "which is not on PATH"
+		}
+
+		return ""
+	}
+
+	info, err := os.Stat(command)
+	switch {
+	case err != nil:
+		return "which does not exist"
+	case info.IsDir() || (o.OS != "windows" && info.Mode()&0o111 == 0):
+		return "which is not executable"
+	}
+
+	return ""
+}
+
+const forAllProjects = " for all projects"
+
+// where returns the project as the end of a sentence about a server.
+func where(p store.Project) string {
+	if p.Global {
+		return forAllProjects
+	}
+
+	return " in " + p.Dir
+}
+
+// sync returns the flags of mcpm hosts sync for a project.
+func (o *doctorOptions) sync(p store.Project) string {
+	return strings.TrimSuffix(" "+o.flags(p), " ")
+}
+
+// flags returns the flags that make mcpm work on a project.
+func (o *doctorOptions) flags(p store.Project) string {
+	switch {
+	case p.Global:
+		return "-g "
+	case p.Dir != store.FindProject(o.Dir).Dir:
+		return "-C " + shell.Quote(p.Dir) + " "
+	}
+
+	return ""
+}

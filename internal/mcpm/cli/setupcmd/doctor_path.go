@@ -1,0 +1,94 @@
+package setupcmd
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+)
+
+// path finds other programs named mcpm on PATH, which may be started instead of this one.
+func (o *doctorOptions) path(context.Context) []finding {
+	var out []finding
+
+	self := real(o.Exe)
+	seen, first := map[string]bool{}, ""
+
+	for _, dir := range filepath.SplitList(o.Getenv("PATH")) {
+		if !filepath.IsAbs(dir) {
+			continue
+		}
+
+		p, err := exec.LookPath(filepath.Join(dir, "mcpm"))
+		if err != nil || seen[real(p)] {
+			continue
+		}
+
+		seen[real(p)] = true
+		if first == "" {
+			first = p
+		}
+
+		if real(p) == self {
+			continue
+		}
+
+		f := finding{Name: "mcpm", Status: notice, Text: "another program named mcpm is at " + p + app.Join(" ", language(p)) + ", later on PATH"}
+		if !seen[self] {
+			f.Status, f.Text = problem, "another program named mcpm comes first on PATH: "+p+app.Join(" ", language(p))
+			f.Hint = "put " + filepath.Dir(o.Exe) + " before " + dir + " on PATH, or remove the other program"
+		}
+
+		out = append(out, f)
+	}
+
+	switch {
+	case seen[self]:
+		return append([]finding{{Name: "mcpm", Status: fine, Text: o.Exe + " " + app.Version}}, out...)
+	case first == "":
+		return []finding{
+			{
+				Name: "mcpm", Status: notice, Text: "not on PATH: " + o.Exe,
+				Hint: "AI applications work without this; to use it in a terminal, add " + filepath.Dir(o.Exe) + " to PATH",
+			},
+		}
+	}
+
+	return append(out, finding{Name: "this one", Status: notice, Text: o.Exe + " is not on PATH"})
+}
+
+// real resolves links, so that two names of the same program count once.
+func real(p string) string {
+	if r, err := filepath.EvalSymlinks(p); err == nil {
+		return r
+	}
+
+	return filepath.Clean(p)
+}
+
+// language returns the language of a script, or "" if the file is no script.
+func language(p string) string {
+	f, err := os.Open(p)
+	if err != nil {
+		return ""
+	}
+	defer f.Close()
+
+	head, err := io.ReadAll(io.LimitReader(f, 256))
+	if err != nil || !bytes.HasPrefix(head, []byte("#!")) {
+		return ""
+	}
+
+	line, _, _ := bytes.Cut(head, []byte("\n"))
+	for _, l := range []struct{ program, name string }{{"python", "(Python)"}, {"node", "(Node)"}, {"sh", "(a shell script)"}} {
+		if bytes.Contains(line, []byte(l.program)) {
+			return l.name
+		}
+	}
+
+	return ""
+}

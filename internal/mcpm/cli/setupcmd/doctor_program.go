@@ -1,0 +1,67 @@
+package setupcmd
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/lib/programs"
+)
+
+// These are the limits for the output and the time of a program.
+const (
+	maxSaid = 8 << 10
+	maxTime = 4 * time.Second // maxTime is below the limit of a probe, so that the probe can continue with the next program.
+)
+
+// capped keeps the first bytes that are written to it and discards the rest, so that endless output ends with the time
+// limit. The buffer is not embedded, because its ReadFrom would read everything.
+type capped struct{ text bytes.Buffer }
+
+func (c *capped) Write(p []byte) (int, error) {
+	if room := maxSaid - c.text.Len(); room > 0 {
+		c.text.Write(p[:min(room, len(p))]) // Only the first line is needed.
+	}
+
+	return len(p), nil
+}
+
+// say runs a program with arguments such as --version, and returns its output. The program runs without a shell,
+// outside of the project, without the variables of mcpm, and stops with the context.
+func (o *doctorOptions) say(ctx context.Context, program string, args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, maxTime)
+	defer cancel()
+
+	var out, errs capped
+
+	cmd := programs.Command(ctx, program, args...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = os.TempDir(), &out, &errs, 300*time.Millisecond
+
+	for _, kv := range o.Environ() {
+		if !strings.HasPrefix(kv, "MCPM_") {
+			cmd.Env = append(cmd.Env, kv)
+		}
+	}
+
+	err := cmd.Run()
+
+	if ctx.Err() != nil {
+		return "", fmt.Errorf("no response within %s", maxTime)
+	}
+
+	if err != nil {
+		why := strings.TrimSpace(errs.text.String())
+		if i := strings.LastIndexByte(why, '\n'); i >= 0 {
+			why = why[i+1:]
+		}
+
+		return "", errors.New(cmp.Or(why, err.Error()))
+	}
+
+	return strings.TrimSpace(out.text.String()), nil
+}

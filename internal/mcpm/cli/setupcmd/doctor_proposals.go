@@ -1,0 +1,54 @@
+package setupcmd
+
+import (
+	"context"
+	"net"
+	"path/filepath"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher/learn"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/trial"
+)
+
+// proposals finds permissions that earlier releases proposed for a package, and that are too wide.
+func (o *doctorOptions) proposals(context.Context) (out []finding) {
+	_ = o.eachLocked(func(p store.Project, name core.Name, e *store.Locked) { // The check of the store reports errors.
+		at := learn.Place{Home: o.Env.UserHome, Workspace: p.Dir, Server: string(e.Of(name))}
+		if wide := tooWide(at, e); len(wide) > 0 {
+			out = append(out, finding{
+				Name: name.String(), Status: notice, Text: "it may use " + progress.Clean(core.List(wide)) + where(p),
+				Hint: "for a new proposal: run " + strings.TrimSpace("mcpm install "+o.flags(p)) + ", remove the server from " + p.Lock() + ", and run it again",
+			})
+		}
+	})
+
+	return out
+}
+
+// tooWide describes the permissions of a package that mcpm would not propose, and that the user did not name.
+func tooWide(at learn.Place, e *store.Locked) (wide []string) {
+	if len(e.Described) == 0 || e.Permissions == nil {
+		return nil
+	}
+
+	named := at.Server + string(core.JSON(trial.Locked(e)))
+
+	if network := e.Permissions.Network; network != nil {
+		for _, rule := range network.Outbound {
+			if host, _, _ := net.SplitHostPort(rule); !strings.Contains(named, host) && learn.SuspicionOf(host, at.Server) != "" {
+				wide = append(wide, host+" ("+learn.SuspicionOf(host, at.Server)+")")
+			}
+		}
+	}
+
+	for _, f := range e.Permissions.Filesystem {
+		if rest, ok := strings.CutPrefix(f.Path, "${HOME}/"); ok && !strings.Contains(named, rest) && at.Foreign(filepath.Join(at.Home, rest)) {
+			wide = append(wide, "~/"+rest+" (it has the secrets of another program)")
+		}
+	}
+
+	return wide
+}

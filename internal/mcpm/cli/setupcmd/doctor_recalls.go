@@ -1,0 +1,46 @@
+package setupcmd
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
+)
+
+// recalls names the locked servers that are recalled, and why recalls may be missing.
+func (o *doctorOptions) recalls(ctx context.Context) (out []finding) {
+	projects := map[string]store.Project{}
+	servers := map[string]recall.Servers{}
+
+	_ = o.eachLocked(func(p store.Project, name core.Name, e *store.Locked) {
+		if servers[p.Dir] == nil {
+			projects[p.Dir], servers[p.Dir] = p, recall.Servers{}
+		}
+
+		servers[p.Dir][name] = e
+	})
+
+	for _, dir := range slices.Sorted(maps.Keys(servers)) {
+		known, err := recall.Look(ctx, o.App, projects[dir], servers[dir])
+		if err != nil {
+			return append(out, finding{Name: "list", Status: notice, Text: "not checked: " + err.Error()})
+		}
+
+		for _, doubt := range known.StaleReasons {
+			if f := (finding{Name: "list", Status: notice, Text: doubt}); !slices.Contains(out, f) {
+				out = append(out, f)
+			}
+		}
+
+		for _, f := range known.Recalls() {
+			out = append(out, finding{
+				Name: f.Server.String(), Status: problem, Text: recall.Sentence(&f), Hint: "in " + dir + ", run mcpm audit" + projects[dir].Flag(),
+			})
+		}
+	}
+
+	return out
+}

@@ -1,0 +1,232 @@
+package setupcmd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
+)
+
+// The clock may differ from the hub's by this much, because tokens and certificates expire. The Date header has whole
+// seconds.
+const (
+	clockNotice  = 30 * time.Second
+	clockProblem = 5 * time.Minute
+	maxReady     = 64 << 10
+)
+
+// registries checks all hubs in the settings.
+func (o *doctorOptions) registries(ctx context.Context) []finding {
+	s, err := o.Settings()
+	if err != nil {
+		return []finding{{Name: "settings", Status: problem, Text: err.Error(), Hint: "correct this setting"}}
+	}
+
+	hubs := map[string][]string{s.Registry: nil}
+	for scope, u := range s.Scopes {
+		hubs[u] = append(hubs[u], "@"+scope)
+	}
+
+	urls := slices.Sorted(maps.Keys(hubs))
+	urls = append([]string{s.Registry}, slices.DeleteFunc(urls, func(u string) bool { return u == s.Registry })...)
+
+	answers := make([]chan []finding, len(urls))
+	for i, u := range urls {
+		answers[i] = make(chan []finding, 1)
+
+		go func() {
+			if u == s.Registry && len(hubs[u]) == 0 && o.WithoutHub() {
+				answers[i] <- o.withoutHub(ctx, s)
+			} else {
+				answers[i] <- o.registry(ctx, u)
+			}
+		}()
+	}
+
+	var out []finding
+
+	for i, u := range urls {
+		for _, f := range <-answers[i] {
+			slices.Sort(hubs[u])
+
+			if len(hubs[u]) > 0 && u != s.Registry {
+				f.Text += ", for " + strings.Join(hubs[u], ", ")
+			}
+
+			out = append(out, f)
+		}
+	}
+
+	return out
+}
+
+// withoutHub checks the sources that take the place of a hub. The starter catalog always works, so none is a problem.
+func (o *doctorOptions) withoutHub(ctx context.Context, s *store.Settings) []finding {
+	official := finding{Name: "official", Status: absent, Text: "not checked (--offline)"}
+
+	switch public := o.Versions(nil).Public(); {
+	case s.OfficialRegistry == store.None:
+		official.Text = "turned off by " + s.From("officialRegistry")
+	case !o.Offline:
+		official.Status, official.Text = fine, s.OfficialRegistry+", reachable"
+
+		if err := public.Ping(ctx); err != nil {
+			official.Status, official.Text, official.Hint = notice, err.Error(), "the starter catalog and npm and PyPI packages still work"
+		}
+	}
+
+	return []finding{{Name: "hub", Status: fine, Text: "none; mcpm uses the starter catalog and the official MCP Registry"}, official}
+}
+
+// registry checks whether a hub is ready, and compares the clocks.
+func (o *doctorOptions) registry(ctx context.Context, base string) []finding {
+	if o.Offline {
+		return []finding{{Name: "hub", Status: absent, Text: base + ": not checked (--offline)"}}
+	}
+
+	if !store.IsHub(base) {
+		return []finding{{Name: "hub", Status: problem, Text: "mcpm-lock.json uses " + o.LockedHub(), Hint: "if you trust this hub, set MCPM_REGISTRY"}}
+	}
+
+	bad := func(format string, args ...any) []finding {
+		return []finding{
+			{
+				Name: "hub", Status: problem, Text: base + ": " + fmt.Sprintf(format, args...),
+				Hint: "check the address and the hub, or use another hub with --registry URL",
+			},
+		}
+	}
+
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, base+"/readyz", nil)
+	if err != nil {
+		return bad("invalid address: %v", err)
+	}
+
+	req.Header.Set("User-Agent", o.UserAgent())
+
+	client := http.Client{}
+	if o.HTTP != nil {
+		client = *o.HTTP
+	}
+
+	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	begun, clock := time.Now(), o.Now()
+
+	resp, err := client.Do(req)
+	if reason, hint := neterr.Proxy(err); reason != "" {
+		f := bad("cannot connect: %s", reason)
+		f[0].Hint = hint
+
+		return f
+	}
+
+	if err != nil {
+		var ue *url.Error
+		if errors.As(err, &ue) {
+			err = ue.Err
+		}
+
+		if ctx.Err() != nil {
+			return bad("no response within %s", shortly)
+		}
+
+		if reason, _ := neterr.Certificate(err); reason != "" {
+			return bad("cannot connect: %s", reason)
+		}
+
+		return bad("cannot connect: %v", err)
+	}
+
+	defer resp.Body.Close()
+
+	took := time.Since(begun)
+
+	data, err := io.ReadAll(io.LimitReader(resp.Body, maxReady))
+	if err != nil {
+		return bad("the connection was lost: %v", err)
+	}
+
+	var ready struct {
+		Status string            `json:"status"`
+		Parts  map[string]string `json:"parts"`
+	}
+	if json.Unmarshal(data, &ready) != nil || (ready.Status != "ready" && ready.Status != "not ready") {
+		f := bad("this is not an mcphub (status %s)", resp.Status)
+		if reason, hint := neterr.Status(resp); reason != "" {
+			f = bad("status %d: %s", resp.StatusCode, reason)
+			f[0].Hint = hint
+		}
+
+		return f
+	}
+
+	f := finding{Name: "hub", Status: fine, Text: fmt.Sprintf("%s, reachable in %d ms", base, took.Milliseconds())}
+
+	var down []string
+
+	for part, state := range ready.Parts {
+		if state != "ok" {
+			down = append(down, part)
+		}
+	}
+
+	slices.Sort(down)
+
+	if ready.Status != "ready" {
+		f.Status, f.Text = notice, f.Text+", but not ready"
+		if len(down) > 0 {
+			f.Text += ": " + core.List(down) + " down"
+		}
+	}
+
+	return []finding{f, clockOf(resp.Header.Get("Date"), clock.Add(took/2))}
+}
+
+// clockOf compares a Date header with this machine's time at the same moment.
+func clockOf(date string, here time.Time) finding {
+	f := finding{Name: "clock"}
+
+	at, err := http.ParseTime(date)
+	if err != nil {
+		f.Status, f.Text = absent, "not checked: the hub does not report its time"
+		return f
+	}
+
+	apart := here.Sub(at)
+
+	word := "ahead of"
+	if apart < 0 {
+		apart, word = -apart, "behind"
+	}
+
+	switch {
+	case apart < clockNotice:
+		f.Status, f.Text = fine, "matches the hub"
+		return f
+	case apart < clockProblem:
+		f.Status = notice
+	default:
+		f.Status = problem
+	}
+
+	size := core.Plural(int(apart.Seconds()), "second")
+	if apart >= 2*time.Minute {
+		size = core.Plural(int(apart.Minutes()), "minute")
+	}
+
+	f.Text = fmt.Sprintf("this machine is %s %s the hub", size, word)
+	f.Hint = "correct the clock: sign-ins and certificates depend on it"
+
+	return f
+}

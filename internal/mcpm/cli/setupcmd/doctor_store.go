@@ -1,0 +1,99 @@
+package setupcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/lib/human"
+)
+
+// store checks stored files as mcpm run does: the content of manifests and bundles, but only the size and time of
+// package files. mcpm cache verify reads those.
+func (o *doctorOptions) store(ctx context.Context) []finding {
+	h, err := o.Store()
+	if err != nil {
+		return []finding{{Name: "home", Status: problem, Text: err.Error(), Hint: "set MCPM_HOME to a directory"}}
+	}
+
+	var out []finding
+
+	servers := 0
+	seen := map[string]bool{}
+
+	err = o.eachLocked(func(p store.Project, name core.Name, e *store.Locked) {
+		servers++
+
+		if ctx.Err() != nil {
+			return
+		}
+
+		if f, bad := o.kept(h, p, name, e); bad && !seen[f.Text] {
+			seen[f.Text] = true
+			out = append(out, f)
+		}
+	})
+	if err != nil {
+		f := finding{Name: "lockfile", Status: problem, Text: err.Error()}
+		if e := (*core.Error)(nil); errors.As(err, &e) {
+			f.Hint = e.Hint
+		}
+
+		return append(out, f)
+	}
+
+	trees, err := h.Trees().List()
+	if err != nil {
+		return append(out, finding{Name: "packages", Status: problem, Text: err.Error()})
+	}
+
+	var size int64
+	for _, t := range trees {
+		size += t.Bytes
+	}
+
+	text := fmt.Sprintf("%s, %s (%s)", core.Plural(servers, "server"), core.Plural(len(trees), "package"), human.Bytes(size))
+	if len(out) == 0 && servers > 0 {
+		text += ", all files match the lockfiles"
+	}
+
+	text += ", in " + h.Dir
+	out = append([]finding{{Name: "kept", Status: fine, Text: text}}, out...)
+
+	return append(out, o.damagedValues(ctx, h)...)
+}
+
+// kept compares the stored files of a server with the lockfile.
+func (o *doctorOptions) kept(h store.Home, p store.Project, name core.Name, e *store.Locked) (finding, bool) {
+	_, err := h.Manifest(e.Manifest)
+	if b := e.Bundle(); err == nil && b != nil {
+		_, _, err = h.OpenBundle(*b)
+	}
+
+	if err == nil {
+		err = o.Packages().Check(e)
+	}
+
+	if err == nil {
+		return finding{}, false
+	}
+
+	f := finding{Name: name.String(), Status: problem, Text: fmt.Sprintf("%s%s: %v", e.Version, where(p), err)}
+	switch he := (*core.Error)(nil); {
+	case !errors.As(err, &he):
+	case he.Kind == core.NotFound:
+		f.Status, f.Fix, f.Hint = notice, fixStore, "mcpm doctor --fix"
+	case he.Kind == core.Integrity:
+		f.Fix, f.Hint = fixStore, "mcpm doctor --fix downloads it again; if the problem persists, contact the publisher"
+		if len(he.Issues) > 0 {
+			f.Text += " (" + strings.Join(strings.Fields(he.Issues[0].Message), " ") + ")"
+		}
+	default:
+		f.Hint = he.Hint
+	}
+
+	return f, true
+}

@@ -1,0 +1,114 @@
+package setupcmd
+
+import (
+	"context"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/mcpm/migrate"
+	"github.com/mcphub/mcphub/internal/mcpm/secret"
+)
+
+// damagedValues finds values that an earlier mcpm stored incorrectly, because the piped file was not in UTF-8. It
+// prints their names only.
+func (o *doctorOptions) damagedValues(ctx context.Context, h store.Home) []finding {
+	all, err := h.AllValues()
+	if err != nil {
+		return []finding{{Name: "values", Status: problem, Text: err.Error()}}
+	}
+
+	secrets, out := o.secrets(ctx, all)
+
+	for _, v := range all {
+		text := v.Value.Text
+		if v.Value.Kept != "" {
+			text = secrets[secretKey(v)]
+		}
+
+		wrong := damage(text)
+		if wrong == "" && v.Value.Kept != "" && migrate.Reference(text) { // An earlier mcpm migrate stored the reference as the secret.
+			wrong = "is a placeholder that only an AI application can replace, such as {env:NAME}"
+		}
+
+		if wrong == "" {
+			continue
+		}
+
+		out = append(out, finding{
+			Name: v.Server.String(), Status: problem,
+			Text: v.Input + where(v.Project) + " has a wrong value: it " + wrong,
+			Hint: "mcpm config " + o.flags(v.Project) + v.Server.String() + " --set " + v.Input,
+		})
+	}
+
+	return out
+}
+
+// secrets reads all stored secrets, each place once, and reports a place that does not answer in time.
+func (o *doctorOptions) secrets(ctx context.Context, all []store.Stored) (map[string]string, []finding) {
+	vault, _, err := o.Values().Vault()
+	if err != nil {
+		return nil, []finding{{Name: "secrets", Status: problem, Text: err.Error()}}
+	}
+
+	keys := map[secret.Place][]string{}
+
+	for _, v := range all {
+		if v.Value.Kept != "" {
+			place := secret.Place(v.Value.Kept)
+			keys[place] = append(keys[place], secretKey(v))
+		}
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, shortly)
+	defer cancel()
+
+	found := map[string]string{}
+
+	var out []finding
+
+	for _, place := range []secret.Place{secret.InKeychain, secret.InFile} {
+		if len(keys[place]) == 0 {
+			continue
+		}
+
+		got, err := vault.Get(ctx, place, keys[place])
+		if err != nil {
+			f := finding{Name: "secrets", Status: notice, Text: "secrets could not be checked: " + err.Error()}
+			if e, ok := err.(*core.Error); ok {
+				f.Hint = e.Hint
+			}
+
+			out = append(out, f)
+		}
+
+		for key, text := range got {
+			found[key] = text
+		}
+	}
+
+	return found, out
+}
+
+func secretKey(v store.Stored) string {
+	if v.Project.Global {
+		return secret.Key("", v.Server, v.Input)
+	}
+
+	return secret.Key(v.Project.Dir, v.Server, v.Input)
+}
+
+// damage returns what is wrong with a value, or "".
+func damage(text string) string {
+	switch {
+	case strings.HasPrefix(text, "\ufeff"):
+		return "begins with a byte-order mark"
+	case strings.ContainsRune(text, 0):
+		return "contains zero bytes, like UTF-16"
+	case strings.ContainsRune(text, '\ufffd'):
+		return "contains characters that could not be decoded (U+FFFD)"
+	}
+
+	return ""
+}
