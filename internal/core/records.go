@@ -11,6 +11,9 @@ import (
 const pageSize = 500
 
 // Table stores values of the type T by key.
+//
+// Return it from a function, such as probeTable(s), and not from a method or a field. Otherwise, Go compiles all its methods
+// again in each package that can reach the service.
 type Table[T any] struct {
 	Store Records
 	Kind  string // Kind names one row in errors, such as "invitation".

@@ -110,7 +110,7 @@ func receivesMail(ctx context.Context, dns Resolver, domain string) (bool, error
 }
 
 func (s *Service) unverify(ctx context.Context, a *core.Account) error {
-	row, err := s.unverified().Get(ctx, a.ID)
+	row, err := unverifiedTable(s).Get(ctx, a.ID)
 	if core.KindOf(err) == core.NotFound {
 		row, err = &core.Row[string]{Key: a.ID, Owner: a.ID}, nil
 	}
@@ -125,5 +125,5 @@ func (s *Service) unverify(ctx context.Context, a *core.Account) error {
 	ev.Reason = "the domain " + domainOf(a.Email) + " no longer receives email"
 	s.log().WarnContext(ctx, "an email address is no longer verified", "account", a.Name, "reason", ev.Reason)
 
-	return s.unverified().Save(ctx, row, ev)
+	return unverifiedTable(s).Save(ctx, row, ev)
 }

@@ -26,15 +26,15 @@ type emailLink struct {
 	Email  string `json:"m"`
 }
 
-// unverified has the address of an account, by its ID, that may have a new owner. All other addresses were verified by a link,
+// unverifiedTable has the address of an account, by its ID, that may have a new owner. All other addresses were verified by a link,
 // an identity provider, or an administrator.
-func (s *Service) unverified() core.Table[string] {
+func unverifiedTable(s *Service) core.Table[string] {
 	return core.Table[string]{Store: s.store, Kind: "unverified email"}
 }
 
 // EmailVerified reports whether an account has an address that is known to belong to its user.
 func (s *Service) EmailVerified(ctx context.Context, a *core.Account) (bool, error) {
-	row, err := s.unverified().Get(ctx, a.ID)
+	row, err := unverifiedTable(s).Get(ctx, a.ID)
 	if err != nil && core.KindOf(err) != core.NotFound {
 		return false, err
 	}
@@ -126,7 +126,7 @@ func (s *Service) VerifyEmail(ctx context.Context, actor core.Actor, token strin
 		}
 	}
 
-	_, err = s.unverified().Take(ctx, a.ID, actor.Event(ActionEmailVerified, a.ID, a.Name))
+	_, err = unverifiedTable(s).Take(ctx, a.ID, actor.Event(ActionEmailVerified, a.ID, a.Name))
 	if core.KindOf(err) == core.NotFound {
 		return nil
 	}

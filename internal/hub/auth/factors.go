@@ -64,12 +64,12 @@ func (s *Service) FactorsOf(ctx context.Context, accountID string) (Factors, err
 	return f, nil
 }
 
-func (s *Service) factorsTable() core.Table[factors] {
+func factorsTable(s *Service) core.Table[factors] {
 	return core.Table[factors]{Store: s.store, Kind: "second factors"}
 }
 
 func (s *Service) factorsRow(ctx context.Context, accountID string) (*core.Row[factors], error) {
-	row, err := s.factorsTable().Get(ctx, accountID)
+	row, err := factorsTable(s).Get(ctx, accountID)
 	if core.KindOf(err) == core.NotFound {
 		return &core.Row[factors]{Key: accountID, Owner: accountID}, nil
 	}
@@ -97,7 +97,7 @@ func (s *Service) updateFactors(ctx context.Context, accountID string, change fu
 			row.Value.Recovery = nil
 		}
 
-		err = s.factorsTable().Save(ctx, row, ev)
+		err = factorsTable(s).Save(ctx, row, ev)
 		if kind := core.KindOf(err); try == maxRetries || (kind != core.Conflict && kind != core.Exists) {
 			return err
 		}

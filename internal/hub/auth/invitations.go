@@ -31,7 +31,7 @@ type Invitation struct {
 	ByAdmin bool   `json:"byAdmin,omitempty"`
 }
 
-func (s *Service) invitations() core.Table[Invitation] {
+func invitationTable(s *Service) core.Table[Invitation] {
 	return core.Table[Invitation]{Store: s.store, Kind: "sign-up invitation", Name: "invitations"}
 }
 
@@ -72,7 +72,7 @@ func (s *Service) invite(ctx context.Context, actor core.Actor, address, next, s
 		row.Value = Invitation{By: actor.Name, ByAdmin: actor.Admin()}
 	}
 
-	if err := s.invitations().Save(ctx, row, actor.Event(ActionInvited, actor.AccountID, address)); err != nil {
+	if err := invitationTable(s).Save(ctx, row, actor.Event(ActionInvited, actor.AccountID, address)); err != nil {
 		return "", err
 	}
 
@@ -121,7 +121,7 @@ func (s *Service) mayInvite(ctx context.Context, actor core.Actor, address strin
 		return err
 	}
 
-	open, err := s.invitations().List(ctx, actor.AccountID)
+	open, err := invitationTable(s).List(ctx, actor.AccountID)
 	if err == nil && len(open) >= maxInvitations {
 		return core.Errorf(core.Conflict, "you have %d open invitations", len(open)).WithHint("wait until some are accepted or expire")
 	}
@@ -135,7 +135,7 @@ func (s *Service) Invitations(ctx context.Context, actor core.Actor) ([]*core.Ro
 		return nil, adminsOnly()
 	}
 
-	rows, err := core.Collect(s.invitations().All(ctx, core.Query{}))
+	rows, err := core.Collect(invitationTable(s).All(ctx, core.Query{}))
 
 	rows = slices.DeleteFunc(rows, func(row *core.Row[Invitation]) bool {
 		open, failed := s.inForce(ctx, row)
@@ -153,7 +153,7 @@ func (s *Service) RevokeInvitation(ctx context.Context, actor core.Actor, addres
 		return adminsOnly()
 	}
 
-	_, err := s.invitations().Take(ctx, address, actor.Event(ActionInvitationRevoked, actor.AccountID, address))
+	_, err := invitationTable(s).Take(ctx, address, actor.Event(ActionInvitationRevoked, actor.AccountID, address))
 	if core.KindOf(err) == core.NotFound {
 		return nil
 	}

@@ -8,20 +8,20 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// providerFactors says for each account whether its last single sign-on had a second factor. Its keys outlive that session.
-func (s *Service) providerFactors() core.Table[bool] {
+// providerFactorTable says for each account whether its last single sign-on had a second factor. Its keys outlive that session.
+func providerFactorTable(s *Service) core.Table[bool] {
 	return core.Table[bool]{Store: s.store, Kind: "provider factor"}
 }
 
 // NoteProviderFactor remembers how strongly an identity provider has just checked the user of an account.
 func (s *Service) NoteProviderFactor(ctx context.Context, accountID string, f core.Factor) error {
-	row, err := s.providerFactors().GetOrNew(ctx, accountID)
+	row, err := providerFactorTable(s).GetOrNew(ctx, accountID)
 	if err != nil || (row.Revision > 0 && row.Value == (f >= core.SecondFactor)) {
 		return err
 	}
 
 	row.Owner, row.Value = accountID, f >= core.SecondFactor
-	if err := s.providerFactors().Save(ctx, row, core.Event{}); !core.LostRace(err) {
+	if err := providerFactorTable(s).Save(ctx, row, core.Event{}); !core.LostRace(err) {
 		return err
 	}
 
@@ -35,7 +35,7 @@ func (s *Service) HasSecondFactor(ctx context.Context, accountID string) (bool, 
 		return err == nil, err
 	}
 
-	row, err := s.providerFactors().GetOrNew(ctx, accountID)
+	row, err := providerFactorTable(s).GetOrNew(ctx, accountID)
 	if err != nil || row.Revision > 0 {
 		return err == nil && row.Value, err
 	}
@@ -67,12 +67,12 @@ func (s *Service) WithSecondFactor(ctx context.Context, names []string) (map[str
 	all := map[string]bool{}
 
 	for some := range slices.Chunk(names, 1000) { // Each account owns the namespace with its name.
-		own, err := s.store.RecordsOfOwners(ctx, s.factorsTable().Kind, some)
+		own, err := s.store.RecordsOfOwners(ctx, factorsTable(s).Kind, some)
 		if err != nil {
 			return nil, err
 		}
 
-		provided, err := s.store.RecordsOfOwners(ctx, s.providerFactors().Kind, some)
+		provided, err := s.store.RecordsOfOwners(ctx, providerFactorTable(s).Kind, some)
 		if err != nil {
 			return nil, err
 		}

@@ -149,7 +149,7 @@ func (s *Service) inForce(ctx context.Context, row *core.Row[Invitation]) (bool,
 
 // invitation returns the invitation of an address, and whether it is in force. The row may not be stored yet.
 func (s *Service) invitation(ctx context.Context, address string) (*core.Row[Invitation], bool, error) {
-	row, err := s.invitations().Get(ctx, address)
+	row, err := invitationTable(s).Get(ctx, address)
 	if core.KindOf(err) == core.NotFound {
 		return &core.Row[Invitation]{Key: address}, false, nil
 	}

@@ -185,7 +185,7 @@ func (s *Service) register(ctx context.Context, by core.Actor, a *core.Account) 
 	}
 
 	ev.Action, ev.After = ActionInvitationUsed, nil
-	if _, err := s.invitations().Take(ctx, a.Email, ev); err != nil && core.KindOf(err) != core.NotFound {
+	if _, err := invitationTable(s).Take(ctx, a.Email, ev); err != nil && core.KindOf(err) != core.NotFound {
 		return err
 	}
 

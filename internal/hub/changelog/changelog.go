@@ -37,8 +37,8 @@ type Service struct {
 	Changed func() // Changed invalidates cached pages.
 }
 
-// records has the server as owner. The key is the ID of a version, or a new one for a change between versions.
-func (s *Service) records() core.Table[wire.ChangeRecord] {
+// recordTable has the server as owner. The key is the ID of a version, or a new one for a change between versions.
+func recordTable(s *Service) core.Table[wire.ChangeRecord] {
 	return core.Table[wire.ChangeRecord]{Store: s.Store, Kind: "change", Name: "changes", Columns: func(r wire.ChangeRecord) core.Columns {
 		return core.Columns{"happened_at": r.At}
 	}}
@@ -134,13 +134,13 @@ func (s *Service) recordVersion(ctx context.Context, all []*core.Version, number
 
 	v, old := all[i], before(all, all[i])
 
-	row, err := s.records().GetOrNew(ctx, v.ID)
+	row, err := recordTable(s).GetOrNew(ctx, v.ID)
 
 	switch {
 	case err != nil:
 		return err
 	case v.State == core.Unpublished && row.Revision > 0:
-		return s.records().Delete(ctx, row, core.Event{})
+		return recordTable(s).Delete(ctx, row, core.Event{})
 	case v.State == core.Unpublished || row.Revision > 0 || old == nil:
 		return nil
 	}
@@ -175,7 +175,7 @@ func (s *Service) save(ctx context.Context, row *core.Row[wire.ChangeRecord], na
 
 	defer s.Changed()
 
-	return s.Store.WriteRecords(ctx, ev, append(others, s.records().Saving(row))...)
+	return s.Store.WriteRecords(ctx, ev, append(others, recordTable(s).Saving(row))...)
 }
 
 // History returns a page of the records of a server, the newest first. With a nil server, they are of all that the viewer can see.
@@ -187,7 +187,7 @@ func (s *Service) History(ctx context.Context, srv *core.Server, q core.Query) (
 		q.Owner, q.Visible, servers[srv.ID] = srv.ID, false, srv
 	}
 
-	rows, err := s.records().Page(ctx, q)
+	rows, err := recordTable(s).Page(ctx, q)
 
 	for _, row := range rows {
 		if servers[row.Owner] == nil {

@@ -29,8 +29,8 @@ type listing struct {
 	Risky        int               `json:"risky,omitempty"`
 }
 
-// listings has the ID of the server and the name of the entry as key.
-func (s *Service) listings() core.Table[listing] {
+// listingTable has the ID of the server and the name of the entry as key.
+func listingTable(s *Service) core.Table[listing] {
 	return core.Table[listing]{Store: s.Store, Kind: "listing", Name: "listings"}
 }
 
@@ -38,7 +38,7 @@ func (s *Service) listings() core.Table[listing] {
 func (s *Service) Listed(ctx context.Context, srv *core.Server, entry string, list []core.Capability) error {
 	list = slices.DeleteFunc(slices.Clone(list), func(c core.Capability) bool { return c.Type == core.Resource })
 
-	row, err := s.listings().GetOrNew(ctx, srv.ID+" "+entry)
+	row, err := listingTable(s).GetOrNew(ctx, srv.ID+" "+entry)
 	if err != nil {
 		return err
 	}
@@ -63,11 +63,11 @@ func (s *Service) Listed(ctx context.Context, srv *core.Server, entry string, li
 	row.Owner, seen.Capabilities, seen.Version = srv.ID, list, srv.Latest.Version
 
 	if len(found) == 0 {
-		err = s.listings().Save(ctx, row, core.Event{})
+		err = listingTable(s).Save(ctx, row, core.Event{})
 	} else {
 		record := &core.Row[wire.ChangeRecord]{Key: core.NewID(), Owner: srv.ID, ExpiresAt: now.AddDate(0, 0, KeptDays),
 			Value: wire.ChangeRecord{At: now, Version: srv.Latest.Version}}
-		err = s.save(ctx, record, srv.Name, found, s.listings().Saving(row))
+		err = s.save(ctx, record, srv.Name, found, listingTable(s).Saving(row))
 	}
 
 	if core.LostRace(err) { // Another hub has seen the same list.
@@ -104,7 +104,7 @@ func (s *Service) unrecorded(ctx context.Context, srv *core.Server, seen *listin
 		return nil, err
 	}
 
-	row, err := s.records().GetOrNew(ctx, v.ID)
+	row, err := recordTable(s).GetOrNew(ctx, v.ID)
 	if err != nil {
 		return nil, err
 	}

@@ -24,8 +24,8 @@ type collection struct {
 
 func (c collection) listed() bool { return c.Public && c.Hidden == "" }
 
-// collections has the account as owner.
-func (s *Service) collections() core.Table[collection] {
+// collectionTable has the account as owner.
+func collectionTable(s *Service) core.Table[collection] {
 	return core.Table[collection]{Store: s.Store, Kind: "collection", Name: "collections", Columns: func(c collection) core.Columns {
 		return core.Columns{"listed": flag(c.listed())}
 	}}
@@ -99,7 +99,7 @@ func (s *Service) ListCollections(ctx context.Context, actor core.Actor, f Colle
 	var rows []*core.Row[collection]
 
 	if f.Text == "" {
-		rows, err = s.collections().Page(ctx, q)
+		rows, err = collectionTable(s).Page(ctx, q)
 	} else {
 		rows, list.Notice, err = s.searchCollections(ctx, strings.Fields(strings.ToLower(f.Text)), q)
 	}
@@ -122,7 +122,7 @@ func (s *Service) searchCollections(ctx context.Context, words []string, q core.
 	offset, limit, read := q.Offset, q.Limit, 0
 	q.Offset, q.Limit = 0, 0
 
-	for row, err := range s.collections().All(ctx, q) {
+	for row, err := range collectionTable(s).All(ctx, q) {
 		if read++; err != nil || len(page) == limit {
 			return page, "", err
 		}
@@ -158,7 +158,7 @@ func (s *Service) visibleCollection(ctx context.Context, actor core.Actor, owner
 		return nil, err
 	}
 
-	row, err := s.collections().GetOrNew(ctx, idOf(account.ID, strings.ToLower(name)))
+	row, err := collectionTable(s).GetOrNew(ctx, idOf(account.ID, strings.ToLower(name)))
 	if err == nil && (row.Revision == 0 || (!row.Value.listed() && (!personal(actor) || actor.AccountID != row.Owner))) {
 		return nil, missing
 	}
@@ -204,7 +204,7 @@ func (s *Service) CreateCollection(ctx context.Context, actor core.Actor, in wir
 		return Collection{}, err
 	}
 
-	n, err := s.collections().Count(ctx, core.Query{Owner: actor.AccountID})
+	n, err := collectionTable(s).Count(ctx, core.Query{Owner: actor.AccountID})
 	if err != nil {
 		return Collection{}, err
 	}
@@ -220,7 +220,7 @@ func (s *Service) CreateCollection(ctx context.Context, actor core.Actor, in wir
 		return Collection{}, err
 	}
 
-	err = s.collections().Save(ctx, row, core.Event{})
+	err = collectionTable(s).Save(ctx, row, core.Event{})
 	if core.KindOf(err) == core.Exists {
 		err = core.Errorf(core.Exists, "you already have the collection %s", name).WithHint("choose another title")
 	}
@@ -241,7 +241,7 @@ func (s *Service) admitPublic(ctx context.Context, actor core.Actor, row *core.R
 		return err
 	}
 
-	all, err := s.collections().List(ctx, actor.AccountID)
+	all, err := collectionTable(s).List(ctx, actor.AccountID)
 	others := slices.DeleteFunc(all, func(other *core.Row[collection]) bool { return !other.Value.Public || other.Key == row.Key })
 
 	if len(others) >= maxNewPublic {
@@ -280,7 +280,7 @@ func (s *Service) changeCollection(ctx context.Context, actor core.Actor, owner,
 			return err
 		}
 
-		return s.collections().Save(ctx, row, core.Event{})
+		return collectionTable(s).Save(ctx, row, core.Event{})
 	})
 }
 
@@ -339,5 +339,5 @@ func (s *Service) DeleteCollection(ctx context.Context, actor core.Actor, owner,
 		return err
 	}
 
-	return s.collections().Delete(ctx, row, core.Event{})
+	return collectionTable(s).Delete(ctx, row, core.Event{})
 }

@@ -63,7 +63,7 @@ func (p post) is(kind string) bool {
 	return p.listed() && (kind == "" || kind == p.Kind)
 }
 
-func (s *Service) posts() core.Table[post] {
+func postTable(s *Service) core.Table[post] {
 	return core.Table[post]{Store: s.Store, Kind: "post", Name: "posts", Columns: func(p post) core.Columns {
 		kind := ""
 		if p.listed() {
@@ -133,11 +133,11 @@ func (s *Service) visiblePost(ctx context.Context, actor core.Actor, id string) 
 		return nil, thread{}, err
 	}
 
-	row, err := s.posts().GetOrNew(ctx, id)
+	row, err := postTable(s).GetOrNew(ctx, id)
 	t := thread{Row: row}
 
 	if err == nil && row.Value.Discussion != "" {
-		t.Row, err = s.posts().Get(ctx, row.Value.Discussion)
+		t.Row, err = postTable(s).Get(ctx, row.Value.Discussion)
 	}
 
 	if err == nil && row.Revision > 0 && row.Owner != hub {
@@ -177,7 +177,7 @@ func (s *Service) Discussion(ctx context.Context, actor core.Actor, postID strin
 	}
 
 	if t.Value.Answer != "" {
-		answer, err := s.posts().Get(ctx, t.Value.Answer)
+		answer, err := postTable(s).Get(ctx, t.Value.Answer)
 		if err != nil {
 			return nil, err
 		}
@@ -211,7 +211,7 @@ func (s *Service) Replies(ctx context.Context, actor core.Actor, id string, q co
 
 	q.Where = core.Columns{"discussion": t.Key}
 
-	rows, err := s.posts().Page(ctx, q)
+	rows, err := postTable(s).Page(ctx, q)
 	r := s.readerFor(actor)
 
 	for _, row := range rows {
@@ -272,7 +272,7 @@ func (s *Service) ListDiscussions(ctx context.Context, actor core.Actor, f Filte
 		return s.search(ctx, actor, f, q)
 	}
 
-	rows, err := s.posts().Page(ctx, q)
+	rows, err := postTable(s).Page(ctx, q)
 	r := s.readerFor(actor)
 
 	list.Discussions = []wire.Discussion{}
@@ -300,11 +300,11 @@ func (s *Service) UnansweredFor(ctx context.Context, actor core.Actor, limit int
 	for _, srv := range slices.DeleteFunc(servers, func(srv *core.Server) bool { return !Publishes(actor, srv) }) {
 		q := core.Query{Owner: srv.ID, Where: core.Columns{"unanswered": 1}, OrderBy: "active", Descending: true, Limit: limit}
 
-		rows, err := s.posts().Page(ctx, q)
+		rows, err := postTable(s).Page(ctx, q)
 
 		n := len(rows)
 		if n == limit && err == nil {
-			n, err = s.posts().Count(ctx, q)
+			n, err = postTable(s).Count(ctx, q)
 		}
 
 		if err != nil {

@@ -47,7 +47,7 @@ func (s *Service) handleEvent(ctx context.Context, ev core.Event) error {
 		return nil
 	}
 
-	row, err := s.raters().GetOrNew(ctx, ev.Subject)
+	row, err := raterTable(s).GetOrNew(ctx, ev.Subject)
 	if err != nil || row.Revision == 0 {
 		return err
 	}

@@ -52,6 +52,6 @@ func (s *Service) Mark(ctx context.Context, actor core.Actor, discussionID strin
 
 		t.Value.DiscussionMarks = marks
 
-		return s.posts().Save(ctx, t.Row, core.Event{})
+		return postTable(s).Save(ctx, t.Row, core.Event{})
 	})
 }

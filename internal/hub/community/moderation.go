@@ -76,7 +76,7 @@ func (s *Service) describePost(ctx context.Context, id string) (c moderation.Con
 }
 
 func (s *Service) describeCollection(ctx context.Context, id string) (c moderation.Content, err error) {
-	row, err := s.collections().Get(ctx, id)
+	row, err := collectionTable(s).Get(ctx, id)
 	if err != nil || !s.Collections || !row.Value.listed() {
 		return c, err
 	}
@@ -92,24 +92,24 @@ func (s *Service) SetHidden(ctx context.Context, kind moderation.Kind, id, reaso
 	return retry(func() error {
 		switch kind {
 		case moderation.Post:
-			row, err := s.posts().Get(ctx, id)
+			row, err := postTable(s).Get(ctx, id)
 			if err != nil {
 				return err
 			}
 
 			return s.changePost(ctx, row, func(p *post) { p.Hidden = reason })
 		case moderation.Collection:
-			row, err := s.collections().Get(ctx, id)
+			row, err := collectionTable(s).Get(ctx, id)
 			if err != nil {
 				return err
 			}
 
 			row.Value.Hidden = reason
 
-			return s.collections().Save(ctx, row, core.Event{})
+			return collectionTable(s).Save(ctx, row, core.Event{})
 		}
 
-		row, err := s.reviews().Get(ctx, id)
+		row, err := reviewTable(s).Get(ctx, id)
 		if err != nil {
 			return err
 		}
@@ -120,6 +120,6 @@ func (s *Service) SetHidden(ctx context.Context, kind moderation.Kind, id, reaso
 			row.Value.Response.Hidden = reason
 		}
 
-		return s.writeAndRecount(ctx, row.Owner, s.reviews().Saving(row))
+		return s.writeAndRecount(ctx, row.Owner, reviewTable(s).Saving(row))
 	})
 }

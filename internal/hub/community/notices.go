@@ -180,7 +180,7 @@ func (s *Service) audienceOf(ctx context.Context, p post, t thread) (ids []strin
 
 	ids = []string{t.Value.Account}
 
-	err = eachOf(ctx, s.posts(), "discussion", t.Key, func(reply *core.Row[post]) error {
+	err = eachOf(ctx, postTable(s), "discussion", t.Key, func(reply *core.Row[post]) error {
 		if reply.Value.Position < p.Position {
 			ids = append(ids, reply.Value.Account)
 		}

@@ -36,20 +36,20 @@ func (s *Service) Export(ctx context.Context, actor core.Actor) (any, error) {
 	}
 
 	err := errors.Join(
-		eachOf(ctx, s.stars(), "account", id, func(row *core.Row[star]) error {
+		eachOf(ctx, starTable(s), "account", id, func(row *core.Row[star]) error {
 			return add("stars", row.Owner, exported{Content: map[string]any{"starredAt": row.CreatedAt, "counted": row.Value.Counted}})
 		}),
-		eachOf(ctx, s.reviews(), "account", id, func(row *core.Row[review]) error {
+		eachOf(ctx, reviewTable(s), "account", id, func(row *core.Row[review]) error {
 			row.Value.Response = note{} // The response belongs to another person.
 			return add("reviews", row.Owner, exported{Content: r.review(ctx, row)})
 		}),
-		eachOf(ctx, s.reviews(), "responder", id, func(row *core.Row[review]) error {
+		eachOf(ctx, reviewTable(s), "responder", id, func(row *core.Row[review]) error {
 			return add("responses", row.Owner, exported{Content: r.writing(ctx, row.Value.Response)})
 		}),
-		eachOf(ctx, s.posts(), "account", id, func(row *core.Row[post]) error {
+		eachOf(ctx, postTable(s), "account", id, func(row *core.Row[post]) error {
 			return add("posts", row.Owner, exported{Title: row.Value.Title, Content: r.post(ctx, row)})
 		}),
-		eachOf(ctx, s.collections(), "owner", id, func(row *core.Row[collection]) error {
+		eachOf(ctx, collectionTable(s), "owner", id, func(row *core.Row[collection]) error {
 			c, err := s.showCollection(ctx, r, row)
 			all["collections"] = append(all["collections"], exported{Content: c.Collection})
 
@@ -63,19 +63,19 @@ func (s *Service) Export(ctx context.Context, actor core.Actor) (any, error) {
 // forget removes what a deleted account has starred and written. The database has deleted its collections with it.
 func (s *Service) forget(ctx context.Context, id string) error {
 	err := errors.Join(
-		eachOf(ctx, s.stars(), "account", id, func(row *core.Row[star]) error {
-			return s.writeAndRecount(ctx, row.Owner, s.stars().Deleting(row))
+		eachOf(ctx, starTable(s), "account", id, func(row *core.Row[star]) error {
+			return s.writeAndRecount(ctx, row.Owner, starTable(s).Deleting(row))
 		}),
-		eachOf(ctx, s.reviews(), "account", id, func(row *core.Row[review]) error {
-			return s.writeAndRecount(ctx, row.Owner, s.reviews().Deleting(row))
+		eachOf(ctx, reviewTable(s), "account", id, func(row *core.Row[review]) error {
+			return s.writeAndRecount(ctx, row.Owner, reviewTable(s).Deleting(row))
 		}),
-		eachOf(ctx, s.reviews(), "responder", id, func(row *core.Row[review]) error {
+		eachOf(ctx, reviewTable(s), "responder", id, func(row *core.Row[review]) error {
 			row.Value.Response = note{}
-			return s.reviews().Save(ctx, row, core.Event{})
+			return reviewTable(s).Save(ctx, row, core.Event{})
 		}),
-		eachOf(ctx, s.posts(), "account", id, func(row *core.Row[post]) error {
+		eachOf(ctx, postTable(s), "account", id, func(row *core.Row[post]) error {
 			return retry(func() error {
-				current, err := s.posts().Get(ctx, row.Key) // Erasing a reply also changes its first post.
+				current, err := postTable(s).Get(ctx, row.Key) // Erasing a reply also changes its first post.
 				if err != nil {
 					return err
 				}
@@ -88,10 +88,10 @@ func (s *Service) forget(ctx context.Context, id string) error {
 		return err
 	}
 
-	row, err := s.raters().GetOrNew(ctx, id)
+	row, err := raterTable(s).GetOrNew(ctx, id)
 	if err != nil || row.Revision == 0 {
 		return err
 	}
 
-	return s.raters().Delete(ctx, row, core.Event{})
+	return raterTable(s).Delete(ctx, row, core.Event{})
 }

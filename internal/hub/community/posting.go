@@ -36,7 +36,7 @@ func (s *Service) savePost(ctx context.Context, row *core.Row[post], with ...cor
 
 	defer s.runner.Wake(noticeKind)
 
-	return s.Store.WriteRecords(ctx, core.Event{}, slices.Concat([]core.RecordChange{s.posts().Saving(row)}, with, words)...)
+	return s.Store.WriteRecords(ctx, core.Event{}, slices.Concat([]core.RecordChange{postTable(s).Saving(row)}, with, words)...)
 }
 
 // Start starts a discussion, and returns its first post.
@@ -114,7 +114,7 @@ func (s *Service) Reply(ctx context.Context, actor core.Actor, discussionID, tex
 		reply.Discussion, reply.Position = t.Key, t.Value.Written
 		t.Value.Written, t.Value.Replies, t.Value.Active = t.Value.Written+1, t.Value.Replies+1, reply.At
 
-		return s.savePost(ctx, &core.Row[post]{Key: id, Owner: t.Owner, Value: reply}, s.posts().Saving(t.Row), s.enqueueNotice(notice{About: aboutPost, ID: id}))
+		return s.savePost(ctx, &core.Row[post]{Key: id, Owner: t.Owner, Value: reply}, postTable(s).Saving(t.Row), s.enqueueNotice(notice{About: aboutPost, ID: id}))
 	})
 	if err != nil {
 		return wire.Post{}, err
@@ -205,7 +205,7 @@ func (s *Service) changePost(ctx context.Context, row *core.Row[post], change fu
 		return s.savePost(ctx, row)
 	}
 
-	first, err := s.posts().Get(ctx, row.Value.Discussion)
+	first, err := postTable(s).Get(ctx, row.Value.Discussion)
 	if err != nil {
 		return err
 	}
@@ -215,7 +215,7 @@ func (s *Service) changePost(ctx context.Context, row *core.Row[post], change fu
 		first.Value.Answer = ""
 	}
 
-	return s.savePost(ctx, row, s.posts().Saving(first))
+	return s.savePost(ctx, row, postTable(s).Saving(first))
 }
 
 // Accept marks a reply as the answer to a question. Without a reply, it removes the mark.
@@ -237,10 +237,10 @@ func (s *Service) Accept(ctx context.Context, actor core.Actor, discussionID, re
 		}
 
 		if t.Value.Answer = replyID; replyID == "" {
-			return s.posts().Save(ctx, t.Row, core.Event{})
+			return postTable(s).Save(ctx, t.Row, core.Event{})
 		}
 
-		reply, err := s.posts().GetOrNew(ctx, replyID)
+		reply, err := postTable(s).GetOrNew(ctx, replyID)
 
 		switch {
 		case err != nil:
@@ -251,6 +251,6 @@ func (s *Service) Accept(ctx context.Context, actor core.Actor, discussionID, re
 			return core.Errorf(core.Invalid, "%.50q is not a reply to this question", replyID)
 		}
 
-		return s.Store.WriteRecords(ctx, core.Event{}, s.posts().Saving(t.Row), s.enqueueNotice(notice{About: aboutAnswer, ID: replyID, By: actor.AccountID}))
+		return s.Store.WriteRecords(ctx, core.Event{}, postTable(s).Saving(t.Row), s.enqueueNotice(notice{About: aboutAnswer, ID: replyID, By: actor.AccountID}))
 	})
 }

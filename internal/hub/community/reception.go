@@ -14,8 +14,8 @@ import (
 // ActionReception is the event of a server whose stars or rating changed. It does not say who caused that.
 const ActionReception = "server.reception_changed"
 
-// receptions repeats what is stored on the servers. Its revisions put concurrent counts in order.
-func (s *Service) receptions() core.Table[core.Reception] {
+// receptionTable repeats what is stored on the servers. Its revisions put concurrent counts in order.
+func receptionTable(s *Service) core.Table[core.Reception] {
 	return core.Table[core.Reception]{Store: s.Store, Kind: "reception", Name: "receptions"}
 }
 
@@ -37,7 +37,7 @@ func (s *Service) recount(ctx context.Context, serverID string) error {
 	ctx = core.SeeingAll(ctx)
 
 	return retry(func() error {
-		row, err := s.receptions().GetOrNew(ctx, serverID)
+		row, err := receptionTable(s).GetOrNew(ctx, serverID)
 		if err != nil {
 			return err
 		}
@@ -48,7 +48,7 @@ func (s *Service) recount(ctx context.Context, serverID string) error {
 		}
 
 		if row.Owner = serverID; row.Value == stored {
-			return s.receptions().Save(ctx, row, core.Event{})
+			return receptionTable(s).Save(ctx, row, core.Event{})
 		}
 
 		srv, err := s.Store.Server(ctx, serverID)
@@ -58,13 +58,13 @@ func (s *Service) recount(ctx context.Context, serverID string) error {
 
 		defer s.Registry.Changed()
 
-		return s.Store.SetReception(ctx, serverID, row.Value, core.System("").Event(ActionReception, serverID, srv.Name.String()), s.receptions().Saving(row))
+		return s.Store.SetReception(ctx, serverID, row.Value, core.System("").Event(ActionReception, serverID, srv.Name.String()), receptionTable(s).Saving(row))
 	})
 }
 
 func (s *Service) count(ctx context.Context, serverID string) (r core.Reception, err error) {
 	if s.Stars {
-		if r.Stars, err = s.stars().Count(ctx, core.Query{Owner: serverID, Where: core.Columns{"counted": 1}}); err != nil {
+		if r.Stars, err = starTable(s).Count(ctx, core.Query{Owner: serverID, Where: core.Columns{"counted": 1}}); err != nil {
 			return r, err
 		}
 	}
@@ -83,7 +83,7 @@ func (s *Service) summarize(ctx context.Context, serverID string) (wire.RatingSu
 	summary, sum := wire.RatingSummary{}, 0
 
 	for rating := 1; rating <= MaxRating; rating++ {
-		n, err := s.reviews().Count(ctx, core.Query{Owner: serverID, Where: core.Columns{"counted": rating}})
+		n, err := reviewTable(s).Count(ctx, core.Query{Owner: serverID, Where: core.Columns{"counted": rating}})
 		if err != nil {
 			return summary, err
 		}
@@ -95,7 +95,7 @@ func (s *Service) summarize(ctx context.Context, serverID string) (wire.RatingSu
 		summary.Average = math.Round(100*float64(sum)/float64(summary.Ratings)) / 100
 	}
 
-	listed, err := s.reviews().Count(ctx, core.Query{Owner: serverID, Where: core.Columns{"listed": 1}})
+	listed, err := reviewTable(s).Count(ctx, core.Query{Owner: serverID, Where: core.Columns{"listed": 1}})
 	summary.Uncounted = max(0, listed-summary.Ratings)
 
 	return summary, err
@@ -114,10 +114,10 @@ func (s *Service) recountJob(ctx context.Context, job *core.Job) error {
 	}
 
 	for _, id := range publishers {
-		row, err := s.reviews().GetOrNew(ctx, idOf(srv.ID, id))
+		row, err := reviewTable(s).GetOrNew(ctx, idOf(srv.ID, id))
 		if err == nil && row.Revision > 0 && !row.Value.Publisher {
 			row.Value.Publisher = true
-			err = s.reviews().Save(ctx, row, core.Event{})
+			err = reviewTable(s).Save(ctx, row, core.Event{})
 		}
 
 		if err != nil {
@@ -128,8 +128,8 @@ func (s *Service) recountJob(ctx context.Context, job *core.Job) error {
 	return s.recount(ctx, srv.ID)
 }
 
-// countedFeatures remembers whether stars and reviews were off when the servers were last counted.
-func (s *Service) countedFeatures() core.Table[[]bool] {
+// countedFeatureTable remembers whether stars and reviews were off when the servers were last counted.
+func countedFeatureTable(s *Service) core.Table[[]bool] {
 	return core.Table[[]bool]{Store: s.Store, Kind: "community features"}
 }
 
@@ -137,12 +137,12 @@ func (s *Service) countedFeatures() core.Table[[]bool] {
 func (s *Service) applyFeatures(ctx context.Context) error {
 	off := []bool{!s.Stars, !s.Reviews}
 
-	row, err := s.countedFeatures().GetOrNew(ctx, "off")
+	row, err := countedFeatureTable(s).GetOrNew(ctx, "off")
 	if err != nil || slices.Equal(row.Value, off) || (row.Revision == 0 && s.Stars && s.Reviews) {
 		return err
 	}
 
-	for counted, err := range s.receptions().All(ctx, core.Query{}) {
+	for counted, err := range receptionTable(s).All(ctx, core.Query{}) {
 		if err != nil {
 			return err
 		}
@@ -154,5 +154,5 @@ func (s *Service) applyFeatures(ctx context.Context) error {
 
 	row.Value = off
 
-	return s.countedFeatures().Save(ctx, row, core.Event{})
+	return countedFeatureTable(s).Save(ctx, row, core.Event{})
 }

@@ -23,8 +23,8 @@ type review struct {
 
 func (r review) counts() bool { return r.Established && !r.Publisher && r.Hidden == "" }
 
-// reviews has the server as owner.
-func (s *Service) reviews() core.Table[review] {
+// reviewTable has the server as owner.
+func reviewTable(s *Service) core.Table[review] {
 	return core.Table[review]{Store: s.Store, Kind: "review", Name: "reviews", Columns: func(r review) core.Columns {
 		return core.Columns{"account": r.Account, "responder": r.Response.Account, "listed": flag(r.Hidden == ""), "counted": r.Rating * flag(r.counts())}
 	}}
@@ -68,7 +68,7 @@ func (s *Service) ReviewsOf(ctx context.Context, actor core.Actor, ref string, r
 		q.Where = core.Columns{"counted": rating}
 	}
 
-	rows, err := s.reviews().Page(ctx, q)
+	rows, err := reviewTable(s).Page(ctx, q)
 	r := s.readerFor(actor)
 
 	list.Reviews = []wire.ServerReview{}
@@ -102,7 +102,7 @@ func (s *Service) ownReview(ctx context.Context, actor core.Actor, ref string) (
 		return nil, err
 	}
 
-	row, err := s.reviews().Get(ctx, idOf(srv.ID, actor.AccountID))
+	row, err := reviewTable(s).Get(ctx, idOf(srv.ID, actor.AccountID))
 	if core.KindOf(err) == core.NotFound {
 		return nil, core.Errorf(core.NotFound, "you have not reviewed %s", srv.Name)
 	}
@@ -175,7 +175,7 @@ func (s *Service) saveReview(ctx context.Context, actor core.Actor, srv *core.Se
 		return err
 	}
 
-	row, err := s.reviews().GetOrNew(ctx, idOf(srv.ID, actor.AccountID))
+	row, err := reviewTable(s).GetOrNew(ctx, idOf(srv.ID, actor.AccountID))
 	if err != nil {
 		return err
 	}
@@ -189,7 +189,7 @@ func (s *Service) saveReview(ctx context.Context, actor core.Actor, srv *core.Se
 	r.Installed = in.Installed || (r.Installed && version == r.Version)
 	row.Owner, r.Rating, r.Version, r.Established, r.Publisher = srv.ID, in.Rating, version, established, false
 
-	changes := []core.RecordChange{s.reviews().Saving(row), asRater}
+	changes := []core.RecordChange{reviewTable(s).Saving(row), asRater}
 	if row.Revision == 0 {
 		changes = append(changes, s.enqueueNotice(notice{About: aboutReview, ID: row.Key}))
 	}
@@ -215,13 +215,13 @@ func (s *Service) DeleteReview(ctx context.Context, actor core.Actor, ref string
 			return errHidden(row.Value.Hidden)
 		}
 
-		return s.writeAndRecount(ctx, row.Owner, s.reviews().Deleting(row))
+		return s.writeAndRecount(ctx, row.Owner, reviewTable(s).Deleting(row))
 	})
 }
 
 // visibleReview fails in the same way for a review that does not exist, is hidden, or is about a server that the viewer cannot see.
 func (s *Service) visibleReview(ctx context.Context, id string) (*core.Row[review], *core.Server, error) {
-	row, err := s.reviews().GetOrNew(ctx, id)
+	row, err := reviewTable(s).GetOrNew(ctx, id)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -290,6 +290,6 @@ func (s *Service) changeResponse(ctx context.Context, actor core.Actor, reviewID
 			return err
 		}
 
-		return s.Store.WriteRecords(ctx, core.Event{}, s.reviews().Saving(row), s.enqueueNotice(notice{About: aboutResponse, ID: row.Key}))
+		return s.Store.WriteRecords(ctx, core.Event{}, reviewTable(s).Saving(row), s.enqueueNotice(notice{About: aboutResponse, ID: row.Key}))
 	})
 }

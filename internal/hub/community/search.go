@@ -26,7 +26,7 @@ type word struct {
 
 func (w word) key() string { return w.Post + " " + w.Word }
 
-func (s *Service) words() core.Table[word] {
+func wordTable(s *Service) core.Table[word] {
 	return core.Table[word]{Store: s.Store, Kind: "word", Name: "post_words", Columns: func(w word) core.Columns {
 		return core.Columns{"word": w.Word, "post": w.Post}
 	}}
@@ -78,13 +78,13 @@ func (s *Service) indexing(ctx context.Context, row *core.Row[post]) (changes []
 		missing = wordsOf(row.Value.Title + " " + row.Value.Text)
 	}
 
-	for stored, err := range s.words().All(ctx, core.Query{Where: core.Columns{"post": row.Key}}) {
+	for stored, err := range wordTable(s).All(ctx, core.Query{Where: core.Columns{"post": row.Key}}) {
 		if err != nil {
 			return nil, err
 		}
 
 		if !missing[stored.Value.Word] {
-			changes = append(changes, s.words().Deleting(stored))
+			changes = append(changes, wordTable(s).Deleting(stored))
 		}
 
 		delete(missing, stored.Value.Word)
@@ -92,7 +92,7 @@ func (s *Service) indexing(ctx context.Context, row *core.Row[post]) (changes []
 
 	for text := range missing {
 		w := word{Word: text, Post: row.Key}
-		changes = append(changes, s.words().Saving(&core.Row[word]{Key: w.key(), Owner: row.Owner, Value: w}))
+		changes = append(changes, wordTable(s).Saving(&core.Row[word]{Key: w.key(), Owner: row.Owner, Value: w}))
 	}
 
 	return changes, nil
@@ -105,7 +105,7 @@ func (s *Service) candidates(ctx context.Context, owner string, wanted []string)
 	}
 
 	for i, text := range wanted {
-		rows, err := s.words().Page(ctx, core.Query{Owner: owner, Where: core.Columns{"word": text}, Visible: true, Descending: true, Limit: maxCandidates + 1})
+		rows, err := wordTable(s).Page(ctx, core.Query{Owner: owner, Where: core.Columns{"word": text}, Visible: true, Descending: true, Limit: maxCandidates + 1})
 		if err != nil {
 			return nil, false, err
 		}
@@ -126,7 +126,7 @@ func (s *Service) hasWords(ctx context.Context, candidate word, wanted []string)
 			continue
 		}
 
-		row, err := s.words().GetOrNew(ctx, word{Word: text, Post: candidate.Post}.key())
+		row, err := wordTable(s).GetOrNew(ctx, word{Word: text, Post: candidate.Post}.key())
 		if err != nil || row.Revision == 0 {
 			return false, err
 		}

@@ -52,7 +52,7 @@ type rater struct {
 	Suspension suspension `json:"suspension,omitzero"`
 }
 
-func (s *Service) raters() core.Table[rater] {
+func raterTable(s *Service) core.Table[rater] {
 	return core.Table[rater]{Store: s.Store, Kind: "rater", Name: "raters", Columns: func(r rater) core.Columns {
 		return core.Columns{"waiting": flag(r.Waiting), "joined": r.Joined}
 	}}
@@ -66,13 +66,13 @@ func (s *Service) asRater(ctx context.Context, accountID string) (bool, core.Rec
 		return false, core.RecordChange{}, err
 	}
 
-	return row.Value.Established, s.raters().Saving(row), nil
+	return row.Value.Established, raterTable(s).Saving(row), nil
 }
 
 // updateRater makes the stars and reviews of an account agree with its standing. It stores the standing last, so that an
 // interrupted update is repeated.
 func (s *Service) updateRater(ctx context.Context, accountID string) (*core.Row[rater], error) {
-	row, err := s.raters().GetOrNew(ctx, accountID)
+	row, err := raterTable(s).GetOrNew(ctx, accountID)
 	if err != nil {
 		return nil, err
 	}
@@ -90,23 +90,23 @@ func (s *Service) updateRater(ctx context.Context, accountID string) (*core.Row[
 		return row, nil
 	}
 
-	err = eachOf(ctx, s.stars(), "account", accountID, func(star *core.Row[star]) error {
+	err = eachOf(ctx, starTable(s), "account", accountID, func(star *core.Row[star]) error {
 		star.Value.Counted = standing.Established
-		return s.writeAndRecount(ctx, star.Owner, s.stars().Saving(star))
+		return s.writeAndRecount(ctx, star.Owner, starTable(s).Saving(star))
 	})
 	if err != nil {
 		return nil, err
 	}
 
-	err = eachOf(ctx, s.reviews(), "account", accountID, func(review *core.Row[review]) error {
+	err = eachOf(ctx, reviewTable(s), "account", accountID, func(review *core.Row[review]) error {
 		review.Value.Established = standing.Established
-		return s.writeAndRecount(ctx, review.Owner, s.reviews().Saving(review))
+		return s.writeAndRecount(ctx, review.Owner, reviewTable(s).Saving(review))
 	})
 	if err != nil {
 		return nil, err
 	}
 
-	return row, s.raters().Save(ctx, row, core.Event{})
+	return row, raterTable(s).Save(ctx, row, core.Event{})
 }
 
 // eachOf calls fn for the rows that have a value in a column.
@@ -126,7 +126,7 @@ func eachOf[T any](ctx context.Context, table core.Table[T], column, value strin
 
 // establish updates the accounts that have become old enough.
 func (s *Service) establish(ctx context.Context) error {
-	for row, err := range s.raters().All(ctx, core.Query{Where: core.Columns{"waiting": 1}, OrderBy: "joined"}) {
+	for row, err := range raterTable(s).All(ctx, core.Query{Where: core.Columns{"waiting": 1}, OrderBy: "joined"}) {
 		if err != nil || row.Value.Joined.Add(s.AccountAge).After(s.Now()) {
 			return err
 		}

@@ -14,8 +14,8 @@ type star struct {
 	Counted bool   `json:"counted,omitempty"`
 }
 
-// stars has the server as owner.
-func (s *Service) stars() core.Table[star] {
+// starTable has the server as owner.
+func starTable(s *Service) core.Table[star] {
 	return core.Table[star]{Store: s.Store, Kind: "star", Name: "stars", Columns: func(st star) core.Columns {
 		return core.Columns{"account": st.Account, "counted": flag(st.Counted)}
 	}}
@@ -39,13 +39,13 @@ func (s *Service) SetStar(ctx context.Context, actor core.Actor, ref string, on 
 	}
 
 	return retry(func() error {
-		row, err := s.stars().GetOrNew(ctx, idOf(srv.ID, actor.AccountID))
+		row, err := starTable(s).GetOrNew(ctx, idOf(srv.ID, actor.AccountID))
 		if err != nil || on == (row.Revision > 0) {
 			return err
 		}
 
 		if !on {
-			return s.writeAndRecount(ctx, srv.ID, s.stars().Deleting(row))
+			return s.writeAndRecount(ctx, srv.ID, starTable(s).Deleting(row))
 		}
 
 		counted, asRater, err := s.asRater(ctx, actor.AccountID)
@@ -55,7 +55,7 @@ func (s *Service) SetStar(ctx context.Context, actor core.Actor, ref string, on 
 
 		row.Owner, row.Value = srv.ID, star{Account: actor.AccountID, Counted: counted}
 
-		return s.writeAndRecount(ctx, srv.ID, s.stars().Saving(row), asRater)
+		return s.writeAndRecount(ctx, srv.ID, starTable(s).Saving(row), asRater)
 	})
 }
 
@@ -64,7 +64,7 @@ func (s *Service) admitStar(ctx context.Context, actor core.Actor) error {
 		return err
 	}
 
-	n, err := s.stars().Count(ctx, core.Query{Where: core.Columns{"account": actor.AccountID}})
+	n, err := starTable(s).Count(ctx, core.Query{Where: core.Columns{"account": actor.AccountID}})
 	if err == nil && n >= maxStars {
 		return core.Errorf(core.Conflict, "the limit is %s", core.Plural(maxStars, "star")).WithHint("remove some at /account/stars")
 	}
@@ -78,7 +78,7 @@ func (s *Service) HasStar(ctx context.Context, actor core.Actor, srv *core.Serve
 		return false, nil
 	}
 
-	row, err := s.stars().GetOrNew(ctx, idOf(srv.ID, actor.AccountID))
+	row, err := starTable(s).GetOrNew(ctx, idOf(srv.ID, actor.AccountID))
 
 	return err == nil && row.Revision > 0, err
 }
@@ -101,7 +101,7 @@ func (s *Service) StarsOf(ctx context.Context, actor core.Actor, q core.Query) (
 
 	q.Where, q.Visible, q.Descending = core.Columns{"account": actor.AccountID}, true, true
 
-	rows, err := s.stars().Page(ctx, q)
+	rows, err := starTable(s).Page(ctx, q)
 	for _, row := range rows {
 		srv, err := s.visibleServer(ctx, row.Owner)
 		if err != nil {

@@ -26,12 +26,12 @@ func (s *Service) SetSuspended(ctx context.Context, accountID, caseID, reason st
 			row.Value.Suspension = suspension{caseID, reason, until}
 		}
 
-		return s.raters().Save(ctx, row, core.Event{})
+		return raterTable(s).Save(ctx, row, core.Event{})
 	})
 }
 
 func (s *Service) notSuspended(ctx context.Context, actor core.Actor) error {
-	row, err := s.raters().GetOrNew(ctx, actor.AccountID)
+	row, err := raterTable(s).GetOrNew(ctx, actor.AccountID)
 	if err != nil || !row.Value.Suspension.Until.After(s.Now()) {
 		return err
 	}

@@ -67,12 +67,12 @@ type Reports struct {
 	Reports  []ReportSummary `json:"reports" doc:"All of them, the newest first."`
 }
 
-// shelves has the ID of an organization as key, or "hub". Its rows end with their account, like those of archives.
-func (s *Service) shelves() core.Table[Reports] {
+// shelfTable has the ID of an organization as key, or "hub". Its rows end with their account, like those of archives.
+func shelfTable(s *Service) core.Table[Reports] {
 	return core.Table[Reports]{Store: s.Store, Kind: "list of reports"}
 }
 
-func (s *Service) archives() core.Table[[]byte] {
+func archiveTable(s *Service) core.Table[[]byte] {
 	return core.Table[[]byte]{Store: s.Store, Kind: "report"}
 }
 
@@ -110,7 +110,7 @@ func (s *Service) open(ctx context.Context, actor core.Actor, p core.Permission,
 }
 
 func (s *Service) shelfOf(ctx context.Context, key, name string) (shelf, error) {
-	row, err := s.shelves().GetOrNew(ctx, key)
+	row, err := shelfTable(s).GetOrNew(ctx, key)
 	if err != nil {
 		return shelf{}, err
 	}
@@ -218,13 +218,13 @@ func (s *Service) create(ctx context.Context, actor core.Actor, sh shelf, p Peri
 	}
 
 	sh.Value.Reports = slices.Insert(sh.Value.Reports, 0, summary)
-	stored := s.archives().Saving(&core.Row[[]byte]{Key: summary.ID, Owner: sh.Owner, Value: archive})
+	stored := archiveTable(s).Saving(&core.Row[[]byte]{Key: summary.ID, Owner: sh.Owner, Value: archive})
 
 	return &summary, s.write(ctx, sh, sh.event(actor, ActionCreated, p.From+" to "+p.To), stored)
 }
 
 func (s *Service) write(ctx context.Context, sh shelf, ev core.Event, changes ...core.RecordChange) error {
-	err := s.Store.WriteRecords(ctx, ev, append(changes, s.shelves().Saving(sh.Row))...)
+	err := s.Store.WriteRecords(ctx, ev, append(changes, shelfTable(s).Saving(sh.Row))...)
 	if core.LostRace(err) {
 		return core.Errorf(core.Conflict, "someone else changed the reports at the same time").WithHint("try again")
 	}
@@ -243,7 +243,7 @@ func (s *Service) find(ctx context.Context, actor core.Actor, p core.Permission,
 		return sh, 0, nil, core.Errorf(core.NotFound, "there is no report %.50q", id)
 	}
 
-	archive, err := s.archives().Get(ctx, id)
+	archive, err := archiveTable(s).Get(ctx, id)
 
 	return sh, i, archive, err
 }
@@ -268,5 +268,5 @@ func (s *Service) Delete(ctx context.Context, actor core.Actor, organization, id
 	ev := sh.event(actor, ActionDeleted, sh.Value.Reports[i].From+" to "+sh.Value.Reports[i].To)
 	sh.Value.Reports = slices.Delete(sh.Value.Reports, i, i+1)
 
-	return s.write(ctx, sh, ev, s.archives().Deleting(archive))
+	return s.write(ctx, sh, ev, archiveTable(s).Deleting(archive))
 }

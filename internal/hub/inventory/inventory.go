@@ -129,11 +129,11 @@ func (f Fleet) event(action, name string) core.Event {
 	return core.System("").Event(action, f.Subject(), name)
 }
 
-func (s *Service) machines() core.Table[Machine] {
+func machineTable(s *Service) core.Table[Machine] {
 	return core.Table[Machine]{Store: s.Store, Kind: "machine", Name: "machines"}
 }
 
-func (s *Service) packageLists() core.Table[[]string] {
+func packageListTable(s *Service) core.Table[[]string] {
 	return core.Table[[]string]{Store: s.Store, Kind: "list of packages", Name: "machine_packages"}
 }
 
@@ -157,7 +157,7 @@ func (s *Service) Fleets(ctx context.Context, actor core.Actor) (all []Fleet, _ 
 		return nil, err
 	}
 
-	for row, err := range s.fleets().All(ctx, core.Query{}) {
+	for row, err := range fleetTable(s).All(ctx, core.Query{}) {
 		if err != nil {
 			return nil, err
 		}
@@ -200,7 +200,7 @@ func (s *Service) Viewing(ctx context.Context, f Fleet) (context.Context, error)
 // Machines yields the machines of a fleet, in the order in which they joined.
 func (s *Service) Machines(ctx context.Context, f Fleet) iter.Seq2[*Machine, error] {
 	return func(yield func(*Machine, error) bool) {
-		for row, err := range s.machines().All(ctx, core.Query{Owner: f.key}) {
+		for row, err := range machineTable(s).All(ctx, core.Query{Owner: f.key}) {
 			if err != nil {
 				yield(nil, err)
 				return
@@ -229,7 +229,7 @@ func (m *Machine) compare(list *approved.Standings) {
 
 // Machine returns one machine of a fleet.
 func (s *Service) Machine(ctx context.Context, f Fleet, id string) (*Machine, error) {
-	row, err := s.machines().Get(ctx, f.key+" "+id)
+	row, err := machineTable(s).Get(ctx, f.key+" "+id)
 	if err != nil {
 		return nil, err
 	}
@@ -246,7 +246,7 @@ func (s *Service) Packages(ctx context.Context, f Fleet, u Use) ([]string, error
 		return nil, nil
 	}
 
-	row, err := s.packageLists().GetOrNew(ctx, f.key+" "+u.Packages)
+	row, err := packageListTable(s).GetOrNew(ctx, f.key+" "+u.Packages)
 	if err != nil {
 		return nil, err
 	}
@@ -265,7 +265,7 @@ func (s *Service) Remove(ctx context.Context, actor core.Actor, name, id string)
 		return err
 	}
 
-	row, err := s.machines().Get(ctx, f.key+" "+id)
+	row, err := machineTable(s).Get(ctx, f.key+" "+id)
 	if err != nil {
 		return err
 	}
@@ -277,7 +277,7 @@ func (s *Service) remove(ctx context.Context, actor core.Actor, f Fleet, row *co
 	ev := actor.Event(ActionRemoved, f.Subject(), f.event("", row.Value.Label()).Name)
 	ev.Before = core.JSON(Change{row.Value.ID, row.Value.Uses()})
 
-	return s.machines().Delete(ctx, row, ev)
+	return machineTable(s).Delete(ctx, row, ev)
 }
 
 // Uses returns the servers that a machine has.

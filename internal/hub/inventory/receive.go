@@ -74,7 +74,7 @@ func check(in *wire.Inventory) error {
 }
 
 func (s *Service) store(ctx context.Context, f Fleet, id string, in *wire.Inventory) error {
-	row, err := s.machines().GetOrNew(ctx, f.key+" "+id)
+	row, err := machineTable(s).GetOrNew(ctx, f.key+" "+id)
 	if err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func (s *Service) store(ctx context.Context, f Fleet, id string, in *wire.Invent
 	row.Owner, row.Value = f.key, m
 
 	// The audit log gets no address, which would tell where the machine's user is.
-	return s.Store.WriteRecords(core.WithClient(ctx, core.Client{}), ev, append(changes, s.machines().Saving(row))...)
+	return s.Store.WriteRecords(core.WithClient(ctx, core.Client{}), ev, append(changes, machineTable(s).Saving(row))...)
 }
 
 // changeEvent returns an event without an action if the machine has the same servers as before.
@@ -165,14 +165,14 @@ func (s *Service) keepPackages(ctx context.Context, f Fleet, lists map[string][]
 	until, added := s.Now().Add(packagesKept), false
 
 	for sum, packages := range lists {
-		row, err := s.packageLists().GetOrNew(ctx, f.key+" "+sum)
+		row, err := packageListTable(s).GetOrNew(ctx, f.key+" "+sum)
 		if err != nil {
 			return nil, err
 		}
 
 		if row.ExpiresAt.Before(until) {
 			row.Owner, row.Value, row.ExpiresAt, added = f.key, packages, until.Add(Silence), added || row.Revision == 0
-			changes = append(changes, s.packageLists().Saving(row))
+			changes = append(changes, packageListTable(s).Saving(row))
 		}
 	}
 
@@ -180,7 +180,7 @@ func (s *Service) keepPackages(ctx context.Context, f Fleet, lists map[string][]
 		return changes, nil
 	}
 
-	n, err := s.packageLists().Count(ctx, core.Query{Owner: f.key})
+	n, err := packageListTable(s).Count(ctx, core.Query{Owner: f.key})
 	if err == nil && n >= maxPackageLists {
 		err = core.Errorf(core.Forbidden, "the machines have already reported %d different sets of packages", n).WithHint("tell the operator of the hub")
 	}
@@ -190,7 +190,7 @@ func (s *Service) keepPackages(ctx context.Context, f Fleet, lists map[string][]
 
 // admit checks that a fleet has room for another machine, and returns the change that creates it for its first one.
 func (s *Service) admit(ctx context.Context, f Fleet) ([]core.RecordChange, error) {
-	n, err := s.machines().Count(ctx, core.Query{Owner: f.key})
+	n, err := machineTable(s).Count(ctx, core.Query{Owner: f.key})
 	if err == nil && n >= MaxMachines {
 		err = core.Errorf(core.Forbidden, "the inventory already has %d machines", n).WithHint("ask an administrator to remove old ones")
 	}
@@ -199,12 +199,12 @@ func (s *Service) admit(ctx context.Context, f Fleet) ([]core.RecordChange, erro
 		return nil, err
 	}
 
-	row, err := s.fleets().GetOrNew(ctx, f.key)
+	row, err := fleetTable(s).GetOrNew(ctx, f.key)
 	if err != nil || row.Revision > 0 {
 		return nil, err
 	}
 
 	row.Owner = f.key
 
-	return []core.RecordChange{s.fleets().Saving(row)}, nil
+	return []core.RecordChange{fleetTable(s).Saving(row)}, nil
 }

@@ -40,15 +40,15 @@ const (
 	Lapsed = "lapsed" // The advisory was withdrawn, or that the affected machines have left the fleet.
 )
 
-// fleets has the exposures of each fleet by ID. A closed one stays while the survey lists it, so that it is logged once.
-func (s *Service) fleets() core.Table[map[string]Open] {
+// fleetTable has the exposures of each fleet by ID. A closed one stays while the survey lists it, so that it is logged once.
+func fleetTable(s *Service) core.Table[map[string]Open] {
 	return core.Table[map[string]Open]{Store: s.Store, Kind: "fleet", Name: "fleets"}
 }
 
 // AddJobs registers the task that logs exposures, and removes silent machines.
 func (s *Service) AddJobs(r *jobs.Runner) {
 	r.Every("inventory", reviewEvery, func(ctx context.Context) (failures error) {
-		for row, err := range s.fleets().All(ctx, core.Query{}) {
+		for row, err := range fleetTable(s).All(ctx, core.Query{}) {
 			if err != nil {
 				return err
 			}
@@ -68,7 +68,7 @@ func (s *Service) maintain(ctx context.Context, row *core.Row[map[string]Open]) 
 		return err
 	}
 
-	for m, err := range s.machines().All(ctx, core.Query{Owner: f.key}) {
+	for m, err := range machineTable(s).All(ctx, core.Query{Owner: f.key}) {
 		if err == nil && (deleted || s.Now().Sub(m.Value.LastSeen) > Silence) {
 			err = s.remove(ctx, core.System(""), f, m)
 		}
@@ -79,7 +79,7 @@ func (s *Service) maintain(ctx context.Context, row *core.Row[map[string]Open]) 
 	}
 
 	if deleted {
-		return s.fleets().Delete(ctx, row, core.Event{})
+		return fleetTable(s).Delete(ctx, row, core.Event{})
 	}
 
 	_, err = s.Review(ctx, f)
@@ -89,7 +89,7 @@ func (s *Service) maintain(ctx context.Context, row *core.Row[map[string]Open]) 
 
 // Opened returns the exposures that were open at the last review, by ID.
 func (s *Service) Opened(ctx context.Context, f Fleet) ([]Open, error) {
-	row, err := s.fleets().GetOrNew(ctx, f.key)
+	row, err := fleetTable(s).GetOrNew(ctx, f.key)
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +101,7 @@ func (s *Service) Opened(ctx context.Context, f Fleet) ([]Open, error) {
 
 // Review logs the exposures of a fleet that began or ended, and returns its survey.
 func (s *Service) Review(ctx context.Context, f Fleet) (*Survey, error) {
-	row, err := s.fleets().GetOrNew(ctx, f.key)
+	row, err := fleetTable(s).GetOrNew(ctx, f.key)
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +124,7 @@ func (s *Service) logExposures(ctx context.Context, f Fleet, row *core.Row[map[s
 		ev := f.event(action, o.ID)
 		ev.At, ev.After = now, core.JSON(o)
 
-		return s.fleets().Save(ctx, row, ev)
+		return fleetTable(s).Save(ctx, row, ev)
 	}
 
 	if row.Value == nil {
@@ -173,5 +173,5 @@ func (s *Service) logExposures(ctx context.Context, f Fleet, row *core.Row[map[s
 		return nil
 	}
 
-	return s.fleets().Save(ctx, row, core.Event{})
+	return fleetTable(s).Save(ctx, row, core.Event{})
 }

@@ -8,14 +8,14 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// removedMembers has the people whom an owner removed, so that a group of an identity provider does not add them again. The value
+// removedMemberTable has the people whom an owner removed, so that a group of an identity provider does not add them again. The value
 // is the provider that had added them, if any.
-func (s *Service) removedMembers() core.Table[string] {
+func removedMemberTable(s *Service) core.Table[string] {
 	return core.Table[string]{Store: s.Store, Kind: "removed member"}
 }
 
 func (s *Service) forgetRemoval(ctx context.Context, orgID, accountID string) error {
-	_, err := s.removedMembers().Take(ctx, orgID+" "+accountID, core.Event{})
+	_, err := removedMemberTable(s).Take(ctx, orgID+" "+accountID, core.Event{})
 	if core.KindOf(err) == core.NotFound {
 		return nil
 	}
@@ -26,7 +26,7 @@ func (s *Service) forgetRemoval(ctx context.Context, orgID, accountID string) er
 // afterRemoval closes the ways back into an organization: groups of providers, open invitations, and a shared registry URL.
 func (s *Service) afterRemoval(ctx context.Context, actor core.Actor, m core.Member) error {
 	if actor.AccountID != m.AccountID {
-		err := s.removedMembers().Save(ctx, &core.Row[string]{Key: m.GroupID + " " + m.AccountID, Owner: m.AccountID, Value: m.Source}, core.Event{})
+		err := removedMemberTable(s).Save(ctx, &core.Row[string]{Key: m.GroupID + " " + m.AccountID, Owner: m.AccountID, Value: m.Source}, core.Event{})
 		if err != nil && core.KindOf(err) != core.Exists {
 			return err
 		}
@@ -61,7 +61,7 @@ func (s *Service) afterLeaving(ctx context.Context, actor core.Actor, m core.Mem
 		return err
 	}
 
-	offers, err := s.sentOffers().List(ctx, m.GroupID)
+	offers, err := sentOfferTable(s).List(ctx, m.GroupID)
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (s *Service) afterLeaving(ctx context.Context, actor core.Actor, m core.Mem
 			continue
 		}
 
-		for _, table := range []core.Table[Offer]{s.sentOffers(), s.receivedOffers()} {
+		for _, table := range []core.Table[Offer]{sentOfferTable(s), receivedOfferTable(s)} {
 			if _, err := table.Take(ctx, row.Key, core.Event{}); err != nil && core.KindOf(err) != core.NotFound {
 				return err
 			}
@@ -86,13 +86,13 @@ func (s *Service) afterLeaving(ctx context.Context, actor core.Actor, m core.Mem
 	s.Registry.Notify(ctx, core.MayManage, m.Organization, core.Notice{Subject: "The registry URL of " + m.Organization + " has changed", Text: acc.Name +
 		" is no longer a member, and knew the URL that all members shared. Each member now has their own:\n\n" + s.BaseURL + "/orgs/" + m.Organization + "/settings"})
 
-	return s.registrySecrets().Delete(ctx, shared, s.event(actor, "registry-url.renewed", m.GroupID, m.Organization))
+	return registrySecretTable(s).Delete(ctx, shared, s.event(actor, "registry-url.renewed", m.GroupID, m.Organization))
 }
 
 // withoutRemoved takes the organizations that removed a person out of the groups that a provider wants. A removal is forgotten
 // when the person has left the provider's group, so that joining it again counts.
 func (s *Service) withoutRemoved(ctx context.Context, acc *core.Account, source string, groups map[string]core.Member) error {
-	rows, err := s.removedMembers().List(ctx, acc.ID)
+	rows, err := removedMemberTable(s).List(ctx, acc.ID)
 	if err != nil {
 		return err
 	}

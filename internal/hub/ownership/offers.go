@@ -48,11 +48,11 @@ type Offer struct {
 }
 
 // An offer is stored for each side, so that both can list it, and it ends when either is deleted.
-func (s *Service) sentOffers() core.Table[Offer] {
+func sentOfferTable(s *Service) core.Table[Offer] {
 	return core.Table[Offer]{Store: s.Store, Kind: "offer"}
 }
 
-func (s *Service) receivedOffers() core.Table[Offer] {
+func receivedOfferTable(s *Service) core.Table[Offer] {
 	return core.Table[Offer]{Store: s.Store, Kind: "received offer"}
 }
 
@@ -82,7 +82,7 @@ func (s *Service) inForce(ctx context.Context, o *Offer) (bool, error) {
 }
 
 // openOffers returns the offers of one side that are in force.
-func (s *Service) openOffers(ctx context.Context, table core.Table[Offer], side string) (open []Offer, err error) {
+func openOffers(ctx context.Context, s *Service, table core.Table[Offer], side string) (open []Offer, err error) {
 	rows, err := table.List(ctx, side)
 	if err != nil {
 		return nil, err
@@ -101,12 +101,12 @@ func (s *Service) openOffers(ctx context.Context, table core.Table[Offer], side 
 
 // Invited implements auth.Rights.
 func (s *Service) Invited(ctx context.Context, address string) (bool, error) {
-	open, err := s.openOffers(ctx, s.receivedOffers(), address)
+	open, err := openOffers(ctx, s, receivedOfferTable(s), address)
 	return len(open) > 0, err
 }
 
 func (s *Service) offer(ctx context.Context, actor core.Actor, o *Offer) error {
-	open, err := s.openOffers(ctx, s.sentOffers(), o.FromID)
+	open, err := openOffers(ctx, s, sentOfferTable(s), o.FromID)
 	if err != nil {
 		return err
 	}
@@ -122,8 +122,8 @@ func (s *Service) offer(ctx context.Context, actor core.Actor, o *Offer) error {
 	o.ID, o.By, o.ByID, o.Expires = core.NewID(), actor.Name, actor.AccountID, s.Now().Add(offerTTL)
 
 	return s.Store.WriteRecords(ctx, s.offerEvent(actor, "offered", o),
-		s.sentOffers().Saving(&core.Row[Offer]{Key: o.ID, Owner: o.FromID, Value: *o, ExpiresAt: o.Expires}),
-		s.receivedOffers().Saving(&core.Row[Offer]{Key: o.ID, Owner: o.ToID, Value: *o, ExpiresAt: o.Expires}))
+		sentOfferTable(s).Saving(&core.Row[Offer]{Key: o.ID, Owner: o.FromID, Value: *o, ExpiresAt: o.Expires}),
+		receivedOfferTable(s).Saving(&core.Row[Offer]{Key: o.ID, Owner: o.ToID, Value: *o, ExpiresAt: o.Expires}))
 }
 
 func (s *Service) offerEvent(actor core.Actor, what string, o *Offer) core.Event {
@@ -251,8 +251,8 @@ func (s *Service) Offers(ctx context.Context, actor core.Actor) (received, sent 
 	}
 
 	for _, id := range ids {
-		for list, table := range map[*[]Offer]core.Table[Offer]{&received: s.receivedOffers(), &sent: s.sentOffers()} {
-			open, err := s.openOffers(ctx, table, id)
+		for list, table := range map[*[]Offer]core.Table[Offer]{&received: receivedOfferTable(s), &sent: sentOfferTable(s)} {
+			open, err := openOffers(ctx, s, table, id)
 			if err != nil {
 				return nil, nil, err
 			}
@@ -276,7 +276,7 @@ func (s *Service) Answer(ctx context.Context, actor core.Actor, id string, accep
 		used []core.RecordChange
 	)
 
-	for _, table := range []core.Table[Offer]{s.sentOffers(), s.receivedOffers()} {
+	for _, table := range []core.Table[Offer]{sentOfferTable(s), receivedOfferTable(s)} {
 		row, err := table.Get(ctx, id)
 		if err == nil {
 			o, used = &row.Value, append(used, table.Deleting(row))

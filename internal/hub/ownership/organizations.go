@@ -143,7 +143,7 @@ func (s *Service) organization(ctx context.Context, name string) (*Organization,
 		return nil, err
 	}
 
-	teams, err := s.teams().List(ctx, acc.ID)
+	teams, err := teamTable(s).List(ctx, acc.ID)
 	if err != nil {
 		return nil, err
 	}

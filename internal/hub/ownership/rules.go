@@ -10,7 +10,7 @@ import (
 
 const maxKeyDays = 3650
 
-func (s *Service) rules() core.Table[auth.Rules] {
+func rulesTable(s *Service) core.Table[auth.Rules] {
 	return core.Table[auth.Rules]{Store: s.Store, Kind: auth.RulesKind}
 }
 
@@ -20,7 +20,7 @@ func (s *Service) Rules(ctx context.Context, actor core.Actor, org *Organization
 		return auth.Rules{}, err
 	}
 
-	row, err := s.rules().GetOrNew(ctx, org.ID)
+	row, err := rulesTable(s).GetOrNew(ctx, org.ID)
 	if err != nil {
 		return auth.Rules{}, err
 	}
@@ -39,7 +39,7 @@ func (s *Service) SetRules(ctx context.Context, actor core.Actor, org string, r 
 		return core.Errorf(core.Invalid, "the longest life of keys must be between 1 and %d days, not %d", maxKeyDays, r.MaxKeyDays).WithHint("use 0 for no limit")
 	}
 
-	row, err := s.rules().GetOrNew(ctx, o.ID)
+	row, err := rulesTable(s).GetOrNew(ctx, o.ID)
 	if err != nil || row.Value == r {
 		return err
 	}
@@ -60,7 +60,7 @@ func (s *Service) SetRules(ctx context.Context, actor core.Actor, org string, r 
 	ev.Before, ev.After = core.JSON(row.Value), core.JSON(r)
 	row.Owner, row.Value = o.ID, r
 
-	if err := s.rules().Save(ctx, row, ev); err != nil {
+	if err := rulesTable(s).Save(ctx, row, ev); err != nil {
 		return err
 	}
 

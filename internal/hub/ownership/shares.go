@@ -138,7 +138,7 @@ func (s *Service) holderID(ctx context.Context, t shared, holder string) (string
 			WithHint("use a username, or ORGANIZATION/TEAM")
 	}
 
-	row, err := s.teams().Get(ctx, core.TeamID(acc.ID, team))
+	row, err := teamTable(s).Get(ctx, core.TeamID(acc.ID, team))
 	if err != nil {
 		return "", err
 	}

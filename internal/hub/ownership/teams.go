@@ -7,8 +7,10 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// teams has the name of each team by its ID.
-func (s *Service) teams() core.Table[string] { return core.Table[string]{Store: s.Store, Kind: "team"} }
+// teamTable has the name of each team by its ID.
+func teamTable(s *Service) core.Table[string] {
+	return core.Table[string]{Store: s.Store, Kind: "team"}
+}
 
 // CreateTeam creates an empty team.
 func (s *Service) CreateTeam(ctx context.Context, actor core.Actor, org, team string) error {
@@ -25,14 +27,14 @@ func (s *Service) createTeam(ctx context.Context, actor core.Actor, o *core.Acco
 		return core.Errorf(core.Invalid, "invalid team name %.60q: use 2 to %d characters from a-z, 0-9 and single hyphens", team, core.MaxScope)
 	}
 
-	switch teams, err := s.teams().List(ctx, o.ID); {
+	switch teams, err := teamTable(s).List(ctx, o.ID); {
 	case err != nil:
 		return err
 	case len(teams) >= maxTeams:
 		return core.Errorf(core.Conflict, "%s has %d teams, which is the limit", o.Name, len(teams)).WithHint("delete one first")
 	}
 
-	return s.teams().Save(ctx, &core.Row[string]{Key: core.TeamID(o.ID, team), Owner: o.ID, Value: team}, s.event(actor, "team.created", o.ID, o.Name+"/"+team))
+	return teamTable(s).Save(ctx, &core.Row[string]{Key: core.TeamID(o.ID, team), Owner: o.ID, Value: team}, s.event(actor, "team.created", o.ID, o.Name+"/"+team))
 }
 
 // team returns a team of an organization that the actor manages.
@@ -42,7 +44,7 @@ func (s *Service) team(ctx context.Context, actor core.Actor, org, team string) 
 		return nil, nil, err
 	}
 
-	row, err := s.teams().Get(ctx, core.TeamID(o.ID, team))
+	row, err := teamTable(s).Get(ctx, core.TeamID(o.ID, team))
 	if core.KindOf(err) == core.NotFound {
 		return nil, nil, core.Errorf(core.NotFound, "%s has no team %.60q", o.Name, team)
 	}
@@ -57,7 +59,7 @@ func (s *Service) DeleteTeam(ctx context.Context, actor core.Actor, org, team st
 		return err
 	}
 
-	return s.Store.RemoveTeam(ctx, row.Key, s.event(actor, "team.deleted", o.ID, o.Name+"/"+team), s.teams().Deleting(row))
+	return s.Store.RemoveTeam(ctx, row.Key, s.event(actor, "team.deleted", o.ID, o.Name+"/"+team), teamTable(s).Deleting(row))
 }
 
 // SetTeamMember adds a member of the organization to a team, or removes them from it.
@@ -78,7 +80,7 @@ func (s *Service) SetTeamMember(ctx context.Context, actor core.Actor, org, team
 	}
 
 	// Saving the team fails if it was deleted in the meantime.
-	return s.Store.SetMember(ctx, core.Member{GroupID: row.Key, AccountID: m.AccountID}, s.event(actor, "team.joined", o.ID, name), s.teams().Saving(row))
+	return s.Store.SetMember(ctx, core.Member{GroupID: row.Key, AccountID: m.AccountID}, s.event(actor, "team.joined", o.ID, name), teamTable(s).Saving(row))
 }
 
 // Affiliate makes the memberships that an identity provider gave an account equal to want. It leaves alone those that people
@@ -210,7 +212,7 @@ func (s *Service) wantedGroups(ctx context.Context, actor core.Actor, want []cor
 }
 
 func (s *Service) ensureTeam(ctx context.Context, actor core.Actor, org *core.Account, team string) error {
-	if _, err := s.teams().Get(ctx, core.TeamID(org.ID, team)); core.KindOf(err) != core.NotFound {
+	if _, err := teamTable(s).Get(ctx, core.TeamID(org.ID, team)); core.KindOf(err) != core.NotFound {
 		return err
 	}
 

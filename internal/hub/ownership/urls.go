@@ -23,13 +23,13 @@ type RegistryURL struct {
 	Listing bool   `json:"listing"` // Listing allows lists of servers, and not only requests for exact names.
 }
 
-// registryURLs has the setting of each organization, from whose secret those of its members are derived. registrySecrets has
+// registryURLTable has the setting of each organization, from whose secret those of its members are derived. registrySecrets has
 // "ORGANIZATION ACCOUNT" by the hash of each of those, or only the organization for a secret that all members share.
-func (s *Service) registryURLs() core.Table[RegistryURL] {
+func registryURLTable(s *Service) core.Table[RegistryURL] {
 	return core.Table[RegistryURL]{Store: s.Store, Kind: "registry URL"}
 }
 
-func (s *Service) registrySecrets() core.Table[string] {
+func registrySecretTable(s *Service) core.Table[string] {
 	return core.Table[string]{Store: s.Store, Kind: "registry secret"}
 }
 
@@ -52,7 +52,7 @@ func (s *Service) RegistryURL(ctx context.Context, actor core.Actor, org string)
 		return RegistryURL{}, core.Errorf(core.Forbidden, "API keys and applications can't read the registry URL").WithHint("sign in to the site")
 	}
 
-	row, err := s.registryURLs().Get(ctx, o.ID)
+	row, err := registryURLTable(s).Get(ctx, o.ID)
 	if core.KindOf(err) == core.NotFound {
 		return RegistryURL{}, nil
 	}
@@ -68,9 +68,9 @@ func (s *Service) RegistryURL(ctx context.Context, actor core.Actor, org string)
 func (s *Service) sharedURL(ctx context.Context, orgID string) (*core.Row[string], error) {
 	var shared *core.Row[string]
 
-	row, err := s.registryURLs().Get(ctx, orgID)
+	row, err := registryURLTable(s).Get(ctx, orgID)
 	if err == nil {
-		shared, err = s.registrySecrets().Get(ctx, hashOf(row.Value.Secret))
+		shared, err = registrySecretTable(s).Get(ctx, hashOf(row.Value.Secret))
 	}
 
 	if core.KindOf(err) == core.NotFound {
@@ -110,9 +110,9 @@ func (s *Service) personalURL(ctx context.Context, actor core.Actor, row *core.R
 
 	own := RegistryURL{Secret: secret, Listing: row.Value.Listing}
 
-	_, err = s.registrySecrets().Get(ctx, hashOf(own.Secret))
+	_, err = registrySecretTable(s).Get(ctx, hashOf(own.Secret))
 	if core.KindOf(err) == core.NotFound {
-		err = s.registrySecrets().Save(ctx, &core.Row[string]{Key: hashOf(own.Secret), Owner: row.Key, Value: row.Key + " " + actor.AccountID}, core.Event{})
+		err = registrySecretTable(s).Save(ctx, &core.Row[string]{Key: hashOf(own.Secret), Owner: row.Key, Value: row.Key + " " + actor.AccountID}, core.Event{})
 	}
 
 	if core.KindOf(err) == core.Exists {
@@ -129,7 +129,7 @@ func (s *Service) SetRegistryURL(ctx context.Context, actor core.Actor, org stri
 		return RegistryURL{}, err
 	}
 
-	row, err := s.registryURLs().Get(ctx, o.ID)
+	row, err := registryURLTable(s).Get(ctx, o.ID)
 	if core.KindOf(err) == core.NotFound {
 		row, renew, err = &core.Row[RegistryURL]{Key: o.ID, Owner: o.ID}, true, nil
 	}
@@ -144,19 +144,19 @@ func (s *Service) SetRegistryURL(ctx context.Context, actor core.Actor, org stri
 	var changes []core.RecordChange
 
 	if renew {
-		old, err := s.registrySecrets().List(ctx, o.ID)
+		old, err := registrySecretTable(s).List(ctx, o.ID)
 		if err != nil {
 			return RegistryURL{}, err
 		}
 
 		for _, secret := range old {
-			changes = append(changes, s.registrySecrets().Deleting(secret))
+			changes = append(changes, registrySecretTable(s).Deleting(secret))
 		}
 
 		ev.Action, row.Value.Secret = "registry-url.renewed", strings.ToLower(rand.Text())
 	}
 
-	if err := s.Store.WriteRecords(ctx, ev, append(changes, s.registryURLs().Saving(row))...); err != nil {
+	if err := s.Store.WriteRecords(ctx, ev, append(changes, registryURLTable(s).Saving(row))...); err != nil {
 		return RegistryURL{}, err
 	}
 
@@ -167,7 +167,7 @@ func (s *Service) SetRegistryURL(ctx context.Context, actor core.Actor, org stri
 func (s *Service) ViewerOfURL(ctx context.Context, secret string) (v core.Viewer, listing bool, err error) {
 	unknown := core.Errorf(core.NotFound, "this registry URL does not exist, or has ended").WithHint("copy yours from the settings of your organization")
 
-	org, err := s.registrySecrets().Get(ctx, hashOf(secret))
+	org, err := registrySecretTable(s).Get(ctx, hashOf(secret))
 	if core.KindOf(err) == core.NotFound {
 		return v, false, unknown
 	}
@@ -178,7 +178,7 @@ func (s *Service) ViewerOfURL(ctx context.Context, secret string) (v core.Viewer
 
 	orgID, holder, personal := strings.Cut(org.Value, " ")
 
-	row, err := s.registryURLs().Get(ctx, orgID)
+	row, err := registryURLTable(s).Get(ctx, orgID)
 	if err != nil {
 		return v, false, err
 	}
@@ -217,7 +217,7 @@ func (s *Service) ViewerOfURL(ctx context.Context, secret string) (v core.Viewer
 
 // lacksFactor reports whether the rules of an organization lock out an account. It only explains a refusal, so errors count as no.
 func (s *Service) lacksFactor(ctx context.Context, orgID, accountID string) bool {
-	rules, err := s.rules().Get(ctx, orgID)
+	rules, err := rulesTable(s).Get(ctx, orgID)
 	if err != nil || !rules.Value.RequireFactor {
 		return false
 	}

@@ -45,8 +45,8 @@ const (
 	maxAnswer      = 4 << 20
 )
 
-// repositories has "owner/name" in lower case as key.
-func (s *Service) repositories() core.Table[Repository] {
+// repositoryTable has "owner/name" in lower case as key.
+func repositoryTable(s *Service) core.Table[Repository] {
 	return core.Table[Repository]{Store: s.Store, Kind: "repository figures"}
 }
 
@@ -117,7 +117,7 @@ func (s *Service) readRepository(ctx context.Context, c *conversation, srv *core
 		return true, nil
 	}
 
-	row, err := s.repositories().GetOrNew(ctx, name)
+	row, err := repositoryTable(s).GetOrNew(ctx, name)
 	if err != nil {
 		return false, err
 	}
@@ -129,7 +129,7 @@ func (s *Service) readRepository(ctx context.Context, c *conversation, srv *core
 		}
 
 		row.Value.CheckedAt = s.Now()
-		if err := s.repositories().Save(ctx, row, core.Event{}); err != nil {
+		if err := repositoryTable(s).Save(ctx, row, core.Event{}); err != nil {
 			return false, err
 		}
 	}

@@ -43,12 +43,12 @@ type Profile struct {
 	Requests   []manifest.Example // Requests has the examples that come with the starter catalog.
 }
 
-// packages and listings have the ID of a version as key.
-func (s *Service) packages() core.Table[contents.Package] {
+// packageTable and listings have the ID of a version as key.
+func packageTable(s *Service) core.Table[contents.Package] {
 	return core.Table[contents.Package]{Store: s.Store, Kind: "package profile"}
 }
 
-func (s *Service) listings() core.Table[findings.Listing] {
+func listingTable(s *Service) core.Table[findings.Listing] {
 	return core.Table[findings.Listing]{Store: s.Store, Kind: "listed capabilities"}
 }
 
@@ -60,16 +60,16 @@ func (s *Service) Of(ctx context.Context, srv *core.Server, v *core.Version) (p 
 
 	if shipped := shippedFor(srv, v); shipped.Package.Name != "" {
 		p.Package, p.Requests = shipped.Package, shipped.Requests
-	} else if p.Package, err = valueOf(ctx, s.packages(), v.ID); err != nil {
+	} else if p.Package, err = valueOf(ctx, packageTable(s), v.ID); err != nil {
 		return p, err
 	}
 
-	if p.Listing, err = valueOf(ctx, s.listings(), v.ID); err != nil {
+	if p.Listing, err = valueOf(ctx, listingTable(s), v.ID); err != nil {
 		return p, err
 	}
 
 	if name := s.GitHub.nameOf(srv); name != "" {
-		p.Repository, err = valueOf(ctx, s.repositories(), name)
+		p.Repository, err = valueOf(ctx, repositoryTable(s), name)
 	}
 
 	return p, err
@@ -77,7 +77,7 @@ func (s *Service) Of(ctx context.Context, srv *core.Server, v *core.Version) (p 
 
 // Listed returns what a version listed in a scan, or nil.
 func (s *Service) Listed(ctx context.Context, v *core.Version) ([]core.Capability, error) {
-	l, err := valueOf(ctx, s.listings(), v.ID)
+	l, err := valueOf(ctx, listingTable(s), v.ID)
 	return l.Capabilities, err
 }
 
@@ -136,7 +136,7 @@ func (s *Service) NoteListing(ctx context.Context, v *core.Version, l findings.L
 		return core.Errorf(core.TooLarge, "%d capabilities with %d bytes are more than a page can show", len(l.Capabilities), size)
 	}
 
-	return save(ctx, s, s.listings(), v, l)
+	return save(ctx, s, listingTable(s), v, l)
 }
 
 // save stores a part of a profile, and updates the summary.
@@ -274,7 +274,7 @@ func (s *Service) readPackage(ctx context.Context, job *core.Job) error {
 
 	switch kind := core.KindOf(err); {
 	case err == nil:
-		return save(ctx, s, s.packages(), v, *about)
+		return save(ctx, s, packageTable(s), v, *about)
 	case kind == core.NotFound || kind == core.Conflict: // Another attempt would get the same answer.
 		return nil
 	}

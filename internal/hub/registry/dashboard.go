@@ -105,7 +105,7 @@ func (s *Service) NameReviews(ctx context.Context, actor core.Actor) (n int, err
 		return 0, err
 	}
 
-	for row, err := range s.holds().All(ctx, core.Query{}) {
+	for row, err := range holdTable(s).All(ctx, core.Query{}) {
 		if err != nil {
 			return 0, err
 		}

@@ -28,14 +28,14 @@ func (h *Hold) withFlag(v *core.Version, by, flag string) *Hold {
 
 // storeHold creates or replaces the hold of a version.
 func (s *Service) storeHold(ctx context.Context, id string, h Hold, ev core.Event) error {
-	row, err := s.holds().GetOrNew(ctx, id)
+	row, err := holdTable(s).GetOrNew(ctx, id)
 	if err != nil {
 		return err
 	}
 
 	row.Owner, row.Value = cmp.Or(row.Owner, h.Namespace), h
 
-	return s.holds().Save(ctx, row, ev)
+	return holdTable(s).Save(ctx, row, ev)
 }
 
 // Flag keeps a version in review from being published. With an empty reason, it lifts that, and publishes the version unless
@@ -71,7 +71,7 @@ func (s *Service) Flag(ctx context.Context, actor core.Actor, id, reason string)
 	ev := s.event(actor, ActionHoldChanged, r.Version.ServerID, label(r.Version.Name, r.Version.Version))
 	ev.Before, ev.After = core.JSON(r.Hold), core.JSON(row.Value)
 
-	return s.holds().Save(ctx, row, ev)
+	return holdTable(s).Save(ctx, row, ev)
 }
 
 // OpenBundle opens the bundle of a version in any state, for the hub's own checks.

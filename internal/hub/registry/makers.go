@@ -208,8 +208,8 @@ func (s *Service) CheckName(ctx context.Context, actor core.Actor, name string) 
 	return nil
 }
 
-// approvedNames has the owner for whom a namespace that resembles a maker's was approved.
-func (s *Service) approvedNames() core.Table[string] {
+// approvedNameTable has the owner for whom a namespace that resembles a maker's was approved.
+func approvedNameTable(s *Service) core.Table[string] {
 	return core.Table[string]{Store: s.store, Kind: "approved name"}
 }
 
@@ -230,7 +230,7 @@ func (s *Service) ApproveName(ctx context.Context, actor core.Actor, scope, owne
 		return err
 	}
 
-	row, err := s.approvedNames().Get(ctx, scope)
+	row, err := approvedNameTable(s).Get(ctx, scope)
 	if core.KindOf(err) == core.NotFound {
 		row, err = &core.Row[string]{Key: scope}, nil
 	}
@@ -241,7 +241,7 @@ func (s *Service) ApproveName(ctx context.Context, actor core.Actor, scope, owne
 
 	row.Owner, row.Value = ownerID, ownerID
 
-	return s.approvedNames().Save(ctx, row, s.event(actor, "namespace.name_approved", scope, scope))
+	return approvedNameTable(s).Save(ctx, row, s.event(actor, "namespace.name_approved", scope, scope))
 }
 
 // imitated returns the maker that a namespace passes for without approval, or nil.
@@ -251,7 +251,7 @@ func (s *Service) imitated(ctx context.Context, makers []*maker, n core.Namespac
 		return nil, nil
 	}
 
-	row, err := s.approvedNames().Get(ctx, n.Scope)
+	row, err := approvedNameTable(s).Get(ctx, n.Scope)
 	if core.KindOf(err) == core.NotFound || (err == nil && row.Value != n.AccountID) {
 		return m, nil
 	}

@@ -65,11 +65,11 @@ func (s *Service) holdsFor(ctx context.Context, actor core.Actor) (rows []*core.
 	}
 
 	if all {
-		return core.Collect(s.holds().All(ctx, core.Query{}))
+		return core.Collect(holdTable(s).All(ctx, core.Query{}))
 	}
 
 	for namespace := range namespaces {
-		more, err := s.holds().List(ctx, namespace)
+		more, err := holdTable(s).List(ctx, namespace)
 		if err != nil {
 			return nil, err
 		}
@@ -91,7 +91,7 @@ func (s *Service) Review(ctx context.Context, actor core.Actor, id string) (*Rev
 func (s *Service) review(ctx context.Context, actor core.Actor, id string) (*Review, *core.Row[Hold], error) {
 	var r *Review
 
-	row, err := s.holds().Get(ctx, id)
+	row, err := holdTable(s).Get(ctx, id)
 	if err == nil {
 		r, err = s.reviewOf(ctx, actor, row)
 	}
@@ -174,7 +174,7 @@ func (s *Service) Approve(ctx context.Context, actor core.Actor, id string) (*co
 		ev := s.event(actor, action, v.ServerID, label(v.Name, v.Version))
 		ev.Before, ev.After = core.JSON(r.Hold), core.JSON(row.Value)
 
-		if err := s.holds().Save(ctx, row, ev); err != nil {
+		if err := holdTable(s).Save(ctx, row, ev); err != nil {
 			return nil, err
 		}
 

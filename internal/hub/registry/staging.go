@@ -41,8 +41,8 @@ type Origin struct {
 	Tag   string      `json:"tag,omitempty"`
 }
 
-// holds has the ID of a version as key, and its current namespace as owner. The store changes the owner when a server moves.
-func (s *Service) holds() core.Table[Hold] {
+// holdTable has the ID of a version as key, and its current namespace as owner. The store changes the owner when a server moves.
+func holdTable(s *Service) core.Table[Hold] {
 	return core.Table[Hold]{Store: s.store, Kind: "review", Name: "holds", Columns: func(h Hold) core.Columns {
 		return core.Columns{"uploaded_to": h.Namespace}
 	}}
@@ -53,13 +53,13 @@ func uploadedTo(namespace string) core.Query {
 	return core.Query{Where: core.Columns{"uploaded_to": namespace}}
 }
 
-// origins has the ID of a version as key. It has no owner, because a transfer must not erase who built a version.
-func (s *Service) origins() core.Table[Origin] {
+// originTable has the ID of a version as key. It has no owner, because a transfer must not erase who built a version.
+func originTable(s *Service) core.Table[Origin] {
 	return core.Table[Origin]{Store: s.store, Kind: "version origin"}
 }
 
-// stagingRules has a row for each namespace that requires staging.
-func (s *Service) stagingRules() core.Table[struct{}] {
+// stagingRuleTable has a row for each namespace that requires staging.
+func stagingRuleTable(s *Service) core.Table[struct{}] {
 	return core.Table[struct{}]{Store: s.store, Kind: "staging rule"}
 }
 
@@ -92,7 +92,7 @@ func (s *Service) StagingRequired(ctx context.Context, namespace string) (bool, 
 		return false, err
 	}
 
-	_, err = s.stagingRules().Get(ctx, key)
+	_, err = stagingRuleTable(s).Get(ctx, key)
 	if core.KindOf(err) == core.NotFound {
 		return false, nil
 	}
@@ -117,7 +117,7 @@ func (s *Service) RequireStaging(ctx context.Context, actor core.Actor, namespac
 		return err
 	}
 
-	rule, err := s.stagingRules().Get(ctx, key)
+	rule, err := stagingRuleTable(s).Get(ctx, key)
 	if err != nil && core.KindOf(err) != core.NotFound {
 		return err
 	}
@@ -130,14 +130,14 @@ func (s *Service) RequireStaging(ctx context.Context, actor core.Actor, namespac
 	ev.Before, ev.After = core.JSON(map[string]bool{"required": !required}), core.JSON(map[string]bool{"required": required})
 
 	if required {
-		return s.stagingRules().Save(ctx, &core.Row[struct{}]{Key: key}, ev)
+		return stagingRuleTable(s).Save(ctx, &core.Row[struct{}]{Key: key}, ev)
 	}
 
 	if err := s.Confirmed(actor, core.PasskeyFactor, "/account/publishing"); err != nil {
 		return err
 	}
 
-	if err := s.stagingRules().Delete(ctx, rule, ev); err != nil {
+	if err := stagingRuleTable(s).Delete(ctx, rule, ev); err != nil {
 		return err
 	}
 
@@ -178,12 +178,12 @@ func (s *Service) holdFor(ctx context.Context, actor core.Actor, name core.Name,
 }
 
 func (s *Service) queueHasRoom(ctx context.Context, namespace string) error {
-	waiting, err := s.holds().Count(ctx, uploadedTo(namespace))
+	waiting, err := holdTable(s).Count(ctx, uploadedTo(namespace))
 	if err != nil {
 		return err
 	}
 
-	total, err := s.holds().Count(ctx, core.Query{})
+	total, err := holdTable(s).Count(ctx, core.Query{})
 	if err != nil {
 		return err
 	}
@@ -216,11 +216,11 @@ func (s *Service) noteSubmission(ctx context.Context, v *core.Version, origin Or
 	var changes []core.RecordChange
 
 	if origin != (Origin{}) {
-		changes = append(changes, s.origins().Saving(&core.Row[Origin]{Key: v.ID, Value: origin}))
+		changes = append(changes, originTable(s).Saving(&core.Row[Origin]{Key: v.ID, Value: origin}))
 	}
 
 	if hold != nil {
-		changes = append(changes, s.holds().Saving(&core.Row[Hold]{Key: v.ID, Owner: hold.Namespace, Value: *hold}))
+		changes = append(changes, holdTable(s).Saving(&core.Row[Hold]{Key: v.ID, Owner: hold.Namespace, Value: *hold}))
 	}
 
 	if len(changes) == 0 {
@@ -240,7 +240,7 @@ func (s *Service) noteSubmission(ctx context.Context, v *core.Version, origin Or
 
 // Submission returns the origin of a version, and its hold or nil. The caller checks who may see them.
 func (s *Service) Submission(ctx context.Context, v *core.Version) (origin Origin, hold *Hold, err error) {
-	switch row, err := s.origins().Get(ctx, v.ID); {
+	switch row, err := originTable(s).Get(ctx, v.ID); {
 	case err == nil:
 		origin = row.Value
 	case core.KindOf(err) != core.NotFound:
@@ -251,7 +251,7 @@ func (s *Service) Submission(ctx context.Context, v *core.Version) (origin Origi
 		return origin, nil, nil
 	}
 
-	switch row, err := s.holds().Get(ctx, v.ID); {
+	switch row, err := holdTable(s).Get(ctx, v.ID); {
 	case err == nil:
 		hold = &row.Value
 	case core.KindOf(err) != core.NotFound:
@@ -270,7 +270,7 @@ func (s *Service) afterChecks(ctx context.Context, v *core.Version, origin Origi
 	case v.State == core.InReview:
 		err = s.askForReview(ctx, v, hold)
 	case hold != nil:
-		_, err = s.holds().Take(ctx, v.ID, core.Event{})
+		_, err = holdTable(s).Take(ctx, v.ID, core.Event{})
 	}
 
 	if err != nil {

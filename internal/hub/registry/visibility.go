@@ -52,8 +52,8 @@ func (s *Service) admitNew(ctx context.Context, actor core.Actor, srv *core.Serv
 	return nil
 }
 
-// defaults has the visibility of new servers by namespace.
-func (s *Service) defaults() core.Table[core.Visibility] {
+// defaultsTable has the visibility of new servers by namespace.
+func defaultsTable(s *Service) core.Table[core.Visibility] {
 	return core.Table[core.Visibility]{Store: s.store, Kind: "default visibility"}
 }
 
@@ -62,7 +62,7 @@ func (s *Service) DefaultVisibility(ctx context.Context, scope string) (core.Vis
 	n, err := s.store.Namespace(ctx, strings.ToLower(scope))
 	if err == nil {
 		var row *core.Row[core.Visibility]
-		if row, err = s.defaults().Get(ctx, n.AccountID); err == nil {
+		if row, err = defaultsTable(s).Get(ctx, n.AccountID); err == nil {
 			return row.Value, nil
 		}
 	}
@@ -86,7 +86,7 @@ func (s *Service) SetDefaultVisibility(ctx context.Context, actor core.Actor, sc
 		return err
 	}
 
-	row, err := s.defaults().Get(ctx, n.AccountID)
+	row, err := defaultsTable(s).Get(ctx, n.AccountID)
 	if core.KindOf(err) == core.NotFound {
 		row, err = &core.Row[core.Visibility]{Key: n.AccountID, Owner: n.AccountID}, nil
 	}
@@ -98,7 +98,7 @@ func (s *Service) SetDefaultVisibility(ctx context.Context, actor core.Actor, sc
 	ev := s.ChangeEvent(actor, "namespace.updated", n.Scope, n.Scope, "defaultVisibility", row.Value, v)
 	row.Value = v
 
-	return s.defaults().Save(ctx, row, ev)
+	return defaultsTable(s).Save(ctx, row, ev)
 }
 
 // SetVisibility changes who can see a server.

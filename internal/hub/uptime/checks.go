@@ -54,8 +54,8 @@ type storedCheck struct {
 	Sealed    string          `json:"sealed,omitempty"`
 }
 
-// checks is in the shared table, whose rows are deleted when their server is transferred.
-func (s *Service) checks() core.Table[storedCheck] {
+// checkTable is in the shared table, whose rows are deleted when their server is transferred.
+func checkTable(s *Service) core.Table[storedCheck] {
 	return core.Table[storedCheck]{Store: s.Store, Kind: "health check"}
 }
 
@@ -64,7 +64,7 @@ func purposeOf(serverID, origin string) string { return "health check " + server
 
 // targetOf adds the publisher's check to an endpoint.
 func (s *Service) targetOf(ctx context.Context, serverID string, e *endpoint) (probe.Target, error) {
-	row, err := s.checks().GetOrNew(ctx, serverID)
+	row, err := checkTable(s).GetOrNew(ctx, serverID)
 	if err != nil {
 		return probe.Target{}, err
 	}
@@ -94,7 +94,7 @@ func (s *Service) Check(ctx context.Context, actor core.Actor, ref string) (*Hea
 		return nil, err
 	}
 
-	row, err := s.checks().GetOrNew(ctx, srv.ID)
+	row, err := checkTable(s).GetOrNew(ctx, srv.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +130,7 @@ func (s *Service) SetCheck(ctx context.Context, actor core.Actor, ref string, in
 		return err
 	}
 
-	row, err := s.checks().GetOrNew(ctx, srv.ID)
+	row, err := checkTable(s).GetOrNew(ctx, srv.ID)
 	if err != nil {
 		return err
 	}
@@ -145,7 +145,7 @@ func (s *Service) SetCheck(ctx context.Context, actor core.Actor, ref string, in
 	ev := actor.Event("health.check_set", srv.ID, srv.Name.String())
 	ev.After = core.JSON(map[string]any{"tool": in.Tool, "newCredential": in.Credential != ""})
 
-	if err := s.checks().Save(ctx, row, ev); err != nil {
+	if err := checkTable(s).Save(ctx, row, ev); err != nil {
 		return err
 	}
 
@@ -159,12 +159,12 @@ func (s *Service) RemoveCheck(ctx context.Context, actor core.Actor, ref string)
 		return err
 	}
 
-	row, err := s.checks().GetOrNew(ctx, srv.ID)
+	row, err := checkTable(s).GetOrNew(ctx, srv.ID)
 	if err != nil || row.Revision == 0 {
 		return err
 	}
 
-	if err := s.checks().Delete(ctx, row, actor.Event("health.check_removed", srv.ID, srv.Name.String())); err != nil {
+	if err := checkTable(s).Delete(ctx, row, actor.Event("health.check_removed", srv.ID, srv.Name.String())); err != nil {
 		return err
 	}
 

@@ -294,8 +294,8 @@ func (s *Service) handleEvents(ctx context.Context, events []core.Event) error {
 	return nil
 }
 
-// choices has one row, which says on which day and with which settings all servers were last looked at.
-func (s *Service) choices() core.Table[string] {
+// choiceTable has one row, which says on which day and with which settings all servers were last looked at.
+func choiceTable(s *Service) core.Table[string] {
 	return core.Table[string]{Store: s.Store, Kind: "monitor choice"}
 }
 
@@ -303,7 +303,7 @@ func (s *Service) choices() core.Table[string] {
 func (s *Service) chooseAll(ctx context.Context) error {
 	current := fmt.Sprint(core.DayOf(s.Now()).Format(time.DateOnly), s.Scope, s.Hosts, s.Interval)
 
-	done, err := s.choices().GetOrNew(ctx, "all")
+	done, err := choiceTable(s).GetOrNew(ctx, "all")
 	if err != nil || done.Value == current {
 		return err
 	}
@@ -321,7 +321,7 @@ func (s *Service) chooseAll(ctx context.Context) error {
 
 	ids := map[string]bool{}
 
-	for row, err := range s.monitors().All(ctx, core.Query{OrderBy: "due_at"}) {
+	for row, err := range monitorTable(s).All(ctx, core.Query{OrderBy: "due_at"}) {
 		if err != nil {
 			return err
 		}
@@ -346,7 +346,7 @@ func (s *Service) chooseAll(ctx context.Context) error {
 	}
 
 	done.Value = current
-	if err := s.choices().Save(ctx, done, core.Event{}); !core.LostRace(err) {
+	if err := choiceTable(s).Save(ctx, done, core.Event{}); !core.LostRace(err) {
 		return err
 	}
 

@@ -249,7 +249,7 @@ func (s *Service) storeDays(ctx context.Context) error {
 	now := s.Now()
 
 	for q := (core.Query{OrderBy: "oldest_day", Limit: storeBatch}); ; {
-		rows, err := s.monitors().Page(ctx, q)
+		rows, err := monitorTable(s).Page(ctx, q)
 		if err != nil {
 			return err
 		}
@@ -282,7 +282,7 @@ func (s *Service) storeRows(ctx context.Context, rows []*core.Row[monitor], now 
 		if finished := row.Value.Days.Points(row.Key, before); len(finished) > 0 {
 			row.Value.Days.Drop(before)
 
-			points, writes = append(points, finished...), append(writes, s.monitors().Saving(row))
+			points, writes = append(points, finished...), append(writes, monitorTable(s).Saving(row))
 		}
 	}
 

@@ -40,7 +40,7 @@ type monitor struct {
 	Days Days `json:"days,omitempty"` // Days has the figures that are not in the time series yet.
 }
 
-func (s *Service) monitors() core.Table[monitor] {
+func monitorTable(s *Service) core.Table[monitor] {
 	return core.Table[monitor]{Store: s.Store, Kind: "monitor", Name: "monitors", Columns: func(m monitor) core.Columns {
 		oldest := never
 		if len(m.Days) > 0 {
@@ -75,7 +75,7 @@ func (s *Service) update(ctx context.Context, serverID string, fn func(*change) 
 }
 
 func (s *Service) tryUpdate(ctx context.Context, serverID string, fn func(*change) error) error {
-	row, err := s.monitors().GetOrNew(ctx, serverID)
+	row, err := monitorTable(s).GetOrNew(ctx, serverID)
 	if err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func (s *Service) tryUpdate(ctx context.Context, serverID string, fn func(*chang
 	}
 
 	row.Owner = serverID
-	writes := append(c.with, s.monitors().Saving(row))
+	writes := append(c.with, monitorTable(s).Saving(row))
 
 	if c.event.Action == "" && c.State.OrUnknown() != srv.Health.OrUnknown() {
 		c.announce(core.ActionServerHealth, "The state of "+srv.Name.String()+" is now: "+c.State.Label()+".")

@@ -57,7 +57,7 @@ func (s *Service) witnesses(ctx context.Context, of *monitor) (addresses []strin
 		return []string{s.NetworkCheck}, nil
 	}
 
-	rows, err := s.monitors().Page(ctx, core.Query{OrderBy: "answered_at", Descending: true, Limit: witnessCandidates})
+	rows, err := monitorTable(s).Page(ctx, core.Query{OrderBy: "answered_at", Descending: true, Limit: witnessCandidates})
 	hosts := []string{of.Endpoint.hostname()}
 
 	for _, row := range rows {

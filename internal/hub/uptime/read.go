@@ -16,7 +16,7 @@ const (
 
 // Health returns the state of a server that the caller may see, with the figures of some days up to today.
 func (s *Service) Health(ctx context.Context, srv *core.Server, days int) (*wire.HealthReport, error) {
-	row, err := s.monitors().GetOrNew(ctx, srv.ID)
+	row, err := monitorTable(s).GetOrNew(ctx, srv.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func (s *Service) Histories(ctx context.Context, servers []*core.Server, from, t
 	recent := map[string]Days{}
 
 	for _, srv := range servers {
-		row, err := s.monitors().GetOrNew(ctx, srv.ID)
+		row, err := monitorTable(s).GetOrNew(ctx, srv.ID)
 		if err != nil {
 			return nil, false, err
 		}

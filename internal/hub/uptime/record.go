@@ -26,7 +26,7 @@ const (
 
 // probeServer probes one server, and records the result.
 func (s *Service) probeServer(ctx context.Context, id string) error {
-	row, err := s.monitors().Get(ctx, id)
+	row, err := monitorTable(s).Get(ctx, id)
 	if err != nil || !row.Value.isDue(s.Now()) {
 		return err
 	}

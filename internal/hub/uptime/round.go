@@ -51,7 +51,7 @@ type finished struct {
 
 // probeDue runs a round if a probe is due, unless another hub does.
 func (s *Service) probeDue(ctx context.Context) error {
-	first, err := s.monitors().Page(ctx, core.Query{OrderBy: "due_at", Limit: 1})
+	first, err := monitorTable(s).Page(ctx, core.Query{OrderBy: "due_at", Limit: 1})
 	if err != nil || len(first) == 0 || !first[0].Value.isDue(s.Now()) {
 		return err
 	}
@@ -100,7 +100,7 @@ func (r *round) fill(ctx context.Context) error {
 
 	// Most reads find few due rows, so the pages start small.
 	for limit := 8; ; limit = min(4*limit, 500) {
-		rows, err := r.monitors().Page(ctx, core.Query{OrderBy: "due_at", After: r.cursor, Limit: limit})
+		rows, err := monitorTable(r.Service).Page(ctx, core.Query{OrderBy: "due_at", After: r.cursor, Limit: limit})
 
 		for _, row := range rows {
 			if !row.Value.isDue(r.Now()) {

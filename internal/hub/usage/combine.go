@@ -19,7 +19,7 @@ const (
 // are stored, so it loses nothing if the hub is killed or the store of the series is gone.
 func (s *Service) combineWaiting(ctx context.Context) error {
 	for range maxRounds {
-		rows, err := s.reports().Page(ctx, core.Query{Where: core.Columns{"waiting": 1}, OrderBy: "day", Limit: batchRows})
+		rows, err := reportTable(s).Page(ctx, core.Query{Where: core.Columns{"waiting": 1}, OrderBy: "day", Limit: batchRows})
 		if err != nil || len(rows) == 0 {
 			return err
 		}
@@ -48,7 +48,7 @@ func (s *Service) combine(ctx context.Context, serverID string, day time.Time) e
 
 	parts := map[string][]wire.Usage{}
 
-	for row, err := range s.reports().All(ctx, core.Query{Owner: serverID, Where: core.Columns{"day": dayNumber(day)}}) {
+	for row, err := range reportTable(s).All(ctx, core.Query{Owner: serverID, Where: core.Columns{"day": dayNumber(day)}}) {
 		if err != nil {
 			return err
 		}
@@ -60,7 +60,7 @@ func (s *Service) combine(ctx context.Context, serverID string, day time.Time) e
 
 		if row.Value.Waiting {
 			row.Value.Waiting = false
-			settled = append(settled, s.reports().Saving(row))
+			settled = append(settled, reportTable(s).Saving(row))
 		}
 	}
 

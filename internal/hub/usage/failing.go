@@ -28,7 +28,7 @@ type alarm struct {
 // alarmTime ends an alarm whose rate has become the usual one.
 const alarmTime = 30 * 24 * time.Hour
 
-func (s *Service) alarms() core.Table[alarm] {
+func alarmTable(s *Service) core.Table[alarm] {
 	return core.Table[alarm]{Store: s.Store, Kind: "usage alarm"}
 }
 
@@ -37,7 +37,7 @@ func (s *Service) watch(ctx context.Context, srv *core.Server, day time.Time, f 
 		return nil
 	}
 
-	row, err := s.alarms().GetOrNew(ctx, srv.ID)
+	row, err := alarmTable(s).GetOrNew(ctx, srv.ID)
 	if err != nil || !day.After(row.Value.Day) {
 		return err
 	}
@@ -51,7 +51,7 @@ func (s *Service) watch(ctx context.Context, srv *core.Server, day time.Time, f 
 
 		row.Value = alarm{Day: day}
 
-		return s.alarms().Save(ctx, row, core.Event{})
+		return alarmTable(s).Save(ctx, row, core.Event{})
 	}
 
 	before, err := s.Series.Points(ctx, TotalSeries, []string{srv.ID}, day.AddDate(0, 0, -baselineDays), day.AddDate(0, 0, -1))
@@ -63,7 +63,7 @@ func (s *Service) watch(ctx context.Context, srv *core.Server, day time.Time, f 
 
 	row.Value = alarm{Day: day, Failing: true, Usual: usual}
 
-	return s.alarms().Save(ctx, row, core.Event{
+	return alarmTable(s).Save(ctx, row, core.Event{
 		At: s.Now(), Actor: "system", ActorName: "system", Action: core.ActionServerFailing, Subject: srv.ID, Name: srv.Name.String(),
 		Reason: fmt.Sprintf("Users reported that %s of their calls failed on %s, up from %s before.",
 			human.Percent(f.ErrorRate), day.Format("January 2"), human.Percent(usual)),

@@ -36,7 +36,7 @@ type report struct {
 
 func dayNumber(day time.Time) int64 { return day.Unix() / (24 * 60 * 60) }
 
-func (s *Service) reports() core.Table[report] {
+func reportTable(s *Service) core.Table[report] {
 	return core.Table[report]{Store: s.Store, Kind: "usage report", Name: "usage_reports", Columns: func(r report) core.Columns {
 		columns := core.Columns{"day": dayNumber(r.Day), "waiting": 0}
 		if r.Waiting {
@@ -120,7 +120,7 @@ func (s *Service) check(d wire.UsageDay) (time.Time, error) {
 func labelOf(p wire.UsagePart) string { return p.Kind + ":" + p.Name }
 
 func (s *Service) add(ctx context.Context, key, serverID string, day time.Time, d wire.UsageDay) error {
-	row, err := s.reports().GetOrNew(ctx, key)
+	row, err := reportTable(s).GetOrNew(ctx, key)
 	if err != nil || slices.Contains(row.Value.IDs, d.ID) || len(row.Value.IDs) >= maxMachines {
 		return err
 	}
@@ -140,7 +140,7 @@ func (s *Service) add(ctx context.Context, key, serverID string, day time.Time, 
 
 	row.Owner, row.ExpiresAt = serverID, day.AddDate(0, 0, keptRaw)
 
-	return s.reports().Save(ctx, row, core.Event{})
+	return reportTable(s).Save(ctx, row, core.Event{})
 }
 
 // merged adds up two machines of one sender. Their percentiles cannot be added, so they are averaged by calls.

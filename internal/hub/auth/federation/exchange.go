@@ -135,7 +135,7 @@ func (s *Service) jobToken(ctx context.Context, row *core.Row[Publisher], b *cor
 	p := &row.Value
 
 	// Store the ID of a server that did not exist when the publisher was added. A concurrent job stores the same.
-	if err := s.publishers().Save(ctx, row, core.Event{}); err != nil && core.KindOf(err) != core.Conflict {
+	if err := publisherTable(s).Save(ctx, row, core.Event{}); err != nil && core.KindOf(err) != core.Conflict {
 		return nil, err
 	}
 

@@ -45,8 +45,8 @@ func (i Issuer) Validate() error {
 	return nil
 }
 
-// issuerLists has the issuers of each namespace. A row counts while its owner owns the namespace.
-func (s *Service) issuerLists() core.Table[[]Issuer] {
+// issuerListTable has the issuers of each namespace. A row counts while its owner owns the namespace.
+func issuerListTable(s *Service) core.Table[[]Issuer] {
 	return core.Table[[]Issuer]{Store: s.Store, Kind: "list of issuers"}
 }
 
@@ -67,7 +67,7 @@ func (s *Service) issuersOf(ctx context.Context, namespace string) (*issuerList,
 		return nil, err
 	}
 
-	row, err := s.issuerLists().Get(ctx, key)
+	row, err := issuerListTable(s).Get(ctx, key)
 	if core.KindOf(err) == core.NotFound {
 		row, err = &core.Row[[]Issuer]{Key: key, Owner: owner}, nil
 	}
@@ -194,5 +194,5 @@ func (s *Service) saveIssuers(ctx context.Context, actor core.Actor, row *issuer
 	ev.Before, ev.After = core.JSON(row.Value), core.JSON(list)
 	row.Value = list
 
-	return s.issuerLists().Save(ctx, row.Row, ev)
+	return issuerListTable(s).Save(ctx, row.Row, ev)
 }

@@ -33,14 +33,14 @@ type Proof struct {
 	At       time.Time `json:"at"`
 }
 
-// proofs have the namespace as key. They outlive accounts, so that a GitHub ID stays bound to its namespace.
-func (s *Service) proofs() core.Table[Proof] {
+// proofTable have the namespace as key. They outlive accounts, so that a GitHub ID stays bound to its namespace.
+func proofTable(s *Service) core.Table[Proof] {
 	return core.Table[Proof]{Store: s.Store, Kind: "namespace proof"}
 }
 
 // proofOf returns the proof of a namespace, or a row that is not stored yet.
 func (s *Service) proofOf(ctx context.Context, namespace string) (*core.Row[Proof], error) {
-	row, err := s.proofs().Get(ctx, namespace)
+	row, err := proofTable(s).Get(ctx, namespace)
 	if core.KindOf(err) == core.NotFound {
 		return &core.Row[Proof]{Key: namespace}, nil
 	}
@@ -275,5 +275,5 @@ func (s *Service) saveProof(ctx context.Context, actor core.Actor, row *core.Row
 	proof.At = s.Now()
 	row.Value, ev.After = proof, core.JSON(proof)
 
-	return s.proofs().Save(ctx, row, ev)
+	return proofTable(s).Save(ctx, row, ev)
 }

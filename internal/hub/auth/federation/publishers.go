@@ -61,9 +61,9 @@ func (p *Publisher) Source() string {
 	return strings.Join(parts, ", ")
 }
 
-// publishers belong to the account that owned the namespace when they were added. They are looked up by the current owner,
+// publisherTable belong to the account that owned the namespace when they were added. They are looked up by the current owner,
 // so they stop working when the namespace or the server is transferred.
-func (s *Service) publishers() core.Table[Publisher] {
+func publisherTable(s *Service) core.Table[Publisher] {
 	return core.Table[Publisher]{Store: s.Store, Kind: core.KindPublisher, Name: core.PublishersTable}
 }
 
@@ -97,7 +97,7 @@ func (s *Service) publishersIn(ctx context.Context, namespace string, keep func(
 		return nil, err
 	}
 
-	rows, err := s.publishers().List(ctx, owner)
+	rows, err := publisherTable(s).List(ctx, owner)
 	if err != nil {
 		return nil, err
 	}
@@ -186,7 +186,7 @@ func (s *Service) AddPublisher(ctx context.Context, actor core.Actor, p Publishe
 	ev := p.event(actor, ActionPublisherAdded)
 	ev.After = core.JSON(p)
 
-	if err := s.publishers().Save(ctx, &core.Row[Publisher]{Key: p.ID, Owner: owner, Value: p}, ev); err != nil {
+	if err := publisherTable(s).Save(ctx, &core.Row[Publisher]{Key: p.ID, Owner: owner, Value: p}, ev); err != nil {
 		return nil, err
 	}
 
@@ -212,7 +212,7 @@ func (s *Service) ownerWithRoom(ctx context.Context, namespace string) (string, 
 		return "", core.Errorf(core.Invalid, "the namespace %s has no owner", Shown(namespace)).WithHint("verify it first: %s/account/namespaces", s.BaseURL)
 	}
 
-	rows, err := s.publishers().List(ctx, owner)
+	rows, err := publisherTable(s).List(ctx, owner)
 	if err == nil && len(rows) >= maxPublishers {
 		return "", core.Errorf(core.Conflict, "the owner of %s has %d trusted publishers, which is the maximum", Shown(namespace), maxPublishers).
 			WithHint("remove one first")
@@ -324,7 +324,7 @@ func (s *Service) lookUpIDs(ctx context.Context, p *Publisher) error {
 
 // RemovePublisher removes a publisher, which ends its tokens. It fails with NotFound unless the actor may manage it.
 func (s *Service) RemovePublisher(ctx context.Context, actor core.Actor, id string) error {
-	row, err := s.publishers().Get(ctx, id)
+	row, err := publisherTable(s).Get(ctx, id)
 	if err == nil {
 		err = s.follow(ctx, &row.Value)
 	}
@@ -344,5 +344,5 @@ func (s *Service) RemovePublisher(ctx context.Context, actor core.Actor, id stri
 	ev := row.Value.event(actor, ActionPublisherRemoved)
 	ev.Before = core.JSON(row.Value)
 
-	return s.publishers().Delete(ctx, row, ev)
+	return publisherTable(s).Delete(ctx, row, ev)
 }

@@ -49,7 +49,7 @@ func (s *Service) inForce(ctx context.Context, row *core.Row[Publisher]) (err er
 // guestInForce fails with Forbidden if the publisher of a CI job, or the owner of a namespace, can no longer admit a guest.
 func (s *Service) guestInForce(ctx context.Context, id string, grants []core.Grant) error {
 	if key, isJob := strings.CutPrefix(id, jobPrefix); isJob {
-		row, err := s.publishers().Get(ctx, key)
+		row, err := publisherTable(s).Get(ctx, key)
 		if core.KindOf(err) == core.NotFound {
 			return core.Errorf(core.Forbidden, "the trusted publisher was removed")
 		}
@@ -87,7 +87,7 @@ func (s *Service) guestInForce(ctx context.Context, id string, grants []core.Gra
 
 // WarnOfPublishers logs the publishers that no longer work.
 func (s *Service) WarnOfPublishers(ctx context.Context, log *slog.Logger) error {
-	for row, err := range s.publishers().All(ctx, core.Query{}) {
+	for row, err := range publisherTable(s).All(ctx, core.Query{}) {
 		if err != nil {
 			return err
 		}

@@ -92,7 +92,7 @@ func (s *Service) Register(ctx context.Context, m Metadata, requestID string) (*
 	ev := core.Actor{RequestID: requestID}.Event(ActionRegistered, m.ID, m.Name)
 	ev.After = core.JSON(m)
 
-	return out, s.clients.Save(ctx, row, ev)
+	return out, clientTable(s).Save(ctx, row, ev)
 }
 
 // check validates metadata, and drops grant types that the hub does not have.
@@ -152,7 +152,7 @@ func (s *Service) knownClient(ctx context.Context, id string) (Client, error) {
 		return Client{}, unknown
 	}
 
-	row, err := s.clients.Get(ctx, id)
+	row, err := clientTable(s).Get(ctx, id)
 	if core.KindOf(err) == core.NotFound {
 		return Client{}, unknown
 	}
@@ -190,13 +190,13 @@ func (s *Service) keep(ctx context.Context, c Client) error {
 		return nil
 	}
 
-	row, err := s.clients.Get(ctx, c.ID)
+	row, err := clientTable(s).Get(ctx, c.ID)
 	if err != nil || row.ExpiresAt.After(s.Now().Add(2*auth.RefreshTTL)) {
 		return err
 	}
 
 	row.ExpiresAt = s.Now().Add(usedClientTTL)
-	if err := s.clients.Save(ctx, row, core.Event{}); core.KindOf(err) != core.Conflict { // A conflict means that another request saved the client.
+	if err := clientTable(s).Save(ctx, row, core.Event{}); core.KindOf(err) != core.Conflict { // A conflict means that another request saved the client.
 		return err
 	}
 

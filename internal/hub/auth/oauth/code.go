@@ -104,7 +104,7 @@ func (s *Service) Decide(ctx context.Context, actor core.Actor, r *Request, appr
 		Client: r.Client.ID, Access: r.Access, By: consentOf(actor), RedirectURI: r.RedirectURI, Challenge: r.challenge, Until: s.Now().Add(codeTTL),
 	}}
 
-	return s.response(r, "code", secret), s.codes.Save(ctx, row, decision(actor, ActionAuthorized, r.Client, r.Access))
+	return s.response(r, "code", secret), codeTable(s).Save(ctx, row, decision(actor, ActionAuthorized, r.Client, r.Access))
 }
 
 // Failure returns the URL that tells a client about an error.
@@ -138,7 +138,7 @@ func (s *Service) redeemCode(ctx context.Context, c Client, form url.Values, req
 	// One write uses up the code and names its session, so that a second use always finds the session to end.
 	row.Value.Started = session.ID
 
-	err = s.codes.Save(ctx, row, core.Event{})
+	err = codeTable(s).Save(ctx, row, core.Event{})
 	if err == nil {
 		s.announce(ctx, c, session)
 		return session, nil
@@ -158,7 +158,7 @@ func (s *Service) redeemCode(ctx context.Context, c Client, form url.Values, req
 // presentedCode returns the code of a request if it can be exchanged. If it was before, one of the two requests is from a
 // thief, so that session ends.
 func (s *Service) presentedCode(ctx context.Context, c Client, form url.Values, requestID string) (*core.Row[code], error) {
-	row, err := s.codes.Get(ctx, hash(form.Get("code")))
+	row, err := codeTable(s).Get(ctx, hash(form.Get("code")))
 	if core.KindOf(err) == core.NotFound || (err == nil && row.Value.Client != c.ID) {
 		return nil, refuse(InvalidGrant, "the code is invalid or expired")
 	}

@@ -81,7 +81,7 @@ func (s *Service) StartDevice(ctx context.Context, cred Credentials, form url.Va
 		ExpiresIn: int(deviceTTL.Seconds()), Interval: int(pollInterval.Seconds()),
 	}
 
-	return out, s.devices.Save(ctx, &core.Row[device]{Key: hash(userCode), ExpiresAt: s.Now().Add(deviceTTL), Value: device{
+	return out, deviceTable(s).Save(ctx, &core.Row[device]{Key: hash(userCode), ExpiresAt: s.Now().Add(deviceTTL), Value: device{
 		Client: c.ID, Access: access, SecretHash: hash(out.DeviceCode), Address: core.ClientOf(ctx).Address,
 	}}, core.Event{})
 }
@@ -128,7 +128,7 @@ func (s *Service) waitingDevice(ctx context.Context, actor core.Actor, typed str
 
 	userCode := userCodeIn(typed)
 
-	row, err := s.devices.Get(ctx, hash(userCode))
+	row, err := deviceTable(s).Get(ctx, hash(userCode))
 	if core.KindOf(err) == core.NotFound || (err == nil && (row.Value.By != nil || row.Value.Denied)) {
 		s.Failures.Allow(ctx, guesses, wrongUserCodes)
 		return nil, nil, core.Errorf(core.NotFound, "this code is incorrect, expired, or already used")
@@ -152,7 +152,7 @@ func (s *Service) DecideDevice(ctx context.Context, actor core.Actor, typed stri
 
 	if !approved {
 		row.Value.Denied = true
-		return s.devices.Save(ctx, row, decision(actor, ActionDenied, r.Client, r.Access))
+		return deviceTable(s).Save(ctx, row, decision(actor, ActionDenied, r.Client, r.Access))
 	}
 
 	if err := s.MayGrant(ctx, actor, r.Access); err != nil {
@@ -162,7 +162,7 @@ func (s *Service) DecideDevice(ctx context.Context, actor core.Actor, typed stri
 	row.Owner, row.Value.By = actor.AccountID, consentOf(actor)
 	row.Value.By.Login.Factor = min(actor.Login.Factor, core.SecondFactor) // Unlike a passkey, a code can be phished.
 
-	return s.devices.Save(ctx, row, decision(actor, ActionAuthorized, r.Client, r.Access))
+	return deviceTable(s).Save(ctx, row, decision(actor, ActionAuthorized, r.Client, r.Access))
 }
 
 // redeemDevice exchanges a device code for a session, once the user has approved.
@@ -173,7 +173,7 @@ func (s *Service) redeemDevice(ctx context.Context, c Client, form url.Values, r
 	// All cases get the same error, so that it does not reveal which user codes exist.
 	invalid := refuse(Expired, "the device code is invalid, expired, or already used")
 
-	row, err := s.devices.Get(ctx, hash(userCode))
+	row, err := deviceTable(s).Get(ctx, hash(userCode))
 
 	switch {
 	case core.KindOf(err) == core.NotFound:
@@ -195,7 +195,7 @@ func (s *Service) redeemDevice(ctx context.Context, c Client, form url.Values, r
 		return nil, err
 	}
 
-	err = s.devices.Delete(ctx, row, core.Event{})
+	err = deviceTable(s).Delete(ctx, row, core.Event{})
 	if core.KindOf(err) == core.Conflict {
 		return nil, invalid
 	}

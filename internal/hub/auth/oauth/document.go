@@ -41,7 +41,7 @@ func (s *Service) document(ctx context.Context, id string) (Client, error) {
 		return Client{}, refuse(InvalidClient, "the client_id %.100q must be an https URL with a path, and without a password, dot segments, or a fragment", id)
 	}
 
-	row, err := s.clients.Get(ctx, id)
+	row, err := clientTable(s).Get(ctx, id)
 
 	switch {
 	case core.KindOf(err) == core.NotFound:
@@ -75,7 +75,7 @@ func (s *Service) keepDocument(ctx context.Context, row *core.Row[Client], m Met
 		row.ExpiresAt = least
 	}
 
-	err := s.clients.Save(ctx, row, ev)
+	err := clientTable(s).Save(ctx, row, ev)
 	if kind := core.KindOf(err); kind == core.Exists || kind == core.Conflict { // Another request stored it.
 		err = nil
 	}

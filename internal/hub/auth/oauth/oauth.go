@@ -46,9 +46,6 @@ type Config struct {
 // Service is the authorization server.
 type Service struct {
 	Config
-	clients core.Table[Client]
-	codes   core.Table[code]
-	devices core.Table[device]
 }
 
 // New returns a Service.
@@ -57,12 +54,19 @@ func New(c Config) *Service {
 	documents.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // The URL is the identity.
 	c.HTTP, c.Failures = &documents, cmp.Or(c.Failures, c.Limiter)
 
-	return &Service{
-		Config:  c,
-		clients: core.Table[Client]{Store: c.Store, Kind: "oauth-client"},
-		codes:   core.Table[code]{Store: c.Store, Kind: "oauth-code"},
-		devices: core.Table[device]{Store: c.Store, Kind: "oauth-device"},
-	}
+	return &Service{Config: c}
+}
+
+func clientTable(s *Service) core.Table[Client] {
+	return core.Table[Client]{Store: s.Store, Kind: "oauth-client"}
+}
+
+func codeTable(s *Service) core.Table[code] {
+	return core.Table[code]{Store: s.Store, Kind: "oauth-code"}
+}
+
+func deviceTable(s *Service) core.Table[device] {
+	return core.Table[device]{Store: s.Store, Kind: "oauth-device"}
 }
 
 // Code is an error code of OAuth. It is the cause of a core.Error.

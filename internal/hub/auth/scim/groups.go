@@ -16,7 +16,7 @@ func namesOf(values object) []string {
 
 // groupNames returns the names of a user's groups, except for one group.
 func (s *Service) groupNames(ctx context.Context, userID, except string) (names []string, err error) {
-	rows, err := s.members.List(ctx, userID)
+	rows, err := memberTable(s).List(ctx, userID)
 	if err != nil {
 		return nil, err
 	}
@@ -26,7 +26,7 @@ func (s *Service) groupNames(ctx context.Context, userID, except string) (names 
 			continue
 		}
 
-		group, err := s.groups.GetOrNew(ctx, row.Value)
+		group, err := groupTable(s).GetOrNew(ctx, row.Value)
 		if err != nil {
 			return nil, err
 		}
@@ -38,7 +38,7 @@ func (s *Service) groupNames(ctx context.Context, userID, except string) (names 
 }
 
 func (s *Service) membersOf(ctx context.Context, groupID string) ([]*core.Row[string], error) {
-	return core.Collect(s.members.All(ctx, core.Query{Where: core.Columns{"group_id": groupID}}))
+	return core.Collect(memberTable(s).All(ctx, core.Query{Where: core.Columns{"group_id": groupID}}))
 }
 
 func memberKey(groupID, userID string) string { return groupID + " " + userID }
@@ -69,7 +69,7 @@ func (s *Service) plan(ctx context.Context, c caller, groupID string, d *draft, 
 			continue
 		}
 
-		if current[id], err = s.members.GetOrNew(ctx, memberKey(groupID, id)); err != nil {
+		if current[id], err = memberTable(s).GetOrNew(ctx, memberKey(groupID, id)); err != nil {
 			return m, err
 		}
 	}
@@ -82,7 +82,7 @@ func (s *Service) plan(ctx context.Context, c caller, groupID string, d *draft, 
 		case in && row.Revision > 0:
 			m.kept = append(m.kept, id)
 		case row.Revision > 0:
-			m.removed, m.changes = append(m.removed, id), append(m.changes, s.members.Deleting(row))
+			m.removed, m.changes = append(m.removed, id), append(m.changes, memberTable(s).Deleting(row))
 		case in:
 			if _, err := s.find(ctx, c, userKind, id); core.KindOf(err) == core.NotFound {
 				return m, refusal("invalidValue", "the member %.60q is not a provisioned user", id).WithHint("provision the user first; groups can't be members")
@@ -91,7 +91,7 @@ func (s *Service) plan(ctx context.Context, c caller, groupID string, d *draft, 
 			}
 
 			row.Owner, row.Value = id, groupID
-			m.added, m.changes = append(m.added, id), append(m.changes, s.members.Saving(row))
+			m.added, m.changes = append(m.added, id), append(m.changes, memberTable(s).Saving(row))
 		}
 	}
 
@@ -132,7 +132,7 @@ func (s *Service) saveGroup(ctx context.Context, c caller, row *stored, d *draft
 		ev.After = core.JSON(object{"group": d.values, "added": m.added, "removed": m.removed})
 		row.Value.Values, row.Value.Modified = d.values, s.Now()
 
-		if err := s.Store.WriteRecords(ctx, ev, append([]core.RecordChange{s.groups.Saving(row)}, m.changes...)...); err != nil {
+		if err := s.Store.WriteRecords(ctx, ev, append([]core.RecordChange{groupTable(s).Saving(row)}, m.changes...)...); err != nil {
 			return err
 		}
 	}
@@ -153,7 +153,7 @@ func (s *Service) deleteGroup(ctx context.Context, c caller, row *stored) error 
 	ev := c.Event("scim.group_deleted", row.Key, text(row.Value.Values["displayName"]))
 	ev.Before = core.JSON(object{"group": row.Value.Values, "members": m.removed})
 
-	return s.groups.Delete(ctx, row, ev)
+	return groupTable(s).Delete(ctx, row, ev)
 }
 
 // regroup updates the roles of users for whom a group had the names before, and now has the names after.
@@ -215,7 +215,7 @@ func (s *Service) setRole(ctx context.Context, c caller, id string, admin bool) 
 	}
 
 	// UpdateAccount also stores the state that was read above, which would undo a deactivation in between.
-	row, err := s.users.GetOrNew(ctx, id)
+	row, err := userTable(s).GetOrNew(ctx, id)
 	if err != nil || row.Value.Values["active"] != false {
 		return err
 	}

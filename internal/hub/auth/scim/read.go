@@ -109,7 +109,7 @@ func (s *Service) page(ctx context.Context, c caller, k *kind, filter string, of
 	}
 
 	for _, id := range sel.members {
-		member, err := s.members.GetOrNew(ctx, memberKey(text(sel.where["key"]), id))
+		member, err := memberTable(s).GetOrNew(ctx, memberKey(text(sel.where["key"]), id))
 		if err != nil || member.Revision == 0 {
 			return nil, 0, err
 		}
@@ -118,11 +118,11 @@ func (s *Service) page(ctx context.Context, c caller, k *kind, filter string, of
 	sel.where["provider"] = c.provider.ID
 	q := core.Query{Where: sel.where, Offset: offset, Limit: limit}
 
-	if total, err = s.table(k).Count(ctx, q); err != nil || limit < 1 || offset >= total {
+	if total, err = tableOf(s, k).Count(ctx, q); err != nil || limit < 1 || offset >= total {
 		return nil, total, err
 	}
 
-	rows, err = s.table(k).Page(ctx, q)
+	rows, err = tableOf(s, k).Page(ctx, q)
 
 	return rows, total, err
 }

@@ -36,12 +36,6 @@ type Config struct {
 type Service struct {
 	Config
 
-	users   core.Table[resource] // The key and the owner of a user are the ID of its account.
-	groups  core.Table[resource]
-	members core.Table[string] // The owner of a member is an account, and the value is the ID of a group.
-	deleted core.Table[string] // deleted has the last externalId of each account whose user was deleted.
-	tokens  core.Table[Token]
-
 	grouping sync.Mutex // grouping is held while groups change, because a role can depend on several of them.
 }
 
@@ -56,25 +50,44 @@ type stored = core.Row[resource]
 
 // New returns a Service.
 func New(c Config) *Service {
-	return &Service{
-		Config: c,
-		users: core.Table[resource]{Store: c.Store, Kind: "user", Name: "scim_users", Columns: func(r resource) core.Columns {
-			name := r.Values["name"]
+	return &Service{Config: c}
+}
 
-			return core.Columns{
-				"provider": r.Provider, "name": fold(r.Values["userName"]), "external_id": text(r.Values["externalId"]), "email": addressOf(r.Values),
-				"person": fold(r.Values["displayName"]) + " " + fold(field(name, "givenName")) + " " + fold(field(name, "familyName")),
-			}
-		}},
-		groups: core.Table[resource]{Store: c.Store, Kind: "group", Name: "scim_groups", Columns: func(r resource) core.Columns {
-			return core.Columns{"provider": r.Provider, "name": fold(r.Values["displayName"]), "external_id": text(r.Values["externalId"])}
-		}},
-		members: core.Table[string]{Store: c.Store, Kind: "group member", Name: "scim_members", Columns: func(id string) core.Columns {
-			return core.Columns{"group_id": id}
-		}},
-		deleted: core.Table[string]{Store: c.Store, Kind: "deleted SCIM user"},
-		tokens:  core.Table[Token]{Store: c.Store, Kind: "SCIM token", Name: "scim_tokens"},
-	}
+// userTable has the ID of a user's account as key and owner.
+func userTable(s *Service) core.Table[resource] {
+	return core.Table[resource]{Store: s.Store, Kind: "user", Name: "scim_users", Columns: func(r resource) core.Columns {
+		name := r.Values["name"]
+
+		return core.Columns{
+			"provider":    r.Provider,
+			"name":        fold(r.Values["userName"]),
+			"external_id": text(r.Values["externalId"]),
+			"email":       addressOf(r.Values),
+			"person":      fold(r.Values["displayName"]) + " " + fold(field(name, "givenName")) + " " + fold(field(name, "familyName")),
+		}
+	}}
+}
+
+func groupTable(s *Service) core.Table[resource] {
+	return core.Table[resource]{Store: s.Store, Kind: "group", Name: "scim_groups", Columns: func(r resource) core.Columns {
+		return core.Columns{"provider": r.Provider, "name": fold(r.Values["displayName"]), "external_id": text(r.Values["externalId"])}
+	}}
+}
+
+// memberTable has an account as owner, and the ID of a group as value.
+func memberTable(s *Service) core.Table[string] {
+	return core.Table[string]{Store: s.Store, Kind: "group member", Name: "scim_members", Columns: func(id string) core.Columns {
+		return core.Columns{"group_id": id}
+	}}
+}
+
+// deletedTable has the last externalId of each account whose user was deleted.
+func deletedTable(s *Service) core.Table[string] {
+	return core.Table[string]{Store: s.Store, Kind: "deleted SCIM user"}
+}
+
+func tokenTable(s *Service) core.Table[Token] {
+	return core.Table[Token]{Store: s.Store, Kind: "SCIM token", Name: "scim_tokens"}
 }
 
 // caller is the holder of a valid token. Only authorize creates one.
@@ -86,27 +99,27 @@ type caller struct {
 
 // find returns a user or a group of the caller's provider.
 func (s *Service) find(ctx context.Context, c caller, k *kind, id string) (*stored, error) {
-	row, err := s.table(k).Get(ctx, id)
+	row, err := tableOf(s, k).Get(ctx, id)
 	if core.KindOf(err) == core.NotFound || (err == nil && row.Value.Provider != c.provider.ID) {
-		return nil, core.Errorf(core.NotFound, "no %s has the ID %.60q", s.table(k).Kind, id)
+		return nil, core.Errorf(core.NotFound, "no %s has the ID %.60q", tableOf(s, k).Kind, id)
 	}
 
 	return row, err
 }
 
-func (s *Service) table(k *kind) core.Table[resource] {
+func tableOf(s *Service, k *kind) core.Table[resource] {
 	if k == groupKind {
-		return s.groups
+		return groupTable(s)
 	}
 
-	return s.users
+	return userTable(s)
 }
 
 // checkUnique fails if a resource other than id has the name in values.
 func (s *Service) checkUnique(ctx context.Context, c caller, k *kind, id string, values object) error {
-	rows, err := s.table(k).Page(ctx, core.Query{Where: core.Columns{"provider": c.provider.ID, "name": fold(values[k.label])}, Limit: 1})
+	rows, err := tableOf(s, k).Page(ctx, core.Query{Where: core.Columns{"provider": c.provider.ID, "name": fold(values[k.label])}, Limit: 1})
 	if err == nil && len(rows) > 0 && rows[0].Key != id {
-		return core.Errorf(core.Exists, "another %s has the %s %.80q", s.table(k).Kind, k.label, values[k.label])
+		return core.Errorf(core.Exists, "another %s has the %s %.80q", tableOf(s, k).Kind, k.label, values[k.label])
 	}
 
 	return err
@@ -119,18 +132,18 @@ func (s *Service) Count(ctx context.Context, actor core.Actor, provider string) 
 	}
 
 	q := core.Query{Where: core.Columns{"provider": provider}}
-	if users, err = s.users.Count(ctx, q); err != nil {
+	if users, err = userTable(s).Count(ctx, q); err != nil {
 		return 0, 0, err
 	}
 
-	groups, err = s.groups.Count(ctx, q)
+	groups, err = groupTable(s).Count(ctx, q)
 
 	return users, groups, err
 }
 
 // Export returns what a provider has stored about the actor, for the export of personal data.
 func (s *Service) Export(ctx context.Context, actor core.Actor) (any, error) {
-	row, err := s.users.GetOrNew(ctx, actor.AccountID)
+	row, err := userTable(s).GetOrNew(ctx, actor.AccountID)
 	if err != nil || row.Revision == 0 {
 		return nil, err
 	}

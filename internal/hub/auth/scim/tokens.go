@@ -58,7 +58,7 @@ func (s *Service) CreateToken(ctx context.Context, actor core.Actor, provider st
 	ev := actor.Event("scim.token_created", t.ID, provider)
 	ev.After = core.JSON(t)
 
-	return secret, s.tokens.Save(ctx, &core.Row[Token]{Key: digest.SHA256([]byte(secret)), Value: t, ExpiresAt: t.Expires}, ev)
+	return secret, tokenTable(s).Save(ctx, &core.Row[Token]{Key: digest.SHA256([]byte(secret)), Value: t, ExpiresAt: t.Expires}, ev)
 }
 
 // Tokens lists the tokens for an administrator, the oldest first.
@@ -67,7 +67,7 @@ func (s *Service) Tokens(ctx context.Context, actor core.Actor) ([]*core.Row[Tok
 		return nil, core.Errorf(core.Forbidden, "only administrators can manage SCIM tokens")
 	}
 
-	return core.Collect(s.tokens.All(ctx, core.Query{}))
+	return core.Collect(tokenTable(s).All(ctx, core.Query{}))
 }
 
 // RevokeToken ends a token. Its users and groups stay.
@@ -79,7 +79,7 @@ func (s *Service) RevokeToken(ctx context.Context, actor core.Actor, id string) 
 
 	for _, row := range all {
 		if row.Value.ID == id {
-			return s.tokens.Delete(ctx, row, actor.Event("scim.token_revoked", id, row.Value.Provider))
+			return tokenTable(s).Delete(ctx, row, actor.Event("scim.token_revoked", id, row.Value.Provider))
 		}
 	}
 
@@ -98,7 +98,7 @@ func (s *Service) Actor(ctx context.Context, header, requestID string) (core.Act
 		return core.Actor{}, needsToken()
 	}
 
-	row, err := s.tokens.Get(ctx, digest.SHA256([]byte(secret)))
+	row, err := tokenTable(s).Get(ctx, digest.SHA256([]byte(secret)))
 	if core.KindOf(err) == core.NotFound {
 		return core.Actor{}, needsToken()
 	}

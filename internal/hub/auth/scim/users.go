@@ -82,7 +82,7 @@ func (s *Service) existingAccount(ctx context.Context, c caller, values object) 
 		return nil, err
 	}
 
-	row, err := s.users.GetOrNew(ctx, acc.ID)
+	row, err := userTable(s).GetOrNew(ctx, acc.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +101,7 @@ func (s *Service) existingAccount(ctx context.Context, c caller, values object) 
 // claimByAddress returns the account with a user's address if it is theirs. It returns nil if the address has passed from a deleted user
 // to a new employee, who must not inherit the account.
 func (s *Service) claimByAddress(ctx context.Context, c caller, acc *core.Account, external string) (*core.Account, error) {
-	former, err := s.deleted.GetOrNew(ctx, acc.ID)
+	former, err := deletedTable(s).GetOrNew(ctx, acc.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -152,7 +152,7 @@ func (s *Service) saveUser(ctx context.Context, c caller, row *stored, d *draft)
 		}
 
 		ev.After, row.Value.Values, row.Value.Modified = core.JSON(d.values), d.values, s.Now()
-		if err := s.users.Save(ctx, row, ev); err != nil {
+		if err := userTable(s).Save(ctx, row, ev); err != nil {
 			return err
 		}
 	}
@@ -258,7 +258,7 @@ func (s *Service) deleteUser(ctx context.Context, c caller, row *stored) error {
 		return err
 	}
 
-	former, err := s.deleted.GetOrNew(ctx, row.Key)
+	former, err := deletedTable(s).GetOrNew(ctx, row.Key)
 	if err != nil {
 		return err
 	}
@@ -266,7 +266,7 @@ func (s *Service) deleteUser(ctx context.Context, c caller, row *stored) error {
 	former.Owner, former.Value = row.Key, text(row.Value.Values["externalId"])
 
 	ev := c.Event("scim.user_deleted", row.Key, text(row.Value.Values["userName"]))
-	if err := s.Store.WriteRecords(ctx, ev, s.users.Deleting(row), s.deleted.Saving(former)); err != nil {
+	if err := s.Store.WriteRecords(ctx, ev, userTable(s).Deleting(row), deletedTable(s).Saving(former)); err != nil {
 		return err
 	}
 

@@ -19,7 +19,7 @@ type gap struct {
 
 // admit decides whether a user who signed in at a provider may go on. Groups that a provider left out take nothing away.
 func (s *Service) admit(ctx context.Context, p *Provider, user *profile, requestID string) error {
-	row, err := s.identities.Get(ctx, p.key(user))
+	row, err := identityTable(s).Get(ctx, p.key(user))
 	if err != nil && core.KindOf(err) != core.NotFound {
 		return err
 	}
@@ -109,7 +109,7 @@ func (s *Service) suspend(ctx context.Context, p *Provider, row *core.Row[Identi
 	}
 
 	if !row.Value.Created {
-		rows, err := s.identities.List(ctx, acc.ID)
+		rows, err := identityTable(s).List(ctx, acc.ID)
 		if err != nil {
 			return err
 		}
@@ -159,7 +159,7 @@ func (s *Service) readmit(ctx context.Context, p *Provider, acc *core.Account, r
 
 // WarnOfAccounts logs the accounts that lack an address, and those whose keys may have outlived their user's place in a group.
 func (s *Service) WarnOfAccounts(ctx context.Context) error {
-	for row, err := range s.identities.All(ctx, core.Query{}) {
+	for row, err := range identityTable(s).All(ctx, core.Query{}) {
 		if err != nil {
 			return err
 		}

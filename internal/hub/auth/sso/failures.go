@@ -19,7 +19,7 @@ func (s *Service) refused(ctx context.Context, p *Provider, user *profile, err e
 	f := auth.Failure{Method: p.ID, Reason: human.Shorten(core.Plain(e.Message), 200)}
 
 	if user != nil {
-		if row, err := s.identities.Get(ctx, p.key(user)); err == nil {
+		if row, err := identityTable(s).Get(ctx, p.key(user)); err == nil {
 			f.Account, _ = s.Store.Account(ctx, row.Owner) // Without it, the event names no account.
 		}
 	}

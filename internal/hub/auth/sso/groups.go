@@ -15,7 +15,7 @@ func (s *Service) applyGroups(ctx context.Context, p *Provider, row *core.Row[Id
 	// The record says "admin" whenever the role may come from it, so that a failure in between cannot leave a role forever.
 	if is && !was {
 		row.Value.Admin = true
-		if err := s.identities.Save(ctx, row, core.Event{}); err != nil {
+		if err := identityTable(s).Save(ctx, row, core.Event{}); err != nil {
 			return err
 		}
 	}
@@ -28,7 +28,7 @@ func (s *Service) applyGroups(ctx context.Context, p *Provider, row *core.Row[Id
 
 	if was && !is {
 		row.Value.Admin = false
-		if err := s.identities.Save(ctx, row, core.Event{}); err != nil {
+		if err := identityTable(s).Save(ctx, row, core.Event{}); err != nil {
 			return err
 		}
 	}
@@ -57,7 +57,7 @@ func (s *Service) withdrawGroups(ctx context.Context, p *Provider, row *core.Row
 }
 
 func (s *Service) setRole(ctx context.Context, p *Provider, row *core.Row[Identity], acc *core.Account, admin bool, requestID string) error {
-	all, err := s.identities.List(ctx, acc.ID)
+	all, err := identityTable(s).List(ctx, acc.ID)
 	if err != nil {
 		return err
 	}

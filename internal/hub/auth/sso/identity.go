@@ -52,7 +52,7 @@ type Linkage struct {
 
 // Linkages lists all providers for an account.
 func (s *Service) Linkages(ctx context.Context, accountID string) ([]Linkage, error) {
-	rows, err := s.identities.List(ctx, accountID)
+	rows, err := identityTable(s).List(ctx, accountID)
 	all := make([]Linkage, len(s.Providers))
 
 	for i, p := range s.Providers {
@@ -78,7 +78,7 @@ func (s *Service) linkOwn(ctx context.Context, actor core.Actor, p *Provider, us
 
 // link adds an identity to an existing account, and notifies its owner.
 func (s *Service) link(ctx context.Context, actor core.Actor, p *Provider, user *profile) (*core.Row[Identity], error) {
-	rows, err := s.identities.List(ctx, actor.AccountID)
+	rows, err := identityTable(s).List(ctx, actor.AccountID)
 	if err != nil {
 		return nil, err
 	}
@@ -111,10 +111,10 @@ func (s *Service) saveIdentity(
 
 	if vacant != nil {
 		row.Value.Admin, row.Value.Created = vacant.Value.Admin, vacant.Value.Created
-		changes = append(changes, s.identities.Deleting(vacant))
+		changes = append(changes, identityTable(s).Deleting(vacant))
 	}
 
-	err := s.Store.WriteRecords(ctx, ev, append(changes, s.identities.Saving(row))...)
+	err := s.Store.WriteRecords(ctx, ev, append(changes, identityTable(s).Saving(row))...)
 	if core.KindOf(err) == core.Exists {
 		return nil, core.Errorf(core.Exists, "this user at %s is linked to another account", p.Name).WithHint("sign in with %s, and unlink it there first", p.Name)
 	}
@@ -123,7 +123,7 @@ func (s *Service) saveIdentity(
 		return nil, err
 	}
 
-	return s.identities.Get(ctx, row.Key)
+	return identityTable(s).Get(ctx, row.Key)
 }
 
 // Unlink removes the actor's identity at a provider, and what its groups gave them. It keeps the last way to sign in.
@@ -138,7 +138,7 @@ func (s *Service) Unlink(ctx context.Context, actor core.Actor, id string) error
 		return err
 	}
 
-	rows, err := s.identities.List(ctx, acc.ID)
+	rows, err := identityTable(s).List(ctx, acc.ID)
 
 	row := p.in(rows)
 	if err != nil || row == nil {
@@ -161,7 +161,7 @@ func (s *Service) Unlink(ctx context.Context, actor core.Actor, id string) error
 	ev := actor.Event(ActionUnlinked, acc.ID, p.Name)
 	ev.Before = core.JSON(map[string]string{"issuer": p.issuer, "subject": row.Value.Subject})
 
-	if err := s.Store.WriteRecords(ctx, ev, append(kept, s.identities.Deleting(row))...); err != nil {
+	if err := s.Store.WriteRecords(ctx, ev, append(kept, identityTable(s).Deleting(row))...); err != nil {
 		return err
 	}
 
@@ -178,7 +178,7 @@ func (s *Service) otherWays(
 ) (kept []core.RecordChange, err error) {
 	for _, row := range rows {
 		if row != without && !row.Value.vacant() && slices.ContainsFunc(s.Providers, func(p *Provider) bool { return p.issuer == row.Value.Issuer }) {
-			kept = append(kept, s.identities.Saving(row))
+			kept = append(kept, identityTable(s).Saving(row))
 		}
 	}
 
@@ -211,7 +211,7 @@ type LinkedIdentity struct {
 
 // Identities lists the users of providers who can sign in to an account. The caller checks permissions.
 func (s *Service) Identities(ctx context.Context, accountID string) (all []LinkedIdentity, _ error) {
-	rows, err := s.identities.List(ctx, accountID)
+	rows, err := identityTable(s).List(ctx, accountID)
 
 	for _, row := range slices.DeleteFunc(rows, func(r *core.Row[Identity]) bool { return r.Value.vacant() }) {
 		linked := LinkedIdentity{Provider: row.Value.Issuer, Issuer: row.Value.Issuer, Label: row.Value.Label, Since: row.CreatedAt}

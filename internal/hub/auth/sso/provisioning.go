@@ -20,7 +20,7 @@ func (p *Provider) Refused(reason string) bool { return reason == refusedBy(p) }
 
 // AccountOf returns the ID of the account to which a subject of a provider signs in, or "".
 func (s *Service) AccountOf(ctx context.Context, p *Provider, subject string) (string, error) {
-	row, err := s.identities.GetOrNew(ctx, p.key(&profile{Subject: subject}))
+	row, err := identityTable(s).GetOrNew(ctx, p.key(&profile{Subject: subject}))
 	if err != nil {
 		return "", err
 	}

@@ -41,7 +41,7 @@ func (s *Service) Release(ctx context.Context, actor core.Actor, acc *core.Accou
 	vacancy := &core.Row[Identity]{Key: core.NewID(), Owner: acc.ID, Value: row.Value}
 	vacancy.Value.Subject, vacancy.Value.OpenUntil = "", s.Now().Add(RelinkTTL)
 
-	if err := s.Store.WriteRecords(ctx, ev, s.identities.Deleting(row), s.identities.Saving(vacancy)); err != nil {
+	if err := s.Store.WriteRecords(ctx, ev, identityTable(s).Deleting(row), identityTable(s).Saving(vacancy)); err != nil {
 		return err
 	}
 
@@ -68,7 +68,7 @@ func (s *Service) managedIdentity(ctx context.Context, actor core.Actor, acc *co
 		return nil, core.Errorf(core.Forbidden, "only administrators can unlink another user").WithHint("ask an administrator of this hub")
 	}
 
-	rows, err := s.identities.List(ctx, acc.ID)
+	rows, err := identityTable(s).List(ctx, acc.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +96,7 @@ func (s *Service) managedIdentity(ctx context.Context, actor core.Actor, acc *co
 // awaited reports whether an account waits for a recreated user of the provider. It fails if the account belongs to another user
 // of the provider.
 func (s *Service) awaited(ctx context.Context, p *Provider, acc *core.Account) (bool, error) {
-	rows, err := s.identities.List(ctx, acc.ID)
+	rows, err := identityTable(s).List(ctx, acc.ID)
 
 	row := p.in(rows)
 	if err != nil || row == nil {

@@ -12,7 +12,7 @@ import (
 
 // signIn returns the account of a provider's user, which it creates if that is allowed.
 func (s *Service) signIn(ctx context.Context, p *Provider, user *profile, requestID string) (*core.Account, error) {
-	row, err := s.identities.Get(ctx, p.key(user))
+	row, err := identityTable(s).Get(ctx, p.key(user))
 	if core.KindOf(err) == core.NotFound {
 		row, err = s.firstSignIn(ctx, p, user, requestID)
 	}
@@ -130,7 +130,7 @@ func (s *Service) followEmail(ctx context.Context, p *Provider, row *core.Row[Id
 
 	row.Value.Label = user.Email
 
-	return s.identities.Save(ctx, row, core.Event{})
+	return identityTable(s).Save(ctx, row, core.Event{})
 }
 
 // setEmail changes the address of an account and notifies the previous one, unless another account has the address.
@@ -169,7 +169,7 @@ func (s *Service) setEmail(ctx context.Context, p *Provider, acc *core.Account, 
 
 // confirm records in the actor's session that they have just signed in again.
 func (s *Service) confirm(ctx context.Context, actor core.Actor, p *Provider, user *profile, proof core.Login) error {
-	row, err := s.identities.Get(ctx, p.key(user))
+	row, err := identityTable(s).Get(ctx, p.key(user))
 	if core.KindOf(err) == core.NotFound || (err == nil && (row.Owner != actor.AccountID || !actor.InPerson())) {
 		return core.Errorf(core.Forbidden, "this account at %s is not linked to %s", p.Name, actor.Name).WithHint("sign in there with the linked account")
 	}

@@ -93,7 +93,7 @@ func (s *Service) SignedOut(ctx context.Context, id, logoutToken, requestID stri
 		return core.Errorf(core.Malformed, "cannot verify the logout token of %s", p.Name).WithHint("send a signed logout_token with sub").WithCause(err)
 	}
 
-	identity, err := s.identities.GetOrNew(ctx, p.key(&profile{Subject: token.Subject}))
+	identity, err := identityTable(s).GetOrNew(ctx, p.key(&profile{Subject: token.Subject}))
 	if err != nil || identity.Owner == "" {
 		return err
 	}

@@ -41,7 +41,6 @@ type Config struct {
 // Service signs users in.
 type Service struct {
 	Config
-	identities core.Table[Identity]
 }
 
 // New returns a Service. It does not connect to providers, so the hub starts while one is down.
@@ -50,7 +49,11 @@ func New(c Config) *Service {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
 
-	return &Service{Config: c, identities: core.Table[Identity]{Store: c.Store, Kind: "identity", Name: "identities"}}
+	return &Service{Config: c}
+}
+
+func identityTable(s *Service) core.Table[Identity] {
+	return core.Table[Identity]{Store: s.Store, Kind: "identity", Name: "identities"}
 }
 
 // profile has the claims of a provider about a user.

@@ -16,16 +16,20 @@ const timeout = 2 * time.Second
 
 // Limiter is a core.Limiter with the algorithm of memcache.Limiter.
 type Limiter struct {
-	paid core.Table[time.Time]
-	own  core.Limiter
-	now  func() time.Time
+	store core.Records
+	own   core.Limiter
+	now   func() time.Time
 }
 
 var _ core.Limiter = (*Limiter)(nil)
 
 // New returns a limiter. own counts the calls, too, so that the limit also holds while the database can only be read.
 func New(store core.Records, own core.Limiter, now func() time.Time) *Limiter {
-	return &Limiter{paid: core.Table[time.Time]{Store: store, Kind: "rate limit"}, own: own, now: now}
+	return &Limiter{store: store, own: own, now: now}
+}
+
+func paidTable(l *Limiter) core.Table[time.Time] {
+	return core.Table[time.Time]{Store: l.store, Kind: "rate limit"}
 }
 
 // Peek implements core.Limiter.
@@ -41,7 +45,7 @@ func (l *Limiter) read(ctx context.Context, key string, rate core.Rate) (core.Al
 		return own, nil
 	}
 
-	row, err := l.paid.GetOrNew(ctx, digest.SHA256([]byte(key)))
+	row, err := paidTable(l).GetOrNew(ctx, digest.SHA256([]byte(key)))
 	if err != nil {
 		return own, nil
 	}
@@ -67,7 +71,7 @@ func (l *Limiter) Allow(ctx context.Context, key string, rate core.Rate) core.Al
 		row.Value = l.now().Add(a.Reset)
 		row.ExpiresAt = row.Value.Add(time.Minute)
 
-		switch err := l.paid.Save(ctx, row, core.Event{}); {
+		switch err := paidTable(l).Save(ctx, row, core.Event{}); {
 		case err == nil:
 			l.own.Allow(ctx, key, rate)
 			return a

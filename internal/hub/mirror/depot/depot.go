@@ -31,13 +31,13 @@ type use struct {
 	Image   string `json:"image,omitempty"`
 }
 
-func (d *Depot) items() core.Table[fetch.Item] {
+func itemTable(d *Depot) core.Table[fetch.Item] {
 	return core.Table[fetch.Item]{Store: d.Store, Kind: "package", Name: "depot_items", Columns: func(i fetch.Item) core.Columns {
 		return core.Columns{"package": packageKey(i)}
 	}}
 }
 
-func (d *Depot) uses() core.Table[use] {
+func useTable(d *Depot) core.Table[use] {
 	return core.Table[use]{Store: d.Store, Kind: "use of a package", Name: "depot_uses", Columns: func(u use) core.Columns {
 		return core.Columns{"item": u.Item, "kind": u.Kind}
 	}}
@@ -54,8 +54,8 @@ type Import struct {
 	Names []core.Name `json:"names,omitempty"` // Names has the servers of all files. Only the row of a hub has it.
 }
 
-// Imports has each imported file by its ID, the newest one of each hub by its identity, and LatestKey.
-func (d *Depot) Imports() core.Table[Import] {
+// ImportTable has each imported file by its ID, the newest one of each hub by its identity, and LatestKey.
+func ImportTable(d *Depot) core.Table[Import] {
 	return core.Table[Import]{Store: d.Store, Kind: "imported file"}
 }
 
@@ -65,7 +65,7 @@ func (d *Depot) Isolated(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 
-	row, err := d.Imports().GetOrNew(ctx, LatestKey)
+	row, err := ImportTable(d).GetOrNew(ctx, LatestKey)
 
 	return err == nil && row.Revision > 0, err
 }
@@ -112,7 +112,7 @@ func (d *Depot) Add(ctx context.Context, serverID, version string, items []fetch
 func (d *Depot) adding(ctx context.Context, serverID, version string, item fetch.Item) (changes []core.RecordChange, _ error) {
 	u := use{Item: Key(item), Kind: item.Kind}
 
-	row, err := d.items().GetOrNew(ctx, u.Item)
+	row, err := itemTable(d).GetOrNew(ctx, u.Item)
 	if err != nil {
 		return nil, err
 	}
@@ -123,24 +123,24 @@ func (d *Depot) adding(ctx context.Context, serverID, version string, item fetch
 
 	if string(core.JSON(row.Value)) != string(core.JSON(item)) {
 		row.Value = item
-		changes = append(changes, d.items().Saving(row))
+		changes = append(changes, itemTable(d).Saving(row))
 	}
 
 	if item.Kind == fetch.Image {
 		u.Version, u.Image = version, images.CarriedName(item.Name)+"@"+item.Digest
 	}
 
-	known, err := d.uses().GetOrNew(ctx, hashed(u.Item, serverID, u.Version))
+	known, err := useTable(d).GetOrNew(ctx, hashed(u.Item, serverID, u.Version))
 	if err == nil && known.Revision == 0 {
 		known.Owner, known.Value = serverID, u
-		changes = append(changes, d.uses().Saving(known))
+		changes = append(changes, useTable(d).Saving(known))
 	}
 
 	return changes, err
 }
 
 func (d *Depot) visible(ctx context.Context, key string) (bool, error) {
-	rows, err := d.uses().Page(ctx, core.Query{Where: core.Columns{"item": key}, Visible: true, Limit: 1})
+	rows, err := useTable(d).Page(ctx, core.Query{Where: core.Columns{"item": key}, Visible: true, Limit: 1})
 	return len(rows) > 0, err
 }
 
@@ -151,7 +151,7 @@ func missing(i fetch.Item) error {
 
 // File returns the item with a source, kind, name, and file name. It fails with NotFound if the viewer cannot download it.
 func (d *Depot) File(ctx context.Context, want fetch.Item) (fetch.Item, error) {
-	row, err := d.items().GetOrNew(ctx, Key(want))
+	row, err := itemTable(d).GetOrNew(ctx, Key(want))
 	if err != nil {
 		return want, err
 	}
@@ -166,7 +166,7 @@ func (d *Depot) File(ctx context.Context, want fetch.Item) (fetch.Item, error) {
 
 // releases returns the items of a package that the viewer sees, in the order of their imports.
 func (d *Depot) releases(ctx context.Context, want fetch.Item) (all []fetch.Item, _ error) {
-	for row, err := range d.items().All(ctx, core.Query{Where: core.Columns{"package": packageKey(want)}}) {
+	for row, err := range itemTable(d).All(ctx, core.Query{Where: core.Columns{"package": packageKey(want)}}) {
 		if err != nil {
 			return nil, err
 		}
@@ -189,7 +189,7 @@ func (d *Depot) releases(ctx context.Context, want fetch.Item) (all []fetch.Item
 func (d *Depot) Images(ctx context.Context) (all []registry.ImageUse, _ error) {
 	ctx = core.SeeingAll(ctx)
 
-	for row, err := range d.uses().All(ctx, core.Query{Where: core.Columns{"kind": fetch.Image}}) {
+	for row, err := range useTable(d).All(ctx, core.Query{Where: core.Columns{"kind": fetch.Image}}) {
 		if err != nil {
 			return nil, err
 		}

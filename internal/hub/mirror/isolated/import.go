@@ -93,7 +93,7 @@ func moment(at time.Time) string { return at.UTC().Format("2006-01-02 15:04:05 U
 
 // admit checks that the file comes in order. It reports whether it was imported before a later one, so that it has nothing to add.
 func (m *importing) admit(ctx context.Context) (superseded bool, _ error) {
-	f, imports := m.file, m.Depot.Imports()
+	f, imports := m.file, depot.ImportTable(m.Depot)
 
 	own, err := imports.GetOrNew(ctx, f.ID)
 	if err != nil {
@@ -198,7 +198,7 @@ func (m *importing) record(ctx context.Context) error {
 	var changes []core.RecordChange
 
 	for _, key := range []string{m.ID, m.Origin, depot.LatestKey} {
-		row, err := m.Depot.Imports().GetOrNew(ctx, key)
+		row, err := depot.ImportTable(m.Depot).GetOrNew(ctx, key)
 		if err != nil {
 			return err
 		}
@@ -207,7 +207,7 @@ func (m *importing) record(ctx context.Context) error {
 			row.Value.Names = unique(row.Value.Names, m.file.Names)
 		}
 
-		changes = append(changes, m.Depot.Imports().Saving(row))
+		changes = append(changes, depot.ImportTable(m.Depot).Saving(row))
 	}
 
 	return m.Store.WriteRecords(ctx, m.event(m.actor, ActionImported), changes...)

@@ -55,7 +55,7 @@ func (s *Service) CarriedFor(ctx context.Context, actor core.Actor, servers map[
 		return nil, err
 	}
 
-	row, err := s.mirrors().GetOrNew(ctx, mirrorKey)
+	row, err := mirrorTable(s).GetOrNew(ctx, mirrorKey)
 	if err != nil {
 		return nil, err
 	}

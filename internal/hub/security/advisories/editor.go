@@ -35,8 +35,8 @@ const (
 // maxMirroredPerServer limits the advisories that other hubs can add to one server.
 const maxMirroredPerServer = 1000
 
-// advisories has the server as owner.
-func (s *Service) advisories() core.Table[Advisory] {
+// advisorieTable has the server as owner.
+func advisorieTable(s *Service) core.Table[Advisory] {
 	return core.Table[Advisory]{Store: s.Store, Kind: "advisory", Name: "advisories", Columns: advisoryColumns}
 }
 
@@ -128,12 +128,12 @@ func (s *Service) checkLimits(ctx context.Context, actor core.Actor, srv *core.S
 		return nil
 	}
 
-	ofServer, err := s.advisories().Count(ctx, core.Query{Owner: srv.ID})
+	ofServer, err := advisorieTable(s).Count(ctx, core.Query{Owner: srv.ID})
 	if err != nil {
 		return err
 	}
 
-	ofAuthor, err := s.advisories().Count(ctx, core.Query{Where: core.Columns{"author": actor.AccountID}})
+	ofAuthor, err := advisorieTable(s).Count(ctx, core.Query{Where: core.Columns{"author": actor.AccountID}})
 	if err != nil {
 		return err
 	}
@@ -169,7 +169,7 @@ func (s *Service) save(ctx context.Context, actor core.Actor, row *core.Row[Advi
 		ev.Action = ActionPublished
 	}
 
-	if err := s.advisories().Save(ctx, row, ev); err != nil {
+	if err := advisorieTable(s).Save(ctx, row, ev); err != nil {
 		return nil, err
 	}
 
@@ -259,5 +259,5 @@ func (s *Service) Delete(ctx context.Context, actor core.Actor, server, id strin
 		return err
 	}
 
-	return s.advisories().Delete(ctx, row, actor.Event(actionDraftDeleted, id, id))
+	return advisorieTable(s).Delete(ctx, row, actor.Event(actionDraftDeleted, id, id))
 }

@@ -21,8 +21,8 @@ type former struct {
 	Replacement string     `json:"replacement,omitempty"`
 }
 
-// yanked has the ID of the version as key.
-func (s *Service) yanked() core.Table[former] {
+// yankedTable has the ID of the version as key.
+func yankedTable(s *Service) core.Table[former] {
 	return core.Table[former]{Store: s.Store, Kind: "recalled version", Name: "recalled_versions"}
 }
 
@@ -42,7 +42,7 @@ func (s *Service) Enforce(ctx context.Context) error {
 		return err
 	}
 
-	rows, err := core.Collect(s.yanked().All(ctx, core.Query{}))
+	rows, err := core.Collect(yankedTable(s).All(ctx, core.Query{}))
 	if err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ func (s *Service) enforceChanges(ctx context.Context, events []core.Event) error
 func (s *Service) recalledVersions(ctx context.Context) (map[string]recalled, error) {
 	reasons := map[string][]osv.Record{}
 
-	for row, err := range s.advisories().All(ctx, core.Query{Where: core.Columns{"recalls": 1}, Descending: true}) {
+	for row, err := range advisorieTable(s).All(ctx, core.Query{Where: core.Columns{"recalls": 1}, Descending: true}) {
 		if err != nil {
 			return nil, err
 		}
@@ -118,13 +118,13 @@ func (s *Service) recalledVersions(ctx context.Context) (map[string]recalled, er
 
 // yank notes the state first, so that an interrupted change can still be undone.
 func (s *Service) yank(ctx context.Context, v recalled) error {
-	row, err := s.yanked().GetOrNew(ctx, v.ID)
+	row, err := yankedTable(s).GetOrNew(ctx, v.ID)
 	if err != nil {
 		return err
 	}
 
 	row.Value = former{v.ServerID, v.Version.Version, v.State, v.Message, v.Replacement}
-	if err = s.yanked().Save(ctx, row, core.Event{}); err == nil {
+	if err = yankedTable(s).Save(ctx, row, core.Event{}); err == nil {
 		_, err = s.Registry.ChangeState(ctx, core.System("advisories"), v.ServerID, v.Version.Version, registry.Change{To: core.Yanked, Message: v.why})
 	}
 
@@ -153,7 +153,7 @@ func (s *Service) unyank(ctx context.Context, row *core.Row[former]) error {
 	}
 
 	if err == nil || core.KindOf(err) == core.NotFound {
-		err = s.yanked().Delete(ctx, row, core.Event{})
+		err = yankedTable(s).Delete(ctx, row, core.Event{})
 	}
 
 	if core.LostRace(err) {

@@ -32,7 +32,7 @@ type mirror struct {
 
 const mirrorKey = "current"
 
-func (s *Service) mirrors() core.Table[mirror] {
+func mirrorTable(s *Service) core.Table[mirror] {
 	return core.Table[mirror]{Store: s.Store, Kind: "OSV database"}
 }
 
@@ -49,7 +49,7 @@ func noDatabase() *core.Error {
 
 // Database returns the current database. It fails with NotFound if there is none.
 func (s *Service) Database(ctx context.Context) (*Database, error) {
-	row, err := s.mirrors().GetOrNew(ctx, mirrorKey)
+	row, err := mirrorTable(s).GetOrNew(ctx, mirrorKey)
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +134,7 @@ func (s *Service) removeOldCopies(ctx context.Context) error {
 		return nil
 	}
 
-	row, lost := s.mirrors().GetOrNew(ctx, mirrorKey)
+	row, lost := mirrorTable(s).GetOrNew(ctx, mirrorKey)
 	if err = errors.Join(err, lost); err != nil {
 		return err
 	}
@@ -157,7 +157,7 @@ func (s *Service) removeOldCopies(ctx context.Context) error {
 
 // OpenFile returns the current database or its extract in gzip, and its size. It fails with NotFound for other digests.
 func (s *Service) OpenFile(ctx context.Context, sum string) (io.ReadCloser, int64, error) {
-	row, err := s.mirrors().GetOrNew(ctx, mirrorKey)
+	row, err := mirrorTable(s).GetOrNew(ctx, mirrorKey)
 	if err != nil {
 		return nil, 0, err
 	}

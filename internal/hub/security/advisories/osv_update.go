@@ -151,7 +151,7 @@ func (s *Service) update(ctx context.Context, actor core.Actor, read func(*updat
 		return nil, core.Errorf(core.Forbidden, "only administrators can import advisories")
 	}
 
-	row, err := s.mirrors().GetOrNew(ctx, mirrorKey)
+	row, err := mirrorTable(s).GetOrNew(ctx, mirrorKey)
 	if err != nil {
 		return nil, err
 	}
@@ -373,7 +373,7 @@ func (s *Service) replace(ctx context.Context, actor core.Actor, row *core.Row[m
 	ev := actor.Event(actionImported, "", "OSV database")
 	ev.Before, ev.After = core.JSON(old.Meta), core.JSON(next.Meta)
 
-	err := s.mirrors().Save(ctx, row, ev)
+	err := mirrorTable(s).Save(ctx, row, ev)
 	if core.LostRace(err) {
 		return core.Errorf(core.Conflict, "another import changed the advisory database in the meantime").WithHint("try again")
 	}

@@ -33,15 +33,15 @@ const (
 	eventPage         = 500
 )
 
-// quarantines has the ID of a version as key. It is derived from the event log, so it has every quarantine, whatever caused it.
-func (s *Service) quarantines() core.Table[quarantineState] {
+// quarantineTable has the ID of a version as key. It is derived from the event log, so it has every quarantine, whatever caused it.
+func quarantineTable(s *Service) core.Table[quarantineState] {
 	return core.Table[quarantineState]{Store: s.Store, Kind: "quarantine", Name: "quarantines"}
 }
 
 // allQuarantines returns the quarantines of this hub and of the hubs that it mirrors, the newest first. It returns those
 // that ended if released is set, and otherwise those in force.
 func (s *Service) allQuarantines(ctx context.Context, released bool) (all []quarantine, err error) {
-	for row, err := range s.quarantines().All(ctx, core.Query{}) {
+	for row, err := range quarantineTable(s).All(ctx, core.Query{}) {
 		if err != nil {
 			return nil, err
 		}
@@ -161,14 +161,14 @@ func (s *Service) applyQuarantine(ctx context.Context, ev core.Event, after vers
 	}
 
 	for {
-		row, err := s.quarantines().GetOrNew(ctx, v.ID)
+		row, err := quarantineTable(s).GetOrNew(ctx, v.ID)
 		if err != nil || row.Value.Seq >= ev.Seq {
 			return err
 		}
 
 		row.Value = state
 
-		if err := s.quarantines().Save(ctx, row, core.Event{}); !core.LostRace(err) {
+		if err := quarantineTable(s).Save(ctx, row, core.Event{}); !core.LostRace(err) {
 			return err
 		}
 	}

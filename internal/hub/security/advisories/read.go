@@ -24,7 +24,7 @@ func (s *Service) row(ctx context.Context, actor core.Actor, srv *core.Server, i
 		return nil, notFound(id)
 	}
 
-	row, err := s.advisories().GetOrNew(ctx, id)
+	row, err := advisorieTable(s).GetOrNew(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func (s *Service) Get(ctx context.Context, actor core.Actor, id string) (*Adviso
 		return nil, notFound(id)
 	}
 
-	row, err := s.advisories().Get(ctx, id)
+	row, err := advisorieTable(s).Get(ctx, id)
 	if core.KindOf(err) == core.NotFound {
 		return nil, notFound(id)
 	}
@@ -62,7 +62,7 @@ func (s *Service) Get(ctx context.Context, actor core.Actor, id string) (*Adviso
 // Of returns the advisories of a server, including withdrawn ones, the newest first. Its maintainers also get drafts; pass
 // the zero Actor for none.
 func (s *Service) Of(ctx context.Context, actor core.Actor, srv *core.Server) ([]*Advisory, error) {
-	rows, err := s.advisories().List(ctx, srv.ID)
+	rows, err := advisorieTable(s).List(ctx, srv.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func listedBy(column string) core.Query {
 }
 
 func (s *Service) page(ctx context.Context, q core.Query) ([]*Advisory, error) {
-	rows, err := s.advisories().Page(ctx, q)
+	rows, err := advisorieTable(s).Page(ctx, q)
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func (s *Service) Newest(ctx context.Context, after string, limit int) ([]*Advis
 		previous := q
 		previous.Where = core.Columns{"listed": 1, "key": after}
 
-		rows, err := s.advisories().Page(ctx, previous)
+		rows, err := advisorieTable(s).Page(ctx, previous)
 		if err != nil || len(rows) == 0 {
 			return nil, cmp.Or(err, notFound(after))
 		}
@@ -127,7 +127,7 @@ func (s *Service) All(ctx context.Context) iter.Seq2[*Advisory, error] {
 		for {
 			var page []*Advisory
 
-			rows, err := s.advisories().Page(ctx, q)
+			rows, err := advisorieTable(s).Page(ctx, q)
 			if err == nil {
 				page, err = s.visible(ctx, core.Actor{}, rows)
 			}

@@ -227,7 +227,7 @@ func (s *Service) draftList(ctx context.Context) (draft, error) {
 		return draft{}, err
 	}
 
-	source, err := s.mirrors().GetOrNew(ctx, mirrorKey)
+	source, err := mirrorTable(s).GetOrNew(ctx, mirrorKey)
 	if err != nil {
 		return draft{}, err
 	}

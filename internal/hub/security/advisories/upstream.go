@@ -29,12 +29,12 @@ type upstream struct {
 	Lifts       bool            `json:"lifts,omitempty"` // Lifts is the value in the last export of the hub.
 }
 
-func (s *Service) upstreams() core.Table[upstream] {
+func upstreamTable(s *Service) core.Table[upstream] {
 	return core.Table[upstream]{Store: s.Store, Kind: "advisory source", Name: "advisory_sources"}
 }
 
 func (s *Service) allUpstreams(ctx context.Context) ([]*core.Row[upstream], error) {
-	return core.Collect(s.upstreams().All(ctx, core.Query{}))
+	return core.Collect(upstreamTable(s).All(ctx, core.Query{}))
 }
 
 // Takeover is a signed file of another hub with what is needed to verify it.
@@ -106,7 +106,7 @@ func (s *Service) apply(ctx context.Context, actor core.Actor, row *core.Row[ups
 		ev.After = core.JSON(map[string]any{"origin": row.Key, "serial": source.Serial, "quarantines": report.Quarantines})
 	}
 
-	if err := s.upstreams().Save(ctx, row, ev); err != nil {
+	if err := upstreamTable(s).Save(ctx, row, ev); err != nil {
 		return nil, err
 	}
 
@@ -240,7 +240,7 @@ func (s *Service) storeMirrored(ctx context.Context, actor core.Actor, source *c
 		return err
 	}
 
-	row, err := s.advisories().GetOrNew(ctx, e.ID)
+	row, err := advisorieTable(s).GetOrNew(ctx, e.ID)
 	if err != nil {
 		return err
 	}
@@ -257,7 +257,7 @@ func (s *Service) storeMirrored(ctx context.Context, actor core.Actor, source *c
 	allowed := row.Value.Origin == source.Key && row.Value.ServerID == srv.ID
 
 	if isNew {
-		n, err := s.advisories().Count(ctx, core.Query{Owner: srv.ID})
+		n, err := advisorieTable(s).Count(ctx, core.Query{Owner: srv.ID})
 		if err != nil {
 			return err
 		}

@@ -99,8 +99,8 @@ func (a Alert) Topic() string { return topicOf[a.Kind] }
 // KeptDays is how long alerts are listed.
 const KeptDays = 90
 
-// alerts has those about security, with the number of the event as key, and the server as owner.
-func (s *Service) alerts() core.Table[Alert] {
+// alertTable has those about security, with the number of the event as key, and the server as owner.
+func alertTable(s *Service) core.Table[Alert] {
 	return core.Table[Alert]{Store: s.Store, Kind: "alert", Name: "alerts", Columns: func(a Alert) core.Columns {
 		return core.Columns{"kind": a.Kind}
 	}}
@@ -108,7 +108,7 @@ func (s *Service) alerts() core.Table[Alert] {
 
 // Recent returns a page of the alerts about servers that the viewer can see, the newest first.
 func (s *Service) Recent(ctx context.Context, offset, limit int) (page []Alert, err error) {
-	rows, err := s.alerts().Page(ctx, core.Query{Visible: true, Descending: true, Offset: offset, Limit: limit})
+	rows, err := alertTable(s).Page(ctx, core.Query{Visible: true, Descending: true, Offset: offset, Limit: limit})
 	for _, row := range rows {
 		page = append(page, row.Value)
 	}
@@ -118,5 +118,5 @@ func (s *Service) Recent(ctx context.Context, offset, limit int) (page []Alert, 
 
 // Count returns the number of alerts of a kind about servers that the viewer can see.
 func (s *Service) Count(ctx context.Context, kind string) (int, error) {
-	return s.alerts().Count(ctx, core.Query{Visible: true, Where: core.Columns{"kind": kind}})
+	return alertTable(s).Count(ctx, core.Query{Visible: true, Where: core.Columns{"kind": kind}})
 }

@@ -30,12 +30,12 @@ func (s *Service) Tell(ctx context.Context, accountID string, a Alert) error {
 		return err
 	}
 
-	known, err := s.inbox().GetOrNew(ctx, a.ID+" "+accountID)
+	known, err := inboxTable(s).GetOrNew(ctx, a.ID+" "+accountID)
 	if err != nil || known.Revision > 0 {
 		return err
 	}
 
-	prefs, err := s.preferences().GetOrNew(ctx, accountID)
+	prefs, err := preferencesTable(s).GetOrNew(ctx, accountID)
 	if err != nil {
 		return err
 	}

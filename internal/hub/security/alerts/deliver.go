@@ -94,7 +94,7 @@ func (s *Service) fanOutJob(ctx context.Context, job *core.Job) error {
 	}
 
 	for read := 0; len(f.Targets) > 0 && read < fanOutPage; {
-		rows, err := s.subscriptions().Page(ctx, core.Query{Where: core.Columns{"target": f.Targets[0]}, After: f.After, Limit: fanOutPage})
+		rows, err := subscriptionTable(s).Page(ctx, core.Query{Where: core.Columns{"target": f.Targets[0]}, After: f.After, Limit: fanOutPage})
 		if err != nil {
 			return err
 		}
@@ -122,7 +122,7 @@ func (s *Service) fanOutJob(ctx context.Context, job *core.Job) error {
 
 // isDuplicate reports whether an older subscription of the same account sends an alert about a server to the same webhook.
 func (s *Service) isDuplicate(ctx context.Context, sub *core.Row[Subscription], a Alert) (bool, error) {
-	rows, err := s.subscriptions().List(ctx, sub.Owner)
+	rows, err := subscriptionTable(s).List(ctx, sub.Owner)
 	if err != nil || len(rows) < 2 {
 		return false, err
 	}
@@ -161,7 +161,7 @@ func (s *Service) deliveryJob(ctx context.Context, job *core.Job) error {
 
 	if d.Account == "" {
 		var err error
-		if sub, err = s.subscriptions().GetOrNew(ctx, d.Subscription); err != nil || sub.Revision == 0 {
+		if sub, err = subscriptionTable(s).GetOrNew(ctx, d.Subscription); err != nil || sub.Revision == 0 {
 			return err
 		}
 	}
@@ -197,7 +197,7 @@ func (s *Service) deliveryJob(ctx context.Context, job *core.Job) error {
 
 // putWithEmail ignores a muted topic as the reason, which would keep a subscription from asking for the email.
 func (s *Service) putWithEmail(ctx context.Context, accountID string, a Alert, reason string) error {
-	prefs, err := s.preferences().GetOrNew(ctx, accountID)
+	prefs, err := preferencesTable(s).GetOrNew(ctx, accountID)
 	if err != nil {
 		return err
 	}

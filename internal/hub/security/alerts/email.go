@@ -46,7 +46,7 @@ func (s *Service) emailJob(ctx context.Context, job *core.Job) error {
 
 	const mostAtOnce = 5000
 
-	rows, err := s.inbox().Page(ctx, core.Query{Owner: accountID, Where: core.Columns{"unsent": 1}, Limit: mostAtOnce})
+	rows, err := inboxTable(s).Page(ctx, core.Query{Owner: accountID, Where: core.Columns{"unsent": 1}, Limit: mostAtOnce})
 	if err != nil {
 		return err
 	}

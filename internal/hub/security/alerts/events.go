@@ -22,7 +22,7 @@ func (s *Service) Note(ctx context.Context, ev core.Event) error {
 
 	// Only alerts about security are listed. The deliveries of others are repeated at worst, and each has its own row.
 	if a.Topic() == TopicSecurity {
-		changes = append(changes, s.alerts().Saving(&core.Row[Alert]{Key: a.ID, Owner: a.ServerID, Value: *a, ExpiresAt: s.Now().AddDate(0, 0, KeptDays)}))
+		changes = append(changes, alertTable(s).Saving(&core.Row[Alert]{Key: a.ID, Owner: a.ServerID, Value: *a, ExpiresAt: s.Now().AddDate(0, 0, KeptDays)}))
 
 		defer s.Changed()
 	}
@@ -115,7 +115,7 @@ func (s *Service) alertFor(ctx context.Context, ev core.Event) (*Alert, []string
 	targets = forKind(targets, a, srv)
 
 	for _, target := range targets { // Most versions have no follower, and then need no job.
-		if rows, err := s.subscriptions().Page(ctx, core.Query{Where: core.Columns{"target": target}, Limit: 1}); len(rows) > 0 || err != nil {
+		if rows, err := subscriptionTable(s).Page(ctx, core.Query{Where: core.Columns{"target": target}, Limit: 1}); len(rows) > 0 || err != nil {
 			return &a, targets, err
 		}
 	}

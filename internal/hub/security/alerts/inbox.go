@@ -25,8 +25,8 @@ func flag(on bool) int {
 	return 0
 }
 
-// inbox has the ID of the alert and that of the account as key, so an alert arrives once, whatever asks for it.
-func (s *Service) inbox() core.Table[Item] {
+// inboxTable has the ID of the alert and that of the account as key, so an alert arrives once, whatever asks for it.
+func inboxTable(s *Service) core.Table[Item] {
 	return core.Table[Item]{Store: s.Store, Kind: "notification", Name: "inbox", Columns: func(item Item) core.Columns {
 		return core.Columns{"unread": flag(!item.Read), "unsent": flag(item.Reason != "" && !item.Sent)}
 	}}
@@ -36,14 +36,14 @@ func (s *Service) inbox() core.Table[Item] {
 // alert that is there.
 func (s *Service) putInInbox(ctx context.Context, accountID string, a Alert, reason string, others ...core.RecordChange) error {
 	for {
-		row, err := s.inbox().GetOrNew(ctx, a.ID+" "+accountID)
+		row, err := inboxTable(s).GetOrNew(ctx, a.ID+" "+accountID)
 		if err != nil || (row.Revision > 0 && (reason == "" || row.Value.Reason != "")) {
 			return err
 		}
 
 		row.Owner, row.ExpiresAt, row.Value.Alert, row.Value.Reason = accountID, s.Now().AddDate(0, 0, KeptDays), a, reason
 
-		changes := append(slices.Clip(others), s.inbox().Saving(row))
+		changes := append(slices.Clip(others), inboxTable(s).Saving(row))
 		if reason != "" {
 			changes = append(changes, s.enqueueEmail(accountID, a))
 		}
@@ -53,7 +53,7 @@ func (s *Service) putInInbox(ctx context.Context, accountID string, a Alert, rea
 			return err
 		}
 
-		if _, err := s.inbox().Get(ctx, row.Key); err != nil { // There was no race: the account is gone.
+		if _, err := inboxTable(s).Get(ctx, row.Key); err != nil { // There was no race: the account is gone.
 			return ctx.Err()
 		}
 	}
@@ -76,7 +76,7 @@ func (s *Service) inboxOf(ctx context.Context, accountID string, q core.Query) (
 
 	q.Owner, q.Descending = accountID, true
 
-	rows, err := s.inbox().Page(ctx, q)
+	rows, err := inboxTable(s).Page(ctx, q)
 
 	for _, row := range rows {
 		if row.Value.Alert, err = r.redacted(ctx, row.Value.Alert); err != nil {
@@ -99,7 +99,7 @@ func (s *Service) Unread(ctx context.Context, actor core.Actor) (int, error) {
 		return 0, err
 	}
 
-	return s.inbox().Count(ctx, unreadOf(actor))
+	return inboxTable(s).Count(ctx, unreadOf(actor))
 }
 
 // MarkRead marks the notifications as read that arrived until a time, so that one which came after the list was shown stays unread.
@@ -108,7 +108,7 @@ func (s *Service) MarkRead(ctx context.Context, actor core.Actor, until time.Tim
 		return err
 	}
 
-	for row, err := range s.inbox().All(ctx, unreadOf(actor)) {
+	for row, err := range inboxTable(s).All(ctx, unreadOf(actor)) {
 		if err != nil || row.CreatedAt.After(until) {
 			return err
 		}
@@ -126,11 +126,11 @@ func (s *Service) update(ctx context.Context, row *core.Row[Item], change func(*
 	for {
 		change(&row.Value)
 
-		if err = s.inbox().Save(ctx, row, core.Event{}); !core.LostRace(err) {
+		if err = inboxTable(s).Save(ctx, row, core.Event{}); !core.LostRace(err) {
 			return err
 		}
 
-		if row, err = s.inbox().GetOrNew(ctx, row.Key); err != nil || row.Revision == 0 {
+		if row, err = inboxTable(s).GetOrNew(ctx, row.Key); err != nil || row.Revision == 0 {
 			return err
 		}
 	}

@@ -42,14 +42,14 @@ type Delivery struct {
 	Attempts     []Attempt `json:"attempts" doc:"The attempts, the oldest first."`
 }
 
-// log has the ID of the alert and that of the subscription as key.
-func (s *Service) log() core.Table[Delivery] {
+// deliveryTable has the ID of the alert and that of the subscription as key.
+func deliveryTable(s *Service) core.Table[Delivery] {
 	return core.Table[Delivery]{Store: s.Store, Kind: "delivery", Name: "deliveries"}
 }
 
 // callWebhook makes an attempt and logs it. It returns an error if there should be another.
 func (s *Service) callWebhook(ctx context.Context, sub *core.Row[Subscription], a Alert) error {
-	row, err := s.log().GetOrNew(ctx, a.ID+" "+sub.Key)
+	row, err := deliveryTable(s).GetOrNew(ctx, a.ID+" "+sub.Key)
 	if err != nil || row.Value.State == Delivered {
 		return err
 	}
@@ -69,13 +69,13 @@ func (s *Service) callWebhook(ctx context.Context, sub *core.Row[Subscription], 
 	}
 
 	row.Owner, row.Value, row.ExpiresAt = sub.Owner, d, s.Now().AddDate(0, 0, LogDays)
-	if err := s.log().Save(ctx, row, core.Event{}); err != nil {
+	if err := deliveryTable(s).Save(ctx, row, core.Event{}); err != nil {
 		return err
 	}
 
 	if attempt.Failure != sub.Value.Failure {
 		sub.Value.Failure = attempt.Failure
-		_ = s.subscriptions().Save(ctx, sub, core.Event{}) // Another delivery may just have saved its own result.
+		_ = subscriptionTable(s).Save(ctx, sub, core.Event{}) // Another delivery may just have saved its own result.
 	}
 
 	switch {
@@ -101,7 +101,7 @@ func (s *Service) Deliveries(ctx context.Context, actor core.Actor, q core.Query
 
 	q.Owner, q.Descending = actor.AccountID, true
 
-	rows, err := s.log().Page(ctx, q)
+	rows, err := deliveryTable(s).Page(ctx, q)
 
 	for _, row := range rows {
 		if row.Value.Alert, err = r.redacted(ctx, row.Value.Alert); err != nil {
@@ -137,7 +137,7 @@ func (s *Service) Redeliver(ctx context.Context, actor core.Actor, subscription,
 		return s.Store.WriteRecords(ctx, core.Event{}, s.enqueueDelivery(d))
 	}
 
-	row, err := s.log().Get(ctx, alertID+" "+sub.Key)
+	row, err := deliveryTable(s).Get(ctx, alertID+" "+sub.Key)
 	if err != nil {
 		return err
 	}
@@ -145,17 +145,17 @@ func (s *Service) Redeliver(ctx context.Context, actor core.Actor, subscription,
 	// The log keeps its last attempt, and the new ones get all retries.
 	row.Value.State, row.Value.Attempts, d.Alert = Retrying, row.Value.Attempts[len(row.Value.Attempts)-1:], row.Value.Alert
 
-	return s.Store.WriteRecords(ctx, core.Event{}, s.log().Saving(row), s.enqueueDelivery(d))
+	return s.Store.WriteRecords(ctx, core.Event{}, deliveryTable(s).Saving(row), s.enqueueDelivery(d))
 }
 
 // giveUp ends the log of a delivery whose receiver lost access between two attempts.
 func (s *Service) giveUp(ctx context.Context, d delivery) error {
-	row, err := s.log().GetOrNew(ctx, d.Alert.ID+" "+d.Subscription)
+	row, err := deliveryTable(s).GetOrNew(ctx, d.Alert.ID+" "+d.Subscription)
 	if err != nil || row.Value.State != Retrying {
 		return err
 	}
 
 	row.Value.State = Failed
 
-	return s.log().Save(ctx, row, core.Event{})
+	return deliveryTable(s).Save(ctx, row, core.Event{})
 }

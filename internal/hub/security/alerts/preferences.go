@@ -23,19 +23,19 @@ type preferences struct {
 	Feed   string   `json:"feed,omitempty"` // Feed is the key of the feed of the inbox, or "" if there is none.
 }
 
-func (s *Service) preferences() core.Table[preferences] {
+func preferencesTable(s *Service) core.Table[preferences] {
 	return core.Table[preferences]{Store: s.Store, Kind: "notification preferences"}
 }
 
 func (s *Service) preferencesOf(ctx context.Context, accountID string) (*core.Row[preferences], error) {
-	row, err := s.preferences().GetOrNew(ctx, accountID)
+	row, err := preferencesTable(s).GetOrNew(ctx, accountID)
 	if err != nil || row.Revision > 0 {
 		return row, err
 	}
 
 	row.Owner, row.Value.Secret = accountID, rand.Text()
-	if err = s.preferences().Save(ctx, row, core.Event{}); core.LostRace(err) {
-		return s.preferences().Get(ctx, accountID)
+	if err = preferencesTable(s).Save(ctx, row, core.Event{}); core.LostRace(err) {
+		return preferencesTable(s).Get(ctx, accountID)
 	}
 
 	return row, err
@@ -53,7 +53,7 @@ func (s *Service) Settings(ctx context.Context, actor core.Actor) (Settings, err
 		return Settings{}, err
 	}
 
-	row, err := s.preferences().GetOrNew(ctx, actor.AccountID)
+	row, err := preferencesTable(s).GetOrNew(ctx, actor.AccountID)
 	if err != nil {
 		return Settings{}, err
 	}
@@ -78,7 +78,7 @@ func (s *Service) changePreferences(ctx context.Context, actor core.Actor, chang
 
 	change(&row.Value)
 
-	return s.preferences().Save(ctx, row, core.Event{})
+	return preferencesTable(s).Save(ctx, row, core.Event{})
 }
 
 // Mute replaces the topics of OwnTopics about which the actor gets no email.
@@ -104,7 +104,7 @@ var errLink = core.Errorf(core.NotFound, "this link is incomplete, or no longer 
 
 // Feed returns a page of the inbox that a secret address leads to.
 func (s *Service) Feed(ctx context.Context, accountID, key string, q core.Query) ([]Item, error) {
-	row, err := s.preferences().GetOrNew(ctx, accountID)
+	row, err := preferencesTable(s).GetOrNew(ctx, accountID)
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +143,7 @@ func (s *Service) unsubscribeURL(row *core.Row[preferences], reasons []string) s
 
 // StopEmail ends the emails that a link names, without signing in. Their alerts still arrive in the inbox. With check, it only tests the link.
 func (s *Service) StopEmail(ctx context.Context, link url.Values, check bool) error {
-	row, err := s.preferences().GetOrNew(ctx, link.Get("account"))
+	row, err := preferencesTable(s).GetOrNew(ctx, link.Get("account"))
 	if err != nil {
 		return err
 	}
@@ -161,9 +161,9 @@ func (s *Service) StopEmail(ctx context.Context, link url.Values, check bool) er
 	}
 
 	row.Value.Muted = slices.DeleteFunc(slices.Clone(OwnTopics), func(topic string) bool { return !named(topic) && !slices.Contains(row.Value.Muted, topic) })
-	changes := []core.RecordChange{s.preferences().Saving(row)}
+	changes := []core.RecordChange{preferencesTable(s).Saving(row)}
 
-	subs, err := s.subscriptions().List(ctx, row.Key)
+	subs, err := subscriptionTable(s).List(ctx, row.Key)
 	if err != nil {
 		return err
 	}
@@ -171,7 +171,7 @@ func (s *Service) StopEmail(ctx context.Context, link url.Values, check bool) er
 	for _, sub := range subs {
 		if sub.Value.Channel() == ByEmail && named(sub.Key) {
 			sub.Value.InboxOnly = true
-			changes = append(changes, s.subscriptions().Saving(sub))
+			changes = append(changes, subscriptionTable(s).Saving(sub))
 		}
 	}
 

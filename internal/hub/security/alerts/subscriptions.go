@@ -75,7 +75,7 @@ func (sub Subscription) covers(target string) bool {
 	return target == "" || slices.Contains([]string{"", targetColumn(target), targetColumn(scope)}, targetColumn(sub.Target))
 }
 
-func (s *Service) subscriptions() core.Table[Subscription] {
+func subscriptionTable(s *Service) core.Table[Subscription] {
 	return core.Table[Subscription]{Store: s.Store, Kind: "alert subscription", Name: "subscriptions", Columns: func(sub Subscription) core.Columns {
 		return core.Columns{"target": targetColumn(sub.Target)}
 	}}
@@ -108,7 +108,7 @@ func (s *Service) Subscriptions(ctx context.Context, actor core.Actor) (all []Su
 }
 
 func (s *Service) subscriptionsOf(ctx context.Context, accountID string) (all []Subscription, err error) {
-	rows, err := s.subscriptions().List(ctx, accountID)
+	rows, err := subscriptionTable(s).List(ctx, accountID)
 	for _, row := range rows {
 		row.Value.ID = row.Key
 		all = append(all, row.Value)
@@ -124,7 +124,7 @@ func (s *Service) Subscribe(ctx context.Context, actor core.Actor, sub Subscript
 		return nil, err
 	}
 
-	have, err := s.subscriptions().List(ctx, actor.AccountID)
+	have, err := subscriptionTable(s).List(ctx, actor.AccountID)
 	if err == nil {
 		err = sub.validate()
 	}
@@ -157,7 +157,7 @@ func (s *Service) Subscribe(ctx context.Context, actor core.Actor, sub Subscript
 	sub.ID = row.Key
 	row.Value = sub
 
-	return &sub, s.subscriptions().Save(ctx, row, actor.Event("account.subscribed", actor.AccountID, actor.Name))
+	return &sub, subscriptionTable(s).Save(ctx, row, actor.Event("account.subscribed", actor.AccountID, actor.Name))
 }
 
 // validate also normalizes the target and the topics.
@@ -217,7 +217,7 @@ func (s *Service) ownSubscription(ctx context.Context, actor core.Actor, id stri
 		return nil, err
 	}
 
-	row, err := s.subscriptions().Get(ctx, id)
+	row, err := subscriptionTable(s).Get(ctx, id)
 	if core.KindOf(err) == core.NotFound || (err == nil && row.Owner != actor.AccountID) {
 		return nil, core.Errorf(core.NotFound, "this subscription no longer exists")
 	}
@@ -232,5 +232,5 @@ func (s *Service) Unsubscribe(ctx context.Context, actor core.Actor, id string) 
 		return err
 	}
 
-	return s.subscriptions().Delete(ctx, row, actor.Event("account.unsubscribed", actor.AccountID, actor.Name))
+	return subscriptionTable(s).Delete(ctx, row, actor.Event("account.unsubscribed", actor.AccountID, actor.Name))
 }

@@ -80,7 +80,7 @@ type entry struct {
 	Starts    []start  `json:"starts,omitempty"`
 }
 
-func (s *Service) entries() core.Table[entry] {
+func entryTable(s *Service) core.Table[entry] {
 	return core.Table[entry]{Store: s.Store, Kind: "approval", Name: "approved_servers", Columns: func(e entry) core.Columns {
 		return core.Columns{"server": serverKey(e.ServerID, e.Server)}
 	}}
@@ -110,7 +110,7 @@ func (s *Service) List(ctx context.Context, actor core.Actor, namespace string) 
 		return nil, err
 	}
 
-	rows, err := s.entries().List(ctx, a.Key)
+	rows, err := entryTable(s).List(ctx, a.Key)
 	out := &wire.ApprovedServers{Source: a.Source(), Enforced: rules.RequiresApproval(), Approvals: []wire.ApprovedServer{}}
 
 	for _, row := range rows {
@@ -145,7 +145,7 @@ func (s *Service) For(ctx context.Context, actor core.Actor, authorityKey string
 
 	out := proof.Approvals{}
 
-	for row, err := range s.entries().All(ctx, q) {
+	for row, err := range entryTable(s).All(ctx, q) {
 		if err != nil {
 			return nil, err
 		}

@@ -57,7 +57,7 @@ func (s *Service) Settings(ctx context.Context, actor core.Actor, namespace stri
 		return nil, err
 	}
 
-	rows, err := s.entries().List(ctx, a.Key)
+	rows, err := entryTable(s).List(ctx, a.Key)
 	if err != nil {
 		return nil, err
 	}

@@ -44,7 +44,7 @@ func (s *Service) Grant(ctx context.Context, actor core.Actor, namespace string,
 		return nil, err
 	}
 
-	c, changes := row.Value.change(), []core.RecordChange{s.entries().Saving(row)}
+	c, changes := row.Value.change(), []core.RecordChange{entryTable(s).Saving(row)}
 
 	for _, r := range answered {
 		r.Value.Approval, r.Value.Until = row.Key, e.Until
@@ -150,7 +150,7 @@ func (s *Service) checkUntil(until string) error {
 
 // rowFor returns the row of a new approval, or of the one that it renews.
 func (s *Service) rowFor(ctx context.Context, a notary.Authority, e *entry) (*core.Row[entry], error) {
-	rows, err := s.entries().List(ctx, a.Key)
+	rows, err := entryTable(s).List(ctx, a.Key)
 	if err != nil {
 		return nil, err
 	}
@@ -178,7 +178,7 @@ func (s *Service) rowFor(ctx context.Context, a notary.Authority, e *entry) (*co
 
 // covered returns the pending requests that an approval answers.
 func (s *Service) covered(ctx context.Context, a notary.Authority, e *entry) (answered []*core.Row[request], _ error) {
-	for r, err := range s.requests().All(ctx, requestsFor(a, e, wire.RequestPending)) {
+	for r, err := range requestTable(s).All(ctx, requestsFor(a, e, wire.RequestPending)) {
 		if err != nil {
 			return nil, err
 		}
@@ -207,7 +207,7 @@ func (s *Service) Revoke(ctx context.Context, actor core.Actor, namespace, id, r
 		return err
 	}
 
-	row, err := s.entries().GetOrNew(ctx, id)
+	row, err := entryTable(s).GetOrNew(ctx, id)
 	if err != nil {
 		return err
 	}
@@ -221,13 +221,13 @@ func (s *Service) Revoke(ctx context.Context, actor core.Actor, namespace, id, r
 		return err
 	}
 
-	ended, err := core.Collect(s.requests().All(ctx, requestsFor(a, &row.Value, wire.RequestApproved)))
+	ended, err := core.Collect(requestTable(s).All(ctx, requestsFor(a, &row.Value, wire.RequestApproved)))
 	if err != nil {
 		return err
 	}
 
 	ended = slices.DeleteFunc(ended, func(r *core.Row[request]) bool { return r.Value.Approval != id })
-	changes := []core.RecordChange{s.entries().Deleting(row)}
+	changes := []core.RecordChange{entryTable(s).Deleting(row)}
 
 	for _, r := range ended {
 		r.Value.Until = ""

@@ -27,7 +27,7 @@ type request struct {
 	Approval string `json:"approval,omitempty"` // Approval is the ID of the one that answered it.
 }
 
-func (s *Service) requests() core.Table[request] {
+func requestTable(s *Service) core.Table[request] {
 	return core.Table[request]{Store: s.Store, Kind: "request", Name: "server_requests", Columns: func(r request) core.Columns {
 		return core.Columns{"list": r.ListKey, "server": serverKey(r.ServerID, r.Server), "state": r.State}
 	}}
@@ -121,7 +121,7 @@ func (s *Service) worthAsking(ctx context.Context, actor core.Actor, t *Target) 
 
 // file stores a request and notifies its approvers, or replaces r with the same one that is pending.
 func (s *Service) file(ctx context.Context, actor core.Actor, a notary.Authority, r *request) error {
-	pending, err := core.Collect(s.requests().All(ctx, core.Query{Owner: actor.AccountID, Where: core.Columns{"state": wire.RequestPending}}))
+	pending, err := core.Collect(requestTable(s).All(ctx, core.Query{Owner: actor.AccountID, Where: core.Columns{"state": wire.RequestPending}}))
 	if err != nil {
 		return err
 	}
@@ -170,7 +170,7 @@ func (s *Service) approvers(ctx context.Context, a notary.Authority) (ids []stri
 // answering returns the change that gives a request a state.
 func (s *Service) answering(r *core.Row[request], state, answer string) core.RecordChange {
 	r.Value.State, r.Value.Answer, r.ExpiresAt = state, answer, s.Now().AddDate(0, 0, keptRequests)
-	return s.requests().Saving(r)
+	return requestTable(s).Saving(r)
 }
 
 func (s *Service) tellRequester(ctx context.Context, r *core.Row[request], subject, text string) {
@@ -188,7 +188,7 @@ func (s *Service) Mine(ctx context.Context, actor core.Actor, offset, limit int)
 
 // PersonalData returns all requests of the actor, for the export of personal data.
 func (s *Service) PersonalData(ctx context.Context, actor core.Actor) (any, error) {
-	rows, err := s.requests().List(ctx, actor.AccountID)
+	rows, err := requestTable(s).List(ctx, actor.AccountID)
 	all := []wire.ServerRequest{}
 
 	for _, row := range rows {
@@ -212,7 +212,7 @@ func (s *Service) page(ctx context.Context, q core.Query) ([]wire.ServerRequest,
 	q.Descending = true
 	out := []wire.ServerRequest{}
 
-	rows, err := s.requests().Page(ctx, q)
+	rows, err := requestTable(s).Page(ctx, q)
 	for _, row := range rows {
 		out = append(out, row.Value.ServerRequest)
 	}
@@ -221,7 +221,7 @@ func (s *Service) page(ctx context.Context, q core.Query) ([]wire.ServerRequest,
 }
 
 func (s *Service) requestIn(ctx context.Context, a notary.Authority, id string) (*core.Row[request], error) {
-	row, err := s.requests().GetOrNew(ctx, id)
+	row, err := requestTable(s).GetOrNew(ctx, id)
 	if err == nil && row.Value.ListKey != a.Key {
 		return nil, core.Errorf(core.NotFound, "%s has no request %.50q", a.Source(), id)
 	}

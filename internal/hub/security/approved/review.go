@@ -110,7 +110,7 @@ func (s *Service) compare(ctx context.Context, a notary.Authority, r *Review) er
 
 	r.NoTools = !known
 
-	last, err := s.entries().Page(ctx, core.Query{Owner: a.Key, Where: core.Columns{"server": r.Server.ID}, Descending: true, Limit: 1})
+	last, err := entryTable(s).Page(ctx, core.Query{Owner: a.Key, Where: core.Columns{"server": r.Server.ID}, Descending: true, Limit: 1})
 	if len(last) == 0 {
 		return err
 	}

@@ -103,7 +103,7 @@ func (s *Service) Standings(ctx context.Context, a notary.Authority) (*Standings
 		return nil, err
 	}
 
-	rows, err := s.entries().List(ctx, a.Key)
+	rows, err := entryTable(s).List(ctx, a.Key)
 	if err != nil || (len(rows) == 0 && !rules.RequiresApproval()) {
 		return nil, err
 	}

@@ -30,7 +30,7 @@ func (s *Service) AddJobs(r *jobs.Runner) {
 }
 
 func (s *Service) handleEvents(ctx context.Context, events []core.Event) error {
-	if some, err := s.entries().Page(ctx, core.Query{Limit: 1}); len(some) == 0 {
+	if some, err := entryTable(s).Page(ctx, core.Query{Limit: 1}); len(some) == 0 {
 		return err
 	}
 
@@ -68,7 +68,7 @@ func (s *Service) Refresh(ctx context.Context, serverID string) error {
 }
 
 func (s *Service) refresh(ctx context.Context, q core.Query) error {
-	for row, err := range s.entries().All(ctx, q) {
+	for row, err := range entryTable(s).All(ctx, q) {
 		if err != nil {
 			return err
 		}
@@ -82,7 +82,7 @@ func (s *Service) refresh(ctx context.Context, q core.Query) error {
 			continue
 		}
 
-		if err := s.entries().Save(ctx, row, core.Event{}); err != nil {
+		if err := entryTable(s).Save(ctx, row, core.Event{}); err != nil {
 			return err
 		}
 

@@ -44,8 +44,8 @@ type Stored struct {
 	ServerID string `json:"serverId,omitempty"` // ServerID limits it to one server, whatever that is called later.
 }
 
-// lists has a row for the operator, and one for each server and each owner of namespaces by its ID. A server's row ends with a transfer.
-func (s *Service) lists() core.Table[[]Stored] {
+// listTable has a row for the operator, and one for each server and each owner of namespaces by its ID. A server's row ends with a transfer.
+func listTable(s *Service) core.Table[[]Stored] {
 	return core.Table[[]Stored]{Store: s.Store, Kind: "list of exceptions"}
 }
 
@@ -78,11 +78,11 @@ func (s *Service) open(ctx context.Context, actor core.Actor, target string) (*c
 		return nil, "", core.Errorf(core.Forbidden, "only administrators can manage the exceptions of the hub").
 			WithHint("for your own server or organization, name it as the target")
 	default:
-		row, err := s.lists().GetOrNew(ctx, operatorKey)
+		row, err := listTable(s).GetOrNew(ctx, operatorKey)
 		return row, source, err
 	}
 
-	row, err := s.lists().GetOrNew(ctx, owner)
+	row, err := listTable(s).GetOrNew(ctx, owner)
 	if err == nil {
 		row.Owner = owner
 	}
@@ -194,7 +194,7 @@ func (s *Service) save(ctx context.Context, row *core.Row[[]Stored], ev core.Eve
 
 	defer s.Registry.Changed()
 
-	err := s.lists().Save(ctx, row, ev)
+	err := listTable(s).Save(ctx, row, ev)
 	if core.LostRace(err) {
 		return core.Errorf(core.Conflict, "someone else changed the exceptions at the same time").WithHint("try again")
 	}
@@ -204,7 +204,7 @@ func (s *Service) save(ctx context.Context, row *core.Row[[]Stored], ev core.Eve
 
 // OfOperator returns the operator's exceptions. The caller checks who may see those that are limited to a server.
 func (s *Service) OfOperator(ctx context.Context) ([]Stored, error) {
-	row, err := s.lists().GetOrNew(ctx, operatorKey)
+	row, err := listTable(s).GetOrNew(ctx, operatorKey)
 	if err != nil {
 		return nil, err
 	}
@@ -225,7 +225,7 @@ func (s *Service) For(ctx context.Context, srv *core.Server) (all []findings.Exc
 	}
 
 	for _, key := range append(keys, srv.ID) {
-		row, err := s.lists().GetOrNew(ctx, key)
+		row, err := listTable(s).GetOrNew(ctx, key)
 		if err != nil {
 			return nil, err
 		}

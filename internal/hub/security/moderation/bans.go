@@ -13,23 +13,23 @@ type ban struct {
 	Reason string `json:"reason"`
 }
 
-// bans has a row for each case and each server or account that it bans. That server or account is the owner.
-func (s *Service) bans() core.Table[ban] {
+// banTable has a row for each case and each server or account that it bans. That server or account is the owner.
+func banTable(s *Service) core.Table[ban] {
 	return core.Table[ban]{Store: s.Store, Kind: "ban", Name: "bans"}
 }
 
 // setBans makes the bans of a case agree with a decision: every other action lifts them.
 func (s *Service) setBans(ctx context.Context, c *Case, step Step) error {
 	for _, id := range c.Bans {
-		row, err := s.bans().Get(ctx, c.ID+" "+id)
+		row, err := banTable(s).Get(ctx, c.ID+" "+id)
 
 		switch {
 		case core.KindOf(err) == core.NotFound && step.Action == Ban:
-			err = s.bans().Save(ctx, &core.Row[ban]{Key: c.ID + " " + id, Owner: id, Value: ban{c.ID, step.Reason}}, core.Event{})
+			err = banTable(s).Save(ctx, &core.Row[ban]{Key: c.ID + " " + id, Owner: id, Value: ban{c.ID, step.Reason}}, core.Event{})
 		case core.KindOf(err) == core.NotFound:
 			err = nil
 		case err == nil && step.Action != Ban:
-			err = s.bans().Delete(ctx, row, core.Event{})
+			err = banTable(s).Delete(ctx, row, core.Event{})
 		}
 
 		if err != nil {
@@ -61,7 +61,7 @@ func (s *Service) NotBanned(ctx context.Context, actor core.Actor, p core.Permis
 	}
 
 	for id, what := range ids {
-		rows, err := s.bans().List(ctx, id)
+		rows, err := banTable(s).List(ctx, id)
 		if err != nil {
 			return err
 		}

@@ -94,8 +94,8 @@ func (c *ContentCase) Actions() []Action {
 	return []Action{Hide, Suspend}
 }
 
-// contentCases has the author as owner.
-func (s *Service) contentCases() core.Table[ContentCase] {
+// contentCaseTable has the author as owner.
+func contentCaseTable(s *Service) core.Table[ContentCase] {
 	return core.Table[ContentCase]{Store: s.Store, Kind: "case", Name: "content_cases", Columns: func(c ContentCase) core.Columns {
 		return core.Columns{"status": string(c.Status), "since": c.Since}
 	}}
@@ -141,7 +141,7 @@ func (s *Service) ReportContent(ctx context.Context, actor core.Actor, kind Kind
 
 func (s *Service) addContentReport(ctx context.Context, content Content, r Report) error {
 	// The ID includes the author, because another publisher can replace a response.
-	row, err := s.contentCases().GetOrNew(ctx, string(content.Kind)+"-"+content.ID+"-"+content.AuthorID)
+	row, err := contentCaseTable(s).GetOrNew(ctx, string(content.Kind)+"-"+content.ID+"-"+content.AuthorID)
 	if err != nil {
 		return err
 	}
@@ -160,7 +160,7 @@ func (s *Service) addContentReport(ctx context.Context, content Content, r Repor
 	c.Reports, c.More = withReport(c.Reports, c.More, r)
 	row.Owner, row.ExpiresAt = content.AuthorID, time.Time{}
 
-	return s.contentCases().Save(ctx, row, core.Event{})
+	return contentCaseTable(s).Save(ctx, row, core.Event{})
 }
 
 // ContentCase returns a case to a moderator. It fails with Forbidden for one in which they have a stake.
@@ -178,7 +178,7 @@ func (s *Service) contentCase(ctx context.Context, actor core.Actor, id string) 
 		return nil, err
 	}
 
-	row, err := s.contentCases().Get(ctx, id)
+	row, err := contentCaseTable(s).Get(ctx, id)
 	if core.KindOf(err) == core.NotFound {
 		return nil, noCase(id)
 	}
@@ -253,7 +253,7 @@ func (s *Service) DecideContent(ctx context.Context, actor core.Actor, id string
 	ev := actor.Event("moderation."+map[Action]string{Hide: "hidden", Suspend: "suspended", Restore: "restored", Dismiss: "kept"}[action], c.Content.ID, what)
 	ev.Reason = reason
 
-	if err := s.contentCases().Save(ctx, row, ev); err != nil {
+	if err := contentCaseTable(s).Save(ctx, row, ev); err != nil {
 		return nil, err
 	}
 

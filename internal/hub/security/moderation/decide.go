@@ -277,7 +277,7 @@ func (s *Service) notifyPublisher(ctx context.Context, v *core.Version, c *Case,
 
 // Announced reports whether the state of a version changed at a time because of a decision, which has its own notice.
 func (s *Service) Announced(ctx context.Context, v *core.Version, at time.Time) (bool, error) {
-	rows, err := s.cases().List(ctx, v.ServerID)
+	rows, err := caseTable(s).List(ctx, v.ServerID)
 
 	return slices.ContainsFunc(rows, func(row *core.Row[Case]) bool {
 		_, withdrawn := row.Value.Restore[v.ID]

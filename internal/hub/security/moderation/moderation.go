@@ -49,8 +49,8 @@ const (
 	otherLane  = "other"
 )
 
-// cases has the ID of a version as key, and its server as owner.
-func (s *Service) cases() core.Table[Case] {
+// caseTable has the ID of a version as key, and its server as owner.
+func caseTable(s *Service) core.Table[Case] {
 	return core.Table[Case]{Store: s.Store, Kind: "case", Name: "cases", Columns: func(c Case) core.Columns {
 		return core.Columns{"lane": c.lane(), "since": c.Since}
 	}}
@@ -77,7 +77,7 @@ func (s *Service) Queue(ctx context.Context, actor core.Actor) (all []*Case, tot
 	for _, lane := range []string{urgentLane, otherLane} {
 		query := core.Query{Where: core.Columns{"lane": lane}, OrderBy: "since", Limit: ShownCases - len(all)}
 
-		n, err := s.cases().Count(ctx, query)
+		n, err := caseTable(s).Count(ctx, query)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -88,7 +88,7 @@ func (s *Service) Queue(ctx context.Context, actor core.Actor) (all []*Case, tot
 			continue
 		}
 
-		rows, err := s.cases().Page(ctx, query)
+		rows, err := caseTable(s).Page(ctx, query)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -103,7 +103,7 @@ func (s *Service) Queue(ctx context.Context, actor core.Actor) (all []*Case, tot
 
 // Case returns a case to a moderator, or to a maintainer of its server once there is something to read.
 func (s *Service) Case(ctx context.Context, actor core.Actor, id string) (*Case, error) {
-	row, err := s.cases().Get(ctx, id)
+	row, err := caseTable(s).Get(ctx, id)
 	if core.KindOf(err) == core.NotFound {
 		return nil, noCase(id)
 	}
@@ -130,7 +130,7 @@ func noCase(id string) error {
 
 // History returns the cases of a server that the actor can read, the newest first.
 func (s *Service) History(ctx context.Context, actor core.Actor, serverID string) ([]*Case, error) {
-	rows, err := s.cases().List(ctx, serverID)
+	rows, err := caseTable(s).List(ctx, serverID)
 	if err != nil {
 		return nil, err
 	}
@@ -184,7 +184,7 @@ const maxRaces = 20
 // update changes the case of a version.
 func (s *Service) update(ctx context.Context, v *core.Version, change func(*Case) (core.Event, error)) (*Case, error) {
 	for try := 0; ; try++ {
-		row, err := s.cases().Get(ctx, v.ID)
+		row, err := caseTable(s).Get(ctx, v.ID)
 		if core.KindOf(err) == core.NotFound {
 			row, err = &core.Row[Case]{Key: v.ID, Owner: v.ServerID, Value: Case{ID: v.ID, ServerID: v.ServerID, Version: v.Version}}, nil
 		}
@@ -206,7 +206,7 @@ func (s *Service) update(ctx context.Context, v *core.Version, change func(*Case
 			c.Since = s.Now()
 		}
 
-		err = s.cases().Save(ctx, row, ev)
+		err = caseTable(s).Save(ctx, row, ev)
 		if !core.LostRace(err) || try == maxRaces {
 			return c, err
 		}

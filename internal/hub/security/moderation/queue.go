@@ -162,13 +162,13 @@ func (s *Service) lanes(ctx context.Context, f Filter) (lanes []iter.Seq2[Entry,
 
 	if f.Kind == "" || f.Kind == Version {
 		for _, lane := range versions {
-			lanes = append(lanes, entries(s.cases().All(ctx, query("lane", lane)), (*Case).Entry))
+			lanes = append(lanes, entries(caseTable(s).All(ctx, query("lane", lane)), (*Case).Entry))
 		}
 	}
 
 	if f.Kind != Version {
 		for _, status := range content {
-			lanes = append(lanes, entries(s.contentCases().All(ctx, query("status", string(status))), (*ContentCase).Entry))
+			lanes = append(lanes, entries(contentCaseTable(s).All(ctx, query("status", string(status))), (*ContentCase).Entry))
 		}
 	}
 
@@ -204,7 +204,7 @@ func (s *Service) Waiting(ctx context.Context, actor core.Actor) (int, error) {
 		return 0, err
 	}
 
-	content, err := s.contentCases().Count(ctx, core.Query{Where: core.Columns{"status": string(Open)}})
+	content, err := contentCaseTable(s).Count(ctx, core.Query{Where: core.Columns{"status": string(Open)}})
 
 	return versions + content, err
 }

@@ -80,7 +80,7 @@ func withReport(reports []Report, more int, r Report) ([]Report, int) {
 // Flag puts a version into the queue because of a scan. Strong evidence quarantines a published version until a moderator
 // decides. It does nothing if the case has this trouble already.
 func (s *Service) Flag(ctx context.Context, v *core.Version, trouble string, evidence []findings.Finding) error {
-	row, err := s.cases().Get(ctx, v.ID)
+	row, err := caseTable(s).Get(ctx, v.ID)
 	if err != nil && core.KindOf(err) != core.NotFound {
 		return err
 	}
@@ -117,7 +117,7 @@ func (s *Service) Flag(ctx context.Context, v *core.Version, trouble string, evi
 
 // Unflag takes a version that waits for publication out of the queue, because a later scan passed, and releases it.
 func (s *Service) Unflag(ctx context.Context, v *core.Version) error {
-	switch _, err := s.cases().Get(ctx, v.ID); {
+	switch _, err := caseTable(s).Get(ctx, v.ID); {
 	case core.KindOf(err) == core.NotFound:
 		return s.Registry.Flag(ctx, core.System(""), v.ID, "")
 	case err != nil:
@@ -131,7 +131,7 @@ func (s *Service) Unflag(ctx context.Context, v *core.Version) error {
 
 // EachFlagged calls fn for the versions that wait for a moderator only because of what a scan found.
 func (s *Service) EachFlagged(ctx context.Context, fn func(*core.Version, []findings.Finding) error) error {
-	rows, err := core.Collect(s.cases().All(ctx, core.Query{Where: core.Columns{"lane": urgentLane}, OrderBy: "since"}))
+	rows, err := core.Collect(caseTable(s).All(ctx, core.Query{Where: core.Columns{"lane": urgentLane}, OrderBy: "since"}))
 	if err != nil {
 		return err
 	}
@@ -191,8 +191,8 @@ func (s *Service) quarantine(ctx context.Context, v *core.Version, reason string
 	return err
 }
 
-// cleared has the findings that a moderator found harmless, by server.
-func (s *Service) cleared() core.Table[[]string] {
+// clearedTable has the findings that a moderator found harmless, by server.
+func clearedTable(s *Service) core.Table[[]string] {
 	return core.Table[[]string]{Store: s.Store, Kind: "cleared findings"}
 }
 
@@ -204,7 +204,7 @@ func fingerprint(f findings.Finding) string {
 
 // Cleared returns a function that reports whether a moderator has approved a server despite a finding.
 func (s *Service) Cleared(ctx context.Context, serverID string) (func(findings.Finding) bool, error) {
-	row, err := s.cleared().Get(ctx, serverID)
+	row, err := clearedTable(s).Get(ctx, serverID)
 	if core.KindOf(err) == core.NotFound {
 		row, err = &core.Row[[]string]{}, nil
 	}
@@ -213,7 +213,7 @@ func (s *Service) Cleared(ctx context.Context, serverID string) (func(findings.F
 }
 
 func (s *Service) clear(ctx context.Context, c *Case) error {
-	row, err := s.cleared().Get(ctx, c.ServerID)
+	row, err := clearedTable(s).Get(ctx, c.ServerID)
 	if core.KindOf(err) == core.NotFound {
 		row, err = &core.Row[[]string]{Key: c.ServerID, Owner: c.ServerID}, nil // The approval ends with a transfer.
 	}
@@ -228,5 +228,5 @@ func (s *Service) clear(ctx context.Context, c *Case) error {
 
 	row.Value = row.Value[max(0, len(row.Value)-keptCleared):]
 
-	return s.cleared().Save(ctx, row, core.Event{})
+	return clearedTable(s).Save(ctx, row, core.Event{})
 }

@@ -21,7 +21,7 @@ type Appointment struct {
 	Role Role
 }
 
-func (s *Service) roles() core.Table[Role] {
+func roleTable(s *Service) core.Table[Role] {
 	return core.Table[Role]{Store: s.Store, Kind: "moderation role", Name: "moderation_roles"}
 }
 
@@ -35,7 +35,7 @@ func (s *Service) roleOf(ctx context.Context, actor core.Actor) (Role, error) {
 		return "", nil
 	}
 
-	row, err := s.roles().Get(ctx, actor.AccountID)
+	row, err := roleTable(s).Get(ctx, actor.AccountID)
 	if core.KindOf(err) == core.NotFound {
 		return "", nil
 	}
@@ -77,7 +77,7 @@ func (s *Service) Appoint(ctx context.Context, actor core.Actor, name string, ro
 		return err
 	}
 
-	row, err := s.roles().Get(ctx, account.ID)
+	row, err := roleTable(s).Get(ctx, account.ID)
 	if core.KindOf(err) == core.NotFound {
 		row, err = &core.Row[Role]{Key: account.ID, Owner: account.ID}, nil
 	}
@@ -92,10 +92,10 @@ func (s *Service) Appoint(ctx context.Context, actor core.Actor, name string, ro
 	row.Value = role
 
 	if role == "" {
-		return s.roles().Delete(ctx, row, ev)
+		return roleTable(s).Delete(ctx, row, ev)
 	}
 
-	return s.roles().Save(ctx, row, ev)
+	return roleTable(s).Save(ctx, row, ev)
 }
 
 // Appointments lists the accounts with a role to an administrator.
@@ -104,7 +104,7 @@ func (s *Service) Appointments(ctx context.Context, actor core.Actor) (all []App
 		return nil, core.Errorf(core.Forbidden, "this requires an administrator")
 	}
 
-	rows, err := core.Collect(s.roles().All(ctx, core.Query{}))
+	rows, err := core.Collect(roleTable(s).All(ctx, core.Query{}))
 	for _, row := range rows {
 		account, err := s.Store.Account(ctx, row.Key)
 		if err != nil {
@@ -125,7 +125,7 @@ func (s *Service) notifyModerators(ctx context.Context, c *Case, text string) er
 		return err
 	}
 
-	for row, err := range s.roles().All(ctx, core.Query{}) {
+	for row, err := range roleTable(s).All(ctx, core.Query{}) {
 		if err != nil {
 			return err
 		}

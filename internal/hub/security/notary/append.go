@@ -23,12 +23,12 @@ type head struct {
 	Trees [2]tlog.Tree `json:"trees"` // The index is a logID.
 }
 
-func (s *Service) headTable() core.Table[head] {
+func headTable(s *Service) core.Table[head] {
 	return core.Table[head]{Store: s.Store, Kind: "log head"}
 }
 
 func (s *Service) head(ctx context.Context) (*core.Row[head], error) {
-	return s.headTable().GetOrNew(ctx, "hub")
+	return headTable(s).GetOrNew(ctx, "hub")
 }
 
 // batch is one transaction of appends.
@@ -123,7 +123,7 @@ func subtreeHash(hashes []byte) tlog.Hash {
 // change returns a tile that commit will store.
 func (b *batch) change(ctx context.Context, key string) (row *core.Row[[]byte], err error) {
 	if row = b.changed[key]; row == nil {
-		row, err = b.tileTable().GetOrNew(ctx, key)
+		row, err = tileTable(b.Service).GetOrNew(ctx, key)
 		b.changed[key] = row
 	}
 
@@ -150,14 +150,14 @@ func (b *batch) commit(ctx context.Context, before head) (err error) {
 	}
 
 	// The head comes first, so that other hubs wait before they lock more rows.
-	changes := []core.RecordChange{b.headTable().Saving(b.head)}
+	changes := []core.RecordChange{headTable(b.Service).Saving(b.head)}
 
 	for _, key := range slices.Sorted(maps.Keys(b.changed)) {
-		changes = append(changes, b.tileTable().Saving(b.changed[key]))
+		changes = append(changes, tileTable(b.Service).Saving(b.changed[key]))
 	}
 
 	for _, key := range slices.Sorted(maps.Keys(b.releases)) {
-		changes = append(changes, b.releaseTable().Saving(b.releases[key]))
+		changes = append(changes, releaseTable(b.Service).Saving(b.releases[key]))
 	}
 
 	return b.Store.WriteRecords(ctx, core.Event{}, changes...)

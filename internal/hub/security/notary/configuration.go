@@ -50,17 +50,17 @@ type ConfigurationChange struct {
 }
 
 // configurationTable has the same keys and owners as the policies.
-func (s *Service) configurationTable() core.Table[Managed] {
+func configurationTable(s *Service) core.Table[Managed] {
 	return core.Table[Managed]{Store: s.Store, Kind: "configuration"}
 }
 
 // revisionTable is only read by key. It has the ID of an author instead of the name, which must go with the account.
-func (s *Service) revisionTable() core.Table[ConfigurationRevision] {
+func revisionTable(s *Service) core.Table[ConfigurationRevision] {
 	return core.Table[ConfigurationRevision]{Store: s.Store, Kind: "configuration revision"}
 }
 
 // codeTable maps the digest of a code to the key of its configuration.
-func (s *Service) codeTable() core.Table[string] {
+func codeTable(s *Service) core.Table[string] {
 	return core.Table[string]{Store: s.Store, Kind: "enrollment code"}
 }
 
@@ -75,7 +75,7 @@ func (s *Service) configurationRow(ctx context.Context, actor core.Actor, namesp
 		return nil, err
 	}
 
-	row, err := s.configurationTable().GetOrNew(ctx, policy.Key)
+	row, err := configurationTable(s).GetOrNew(ctx, policy.Key)
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func (s *Service) ConfigurationHistory(ctx context.Context, actor core.Actor, na
 	list, names := []ConfigurationRevision{}, map[string]string{"": ""}
 
 	for n := row.Value.Revision - int64(offset); n > max(row.Value.Revision-KeptRevisions, 0) && len(list) < limit; n-- {
-		r, err := s.revisionTable().Get(ctx, revisionKey(row, n))
+		r, err := revisionTable(s).Get(ctx, revisionKey(row, n))
 		if err != nil {
 			return nil, err
 		}
@@ -172,19 +172,19 @@ func (s *Service) Configure(ctx context.Context, actor core.Actor, namespace str
 	}
 
 	if row.Value.Revision > KeptRevisions {
-		oldest, err := s.revisionTable().Get(ctx, revisionKey(row, row.Value.Revision-KeptRevisions))
+		oldest, err := revisionTable(s).Get(ctx, revisionKey(row, row.Value.Revision-KeptRevisions))
 		if err != nil {
 			return nil, err
 		}
 
-		changes = append(changes, s.revisionTable().Deleting(oldest))
+		changes = append(changes, revisionTable(s).Deleting(oldest))
 	}
 
 	revision := &core.Row[ConfigurationRevision]{Key: revisionKey(row, row.Value.Revision), Owner: row.Owner, Value: ConfigurationRevision{
 		Revision: row.Value.Revision, CreatedAt: s.Now().UTC(), Author: actor.AccountID, Comment: ev.Reason, Restores: change.Restore, Rules: rules,
 	}}
 
-	return &row.Value, s.Store.WriteRecords(ctx, ev, append(changes, s.configurationTable().Saving(row), s.revisionTable().Saving(revision))...)
+	return &row.Value, s.Store.WriteRecords(ctx, ev, append(changes, configurationTable(s).Saving(row), revisionTable(s).Saving(revision))...)
 }
 
 // rulesAfter validates a change, and returns its rules as they are stored.
@@ -200,7 +200,7 @@ func (s *Service) rulesAfter(ctx context.Context, row *core.Row[Managed], change
 	}
 
 	if change.Restore != 0 {
-		old, err := s.revisionTable().Get(ctx, revisionKey(row, change.Restore))
+		old, err := revisionTable(s).Get(ctx, revisionKey(row, change.Restore))
 		if core.KindOf(err) == core.NotFound {
 			return nil, core.Errorf(core.NotFound, "the history has no revision %d", change.Restore).WithHint("it keeps the last %d", KeptRevisions)
 		}

@@ -32,17 +32,17 @@ func (s *Service) newCode(ctx context.Context, row *core.Row[Managed]) (changes 
 	}
 
 	if row.Value.Code != "" {
-		old, err := s.codeTable().Get(ctx, row.Value.Code.Digest())
+		old, err := codeTable(s).Get(ctx, row.Value.Code.Digest())
 		if err != nil {
 			return nil, err
 		}
 
-		changes = append(changes, s.codeTable().Deleting(old))
+		changes = append(changes, codeTable(s).Deleting(old))
 	}
 
 	row.Value.Code = proof.NewCode(root.Origin)
 
-	return append(changes, s.codeTable().Saving(&core.Row[string]{Key: row.Value.Code.Digest(), Owner: row.Owner, Value: row.Key})), nil
+	return append(changes, codeTable(s).Saving(&core.Row[string]{Key: row.Value.Code.Digest(), Owner: row.Owner, Value: row.Key})), nil
 }
 
 // ReplaceCode ends the enrollment code of a configuration, and makes a new one.
@@ -63,7 +63,7 @@ func (s *Service) ReplaceCode(ctx context.Context, actor core.Actor, namespace s
 
 	ev := actor.Event(ActionCodeReplaced, row.Owner, row.Value.Source)
 
-	return &row.Value, s.Store.WriteRecords(ctx, ev, append(changes, s.configurationTable().Saving(row))...)
+	return &row.Value, s.Store.WriteRecords(ctx, ev, append(changes, configurationTable(s).Saving(row))...)
 }
 
 // IssueConfiguration signs the current configuration for a machine. Each answer has the time, so that a recorded one cannot
@@ -104,7 +104,7 @@ func (s *Service) Enrolled(ctx context.Context, code proof.Code) (c *proof.Confi
 }
 
 func (s *Service) enrolledRow(ctx context.Context, code proof.Code) (*core.Row[Managed], error) {
-	key, err := s.codeTable().Get(ctx, code.Digest())
+	key, err := codeTable(s).Get(ctx, code.Digest())
 	if core.KindOf(err) == core.NotFound {
 		return nil, core.Errorf(core.NotFound, "the hub does not know this enrollment code").WithHint("it may have been replaced; ask for the current one")
 	}
@@ -113,5 +113,5 @@ func (s *Service) enrolledRow(ctx context.Context, code proof.Code) (*core.Row[M
 		return nil, err
 	}
 
-	return s.configurationTable().Get(ctx, key.Value)
+	return configurationTable(s).Get(ctx, key.Value)
 }

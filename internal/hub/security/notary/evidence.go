@@ -42,7 +42,7 @@ func (f *findings) reproducible() bool {
 	return f.Rebuild != nil && f.Rebuild.Status == wire.RebuildMatches
 }
 
-func (s *Service) findingsTable() core.Table[findings] {
+func findingsTable(s *Service) core.Table[findings] {
 	return core.Table[findings]{Store: s.Store, Kind: "provenance"}
 }
 
@@ -53,7 +53,7 @@ func (s *Service) Evidence(ctx context.Context, v *core.Version) (*Evidence, err
 		return nil, err
 	}
 
-	row, err := s.findingsTable().GetOrNew(ctx, v.ID)
+	row, err := findingsTable(s).GetOrNew(ctx, v.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -152,7 +152,7 @@ func (s *Service) Rebuild(ctx context.Context, v *core.Version) error {
 func (s *Service) note(ctx context.Context, v *core.Version, action string, edit func(*findings) (before, after any)) (err error) {
 	for range maxRaces {
 		var row *core.Row[findings]
-		if row, err = s.findingsTable().GetOrNew(ctx, v.ID); err != nil {
+		if row, err = findingsTable(s).GetOrNew(ctx, v.ID); err != nil {
 			return err
 		}
 
@@ -163,7 +163,7 @@ func (s *Service) note(ctx context.Context, v *core.Version, action string, edit
 			ev = core.Event{}
 		}
 
-		if err = s.findingsTable().Save(ctx, row, ev); !core.LostRace(err) {
+		if err = findingsTable(s).Save(ctx, row, ev); !core.LostRace(err) {
 			break
 		}
 	}

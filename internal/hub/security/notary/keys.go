@@ -61,7 +61,7 @@ func ParseKey(text []byte) (ed25519.PrivateKey, error) {
 	return nil, core.Errorf(core.Invalid, "the file has no Ed25519 private key in PEM")
 }
 
-func (s *Service) keyTable() core.Table[storedKeys] {
+func keyTable(s *Service) core.Table[storedKeys] {
 	return core.Table[storedKeys]{Store: s.Store, Kind: keysKind}
 }
 
@@ -74,7 +74,7 @@ func (s *Service) createKeys(ctx context.Context) error {
 	root, signing := NewKey(), NewKey()
 	keys := storedKeys{Roots: []json.RawMessage{proof.FirstRoot(root, signing, s.Now())}, Root: root.Seed(), Signing: signing.Seed()}
 
-	if err := s.keyTable().Save(ctx, &core.Row[storedKeys]{Key: keysKey, Value: keys}, core.Event{}); core.KindOf(err) != core.Exists {
+	if err := keyTable(s).Save(ctx, &core.Row[storedKeys]{Key: keysKey, Value: keys}, core.Event{}); core.KindOf(err) != core.Exists {
 		return err
 	}
 
@@ -141,7 +141,7 @@ func (s *Service) Rotate(ctx context.Context, actor core.Actor, r Rotation) (*pr
 		return nil, core.Errorf(core.Forbidden, "only administrators can rotate the keys of the hub")
 	}
 
-	row, err := s.keyTable().Get(ctx, keysKey)
+	row, err := keyTable(s).Get(ctx, keysKey)
 	if err != nil {
 		return nil, err
 	}
@@ -179,5 +179,5 @@ func (s *Service) Rotate(ctx context.Context, actor core.Actor, r Rotation) (*pr
 	ev := actor.Event(ActionRotated, "", next.Origin)
 	ev.After = core.JSON(map[string]any{"id": proof.KeyID(next.RootKey), "version": next.Version, "revoked": r.Revoke})
 
-	return next, s.keyTable().Save(ctx, row, ev)
+	return next, keyTable(s).Save(ctx, row, ev)
 }

@@ -97,7 +97,7 @@ func (s *Service) AuthoritiesOver(ctx context.Context, actor core.Actor) ([]Auth
 // RulesOf returns the managed configuration of an authority, with its policy on the hub among the policies. The caller checks who
 // may learn of them.
 func (s *Service) RulesOf(ctx context.Context, a Authority) (*proof.Configuration, error) {
-	row, err := s.configurationTable().GetOrNew(ctx, a.Key)
+	row, err := configurationTable(s).GetOrNew(ctx, a.Key)
 	if err != nil {
 		return nil, err
 	}

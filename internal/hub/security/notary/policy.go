@@ -25,7 +25,7 @@ const (
 )
 
 // policyTable has the operator's policy, and one for each account or organization by its ID.
-func (s *Service) policyTable() core.Table[json.RawMessage] {
+func policyTable(s *Service) core.Table[json.RawMessage] {
 	return core.Table[json.RawMessage]{Store: s.Store, Kind: "policy"}
 }
 
@@ -46,7 +46,7 @@ func (s *Service) policyRow(ctx context.Context, actor core.Actor, p core.Permis
 		return nil, "", err
 	}
 
-	if row, err = s.policyTable().GetOrNew(ctx, a.Key); err != nil {
+	if row, err = policyTable(s).GetOrNew(ctx, a.Key); err != nil {
 		return nil, "", err
 	}
 
@@ -98,7 +98,7 @@ func (s *Service) SetPolicy(ctx context.Context, actor core.Actor, namespace str
 	}
 
 	row.Value = ev.After
-	if err := s.policyTable().Save(ctx, row, ev); err != nil {
+	if err := policyTable(s).Save(ctx, row, ev); err != nil {
 		return nil, err
 	}
 
@@ -153,7 +153,7 @@ func (s *Service) policies(ctx context.Context, namespaces []string) ([]*proof.P
 }
 
 func (s *Service) policiesOf(ctx context.Context, a Authority) ([]*proof.Policy, error) {
-	row, err := s.policyTable().GetOrNew(ctx, a.Key)
+	row, err := policyTable(s).GetOrNew(ctx, a.Key)
 	if err != nil || row.Value == nil {
 		return nil, err
 	}

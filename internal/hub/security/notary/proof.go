@@ -66,7 +66,7 @@ func (s *Service) Prove(ctx context.Context, v *core.Version, q wire.ProofQuery)
 		p.Consistency = append(p.Consistency, wire.Consistency{Size: size, Hashes: proof.JoinHashes(evidence)})
 	}
 
-	found, err := s.findingsTable().GetOrNew(ctx, v.ID)
+	found, err := findingsTable(s).GetOrNew(ctx, v.ID)
 	if err != nil {
 		return nil, err
 	}

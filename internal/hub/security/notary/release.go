@@ -22,7 +22,7 @@ type release struct {
 }
 
 // releaseTable has no owners, since a transfer must not erase who published a version.
-func (s *Service) releaseTable() core.Table[release] {
+func releaseTable(s *Service) core.Table[release] {
 	return core.Table[release]{Store: s.Store, Kind: "log release"}
 }
 
@@ -33,7 +33,7 @@ func releaseKey(l logID, v *core.Version) string {
 
 // stored returns the release of a version in a log, or nil.
 func (s *Service) stored(ctx context.Context, l logID, v *core.Version) (*release, error) {
-	row, err := s.releaseTable().GetOrNew(ctx, releaseKey(l, v))
+	row, err := releaseTable(s).GetOrNew(ctx, releaseKey(l, v))
 	if err != nil || row.Revision == 0 {
 		return nil, err
 	}

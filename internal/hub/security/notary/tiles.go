@@ -49,7 +49,7 @@ func (l logID) origin(root *proof.Root) string {
 }
 
 // tileTable has each tile at its current width. Narrower versions are prefixes of it.
-func (s *Service) tileTable() core.Table[[]byte] {
+func tileTable(s *Service) core.Table[[]byte] {
 	return core.Table[[]byte]{Store: s.Store, Kind: "log tile"}
 }
 
@@ -90,7 +90,7 @@ func (s *Service) hashTile(ctx context.Context, l logID, t tlog.Tile) ([]byte, e
 		return data[:size:size], nil
 	}
 
-	row, err := s.tileTable().GetOrNew(ctx, key)
+	row, err := tileTable(s).GetOrNew(ctx, key)
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +131,7 @@ func hashesFrom(read func(tlog.Tile) ([]byte, error)) tlog.HashReader {
 
 // entryTile returns the entries of a tile that the log has, and their encoding.
 func (s *Service) entryTile(ctx context.Context, l logID, n int64, width int) (entries []json.RawMessage, data []byte, err error) {
-	row, err := s.tileTable().GetOrNew(ctx, tileKey(l, entryLevel, n))
+	row, err := tileTable(s).GetOrNew(ctx, tileKey(l, entryLevel, n))
 	if err != nil {
 		return nil, nil, err
 	}

@@ -24,15 +24,21 @@ type spending struct {
 	Cost
 }
 
-func (s *Service) spent(ctx context.Context) (core.Table[spending], *core.Row[spending], error) {
-	table := core.Table[spending]{Store: s.Store, Kind: "scan budget"}
+func budgetTable(s *Service) core.Table[spending] {
+	return core.Table[spending]{Store: s.Store, Kind: "scan budget"}
+}
 
-	row, err := table.GetOrNew(ctx, "spent")
-	if night := s.lastNight(); err == nil && row.Value.Night.Before(night) {
+func (s *Service) spent(ctx context.Context) (*core.Row[spending], error) {
+	row, err := budgetTable(s).GetOrNew(ctx, "spent")
+	if err != nil {
+		return nil, err
+	}
+
+	if night := s.lastNight(); row.Value.Night.Before(night) {
 		row.Value = spending{Night: night}
 	}
 
-	return table, row, err
+	return row, nil
 }
 
 func (c Cost) reaches(budget Cost) bool {
@@ -45,7 +51,7 @@ func (s *Service) mayScan(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 
-	_, row, err := s.spent(ctx)
+	row, err := s.spent(ctx)
 
 	return err == nil && !row.Value.reaches(s.Budget), err
 }
@@ -53,7 +59,7 @@ func (s *Service) mayScan(ctx context.Context) (bool, error) {
 // charge adds the cost of a background scan to that of the night.
 func (s *Service) charge(ctx context.Context, c Cost) error {
 	for {
-		table, row, err := s.spent(ctx)
+		row, err := s.spent(ctx)
 		if err != nil {
 			return err
 		}
@@ -61,7 +67,7 @@ func (s *Service) charge(ctx context.Context, c Cost) error {
 		before := row.Value.Cost
 		row.Value.Cost = Cost{before.CPU + c.CPU, before.Downloads + c.Downloads}
 
-		if err = table.Save(ctx, row, core.Event{}); core.LostRace(err) {
+		if err = budgetTable(s).Save(ctx, row, core.Event{}); core.LostRace(err) {
 			continue
 		}
 

@@ -13,7 +13,7 @@ const actionCarried = "security.report_carried"
 func ReportOf(ctx context.Context, store Store, versionID string) (json.RawMessage, error) {
 	s := &Service{Config: Config{Store: store}}
 
-	row, err := s.reports().GetOrNew(ctx, versionID)
+	row, err := reportTable(s).GetOrNew(ctx, versionID)
 	if err != nil || row.Revision == 0 {
 		return nil, err
 	}
@@ -30,7 +30,7 @@ func Carry(ctx context.Context, store Store, actor core.Actor, v *core.Version, 
 
 	s := &Service{Config: Config{Store: store}}
 
-	row, err := s.reports().GetOrNew(ctx, v.ID)
+	row, err := reportTable(s).GetOrNew(ctx, v.ID)
 	if err != nil {
 		return err
 	}
@@ -47,5 +47,5 @@ func Carry(ctx context.Context, store Store, actor core.Actor, v *core.Version, 
 	report.Carried = true
 	row.Value = report
 
-	return s.reports().Save(ctx, row, actor.Event(actionCarried, v.ServerID, v.Name.String()+" "+v.Version))
+	return reportTable(s).Save(ctx, row, actor.Event(actionCarried, v.ServerID, v.Name.String()+" "+v.Version))
 }

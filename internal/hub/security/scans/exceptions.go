@@ -95,7 +95,7 @@ func (s *Service) judgeAgain(ctx context.Context, srv *core.Server, changed []fi
 		return nil
 	}
 
-	known, err := s.reports().GetOrNew(ctx, srv.Latest.VersionID)
+	known, err := reportTable(s).GetOrNew(ctx, srv.Latest.VersionID)
 	if err != nil {
 		return err
 	}
@@ -151,7 +151,7 @@ func (s *Service) reconsider(ctx context.Context) error {
 	ctx = core.SeeingAll(ctx)
 
 	return s.Moderation.EachFlagged(ctx, func(v *core.Version, evidence []findings.Finding) error {
-		known, err := s.reports().GetOrNew(ctx, v.ID)
+		known, err := reportTable(s).GetOrNew(ctx, v.ID)
 		if err != nil || known.Revision == 0 {
 			return err
 		}

@@ -21,7 +21,7 @@ type upload struct {
 	Statements []imported.Statement `json:"statements,omitempty"`
 }
 
-func (s *Service) uploads() core.Table[[]upload] {
+func uploadTable(s *Service) core.Table[[]upload] {
 	return core.Table[[]upload]{Store: s.Store, Kind: "imported reports"}
 }
 
@@ -41,7 +41,7 @@ func (s *Service) Import(ctx context.Context, actor core.Actor, ref, version str
 		return nil, err
 	}
 
-	known, err := s.uploads().GetOrNew(ctx, v.ID)
+	known, err := uploadTable(s).GetOrNew(ctx, v.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func (s *Service) Import(ctx context.Context, actor core.Actor, ref, version str
 	ev := actor.Event("security.report_imported", v.ServerID, v.Name.String()+" "+v.Version)
 	ev.Reason = r.Tool
 
-	if err := s.uploads().Save(ctx, known, ev); err != nil {
+	if err := uploadTable(s).Save(ctx, known, ev); err != nil {
 		return nil, err
 	}
 
@@ -73,7 +73,7 @@ func (s *Service) Import(ctx context.Context, actor core.Actor, ref, version str
 
 // addImported adds the results of other scanners to a report, and marks the findings that their statements clear.
 func (s *Service) addImported(ctx context.Context, v *core.Version, r *findings.Report) (all []imported.Cleared, err error) {
-	known, err := s.uploads().GetOrNew(ctx, v.ID)
+	known, err := uploadTable(s).GetOrNew(ctx, v.ID)
 	if err != nil {
 		return nil, err
 	}

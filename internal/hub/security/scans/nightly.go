@@ -40,14 +40,14 @@ type round struct {
 	Done   bool      `json:"done,omitempty"`
 }
 
-func (s *Service) rounds() core.Table[round] {
+func roundTable(s *Service) core.Table[round] {
 	return core.Table[round]{Store: s.Store, Kind: "nightly scans"}
 }
 
 // startNightly queues all servers once a night, or as soon as the hub runs again. A round that takes longer than a day is
 // finished before the next one begins, so that no server is left out.
 func (s *Service) startNightly(ctx context.Context) error {
-	r, err := s.rounds().GetOrNew(ctx, "round")
+	r, err := roundTable(s).GetOrNew(ctx, "round")
 	if err != nil {
 		return err
 	}
@@ -86,7 +86,7 @@ func (s *Service) finishRound(ctx context.Context, r *core.Row[round]) error {
 
 	r.Value.Done = true
 
-	return s.rounds().Save(ctx, r, core.Event{})
+	return roundTable(s).Save(ctx, r, core.Event{})
 }
 
 // queueRound queues the remaining servers of a round. Each page is stored together with the progress.
@@ -111,7 +111,7 @@ func (s *Service) queueRound(ctx context.Context, r *core.Row[round]) error {
 
 		r.Value.Queued = len(page) < query.Limit
 
-		if err := s.Store.WriteRecords(ctx, core.Event{}, append(changes, s.rounds().Saving(r))...); err != nil {
+		if err := s.Store.WriteRecords(ctx, core.Event{}, append(changes, roundTable(s).Saving(r))...); err != nil {
 			return err
 		}
 
@@ -151,7 +151,7 @@ func (s *Service) nightlyJob(ctx context.Context, job *core.Job) error {
 		return s.enqueue(ctx, server.Latest.VersionID, request{Background: true}, core.Event{})
 	}
 
-	current, err := s.rounds().GetOrNew(ctx, "round")
+	current, err := roundTable(s).GetOrNew(ctx, "round")
 	if err != nil {
 		return err
 	}
@@ -180,7 +180,7 @@ func (s *Service) nightlyJob(ctx context.Context, job *core.Job) error {
 
 // scanIfDue requests a background scan of a version if that could find something new.
 func (s *Service) scanIfDue(ctx context.Context, id string, latest, turn bool) error {
-	last, err := s.reports().GetOrNew(ctx, id)
+	last, err := reportTable(s).GetOrNew(ctx, id)
 	if err != nil {
 		return err
 	}

@@ -45,7 +45,7 @@ func (s *Service) Request(ctx context.Context, actor core.Actor, ref, version st
 		return nil, err
 	}
 
-	last, err := s.reports().GetOrNew(ctx, v.ID)
+	last, err := reportTable(s).GetOrNew(ctx, v.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +143,7 @@ func (s *Service) rescan(ctx context.Context, id string, reuse bool) error {
 }
 
 func (s *Service) reportFor(ctx context.Context, v *core.Version, reuse bool) (*storedReport, error) {
-	known, err := s.reports().GetOrNew(ctx, v.ID)
+	known, err := reportTable(s).GetOrNew(ctx, v.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -172,7 +172,7 @@ func (s *Service) reportFor(ctx context.Context, v *core.Version, reuse bool) (*
 			return nil, err
 		}
 
-		return &known.Value, s.reports().Save(ctx, known, core.Event{})
+		return &known.Value, reportTable(s).Save(ctx, known, core.Event{})
 	}
 
 	newFindings, err := s.saveReport(ctx, v, r)

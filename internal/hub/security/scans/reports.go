@@ -35,12 +35,12 @@ type storedReport struct {
 	Declared []findings.Exception `json:"declared,omitempty"` // Declared has the exceptions in the publisher's bundle.
 }
 
-// reports has the ID of a version as key. A report is deleted with its version.
-func (s *Service) reports() core.Table[storedReport] {
+// reportTable has the ID of a version as key. A report is deleted with its version.
+func reportTable(s *Service) core.Table[storedReport] {
 	return core.Table[storedReport]{Store: s.Store, Kind: "scan report", Name: "scan_reports"}
 }
 
-func (s *Service) histories() core.Table[[]wire.Vulnerability] {
+func historyTable(s *Service) core.Table[[]wire.Vulnerability] {
 	return core.Table[[]wire.Vulnerability]{Store: s.Store, Kind: "vulnerability history"}
 }
 
@@ -48,7 +48,7 @@ const keptVulnerabilities = 200
 
 // saveReport stores a report, and returns the findings that the one before did not have.
 func (s *Service) saveReport(ctx context.Context, v *core.Version, r *storedReport) (newFindings []findings.Finding, err error) {
-	old, err := s.reports().GetOrNew(ctx, v.ID)
+	old, err := reportTable(s).GetOrNew(ctx, v.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func (s *Service) saveReport(ctx context.Context, v *core.Version, r *storedRepo
 
 	old.Value = *r
 
-	return newFindings, s.reports().Save(ctx, old, core.Event{})
+	return newFindings, reportTable(s).Save(ctx, old, core.Event{})
 }
 
 // inherit keeps the findings of checks that could not run this time, so that a server cannot get rid of them by breaking its scan.
@@ -95,7 +95,7 @@ type Status struct {
 
 // Status returns the status of a version, which the caller may see. One that was never scanned gets the quick checks now.
 func (s *Service) Status(ctx context.Context, v *core.Version) (*Status, error) {
-	known, err := s.reports().GetOrNew(ctx, v.ID)
+	known, err := reportTable(s).GetOrNew(ctx, v.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -178,7 +178,7 @@ func (s *Service) rate(ctx context.Context, serverID string) error {
 
 	var rating core.Rating
 
-	if known, err := s.reports().GetOrNew(ctx, srv.Latest.VersionID); err != nil {
+	if known, err := reportTable(s).GetOrNew(ctx, srv.Latest.VersionID); err != nil {
 		return err
 	} else if known.Revision > 0 {
 		v, err := s.Store.VersionByID(ctx, srv.Latest.VersionID)
@@ -208,7 +208,7 @@ func (s *Service) rate(ctx context.Context, serverID string) error {
 
 // Vulnerabilities returns the advisories that scans found in the latest versions of a server, the newest first.
 func (s *Service) Vulnerabilities(ctx context.Context, serverID string) ([]wire.Vulnerability, error) {
-	r, err := s.histories().GetOrNew(ctx, serverID)
+	r, err := historyTable(s).GetOrNew(ctx, serverID)
 	if err != nil {
 		return nil, err
 	}
@@ -220,7 +220,7 @@ func (s *Service) Vulnerabilities(ctx context.Context, serverID string) ([]wire.
 
 // updateVulnerabilities adds the vulnerabilities of the latest version to the history of its server, and closes those that are gone.
 func (s *Service) updateVulnerabilities(ctx context.Context, v *core.Version, r *storedReport) error {
-	history, err := s.histories().GetOrNew(ctx, v.ServerID)
+	history, err := historyTable(s).GetOrNew(ctx, v.ServerID)
 	if err != nil || !v.Latest {
 		return err
 	}
@@ -252,7 +252,7 @@ func (s *Service) updateVulnerabilities(ctx context.Context, v *core.Version, r 
 		return nil
 	}
 
-	return s.histories().Save(ctx, history, core.Event{})
+	return historyTable(s).Save(ctx, history, core.Event{})
 }
 
 // notifyMaintainers sends severe new findings to the maintainers of a server.
@@ -289,7 +289,7 @@ func (s *Service) Tree(ctx context.Context, v *core.Version) (packages []string,
 		return nil, nil
 	}
 
-	known, err := s.reports().GetOrNew(ctx, v.ID)
+	known, err := reportTable(s).GetOrNew(ctx, v.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -308,7 +308,7 @@ func (s *Service) HasReport(ctx context.Context, versionID string) (bool, error)
 		return false, nil
 	}
 
-	known, err := s.reports().GetOrNew(ctx, versionID)
+	known, err := reportTable(s).GetOrNew(ctx, versionID)
 
 	return err == nil && known.Revision > 0, err
 }

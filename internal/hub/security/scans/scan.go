@@ -87,7 +87,7 @@ func (s *Service) history(ctx context.Context, v *core.Version) (*findings.Histo
 		return nil, err
 	}
 
-	known, err := s.reports().GetOrNew(ctx, before.ID)
+	known, err := reportTable(s).GetOrNew(ctx, before.ID)
 	if err != nil {
 		return nil, err
 	}

@@ -18,7 +18,7 @@ const scoreRules, scoreRulesName = 3, "security.scores"
 
 // CorrectScores calculates the scores again that an earlier release stored. It does so once, also after a restore.
 func (s *Service) CorrectScores(ctx context.Context) error {
-	done, err := s.scoreEditions().GetOrNew(ctx, scoreRulesName)
+	done, err := scoreEditionTable(s).GetOrNew(ctx, scoreRulesName)
 	if err != nil || done.Value >= scoreRules {
 		return err
 	}
@@ -52,14 +52,14 @@ func (s *Service) CorrectScores(ctx context.Context) error {
 	}
 
 	done.Value = scoreRules
-	if err := s.scoreEditions().Save(ctx, done, core.Event{}); !core.LostRace(err) {
+	if err := scoreEditionTable(s).Save(ctx, done, core.Event{}); !core.LostRace(err) {
 		return err
 	}
 
 	return nil
 }
 
-func (s *Service) scoreEditions() core.Table[int] {
+func scoreEditionTable(s *Service) core.Table[int] {
 	return core.Table[int]{Store: s.Store, Kind: "score rules"}
 }
 
@@ -93,7 +93,7 @@ func treeOf(packages []findings.Package) (tree []string) {
 // compareAgain gives a server the score that follows from new advisories. If they change its findings, it also requests a scan,
 // which finds out whether the server uses the affected packages.
 func (s *Service) compareAgain(ctx context.Context, srv *core.Server) error {
-	known, err := s.reports().GetOrNew(ctx, srv.Latest.VersionID)
+	known, err := reportTable(s).GetOrNew(ctx, srv.Latest.VersionID)
 	if err != nil || known.Value.Count == 0 {
 		return err
 	}

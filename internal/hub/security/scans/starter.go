@@ -27,7 +27,7 @@ func Seed(ctx context.Context, store Store, entries []catalogs.Entry) error {
 		}
 
 		report := storedReport{Report: scan.Report, Full: true, Count: len(scan.Tree), Tree: scan.Tree, Rules: scan.Rules}
-		changes = append(changes, s.reports().Saving(&core.Row[storedReport]{Key: srv.Latest.VersionID, Value: report}))
+		changes = append(changes, reportTable(s).Saving(&core.Row[storedReport]{Key: srv.Latest.VersionID, Value: report}))
 	}
 
 	if err := store.WriteRecords(ctx, core.Event{}, changes...); !core.LostRace(err) { // Another hub may start at the same time.

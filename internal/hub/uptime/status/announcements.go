@@ -72,13 +72,13 @@ func (a *Announcement) Sentence(now time.Time) string {
 	return a.Phase(now) + ": " + a.Title + " (" + a.Start.Format(layout) + " to " + a.End.Format(layout) + ")."
 }
 
-// announcements is in the shared table, whose rows are deleted with their organization.
-func (s *Service) announcements() core.Table[Announcement] {
+// announcementTable is in the shared table, whose rows are deleted with their organization.
+func announcementTable(s *Service) core.Table[Announcement] {
 	return core.Table[Announcement]{Store: s.Store, Kind: "announcement"}
 }
 
 func (s *Service) announcementsOf(ctx context.Context, owner string) ([]Announcement, error) {
-	rows, err := s.announcements().List(ctx, owner)
+	rows, err := announcementTable(s).List(ctx, owner)
 
 	all := make([]Announcement, len(rows))
 	for i, row := range rows {
@@ -120,7 +120,7 @@ func (s *Service) Announcements(ctx context.Context, actor core.Actor, org strin
 }
 
 func (s *Service) announcement(ctx context.Context, sub *subject, id string) (*core.Row[Announcement], error) {
-	row, err := s.announcements().GetOrNew(ctx, id)
+	row, err := announcementTable(s).GetOrNew(ctx, id)
 	if err == nil && row.Owner != sub.id {
 		return nil, core.Errorf(core.NotFound, "announcement %s not found", human.Quote(id))
 	}
@@ -166,7 +166,7 @@ func (s *Service) Announce(ctx context.Context, actor core.Actor, org, id string
 	ev := actor.Event(core.ActionStatusAnnounced, sub.id, cmp.Or(sub.name, uptime.Hub))
 	ev.Reason = row.Value.Sentence(now)
 
-	return &row.Value, s.announcements().Save(ctx, row, ev)
+	return &row.Value, announcementTable(s).Save(ctx, row, ev)
 }
 
 func (in *NewAnnouncement) validate(now time.Time) error {
@@ -227,5 +227,5 @@ func (s *Service) Withdraw(ctx context.Context, actor core.Actor, org, id string
 		ev.Action = "status.deleted"
 	}
 
-	return s.announcements().Delete(ctx, row, ev)
+	return announcementTable(s).Delete(ctx, row, ev)
 }

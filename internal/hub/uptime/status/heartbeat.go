@@ -43,7 +43,7 @@ type serviceLedger struct {
 	Incident string      `json:"incident,omitempty"` // Incident is the ID of the one that has not ended.
 }
 
-func (s *Service) ledgers() core.Table[ledger] {
+func ledgerTable(s *Service) core.Table[ledger] {
 	return core.Table[ledger]{Store: s.Store, Kind: "uptime of the hub"}
 }
 
@@ -138,7 +138,7 @@ type beating struct {
 }
 
 func (s *Service) tryBeat(ctx context.Context, requests map[string]uptime.Figures, last bool) error {
-	row, err := s.ledgers().GetOrNew(ctx, uptime.Hub)
+	row, err := ledgerTable(s).GetOrNew(ctx, uptime.Hub)
 	if err != nil {
 		return err
 	}
@@ -181,7 +181,7 @@ func (s *Service) tryBeat(ctx context.Context, requests map[string]uptime.Figure
 		defer s.Registry.Changed()
 	}
 
-	return s.Store.WriteRecords(ctx, b.event, append(b.writes, s.ledgers().Saving(row))...)
+	return s.Store.WriteRecords(ctx, b.event, append(b.writes, ledgerTable(s).Saving(row))...)
 }
 
 func (b *beating) addIncident(in wire.Incident) string {
@@ -234,7 +234,7 @@ func subjectOfService(key string) string { return uptime.Hub + ":" + key }
 
 // storeDays moves finished days into the time series.
 func (s *Service) storeDays(ctx context.Context) error {
-	row, err := s.ledgers().GetOrNew(ctx, uptime.Hub)
+	row, err := ledgerTable(s).GetOrNew(ctx, uptime.Hub)
 	if err != nil {
 		return err
 	}
@@ -250,7 +250,7 @@ func (s *Service) storeDays(ctx context.Context) error {
 		return err
 	}
 
-	if row, err = s.ledgers().Get(ctx, uptime.Hub); err != nil { // A heartbeat may have come in the meantime.
+	if row, err = ledgerTable(s).Get(ctx, uptime.Hub); err != nil { // A heartbeat may have come in the meantime.
 		return err
 	}
 
@@ -258,7 +258,7 @@ func (s *Service) storeDays(ctx context.Context) error {
 		l.Days.Drop(before)
 	}
 
-	if err := s.ledgers().Save(ctx, row, core.Event{}); !core.LostRace(err) {
+	if err := ledgerTable(s).Save(ctx, row, core.Event{}); !core.LostRace(err) {
 		return err
 	}
 
@@ -267,7 +267,7 @@ func (s *Service) storeDays(ctx context.Context) error {
 
 // hubRows returns the services of the hub with their days.
 func (s *Service) hubRows(ctx context.Context, from, to time.Time) (rows []row, missing bool, err error) {
-	stored, err := s.ledgers().GetOrNew(ctx, uptime.Hub)
+	stored, err := ledgerTable(s).GetOrNew(ctx, uptime.Hub)
 	if err != nil {
 		return nil, false, err
 	}
