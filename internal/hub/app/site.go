@@ -60,10 +60,7 @@ func (h *Hub) newSite(ctx context.Context, openAPI func() ([]byte, error)) (http
 	}
 
 	if c.McpmProgram != "" && !h.OnReplica() {
-		h.Jobs.AddTask(jobs.Task{Name: "own-mcpm", OnWeb: true, Run: func(ctx context.Context) error {
-			defer h.Registry.Changed()
-			return h.Releases.ImportProgram(ctx, c.McpmProgram, c.Version)
-		}})
+		h.Jobs.AddTask(jobs.Task{Name: "own-mcpm", OnWeb: true, Run: h.offerMcpm})
 	}
 
 	site := web.Config{
