@@ -36,12 +36,12 @@ func BenchmarkAudit(b *testing.B) {
 	must(writeLargeProject(dir, h.url))
 	must(writeAdvisories(osv))
 
-	if out, err := exec.Command(filepath.Join(bin, "mcphub"), "admin", "advisories", "import", osv, "--data", data).CombinedOutput(); err != nil {
+	if out, err := exec.Command(filepath.Join(bin(), "mcphub"), "admin", "advisories", "import", osv, "--data", data).CombinedOutput(); err != nil {
 		b.Fatalf("%v: %s", err, out)
 	}
 
 	audit := func(args ...string) {
-		cmd := exec.Command(filepath.Join(bin, "mcpm"), append(args, "audit", "-C", dir)...)
+		cmd := exec.Command(filepath.Join(bin(), "mcpm"), append(args, "audit", "-C", dir)...)
 		cmd.Env = append(os.Environ(), "MCPM_HOME="+filepath.Join(dir, "home"), "MCPM_REGISTRY="+h.url)
 
 		if out, err := cmd.CombinedOutput(); !bytes.Contains(out, []byte("400 ")) {

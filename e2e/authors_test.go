@@ -7,12 +7,14 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
 // TestAuthors leads servers from an empty folder to another person's sandbox. With -v, it shows how long each takes.
 func TestAuthors(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t, "installs real packages")
 
 	picture, err := os.Create(filepath.Join(t.TempDir(), "picture.png"))
 	if err != nil {

@@ -161,7 +161,7 @@ func cmdAccount(ts *testscript.TestScript, _ bool, args []string) {
 
 	data := filepath.Join(ts.Getenv("WORK"), "data")
 
-	add := exec.Command(filepath.Join(bin, "mcphub"), "admin", "user", "add", args[0], "--email", args[0]+"@example.com", "--data", data)
+	add := exec.Command(filepath.Join(bin(), "mcphub"), "admin", "user", "add", args[0], "--email", args[0]+"@example.com", "--data", data)
 	if len(args) > 2 && args[2] == "admin" {
 		add.Args = append(add.Args, "--admin")
 	}
@@ -171,7 +171,7 @@ func cmdAccount(ts *testscript.TestScript, _ bool, args []string) {
 		ts.Fatalf("account: %v\n%s", err, out)
 	}
 
-	key := exec.Command(filepath.Join(bin, "mcphub"), "admin", "key", args[0], "--scope", scope, "--data", data)
+	key := exec.Command(filepath.Join(bin(), "mcphub"), "admin", "key", args[0], "--scope", scope, "--data", data)
 	key.Env = environ(ts)
 	out, err := key.Output()
 	ts.Check(err)
@@ -265,7 +265,7 @@ func transportTo(ts *testscript.TestScript, args []string, errs io.Writer) mcp.T
 	}
 
 	if !filepath.IsAbs(path) {
-		path = filepath.Join(bin, path)
+		path = filepath.Join(bin(), path)
 	}
 
 	cmd := exec.Command(path, args[1:]...)

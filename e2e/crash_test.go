@@ -22,6 +22,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // publication is a version that was sent, and whether the hub confirmed it.
@@ -179,7 +181,7 @@ func newPublisher(t testing.TB, data string, env []string, store ...string) stri
 	t.Helper()
 
 	run := func(stdin string, args ...string) string {
-		cmd := exec.Command(filepath.Join(bin, "mcphub"), append(append(args, "--data", data), store...)...)
+		cmd := exec.Command(filepath.Join(bin(), "mcphub"), append(append(args, "--data", data), store...)...)
 		cmd.Env, cmd.Stdin = env, strings.NewReader(stdin)
 
 		out, err := cmd.Output()
@@ -198,11 +200,9 @@ func newPublisher(t testing.TB, data string, env []string, store ...string) stri
 // unchanged, and unconfirmed ones can be sent again.
 func TestKill(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t, "repeats its steps many times")
 
-	rounds := 50
-	if testing.Short() {
-		rounds = 5
-	}
+	const rounds = 50
 
 	data := t.TempDir()
 	token := newPublisher(t, data, os.Environ())

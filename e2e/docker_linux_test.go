@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
@@ -19,12 +20,12 @@ func dockerd(t *testing.T) string {
 	t.Helper()
 
 	if os.Getuid() != 0 {
-		missing(t, "Docker daemon of one's own, which takes root")
+		testenv.Missing(t, "Docker daemon of one's own, which takes root")
 	}
 
 	for _, program := range []string{"dockerd", "docker", "runc"} {
 		if _, err := exec.LookPath(program); err != nil {
-			missing(t, program)
+			testenv.Missing(t, program)
 		}
 	}
 
@@ -45,12 +46,12 @@ func podman(t *testing.T) string {
 	t.Helper()
 
 	if os.Getuid() != 0 {
-		missing(t, "Podman of one's own, which is tried as root")
+		testenv.Missing(t, "Podman of one's own, which is tried as root")
 	}
 
 	for _, program := range []string{"podman", "docker", "runc"} {
 		if _, err := exec.LookPath(program); err != nil {
-			missing(t, program)
+			testenv.Missing(t, program)
 		}
 	}
 
@@ -110,7 +111,7 @@ func serve(t *testing.T, dir, socket, program string, args ...string) {
 
 		select {
 		case <-ended:
-			missing(t, program+": it does not start here: "+lastLines(out.String()))
+			testenv.Missing(t, program+": it does not start here: "+lastLines(out.String()))
 		case <-time.After(100 * time.Millisecond):
 		}
 	}
@@ -166,12 +167,12 @@ func TestDocker(t *testing.T) {
 	r.ok("docker", "push", host+"/acme/weather:1.1.0")
 	r.run("", "the namespace \"other\": it belongs to someone else", "docker", "push", retag(r, image, host+"/other/weather:1"))
 
-	if out := r.ok(filepath.Join(bin, "mcphub"), "admin", "images", "usage", "--data",
+	if out := r.ok(filepath.Join(bin(), "mcphub"), "admin", "images", "usage", "--data",
 		h.data); !regexp.MustCompile(`@acme +1 +2 +\d+ +10737418240`).MatchString(out) {
 		t.Errorf("usage: %s", out)
 	}
 
-	r.ok(filepath.Join(bin, "mcphub"), "admin", "images", "gc", "--data", h.data)
+	r.ok(filepath.Join(bin(), "mcphub"), "admin", "images", "gc", "--data", h.data)
 	r.ok("docker", "pull", image)
 }
 

@@ -8,23 +8,21 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 	"github.com/rogpeppe/go-internal/testscript"
 )
-
-// bin is the directory of the built programs.
-var bin string
 
 func TestMain(m *testing.M) {
 	code, err := buildAndRun(m)
@@ -44,16 +42,18 @@ func buildAndRun(m *testing.M) (int, error) {
 	}
 	defer os.RemoveAll(dir)
 
-	bin = dir
+	binDir = dir
+
+	if coverage := os.Getenv("MCPHUB_TEST_COVER"); coverage != "" {
+		if err := os.Setenv("GOCOVERDIR", coverage); err != nil {
+			return 1, err
+		}
+	}
 
 	for _, name := range isolated {
 		if err := os.Setenv(name, "none"); err != nil {
 			return 1, err
 		}
-	}
-
-	if err := build(); err != nil {
-		return 1, err
 	}
 
 	stop, err := startMirror(context.Background())
@@ -65,37 +65,35 @@ func buildAndRun(m *testing.M) (int, error) {
 	return m.Run(), nil
 }
 
-// build builds the programs and the test servers into bin. With MCPHUB_TEST_COVER, the programs record their coverage in
-// that directory.
-func build() error {
-	programs := []string{"../cmd/mcphub", "../cmd/mcpm"}
-
-	if dir := os.Getenv("MCPHUB_TEST_COVER"); dir != "" {
-		programs = append([]string{"-cover", "-coverpkg=../cmd/...,../internal/..."}, programs...)
-
-		if err := os.Setenv("GOCOVERDIR", dir); err != nil {
-			return err
-		}
-	}
-
-	servers := []string{"./testdata/weather", "./testdata/nosy", "./testdata/hostile", "./testdata/remote", "./testdata/hostapp"}
-
-	for _, args := range [][]string{programs, servers} {
-		// Debug information would double the time of the linker, and make each bundle with a test server larger.
-		cmd := exec.Command("go", append([]string{"build", "-trimpath", "-ldflags=-s -w", "-o", bin}, args...)...)
-
-		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return fmt.Errorf("%v: %w\n%s", cmd.Args, err, out)
-		}
-	}
-
-	return nil
-}
+// mainScripts follow the main paths through both programs. They are quick, and download nothing.
+var mainScripts = []string{"client", "gateway", "guard", "hosts", "hub_commands", "lifecycle", "lock", "login", "remote", "trust"}
 
 func TestScripts(t *testing.T) {
 	t.Parallel()
-	testscript.Run(t, scripts("testdata/script"))
+
+	params := scripts("")
+	for _, name := range mainScripts {
+		params.Files = append(params.Files, filepath.Join("testdata", "script", name+".txtar"))
+	}
+
+	testscript.Run(t, params)
+}
+
+func TestScriptsOfFeatures(t *testing.T) {
+	t.Parallel()
+	testenv.Slow(t, "installs real packages")
+
+	all, err := filepath.Glob("testdata/script/*.txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	params := scripts("")
+	params.Files = slices.DeleteFunc(all, func(file string) bool {
+		return slices.Contains(mainScripts, strings.TrimSuffix(filepath.Base(file), ".txtar"))
+	})
+
+	testscript.Run(t, params)
 }
 
 // scripts returns the parameters to run the scripts in a directory, each with its own home directory and these
@@ -105,11 +103,11 @@ func scripts(dir string, more ...string) testscript.Params {
 		Dir: dir,
 		Setup: func(env *testscript.Env) error {
 			home := filepath.Join(env.WorkDir, "home")
-			env.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
+			env.Setenv("PATH", bin()+string(os.PathListSeparator)+os.Getenv("PATH"))
 			env.Setenv("HOME", home)
 			env.Setenv("MCPM_HOME", filepath.Join(home, ".mcpm"))
 			env.Setenv("XDG_CONFIG_HOME", filepath.Join(home, ".config"))
-			env.Setenv("BIN", bin)
+			env.Setenv("BIN", bin())
 			env.Setenv("NO_COLOR", "1")
 
 			for _, name := range passedOn {
@@ -130,9 +128,9 @@ func scripts(dir string, more ...string) testscript.Params {
 				return err
 			}
 			// Scripts share caches. They end with the run, because the mirror has another port each time.
-			env.Setenv("npm_config_cache", filepath.Join(bin, "caches", "npm"))
+			env.Setenv("npm_config_cache", filepath.Join(bin(), "caches", "npm"))
 			env.Setenv("npm_config_userconfig", filepath.Join(realHome, ".npmrc"))
-			env.Setenv("UV_CACHE_DIR", filepath.Join(bin, "caches", "uv"))
+			env.Setenv("UV_CACHE_DIR", filepath.Join(bin(), "caches", "uv"))
 			env.Vars = append(env.Vars, more...)
 
 			return os.MkdirAll(home, 0o755)
@@ -211,14 +209,7 @@ func (o *output) String() string {
 // startHub starts a hub on a free port, and waits until it is ready. Unless args say otherwise, it has no full scans, which would
 // connect to the addresses in manifests.
 func startHub(data string, env []string, args ...string) (*hub, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return nil, err
-	}
-
-	addr := l.Addr().String()
-	l.Close()
-
+	addr := testenv.Address()
 	h := &hub{
 		url: "http://" + addr, data: data,
 		args: append([]string{"serve", "--addr", addr, "--data", data, "--rate-limit", "0", "--scan", "quick", "--offline"}, args...),
@@ -229,7 +220,7 @@ func startHub(data string, env []string, args ...string) (*hub, error) {
 
 func (h *hub) start(env []string) error {
 	h.out, h.done = &output{}, make(chan error, 1)
-	h.cmd = exec.Command(filepath.Join(bin, "mcphub"), h.args...)
+	h.cmd = exec.Command(filepath.Join(bin(), "mcphub"), h.args...)
 
 	h.cmd.Env, h.cmd.Stdout, h.cmd.Stderr = env, h.out, h.out
 

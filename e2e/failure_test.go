@@ -14,12 +14,15 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // TestKillClient kills mcpm at random moments of a publish. The hub then has the complete version or nothing, and
 // publishing again succeeds.
 func TestKillClient(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t, "repeats its steps many times")
 
 	data := t.TempDir()
 	token := newPublisher(t, data, os.Environ())
@@ -52,7 +55,7 @@ func TestKillClient(t *testing.T) {
 	write("bin/crash", string(payload))
 
 	publish := func() *exec.Cmd {
-		cmd := exec.Command(filepath.Join(bin, "mcpm"), "publish")
+		cmd := exec.Command(filepath.Join(bin(), "mcpm"), "publish")
 		cmd.Dir = project
 
 		cmd.Env = append(os.Environ(), "MCPM_REGISTRY="+h.url, "MCPM_TOKEN="+token, "MCPM_HOME="+filepath.Join(data, "mcpm"), "NO_COLOR=1")
@@ -93,12 +96,12 @@ func TestFullDisk(t *testing.T) {
 	t.Parallel()
 
 	if os.Geteuid() != 0 {
-		missing(t, "a small disk (mounting one needs root)")
+		testenv.Missing(t, "a small disk (mounting one needs root)")
 	}
 
 	data := t.TempDir()
 	if out, err := exec.Command("mount", "-t", "tmpfs", "-o", "size=12m", "tmpfs", data).CombinedOutput(); err != nil {
-		missing(t, "a small disk ("+strings.TrimSpace(string(out))+")")
+		testenv.Missing(t, "a small disk ("+strings.TrimSpace(string(out))+")")
 	}
 
 	t.Cleanup(func() { _ = exec.Command("umount", "-l", data).Run() })
@@ -173,17 +176,6 @@ func TestFullDisk(t *testing.T) {
 	t.Logf("%d bundles fit", len(all)-1)
 }
 
-// missing skips a test, or fails it if MCPHUB_TEST_ALL is set.
-func missing(t testing.TB, what string) {
-	t.Helper()
-
-	if os.Getenv("MCPHUB_TEST_ALL") == "1" {
-		t.Fatalf("there is no %s, and MCPHUB_TEST_ALL=1 wants everything", what)
-	}
-
-	t.Skipf("there is no %s on this machine", what)
-}
-
 // TestLostDatabase cuts the connections to PostgreSQL while clients publish. They get errors, confirmed versions stay,
 // and publishing works again afterwards.
 func TestLostDatabase(t *testing.T) {
@@ -191,7 +183,7 @@ func TestLostDatabase(t *testing.T) {
 
 	target := os.Getenv("MCPHUB_TEST_POSTGRES")
 	if target == "" {
-		missing(t, "PostgreSQL (MCPHUB_TEST_POSTGRES)")
+		testenv.Missing(t, "PostgreSQL (MCPHUB_TEST_POSTGRES)")
 	}
 
 	u, err := url.Parse(target)

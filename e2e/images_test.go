@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // rootOf returns an archive with the root directory of an image: the weather server, and a file that makes the image
@@ -18,7 +20,7 @@ import (
 func rootOf(t *testing.T, mark string) []byte {
 	t.Helper()
 
-	program, err := os.ReadFile(filepath.Join(bin, "weather"))
+	program, err := os.ReadFile(filepath.Join(bin(), "weather"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +92,7 @@ func TestImageBackup(t *testing.T) {
 	t.Parallel()
 
 	if _, err := exec.LookPath("skopeo"); err != nil {
-		missing(t, "skopeo")
+		testenv.Missing(t, "skopeo")
 	}
 
 	h, host, key := imageHub(t)
@@ -99,12 +101,12 @@ func TestImageBackup(t *testing.T) {
 	r.ok("skopeo", "copy", "--dest-tls-verify=false", "--dest-creds", "ci:"+key, "oci:image", "docker://"+host+"/acme/weather:1.0.0")
 	publishImage(t, h, key, "1.0.0", host+"/acme/weather:1.0.0")
 
-	if out := r.ok(filepath.Join(bin, "mcphub"), "admin", "backup", "hub.tgz", "--data", h.data); !strings.Contains(out, "files of container images") {
+	if out := r.ok(filepath.Join(bin(), "mcphub"), "admin", "backup", "hub.tgz", "--data", h.data); !strings.Contains(out, "files of container images") {
 		t.Errorf("backup: %s", out)
 	}
 
 	data := filepath.Join(t.TempDir(), "restored")
-	r.ok(filepath.Join(bin, "mcphub"), "admin", "restore", "hub.tgz", "--data", data)
+	r.ok(filepath.Join(bin(), "mcphub"), "admin", "restore", "hub.tgz", "--data", data)
 
 	other, err := startHub(data, os.Environ(), "--starter=false", "--base-url", h.url)
 	if err != nil {
@@ -170,7 +172,7 @@ func TestOtherClients(t *testing.T) {
 		},
 		"podman": func(t *testing.T, r tool) {
 			if os.Getuid() != 0 {
-				missing(t, "podman with root")
+				testenv.Missing(t, "podman with root")
 			}
 
 			store := []string{"--root", r.dir + "/data", "--runroot", r.dir + "/run", "--storage-driver", "vfs"}
@@ -184,7 +186,7 @@ func TestOtherClients(t *testing.T) {
 	} {
 		t.Run(program, func(t *testing.T) {
 			if _, err := exec.LookPath(program); err != nil {
-				missing(t, program)
+				testenv.Missing(t, program)
 			}
 
 			use(t, tool{t: t, dir: t.TempDir()})

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/engine/packages/npm/npmtest"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 const (
@@ -79,7 +80,7 @@ func (m *machine) home() string {
 }
 
 func (m *machine) command(home, dir string, args ...string) *exec.Cmd {
-	cmd := exec.Command(filepath.Join(bin, "mcpm"), args...)
+	cmd := exec.Command(filepath.Join(bin(), "mcpm"), args...)
 	cmd.Dir = dir
 
 	cmd.Env = append(os.Environ(), "HOME="+home, "XDG_CONFIG_HOME="+filepath.Join(home, ".config"), "MCPM_HOME="+filepath.Join(home, ".mcpm"),
@@ -133,6 +134,7 @@ func (m *machine) sound(home, dir string, servers ...string) {
 // files must have both, or into two projects, which share the store.
 func TestInstallsAtOnce(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t, "installs real packages")
 
 	m := newMachine(t)
 	for i := range installTimes {
@@ -166,6 +168,7 @@ func TestInstallsAtOnce(t *testing.T) {
 // again completes them.
 func TestKillInstall(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t, "installs real packages")
 
 	m := newMachine(t)
 	warm, dir := m.home(), m.TempDir()

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // person calls the API and runs mcpm with a session.
@@ -56,7 +58,7 @@ func (p *person) call(method, path, body string, answer any) {
 
 // mcpm runs it with an empty home.
 func (p *person) mcpm(dir string, args ...string) (string, error) {
-	cmd := exec.CommandContext(p.t.Context(), filepath.Join(bin, "mcpm"), args...)
+	cmd := exec.CommandContext(p.t.Context(), filepath.Join(bin(), "mcpm"), args...)
 	cmd.Dir, cmd.Env = dir, []string{"HOME=" + p.t.TempDir(), "PATH=" + os.Getenv("PATH"), "MCPM_REGISTRY=" + p.url, "MCPM_TOKEN=" + p.token, "NO_COLOR=1"}
 	out, err := cmd.CombinedOutput()
 
@@ -90,6 +92,7 @@ func (p *person) project(name, version string) string {
 // time, for new installs, lockfiles, and updates.
 func TestMovesWhileClientsInstall(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t, "repeats its steps many times")
 
 	h, err := startHub(t.TempDir(), nil, "--starter=false")
 	if err != nil {

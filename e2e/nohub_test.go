@@ -1,11 +1,11 @@
 package e2e
 
 import (
-	"net"
 	"os"
 	"regexp"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
@@ -14,10 +14,7 @@ var isolated = []string{"MCPM_LOCAL_HUB", "MCPM_OFFICIAL_REGISTRY", "MCPM_OSV", 
 
 // "address VARIABLE" sets a variable to a free address on this machine.
 func cmdAddress(ts *testscript.TestScript, _ bool, args []string) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	ts.Check(err)
-	ts.Setenv(args[0], l.Addr().String())
-	ts.Check(l.Close())
+	ts.Setenv(args[0], testenv.Address())
 }
 
 // "readme" runs the first commands of README.md, with the mcpm that the tests have built in place of the one that the first

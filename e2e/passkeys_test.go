@@ -35,7 +35,7 @@ func (b *browser) passkeyTab(t testing.TB, h *hub) *tab {
 func (h *hub) adminOutput(t testing.TB, args ...string) string {
 	t.Helper()
 
-	cmd := exec.Command(filepath.Join(bin, "mcphub"), append([]string{"admin", "--data", h.data}, args...)...)
+	cmd := exec.Command(filepath.Join(bin(), "mcphub"), append([]string{"admin", "--data", h.data}, args...)...)
 	cmd.Env, cmd.Stdin = append(os.Environ(), "HOME="+t.TempDir()), strings.NewReader(passkeyPassword+"\n")
 
 	out, err := cmd.CombinedOutput()

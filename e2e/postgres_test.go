@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
@@ -48,7 +49,7 @@ func TestRecallOnPostgreSQL(t *testing.T) {
 	t.Parallel()
 
 	if os.Getenv("MCPHUB_TEST_POSTGRES") == "" {
-		missing(t, "PostgreSQL (MCPHUB_TEST_POSTGRES)")
+		testenv.Missing(t, "PostgreSQL (MCPHUB_TEST_POSTGRES)")
 	}
 
 	address, drop, err := newDatabase("recall")

@@ -88,7 +88,7 @@ func publishInCI(t *testing.T, hubURL, version, host string, env []string, args 
 		}
 	}
 
-	cmd := exec.Command(filepath.Join(bin, "mcpm"), append([]string{"publish", "--no-test", "--no-build"}, args...)...)
+	cmd := exec.Command(filepath.Join(bin(), "mcpm"), append([]string{"publish", "--no-test", "--no-build"}, args...)...)
 	cmd.Dir, cmd.Env = dir, append([]string{"HOME=" + t.TempDir(), "PATH=" + os.Getenv("PATH"), "MCPM_REGISTRY=" + hubURL, "NO_COLOR=1"}, env...)
 	out, err := cmd.CombinedOutput()
 

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"mime/multipart"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -19,6 +18,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/engine/packages/npm/npmtest"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
@@ -107,7 +107,7 @@ func newColleague(t *testing.T, project string, env ...string) colleague {
 }
 
 func (c colleague) command(line string) *exec.Cmd {
-	cmd := exec.Command(filepath.Join(bin, "mcpm"), strings.Fields(line)...)
+	cmd := exec.Command(filepath.Join(bin(), "mcpm"), strings.Fields(line)...)
 	cmd.Dir, cmd.Env = c.project, c.env
 
 	return cmd
@@ -145,7 +145,7 @@ func (c colleague) where(server, says string) {
 }
 
 func registryTool(t *testing.T, name string) string {
-	cmd := exec.Command("../scripts/registry-tools.sh", name)
+	cmd := testenv.Script(t.Context(), "../scripts/registry-tools.sh", name)
 	cmd.Stderr = os.Stderr
 
 	// The variables of the other tests name their mirror, which would download each package with its own process.
@@ -153,7 +153,7 @@ func registryTool(t *testing.T, name string) string {
 
 	out, err := cmd.Output()
 	if err != nil {
-		missing(t, name)
+		testenv.Missing(t, name)
 	}
 
 	return strings.TrimSpace(string(out))
@@ -163,14 +163,7 @@ var originalEnviron = os.Environ()
 
 // startRegistry starts a program whose last argument is a port, and returns its address without a scheme.
 func startRegistry(t *testing.T, program string, args ...string) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	addr := l.Addr().String()
-	l.Close()
-
+	addr := testenv.Address()
 	args[len(args)-1] += addr[strings.LastIndexByte(addr, ':')+1:]
 
 	cmd := exec.Command(program, args...)

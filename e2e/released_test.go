@@ -11,6 +11,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // The directory and hub with which the archives in testdata/released were made.
@@ -52,7 +54,7 @@ func TestReleasedHub(t *testing.T) {
 		t.Run("backup on SQLite", func(t *testing.T) { restoreReleased(t, dir, os.Environ()) })
 		t.Run("backup on PostgreSQL", func(t *testing.T) {
 			if os.Getenv("MCPHUB_TEST_POSTGRES") == "" {
-				missing(t, "PostgreSQL (MCPHUB_TEST_POSTGRES)")
+				testenv.Missing(t, "PostgreSQL (MCPHUB_TEST_POSTGRES)")
 			}
 
 			address, drop, err := newDatabase("released")
@@ -74,7 +76,7 @@ func TestReleasedHub(t *testing.T) {
 func restoreReleased(t *testing.T, dir string, env []string) {
 	data := filepath.Join(t.TempDir(), "restored")
 
-	restore := exec.Command(filepath.Join(bin, "mcphub"), "admin", "restore", filepath.Join(dir, "backup.tgz"), "--data", data)
+	restore := exec.Command(filepath.Join(bin(), "mcphub"), "admin", "restore", filepath.Join(dir, "backup.tgz"), "--data", data)
 	restore.Env = env
 
 	if out, err := restore.CombinedOutput(); err != nil {
@@ -257,7 +259,7 @@ func TestReleasedHome(t *testing.T) {
 		mcpm := func(args ...string) string {
 			t.Helper()
 
-			cmd := exec.Command(filepath.Join(bin, "mcpm"), args...)
+			cmd := exec.Command(filepath.Join(bin(), "mcpm"), args...)
 			cmd.Dir = filepath.Join(dir, "project")
 			home := filepath.Join(dir, "home")
 			cmd.Env = append(os.Environ(), "HOME="+home, "XDG_CONFIG_HOME="+home+"/.config",

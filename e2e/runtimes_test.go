@@ -16,12 +16,13 @@ import (
 
 	"github.com/mcphub/mcphub/internal/engine/packages/npm/npmtest"
 	"github.com/mcphub/mcphub/internal/engine/packages/toolchain/toolchaintest"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 func askProgram(t *testing.T, program string, args ...string) []string {
 	out, err := exec.Command(program, args...).Output()
 	if err != nil || runtime.GOOS != "linux" {
-		missing(t, program+" for Linux")
+		testenv.Missing(t, program+" for Linux")
 	}
 
 	return strings.Split(strings.TrimSpace(string(out)), "\n")

@@ -5,13 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
-	"os"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 	"github.com/rogpeppe/go-internal/testscript"
 )
@@ -76,16 +75,7 @@ func cmdUse(ts *testscript.TestScript, neg bool, args []string) {
 
 // "freeport NAME" sets a variable to a free port below those that the kernel picks, like one that a server has chosen.
 func cmdFreePort(ts *testscript.TestScript, _ bool, args []string) {
-	for port := 21000 + os.Getpid()%5000; port < 32000; port++ {
-		if l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port)); err == nil {
-			ts.Check(l.Close())
-			ts.Setenv(args[0], strconv.Itoa(port))
-
-			return
-		}
-	}
-
-	ts.Fatalf("no port is free")
+	ts.Setenv(args[0], strconv.Itoa(testenv.Port()))
 }
 
 // "until TEXT TOOL JSON" calls a tool until its result contains a text, for at most 30 seconds.

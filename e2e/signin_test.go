@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,20 +11,14 @@ import (
 
 	"github.com/chromedp/chromedp"
 	"github.com/mcphub/mcphub/internal/hub/auth/sso/ssotest"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // ssoHub starts a hub below a path prefix, on which users can only sign in with providers.
 func ssoHub(t *testing.T, provider, github *ssotest.Provider) *hub {
 	t.Helper()
 
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	addr := l.Addr().String()
-	l.Close()
-
+	addr := testenv.Address()
 	h := &hub{url: "http://" + addr + "/hub", data: t.TempDir()}
 	h.args = []string{"serve", "--addr", addr, "--base-url", h.url, "--data", h.data, "--starter=false", "--scan=quick", "--sso-only", "--offline"}
 
@@ -65,7 +58,7 @@ func (m *laptop) start(args ...string) (out *output, wait func(text string)) {
 	m.Helper()
 
 	out = &output{}
-	cmd := exec.CommandContext(m.Context(), filepath.Join(bin, "mcpm"), args...)
+	cmd := exec.CommandContext(m.Context(), filepath.Join(bin(), "mcpm"), args...)
 	cmd.Env, cmd.Dir, cmd.Stdout, cmd.Stderr = m.env, m.home, out, out
 
 	if err := cmd.Start(); err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // browser is a Chromium for the checks of pages.
@@ -28,11 +29,11 @@ type browser struct {
 func startBrowser(t testing.TB) *browser {
 	t.Helper()
 
-	out, err := exec.Command("../scripts/browser.sh").Output()
+	out, err := testenv.Script(t.Context(), "../scripts/browser.sh").Output()
 
 	chromium, axe, ok := strings.Cut(strings.TrimSpace(string(out)), "\n")
 	if err != nil || !ok {
-		missing(t, "Chromium or axe-core (scripts/browser.sh)")
+		testenv.Missing(t, "Chromium or axe-core (scripts/browser.sh)")
 	}
 
 	source, err := os.ReadFile(axe)
@@ -214,7 +215,7 @@ func siteHub(t testing.TB) *hub {
 		t.Fatal(err)
 	}
 
-	importing := exec.Command(filepath.Join(bin, "mcphub"), "import", "--data", data, list)
+	importing := exec.Command(filepath.Join(bin(), "mcphub"), "import", "--data", data, list)
 	importing.Env = env
 
 	if out, err := importing.CombinedOutput(); err != nil {
@@ -251,7 +252,7 @@ func siteHub(t testing.TB) *hub {
 			}
 		}
 
-		cmd := exec.Command(filepath.Join(bin, "mcpm"), "publish")
+		cmd := exec.Command(filepath.Join(bin(), "mcpm"), "publish")
 
 		cmd.Dir, cmd.Env = dir, append(env, "MCPM_REGISTRY="+h.url, "MCPM_TOKEN="+token)
 		if out, err := cmd.CombinedOutput(); err != nil {

@@ -19,6 +19,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
@@ -30,14 +31,15 @@ func TestWindows(t *testing.T) {
 	}
 
 	if out, err := exec.Command(wine, "start").CombinedOutput(); err != nil {
-		missing(t, "Wine: "+string(out))
+		testenv.Missing(t, "Wine: "+string(out))
 	}
 
-	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", bin, "../cmd/mcpm", "./testdata/winapp", "./testdata/weather")
+	if err := testenv.Watch(filepath.Dir(wine)); err != nil {
+		t.Fatal(err)
+	}
 
-	build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=windows")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+	if err := testenv.Build(t.Context(), bin(), []string{"GOOS=windows"}, "../cmd/mcpm", "./testdata/winapp", "./testdata/weather"); err != nil {
+		t.Fatal(err)
 	}
 
 	home, _ := os.UserHomeDir() // Without it, Wine did not start.
@@ -50,8 +52,8 @@ windows() { printf 'Z:%%s' "$1" | tr / '\\'; }
 unset MCPM_HOME XDG_CONFIG_HOME npm_config_cache npm_config_userconfig UV_CACHE_DIR
 export HOME='%[3]s' XDG_CACHE_HOME='%[4]s' MCPM_TEST_ENGINE="$DOCKER_HOST" MCPM_LINUX_PROGRAM="$(windows %[1]s/mcpm)"
 exec '%[2]s' run %[1]s/winapp.exe run "$(windows "$user")" "$(windows "$program")" "$@"
-`, bin, wine, home, os.Getenv("XDG_CACHE_HOME"))
-	if err := os.WriteFile(filepath.Join(bin, "wmcpm"), []byte(wrapper), 0o755); err != nil {
+`, bin(), wine, home, os.Getenv("XDG_CACHE_HOME"))
+	if err := os.WriteFile(filepath.Join(bin(), "wmcpm"), []byte(wrapper), 0o755); err != nil {
 		t.Fatal(err)
 	}
 
@@ -113,7 +115,7 @@ func namedPipe(t *testing.T, wine, address string) string {
 	t.Helper()
 
 	name := fmt.Sprint("mcpm-test-", os.Getpid())
-	cmd := exec.Command(wine, "run", filepath.Join(bin, "winapp.exe"), "pipe", name, address)
+	cmd := exec.Command(wine, "run", filepath.Join(bin(), "winapp.exe"), "pipe", name, address)
 	cmd.Stderr = os.Stderr
 
 	in, inErr := cmd.StdinPipe()

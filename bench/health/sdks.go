@@ -10,8 +10,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
@@ -85,24 +87,9 @@ func installSDKs(ctx context.Context, dir string) error {
 	return nil
 }
 
-func freePort() (string, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", err
-	}
-	defer l.Close()
-
-	_, port, err := net.SplitHostPort(l.Addr().String())
-
-	return port, err
-}
-
 // listening starts a program with a free port in place of PORT, and waits until it accepts connections.
 func listening(ctx context.Context, dir, env string, words ...string) (url string, stop func(), err error) {
-	port, err := freePort()
-	if err != nil {
-		return "", nil, err
-	}
+	port := strconv.Itoa(testenv.Port())
 
 	for i := range words {
 		words[i] = strings.ReplaceAll(words[i], "PORT", port)

@@ -8,7 +8,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -23,6 +22,7 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/random"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // peer is the registry that the hub is compared with, of the version whose storage the hub has in it.
@@ -185,7 +185,7 @@ func build(dir string) error {
 }
 
 func startHub(dir, data string) (*target, func(), error) {
-	program, addr, err := filepath.Join(dir, "mcphub"), "", error(nil)
+	program := filepath.Join(dir, "mcphub")
 	home := filepath.Join(data, "hub")
 
 	admin := func(input string, args ...string) (string, error) {
@@ -204,10 +204,7 @@ func startHub(dir, data string) (*target, func(), error) {
 		return nil, nil, err
 	}
 
-	if addr, err = freeAddress(); err != nil {
-		return nil, nil, err
-	}
-
+	addr := testenv.Address()
 	stop, err := start(addr, exec.Command(program, "serve", "--addr", addr, "--data", home, "--starter=false", "--probes=off",
 		"--osv-url=off", "--rate-limit", "0", "--log-level", "error"))
 
@@ -215,11 +212,7 @@ func startHub(dir, data string) (*target, func(), error) {
 }
 
 func startPeer(dir, data string) (*target, func(), error) {
-	addr, err := freeAddress()
-	if err != nil {
-		return nil, nil, err
-	}
-
+	addr := testenv.Address()
 	file := filepath.Join(data, "registry.yml")
 
 	text := fmt.Sprintf("version: 0.1\nlog: {level: error, accesslog: {disabled: true}}\nstorage: {filesystem: {rootdirectory: %q}}\nhttp: {addr: %q}\n",
@@ -234,15 +227,6 @@ func startPeer(dir, data string) (*target, func(), error) {
 	stop, err := start(addr, c)
 
 	return &target{name: "plain registry v3.1.2", host: addr, auth: remote.WithAuth(authn.Anonymous)}, stop, err
-}
-
-func freeAddress() (string, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", err
-	}
-
-	return l.Addr().String(), l.Close()
 }
 
 // start runs a program until it answers at /v2/. What it logs is left out: the plain registry calls a blob that is not

@@ -9,11 +9,13 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
 	"github.com/google/go-containerregistry/pkg/registry"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // services are the commands of databases that listen on $PORT. PostgreSQL and OpenSearch come from make services.
@@ -31,14 +33,7 @@ func (b *bench) serve(name string) (stop func(), err error) {
 		return func() {}, nil
 	}
 
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return nil, err
-	}
-
-	_, b.port, _ = net.SplitHostPort(l.Addr().String())
-	l.Close()
-
+	b.port = strconv.Itoa(testenv.Port())
 	cmd := b.command(context.Background(), "sh", "-c", services[name])
 	if err := cmd.Start(); err != nil {
 		return nil, err
@@ -47,7 +42,7 @@ func (b *bench) serve(name string) (stop func(), err error) {
 	stop = func() { _ = cmd.Process.Signal(syscall.SIGKILL); _ = cmd.Wait() }
 
 	for range 300 {
-		if c, err := net.Dial("tcp", l.Addr().String()); err == nil {
+		if c, err := net.Dial("tcp", "127.0.0.1:"+b.port); err == nil {
 			return stop, c.Close()
 		}
 

@@ -7,6 +7,8 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // TestManual adds a region and promotes it with the commands of docs/operate/regions.md.
@@ -15,11 +17,7 @@ func TestManual(t *testing.T) {
 	_, noTUN := os.Stat("/dev/net/tun")
 
 	if err := errors.Join(noPostgres, noTUN); err != nil || os.Geteuid() != 0 {
-		if os.Getenv("MCPHUB_TEST_ALL") == "1" {
-			t.Fatal("needs root, /dev/net/tun, and PostgreSQL:", err)
-		}
-
-		t.Skip("needs root, /dev/net/tun, and PostgreSQL:", err)
+		testenv.Missing(t, "root, /dev/net/tun, and PostgreSQL: "+err.Error())
 	}
 
 	if err := run(t.Context(), options{root: "../..", roundTrip: 80 * time.Millisecond, reads: 20, out: t.Output()}); err != nil {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 const (
@@ -76,14 +77,14 @@ func (s *site) prepare(ctx context.Context) (err error) {
 	s.path = s.dir + ":" + bin + ":/usr/bin:/bin"
 
 	for name, given := range map[string]string{"mcphub": s.mcphub, "mcpm": s.mcpm} {
-		cmd := exec.CommandContext(ctx, "cp", given, filepath.Join(s.dir, name))
+		program := filepath.Join(s.dir, name)
 		if given == "" {
-			cmd = exec.CommandContext(ctx, "go", "build", "-trimpath", "-o", filepath.Join(s.dir, name), "./cmd/"+name)
-
-			cmd.Dir, cmd.Env = s.root, append(os.Environ(), "CGO_ENABLED=0")
+			err = testenv.Build(ctx, program, nil, "github.com/mcphub/mcphub/cmd/"+name)
+		} else {
+			_, err = output(exec.CommandContext(ctx, "cp", given, program))
 		}
 
-		if _, err := output(cmd); err != nil {
+		if err != nil {
 			return err
 		}
 	}

@@ -190,11 +190,7 @@ func (s *site) backUp(ctx context.Context) error {
 		return err
 	}
 
-	h, err := s.newHub("restored", filepath.Join(s.dir, "restored"), "--database", databaseURL("restored", s.standby))
-	if err != nil {
-		return err
-	}
-
+	h := s.newHub("restored", filepath.Join(s.dir, "restored"), "--database", databaseURL("restored", s.standby))
 	if _, err := h.command(ctx, "admin", "restore", file); err != nil {
 		return err
 	}

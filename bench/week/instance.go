@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // instance is one mcphub.
@@ -21,8 +23,8 @@ type instance struct {
 	process                        *exec.Cmd // process is nil while the hub is stopped.
 }
 
-func (s *site) newHub(name, data string, flags ...string) (*instance, error) {
-	addr, err := freeAddr()
+func (s *site) newHub(name, data string, flags ...string) *instance {
+	addr := testenv.Address()
 	h := &instance{
 		name: name, program: s.program, addr: addr, data: data,
 		log: filepath.Join(s.dir, name+".log"), env: []string{"SSL_CERT_FILE=" + s.proxy.authorityFile()},
@@ -30,7 +32,7 @@ func (s *site) newHub(name, data string, flags ...string) (*instance, error) {
 	}
 	s.undo = append(s.undo, func() { _ = h.end(syscall.SIGKILL) })
 
-	return h, err
+	return h
 }
 
 // start starts the hub, and waits until it is ready.

@@ -19,6 +19,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 const certificateLife = 90 * 24 * time.Hour
@@ -55,9 +57,7 @@ func nginxProgram() (string, error) {
 
 func newNginx(dir string) (n *nginx, err error) {
 	n = &nginx{dir: dir}
-	if n.addr, err = freeAddr(); err != nil {
-		return nil, err
-	}
+	n.addr = testenv.Address()
 
 	if n.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
 		return nil, err

@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // synchronous makes a primary confirm a commit only after its standby has it.
@@ -46,10 +48,7 @@ func (s *site) newPostgres(name string) (*postgres, error) {
 		return nil, err
 	}
 
-	addr, err := freeAddr()
-	if err != nil {
-		return nil, err
-	}
+	addr := testenv.Address()
 
 	uid, _ := strconv.Atoi(nobody.Uid)
 	gid, _ := strconv.Atoi(nobody.Gid)

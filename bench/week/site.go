@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,6 +15,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub/backend/rediscache/redistest"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // site is everything that a company runs for its hub, in one directory and on 127.0.0.1.
@@ -84,12 +84,8 @@ func (s *site) build(ctx context.Context) error {
 	}
 
 	s.program = filepath.Join(s.dir, "mcphub")
-	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-o", s.program, "./cmd/mcphub")
 
-	cmd.Dir, cmd.Env = s.root, append(os.Environ(), "CGO_ENABLED=0")
-	_, err := output(cmd)
-
-	return err
+	return testenv.Build(ctx, s.program, nil, "github.com/mcphub/mcphub/cmd/mcphub")
 }
 
 func (s *site) startHubs(ctx context.Context) (err error) {
@@ -98,13 +94,9 @@ func (s *site) startHubs(ctx context.Context) (err error) {
 	}
 
 	for _, name := range []string{"first", "second", "third"} {
-		h, err := s.newHub(name, filepath.Join(s.disk, name), "--database", databaseURL("postgres", s.primary, s.standby),
+		h := s.newHub(name, filepath.Join(s.disk, name), "--database", databaseURL("postgres", s.primary, s.standby),
 			"--blobs", "file://"+filepath.Join(s.disk, "blobs"), "--base-url", s.proxy.url(), "--trusted-proxies", "127.0.0.1", "--check-certificate",
 			"--cache", "redis://"+s.redis.Addr+"?timeout=2s")
-		if err != nil {
-			return err
-		}
-
 		s.hubs = append(s.hubs, h)
 	}
 
@@ -142,16 +134,6 @@ func (s *site) logs() string {
 	}
 
 	return b.String()
-}
-
-func freeAddr() (string, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", err
-	}
-	defer l.Close()
-
-	return l.Addr().String(), nil
 }
 
 // output runs a command and returns what it prints, or an error with all of its output.

@@ -13,6 +13,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // TestManual runs the nginx configuration of docs/operate/deploy.md through the rolling restart and the failover described there.
@@ -22,11 +24,7 @@ func TestManual(t *testing.T) {
 	_, noRedis := exec.LookPath("redis-server")
 
 	if err := errors.Join(noNginx, noPostgres, noRedis); err != nil || os.Geteuid() != 0 {
-		if os.Getenv("MCPHUB_TEST_ALL") == "1" {
-			t.Fatal("needs root, nginx, Redis, and PostgreSQL:", err)
-		}
-
-		t.Skip("needs root, nginx, Redis, and PostgreSQL:", err)
+		testenv.Missing(t, "root, nginx, Redis, and PostgreSQL: "+err.Error())
 	}
 
 	events := []event{{"routes", (*site).checkRoutes, false}, {"refused upload", (*site).checkRefusal, false}, limits, revocation, cacheLoss, deployment, failover}

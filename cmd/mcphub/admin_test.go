@@ -11,6 +11,8 @@ import (
 
 // TestReadPassword: a password is read from a pipe as its author sees it in the file.
 func TestReadPassword(t *testing.T) {
+	t.Parallel()
+
 	for given, want := range map[string]string{
 		"correct horse\n": "correct horse", "\ufeffcorrect horse\r\n": "correct horse", " correct horse \nsecond line": " correct horse ",
 		"\xff\xfea\x00\xe4\x00\r\x00\n\x00": "aä", "": "",
@@ -35,6 +37,8 @@ func TestReadPassword(t *testing.T) {
 
 // A command's own flag can have the name of a setting.
 func TestOwnFlagsAreNoSettings(t *testing.T) {
+	t.Parallel()
+
 	var out bytes.Buffer
 
 	run(t.Context(), []string{"admin", "member", "acme", "heir", "--role", "owner", "--data", t.TempDir()}, strings.NewReader(""), &out, &out)

@@ -20,6 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/conform"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/hub/backup"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // expect runs mcphub, and fails unless it ends with a code and prints a text.
@@ -43,6 +44,8 @@ func newBackupKey(t *testing.T) (file, flag string) {
 }
 
 func TestVerifyFindsDamage(t *testing.T) {
+	t.Parallel()
+
 	data, _ := hubWithBundle(t)
 	key, recipient := newBackupKey(t)
 	other, _ := newBackupKey(t)
@@ -93,6 +96,8 @@ func withKey(t *testing.T, a backup.Archive, key string) backup.Archive {
 }
 
 func TestBackupsInABucket(t *testing.T) {
+	t.Parallel()
+
 	t.Run("directory", func(t *testing.T) { testBucket(t, "file://"+filepath.ToSlash(t.TempDir())) })
 	t.Run("s3", func(t *testing.T) { testBucket(t, strings.Replace(conform.Bucket(t), "?", "/hub?", 1)) })
 }
@@ -165,6 +170,8 @@ func testBucket(t *testing.T, address string) {
 }
 
 func TestLargeUploadsToS3(t *testing.T) {
+	t.Parallel()
+
 	bucket, err := blobstore.OpenFolder(t.Context(), conform.Bucket(t), false)
 	must(t, err)
 
@@ -190,8 +197,8 @@ func TestLargeUploadsToS3(t *testing.T) {
 }
 
 func TestAgeProgram(t *testing.T) {
-	if _, err := exec.LookPath("age"); err != nil && os.Getenv("MCPHUB_TEST_ALL") != "1" {
-		t.Skipf("%v: run make test-operation", err)
+	if _, err := exec.LookPath("age"); err != nil {
+		testenv.Missing(t, "age: run make test-operation")
 	}
 
 	data, _ := hubWithBundle(t)

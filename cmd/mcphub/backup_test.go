@@ -66,6 +66,8 @@ func hubWithBundle(t *testing.T) (data, file string) {
 // TestBackupNeedsBundles: a backup without all bundles fails and leaves no file, unless --partial is set. Restoring a
 // partial backup lists what is missing.
 func TestBackupNeedsBundles(t *testing.T) {
+	t.Parallel()
+
 	data, file := hubWithBundle(t)
 	dir := t.TempDir()
 	target := filepath.Join(dir, "hub.tar.gz")
@@ -114,6 +116,8 @@ func TestBackupNeedsBundles(t *testing.T) {
 
 // TestBackupNeedsImages: a backup fails if the manifest of an image is missing.
 func TestBackupNeedsImages(t *testing.T) {
+	t.Parallel()
+
 	data, _ := hubWithBundle(t)
 	store, err := blobstore.Open(t.Context(), "file://"+filepath.ToSlash(filepath.Join(data, "blobs")))
 	must(t, err)

@@ -49,6 +49,8 @@ func TestConfigTells(t *testing.T) {
 
 // TestHelpShowsWhatApplies: the help of each command lists its settings.
 func TestHelpShowsWhatApplies(t *testing.T) {
+	t.Parallel()
+
 	for command, want := range map[string][3]bool{ // The flags are --rate-limit, --database, and --allow-private-networks.
 		"":               {false, false, false},
 		"version":        {false, false, false},
@@ -71,6 +73,8 @@ func TestHelpShowsWhatApplies(t *testing.T) {
 
 // TestSettingsFileAsSaved: the settings file can have any encoding with a byte-order mark, and an unreadable one is named.
 func TestSettingsFileAsSaved(t *testing.T) {
+	t.Parallel()
+
 	dir := t.TempDir()
 	path := filepath.Join(dir, "mcphub.yaml")
 

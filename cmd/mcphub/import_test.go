@@ -13,6 +13,8 @@ const good = `{"servers": [{"server": {"name": "io.github.acme/weather", "descri
 // TestImportReports: the exit code says whether each path had something to import, and names from catalogs cannot
 // control the terminal.
 func TestImportReports(t *testing.T) {
+	t.Parallel()
+
 	dir := t.TempDir()
 	path := func(name, text string) string {
 		p := filepath.Join(dir, name)

@@ -17,6 +17,8 @@ import (
 )
 
 func TestJobCommands(t *testing.T) {
+	t.Parallel()
+
 	ctx, data := t.Context(), t.TempDir()
 
 	c, err := config.Parse("--data", data)

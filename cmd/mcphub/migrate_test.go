@@ -10,6 +10,8 @@ import (
 )
 
 func TestMigrate(t *testing.T) {
+	t.Parallel()
+
 	data := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(data, config.DatabaseFile), nil, 0o600))
 

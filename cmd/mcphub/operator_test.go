@@ -6,10 +6,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // TestHintsMaskPasswords: restore and import repeat --database in the commands that they suggest.
 func TestHintsMaskPasswords(t *testing.T) {
+	t.Parallel()
+
 	for _, url := range []string{"postgres://hub:secret@db/hub", "postgres://hub:secret@db1:5432,db2/hub", "postgres://hub@db1:5432,db2/hub?password=secret"} {
 		cmd := newRoot()
 		must(t, cmd.ParseFlags([]string{"--database", url}))
@@ -21,12 +25,12 @@ func TestHintsMaskPasswords(t *testing.T) {
 }
 
 func TestConnectionErrors(t *testing.T) {
-	untrusted, closed := httptest.NewTLSServer(nil), httptest.NewServer(nil)
+	t.Parallel()
+
+	untrusted := httptest.NewTLSServer(nil)
 	defer untrusted.Close()
 
-	closed.Close()
-
-	addr := closed.Listener.Addr().String()
+	addr := testenv.Address()
 
 	for args, wants := range map[string][]string{
 		"admin user list --database postgres://hub:secret@" + addr + "/hub": {"(postgres): connection refused\ncause: ", addr, "hint: check the host and the port"},
@@ -42,6 +46,8 @@ func TestConnectionErrors(t *testing.T) {
 }
 
 func TestListCommands(t *testing.T) {
+	t.Parallel()
+
 	data, file := t.TempDir(), filepath.Join(t.TempDir(), "list.json")
 	must(t, os.WriteFile(file, []byte(good), 0o600))
 

@@ -7,6 +7,8 @@ import (
 )
 
 func TestUserCommands(t *testing.T) {
+	t.Parallel()
+
 	data := t.TempDir()
 	admin := func(args string) string { return said(t, append(strings.Fields("admin "+args), "--data", data)...) }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/resolve"
 	"github.com/mcphub/mcphub/internal/format/semver"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // brute solves by the documentation of Solver, without optimization: it decides in the order of requirements, prefers
@@ -187,6 +188,8 @@ func graph(r *rand.Rand) string {
 // TestAgainstBruteForce: on small graphs, the solver gives the same result as trying everything, with all preferences,
 // or both find none, and its advice works. The result is always the same.
 func TestAgainstBruteForce(t *testing.T) {
+	testenv.Slow(t, "compares thousands of cases")
+
 	const rounds = 1500
 
 	solved, refused := 0, 0

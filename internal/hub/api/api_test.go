@@ -26,6 +26,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/backend/memcache"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/changelog"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
@@ -53,8 +54,7 @@ func newHub(t testing.TB, change func(*api.Config)) *hubUnderTest {
 	h.contract = sync.OnceValues(h.loadContract)
 	clock := func() time.Time { return time.Now().UTC() }
 	log := slog.New(slog.NewTextHandler(io.Discard, nil))
-	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Now: clock, Log: log})
-	must(t, err)
+	store := storetest.Open(t, clock)
 	blobs, err := blobstore.Open(t.Context(), "file://"+filepath.ToSlash(t.TempDir()))
 	must(t, err)
 	index, err := bleveindex.Open("")
@@ -103,7 +103,7 @@ func newHub(t testing.TB, change func(*api.Config)) *hubUnderTest {
 
 	stop := runner.Start(context.WithoutCancel(t.Context()))
 
-	t.Cleanup(func() { h.server.Close(); stop(); index.Close(); store.Close() })
+	t.Cleanup(func() { h.server.Close(); stop(); index.Close() })
 
 	return h
 }

@@ -11,6 +11,8 @@ import (
 
 // TestDecodedSlash: the names of servers work with %2F, and with the slash that some proxies make of it.
 func TestDecodedSlash(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	token := h.anonymousToken()
 	name := anonymous + "weather"
@@ -34,6 +36,8 @@ func TestDecodedSlash(t *testing.T) {
 
 // TestProxyAdvice: a hub behind a proxy logs once which settings it lacks.
 func TestProxyAdvice(t *testing.T) {
+	t.Parallel()
+
 	for _, tt := range []struct {
 		rule    string
 		trusted []string

@@ -190,6 +190,8 @@ func (h *hubUnderTest) openAPI() object {
 
 // TestContractNotices: the check that all tests rely on finds wrong responses.
 func TestContractNotices(t *testing.T) {
+	t.Parallel()
+
 	c, err := newHub(t, nil).contract()
 	must(t, err)
 
@@ -215,6 +217,8 @@ func TestContractNotices(t *testing.T) {
 
 // TestContractWithRealServers reads the starter catalog through every public operation about a server.
 func TestContractWithRealServers(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	entries, err := catalogs.Starter()
 	must(t, err)

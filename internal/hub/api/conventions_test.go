@@ -21,6 +21,8 @@ func remoteJSON(name, version string) string {
 
 // TestUUIDAsID: every operation with {id} answers the same for the UUID of a server as for its name.
 func TestUUIDAsID(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	token, other := h.account("acme", core.RoleUser, core.ScopePublish), h.account("other", core.RoleUser, core.ScopePublish)
 	h.publish("@acme/weather", token, remoteJSON("@acme/weather", "1.0.0"), nil, "").want(t, 201)
@@ -48,6 +50,8 @@ func TestUUIDAsID(t *testing.T) {
 
 // TestCompression: JSON is compressed for clients that accept it, whether it is cached or not.
 func TestCompression(t *testing.T) {
+	t.Parallel()
+
 	h := filled(t)
 	token := h.account("reader", core.RoleUser, core.ScopeRead)
 
@@ -80,6 +84,8 @@ func TestCompression(t *testing.T) {
 
 // TestETagWithKey: responses to a key can be revalidated, and no shared cache has them.
 func TestETagWithKey(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	token := h.account("acme", core.RoleUser, core.ScopePublish)
 	h.publish("@acme/weather", token, remoteJSON("@acme/weather", "1.0.0"), nil, "").want(t, 201)
@@ -103,6 +109,8 @@ func TestETagWithKey(t *testing.T) {
 }
 
 func TestBundleAsOctetStream(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	token := h.account("acme", core.RoleUser, core.ScopePublish)
 	manifest := mcpJSON("@acme/weather", "1.0.0")
@@ -119,11 +127,15 @@ func TestBundleAsOctetStream(t *testing.T) {
 
 // TestPanicWhileBuffering: a handler that panics gives 500, not an empty 200.
 func TestPanicWhileBuffering(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, func(c *api.Config) { c.Now = nil })
 	h.do("GET", "/api/v1/servers?sort=updated", "", nil).want(t, 500)
 }
 
 func TestLoginRetryAfter(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, func(c *api.Config) {
 		for range 10 {
 			c.Limiter.Allow(t.Context(), "l:127.0.0.1", core.Rate{Limit: 10, Window: time.Minute})
@@ -147,6 +159,8 @@ func TestLoginRetryAfter(t *testing.T) {
 }
 
 func TestUnsupportedMediaType(t *testing.T) {
+	t.Parallel()
+
 	m := newHub(t, nil).do("POST", "/api/v1/auth/login", "", "user=acme", "Content-Type", "application/x-www-form-urlencoded").want(t, 415).json(t)
 	if m["kind"] != "malformed" || m["hint"] != "send JSON with Content-Type: application/json" {
 		t.Error(m)
@@ -155,6 +169,8 @@ func TestUnsupportedMediaType(t *testing.T) {
 
 // TestCredentialBeforeInput: without a valid credential, the status is 401 whatever else is wrong.
 func TestCredentialBeforeInput(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 
 	paths := h.openAPI().at("paths")
@@ -180,6 +196,8 @@ func TestCredentialBeforeInput(t *testing.T) {
 
 // TestBadKeyOnPublicReads: a wrong key is refused, except where that would stop clients that cannot know better.
 func TestBadKeyOnPublicReads(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	h.account("acme", core.RoleUser, core.ScopeRead)
 
@@ -202,6 +220,8 @@ func TestBadKeyOnPublicReads(t *testing.T) {
 
 // TestWholeNumbers: integers may be written with a fraction or an exponent, and errors name no Go types.
 func TestWholeNumbers(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	h.account("acme", core.RoleUser, core.ScopeRead)
 	token := h.do("POST", "/api/v1/auth/login", "", `{"user": "acme", "password": "correct horse battery"}`).json(t)["accessToken"].(string)
@@ -216,6 +236,8 @@ func TestWholeNumbers(t *testing.T) {
 
 // TestRPCErrors: /mcp refuses requests in JSON-RPC, not in plain text.
 func TestRPCErrors(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 
 	for _, c := range []struct {

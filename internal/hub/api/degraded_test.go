@@ -31,6 +31,8 @@ func importServer(t *testing.T, store *sqlstore.Store, id, name string) {
 
 // TestBundleWithoutBytes: a missing bundle gives an error instead of an empty file.
 func TestBundleWithoutBytes(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	importServer(t, h.store, "s1", "io.github.acme/notes")
 
@@ -52,6 +54,8 @@ func (stuckIndex) Rebuild(context.Context, func(func(context.Context, []core.Doc
 
 // TestReadyWhileDegraded: a hub with an outdated index or missing bundles stays ready, and reports it.
 func TestReadyWhileDegraded(t *testing.T) {
+	t.Parallel()
+
 	index, err := bleveindex.Open("")
 	must(t, err)
 

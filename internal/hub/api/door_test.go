@@ -27,6 +27,8 @@ var badCursors = map[string]string{
 }
 
 func TestBadCursors(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 
 	for _, path := range []string{"/v0.1/servers", "/v0/servers", "/api/v1/servers", "/api/v1/search", "/api/v1/capabilities"} {
@@ -59,6 +61,8 @@ func TestBadCursors(t *testing.T) {
 
 // TestNUL: no request can store a NUL character, which PostgreSQL does not support.
 func TestNUL(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 
 	token := h.account("acme", core.RoleUser, core.ScopePublish)
@@ -75,6 +79,8 @@ func TestNUL(t *testing.T) {
 }
 
 func TestMethods(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	token := h.account("acme", core.RoleUser, core.ScopePublish)
 	manifest := mcpJSON("@acme/weather", "1.0.0")
@@ -111,6 +117,8 @@ func TestMethods(t *testing.T) {
 }
 
 func TestUnknownPaths(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	for path, hint := range map[string]string{
 		"/nothing":      "see the API documentation: http://hub.example.com/docs/api",
@@ -140,6 +148,8 @@ func TestUnknownPaths(t *testing.T) {
 // TestNamesInPaths: a name is one path segment, whether escaped or not, and "+" and "%2B" are the same in versions.
 // Invalid names are not found.
 func TestNamesInPaths(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	token := h.account("acme", core.RoleUser, core.ScopePublish)
 	body := serverJSON("acme/weather", "1.0.0+build.7")
@@ -182,6 +192,8 @@ func TestNamesInPaths(t *testing.T) {
 
 // TestForwardedFor: X-Forwarded-For only counts if a trusted proxy sent it.
 func TestForwardedFor(t *testing.T) {
+	t.Parallel()
+
 	for _, c := range []struct {
 		rule    string
 		proxies []string
@@ -211,6 +223,8 @@ func TestForwardedFor(t *testing.T) {
 
 // TestKeyRateLimit: each key has its own limit, separate from its address, other keys, and wrong keys.
 func TestKeyRateLimit(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, func(c *api.Config) { c.RateLimit, c.KeyRateLimit = 2, 4 })
 
 	one, two := h.account("acme", core.RoleUser, core.ScopeRead), h.account("other", core.RoleUser, core.ScopeRead)
@@ -236,6 +250,8 @@ func TestKeyRateLimit(t *testing.T) {
 }
 
 func TestHealthOnly(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, func(c *api.Config) { c.HealthOnly = true })
 	for path, status := range map[string]int{
 		"/healthz": 200, "/readyz": 200, "/metrics": 200, "/v0.1/servers": 404, "/api/v1/servers": 404, "/": 404, "/docs/api": 404, "/openapi.json": 404,
@@ -246,6 +262,8 @@ func TestHealthOnly(t *testing.T) {
 
 // TestHugeHeader: a header above the limit gives status 431.
 func TestHugeHeader(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	conn, err := net.Dial("tcp", h.server.Listener.Addr().String())
 	must(t, err)

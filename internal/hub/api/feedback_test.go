@@ -9,6 +9,8 @@ import (
 
 // TestReports: anyone can report, within a limit, and only the publisher reads the reports.
 func TestReports(t *testing.T) {
+	t.Parallel()
+
 	const server = "/api/v1/servers/@acme%2Fweather"
 
 	h := newHub(t, nil)
@@ -42,6 +44,8 @@ func TestReports(t *testing.T) {
 }
 
 func TestRestore(t *testing.T) {
+	t.Parallel()
+
 	const version = "/api/v1/servers/@acme%2Fweather/versions/1.0.0"
 
 	h := newHub(t, nil)

@@ -223,6 +223,8 @@ var (
 )
 
 func TestBadForms(t *testing.T) {
+	t.Parallel()
+
 	for _, c := range badForms {
 		_, err := readForm(c.contentType, brokenReader{strings.NewReader(c.body)})
 		if err == nil || err.Error() != c.message {
@@ -241,6 +243,8 @@ func TestBadForms(t *testing.T) {
 }
 
 func TestContentDigests(t *testing.T) {
+	t.Parallel()
+
 	if got, err := contentDigest(""); got != "" || err != nil {
 		t.Errorf("no header: %q %v", got, err)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/api"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // toolTimeout ends a tool that hangs. The slowest needs about a minute of processor time.
@@ -30,8 +31,8 @@ func newWorkshop(t *testing.T, language, program string, change func(*api.Config
 	t.Helper()
 
 	for _, name := range []string{"bash", program} {
-		if _, err := exec.LookPath(name); err != nil && os.Getenv("MCPHUB_TEST_ALL") != "1" {
-			t.Skipf("needs %s", name)
+		if _, err := exec.LookPath(name); err != nil {
+			testenv.Missing(t, name)
 		}
 	}
 
@@ -39,7 +40,7 @@ func newWorkshop(t *testing.T, language, program string, change func(*api.Config
 
 	var log bytes.Buffer
 
-	install := exec.CommandContext(t.Context(), "bash", "../../../scripts/api-tools.sh", language)
+	install := testenv.Script(t.Context(), "../../../scripts/api-tools.sh", language)
 	install.Stderr = &log
 
 	tools, err := install.Output()

@@ -13,6 +13,8 @@ import (
 // TestImagesGetWhatWasSent: requests for images keep their method and path, and their errors have the registry's
 // format.
 func TestImagesGetWhatWasSent(t *testing.T) {
+	t.Parallel()
+
 	var seen []string
 
 	h := newHub(t, func(c *api.Config) {
@@ -62,6 +64,8 @@ func TestImagesGetWhatWasSent(t *testing.T) {
 }
 
 func TestImageUsageIsForOwners(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 
 	token := h.account("acme", core.RoleUser, core.ScopePublish)

@@ -26,6 +26,8 @@ func (o *outside) key(token string, request claims) string {
 }
 
 func TestKeyLimits(t *testing.T) {
+	t.Parallel()
+
 	o := newOutside(t, false)
 	owner, _ := o.user("acme", core.RoleUser)
 	boss, _ := o.user("boss", core.RoleAdmin)
@@ -67,6 +69,8 @@ func TestKeyLimits(t *testing.T) {
 }
 
 func TestKeyChecksum(t *testing.T) {
+	t.Parallel()
+
 	o := newOutside(t, false)
 	owner, actor := o.user("acme", core.RoleUser)
 
@@ -87,6 +91,8 @@ func TestKeyChecksum(t *testing.T) {
 }
 
 func TestLeakedKeyIsRevoked(t *testing.T) {
+	t.Parallel()
+
 	o := newOutside(t, false)
 	owner, _ := o.user("acme", core.RoleUser)
 	leaked, kept, scanner := o.key(owner, claims{}), o.key(owner, claims{}), newCIIssuer(t).key

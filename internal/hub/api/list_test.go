@@ -29,6 +29,8 @@ func (h *hubUnderTest) pages(query string, limit int) []string {
 
 // TestListFilters: the list has the filters of the search, with the same results, in every order.
 func TestListFilters(t *testing.T) {
+	t.Parallel()
+
 	h := filled(t)
 
 	for query, want := range map[string]string{
@@ -65,6 +67,8 @@ func TestListFilters(t *testing.T) {
 
 // TestLongFilteredList: a filtered list goes on where a search ends.
 func TestLongFilteredList(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 
 	var want []string

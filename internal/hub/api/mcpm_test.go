@@ -7,6 +7,8 @@ import (
 )
 
 func TestMcpm(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, func(c *api.Config) { c.Mcpm = "1.4.2" })
 
 	got := h.do("GET", "/api/v1/mcpm", "", nil).want(t, 200)

@@ -56,6 +56,8 @@ func (h *hubUnderTest) found(query string) (all []string, next string) {
 // TestOfficialSearch: name matches come first, then what the hub's search finds. Requests for changes or for one version
 // number only match names.
 func TestOfficialSearch(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	token := h.anonymousToken()
 
@@ -95,6 +97,8 @@ func TestOfficialSearch(t *testing.T) {
 // TestVSCode sends the requests of VS Code: a probe, pages with an unescaped cursor and without the search text, and a
 // look-up.
 func TestVSCode(t *testing.T) {
+	t.Parallel()
+
 	for _, limit := range []int{1, 3, 7, 14, 100} {
 		t.Run(fmt.Sprint("limit ", limit), func(t *testing.T) { pagesWhilePublishing(t, limit) })
 	}
@@ -169,6 +173,8 @@ func (downIndex) Search(context.Context, core.SearchQuery) (core.SearchResult, e
 
 // TestOfficialSearchWithoutEngine: name matches do not need a search engine. Such responses are not cached.
 func TestOfficialSearchWithoutEngine(t *testing.T) {
+	t.Parallel()
+
 	index, err := bleveindex.Open("")
 	must(t, err)
 

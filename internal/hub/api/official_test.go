@@ -37,6 +37,8 @@ func official(m map[string]any) map[string]any {
 }
 
 func TestOfficialPublishAndRead(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	token := h.anonymousToken()
 	name := anonymous + "weather"
@@ -71,6 +73,8 @@ func TestOfficialPublishAndRead(t *testing.T) {
 }
 
 func TestOfficialPublishRefuses(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	token := h.anonymousToken()
 	name := anonymous + "weather"
@@ -113,6 +117,8 @@ func TestOfficialPublishRefuses(t *testing.T) {
 
 // TestDuplicateVersion: release workflows take these words of the official registry for success when they run again.
 func TestDuplicateVersion(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	token := h.anonymousToken()
 
@@ -133,6 +139,8 @@ func TestDuplicateVersion(t *testing.T) {
 }
 
 func TestOfficialListParameters(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	for query, status := range map[string]int{
 		"limit=0": 422, "limit=101": 422, "limit=x": 422, "search=ab": 422, "updated_since=yesterday": 400,
@@ -153,6 +161,8 @@ func TestOfficialListParameters(t *testing.T) {
 }
 
 func TestOfficialStatus(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	token := h.anonymousToken()
 	name := anonymous + "weather"
@@ -207,6 +217,8 @@ func TestOfficialStatus(t *testing.T) {
 }
 
 func TestOfficialValidate(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 
 	ok := h.do("POST", "/v0.1/validate", "", serverJSON("io.github.acme/weather", "1.0.0")).want(t, 200).json(t)

@@ -20,6 +20,8 @@ var operationName = regexp.MustCompile(`^[a-z]+([A-Z][a-z]+)*$`)
 
 // TestOperationRules: each operation has what generated clients and their users need.
 func TestOperationRules(t *testing.T) {
+	t.Parallel()
+
 	doc := newHub(t, withAllOperations).openAPI()
 
 	for path := range doc.at("paths") {
@@ -108,6 +110,8 @@ var inServerJSON = map[string]bool{"Argument": true, "Icon": true, "Input": true
 
 // TestSchemaRules: each property has a description, and a type with its values or an example. Nothing is null.
 func TestSchemaRules(t *testing.T) {
+	t.Parallel()
+
 	schemas := newHub(t, withAllOperations).openAPI().at("components", "schemas")
 	count := 0
 
@@ -155,6 +159,8 @@ func checkValue(t *testing.T, where string, s object, needsExample bool) {
 
 // TestExamplesWork: the examples of mcp.json and server.json are accepted as they are.
 func TestExamplesWork(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	token := h.account("acme", core.RoleUser, core.ScopePublish)
 	schemas := h.openAPI().at("components", "schemas")

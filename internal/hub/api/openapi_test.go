@@ -66,6 +66,8 @@ var inPath = regexp.MustCompile(`\{([^}]+)\}`)
 // TestOpenAPI: the document is valid OpenAPI 3.1 and has all promised operations. Each operation has a unique ID, a
 // summary, a known tag, its path parameters, and an error response, and all references resolve.
 func TestOpenAPI(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	body := h.do("GET", "/openapi.json", "", nil).want(t, 200).body
 
@@ -159,6 +161,8 @@ func leads(doc map[string]any, ref string) bool {
 
 // TestSecretsNeedSomebody: operations that require a credential refuse requests without one or with a wrong one.
 func TestSecretsNeedSomebody(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 
 	var doc document

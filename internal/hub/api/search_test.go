@@ -61,6 +61,8 @@ func (h *hubUnderTest) names(path string) string {
 }
 
 func TestSearch(t *testing.T) {
+	t.Parallel()
+
 	h := filled(t)
 	for query, want := range map[string]string{
 		"q=postgres":                                "@acme/postgres @acme/postgres-backup",
@@ -106,6 +108,8 @@ func TestSearch(t *testing.T) {
 
 // TestSearchCursor: a cursor contains the query, and each server is on one page only.
 func TestSearchCursor(t *testing.T) {
+	t.Parallel()
+
 	h := filled(t)
 
 	var all []string
@@ -129,6 +133,8 @@ func TestSearchCursor(t *testing.T) {
 }
 
 func TestSuggestAndRelated(t *testing.T) {
+	t.Parallel()
+
 	h := filled(t)
 
 	for query, want := range map[string]string{"pos": "server @acme/postgres, server @acme/postgres-backup", "run": "tool run_query", "zzz": "", "": "",
@@ -152,6 +158,8 @@ func TestSuggestAndRelated(t *testing.T) {
 
 // TestQuality: each part has its evidence, and parts without a measurement have no number.
 func TestQuality(t *testing.T) {
+	t.Parallel()
+
 	h := filled(t)
 	m := h.do("GET", "/api/v1/servers/%40acme%2Fpostgres/quality", "", nil).want(t, 200).json(t)
 

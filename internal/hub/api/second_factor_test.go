@@ -11,6 +11,8 @@ import (
 )
 
 func TestLoginWithCode(t *testing.T) {
+	t.Parallel()
+
 	var config api.Config
 
 	h := newHub(t, func(c *api.Config) { config = *c })

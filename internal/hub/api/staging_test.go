@@ -29,6 +29,8 @@ func (o *outside) held(token, name, version string) string {
 
 // TestStagedByCI: the first version of a stage-only publisher is invisible until a maintainer approves it with a passkey.
 func TestStagedByCI(t *testing.T) {
+	t.Parallel()
+
 	o := newOutside(t, false)
 	owner, actor := o.user("acme", core.RoleUser)
 	o.trust(owner, claims{"stageOnly": true})
@@ -74,6 +76,8 @@ func TestStagedByCI(t *testing.T) {
 
 // TestStagingRequired: no operation and no credential avoids the rule, and only a passkey ends it.
 func TestStagingRequired(t *testing.T) {
+	t.Parallel()
+
 	o := newOutside(t, false)
 	owner, actor := o.user("acme", core.RoleUser)
 	boss, _ := o.user("boss", core.RoleAdmin)
@@ -107,6 +111,8 @@ func TestStagingRequired(t *testing.T) {
 
 // TestStagingOutlastsMoves: renaming an account keeps its rule, and a transfer releases no version.
 func TestStagingOutlastsMoves(t *testing.T) {
+	t.Parallel()
+
 	o := newOutside(t, false)
 	owner, actor := o.user("acme", core.RoleUser)
 	other, _ := o.user("other", core.RoleUser)

@@ -12,6 +12,8 @@ import (
 
 // TestTools uses the hub as an MCP server.
 func TestTools(t *testing.T) {
+	t.Parallel()
+
 	h := filled(t)
 	s, err := mcp.NewClient(&mcp.Implementation{Name: "tester", Version: "1"}, nil).Connect(t.Context(),
 		&mcp.StreamableClientTransport{Endpoint: h.server.URL + "/mcp"}, nil)
@@ -73,6 +75,8 @@ func TestTools(t *testing.T) {
 
 // TestToolsListener: a client that wants to hear of changed tools connects at once, because the hub promises none.
 func TestToolsListener(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	options := &mcp.ClientOptions{ToolListChangedHandler: func(context.Context, *mcp.ToolListChangedRequest) {}}
 

@@ -16,6 +16,8 @@ import (
 
 // TestTrustedGitHub: a workflow publishes a server that does not exist yet, with either format of the subject.
 func TestTrustedGitHub(t *testing.T) {
+	t.Parallel()
+
 	o := newOutside(t, false)
 	owner, actor := o.user("acme", core.RoleUser)
 	o.github.HandleFunc("GET /repos/acme/weather", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"id": 74, "owner": {"id": 65}}`) })
@@ -63,6 +65,8 @@ func TestTrustedGitHub(t *testing.T) {
 }
 
 func TestTrustedRefusals(t *testing.T) {
+	t.Parallel()
+
 	o := newOutside(t, false)
 	owner, _ := o.user("acme", core.RoleUser)
 	other, _ := o.user("other", core.RoleUser)
@@ -102,6 +106,8 @@ func TestTrustedRefusals(t *testing.T) {
 
 // TestTrustedOwnIssuers: a namespace adds a self-managed GitLab and another issuer, which other namespaces cannot use.
 func TestTrustedOwnIssuers(t *testing.T) {
+	t.Parallel()
+
 	o := newOutside(t, false)
 	owner, actor := o.user("acme", core.RoleUser)
 	other, _ := o.user("other", core.RoleUser)
@@ -149,6 +155,8 @@ func TestTrustedOwnIssuers(t *testing.T) {
 
 // TestTrustedFollowsOwner: a publisher outlasts a rename, also under the old name, but no transfer.
 func TestTrustedFollowsOwner(t *testing.T) {
+	t.Parallel()
+
 	o := newOutside(t, false)
 	owner, _ := o.user("acme", core.RoleUser)
 	o.user("other", core.RoleUser)

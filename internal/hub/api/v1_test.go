@@ -104,6 +104,8 @@ func (h *hubUnderTest) settled(name, version, token string) map[string]any {
 }
 
 func TestPublishWithBundle(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	token := h.account("acme", core.RoleUser, core.ScopePublish)
 	manifest := mcpJSON("@acme/weather", "1.0.0")
@@ -157,6 +159,8 @@ func TestPublishWithBundle(t *testing.T) {
 }
 
 func TestPublishRejectsBadBundles(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	token := h.account("acme", core.RoleUser, core.ScopePublish)
 
@@ -189,6 +193,8 @@ func TestPublishRejectsBadBundles(t *testing.T) {
 }
 
 func TestIdempotencyKey(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	token := h.account("acme", core.RoleUser, core.ScopePublish)
 	manifest := mcpJSON("@acme/weather", "1.0.0")
@@ -207,6 +213,8 @@ func TestIdempotencyKey(t *testing.T) {
 }
 
 func TestWithdraw(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	token := h.account("acme", core.RoleUser, core.ScopePublish)
 	reader := h.account("reader", core.RoleUser, core.ScopeRead)
@@ -250,6 +258,8 @@ func TestWithdraw(t *testing.T) {
 }
 
 func TestAccounts(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	h.account("acme", core.RoleUser, core.ScopePublish)
 	h.do("POST", "/api/v1/auth/login", "", map[string]any{"user": "acme", "password": "wrong horse"}).want(t, 401)
@@ -287,6 +297,8 @@ func TestAccounts(t *testing.T) {
 }
 
 func TestListSearchAndConfig(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 
 	token := h.anonymousToken()
@@ -365,6 +377,8 @@ func TestListSearchAndConfig(t *testing.T) {
 }
 
 func TestAnswersAreKeptAndRenewed(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	token := h.anonymousToken()
 	name := anonymous + "weather"
@@ -385,6 +399,8 @@ func TestAnswersAreKeptAndRenewed(t *testing.T) {
 }
 
 func TestRateLimitAndHealth(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, func(c *api.Config) { c.RateLimit = 3 })
 	for range 3 {
 		r := h.do("GET", "/v0.1/ping", "", nil).want(t, 200)
@@ -422,6 +438,8 @@ func TestRateLimitAndHealth(t *testing.T) {
 }
 
 func TestDocs(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 
 	m := h.do("GET", "/openapi.json", "", nil).want(t, 200).json(t)
@@ -433,6 +451,8 @@ func TestDocs(t *testing.T) {
 // TestFirstPublishesAtOnce publishes several first versions of a new server at the same time. All of them belong to the
 // same server.
 func TestFirstPublishesAtOnce(t *testing.T) {
+	t.Parallel()
+
 	h := newHub(t, nil)
 	token := h.anonymousToken()
 

@@ -66,6 +66,8 @@ func (o *outside) verify(token, namespace string, claim claims, status int) {
 
 // TestVerifyDomain: an account verifies a domain, and then mcp-publisher signs in with the key that it had at that time.
 func TestVerifyDomain(t *testing.T) {
+	t.Parallel()
+
 	o := newOutside(t, false)
 	owner, _ := o.user("acme", core.RoleUser)
 	other, _ := o.user("other", core.RoleUser)
@@ -115,6 +117,8 @@ func TestVerifyDomain(t *testing.T) {
 
 // TestOpenLoginSparesOwners: a domain gives no rights to a namespace that an account owns, even below it.
 func TestOpenLoginSparesOwners(t *testing.T) {
+	t.Parallel()
+
 	o := newOutside(t, true)
 	o.user("acme", core.RoleUser)
 
@@ -185,6 +189,8 @@ func TestVerifyGitHub(t *testing.T) {
 
 // TestOpenLoginBindsGitHubID: the first login binds a free namespace to its ID, which can later claim it for an account.
 func TestOpenLoginBindsGitHubID(t *testing.T) {
+	t.Parallel()
+
 	o := newOutside(t, true)
 	o.githubUsers()
 	owner, _ := o.user("acme", core.RoleUser)

@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"cmp"
@@ -16,6 +16,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry"
@@ -290,7 +291,7 @@ func (c *company) prepare(r route, credential string, server core.Name) func() *
 		":member", "missing", ":team", "missing", ":file", "missing", "{type}/{name...}", "tool/feed_okapi", "{use}", "data", "{tab}", "dependencies",
 		"{tool}", "query", "{picture}", "missing", "{provider}", "missing", "{kind}", "version.svg", "{feed}", "withdrawn.atom", "{part}", "servers-1.xml",
 		":machine", "missing", "{machine}", "missing", ":report", noSuchID, "{report}", noSuchID, ":format", "report.csv", "{format}", "report.csv",
-		":announcement", noSuchID, "{month}", Now().Format("2006-01"), "{page}", "ci", "{operation}", "getServer",
+		":announcement", noSuchID, "{month}", app.Now().Format("2006-01"), "{page}", "ci", "{operation}", "getServer",
 		"{repository}/blobs", string(server)+"/blobs/"+digest.SHA256([]byte(imageConfig)), "{repository}/manifests", string(server)+"/manifests/"+tag,
 		"{repository}/tags", string(server)+"/tags/list", "{repository}/uploads", string(server)+"/blobs/uploads/",
 		"{repository}/upload", string(server)+"/blobs/uploads/"+noSuchID)

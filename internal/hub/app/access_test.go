@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"encoding/json"
@@ -36,6 +36,8 @@ var allowed = map[string]string{
 }
 
 func TestEveryRouteHasARule(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	routes := c.Handler.(api.Router).Routes()
 
@@ -64,6 +66,8 @@ func TestEveryRouteHasARule(t *testing.T) {
 
 // The API is the outer router, and passes only the patterns of web.Paths to the site.
 func TestEveryRouteIsReached(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 
 	unrouted := func(w *httptest.ResponseRecorder) bool {
@@ -98,6 +102,8 @@ func refuses(r route, role string, w *httptest.ResponseRecorder) bool {
 
 // TestAccess sends every request with every role. Refused ones must change nothing.
 func TestAccess(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	c.indexed()
 
@@ -135,7 +141,7 @@ func errorIn(w *httptest.ResponseRecorder) string {
 }
 
 // changing are the parts of responses that depend on the time or on chance.
-var changing = regexp.MustCompile(`<time.*?</time>|\d{4}-\d\d-\d\dT[\d:.]+Z|(data-options|name="state" value)="[^"]*"|"token":"[^"]*"|"access_token":"[^"]*"`)
+var changing = regexp.MustCompile(`<time.*?</time>|\d{4}-\d\d-\d\dT[\d:.]+Z|(data-options|name="state" value)="[^"]*"|"token":"[^"]*"|"access_token":"[^"]*"|"expires_in":\d+`)
 
 // answers returns all that a credential can learn about a server from the routes.
 func (c *company) answers(credential string, server core.Name) map[string]string {
@@ -159,6 +165,8 @@ func (c *company) answers(credential string, server core.Name) map[string]string
 // TestPrivateServersDoNotShow: for those who cannot see it, every response is the same as before a server existed. That includes
 // counts, suggestions, corrections, and errors.
 func TestPrivateServersDoNotShow(t *testing.T) {
+	t.Parallel()
+
 	for visibility, strangers := range map[core.Visibility][]string{
 		core.Private: {"anonymous", "outsider", "limited key"}, core.Internal: {"anonymous", "limited key"},
 	} {
@@ -222,6 +230,8 @@ func (c *company) addZebra(visibility core.Visibility) {
 }
 
 func TestRegistryURL(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	c.addZebra(core.Private)
 
@@ -256,7 +266,7 @@ func TestRegistryURL(t *testing.T) {
 
 	c.send("", "PATCH", first+"/v0.1/servers/acme%2Fzebra/status", "{}")
 
-	if strings.Contains(c.logged.String(), first) {
+	if strings.Contains(c.Logged.String(), first) {
 		t.Error("the log has the secret")
 	}
 }

@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"archive/zip"
@@ -20,6 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/format/osv/osvtest"
 	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
@@ -38,6 +39,8 @@ func (c *company) recallList() (list osv.RecallList, text string) {
 }
 
 func TestAdvisoryReachesPagesDependentsAndMirrors(t *testing.T) {
+	t.Parallel()
+
 	c, mail := newCompany(t), &advisoryMail{}
 	c.addZebra(core.Public)
 	c.Registry.SetNotifier(mail)
@@ -88,6 +91,8 @@ func TestAdvisoryReachesPagesDependentsAndMirrors(t *testing.T) {
 }
 
 func TestRecallOfPrivateServerIsSealed(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	c.addZebra(core.Private)
 
@@ -112,7 +117,9 @@ func TestRecallOfPrivateServerIsSealed(t *testing.T) {
 }
 
 func TestOSVDownload(t *testing.T) {
-	entries := osvtest.Many(100, Now())
+	t.Parallel()
+
+	entries := osvtest.Many(100, app.Now())
 
 	osv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		z := zip.NewWriter(w)
@@ -136,11 +143,13 @@ func TestOSVDownload(t *testing.T) {
 		}
 
 		entries = entries[:1] // The next export replaces this one, and its only entry is withdrawn.
-		entries[0].Withdrawn = Now()
+		entries[0].Withdrawn = app.Now()
 	}
 }
 
 func TestSourceOfAdvisories(t *testing.T) {
+	t.Parallel()
+
 	for args, want := range map[string]string{
 		"":                                  config.OSVExports + " true",
 		"--offline":                         " false",
@@ -181,6 +190,8 @@ func (g *guarded) usesLib(found ...findings.Finding) {
 }
 
 func TestScoreFollowsAdvisoriesWithoutAScan(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	g.usesLib()
 	old, v := g.upload("1.0.0"), g.upload("1.1.0")
@@ -195,7 +206,7 @@ func TestScoreFollowsAdvisoriesWithoutAScan(t *testing.T) {
 		return fmt.Sprint(srv.Security.Points, g.securityOf("tool").Score.Total, st.Score.Total)
 	}
 
-	before, entry := scores(), osvtest.Entry("MAL-1", osv.NPM, "lib", "", Now().Add(-time.Minute))
+	before, entry := scores(), osvtest.Entry("MAL-1", osv.NPM, "lib", "", app.Now().Add(-time.Minute))
 
 	g.importOSV(entry)
 
@@ -203,7 +214,7 @@ func TestScoreFollowsAdvisoriesWithoutAScan(t *testing.T) {
 		t.Errorf("with malware: %s", scores())
 	}
 
-	entry.Modified, entry.Withdrawn = Now(), Now()
+	entry.Modified, entry.Withdrawn = app.Now(), app.Now()
 
 	g.importOSV(entry)
 
@@ -213,10 +224,12 @@ func TestScoreFollowsAdvisoriesWithoutAScan(t *testing.T) {
 }
 
 func TestOutdatedAdvisoriesHoldOnlyWithAChosenSource(t *testing.T) {
+	t.Parallel()
+
 	for allow, want := range map[bool]core.State{true: core.Published, false: core.InReview} {
 		g := newGuarded(t)
 		g.Scans.Policy.AllowOutdated = allow
-		g.importOSV(osvtest.Entry("GHSA-1", osv.NPM, "lib", "", Now().AddDate(0, -1, 0)))
+		g.importOSV(osvtest.Entry("GHSA-1", osv.NPM, "lib", "", app.Now().AddDate(0, -1, 0)))
 		g.reports(func(r *findings.Result) {
 			if r.Group == findings.Dependencies {
 				r.Status, r.Reason = findings.NotRun, "outdated"
@@ -227,6 +240,8 @@ func TestOutdatedAdvisoriesHoldOnlyWithAChosenSource(t *testing.T) {
 }
 
 func TestOneEmailForEachDecision(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	v := g.upload("1.0.0")
 
@@ -262,16 +277,18 @@ func TestOneEmailForEachDecision(t *testing.T) {
 }
 
 func TestOldSigstoreRootIsReported(t *testing.T) {
+	t.Parallel()
+
 	w, file := newWatched(t), filepath.Join(t.TempDir(), "root.json")
 	w.Config.Trust.SigstoreRoot = file
 	must(t, os.WriteFile(file, nil, 0o600))
 
 	for _, days := range []int{30, 100} {
-		must(t, os.Chtimes(file, time.Time{}, Now().AddDate(0, 0, -days)))
-		must(t, w.warnOfSigstoreRoot(t.Context()))
+		must(t, os.Chtimes(file, time.Time{}, app.Now().AddDate(0, 0, -days)))
+		must(t, w.WarnOfSigstoreRoot(t.Context()))
 
-		if strings.Contains(w.logged.String(), "gh attestation trusted-root") != (days == 100) {
-			t.Errorf("after %d days: %s", days, &w.logged)
+		if strings.Contains(w.Logged.String(), "gh attestation trusted-root") != (days == 100) {
+			t.Errorf("after %d days: %s", days, &w.Logged)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"io/fs"
@@ -15,7 +15,9 @@ import (
 	"filippo.io/age"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 const rulesDir = "../../../deploy/prometheus"
@@ -47,9 +49,9 @@ func allMetrics(t *testing.T) string {
 	file := filepath.Join(t.TempDir(), "hub.pem")
 	writeCertificate(t, file, time.Hour)
 
-	address := unusedAddress(t)
+	address := testenv.Address()
 	s := newServing(t, "--addr", address, "--base-url=https://"+address, "--tls-cert", file, "--tls-key", file, "--check-certificate",
-		"--otlp-endpoint=http://"+unusedAddress(t), "--backup-to=file://"+t.TempDir(), "--backup-recipients", newRecipient(t))
+		"--otlp-endpoint=http://"+testenv.Address(), "--backup-to=file://"+t.TempDir(), "--backup-recipients", newRecipient(t))
 	s.reports()
 
 	w := httptest.NewRecorder()
@@ -73,6 +75,8 @@ func declaredParts(t *testing.T) (parts []string) {
 }
 
 func TestAlertsFitTheHubAndTheManual(t *testing.T) {
+	t.Parallel()
+
 	metrics, rules, tests := allMetrics(t), readText(t, rulesDir+"/alerts.yaml"), readText(t, rulesDir+"/alerts_test.yaml")
 	runbooks, manual := readText(t, "../../../docs/operate/runbooks.md"), readText(t, "../../../docs/operate/monitoring.md")
 
@@ -108,7 +112,10 @@ func TestAlertsFitTheHubAndTheManual(t *testing.T) {
 }
 
 func TestPromtool(t *testing.T) {
+	t.Parallel()
+
 	promtool := needProgram(t, "promtool", "operation")
+	must(t, testenv.Watch(rulesDir))
 
 	for _, args := range []string{"check rules alerts.yaml", "test rules alerts_test.yaml", "check metrics"} {
 		cmd := exec.Command(promtool, strings.Fields(args)...)
@@ -123,13 +130,15 @@ func TestPromtool(t *testing.T) {
 }
 
 func TestCounters(t *testing.T) {
-	c := newCompany(t, "--smtp-url=smtp://"+unusedAddress(t), "--scan=quick")
+	t.Parallel()
+
+	c := newCompany(t, "--smtp-url=smtp://"+testenv.Address(), "--scan=quick")
 	ctx := t.Context()
 
 	_, wrong := c.Auth.CheckPassword(ctx, "owner", "wrong") // On a busy machine, eleven hashes take so long that the limit recovers.
 
 	for range 11 {
-		_ = c.Auth.Try(ctx, auth.Attempt{Limiter: c.limiter, Network: "192.0.2.1"}, func() error { return wrong })
+		_ = c.Auth.Try(ctx, auth.Attempt{Limiter: c.Limiter(), Network: "192.0.2.1"}, func() error { return wrong })
 	}
 
 	c.Auth.Mail(ctx, "dev@example.com", core.Notice{Subject: "Hello"})
@@ -149,6 +158,8 @@ func TestCounters(t *testing.T) {
 }
 
 func TestHealthOfBackups(t *testing.T) {
+	t.Parallel()
+
 	dir := filepath.Join(t.TempDir(), "backups")
 	must(t, os.WriteFile(dir, nil, 0o600))
 
@@ -168,7 +179,7 @@ func TestHealthOfBackups(t *testing.T) {
 	schedule, err := w.BackupsTo(w.Config.Backups.To)
 	must(t, err)
 
-	schedule.Now = func() time.Time { return Now().Add(-31 * time.Hour) }
+	schedule.Now = func() time.Time { return app.Now().Add(-31 * time.Hour) }
 	_, _, err = schedule.Run(t.Context())
 	must(t, err)
 	w.reports(`"error":"there has been no backup for 31h0m0s"`)

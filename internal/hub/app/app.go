@@ -170,7 +170,7 @@ func (h *Hub) claimDataDir(context.Context) error {
 
 func (h *Hub) openStorage(ctx context.Context) (err error) {
 	c := h.Config
-	if h.Store, err = OpenStore(ctx, c, h.Log, false); err != nil {
+	if h.Store, err = OpenStore(ctx, c, h.Log, c.Relaxed); err != nil {
 		return err
 	}
 

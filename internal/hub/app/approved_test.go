@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"encoding/json"
@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/approved"
 )
@@ -24,7 +25,7 @@ type approving struct {
 const approvedList = " /api/v1/approved-servers?namespace=acme"
 
 func newApproving(t *testing.T) *approving {
-	g := &approving{guarded: newGuarded(t), until: Now().AddDate(0, 1, 0).UTC().Format(time.DateOnly)}
+	g := &approving{guarded: newGuarded(t), until: app.Now().AddDate(0, 1, 0).UTC().Format(time.DateOnly)}
 	g.Approved.Notifier = g.mail
 
 	must(t, g.Ownership.CreateTeam(t.Context(), g.owner, "acme", "backend"))
@@ -68,7 +69,7 @@ func (g *approving) wantOnMachine(role, name, versions, want string) {
 	var got []string
 
 	for version := range strings.FieldsSeq(versions) {
-		if len(issued.Configuration.Check(proof.Server{Name: name, Version: version}, Now())) == 0 {
+		if len(issued.Configuration.Check(proof.Server{Name: name, Version: version}, app.Now())) == 0 {
 			got = append(got, version)
 		}
 	}
@@ -89,6 +90,8 @@ func (g *approving) request(role, server, version string) string {
 }
 
 func TestApprovedServers(t *testing.T) {
+	t.Parallel()
+
 	const all = "1.0.0 1.1.0 1.2.0 2.0.0"
 
 	g := newApproving(t)
@@ -149,6 +152,8 @@ func TestApprovedServers(t *testing.T) {
 }
 
 func TestWhatApprovalsCannotLift(t *testing.T) {
+	t.Parallel()
+
 	g := newApproving(t)
 	grant := func(fields string, status int, texts ...string) {
 		t.Helper()
@@ -185,11 +190,13 @@ func TestWhatApprovalsCannotLift(t *testing.T) {
 	grant(`"server":"@acme/tool","version":"1.0.0"`, 409, "quarantined")
 	g.ask("owner", "GET /orgs/acme/approved/settings", "", 200, "hidden from you: @acme/tool")
 
-	g.Approved.Now = func() time.Time { return Now().AddDate(0, 2, 0) }
+	g.Approved.Now = func() time.Time { return app.Now().AddDate(0, 2, 0) }
 	g.ask("owner", "GET /orgs/acme/approved/settings", "", 200, "!good@1.0.0")
 }
 
 func TestTheOperatorApproves(t *testing.T) {
+	t.Parallel()
+
 	g := newApproving(t)
 	g.ask("admin", "PUT /api/v1/policy", `{"rules":{"requireApproval":true}}`, 200)
 

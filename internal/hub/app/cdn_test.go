@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"archive/tar"
@@ -18,6 +18,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/backend/conform"
 	"github.com/mcphub/mcphub/internal/hub/cdn"
 	"github.com/mcphub/mcphub/internal/hub/cdn/cdntest"
@@ -116,7 +117,7 @@ func (f *fronted) purgeAgain() {
 	must(f.t, err)
 
 	config := f.Jobs.Config
-	config.Now = func() time.Time { return Now().Add(30 * time.Second) }
+	config.Now = func() time.Time { return app.Now().Add(30 * time.Second) }
 	later := jobs.New(config)
 	purges.AddJobs(later)
 	must(f.t, later.Drain(f.t.Context(), cdn.AgainKind))
@@ -240,6 +241,8 @@ func TestVarnishForgetsWithdrawals(t *testing.T)    { checkWithdrawals(t, "varni
 
 // Without purges, only time removes a response. The hub's own cache must send the same headers as the policy.
 func TestResponsesExpireWithoutPurges(t *testing.T) {
+	t.Parallel()
+
 	f := newFronted(t, "unpurged", core.Public)
 	first := f.reads(f.hub, "", "acme/zebra")
 
@@ -257,6 +260,8 @@ func TestResponsesExpireWithoutPurges(t *testing.T) {
 
 // A cache that asks a hub between the change and that hub's notice of it stores the old state again.
 func TestSecondPurge(t *testing.T) {
+	t.Parallel()
+
 	f := newFronted(t, "purged", core.Public)
 	get := func() int {
 		w := httptest.NewRecorder()
@@ -296,6 +301,8 @@ func (f *fronted) download(path string, header ...string) *httptest.ResponseReco
 }
 
 func TestDownloadsFromTheCDN(t *testing.T) {
+	t.Parallel()
+
 	f := newFronted(t, "purged", core.Public, "--downloads=cdn")
 
 	for _, path := range zebraFiles {
@@ -321,6 +328,8 @@ func TestDownloadsFromTheCDN(t *testing.T) {
 }
 
 func TestDownloadsFromTheBucket(t *testing.T) {
+	t.Parallel()
+
 	f := newFronted(t, "unpurged", core.Private, "--downloads=bucket", "--blobs", conform.Bucket(t))
 
 	for i, path := range zebraFiles {

@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"encoding/json"
@@ -25,6 +25,8 @@ func (g *guarded) historyOf(query string) (list wire.ChangeList) {
 }
 
 func TestHistoryOfVersions(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 
 	g.publish(notesAt("1.0.0", "a", `"find"`))
@@ -58,6 +60,8 @@ func TestHistoryOfVersions(t *testing.T) {
 }
 
 func TestHistoryBetweenVersions(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	g.publish(notesAt("1.0.0", "a", `"find"`))
 
@@ -88,6 +92,8 @@ func TestHistoryBetweenVersions(t *testing.T) {
 }
 
 func TestPolicyRefusesBreakingMinorVersion(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	g.publish(notesAt("1.0.0", "a", `"find", "add"`))
 

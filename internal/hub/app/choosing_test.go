@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"fmt"
@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/findings"
@@ -62,6 +63,8 @@ func (w *watched) settle() {
 }
 
 func TestStarterServersHelpToChoose(t *testing.T) {
+	t.Parallel()
+
 	w := newWatched(t, "--starter=true", "--scan=quick")
 	w.settle()
 
@@ -76,6 +79,8 @@ func TestStarterServersHelpToChoose(t *testing.T) {
 }
 
 func TestPackageScanAndRepositoryCompleteAServer(t *testing.T) {
+	t.Parallel()
+
 	var asked atomic.Int32
 
 	outside := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -120,6 +125,8 @@ func TestPackageScanAndRepositoryCompleteAServer(t *testing.T) {
 }
 
 func TestComparingAndSorting(t *testing.T) {
+	t.Parallel()
+
 	ctx, w := t.Context(), newWatched(t, "--scan=quick")
 	one := w.offer("acme/one", `, "keywords": ["sql"], "configuration": {"DSN": {"required": true}},
 		"examples": [{"request": "Count <b>this</b>.", "tool": "count", "arguments": {"text": "it's"}, "result": "1 word"}]`)
@@ -148,7 +155,37 @@ func TestComparingAndSorting(t *testing.T) {
 	}
 }
 
+func TestOwnMcpmIsOfferedWhenItIsBuilt(t *testing.T) {
+	t.Parallel()
+
+	dir := t.TempDir()
+	program := filepath.Join(dir, "mcpm")
+	w := newWatched(t, "--mcpm-program", program)
+	w.Config.Version = "v0.1.0"
+
+	offered := make(chan error, 1)
+	go func() { offered <- w.Jobs.RunTask(t.Context(), "own-mcpm") }()
+
+	for !strings.Contains(w.Logged.String(), "when it is built") {
+		select {
+		case err := <-offered:
+			t.Fatalf("the hub did not wait for the program: %v", err)
+		case <-time.After(10 * time.Millisecond):
+		}
+	}
+
+	w.shows("/start", "go install")
+
+	must(t, os.WriteFile(filepath.Join(dir, "built"), []byte("a program"), 0o600))
+	must(t, os.Rename(filepath.Join(dir, "built"), program))
+	must(t, <-offered)
+
+	w.shows("/api/v1/mcpm/SHA256SUMS", "mcpm_v0.1.0_")
+}
+
 func TestOwnMcpmIsOffered(t *testing.T) {
+	t.Parallel()
+
 	program := filepath.Join(t.TempDir(), "mcpm")
 	must(t, os.WriteFile(program, []byte("a program"), 0o600))
 

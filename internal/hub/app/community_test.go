@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"encoding/json"
@@ -85,6 +85,8 @@ func (g *guarded) eventCount() int64 {
 }
 
 func TestNewAccountsMoveNoRating(t *testing.T) {
+	t.Parallel()
+
 	g := newCommunity(t)
 	before := g.eventCount()
 
@@ -122,6 +124,8 @@ func TestNewAccountsMoveNoRating(t *testing.T) {
 }
 
 func TestReviewsAndResponses(t *testing.T) {
+	t.Parallel()
+
 	g := newCommunity(t, noWaiting)
 
 	g.ask("publisher", "PUT "+openAPIPath+"/review", `{"rating":5}`, http.StatusForbidden, "you cannot rate it")
@@ -158,6 +162,8 @@ func TestReviewsAndResponses(t *testing.T) {
 }
 
 func TestCollectionsOfServers(t *testing.T) {
+	t.Parallel()
+
 	const api, page = " /api/v1/collections/outsider/data-tools", " /collections/@outsider/data-tools"
 
 	g := newCommunity(t)
@@ -189,6 +195,8 @@ func TestCollectionsOfServers(t *testing.T) {
 }
 
 func TestCommunityLimits(t *testing.T) {
+	t.Parallel()
+
 	g := newCommunity(t)
 	start := func(text string, status int, texts ...string) {
 		t.Helper()
@@ -215,6 +223,8 @@ func TestCommunityLimits(t *testing.T) {
 }
 
 func TestCommunityFeaturesOff(t *testing.T) {
+	t.Parallel()
+
 	g := newCommunity(t, "--stars=false", "--collections=false", "--reviews=false", "--discussions=false")
 
 	for _, request := range []string{
@@ -244,6 +254,8 @@ func (g *guarded) takePart(role, text string) map[string]string {
 }
 
 func TestCommunityIsExportedAndDeleted(t *testing.T) {
+	t.Parallel()
+
 	g := newCommunity(t, noWaiting)
 	g.addPerson("leaver")
 

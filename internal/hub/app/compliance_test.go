@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"encoding/json"
@@ -15,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/format/osv/osvtest"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/compliance"
 	"github.com/mcphub/mcphub/internal/hub/inventory"
 	"github.com/mcphub/mcphub/internal/hub/registry"
@@ -69,13 +70,15 @@ func (f *fleet) recall() (id string) {
 
 func (f *fleet) importOSV() {
 	file := filepath.Join(f.t.TempDir(), "all.json")
-	must(f.t, os.WriteFile(file, core.JSON([]*osv.Entry{osvtest.Entry("GHSA-yaml", "npm", "yaml", "2.0.0", Now())}), 0o600))
+	must(f.t, os.WriteFile(file, core.JSON([]*osv.Entry{osvtest.Entry("GHSA-yaml", "npm", "yaml", "2.0.0", app.Now())}), 0o600))
 
 	_, err := f.Advisories.Import(f.t.Context(), core.System(""), file)
 	must(f.t, err)
 }
 
 func TestRecallListsMachines(t *testing.T) {
+	t.Parallel()
+
 	f, stopped := newFleet(t), lockedTool
 	stopped.State = wire.ServerStopped
 
@@ -117,7 +120,7 @@ func TestRecallListsMachines(t *testing.T) {
 	f.ask("owner", "GET /account", "", 200, "Machines have not stopped")
 	f.ask("owner", "POST /orgs/acme/machines/"+other+"/remove", "", saved)
 
-	f.Inventory.Now = func() time.Time { return Now().Add(inventory.Silence + time.Hour) }
+	f.Inventory.Now = func() time.Time { return app.Now().Add(inventory.Silence + time.Hour) }
 	must(t, f.Jobs.RunTask(t.Context(), "inventory"))
 	f.ask("owner", "GET /api/v1/inventory?organization=acme", "", 200, `"machines":0`)
 
@@ -127,6 +130,8 @@ func TestRecallListsMachines(t *testing.T) {
 
 // TestRecallThatIsFollowedAtOnce: a report has a recall that the machines followed between two reviews, and has it once.
 func TestRecallThatIsFollowedAtOnce(t *testing.T) {
+	t.Parallel()
+
 	f, stopped := newFleet(t), lockedTool
 	stopped.State = wire.ServerStopped
 
@@ -154,6 +159,8 @@ func TestRecallThatIsFollowedAtOnce(t *testing.T) {
 }
 
 func TestMachinesShowApprovals(t *testing.T) {
+	t.Parallel()
+
 	f := newFleet(t)
 	f.publish(registry.Publish{Manifest: []byte(`{"name": "@acme/pinned", "version": "1.0.0", "description": "Runs queries.", "license": "MIT",
 		"servers": {"default": {"package": {"registryType": "npm", "identifier": "pinned", "version": "3.0.0", "transport": {"type": "stdio"}}}}}`)})
@@ -163,7 +170,7 @@ func TestMachinesShowApprovals(t *testing.T) {
 	f.reports(200, "cleaned")
 	f.ask("auditor", "GET /api/v1/inventory?organization=acme", "", 200, "!approval")
 
-	f.ask("owner", "POST"+approvedList, `{"server":"@acme/pinned","until":"`+Now().AddDate(0, 1, 0).Format(time.DateOnly)+`"}`, 200)
+	f.ask("owner", "POST"+approvedList, `{"server":"@acme/pinned","until":"`+app.Now().AddDate(0, 1, 0).Format(time.DateOnly)+`"}`, 200)
 	f.ask("auditor", "GET /api/v1/inventory?organization=acme", "", 200,
 		`"version":"1.0.0","machines":1,"approval":"missing"`, `"byHand":true,"machines":1,"approval":"approved"`)
 	f.ask("auditor", "GET /orgs/acme/machines?machines-unapproved=yes&servers-unapproved=yes", "", 200, "1 not approved", "Not approved", "!cleaned", "!npm:pinned")
@@ -172,6 +179,8 @@ func TestMachinesShowApprovals(t *testing.T) {
 }
 
 func TestMachinesRevealNoPrivateServer(t *testing.T) {
+	t.Parallel()
+
 	f := newFleet(t)
 	manifest := manifestOf("@outsider/secret", "1.0.0", "Private.", "query", `, "license": "BSD-3-Clause"`)
 
@@ -192,7 +201,7 @@ func (f *fleet) make(role, organization string, from, to int) string {
 
 	var made compliance.ReportSummary
 
-	period := compliance.Period{From: Now().AddDate(0, 0, from).Format(time.DateOnly), To: Now().AddDate(0, 0, to).Format(time.DateOnly)}
+	period := compliance.Period{From: app.Now().AddDate(0, 0, from).Format(time.DateOnly), To: app.Now().AddDate(0, 0, to).Format(time.DateOnly)}
 	must(f.t, json.Unmarshal([]byte(f.ask(role, "POST /api/v1/compliance/reports?organization="+organization, string(core.JSON(period)), 201)), &made))
 
 	return made.ID
@@ -244,7 +253,7 @@ func (f *fleet) approvals(until string) {
 
 // busyDay does everything that a report counts.
 func (f *fleet) busyDay() {
-	until := Now().AddDate(0, 1, 0).Format(time.DateOnly)
+	until := app.Now().AddDate(0, 1, 0).Format(time.DateOnly)
 
 	f.reports(200, "one", lockedTool, toolByHand)
 	f.reports(200, "two", lockedTool)
@@ -255,7 +264,7 @@ func (f *fleet) busyDay() {
 	must(f.t, f.Jobs.RunTask(f.t.Context(), "inventory"))
 
 	// The fix takes three days.
-	f.Inventory.Now = func() time.Time { return Now().AddDate(0, 0, 3) }
+	f.Inventory.Now = func() time.Time { return app.Now().AddDate(0, 0, 3) }
 	f.reports(200, "one", toolByHand)
 	f.reports(200, "two")
 	must(f.t, f.Jobs.RunTask(f.t.Context(), "inventory"))
@@ -265,6 +274,8 @@ func (f *fleet) busyDay() {
 }
 
 func TestReportEqualsAuditLog(t *testing.T) {
+	t.Parallel()
+
 	f := newFleet(t)
 	f.busyDay()
 	f.Compliance.Now = f.Inventory.Now
@@ -329,6 +340,8 @@ var figureOf = map[string]string{
 }
 
 func TestReportFiles(t *testing.T) {
+	t.Parallel()
+
 	f := newFleet(t)
 	f.busyDay()
 
@@ -350,11 +363,13 @@ func TestReportFiles(t *testing.T) {
 }
 
 func TestScheduledReports(t *testing.T) {
+	t.Parallel()
+
 	f := newFleet(t)
 	f.ask("owner", "POST /orgs/acme/reports/schedule", "schedule=yearly", saved)
 	f.ask("owner", "POST /orgs/acme/reports/schedule", "schedule=monthly", saved)
 
-	month := time.Date(Now().Year(), Now().Month(), 1, 0, 0, 0, 0, time.UTC)
+	month := time.Date(app.Now().Year(), app.Now().Month(), 1, 0, 0, 0, 0, time.UTC)
 	later := func() time.Time { return month.AddDate(0, 13, 1) }
 	f.Jobs.Now, f.Compliance.Now = later, later
 	must(t, f.Jobs.Drain(t.Context(), "compliance-report"))
@@ -369,6 +384,8 @@ func TestScheduledReports(t *testing.T) {
 
 // TestLeaverInReport: provisioning has its actor in the log, and a member who was deactivated no longer counts as having access.
 func TestLeaverInReport(t *testing.T) {
+	t.Parallel()
+
 	p := newProvisioned(t)
 	f := &fleet{guarded: &guarded{company: p.company}}
 
@@ -398,13 +415,15 @@ func TestLeaverInReport(t *testing.T) {
 }
 
 func TestRecallEndsAnApproval(t *testing.T) {
+	t.Parallel()
+
 	const (
 		export     = "GET /api/v1/application-settings?namespace=acme&application=claude-code"
 		allowsTool = `\"@acme/tool\"` // The notes name it without quotes.
 	)
 
 	f := newFleet(t)
-	f.approvals(Now().AddDate(0, 1, 0).Format(time.DateOnly))
+	f.approvals(app.Now().AddDate(0, 1, 0).Format(time.DateOnly))
 	f.ask("reader", "POST /api/v1/server-requests", `{"server":"@acme/open","reason":"Again."}`, 200)
 	f.ask("owner", "GET /account", "", 200, "Requests for servers wait for @acme")
 	f.ask("owner", export, "", 200, allowsTool, "!Left out")
@@ -423,6 +442,8 @@ func TestRecallEndsAnApproval(t *testing.T) {
 }
 
 func TestMembersInReportAddUp(t *testing.T) {
+	t.Parallel()
+
 	f := newFleet(t)
 	before := f.figures("owner", "acme", f.make("owner", "acme", -1, 1))
 
@@ -446,12 +467,14 @@ func TestMembersInReportAddUp(t *testing.T) {
 }
 
 func TestRangeWithoutListedTools(t *testing.T) {
+	t.Parallel()
+
 	const list = "GET /api/v1/approved-servers?namespace=acme"
 
 	f := newFleet(t)
 	f.ask("owner", "GET /orgs/acme/approved/review?server=@acme/tool", "", 200, "does not list its tools")
 	f.ask("owner", "POST /api/v1/approved-servers?namespace=acme",
-		`{"server":"@acme/tool","range":"^1","until":"`+Now().AddDate(0, 1, 0).Format(time.DateOnly)+`"}`, 200, `"toolsUnknown":true`)
+		`{"server":"@acme/tool","range":"^1","until":"`+app.Now().AddDate(0, 1, 0).Format(time.DateOnly)+`"}`, 200, `"toolsUnknown":true`)
 
 	for _, next := range [][2]string{{"1.1.0", ""}, {"1.2.0", `, "capabilities": {"tools": ["query"]}`}} {
 		f.publish(registry.Publish{Manifest: fmt.Appendf(nil, `{"name": "@acme/tool", "version": %q, "description": "Runs queries.", "license": "MIT",

@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"encoding/json"
@@ -7,6 +7,8 @@ import (
 )
 
 func TestManagedConfiguration(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	c.does("owner", "GET /orgs/acme/configuration", "", 200, "Save the first revision")
 	c.does("owner", "POST /orgs/acme/configuration/save", "after=0&rules="+url.QueryEscape(`{"deniedServers":["npm:*"]}`), saved)

@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"encoding/csv"
@@ -12,6 +12,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
@@ -19,6 +20,8 @@ import (
 )
 
 func TestOverviewShowsWhatNeedsAttention(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	ctx := t.Context()
 
@@ -59,6 +62,8 @@ func TestOverviewShowsWhatNeedsAttention(t *testing.T) {
 }
 
 func TestExpiringKeyIsRenewed(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	key, _, err := g.Auth.CreateKey(t.Context(), g.owner, auth.KeyRequest{Name: "ci", Scopes: []core.Scope{core.ScopeRead}, TTL: 6 * 24 * time.Hour,
 		Limit: core.Limit{Targets: []string{"acme/open"}}})
@@ -72,8 +77,10 @@ func TestExpiringKeyIsRenewed(t *testing.T) {
 }
 
 func TestAnalytics(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
-	ctx, today := t.Context(), core.DayOf(Now())
+	ctx, today := t.Context(), core.DayOf(app.Now())
 	srv, err := g.Registry.Server(ctx, "acme/open")
 	must(t, err)
 
@@ -106,6 +113,8 @@ func TestAnalytics(t *testing.T) {
 
 // TestNavigationOnlyOffersWhatWorks opens every link of the sidebar and of the tabs with every role.
 func TestNavigationOnlyOffersWhatWorks(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	g.ask("admin", "POST /admin/moderators/appoint", "name=outsider&role=moderator", http.StatusSeeOther)
 
@@ -138,6 +147,8 @@ func TestNavigationOnlyOffersWhatWorks(t *testing.T) {
 }
 
 func TestOrganizationShowsWhoHasAccessAndWhy(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 
 	for _, form := range []string{"/orgs/acme/create-team new-team=data", "/orgs/acme/join-team team=data&member=reader",
@@ -162,6 +173,8 @@ func TestOrganizationShowsWhoHasAccessAndWhy(t *testing.T) {
 }
 
 func TestLongListsStayLight(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	org, err := g.Store.Account(t.Context(), "acme")
 	must(t, err)
@@ -191,6 +204,8 @@ func TestLongListsStayLight(t *testing.T) {
 }
 
 func TestFormerAddressesRedirect(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	g.ask("owner", "POST /orgs/acme/settings/rename", "name=initech", http.StatusSeeOther)
 
@@ -207,6 +222,8 @@ func TestFormerAddressesRedirect(t *testing.T) {
 }
 
 func TestRefusalsSayWhatToDo(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	g.ask("anonymous", "GET /servers/@acme/vault", "", http.StatusNotFound, "/login?next=%2Fservers%2F%40acme%2Fvault")
 	g.ask("outsider", "GET /servers/@acme/vault", "", http.StatusNotFound, "!private server")

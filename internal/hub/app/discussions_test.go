@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"encoding/json"
@@ -28,6 +28,8 @@ func (g *guarded) wantUnanswered(role string, want int) {
 }
 
 func TestQuestionsAndAnswers(t *testing.T) {
+	t.Parallel()
+
 	g := newCommunity(t, noWaiting)
 	search := func(query string, texts ...string) {
 		t.Helper()
@@ -73,6 +75,8 @@ func TestQuestionsAndAnswers(t *testing.T) {
 }
 
 func TestCommunityAnnouncements(t *testing.T) {
+	t.Parallel()
+
 	g := newCommunity(t, noWaiting)
 	g.ask("outsider", "POST /api/v1/subscriptions", `{"target":"@acme/open","topics":["community"]}`, http.StatusCreated)
 
@@ -91,6 +95,8 @@ func TestCommunityAnnouncements(t *testing.T) {
 }
 
 func TestLongDiscussionHasPages(t *testing.T) {
+	t.Parallel()
+
 	if community.RepliesPerPage != view.PageRows {
 		t.Fatal("the links to replies lead to other pages than the site has")
 	}
@@ -129,6 +135,8 @@ func (g *guarded) caseOf(kind, id, message string) string {
 }
 
 func TestContentIsHiddenAndRestored(t *testing.T) {
+	t.Parallel()
+
 	g := newCommunity(t, noWaiting)
 	g.addPerson("moderator")
 	g.appoint("moderator", moderation.Moderator)
@@ -180,6 +188,8 @@ func TestContentIsHiddenAndRestored(t *testing.T) {
 }
 
 func TestModerationQueueHasPages(t *testing.T) {
+	t.Parallel()
+
 	g := newCommunity(t, noWaiting)
 
 	for i := range view.ListRows + 1 {
@@ -218,6 +228,8 @@ func (g *guarded) wantInert(path, page string) {
 }
 
 func TestHostileTextStaysText(t *testing.T) {
+	t.Parallel()
+
 	g := newCommunity(t, noWaiting)
 	ids := g.takePart("outsider", hostileText)
 
@@ -262,6 +274,8 @@ func TestHostileTextStaysText(t *testing.T) {
 }
 
 func TestCommunityFollowsVisibility(t *testing.T) {
+	t.Parallel()
+
 	g := newCommunity(t, noWaiting)
 	ids := g.takePart("outsider", "Okapi stripes")
 	g.created("owner", "POST /api/v1/discussions/"+ids["post"]+"/replies", "text", "More okapi.")

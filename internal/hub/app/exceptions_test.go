@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"encoding/json"
@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/format/osv/osvtest"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/app"
 )
 
 var knownMalware = findings.Finding{
@@ -21,7 +22,7 @@ var knownMalware = findings.Finding{
 }
 
 func exceptionFor(id, reason string) string {
-	return fmt.Sprintf(`{"id": %q, "package": "npm:lib@1.0.0", "reason": %q, "until": %q}`, id, reason, Now().AddDate(0, 0, 2).Format(time.DateOnly))
+	return fmt.Sprintf(`{"id": %q, "package": "npm:lib@1.0.0", "reason": %q, "until": %q}`, id, reason, app.Now().AddDate(0, 0, 2).Format(time.DateOnly))
 }
 
 // accept adds an exception, and returns the request that removes it.
@@ -49,6 +50,8 @@ func (g *guarded) wantPoints(v *core.Version, limited bool) {
 }
 
 func TestWhoseExceptionCounts(t *testing.T) {
+	t.Parallel()
+
 	const page = "GET /servers/@acme/tool/security"
 
 	g := newGuarded(t)
@@ -80,13 +83,15 @@ func TestWhoseExceptionCounts(t *testing.T) {
 }
 
 func TestOrganizationDecidesForItsPrivateServers(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	g.finds(flaw)
 	v := g.upload("1.0.0")
 
 	must(t, g.Registry.SetVisibility(t.Context(), g.owner, "acme/tool", "private"))
 
-	form := "id=GHSA-1&reason=Unused.&until=" + Now().AddDate(0, 0, 2).Format(time.DateOnly)
+	form := "id=GHSA-1&reason=Unused.&until=" + app.Now().AddDate(0, 0, 2).Format(time.DateOnly)
 
 	g.ask("owner", "POST /orgs/acme/exceptions/add", "id=GHSA-1&reason=Unused.", http.StatusUnprocessableEntity, "needs an expiry")
 	g.ask("owner", "POST /orgs/acme/exceptions/add", form, http.StatusSeeOther)
@@ -112,9 +117,11 @@ func TestOrganizationDecidesForItsPrivateServers(t *testing.T) {
 
 // TestWrongMalwareEntry: each way to overrule an entry ends the quarantine, and the publisher has none.
 func TestWrongMalwareEntry(t *testing.T) {
+	t.Parallel()
+
 	for _, way := range []string{"exception", "approval", "withdrawal"} {
 		t.Run(way, func(t *testing.T) {
-			g, entry := newGuarded(t), osvtest.Entry("MAL-1", osv.NPM, "lib", "", Now().Add(-time.Minute))
+			g, entry := newGuarded(t), osvtest.Entry("MAL-1", osv.NPM, "lib", "", app.Now().Add(-time.Minute))
 			g.usesLib()
 			v := g.upload("1.0.0")
 
@@ -131,7 +138,7 @@ func TestWrongMalwareEntry(t *testing.T) {
 			case "approval":
 				g.decide("admin", v, "approve", http.StatusOK)
 			default:
-				entry.Modified, entry.Withdrawn = Now(), Now()
+				entry.Modified, entry.Withdrawn = app.Now(), app.Now()
 
 				g.usesLib()
 				g.importOSV(entry)
@@ -153,6 +160,8 @@ func TestWrongMalwareEntry(t *testing.T) {
 }
 
 func TestOperatorsExceptionReleasesAHeldVersion(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	g.finds(knownMalware)
 	v := g.upload("1.0.0", findings.ExceptionsFile, `{"exceptions": [`+exceptionFor("MAL-1", "Trust me.")+`]}`)

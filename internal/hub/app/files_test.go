@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"fmt"
@@ -42,6 +42,8 @@ func (g *guarded) findingFollowsItsLine(page string) {
 }
 
 func TestFilesOfVersions(t *testing.T) {
+	t.Parallel()
+
 	const files = "GET /servers/@acme/tool/files"
 
 	g := newGuarded(t)
@@ -83,6 +85,8 @@ func TestFilesOfVersions(t *testing.T) {
 }
 
 func TestReviewersSeeLinesAndUploadersLearnTheDecision(t *testing.T) {
+	t.Parallel()
+
 	for reviewer, page := range map[string]string{"maintainer": "/account/approvals/", "admin": "/account/moderation/"} {
 		g := newGuarded(t, "--scan-hold=high")
 		g.upload("1.0.0", "lib/run.js", safeCode, "same.js", "unchanged()")
@@ -114,6 +118,8 @@ func TestReviewersSeeLinesAndUploadersLearnTheDecision(t *testing.T) {
 }
 
 func TestFilesOfPackages(t *testing.T) {
+	t.Parallel()
+
 	const (
 		files   = "GET /servers/@acme/tool/files"
 		compare = "GET /servers/@acme/tool/compare?from=1.0.0&to=1.1.0"

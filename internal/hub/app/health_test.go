@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"bytes"
@@ -12,30 +12,24 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/config"
+	"github.com/mcphub/mcphub/internal/hub/hubtest"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // watched is a hub without background work, whose checks a test runs.
 type watched struct {
-	*Hub
-	t      testing.TB
-	logged bytes.Buffer
+	*hubtest.Hub
+	t testing.TB
 }
 
 func newWatched(t testing.TB, args ...string) *watched {
 	t.Helper()
 
-	c, err := config.Parse(append([]string{"--data", t.TempDir(), "--starter=false", "--vectors=none", "--offline", "--osv-url=off"}, args...)...)
-	must(t, err)
-
-	w := &watched{t: t}
-	w.Hub, err = New(t.Context(), c, slog.New(slog.NewTextHandler(&w.logged, &slog.HandlerOptions{ReplaceAttr: withCause})))
-	must(t, err)
-	t.Cleanup(w.Close)
-
-	return w
+	return &watched{Hub: hubtest.New(t, args...), t: t}
 }
 
 // reports runs all checks, and fails unless /readyz, /metrics, and the log together have all texts.
@@ -50,14 +44,16 @@ func (w *watched) reports(texts ...string) {
 	}
 
 	for _, text := range texts {
-		if !strings.Contains(all.Body.String()+w.logged.String(), text) {
+		if !strings.Contains(all.Body.String()+w.Logged.String(), text) {
 			ready, _, _ := strings.Cut(all.Body.String(), "#")
-			w.t.Errorf("no %q in\n%s\n%s", text, ready, &w.logged)
+			w.t.Errorf("no %q in\n%s\n%s", text, ready, &w.Logged)
 		}
 	}
 }
 
 func TestHealthOfJobs(t *testing.T) {
+	t.Parallel()
+
 	ctx, w := t.Context(), newWatched(t, "--role", "web")
 	w.reports(`"status":"ready"`, `"error":"no worker is running, so bundles cannot be published"`,
 		"mcphub_workers 0", `mcphub_degraded{part="jobs"} 1`, "--role worker")
@@ -72,7 +68,7 @@ func TestHealthOfJobs(t *testing.T) {
 	worker.reports()
 	w.reports("mcphub_workers 1", `mcphub_degraded{part="jobs"} 0`, "msg=recovered part=jobs")
 
-	job, err := w.Store.ClaimJob(ctx, "test", core.JobPublish, Now(), Now().Add(time.Minute))
+	job, err := w.Store.ClaimJob(ctx, "test", core.JobPublish, app.Now(), app.Now().Add(time.Minute))
 	must(t, err)
 	must(t, w.Store.ParkJob(ctx, job.ID, "test", "blobs cannot be read"))
 	w.reports(`"error":"1 job failed too often"`, `mcphub_jobs{state="failed"} 1`)
@@ -84,6 +80,8 @@ func TestHealthOfJobs(t *testing.T) {
 }
 
 func TestHealthOfParts(t *testing.T) {
+	t.Parallel()
+
 	proxy := httptest.NewTLSServer(nil)
 	defer proxy.Close()
 
@@ -98,17 +96,19 @@ func TestHealthOfParts(t *testing.T) {
 }
 
 func TestCrashIsLogged(t *testing.T) {
+	t.Parallel()
+
 	var out bytes.Buffer
 
 	data, log := t.TempDir(), slog.New(slog.NewTextHandler(&out, nil))
-	markRunning(data, log)()
-	markRunning(data, log) // This run never stops.
+	app.MarkRunning(data, log)()
+	app.MarkRunning(data, log) // This run never stops.
 
 	if out.Len() > 0 {
 		t.Errorf("after a shutdown: %s", &out)
 	}
 
-	markRunning(data, log)
+	app.MarkRunning(data, log)
 
 	if !strings.Contains(out.String(), "crashed or was killed") {
 		t.Errorf("after a crash: %s", &out)
@@ -124,10 +124,9 @@ func must(t testing.TB, err error) {
 }
 
 func TestHealthOfEmailAndTasks(t *testing.T) {
-	closed := httptest.NewServer(nil)
-	closed.Close()
+	t.Parallel()
 
-	ctx, w := t.Context(), newWatched(t, "--smtp-url", "smtp://"+closed.Listener.Addr().String())
+	ctx, w := t.Context(), newWatched(t, "--smtp-url", "smtp://"+testenv.Address())
 	w.reports(`mcphub_degraded{part="email"} 0`, `mcphub_queue_jobs{kind="scan",state="waiting"} 0`, `mcphub_follower_lag_events{task="security"}`)
 
 	w.Auth.Mail(ctx, "dev@example.com", core.Notice{Subject: "Hello"})

@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"bytes"
@@ -22,6 +22,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/format/osv/osvtest"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/backup"
 	"github.com/mcphub/mcphub/internal/hub/mirror/isolated"
 	"github.com/mcphub/mcphub/internal/hub/mirror/shipment"
@@ -122,8 +123,10 @@ func (b *border) version(name, version string) *core.Version {
 }
 
 func TestIsolatedHub(t *testing.T) {
+	t.Parallel()
+
 	b, ctx := newBorder(t), t.Context()
-	b.out.importOSV(osvtest.Entry("GHSA-1", osv.NPM, "lib", "2.0.0", Now()))
+	b.out.importOSV(osvtest.Entry("GHSA-1", osv.NPM, "lib", "2.0.0", app.Now()))
 	b.out.finds(flaw)
 	b.out.upload("1.0.0")
 	b.publish("@acme/secret", "1.0.0", "npx -y hidden@1.0.0", "", core.Private)
@@ -193,6 +196,8 @@ func TestIsolatedHub(t *testing.T) {
 }
 
 func TestPrivateServerNeedsAnOwnerOnAnIsolatedHub(t *testing.T) {
+	t.Parallel()
+
 	b := newBorder(t)
 	b.publish("@acme/secret", "1.0.0", "npx -y hidden@1.0.0", "", core.Private)
 	b.in = &guarded{company: &company{watched: newWatched(t)}}
@@ -204,6 +209,8 @@ func TestPrivateServerNeedsAnOwnerOnAnIsolatedHub(t *testing.T) {
 }
 
 func TestIncrementsForAnIsolatedHub(t *testing.T) {
+	t.Parallel()
+
 	b, ctx := newBorder(t), t.Context()
 	b.publish("@acme/app", "1.0.0", "npx -y lib@1.0.0", "", core.Public)
 	b.publish("@acme/secret", "1.0.0", "npx -y lib@1.0.0", "", core.Private)
@@ -259,6 +266,8 @@ func TestIncrementsForAnIsolatedHub(t *testing.T) {
 }
 
 func TestImagesForAnIsolatedHub(t *testing.T) {
+	t.Parallel()
+
 	b, ctx := newBorder(t), t.Context()
 	b.out.Config.AllowPrivate = true
 
@@ -321,6 +330,8 @@ func TestImagesForAnIsolatedHub(t *testing.T) {
 }
 
 func TestFileNamesNodeVersions(t *testing.T) {
+	t.Parallel()
+
 	b := newBorder(t)
 	b.registry = npmtest.Start(t, func(name, version string) map[string]string {
 		files := npmtest.Program(name, version)
@@ -341,6 +352,8 @@ func TestFileNamesNodeVersions(t *testing.T) {
 }
 
 func TestFullFileCarriesWithdrawals(t *testing.T) {
+	t.Parallel()
+
 	b, ctx := newBorder(t), t.Context()
 	for _, name := range []string{"@acme/app", "@acme/bad", "@acme/old"} {
 		b.publish(name, "1.0.0", "npx -y lib@1.0.0", "", core.Public)
@@ -374,6 +387,8 @@ func TestFullFileCarriesWithdrawals(t *testing.T) {
 }
 
 func TestLockfileForAnIsolatedHub(t *testing.T) {
+	t.Parallel()
+
 	b := newBorder(t)
 	files := npmtest.Handler(func(name, version string) map[string]string {
 		files := npmtest.Program(name, version)

@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"net/http"
@@ -10,6 +10,8 @@ import (
 )
 
 func TestDiscussionsAreLockedAndPinned(t *testing.T) {
+	t.Parallel()
+
 	g := newCommunity(t, noWaiting)
 	g.addPerson("moderator")
 	g.appoint("moderator", moderation.Moderator)
@@ -49,6 +51,8 @@ func TestDiscussionsAreLockedAndPinned(t *testing.T) {
 }
 
 func TestAuthorIsSuspended(t *testing.T) {
+	t.Parallel()
+
 	g := newCommunity(t, noWaiting)
 	ids := g.takePart("outsider", "Buy watches")
 	post, review := g.caseOf("post", ids["post"], "Spam."), g.caseOf("review", ids["review"], "Spam.")
@@ -80,6 +84,8 @@ func TestAuthorIsSuspended(t *testing.T) {
 }
 
 func TestOwnListsAreSearchedAndFiltered(t *testing.T) {
+	t.Parallel()
+
 	g := newCommunity(t, noWaiting)
 	g.takePart("outsider", "Watches")
 	g.created("outsider", "POST /api/v1/collections", "title", "Secret shoes")

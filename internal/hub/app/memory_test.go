@@ -4,6 +4,8 @@ import "testing"
 
 // TestMemoryLimit: garbage takes at most a fifth of the live heap and a little more, and small hubs have a fixed limit.
 func TestMemoryLimit(t *testing.T) {
+	t.Parallel()
+
 	const mib = 1 << 20
 
 	for _, tt := range []struct{ live, other, want int64 }{

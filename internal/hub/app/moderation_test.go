@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"net/http"
@@ -22,6 +22,8 @@ func (g *guarded) appoint(role string, as moderation.Role) {
 
 // TestActions: what each action does to a held and to a published version, and that the publisher reads the reason.
 func TestActions(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	g.appoint("outsider", moderation.Moderator)
 
@@ -63,6 +65,8 @@ func TestActions(t *testing.T) {
 
 // TestAutomaticQuarantine: strong evidence and trusted reporters quarantine, a moderator reverses it, and it stays reversed.
 func TestAutomaticQuarantine(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	g.appoint("outsider", moderation.TrustedReporter)
 	g.upload("1.0.0")
@@ -101,6 +105,8 @@ func TestAutomaticQuarantine(t *testing.T) {
 }
 
 func TestBanAndAppeal(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	g.appoint("outsider", moderation.Moderator)
 	g.appoint("maintainer", moderation.Moderator)

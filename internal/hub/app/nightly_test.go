@@ -1,9 +1,8 @@
-package app
+package app_test
 
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,7 +13,8 @@ import (
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/format/osv/osvtest"
-	"github.com/mcphub/mcphub/internal/hub/config"
+	"github.com/mcphub/mcphub/internal/hub/app"
+	"github.com/mcphub/mcphub/internal/hub/hubtest"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/scans"
 )
@@ -104,13 +104,9 @@ func TestNewRulesSpareServersWithoutFiles(t *testing.T) {
 }
 
 func TestNewHubShowsTheScansOfTheStarterCatalog(t *testing.T) {
-	c, err := config.Parse("--data", t.TempDir(), "--vectors=none", "--offline", "--osv-url=off")
-	must(t, err)
+	t.Parallel()
 
-	h, err := New(t.Context(), c, slog.New(slog.DiscardHandler))
-	must(t, err)
-
-	defer h.Close()
+	h := hubtest.New(t, "--starter")
 
 	v, err := h.Registry.Version(t.Context(), "io.github.modelcontextprotocol/server-everything", "latest")
 	must(t, err)
@@ -122,7 +118,7 @@ func TestNewHubShowsTheScansOfTheStarterCatalog(t *testing.T) {
 		t.Errorf("without advisories: %+v", st)
 	}
 
-	database := osvtest.File(t, Now(), osvtest.Entry("MAL-2026-1", osv.NPM, "evil", "", Now()))
+	database := osvtest.File(t, app.Now(), osvtest.Entry("MAL-2026-1", osv.NPM, "evil", "", app.Now()))
 	h.Scans.Options = func(context.Context) (checks.Options, bool, error) {
 		return checks.Options{Database: database}, false, nil
 	}

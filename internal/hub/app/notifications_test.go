@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"encoding/json"
@@ -37,6 +37,8 @@ func (g *guarded) wait(d time.Duration) {
 }
 
 func TestEmailsAreGroupedAndOneClickEndsThem(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	g.ask("outsider", "POST /api/v1/subscriptions", `{"target":"@acme","topics":["outages","versions"]}`, http.StatusCreated)
 	g.ask("outsider", "POST /api/v1/subscriptions", `{"topics":["weather"]}`, http.StatusUnprocessableEntity, "the topics are")
@@ -107,6 +109,8 @@ func (r *receiver) next(t *testing.T) ([]byte, http.Header) {
 }
 
 func TestWebhookGetsItsAlertAfterAnOutage(t *testing.T) {
+	t.Parallel()
+
 	g, hook := newGuarded(t, "--allow-private-networks", "--offline=false"), newReceiver(t, http.StatusBadGateway)
 
 	var sub wire.Subscription
@@ -150,6 +154,8 @@ func TestWebhookGetsItsAlertAfterAnOutage(t *testing.T) {
 }
 
 func TestTextsOfPublishersStayTextInChats(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t, "--allow-private-networks", "--offline=false")
 
 	for format, want := range map[string]string{"slack": `"type":"plain_text"`, "teams": `"type":"TextRun"`} {
@@ -166,6 +172,8 @@ func TestTextsOfPublishersStayTextInChats(t *testing.T) {
 }
 
 func TestNoChannelRevealsAServerThatBecamePrivate(t *testing.T) {
+	t.Parallel()
+
 	g, hook := newGuarded(t, "--allow-private-networks", "--offline=false"), newReceiver(t, http.StatusBadGateway)
 
 	g.ask("outsider", "POST /api/v1/subscriptions", `{"webhook":"`+hook.url+`"}`, http.StatusCreated)
@@ -195,6 +203,8 @@ func TestNoChannelRevealsAServerThatBecamePrivate(t *testing.T) {
 }
 
 func TestOwnKeysUploadsAndJobs(t *testing.T) {
+	t.Parallel()
+
 	g, ctx := newGuarded(t), t.Context()
 
 	g.ask("outsider", "POST /api/v1/keys", `{"name":"nightly","expiresInDays":10}`, http.StatusCreated)
@@ -227,6 +237,8 @@ func TestOwnKeysUploadsAndJobs(t *testing.T) {
 }
 
 func TestOfflineHubSaysWhyItCallsNoWebhook(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t, "--allow-private-networks")
 
 	g.ask("outsider", "POST /api/v1/subscriptions", `{"webhook":"`+newReceiver(t, http.StatusOK).url+`"}`, http.StatusCreated)

@@ -50,7 +50,9 @@ func TestOutgoingRequests(t *testing.T) {
 		}
 
 		c, err := config.Parse(strings.Fields("--offline=false --allow-private-networks " + tt.args)...)
-		must(t, err)
+		if err != nil {
+			t.Fatal(err)
+		}
 
 		c.Version = "1.2.3"
 
@@ -85,11 +87,17 @@ func wayOf(client *http.Client, url string) string {
 }
 
 func TestOfflineHubAsksNoDNSServer(t *testing.T) {
+	t.Parallel()
+
 	c, err := config.Parse("--offline")
-	must(t, err)
+	if err != nil {
+		t.Fatal(err)
+	}
 
 	lookup, err := lookupTXT(c)
-	must(t, err)
+	if err != nil {
+		t.Fatal(err)
+	}
 
 	if _, err := lookup(t.Context(), "example.invalid."); !errors.Is(err, safehttp.ErrOffline) {
 		t.Error(err)

@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"encoding/json"
@@ -51,6 +51,8 @@ func (c *company) offerTo(role string) string {
 }
 
 func TestInvitationsAndTeams(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	c.publish(registry.Publish{Visibility: core.Private, Manifest: manifestOf("@acme/vault", "1.0.0", "Keeps things.", "keep", "")})
 
@@ -81,6 +83,8 @@ func TestInvitationsAndTeams(t *testing.T) {
 }
 
 func TestDefaultVisibility(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t, "--default-visibility=internal")
 	c.does("anonymous", "GET /api/v1/servers/acme%2Fopen", "", 404)
 	c.does("outsider", "GET /api/v1/servers/acme%2Fopen", "", 200, `"visibility":"internal"`)
@@ -106,6 +110,8 @@ func TestDefaultVisibility(t *testing.T) {
 }
 
 func TestTransfers(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	c.addZebra(core.Public)
 
@@ -136,6 +142,8 @@ func TestTransfers(t *testing.T) {
 }
 
 func TestDeletionKeepsVersions(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	c.publish(registry.Publish{Manifest: manifestOf("@owner/own", "1.0.0", "Stays.", "stay", "")})
 
@@ -154,6 +162,8 @@ func TestDeletionKeepsVersions(t *testing.T) {
 }
 
 func TestGroupsOfAProvider(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	affiliate := func(name string, want ...core.Affiliation) {
 		must(t, c.Ownership.Affiliate(t.Context(), c.people[name].ID, "corp", want))
@@ -173,6 +183,8 @@ func TestGroupsOfAProvider(t *testing.T) {
 }
 
 func TestAuditLog(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t, "--embedding-key=hidden-key")
 	c.does("owner", "POST /orgs/acme/role", "member=reader&role=publisher", saved)
 	c.does("admin", "POST /admin/standing", "name=outsider&standing=disabled", saved)
@@ -202,6 +214,8 @@ func TestAuditLog(t *testing.T) {
 
 // TestImagesOfAStagedVersion: a key that can only stage one server pushes its image, but cannot swap it during the review.
 func TestImagesOfAStagedVersion(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	c.key = c.limitedKey(core.Limit{Targets: []string{"acme/zebra"}, Actions: []core.Permission{core.MayStage}})
 	c.pushImage("acme/zebra")

@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"encoding/json"
@@ -15,6 +15,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
@@ -60,7 +61,7 @@ func (c *company) addAuthenticator(name string) string {
 	setup, err := c.Auth.BeginTOTP(c.t.Context(), actor, "")
 	must(c.t, err)
 
-	code, err := totp.GenerateCode(setup.Key.Secret(), Now())
+	code, err := totp.GenerateCode(setup.Key.Secret(), app.Now())
 	must(c.t, err)
 
 	_, err = c.Auth.EnableTOTP(c.t.Context(), actor, setup.State, code)
@@ -70,6 +71,8 @@ func (c *company) addAuthenticator(name string) string {
 }
 
 func TestAdministratorsManageAccounts(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	admin := c.credential("admin")
 
@@ -156,6 +159,8 @@ func eva(methods ...string) map[string]any {
 }
 
 func TestAdministratorsManageProviders(t *testing.T) {
+	t.Parallel()
+
 	p := newProvisioned(t)
 	admin, session := p.credential("admin"), p.throughProvider(eva("pwd"))
 
@@ -187,6 +192,8 @@ func (c *company) addVault() {
 const vault = "GET /api/v1/servers/acme%2Fvault"
 
 func TestServiceAccounts(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t, "--require-sign-in")
 	c.addVault()
 
@@ -237,7 +244,7 @@ func TestServiceAccounts(t *testing.T) {
 	c.page(admin, "POST "+accounts+"/ci/keys", `{"name":"long","expiresInDays":31}`, 422)
 
 	next := regexp.MustCompile(`mcph_\w{20,}`).FindString(c.page(admin, "POST /orgs/acme/credentials/create-key", "member=ci&key-name=next", 201))
-	c.page(next, "GET /api/v1/keys", "", 200, Now().AddDate(0, 0, 30).Format(`"expiresAt":"2006-01-02`))
+	c.page(next, "GET /api/v1/keys", "", 200, app.Now().AddDate(0, 0, 30).Format(`"expiresAt":"2006-01-02`))
 	c.page(admin, "DELETE "+accounts+"/ci/keys/"+key.ID, "", 204)
 	c.page(key.Secret, vault, "", 401)
 	c.page(admin, "POST /orgs/acme/settings/delete", "again=acme", 303)
@@ -245,13 +252,15 @@ func TestServiceAccounts(t *testing.T) {
 }
 
 func TestLongestLifeOfKeys(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	c.addVault()
 
 	keys, err := c.Auth.KeysOf(t.Context(), c.owner.AccountID)
 	must(t, err)
 
-	keys[0].CreatedAt = Now().Add(-40 * 24 * time.Hour)
+	keys[0].CreatedAt = app.Now().Add(-40 * 24 * time.Hour)
 	must(t, c.Store.RevokeToken(t.Context(), "", keys[0].ID, core.Event{}))
 	must(t, c.Store.CreateToken(t.Context(), keys[0], core.Event{}))
 
@@ -270,6 +279,8 @@ func TestLongestLifeOfKeys(t *testing.T) {
 }
 
 func TestRequiredSecondFactor(t *testing.T) {
+	t.Parallel()
+
 	p := newProvisioned(t)
 	p.addVault()
 
@@ -348,6 +359,8 @@ func (c *company) failures() (lines []string) {
 }
 
 func TestFailedSignIns(t *testing.T) {
+	t.Parallel()
+
 	p := newProvisioned(t)
 	admin := p.credential("admin")
 
@@ -394,6 +407,8 @@ func TestFailedSignIns(t *testing.T) {
 }
 
 func TestWeakCredentialIsStillBound(t *testing.T) {
+	t.Parallel()
+
 	p := newProvisioned(t)
 	owner := p.addAuthenticator("owner")
 

@@ -1,14 +1,14 @@
-package app
+package app_test
 
 import (
 	"bufio"
 	"io"
-	"net"
-	"os"
 	"os/exec"
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // needProgram returns the path of a program that a suite installs.
@@ -16,10 +16,8 @@ func needProgram(t *testing.T, name, suite string) string {
 	t.Helper()
 
 	path, err := exec.LookPath(name)
-	if err != nil && os.Getenv("MCPHUB_TEST_ALL") == "1" {
-		t.Fatalf("%v: run make test-%s", err, suite)
-	} else if err != nil {
-		t.Skipf("%v: run make test-%s", err, suite)
+	if err != nil {
+		testenv.Missing(t, name+": run make test-"+suite)
 	}
 
 	return path
@@ -60,13 +58,4 @@ func startProgram(t *testing.T, cmd *exec.Cmd, ready string) (stop func() string
 	t.Cleanup(func() { stop() })
 
 	return stop
-}
-
-// unusedAddress returns an address on which nothing listens.
-func unusedAddress(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
-	must(t, l.Close())
-
-	return l.Addr().String()
 }

@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"encoding/json"
@@ -14,12 +14,15 @@ import (
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/format/osv/osvtest"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
 )
 
 // TestAdvisoryAboutMalwareStopsTheHub: the hub stops offering a recalled version, and only the withdrawal restores it.
 func TestAdvisoryAboutMalwareStopsTheHub(t *testing.T) {
+	t.Parallel()
+
 	const download = "GET /api/v1/servers/acme%2Ftool/bundle/1.0.0"
 
 	g := newGuarded(t)
@@ -53,6 +56,8 @@ func TestAdvisoryAboutMalwareStopsTheHub(t *testing.T) {
 
 // TestRecalledCodeIsNotPublishedAgain: a new number does not lift a quarantine, and a release is named in the list.
 func TestRecalledCodeIsNotPublishedAgain(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	publish := func(version, release string) *core.Version {
 		v := g.publish(registry.Publish{Manifest: fmt.Appendf(nil, `{"name": "@acme/tool", "version": %q, "description": "Runs queries.",
@@ -82,6 +87,8 @@ func TestRecalledCodeIsNotPublishedAgain(t *testing.T) {
 
 // TestUnscannedHasNoScore: nothing shows a score before the dependencies were checked, not even one that a release stored.
 func TestUnscannedHasNoScore(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	g.reports(func(r *findings.Result) {
 		if r.Check == "vulnerabilities" {
@@ -96,7 +103,7 @@ func TestUnscannedHasNoScore(t *testing.T) {
 	must(t, err)
 	g.indexed()
 
-	g.has(g.logged.String(), "they now show Not scanned")
+	g.has(g.Logged.String(), "they now show Not scanned")
 	g.ask("anonymous", "GET /api/v1/search?security=10", "", http.StatusOK, "!@acme/tool")
 	g.ask("anonymous", "GET /api/v1/servers/acme%2Ftool/security", "", http.StatusOK,
 		`"total":0,"measured":0`, `"scanned":false`, `"vulnerabilities: there is no advisory database"`)
@@ -109,6 +116,8 @@ func TestUnscannedHasNoScore(t *testing.T) {
 
 // TestImportNamesWhatItLeavesOut also covers the scan that new advisories cause, and the lift of a withdrawn one.
 func TestImportNamesWhatItLeavesOut(t *testing.T) {
+	t.Parallel()
+
 	g := &guarded{company: newCompany(t, "--scan=quick")}
 	v := g.publish(registry.Publish{Manifest: []byte(`{"name": "@acme/tool", "version": "1.0.0", "description": "Runs queries.",
 		"servers": {"default": {"command": "npx", "args": ["-y", "tool@1.0.0"]}}}`)})
@@ -125,8 +134,8 @@ func TestImportNamesWhatItLeavesOut(t *testing.T) {
 		return r
 	}
 
-	malware := osvtest.Entry("MAL-2026-1", "NPM", "tool", "", Now())
-	if r := load(malware, osvtest.Entry("X-2", "Maven", "a", "", Now()), osvtest.Entry("X-3", "npm", "b", "soon", Now())); r.Read != 1 || r.Invalid != 2 {
+	malware := osvtest.Entry("MAL-2026-1", "NPM", "tool", "", app.Now())
+	if r := load(malware, osvtest.Entry("X-2", "Maven", "a", "", app.Now()), osvtest.Entry("X-3", "npm", "b", "soon", app.Now())); r.Read != 1 || r.Invalid != 2 {
 		t.Errorf("%+v", r)
 	} else {
 		g.has(fmt.Sprint(r.Problems), "X-2", "Maven", "X-3", "soon")
@@ -134,7 +143,7 @@ func TestImportNamesWhatItLeavesOut(t *testing.T) {
 
 	g.wantState(v, core.Quarantined)
 
-	malware.Withdrawn = Now()
+	malware.Withdrawn = app.Now()
 	load(malware)
 
 	if _, text := g.recallList(); !strings.Contains(text, osv.SealedName(malware.ID)) {

@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"database/sql"
@@ -13,14 +13,15 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // replicatedSchema returns the URLs of a new schema, and of read-only sessions on it that pass for a replica without lag.
 // bench/regions has a real replica.
 func replicatedSchema(t *testing.T) (primary, replica string) {
 	base := os.Getenv("MCPHUB_TEST_POSTGRES")
-	if base == "" && os.Getenv("MCPHUB_TEST_ALL") != "1" {
-		t.Skip("MCPHUB_TEST_POSTGRES is not set: run make services")
+	if base == "" {
+		testenv.Missing(t, "PostgreSQL: run make services")
 	}
 
 	db, err := sql.Open("pgx", base)
@@ -71,13 +72,15 @@ func newRegions(t *testing.T) *regions {
 	t.Cleanup(server.Close)
 
 	r.second = newWatched(t, "--database", replica, "--primary", server.URL, "--max-replica-lag=1h", "--rate-limit=0", "--key-rate-limit=0", "--signup=open")
-	must(t, r.second.replica.Check(t.Context()))
+	must(t, r.second.Replica().Check(t.Context()))
 	must(t, r.second.Jobs.RunTask(t.Context(), "search-index"))
 
 	return r
 }
 
 func TestSecondRegion(t *testing.T) {
+	t.Parallel()
+
 	r := newRegions(t)
 	stop := r.second.Jobs.Start(t.Context())
 
@@ -104,7 +107,7 @@ func TestSecondRegion(t *testing.T) {
 		t.Errorf("the install was not counted: %v", err)
 	}
 
-	for line := range strings.Lines(r.second.logged.String()) {
+	for line := range strings.Lines(r.second.Logged.String()) {
 		if strings.Contains(line, "read-only") && !strings.Contains(line, "request_id") {
 			t.Error("background work writes:", line)
 		}

@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"context"
@@ -22,6 +22,8 @@ import (
 
 // TestEveryRouteFollowsARename: what a route answers for a name, it answers after the organization and the server were renamed.
 func TestEveryRouteFollowsARename(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	c.indexed()
 
@@ -55,6 +57,8 @@ func TestEveryRouteFollowsARename(t *testing.T) {
 }
 
 func TestReferencesFollowARename(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	forServer, forNamespace := c.limitedKey(core.Limit{Targets: []string{"@acme/open"}, Actions: []core.Permission{core.MayPublish}}),
 		c.limitedKey(core.Limit{Targets: []string{"@acme"}, Actions: []core.Permission{core.MayPublish}})
@@ -104,6 +108,8 @@ func TestReferencesFollowARename(t *testing.T) {
 
 // TestEveryNewNameIsChecked: each function that stores a name calls a check for it.
 func TestEveryNewNameIsChecked(t *testing.T) {
+	t.Parallel()
+
 	stores := []string{
 		"CreateAccount", "CreateOrganization", "RenameAccount", "VacateName", "MoveServer", "ClaimNamespace", "Submit", "register", "transfer", "submit",
 	}
@@ -136,6 +142,8 @@ func TestEveryNewNameIsChecked(t *testing.T) {
 }
 
 func TestStrangersCannotPassForMakers(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	c.does("admin", "POST /admin/namespaces/assign", "namespace=com.initech&owner=acme", saved)
 
@@ -182,6 +190,8 @@ func TestStrangersCannotPassForMakers(t *testing.T) {
 }
 
 func TestExactNameComesFirst(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t, "--starter=true")
 	c.does("owner", "POST /api/v1/orgs", `{"name":"aacme"}`, 204)
 	c.owner = c.actor("owner")
@@ -227,6 +237,8 @@ func TestExactNameComesFirst(t *testing.T) {
 }
 
 func TestLocalMCPRefusesOtherSites(t *testing.T) {
+	t.Parallel()
+
 	for base, tries := range map[string]map[[3]string]int{ // The keys have the headers Host, Origin, and X-Forwarded-For.
 		"http://localhost:8080": {
 			{"127.0.0.1:8080"}: 200, {"[::1]:8080", "http://localhost:6274"}: 200, {"localhost:8080", "vscode-file://vscode-app"}: 200,
@@ -264,6 +276,8 @@ func TestLocalMCPRefusesOtherSites(t *testing.T) {
 }
 
 func TestAlertsFollowARenameAndEndWithAccess(t *testing.T) {
+	t.Parallel()
+
 	var (
 		mu  sync.Mutex
 		got []string

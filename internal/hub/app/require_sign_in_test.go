@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"net/http"
@@ -24,6 +24,8 @@ var openToVisitors = regexp.MustCompile(`^(/(login|signup|oauth|scim/v2|\.well-k
 // TestRequireSignIn walks all routes; TestEveryRouteHasARule keeps the list complete. Those with an account go first, so that
 // whatever is cached for them would show.
 func TestRequireSignIn(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t, "--require-sign-in")
 	c.indexed()
 
@@ -66,6 +68,8 @@ func TestRequireSignIn(t *testing.T) {
 }
 
 func TestRequireSignInKeepsTheWaysIn(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t, "--require-sign-in")
 
 	if w := c.send("", "GET", "/search?q=a", "", "Accept", "text/html"); w.Header().Get("Location") != "/login?next="+url.QueryEscape("/search?q=a") {
@@ -124,6 +128,8 @@ func TestRequireSignInKeepsTheWaysIn(t *testing.T) {
 }
 
 func TestBrand(t *testing.T) {
+	t.Parallel()
+
 	dir := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(dir, "logo.svg"), []byte(`<svg xmlns="http://www.w3.org/2000/svg"/>`), 0o600))
 	must(t, os.WriteFile(filepath.Join(dir, "terms.md"), []byte("# Rules\n\nBe **kind**.<script>x()</script>"), 0o600))
@@ -157,6 +163,8 @@ func TestBrand(t *testing.T) {
 }
 
 func TestEnrollmentCodeOnlyOpensRecalls(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t, "--require-sign-in")
 
 	managed, err := c.Notary.Configure(t.Context(), c.owner, "acme", notary.ConfigurationChange{Rules: []byte("{}")})

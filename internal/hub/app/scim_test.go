@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"encoding/json"
@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/auth/sso"
 	"github.com/mcphub/mcphub/internal/hub/auth/sso/ssotest"
@@ -24,7 +25,7 @@ type provisioned struct {
 }
 
 func newProvisioned(t *testing.T) *provisioned {
-	p := &provisioned{idp: ssotest.New(t, Now)}
+	p := &provisioned{idp: ssotest.New(t, app.Now)}
 	p.company = newCompany(t, "--sso-providers=id=idp issuer="+p.idp.URL+" "+ssotest.Client+
 		" company trust-email admin-group=admins group=backend:acme/backend:publisher group=object-7:acme:maintainer",
 		"--sso-providers=id=other issuer=http://127.0.0.1:1 client-id=x trust-email", "--sso-providers=id=wary issuer=http://127.0.0.1:2 client-id=x")
@@ -114,6 +115,8 @@ func (p *provisioned) signIn(claims ssotest.Claims) (*sso.Result, error) {
 func filtered(path, filter string) string { return path + "?filter=" + url.QueryEscape(filter) }
 
 func TestSCIMDeactivationEndsAllAccess(t *testing.T) {
+	t.Parallel()
+
 	for name, request := range map[string][2]string{
 		"Entra ID": {"PATCH", `{"Operations":[{"op":"Replace","path":"active","value":"False"},{"op":"Add","path":"title","value":"Former"}]}`},
 		"Okta":     {"PATCH", `{"Operations":[{"op":"replace","value":{"active":false}}]}`},
@@ -123,7 +126,7 @@ func TestSCIMDeactivationEndsAllAccess(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p, ctx := newProvisioned(t), t.Context()
 			p.addZebra(core.Private)
-			p.Auth.Share(auth.Sharing{Lookups: p.cache})
+			p.Auth.Share(auth.Sharing{Lookups: p.Cache()})
 
 			id, acc := p.user("reader"), p.people["reader"]
 			_, key, err := p.Auth.IssueKey(ctx, core.System(""), id, "laptop", []core.Scope{core.ScopeRead}, 0)
@@ -182,6 +185,8 @@ func TestSCIMDeactivationEndsAllAccess(t *testing.T) {
 }
 
 func TestSCIMAccountsSignInAndFollowGroups(t *testing.T) {
+	t.Parallel()
+
 	p := newProvisioned(t)
 	ada := p.user("ada")
 	member := `"members":[{"value":"` + ada + `","display":"Ada"}]`
@@ -232,6 +237,8 @@ func TestSCIMAccountsSignInAndFollowGroups(t *testing.T) {
 }
 
 func TestSCIMUsers(t *testing.T) {
+	t.Parallel()
+
 	p := newProvisioned(t)
 	id := p.scim("POST", "/Users", `{"userName":"Zoë@corp.example","externalId":"z","password":"hunter2","name":{"givenName":"Zoë"},"groups":[],
 		"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User":{"department":"IT"}}`, 201, "!hunter2")
@@ -291,6 +298,8 @@ func TestSCIMUsers(t *testing.T) {
 }
 
 func TestSCIMTokens(t *testing.T) {
+	t.Parallel()
+
 	p, ctx := newProvisioned(t), t.Context()
 	ada := "/Users/" + p.user("ada")
 

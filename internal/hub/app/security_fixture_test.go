@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"archive/tar"
@@ -8,34 +8,21 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"os"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/engine/scan/checks"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/app"
+	"github.com/mcphub/mcphub/internal/hub/hubtest"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
-// TestMain lets the test program be the scanner, which a hub starts as its own program.
-func TestMain(m *testing.M) {
-	sandbox.Init()
-
-	if len(os.Args) > 1 && os.Args[1] == "scan" {
-		if checks.Serve(context.Background(), os.Stdin, os.Stdout, "test") != nil {
-			os.Exit(1)
-		}
-
-		return
-	}
-
-	m.Run()
-}
+func TestMain(m *testing.M) { hubtest.Main(m) }
 
 // guarded is a company whose scanner says what a test wants.
 type guarded struct {
@@ -61,7 +48,7 @@ func newGuarded(t *testing.T, args ...string) *guarded {
 	t.Helper()
 
 	g := &guarded{company: newCompany(t, args...), mail: &mailbox{sent: map[string][]core.Notice{}}}
-	clock := func() time.Time { return Now().Add(g.ahead) }
+	clock := func() time.Time { return app.Now().Add(g.ahead) }
 
 	g.Registry.SetNotifier(g.mail)
 	g.Ownership.Notifier = g.mail
@@ -199,7 +186,7 @@ func (g *guarded) wantState(v *core.Version, want core.State) {
 	g.t.Helper()
 
 	if got := g.stateOf(v); got != want {
-		g.t.Fatalf("%s %s is %s, want %s\n%s", v.Name, v.Version, got, want, &g.logged)
+		g.t.Fatalf("%s %s is %s, want %s\n%s", v.Name, v.Version, got, want, &g.Logged)
 	}
 }
 

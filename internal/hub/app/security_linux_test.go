@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"fmt"
@@ -13,6 +13,8 @@ import (
 
 // TestScanOnFullDisk lets a real disk fill up while the hub copies a bundle, and while the scanner unpacks it.
 func TestScanOnFullDisk(t *testing.T) {
+	t.Parallel()
+
 	g := newGuarded(t)
 	g.Scans.Command, g.Scans.Dir = []string{os.Args[0], "scan", "--job"}, t.TempDir()
 

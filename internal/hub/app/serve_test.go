@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"bufio"
@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/mcphub/mcphub/internal/hub/app"
 )
 
 // serving is a hub that listens on ports of its own.
@@ -24,19 +26,13 @@ func newServing(t *testing.T, args ...string) *serving {
 	s := &serving{watched: newWatched(t, append([]string{"--addr=127.0.0.1:0"}, args...)...), done: make(chan error, 1)}
 	s.Log = slog.New(slog.DiscardHandler)
 
-	endpoints, err := s.listen()
-	must(t, err)
-
-	for _, e := range endpoints {
-		s.addrs = append(s.addrs, e.listener.Addr().String())
-	}
+	addrs, answer := s.ListenForTest(t)
+	s.addrs = addrs
 
 	ctx, stop := context.WithCancel(t.Context())
 	s.stop = stop
 
-	go func() { s.done <- s.answer(ctx, endpoints) }()
-
-	t.Cleanup(func() { closeAll(endpoints) })
+	go func() { s.done <- answer(ctx) }()
 
 	return s
 }
@@ -56,6 +52,8 @@ func get(t *testing.T, url string) (*http.Response, string) {
 }
 
 func TestMetricsOnTheirOwnAddress(t *testing.T) {
+	t.Parallel()
+
 	s := newServing(t, "--metrics-addr=127.0.0.1:0", "--base-url=https://example.com/hub")
 
 	for url, want := range map[string]int{
@@ -68,19 +66,21 @@ func TestMetricsOnTheirOwnAddress(t *testing.T) {
 	}
 
 	s.Config.Operation.MetricsAddr = s.addrs[1]
-	if state, err := AskOwnHub(t.Context(), s.Config, false); err != nil || state != "ready" {
+	if state, err := app.AskOwnHub(t.Context(), s.Config, false); err != nil || state != "ready" {
 		t.Errorf("%q, %v", state, err)
 	}
 
 	s.stop()
 	must(t, <-s.done)
 
-	if _, err := AskOwnHub(t.Context(), s.Config, true); err == nil || !strings.Contains(err.Error(), "connection refused") {
+	if _, err := app.AskOwnHub(t.Context(), s.Config, true); err == nil || !strings.Contains(err.Error(), "connection refused") {
 		t.Errorf("after the shutdown: %v", err)
 	}
 }
 
 func TestShutdownDelay(t *testing.T) {
+	t.Parallel()
+
 	s := newServing(t, "--shutdown-delay=10m")
 	s.Config.Addr = s.addrs[0]
 
@@ -92,11 +92,11 @@ func TestShutdownDelay(t *testing.T) {
 	must(t, err)
 	must(t, logged.Close())
 
-	if _, err := AskOwnHub(t.Context(), s.Config, false); err == nil || err.Error() != "not ready; hub: it is shutting down" {
+	if _, err := app.AskOwnHub(t.Context(), s.Config, false); err == nil || err.Error() != "not ready; hub: it is shutting down" {
 		t.Errorf("/readyz: %v", err)
 	}
 
-	if _, err := AskOwnHub(t.Context(), s.Config, true); err != nil {
+	if _, err := app.AskOwnHub(t.Context(), s.Config, true); err != nil {
 		t.Errorf("/healthz: %v", err)
 	}
 

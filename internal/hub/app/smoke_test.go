@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"archive/tar"
@@ -39,6 +39,8 @@ func outcomes(t *testing.T, o smoke.Options) (ok bool, summary, details string) 
 }
 
 func TestSmokeOnAnEmptyHub(t *testing.T) {
+	t.Parallel()
+
 	w := newWatched(t)
 
 	server := httptest.NewServer(w.Handler)
@@ -77,6 +79,8 @@ func (c *company) publishBundle(name string) {
 }
 
 func TestSmokeBehindAProxy(t *testing.T) {
+	t.Parallel()
+
 	proxy := httptest.NewUnstartedServer(nil)
 	defer proxy.Close()
 

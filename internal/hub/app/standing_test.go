@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"encoding/json"
@@ -153,6 +153,8 @@ func (c *company) registryURL(role string) string {
 }
 
 func TestAccessEndsWithTheRight(t *testing.T) {
+	t.Parallel()
+
 	all := maps.Clone(endings)
 	all["stays"] = func(*company) {}
 	all["renamed"] = func(c *company) { c.does("leaver", "POST /account/rename/save", "name=stayer", saved) }
@@ -202,6 +204,8 @@ func sources(t *testing.T, fn func(where string, f *ast.FuncDecl)) {
 }
 
 func TestEveryRecordEndsWithItsRight(t *testing.T) {
+	t.Parallel()
+
 	sources(t, func(where string, f *ast.FuncDecl) {
 		ast.Inspect(f, func(n ast.Node) bool {
 			table, ok := n.(*ast.CompositeLit)
@@ -221,6 +225,8 @@ func TestEveryRecordEndsWithItsRight(t *testing.T) {
 }
 
 func TestBanEndsOffersAndUploads(t *testing.T) {
+	t.Parallel()
+
 	c := newLeaver(t)
 	started := map[string]func() bool{"offer": legacies["offer"](c), "review": legacies["review"](c), "publisher": legacies[core.KindPublisher](c)}
 
@@ -235,6 +241,8 @@ func TestBanEndsOffersAndUploads(t *testing.T) {
 }
 
 func TestInvitationOfAFormerAdministrator(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	link, err := c.Auth.Invite(t.Context(), c.actor("admin"), "ceo@example.com", "")
 	must(t, err)
@@ -250,6 +258,8 @@ func TestInvitationOfAFormerAdministrator(t *testing.T) {
 }
 
 func TestRemovedMemberStaysOut(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	affiliate := func(want ...core.Affiliation) {
 		must(t, c.Ownership.Affiliate(t.Context(), c.people["outsider"].ID, "corp", want))
@@ -271,6 +281,8 @@ func TestRemovedMemberStaysOut(t *testing.T) {
 }
 
 func TestLogNamesWhatWasLeftOpen(t *testing.T) {
+	t.Parallel()
+
 	c := newLeaver(t)
 	shared := legacies["shares"](c)
 	legacies[core.KindPublisher](c)
@@ -286,7 +298,7 @@ func TestLogNamesWhatWasLeftOpen(t *testing.T) {
 	must(t, c.Store.SetMember(t.Context(), core.Member{GroupID: org.ID, AccountID: joined.Actor, Role: core.Owner}, joined))
 	must(t, c.Store.CreateAccount(t.Context(), &core.Account{ID: core.NewID(), Name: "microsoft", Role: core.RoleUser}, core.Event{}))
 
-	c.logWarnings(t.Context())
+	c.LogWarnings(t.Context())
 	c.reports("mcphub admin member acme outsider --remove", "holder=friend given_by=leaver",
 		"that leaver added no longer works", "mcphub admin namespace microsoft ACCOUNT --move")
 
@@ -299,6 +311,8 @@ func TestLogNamesWhatWasLeftOpen(t *testing.T) {
 }
 
 func TestHandOver(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	c.publish(registry.Publish{Visibility: core.Private, Manifest: manifestOf("@owner/own", "1.0.0", "Stays.", "stay", "")})
 
@@ -315,13 +329,15 @@ func TestHandOver(t *testing.T) {
 		t.Errorf("the heir reaches the former account: %v", err)
 	}
 
-	c.logWarnings(t.Context())
+	c.LogWarnings(t.Context())
 	c.reports("mcphub admin member acme ACCOUNT --role owner")
 	must(t, c.Ownership.AddMember(t.Context(), core.System(""), "acme", "outsider", core.Owner))
 	c.does("outsider", "POST /orgs/acme/remove", "member=reader", saved)
 }
 
 func TestRegistryURLStaysEnded(t *testing.T) {
+	t.Parallel()
+
 	c := newCompany(t)
 	old := c.registryURL("reader")
 

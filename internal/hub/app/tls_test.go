@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"crypto/ecdsa"
@@ -20,8 +20,10 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core/retry"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/certificates"
 	"github.com/mcphub/mcphub/internal/hub/config"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // writeCertificate writes a self-signed certificate for 127.0.0.1 and its key into one file, and returns a client that trusts it.
@@ -68,6 +70,8 @@ func (s *serving) served(client *http.Client) string {
 }
 
 func TestTLSFromFiles(t *testing.T) {
+	t.Parallel()
+
 	file := filepath.Join(t.TempDir(), "hub.pem")
 	first := writeCertificate(t, file, 48*time.Hour)
 
@@ -85,7 +89,7 @@ func TestTLSFromFiles(t *testing.T) {
 	s.served(second)
 
 	s.Config.Addr = s.addrs[0]
-	_, err := AskOwnHub(t.Context(), s.Config, false)
+	_, err := app.AskOwnHub(t.Context(), s.Config, false)
 	must(t, err)
 
 	req, err := http.NewRequest(http.MethodGet, "http://"+s.addrs[1]+"/hub/search?q=a", nil)
@@ -104,6 +108,8 @@ func TestTLSFromFiles(t *testing.T) {
 }
 
 func TestSettingsForOperationAreChecked(t *testing.T) {
+	t.Parallel()
+
 	for args, want := range map[string]string{
 		"--tls-cert=a": "only work together",
 		"--tls-cert=a --tls-key=a --acme-email=a@example.com":            "cannot be combined",
@@ -129,7 +135,7 @@ func TestSettingsForOperationAreChecked(t *testing.T) {
 // startPebble starts a certificate authority that checks challenges at two addresses. It returns a client for its directory, and
 // its root.
 func startPebble(t *testing.T, directory, overTLS, overHTTP string) (client *http.Client, root []byte) {
-	dir, management := t.TempDir(), unusedAddress(t)
+	dir, management := t.TempDir(), testenv.Address()
 	client = writeCertificate(t, filepath.Join(dir, "pebble.pem"), time.Hour)
 
 	port := func(address string) string { return address[strings.LastIndex(address, ":")+1:] }
@@ -174,7 +180,7 @@ func (n noticing) RoundTrip(r *http.Request) (*http.Response, error) {
 func acmeHubs(t *testing.T, host string) (ordering, answering *serving, directory string) {
 	needProgram(t, "pebble", "operation")
 
-	directory = unusedAddress(t)
+	directory = testenv.Address()
 	args := []string{
 		"--base-url=https://" + host, "--acme-email=ops@example.com", "--acme-directory=https://" + directory + "/dir", "--http-addr=127.0.0.1:0",
 		"--database=sqlite:" + filepath.Join(t.TempDir(), "hub.db"),
@@ -184,17 +190,19 @@ func acmeHubs(t *testing.T, host string) (ordering, answering *serving, director
 }
 
 func TestPebble(t *testing.T) {
+	t.Parallel()
+
 	for name, host := range map[string]string{"tls-alpn-01": "localhost", "http-01": "127.0.0.1"} {
 		t.Run(name, func(t *testing.T) {
 			a, b, directory := acmeHubs(t, host)
 
-			overTLS, overHTTP := b.addrs[0], unusedAddress(t)
+			overTLS, overHTTP := b.addrs[0], testenv.Address()
 			if name == "http-01" {
 				overTLS, overHTTP = overHTTP, b.addrs[1]
 			}
 
 			client, root := startPebble(t, directory, overTLS, overHTTP)
-			source, requests, ahead := a.certificate.(*certificates.ACME), 0, time.Duration(0)
+			source, requests, ahead := a.Certificate().(*certificates.ACME), 0, time.Duration(0)
 
 			source.Now = func() time.Time { return time.Now().Add(ahead) }
 			source.Client = &http.Client{Transport: noticing{client.Transport, func() { requests, ahead = requests+1, 0 }}}
@@ -229,9 +237,9 @@ func TestPebble(t *testing.T) {
 
 	t.Run("unreachable", func(t *testing.T) {
 		a, b, directory := acmeHubs(t, "127.0.0.1")
-		client, _ := startPebble(t, directory, unusedAddress(t), unusedAddress(t))
+		client, _ := startPebble(t, directory, testenv.Address(), testenv.Address())
 
-		source := a.certificate.(*certificates.ACME)
+		source := a.Certificate().(*certificates.ACME)
 		source.Client = client
 
 		must(t, a.Jobs.RunTask(t.Context(), "acme-renewal"))
@@ -242,7 +250,7 @@ func TestPebble(t *testing.T) {
 		must(t, a.Jobs.RunTask(t.Context(), "acme-renewal"))
 
 		b.Config.Addr = b.addrs[0]
-		_, err := AskOwnHub(t.Context(), b.Config, false)
+		_, err := app.AskOwnHub(t.Context(), b.Config, false)
 		must(t, err)
 	})
 }

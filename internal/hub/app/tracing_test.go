@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"fmt"
@@ -14,6 +14,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 const callersTrace, callersSpan = "4bf92f3577b34da6a3ce929d0e0e4736", "00f067aa0ba902b7"
@@ -69,8 +70,10 @@ func TestTraces(t *testing.T) {
 }
 
 func TestCollectorGetsTracesOfTheHub(t *testing.T) {
+	t.Parallel()
+
 	program := needProgram(t, os.Getenv("MCPHUB_TEST_OTELCOL"), "otlp")
-	address, settings := unusedAddress(t), filepath.Join(t.TempDir(), "collector.yaml")
+	address, settings := testenv.Address(), filepath.Join(t.TempDir(), "collector.yaml")
 
 	must(t, os.WriteFile(settings, fmt.Appendf(nil, `
 receivers: {otlp: {protocols: {http: {endpoint: %q}}}}

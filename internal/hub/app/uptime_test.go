@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"fmt"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/uptime/probe/probetest"
@@ -23,7 +24,7 @@ type probed struct {
 
 func newProbed(t *testing.T) *probed {
 	p := &probed{company: newCompany(t, "--probe-hosts=127.0.0.1", "--allow-private-networks", "--probe-host-rate=60000")}
-	p.Uptime.Now = func() time.Time { return Now().Add(p.ahead) }
+	p.Uptime.Now = func() time.Time { return app.Now().Add(p.ahead) }
 
 	return p
 }
@@ -57,6 +58,8 @@ func (p *probed) want(role, method, target, body string, status int, text string
 }
 
 func TestIncidentsOfPrivateServersStayPrivate(t *testing.T) {
+	t.Parallel()
+
 	p := newProbed(t)
 	v := p.remote("@acme/okapi", probetest.Status(http.StatusBadGateway, ""))
 	must(t, p.Store.SetVisibility(t.Context(), v.ServerID, core.Private, core.Event{}))
@@ -86,6 +89,8 @@ func TestIncidentsOfPrivateServersStayPrivate(t *testing.T) {
 }
 
 func TestChecksAndAnnouncementsOnSiteAndAPI(t *testing.T) {
+	t.Parallel()
+
 	const check = "/api/v1/servers/acme%2Fdb/health/check"
 
 	p := newProbed(t)
@@ -110,7 +115,7 @@ func TestChecksAndAnnouncementsOnSiteAndAPI(t *testing.T) {
 	p.want("maintainer", "DELETE", check, "", 204, "")
 	p.want("maintainer", "GET", check, "", 200, `{"credentialUsed":false}`)
 
-	form := url.Values{"kind": {"maintenance"}, "title": {"<b>Upgrade"}, "end": {Now().Add(time.Hour).Format("2006-01-02T15:04")}}
+	form := url.Values{"kind": {"maintenance"}, "title": {"<b>Upgrade"}, "end": {app.Now().Add(time.Hour).Format("2006-01-02T15:04")}}
 	p.want("maintainer", "POST", "/orgs/acme/announcements/save", form.Encode(), 303, "")
 	p.want("anonymous", "GET", "/orgs/acme/status.atom", "", 200, "Maintenance in progress: &lt;b&gt;Upgrade")
 	p.want("admin", "POST", "/api/v1/status/announcements", `{"kind": "incident", "title": "Slow search"}`, 201, `"id"`)
@@ -118,12 +123,14 @@ func TestChecksAndAnnouncementsOnSiteAndAPI(t *testing.T) {
 }
 
 func TestInvalidProbeSettings(t *testing.T) {
+	t.Parallel()
+
 	for _, flag := range []string{"--probes=some", "--probe-interval=0s", "--probe-timeout=1h", "--probe-host-rate=0", "--probe-hosts=https://a.example",
 		"--probe-hosts=a.example:443", "--probe-network-check=a.example"} {
 		c, err := config.Parse(flag)
 		must(t, err)
 
-		if err := checkProbes(c.Probes); core.KindOf(err) != core.Invalid {
+		if err := app.CheckProbes(c.Probes); core.KindOf(err) != core.Invalid {
 			t.Errorf("%s: %v", flag, err)
 		}
 	}

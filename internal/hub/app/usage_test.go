@@ -1,4 +1,4 @@
-package app
+package app_test
 
 import (
 	"bytes"
@@ -15,7 +15,9 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // reporting is a hub with the server @acme/db, and a clock that stands still.
@@ -29,7 +31,7 @@ type reporting struct {
 func newReporting(t *testing.T, args ...string) *reporting {
 	t.Helper()
 
-	r := &reporting{watched: newWatched(t, args...), now: Now()}
+	r := &reporting{watched: newWatched(t, args...), now: app.Now()}
 	r.Usage.Now = func() time.Time { return r.now }
 
 	owner := core.System("test")
@@ -94,6 +96,8 @@ func (r *reporting) figures() (m wire.Metrics) {
 }
 
 func TestOneSenderCannotSkewUsage(t *testing.T) {
+	t.Parallel()
+
 	r := newReporting(t)
 
 	for i := range 60 {
@@ -138,6 +142,8 @@ func TestOneSenderCannotSkewUsage(t *testing.T) {
 }
 
 func TestInvalidUsageIsRefused(t *testing.T) {
+	t.Parallel()
+
 	r := newReporting(t)
 
 	for i, c := range []struct {
@@ -154,6 +160,8 @@ func TestInvalidUsageIsRefused(t *testing.T) {
 }
 
 func TestRisingErrorsAreAnnouncedOnce(t *testing.T) {
+	t.Parallel()
+
 	r := newReporting(t)
 
 	var announced []int
@@ -185,10 +193,9 @@ func (d dying) PutPoints(ctx context.Context, series string, points []core.Point
 }
 
 func TestLostSeriesLoseNothing(t *testing.T) {
-	gone := httptest.NewServer(nil)
-	gone.Close()
+	t.Parallel()
 
-	r := newReporting(t, "--series", "influxdb://"+gone.Listener.Addr().String()+"/hub")
+	r := newReporting(t, "--series", "influxdb://"+testenv.Address()+"/hub")
 	r.honest(5, 1, 2)
 	r.reports(`"series"`, "InfluxDB does not answer")
 

@@ -21,6 +21,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/audit"
 	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
 
@@ -40,9 +41,7 @@ type hub struct {
 
 func newHub(t *testing.T) *hub {
 	h := &hub{t: t, now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)}
-	options := sqlstore.Options{Now: h.clock, Log: slog.New(slog.DiscardHandler), Relaxed: true}
-	h.Store = must(sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), options))
-	t.Cleanup(func() { h.Close() })
+	h.Store = storetest.Open(t, h.clock)
 
 	return h
 }

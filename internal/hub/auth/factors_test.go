@@ -13,6 +13,8 @@ import (
 )
 
 func TestTOTP(t *testing.T) {
+	t.Parallel()
+
 	m := newMailed(t, auth.Options{})
 	ctx, s := t.Context(), m.user("acme")
 	older, _ := m.login("acme")
@@ -48,6 +50,8 @@ func TestTOTP(t *testing.T) {
 
 // TestCodeGuesses: the limit for codes needs no limiter, and holds for parallel requests.
 func TestCodeGuesses(t *testing.T) {
+	t.Parallel()
+
 	m := newMailed(t, auth.Options{})
 	s := m.user("acme")
 	secret, _ := m.addTOTP(s)
@@ -65,6 +69,8 @@ func TestCodeGuesses(t *testing.T) {
 }
 
 func TestOnlyFailuresCount(t *testing.T) {
+	t.Parallel()
+
 	m := newMailed(t, auth.Options{})
 	ctx, limiter := t.Context(), memcache.NewLimiter(1000, m.clock.now)
 	try := func(network string, check func() error) error {
@@ -93,6 +99,8 @@ func TestOnlyFailuresCount(t *testing.T) {
 }
 
 func TestPasskeySignIn(t *testing.T) {
+	t.Parallel()
+
 	m := newMailed(t, auth.Options{})
 	ctx, s, other := t.Context(), m.user("acme"), m.user("other")
 	laptop, phone := *m.addPasskey(s, "Laptop"), *m.addPasskey(s, "Phone")
@@ -135,6 +143,8 @@ func TestPasskeySignIn(t *testing.T) {
 
 // TestConfirmation: a session has the factor that was used last, and a code cannot change the passkeys.
 func TestConfirmation(t *testing.T) {
+	t.Parallel()
+
 	m := newMailed(t, auth.Options{})
 	ctx, s := t.Context(), m.user("acme")
 	secret, recovery := m.addTOTP(s)
@@ -174,6 +184,8 @@ func TestConfirmation(t *testing.T) {
 }
 
 func TestTokensCannotChangeAccount(t *testing.T) {
+	t.Parallel()
+
 	m := newMailed(t, auth.Options{})
 	ctx, person := t.Context(), m.actor(m.user("acme").Access)
 	key, application := person, person
@@ -195,6 +207,8 @@ func TestTokensCannotChangeAccount(t *testing.T) {
 
 // TestSecurityChangesAreReported: each change is emailed and logged, and neither has a secret.
 func TestSecurityChangesAreReported(t *testing.T) {
+	t.Parallel()
+
 	m := newMailed(t, auth.Options{})
 	ctx, s, admin := t.Context(), m.user("acme"), core.System("test")
 	secret, recovery := m.addTOTP(s)
@@ -262,6 +276,8 @@ func (u usedServers) DownloadsByDay(_ context.Context, id string, _ time.Time) (
 }
 
 func TestFactorPolicies(t *testing.T) {
+	t.Parallel()
+
 	m := newMailed(t, auth.Options{})
 	plain, app, passkey := m.user("plain"), m.user("app"), m.user("passkey")
 	m.addTOTP(app)
@@ -300,6 +316,8 @@ func TestFactorPolicies(t *testing.T) {
 
 // TestKeysCannotReplaceAPasskey: for a key, the factors of its account count.
 func TestKeysCannotReplaceAPasskey(t *testing.T) {
+	t.Parallel()
+
 	m := newMailed(t, auth.Options{PasskeyThreshold: 100})
 	user := m.user("passkey")
 	m.addPasskey(user, "")
@@ -319,6 +337,8 @@ func TestKeysCannotReplaceAPasskey(t *testing.T) {
 }
 
 func TestAdministratorsNeedMFA(t *testing.T) {
+	t.Parallel()
+
 	m := newMailed(t, auth.Options{RequireMFA: true})
 	m.account("boss", core.RoleAdmin)
 

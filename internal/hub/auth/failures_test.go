@@ -11,6 +11,8 @@ import (
 )
 
 func TestRecordedFailuresAreBounded(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 
 	fail := func(times int, network func(int) int, account func(int) *core.Account) []core.Event {

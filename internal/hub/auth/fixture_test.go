@@ -1,9 +1,6 @@
 package auth_test
 
 import (
-	"io"
-	"log/slog"
-	"path/filepath"
 	"sync"
 	"testing"
 	"time"
@@ -11,6 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 )
 
 const goodPassword = "correct horse battery"
@@ -46,14 +44,13 @@ type fixture struct {
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	f := &fixture{t: t, clock: &clock{at: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)}}
-	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"),
-		sqlstore.Options{Now: f.clock.now, Log: slog.New(slog.NewTextHandler(io.Discard, nil))})
+	store := storetest.Open(t, f.clock.now)
+
+	accounts, err := auth.New(t.Context(), store, f.clock.now)
 	must(t, err)
-	t.Cleanup(func() { store.Close() })
 
 	f.store = store
-	f.auth, err = auth.New(t.Context(), store, f.clock.now)
-	must(t, err)
+	f.auth = accounts
 
 	return f
 }

@@ -10,6 +10,8 @@ import (
 
 // TestKeyScopes: a key never has more scopes than its creator.
 func TestKeyScopes(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.account("acme", core.RoleUser)
 	f.account("boss", core.RoleAdmin)
@@ -65,6 +67,8 @@ func TestKeyScopes(t *testing.T) {
 
 // TestKeyCannotBreed: a leaked key cannot create other keys, unless it is an administrator's key with the scope admin.
 func TestKeyCannotBreed(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.account("acme", core.RoleUser)
 	f.account("boss", core.RoleAdmin)
@@ -95,6 +99,8 @@ func TestKeyCannotBreed(t *testing.T) {
 
 // TestKeyIsKeptAsHash: the secret is shown once, and is neither in lists nor in the database.
 func TestKeyIsKeptAsHash(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.account("acme", core.RoleUser)
 	_, user := f.login("acme")
@@ -114,6 +120,8 @@ func TestKeyIsKeptAsHash(t *testing.T) {
 }
 
 func TestKeyExpiresAndIsRevoked(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	a := f.account("acme", core.RoleUser)
 	f.account("other", core.RoleUser)
@@ -157,6 +165,8 @@ func TestKeyExpiresAndIsRevoked(t *testing.T) {
 
 // TestLastUse: the last use of a key is stored, at most once a minute.
 func TestLastUse(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.account("acme", core.RoleUser)
 	_, user := f.login("acme")

@@ -12,6 +12,8 @@ import (
 // TestLoginTellsNothing: the response is the same for unknown accounts, disabled ones, those without a password, and
 // wrong passwords.
 func TestLoginTellsNothing(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.account("acme", core.RoleUser)
 	off := f.account("gone", core.RoleUser)
@@ -53,6 +55,8 @@ func TestLoginTellsNothing(t *testing.T) {
 }
 
 func TestLoginScopes(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.account("acme", core.RoleUser)
 	f.account("boss", core.RoleAdmin)
@@ -72,6 +76,8 @@ const spentRefresh = "the refresh token is invalid, expired or already used"
 
 // TestRefreshRotates: each refresh token works once, and the new session works.
 func TestRefreshRotates(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.account("acme", core.RoleUser)
 	s, _ := f.login("acme")
@@ -93,6 +99,8 @@ func TestRefreshRotates(t *testing.T) {
 
 // TestRefreshReuse: a refresh token that is used twice was copied, so it ends this session, but no other.
 func TestRefreshReuse(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.account("acme", core.RoleUser)
 	first, _ := f.login("acme")
@@ -112,6 +120,8 @@ func TestRefreshReuse(t *testing.T) {
 }
 
 func TestRefreshEnds(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	a := f.account("acme", core.RoleUser)
 	_, user := f.login("acme")
@@ -141,6 +151,8 @@ func TestRefreshEnds(t *testing.T) {
 }
 
 func TestLogout(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.account("acme", core.RoleUser)
 	s, user := f.login("acme")
@@ -160,6 +172,8 @@ func TestLogout(t *testing.T) {
 
 // TestSetPassword: only the new password works, and it must meet the same rules.
 func TestSetPassword(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	a := f.account("acme", core.RoleUser)
 	refused(t, "short", f.auth.SetPassword(t.Context(), core.System("test"), a, "short"), core.Invalid, "the password has 5 characters; use 10 to 256")
@@ -173,6 +187,8 @@ func TestSetPassword(t *testing.T) {
 
 // TestExpiry: an access token expires after AccessTTL.
 func TestExpiry(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.account("acme", core.RoleUser)
 

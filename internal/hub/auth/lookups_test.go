@@ -24,6 +24,8 @@ func (s *countingStore) GrantsOf(ctx context.Context, id string) ([]string, []co
 }
 
 func TestCachedAccessEndsAtOnce(t *testing.T) {
+	t.Parallel()
+
 	type credentials struct {
 		account *core.Account
 		session *auth.Session
@@ -85,6 +87,8 @@ func TestCachedAccessEndsAtOnce(t *testing.T) {
 }
 
 func TestBrowserRenewsOnSeveralHubsAtOnce(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.account("ada", core.RoleUser)
 	first, _ := f.login("ada")

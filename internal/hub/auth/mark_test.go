@@ -11,6 +11,8 @@ import (
 // TestPasswordStoredWithMark: an account whose password was read from a file with a byte-order mark can sign in with
 // the typed password, which corrects the hash.
 func TestPasswordStoredWithMark(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	a, err := f.auth.CreateAccount(t.Context(), core.System("test"),
 		auth.NewAccount{Name: "bert", Email: "bert@example.com", Password: "\ufeff" + goodPassword})
@@ -34,6 +36,8 @@ func TestPasswordStoredWithMark(t *testing.T) {
 
 // TestMarkDoesNotOpenDisabledAccounts: the second comparison has the same conditions as the first.
 func TestMarkDoesNotOpenDisabledAccounts(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	a, err := f.auth.CreateAccount(t.Context(), core.System("test"),
 		auth.NewAccount{Name: "bert", Email: "bert@example.com", Password: "\ufeff" + goodPassword})
@@ -45,6 +49,8 @@ func TestMarkDoesNotOpenDisabledAccounts(t *testing.T) {
 
 // TestFailedSignInsStayCheap: only a limited number of failed sign-ins per minute is compared a second time.
 func TestFailedSignInsStayCheap(t *testing.T) {
+	t.Parallel()
+
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	if got := auth.LooksWithin(now, 1000); got != 60 {
 		t.Errorf("%d of 1000 failed sign-ins in one minute were compared twice, want 60", got)

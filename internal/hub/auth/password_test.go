@@ -21,6 +21,8 @@ var passwordLengths = []struct {
 }
 
 func TestPasswordLength(t *testing.T) {
+	t.Parallel()
+
 	for _, c := range passwordLengths {
 		phc, err := auth.HashPassword(t.Context(), c.password)
 		if c.message != "" {
@@ -38,6 +40,8 @@ func TestPasswordLength(t *testing.T) {
 
 // TestPasswordHash: a password is stored as a salted argon2id PHC string that only matches this password.
 func TestPasswordHash(t *testing.T) {
+	t.Parallel()
+
 	one, err := auth.HashPassword(t.Context(), goodPassword)
 	must(t, err)
 	two, err := auth.HashPassword(t.Context(), goodPassword)
@@ -60,6 +64,8 @@ func TestPasswordHash(t *testing.T) {
 
 // TestMalformedHash: an invalid hash never matches, and needs no memory.
 func TestMalformedHash(t *testing.T) {
+	t.Parallel()
+
 	phc, err := auth.HashPassword(t.Context(), goodPassword)
 	must(t, err)
 
@@ -97,6 +103,8 @@ func TestMalformedHash(t *testing.T) {
 
 // TestHashingIsBounded: nothing is computed for canceled requests.
 func TestHashingIsBounded(t *testing.T) {
+	t.Parallel()
+
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 

@@ -40,6 +40,8 @@ var badAccounts = []struct {
 }
 
 func TestBadAccounts(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	for _, c := range badAccounts {
 		_, err := f.auth.CreateAccount(t.Context(), core.System("test"), c.account)
@@ -80,6 +82,8 @@ func (f *fixture) setupLink() string {
 
 // TestSetupOnce: the link creates one administrator, and afterwards there is no new link.
 func TestSetupOnce(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.account("acme", core.RoleUser) // Other users do not count.
 	link := f.setupLink()
@@ -113,6 +117,8 @@ func TestSetupOnce(t *testing.T) {
 
 // TestSetupKeepsTheLink: the link still works after an error in the form.
 func TestSetupKeepsTheLink(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.account("acme", core.RoleUser)
 	link := f.setupLink()
@@ -129,6 +135,8 @@ func TestSetupKeepsTheLink(t *testing.T) {
 // TestSetupAtOnce: if several people open a link at the same time, or the hub started twice, one of them becomes
 // administrator.
 func TestSetupAtOnce(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	links := []string{f.setupLink(), f.setupLink()}
 	errs := make([]error, 8)
@@ -160,6 +168,8 @@ func TestSetupAtOnce(t *testing.T) {
 }
 
 func TestSetupExpires(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	link := f.setupLink()
 	f.clock.add(auth.SetupTTL)

@@ -17,6 +17,8 @@ import (
 )
 
 func TestSignUpPolicies(t *testing.T) {
+	t.Parallel()
+
 	m := newMailed(t, auth.Options{})
 	member := m.actor(m.user("acme").Access)
 
@@ -63,6 +65,8 @@ func TestSignUpPolicies(t *testing.T) {
 }
 
 func TestInvitationNamesOrganizationAndRole(t *testing.T) {
+	t.Parallel()
+
 	m := newMailed(t, auth.Options{SignUp: auth.SignUpInvited})
 	must(t, m.auth.InviteMember(t.Context(), m.actor(m.user("ada").Access), "new@example.com", "", "acme", core.Maintainer))
 
@@ -73,6 +77,8 @@ func TestInvitationNamesOrganizationAndRole(t *testing.T) {
 }
 
 func TestInvitationLinks(t *testing.T) {
+	t.Parallel()
+
 	m := newMailed(t, auth.Options{SignUp: auth.SignUpInvited})
 	ctx, member := t.Context(), m.actor(m.user("acme").Access)
 
@@ -105,6 +111,8 @@ func TestInvitationLinks(t *testing.T) {
 }
 
 func TestCreateExternal(t *testing.T) {
+	t.Parallel()
+
 	m := newMailed(t, auth.Options{})
 
 	for i, c := range [][2]string{{"Jane Doe", "jane-doe"}, {"jane.doe@example.com", "jane-doe-2"}, {"admin", "admin-2"}, {"李", "user"}, {"x", "x-2"},
@@ -124,6 +132,8 @@ func TestCreateExternal(t *testing.T) {
 }
 
 func TestResetKeepsSecondFactor(t *testing.T) {
+	t.Parallel()
+
 	m := newMailed(t, auth.Options{})
 	ctx, s := t.Context(), m.user("acme")
 	secret, _ := m.addTOTP(s)
@@ -154,6 +164,8 @@ func TestResetKeepsSecondFactor(t *testing.T) {
 }
 
 func TestChangeEmail(t *testing.T) {
+	t.Parallel()
+
 	m := newMailed(t, auth.Options{})
 	ctx, actor, other := t.Context(), m.actor(m.user("acme").Access), m.actor(m.user("other").Access)
 
@@ -192,6 +204,8 @@ func (z *mailZone) LookupMX(context.Context, string) ([]*net.MX, error) {
 func (z *mailZone) LookupHost(context.Context, string) ([]string, error) { return nil, z.err }
 
 func TestAbandonedDomain(t *testing.T) {
+	t.Parallel()
+
 	m := newMailed(t, auth.Options{})
 	ctx, a := t.Context(), m.account("acme", core.RoleUser)
 	gone, broken, dns := &net.DNSError{IsNotFound: true}, &net.DNSError{IsTimeout: true}, &mailZone{}
@@ -224,6 +238,8 @@ func TestAbandonedDomain(t *testing.T) {
 }
 
 func TestLeakedPasswords(t *testing.T) {
+	t.Parallel()
+
 	hash := func(password string) string { return fmt.Sprintf("%X", sha1.Sum([]byte(password))) }
 
 	var down atomic.Bool
@@ -259,6 +275,8 @@ func TestLeakedPasswords(t *testing.T) {
 }
 
 func TestProvidersOnly(t *testing.T) {
+	t.Parallel()
+
 	m := newMailed(t, auth.Options{SignUp: auth.SignUpOpen})
 	ctx, s := t.Context(), m.user("acme")
 	passkey := m.addPasskey(s, "")

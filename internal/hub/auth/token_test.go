@@ -16,6 +16,8 @@ const badToken = "the access token is invalid or expired"
 
 // TestForgedTokens: only unexpired tokens that this hub signed with EdDSA for itself are valid.
 func TestForgedTokens(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	a := f.account("boss", core.RoleAdmin)
 	seed, err := f.store.Setting(t.Context(), "auth.signing_key")
@@ -81,6 +83,8 @@ const (
 )
 
 func TestHeaderForms(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.account("acme", core.RoleUser)
 	s, user := f.login("acme")
@@ -122,6 +126,8 @@ func TestHeaderForms(t *testing.T) {
 // TestRegistryToken: the token for publishing without an account is valid for minutes, for one namespace, and not for
 // accounts.
 func TestRegistryToken(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	text, expires, err := f.auth.RegistryToken()
 	must(t, err)
@@ -146,6 +152,8 @@ func TestRegistryToken(t *testing.T) {
 
 // TestSigningKeyIsShared: hubs with the same database accept each other's tokens.
 func TestSigningKeyIsShared(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.account("acme", core.RoleUser)
 	s, _ := f.login("acme")

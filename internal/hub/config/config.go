@@ -62,6 +62,7 @@ type Config struct {
 	Quota   int64  // Quota is ImageQuota in bytes.
 	Version string // Version is the version of the program.
 	Commit  string // Commit is the commit that the program was built from.
+	Relaxed bool   // Relaxed is for tests, whose commits need not wait for the disk.
 
 	from map[string]string // from has the origin of each setting: a flag, a variable, the file, or "default".
 }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/email"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
@@ -70,19 +71,6 @@ type sender struct {
 	runner *jobs.Runner
 	log    bytes.Buffer
 	ahead  time.Duration
-}
-
-func openStore(t *testing.T) *sqlstore.Store {
-	t.Helper()
-
-	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Log: slog.New(slog.DiscardHandler), Relaxed: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	t.Cleanup(func() { store.Close() })
-
-	return store
 }
 
 func open(t *testing.T, store *sqlstore.Store, c email.Config) *sender {
@@ -141,7 +129,7 @@ func TestSMTP(t *testing.T) {
 		"an empty address gets nothing":  {"", nil, 0, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			store := openStore(t)
+			store := storetest.Open(t, nil)
 			r, url := listen(t, c.codes...)
 			s := open(t, store, email.Config{URL: url})
 			s.Mail(t.Context(), c.to, core.Notice{Subject: "Hello\r\nBcc: other@example.com", Text: "A text."})
@@ -167,7 +155,7 @@ func TestSMTP(t *testing.T) {
 }
 
 func TestAnotherHubSendsTheEmailOfOneThatCrashed(t *testing.T) {
-	store := openStore(t)
+	store := storetest.Open(t, nil)
 	r, url := listen(t, 250)
 	open(t, store, email.Config{URL: url}).Mail(t.Context(), "dev@example.com", core.Notice{Subject: "Reset", Text: "secret-link"})
 
@@ -194,7 +182,7 @@ func TestAnotherHubSendsTheEmailOfOneThatCrashed(t *testing.T) {
 
 func TestCloseSendsTheEmailOfACommand(t *testing.T) {
 	r, url := listen(t, 250)
-	s := open(t, openStore(t), email.Config{URL: url})
+	s := open(t, storetest.Open(t, nil), email.Config{URL: url})
 	s.Mail(t.Context(), "dev@example.com", core.Notice{Subject: "You are invited"})
 
 	if err := s.Close(); err != nil || len(r.messages) != 1 {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/email"
 )
 
@@ -86,7 +87,7 @@ func (r strictRelay) send(t *testing.T) (parked int64) {
 		}
 	}()
 
-	store := openStore(t)
+	store := storetest.Open(t, nil)
 	s := open(t, store, email.Config{URL: "smtp://hub:p%40ss@" + l.Addr().String() + "?tls=off"})
 	s.Mail(t.Context(), "dev@example.com", core.Notice{Subject: "Hello"})
 

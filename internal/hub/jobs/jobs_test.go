@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
 
@@ -27,16 +27,6 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func openStore(t *testing.T) *sqlstore.Store {
-	t.Helper()
-
-	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Log: quiet, Relaxed: true})
-	must(t, err)
-	t.Cleanup(func() { store.Close() })
-
-	return store
-}
-
 var errDown = errors.New("down\x00\xff")
 
 // cluster is a store with the hubs that share it. Its tests run in a synctest bubble, where sleeping takes no time.
@@ -46,7 +36,7 @@ type cluster struct {
 }
 
 func inCluster(t *testing.T, test func(c cluster)) {
-	synctest.Test(t, func(t *testing.T) { test(cluster{t, openStore(t)}) })
+	synctest.Test(t, func(t *testing.T) { test(cluster{t, storetest.Open(t, nil)}) })
 }
 
 func (c cluster) hub(name string) *jobs.Runner {

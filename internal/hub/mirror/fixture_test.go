@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/mirror"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
@@ -35,9 +36,7 @@ func newFixture(t *testing.T) *fixture {
 
 	var err error
 
-	f.store, err = sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Now: f.clock.now, Log: log})
-	must(t, err)
-	t.Cleanup(func() { f.store.Close() })
+	f.store = storetest.Open(t, f.clock.now)
 
 	f.blobs, err = blobstore.Open(t.Context(), "file://"+filepath.ToSlash(t.TempDir()))
 	must(t, err)

@@ -31,6 +31,8 @@ const catalog = `{"servers": [
 // TestImportAddsUp: each entry has one line in the report, the counts match, an invalid entry does not stop others, and
 // importing again changes nothing.
 func TestImportAddsUp(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.publish("io.github.acme/taken", "1.0.0")
 
@@ -171,6 +173,8 @@ func (u *upstream) sync(t *testing.T, f *fixture) (report string, queries []url.
 // TestSync: an interrupted synchronization continues after its last complete page. Later ones only request changes,
 // including deprecated and deleted versions.
 func TestSync(t *testing.T) {
+	t.Parallel()
+
 	f, u := newFixture(t), newUpstream(t)
 
 	day := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)
@@ -241,6 +245,8 @@ func TestSync(t *testing.T) {
 
 // TestSyncNeverTakesOver: other registries cannot change servers that were published on this hub.
 func TestSyncNeverTakesOver(t *testing.T) {
+	t.Parallel()
+
 	f, u := newFixture(t), newUpstream(t)
 	f.publish("io.github.acme/notes", "1.0.0")
 	u.set("io.github.acme/notes", "9.0.0", "active", f.clock.now())

@@ -21,6 +21,8 @@ func (f *fixture) changeLists(c mirror.ListChange) string {
 
 // TestListsLast: the lists apply to what was imported before and to every later sync, until they change.
 func TestListsLast(t *testing.T) {
+	t.Parallel()
+
 	f, u := newFixture(t), newUpstream(t)
 	want := func(when, servers string) {
 		t.Helper()
@@ -72,6 +74,8 @@ func TestListsLast(t *testing.T) {
 
 // TestListsAndStarter: the starter catalog comes back at once, but not what an administrator removed from it.
 func TestListsAndStarter(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	starter, err := catalogs.Starter()
 	must(t, err)
@@ -91,6 +95,8 @@ func TestListsAndStarter(t *testing.T) {
 }
 
 func TestListsRefuse(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 
 	for _, pattern := range []string{"", "*", "acme", "a/b/c", "acme/[a", "acme/a b"} {

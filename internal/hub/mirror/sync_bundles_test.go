@@ -94,6 +94,8 @@ func (o *otherHub) copied(t *testing.T, f *fixture) {
 }
 
 func TestSyncCopiesBundles(t *testing.T) {
+	t.Parallel()
+
 	f, o := newFixture(t), newOtherHub(t)
 	if r := o.sync(t, f, false); r.Imported != 1 || r.Bundles != 1 {
 		t.Fatalf("%+v", r)
@@ -118,6 +120,8 @@ func TestSyncCopiesBundles(t *testing.T) {
 
 // TestSyncCompletesVersions: a version that was mirrored without its bundle gets it.
 func TestSyncCompletesVersions(t *testing.T) {
+	t.Parallel()
+
 	f, o := newFixture(t), newOtherHub(t)
 	o.listed = ""
 	o.sync(t, f, false)
@@ -131,6 +135,8 @@ func TestSyncCompletesVersions(t *testing.T) {
 }
 
 func TestSyncRefusesBadBundles(t *testing.T) {
+	t.Parallel()
+
 	otherManifest := strings.Replace(weatherJSON, "bin/weather", "bin/other", 1)
 
 	for want, spoil := range map[string]func(*otherHub){

@@ -58,6 +58,8 @@ func offers(t *testing.T, f *fixture, names ...string) string {
 // TestSyncAfterAFutureTime: an entry with a future timestamp does not hide later changes, nor does one that was
 // committed after its timestamp.
 func TestSyncAfterAFutureTime(t *testing.T) {
+	t.Parallel()
+
 	f, u := newFixture(t), newUpstream(t)
 	now := time.Now() // The other registry sends this time in its Date header.
 	u.set("io.github.far/aa", "1.0.0", "active", now.Add(-time.Hour))
@@ -77,6 +79,8 @@ func TestSyncAfterAFutureTime(t *testing.T) {
 // TestSyncRepairsItsPlace: if an earlier mcphub stored a position in the future, it is corrected, and missed entries
 // are imported.
 func TestSyncRepairsItsPlace(t *testing.T) {
+	t.Parallel()
+
 	f, u := newFixture(t), newUpstream(t)
 	now := time.Now().UTC()
 	state, err := json.Marshal(map[string]any{"since": now.Add(48 * time.Hour), "cursor": ""})
@@ -102,6 +106,8 @@ func TestSyncRepairsItsPlace(t *testing.T) {
 // TestSyncFull: a full synchronization removes servers that disappeared from the list, except for those from file
 // imports. They come back with the list. If most entries are gone, only a requested full synchronization removes them.
 func TestSyncFull(t *testing.T) {
+	t.Parallel()
+
 	f, u := newFixture(t), newUpstream(t)
 
 	day := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)
@@ -161,6 +167,8 @@ func TestSyncFull(t *testing.T) {
 // TestRemovedStaysRemoved: servers that an administrator removed stay removed, whatever other registries say, until
 // they are allowed again.
 func TestRemovedStaysRemoved(t *testing.T) {
+	t.Parallel()
+
 	f, u := newFixture(t), newUpstream(t)
 	day := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)
 	u.set("io.github.far/aa", "1.0.0", "active", day)
@@ -199,6 +207,8 @@ func TestRemovedStaysRemoved(t *testing.T) {
 // TestAllowOwn: a server that was published on this hub is restored. Versions that its publisher yanked or deprecated,
 // or that are in quarantine, keep their state.
 func TestAllowOwn(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 
 	ids := map[string]string{}

@@ -14,6 +14,8 @@ import (
 )
 
 func TestPingAsksForAToken(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	a := f.do(http.MethodGet, "/v2/", "", nil)
 	f.want("ping by nobody", a, http.StatusUnauthorized, "UNAUTHORIZED")
@@ -33,6 +35,8 @@ func TestPingAsksForAToken(t *testing.T) {
 
 // TestChallengeBehindAProxy: a proxy on the same machine does not make clients send their password without TLS.
 func TestChallengeBehindAProxy(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", func(c *oci.Config) { c.BaseURL = "https://hub.example.com" })
 
 	a := f.do(http.MethodGet, "/v2/", "", nil, "X-Forwarded-For", "192.0.2.1")
@@ -65,6 +69,8 @@ func granted(t *testing.T, token string) string {
 }
 
 func TestTokenGrantsNoMoreThanTheRight(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	session, err := f.auth.Login(t.Context(), "acme", password, "")
 	must(t, err)
@@ -95,6 +101,8 @@ func TestTokenGrantsNoMoreThanTheRight(t *testing.T) {
 }
 
 func TestTokenRefusals(t *testing.T) {
+	t.Parallel()
+
 	start := time.Now() // The limit must not recover while a slow machine works.
 	f := newFixture(t, "", func(c *oci.Config) { c.Limiter = memcache.NewLimiter(100, func() time.Time { return start }) })
 	ask := func(user, secret, query string) answer {
@@ -126,6 +134,8 @@ func TestTokenRefusals(t *testing.T) {
 func (f *fixture) mustKey() string { return f.key("acme", core.ScopePublish) }
 
 func TestTokensAreKeptApart(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	session, err := f.auth.Login(t.Context(), "acme", password, "")
 	must(t, err)
@@ -138,6 +148,8 @@ func TestTokensAreKeptApart(t *testing.T) {
 
 // TestNothingLeaks compares a private repository with one that does not exist.
 func TestNothingLeaks(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	d := f.pushImage("acme/secret", "1.0.0", f.publisher("acme/secret"), "one")
 	stranger := f.token("other", password, "repository:acme/secret:pull", "repository:acme/none:pull")
@@ -168,6 +180,8 @@ func TestNothingLeaks(t *testing.T) {
 }
 
 func TestPushNeedsRightAndGrant(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	start := "/v2/acme/db/blobs/uploads/"
 	f.want("by nobody", f.do(http.MethodPost, start, "", nil), http.StatusUnauthorized, "UNAUTHORIZED")
@@ -200,6 +214,8 @@ func TestPushNeedsRightAndGrant(t *testing.T) {
 }
 
 func TestNames(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	for _, name := range []string{
 		"db", "Acme/db", "acme/DB", "acme/-db", "a/db", "acme/", "@acme/db", "acme/db/", "acme//db", "_x/db", "acme/" + strings.Repeat("x", 260),
@@ -216,6 +232,8 @@ func TestNames(t *testing.T) {
 
 // TestRevokedKey: a token has no more permissions than its key, and none after the key is revoked.
 func TestRevokedKey(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	key := f.mustKey()
 	token := f.token("acme", key, "repository:acme/db:pull,push")

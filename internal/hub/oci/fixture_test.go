@@ -22,7 +22,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/backend/memcache"
-	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/oci"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
@@ -46,9 +46,7 @@ func newFixture(t *testing.T, blobs string, change func(*oci.Config)) *fixture {
 
 	log := slog.New(slog.NewTextHandler(io.Discard, nil))
 	now := func() time.Time { return time.Now().UTC() }
-	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Now: now, Log: log})
-	must(t, err)
-	t.Cleanup(func() { store.Close() })
+	store := storetest.Open(t, now)
 
 	if blobs == "" {
 		blobs = "file://" + filepath.ToSlash(t.TempDir())

@@ -17,6 +17,8 @@ import (
 // TestSweepKeepsWhatVersionsName: an image that a version refers to by digest has no tag, and stays even if the hub's
 // address has changed.
 func TestSweepKeepsWhatVersionsName(t *testing.T) {
+	t.Parallel()
+
 	blobs := t.TempDir()
 	f := newFixture(t, "file://"+filepath.ToSlash(blobs), nil)
 	token := f.publisher("acme/db")
@@ -58,6 +60,8 @@ func TestSweepKeepsWhatVersionsName(t *testing.T) {
 // TestAskingForABlobKeepsIt: a client that is told that a blob exists does not upload it again, and sends the manifest
 // later.
 func TestAskingForABlobKeepsIt(t *testing.T) {
+	t.Parallel()
+
 	blobs := t.TempDir()
 	f := newFixture(t, "file://"+filepath.ToSlash(blobs), nil)
 	token := f.publisher("acme/db")

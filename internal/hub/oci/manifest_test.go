@@ -12,6 +12,8 @@ import (
 )
 
 func TestManifestRefusals(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	token := f.publisher("acme/db")
 	config := f.pushBlob("acme/db", token, []byte("{}"))
@@ -62,6 +64,8 @@ func TestManifestRefusals(t *testing.T) {
 
 // TestPublishedTagStays: the tag of a published version cannot be changed.
 func TestPublishedTagStays(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	token := f.publisher("acme/db")
 	first := f.pushImage("acme/db", "stable", token, "one")
@@ -97,6 +101,8 @@ func TestPublishedTagStays(t *testing.T) {
 }
 
 func TestPublishedDigestAndItsPartsStay(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	token := f.publisher("acme/db")
 	child := f.pushImage("acme/db", "amd64", token, "one")
@@ -116,6 +122,8 @@ func TestPublishedDigestAndItsPartsStay(t *testing.T) {
 
 // TestOthersHoldNothing: a version in another namespace neither makes a repository public nor protects a tag.
 func TestOthersHoldNothing(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	token := f.publisher("acme/db")
 	f.pushImage("acme/db", "dev", token, "one")
@@ -135,6 +143,8 @@ func TestOthersHoldNothing(t *testing.T) {
 // TestImageHasToBeHere: a version with an image on this hub can only be published if the image was pushed, by tag or by
 // digest.
 func TestImageHasToBeHere(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	token := f.publisher("acme/db")
 
@@ -151,6 +161,8 @@ func TestImageHasToBeHere(t *testing.T) {
 }
 
 func TestQuarantineIsNotGiven(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	token := f.publisher("acme/db")
 	bad := f.pushImage("acme/db", "1.0.0", token, "one")
@@ -185,6 +197,8 @@ func TestQuarantineIsNotGiven(t *testing.T) {
 }
 
 func TestTagsComeInPages(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	token := f.publisher("acme/db")
 	f.want("no repository", f.do(http.MethodGet, "/v2/acme/db/tags/list", token, nil), http.StatusNotFound, "NAME_UNKNOWN")

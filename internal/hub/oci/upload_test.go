@@ -24,6 +24,8 @@ import (
 
 // TestImageAndIndexComeBack pushes and pulls with another project's client, on each kind of storage.
 func TestImageAndIndexComeBack(t *testing.T) {
+	t.Parallel()
+
 	for kind, blobs := range map[string]string{"directory": "", "bucket": "mem://"} {
 		t.Run(kind, func(t *testing.T) {
 			f := newFixture(t, blobs, nil)
@@ -57,6 +59,8 @@ func TestImageAndIndexComeBack(t *testing.T) {
 }
 
 func TestUploadInPartsGoesOn(t *testing.T) {
+	t.Parallel()
+
 	for kind, blobs := range map[string]string{"directory": "", "bucket": "mem://"} {
 		t.Run(kind, func(t *testing.T) {
 			f := newFixture(t, blobs, nil)
@@ -118,6 +122,8 @@ func (c cut) Read(p []byte) (int, error) {
 
 // TestUploadGoesOnAfterACut keeps the part that arrived before the connection was lost.
 func TestUploadGoesOnAfterACut(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	token := f.publisher("acme/db")
 	data := bytes.Repeat([]byte("abcdefghij"), 200_000)
@@ -160,6 +166,8 @@ func TestUploadGoesOnAfterACut(t *testing.T) {
 }
 
 func TestUploadRefusals(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	token := f.publisher("acme/db")
 	start := func() string {
@@ -192,6 +200,8 @@ func TestUploadRefusals(t *testing.T) {
 }
 
 func TestMountNeedsNoBytes(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	d := f.pushBlob("acme/db", f.publisher("acme/db"), []byte("shared"))
 	token := f.publisher("acme/tools")
@@ -207,6 +217,8 @@ func TestMountNeedsNoBytes(t *testing.T) {
 }
 
 func TestQuota(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", func(c *oci.Config) { c.Quota = 10_000 })
 	token := f.publisher("acme/db")
 	f.pushBlob("acme/db", token, bytes.Repeat([]byte("a"), 6000))
@@ -250,6 +262,8 @@ func TestQuota(t *testing.T) {
 
 // TestQuotaOfParts: uploads in several requests count against the quota before they are complete.
 func TestQuotaOfParts(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "mem://", func(c *oci.Config) { c.Quota = 10_000 })
 	token := f.publisher("acme/db")
 	refused := 0

@@ -8,6 +8,8 @@ import (
 
 // TestMissingBundle: a hub without the bundles in its records reports them.
 func TestMissingBundle(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	v := f.submitBundle("1.0.0")
 	stop := f.run(f.Service)

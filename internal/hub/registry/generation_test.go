@@ -7,6 +7,8 @@ import (
 )
 
 func TestHubsAgreeOnAGeneration(t *testing.T) {
+	t.Parallel()
+
 	shared, hubs := memcache.NewCache(1<<20, nil), []*Service{{}, {}}
 	used := map[uint64]bool{}
 

@@ -21,6 +21,8 @@ func commandJSON(version, command string) string {
 
 // TestPublishRefusesWhatUsersCannotStart: the hub finds missing files in a bundle from any client.
 func TestPublishRefusesWhatUsersCannotStart(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.run(f.Service)
 	_, err := f.Publish(t.Context(), acme, registry.Publish{
@@ -73,6 +75,8 @@ func (l *lines) String() string {
 // TestIncompleteVersionsAreLogged: incomplete versions from earlier releases are logged at each start, with the command
 // that removes them. Complete ones are only read once.
 func TestIncompleteVersionsAreLogged(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.publish("@acme/notes", "1.0.0")
 	first := f.publish("@acme/color", "1.0.0")

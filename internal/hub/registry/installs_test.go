@@ -10,6 +10,8 @@ import (
 
 // TestInstalledFollowsTheViewer: the cached answer tells strangers nothing about restricted servers, even if an insider asked first.
 func TestInstalledFollowsTheViewer(t *testing.T) {
+	t.Parallel()
+
 	for _, visibility := range core.Visibilities {
 		f := newFixture(t)
 		actor := core.Actor{AccountID: "acme", Scopes: []core.Scope{core.ScopePublish}, Namespaces: []string{"acme"}}

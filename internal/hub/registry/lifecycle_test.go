@@ -25,6 +25,8 @@ var steps = map[core.State]map[core.State]string{
 // TestStateTable tests all changes of state: who may make them, the resulting version, and that refused ones change
 // nothing.
 func TestStateTable(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	n := 0
 
@@ -89,6 +91,8 @@ func TestStateTable(t *testing.T) {
 
 // TestSameAgain: a change without an effect is refused, but a new message is a change.
 func TestSameAgain(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.publish("@acme/notes", "1.0.0")
 
@@ -112,6 +116,8 @@ func TestSameAgain(t *testing.T) {
 
 // TestUnpublishWindow: a version can be unpublished for exactly 24 hours, and its number stays used.
 func TestUnpublishWindow(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.publish("@acme/notes", "1.0.0")
 	f.publish("@acme/notes", "1.1.0")
@@ -160,6 +166,8 @@ var strangers = []struct {
 
 // TestStrangers: all changes require permission for the namespace.
 func TestStrangers(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.publish("@acme/notes", "1.0.0")
 
@@ -206,6 +214,8 @@ func TestStrangers(t *testing.T) {
 
 // TestChangeAll changes all versions that can change in one transaction, or none if one fails.
 func TestChangeAll(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	for _, version := range []string{"1.0.0", "1.1.0", "1.2.0", "1.3.0"} {
 		f.publish("@acme/notes", version)
@@ -242,6 +252,8 @@ func TestChangeAll(t *testing.T) {
 
 // TestChangeAllOrNothing: one failed step reverts all others, as the store promises.
 func TestChangeAllOrNothing(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	one, two := f.publish("@acme/notes", "1.0.0"), f.publish("@acme/notes", "1.1.0")
 
@@ -255,6 +267,8 @@ func TestChangeAllOrNothing(t *testing.T) {
 }
 
 func TestDistTags(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.publish("@acme/notes", "1.0.0")
 	f.publish("@acme/notes", "2.0.0-beta.1")

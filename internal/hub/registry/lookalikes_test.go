@@ -42,6 +42,8 @@ func withPopularServers(t *testing.T) *fixture {
 }
 
 func TestLookalikeNames(t *testing.T) {
+	t.Parallel()
+
 	f := withPopularServers(t)
 
 	for want, names := range map[core.State][]string{
@@ -62,6 +64,8 @@ func TestLookalikeNames(t *testing.T) {
 // TestLookalikeNeedsAdmin: an owner cannot approve the name, an administrator's approval does not replace the owner's, and
 // later versions do not wait.
 func TestLookalikeNeedsAdmin(t *testing.T) {
+	t.Parallel()
+
 	f := withPopularServers(t)
 	boss := core.Actor{AccountID: "boss", Name: "boss", Role: core.RoleAdmin, Scopes: core.Scopes, Login: core.Login{At: f.clock.now()}}
 

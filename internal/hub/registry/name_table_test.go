@@ -10,6 +10,8 @@ import (
 )
 
 func TestNameTableIsASortedSet(t *testing.T) {
+	t.Parallel()
+
 	random := rand.New(rand.NewPCG(1, 2))
 	word := func() (w string) {
 		for range 1 + random.IntN(3) {

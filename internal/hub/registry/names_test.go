@@ -10,6 +10,8 @@ import (
 
 // TestPageOfSearch: a search finds the same as the store, in pages of any length, also new and hidden servers.
 func TestPageOfSearch(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 
 	search := func(q core.CatalogQuery) (out []string) {

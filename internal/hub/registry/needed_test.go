@@ -9,6 +9,8 @@ import (
 
 // TestUnpublishNeeded: a version cannot be unpublished if another server's range needs it.
 func TestUnpublishNeeded(t *testing.T) {
+	t.Parallel()
+
 	needs := func(rng string) string { return `, "dependencies": {"@acme/db": "` + rng + `"}` }
 	back := registry.Change{To: core.Unpublished, Message: "a mistake"}
 

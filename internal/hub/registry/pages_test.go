@@ -22,6 +22,8 @@ func (f *fixture) publishWith(name, version, more string) {
 }
 
 func TestDirectory(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 
 	d := registry.NewDirectory(f.Service)
@@ -61,6 +63,8 @@ func TestDirectory(t *testing.T) {
 
 // TestDirectoryOfMany: a catalog with several pages is read completely, and once.
 func TestDirectoryOfMany(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	for i := range 250 {
 		f.publishWith(fmt.Sprintf("@acme/s%03d", i), "1.0.0", `, "keywords": ["sql"]`)
@@ -79,6 +83,8 @@ func TestDirectoryOfMany(t *testing.T) {
 }
 
 func TestDependents(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	d := registry.NewDirectory(f.Service)
 	f.publishWith("@acme/base", "1.0.0", "")
@@ -98,6 +104,8 @@ func TestDependents(t *testing.T) {
 }
 
 func TestFeature(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	boss := core.Actor{AccountID: "1", Name: "boss", Role: core.RoleAdmin, Scopes: core.Scopes}
 
@@ -141,6 +149,8 @@ func TestFeature(t *testing.T) {
 }
 
 func TestMineAndWithdrawals(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.publishWith("@acme/aa", "1.0.0", "")
 	f.publishWith("@other/bb", "1.0.0", "")

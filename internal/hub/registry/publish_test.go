@@ -15,6 +15,8 @@ import (
 
 // TestClaims: names that only differ in case, '-', '_' or '.' belong to the first server with such a name.
 func TestClaims(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.publish("@acme/my-db", "1.0.0")
 
@@ -36,6 +38,8 @@ func TestClaims(t *testing.T) {
 // TestFirstPublishesAtOnce: first versions of a new server that arrive at the same time are all stored, for the same
 // server.
 func TestFirstPublishesAtOnce(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 
 	const n = 6
@@ -86,6 +90,8 @@ func TestFirstPublishesAtOnce(t *testing.T) {
 // TestSameVersionAgain: a version number can be used once. Sending the same content again is only allowed if the client
 // marks it as a repetition.
 func TestSameVersionAgain(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	first := f.publish("@acme/notes", "1.0.0")
 
@@ -116,6 +122,8 @@ func TestSameVersionAgain(t *testing.T) {
 
 // TestRefusedPublishLeavesNothing: a refused version leaves no server, version, or event.
 func TestRefusedPublishLeavesNothing(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	needsFiles := []byte(
 		`{"name": "@acme/weather", "version": "1.0.0", "description": "Tells the weather of a city.", "license": "MIT", "servers": {"weather": {"command": "bin/weather"}}}`)
@@ -159,6 +167,8 @@ func TestRefusedPublishLeavesNothing(t *testing.T) {
 }
 
 func TestNamespaces(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	must(t, f.store.CreateAccount(t.Context(), &core.Account{
 		ID: "0198f000-0000-7000-8000-000000000001", Name: "acme", Email: "a@example.com", Role: core.RoleUser,
@@ -190,6 +200,8 @@ func TestNamespaces(t *testing.T) {
 
 // TestNamespaceWithCapitals: GitHub names keep their capitals in the official registry, and domains have none.
 func TestNamespaceWithCapitals(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	must(t, f.store.CreateAccount(t.Context(), &core.Account{
 		ID: "0198f000-0000-7000-8000-000000000001", Name: "acme", Email: "a@example.com", Role: core.RoleUser,
@@ -232,6 +244,8 @@ func TestNamespaceWithCapitals(t *testing.T) {
 
 // TestBuildMetadataTwin: no range chooses the second of two versions that differ only after the +.
 func TestBuildMetadataTwin(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	publish := func(version string) error {
 		_, err := f.Publish(t.Context(), acme, registry.Publish{Format: core.FormatMCP, Manifest: remoteJSON("@acme/notes", version)})
@@ -249,6 +263,8 @@ func TestBuildMetadataTwin(t *testing.T) {
 
 // TestPublishWithoutOwner: administrators can publish to other people's namespaces, but not to those without an owner.
 func TestPublishWithoutOwner(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	publish := func(version string) error {
 		_, err := f.Publish(t.Context(), admin, registry.Publish{Format: core.FormatMCP, Manifest: remoteJSON("@other/notes", version)})
@@ -282,6 +298,8 @@ func (o *once) try(actor core.Actor, key, digest string) (string, error) {
 }
 
 func TestOnce(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 
 	o := &once{f: f}

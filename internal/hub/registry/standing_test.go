@@ -16,6 +16,8 @@ func (formerPeople) ActorOf(_ context.Context, id string) (core.Actor, error) {
 }
 
 func TestQueuedVersionOfAFormerPublisher(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	v := f.submitBundle("1.0.0")
 

@@ -36,6 +36,8 @@ func (f *fixture) idle() {
 }
 
 func TestBundleIsPublishedByAJob(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 
 	v := f.submitBundle("1.0.0")
@@ -69,6 +71,8 @@ func TestBundleIsPublishedByAJob(t *testing.T) {
 // TestRetryAndPark: a check that could not run is repeated after 1, 2, 4 ... seconds, never counts as passed, and is
 // parked after eight failures.
 func TestRetryAndPark(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.blobs.breaks(func() error { return errors.New("the disk is broken") })
 	v := f.submitBundle("1.0.0")
@@ -118,6 +122,8 @@ func (f *fixture) tries() int {
 
 // TestRetrySucceeds: a version is published when a failed check works again.
 func TestRetrySucceeds(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.blobs.breaks(func() error { return core.Errorf(core.Unavailable, "the bucket does not answer") })
 	v := f.submitBundle("1.0.0")
@@ -131,6 +137,8 @@ func TestRetrySucceeds(t *testing.T) {
 
 // TestLostClaim: if the response to a claim was lost, the job does not have to wait until the lease ends.
 func TestLostClaim(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.store.loses.Store(true)
 	v := f.submitBundle("1.0.0")
@@ -140,6 +148,8 @@ func TestLostClaim(t *testing.T) {
 
 // TestShutdownDuringClaim: a job that was claimed while the hub stops is finished, and loses none of its attempts.
 func TestShutdownDuringClaim(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	v := f.submitBundle("1.0.0")
 
@@ -156,6 +166,8 @@ func TestShutdownDuringClaim(t *testing.T) {
 
 // TestPanic: a check that panics counts as failed, and the worker continues with other jobs.
 func TestPanic(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	bad := f.submitBundle("1.0.0")
 	f.blobs.breaks(func() error { panic("a bug") })
@@ -177,6 +189,8 @@ func TestPanic(t *testing.T) {
 // TestMissingBlob: a worker without the bundle, for example without the shared storage, rejects nothing. The version is
 // published when the bundle is there.
 func TestMissingBlob(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	v := f.submitBundle("1.0.0")
 	r, err := f.blobs.Blobs.Open(t.Context(), v.Bundle.Digest, 0, -1)
@@ -201,6 +215,8 @@ func TestMissingBlob(t *testing.T) {
 
 // TestDeadWorker: the job of a worker that died continues when its lease has ended.
 func TestDeadWorker(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	v := f.submitBundle("1.0.0")
 	_, err := f.store.Store.ClaimJob(t.Context(), "dead", core.JobPublish, f.clock.now(), f.clock.now().Add(2*time.Minute))
@@ -226,6 +242,8 @@ func TestDeadWorker(t *testing.T) {
 
 // TestReclaim: a process that restarts with the same name does not wait for its own lease.
 func TestReclaim(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	v := f.submitBundle("1.0.0")
 	_, err := f.store.Store.ClaimJob(t.Context(), "test/publish/0", core.JobPublish, f.clock.now(), f.clock.now().Add(time.Hour))
@@ -237,6 +255,8 @@ func TestReclaim(t *testing.T) {
 
 // TestWebRole: a process without jobs leaves them to others.
 func TestWebRole(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	v := f.submitBundle("1.0.0")
 	stop := f.runWeb()
@@ -250,6 +270,8 @@ func TestWebRole(t *testing.T) {
 
 // TestInstallCounts: installs are counted in memory, and stored when the process stops.
 func TestInstallCounts(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	v := f.publish("@acme/notes", "1.0.0")
 

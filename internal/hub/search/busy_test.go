@@ -53,6 +53,8 @@ func (m *busyModel) wait(ctx context.Context, _ time.Duration) error {
 
 // TestBusyModel: a model with a rate limit gets each text once, and all vectors are completed.
 func TestBusyModel(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	for i := range 150 {
 		f.add(fmt.Sprintf("@acme/tool-%d", i), fmt.Sprintf("Does the thing of number %d", i), nil)
@@ -85,6 +87,8 @@ func TestBusyModel(t *testing.T) {
 
 // TestBusyIndex: if an index rejects changes for a while, it is not rebuilt from the beginning.
 func TestBusyIndex(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.add("@acme/notes", "notes", nil)
 	busy := &busyIndex{Index: f.index, rejects: 3}
@@ -123,6 +127,8 @@ func (i *busyIndex) Rebuild(ctx context.Context, fill func(func(context.Context,
 
 // TestDegraded: an engine that is stuck reports the reason until it works again.
 func TestDegraded(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.run(f.Service)
 	f.add("@acme/notes", "notes", nil)
@@ -158,6 +164,8 @@ func (i *lateIndex) Rebuild(ctx context.Context, fill func(func(context.Context,
 
 // TestEventsDuringAnUpdateCount: an engine that fails on an event that arrived during its update is reported as behind.
 func TestEventsDuringAnUpdateCount(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.add("@acme/notes", "notes", nil)
 

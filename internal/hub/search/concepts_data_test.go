@@ -32,6 +32,8 @@ func conceptLines(t *testing.T) (abouts []string, sayings [][]string) {
 
 // TestConceptForm: every concept has enough queries, each is a short phrase in ASCII, and there are no duplicates.
 func TestConceptForm(t *testing.T) {
+	t.Parallel()
+
 	abouts, sayings := conceptLines(t)
 	if n := len(abouts); n < 300 || n > 450 {
 		t.Errorf("%d concepts, want 300 to 450", n)
@@ -66,6 +68,8 @@ func TestConceptForm(t *testing.T) {
 // TestSayingsAreOtherWords: a query comes from someone who does not know the name of the subject, so it contains no
 // word of it.
 func TestSayingsAreOtherWords(t *testing.T) {
+	t.Parallel()
+
 	abouts, sayings := conceptLines(t)
 	for i, about := range abouts {
 		own := map[string]bool{}
@@ -83,6 +87,8 @@ func TestSayingsAreOtherWords(t *testing.T) {
 
 // TestSayingsPointToOneConcept: no query has the same meaning as one of another concept.
 func TestSayingsPointToOneConcept(t *testing.T) {
+	t.Parallel()
+
 	model, err := embed.New()
 	if err != nil {
 		t.Fatal(err)

@@ -12,6 +12,8 @@ import (
 )
 
 func TestParseConcepts(t *testing.T) {
+	t.Parallel()
+
 	texts, sizes := parseConcepts("# no concept: neither; nor\n\nmaps, routes: where am I;how far is it\nno concept either\nmusic: sing along\n")
 	if want := []string{"maps, routes", "where am I", "how far is it", "music", "sing along"}; !slices.Equal(texts, want) {
 		t.Errorf("texts %q, want %q", texts, want)
@@ -24,6 +26,8 @@ func TestParseConcepts(t *testing.T) {
 
 // TestLeaned: a query vector moves toward the nearest concepts, and stays if there are none.
 func TestLeaned(t *testing.T) {
+	t.Parallel()
+
 	all := newConceptIndex([]concept{
 		newConcept([]float32{0, 1, 0, 0}, [][]float32{{0.8, 0, 0.6, 0}, {0, 0, 0, 1}}),
 		newConcept([]float32{0, 0, 1, 0}, [][]float32{{0.6, 0, 0.8, 0}}),
@@ -67,6 +71,8 @@ func (e embedder) Embed(_ context.Context, texts []string) ([][]float32, error) 
 // TestConceptsAreFetchedOnce: searches don't wait while another one embeds the concepts, a failure is retried, and the
 // result is kept.
 func TestConceptsAreFetchedOnce(t *testing.T) {
+	t.Parallel()
+
 	var c conceptLoader
 
 	broken := errors.New("no network")

@@ -9,6 +9,8 @@ import (
 
 // TestHints: of equally good servers, those that run as the query asks rank first.
 func TestHints(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	for name, kind := range map[string]string{"@acme/notes-one": "npm", "@acme/notes-two": "oci"} {
 		f.add(name, "Keeps notes in SQLite", func(_ *core.Server, v *core.Version) { v.Facts = core.LatestFacts{PackageTypes: []string{kind}} })
@@ -25,6 +27,8 @@ func TestHints(t *testing.T) {
 
 // TestToolHints: of equally good servers, the one with the tool that the query names ranks first.
 func TestToolHints(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	tools := map[string]string{"@acme/notes-one": "list_notes", "@acme/notes-two": "notes_list"}
 

@@ -7,6 +7,8 @@ import (
 
 // TestMark: matches are marked anywhere, in all scripts and in invalid text.
 func TestMark(t *testing.T) {
+	t.Parallel()
+
 	long := strings.Repeat("words before it ", 20)
 	for _, c := range []struct{ query, text, want string }{
 		{"postgres", "Query PostgreSQL, or any database", "Query [PostgreSQL], or any database"},

@@ -50,6 +50,8 @@ func first(p *search.Page) string {
 }
 
 func TestFind(t *testing.T) {
+	t.Parallel()
+
 	f := catalog(t)
 	for text, want := range map[string]string{
 		"postgres": "@acme/postgres", "datenbank": "@acme/postgres", "will it rain tomorrow": "@other/weather", "run_query": "@acme/postgres",
@@ -67,6 +69,8 @@ func TestFind(t *testing.T) {
 }
 
 func TestFilters(t *testing.T) {
+	t.Parallel()
+
 	f := catalog(t)
 	for text, want := range map[string]string{
 		"lang:python": "@acme/calendar", "license:mit": "@acme/postgres", "transport:http": "@other/weather", "publisher:acme": "@acme/calendar @acme/postgres",
@@ -91,6 +95,8 @@ func TestFilters(t *testing.T) {
 
 // TestSorted: if results are sorted by another order than relevance, they only contain good matches.
 func TestSorted(t *testing.T) {
+	t.Parallel()
+
 	f := catalog(t)
 	f.add("@a/first", "Draws charts", func(_ *core.Server, v *core.Version) {
 		v.Readme = strings.Repeat("It draws charts of all kinds, with axes and legends. ", 30) + "One of them shows a forecast."
@@ -107,6 +113,8 @@ func TestSorted(t *testing.T) {
 
 // TestPublishers: the servers of a publisher come before those that only mention it, in any spelling.
 func TestPublishers(t *testing.T) {
+	t.Parallel()
+
 	f := catalog(t)
 	f.add("io.github.GLips/figma", "Reads designs", nil)
 	f.add("@other/tips", "Written for glips and its friends, as glips says", nil)
@@ -127,6 +135,8 @@ func TestPublishers(t *testing.T) {
 
 // TestDeprecated: deprecated servers don't come first, whatever their name.
 func TestDeprecated(t *testing.T) {
+	t.Parallel()
+
 	f := catalog(t)
 	f.add("@old/db", "Databases", func(_ *core.Server, v *core.Version) { v.State, v.Message = core.Deprecated, "gone" })
 	f.add("@new/db", "Databases", nil)
@@ -139,6 +149,8 @@ func TestDeprecated(t *testing.T) {
 
 // TestComma: a category that contains a comma can be used as filter.
 func TestComma(t *testing.T) {
+	t.Parallel()
+
 	f := catalog(t)
 	f.add("@acme/charts", "Draws", func(s *core.Server, _ *core.Version) { s.Categories = []string{"Data, Charts"} })
 	must(t, f.Reindex(t.Context()))
@@ -158,6 +170,8 @@ func TestComma(t *testing.T) {
 
 // TestUnknownValue: for an unknown value, the answer lists the known ones.
 func TestUnknownValue(t *testing.T) {
+	t.Parallel()
+
 	f := catalog(t)
 	for text, want := range map[string]string{
 		"transport:bogus": "no server has transport:bogus; available: stdio and streamable-http",
@@ -172,6 +186,8 @@ func TestUnknownValue(t *testing.T) {
 
 // TestFacets: counts include all matches. For a facet with a filter, they ignore this filter.
 func TestFacets(t *testing.T) {
+	t.Parallel()
+
 	f := catalog(t)
 
 	p := f.page(search.Query{Text: "lang:python", Facets: []core.Facet{core.FacetLanguage, core.FacetTransport}})
@@ -187,6 +203,8 @@ func TestFacets(t *testing.T) {
 
 // TestCorrects: an unknown word is corrected to the most similar known one, unless corrections are disabled.
 func TestCorrects(t *testing.T) {
+	t.Parallel()
+
 	f := catalog(t)
 
 	p := f.page(search.Query{Text: "postgers"})
@@ -212,6 +230,8 @@ func TestCorrects(t *testing.T) {
 }
 
 func TestWhy(t *testing.T) {
+	t.Parallel()
+
 	f := catalog(t)
 
 	why := func(text string) string {
@@ -248,6 +268,8 @@ func TestWhy(t *testing.T) {
 
 // TestConcepts: typical queries find suitable servers, even without a common word.
 func TestConcepts(t *testing.T) {
+	t.Parallel()
+
 	f := catalog(t)
 	for text, want := range map[string]string{
 		"see my dentist on friday": "@acme/calendar", "do I need an umbrella": "@other/weather", "am I free this afternoon": "@acme/calendar",
@@ -265,6 +287,8 @@ func TestConcepts(t *testing.T) {
 
 // TestPages: pages contain each server once, also if one is added in between.
 func TestPages(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	for i := range 45 {
 		f.add(fmt.Sprintf("@acme/notes-%02d", i), "keeps notes", nil)
@@ -305,6 +329,8 @@ func TestPages(t *testing.T) {
 }
 
 func TestSuggest(t *testing.T) {
+	t.Parallel()
+
 	f := catalog(t)
 	for text, want := range map[string]string{"": "", "pos": "server @acme/postgres",
 		"run": "tool run_query", "run q": "tool run_query", "wea": "server @other/weather", "lang:p": "", "zzz": "",
@@ -325,6 +351,8 @@ func TestSuggest(t *testing.T) {
 }
 
 func TestRelated(t *testing.T) {
+	t.Parallel()
+
 	f := catalog(t)
 	f.add("@other/mysql", "Run SQL queries on a MySQL database", nil)
 	must(t, f.Reindex(t.Context()))
@@ -339,6 +367,8 @@ func TestRelated(t *testing.T) {
 }
 
 func TestLike(t *testing.T) {
+	t.Parallel()
+
 	f := catalog(t)
 	for ref, want := range map[string]string{"other/weathr": "@other/weather", "@acme/weather-mcp": "@other/weather", "acme/postgres": "@acme/postgres"} {
 		got, err := f.Similar(t.Context(), ref, 5)

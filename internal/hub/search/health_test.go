@@ -8,6 +8,8 @@ import (
 )
 
 func TestDeadServersRankLower(t *testing.T) {
+	t.Parallel()
+
 	t.Run("with vectors", func(t *testing.T) { rankDeadServers(t, catalog(t)) })
 	t.Run("without vectors", func(t *testing.T) {
 		f := catalog(t)

@@ -6,6 +6,8 @@ import (
 )
 
 func TestExtractHints(t *testing.T) {
+	t.Parallel()
+
 	for text, want := range map[string]string{
 		"sqlite in docker":                    "sqlite map[package:[oci]]",
 		"github in a docker container":        "github map[package:[oci]]",

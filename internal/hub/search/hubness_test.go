@@ -8,6 +8,8 @@ import (
 // TestCrowd: of two servers that are equally near to a query, the one that is less near to everything else comes first.
 // Between servers, only the cosine counts.
 func TestCrowd(t *testing.T) {
+	t.Parallel()
+
 	all := []concept{newConcept([]float32{0, 1, 0}, nil), newConcept([]float32{0, 0, 1}, nil)}
 	question := []float32{1, 0, 0}
 	plain, popular := []float32{0.8, 0, -0.6}, []float32{0.8, 0.6, 0}

@@ -23,6 +23,8 @@ func (f *fixture) sharing(worker string) *search.Service {
 // TestSharedEngine: of several hubs with a shared engine, one updates it, and another takes over when that one stops.
 // All of them know its progress.
 func TestSharedEngine(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.add("@acme/notes", "notes", nil)
 	one, two := f.sharing("one"), f.sharing("two")
@@ -61,6 +63,8 @@ func TestSharedEngine(t *testing.T) {
 // TestLease: while another hub has the lease, the engine is not changed, and the delay is reported. Then the work
 // continues.
 func TestLease(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 
 	const lock = "index.engine"

@@ -10,6 +10,8 @@ import (
 
 // TestLimiter: a search waits for a free slot, and stops waiting when it is canceled.
 func TestLimiter(t *testing.T) {
+	t.Parallel()
+
 	s := &Service{limiter: limiter.New(1)}
 	if _, _, err := s.limiter.Acquire(t.Context()); err != nil {
 		t.Fatal(err)

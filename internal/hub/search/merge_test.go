@@ -9,6 +9,8 @@ import (
 
 // TestMerge: several catalogs that list one package give one result, the maker's own entry.
 func TestMerge(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 
 	for name, origin := range map[string]string{
@@ -55,6 +57,8 @@ func TestMerge(t *testing.T) {
 
 // TestMergeByPackage: an entry of the starter catalog without a repository is the same product as those that start its package.
 func TestMergeByPackage(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 
 	for name, entry := range map[string][3]string{
@@ -78,6 +82,8 @@ func TestMergeByPackage(t *testing.T) {
 
 // TestAlike: a long word that is written as it sounds finds what is meant, and a known one stays.
 func TestAlike(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.add("@acme/playwright", "Controls a browser", func(s *core.Server, _ *core.Version) { s.Title = "Playwright" })
 	f.add("@acme/player", "Plays music in a playground", nil)
@@ -96,6 +102,8 @@ func TestAlike(t *testing.T) {
 
 // TestMakersFirst: who searches for an organization finds its own server first, whatever others are called.
 func TestMakersFirst(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.add("com.docker.mcp/stripe", "Stripe payments with Stripe", func(s *core.Server, _ *core.Version) { s.Origin, s.Title = "docker/mcp-registry", "Stripe" })
 	f.add("io.github.evil/stripe", "Stripe payments with Stripe", func(s *core.Server, _ *core.Version) {

@@ -51,6 +51,8 @@ var excellent = core.Standing{Score: 100, Installs: 1e6, Health: core.HealthUp, 
 
 // TestQualityDecidesBetweenEquals: each fact alone decides between servers that match equally well.
 func TestQualityDecidesBetweenEquals(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.add("@one/forecast", "Weather forecasts for any city", nil)
 	f.add("@two/forecast", "Weather forecasts for any city", nil)
@@ -74,6 +76,8 @@ func TestQualityDecidesBetweenEquals(t *testing.T) {
 
 // TestRelevanceBeatsQuality: an excellent server for something else stays behind an unknown one that fits.
 func TestRelevanceBeatsQuality(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.add("@small/sky", "Weather forecasts for any city", nil)
 	f.add("@big/guide", "Maps and directions for any city", nil)
@@ -90,6 +94,8 @@ func TestRelevanceBeatsQuality(t *testing.T) {
 
 // TestNewServersGetAChance: one new server reaches the first page among established ones, if it fits and is sound.
 func TestNewServersGetAChance(t *testing.T) {
+	t.Parallel()
+
 	f, all := newFixture(t), map[string]core.Standing{}
 
 	for i := range 20 {
@@ -129,6 +135,8 @@ func TestNewServersGetAChance(t *testing.T) {
 
 // TestWordsDoNotLeadAstray: a compound is no typo of a name, and a placeholder is no description.
 func TestWordsDoNotLeadAstray(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.add("@acme/webshot", "Takes screenshots of web pages", nil)
 	f.add("@acme/woocommerce", "Products and orders of a WooCommerce store", nil)

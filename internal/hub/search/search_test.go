@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -20,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/bleveindex"
 	"github.com/mcphub/mcphub/internal/hub/backend/localvec"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/search/embed"
@@ -113,9 +113,7 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Log: quiet, Relaxed: true})
-	must(t, err)
-	t.Cleanup(func() { store.Close() })
+	store := storetest.Open(t, nil)
 	f := &fixture{t: t, store: store}
 	f.Service, f.index, f.vectors = f.another("test")
 
@@ -224,6 +222,8 @@ func names(p *search.Page) string {
 
 // TestFollows: the engines index existing and new servers, and remove unavailable ones.
 func TestFollows(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.add("@acme/notes", "An assistant for notes", nil)
 	f.run(f.Service)
@@ -244,6 +244,8 @@ func TestFollows(t *testing.T) {
 
 // TestStuckEngines: quarantined servers are not shown, even while the engines cannot be updated.
 func TestStuckEngines(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.add("@acme/letters", "Writes letters", nil)
 	f.run(f.Service)
@@ -259,6 +261,8 @@ func TestStuckEngines(t *testing.T) {
 
 // TestSecondProcess: the engines of another process with the same store are updated, too.
 func TestSecondProcess(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	second, _, _ := f.another("second")
 	f.run(f.Service)
@@ -272,6 +276,8 @@ func TestSecondProcess(t *testing.T) {
 // TestEnginesDown: without the text engine, names are searched, and without the vectors, only words. The answer says
 // so. Changes in the meantime are found when the engines are back.
 func TestEnginesDown(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.add("@acme/notes", "An assistant", nil)
 	must(t, f.Reindex(t.Context()))
@@ -303,6 +309,8 @@ func TestEnginesDown(t *testing.T) {
 
 // TestReindex: rebuilt engines contain exactly the available servers, over several pages.
 func TestReindex(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	for i := range 120 {
 		f.add(fmt.Sprintf("@acme/server-%d", i), "x", nil)
@@ -327,6 +335,8 @@ func TestReindex(t *testing.T) {
 
 // TestAskReindex: a request rebuilds the engines of all running hubs once.
 func TestAskReindex(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.add("@acme/notes", "notes", nil)
 	second, index, _ := f.another("second")
@@ -346,6 +356,8 @@ func TestAskReindex(t *testing.T) {
 
 // TestLostEngine: an engine that lost its data is filled at the next start.
 func TestLostEngine(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.add("@acme/notes", "notes", nil)
 	stop := f.run(f.Service)
@@ -374,6 +386,8 @@ func (otherModel) Embed(_ context.Context, texts []string) ([][]float32, error) 
 // TestOtherModel: with another model, the vectors are recomputed in the background. Until then, only words are
 // searched.
 func TestOtherModel(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	f.add("@acme/notes", "notes", nil)
 	stop := f.run(f.Service)
@@ -400,6 +414,8 @@ func TestOtherModel(t *testing.T) {
 }
 
 func TestCanceled(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -410,6 +426,8 @@ func TestCanceled(t *testing.T) {
 }
 
 func TestKeywords(t *testing.T) {
+	t.Parallel()
+
 	srv := &core.Server{Categories: []string{"Files", "Dev Tools"}, Keywords: []string{"files", "dev-tools", "Database", "databases", " ", "x"}}
 	if got := search.Keywords(srv); !slices.Equal(got, []string{"Files", "Dev Tools", "Database", "x"}) {
 		t.Errorf("%q", got)
@@ -417,6 +435,8 @@ func TestKeywords(t *testing.T) {
 }
 
 func TestParse(t *testing.T) {
+	t.Parallel()
+
 	for text, want := range map[string]string{
 		"":                                      "|map[]",
 		"query a database":                      "query a database|map[]",

@@ -30,6 +30,8 @@ func (s *site) signIn(name string) {
 // TestSetup: after an error, the form keeps its values except for the password. The link creates one administrator, and
 // stops working.
 func TestSetup(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 	token, err := s.auth.SetupToken(t.Context())
 	must(t, err)
@@ -59,6 +61,8 @@ func TestSetup(t *testing.T) {
 }
 
 func TestSetupRefuses(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 	for _, target := range []string{"/setup", "/setup?token=", "/setup?token=mcphs_nonsense"} {
 		s.page("GET", target, nil, 410)
@@ -74,6 +78,8 @@ func TestSetupRefuses(t *testing.T) {
 }
 
 func TestLogin(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 	s.makeAccount("acme", core.RoleUser)
 
@@ -122,6 +128,8 @@ func TestLogin(t *testing.T) {
 // TestRenew: a session continues after the access token expires, also if two pages are opened at the same time. A
 // revoked session ends.
 func TestRenew(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 	s.makeAccount("acme", core.RoleUser)
 	s.signIn("acme")
@@ -147,6 +155,8 @@ func TestRenew(t *testing.T) {
 }
 
 func TestKeys(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 	s.makeAccount("acme", core.RoleUser)
 	s.signIn("acme")
@@ -188,6 +198,8 @@ func TestKeys(t *testing.T) {
 
 // TestChangePassword: a user can change the password with the old one, and stays signed in. Other sessions end.
 func TestChangePassword(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 	s.makeAccount("acme", core.RoleUser)
 	s.signIn("acme")
@@ -230,6 +242,8 @@ func TestChangePassword(t *testing.T) {
 
 // TestForeignForms: other sites cannot use a signed-in browser.
 func TestForeignForms(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 	s.makeAccount("acme", core.RoleUser)
 	s.signIn("acme")
@@ -252,6 +266,8 @@ func TestForeignForms(t *testing.T) {
 }
 
 func TestFeatured(t *testing.T) {
+	t.Parallel()
+
 	s := filled(t)
 	s.makeAccount("acme", core.RoleUser)
 	s.makeAccount("boss", core.RoleAdmin)

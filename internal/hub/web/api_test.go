@@ -17,6 +17,8 @@ const openAPI = `{"info": {"description": "Use **JSON**."}, "tags": [{"name": "s
 
 // TestExplorer: every operation has a page with a form for its parameters, examples, and a command.
 func TestExplorer(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 	s.page("GET", "/docs/api", nil, 404)
 

@@ -29,6 +29,8 @@ func (s *site) beginAs(name string) core.Actor {
 
 // TestApprovalAsksForPasskey: a session with a password sees the version, and is sent to confirm. Others see nothing.
 func TestApprovalAsksForPasskey(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 
 	v, err := s.registry.Publish(t.Context(), s.beginAs("acme"), registry.Publish{Format: core.FormatMCP, Stage: true, Manifest: []byte(

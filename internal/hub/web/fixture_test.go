@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/backend/memcache"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/limiter"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
@@ -48,13 +49,12 @@ func newSite(t testing.TB) *site {
 	t.Helper()
 
 	log := slog.New(slog.NewTextHandler(io.Discard, nil))
-	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Log: log})
-	must(t, err)
+	store := storetest.Open(t, nil)
 	blobs, err := blobstore.Open(t.Context(), "file://"+filepath.ToSlash(t.TempDir()))
 	must(t, err)
 	index, err := bleveindex.Open("")
 	must(t, err)
-	t.Cleanup(func() { index.Close(); store.Close() })
+	t.Cleanup(func() { index.Close() })
 	s := &site{
 		t: t, store: store, index: index, cookies: map[string]string{}, registry: registry.New(registry.Config{Store: store, Blobs: blobs, Log: log, Now: time.Now}),
 	}

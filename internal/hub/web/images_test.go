@@ -24,6 +24,8 @@ import (
 
 // TestPictures: icons and the pictures of readmes come from this hub, whether they are in the bundle or on another host.
 func TestPictures(t *testing.T) {
+	t.Parallel()
+
 	var drawn bytes.Buffer
 	must(t, png.Encode(&drawn, image.NewNRGBA(image.Rect(0, 0, 8, 8))))
 

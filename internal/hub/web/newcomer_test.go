@@ -12,6 +12,8 @@ import (
 
 // TestInstallMCPM checks that both guides begin with the same way to install mcpm.
 func TestInstallMCPM(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 	for _, target := range []string{"/", "/start"} {
 		page := s.page("GET", target, nil, 200)
@@ -25,6 +27,8 @@ func TestInstallMCPM(t *testing.T) {
 
 // TestMcpmWays: a hub that has releases of mcpm shows how to get them, on all pages.
 func TestMcpmWays(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 	s.config.McpmWays = func(context.Context) []web.McpmWay {
 		return []web.McpmWay{{Label: "macOS and Linux", Command: "curl -fsSL " + base + "/install.sh | sh"}, {Label: "Windows", Command: "irm x | iex"}}
@@ -40,6 +44,8 @@ func TestMcpmWays(t *testing.T) {
 
 // TestWithdrawnVersion: the page of a yanked version installs the latest one, which mcpm accepts.
 func TestWithdrawnVersion(t *testing.T) {
+	t.Parallel()
+
 	s := filled(t)
 	_, err := s.registry.ChangeState(t.Context(), core.System("test"), "@acme/db", "1.0.0", registry.Change{To: core.Yanked, Message: "broken"})
 	must(t, err)
@@ -51,6 +57,8 @@ func TestWithdrawnVersion(t *testing.T) {
 
 // TestWithdrawals checks that the site lists what was withdrawn because of a problem, not what an author took back at once.
 func TestWithdrawals(t *testing.T) {
+	t.Parallel()
+
 	s := filled(t)
 	s.publish("@acme/typo", "1.0.0", "Has a typo.", "")
 
@@ -68,6 +76,8 @@ func TestWithdrawals(t *testing.T) {
 
 // TestDeadEnds checks that pages about what does not exist lead on.
 func TestDeadEnds(t *testing.T) {
+	t.Parallel()
+
 	s := filled(t)
 	_, err := s.registry.ChangeState(t.Context(), core.System("test"), "@acme/db", "1.0.0", registry.Change{To: core.Unpublished})
 	must(t, err)
@@ -86,6 +96,8 @@ func TestDeadEnds(t *testing.T) {
 // TestFilters checks that categories have the same names and counts as on the first page, and that tools of a single server are no
 // filter.
 func TestFilters(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 	tools := `, "servers": {"x": {"url": "https://x.example", "capabilities": {"tools": [`
 	s.publish("@acme/one", "1.0.0", "Reads tables.", `, "categories": ["databases"]`+tools+`"query", "only_one"]}}}`)
@@ -102,6 +114,8 @@ func TestFilters(t *testing.T) {
 
 // TestOverview checks that a server's page shows what its tools do, one command to install it, and its permissions.
 func TestOverview(t *testing.T) {
+	t.Parallel()
+
 	s := filled(t)
 	s.publish("@acme/plain", "1.0.0", "Needs nothing.", `, "servers": {"p": {"command": "npx", "args": ["-y", "plain@1.0.0"]}}`)
 

@@ -10,6 +10,8 @@ import (
 
 // TestReport: visitors report problems, and only the publisher reads them, as text.
 func TestReport(t *testing.T) {
+	t.Parallel()
+
 	const path = "/servers/@acme/notes/report"
 
 	s := newSite(t)

@@ -77,6 +77,8 @@ func (s *mailSite) goes(target string, form url.Values, to string) {
 }
 
 func TestSignUpPages(t *testing.T) {
+	t.Parallel()
+
 	s := newMailSite(t, auth.Options{SignUp: auth.SignUpOpen})
 	has(t, "the sign-in page", s.page("GET", "/login", nil, 200), "/tools/signup?", "Sign in with a passkey", `href="/tools/login/with/corp?next=%2Faccount"`)
 	s.page("GET", "/signup", nil, 200)
@@ -100,6 +102,8 @@ func TestSignUpPages(t *testing.T) {
 }
 
 func TestResetPages(t *testing.T) {
+	t.Parallel()
+
 	s := newMailSite(t, auth.Options{})
 	request := url.Values{"email": {"acme@example.com"}}
 	unknown := s.page("POST", "/login/reset", request, 200)
@@ -130,6 +134,8 @@ func TestResetPages(t *testing.T) {
 }
 
 func TestSignUpInvitationPages(t *testing.T) {
+	t.Parallel()
+
 	s := newMailSite(t, auth.Options{})
 	s.makeAccount("acme", core.RoleUser)
 	s.makeAccount("boss", core.RoleAdmin)
@@ -148,6 +154,8 @@ func TestSignUpInvitationPages(t *testing.T) {
 }
 
 func TestSecondFactorPages(t *testing.T) {
+	t.Parallel()
+
 	s := newMailSite(t, auth.Options{RequireMFA: true})
 	s.makeAccount("boss", core.RoleAdmin)
 	s.signIn("boss")
@@ -190,6 +198,8 @@ func TestSecondFactorPages(t *testing.T) {
 }
 
 func TestSessionPages(t *testing.T) {
+	t.Parallel()
+
 	s := newMailSite(t, auth.Options{})
 	s.makeAccount("acme", core.RoleUser)
 	s.makeAccount("other", core.RoleUser)
@@ -228,6 +238,8 @@ func TestSessionPages(t *testing.T) {
 }
 
 func TestEmailAndExportPages(t *testing.T) {
+	t.Parallel()
+
 	s := newMailSite(t, auth.Options{})
 	s.makeAccount("acme", core.RoleUser)
 	s.signIn("acme")
@@ -255,6 +267,8 @@ func TestEmailAndExportPages(t *testing.T) {
 }
 
 func TestLeakedPasswordAtSignIn(t *testing.T) {
+	t.Parallel()
+
 	s := newMailSite(t, auth.Options{})
 	hash, err := auth.HashPassword(t.Context(), "1234567890")
 	must(t, err)
@@ -268,6 +282,8 @@ func TestLeakedPasswordAtSignIn(t *testing.T) {
 }
 
 func TestProvidersOnlyPages(t *testing.T) {
+	t.Parallel()
+
 	s := newMailSite(t, auth.Options{ProvidersOnly: true, SignUp: auth.SignUpOpen})
 	page := s.page("GET", "/login", nil, 200)
 	has(t, "providers", page, "Sign in with Acme SSO")

@@ -52,6 +52,8 @@ const greet = "/servers/@acme/greeter/v/1.0.0/try/greet"
 // TestTry: a tool can be tried on its server's page, the result is shown as text with invisible characters escaped, and
 // there is a rate limit.
 func TestTry(t *testing.T) {
+	t.Parallel()
+
 	s := playable(t, true)
 	has(t, "the link", s.page("GET", "/servers/@acme/greeter/capabilities", nil, 200), `href="/tools`+greet+`"`)
 	has(t, "the form", s.page("GET", greet, nil, 200), `action="/tools`+greet+`"`,
@@ -78,6 +80,8 @@ func TestTry(t *testing.T) {
 
 // TestTryAccounts: if only accounts can try tools, others are asked to sign in. Without a playground, there is no page.
 func TestTryAccounts(t *testing.T) {
+	t.Parallel()
+
 	s := playable(t, false)
 	has(t, "nobody", s.page("GET", greet, nil, 200), "Sign in to try it", `/tools/login?next=%2Fservers%2F`)
 	s.page("POST", greet, url.Values{"arg.name": {"x"}}, 401)

@@ -26,6 +26,8 @@ import (
 )
 
 func TestHome(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 	has(t, "an empty hub", s.page("GET", "/", nil, 200), "This hub is empty", "export MCPM_REGISTRY="+base)
 	s.publish("@acme/notes", "1.0.0", "Keeps notes for an assistant.", "")
@@ -38,6 +40,8 @@ func TestHome(t *testing.T) {
 
 // TestSearchEscapes: text from publishers and requests is always escaped.
 func TestSearchEscapes(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 	evil := `<script>alert(1)</script><img src=x onerror="alert(2)">`
 	s.publish("@acme/notes", "1.0.0", "Keeps notes. "+evil,
@@ -78,6 +82,8 @@ func TestSearchEscapes(t *testing.T) {
 
 // TestDescriptionsAsTyped: a description is plain text on every page that has it.
 func TestDescriptionsAsTyped(t *testing.T) {
+	t.Parallel()
+
 	const typed = "Turns <table> rows from **/*.md into `JSON` when a[0](x) < b; reads __init__.py"
 
 	s := newSite(t)
@@ -93,6 +99,8 @@ func TestDescriptionsAsTyped(t *testing.T) {
 
 // TestCompareLess: the comparison shows what a new version removes.
 func TestCompareLess(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 	version := func(number, platform, tools string) {
 		s.publish("@acme/moon", number, "Tells the tides.", fmt.Sprintf(
@@ -106,6 +114,8 @@ func TestCompareLess(t *testing.T) {
 }
 
 func TestServer(t *testing.T) {
+	t.Parallel()
+
 	s := filled(t)
 	page := s.page("GET", "/servers/@acme/db", nil, 200)
 	has(t, "overview", page, "1.1.0", "mcpm install @acme/db", "Connects to db.example.com:5432 only.", "Needs the secret DB_URL.", "Starts other programs.",
@@ -143,6 +153,8 @@ func TestServer(t *testing.T) {
 
 // TestBareCapabilities: capabilities without details cannot be expanded.
 func TestBareCapabilities(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 	s.publish("@acme/bare", "1.0.0", "Says little of itself.", `, "servers": {"x": {"url": "https://x.example", "capabilities": {"tools": ["read", "write"]}}}`)
 	s.publish("@acme/half", "1.0.0", "Says more of itself.",
@@ -159,6 +171,8 @@ func TestBareCapabilities(t *testing.T) {
 // TestCopiedVersions: mirrored versions are sorted by version number, and each is compared with the previous one. Their
 // list has the date of the import, which is not shown as that of a release.
 func TestCopiedVersions(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 
 	var list []string
@@ -199,6 +213,8 @@ func TestCopiedVersions(t *testing.T) {
 
 // TestSpellings: each server has one address, and others redirect to it.
 func TestSpellings(t *testing.T) {
+	t.Parallel()
+
 	s := filled(t)
 	for target, want := range map[string]string{
 		"/servers/acme/db":              "/tools/servers/@acme/db",
@@ -221,6 +237,8 @@ func TestSpellings(t *testing.T) {
 }
 
 func TestStates(t *testing.T) {
+	t.Parallel()
+
 	s := filled(t)
 	change := func(name, version string, c registry.Change) {
 		_, err := s.registry.ChangeState(t.Context(), core.System("test"), name, version, c)
@@ -241,6 +259,8 @@ func TestStates(t *testing.T) {
 
 // TestCrawl: all links on all reachable pages work, and no page is too large.
 func TestCrawl(t *testing.T) {
+	t.Parallel()
+
 	s := filled(t)
 	weights := map[string]int{}
 
@@ -318,6 +338,8 @@ func TestCrawl(t *testing.T) {
 
 // TestAnchors: links to sections of the manual work.
 func TestAnchors(t *testing.T) {
+	t.Parallel()
+
 	s, pages := newSite(t), map[string]string{}
 	page := func(path string) string {
 		if pages[path] == "" {
@@ -351,6 +373,8 @@ func TestAnchors(t *testing.T) {
 
 // TestMovedPages checks that former addresses of the manual lead to pages that exist.
 func TestMovedPages(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 	for _, slug := range []string{"cli-publish", "formats", "score", "security", "sign-in", "topics"} {
 		w := s.send("GET", "/docs/"+slug, nil)
@@ -368,6 +392,8 @@ func TestMovedPages(t *testing.T) {
 }
 
 func TestMachines(t *testing.T) {
+	t.Parallel()
+
 	s := filled(t)
 	for _, target := range []string{
 		"/feed.atom", "/feeds/new.atom", "/feeds/security.atom", "/servers/@acme/db/versions.atom", "/sitemap.xml", "/sitemaps/pages.xml",
@@ -405,6 +431,8 @@ func TestMachines(t *testing.T) {
 
 // TestKept: pages are cached until something changes, but not for signed-in users.
 func TestKept(t *testing.T) {
+	t.Parallel()
+
 	s := filled(t)
 	first := s.send("GET", "/servers/@acme/db", nil)
 	tag := first.Header().Get("ETag")
@@ -442,6 +470,8 @@ func (c slowCache) Set(ctx context.Context, key string, value []byte, keep time.
 // TestInTurn: pages are rendered one at a time. Requests for the same page share the result, and canceled ones stop
 // waiting.
 func TestInTurn(t *testing.T) {
+	t.Parallel()
+
 	s := filled(t)
 	cache := slowCache{s.config.Cache, make(chan struct{}, 10), make(chan struct{})}
 	s.config.Cache = cache
@@ -479,6 +509,8 @@ func TestInTurn(t *testing.T) {
 
 // TestKeptApart: query parameters that affect a page are part of its cache key, others are not.
 func TestKeptApart(t *testing.T) {
+	t.Parallel()
+
 	s := newSite(t)
 	s.publish("@acme/db", "1.0.0", "Reads databases.", "")
 

@@ -14,6 +14,7 @@ import (
 	machine "github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
 	"github.com/mcphub/mcphub/internal/format/pep508"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 var update = flag.Bool("update", false, "ask uv for the expected choices")
@@ -24,12 +25,16 @@ func TestChoices(t *testing.T) { compare(t, "testdata/choices.txt", false) }
 
 // TestRandomChoices does the same with random dependencies.
 func TestRandomChoices(t *testing.T) {
+	testenv.Slow(t, "compares thousands of cases")
+
 	writeRandom(t, "testdata/random.txt", 300, "a b", []string{""})
 	compare(t, "testdata/random.txt", false)
 }
 
 // TestSourceChoices does the same with releases that must be built, or that cannot be used on Linux.
 func TestSourceChoices(t *testing.T) {
+	testenv.Slow(t, "compares thousands of cases")
+
 	writeRandom(t, "testdata/sources.txt", 150, "a", []string{
 		"", "", "static ", "tag:py3-none-win_amd64 ", "static tag:py3-none-win_amd64 ", "static tag:py3-none-any ",
 	})

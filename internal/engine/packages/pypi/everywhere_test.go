@@ -5,11 +5,15 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // TestLockFitsEverywhere: for random indexes with conditions about systems and versions of Python, the lock made on Linux
 // has a valid choice for every other interpreter that has one.
 func TestLockFitsEverywhere(t *testing.T) {
+	testenv.Slow(t, "compares thousands of cases")
+
 	fits, left := 0, 0
 
 	others, err := commonTargets()

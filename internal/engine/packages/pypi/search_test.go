@@ -9,10 +9,13 @@ import (
 
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
 	"github.com/mcphub/mcphub/internal/format/pep508"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // TestSearchLikeBruteForce: for random indexes, a solution is found if and only if one exists, and it is valid.
 func TestSearchLikeBruteForce(t *testing.T) {
+	testenv.Slow(t, "compares thousands of cases")
+
 	solved := 0
 
 	for seed := range uint64(500) {
@@ -130,6 +133,8 @@ func exists(t *testing.T, w world, chosen map[string]string, ranges []pep508.Req
 
 // TestMarkers: for random solutions, the markers of a project's releases are true exactly where each is needed.
 func TestMarkers(t *testing.T) {
+	testenv.Slow(t, "compares thousands of cases")
+
 	releases := []*release{{}, {}, {}}
 
 	for seed := range uint64(300) {

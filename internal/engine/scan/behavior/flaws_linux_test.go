@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/scan/prepare"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // bundle writes files, each a name and a text, into a new directory. "<" stands for the text of that file in testdata.
@@ -176,9 +177,7 @@ func TestCompiled(t *testing.T) {
 	}
 
 	dir := t.TempDir()
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", dir+"/server", "./testdata/compiled").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	must(t, testenv.Build(t.Context(), dir+"/server", nil, "./testdata/compiled"))
 
 	r, target := scan(t, dir, "", `{"command": "${bundle}/server"}`)
 	wantTitles(t, r, target)

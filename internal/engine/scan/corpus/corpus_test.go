@@ -2,7 +2,6 @@ package corpus_test
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/scan/malware"
 	"github.com/mcphub/mcphub/internal/engine/scan/text"
 	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 func must(t *testing.T, err error) {
@@ -37,7 +37,7 @@ func tools(t *testing.T) string {
 
 	var log strings.Builder
 
-	install := exec.CommandContext(t.Context(), "bash", "../../../../scripts/scan-tools.sh")
+	install := testenv.Script(t.Context(), "../../../../scripts/scan-tools.sh")
 	install.Stderr = &log
 
 	dir, err := install.Output()

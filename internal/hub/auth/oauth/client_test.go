@@ -14,6 +14,8 @@ import (
 )
 
 func TestRegistration(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 
 	for _, uri := range []string{
@@ -39,6 +41,8 @@ func TestRegistration(t *testing.T) {
 }
 
 func TestClientSecret(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	c := f.register("client_secret_basic")
 	token := f.token(c)
@@ -54,6 +58,8 @@ func TestClientSecret(t *testing.T) {
 }
 
 func TestUnusedClientsExpire(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	used, unused := f.register("none"), f.register("none")
 	token := f.token(used)
@@ -105,6 +111,8 @@ func documents(t *testing.T) (*httptest.Server, *atomic.Int64) {
 }
 
 func TestClientIDMetadataDocument(t *testing.T) {
+	t.Parallel()
+
 	server, requests := documents(t)
 	f := newFixture(t, "", server.Client())
 	c := f.config(server.URL + "/client.json")
@@ -127,6 +135,8 @@ func TestClientIDMetadataDocument(t *testing.T) {
 }
 
 func TestDocumentWithSeveralAuthMethods(t *testing.T) {
+	t.Parallel()
+
 	server, _ := documents(t)
 	f := newFixture(t, "", server.Client())
 	c := f.config(server.URL + "/chatgpt")
@@ -139,6 +149,8 @@ func TestDocumentWithSeveralAuthMethods(t *testing.T) {
 }
 
 func TestDocumentsOnThisMachineAreRefused(t *testing.T) {
+	t.Parallel()
+
 	server, requests := documents(t)
 	f := newFixture(t, "", safehttp.NewClient(safehttp.Options{}))
 

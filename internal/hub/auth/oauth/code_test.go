@@ -17,6 +17,8 @@ import (
 var param = oauth2.SetAuthURLParam
 
 func TestAuthorizationCode(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "/hub", nil)
 	c := f.register("none", "publish", "offline_access")
 	c.RedirectURL = "https://notes.example.com/back?tenant=1"
@@ -74,6 +76,8 @@ func TestAuthorizationCode(t *testing.T) {
 }
 
 func TestCodeUsedInParallel(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	c := f.register("none")
 	code := f.decide(authURL(c), "allow").Get("code")
@@ -88,6 +92,8 @@ func TestCodeUsedInParallel(t *testing.T) {
 }
 
 func TestInvalidAuthorizations(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	c := f.register("none")
 
@@ -113,6 +119,8 @@ func TestInvalidAuthorizations(t *testing.T) {
 }
 
 func TestMoreThanReadingNeedsARecentSignIn(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	f.pass(core.ConfirmWindow)
 	f.token(f.register("none", "read"))
@@ -125,6 +133,8 @@ func TestMoreThanReadingNeedsARecentSignIn(t *testing.T) {
 }
 
 func TestRefreshRotation(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	c := f.register("none")
 	first := f.token(c)
@@ -143,6 +153,8 @@ func TestRefreshRotation(t *testing.T) {
 }
 
 func TestApplicationsCannotActAsTheUser(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	c := f.register("none", "publish")
 	token := f.token(c)
@@ -159,6 +171,8 @@ func TestApplicationsCannotActAsTheUser(t *testing.T) {
 }
 
 func TestMcpmGetsASessionOfTheUser(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	token := f.token(f.config("mcpm"))
 
@@ -172,6 +186,8 @@ func TestMcpmGetsASessionOfTheUser(t *testing.T) {
 }
 
 func TestRevocation(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	c, other := f.register("none"), f.register("none")
 
@@ -193,6 +209,8 @@ func TestRevocation(t *testing.T) {
 }
 
 func TestConnectedApplications(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	c := f.register("none")
 	first, kept := f.token(c, param("scope", "publish")), f.token(f.register("none"))

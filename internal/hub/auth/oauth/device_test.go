@@ -25,6 +25,8 @@ func (f *fixture) poll(clientID, deviceCode string, status int, word string) {
 }
 
 func TestDeviceFlow(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "/hub", nil)
 	c := f.register("none", "publish")
 	codes := f.device(c)
@@ -58,6 +60,8 @@ func TestDeviceFlow(t *testing.T) {
 
 // TestDeviceCodeIsNoPasskey: a code can be phished, however its user signed in.
 func TestDeviceCodeIsNoPasskey(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	session, err := f.Auth.StartSession(t.Context(), f.user, core.Login{Method: "passkey", Factor: core.PasskeyFactor}, nil, "")
 	f.must(err)
@@ -77,6 +81,8 @@ func TestDeviceCodeIsNoPasskey(t *testing.T) {
 }
 
 func TestApprovalEndsWithItsSession(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	codes := f.device(f.config("mcpm"))
 	f.page(codes.VerificationURIComplete, "decision=allow", 200)
@@ -86,6 +92,8 @@ func TestApprovalEndsWithItsSession(t *testing.T) {
 }
 
 func TestDeviceLimits(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	codes := f.device(f.config("mcpm"))
 

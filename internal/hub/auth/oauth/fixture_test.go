@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -25,6 +24,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/bleveindex"
 	"github.com/mcphub/mcphub/internal/hub/backend/memcache"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
@@ -52,8 +52,7 @@ func newFixture(t *testing.T, prefix string, documents *http.Client) *fixture {
 	f, start, log := &fixture{T: t}, time.Now(), slog.New(slog.DiscardHandler)
 	now := func() time.Time { return start.Add(time.Duration(f.passed.Load())) }
 
-	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Now: now, Log: log})
-	f.must(err)
+	store := storetest.Open(t, now)
 	index, err := bleveindex.Open("")
 	f.must(err)
 	accounts, err := auth.New(t.Context(), store, now)
@@ -61,7 +60,7 @@ func newFixture(t *testing.T, prefix string, documents *http.Client) *fixture {
 
 	server := httptest.NewUnstartedServer(nil)
 
-	t.Cleanup(func() { server.Close(); index.Close(); store.Close() })
+	t.Cleanup(func() { server.Close(); index.Close() })
 
 	if documents == nil {
 		documents = &http.Client{Transport: &http.Transport{Proxy: func(*http.Request) (*url.URL, error) { return nil, errors.New("no network") }}}

@@ -16,6 +16,8 @@ import (
 const listTools = `{"jsonrpc": "2.0", "id": 1, "method": "tools/list"}`
 
 func TestMCPClientSignsIn(t *testing.T) {
+	t.Parallel()
+
 	server, _ := documents(t)
 
 	for prefix, config := range map[string]sdkauth.AuthorizationCodeHandlerConfig{
@@ -53,6 +55,8 @@ func TestMCPClientSignsIn(t *testing.T) {
 }
 
 func TestMCPChallenge(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "/hub", nil)
 	token := f.token(f.register("none"), param("resource", f.BaseURL+"/mcp"))
 
@@ -74,6 +78,8 @@ func TestMCPChallenge(t *testing.T) {
 }
 
 func TestTokenForMCPIsValidOnlyThere(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", nil)
 	c, resource := f.register("none", "publish"), param("resource", f.BaseURL+"/mcp")
 
@@ -100,6 +106,8 @@ func TestTokenForMCPIsValidOnlyThere(t *testing.T) {
 }
 
 func TestMetadata(t *testing.T) {
+	t.Parallel()
+
 	for _, prefix := range []string{"", "/hub", "/mcp"} {
 		f := newFixture(t, prefix, nil)
 		origin := strings.TrimSuffix(f.BaseURL, prefix)

@@ -23,6 +23,8 @@ func (f *fixture) key(acc *core.Account) func() bool {
 }
 
 func TestRefusalEndsAccess(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "company require-group=staff", "")
 	in, out := user("ada", "groups", "staff"), user("ada", "groups", []string{})
 	works := f.key(f.signIn(in).Account)
@@ -65,6 +67,8 @@ func TestRefusalEndsAccess(t *testing.T) {
 }
 
 func TestGroupsThatAreLeftOut(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "company admin-group=admins", "")
 	works := f.key(f.signIn(user("ada", "groups", "admins")).Account)
 
@@ -94,6 +98,8 @@ func TestGroupsThatAreLeftOut(t *testing.T) {
 }
 
 func TestAddressesOfOktaAndEntra(t *testing.T) {
+	t.Parallel()
+
 	silent := func(name string, more ...any) claims {
 		return user(name, append([]any{"email_verified", nil}, more...)...)
 	}
@@ -120,6 +126,8 @@ func TestAddressesOfOktaAndEntra(t *testing.T) {
 }
 
 func TestSeveralTenants(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", "")
 	describe := "id=acme issuer=" + f.provider.URL + "/organizations/v2.0 " + ssotest.Client + " company"
 

@@ -2,10 +2,8 @@ package sso_test
 
 import (
 	"context"
-	"log/slog"
 	"net/http"
 	"net/url"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -15,7 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/auth/sso"
 	"github.com/mcphub/mcphub/internal/hub/auth/sso/ssotest"
-	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 )
 
 type claims = ssotest.Claims
@@ -39,9 +37,7 @@ func newFixture(t *testing.T, options string, signUp auth.SignUp) *fixture {
 	}
 	f.provider = ssotest.New(t, now)
 
-	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Now: now, Log: slog.New(slog.DiscardHandler)})
-	f.must(err)
-	t.Cleanup(func() { store.Close() })
+	store := storetest.Open(t, now)
 
 	accounts, err := auth.New(t.Context(), store, now)
 	f.must(err)

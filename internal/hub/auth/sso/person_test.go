@@ -9,6 +9,8 @@ import (
 )
 
 func TestNestedGroupsClaim(t *testing.T) {
+	t.Parallel()
+
 	staff := []string{"staff"}
 
 	for name, answer := range map[string]claims{
@@ -28,6 +30,8 @@ func TestNestedGroupsClaim(t *testing.T) {
 }
 
 func TestNamesInAnyScript(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "company", "")
 
 	for _, c := range []struct{ username, email, name, want string }{
@@ -54,6 +58,8 @@ func TestNamesInAnyScript(t *testing.T) {
 }
 
 func TestAddressFollowsTheCompany(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "company", "")
 	f.signIn(user("ada"))
 
@@ -94,6 +100,8 @@ func TestAddressFollowsTheCompany(t *testing.T) {
 }
 
 func TestRecreatedUser(t *testing.T) {
+	t.Parallel()
+
 	for _, options := range []string{"company admin-group=admins", "company admin-group=admins trust-email"} {
 		f := newFixture(t, options, "")
 		as := func(subject string, more ...any) claims {
@@ -126,6 +134,8 @@ func TestRecreatedUser(t *testing.T) {
 }
 
 func TestAddressPassesToAnotherPerson(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "company trust-email", "")
 	former := f.signIn(user("eva")).Account
 	works := f.key(former)

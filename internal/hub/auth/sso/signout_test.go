@@ -13,6 +13,8 @@ func (f *fixture) active(session core.Actor) bool {
 }
 
 func TestSignedOutAtTheProvider(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "company", "")
 	ada, login := f.signIn(user("ada")).Account, core.Login{Method: "acme"}
 	session := f.session(ada, login)

@@ -12,6 +12,8 @@ import (
 )
 
 func TestIdentityIsTheSubject(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "", auth.SignUpOpen)
 
 	first := f.signIn(user("ada"))
@@ -31,12 +33,16 @@ func TestIdentityIsTheSubject(t *testing.T) {
 }
 
 func TestSignUpPolicy(t *testing.T) {
+	t.Parallel()
+
 	newFixture(t, "", auth.SignUpClosed).noSignIn(user("ada"), "requires an invitation")
 	newFixture(t, "", auth.SignUpOpen).noSignIn(user("ada", "email_verified", false), "no verified email address")
 	newFixture(t, "company", auth.SignUpClosed).signIn(user("ada"))
 }
 
 func TestSameEmailNeedsTrust(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "company", auth.SignUpOpen)
 	f.local("ada", core.RoleUser)
 	f.noSignIn(user("ada"), "already exists")
@@ -56,6 +62,8 @@ func TestSameEmailNeedsTrust(t *testing.T) {
 }
 
 func TestInvalidResponses(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "company", "")
 
 	for claim, value := range map[string]any{"nonce": "other", "aud": "other", "azp": "other", "iss": "https://other.example.com", "exp": 1, "sub": ""} {
@@ -80,6 +88,8 @@ func TestInvalidResponses(t *testing.T) {
 }
 
 func TestGroups(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "company require-group=staff admin-group=hub%20admins group=eng:acme/backend:publisher group=audit:acme:auditor", "")
 	f.noSignIn(user("eve", "groups", []string{"Staff"}), "not in a group")
 
@@ -115,6 +125,8 @@ func TestGroups(t *testing.T) {
 }
 
 func TestFactor(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "company", "")
 
 	for amr, want := range map[string]core.Factor{
@@ -131,6 +143,8 @@ func TestFactor(t *testing.T) {
 }
 
 func TestConfirm(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "company", "")
 	f.signIn(user("eve"))
 
@@ -154,6 +168,8 @@ func TestConfirm(t *testing.T) {
 }
 
 func TestLinkAndUnlink(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "company admin-group=admins", "")
 	acc := f.local("ada", core.RoleUser)
 	ada := f.session(acc, core.Login{})
@@ -191,6 +207,8 @@ func TestLinkAndUnlink(t *testing.T) {
 }
 
 func TestGitHub(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "type=github require-group=#7 group=ACME/ops:acme/ops:maintainer", auth.SignUpOpen)
 	org := claims{"id": 7, "login": "acme"}
 
@@ -213,6 +231,8 @@ func TestGitHub(t *testing.T) {
 }
 
 func TestGoogle(t *testing.T) {
+	t.Parallel()
+
 	f := newFixture(t, "type=google company require-group=example.com", "")
 	f.noSignIn(user("ada"), "not in a group")
 
@@ -222,6 +242,8 @@ func TestGoogle(t *testing.T) {
 }
 
 func TestProviderSettings(t *testing.T) {
+	t.Parallel()
+
 	for text, want := range map[string]string{
 		"id=acme":                           "issuer is required",
 		"id=acme issuer=http://example.com": "https",

@@ -28,10 +28,14 @@ func open(t testing.TB, dir string) *bleveindex.Index {
 }
 
 func TestMemory(t *testing.T) {
+	t.Parallel()
+
 	conform.Index(t, func(t *testing.T) core.Index { return open(t, "") })
 }
 
 func TestDirectory(t *testing.T) {
+	t.Parallel()
+
 	conform.Index(t, func(t *testing.T) core.Index { return open(t, filepath.Join(t.TempDir(), "new", "index")) })
 }
 
@@ -44,6 +48,8 @@ func count(t *testing.T, x *bleveindex.Index, want int64) {
 }
 
 func TestOpenAgain(t *testing.T) {
+	t.Parallel()
+
 	dir := t.TempDir()
 
 	x := open(t, dir)
@@ -116,6 +122,8 @@ func TestOpenRebuilds(t *testing.T) {
 }
 
 func TestOpenTwiceIsRefused(t *testing.T) {
+	t.Parallel()
+
 	dir := t.TempDir()
 
 	x := open(t, dir)
@@ -206,6 +214,8 @@ func BenchmarkSearch(b *testing.B) {
 // TestLarge: in a large index, rare words find servers and common words only rank them. A text with common words only
 // uses the rarest of them, and unknown words are ignored.
 func TestLarge(t *testing.T) {
+	t.Parallel()
+
 	x, err := bleveindex.Open("")
 	if err != nil {
 		t.Fatal(err)
@@ -253,6 +263,8 @@ func TestLarge(t *testing.T) {
 // TestLargeNarrows: in a large index, a very common word is searched in names first. Servers that also have it
 // elsewhere come first, even if more are found than are ranked.
 func TestLargeNarrows(t *testing.T) {
+	t.Parallel()
+
 	x, err := bleveindex.Open("")
 	if err != nil {
 		t.Fatal(err)
@@ -294,6 +306,8 @@ func TestLargeNarrows(t *testing.T) {
 
 // TestFacetsFollow: counts are correct after documents were replaced, removed, merged, or rebuilt.
 func TestFacetsFollow(t *testing.T) {
+	t.Parallel()
+
 	ctx := t.Context()
 	for _, dir := range []string{"", t.TempDir()} {
 		x, err := bleveindex.Open(dir)

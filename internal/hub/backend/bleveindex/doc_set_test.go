@@ -7,6 +7,8 @@ import (
 
 // TestPart: a set can be split at any segment boundaries.
 func TestPart(t *testing.T) {
+	t.Parallel()
+
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 2000 {
 		size := 1 + r.Uint32N(400)

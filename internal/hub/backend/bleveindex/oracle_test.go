@@ -55,6 +55,8 @@ func translate(q analysis.Query) query.Query {
 
 // TestAsBleve: results and scores are the same as those of Bleve's own searchers, except for a constant factor.
 func TestAsBleve(t *testing.T) {
+	t.Parallel()
+
 	rng := rand.New(rand.NewPCG(1, 2))
 	vocabulary := strings.Fields(
 		"postgres database query readOnly list files github issues k8s kubernetes weather maps http2 server tool reads writes sql db search")

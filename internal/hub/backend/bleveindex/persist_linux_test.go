@@ -10,17 +10,16 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/bleveindex"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // TestFullDisk: changes fail on a full disk, searches do not, and nothing is lost when there is space again.
 func TestFullDisk(t *testing.T) {
+	t.Parallel()
+
 	dir := t.TempDir()
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=4m"); err != nil {
-		if os.Getenv("MCPHUB_TEST_ALL") == "1" {
-			t.Fatal("cannot mount a small disk:", err)
-		}
-
-		t.Skip("cannot mount a small disk:", err)
+		testenv.Missing(t, "root, to mount a small disk: "+err.Error())
 	}
 
 	t.Cleanup(func() { _ = syscall.Unmount(dir, syscall.MNT_DETACH) })

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/hub/backend/cluster"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 func TestFailedSaysWhy(t *testing.T) {
@@ -15,13 +16,12 @@ func TestFailedSaysWhy(t *testing.T) {
 	denying := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) }))
 	defer denying.Close()
 
-	closed := httptest.NewServer(nil)
-	closed.Close()
-
-	for want, s := range map[string]*httptest.Server{
-		"the certificate is signed by an unknown authority": untrusted, "access denied": denying, "connection refused": closed,
+	for want, target := range map[string]cluster.Target{
+		"the certificate is signed by an unknown authority": {Hosts: []string{untrusted.Listener.Addr().String()}, TLS: true},
+		"access denied":      {Hosts: []string{denying.Listener.Addr().String()}},
+		"connection refused": {Hosts: []string{testenv.Address()}},
 	} {
-		c := cluster.New(cluster.Target{Hosts: []string{s.Listener.Addr().String()}, TLS: s.TLS != nil}, nil)
+		c := cluster.New(target, nil)
 		if err := cluster.Failed("cannot search", "--search", c.Read(t.Context(), http.MethodGet, "/", nil, nil)); err.Error() != "cannot search: "+want {
 			t.Errorf("%v, want %s", err, want)
 		}

@@ -5,6 +5,8 @@ import (
 	"net/url"
 	"os"
 	"testing"
+
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // Bucket returns the address of an empty prefix in the bucket of `make services`, and sets its credentials for the
@@ -14,7 +16,7 @@ func Bucket(t *testing.T) string {
 
 	server, err := url.Parse(os.Getenv("MCPHUB_TEST_S3"))
 	if err != nil || server.Host == "" {
-		t.Skip("MCPHUB_TEST_S3 names no server: make services")
+		testenv.Missing(t, "S3: run make services")
 	}
 
 	secret, _ := server.User.Password()

@@ -13,6 +13,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/conform"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 func openAt(t *testing.T, address string) *Store {
@@ -29,11 +30,7 @@ func openAt(t *testing.T, address string) *Store {
 func TestInfluxDB(t *testing.T) {
 	address := os.Getenv("MCPHUB_TEST_INFLUXDB")
 	if address == "" {
-		if os.Getenv("MCPHUB_TEST_ALL") == "1" {
-			t.Fatal("MCPHUB_TEST_INFLUXDB is not set: run make test-influxdb")
-		}
-
-		t.Skip("MCPHUB_TEST_INFLUXDB is not set: run make test-influxdb")
+		testenv.Missing(t, "InfluxDB: run make test-influxdb")
 	}
 
 	conform.TimeSeries(t, func(t *testing.T) core.TimeSeries {

@@ -16,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/conform"
 	"github.com/mcphub/mcphub/internal/hub/backend/opensearch"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // cluster returns the addresses of the test cluster, separated by commas.
@@ -24,11 +25,7 @@ func cluster(t *testing.T) string {
 
 	hosts := strings.ReplaceAll(os.Getenv("MCPHUB_TEST_OPENSEARCH"), "http://", "")
 	if hosts == "" {
-		if os.Getenv("MCPHUB_TEST_ALL") == "1" {
-			t.Fatal("MCPHUB_TEST_OPENSEARCH is not set: run make test-opensearch")
-		}
-
-		t.Skip("MCPHUB_TEST_OPENSEARCH is not set: run make test-opensearch")
+		testenv.Missing(t, "OpenSearch: run make test-opensearch")
 	}
 
 	return hosts

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -22,6 +23,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/memcache"
 	"github.com/mcphub/mcphub/internal/hub/backend/rediscache/redistest"
 	"github.com/mcphub/mcphub/internal/hub/uptime/probe/probetest"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // patient keeps a busy machine from looking like an outage.
@@ -38,8 +40,8 @@ func must(t *testing.T, err error) {
 func start(t *testing.T, program string, lines ...string) *redistest.Server {
 	t.Helper()
 
-	if _, err := exec.LookPath(program); err != nil && os.Getenv("MCPHUB_TEST_ALL") != "1" {
-		t.Skipf("there is no %s: run make test-redis", program)
+	if _, err := exec.LookPath(program); err != nil {
+		testenv.Missing(t, program+": run make test-redis")
 	}
 
 	s, err := redistest.Start(t.Context(), program, t.TempDir(), lines...)
@@ -174,11 +176,9 @@ func TestRedisCluster(t *testing.T) {
 		var firstBus string
 
 		for i, slots := range [][2]int{{0, 5460}, {5461, 10922}, {10923, 16383}} {
-			bus, err := redistest.FreePort()
-			must(t, err)
-
+			bus := strconv.Itoa(testenv.Port())
 			nodes = append(nodes, start(t, program, "cluster-enabled yes", "cluster-port "+bus))
-			_, err = command(t, nodes[i], "cluster", "addslotsrange", slots[0], slots[1])
+			_, err := command(t, nodes[i], "cluster", "addslotsrange", slots[0], slots[1])
 			must(t, err)
 
 			if host, port, _ := net.SplitHostPort(nodes[0].Addr); i == 0 {

@@ -1,41 +1,24 @@
 package sqllimiter
 
 import (
-	"log/slog"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/conform"
 	"github.com/mcphub/mcphub/internal/hub/backend/memcache"
-	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 )
-
-func openStore(t *testing.T, now func() time.Time) *sqlstore.Store {
-	t.Helper()
-
-	options := sqlstore.Options{Now: now, Log: slog.New(slog.DiscardHandler), Relaxed: true}
-
-	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), options)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	t.Cleanup(func() { store.Close() })
-
-	return store
-}
 
 func TestConformance(t *testing.T) {
 	conform.Limiter(t, func(t *testing.T, c *conform.Clock) core.Limiter {
-		return New(openStore(t, c.Now), memcache.NewLimiter(100, c.Now), c.Now)
+		return New(storetest.Open(t, c.Now), memcache.NewLimiter(100, c.Now), c.Now)
 	})
 }
 
 func TestHubsShareALimitThatOutlastsTheDatabase(t *testing.T) {
 	now, rate := conform.NewClock().Now, core.Rate{Limit: 2, Window: time.Minute}
-	store := openStore(t, now)
+	store := storetest.Open(t, now)
 	one, two := New(store, memcache.NewLimiter(10, now), now), New(store, memcache.NewLimiter(10, now), now)
 
 	for range rate.Limit {

@@ -17,7 +17,7 @@ import (
 
 // both runs a benchmark with SQLite and, if available, PostgreSQL.
 func both(b *testing.B, bench func(b *testing.B, s *sqlstore.Store)) {
-	b.Run("sqlite", func(b *testing.B) { bench(b, openSQLite(b)) })
+	b.Run("sqlite", func(b *testing.B) { bench(b, openAt(b, "sqlite:"+filepath.Join(b.TempDir(), "hub.db"))) })
 	b.Run("postgres", func(b *testing.B) { bench(b, openAt(b, postgresURL(b))) })
 }
 

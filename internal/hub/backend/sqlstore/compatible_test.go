@@ -132,12 +132,16 @@ func brokenPromises(t *testing.T, further string) (found []string) {
 }
 
 func TestMigrationsKeepThePreviousRelease(t *testing.T) {
+	t.Parallel()
+
 	for _, problem := range brokenPromises(t, "") {
 		t.Errorf(`%s; see "Change a table" in CONTRIBUTING.md`, problem)
 	}
 }
 
 func TestBreakingMigrationsAreFound(t *testing.T) {
+	t.Parallel()
+
 	found := strings.Join(brokenPromises(t, `DROP TABLE replays;
 ALTER TABLE servers RENAME COLUMN title TO heading;
 ALTER TABLE accounts ADD COLUMN phone {text} NOT NULL;

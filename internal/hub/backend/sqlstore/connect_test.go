@@ -42,6 +42,8 @@ func refusing(t *testing.T, code string) string {
 }
 
 func TestOpenSaysWhy(t *testing.T) {
+	t.Parallel()
+
 	for code, want := range map[string]string{
 		"":      "connection refused",
 		"28P01": "wrong user or password",
@@ -106,6 +108,8 @@ func cutter(t *testing.T, target, text string) (addr string, cuts chan struct{})
 
 // TestBrokenConnection: a read is repeated on another connection, and a write is not.
 func TestBrokenConnection(t *testing.T) {
+	t.Parallel()
+
 	u, err := url.Parse(postgresURL(t))
 	if err != nil {
 		t.Fatal(err)

@@ -10,6 +10,8 @@ import (
 
 // TestChangesOfAccessHaveAnEvent finds the next function that would leave a cached lookup of a credential valid.
 func TestChangesOfAccessHaveAnEvent(t *testing.T) {
+	t.Parallel()
+
 	changes := regexp.MustCompile(`(UPDATE|DELETE FROM|INSERT INTO) (tokens|accounts|namespaces|members|shares)\b`)
 	allowed := map[string]string{
 		"TouchToken": "only notes the last use", "PurgeExpired": "deletes what has no effect anymore",

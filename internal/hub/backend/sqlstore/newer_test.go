@@ -19,6 +19,8 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/conform"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/engine"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // withMigration returns the migrations of this release, and a further one unless its text is empty.
@@ -81,6 +83,9 @@ func onBothDatabases(t *testing.T, test func(t *testing.T, url string)) {
 }
 
 func TestAllOperationsWorkOnTheNextSchema(t *testing.T) {
+	t.Parallel()
+	testenv.Slow(t, "repeats all tests of the store")
+
 	template := filepath.Join(t.TempDir(), "hub.db")
 	migrateWith(t, "sqlite:"+template, withMigration(t, nextRelease(t)))
 
@@ -102,6 +107,8 @@ func TestAllOperationsWorkOnTheNextSchema(t *testing.T) {
 
 // Statements that were prepared before the migration have another result afterwards.
 func TestRunningStoreOutlivesAMigration(t *testing.T) {
+	t.Parallel()
+
 	onBothDatabases(t, func(t *testing.T, url string) {
 		s := openAt(t, url)
 
@@ -133,6 +140,8 @@ func TestRunningStoreOutlivesAMigration(t *testing.T) {
 }
 
 func TestSchemaForNewerProgramsOnly(t *testing.T) {
+	t.Parallel()
+
 	onBothDatabases(t, func(t *testing.T, url string) {
 		running := openAt(t, url)
 		schema, err := running.Schema(t.Context())
@@ -148,6 +157,8 @@ func TestSchemaForNewerProgramsOnly(t *testing.T) {
 }
 
 func TestKeepSchema(t *testing.T) {
+	t.Parallel()
+
 	onBothDatabases(t, func(t *testing.T, url string) {
 		older := withMigration(t, "")
 		delete(older, slices.Max(slices.Collect(maps.Keys(older))))
@@ -190,6 +201,8 @@ func dumpedRows(dump []byte) (rows []string) {
 }
 
 func TestDumpOfANewerSchema(t *testing.T) {
+	t.Parallel()
+
 	onBothDatabases(t, func(t *testing.T, url string) {
 		ctx, s := t.Context(), openAt(t, url)
 		conform.Fill(t, s)
@@ -207,7 +220,7 @@ func TestDumpOfANewerSchema(t *testing.T) {
 			t.Errorf("rows or columns are lost:\n%s", diff)
 		}
 
-		if err := openSQLite(t).Load(ctx, &after); core.KindOf(err) != core.Conflict {
+		if err := storetest.Open(t, nil).Load(ctx, &after); core.KindOf(err) != core.Conflict {
 			t.Errorf("a restore by the older program: %v", err)
 		}
 	})
@@ -215,14 +228,16 @@ func TestDumpOfANewerSchema(t *testing.T) {
 
 // An older program dumps a list that it does not know as the text in the database.
 func TestLoadOfAListAsText(t *testing.T) {
-	s := openSQLite(t)
+	t.Parallel()
+
+	s := storetest.Open(t, nil)
 	v := conform.Publish(t, s, "acme/db", "1.0.0", "")
 
 	var dump bytes.Buffer
 
 	ok(t, s.Dump(t.Context(), &dump))
 
-	restored := openSQLite(t)
+	restored := storetest.Open(t, nil)
 	ok(t, restored.Load(t.Context(), strings.NewReader(strings.Replace(dump.String(), `"keywords":null`, `"keywords":"[\"sql\"]"`, 1))))
 
 	if srv, err := restored.Server(t.Context(), v.ServerID); err != nil || !slices.Equal(srv.Keywords, []string{"sql"}) {

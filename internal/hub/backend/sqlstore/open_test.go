@@ -14,9 +14,12 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 )
 
 func TestOpenRefuses(t *testing.T) {
+	t.Parallel()
+
 	for url, want := range map[string]core.Kind{
 		"":                            core.Invalid,
 		"mysql://me:secret@host/db":   core.Invalid,
@@ -38,6 +41,8 @@ func TestOpenRefuses(t *testing.T) {
 }
 
 func TestOpenRefusesANewerSchema(t *testing.T) {
+	t.Parallel()
+
 	test := func(t *testing.T, url, driver, dsn string) {
 		s := openAt(t, url)
 
@@ -77,6 +82,8 @@ func TestOpenRefusesANewerSchema(t *testing.T) {
 
 // TestOpenAtOnce: several hubs that start with an empty database create one schema.
 func TestOpenAtOnce(t *testing.T) {
+	t.Parallel()
+
 	test := func(t *testing.T, url string) {
 		var wg sync.WaitGroup
 
@@ -107,6 +114,8 @@ func TestOpenAtOnce(t *testing.T) {
 
 // TestSQLiteTwoWriters: mcphub import and a running hub can write to the same file.
 func TestSQLiteTwoWriters(t *testing.T) {
+	t.Parallel()
+
 	url := "sqlite:" + filepath.Join(t.TempDir(), "hub.db")
 	stores := []*sqlstore.Store{openAt(t, url), openAt(t, url)}
 
@@ -132,6 +141,8 @@ func TestSQLiteTwoWriters(t *testing.T) {
 }
 
 func TestSQLiteFileIsPrivate(t *testing.T) {
+	t.Parallel()
+
 	dir := filepath.Join(t.TempDir(), "a b?#%")
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		t.Fatal(err)
@@ -155,7 +166,9 @@ func TestSQLiteFileIsPrivate(t *testing.T) {
 }
 
 func TestPingFailsWhenClosed(t *testing.T) {
-	s := openSQLite(t)
+	t.Parallel()
+
+	s := storetest.Open(t, nil)
 	s.Close()
 
 	if err := s.Ping(context.Background()); core.KindOf(err) != core.Unavailable {
@@ -165,6 +178,8 @@ func TestPingFailsWhenClosed(t *testing.T) {
 
 // TestUpdatedAtGrowsWhateverTheClockSays: updated_at grows even if the clock goes back.
 func TestUpdatedAtGrowsWhateverTheClockSays(t *testing.T) {
+	t.Parallel()
+
 	c := &clock{t: time.Date(2025, 6, 1, 12, 0, 0, 123456789, time.UTC)}
 	opts := quiet
 	opts.Now = c.now
@@ -200,8 +215,10 @@ func TestUpdatedAtGrowsWhateverTheClockSays(t *testing.T) {
 
 // TestDumpBetweenDatabases: nothing is lost when a hub moves from SQLite to PostgreSQL and back.
 func TestDumpBetweenDatabases(t *testing.T) {
+	t.Parallel()
+
 	ctx := context.Background()
-	lite, pg := openSQLite(t), openAt(t, postgresURL(t))
+	lite, pg := storetest.Open(t, nil), openAt(t, postgresURL(t))
 
 	for i := range 20 {
 		srv := newServer(i)
@@ -226,7 +243,7 @@ func TestDumpBetweenDatabases(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	back := openSQLite(t)
+	back := storetest.Open(t, nil)
 	if err := back.Load(ctx, strings.NewReader(dump(pg))); err != nil {
 		t.Fatal(err)
 	}

@@ -86,6 +86,8 @@ func (p *pooler) check(kind []byte, body string) {
 
 // TestPooler: with the option for poolers, the store works without prepared statements and session parameters.
 func TestPooler(t *testing.T) {
+	t.Parallel()
+
 	base := postgresURL(t)
 
 	u, err := url.Parse(base)

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net/url"
 	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -16,6 +15,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/hub/backend/conform"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 var quiet = sqlstore.Options{Log: slog.New(slog.DiscardHandler)}
@@ -33,22 +34,13 @@ func openAt(t testing.TB, url string) *sqlstore.Store {
 	return s
 }
 
-func openSQLite(t testing.TB) *sqlstore.Store {
-	t.Helper()
-	return openAt(t, "sqlite:"+filepath.Join(t.TempDir(), "hub.db"))
-}
-
 // postgresURL creates an empty schema in the test database, and returns its address.
 func postgresURL(t testing.TB) string {
 	t.Helper()
 
 	base := os.Getenv("MCPHUB_TEST_POSTGRES")
 	if base == "" {
-		if os.Getenv("MCPHUB_TEST_ALL") == "1" {
-			t.Fatal("MCPHUB_TEST_POSTGRES is not set: run make services")
-		}
-
-		t.Skip("MCPHUB_TEST_POSTGRES is not set: run make services")
+		testenv.Missing(t, "PostgreSQL: run make services")
 	}
 
 	db, err := sql.Open("pgx", base)
@@ -82,10 +74,14 @@ func postgresURL(t testing.TB) string {
 }
 
 func TestSQLite(t *testing.T) {
-	conform.Store(t, func(t *testing.T) conform.Backend { return openSQLite(t) })
+	t.Parallel()
+
+	conform.Store(t, func(t *testing.T) conform.Backend { return storetest.Open(t, nil) })
 }
 
 func TestPostgres(t *testing.T) {
+	t.Parallel()
+
 	postgresURL(t)
 	conform.Store(t, func(t *testing.T) conform.Backend { return openAt(t, postgresURL(t)) })
 }

@@ -13,6 +13,8 @@ import (
 )
 
 func TestTalliesAgreeWithQueries(t *testing.T) {
+	t.Parallel()
+
 	must := func(_ any, err error) {
 		t.Helper()
 

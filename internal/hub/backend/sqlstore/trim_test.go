@@ -7,10 +7,13 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 )
 
 func TestTrimEvents(t *testing.T) {
-	t.Run("sqlite", func(t *testing.T) { testTrim(t, openSQLite(t)) })
+	t.Parallel()
+
+	t.Run("sqlite", func(t *testing.T) { testTrim(t, storetest.Open(t, nil)) })
 	t.Run("postgres", func(t *testing.T) { testTrim(t, openAt(t, postgresURL(t))) })
 }
 

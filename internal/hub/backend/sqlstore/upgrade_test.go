@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/conform"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 )
 
 func ok(t testing.TB, err error) {
@@ -88,6 +89,8 @@ func writeOldRecords(t *testing.T, s *sqlstore.Store) (check func(*sqlstore.Stor
 }
 
 func TestOldRecordsMoveToTheirTables(t *testing.T) {
+	t.Parallel()
+
 	for name, newURL := range map[string]func(testing.TB) string{"sqlite": sqliteURL, "postgres": postgresURL} {
 		t.Run(name, func(t *testing.T) {
 			url := newURL(t)
@@ -114,7 +117,9 @@ func TestOldRecordsMoveToTheirTables(t *testing.T) {
 }
 
 func TestOldBackupGetsTheGiversOfShares(t *testing.T) {
-	ctx, old := t.Context(), openSQLite(t)
+	t.Parallel()
+
+	ctx, old := t.Context(), storetest.Open(t, nil)
 	ada, bob := conform.Person(t, old, "ada"), conform.Person(t, old, "bob")
 
 	share := core.Share{Target: "ada", HolderID: bob.AccountID, Role: core.Reader}
@@ -131,7 +136,7 @@ func TestOldBackupGetsTheGiversOfShares(t *testing.T) {
 		t.Fatalf("the dump has no giver: %s", text)
 	}
 
-	for _, restored := range []*sqlstore.Store{openSQLite(t), openAt(t, postgresURL(t))} {
+	for _, restored := range []*sqlstore.Store{storetest.Open(t, nil), openAt(t, postgresURL(t))} {
 		ok(t, restored.Load(ctx, bytes.NewReader(bytes.ReplaceAll(withoutGiver, []byte(",}"), []byte("}")))))
 
 		if shares, err := restored.OutsideShares(ctx, ""); err != nil || len(shares) != 1 || shares[0].GivenBy != "ada" {

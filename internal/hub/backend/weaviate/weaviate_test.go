@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/conform"
 	"github.com/mcphub/mcphub/internal/hub/backend/weaviate"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // open creates a collection for this test, and removes it at the end.
@@ -25,11 +26,7 @@ func open(t *testing.T) *weaviate.Vectors {
 
 	base := os.Getenv("MCPHUB_TEST_WEAVIATE")
 	if base == "" {
-		if os.Getenv("MCPHUB_TEST_ALL") == "1" {
-			t.Fatal("MCPHUB_TEST_WEAVIATE is not set: run make test-weaviate")
-		}
-
-		t.Skip("MCPHUB_TEST_WEAVIATE is not set: run make test-weaviate")
+		testenv.Missing(t, "Weaviate: run make test-weaviate")
 	}
 
 	name := "test" + strings.ReplaceAll(uuid.NewString(), "-", "")

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // Varnish is a running Varnish with deploy/varnish/default.vcl.
@@ -45,8 +46,8 @@ func program() (string, error) {
 func NewVarnish(t *testing.T, o Options) *Varnish {
 	t.Helper()
 
-	if _, err := program(); err != nil && os.Getenv("MCPHUB_TEST_ALL") != "1" {
-		t.Skip("Varnish is not installed: run make test-cdn")
+	if _, err := program(); err != nil {
+		testenv.Missing(t, "Varnish: run make test-cdn")
 	}
 
 	v, err := StartVarnish(t.Context(), o)
@@ -64,9 +65,9 @@ func StartVarnish(ctx context.Context, o Options) (*Varnish, error) {
 	varnishd, noProgram := program()
 	vcl, noFile := os.ReadFile(filepath.Join(o.Root, "deploy", "varnish", "default.vcl"))
 	host, port, noBackend := net.SplitHostPort(o.Backend)
-	addresses, noPorts := freeAddresses(2)
+	addresses := []string{testenv.Address(), testenv.Address()}
 
-	if err := errors.Join(noProgram, noFile, noBackend, noPorts); err != nil {
+	if err := errors.Join(noProgram, noFile, noBackend); err != nil {
 		return nil, err
 	}
 
@@ -101,20 +102,6 @@ func (v *Varnish) Stop() {
 	_ = v.process.Process.Signal(syscall.SIGTERM) // It may have ended.
 	_ = v.process.Wait()
 	_ = os.RemoveAll(v.dir)
-}
-
-func freeAddresses(n int) (addresses []string, err error) {
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, err
-		}
-		defer l.Close()
-
-		addresses = append(addresses, l.Addr().String())
-	}
-
-	return addresses, nil
 }
 
 func awaitListener(ctx context.Context, address string) error {

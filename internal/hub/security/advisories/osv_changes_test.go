@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/format/osv/osvtest"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
 
@@ -57,7 +58,7 @@ func TestDownloadOnlyChanges(t *testing.T) {
 	}))
 	defer web.Close()
 
-	h := newHub(t, openStore(t))
+	h := newHub(t, storetest.Open(t, nil))
 	h.OSVURL, h.Ecosystems, h.HTTP = web.URL, []string{osv.NPM}, web.Client()
 
 	download := func(added, want string) {
@@ -119,7 +120,7 @@ func TestExportReplacesEarlierDownloads(t *testing.T) {
 	entry := func(id string) *osv.Entry {
 		return osvtest.Entry(id, osv.NPM, "lib", "1.0.0", time.Now().Add(-time.Hour))
 	}
-	h, entries := newHub(t, openStore(t)), []*osv.Entry{entry("GHSA-1"), entry("GHSA-2"), entry("MAL-1")}
+	h, entries := newHub(t, storetest.Open(t, nil)), []*osv.Entry{entry("GHSA-1"), entry("GHSA-2"), entry("MAL-1")}
 	exportOf(t, h, &entries)
 	h.importEntries(t, entry("ACME-1"))
 
@@ -141,7 +142,7 @@ func TestOutageOfTheDefaultAddressIsReportedOnce(t *testing.T) {
 		logged  strings.Builder
 	)
 
-	h := newHub(t, openStore(t))
+	h := newHub(t, storetest.Open(t, nil))
 	exportOf(t, h, &entries)
 	h.DefaultOSV, h.OSVInterval, h.Log = true, time.Hour, slog.New(slog.NewTextHandler(&logged, nil))
 

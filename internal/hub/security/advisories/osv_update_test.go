@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/format/osv/osvtest"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
 )
 
@@ -38,7 +39,7 @@ func TestImportMergesEntries(t *testing.T) {
 		"an invalid entry does not stop others": {[]*osv.Entry{{}, entry("GHSA-1", "2.0.0", 3)}, "GHSA-1 2.0.0", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := newHub(t, openStore(t))
+			h := newHub(t, storetest.Open(t, nil))
 			h.importEntries(t, entry("GHSA-1", "1.0.0", 2))
 			report := h.importEntries(t, c.second...)
 

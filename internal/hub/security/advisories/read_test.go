@@ -7,11 +7,12 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/conform"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
 )
 
 func TestPagesHaveEveryAdvisoryOnceAndNoDraft(t *testing.T) {
-	h := newHub(t, openStore(t))
+	h := newHub(t, storetest.Open(t, nil))
 	v := conform.Publish(t, h.store, "acme/db", "1.0.0", "")
 
 	draft, err := h.Create(t.Context(), admin, "acme/db", advisories.Content{Summary: "A draft", Severity: core.Low, Affected: []string{"*"}})
@@ -49,7 +50,7 @@ func TestPagesHaveEveryAdvisoryOnceAndNoDraft(t *testing.T) {
 }
 
 func TestTwoHubsAgreeOnQuarantinesAndNotifyOnce(t *testing.T) {
-	store, mail := openStore(t), &conform.Mailbox{}
+	store, mail := storetest.Open(t, nil), &conform.Mailbox{}
 	hubs, owner := []*hub{newHub(t, store), newHub(t, store)}, conform.Person(t, store, "acme")
 	conform.Publish(t, store, "acme/db", "1.0.0", "")
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/conform"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
@@ -32,18 +33,18 @@ func TestTakeOver(t *testing.T) {
 			mirror.ahead = 8 * 24 * time.Hour
 		}, core.Integrity},
 		"a file with the signature of another hub": {func(t *testing.T, _, _ *hub, file *advisories.Takeover, _ advisories.Takeover) {
-			other, _ := newHub(t, openStore(t)).export(t)
+			other, _ := newHub(t, storetest.Open(t, nil)).export(t)
 			file.Envelope = other.Envelope
 		}, core.Integrity},
 		"another hub at the same URL": {func(t *testing.T, _, _ *hub, file *advisories.Takeover, _ advisories.Takeover) {
-			*file, _ = newHub(t, openStore(t)).export(t)
+			*file, _ = newHub(t, storetest.Open(t, nil)).export(t)
 		}, core.Integrity},
 		"another hub than the operator named": {func(_ *testing.T, _, _ *hub, file *advisories.Takeover, _ advisories.Takeover) {
 			file.Origin = "other"
 		}, core.Integrity},
 	} {
 		t.Run(name, func(t *testing.T) {
-			source, mirror := newHub(t, openStore(t)), newHub(t, openStore(t))
+			source, mirror := newHub(t, storetest.Open(t, nil)), newHub(t, storetest.Open(t, nil))
 			conform.Publish(t, source.store, "acme/db", "1.0.0", "")
 			conform.Publish(t, mirror.store, "acme/db", "1.0.0", "https://upstream.example")
 
@@ -65,7 +66,7 @@ func TestTakeOver(t *testing.T) {
 
 func TestAnotherHubOnlyRecallsMirroredServers(t *testing.T) {
 	for origin, want := range map[string]core.State{"https://upstream.example": core.Yanked, "": core.Published} {
-		source, mirror := newHub(t, openStore(t)), newHub(t, openStore(t))
+		source, mirror := newHub(t, storetest.Open(t, nil)), newHub(t, storetest.Open(t, nil))
 		conform.Publish(t, source.store, "acme/db", "1.0.0", "")
 		v := conform.Publish(t, mirror.store, "acme/db", "1.0.0", origin)
 

@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -15,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/conform"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/security/alerts"
 )
@@ -29,16 +29,6 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func openStore(t *testing.T) *sqlstore.Store {
-	t.Helper()
-
-	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Log: quiet, Relaxed: true})
-	must(t, err)
-	t.Cleanup(func() { store.Close() })
-
-	return store
-}
-
 // fixture has two hubs on one store, and the server @acme/my-db.
 type fixture struct {
 	store   *sqlstore.Store
@@ -50,7 +40,7 @@ type fixture struct {
 }
 
 func newFixture(t *testing.T) *fixture {
-	f := &fixture{store: openStore(t)}
+	f := &fixture{store: storetest.Open(t, nil)}
 	f.version = conform.Publish(t, f.store, "acme/my-db", "1.0.0", "")
 	now := func() time.Time { return time.Now().Add(f.ahead) }
 

@@ -3,13 +3,13 @@ package moderation_test
 import (
 	"fmt"
 	"log/slog"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/conform"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/moderation"
 )
@@ -24,16 +24,6 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func openStore(t *testing.T) *sqlstore.Store {
-	t.Helper()
-
-	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Log: quiet, Relaxed: true})
-	must(t, err)
-	t.Cleanup(func() { store.Close() })
-
-	return store
-}
-
 var admin = core.System("test")
 
 func newHub(store *sqlstore.Store, mail *conform.Mailbox) *moderation.Service {
@@ -46,7 +36,7 @@ func report(t *testing.T, s *moderation.Service, actor core.Actor, name string) 
 }
 
 func TestReportsOnSeveralHubsAtOnceAreAllKept(t *testing.T) {
-	store := openStore(t)
+	store := storetest.Open(t, nil)
 	v := conform.Publish(t, store, "acme/db", "1.0.0", "")
 
 	var hubs []*moderation.Service
@@ -65,7 +55,7 @@ func TestReportsOnSeveralHubsAtOnceAreAllKept(t *testing.T) {
 }
 
 func TestFloodOfReportsHidesNoUrgentCase(t *testing.T) {
-	store, mail := openStore(t), &conform.Mailbox{}
+	store, mail := storetest.Open(t, nil), &conform.Mailbox{}
 	s := newHub(store, mail)
 	moderator, reporter := conform.Person(t, store, "mia"), conform.Person(t, store, "rex")
 	must(t, s.Appoint(t.Context(), admin, "mia", moderation.Moderator))
@@ -96,7 +86,7 @@ func TestFloodOfReportsHidesNoUrgentCase(t *testing.T) {
 }
 
 func TestBanOutlastsATransferAndEndsWithAnApproval(t *testing.T) {
-	store := openStore(t)
+	store := storetest.Open(t, nil)
 	s, owner := newHub(store, &conform.Mailbox{}), conform.Person(t, store, "globex")
 	v := conform.Publish(t, store, "acme/db", "1.0.0", "")
 	must(t, report(t, s, core.Actor{}, "acme/db"))
@@ -116,7 +106,7 @@ func TestBanOutlastsATransferAndEndsWithAnApproval(t *testing.T) {
 
 // The rules of an organization take roles from a weak credential. That must not make its holder impartial.
 func TestWeakCredentialCannotModerateItsOwnServer(t *testing.T) {
-	ctx, store := t.Context(), openStore(t)
+	ctx, store := t.Context(), storetest.Open(t, nil)
 	s, weak := newHub(store, &conform.Mailbox{}), conform.Person(t, store, "mia")
 	org := &core.Account{ID: core.NewID(), Name: "acme", Role: core.RoleOrganization}
 

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -20,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/mirror"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
@@ -54,9 +54,8 @@ func (f *fixture) ok(err error) {
 func newFixture(t testing.TB) *fixture {
 	log, now := slog.New(slog.DiscardHandler), func() time.Time { return time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC) }
 	f := &fixture{
-		t: t, ctx: t.Context(), store: must(sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Now: now, Log: log})),
+		t: t, ctx: t.Context(), store: storetest.Open(t, now),
 	}
-	t.Cleanup(func() { f.store.Close() })
 
 	reg := registry.New(registry.Config{Store: f.store, Log: log, Now: now})
 	f.Service = must(notary.New(f.ctx, notary.Config{Store: f.store, Registry: reg, Log: log, Now: now, HTTP: http.DefaultClient}))

@@ -3,14 +3,13 @@ package scans
 import (
 	"context"
 	"log/slog"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/backend/conform"
-	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
@@ -21,11 +20,7 @@ func TestAttestationsAfterARateLimit(t *testing.T) {
 	log, at, asked := slog.New(slog.DiscardHandler), time.Now(), 0
 	now := func() time.Time { return at }
 
-	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Log: log, Relaxed: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer store.Close()
+	store := storetest.Open(t, nil)
 
 	servers := registry.New(registry.Config{Store: store, Log: log, Now: now})
 

@@ -7,11 +7,12 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/conform"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/security/scans"
 )
 
 func TestCarriedReportOnlyReplacesAWorseOne(t *testing.T) {
-	store := openStore(t)
+	store := storetest.Open(t, nil)
 	v := conform.Publish(t, store, "acme/db", "1.0.0", "")
 
 	for _, step := range []struct {

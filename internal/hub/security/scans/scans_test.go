@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/hub/backend/conform"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/alerts"
@@ -33,16 +33,6 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func openStore(t *testing.T) *sqlstore.Store {
-	t.Helper()
-
-	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Log: quiet, Relaxed: true})
-	must(t, err)
-	t.Cleanup(func() { store.Close() })
-
-	return store
-}
-
 // fixture has two hubs on one store that run the quick checks.
 type fixture struct {
 	store   *sqlstore.Store
@@ -54,7 +44,7 @@ type fixture struct {
 }
 
 func newFixture(t *testing.T) *fixture {
-	f := &fixture{store: openStore(t)}
+	f := &fixture{store: storetest.Open(t, nil)}
 	now := func() time.Time { return time.Now().Add(f.ahead) }
 
 	for _, name := range []string{"a", "b"} {

@@ -3,13 +3,13 @@ package status_test
 import (
 	"context"
 	"log/slog"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/uptime"
@@ -34,13 +34,7 @@ type database struct {
 
 func newDatabase(t *testing.T) *database {
 	d := &database{t: t, now: time.Date(2026, 3, 31, 23, 0, 0, 0, time.UTC)}
-
-	var err error
-
-	d.store, err = sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"),
-		sqlstore.Options{Now: d.clock, Log: slog.New(slog.DiscardHandler), Relaxed: true})
-	must(t, err)
-	t.Cleanup(func() { d.store.Close() })
+	d.store = storetest.Open(t, d.clock)
 
 	return d
 }

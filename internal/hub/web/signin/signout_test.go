@@ -8,7 +8,6 @@ import (
 	"net/http/cookiejar"
 	"net/http/httptest"
 	"net/url"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -19,7 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/auth/sso"
 	"github.com/mcphub/mcphub/internal/hub/auth/sso/ssotest"
 	"github.com/mcphub/mcphub/internal/hub/backend/memcache"
-	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/web"
 	"github.com/mcphub/mcphub/internal/hub/web/signin"
@@ -39,9 +38,8 @@ func newBrowser(t *testing.T, options string) *browser {
 	server, log := httptest.NewUnstartedServer(nil), slog.New(slog.DiscardHandler)
 	b := &browser{T: t, base: "http://" + server.Listener.Addr().String() + "/hub", provider: ssotest.New(t, time.Now)}
 
-	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Log: log})
-	b.must(err)
-	t.Cleanup(func() { server.Close(); store.Close() })
+	store := storetest.Open(t, nil)
+	t.Cleanup(func() { server.Close() })
 
 	accounts, err := auth.New(t.Context(), store, time.Now)
 	b.must(err)

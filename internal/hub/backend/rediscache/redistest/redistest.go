@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // Server is one process, which keeps nothing over a restart.
@@ -24,25 +25,10 @@ type Server struct {
 	process *exec.Cmd
 }
 
-// FreePort returns a port on which nothing listens.
-func FreePort() (string, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", err
-	}
-	defer l.Close()
-
-	return strconv.Itoa(l.Addr().(*net.TCPAddr).Port), nil
-}
-
 // Start starts redis-server or valkey-server with its files in a new directory below dir. PORT in a line of the configuration stands
 // for its port.
 func Start(ctx context.Context, program, dir string, lines ...string) (*Server, error) {
-	port, err := FreePort()
-	if err != nil {
-		return nil, err
-	}
-
+	port := strconv.Itoa(testenv.Port())
 	dir = filepath.Join(dir, port)
 	file, text := filepath.Join(dir, "redis.conf"), strings.Join(append([]string{"bind 127.0.0.1", "port PORT", "dir " + dir}, lines...), "\n")
 	s := &Server{Addr: "127.0.0.1:" + port, args: []string{program, file}}
