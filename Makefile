@@ -17,8 +17,11 @@ PROGRAMS ?= mcphub mcpm
 ARCH    ?= $(shell go env GOARCH)
 IMAGE   ?= mcphub
 
-.PHONY: help env run build linux-hub image test test-all suites vulnerabilities test-ci unit race e2e cover services stop-services lint lint-go lint-scripts \
-	bench bench-security generate dist catalog man fuzz cross
+.PHONY: help env run build bin/mcphub bin/mcpm linux-hub image test test-full test-all suites vulnerabilities race e2e cover \
+	services stop-services lint lint-go lint-scripts bench bench-security generate dist catalog man fuzz cross
+
+# The programs need nothing from the modules bench and tools, so Go need not download their requirements.
+run bin/mcphub bin/mcpm linux-hub cross: export GOWORK = off
 
 help: ## list the targets
 	@grep -hE '^[a-z%-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*##/\t/' | expand -t 16
@@ -26,13 +29,16 @@ help: ## list the targets
 env: ## print the variables for go commands that share the build cache with these targets: eval "$(make -s env)"
 	@echo "export CGO_ENABLED=$$CGO_ENABLED GOFLAGS=\"$$GOFLAGS\""
 
-run: build ## build both programs into bin/ and start a hub on http://localhost:8080
-	bin/mcphub serve --mcpm-program bin/mcpm
+run: ## build and start a hub on http://localhost:8080, and then build mcpm
+	@exec scripts/run.sh
 
-build: ## build bin/mcphub and bin/mcpm
-	@mkdir -p bin
-	go build -ldflags '$(LDFLAGS)' -o bin/mcphub ./cmd/mcphub
-	go build -ldflags '$(MCPM_LDFLAGS)' -o bin/mcpm ./cmd/mcpm
+build: bin/mcphub bin/mcpm ## build both programs
+
+bin/mcphub:
+	go build $(BUILDFLAGS) -ldflags '$(LDFLAGS)' -o $@ ./cmd/mcphub
+
+bin/mcpm:
+	go build $(BUILDFLAGS) -ldflags '$(MCPM_LDFLAGS)' -o $@ ./cmd/mcpm
 
 linux-hub: ## build the hub for deploy/Dockerfile, for the processor in ARCH
 	GOOS=linux GOARCH=$(ARCH) go build -ldflags '$(LDFLAGS)' -o bin/dist/linux_$(ARCH)/mcphub ./cmd/mcphub
@@ -40,37 +46,34 @@ linux-hub: ## build the hub for deploy/Dockerfile, for the processor in ARCH
 image: linux-hub ## build the container image IMAGE
 	docker build --file deploy/Dockerfile --platform linux/$(ARCH) --build-arg PROGRAM=prebuilt --build-arg VERSION='$(VERSION)' --tag '$(IMAGE)' .
 
-test: ## unit, conformance, and end-to-end tests, with PostgreSQL and S3 where they can be installed
+test: ## the quick tests, which need only Go; it names what it skipped
 	@scripts/test.sh test $(TESTFLAGS)
+
+test-full: ## test, and then what it skipped: all end-to-end scripts, PostgreSQL, S3, and real packages
+	@scripts/test.sh full $(TESTFLAGS)
 
 test-%: ## a suite of scripts/suites.sh, such as browser, containers, or kubernetes
 	@scripts/test.sh suite $* $(TESTFLAGS)
 
-test-all: test ## test, and then all suites
-	@scripts/test.sh suites
+test-all: ## test-full, race, and all suites
+	@scripts/test.sh all
 
 suites: ## list the suites
 	@bash -c '. scripts/suites.sh && echo $$suites $$manual_suites'
 
 vulnerabilities: ## look for known vulnerabilities in the Go modules
-	go tool govulncheck ./...
+	go tool govulncheck ./... ./tools/...
 
-test-ci:
-	@scripts/test.sh ci
-
-unit: ## the tests that need only Go
-	@scripts/test.sh unit $(TESTFLAGS)
-
-race: ## the packages with concurrency under the race detector (needs a C compiler)
+race: ## concurrent packages, and a whole hub, under the race detector (needs a C compiler)
 	@scripts/test.sh race $(TESTFLAGS)
 
 e2e: ## the built programs, as people use them
 	@scripts/test.sh e2e $(TESTFLAGS)
 
-cover: ## the tests of `make test`, with their coverage by folder and in coverage.out
+cover: ## the tests of `make test-full`, with their coverage by folder and in coverage.out
 	@scripts/test.sh cover $(TESTFLAGS)
 
-services: ## install and start the services of `make test`, or those in SERVICES
+services: ## install and start the services of `make test-full`, or those in SERVICES
 	@scripts/services.sh start $(SERVICES)
 
 stop-services: ## stop what `make services` started

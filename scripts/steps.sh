@@ -1,16 +1,23 @@
 # shellcheck shell=bash
-# Runs the steps of `make test` and .ci/run, and prints the slowest steps and tests at the end, also after a failure.
+# Runs the steps of `make test` and .ci/run, and prints a report at the end, also after a failure.
 # Scripts source this file in the root of the repository. If one of them calls another, only the first prints the report.
 
-# report prints the steps by their time, the slowest tests, and the notes.
+module=github.com/mcphub/mcphub
+
+# report prints the slowest tests, the steps by their time, the skipped tests, and the notes.
 report() {
 	if [ -s "$MCPHUB_TEST_RUN/tests.json" ]; then
 		printf '\n== slowest tests\n'
-		go tool gotestsum tool slowest --num 20 --jsonfile "$MCPHUB_TEST_RUN/tests.json" | sed "s|^$(go list -m)/||"
+		go tool gotestsum tool slowest --num 10 --jsonfile "$MCPHUB_TEST_RUN/tests.json" | sed "s|^$module/||"
 	fi
 
 	printf '\n== slowest steps (%d s in all)\n' "$SECONDS"
 	sort -rn "$MCPHUB_TEST_RUN/steps" | awk -F '\t' '{ printf "%5d s  %s%s\n", $1, $3, ($1 > $2 ? " (over its budget of " $2 " s with warm caches)" : "") }'
+
+	if [ -s "$MCPHUB_TEST_RUN/skipped" ]; then
+		printf '\n== skipped\n'
+		print_skipped
+	fi
 
 	if [ -s "$MCPHUB_TEST_RUN/notes" ]; then
 		echo
@@ -18,6 +25,12 @@ report() {
 	fi
 
 	rm -rf "$MCPHUB_TEST_RUN"
+}
+
+# print_skipped prints each reason with its tests. Subtests count as their test.
+print_skipped() {
+	awk -F '\t' '{ sub(/.*\//, "", $1); sub(/\/.*/, "", $2); print $3 "\t" $1 "." $2 }' "$MCPHUB_TEST_RUN/skipped" | sort -u |
+		awk -F '\t' 'NR == 1 || $1 != last { printf "%s%s:", (NR > 1 ? "\n" : ""), $1; last = $1 } { printf " %s", $2 } END { print "" }'
 }
 
 if [ -z "${MCPHUB_TEST_RUN:-}" ]; then

@@ -1,8 +1,8 @@
 # shellcheck shell=bash disable=SC2034 # The scripts that source this file read the variables.
 # The suites that need a heavy outside program. `make test` leaves them out, `make test-NAME` runs one, and .ci/run runs
-# those whose paths changed recently.
+# those whose files changed since they last passed.
 
-suites="browser containers api-clients registries scanners templates failover opensearch weaviate influxdb otlp operation redis windows cdn regions deploy-files"
+suites="browser containers api-clients registries scanners templates failover opensearch weaviate influxdb otlp operation redis windows cdn regions deploy-files cross"
 
 # These take too long for .ci/run. `make test-all` includes them.
 manual_suites="compose kubernetes cloud pipelines"
@@ -21,7 +21,7 @@ suite() {
 	case $1 in
 	browser)
 		tests='TestSite|TestSiteAccessible|TestSiteLight|TestPasskeysInBrowser|TestPublishingFromCI|TestSingleSignOnAndMcpmLogin'
-		covers='internal/hub/web internal/hub/auth internal/mcpm/cli/login.go docs/reference/cli.md e2e/passkeys_test.go e2e/testdata/browser scripts/browser.sh'
+		covers='internal/hub/web internal/hub/auth internal/mcpm/cli docs/reference/cli.md e2e/passkeys_test.go e2e/testdata/browser scripts/browser.sh'
 		budget=360
 		;;
 	containers)
@@ -114,12 +114,17 @@ suite() {
 		covers='deploy .github action.yml'
 		budget=60
 		;;
+	cross)
+		script=scripts/other-systems.sh
+		covers='cmd internal tools/dist'
+		;;
 	compose | kubernetes | cloud | pipelines)
 		script=deploy/test/$1.sh
+		covers='deploy .github action.yml'
 		budget=1800
 		;;
 	*)
-		echo "unknown suite $1; there are: $suites" >&2
+		echo "unknown suite $1; there are: $suites $manual_suites" >&2
 		return 2
 		;;
 	esac

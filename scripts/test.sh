@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
 # Runs the tests for the Makefile, which sets the flags of Go. CONTRIBUTING.md describes the targets.
 #
-#   scripts/test.sh test|unit|e2e|race|cover [FLAG...]   a part of the tests; the flags are for go test
-#   scripts/test.sh ci                                   test and race, without running a package twice in the same way
-#   scripts/test.sh suite NAME [FLAG...]                 one of the suites in scripts/suites.sh
-#   scripts/test.sh suites                               all of them
+#   scripts/test.sh test [FLAG...]         the quick tests, which need only Go; the flags are for go test
+#   scripts/test.sh rest [FLAG...]         what `test` skipped earlier in the same run, and the modules bench and tools
+#   scripts/test.sh full [FLAG...]         both
+#   scripts/test.sh e2e|race|cover [FLAG...]
+#   scripts/test.sh suite NAME [FLAG...]   one of the suites in scripts/suites.sh
+#   scripts/test.sh all                    full, race, and all suites
 #
 # PACKAGES limits a run to some packages, such as './internal/lib/... ./e2e'.
 # shellcheck disable=SC2046,SC2086 # Lists of packages and services are split into words.
@@ -17,7 +19,8 @@ cd "$(dirname "$0")/.."
 without() { grep -vxFf <(printf '%s\n' "$@") || true; }
 among() { grep -xFf <(printf '%s\n' "$@") || true; }
 directories() { sed -E 's|^|./|; s|/[^/]*$||' | sort -u; }
-selected() { go list -e ${PACKAGES:-./...} | sed "s|^$(go list -m)|.|"; }
+relative() { sed "s|^$module|.|"; }
+selected() { go list -e ${PACKAGES:-./...} | relative; }
 containing() { { git grep --untracked -lE "$1" -- '*.go' ':!*/testdata/*' "${@:2}" || true; } | directories; }
 
 skip='' heavy=''
@@ -29,21 +32,20 @@ done
 
 light() { selected | without $heavy; }
 
-# concurrent prints the packages for the race detector: those that start goroutines or have locks or atomic values, also
-# in their tests.
-concurrent() {
-	light | grep -vE '^\./(e2e|bench)' | among $(containing '^[[:space:]]+go [a-z]|\.Go\(|sync\.(Mutex|RWMutex|Map)|atomic\.[A-Z]|AfterFunc\(') || true
-}
+# The race detector makes tests many times slower, so it only gets the packages whose own work is concurrent. The test in
+# hubtest uses all services of a hub at once.
+concurrent=(
+	./internal/hub/hubtest
+	./internal/hub/{jobs,limiter,search,uptime}
+	./internal/hub/backend/{bleveindex,localvec,memcache}
+	./internal/mcpm/{gateway,guard,meter}
+	./internal/engine/{packages/fetch,sandbox/egress,transport}
+	./internal/format/resolve
+	./internal/lib/{cache,stall}
+)
 
-# These tests compute, or send thousands of requests one after another, and take minutes with the race detector. They run without it.
-# TestEveryRouteIsReached still requests each route with it.
-long='TestAccess|TestPrivateServersDoNotShow|TestWithdrawalsArePurged|TestNothingPrivateInASharedCache|TestEveryRouteFollowsARename'
-long+='|TestStarterServersHelpToChoose|TestVSCode|TestContractWithRealServers|TestLongFilteredList|TestOpenAPI|TestCrawl|TestAnchors'
-long+='|TestSearchLikeBruteForce|TestLockFitsEverywhere|TestRandomChoices|TestSourceChoices|TestMarkers|TestAgainstBruteForce|TestHostile'
-long+='|TestArchivesHaveLimits|TestInsertRemoveGolden|TestAllOperationsWorkOnTheNextSchema'
-
-# The tests of these packages run one after another, and take longest. If they started last, the other cores would be idle.
-slowest=(./internal/hub/app ./internal/mcpm/cli)
+# These packages take longest. If they started last, the other cores would be idle.
+slowest=(./e2e ./internal/hub/app ./internal/mcpm/cli)
 
 slowest_first() {
 	local all
@@ -66,31 +68,61 @@ run() {
 	local name=$1 budget=$2 status=0 cores
 	shift 2
 	cores=$(getconf _NPROCESSORS_ONLN)
-	step "$name" "$budget" go tool gotestsum --format-hide-empty-pkg --jsonfile "$MCPHUB_TEST_RUN/last.json" --raw-command -- \
+	step "$name" "$budget" go tool gotestsum --format-hide-empty-pkg --hide-summary skipped --jsonfile "$MCPHUB_TEST_RUN/last.json" --raw-command -- \
 		env GOOS="${TEST_GOOS:-}" go test -json -vet=off -timeout 30m -p $((cores + 1)) -parallel $((cores + 2)) "$@" || status=$?
 	cat "$MCPHUB_TEST_RUN/last.json" >>"$MCPHUB_TEST_RUN/tests.json"
+	awk -f scripts/skipped.awk "$MCPHUB_TEST_RUN/last.json" >>"$MCPHUB_TEST_RUN/skipped"
 	return "$status"
 }
 
 # run_light is run without the tests of the suites.
 run_light() { run "$1" "$2" -skip "^($skip)\$" "${@:3}"; }
 
-# SQLite is translated C with its own memory, and scrypt only computes, so the detector finds nothing there and takes most of
+# run_quick installs and starts nothing. Tests that are slow, or that need more than this machine has, skip themselves.
+run_quick() {
+	MCPHUB_TEST_ALL='' run_light "quick tests" 300 -short "$@" $(light | slowest_first)
+}
+
+# run_rest takes its tests from the skips of run_quick, so no test can be missing from both.
+run_rest() {
+	local names dirs status=0
+	names=$(cut -f 2 "$MCPHUB_TEST_RUN/skipped" | cut -d / -f 1 | sort -u | paste -sd '|' -)
+	dirs=$(cut -f 1 "$MCPHUB_TEST_RUN/skipped" | sort -u | relative | slowest_first)
+	rm "$MCPHUB_TEST_RUN/skipped"
+
+	start postgres s3 tools
+	if [ -n "$names" ]; then
+		run_light "tests that are slow or need services" 540 -run "^($names)\$" "$@" $dirs || status=$?
+	fi
+
+	if [ -z "${PACKAGES:-}" ]; then
+		run_light "tests of bench and tools" 90 "$@" $(PACKAGES='./bench/... ./tools/...' light) || status=$?
+	fi
+
+	return "$status"
+}
+
+# SQLite is translated C with its own memory, and Argon2 only computes, so the detector finds nothing there and takes most of
 # the time. SQLite's driver must not be left out: the linker could take its copy of sync.Map for the whole program, and the
 # detector would miss what that orders.
 run_race() {
-	CGO_ENABLED=1 skip="$skip|$long" run_light "race tests" 480 -race -short \
+	local packages
+	packages=$(selected | among "${concurrent[@]}")
+	if [ -z "${PACKAGES:-}" ]; then
+		packages=${concurrent[*]} # A package that was moved must fail the run.
+	fi
+
+	CGO_ENABLED=1 MCPHUB_TEST_ALL='' run_light "race tests" 240 -race -short \
 		-gcflags='modernc.org/sqlite/lib=-race=false' -gcflags='modernc.org/libc/...=-race=false' \
-		-gcflags='golang.org/x/crypto/scrypt=-race=false' "$@" $(concurrent | slowest_first)
+		-gcflags='golang.org/x/crypto/argon2=-race=false' "$@" $packages
 }
 
 # run_in_wine runs the tests of mcpm's packages that use files or processes, built for Windows. Only a hub runs most of the scans.
 # Go's cache of results does not see the files that a test reads under Wine.
 run_in_wine() {
 	if ! scripts/wine.sh start; then
-		remark "Left out the tests for Windows: Wine cannot be set up here."
-		[ -z "${MCPHUB_TEST_ALL:-}" ]
-		return
+		remark "The tests for Windows cannot run: Wine cannot be set up here."
+		return 1
 	fi
 
 	local packages
@@ -100,15 +132,18 @@ run_in_wine() {
 	TEST_GOOS=windows run "suite windows: packages" "$budget" -short -count=1 -exec "$PWD/scripts/wine.sh test" "$@" $packages
 }
 
+# run_suite allows no skip, and no cached result: Go's cache does not see the programs of other projects.
 run_suite() {
-	local name=$1 status=0 engines
+	local name=$1 status=0 begun=$SECONDS engines files
+	local -x MCPHUB_TEST_ALL=1
 	shift
-	suite "$name"
+	suite "$name" || return
+	files=$(scripts/passes.sh files "$name")
 	engines=$(printf '%s\n' $services | among opensearch weaviate wine)
 
 	start $services || status=$?
 	if [ "$status" = 0 ] && [ -n "$packages" ]; then
-		run "suite $name: packages" "$budget" "$@" $(printf './%s\n' $packages) || status=$?
+		run "suite $name: packages" "$budget" -count=1 "$@" $(printf './%s\n' $packages) || status=$?
 	fi
 
 	if [ "$status" = 0 ] && [ -n "$script" ]; then
@@ -120,10 +155,16 @@ run_suite() {
 	fi
 
 	if [ "$status" = 0 ] && [ -n "$tests" ]; then
-		run "suite $name" "$budget" -run "^($tests)\$" "$@" $(test_files | directories) || status=$?
+		run "suite $name" "$budget" -count=1 -run "^($tests)\$" "$@" $(test_files | directories) || status=$?
 	fi
 
 	[ -z "$engines" ] || scripts/services.sh stop $engines # They use CPU time even when they are idle.
+
+	# Flags can select a part of the tests.
+	if [ "$status" = 0 ] && [ $# = 0 ]; then
+		scripts/passes.sh record "$name" "$files" $((SECONDS - begun))
+	fi
+
 	return "$status"
 }
 
@@ -143,8 +184,24 @@ run_cover() {
 		go tool covdata textfmt -i "$dir/programs" -o "$dir/programs.out"
 	fi
 
-	awk -v module="$(go list -m)/" -v profile=coverage.out -f scripts/cover.awk "$dir/packages.out" "$dir/programs.out" >>"$dir/notes"
+	awk -v module="$module/" -v profile=coverage.out -f scripts/cover.awk "$dir/packages.out" "$dir/programs.out" >>"$dir/notes"
 	remark "Details: go tool cover -html coverage.out"
+	return "$status"
+}
+
+# run_all goes on after a failure, so that one run shows all of them.
+run_all() {
+	local name status=0
+	export MCPHUB_TEST_ALL=1
+	run_quick || status=1
+	run_rest || status=1
+	run_race || status=1
+
+	for name in $suites $manual_suites; do
+		run_suite "$name" || status=1
+	done
+
+	remark "$(scripts/passes.sh list)"
 	return "$status"
 }
 
@@ -153,35 +210,31 @@ shift || true
 
 case $command in
 test)
-	remark "Left out: $suites $manual_suites. Run one with make test-NAME, or everything with make test-all."
-	start postgres s3 tools
-	run_light tests 540 "$@" $(light)
+	if [ -z "${MCPHUB_TEST_ALL:-}" ]; then
+		remark "make test-full also runs the skipped tests, and those of bench and tools. make race uses the race detector."
+		remark "make test-NAME runs a suite, and make test-all everything. The suites are: $suites $manual_suites."
+	fi
+
+	run_quick "$@"
 	;;
-unit) run_light "unit tests" 300 "$@" $(light | without ./e2e) ;;
+rest) run_rest "$@" ;;
+full)
+	run_quick "$@"
+	run_rest "$@"
+	;;
 e2e)
 	start postgres tools
 	run_light "end-to-end tests" 360 "$@" ./e2e
 	;;
-race)
-	start postgres s3 tools
-	run_race "$@"
-	;;
-ci)
-	# A package whose tests are the same with -short and -race only runs with the detector, except for its long tests.
-	only_race=$(concurrent | without $(containing 'testing\.Short\(\)|go:build.*(race|cgo)'))
-	start postgres s3 tools
-	run_light tests 480 $(light | without $only_race | slowest_first)
-	run "long tests" 180 -run "^($long)\$" $(among $(containing "^func ($long)\(") <<<"$only_race" | slowest_first)
-	run_race
-	;;
+race) run_race "$@" ;;
 cover)
 	start postgres s3 tools
 	run_cover "$@"
 	;;
 suite) run_suite "$@" ;;
-suites) for name in $suites $manual_suites; do run_suite "$name"; done ;;
+all) run_all ;;
 *)
-	echo "usage: $0 test|unit|e2e|race|cover|ci|suite NAME|suites" >&2
+	echo "usage: $0 test|rest|full|e2e|race|cover|suite NAME|all" >&2
 	exit 2
 	;;
 esac
