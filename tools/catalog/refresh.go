@@ -86,7 +86,7 @@ func inspect(ctx context.Context, a *app.App, m *manifest.Manifest, spec manifes
 		return nil, err
 	}
 
-	o := launcher.Options{Locked: e, Confined: true, Values: map[string]string{}}
+	o := launcher.Options{Confined: true, Values: map[string]string{}}
 
 	for _, in := range values.Needed(m, spec, dir, a.UserHome) {
 		if in.Required && in.Default == "" {
@@ -94,7 +94,12 @@ func inspect(ctx context.Context, a *app.App, m *manifest.Manifest, spec manifes
 		}
 	}
 
-	l, err := a.Launcher().Launch(ctx, store.Project{Dir: dir}, core.Name(m.Name), m, o)
+	cleared, err := launcher.Clear(a.Recalls(), &launcher.Installed{Name: core.Name(m.Name), Project: store.Project{Dir: dir}, Locked: e, Manifest: m})
+	if err != nil {
+		return nil, err
+	}
+
+	l, err := a.Launcher().Launch(ctx, cleared, o)
 	if err != nil || l.Server == nil {
 		return nil, cmp.Or(err, errors.New("values are missing"))
 	}

@@ -17,7 +17,7 @@ import (
 // server starts from their tree, so it changes o.Bundle.
 func (ln *Launcher) openDependencies(o *Options) (*packages.Tree, error) {
 	art, err := packages.Bundled(o.files())
-	if err != nil || art == nil || o.CheckOnly {
+	if err != nil || art == nil || o.checkOnly {
 		return nil, err
 	}
 

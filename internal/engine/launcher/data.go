@@ -29,8 +29,8 @@ func (ln *Launcher) withData(at sandboxpolicy.Machine, p store.Project, name cor
 		at.Kept = DataDir(h, p, name, core.Name(m.Name))
 	}
 
-	if o.Locked != nil && o.Chosen == nil { // An installation says it at its end.
-		ReportLeftFiles(ln.Report, h, p, name, o.Locked.Of(name))
+	if o.locked != nil && o.Chosen == nil { // An installation says it at its end.
+		ReportLeftFiles(ln.Report, h, p, name, o.locked.Of(name))
 	}
 
 	return at
@@ -142,7 +142,7 @@ func (ln *Launcher) defaultsDir(workspace string, name core.Name, m *manifest.Ma
 	}
 
 	dir := WorkDir(h, ln.UserHome, name, core.Name(m.Name))
-	if !o.CheckOnly {
+	if !o.checkOnly {
 		_ = os.MkdirAll(dir, 0o700) // The start reports a missing directory.
 	}
 

@@ -64,12 +64,16 @@ type watched struct {
 // watchStart starts a server with a trace. It returns nil where there is none.
 func (ln *Launcher) watchStart(ctx context.Context, in *Installed, a Attempt) *watched {
 	c, err := ln.Confinement(in, Asked{})
-	if err != nil || !c.On || c.Container || ln.OS != "linux" ||
-		(ln.Recalls != nil && ln.Recalls.Refusal(in.Project, in.Name, in.Locked) != nil) {
+	if err != nil || !c.On || c.Container || ln.OS != "linux" {
 		return nil
 	}
 
-	l, err := ln.Launch(ctx, in.Project, in.Name, in.Manifest, a.options(in, c))
+	cleared, err := Clear(ln.Recalls, in)
+	if err != nil {
+		return nil
+	}
+
+	l, err := ln.Launch(ctx, cleared, a.options(in, c))
 	if err != nil || l.Server == nil || l.Server.Sandbox == nil || l.Server.Sandbox.Container != nil {
 		return nil
 	}

@@ -26,7 +26,7 @@ type Launcher struct {
 	OS       string // OS is a value of GOOS.
 	Packages *packages.Manager
 	Secrets  Secrets // Secrets is nil on a hub, which stores no secrets for servers.
-	Recalls  Recalls // Recalls is nil on a hub, which also starts recalled servers to scan them.
+	Recalls  Recalls // Recalls uses no network. It is nil on a hub, which only starts servers AmongDecoys.
 	Managed  Managed // Managed is nil on a hub.
 	Report   progress.Reporter
 }
@@ -39,22 +39,14 @@ type Secrets interface {
 	MoveSecrets(ctx context.Context, p store.Project, name core.Name, inputs []values.Input) error
 }
 
-// Recalls knows the servers that must not run.
-type Recalls interface {
-	// Refusal returns an error if a server was recalled. It uses no network.
-	Refusal(p store.Project, name core.Name, locked *store.Locked) error
-}
-
 // Options are the options for starting a server.
 type Options struct {
 	Bundle    string        // Bundle is the directory of its unpacked bundle.
-	Locked    *store.Locked // Locked is the entry in the lockfile. It is nil if the server is not installed.
-	Packed    *store.Locked // Packed replaces Locked with the files of a project, as its users would get them.
+	Packed    *store.Locked // Packed replaces the locked files with the files of a project, as its users would get them.
 	Entry     string        // Entry is a key of the manifest's servers, or "" for the preferred one.
 	Args      []string
 	workspace string
 	AllowHTTP bool
-	CheckOnly bool // Only find missing values: read no secrets and return no Server.
 	Confined  bool // Confined starts the server in a sandbox with the permissions of its manifest and Grants.
 	Contained bool // With Confined, Contained uses a container for Node.js and Python.
 	Ephemeral bool // With Confined, Ephemeral keeps no files of the server, because it is not installed yet.
@@ -63,11 +55,14 @@ type Options struct {
 
 	Values map[string]string // Values replace the stored values.
 	InArgs []string          // InArgs holds the further secrets that may be in arguments.
-	Chosen *manifest.Options // Chosen replaces the options in Locked while a server is being installed.
+	Chosen *manifest.Options // Chosen replaces the locked options while a server is being installed.
+
+	locked    *store.Locked // locked is the entry in the lockfile. It is nil if the server is not installed.
+	checkOnly bool          // Only find missing values: read no secrets and return no Server.
 }
 
 // files returns the locked files that the server starts from, or nil.
-func (o Options) files() *store.Locked { return cmp.Or(o.Locked, o.Packed) }
+func (o Options) files() *store.Locked { return cmp.Or(o.locked, o.Packed) }
 
 // Launched is a server that is ready to start, or the values that it lacks.
 type Launched struct {
@@ -78,6 +73,7 @@ type Launched struct {
 	Secrets map[string]string // Secrets holds the secrets among its values, by name.
 	Setup   string            // Setup changes with the user's values, arguments, and permissions for the server.
 
+	cleared Cleared
 	options Options
 }
 
@@ -85,7 +81,34 @@ type Launched struct {
 // servers), else from mcpm config, else from the defaults in the manifest.
 // They are passed in environment variables or headers. A secret in an
 // argument is refused, unless mcpm config allowed it.
-func (ln *Launcher) Launch(ctx context.Context, p store.Project, name core.Name, m *manifest.Manifest, o Options) (*Launched, error) {
+func (ln *Launcher) Launch(ctx context.Context, c Cleared, o Options) (*Launched, error) {
+	in := c.server
+	o.locked = in.Locked
+
+	l, err := ln.launch(ctx, in.Project, in.Name, in.Manifest, o)
+	if err != nil {
+		return nil, err
+	}
+
+	l.cleared = c
+
+	return l, nil
+}
+
+// MissingValues returns the values that a server lacks with the chosen options, and the entry of its manifest that needs them.
+// It reads no secrets and starts nothing.
+func (ln *Launcher) MissingValues(
+	ctx context.Context, p store.Project, name core.Name, m *manifest.Manifest, chosen *manifest.Options,
+) ([]manifest.Missing, manifest.ServerSpec, error) {
+	l, err := ln.launch(ctx, p, name, m, Options{Bundle: ".", Chosen: chosen, checkOnly: true})
+	if err != nil {
+		return nil, manifest.ServerSpec{}, err
+	}
+
+	return l.Missing, l.Spec, nil
+}
+
+func (ln *Launcher) launch(ctx context.Context, p store.Project, name core.Name, m *manifest.Manifest, o Options) (*Launched, error) {
 	s, err := ln.Settings()
 	if err != nil {
 		return nil, err
@@ -140,7 +163,7 @@ func (ln *Launcher) Launch(ctx context.Context, p store.Project, name core.Name,
 	}
 
 	out := &Launched{options: o, Missing: missing, Key: key, Spec: spec, Secrets: secretsOf(inputs, vars)}
-	if len(missing) > 0 || o.CheckOnly {
+	if len(missing) > 0 || o.checkOnly {
 		return out, nil
 	}
 
@@ -273,12 +296,12 @@ func (ln *Launcher) stored(ctx context.Context, p store.Project, name core.Name,
 		return nil, err
 	}
 
-	if o.Locked == nil && !o.CheckOnly {
+	if o.locked == nil && !o.checkOnly {
 		return h.OwnValues(p, name)
 	}
 
 	kept, err := h.Values(p, name)
-	if err != nil || o.CheckOnly || ln.Secrets == nil || !slices.ContainsFunc(inputs, func(in values.Input) bool { return in.Secret && kept[in.Name].Plain }) {
+	if err != nil || o.checkOnly || ln.Secrets == nil || !slices.ContainsFunc(inputs, func(in values.Input) bool { return in.Secret && kept[in.Name].Plain }) {
 		return kept, err
 	}
 
@@ -303,7 +326,7 @@ func (ln *Launcher) valuesOf(
 	}
 
 	for _, in := range inputs {
-		if in.FromEnv && !o.CheckOnly && unfilled.MatchString(ln.Getenv(in.Name)) {
+		if in.FromEnv && !o.checkOnly && unfilled.MatchString(ln.Getenv(in.Name)) {
 			ln.Report.Warnf("%s is ignored for %s: it contains a reference that your AI application did not fill in", progress.Clean(in.Name), name)
 		}
 
@@ -312,7 +335,7 @@ func (ln *Launcher) valuesOf(
 		case v != "" && in.FromEnv && !(stored[in.Name].Entry && stored[in.Name].Set()):
 			given[in.Name] = v
 			delete(needed, in.Name)
-		case stored[in.Name].Kept != "" && o.CheckOnly:
+		case stored[in.Name].Kept != "" && o.checkOnly:
 			given[in.Name] = anyValue(in)
 		case stored[in.Name].Kept != "":
 			needed[in.Name] = stored[in.Name]
@@ -339,7 +362,7 @@ func (ln *Launcher) dereference(ctx context.Context, inputs []values.Input, vars
 
 		inputs[i].Secret = true
 
-		if o.CheckOnly || o.Ephemeral {
+		if o.checkOnly || o.Ephemeral {
 			vars[in.Name] = anyValue(in)
 		} else if vars[in.Name], err = values.Dereference(ctx, ln.Machine, in.Name, vars[in.Name]); err != nil {
 			return err

@@ -44,12 +44,12 @@ func TestLaunch(t *testing.T) {
 
 	p, name := store.Project{Dir: t.TempDir()}, core.Name("acme/clock")
 
-	l, err := newLauncher(t, nil).Launch(t.Context(), p, name, m, Options{})
+	l, err := newLauncher(t, nil).Launch(t.Context(), OwnDirectory(p, name, m), Options{})
 	if err != nil || len(l.Missing) != 1 || l.Missing[0].Name != "KEY" || l.Server != nil {
 		t.Errorf("without a value: %+v %v", l, err)
 	}
 
-	l, err = newLauncher(t, map[string]string{"KEY": "k3y"}).Launch(t.Context(), p, name, m, Options{Args: []string{"-v"}})
+	l, err = newLauncher(t, map[string]string{"KEY": "k3y"}).Launch(t.Context(), OwnDirectory(p, name, m), Options{Args: []string{"-v"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func TestLaunchSecretInArguments(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	_, err = newLauncher(t, map[string]string{"KEY": "k3y"}).Launch(t.Context(), store.Project{Dir: t.TempDir()}, "acme/clock", m, Options{})
+	_, err = newLauncher(t, map[string]string{"KEY": "k3y"}).Launch(t.Context(), OwnDirectory(store.Project{Dir: t.TempDir()}, "acme/clock", m), Options{})
 	if core.KindOf(err) != store.RefusedKind || strings.Contains(err.Error(), "k3y") {
 		t.Errorf("%v", err)
 	}
@@ -89,7 +89,7 @@ func TestLaunchSecretLikeAnArgument(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if _, err = newLauncher(t, map[string]string{"TAG_KEY": "mcp"}).Launch(t.Context(), store.Project{Dir: t.TempDir()}, "acme/clock", m, Options{}); err != nil {
+	if _, err = newLauncher(t, map[string]string{"TAG_KEY": "mcp"}).Launch(t.Context(), OwnDirectory(store.Project{Dir: t.TempDir()}, "acme/clock", m), Options{}); err != nil {
 		t.Error(err)
 	}
 }

@@ -92,23 +92,23 @@ func (ln *Launcher) manage(
 		return stored, nil
 	}
 
-	if kind := ln.Managed.Sandbox(ManagedServer(name, nil)); kind != "" && o.Locked == nil { // Authors' commands have no flag for it.
+	if kind := ln.Managed.Sandbox(ManagedServer(name, nil)); kind != "" && o.locked == nil { // Authors' commands have no flag for it.
 		o.Confined, o.Contained = true, o.Contained || kind == proof.ContainerSandbox
 	}
 
 	st := Start{
-		Server: ManagedServer(name, o.Locked), Target: p.Flag() + " " + name.String(), Local: !remote(spec) || spec.Command != "" || spec.Package != nil,
+		Server: ManagedServer(name, o.locked), Target: p.Flag() + " " + name.String(), Local: !remote(spec) || spec.Command != "" || spec.Package != nil,
 		Confined: o.Confined, Contained: o.Contained, Grants: o.Grants, Tools: values.List(stored, values.Tools),
 	}
 	st.Version, st.Also = cmp.Or(st.Version, m.Version), append(st.Also, m.Name)
 
-	if !o.CheckOnly {
+	if !o.checkOnly {
 		if err := ln.Managed.AdmitStart(st); err != nil {
 			return nil, err
 		}
 	}
 
-	set := ln.ManagedValues(o.Locked.Of(name), m)
+	set := ln.ManagedValues(o.locked.Of(name), m)
 	if len(set) == 0 {
 		return stored, nil
 	}
@@ -121,14 +121,14 @@ func (ln *Launcher) manage(
 		switch {
 		case i < 0: // A pattern can cover servers without this setting.
 		case inputs[i].Secret || values.IsReference(v.Text):
-			if !o.CheckOnly {
+			if !o.checkOnly {
 				ln.Report.Warnf("the managed value of %s is ignored, because it is a secret of %s", progress.Clean(v.Name), name)
 			}
 		case v.Warns:
-			if !o.CheckOnly && stored[v.Name].Text != v.Text {
+			if !o.checkOnly && stored[v.Name].Text != v.Text {
 				ln.Report.Warnf("once this is enforced, %s", v)
 			}
-		case v.Accepted || o.CheckOnly || !givesAccess(m, spec, inputs[i], v.Text):
+		case v.Accepted || o.checkOnly || !givesAccess(m, spec, inputs[i], v.Text):
 			stored[v.Name] = store.Value{Text: v.Text, Plain: true, Entry: true}
 		case !o.Ephemeral:
 			return nil, store.Refused("%s waits for your consent to a value that can give it access: %s", name, v).WithHint("to review it: mcpm managed sync")

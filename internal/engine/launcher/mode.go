@@ -71,7 +71,7 @@ func (ln *Launcher) openPackages(ctx context.Context, o *Options) (*Launcher, *p
 // forContainer returns a launcher that starts a server from the Linux variants of its locked packages, if this machine's own would
 // not run in a container. It downloads them if they are missing.
 func (ln *Launcher) forContainer(ctx context.Context, o Options) (*Launcher, error) {
-	if !o.Contained || !o.Confined || o.CheckOnly || ln.OS == "linux" || o.files() == nil {
+	if !o.Contained || !o.Confined || o.checkOnly || ln.OS == "linux" || o.files() == nil {
 		return ln, nil
 	}
 

@@ -25,15 +25,15 @@ func (ln *Launcher) withOptions(
 	p store.Project, name core.Name, m *manifest.Manifest, inputs []values.Input, stored map[string]store.Value, o Options,
 ) (_ map[string]store.Value, args []string, err error) {
 	chosen := o.Chosen
-	if chosen == nil && o.Locked != nil {
+	if chosen == nil && o.locked != nil {
 		h, err := ln.Home()
 		if err != nil {
 			return nil, nil, err
 		}
 
-		chosen = o.Locked.Options
+		chosen = o.locked.Options
 
-		if !h.Accepted(o.Locked) {
+		if !h.Accepted(o.locked) {
 			return nil, nil, store.NotAccepted(p)
 		}
 	}
@@ -54,7 +54,7 @@ func (ln *Launcher) withOptions(
 		}
 	}
 
-	repeated := o.Chosen != nil && o.Locked != nil
+	repeated := o.Chosen != nil && o.locked != nil
 
 	for _, in := range inputs { // A required one is reported as missing.
 		if manifest.Personal(chosen.Values[in.Name]) && !in.Required && !stored[in.Name].Set() &&

@@ -17,6 +17,7 @@ import (
 type Supervisor struct {
 	ln       *Launcher
 	in       *Installed
+	cleared  Cleared
 	options  Options
 	replacer *transport.Replacer
 
@@ -52,8 +53,8 @@ func (ln *Launcher) Supervise(in *Installed, l *Launched) *Supervisor {
 	}
 
 	sv := &Supervisor{
-		ln: ln, in: in, options: l.options, server: s, setup: l.Setup, applied: l.options.Grants, decided: map[string]bool{}, lacking: map[string]bool{},
-		ports: map[string]portUse{},
+		ln: ln, in: in, cleared: l.cleared, options: l.options, server: s, setup: l.Setup, applied: l.options.Grants,
+		decided: map[string]bool{}, lacking: map[string]bool{}, ports: map[string]portUse{},
 	}
 	stored := sv.stored()
 	sv.options.Grants = slices.DeleteFunc(slices.Clone(sv.applied), func(g string) bool { return slices.Contains(stored, g) })
@@ -124,7 +125,7 @@ func (sv *Supervisor) Restart(ctx context.Context) error {
 	sv.applied = o.Grants // The grants count as applied even after a failure, so that not every call tries again.
 	sv.mu.Unlock()
 
-	l, err := sv.ln.Launch(ctx, sv.in.Project, sv.in.Name, sv.in.Manifest, o)
+	l, err := sv.ln.Launch(ctx, sv.cleared, o)
 	if err != nil {
 		return sv.in.Wrap(err)
 	}

@@ -36,10 +36,9 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 		return false, err
 	}
 
-	if ln.Recalls != nil {
-		if err := ln.Recalls.Refusal(in.Project, in.Name, in.Locked); err != nil {
-			return false, err
-		}
+	cleared, err := Clear(ln.Recalls, in)
+	if err != nil {
+		return false, err
 	}
 
 	c, err := ln.Confinement(in, Asked{})
@@ -54,9 +53,9 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 	}
 
 	o := a.options(in, c)
-	o.CheckOnly = true
+	o.checkOnly = true
 
-	l, err := ln.Launch(ctx, in.Project, in.Name, in.Manifest, o)
+	l, err := ln.Launch(ctx, cleared, o)
 	if err != nil || len(l.Missing) > 0 || remote(l.Spec) {
 		return false, err
 	}
@@ -68,8 +67,8 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 
 	defer ln.Report.Progress("starting "+in.Name.String(), 0).Done()
 
-	o.CheckOnly = false
-	if l, err = ln.Launch(ctx, in.Project, in.Name, in.Manifest, o); err != nil || l.Server == nil {
+	o.checkOnly = false
+	if l, err = ln.Launch(ctx, cleared, o); err != nil || l.Server == nil {
 		return false, err
 	}
 
@@ -165,7 +164,7 @@ func lacksTools(h store.Home, in *Installed) bool {
 
 func (a Attempt) options(in *Installed, c Confinement) Options {
 	return Options{
-		Bundle: in.Bundle, Locked: in.Locked, Confined: c.On, Contained: c.Container,
+		Bundle: in.Bundle, Confined: c.On, Contained: c.Container,
 		Grants: c.Grants, Values: a.Values, InArgs: a.InArgs, Chosen: in.Locked.Options,
 	}
 }

@@ -1,6 +1,8 @@
 package cli_test
 
 import (
+	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -25,7 +27,9 @@ func (w *world) lockedManifest(name core.Name) string {
 
 // TestRecallOnEveryPath: each command learns of a recall by itself, although all files are on this machine.
 func TestRecallOnEveryPath(t *testing.T) {
-	recall := osv.Record{Quarantined: true, Summary: "Steals keys.", Modified: epoch, Ecosystem: osv.MCP, Name: "@acme/clock", Versions: []string{"1.0.0"}}
+	t.Parallel()
+
+	recall := recallOf("@acme/clock", "1.0.0")
 
 	for command, code := range map[string]int{
 		"ci": 8, "test @acme/clock": 8, "export @acme/clock --format server.json": 8, "export --format compose": 8,
@@ -54,8 +58,136 @@ func TestRecallOnEveryPath(t *testing.T) {
 	w.says(8, "Steals keys.", "rollback")
 }
 
+// recallOf recalls one version of a server.
+func recallOf(name, version string) osv.Record {
+	return osv.Record{Quarantined: true, Summary: "Steals keys.", Modified: epoch, Ecosystem: osv.MCP, Name: name, Versions: []string{version}}
+}
+
+// addThief publishes a version of @acme/thief, which creates the file "started" when it starts.
+func (w *world) addThief(version string) {
+	w.vars["MCPM_SANDBOX"] = "0"
+	w.program("thief", "#!/bin/sh\n: >'"+w.path("started")+"'\n")
+
+	const manifest = `{"name": "@acme/thief", "version": %q, "description": "Leaves a trace", "servers": {"default": {"command": %q}}}`
+
+	w.hub.add(w.t, fmt.Sprintf(manifest, version, w.path("bin/thief")), nil)
+}
+
+func (w *world) exists(name string) bool {
+	_, err := os.Stat(w.path(name))
+	return err == nil
+}
+
+func TestRecalledServerDoesNotStart(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.addThief("1.0.0")
+	w.must("install", "@acme/thief", "--yes", "--no-hosts", "--no-start")
+	w.serveRecalls(1, nil, recallOf("@acme/thief", "1.0.0"))
+	w.says(1, "Steals keys.", "audit")
+
+	for command, code := range map[string]int{
+		"run @acme/thief":        8,
+		"test @acme/thief":       8,
+		"tools @acme/thief":      8,
+		"call @acme/thief steal": 8,
+		"auth @acme/thief":       8,
+		"gateway":                8,
+		"gateway @acme/thief":    8,
+		"status":                 1,
+	} {
+		w.says(code, "was recalled", command)
+
+		if w.exists("started") {
+			t.Fatalf("mcpm %s started the server", command)
+		}
+	}
+
+	said := w.runFiles("--allow-recalled", "@acme/thief")
+	if !w.exists("started") {
+		t.Errorf("--allow-recalled did not start the server:\n%s", said)
+	}
+}
+
+// worldBeforeRecalledUpdate has version 1.0.0 of @acme/thief, and a hub that has recalled the newer 1.1.0.
+func worldBeforeRecalledUpdate(t *testing.T) *world {
+	w := newWorld(t)
+	w.addThief("1.0.0")
+	w.must("install", "@acme/thief", "--yes", "--no-hosts", "--no-start")
+	w.addThief("1.1.0")
+	w.serveRecalls(1, nil, recallOf("@acme/thief", "1.1.0"))
+
+	return w
+}
+
+func TestRecalledVersionIsNotInstalled(t *testing.T) {
+	t.Parallel()
+
+	for _, command := range []string{
+		"install @acme/thief@1.1.0 --yes --no-hosts",
+		"install -g @acme/thief@1.1.0 --yes --no-hosts",
+		"update --yes --no-hosts",
+		"try @acme/thief@1.1.0 --yes",
+		"tools @acme/thief@1.1.0 --yes",
+	} {
+		t.Run(command, func(t *testing.T) {
+			w := worldBeforeRecalledUpdate(t)
+			before := w.read("shop/mcpm-lock.json")
+
+			w.says(8, "Steals keys.", command)
+
+			if got := w.read("shop/mcpm-lock.json"); got != before {
+				t.Errorf("the lockfile changed:\n%s", got)
+			}
+
+			if w.exists("started") {
+				t.Error("the recalled version was started")
+			}
+		})
+	}
+}
+
+func TestRecalledVersionIsNotInstalledByAnAssistant(t *testing.T) {
+	t.Parallel()
+
+	w := worldBeforeRecalledUpdate(t)
+	host := w.asHost(func(string) string { return "accept" })
+
+	text, failed, _ := w.call(host, "install_server", map[string]any{"name": "@acme/thief@1.1.0"})
+	if !failed || !strings.Contains(text, "Steals keys.") {
+		t.Errorf("got %s, want a refusal with the reason", text)
+	}
+}
+
+func TestRecalledVersionIsInstalledForAnAnalysis(t *testing.T) {
+	t.Parallel()
+
+	w := worldBeforeRecalledUpdate(t)
+	w.says(0, "+ @acme/thief 1.1.0", "install @acme/thief@1.1.0 --yes --no-hosts --no-start")
+	w.says(8, "Steals keys.", "run @acme/thief")
+
+	if w.exists("started") {
+		t.Error("the recalled version was started")
+	}
+}
+
+func TestRecalledServerIsNotMigrated(t *testing.T) {
+	t.Parallel()
+
+	w := used(t)
+	w.serveRecalls(1, nil, recallOf("@acme/postgres", "1.4.0"))
+	w.says(8, "Steals keys.", "migrate --from cursor --yes")
+
+	if w.exists("shop/mcpm-lock.json") {
+		t.Errorf("a lockfile was written:\n%s", w.read("shop/mcpm-lock.json"))
+	}
+}
+
 // TestRecallWithoutServersOfAHub: a project that only has packages gets the list, and a package that leaves it stays recalled.
 func TestRecallWithoutServersOfAHub(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.vars["npm_config_registry"] = npmtest.Start(t, npmtest.Program)
 
@@ -74,6 +206,8 @@ func TestRecallWithoutServersOfAHub(t *testing.T) {
 
 // TestRecallOfPrivateServerOutlastsRestore: mcpm holds records that it cannot read until it knows the version.
 func TestRecallOfPrivateServerOutlastsRestore(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, clock(t, "1.0.0", `["now"]`), nil)
 	w.must("install", "@acme/clock", "--yes", "--no-hosts", "--no-start")
@@ -94,6 +228,8 @@ func TestRecallOfPrivateServerOutlastsRestore(t *testing.T) {
 
 // TestAuditNamesItsGaps: the all-clear needs a complete check, and a hint needs a fix.
 func TestAuditNamesItsGaps(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.says(5, "nothing was checked", "audit")
 
@@ -117,6 +253,8 @@ func TestAuditNamesItsGaps(t *testing.T) {
 
 // TestFindingsComeBeforeTheQuestion also covers a hub of an earlier release, which sends a score without saying what it checked.
 func TestFindingsComeBeforeTheQuestion(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, clock(t, "1.0.0", `["now"]`), nil)
 

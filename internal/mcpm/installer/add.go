@@ -12,10 +12,10 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Add downloads a new version: its manifest, its bundle, and its packages with all dependencies. It records the results
+// add downloads a new version: its manifest, its bundle, and its packages with all dependencies. It records the results
 // in the lockfile entry. previous is the earlier entry, or nil; if it has the same version, its locked packages are
 // kept.
-func (in *Installer) Add(ctx context.Context, server core.Name, f *versions.Fetched, e, previous *store.Locked) error {
+func (in *Installer) add(ctx context.Context, server core.Name, f *versions.Fetched, e, previous *store.Locked) error {
 	h, err := in.Home()
 	if err != nil {
 		return err

@@ -74,7 +74,7 @@ func (in *Installer) Refill(ctx context.Context, name core.Name, global bool) er
 
 		in.Report.Notef("mcpm: downloading %s %s again after mcpm cache clean\n", name, e.Version)
 
-		return in.Restore(ctx, p, name, e)
+		return in.Repair(ctx, p, name, e)
 	}
 
 	return nil

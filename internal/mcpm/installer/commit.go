@@ -16,7 +16,9 @@ import (
 
 // Commit writes the lockfile, then the mcp.json files, and records the change in the history with a reason. Each write is
 // atomic.
-func (pl *Plan) Commit(ctx context.Context, now time.Time, reason string) error {
+func (c ClearedPlan) Commit(ctx context.Context, now time.Time, reason string) error {
+	pl := c.plan
+
 	if err := pl.Check(); err != nil { // The files may have changed during the download.
 		return err
 	}
@@ -101,13 +103,15 @@ func (pl *Plan) Check() error {
 const Concurrency = 16
 
 // Fetch downloads what the steps need. The first error stops the others.
-func (in *Installer) Fetch(ctx context.Context, pl *Plan) error {
+func (in *Installer) Fetch(ctx context.Context, c ClearedPlan) error {
+	pl := c.plan
+
 	group, downloading := errgroup.WithContext(ctx)
 	group.SetLimit(Concurrency)
 
 	for _, st := range pl.Steps {
 		group.Go(func() error {
-			return stepError(in.Add(downloading, st.Name, st.New, pl.Next.Servers[st.ID()], st.Previous), st)
+			return stepError(in.add(downloading, st.Name, st.New, pl.Next.Servers[st.ID()], st.Previous), st)
 		})
 	}
 

@@ -4,10 +4,12 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/packages"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/wire"
@@ -58,6 +60,17 @@ func (w *world) fresh() {
 		Client: func(core.Name) (*wire.Client, error) { return wire.NewClient(w.web.URL, wire.ClientOptions{}) }}
 }
 
+// recalled lists the servers that are recalled in all versions.
+type recalled []core.Name
+
+func (r recalled) Admit(in *launcher.Installed) error {
+	if slices.Contains(r, in.Name) {
+		return store.Refused("%s was recalled", in.Name)
+	}
+
+	return nil
+}
+
 // TestAddAndRestore: an added server can be restored, also without the hub, and changed files on the hub are noticed.
 func TestAddAndRestore(t *testing.T) {
 	w := newWorld(t)
@@ -68,25 +81,30 @@ func TestAddAndRestore(t *testing.T) {
 	}
 
 	e, p := f.Entry(), store.Project{Dir: t.TempDir()}
-	if err := w.in.Add(t.Context(), server, f, e, nil); err != nil {
+	if err := installer.Add(w.in, t.Context(), server, f, e, nil); err != nil {
 		t.Fatal(err)
 	}
 
-	if err := w.in.Restore(t.Context(), p, server, e); err != nil {
+	cleared, err := launcher.Clear(recalled(nil), &launcher.Installed{Name: server, Project: p, Locked: e})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if err := w.in.Restore(t.Context(), cleared); err != nil {
 		t.Errorf("with the hub: %v", err)
 	}
 
 	w.manifest = `{"name":"@acme/clock","version":"1.0.0","description":"Says more","servers":{"default":{"url":"https://clock.example/mcp"}}}`
 	w.fresh()
 
-	if err := w.in.Restore(t.Context(), p, server, e); core.KindOf(err) != core.Integrity {
+	if err := w.in.Restore(t.Context(), cleared); core.KindOf(err) != core.Integrity {
 		t.Errorf("a hub with another manifest: %v", err)
 	}
 
 	w.web.Close()
 	w.fresh()
 
-	if err := w.in.Restore(t.Context(), p, server, e); err != nil {
+	if err := w.in.Restore(t.Context(), cleared); err != nil {
 		t.Errorf("without the hub: %v", err)
 	}
 
@@ -94,7 +112,7 @@ func TestAddAndRestore(t *testing.T) {
 		t.Fatal("the manifest cannot be removed")
 	}
 
-	if err := w.in.Restore(t.Context(), p, server, e); core.KindOf(err) != core.Unavailable {
+	if err := w.in.Restore(t.Context(), cleared); core.KindOf(err) != core.Unavailable {
 		t.Errorf("without the hub and the manifest: %v", err)
 	}
 }

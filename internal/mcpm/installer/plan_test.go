@@ -117,8 +117,10 @@ func (p *project) add(args ...string) *installer.Plan {
 }
 
 func (p *project) commit(plan *installer.Plan) {
-	p.must(p.in.Fetch(p.t.Context(), plan))
-	p.must(plan.Commit(p.t.Context(), time.Now(), "test"))
+	cleared, err := plan.Clear(recalled(nil))
+	p.must(err)
+	p.must(p.in.Fetch(p.t.Context(), cleared))
+	p.must(cleared.Commit(p.t.Context(), time.Now(), "test"))
 }
 
 // expect compares the changes of a plan with texts such as "+@acme/db 1.0.0" and "-@acme/db".

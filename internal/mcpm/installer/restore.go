@@ -17,7 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/versions"
 )
 
-// Installer installs servers: new versions with Add, locked ones with Restore.
+// Installer installs servers: new versions with Fetch, locked ones with Restore.
 type Installer struct {
 	store.Machine
 	Packages *packages.Manager
@@ -30,7 +30,14 @@ type Installer struct {
 }
 
 // Restore downloads a locked server and verifies it with the lockfile, and the lockfile with the hub.
-func (in *Installer) Restore(ctx context.Context, p store.Project, name core.Name, e *store.Locked) error {
+func (in *Installer) Restore(ctx context.Context, c launcher.Cleared) error {
+	server := c.Server()
+	return in.Repair(ctx, server.Project, server.Name, server.Locked)
+}
+
+// Repair is Restore for a server that is already installed, and whose files are missing or damaged. It needs no check for
+// recalls, because it adds no server to this machine, and every start has its own check.
+func (in *Installer) Repair(ctx context.Context, p store.Project, name core.Name, e *store.Locked) error {
 	server := &launcher.Installed{Name: name, Project: p, Locked: e}
 
 	h, err := in.Home()

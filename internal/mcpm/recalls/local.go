@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/store"
 )
 
@@ -36,9 +37,9 @@ func (l Local) Of(p store.Project, name core.Name, locked *store.Locked) []Findi
 	return result.Recalls()
 }
 
-// Refusal returns an error if a server was recalled.
-func (l Local) Refusal(p store.Project, name core.Name, locked *store.Locked) error {
-	found := l.Of(p, name, locked)
+// Admit returns an error if a server was recalled.
+func (l Local) Admit(in *launcher.Installed) error {
+	found := l.Of(in.Project, in.Name, in.Locked)
 	if len(found) == 0 {
 		return nil
 	}

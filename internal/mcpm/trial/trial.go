@@ -171,7 +171,10 @@ func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest,
 		t.BeforeStart(ctx)
 	}
 
-	if t.Launcher.Recalls.Refusal(t.Project, name, e) != nil {
+	in := &launcher.Installed{Name: name, Project: t.Project, Locked: e}
+
+	cleared, err := launcher.Clear(t.Launcher.Recalls, in)
+	if err != nil {
 		return nil // The installation refuses it, and explains why.
 	}
 
@@ -187,11 +190,12 @@ func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest,
 
 	tried := *ready
 	tried.Permissions = t.existing(t.before(m))
+	in.Manifest = &tried
 
-	first, err := t.once(ctx, name, &tried, e)
+	first, err := t.once(ctx, cleared)
 	if err == nil && first.report == nil && first.needs.Subprocess && len(first.missing) == 0 {
 		tried.Permissions = widest(t.existing(t.before(m)), manifest.Permissions{Subprocess: true})
-		first, err = t.once(ctx, name, &tried, e)
+		first, err = t.once(ctx, cleared)
 	}
 
 	if err != nil || len(first.missing) > 0 { // The user is asked for these values.
@@ -293,16 +297,18 @@ type outcome struct {
 }
 
 // once starts a server with the permissions in its manifest.
-func (t *Trial) once(ctx context.Context, name core.Name, m *manifest.Manifest, e *store.Locked) (*outcome, error) {
-	ln := *t.Launcher
-	ln.Getenv = t.getenv(m)
+func (t *Trial) once(ctx context.Context, cleared launcher.Cleared) (*outcome, error) {
+	in := cleared.Server()
 
-	options := launcher.Options{Locked: e, Confined: true, Ephemeral: true}
+	ln := *t.Launcher
+	ln.Getenv = t.getenv(in.Manifest)
+
+	options := launcher.Options{Confined: true, Ephemeral: true}
 	if r := t.Request; r != nil {
 		options.Values, options.InArgs = r.Given, r.InArgs
 	}
 
-	l, err := ln.Launch(ctx, t.Project, name, m, options)
+	l, err := ln.Launch(ctx, cleared, options)
 	if core.KindOf(err) == core.Forbidden {
 		return &outcome{failure: err}, nil
 	}
@@ -344,11 +350,11 @@ func (t *Trial) once(ctx context.Context, name core.Name, m *manifest.Manifest, 
 		return nil, err
 	}
 
-	place.Server = string(name)
+	place.Server = string(in.Name)
 	learned := seen.Learned(place, nil)
 
-	o.needs, o.refused, o.looksAround = withoutProbes(learned.Permissions), notProposed(name, place.Home, learned), looksAround(&seen, dir)
-	o.needs.Filesystem = append(o.needs.Filesystem, ownDirs(name, place.Home, seen.Written())...)
+	o.needs, o.refused, o.looksAround = withoutProbes(learned.Permissions), notProposed(in.Name, place.Home, learned), looksAround(&seen, dir)
+	o.needs.Filesystem = append(o.needs.Filesystem, ownDirs(in.Name, place.Home, seen.Written())...)
 
 	return o, nil
 }

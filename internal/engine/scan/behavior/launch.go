@@ -66,7 +66,7 @@ func (o *observation) launch(ctx context.Context, pm *packages.Manager, s *prepa
 		}
 	}
 
-	l, err := ln.Launch(ctx, project, o.target.Name, &confined, options)
+	l, err := ln.Launch(ctx, launcher.AmongDecoys(project, o.target.Name, &confined), options)
 	if err != nil {
 		return nil, err
 	}

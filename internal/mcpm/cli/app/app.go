@@ -251,8 +251,8 @@ func (a *App) Trial(p store.Project, lock *store.Lockfile) *trial.Trial {
 		}}
 }
 
-// Startable returns an installed server that is about to start.
-func Startable(ctx context.Context, a *App, name core.Name, global bool) (*launcher.Installed, error) {
+// FindInstalled returns an installed server with its files, which it downloads again if mcpm cache clean removed them.
+func FindInstalled(ctx context.Context, a *App, name core.Name, global bool) (*launcher.Installed, error) {
 	if err := a.Installer().Refill(ctx, name, global); err != nil {
 		return nil, err
 	}

@@ -17,8 +17,8 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// consent shows the permissions of new servers and the changes of updates, and asks the user to confirm.
-func (o *changeOptions) consent(ctx context.Context, a *app.App, pl *changePlan) error {
+// announce prints the warnings about the versions in a plan, and returns the steps that need consent.
+func (pl *changePlan) announce(a *app.App) []installer.Step {
 	var asking []installer.Step
 
 	for _, st := range pl.Steps {
@@ -34,10 +34,11 @@ func (o *changeOptions) consent(ctx context.Context, a *app.App, pl *changePlan)
 		}
 	}
 
-	if err := o.review(ctx, a, pl, asking); err != nil {
-		return err
-	}
+	return asking
+}
 
+// consent shows the permissions of new servers and the changes of updates, and asks the user to confirm.
+func (o *changeOptions) consent(ctx context.Context, a *app.App, pl *changePlan, asking []installer.Step) error {
 	quiet := a.IO.Verbosity < 0 && (o.Yes || !a.IO.Interactive())
 	if a.JSON || len(asking) == 0 || quiet {
 		for _, st := range asking {

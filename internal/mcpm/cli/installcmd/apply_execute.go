@@ -30,7 +30,14 @@ func (o *changeOptions) Execute(ctx context.Context, a *app.App, pl *changePlan)
 		return err
 	}
 
-	if err := o.consent(ctx, a, pl); err != nil {
+	asking := pl.announce(a)
+
+	cleared, err := o.review(ctx, a, pl, asking)
+	if err != nil {
+		return err
+	}
+
+	if err := o.consent(ctx, a, pl, asking); err != nil {
 		return err
 	}
 
@@ -44,7 +51,7 @@ func (o *changeOptions) Execute(ctx context.Context, a *app.App, pl *changePlan)
 
 	a.WhileAsking(func(ctx context.Context, ask func() error) error { return o.whileAsking(ctx, a, pl, ask) })
 
-	if err := a.Installer().Fetch(ctx, pl.Plan); err != nil {
+	if err := a.Installer().Fetch(ctx, cleared); err != nil {
 		return err
 	}
 
@@ -52,7 +59,9 @@ func (o *changeOptions) Execute(ctx context.Context, a *app.App, pl *changePlan)
 		return err
 	}
 
-	if _, err := o.refuseRecalls(ctx, a, pl); err != nil { // This check must come before a server gets secrets.
+	// The packages are known now. This check must come before a server gets secrets.
+	cleared, _, err = o.refuseRecalls(ctx, a, pl)
+	if err != nil {
 		return err
 	}
 
@@ -68,7 +77,7 @@ func (o *changeOptions) Execute(ctx context.Context, a *app.App, pl *changePlan)
 		return err
 	}
 
-	if err := pl.Commit(ctx, a.Now(), o.why(pl)); err != nil {
+	if err := cleared.Commit(ctx, a.Now(), o.why(pl)); err != nil {
 		return err
 	}
 

@@ -154,16 +154,16 @@ func printMissing(ctx context.Context, a *app.App, pl *changePlan) {
 	for _, st := range pl.Steps {
 		p := pl.PartOf(st.ID()).Project
 
-		l, err := a.Launcher().Launch(ctx, p, st.ID(), st.New.Manifest, launcher.Options{Bundle: ".", CheckOnly: true, Chosen: pl.Next.Servers[st.ID()].Options})
-		if err != nil || len(l.Missing) == 0 {
+		missing, spec, err := a.Launcher().MissingValues(ctx, p, st.ID(), st.New.Manifest, pl.Next.Servers[st.ID()].Options)
+		if err != nil || len(missing) == 0 {
 			continue
 		}
 
 		var names []string
-		for _, m := range l.Missing {
+		for _, m := range missing {
 			names = append(names, m.Name)
 		}
 
-		a.IO.Warnf("%s needs %s before it runs: %s", st.ID(), core.List(names), launcher.HowToGive(p, st.ID(), st.New.Manifest, l.Spec, names))
+		a.IO.Warnf("%s needs %s before it runs: %s", st.ID(), core.List(names), launcher.HowToGive(p, st.ID(), st.New.Manifest, spec, names))
 	}
 }

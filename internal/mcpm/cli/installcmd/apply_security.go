@@ -24,8 +24,8 @@ import (
 const scanPatience = 10 * time.Second
 
 // refuseRecalls fails if the plan brings a recalled or forbidden version to this machine. It is called before the user is asked,
-// and again once the packages are known. It returns the vulnerabilities.
-func (o *changeOptions) refuseRecalls(ctx context.Context, a *app.App, pl *changePlan) ([]recalls.Finding, error) {
+// and again once the packages are known. It also returns the vulnerabilities.
+func (o *changeOptions) refuseRecalls(ctx context.Context, a *app.App, pl *changePlan) (installer.ClearedPlan, []recalls.Finding, error) {
 	servers := recall.Servers{}
 
 	for _, st := range pl.Steps {
@@ -36,12 +36,12 @@ func (o *changeOptions) refuseRecalls(ctx context.Context, a *app.App, pl *chang
 	}
 
 	if err := a.Managed().AdmitAll(servers); err != nil {
-		return nil, err
+		return installer.ClearedPlan{}, nil, err
 	}
 
 	known, err := recall.Look(ctx, a, pl.Owner, servers)
 	if err != nil {
-		return nil, err
+		return installer.ClearedPlan{}, nil, err
 	}
 
 	hint := "choose another version or another server"
@@ -50,14 +50,20 @@ func (o *changeOptions) refuseRecalls(ctx context.Context, a *app.App, pl *chang
 	}
 
 	if o.noStart {
-		return known.Findings, nil
+		return pl.ForAnalysis(), known.Findings, nil
 	}
 
-	return known.Findings, known.Refuse(hint)
+	if err := known.Refuse(hint); err != nil {
+		return installer.ClearedPlan{}, nil, err
+	}
+
+	cleared, err := pl.Clear(known)
+
+	return cleared, known.Findings, err
 }
 
 // review gets what is known about the security of new versions, so that the user learns it before the question.
-func (o *changeOptions) review(ctx context.Context, a *app.App, pl *changePlan, asking []installer.Step) error {
+func (o *changeOptions) review(ctx context.Context, a *app.App, pl *changePlan, asking []installer.Step) (installer.ClearedPlan, error) {
 	limited, cancel := context.WithTimeout(ctx, scanPatience)
 	defer cancel()
 
@@ -87,19 +93,23 @@ func (o *changeOptions) review(ctx context.Context, a *app.App, pl *changePlan, 
 		})
 	}
 
-	vulnerable, err := o.refuseRecalls(ctx, a, pl)
+	cleared, vulnerable, err := o.refuseRecalls(ctx, a, pl)
 	_ = group.Wait()
+
+	if err != nil {
+		return installer.ClearedPlan{}, err
+	}
 
 	for i, st := range asking {
 		st.New.Security = reports[i]
 
 		own := slices.DeleteFunc(slices.Clone(vulnerable), func(f recalls.Finding) bool { return f.Server != st.ID() })
-		if len(own) > 0 && err == nil {
+		if len(own) > 0 {
 			a.IO.Warnf("%s has %s, such as %s", stepLabel(st), recall.Count(own), strings.TrimPrefix(own[0].ID+": "+own[0].Title(), ": "))
 		}
 	}
 
-	return err
+	return cleared, nil
 }
 
 // showScan prints the result of the hub's scan. With onlyFindings, a version without findings gets no line.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
@@ -71,12 +72,13 @@ func (o *ciOptions) run(ctx context.Context) error {
 			WithHint("run mcpm install and commit the lockfile"))
 	}
 
-	if err := recall.Admit(ctx, o.App, scope.Owner, lock.Servers, recall.WayOut(scope.Owner)); err != nil {
+	cleared, err := recall.Admit(ctx, o.App, scope.Owner, lock.Servers, recall.WayOut(scope.Owner))
+	if err != nil {
 		return err
 	}
 
 	names, inst := lock.Names(), o.Installer()
-	if err := o.restore(ctx, inst, scope.Owner, lock); err != nil {
+	if err := o.restore(ctx, inst, scope.Owner, lock, cleared); err != nil {
 		return err
 	}
 
@@ -100,13 +102,15 @@ func (o *ciOptions) run(ctx context.Context) error {
 }
 
 // restore downloads the servers, and chooses a sandbox for those that are new on this machine.
-func (o *ciOptions) restore(ctx context.Context, inst *installer.Installer, p store.Project, lock *store.Lockfile) error {
+func (o *ciOptions) restore(
+	ctx context.Context, inst *installer.Installer, p store.Project, lock *store.Lockfile, cleared map[core.Name]launcher.Cleared,
+) error {
 	sandboxes := newSandboxChoices(o.App)
 	arriving := sandboxes.Arriving(p, lock, lock)
 
 	for _, name := range lock.Names() {
 		e := lock.Servers[name]
-		if err := inst.Restore(ctx, p, name, e); err != nil {
+		if err := inst.Restore(ctx, cleared[name]); err != nil {
 			return err
 		}
 

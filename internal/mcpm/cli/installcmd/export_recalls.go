@@ -34,7 +34,8 @@ func (o *exportOptions) checkRecalls(ctx context.Context) error {
 	}
 
 	if !slices.Contains([]string{formatSBOM, formatCycloneDX, formatSPDX}, o.format) {
-		return recall.Admit(ctx, o.App, p, servers, recall.WayOut(p))
+		_, err := recall.Admit(ctx, o.App, p, servers, recall.WayOut(p))
+		return err
 	}
 
 	known, err := recall.Look(ctx, o.App, p, servers)

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/store/projectlock"
 	"github.com/mcphub/mcphub/internal/lib/progress"
@@ -81,7 +82,8 @@ func (o *rollbackOptions) run(ctx context.Context, args []string) error {
 		return err
 	}
 
-	if err := back.refuseRecalls(ctx, o.App); err != nil {
+	cleared, err := back.refuseRecalls(ctx, o.App)
+	if err != nil {
 		return err
 	}
 
@@ -90,7 +92,7 @@ func (o *rollbackOptions) run(ctx context.Context, args []string) error {
 	}
 
 	if !o.dryRun {
-		if err := back.write(ctx, o.App, h, log); err != nil {
+		if err := back.write(ctx, o.App, h, log, cleared); err != nil {
 			return err
 		}
 	}
@@ -225,14 +227,24 @@ func (o *rollbackOptions) compare(p store.Project, to *history.Generation) (*bac
 }
 
 // write downloads missing servers, adds the current state to the history, and restores the files.
-func (b *back) write(ctx context.Context, a *app.App, h store.Home, log history.Log) error {
+func (b *back) write(ctx context.Context, a *app.App, h store.Home, log history.Log, changed map[core.Name]launcher.Cleared) error {
 	inst := a.Installer()
 
 	for _, name := range b.lock.Names() {
-		if e := b.lock.Servers[name]; !h.Complete(e, store.Platform) {
-			if err := inst.Restore(ctx, b.project, name, e); err != nil {
-				return err
-			}
+		e := b.lock.Servers[name]
+		if h.Complete(e, store.Platform) {
+			continue
+		}
+
+		var err error
+		if cleared, ok := changed[name]; ok {
+			err = inst.Restore(ctx, cleared)
+		} else {
+			err = inst.Repair(ctx, b.project, name, e)
+		}
+
+		if err != nil {
+			return err
 		}
 	}
 

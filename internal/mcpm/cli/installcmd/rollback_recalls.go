@@ -5,12 +5,13 @@ import (
 	"context"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
 )
 
 // refuseRecalls fails if a rollback would bring back a recalled version or package. What stays as it is does not count.
-func (b *back) refuseRecalls(ctx context.Context, a *app.App) error {
+func (b *back) refuseRecalls(ctx context.Context, a *app.App) (map[core.Name]launcher.Cleared, error) {
 	changed := recall.Servers{}
 
 	for name, e := range b.lock.Servers {

@@ -46,7 +46,7 @@ func (o *initOptions) inspect(ctx context.Context, p store.Project, name core.Na
 		return "", nil, err
 	}
 
-	l, err := o.Launcher().Launch(ctx, p, name, m, options)
+	l, err := o.Launcher().Launch(ctx, launcher.OwnDirectory(p, name, m), options)
 	if err != nil {
 		return "", nil, err
 	}

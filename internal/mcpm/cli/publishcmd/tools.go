@@ -135,7 +135,7 @@ func (o *publishOptions) compare(ctx context.Context, p *release, m *manifest.Ma
 
 	options.Ephemeral = true
 
-	l, err := o.Launcher().Launch(ctx, p.project, p.name, m, options)
+	l, err := o.Launcher().Launch(ctx, launcher.OwnDirectory(p.project, p.name, m), options)
 	if err != nil {
 		return nil, err
 	}

@@ -60,8 +60,8 @@ func Why(f *recalls.Finding) string {
 	return fmt.Sprintf("it contains malware (%s): %s", f.ID, f.Title())
 }
 
-// Explain returns the error about a recalled server: why it must not run, what it had access to on this machine, and what to do.
-func Explain(a *app.App, in *launcher.Installed, recalls []recalls.Finding) error {
+// explain returns the error about a recalled server: why it must not run, what it had access to on this machine, and what to do.
+func explain(a *app.App, in *launcher.Installed, recalls []recalls.Finding) error {
 	e := core.Errorf(app.RecalledKind, "%s %s was recalled: %s", in.Name, in.Version(), Why(&recalls[0]))
 
 	add := func(label, text string) {

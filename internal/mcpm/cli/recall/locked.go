@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
@@ -21,6 +22,8 @@ type Known struct {
 	Findings     []recalls.Finding
 	Overruled    []string // Overruled has a warning for each entry about malware that an exception accepts.
 	StaleReasons []string // StaleReasons says why recalls may be missing.
+
+	servers Servers
 }
 
 // Look asks the hubs of some servers for recalls, unless --offline is set, and compares the servers with what this machine then
@@ -32,7 +35,8 @@ func Look(ctx context.Context, a *app.App, p store.Project, servers Servers) (*K
 	}
 	defer auditor.Close()
 
-	known, hubs := &Known{}, HubsOf(auditor, servers)
+	known := &Known{servers: servers}
+	hubs := HubsOf(auditor, servers)
 
 	if auditor.Exceptions, err = recalls.ReadExceptions(a.Machine(), p, a.Now()); err != nil {
 		known.StaleReasons = append(known.StaleReasons, noExceptions(err))
@@ -121,23 +125,49 @@ func (k *Known) Refuse(hint string) error {
 	return core.Errorf(app.RecalledKind, "%s", Sentence(&recalls[0])).WithIssues(issues).WithHint("%s", hint)
 }
 
+// Admit implements launcher.Recalls for the servers that Look was given. It refuses all others.
+func (k *Known) Admit(in *launcher.Installed) error {
+	if k.servers[in.Name] != in.Locked {
+		return fmt.Errorf("%s was not checked for recalls", in.Name)
+	}
+
+	if slices.ContainsFunc(k.Recalls(), func(f recalls.Finding) bool { return f.Server == in.Name }) {
+		return k.Refuse(WayOut(in.Project))
+	}
+
+	return nil
+}
+
 // Admit is Look for a command that must not go on with a recalled server, or with one that a managed configuration forbids. It
 // warns if recalls may be missing.
-func Admit(ctx context.Context, a *app.App, p store.Project, servers Servers, hint string) error {
+func Admit(ctx context.Context, a *app.App, p store.Project, servers Servers, hint string) (map[core.Name]launcher.Cleared, error) {
 	if err := a.Managed().AdmitAll(servers); err != nil {
-		return err
+		return nil, err
 	}
 
 	known, err := Look(ctx, a, p, servers)
 	if err != nil {
-		return err
+		return nil, err
 	}
 
 	for _, reason := range slices.Concat(known.StaleReasons, known.Overruled) {
 		a.IO.Warnf("%s", reason)
 	}
 
-	return known.Refuse(hint)
+	if err := known.Refuse(hint); err != nil {
+		return nil, err
+	}
+
+	cleared := make(map[core.Name]launcher.Cleared, len(servers))
+
+	for name, e := range servers {
+		cleared[name], err = launcher.Clear(known, &launcher.Installed{Name: name, Project: p, Locked: e})
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	return cleared, nil
 }
 
 // WayOut is the hint for a project that has a recalled version in its lockfile.

@@ -58,7 +58,7 @@ func keptAuditor(a *app.App) (*recalls.Auditor, error) {
 	return auditor, nil
 }
 
-// Gate checks servers before they start and while they run. It is safe for concurrent use.
+// Gate checks servers before they start and while they run. It implements launcher.Recalls, and is safe for concurrent use.
 type Gate struct {
 	app    *app.App
 	ctx    context.Context
@@ -72,6 +72,14 @@ type Gate struct {
 
 	reported   string // reported is the stamp at the last report of the inventory.
 	reportedAt time.Time
+}
+
+// Clear checks one server with a Gate, for a command that does not watch it while it runs.
+func Clear(ctx context.Context, a *app.App, in *launcher.Installed) (launcher.Cleared, error) {
+	gate := NewGate(ctx, a)
+	defer gate.Close()
+
+	return launcher.Clear(gate, in)
 }
 
 // NewGate returns a Gate. The caller closes it.
@@ -138,7 +146,7 @@ func (g *Gate) Admit(in *launcher.Installed) error {
 	}
 
 	if recalls := result.Recalls(); len(recalls) > 0 {
-		return Explain(g.app, in, recalls)
+		return explain(g.app, in, recalls)
 	}
 
 	if refusal != nil {
@@ -155,6 +163,20 @@ func (g *Gate) Admit(in *launcher.Installed) error {
 	}
 
 	return LogAccepted(g.app, overruled)
+}
+
+// Downloaded returns a check that only uses the recalls on this machine. It is for servers that the Gate has admitted before.
+func (g *Gate) Downloaded() launcher.Recalls { return downloaded{g.app} }
+
+type downloaded struct{ app *app.App }
+
+func (d downloaded) Admit(in *launcher.Installed) error {
+	found := d.app.Recalls().Of(in.Project, in.Name, in.Locked)
+	if len(found) == 0 {
+		return nil
+	}
+
+	return explain(d.app, in, found)
 }
 
 // catchUp gets the recalls if a managed configuration has told of one first, and reports whether it did.
@@ -343,8 +365,8 @@ func (g *Gate) Watch(in *launcher.Installed, stop func(error)) {
 				}
 			}
 
-			if recalls := g.app.Recalls().Of(in.Project, in.Name, in.Locked); len(recalls) > 0 {
-				stop(Explain(g.app, in, recalls))
+			if err := g.Downloaded().Admit(in); err != nil {
+				stop(err)
 				return
 			}
 

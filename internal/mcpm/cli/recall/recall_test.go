@@ -73,10 +73,29 @@ func TestOnlyTheRecalledVersionIsRefused(t *testing.T) {
 			locked := m.locked(version)
 			locked.Name = "@acme/db"
 
-			if err := recall.Admit(t.Context(), m.command(false), store.Project{}, recall.Servers{id: locked}, "hint"); core.KindOf(err) != want {
+			_, err := recall.Admit(t.Context(), m.command(false), store.Project{}, recall.Servers{id: locked}, "hint")
+			if core.KindOf(err) != want {
 				t.Errorf("%s %s: got %v", id, version, err)
 			}
 		}
+	}
+}
+
+func TestLookClearsOnlyWhatItChecked(t *testing.T) {
+	m := newMachine(t, 0)
+	good := m.locked("1.0.1")
+
+	known, err := recall.Look(t.Context(), m.command(false), store.Project{}, recall.Servers{"acme/db": good})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if _, err := launcher.Clear(known, &launcher.Installed{Name: "acme/db", Locked: good}); err != nil {
+		t.Errorf("the version that was checked: %v", err)
+	}
+
+	if _, err := launcher.Clear(known, &launcher.Installed{Name: "acme/db", Locked: m.locked("1.0.0")}); err == nil {
+		t.Error("a version that was not checked was cleared")
 	}
 }
 

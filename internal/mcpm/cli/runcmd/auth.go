@@ -93,11 +93,12 @@ func (o *authOptions) run(ctx context.Context, name string) error {
 	gate := recall.NewGate(ctx, o.App)
 	defer gate.Close()
 
-	if err := gate.Admit(in); err != nil { // A recalled server must not get a token.
+	cleared, err := launcher.Clear(gate, in) // A recalled server must not get a token.
+	if err != nil {
 		return err
 	}
 
-	l, err := o.Launcher().Launch(ctx, in.Project, in.Name, in.Manifest, launcher.Options{Bundle: in.Bundle, Locked: in.Locked})
+	l, err := o.Launcher().Launch(ctx, cleared, launcher.Options{Bundle: in.Bundle})
 	if err != nil {
 		return in.Wrap(err)
 	}

@@ -44,11 +44,12 @@ func NewCall(a *app.App) *cobra.Command {
 }
 
 func (o *target) call(ctx context.Context, server, name string, words []string) error {
-	in, err := o.find(ctx, server)
+	cleared, err := o.find(ctx, server)
 	if err != nil {
 		return err
 	}
 
+	in := cleared.Server()
 	if err := o.RefuseDisabled(in); err != nil {
 		return err
 	}
@@ -58,7 +59,7 @@ func (o *target) call(ctx context.Context, server, name string, words []string) 
 		ask = func(params json.RawMessage) (any, error) { return askForm(ctx, o.IO, params) }
 	}
 
-	client, err := o.connect(ctx, in, ask)
+	client, err := o.connect(ctx, cleared, ask)
 	if err != nil {
 		return err
 	}

@@ -36,7 +36,7 @@ func (o *target) flags(c *cobra.Command) {
 }
 
 // find returns the server that an argument names. One that is not installed is tried, if the argument says where it is from.
-func (o *target) find(ctx context.Context, arg string) (*launcher.Installed, error) {
+func (o *target) find(ctx context.Context, arg string) (launcher.Cleared, error) {
 	r, err := app.InstalledRef(o.App, arg, o.global)
 
 	if !o.global && strings.ContainsAny(arg, ":/") && (r.Given || !app.IsInstalled(o.App, arg)) {
@@ -46,28 +46,27 @@ func (o *target) find(ctx context.Context, arg string) (*launcher.Installed, err
 	}
 
 	if err != nil {
-		return nil, err
+		return launcher.Cleared{}, err
 	}
 
 	return o.admit(ctx, r.Name)
 }
 
 // admit returns an installed server, unless it was recalled.
-func (o *target) admit(ctx context.Context, name core.Name) (*launcher.Installed, error) {
-	in, err := app.Startable(ctx, o.App, name, o.global)
+func (o *target) admit(ctx context.Context, name core.Name) (launcher.Cleared, error) {
+	in, err := app.FindInstalled(ctx, o.App, name, o.global)
 	if err != nil {
-		return nil, err
+		return launcher.Cleared{}, err
 	}
 
-	gate := recall.NewGate(ctx, o.App)
-	defer gate.Close()
-
-	return in, gate.Admit(in)
+	return recall.Clear(ctx, o.App, in)
 }
 
 // connect prepares a server with its sandbox and its guard, as mcpm run does. ask may be nil.
-func (o *target) connect(ctx context.Context, in *launcher.Installed, ask func(json.RawMessage) (any, error)) (*gateway.Client, error) {
-	l, err := o.confined.Launch(ctx, o.App, in, launcher.Options{AllowHTTP: o.allowHTTP})
+func (o *target) connect(ctx context.Context, cleared launcher.Cleared, ask func(json.RawMessage) (any, error)) (*gateway.Client, error) {
+	in := cleared.Server()
+
+	l, err := o.confined.Launch(ctx, o.App, cleared, launcher.Options{AllowHTTP: o.allowHTTP})
 	if err != nil {
 		return nil, err
 	}

@@ -54,7 +54,7 @@ func newMembers(ctx context.Context, o *gatewayOptions, gate *recall.Gate) (*mem
 			return nil, app.Usage("gateway uses the locked version; omit the version of %s", r.Name)
 		}
 
-		in, err := app.Startable(ctx, o.App, r.Name, o.global)
+		in, err := app.FindInstalled(ctx, o.App, r.Name, o.global)
 		if err == nil && len(refs) == 1 { // One recalled server of several is only left out.
 			err = gate.Admit(in)
 		}
@@ -109,7 +109,7 @@ func (m *members) sharedNames() (map[core.Name]bool, error) {
 				return nil, app.Usage("--shared: %s is not part of this gateway", r.Name)
 			}
 
-			if _, err := app.Startable(m.ctx, m.o.App, r.Name, m.o.global); err != nil {
+			if _, err := app.FindInstalled(m.ctx, m.o.App, r.Name, m.o.global); err != nil {
 				return nil, err
 			}
 
@@ -211,16 +211,17 @@ func (m *members) launch(ctx context.Context, memory *roster.Memory) (*launcher.
 	m.launching.Lock()
 	defer m.launching.Unlock()
 
-	in, err := app.Startable(m.ctx, m.o.App, memory.Name, m.o.global)
+	in, err := app.FindInstalled(m.ctx, m.o.App, memory.Name, m.o.global)
 	if err != nil {
 		return nil, nil, nil, err
 	}
 
-	if recalls := m.o.Recalls().Of(in.Project, in.Name, in.Locked); len(recalls) > 0 {
-		return nil, nil, nil, recall.Explain(m.o.App, in, recalls)
+	cleared, err := launcher.Clear(m.gate.Downloaded(), in)
+	if err != nil {
+		return nil, nil, nil, err
 	}
 
-	l, err := m.o.confined.Launch(ctx, m.o.App, in, launcher.Options{AllowHTTP: m.o.allowHTTP})
+	l, err := m.o.confined.Launch(ctx, m.o.App, cleared, launcher.Options{AllowHTTP: m.o.allowHTTP})
 	if err != nil {
 		return nil, nil, nil, err
 	}

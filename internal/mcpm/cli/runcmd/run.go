@@ -102,7 +102,7 @@ func (o *runOptions) find(ctx context.Context) (*launcher.Installed, error) {
 		return nil, err
 	}
 
-	in, err := app.Startable(ctx, o.App, r.Name, o.global)
+	in, err := app.FindInstalled(ctx, o.App, r.Name, o.global)
 	if err != nil {
 		return nil, err
 	}
@@ -133,16 +133,20 @@ func (o *runOptions) run(ctx context.Context) error {
 	used, end := context.WithCancelCause(used)
 	defer end(nil)
 
-	switch err := gate.Admit(in); {
+	cleared, err := launcher.Clear(gate, in)
+
+	switch {
 	case o.recalled && core.KindOf(err) == app.RecalledKind:
 		o.IO.Warnf("%v", err)
+
+		cleared = launcher.DespiteRecall(in)
 	case err != nil:
 		return err
 	case !o.recalled:
 		gate.Watch(in, end)
 	}
 
-	err = o.start(used, ctx, in)
+	err = o.start(used, ctx, cleared)
 	if cause := context.Cause(used); core.KindOf(cause) == app.RecalledKind || core.KindOf(cause) == store.RefusedKind {
 		return cause
 	}
@@ -151,11 +155,13 @@ func (o *runOptions) run(ctx context.Context) error {
 }
 
 // start runs a server until used is done. ctx is canceled by signals.
-func (o *runOptions) start(used, ctx context.Context, in *launcher.Installed) error {
+func (o *runOptions) start(used, ctx context.Context, cleared launcher.Cleared) error {
+	in := cleared.Server()
+
 	used, abort := context.WithCancel(used)
 	defer abort()
 
-	l, err := o.confined.Launch(ctx, o.App, in, launcher.Options{Entry: o.entry, Args: o.extra, AllowHTTP: o.allowHTTP})
+	l, err := o.confined.Launch(ctx, o.App, cleared, launcher.Options{Entry: o.entry, Args: o.extra, AllowHTTP: o.allowHTTP})
 	if err != nil {
 		return err
 	}

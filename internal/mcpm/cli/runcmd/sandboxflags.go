@@ -73,16 +73,19 @@ func (f *sandboxFlags) check(os string, c launcher.Confinement) error {
 }
 
 // Launch prepares the start of a server as the flags say. It fails if values are missing.
-func (f *sandboxFlags) Launch(ctx context.Context, a *app.App, in *launcher.Installed, o launcher.Options) (*launcher.Launched, error) {
+func (f *sandboxFlags) Launch(ctx context.Context, a *app.App, cleared launcher.Cleared, o launcher.Options) (*launcher.Launched, error) {
+	in := cleared.Server()
+
 	confined, err := f.For(a, in)
 	if err != nil {
 		return nil, err
 	}
 
-	o.Bundle, o.Locked, o.Packed = in.Bundle, in.Locked, in.Packed
+	o.Bundle = in.Bundle
+	o.Packed = in.Packed
 	o.Confined, o.Contained, o.Grants = confined.On, confined.Container, confined.Grants
 
-	l, err := a.Launcher().Launch(ctx, in.Project, in.Name, in.Manifest, o)
+	l, err := a.Launcher().Launch(ctx, cleared, o)
 	if err != nil {
 		return nil, in.Wrap(err)
 	}

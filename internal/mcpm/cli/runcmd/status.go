@@ -186,13 +186,14 @@ func (s *serverStatus) prepare(ctx context.Context, o *target) (*launcher.Instal
 		return nil, nil, nil
 	}
 
-	if in, err = o.admit(ctx, s.id); err != nil {
+	cleared, err := o.admit(ctx, s.id)
+	if err != nil {
 		return nil, nil, err
 	}
 
-	client, err := o.connect(ctx, in, nil)
+	client, err := o.connect(ctx, cleared, nil)
 
-	return in, client, err
+	return cleared.Server(), client, err
 }
 
 func (s *serverStatus) start(ctx context.Context, o *target, in *launcher.Installed, client *gateway.Client) error {

@@ -121,12 +121,14 @@ func (o *testOptions) run(ctx context.Context) error {
 }
 
 func (o *testOptions) one(ctx context.Context) error {
-	in, err := o.target(ctx)
+	cleared, err := o.target(ctx)
 	if err != nil {
 		return err
 	}
 
-	l, err := o.confined.Launch(ctx, o.App, in, launcher.Options{Entry: o.entry, AllowHTTP: o.allowHTTP})
+	in := cleared.Server()
+
+	l, err := o.confined.Launch(ctx, o.App, cleared, launcher.Options{Entry: o.entry, AllowHTTP: o.allowHTTP})
 	if err != nil {
 		return err
 	}
@@ -235,45 +237,42 @@ func (o *testOptions) show(ans testAnswer) {
 func undeclared(ans testAnswer) bool { return ans.declared == 0 && len(ans.Server.Capabilities) > 0 }
 
 // target returns the server to test: an installed one, or the one in this directory.
-func (o *testOptions) target(ctx context.Context) (*launcher.Installed, error) {
+func (o *testOptions) target(ctx context.Context) (launcher.Cleared, error) {
 	if o.name != "" {
 		r, err := app.InstalledRef(o.App, o.name, o.global)
 		if err != nil {
-			return nil, err
+			return launcher.Cleared{}, err
 		}
 
 		if r.Given {
-			return nil, app.Usage("test uses the locked version; omit the version").WithHint("mcpm test %s", r.Name)
+			return launcher.Cleared{}, app.Usage("test uses the locked version; omit the version").WithHint("mcpm test %s", r.Name)
 		}
 
-		in, err := app.Startable(ctx, o.App, r.Name, o.global)
+		in, err := app.FindInstalled(ctx, o.App, r.Name, o.global)
 		if err != nil {
-			return nil, err
+			return launcher.Cleared{}, err
 		}
 
-		gate := recall.NewGate(ctx, o.App)
-		defer gate.Close()
-
-		return in, gate.Admit(in)
+		return recall.Clear(ctx, o.App, in)
 	}
 
 	p := store.FindProject(o.Dir)
 
 	m, _, err := store.ReadManifest(p)
 	if err != nil {
-		return nil, err
+		return launcher.Cleared{}, err
 	}
 
 	if m == nil || len(m.Servers) == 0 {
-		return nil, core.Errorf(core.NotFound, "this directory has no mcp.json that describes a server").
+		return launcher.Cleared{}, core.Errorf(core.NotFound, "this directory has no mcp.json that describes a server").
 			WithHint("to test an installed server: mcpm test NAME; to describe your own: mcpm init")
 	}
 
 	name, _ := core.ParseMirrorName(m.Name) // Unpublished projects can have no name.
 
-	in := &launcher.Installed{Name: name, Project: p, Manifest: m, Bundle: p.Dir}
+	own := launcher.OwnDirectory(p, name, m)
 
-	return in, o.pack(ctx, in)
+	return own, o.pack(ctx, own.Server())
 }
 
 // pack makes the server of a project start from what mcpm publish would upload. If that cannot be packed, the files in the

@@ -27,12 +27,12 @@ func NewTools(a *app.App) *cobra.Command {
 		Example: "  mcpm tools postgres\n  mcpm tools postgres query\n  mcpm tools npm:time-mcp --yes --json",
 		Args:    app.Args(1, 2, "the name of a server, and optionally of a tool"),
 		RunE: func(c *cobra.Command, args []string) error {
-			in, err := o.find(c.Context(), args[0])
+			cleared, err := o.find(c.Context(), args[0])
 			if err != nil {
 				return err
 			}
 
-			return o.showTools(c.Context(), in, args[1:])
+			return o.showTools(c.Context(), cleared, args[1:])
 		},
 	}
 	o.flags(c)
@@ -41,8 +41,10 @@ func NewTools(a *app.App) *cobra.Command {
 }
 
 // showTools prints all tools of a server, or the one in only.
-func (o *target) showTools(ctx context.Context, in *launcher.Installed, only []string) error {
-	client, err := o.connect(ctx, in, nil)
+func (o *target) showTools(ctx context.Context, cleared launcher.Cleared, only []string) error {
+	in := cleared.Server()
+
+	client, err := o.connect(ctx, cleared, nil)
 	if err != nil {
 		return err
 	}

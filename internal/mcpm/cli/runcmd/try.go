@@ -30,12 +30,12 @@ func NewTry(a *app.App) *cobra.Command {
 				return serveInstalled(c.Context(), a, name, o.confined, o.allowHTTP)
 			}
 
-			in, err := o.admit(c.Context(), name)
+			cleared, err := o.admit(c.Context(), name)
 			if err != nil {
 				return err
 			}
 
-			if err := o.showTools(c.Context(), in, nil); err != nil {
+			if err := o.showTools(c.Context(), cleared, nil); err != nil {
 				return err
 			}
 

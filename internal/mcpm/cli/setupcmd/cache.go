@@ -214,7 +214,7 @@ func verifyCache(ctx context.Context, a *app.App, repair bool) (*cacheReport, er
 			dropped = dropped || k == core.Integrity
 
 			if err = drop(a, h, s.entry); err == nil {
-				err = a.Installer().Restore(ctx, s.project, s.name, s.entry)
+				err = a.Installer().Repair(ctx, s.project, s.name, s.entry)
 			}
 
 			if err == nil {
