@@ -3,7 +3,6 @@ package input
 import (
 	"strings"
 	"testing"
-	"time"
 )
 
 func TestAnswers(t *testing.T) {
@@ -32,14 +31,23 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// TestAnswersInTime reads hostile lines in a short time.
-func TestAnswersInTime(t *testing.T) {
-	begun := time.Now()
+// TestAnswersGivesUp: each start may read the whole line, so only the limit on starts keeps a hostile line from taking
+// quadratic time.
+func TestAnswersGivesUp(t *testing.T) {
+	const answer = `{"jsonrpc":"2.0","id":1,"result":{}}`
 
-	Answers([]byte(strings.Repeat("{", 1<<20) + `"jsonrpc"`))
-	Answers([]byte(strings.Repeat(`{"a":[`, 1<<17) + `"jsonrpc"`))
+	for braces, want := range map[int]int{maxStarts - 1: 1, maxStarts: 0, 1 << 20: 0} {
+		found, _ := Answers([]byte(strings.Repeat("{", braces) + answer))
+		if len(found) != want {
+			t.Errorf("after %d braces: got %d answers, want %d", braces, len(found), want)
+		}
+	}
+}
 
-	if d := time.Since(begun); d > 5*time.Second {
-		t.Errorf("it took %s", d)
+func BenchmarkAnswersInHostileLine(b *testing.B) {
+	line := []byte(strings.Repeat(`{"a":[`, 1<<17) + `"jsonrpc"`)
+
+	for b.Loop() {
+		Answers(line)
 	}
 }

@@ -237,15 +237,13 @@ func TestDoctorNeeds(t *testing.T) {
 // TestDoctorNeverHangs: a program that does not exit, or whose child keeps its output open, only costs its time limit.
 func TestDoctorNeverHangs(t *testing.T) {
 	w := healthy(t)
-	w.program("docker", "#!/bin/sh\n/bin/sleep 60 &\n/bin/sleep 60\n")
-	w.program("node", "#!/bin/sh\n/usr/bin/yes\n")
 
-	begun := time.Now()
+	// The programs run until the test removes its directory, so the test would hang if doctor waited for one.
+	hang := "while [ -d '" + w.root + "' ]; do /bin/sleep 1; done"
+	w.program("docker", "#!/bin/sh\n"+hang+" &\n"+hang+"\n")
+	w.program("node", "#!/bin/sh\n/usr/bin/yes | /usr/bin/head -c 10000000\n"+hang+"\n")
+
 	text := w.doctor()
-
-	if took := time.Since(begun); took > 20*time.Second {
-		t.Errorf("it took %s", took)
-	}
 
 	for _, want := range []string{"notice: the engine does not respond: no response within 4s", "problem: /bin/node does not work: no response"} {
 		if !strings.Contains(text, want) {

@@ -2,10 +2,10 @@ package cli_test
 
 import (
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -88,23 +88,33 @@ func TestComplete(t *testing.T) {
 	}
 }
 
+// silentHub is a transport that never responds.
+type silentHub struct{}
+
+func (silentHub) RoundTrip(r *http.Request) (*http.Response, error) {
+	<-r.Context().Done()
+	return nil, r.Context().Err()
+}
+
 // TestCompleteNeverHangs: if the hub does not respond, installed servers are suggested within a second.
 func TestCompleteNeverHangs(t *testing.T) {
 	w := newWorld(t)
 	w.stock()
 	w.must("install", "io.github.acme/tickets", "--yes", "--no-hosts", "-q")
+	w.http = &http.Client{Transport: silentHub{}}
 
-	done := make(chan struct{})
+	synctest.Test(t, func(t *testing.T) {
+		done := make(chan []string, 1)
 
-	silent := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-done }))
-	defer silent.Close()
-	defer close(done)
+		go func() { done <- w.completed("install", "i") }()
 
-	w.vars["MCPM_REGISTRY"] = silent.URL
-	begun := time.Now()
-
-	got := w.completed("install", "i")
-	if took := time.Since(begun); took > 3*time.Second || len(got) != 1 {
-		t.Errorf("%q after %s", got, took)
-	}
+		select {
+		case got := <-done:
+			if len(got) != 1 {
+				t.Errorf("got %q, want the installed server", got)
+			}
+		case <-time.After(time.Second):
+			t.Error("the completion still waits for the hub")
+		}
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -36,6 +37,7 @@ type world struct {
 	shown  []string
 	browse func(string) error
 	ring   secret.Store
+	http   *http.Client
 
 	accepted []osv.Exception // accepted has the exceptions of the operator for serveRecalls.
 }
@@ -146,7 +148,7 @@ func (w *world) env(io *term.IO) *app.Env {
 
 			return all
 		},
-		Dir: w.path("shop"), UserHome: w.path("home"), OS: "linux", Exe: w.exe,
+		Dir: w.path("shop"), UserHome: w.path("home"), OS: "linux", Exe: w.exe, HTTP: w.http,
 		Now: func() time.Time { return w.now },
 		Browse: func(url string) error {
 			w.shown = append(w.shown, url)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -79,7 +80,7 @@ func (m *memory) Delete(service, user string) error {
 
 func open(m *memory) *Keychain {
 	k := NewKeychain("mcpm", nil, nil)
-	k.ring, k.answer, k.unlock = m, 50*time.Millisecond, 200*time.Millisecond
+	k.ring = m
 	k.look = func(context.Context, func(string) string) (bool, error) { return false, nil }
 
 	return k
@@ -105,60 +106,59 @@ func TestKeychain(t *testing.T) {
 
 // TestKeychainThatHangs: callers don't hang with the keychain. Users get more time to unlock it, and a message.
 func TestKeychainThatHangs(t *testing.T) {
-	m := &memory{values: map[string]string{}, hang: make(chan struct{})}
-	defer close(m.hang)
+	synctest.Test(t, func(t *testing.T) {
+		m := &memory{values: map[string]string{}, hang: make(chan struct{})}
+		defer close(m.hang)
 
-	k := open(m)
-	start := time.Now()
+		k := open(m)
 
-	_, err := k.Get(t.Context(), []string{"a"})
-	if core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "did not respond within 50ms") {
-		t.Error(err)
-	}
+		_, err := k.Get(t.Context(), []string{"a"})
+		if core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "did not respond within 5s") {
+			t.Error(err)
+		}
 
-	if err := k.Put(t.Context(), map[string]string{"a": "1"}, nil); core.KindOf(err) != core.Unavailable {
-		t.Error(err)
-	}
+		if err := k.Put(t.Context(), map[string]string{"a": "1"}, nil); core.KindOf(err) != core.Unavailable {
+			t.Error(err)
+		}
 
-	told := false
-	k.Waiting = func() { told = true }
+		told := false
+		k.Waiting = func() { told = true }
 
-	k.look = func(context.Context, func(string) string) (bool, error) { return true, nil }
-	if _, err := k.Get(t.Context(), []string{"a"}); !told || err == nil || !strings.Contains(err.Error(), "did not respond within 200ms") {
-		t.Error(told, err)
-	}
+		k.look = func(context.Context, func(string) string) (bool, error) { return true, nil }
+		if _, err := k.Get(t.Context(), []string{"a"}); !told || err == nil || !strings.Contains(err.Error(), "did not respond within 1m0s") {
+			t.Error(told, err)
+		}
 
-	if took := time.Since(start); took > 5*time.Second {
-		t.Errorf("it took %s", took)
-	}
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
 
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-
-	if _, err := k.Get(ctx, []string{"a"}); !errors.Is(err, context.Canceled) {
-		t.Error(err)
-	}
+		if _, err := k.Get(ctx, []string{"a"}); !errors.Is(err, context.Canceled) {
+			t.Error(err)
+		}
+	})
 }
 
 // TestVaultWaitsOnce: a keychain that hangs costs its time limit only once for all secrets.
 func TestVaultWaitsOnce(t *testing.T) {
-	m := &memory{values: map[string]string{}, hang: make(chan struct{})}
-	defer close(m.hang)
+	synctest.Test(t, func(t *testing.T) {
+		m := &memory{values: map[string]string{}, hang: make(chan struct{})}
+		defer close(m.hang)
 
-	k := open(m)
-	looks := 0
-	k.look = func(context.Context, func(string) string) (bool, error) { looks++; return false, nil }
+		k := open(m)
+		looks := 0
+		k.look = func(context.Context, func(string) string) (bool, error) { looks++; return false, nil }
 
-	v := &Vault{Keychain: k, File: &File{Dir: t.TempDir()}}
-	for _, key := range []string{"a", "b", "c"} {
-		if kept, err := v.Put(t.Context(), key, "1"); err != nil || kept.Place != InFile || !strings.Contains(kept.Why.Error(), "did not respond") {
-			t.Errorf("%+v %v", kept, err)
+		v := &Vault{Keychain: k, File: &File{Dir: t.TempDir()}}
+		for _, key := range []string{"a", "b", "c"} {
+			if kept, err := v.Put(t.Context(), key, "1"); err != nil || kept.Place != InFile || !strings.Contains(kept.Why.Error(), "did not respond") {
+				t.Errorf("%+v %v", kept, err)
+			}
 		}
-	}
 
-	if err := v.Remove(t.Context(), InKeychain, []string{"a"}); core.KindOf(err) != core.Unavailable || looks != 1 {
-		t.Errorf("%v, asked %d times", err, looks)
-	}
+		if err := v.Remove(t.Context(), InKeychain, []string{"a"}); core.KindOf(err) != core.Unavailable || looks != 1 {
+			t.Errorf("%v, asked %d times", err, looks)
+		}
+	})
 }
 
 // TestLookAtABusThatHangs: a message bus accepts the connection, but does not respond.
@@ -183,16 +183,13 @@ func TestLookAtABusThatHangs(t *testing.T) {
 		return ""
 	}, nil)
 	k.answer = 100 * time.Millisecond
-	start := time.Now()
 
-	if _, err := k.Get(t.Context(), []string{"a"}); core.KindOf(err) != core.Unavailable {
-		t.Error(err)
+	_, err = k.Get(t.Context(), []string{"a"})
+	if core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "did not respond within 100ms") {
+		t.Errorf("got %v, want the end of the time limit", err)
 	}
 
-	if took := time.Since(start); took > 3*time.Second {
-		t.Errorf("it took %s", took)
-	}
-
+	k.answer = answerTime
 	k.Getenv = func(string) string { return "" }
 	if _, err := k.Get(t.Context(), []string{"a"}); err == nil || !strings.Contains(err.Error(), "without a desktop session") {
 		t.Error(err)

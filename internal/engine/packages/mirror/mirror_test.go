@@ -15,7 +15,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -23,6 +25,15 @@ const registry = "https://registry.test"
 
 // newOffline starts a mirror with one npm package and one PyPI project, which downloads nothing.
 func newOffline(t *testing.T, opts Options) string {
+	t.Helper()
+
+	s := httptest.NewServer(offlineHandler(t, opts))
+	t.Cleanup(s.Close)
+
+	return s.URL
+}
+
+func offlineHandler(t *testing.T, opts Options) http.Handler {
 	t.Helper()
 
 	opts.Dir, opts.Offline = t.TempDir(), true
@@ -61,10 +72,7 @@ func newOffline(t *testing.T, opts Options) string {
 		t.Fatal(err)
 	}
 
-	s := httptest.NewServer(m.Handler())
-	t.Cleanup(s.Close)
-
-	return s.URL
+	return m.Handler()
 }
 
 func write(t *testing.T, path, text string) {
@@ -210,26 +218,36 @@ func TestUncompressed(t *testing.T) {
 }
 
 func TestSlow(t *testing.T) {
-	tests := []struct {
-		name string
-		opts Options
-		min  time.Duration
-	}{
-		{"delay", Options{Delay: 50 * time.Millisecond}, 50 * time.Millisecond},
-		{"bandwidth", Options{Bandwidth: 100}, 100*time.Millisecond - oversleep},
-	}
-	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) {
-			url := newOffline(t, tt.opts)
-			begun := time.Now()
+	for name, opts := range map[string]Options{"delay": {Delay: time.Second}, "bandwidth": {Bandwidth: 10}} {
+		t.Run(name, func(t *testing.T) {
+			handler := offlineHandler(t, opts)
 
-			if _, body := get(t, url+"/npm/@acme/left/-/left-1.0.0.tgz", ""); body != "0123456789" {
-				t.Errorf("got %q", body)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				var sent atomic.Bool
 
-			if took := time.Since(begun); took < tt.min {
-				t.Errorf("took %s, want at least %s", took, tt.min)
-			}
+				response := httptest.NewRecorder()
+
+				go func() {
+					handler.ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/npm/@acme/left/-/left-1.0.0.tgz", nil))
+					sent.Store(true)
+				}()
+
+				time.Sleep(time.Second - 2*oversleep)
+
+				if sent.Load() {
+					t.Error("the response came too early")
+				}
+
+				time.Sleep(3 * oversleep)
+
+				if !sent.Load() {
+					t.Fatal("the response did not come after a second")
+				}
+
+				if got := response.Body.String(); got != "0123456789" {
+					t.Errorf("got %q, want the archive", got)
+				}
+			})
 		})
 	}
 }
