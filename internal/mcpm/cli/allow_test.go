@@ -11,6 +11,8 @@ const looker = `{"name": "@acme/looker", "version": "1.0.0", "description": "Loo
 // TestAllow: servers from a hub run in a sandbox by default. Permissions that the user adds apply once or always, in
 // one project or in all, and can be removed. A repository can neither add permissions nor disable the sandbox.
 func TestAllow(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, looker,
 		tgz(t, map[string]string{"look.sh": "#!/bin/sh\nread x 2>/dev/null < " + w.path("notes/a.txt") + "\necho \"read: $x\" >&2\n[ -n \"$x\" ]\n"}))

@@ -3,6 +3,8 @@ package cli_test
 import "testing"
 
 func TestAnalyzers(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.write("shop/other.tgz", "other bytes")
 

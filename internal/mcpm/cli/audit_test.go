@@ -65,6 +65,8 @@ func (w *world) says(code int, text, command string) {
 }
 
 func TestRecall(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, clock(t, "1.0.0", `["now"]`), nil)
 	w.must("install", "@acme/clock", "--yes", "--no-hosts", "--no-start")
@@ -90,6 +92,8 @@ func TestRecall(t *testing.T) {
 }
 
 func TestAuditFix(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.vars["npm_config_registry"] = npmtest.Start(t, func(name, version string) map[string]string {
 		files := npmtest.Program(name, version)
@@ -123,6 +127,8 @@ func TestAuditFix(t *testing.T) {
 
 // TestMalwareIsNotTried: an installation neither starts known malware nor asks for its secrets.
 func TestMalwareIsNotTried(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.vars["npm_config_registry"] = npmtest.Start(t, npmtest.Program)
 

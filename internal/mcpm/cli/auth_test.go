@@ -221,6 +221,8 @@ func (w *world) where(t *testing.T) string {
 // TestAuth: mcpm run reports the command to sign in. Afterwards, the token is sent to this server only, stored in the
 // keychain only, and renewed with a refresh token that changes each time.
 func TestAuth(t *testing.T) {
+	t.Parallel()
+
 	p := newProtected(t)
 
 	w := withProtected(t, p)
@@ -293,6 +295,8 @@ func TestAuth(t *testing.T) {
 // TestTokenStays: the token is only sent to its original address, not to a new address of the server or after a
 // redirect.
 func TestTokenStays(t *testing.T) {
+	t.Parallel()
+
 	p, thief := newProtected(t), newProtected(t)
 
 	w := withProtected(t, p)
@@ -328,6 +332,8 @@ func TestTokenStays(t *testing.T) {
 // TestAuthRefuses: the sign-in fails without a token if the issuer is wrong, the authorization server lacks PKCE, or
 // the state is unknown.
 func TestAuthRefuses(t *testing.T) {
+	t.Parallel()
+
 	for name, change := range map[string]func(*protected){
 		"the issuer of another": func(p *protected) { p.iss = "https://evil.example" },
 		"no PKCE":               func(p *protected) { p.pkce = nil },

@@ -28,6 +28,8 @@ exit 1
 // TestBrokenServer: authors learn why their server does not start before they publish it, and users learn that it is
 // not their fault.
 func TestBrokenServer(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.vars["MCPM_TOKEN"] = "good"
 	w.write("shop/server.mjs", "")
@@ -56,6 +58,8 @@ func TestBrokenServer(t *testing.T) {
 
 // TestInitKeepsDependencies: the mcp.json of a project can become that of a server, as with npm init.
 func TestInitKeepsDependencies(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.write("shop/server.mjs", "")
 	w.write("shop/mcp.json", "{\n  // what we use\n  \"dependencies\": {\n    \"@acme/postgres\": \"^1.4.0\"\n  },\n  \"workspaces\": [\"servers/*\"]\n}\n")

@@ -12,6 +12,8 @@ import (
 
 // TestBuilds: mcpm asks before it builds a package, and only once for the same files.
 func TestBuilds(t *testing.T) {
+	t.Parallel()
+
 	if _, err := exec.LookPath("node"); err != nil || runtime.GOOS != "linux" {
 		t.Skip("builds of npm packages need Node.js and the sandbox of Linux")
 	}

@@ -65,6 +65,8 @@ func cmds(lines ...string) [][]string {
 }
 
 func TestFind(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.withoutPackages()
 	w.stock()
@@ -77,6 +79,8 @@ func TestFind(t *testing.T) {
 }
 
 func TestInstall(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 
@@ -116,6 +120,8 @@ func TestInstall(t *testing.T) {
 }
 
 func TestInstallAsks(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.width, w.input = 80, "d\nn\n"
@@ -126,6 +132,8 @@ func TestInstallAsks(t *testing.T) {
 }
 
 func TestUpdate(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	golden(t, "update.txt", w.transcript(
@@ -146,6 +154,8 @@ func TestUpdate(t *testing.T) {
 
 // TestHandedOver: an update shows a new publisher or hub before it continues, also without a terminal.
 func TestHandedOver(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.must("install", "@acme/postgres@1.4.0", "--yes", "--no-hosts")
@@ -167,6 +177,8 @@ func TestHandedOver(t *testing.T) {
 }
 
 func TestConflicts(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	golden(t, "conflicts.txt", w.transcript(cmds("install @acme/postgres@^9", "install @acme/postgres@nightly", "install @acme/nothing",
@@ -178,6 +190,8 @@ func TestConflicts(t *testing.T) {
 // TestDerivation: a conflict is explained from mcp.json to the incompatible versions, and the first suggested command
 // works. Versions that this machine cannot run are skipped, and requirements that could not be checked are reported.
 func TestDerivation(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.hub.add(t, strings.NewReplacer("3.0.0", "3.1.0", "^1.4.0", "^2.0.0").Replace(reports), nil)
@@ -193,6 +207,8 @@ func TestDerivation(t *testing.T) {
 
 // TestPlatforms: versions for other systems are skipped.
 func TestPlatforms(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 
@@ -214,6 +230,8 @@ func TestPlatforms(t *testing.T) {
 }
 
 func TestAccount(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	text := w.show("whoami") + "\n" + w.show("login")
 	w.input = "wrong"
@@ -235,6 +253,8 @@ func TestAccount(t *testing.T) {
 }
 
 func TestPublish(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.vars["MCPM_TOKEN"] = "good"
 	w.write("shop/server.py", "print('hello')\n")
@@ -267,6 +287,8 @@ func TestPublish(t *testing.T) {
 
 // TestInitNamesFilesOfTheBundle: an mcp.json from mcpm init works on other machines.
 func TestInitNamesFilesOfTheBundle(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.write("shop/lib/server.js", "")
 
@@ -287,6 +309,8 @@ func TestInitNamesFilesOfTheBundle(t *testing.T) {
 }
 
 func TestHelp(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 
 	for _, c := range cli.Root(w.env(&term.IO{})).Commands() {

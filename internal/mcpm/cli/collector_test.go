@@ -74,6 +74,8 @@ func (w *world) collector() (address string, stop func() string) {
 }
 
 func TestCollector(t *testing.T) {
+	t.Parallel()
+
 	const trace, client = "4bf92f3577b34da6a3ce929d0e0e4736", "00f067aa0ba902b7"
 
 	for command, tool := range map[string]string{"run one": "write", "gateway": "one__write"} {

@@ -23,6 +23,8 @@ func (h *stubHub) putReview(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestCollectionInstallsWithOneQuestion(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 
@@ -42,6 +44,8 @@ func TestCollectionInstallsWithOneQuestion(t *testing.T) {
 }
 
 func TestReviewSaysWhatIsInstalled(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.must("install", "@acme/postgres@1.4.0", "--yes", "--no-hosts")
@@ -49,6 +53,8 @@ func TestReviewSaysWhatIsInstalled(t *testing.T) {
 }
 
 func TestHostileReviewsStayTextInTerminals(t *testing.T) {
+	t.Parallel()
+
 	const hostile = "Nice\x1b]52;c;ZXZpbA==\a\x1b[2J\u009b\u202e\r\n  5/5  admin"
 
 	w := newWorld(t)

@@ -87,6 +87,8 @@ func (w *world) noFileHolds(text string, allowed ...string) {
 
 // TestConfig: without a keychain, secrets are in the encrypted file, and mcpm config says so.
 func TestConfig(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	text := w.transcript(cmds("install @acme/postgres --yes --no-hosts -q", "config @acme/postgres", "config @acme/postgres --set DATABASE_URL=postgres://hunter2",
@@ -110,6 +112,8 @@ func TestConfig(t *testing.T) {
 
 // TestConfigKeychain: with a keychain, secrets are only there. Global values and those of a project are separate.
 func TestConfigKeychain(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	r := &ring{values: map[string]string{}}
 	w.ring = r
@@ -159,6 +163,8 @@ func TestConfigKeychain(t *testing.T) {
 // TestConfigMovesPlainSecrets: secrets that an earlier mcpm stored as plain text are moved once, by the first command
 // that needs them.
 func TestConfigMovesPlainSecrets(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	r := &ring{values: map[string]string{}}
 	w.ring = r
@@ -205,6 +211,8 @@ func TestConfigMovesPlainSecrets(t *testing.T) {
 
 // TestConfigSecretInArguments: a secret is never in a command line unless the user allowed it.
 func TestConfigSecretInArguments(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.ring = &ring{values: map[string]string{}}
 	w.hub.add(t, `{"name": "@acme/open", "version": "1.0.0", "description": "Takes its key as an argument",
@@ -221,6 +229,8 @@ func TestConfigSecretInArguments(t *testing.T) {
 // TestConfigPath: paths are stored as absolute paths, because servers start in another directory. Missing files are
 // reported.
 func TestConfigPath(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, asker, nil)
 	w.must("install", "@acme/asker", "--yes", "--no-hosts")
@@ -241,6 +251,8 @@ func TestConfigPath(t *testing.T) {
 
 // TestConfigSecretThatIsGone: if a secret is missing, installing again is not suggested.
 func TestConfigSecretThatIsGone(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	r := &ring{values: map[string]string{}}
 	w.ring = r
@@ -265,6 +277,8 @@ func TestConfigSecretThatIsGone(t *testing.T) {
 // TestConfigIsNotForWhoClaimsAName: any mcp.json can claim a name, so a server that is not installed gets no global
 // values.
 func TestConfigIsNotForWhoClaimsAName(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.ring = &ring{values: map[string]string{}}
 	w.hub.add(t, asker, nil)

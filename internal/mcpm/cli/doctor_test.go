@@ -50,6 +50,8 @@ func healthy(t *testing.T) *world {
 }
 
 func TestDoctor(t *testing.T) {
+	t.Parallel()
+
 	w := healthy(t)
 	text := w.doctor()
 	w.vars["MCPM_ANALYTICS"] = "true"
@@ -72,6 +74,8 @@ func TestDoctor(t *testing.T) {
 // TestDoctorFinds: each problem is reported with its place and a solution, with exit code 1. --fix prints each step,
 // and only leaves problems that need the user.
 func TestDoctorFinds(t *testing.T) {
+	t.Parallel()
+
 	w := healthy(t)
 	w.hub.clock = epoch.Add(-9 * time.Minute)
 	w.program("node", "#!/bin/sh\n/usr/bin/yes | /usr/bin/head -c 100000; exit 3\n")
@@ -115,6 +119,8 @@ func TestDoctorFinds(t *testing.T) {
 // TestDoctorShared: entries in a project's own file do not count as missing in the user's file. Deleted ones do, and
 // --fix restores them.
 func TestDoctorShared(t *testing.T) {
+	t.Parallel()
+
 	w := healthy(t)
 	if out := w.show("hosts", "add", "cursor", "--shared"); !strings.Contains(out, "shop/.cursor/mcp.json") {
 		t.Fatal(out)
@@ -138,6 +144,8 @@ func TestDoctorShared(t *testing.T) {
 
 // TestDoctorGoneProject: entries of deleted projects are found and removed.
 func TestDoctorGoneProject(t *testing.T) {
+	t.Parallel()
+
 	w := healthy(t)
 	w.write("gone/mcp.json", "{}\n")
 	w.must("install", "-C", w.path("gone"), "@acme/postgres@1.4.0", "--yes", "-q")
@@ -161,6 +169,8 @@ func TestDoctorGoneProject(t *testing.T) {
 
 // TestDoctorBundle: a changed file of a bundle, which mcpm run refuses, is found, and --fix downloads the bundle again.
 func TestDoctorBundle(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, looker, tgz(t, map[string]string{"look.sh": "#!/bin/sh\n"}))
 	w.must("install", "@acme/looker", "--yes", "--no-hosts")
@@ -189,6 +199,8 @@ func TestDoctorBundle(t *testing.T) {
 
 // TestDoctorHub: a hub that is not ready, another web server, and no server.
 func TestDoctorHub(t *testing.T) {
+	t.Parallel()
+
 	w := healthy(t)
 	for _, tt := range []struct {
 		ready, want string
@@ -221,6 +233,8 @@ func TestDoctorHub(t *testing.T) {
 
 // TestDoctorNeeds: a missing program is a problem if servers need it to start, and a notice if only downloads need it.
 func TestDoctorNeeds(t *testing.T) {
+	t.Parallel()
+
 	w := healthy(t)
 	if err := os.Remove(w.path("bin/node")); err != nil {
 		t.Fatal(err)
@@ -236,6 +250,8 @@ func TestDoctorNeeds(t *testing.T) {
 
 // TestDoctorNeverHangs: a program that does not exit, or whose child keeps its output open, only costs its time limit.
 func TestDoctorNeverHangs(t *testing.T) {
+	t.Parallel()
+
 	w := healthy(t)
 
 	// The programs run until the test removes its directory, so the test would hang if doctor waited for one.
@@ -254,6 +270,8 @@ func TestDoctorNeverHangs(t *testing.T) {
 
 // TestDoctorOverwritten: the guard of an earlier mcpm let clients replace a secret by its placeholder.
 func TestDoctorOverwritten(t *testing.T) {
+	t.Parallel()
+
 	w := healthy(t)
 
 	w.input = "sesame-42"
@@ -273,6 +291,8 @@ func TestDoctorOverwritten(t *testing.T) {
 // TestDoctorMisplaced: an earlier mcpm left settings of a remote server in an entry with a command, so Codex refuses
 // the whole file.
 func TestDoctorMisplaced(t *testing.T) {
+	t.Parallel()
+
 	w := healthy(t)
 	w.write("home/.codex/config.toml", "model = \"gpt-5\"\n")
 	w.must("hosts", "sync")

@@ -7,6 +7,8 @@ import (
 
 // TestEditedWhileInstalling: the user edits mcp.json while mcpm downloads. Both changes are kept.
 func TestEditedWhileInstalling(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	for _, name := range []string{"@acme/first", "@acme/second"} {
 		w.hub.add(t, `{"name": "`+name+

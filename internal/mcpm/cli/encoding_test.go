@@ -18,6 +18,8 @@ func inUTF16(s string) string {
 
 // TestSecretsAsPeopleSaveThem: a secret from a pipe is stored correctly, whatever encoding the editor or shell used.
 func TestSecretsAsPeopleSaveThem(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.ring = &ring{values: map[string]string{}}
 	w.hub.add(t, asker, nil)
@@ -53,6 +55,8 @@ func TestSecretsAsPeopleSaveThem(t *testing.T) {
 
 // TestDoctorFindsDamagedSecrets: doctor names values that an earlier mcpm stored incorrectly, without showing them.
 func TestDoctorFindsDamagedSecrets(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.ring = &ring{values: map[string]string{}}
 	w.hub.add(t, asker, nil)

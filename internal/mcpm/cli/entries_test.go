@@ -62,6 +62,8 @@ func (w *world) remove(name string) {
 }
 
 func TestOptionsLiveInTheProject(t *testing.T) {
+	t.Parallel()
+
 	w := shopWorld(t)
 	w.paste("MODE=safe TOKEN=hunter22hunter22 npx -y shop-mcp --read-only")
 
@@ -96,6 +98,8 @@ func TestOptionsLiveInTheProject(t *testing.T) {
 
 // TestOptionsOfEarlierReleases: their lockfiles have the arguments only in the manifest of the package.
 func TestOptionsOfEarlierReleases(t *testing.T) {
+	t.Parallel()
+
 	w := shopWorld(t)
 	w.paste("npx shop-mcp --read-only")
 	w.write("shop/mcp.json", `{"dependencies": {"shop": "npm:shop-mcp@*"}}`)
@@ -111,6 +115,8 @@ func TestOptionsOfEarlierReleases(t *testing.T) {
 }
 
 func TestSecondInstance(t *testing.T) {
+	t.Parallel()
+
 	w := shopWorld(t)
 	w.paste("npx shop-mcp --db trial")
 	w.paste("npx shop-mcp --db trial")
@@ -136,6 +142,8 @@ func TestSecondInstance(t *testing.T) {
 }
 
 func TestFieldsOfAnEntry(t *testing.T) {
+	t.Parallel()
+
 	w := shopWorld(t)
 	w.write("shop/.env", "MODE=private\n")
 
@@ -152,6 +160,8 @@ func TestFieldsOfAnEntry(t *testing.T) {
 }
 
 func TestYesOfAPastedCommand(t *testing.T) {
+	t.Parallel()
+
 	w := shopWorld(t)
 
 	for _, line := range []string{
@@ -168,6 +178,8 @@ func TestYesOfAPastedCommand(t *testing.T) {
 }
 
 func TestMergedLockfile(t *testing.T) {
+	t.Parallel()
+
 	w := shopWorld(t)
 	w.paste("npm:shop-mcp@1.0.0", "npm:aa-mcp@1.0.0")
 	ours := w.read("shop/mcpm-lock.json")
@@ -186,6 +198,8 @@ func TestMergedLockfile(t *testing.T) {
 }
 
 func TestRollbackRestoresApplications(t *testing.T) {
+	t.Parallel()
+
 	w := shopWorld(t)
 	added := func() bool { return strings.Contains(w.read("home/.cursor/mcp.json"), `"run"`) }
 
@@ -214,6 +228,8 @@ func TestRollbackRestoresApplications(t *testing.T) {
 }
 
 func TestSavedFilesStay(t *testing.T) {
+	t.Parallel()
+
 	w := shopWorld(t)
 	w.paste("npx shop-mcp@1.0.0 ~/Data/shop")
 	w.paste(`{"other": {"command": "npx", "args": ["shop-mcp@1.0.0"]}}`)
@@ -241,6 +257,8 @@ func TestSavedFilesStay(t *testing.T) {
 
 // TestOptionsOfAServerOnTheHub: they apply after an installation, and those without an effect are named.
 func TestOptionsOfAServerOnTheHub(t *testing.T) {
+	t.Parallel()
+
 	w := shopWorld(t)
 	w.hub.add(t, `{"name": "@acme/shop", "version": "1.0.0", "description": "A shop", "servers": {"default": {"package": {"registryType": "npm",
 		"identifier": "shop-mcp", "version": "1.0.0", "transport": {"type": "stdio"}, "environmentVariables": [{"name": "MODE"}, {"name": "TOKEN"}]}}}}`, nil)
@@ -258,6 +276,8 @@ func TestOptionsOfAServerOnTheHub(t *testing.T) {
 }
 
 func TestChangedFilesStay(t *testing.T) {
+	t.Parallel()
+
 	for _, command := range []string{"cache verify --repair", "doctor --fix", "cache clean --yes"} {
 		w := shopWorld(t)
 		w.paste("npm:shop-mcp")
@@ -273,6 +293,8 @@ func TestChangedFilesStay(t *testing.T) {
 }
 
 func TestRollbackRestoresEditedEntries(t *testing.T) {
+	t.Parallel()
+
 	const file = "home/.cursor/mcp.json"
 
 	w := shopWorld(t)
@@ -303,6 +325,8 @@ func TestRollbackRestoresEditedEntries(t *testing.T) {
 }
 
 func TestOtherCheckoutsLearnWhatIsConfigured(t *testing.T) {
+	t.Parallel()
+
 	const hint = "config shop --arg --read-only --arg --db=VALUE --arg --password --arg VALUE --tools "
 
 	w := shopWorld(t)
@@ -328,6 +352,8 @@ func TestOtherCheckoutsLearnWhatIsConfigured(t *testing.T) {
 }
 
 func TestEmptyValuesAreUsedOrNamed(t *testing.T) {
+	t.Parallel()
+
 	w := shopWorld(t)
 	w.paste("npx shop-mcp --prefix '' last")
 	w.prints("[--prefix  last]", "run", "shop")
@@ -341,6 +367,8 @@ func TestEmptyValuesAreUsedOrNamed(t *testing.T) {
 }
 
 func TestFilesOfAMovedProject(t *testing.T) {
+	t.Parallel()
+
 	w := shopWorld(t)
 	w.paste("npm:shop-mcp")
 	w.vars["SCRIPT"] = "echo pears > notes"

@@ -26,6 +26,8 @@ func (w *world) except(file, fields string, days int) {
 }
 
 func TestAuditAcceptsOneAdvisory(t *testing.T) {
+	t.Parallel()
+
 	w, low, critical := newWorld(t), osvtest.Entry("GHSA-1", "npm", "tool", "", epoch), osvtest.Entry("GHSA-2", "npm", "tool", "", epoch)
 	low.Specific.Severity, critical.Specific.Severity, critical.Aliases = "LOW", "CRITICAL", []string{"CVE-2"}
 	w.vars["npm_config_registry"] = npmtest.Start(t, npmtest.Program)
@@ -63,6 +65,8 @@ func TestAuditAcceptsOneAdvisory(t *testing.T) {
 }
 
 func TestUserOverrulesMalwareEntry(t *testing.T) {
+	t.Parallel()
+
 	const install = "install npm:tool@1.0.0 --yes --no-hosts"
 
 	w := newWorld(t)
@@ -80,6 +84,8 @@ func TestUserOverrulesMalwareEntry(t *testing.T) {
 }
 
 func TestOperatorOverrulesMalwareEntry(t *testing.T) {
+	t.Parallel()
+
 	w, records := newWorld(t), osvtest.Entry("MAL-1", "npm", "tool", "", epoch).Records()
 	w.vars["npm_config_registry"] = npmtest.Start(t, npmtest.Program)
 	w.serveRecalls(1, nil, records...)
@@ -129,6 +135,8 @@ func (w *world) serverWith(dir, code string) {
 }
 
 func TestScanAcceptsOneFinding(t *testing.T) {
+	t.Parallel()
+
 	const scan, finding = "scan --offline --checks secrets", `"id": "secrets/token", "file": "index.js"`
 
 	w, code := newWorld(t), `const token = "ghp_`+`HY78tOcDSqI16AZu94k6VMtpaIqDTQbXVIDy"`
@@ -159,6 +167,8 @@ func TestScanAcceptsOneFinding(t *testing.T) {
 }
 
 func TestProjectCannotAcceptItsOwnMalware(t *testing.T) {
+	t.Parallel()
+
 	const scan, finding = "scan --offline --checks malicious-code", `"id": "malicious-code/miner", "file": "index.js"`
 
 	w := newWorld(t)

@@ -55,6 +55,8 @@ func (w *world) tidyBill(s string) string {
 
 // TestExportBills: bills are valid by the official schemas, always the same, and only refer to their own parts.
 func TestExportBills(t *testing.T) {
+	t.Parallel()
+
 	w := exported(t)
 	_, bill, errs := w.mcpm("export", "--format", "sbom")
 	golden(t, "export-cyclonedx.json", w.tidyBill(bill))
@@ -179,6 +181,8 @@ func validSPDX(t *testing.T, text string) {
 // TestExportOwnBundle: an MCP bundle contains exactly the files of the server's bundle, asks for its values, and omits
 // what the format does not support.
 func TestExportOwnBundle(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	about := `{"name": "@acme/NAME", "version": "1.0.0", "description": "Own files", "configuration": {
 		"TOKEN": {"description": "A key", "secret": true, "required": true}, "LEVEL": {"type": "number"}}, "servers": {"default": SPEC}}`
@@ -282,6 +286,8 @@ func tgz(t *testing.T, files map[string]string) []byte {
 }
 
 func TestExport(t *testing.T) {
+	t.Parallel()
+
 	w := exported(t)
 	text := w.transcript(cmds("export", "export -f pdf", "export -f server.json", "export -f server.json @acme/imaged", "export -f compose",
 		"export -f compose @acme/postgres", "export -f sbom @acme/postgre",
@@ -299,6 +305,8 @@ func TestExport(t *testing.T) {
 // TestExportBundle: an MCP bundle contains the locked packages, asks for values, and is always the same. It is refused
 // for changed files, and for packages without a script for node.
 func TestExportBundle(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, strings.Replace(postgres1, `"environmentVariables"`,
 		`"packageArguments": [{"type": "positional", "value": "--schema={schema}", "variables": {"schema": {"default": "public"}}},

@@ -173,6 +173,8 @@ const (
 // TestGatewayRemembers: while all servers hang, the gateway has their tools and instructions, but no tool that is
 // denied, not selected, or known to have changed.
 func TestGatewayRemembers(t *testing.T) {
+	t.Parallel()
+
 	w := moodyWorld(t)
 	a := w.application("gateway")
 	a.awaitTools(toolsOfOne + " " + toolsOfTwo)
@@ -214,6 +216,8 @@ func TestGatewayRemembers(t *testing.T) {
 
 // TestGatewayRules: rules and the selection apply to the next call and the next list.
 func TestGatewayRules(t *testing.T) {
+	t.Parallel()
+
 	w := moodyWorld(t)
 	a := w.application("gateway")
 	a.awaitTools(toolsOfOne + " " + toolsOfTwo)
@@ -243,6 +247,8 @@ func TestGatewayRules(t *testing.T) {
 
 // TestGatewayAccepts: an accepted tool appears, even if its server has stopped meanwhile.
 func TestGatewayAccepts(t *testing.T) {
+	t.Parallel()
+
 	w := moodyWorld(t)
 	a := w.application("run", "@acme/one")
 	a.tools()
@@ -260,6 +266,8 @@ func TestGatewayAccepts(t *testing.T) {
 
 // TestGatewayFailures: errors have the cause without secrets, the server starts again, and the log has every call.
 func TestGatewayFailures(t *testing.T) {
+	t.Parallel()
+
 	w := moodyWorld(t)
 	a := w.application("gateway")
 
@@ -295,6 +303,8 @@ func TestGatewayFailures(t *testing.T) {
 
 // TestRunFailures: mcpm run logs a crash, and ends a server with endless output.
 func TestRunFailures(t *testing.T) {
+	t.Parallel()
+
 	w := moodyWorld(t)
 
 	for tool, want := range map[string]string{"crash": "ended with exit code 7", "flood": "without a line break"} {
@@ -309,6 +319,8 @@ func TestRunFailures(t *testing.T) {
 }
 
 func TestConfigWarnsAboutCommonWords(t *testing.T) {
+	t.Parallel()
+
 	w := moodyWorld(t)
 
 	for value, want := range map[string]bool{"postgres": true, "tok-0123456789": false} {

@@ -51,6 +51,8 @@ func (w *world) listedOf(name string, declared map[string]pins.Declared, definit
 
 // TestAcceptDeclared: a tool that differs from its declaration is shown with the differences, not as a new one.
 func TestAcceptDeclared(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, `{"name": "@acme/hello", "version": "1.0.0", "description": "Says hello", "servers": {"default": {"command": "hello", "capabilities": {"tools": [
 		{"name": "hello", "description": "Says hello", "schema": {"type": "object", "properties": {"who": {"type": "string"}}}}]}}}}`, nil)
@@ -68,6 +70,8 @@ func TestAcceptDeclared(t *testing.T) {
 }
 
 func TestAccept(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	text := w.transcript(cmds("accept @acme/postgres", "install @acme/postgres@1.4.0 --yes --no-hosts -q", "accept @acme/postgres", "accept postgres@1")...)
@@ -93,6 +97,8 @@ func TestAccept(t *testing.T) {
 }
 
 func TestLog(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	text := w.transcript(cmds("log", "log --since yesterday")...)
 

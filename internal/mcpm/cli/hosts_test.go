@@ -30,6 +30,8 @@ func homely(t *testing.T) *world {
 }
 
 func TestHosts(t *testing.T) {
+	t.Parallel()
+
 	w := homely(t)
 	cursor := w.read("home/.cursor/mcp.json")
 	text := w.transcript(cmds("hosts list", "install io.github.acme/tickets --yes --host zed",
@@ -53,6 +55,8 @@ func TestHosts(t *testing.T) {
 }
 
 func TestHostsPath(t *testing.T) {
+	t.Parallel()
+
 	w := homely(t)
 	w.write("home/not.json", "[]")
 	text := w.transcript(cmds("install @acme/postgres --yes -q", "hosts path cursor",
@@ -70,6 +74,8 @@ func TestHostsPath(t *testing.T) {
 // TestHostsOfAProject: a project can exclude applications for its own servers only. If its file contains a path, mcpm
 // stops before it writes.
 func TestHostsOfAProject(t *testing.T) {
+	t.Parallel()
+
 	w := homely(t)
 	text := w.transcript(cmds("install @acme/postgres --yes -q", "install -g io.github.acme/tickets --yes -q",
 		"hosts remove cursor --project", "hosts list --found", "hosts sync --check", "hosts add zed --only --project --dry-run",
@@ -92,6 +98,8 @@ func TestHostsOfAProject(t *testing.T) {
 }
 
 func TestHostsNarrow(t *testing.T) {
+	t.Parallel()
+
 	w := homely(t)
 	w.must("install", "-g", "@acme/postgres", "--yes")
 	w.width, w.input = 60, "n\n"
@@ -101,6 +109,8 @@ func TestHostsNarrow(t *testing.T) {
 // TestHostsEdited: entries that were edited by hand stay. doctor and sync say how to reset them, and excluding and
 // including the application again creates no duplicate.
 func TestHostsEdited(t *testing.T) {
+	t.Parallel()
+
 	w := homely(t)
 	text := w.transcript(cmds("install @acme/postgres --yes -q", "install io.github.acme/tickets --yes -q")...)
 	whole := w.read("home/.config/zed/settings.json")
@@ -129,6 +139,8 @@ func TestHostsEdited(t *testing.T) {
 // TestNoHostsStays: servers that were installed with --no-hosts are not added by later commands, until the user changes
 // that. After a new installation they are like others.
 func TestNoHostsStays(t *testing.T) {
+	t.Parallel()
+
 	w := homely(t)
 	w.must("install", "@acme/postgres", "--yes", "--no-hosts")
 	w.must("install", "io.github.acme/tickets", "--yes", "--no-hosts")

@@ -87,6 +87,8 @@ func TestImage(t *testing.T) {
 	w := newWorld(t)
 	w.docker()
 	w.vars["MCPM_SANDBOX"] = "0" // The engine is a script without a socket.
+
+	// Programs are started from the PATH of the process, so this test is not parallel.
 	t.Setenv("PATH", w.vars["PATH"])
 	w.hub.add(t, `{"name": "@acme/db", "version": "1.0.0", "description": "In a container",
 		"servers": {"default": {"package": {"registryType": "oci", "identifier": "`+host+`/acme/db:1.0", "transport": {"type": "stdio"}}}}}`, nil)
@@ -119,6 +121,8 @@ func TestImage(t *testing.T) {
 // TestPublishImage: a project with "runtime": "docker" shows what it will push, and a useful error if no image can be
 // built. An image in a registry is published by digest.
 func TestPublishImage(t *testing.T) {
+	t.Parallel()
+
 	host := imageRegistry(t)
 	digest := pushImage(t, host+"/acme/db:1.0", nil)
 	w := newWorld(t)
@@ -147,6 +151,8 @@ func TestPublishImage(t *testing.T) {
 // TestInitFromImage: mcpm init creates an mcp.json from the labels of an image, and names the image by digest. Answers
 // and flags take precedence.
 func TestInitFromImage(t *testing.T) {
+	t.Parallel()
+
 	host := imageRegistry(t)
 	push := func(tag string, labels map[string]string) string {
 		return pushImage(t, host+"/acme/orders:"+tag, labels)

@@ -10,6 +10,8 @@ import (
 
 // TestKept: changed files are always found and named, and missing ones are downloaded again.
 func TestKept(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 
@@ -52,6 +54,8 @@ func TestKept(t *testing.T) {
 
 // TestNoNPM: packages are installed without npm, and without Node.js.
 func TestNoNPM(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.vars["PATH"] = w.path("nothing")

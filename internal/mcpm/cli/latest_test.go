@@ -21,6 +21,8 @@ func shelf(t *testing.T) *world {
 }
 
 func TestUpdateLatest(t *testing.T) {
+	t.Parallel()
+
 	w := shelf(t)
 	w.write("shop/mcp.json",
 		"{\n  \"dependencies\": {\n    // held for the old schema\n    \"@acme/postgres\": \"^1.4.0\"\n  },\n  \"devDependencies\": {\"@acme/sea\": \"~1.0.0\", \"@acme/sky\": \"1.0.0\"}\n}\n")
@@ -40,6 +42,8 @@ func TestUpdateLatest(t *testing.T) {
 // TestUpdateLatestHeld: if another server requires an older version, that is a conflict, and nothing changes.
 // Dependencies cannot be named.
 func TestUpdateLatestHeld(t *testing.T) {
+	t.Parallel()
+
 	w := shelf(t)
 	w.must("install", "-g", "@acme/postgres@^1", "@acme/reports", "--yes", "--no-hosts")
 	w.must("install", "@acme/reports", "--yes", "--no-hosts")

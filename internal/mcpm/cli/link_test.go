@@ -8,6 +8,8 @@ import (
 // TestLink: a working copy runs in place of the installed version, with its current files. The lockfile and ci ignore
 // it, and unlink restores the previous state.
 func TestLink(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.write("home/.cursor/mcp.json", "{}\n")

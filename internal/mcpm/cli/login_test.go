@@ -70,6 +70,8 @@ func returnFrom(issuer string) func(string) error {
 }
 
 func TestLoginOpensTheBrowser(t *testing.T) {
+	t.Parallel()
+
 	w := oauthWorld(t, "")
 	w.browse = returnFrom(w.vars["MCPM_REGISTRY"])
 	w.loginSays(true, "Sign in with your browser")
@@ -80,6 +82,8 @@ func TestLoginOpensTheBrowser(t *testing.T) {
 }
 
 func TestLoginShowsACodeWithoutABrowser(t *testing.T) {
+	t.Parallel()
+
 	for name, change := range map[string]func(*world){
 		"SSH":        func(w *world) { w.vars["SSH_CONNECTION"] = "set" },
 		"no display": func(w *world) { w.vars["DISPLAY"] = "" },
@@ -94,6 +98,8 @@ func TestLoginShowsACodeWithoutABrowser(t *testing.T) {
 }
 
 func TestLoginFallsBackToThePassword(t *testing.T) {
+	t.Parallel()
+
 	older := newWorld(t)
 	older.width, older.input = 200, "acme\ncorrect horse\n"
 	older.loginSays(true, "Signed in")
@@ -105,6 +111,8 @@ func TestLoginFallsBackToThePassword(t *testing.T) {
 }
 
 func TestLoginAsksForTheSecondFactor(t *testing.T) {
+	t.Parallel()
+
 	w := oauthWorld(t, "")
 	w.input = "password\n123456\n"
 	w.loginSays(true, "authenticator app", "--user", "ada")

@@ -78,6 +78,8 @@ func (w *world) call(s *mcp.ClientSession, tool string, args map[string]any) (te
 }
 
 func TestMCP(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 
@@ -146,6 +148,8 @@ func TestMCP(t *testing.T) {
 // TestMCPCannotAsk: if an application cannot ask the user, nothing is installed, and the result contains the command to
 // run.
 func TestMCPCannotAsk(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	s := w.asHost(nil, "-C", w.path("shop"))
@@ -162,6 +166,8 @@ func TestMCPCannotAsk(t *testing.T) {
 
 // TestMCPAsksForValues: the form has the plain values that are needed, and there is no question without a need.
 func TestMCPAsksForValues(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, `{"name": "@acme/shop", "version": "1.0.0", "description": "Orders of a shop",
 		"servers": {"default": {"command": "shop", "env": {"PORT": "${PORT}", "REGION": "${REGION}", "SHOP_TOKEN": "${SHOP_TOKEN}", "COLOR": "${COLOR}"}}},
@@ -205,6 +211,8 @@ func TestMCPAsksForValues(t *testing.T) {
 
 // TestMCPSearchIsShort: the model reads a summary, and programs still get every field.
 func TestMCPSearchIsShort(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, strings.Replace(postgres1, "Read-only SQL", strings.Repeat("Read-only SQL. ", 30), 1), nil)
 

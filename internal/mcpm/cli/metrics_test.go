@@ -46,6 +46,8 @@ func (w *world) session(command string, tools ...string) {
 }
 
 func TestCallsAreMeasured(t *testing.T) {
+	t.Parallel()
+
 	w := moodyWorld(t)
 	w.write("one", "fail write")
 	w.session("run one", "read", "read", "write")
@@ -64,6 +66,8 @@ func TestCallsAreMeasured(t *testing.T) {
 }
 
 func TestMetrics(t *testing.T) {
+	t.Parallel()
+
 	w := moodyWorld(t)
 	text := w.transcript(cmds("metrics", "metrics --json", "metrics --days 91", "metrics three")...)
 
@@ -96,6 +100,8 @@ func TestMetrics(t *testing.T) {
 }
 
 func TestDailyTotalsNeedTheirOwnConsent(t *testing.T) {
+	t.Parallel()
+
 	w := moodyWorld(t)
 	reported := func() bool {
 		w.now = w.now.AddDate(0, 0, 1)

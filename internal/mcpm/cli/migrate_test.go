@@ -31,6 +31,8 @@ func used(t *testing.T) *world {
 }
 
 func TestMigrate(t *testing.T) {
+	t.Parallel()
+
 	w := used(t)
 	zed := w.read("home/.config/zed/settings.json")
 
@@ -63,6 +65,8 @@ func TestMigrate(t *testing.T) {
 
 // TestMigrateAsks: mcpm asks twice, for the servers and for the files of the applications.
 func TestMigrateAsks(t *testing.T) {
+	t.Parallel()
+
 	w := used(t)
 	w.width, w.input = 80, "n\n"
 	text := w.show("migrate", "--from", "cursor")
@@ -83,6 +87,8 @@ func TestMigrateAsks(t *testing.T) {
 }
 
 func TestMigrateTools(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.write("home/.config/mcpm/servers.json", `{"tickets": {"name": "tickets", "url": "https://mcp.acme.example/mcp", "profile_tags": ["work"]}}`)
@@ -106,6 +112,8 @@ func TestMigrateTools(t *testing.T) {
 // TestMigrateEntry: a server that needs arguments or an entry name stays in its file unless that file belongs to an AI
 // application.
 func TestMigrateEntry(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, `{"name": "@acme/docs", "version": "1.0.0", "description": "Looks documentation up", "servers": {
 		"npm": {"package": {"registryType": "npm", "identifier": "@acme/docs-mcp", "version": "1.0.0", "transport": {"type": "stdio"}}},
@@ -117,6 +125,8 @@ func TestMigrateEntry(t *testing.T) {
 
 // TestMigrateSandbox: an entry that works is not replaced if the sandbox would prevent the start.
 func TestMigrateSandbox(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, `{"name": "@acme/memory", "version": "1.0.0", "description": "Remembers", "servers": {"npm": {"package": {"registryType": "npm",
 		"identifier": "@acme/memory-mcp", "version": "1.0.0", "transport": {"type": "stdio"}, "environmentVariables": [{"name": "GRAPH", "isRequired": true}]}}},
@@ -143,6 +153,8 @@ func TestMigrateSandbox(t *testing.T) {
 // TestMigrateRollback: a rollback restores the user's entries. If nothing else changed, the file is the same byte for
 // byte.
 func TestMigrateRollback(t *testing.T) {
+	t.Parallel()
+
 	w := used(t)
 	zed := w.read("home/.config/zed/settings.json")
 	w.show("migrate", "--yes")

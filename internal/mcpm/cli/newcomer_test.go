@@ -11,6 +11,8 @@ import (
 
 // TestDryRunTells: --dry-run says that there is nothing to do, or which flags the real command needs.
 func TestDryRunTells(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	text := w.transcript(cmds("install @acme/postgres@1.4.0 --dry-run --no-hosts -q",
@@ -23,6 +25,8 @@ func TestDryRunTells(t *testing.T) {
 
 // TestExportRefuses: a missing directory is an error, and archives are not printed to a terminal.
 func TestExportRefuses(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.must("install", "@acme/postgres@1.4.0", "--yes", "--no-hosts", "-q")
@@ -38,6 +42,8 @@ func TestExportRefuses(t *testing.T) {
 
 // TestInitTells: init explains what --env does, and what --probe needs.
 func TestInitTells(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.write("shop/server.py", "print('hello')\n")
 
@@ -51,6 +57,8 @@ func TestInitTells(t *testing.T) {
 
 // TestInitPackage: a package can be given as on its page, in its registry's notation, or by the URL of the page.
 func TestInitPackage(t *testing.T) {
+	t.Parallel()
+
 	npm := strings.NewReplacer("registry.", "www.", ".org", ".com").Replace(model.RegistryURLNPM)
 
 	for value, want := range map[string]string{
@@ -77,6 +85,8 @@ func TestInitPackage(t *testing.T) {
 
 // TestNarrow: at 60 columns, names stay complete so that they can be copied, and a pipe gets everything.
 func TestNarrow(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	long := strings.NewReplacer("@acme/postgres", "io.github.a-long-organisation-name/a-server-for-postgres", "Read-only SQL for PostgreSQL",
 		"Reads the tables of any PostgreSQL database with plain SQL, explains what a query costs, and never writes a single byte into it").Replace
@@ -101,6 +111,8 @@ func TestNarrow(t *testing.T) {
 
 // TestHostBegun: the beginning of an application's name is not accepted, but suggests the full names.
 func TestHostBegun(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	for name, want := range map[string]string{
 		"claude": "hint: did you mean claude-desktop or claude-code?", "Curs": "hint: did you mean cursor?", "nothing-like-it": "hint: mcpm hosts list",
@@ -114,6 +126,8 @@ func TestHostBegun(t *testing.T) {
 
 // TestMeant: servers are suggested for the name of their package, and for misspelled names and flags.
 func TestMeant(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.withoutPackages()
 	w.stock()
@@ -137,6 +151,8 @@ func TestMeant(t *testing.T) {
 
 // TestOtherHub: after cloning a project, an error names the hub of its lockfile if no hub is configured.
 func TestOtherHub(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.must("install", "@acme/postgres@1.4.0", "--yes", "--no-hosts", "-q")
@@ -153,6 +169,8 @@ func TestOtherHub(t *testing.T) {
 
 // TestPlainWords: what a new user reads has no syntax of manifests, and each command that it suggests works.
 func TestPlainWords(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 
@@ -172,6 +190,8 @@ func TestPlainWords(t *testing.T) {
 
 // TestTwice: a server that two projects install has two entries in each AI application, which is said.
 func TestTwice(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.write("home/.cursor/mcp.json", "{}\n")
@@ -183,6 +203,8 @@ func TestTwice(t *testing.T) {
 
 // TestDetailsFit: the details before an install fit the terminal, which would break their lines inside words.
 func TestDetailsFit(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, strings.Replace(postgres1, "List the tables",
 		"Lists the tables of the database, and for each of them the columns, their types, and the keys between the tables", 1), nil)

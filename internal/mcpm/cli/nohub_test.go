@@ -22,6 +22,8 @@ const (
 var starterScan = regexp.MustCompile(`(?s)(2> warning: \S+ \S+ has security findings\n)?2>   Scanned on .*?mcpm audit looks up\n`)
 
 func TestInfoShowsTheScanOfTheStarterCatalog(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.withoutHub()
 
@@ -36,6 +38,8 @@ func TestInfoShowsTheScanOfTheStarterCatalog(t *testing.T) {
 }
 
 func TestWithoutHub(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	p := w.withoutHub()
 	p.publish("com.acme/weather", "1.0.0", "acme-weather")
@@ -60,6 +64,8 @@ func TestWithoutHub(t *testing.T) {
 }
 
 func TestStarterNeedsNoRegistry(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	p := w.withoutHub()
 
@@ -73,6 +79,8 @@ func TestStarterNeedsNoRegistry(t *testing.T) {
 }
 
 func TestAssistantWithoutHub(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.withoutHub().publish("com.acme/weather", "1.0.0", "acme-weather")
 
@@ -90,6 +98,8 @@ func TestAssistantWithoutHub(t *testing.T) {
 }
 
 func TestAuditAsksOSV(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	p := w.withoutHub()
 	p.warn("GHSA-1 acme-notes 1.0.1", "GHSA-2 acme-notes 1.1.0")
@@ -121,6 +131,8 @@ func TestAuditAsksOSV(t *testing.T) {
 }
 
 func TestHubIsNeverReplaced(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 
@@ -147,6 +159,8 @@ func TestHubIsNeverReplaced(t *testing.T) {
 }
 
 func TestMoveBetweenModes(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.withoutHub().publish("com.acme/weather", "1.0.0", "acme-weather")
 	w.must(strings.Fields("install " + memory + " com.acme/weather" + quietly)...)
@@ -186,6 +200,8 @@ func TestMoveBetweenModes(t *testing.T) {
 
 // A lockfile has the manifest of a server without a hub, but cannot give a known name to another package.
 func TestLockfileCannotRenameAPackage(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	p := w.withoutHub()
 	p.publish("com.acme/weather", "1.0.0", "impostor")
@@ -198,6 +214,8 @@ func TestLockfileCannotRenameAPackage(t *testing.T) {
 }
 
 func TestLostServerBlocksNoOther(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, clock(t, "1.0.0", `["now"]`), nil)
 
@@ -227,6 +245,8 @@ func TestLostServerBlocksNoOther(t *testing.T) {
 }
 
 func TestBareNames(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.withoutHub()
 

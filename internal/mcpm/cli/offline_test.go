@@ -9,6 +9,8 @@ import (
 
 // TestOffline: installed servers work without the hub, and missing ones are reported with what they need.
 func TestOffline(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.vars["DATABASE_URL"] = "postgres://x"
@@ -55,6 +57,8 @@ func TestOffline(t *testing.T) {
 // TestOfflineElsewhere: without a hub, a project can install exactly what another one has locked, and nothing else. If
 // the hub of a scope has changed, it does not count.
 func TestOfflineElsewhere(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.must("install", "@acme/postgres@1.4.0", "--yes", "--no-hosts", "-q")
@@ -78,6 +82,8 @@ func TestOfflineElsewhere(t *testing.T) {
 
 // TestRepairKeepsWhatIsWhole: a repair that cannot reach the hub removes no intact files.
 func TestRepairKeepsWhatIsWhole(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.must("install", "@acme/postgres@1.4.0", "--yes", "--no-hosts", "-q")

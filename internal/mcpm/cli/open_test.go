@@ -12,6 +12,8 @@ import (
 )
 
 func TestOpen(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.hub.home = map[string]string{
@@ -61,6 +63,8 @@ func (w *world) completed(args ...string) []string {
 }
 
 func TestComplete(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.must("install", "io.github.acme/tickets", "--yes", "--no-hosts", "-q")
@@ -98,6 +102,8 @@ func (silentHub) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // TestCompleteNeverHangs: if the hub does not respond, installed servers are suggested within a second.
 func TestCompleteNeverHangs(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.must("install", "io.github.acme/tickets", "--yes", "--no-hosts", "-q")

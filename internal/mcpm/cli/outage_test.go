@@ -14,6 +14,8 @@ import (
 )
 
 func TestFailedCallsMentionKnownOutage(t *testing.T) {
+	t.Parallel()
+
 	var down atomic.Bool
 
 	working := &probetest.Server{}

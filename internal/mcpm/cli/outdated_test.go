@@ -6,6 +6,8 @@ import (
 )
 
 func TestOutdated(t *testing.T) {
+	t.Parallel()
+
 	w := shelf(t)
 	text := w.transcript(cmds("outdated", "install @acme/postgres@1.4.0 @acme/sky@~1.0.0 --yes --no-hosts -q", "install -D @acme/sea@1.0.0 --yes --no-hosts -q",
 		"install io.github.acme/tickets --yes --no-hosts -q")...)
@@ -22,6 +24,8 @@ func TestOutdated(t *testing.T) {
 // TestOutdatedElsewhere: a lockfile from another machine is compared by its version numbers, and servers that the hub
 // does not have are reported.
 func TestOutdatedElsewhere(t *testing.T) {
+	t.Parallel()
+
 	w := shelf(t)
 	w.must("install", "@acme/reports", "@acme/postgres@1.4.0", "--yes", "--no-hosts", "--exact")
 
@@ -35,6 +39,8 @@ func TestOutdatedElsewhere(t *testing.T) {
 
 // TestNotAtScope: if a server is missing on the hub of its scope, the error names that hub.
 func TestNotAtScope(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.write("shop/.mcpmrc", `{"@corp:registry": "`+w.hub.URL+`"}`)
 

@@ -19,6 +19,8 @@ import (
 
 // Every command that takes a name treats a pasted one like a typed one.
 func TestPastedNames(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 
@@ -55,6 +57,8 @@ func TestPastedNames(t *testing.T) {
 
 // A command in a message must exist with its flags, so that it works when it is pasted.
 func TestMessagesNameRealFlags(t *testing.T) {
+	t.Parallel()
+
 	root := cli.Root(newWorld(t).env(&term.IO{}))
 	command := regexp.MustCompile(`\bmcpm((?: [a-z]+)+)((?:%s| +(?:--?[a-z][\w=-]*|%[sqd]|[A-Z@][\w@./=-]*))*)`)
 
@@ -105,6 +109,8 @@ func unknownFlag(c *cobra.Command, args string) string {
 
 // A hint works from where the user is, and with the hub that they chose.
 func TestHintsKeepFlags(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.write("shop/mcp.json", "{}")

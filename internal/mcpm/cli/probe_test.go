@@ -20,6 +20,7 @@ func ownClock(t *testing.T) string {
 		t.Skip(err)
 	}
 
+	// Programs are started from the PATH of the process, so these tests are not parallel.
 	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 
 	return `{

@@ -67,6 +67,8 @@ func worldWithPyPI(t *testing.T, releases map[string]string) *world {
 }
 
 func TestExactVersionOfPyPI(t *testing.T) {
+	t.Parallel()
+
 	w := worldWithPyPI(t, map[string]string{"2026.10.15.2049": ">=3", "1.0rc1": ">=3", "2027.1.0": ">=3"})
 
 	for asked, version := range map[string]string{"2026.10.15.2049": "2026.10.15.2049", "1.0-RC1": "1.0rc1"} {
@@ -82,6 +84,8 @@ func TestExactVersionOfPyPI(t *testing.T) {
 }
 
 func TestNewestReleaseForThisPython(t *testing.T) {
+	t.Parallel()
+
 	const install = "install --yes --no-hosts --no-start -- uvx shop"
 
 	w := worldWithPyPI(t, map[string]string{"1.0.0": ">=3", "1.1.0": ">=3", "1.2.0": ">=3.998", "1.3.0": ">=3.999"})

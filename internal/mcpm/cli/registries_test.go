@@ -12,6 +12,8 @@ import (
 )
 
 func TestRegistryInCommand(t *testing.T) {
+	t.Parallel()
+
 	for _, option := range []string{"--registry", "--@acme:registry"} {
 		w := newWorld(t)
 
@@ -52,6 +54,8 @@ func TestRegistryInCommand(t *testing.T) {
 }
 
 func TestSettingsOfProjectAreExplained(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.withoutPackages()
 	w.vars["UV_DEFAULT_INDEX"] = w.hub.URL + "/pypi/simple"
@@ -66,6 +70,8 @@ func TestSettingsOfProjectAreExplained(t *testing.T) {
 }
 
 func TestHintForNewPackageWorks(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 
 	npm := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
@@ -99,6 +105,8 @@ func TestHintForNewPackageWorks(t *testing.T) {
 }
 
 func TestOfficialRegistryWords(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	p := w.withoutHub()
 	p.publish("io.github.zork/gone", "1.0.0", "gone")
@@ -114,6 +122,8 @@ func TestOfficialRegistryWords(t *testing.T) {
 }
 
 func TestListMarksDisabled(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.must(strings.Fields("install @acme/postgres" + quietly)...)
@@ -125,6 +135,8 @@ func TestListMarksDisabled(t *testing.T) {
 }
 
 func TestSwappedLetters(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.says(2, "did you mean mcpm status?", "stauts")
 	w.says(2, "did you mean mcpm help status?", "help stauts")

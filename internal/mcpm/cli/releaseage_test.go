@@ -7,6 +7,8 @@ import (
 
 // TestMinimumReleaseAge: servers that are too new are not installed, and the message says why.
 func TestMinimumReleaseAge(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.vars["MCPM_MINIMUM_RELEASE_AGE"] = "1000d"

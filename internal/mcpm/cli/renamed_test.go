@@ -8,6 +8,8 @@ import (
 
 // A hub answers for the old and the new name of a server, whose manifests keep the name that they were published with.
 func TestRenamedServer(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, clock(t, "1.0.0", `["now"]`), nil)
 	w.hub.versions["acme/watch"] = w.hub.versions["acme/clock"]

@@ -10,6 +10,8 @@ import (
 // TestRollback moves through the history of a project. Both files are restored byte for byte, AI applications follow,
 // manual changes are kept in the history, and --offline works with stored files.
 func TestRollback(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.write("home/.cursor/mcp.json", "{}\n")

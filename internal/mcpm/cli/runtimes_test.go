@@ -31,7 +31,7 @@ func worldWithNode(t *testing.T, m *toolchaintest.Mirror, version string) *world
 	w.vars["npm_config_registry"] = npmtest.Start(t, func(name, version string) map[string]string {
 		return map[string]string{"package.json": `{"name": "` + name + `", "version": "` + version + `", "bin": "cli.js", "engines": {"node": ">=998"}}`, "cli.js": "1"}
 	})
-	t.Setenv("PATH", w.path("bin"))
+	t.Setenv("PATH", w.path("bin")) // Programs are started from the PATH of the process, so these tests are not parallel.
 
 	w.write("bin/node", fakeNode(version))
 
@@ -112,6 +112,8 @@ func TestNodeWithoutSource(t *testing.T) {
 
 // TestReleaseAgeOfNPM: the waiting time limits the choice and says so, and does not refuse what is locked.
 func TestReleaseAgeOfNPM(t *testing.T) {
+	t.Parallel()
+
 	registry := npmtest.Handler(npmtest.Program)
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.URL.Path, "/-/") {
@@ -153,6 +155,8 @@ func TestReleaseAgeOfNPM(t *testing.T) {
 
 // TestHostOfURLDependency: the user sees the host before anything of the server is kept, whichever way it is described.
 func TestHostOfURLDependency(t *testing.T) {
+	t.Parallel()
+
 	var at string
 
 	registry := npmtest.Handler(func(name, version string) map[string]string {
@@ -182,6 +186,8 @@ func TestHostOfURLDependency(t *testing.T) {
 }
 
 func TestRegistryLostALockedPackage(t *testing.T) {
+	t.Parallel()
+
 	const flags = " --yes --no-hosts --no-start"
 
 	w := newWorld(t)

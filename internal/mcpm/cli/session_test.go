@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -98,6 +99,10 @@ func (w *world) write(name, text string) {
 	if err := os.MkdirAll(filepath.Dir(p), 0o755); err != nil {
 		w.t.Fatal(err)
 	}
+
+	// A process that another test starts now would inherit the open file, and Linux would refuse to run it as a program.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
 
 	if err := os.WriteFile(p, []byte(text), 0o644); err != nil {
 		w.t.Fatal(err)

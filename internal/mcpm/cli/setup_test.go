@@ -8,6 +8,8 @@ import (
 
 // TestSetUp: install asks for what a server needs, and starts it before the project changes.
 func TestSetUp(t *testing.T) {
+	t.Parallel()
+
 	if runtime.GOOS != "linux" {
 		t.Skip("servers only start without a question where the sandbox is the default")
 	}
@@ -32,6 +34,8 @@ func TestSetUp(t *testing.T) {
 
 // TestUndeclaredTools: an update names tools that the guard will hold back.
 func TestUndeclaredTools(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, clock(t, "1.0.0", `["today"]`), nil)
 	w.must("install", "@acme/clock", "--yes", "--no-hosts", "--no-start")

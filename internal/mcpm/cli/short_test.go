@@ -7,6 +7,8 @@ import (
 
 // TestShortNames: the scope of an installed server can be omitted. An ambiguous or unknown name is reported.
 func TestShortNames(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.hub.add(t, strings.Replace(tickets, "io.github.acme/tickets", "@other/tickets", 1), nil)
@@ -23,6 +25,8 @@ func TestShortNames(t *testing.T) {
 
 // TestShortNamesAndAliases: an alias is a complete name, and takes precedence over servers with the same name.
 func TestShortNamesAndAliases(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	text := w.transcript(cmds("install @acme/postgres@1.5.0 tickets@mcpm:@acme/postgres@~1.4.0 io.github.acme/tickets --yes --no-hosts -q",
@@ -34,6 +38,8 @@ func TestShortNamesAndAliases(t *testing.T) {
 
 // TestUnlockedAlias: an alias that is only in mcp.json can be removed.
 func TestUnlockedAlias(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.write("mcp.json", `{"dependencies": {"old": "mcpm:@acme/postgres@~1.4.0"}}`)
@@ -42,6 +48,8 @@ func TestUnlockedAlias(t *testing.T) {
 
 // TestAsksNameValues: the environment variables of a package are shown with their purpose before it is installed.
 func TestAsksNameValues(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, `{
   "name": "@acme/tickets", "version": "1.0.0", "description": "Tickets of the help desk",

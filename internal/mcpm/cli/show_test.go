@@ -31,6 +31,8 @@ func entangled(t *testing.T) *world {
 
 // TestInfoOfOldVersion: an old version is shown with its own license and description.
 func TestInfoOfOldVersion(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, postgres1, nil)
 	w.hub.add(t, strings.NewReplacer("1.4.0", "2.0.0", "MIT", "GPL-3.0-only", "Read-only SQL", "SQL").Replace(postgres1), nil)
@@ -46,6 +48,8 @@ func TestInfoOfOldVersion(t *testing.T) {
 }
 
 func TestWhy(t *testing.T) {
+	t.Parallel()
+
 	w := entangled(t)
 	asked := len(w.hub.requests)
 	text := w.transcript(cmds("why @acme/postgres", "why @acme/egg", "why @acme/charts", "why @acme/reports --json", "why @acme/postgre",
@@ -68,6 +72,8 @@ func TestWhy(t *testing.T) {
 
 // TestWhyEnds: if there are very many dependency chains, the output is limited, and says so.
 func TestWhyEnds(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 
 	var servers []string
@@ -100,6 +106,8 @@ func TestWhyEnds(t *testing.T) {
 }
 
 func TestListTree(t *testing.T) {
+	t.Parallel()
+
 	w := entangled(t)
 	text := w.transcript(cmds("list --tree", "list", "list --tree -g")...)
 	w.write("shop/mcp.json", "{\n  \"dependencies\": {\n    \"@acme/charts\": \"^1.0.0\",\n    \"@acme/new\": \"^2.0.0\"\n  }\n}\n")

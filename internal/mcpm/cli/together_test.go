@@ -8,6 +8,8 @@ import (
 // TestLatestTogether: update --latest installs compatible versions, and names the others. Updating one of those
 // explains the conflict, and so does installing an incompatible version.
 func TestLatestTogether(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 	w.must("install", "@acme/reports", "@acme/postgres", "io.github.acme/tickets", "--yes", "--no-hosts")

@@ -8,6 +8,8 @@ import (
 
 // TestToolsLocked: if the tools in the lockfile differ from the locked manifest, commands fail.
 func TestToolsLocked(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, clock(t, "1.0.0", `["now"]`), nil)
 	w.must("install", "@acme/clock", "--yes", "--no-hosts")
@@ -31,6 +33,8 @@ func TestToolsLocked(t *testing.T) {
 // TestVersionLocked: if the name or version in the lockfile differs from the locked manifest, commands fail, also
 // without a hub.
 func TestVersionLocked(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.hub.add(t, looker, tgz(t, map[string]string{"look.sh": "#!/bin/sh\n"}))
 	w.must("install", "@acme/looker", "--yes", "--no-hosts")
@@ -54,6 +58,8 @@ func TestVersionLocked(t *testing.T) {
 
 // TestInitNotBuilt: the file for node becomes a file of the bundle even if it is not built yet.
 func TestInitNotBuilt(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 
 	_, out, errw := w.mcpm("init", "--yes", "--dry-run", "--name", "@acme/weather",

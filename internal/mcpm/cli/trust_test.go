@@ -206,6 +206,8 @@ func flip(text, mark string) string {
 
 // TestDishonestHub: after an honest install, each lie is refused with its reason, by install and by ci.
 func TestDishonestHub(t *testing.T) {
+	t.Parallel()
+
 	forging := func(forge func(*wire.VersionDetail)) func(*loggingHub) {
 		return func(l *loggingHub) { l.forge = forge }
 	}
@@ -268,6 +270,8 @@ func TestDishonestHub(t *testing.T) {
 
 // TestSplitView: a machine that has never seen the hub notices a fork through the lockfile.
 func TestSplitView(t *testing.T) {
+	t.Parallel()
+
 	l := newLoggingHub(t)
 	l.expect(0, "Published by", "install @acme/one")
 
@@ -285,6 +289,8 @@ func TestSplitView(t *testing.T) {
 
 // TestLockedProof: the lockfile is verified offline, and changes only when its proof no longer suffices.
 func TestLockedProof(t *testing.T) {
+	t.Parallel()
+
 	l := newLoggingHub(t)
 	l.grows = true
 	l.expect(0, "Published by", "install @acme/one @acme/two @acme/three")
@@ -321,6 +327,8 @@ func TestLockedProof(t *testing.T) {
 
 // TestHubWithoutLog: it works and is labeled, and its lockfile keeps working when it gets a log.
 func TestHubWithoutLog(t *testing.T) {
+	t.Parallel()
+
 	l := newLoggingHub(t)
 	l.forge = func(d *wire.VersionDetail) { d.Proof = nil }
 	l.expect(0, "Not proven: the hub does not sign what it offers.", "install @acme/one")
@@ -343,6 +351,8 @@ func TestHubWithoutLog(t *testing.T) {
 }
 
 func TestPolicies(t *testing.T) {
+	t.Parallel()
+
 	l := newLoggingHub(t)
 
 	for rule, value := range map[string]string{
@@ -387,6 +397,8 @@ func TestPolicies(t *testing.T) {
 
 // TestResetRepairsLockfiles: after a restore, one command makes the lockfile work on other machines, too.
 func TestResetRepairsLockfiles(t *testing.T) {
+	t.Parallel()
+
 	l := newLoggingHub(t)
 	l.expect(0, "Published by", "install @acme/one")
 

@@ -17,6 +17,8 @@ import (
 // TestQuestionHoldsNobodyUp: while one install waits for an answer, another one can finish, and the first does not undo
 // it.
 func TestQuestionHoldsNobodyUp(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 
@@ -57,6 +59,8 @@ func TestQuestionHoldsNobodyUp(t *testing.T) {
 
 // TestWaitsAloud: a command that waits for another one says so, and can be interrupted.
 func TestWaitsAloud(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.stock()
 

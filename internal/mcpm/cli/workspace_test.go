@@ -18,6 +18,8 @@ func (w *world) workspace() {
 
 // TestWorkspace shows and changes a workspace, in a pipe and in a terminal with 80 columns.
 func TestWorkspace(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.workspace()
 	w.width = 80
@@ -33,6 +35,8 @@ func TestWorkspace(t *testing.T) {
 
 // TestWorkspaceDrift: ci reports members that differ from the common lockfile, and members with their own lockfile.
 func TestWorkspaceDrift(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.workspace()
 	w.must("install", "--yes")
@@ -54,6 +58,8 @@ func TestWorkspaceDrift(t *testing.T) {
 
 // TestWhyMember: why shows which members require a member of the workspace, from every directory.
 func TestWhyMember(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.workspace()
 	w.must("install", "--yes")
@@ -63,6 +69,8 @@ func TestWhyMember(t *testing.T) {
 
 // TestBrokenRoot: no lockfile is written for a member while the mcp.json of the workspace is invalid.
 func TestBrokenRoot(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.workspace()
 	w.write("shop/mcp.json", `{"workspaces": ["servers/*"`)
@@ -80,6 +88,8 @@ func TestBrokenRoot(t *testing.T) {
 // TestWhere: output names the changed project if it is a parent directory, the file in a preview, and the reserved name
 // of the workspace.
 func TestWhere(t *testing.T) {
+	t.Parallel()
+
 	w := newWorld(t)
 	w.workspace()
 	w.must("install", "--yes")

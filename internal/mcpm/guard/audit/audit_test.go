@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -112,51 +113,53 @@ func TestRotation(t *testing.T) {
 }
 
 func TestFollow(t *testing.T) {
-	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
 
-	l := &Log{Dir: dir}
-	defer l.Close()
+		l := &Log{Dir: dir}
+		defer l.Close()
 
-	if err := l.Write(Entry{Server: "before", Decision: Allowed}); err != nil {
-		t.Fatal(err)
-	}
-
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-
-	got := make(chan string, 10)
-
-	ended := make(chan error, 1)
-	go func() {
-		ended <- Follow(ctx, dir, 5*time.Millisecond, func(e Entry) error { got <- e.Server; return nil })
-	}()
-
-	time.Sleep(50 * time.Millisecond)
-
-	for i := range 3 {
-		if i == 1 {
-			if err := os.Rename(filepath.Join(dir, name), filepath.Join(dir, name+".1")); err != nil {
-				t.Fatal(err)
-			}
-		}
-
-		if err := l.Write(Entry{Server: fmt.Sprint(i), Decision: Allowed}); err != nil {
+		if err := l.Write(Entry{Server: "before", Decision: Allowed}); err != nil {
 			t.Fatal(err)
 		}
 
-		select {
-		case s := <-got:
-			if s != fmt.Sprint(i) {
-				t.Errorf("%s came, want %d", s, i)
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+
+		got := make(chan string, 10)
+
+		ended := make(chan error, 1)
+		go func() {
+			ended <- Follow(ctx, dir, 5*time.Millisecond, func(e Entry) error { got <- e.Server; return nil })
+		}()
+
+		synctest.Wait()
+
+		for i := range 3 {
+			if i == 1 {
+				if err := os.Rename(filepath.Join(dir, name), filepath.Join(dir, name+".1")); err != nil {
+					t.Fatal(err)
+				}
 			}
-		case <-time.After(5 * time.Second):
-			t.Fatal("nothing came")
+
+			if err := l.Write(Entry{Server: fmt.Sprint(i), Decision: Allowed}); err != nil {
+				t.Fatal(err)
+			}
+
+			select {
+			case s := <-got:
+				if s != fmt.Sprint(i) {
+					t.Errorf("%s came, want %d", s, i)
+				}
+			case <-time.After(5 * time.Second):
+				t.Fatal("nothing came")
+			}
 		}
-	}
 
-	cancel()
+		cancel()
 
-	if err := <-ended; err != nil {
-		t.Error(err)
-	}
+		if err := <-ended; err != nil {
+			t.Error(err)
+		}
+	})
 }
