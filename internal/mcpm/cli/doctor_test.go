@@ -309,3 +309,15 @@ func TestDoctorMisplaced(t *testing.T) {
 		t.Errorf("not repaired:\n%s", got)
 	}
 }
+
+// TestDoctorAcceptsProgramWithChild: a program works if it succeeds, even if its child keeps the output open.
+func TestDoctorAcceptsProgramWithChild(t *testing.T) {
+	t.Parallel()
+
+	w := healthy(t)
+	w.program("node", "#!/bin/sh\necho v22.11.0\nwhile [ -d '"+w.root+"' ]; do /bin/sleep 1; done &\n")
+
+	if got := w.doctor(); !strings.Contains(got, "22.11.0") || strings.Contains(got, "/bin/node does not work") {
+		t.Errorf("want the version of Node.js in\n%s", got)
+	}
+}

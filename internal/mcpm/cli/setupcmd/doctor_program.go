@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"strings"
 	"time"
 
@@ -40,7 +41,10 @@ func (o *doctorOptions) say(ctx context.Context, program string, args ...string)
 	var out, errs capped
 
 	cmd := programs.Command(ctx, program, args...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = os.TempDir(), &out, &errs, 300*time.Millisecond
+	cmd.Dir = os.TempDir()
+	cmd.Stdout = &out
+	cmd.Stderr = &errs
+	cmd.WaitDelay = time.Second
 
 	for _, kv := range o.Environ() {
 		if !strings.HasPrefix(kv, "MCPM_") {
@@ -54,7 +58,8 @@ func (o *doctorOptions) say(ctx context.Context, program string, args ...string)
 		return "", fmt.Errorf("no response within %s", maxTime)
 	}
 
-	if err != nil {
+	// The output of a program that has succeeded may stay open: in a child of it, or on a busy machine.
+	if err != nil && !errors.Is(err, exec.ErrWaitDelay) {
 		why := strings.TrimSpace(errs.text.String())
 		if i := strings.LastIndexByte(why, '\n'); i >= 0 {
 			why = why[i+1:]
