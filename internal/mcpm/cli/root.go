@@ -9,7 +9,6 @@ import (
 	"errors"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"slices"
 	"strconv"
 	"syscall"
@@ -57,7 +56,8 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 
 	c, _, err := root.Find(args)
 	if err == nil && slices.Contains([]string{"install", "update", "migrate"}, c.Name()) {
-		defer debug.SetGCPercent(debug.SetGCPercent(400)) // This saves a tenth of the time, for some more memory.
+		restore := env.CollectLess(400) // This saves a tenth of the time, for some more memory.
+		defer restore()
 	}
 
 	if err == nil && (c.Name() == "install" || c.Name() == "try") {

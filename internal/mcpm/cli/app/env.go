@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"runtime/debug"
 	"time"
 
 	"github.com/cli/browser"
@@ -55,6 +56,19 @@ type Env struct {
 	// Keychain opens the system keychain for a service; it calls waiting if the user has to unlock it. It is nil if
 	// there is no keychain.
 	Keychain func(service string, waiting func()) secret.Store
+
+	setGCPercent func(int) int // setGCPercent is nil if other commands share the process.
+}
+
+// CollectLess lets the heap grow by a percentage between garbage collections, until the caller calls restore.
+func (e *Env) CollectLess(percent int) (restore func()) {
+	if e.setGCPercent == nil {
+		return func() {}
+	}
+
+	before := e.setGCPercent(percent)
+
+	return func() { e.setGCPercent(before) }
 }
 
 // System returns the Env of this process.
@@ -63,6 +77,7 @@ func System() *Env {
 		IO: term.System(os.Getenv), Getenv: os.Getenv, Environ: programs.Environ, OS: goos, Now: time.Now,
 		Files: [3]*os.File{os.Stdin, os.Stdout, os.Stderr}, Browse: browse, EnrollmentFile: managed.SystemFile(goos, os.Getenv),
 	}
+	env.setGCPercent = debug.SetGCPercent
 	env.Keychain = func(service string, waiting func()) secret.Store {
 		return secret.NewKeychain(service, os.Getenv, waiting)
 	}

@@ -3,7 +3,6 @@ package securitycmd
 import (
 	"context"
 	"maps"
-	"runtime/debug"
 	"slices"
 	"time"
 
@@ -93,7 +92,8 @@ func (o *auditOptions) run(ctx context.Context) error {
 		return err
 	}
 
-	defer debug.SetGCPercent(debug.SetGCPercent(800)) // Collecting garbage would take a quarter of the time.
+	restore := o.CollectLess(800) // Collecting garbage would take a quarter of the time.
+	defer restore()
 
 	auditor, err := recall.Auditor(o.App)
 	if err != nil {
