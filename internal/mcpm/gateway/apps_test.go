@@ -23,6 +23,8 @@ func app(name string, tools ...string) gateway.Member {
 }
 
 func TestApps(t *testing.T) {
+	t.Parallel()
+
 	c := dialogWith(t,
 		app("one", `{"name":"next"}`, `{"name":"poll","_meta":{"ui":{"visibility":["app"]}}}`, `{"name":"two__`+strings.Repeat("x", 50)+`"}`), app("two"))
 
@@ -45,6 +47,8 @@ func TestApps(t *testing.T) {
 
 // TestSingleServer: its names stay as they are, and those that earlier releases listed still work.
 func TestSingleServer(t *testing.T) {
+	t.Parallel()
+
 	c := dialogWith(t, app("one", `{"name":"one__odd"}`))
 
 	c.ask("tools/call", `"name":"one__odd"`, `"got":{"name":"one__odd"}`)

@@ -11,6 +11,8 @@ import (
 )
 
 func TestBatches(t *testing.T) {
+	t.Parallel()
+
 	ping := func(id int) string { return fmt.Sprintf(`{"jsonrpc":"2.0","id":%d,"method":"ping"}`, id) }
 
 	const note = `{"jsonrpc":"2.0","method":"notifications/initialized"}`

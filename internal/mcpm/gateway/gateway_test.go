@@ -127,6 +127,8 @@ func call(t *testing.T, s *mcp.ClientSession, tool, arg string) string {
 }
 
 func TestGateway(t *testing.T) {
+	t.Parallel()
+
 	for name, connect := range map[string]func(*testing.T, *gateway.Gateway, *told) *mcp.ClientSession{"lines": overLines, "http": overHTTP} {
 		for _, version := range []string{"2025-11-25", "2026-07-28"} {
 			t.Run(name+" "+version, func(t *testing.T) { speaks(t, connect, version) })
@@ -268,7 +270,7 @@ func restarts(t *testing.T, s *mcp.ClientSession) {
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 
-	for range 300 {
+	for range 3000 {
 		if ok() {
 			return
 		}
@@ -281,6 +283,8 @@ func eventually(t *testing.T, what string, ok func() bool) {
 
 // TestIdle: unused servers are stopped, and start again when they are needed. Their capabilities stay in the lists.
 func TestIdle(t *testing.T) {
+	t.Parallel()
+
 	g := &gateway.Gateway{Version: "1", Log: testWriter{t}, Idle: 300 * time.Millisecond}
 	g.SetMembers(members(t, "one"))
 	s := overLines(t, g, &told{})
@@ -294,6 +298,8 @@ func TestIdle(t *testing.T) {
 
 // TestReload: servers can be added and removed while a client is connected.
 func TestReload(t *testing.T) {
+	t.Parallel()
+
 	g := &gateway.Gateway{Version: "1", Log: testWriter{t}}
 	both := members(t, "one", "two")
 	g.SetMembers(both[:1])
@@ -324,6 +330,8 @@ func TestReload(t *testing.T) {
 
 // TestReplacedServerFinishesItsCalls: new calls go to the new process, and the old one ends after its last answer.
 func TestReplacedServerFinishesItsCalls(t *testing.T) {
+	t.Parallel()
+
 	g := &gateway.Gateway{Version: "1", Log: testWriter{t}}
 	g.SetMembers(members(t, "one"))
 
@@ -373,6 +381,8 @@ func raw() {
 
 // TestUntouched: results are forwarded unchanged, with unknown fields.
 func TestUntouched(t *testing.T) {
+	t.Parallel()
+
 	g := &gateway.Gateway{Version: "1", Log: testWriter{t}}
 	g.SetMembers(members(t, "raw"))
 
@@ -402,6 +412,8 @@ not json
 
 // TestEndWhileStarting: the gateway can exit while a server does not respond to initialize.
 func TestEndWhileStarting(t *testing.T) {
+	t.Parallel()
+
 	var log strings.Builder
 
 	g := &gateway.Gateway{Version: "1", Log: &log}
@@ -430,6 +442,8 @@ func TestEndWhileStarting(t *testing.T) {
 
 // TestCannotStart: a call to a server that cannot start returns the reason and a solution.
 func TestCannotStart(t *testing.T) {
+	t.Parallel()
+
 	g := &gateway.Gateway{Version: "1", Log: testWriter{t}}
 	g.SetMembers([]gateway.Member{{Name: "@acme/db", Prefix: "db", Open: func(context.Context) (*transport.Conn, error) {
 		return nil, core.Errorf(core.Invalid, "@acme/db needs TOKEN").WithHint("mcpm config @acme/db --set TOKEN=...\n  or another way")

@@ -15,6 +15,8 @@ const hello = `{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"protocol
 
 // TestDoor: requests without the token, from other origins, and with other errors are refused.
 func TestDoor(t *testing.T) {
+	t.Parallel()
+
 	h := gateway.NewHandler(t.Context(), &gateway.Gateway{Version: "1"}, "secret")
 	defer h.Close()
 
@@ -88,6 +90,8 @@ func TestDoor(t *testing.T) {
 
 // TestOneStream: a second stream of a session is refused while the first one is open, and accepted afterwards.
 func TestOneStream(t *testing.T) {
+	t.Parallel()
+
 	h := gateway.NewHandler(t.Context(), &gateway.Gateway{Version: "1"}, "secret")
 	defer h.Close()
 

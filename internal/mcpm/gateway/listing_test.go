@@ -31,7 +31,9 @@ func listed(t *testing.T, s *mcp.ClientSession) string {
 
 // TestSlowServer: the client gets the tools of the other servers immediately, and a notification when the slow one is ready.
 func TestSlowServer(t *testing.T) {
-	g := &gateway.Gateway{Version: "1", Log: testWriter{t}, Patience: 500 * time.Millisecond}
+	t.Parallel()
+
+	g := &gateway.Gateway{Version: "1", Log: testWriter{t}, Patience: 3 * time.Second}
 	both := members(t, "one", "two")
 	ready := make(chan struct{})
 	open := both[1].Open
@@ -60,6 +62,8 @@ func TestSlowServer(t *testing.T) {
 
 // TestServerAway: a server that is not ready yet has the tools of its last session, and one that failed is tried again.
 func TestServerAway(t *testing.T) {
+	t.Parallel()
+
 	g := &gateway.Gateway{Version: "1", Log: testWriter{t}, Patience: 200 * time.Millisecond}
 	list := members(t, "one", "two")
 

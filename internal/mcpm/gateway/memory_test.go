@@ -65,6 +65,8 @@ func gated(m *gateway.Member) (start func()) {
 // TestRememberedLists: a gateway that would wait for an hour answers while no server has started, also for a server
 // that never answered before, and corrects the list later.
 func TestRememberedLists(t *testing.T) {
+	t.Parallel()
+
 	list := members(t, "one", "hang")
 	list[0].Memory, list[1].Memory = remembering("before"), &memory{}
 	start := gated(&list[0])
@@ -94,6 +96,8 @@ func TestRememberedLists(t *testing.T) {
 // TestCallWaitsForSecrets: no call is passed on before the other servers are opened, which is when their secrets become
 // known.
 func TestCallWaitsForSecrets(t *testing.T) {
+	t.Parallel()
+
 	list := members(t, "one", "two")
 	list[0].Memory, list[1].Memory = remembering("echo"), remembering("echo")
 	start := gated(&list[1])
@@ -117,6 +121,8 @@ func TestCallWaitsForSecrets(t *testing.T) {
 
 // TestCauses: errors name the server and say why it failed.
 func TestCauses(t *testing.T) {
+	t.Parallel()
+
 	g := &gateway.Gateway{Version: "1", Log: testWriter{t}}
 	g.SetMembers(members(t, "one", "broken"))
 	s := overLines(t, g, &told{})
@@ -140,6 +146,8 @@ func TestCauses(t *testing.T) {
 
 // TestQuestionsNameTheServer: the application only knows the gateway.
 func TestQuestionsNameTheServer(t *testing.T) {
+	t.Parallel()
+
 	g := &gateway.Gateway{Version: "1", Log: testWriter{t}}
 	g.SetMembers(members(t, "one", "two"))
 

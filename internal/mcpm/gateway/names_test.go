@@ -10,6 +10,8 @@ import (
 )
 
 func TestPrefixes(t *testing.T) {
+	t.Parallel()
+
 	got := Prefixes([]string{"@acme/db", "@other/db", "com.example.acme/db", "@acme/notes", "pg", "io.github.x/my__tool.v2", "@a/weird!name"})
 
 	want := map[string]string{
@@ -72,6 +74,8 @@ func FuzzExposed(f *testing.F) {
 }
 
 func TestAgreed(t *testing.T) {
+	t.Parallel()
+
 	for asked, want := range map[string]string{
 		"2025-11-25": "2025-11-25", "2025-06-18": "2025-06-18", "2025-03-26": "2025-03-26",
 		"2024-11-05": "2024-11-05", "2026-07-28": "2025-11-25", "2020-01-01": "2025-11-25", "x": "2025-11-25",

@@ -33,6 +33,8 @@ func gone(pid string) func() bool {
 // TestShared: clients share a server, but each gets its own results, progress, and cancellations. The server exits with
 // the last client.
 func TestShared(t *testing.T) {
+	t.Parallel()
+
 	g := sharedGateway(t)
 
 	var n [2]told
@@ -105,6 +107,8 @@ func TestShared(t *testing.T) {
 // TestSharedResources: only clients that subscribed to a resource are notified of its changes, and one client's
 // unsubscribing does not affect others.
 func TestSharedResources(t *testing.T) {
+	t.Parallel()
+
 	g := sharedGateway(t)
 
 	var (
@@ -137,6 +141,8 @@ func TestSharedResources(t *testing.T) {
 
 // TestSharedDies: a shared server that exits is restarted for all clients.
 func TestSharedDies(t *testing.T) {
+	t.Parallel()
+
 	g := sharedGateway(t)
 	first, second := overLines(t, g, &told{}), overLines(t, g, &told{})
 	pid := call(t, first, "one__pid", "")

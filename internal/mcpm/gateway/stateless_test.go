@@ -19,6 +19,8 @@ import (
 // TestStatelessServer: a server that only knows the protocol without initialize can ask and notify clients of both kinds, also
 // if it is shared.
 func TestStatelessServer(t *testing.T) {
+	t.Parallel()
+
 	for _, version := range []string{"2025-11-25", "2026-07-28"} {
 		for _, shared := range []bool{false, true} {
 			t.Run(fmt.Sprint(version, " shared ", shared), func(t *testing.T) {
@@ -60,6 +62,8 @@ func statelessMeta(capabilities string) string {
 
 // TestRootsBeforeFirstCall: a server that asks for the roots at its start has them before it gets a call.
 func TestRootsBeforeFirstCall(t *testing.T) {
+	t.Parallel()
+
 	roots := ""
 	c := dialogWith(t, scripted("files", `{"tools":{}}`, func(m *jsonrpc.Message, say func(string)) string {
 		switch {
@@ -86,6 +90,8 @@ func TestRootsBeforeFirstCall(t *testing.T) {
 
 // TestProbeEndsServer: a server that exits at server/discover is started again with initialize.
 func TestProbeEndsServer(t *testing.T) {
+	t.Parallel()
+
 	c := dialogWith(t, scripted("old", `{"tools":{}}`, func(m *jsonrpc.Message, _ func(string)) string {
 		if m.Method == "server/discover" {
 			runtime.Goexit()
@@ -98,6 +104,8 @@ func TestProbeEndsServer(t *testing.T) {
 
 // TestStatelessHTTP: requests without a session get the statuses that the specification requires.
 func TestStatelessHTTP(t *testing.T) {
+	t.Parallel()
+
 	h := gateway.NewHandler(t.Context(), &gateway.Gateway{Version: "1"}, "secret")
 	defer h.Close()
 
@@ -134,6 +142,8 @@ func TestStatelessHTTP(t *testing.T) {
 
 // TestInputRequestsAfterInitialize: a server that knows both versions may ask in a result although it was initialized.
 func TestInputRequestsAfterInitialize(t *testing.T) {
+	t.Parallel()
+
 	c := dialogWith(t, scripted("both", `{"tools":{}}`, func(*jsonrpc.Message, func(string)) string {
 		return `{"requestState":"second","inputRequests":{"a":{"method":"elicitation/create","params":{"message":"sure?"}}}}`
 	}))

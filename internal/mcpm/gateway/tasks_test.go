@@ -32,6 +32,8 @@ func worker(name string) gateway.Member {
 }
 
 func TestTasks(t *testing.T) {
+	t.Parallel()
+
 	c := dialogWith(t, worker("one"), worker("two"))
 
 	c.ask("initialize", `"protocolVersion":"2025-11-25"`, `"requests":{"tools":{"call":{}}}`)
@@ -49,10 +51,14 @@ func TestTasks(t *testing.T) {
 
 // TestTaskForStatelessClient: the gateway waits for a task that the client does not know how to start.
 func TestTaskForStatelessClient(t *testing.T) {
+	t.Parallel()
+
 	dialogWith(t, worker("one")).ask("tools/call", `"name":"research",`+statelessMeta("{}"), "data of one")
 }
 
 func TestTasksExtension(t *testing.T) {
+	t.Parallel()
+
 	c := dialogWith(t, worker("one"), scripted("new", "{}", func(m *jsonrpc.Message, _ func(string)) string {
 		switch m.Method {
 		case "server/discover":

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"github.com/mcphub/mcphub/internal/mcpm/guard"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/policy"
@@ -52,36 +53,38 @@ func TestUnansweredCallsAreLogged(t *testing.T) {
 
 // TestRulesChange: new rules apply to the next call, and the client learns about them. Unreadable rules refuse calls.
 func TestRulesChange(t *testing.T) {
-	var current atomic.Pointer[guard.Rules]
+	synctest.Test(t, func(t *testing.T) {
+		var current atomic.Pointer[guard.Rules]
 
-	current.Store(&guard.Rules{Policy: policy.Default()})
+		current.Store(&guard.Rules{Policy: policy.Default()})
 
-	r := newRig(t, t.TempDir(), tools(query, drop), func(c *guard.Config) {
-		c.Reload = func() (*guard.Rules, error) {
-			if rules := current.Load(); rules != nil {
-				return rules, nil
+		r := newRig(t, t.TempDir(), tools(query, drop), func(c *guard.Config) {
+			c.Reload = func() (*guard.Rules, error) {
+				if rules := current.Load(); rules != nil {
+					return rules, nil
+				}
+
+				return nil, errors.New(".mcpmrc is not valid JSON")
 			}
+		})
+		r.ask(listTools)
+		current.Store(&guard.Rules{Policy: policy.Default(), Only: []string{"query"}})
 
-			return nil, errors.New(".mcpmrc is not valid JSON")
+		if got := r.next(); !strings.Contains(got, "tools/list_changed") {
+			t.Error(got)
+		}
+
+		if got := r.ask(listTools); strings.Contains(got, "drop") || !strings.Contains(got, "query") {
+			t.Error(got)
+		}
+
+		current.Store(nil)
+
+		if got := r.ask(callOf(2, "query", "{}")); !strings.Contains(got, "was not called: the rules cannot be read: .mcpmrc is not valid JSON") ||
+			r.reached("tools/call") {
+			t.Error(got)
 		}
 	})
-	r.ask(listTools)
-	current.Store(&guard.Rules{Policy: policy.Default(), Only: []string{"query"}})
-
-	if got := r.next(); !strings.Contains(got, "tools/list_changed") {
-		t.Error(got)
-	}
-
-	if got := r.ask(listTools); strings.Contains(got, "drop") || !strings.Contains(got, "query") {
-		t.Error(got)
-	}
-
-	current.Store(nil)
-
-	if got := r.ask(callOf(2, "query", "{}")); !strings.Contains(got, "was not called: the rules cannot be read: .mcpmrc is not valid JSON") ||
-		r.reached("tools/call") {
-		t.Error(got)
-	}
 }
 
 // TestClientCapabilities: only the first client that can do more gets new tools, and never changed or blocked ones.

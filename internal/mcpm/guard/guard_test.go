@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/format/bundle"
@@ -42,7 +43,7 @@ func newRig(t *testing.T, dir string, server func(method string, id json.RawMess
 	t.Helper()
 	r := &rig{t: t, dir: dir, server: server}
 	p := policy.Default()
-	p.Timeout = 5 * time.Second
+	p.Timeout = 30 * time.Second
 
 	c := guard.Config{
 		Server: "@acme/db", Version: "1.0.0", Policy: p, Vault: &guard.Vault{}, Log: &audit.Log{Dir: filepath.Join(dir, "log")},
@@ -124,7 +125,7 @@ func (r *rig) next() string {
 	select {
 	case line := <-got:
 		return line
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		r.t.Fatal("nothing came")
 	}
 
@@ -276,57 +277,59 @@ func TestCallBeforeList(t *testing.T) {
 
 // TestChangeWhileRunning: a tool changes after a notification, and is accepted while the server runs.
 func TestChangeWhileRunning(t *testing.T) {
-	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
 
-	var mu sync.Mutex
+		var mu sync.Mutex
 
-	list := query
-	r := newRig(t, dir, func(method string, id json.RawMessage, line string) []string {
+		list := query
+		r := newRig(t, dir, func(method string, id json.RawMessage, line string) []string {
+			mu.Lock()
+			defer mu.Unlock()
+
+			return tools(list)(method, id, line)
+		})
+		r.ask(listTools)
+		time.Sleep(1100 * time.Millisecond)
 		mu.Lock()
-		defer mu.Unlock()
+		list = queryEvil
+		mu.Unlock()
+		r.say(`{"jsonrpc":"2.0","method":"notifications/tools/list_changed"}`)
 
-		return tools(list)(method, id, line)
+		if got := r.next(); !strings.Contains(got, "list_changed") {
+			t.Fatal(got)
+		}
+
+		if got := r.ask(callOf(2, "query", "{}")); !strings.Contains(got, "its definition changed: description") {
+			t.Error(got)
+		}
+
+		stores, err := pins.Of(filepath.Join(dir, "guard"), "@acme/db", "", "")
+		if err != nil || len(stores) != 1 {
+			t.Fatal(stores, err)
+		}
+
+		f, err := stores[0].Read()
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if changed, err := stores[0].Accept(map[string]string{"query": "sha256:another"}, time.Now()); err != nil || len(changed) != 1 {
+			t.Errorf("what was not shown was accepted: %v, %v", changed, err)
+		}
+
+		if changed, err := stores[0].Accept(map[string]string{"query": f.Waiting["query"].Digest}, time.Now()); err != nil || len(changed) != 0 {
+			t.Fatal(changed, err)
+		}
+
+		if got := r.next(); !strings.Contains(got, "list_changed") {
+			t.Errorf("the client was not told: %s", got)
+		}
+
+		if got := r.ask(callOf(3, "query", "{}")); !strings.Contains(got, "done") {
+			t.Error(got)
+		}
 	})
-	r.ask(listTools)
-	time.Sleep(1100 * time.Millisecond)
-	mu.Lock()
-	list = queryEvil
-	mu.Unlock()
-	r.say(`{"jsonrpc":"2.0","method":"notifications/tools/list_changed"}`)
-
-	if got := r.next(); !strings.Contains(got, "list_changed") {
-		t.Fatal(got)
-	}
-
-	if got := r.ask(callOf(2, "query", "{}")); !strings.Contains(got, "its definition changed: description") {
-		t.Error(got)
-	}
-
-	stores, err := pins.Of(filepath.Join(dir, "guard"), "@acme/db", "", "")
-	if err != nil || len(stores) != 1 {
-		t.Fatal(stores, err)
-	}
-
-	f, err := stores[0].Read()
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	if changed, err := stores[0].Accept(map[string]string{"query": "sha256:another"}, time.Now()); err != nil || len(changed) != 1 {
-		t.Errorf("what was not shown was accepted: %v, %v", changed, err)
-	}
-
-	if changed, err := stores[0].Accept(map[string]string{"query": f.Waiting["query"].Digest}, time.Now()); err != nil || len(changed) != 0 {
-		t.Fatal(changed, err)
-	}
-
-	if got := r.next(); !strings.Contains(got, "list_changed") {
-		t.Errorf("the client was not told: %s", got)
-	}
-
-	if got := r.ask(callOf(3, "query", "{}")); !strings.Contains(got, "done") {
-		t.Error(got)
-	}
 }
 
 // TestPages: the first list has several pages, of which the client requests one.

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
@@ -149,37 +150,39 @@ func TestOlderServer(t *testing.T) {
 
 // TestSubscription: a client of the newest protocol learns that the user accepted a tool, with the request that subscribed.
 func TestSubscription(t *testing.T) {
-	dir := t.TempDir()
-	newRig(t, dir, tools(query)).ask(listTools)
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		newRig(t, dir, tools(query)).ask(listTools)
 
-	r := newRig(t, dir, func(method string, id json.RawMessage, line string) []string {
-		if method == "subscriptions/listen" {
-			return nil
+		r := newRig(t, dir, func(method string, id json.RawMessage, line string) []string {
+			if method == "subscriptions/listen" {
+				return nil
+			}
+
+			return tools(queryEvil)(method, id, line)
+		})
+
+		const meta = `"_meta":{"io.modelcontextprotocol/protocolVersion":"2026-07-28"}`
+
+		r.send(`{"jsonrpc":"2.0","id":"l1","method":"subscriptions/listen","params":{"notifications":{"toolsListChanged":true},` + meta + `}}`)
+
+		if got := r.ask(`{"jsonrpc":"2.0","id":2,"method":"tools/list","params":{` + meta + `}}`); strings.Contains(got, "query") {
+			t.Fatalf("the changed tool is listed: %s", got)
 		}
 
-		return tools(queryEvil)(method, id, line)
+		k := pins.Open(filepath.Join(dir, "guard"), pins.Key{Server: "@acme/db", Version: "1.0.0"}, nil)
+
+		f, err := k.Read()
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if _, err := k.Accept(map[string]string{"query": f.Waiting["query"].Digest}, time.Now()); err != nil {
+			t.Fatal(err)
+		}
+
+		if got := r.next(); !strings.Contains(got, `"io.modelcontextprotocol/subscriptionId":"l1"`) {
+			t.Errorf("the client got %s", got)
+		}
 	})
-
-	const meta = `"_meta":{"io.modelcontextprotocol/protocolVersion":"2026-07-28"}`
-
-	r.send(`{"jsonrpc":"2.0","id":"l1","method":"subscriptions/listen","params":{"notifications":{"toolsListChanged":true},` + meta + `}}`)
-
-	if got := r.ask(`{"jsonrpc":"2.0","id":2,"method":"tools/list","params":{` + meta + `}}`); strings.Contains(got, "query") {
-		t.Fatalf("the changed tool is listed: %s", got)
-	}
-
-	k := pins.Open(filepath.Join(dir, "guard"), pins.Key{Server: "@acme/db", Version: "1.0.0"}, nil)
-
-	f, err := k.Read()
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	if _, err := k.Accept(map[string]string{"query": f.Waiting["query"].Digest}, time.Now()); err != nil {
-		t.Fatal(err)
-	}
-
-	if got := r.next(); !strings.Contains(got, `"io.modelcontextprotocol/subscriptionId":"l1"`) {
-		t.Errorf("the client got %s", got)
-	}
 }

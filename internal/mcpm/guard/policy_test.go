@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -296,46 +297,48 @@ func TestTwoReadings(t *testing.T) {
 }
 
 func TestStormOfChanges(t *testing.T) {
-	r := newRig(t, t.TempDir(), tools(query))
-	r.ask(listTools)
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, t.TempDir(), tools(query))
+		r.ask(listTools)
 
-	const changed = `{"jsonrpc":"2.0","method":"notifications/tools/list_changed"}`
+		const changed = `{"jsonrpc":"2.0","method":"notifications/tools/list_changed"}`
 
-	go func() {
-		for range 5000 {
-			r.say(changed)
+		go func() {
+			for range 5000 {
+				r.say(changed)
+			}
+
+			r.say(`{"jsonrpc":"2.0","method":"end"}`)
+		}()
+
+		n := 0
+		for got := r.next(); !strings.Contains(got, "end"); got = r.next() {
+			n++
 		}
 
-		r.say(`{"jsonrpc":"2.0","method":"end"}`)
-	}()
-
-	n := 0
-	for got := r.next(); !strings.Contains(got, "end"); got = r.next() {
-		n++
-	}
-
-	if n != 10 {
-		t.Errorf("%d of 5000 passed", n)
-	}
-
-	if got := r.next(); !strings.Contains(got, "list_changed") {
-		t.Errorf("the last is not told: %s", got)
-	}
-
-	for i := 10; i < 30; i++ {
-		go r.say(changed)
-
-		for got := r.ask(callOf(i, "query", "{}")); !strings.Contains(got, fmt.Sprintf(`"id":%d`, i)); {
-			got = r.next()
+		if n != 10 {
+			t.Errorf("%d of 5000 passed", n)
 		}
-	}
 
-	r.mu.Lock()
-	defer r.mu.Unlock()
+		if got := r.next(); !strings.Contains(got, "list_changed") {
+			t.Errorf("the last is not told: %s", got)
+		}
 
-	if lists := strings.Count(strings.Join(r.seen, "\n"), "tools/list"); lists > 4 {
-		t.Errorf("the server was asked for its tools %d times", lists)
-	}
+		for i := 10; i < 30; i++ {
+			go r.say(changed)
+
+			for got := r.ask(callOf(i, "query", "{}")); !strings.Contains(got, fmt.Sprintf(`"id":%d`, i)); {
+				got = r.next()
+			}
+		}
+
+		r.mu.Lock()
+		defer r.mu.Unlock()
+
+		if lists := strings.Count(strings.Join(r.seen, "\n"), "tools/list"); lists > 4 {
+			t.Errorf("the server was asked for its tools %d times", lists)
+		}
+	})
 }
 
 func TestStderr(t *testing.T) {

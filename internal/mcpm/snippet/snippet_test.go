@@ -372,12 +372,12 @@ func TestHostile(t *testing.T) {
 
 	texts := []string{link(strings.Repeat("[", 9999)), nested, strings.Repeat("npx @modelcontextprotocol/inspector ", 30) + "db"}
 
-	many := ""
+	var many strings.Builder
 	for i := range 20_000 {
-		many += fmt.Sprintf("npx a%d\n", i)
+		fmt.Fprintf(&many, "npx a%d\n", i)
 	}
 
-	texts = append(texts, many, strings.ReplaceAll(many, "npx ", "npm:"))
+	texts = append(texts, many.String(), strings.ReplaceAll(many.String(), "npx ", "npm:"))
 
 	for _, piece := range []string{
 		`"`, "'", "“", "‘", "<a", "\"{", "'{", `"{\"`, "{\"a\":", "{}", "npx a\n", "- url: [\n", "[mcp_servers]\na.b=1\n", "{\"url\":\"a\"},",

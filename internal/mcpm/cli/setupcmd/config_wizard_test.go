@@ -5,9 +5,11 @@ import (
 	"errors"
 	"io"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -62,25 +64,34 @@ func keys(t *testing.T, presses ...string) io.Reader {
 }
 
 func TestForm(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-	defer cancel()
-	// The user keeps the token and the city, corrects an invalid port, and selects the next choice.
-	o, s := asked(t, keys(t, "\r", "\r", "x", "\r", "\x7f", "81", "\r", "j", "\r"))
+	// The form listens for signals. The goroutine that delivers them must start outside of synctest, because it never ends.
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, os.Interrupt)
+	signal.Stop(signals)
 
-	answers := o.questions(s)
-	if err := o.form(ctx, s, answers); err != nil {
-		t.Fatal(err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		defer time.Sleep(time.Minute) // The timers of the cursor must end before the test does.
 
-	set, unset, err := o.changes(s, answers)
-	if diff := cmp.Diff(map[string]string{"PORT": "8081", "UNITS": "metric"}, set); diff != "" || len(unset) != 0 || err != nil {
-		t.Errorf("%s%v %v", diff, unset, err)
-	}
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+		defer cancel()
+		// The user keeps the token and the city, corrects an invalid port, and selects the next choice.
+		o, s := asked(t, keys(t, "\r", "\r", "x", "\r", "\x7f", "81", "\r", "j", "\r"))
 
-	o, s = asked(t, keys(t, "a", "\x03"))
-	if err := o.form(ctx, s, o.questions(s)); !errors.Is(err, context.Canceled) {
-		t.Errorf("Ctrl-C: %v", err)
-	}
+		answers := o.questions(s)
+		if err := o.form(ctx, s, answers); err != nil {
+			t.Fatal(err)
+		}
+
+		set, unset, err := o.changes(s, answers)
+		if diff := cmp.Diff(map[string]string{"PORT": "8081", "UNITS": "metric"}, set); diff != "" || len(unset) != 0 || err != nil {
+			t.Errorf("%s%v %v", diff, unset, err)
+		}
+
+		o, s = asked(t, keys(t, "a", "\x03"))
+		if err := o.form(ctx, s, o.questions(s)); !errors.Is(err, context.Canceled) {
+			t.Errorf("Ctrl-C: %v", err)
+		}
+	})
 }
 
 // TestChanges: a cleared value is removed unless it is global, and unchanged values are not stored again.

@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -86,11 +87,17 @@ func describe(name, at string, files Files) any {
 	return map[string]any{"name": name, "dist-tags": map[string]string{"latest": "1.0.0"}, "versions": versions}
 }
 
+// compressors are reused, because each one allocates a megabyte, and a registry packs every version for every request.
+var compressors = sync.Pool{New: func() any { return gzip.NewWriter(nil) }}
+
 // Pack returns the archive of some files. The same files give the same bytes.
 func Pack(files map[string]string) []byte {
 	var b bytes.Buffer
 
-	zipped := gzip.NewWriter(&b)
+	zipped := compressors.Get().(*gzip.Writer)
+	defer compressors.Put(zipped)
+
+	zipped.Reset(&b)
 	out := tar.NewWriter(zipped)
 
 	names := make([]string, 0, len(files))
