@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -16,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/packages/images"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 func TestArchivesAndImagesComeFromAnIsolatedHub(t *testing.T) {
@@ -23,7 +23,7 @@ func TestArchivesAndImagesComeFromAnIsolatedHub(t *testing.T) {
 
 	var isolated atomic.Bool
 
-	hub := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	hub := testenv.Server(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.Header.Get("Authorization") != "Bearer mine":
 			w.WriteHeader(http.StatusUnauthorized)
@@ -35,7 +35,6 @@ func TestArchivesAndImagesComeFromAnIsolatedHub(t *testing.T) {
 			w.WriteHeader(http.StatusNotFound)
 		}
 	}))
-	defer hub.Close()
 
 	home, env := store.Home{Dir: t.TempDir()}, map[string]string{}
 	start := func() *Manager {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // place is the machine that a hostile server tries to reach.
@@ -374,20 +375,15 @@ func TestListens(t *testing.T) {
 func listens(t *testing.T, spec func(port int) *sandbox.Spec) {
 	t.Helper()
 
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	port := free.Addr().(*net.TCPAddr).Port
-	free.Close()
+	port := testenv.Port()
+	address := "127.0.0.1:" + strconv.Itoa(port)
 
 	s := spec(port)
 	said := make(chan string, 1)
 
 	go func() {
 		for {
-			c, err := net.Dial("tcp", free.Addr().String())
+			c, err := net.Dial("tcp", address)
 			if err != nil { // The sandbox has not started yet.
 				time.Sleep(10 * time.Millisecond)
 				continue
@@ -408,7 +404,7 @@ func listens(t *testing.T, spec func(port int) *sandbox.Spec) {
 		t.Errorf("code %d, error %v, %q: %s", code, err, answer, out)
 	}
 
-	again, err := net.Listen("tcp", free.Addr().String())
+	again, err := net.Listen("tcp", address)
 	if err != nil {
 		t.Fatalf("the port is still taken: %v", err)
 	}

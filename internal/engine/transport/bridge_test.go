@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
@@ -354,9 +355,7 @@ func TestBridgeRefuses(t *testing.T) {
 }
 
 func TestBridgeUnreachable(t *testing.T) {
-	web := httptest.NewServer(http.NotFoundHandler())
-	addr := web.URL
-	web.Close()
+	addr := "http://" + testenv.Address()
 
 	var out bytes.Buffer
 

@@ -3,7 +3,6 @@ package transport_test
 import (
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -11,21 +10,18 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 const ping = `{"jsonrpc":"2.0","id":1,"method":"ping"}`
 
 // TestLocalHTTPServerCrashes: the connection ends with the server, so that a gateway starts it again.
 func TestLocalHTTPServerCrashes(t *testing.T) {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	free.Close()
+	address := testenv.Address()
 
 	s := self("listen and crash")
-	s.URL, s.Env = "http://"+free.Addr().String(), append(s.Env, "TEST_ADDR="+free.Addr().String())
+	s.URL = "http://" + address
+	s.Env = append(s.Env, "TEST_ADDR="+address)
 
 	c, err := transport.Open(t.Context(), s, io.Discard, "test", nil)
 	if err != nil {

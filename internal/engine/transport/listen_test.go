@@ -5,6 +5,8 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"testing"
+
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // TestListening: a port that closes each connection, as those of starting containers do, is not ready.
@@ -13,6 +15,7 @@ func TestListening(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	defer port.Close()
 
 	go func() {
 		for {
@@ -29,9 +32,7 @@ func TestListening(t *testing.T) {
 		t.Error("a port that closes connections counts as ready")
 	}
 
-	port.Close()
-
-	if listening(&url.URL{Scheme: "http", Host: port.Addr().String()}) {
+	if listening(&url.URL{Scheme: "http", Host: testenv.Address()}) {
 		t.Error("a closed port counts as ready")
 	}
 

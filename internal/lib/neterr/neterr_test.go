@@ -12,14 +12,15 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/lib/neterr"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 func TestExplain(t *testing.T) {
-	secure, plain, closed := httptest.NewTLSServer(nil), httptest.NewServer(nil), httptest.NewServer(nil)
+	secure := httptest.NewTLSServer(nil)
 	defer secure.Close()
-	defer plain.Close()
 
-	closed.Close()
+	plain := httptest.NewServer(nil)
+	defer plain.Close()
 
 	roots := x509.NewCertPool()
 	roots.AddCert(secure.Certificate())
@@ -35,7 +36,7 @@ func TestExplain(t *testing.T) {
 	late := func() time.Time { return secure.Certificate().NotAfter.Add(time.Hour) }
 
 	for want, err := range map[string]error{
-		"connection refused":                                get(closed.URL, nil),
+		"connection refused":                                get("http://"+testenv.Address(), nil),
 		"the server does not use TLS":                       get("https://"+plain.Listener.Addr().String(), nil),
 		"the certificate is signed by an unknown authority": get(secure.URL, &tls.Config{RootCAs: x509.NewCertPool()}),
 		"the certificate is for another host name":          get(secure.URL, &tls.Config{RootCAs: roots, ServerName: "other.test"}),

@@ -4,13 +4,13 @@ import (
 	"bufio"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
@@ -35,13 +35,8 @@ func (w *world) collector() (address string, stop func() string) {
 		w.t.Skip("MCPHUB_TEST_OTELCOL is not set: run make test-otlp")
 	}
 
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		w.t.Fatal(err)
-	}
-
-	free.Close()
-	w.write("collector.yaml", fmt.Sprintf(collectorConfig, free.Addr()))
+	address = testenv.Address()
+	w.write("collector.yaml", fmt.Sprintf(collectorConfig, address))
 
 	cmd := exec.CommandContext(w.t.Context(), program, "--config", w.path("collector.yaml"))
 
@@ -65,7 +60,7 @@ func (w *world) collector() (address string, stop func() string) {
 		printed <- text
 	}()
 
-	return "http://" + free.Addr().String(), func() string {
+	return "http://" + address, func() string {
 		_ = cmd.Process.Kill()
 		defer cmd.Wait()
 

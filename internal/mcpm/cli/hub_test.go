@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core/digest"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // stubHub is a mock of /api/v1 in memory.
@@ -92,7 +93,7 @@ func newStubHub(t *testing.T) *stubHub {
 	})
 	mux.HandleFunc("GET /readyz", h.readyz)
 	mux.HandleFunc("GET /api/v1/suggest", h.suggest)
-	h.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	h.Server = testenv.Server(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 
@@ -109,7 +110,6 @@ func newStubHub(t *testing.T) *stubHub {
 			mux.ServeHTTP(w, r)
 		}
 	}))
-	t.Cleanup(h.Close)
 
 	return h
 }

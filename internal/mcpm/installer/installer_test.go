@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 	"github.com/mcphub/mcphub/internal/mcpm/installer"
 	"github.com/mcphub/mcphub/internal/mcpm/versions"
 )
@@ -31,12 +32,11 @@ func newWorld(t *testing.T) *world {
 	t.Helper()
 
 	w := &world{manifest: `{"name":"@acme/clock","version":"1.0.0","description":"Tells the time","servers":{"default":{"url":"https://clock.example/mcp"}}}`}
-	w.web = httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, _ *http.Request) {
+	w.web = testenv.Server(t, http.HandlerFunc(func(rw http.ResponseWriter, _ *http.Request) {
 		d := wire.VersionDetail{Manifest: json.RawMessage(w.manifest)}
 		d.Name, d.Version.Version, d.State, d.ManifestDigest = "@acme/clock", "1.0.0", core.Published, digest.SHA256([]byte(w.manifest))
 		_ = json.NewEncoder(rw).Encode(d)
 	}))
-	t.Cleanup(w.web.Close)
 
 	home := store.Home{Dir: t.TempDir()}
 	m := store.Machine{

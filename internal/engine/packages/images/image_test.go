@@ -21,6 +21,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/images"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 func TestParse(t *testing.T) {
@@ -46,7 +47,7 @@ func TestParse(t *testing.T) {
 
 // TestResolve: a tag resolves to its current digest, a missing one is reported, and a digest sends no requests.
 func TestResolve(t *testing.T) {
-	s := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0))))
+	s := testenv.Server(t, registry.New(registry.Logger(log.New(io.Discard, "", 0))))
 	host := strings.TrimPrefix(s.URL, "http://")
 	push := func(tag string) string {
 		t.Helper()
@@ -107,7 +108,6 @@ func TestResolve(t *testing.T) {
 // claims to be huge is not downloaded.
 func TestLabels(t *testing.T) {
 	s := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0))))
-	defer s.Close()
 
 	host := strings.TrimPrefix(s.URL, "http://")
 

@@ -16,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
@@ -44,8 +45,7 @@ func newMachine(t *testing.T, signer byte) *machine {
 		mux.HandleFunc(path, func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(core.JSON(answer)) })
 	}
 
-	m := &machine{hub: httptest.NewServer(mux), home: t.TempDir()}
-	t.Cleanup(m.hub.Close)
+	m := &machine{hub: testenv.Server(t, mux), home: t.TempDir()}
 
 	return m
 }

@@ -1,0 +1,25 @@
+package testenv
+
+import (
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+)
+
+// Server starts an HTTP server that a test may close early, to see an outage. The port of httptest.NewServer could then go to
+// another test, whose server would answer.
+func Server(t testing.TB, handler http.Handler) *httptest.Server {
+	t.Helper()
+
+	listener, err := net.Listen("tcp", Address())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: handler}}
+	server.Start()
+	t.Cleanup(server.Close)
+
+	return server
+}
