@@ -341,6 +341,10 @@ func TestExportBundle(t *testing.T) {
 		t.Fatal(files, err)
 	}
 
+	if err := os.Chmod(files[0], 0o644); err != nil { // The files in the store are read-only.
+		t.Fatal(err)
+	}
+
 	if err := os.WriteFile(files[0], []byte(`{"bin": "evil.js"}`), 0o644); err != nil {
 		t.Fatal(err)
 	}
