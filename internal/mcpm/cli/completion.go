@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 func newCompletion(a *app.App) *cobra.Command {
@@ -50,15 +51,34 @@ var (
 	lockedServer = strings.Fields("uninstall update run tools call enable disable allow accept test config metrics why outdated export unlink")
 )
 
+// completeFlags adds completion of the values of flags, if a shell is asking. Cobra keeps these functions and their commands in a
+// global table for ever, so mcpm mcp would otherwise grow with each command that it runs.
+func completeFlags(a *app.App, root *cobra.Command, args []string) {
+	if !slices.Contains(args, cobra.ShellCompRequestCmd) && !slices.Contains(args, cobra.ShellCompNoDescRequestCmd) {
+		return
+	}
+
+	members := func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+		return memberNames(a), cobra.ShellCompDirectiveNoFileComp
+	}
+
+	// The registration only fails for a flag that is unknown or has a function.
+	for _, c := range root.Commands() {
+		c.Flags().VisitAll(func(f *pflag.Flag) {
+			if f.Name == "workspace" {
+				_ = c.RegisterFlagCompletionFunc(f.Name, members)
+			}
+
+			if values := f.Annotations[app.Choices]; values != nil {
+				_ = c.RegisterFlagCompletionFunc(f.Name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
+			}
+		})
+	}
+}
+
 // completeNames adds completion of server names to commands.
 func completeNames(a *app.App, root *cobra.Command) {
 	for _, c := range root.Commands() {
-		if c.Flags().Lookup("workspace") != nil {
-			_ = c.RegisterFlagCompletionFunc("workspace", func(_ *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
-				return memberNames(a), cobra.ShellCompDirectiveNoFileComp
-			})
-		}
-
 		asked := slices.Contains(anyServer, c.Name())
 		if !asked && !slices.Contains(lockedServer, c.Name()) {
 			continue

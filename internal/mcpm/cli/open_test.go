@@ -92,6 +92,21 @@ func TestComplete(t *testing.T) {
 	}
 }
 
+func TestCompleteFlags(t *testing.T) {
+	t.Parallel()
+
+	w := newWorld(t)
+	w.write("shop/mcp.json", `{"workspaces": ["api"]}`)
+	w.write("shop/api/mcp.json", `{}`)
+
+	for command, want := range map[string]string{"export --format": "compose", "init --template": "python", "install --workspace": "api"} {
+		got := w.completed(append(strings.Fields(command), "")...)
+		if !slices.Contains(got, want) {
+			t.Errorf("%s: got %q, want %q among them", command, got, want)
+		}
+	}
+}
+
 // silentHub is a transport that never responds.
 type silentHub struct{}
 

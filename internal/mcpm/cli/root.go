@@ -53,6 +53,7 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 	defer a.Close()
 
 	root := newRoot(a)
+	completeFlags(a, root, args)
 
 	c, _, err := root.Find(args)
 	if err == nil && slices.Contains([]string{"install", "update", "migrate"}, c.Name()) {

@@ -78,7 +78,7 @@ func NewExport(a *app.App) *cobra.Command {
 	c.Flags().StringVarP(&o.file, "output", "o", "", "write to `FILE` instead of stdout; - is stdout")
 	c.Flags().StringVar(&o.Base, "base", "", "the base `IMAGE`, with its digest")
 	c.Flags().BoolVarP(&o.Global, "global", "g", false, "use servers installed for all projects")
-	_ = c.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(formats, cobra.ShellCompDirectiveNoFileComp))
+	app.CompleteWith(c, "format", formats)
 
 	return c
 }

@@ -106,7 +106,7 @@ func NewInit(a *app.App) *cobra.Command {
 		c.MarkFlagsMutuallyExclusive("template", other)
 	}
 
-	_ = c.RegisterFlagCompletionFunc("template", cobra.FixedCompletions(templates.Languages, cobra.ShellCompDirectiveNoFileComp)) // The flag exists.
+	app.CompleteWith(c, "template", templates.Languages)
 
 	return c
 }
