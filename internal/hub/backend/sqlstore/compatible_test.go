@@ -13,7 +13,7 @@ import (
 )
 
 // releasedSchema is the schema of the latest release that runs on newer schemas. Raise it after each release.
-const releasedSchema = 16
+const releasedSchema = 23
 
 // unused has the findings about things that no release since the oldest schema of the migration uses.
 var unused []string
