@@ -176,6 +176,8 @@ func present(what string, ok bool) (bool, error) {
 
 // hub is a running hub.
 type hub struct {
+	program string
+
 	cmd  *exec.Cmd
 	url  string
 	data string
@@ -209,9 +211,14 @@ func (o *output) String() string {
 // startHub starts a hub on a free port, and waits until it is ready. Unless args say otherwise, it has no full scans, which would
 // connect to the addresses in manifests.
 func startHub(data string, env []string, args ...string) (*hub, error) {
+	return startHubProgram(filepath.Join(bin(), "mcphub"), data, env, args...)
+}
+
+// startHubProgram is startHub for another build of the hub.
+func startHubProgram(program, data string, env []string, args ...string) (*hub, error) {
 	addr := testenv.Address()
 	h := &hub{
-		url: "http://" + addr, data: data,
+		program: program, url: "http://" + addr, data: data,
 		args: append([]string{"serve", "--addr", addr, "--data", data, "--rate-limit", "0", "--scan", "quick", "--offline"}, args...),
 	}
 
@@ -220,7 +227,7 @@ func startHub(data string, env []string, args ...string) (*hub, error) {
 
 func (h *hub) start(env []string) error {
 	h.out, h.done = &output{}, make(chan error, 1)
-	h.cmd = exec.Command(filepath.Join(bin(), "mcphub"), h.args...)
+	h.cmd = exec.Command(h.program, h.args...)
 
 	h.cmd.Env, h.cmd.Stdout, h.cmd.Stderr = env, h.out, h.out
 

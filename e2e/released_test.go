@@ -9,8 +9,10 @@ import (
 	"os/exec"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
@@ -38,66 +40,145 @@ func unpackReleased(t *testing.T, archive string) string {
 // eachReleased runs a test with the data of each archive.
 func eachReleased(t *testing.T, test func(t *testing.T, dir string)) {
 	archives, err := filepath.Glob("testdata/released/*.tgz")
-	if err != nil || len(archives) == 0 {
-		t.Fatal("no archives", err)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if len(archives) == 0 {
+		t.Fatal("testdata/released has no archives")
 	}
 
 	for _, archive := range archives {
-		t.Run(strings.TrimSuffix(filepath.Base(archive), ".tgz"), func(t *testing.T) { test(t, unpackReleased(t, archive)) })
+		t.Run(strings.TrimSuffix(filepath.Base(archive), ".tgz"), func(t *testing.T) {
+			t.Parallel()
+			test(t, unpackReleased(t, archive))
+		})
 	}
+}
+
+// buildHubWithClock builds the hub with testdata/released/clock.go, and returns the path of the program.
+func buildHubWithClock(t *testing.T) string {
+	t.Helper()
+
+	dir := t.TempDir()
+	overlay := filepath.Join(dir, "overlay.json")
+	program := filepath.Join(dir, "mcphub")
+
+	text := `{"Replace": {"../cmd/mcphub/released_clock.go": "testdata/released/clock.go"}}`
+	if err := os.WriteFile(overlay, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	// The usual build comes first, so that both do not compile the same packages at once.
+	bin()
+
+	flags := "GOFLAGS=" + os.Getenv("GOFLAGS") + " '-overlay=" + overlay + "'"
+	if err := testenv.Build(t.Context(), program, []string{flags}, "../cmd/mcphub"); err != nil {
+		t.Fatal(err)
+	}
+
+	return program
+}
+
+// releasedHubTest opens the data of one release with the current hub.
+type releasedHubTest struct {
+	program string
+	dir     string
+	env     []string
 }
 
 // TestReleasedHub opens the data directory of an earlier release, and restores its backup to both databases. Nothing is missing.
+// The hub's clock starts a minute after the backup, because the answers depend on the date: notifications and approvals expire,
+// and the stars of a new account start to count.
 func TestReleasedHub(t *testing.T) {
+	t.Parallel()
+
+	program := buildHubWithClock(t)
+
 	eachReleased(t, func(t *testing.T, dir string) {
-		t.Run("data directory", func(t *testing.T) { checkReleasedHub(t, dir, filepath.Join(dir, "hub"), os.Environ()) })
-		t.Run("backup on SQLite", func(t *testing.T) { restoreReleased(t, dir, os.Environ()) })
-		t.Run("backup on PostgreSQL", func(t *testing.T) {
-			if os.Getenv("MCPHUB_TEST_POSTGRES") == "" {
-				testenv.Missing(t, "PostgreSQL (MCPHUB_TEST_POSTGRES)")
-			}
+		backup, err := os.Stat(filepath.Join(dir, "backup.tgz"))
+		if err != nil {
+			t.Fatal(err)
+		}
 
-			address, drop, err := newDatabase("released")
-			if err != nil {
-				t.Fatal(err)
-			}
+		age := time.Since(backup.ModTime().Add(time.Minute))
+		r := releasedHubTest{program: program, dir: dir, env: append(os.Environ(), "RELEASED_AGE="+age.String())}
 
-			t.Cleanup(func() {
-				if err := drop(); err != nil {
-					t.Error(err)
-				}
-			})
-
-			restoreReleased(t, dir, append(os.Environ(), "MCPHUB_DATABASE="+address))
-		})
+		t.Run("data directory", r.openDirectory)
+		t.Run("backup on SQLite", r.restoreToSQLite)
+		t.Run("backup on PostgreSQL", r.restoreToPostgreSQL)
 	})
 }
 
-func restoreReleased(t *testing.T, dir string, env []string) {
+func (r releasedHubTest) openDirectory(t *testing.T) {
+	t.Parallel()
+	r.check(t, filepath.Join(r.dir, "hub"))
+}
+
+func (r releasedHubTest) restoreToSQLite(t *testing.T) {
+	t.Parallel()
+	testenv.Slow(t, "a restored hub rebuilds its search indexes")
+	r.check(t, r.restore(t))
+}
+
+func (r releasedHubTest) restoreToPostgreSQL(t *testing.T) {
+	t.Parallel()
+
+	if os.Getenv("MCPHUB_TEST_POSTGRES") == "" {
+		testenv.Missing(t, "PostgreSQL (MCPHUB_TEST_POSTGRES)")
+	}
+
+	address, drop, err := newDatabase("released")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	t.Cleanup(func() {
+		if err := drop(); err != nil {
+			t.Error(err)
+		}
+	})
+
+	r.env = append(slices.Clone(r.env), "MCPHUB_DATABASE="+address)
+	r.check(t, r.restore(t))
+}
+
+// restore restores the backup, and returns the new data directory.
+func (r releasedHubTest) restore(t *testing.T) string {
 	data := filepath.Join(t.TempDir(), "restored")
 
-	restore := exec.Command(filepath.Join(bin(), "mcphub"), "admin", "restore", filepath.Join(dir, "backup.tgz"), "--data", data)
-	restore.Env = env
+	cmd := exec.Command(r.program, "admin", "restore", filepath.Join(r.dir, "backup.tgz"), "--data", data)
+	cmd.Env = r.env
 
-	if out, err := restore.CombinedOutput(); err != nil {
+	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 
-	checkReleasedHub(t, dir, data, env)
+	return data
 }
 
-func checkReleasedHub(t *testing.T, dir, data string, env []string) {
-	h, err := startHub(data, env, "--starter=false", "--base-url", releasedBase)
+// check starts a hub, and compares its answers with those of the release.
+func (r releasedHubTest) check(t *testing.T, data string) {
+	h, err := startHubProgram(r.program, data, r.env, "--starter=false", "--base-url", releasedBase)
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	t.Cleanup(func() { h.kill() })
 
-	sameAnswer(t, filepath.Join(dir, "v1.json"), h.url+"/api/v1/servers?limit=100")
-	sameAnswer(t, filepath.Join(dir, "v01.json"), h.url+"/v0.1/servers?limit=100")
-	signedIn(t, h.url, dir)
-	sameRecorded(t, h.url, dir)
+	sameAnswer(t, filepath.Join(r.dir, "v1.json"), h.url+"/api/v1/servers?limit=100")
+	sameAnswer(t, filepath.Join(r.dir, "v01.json"), h.url+"/v0.1/servers?limit=100")
+
+	key, err := os.ReadFile(filepath.Join(r.dir, "key"))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	tokens := map[string]string{"dana": releasedToken(t, h.url, "dana")}
+
+	answerFor(t, tokens["dana"], h.url+"/api/v1/me")
+	answerFor(t, strings.TrimSpace(string(key)), h.url+"/api/v1/me")
+	sameRecorded(t, h.url, r.dir, tokens)
 
 	if err := h.stop(); err != nil {
 		t.Error(err)
@@ -162,20 +243,6 @@ func lostFrom(was, is any, at string) string {
 	return ""
 }
 
-// signedIn checks that the password and the API key still work.
-func signedIn(t *testing.T, hubURL, dir string) {
-	t.Helper()
-
-	key, err := os.ReadFile(filepath.Join(dir, "key"))
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	for _, token := range []string{releasedToken(t, hubURL, "dana"), strings.TrimSpace(string(key))} {
-		answerFor(t, token, hubURL+"/api/v1/me")
-	}
-}
-
 // releasedToken signs in to an account of a release.
 func releasedToken(t *testing.T, hubURL, user string) string {
 	t.Helper()
@@ -218,11 +285,16 @@ func answerFor(t *testing.T, token, url string) (answer any) {
 	return answer
 }
 
-// sameRecorded repeats the requests in the folder recorded. The first archive has none.
-func sameRecorded(t *testing.T, hubURL, dir string) {
+// sameRecorded repeats the requests in the folder recorded. The first archive has none. Checking a password is slow, so each
+// user signs in once, and tokens keeps the result.
+func sameRecorded(t *testing.T, hubURL, dir string, tokens map[string]string) {
 	t.Helper()
 
-	files, _ := filepath.Glob(filepath.Join(dir, "recorded", "*.json"))
+	files, err := filepath.Glob(filepath.Join(dir, "recorded", "*.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	if len(files) == 0 && !strings.Contains(t.Name(), "/5065b58/") {
 		t.Error("the archive has no recorded answers")
 	}
@@ -234,11 +306,20 @@ func sameRecorded(t *testing.T, hubURL, dir string) {
 		}
 
 		text, err := os.ReadFile(file)
-		if err != nil || json.Unmarshal(text, &was) != nil {
-			t.Fatal(file, "cannot be read", err)
+		if err != nil {
+			t.Fatal(err)
 		}
 
-		if lost := lostFrom(was.Answer, answerFor(t, releasedToken(t, hubURL, was.User), hubURL+was.Path), ""); lost != "" {
+		if err := json.Unmarshal(text, &was); err != nil {
+			t.Fatalf("%s: %v", file, err)
+		}
+
+		if tokens[was.User] == "" {
+			tokens[was.User] = releasedToken(t, hubURL, was.User)
+		}
+
+		is := answerFor(t, tokens[was.User], hubURL+was.Path)
+		if lost := lostFrom(was.Answer, is, ""); lost != "" {
 			t.Errorf("%s: %s", was.Path, lost)
 		}
 	}
@@ -247,6 +328,8 @@ func sameRecorded(t *testing.T, hubURL, dir string) {
 // TestReleasedHome uses the home directory and a project of an earlier release: servers run, their secrets are
 // readable, and uninstalling restores the file of the AI application.
 func TestReleasedHome(t *testing.T) {
+	t.Parallel()
+
 	eachReleased(t, func(t *testing.T, dir string) {
 		h, err := startHub(filepath.Join(dir, "hub"), os.Environ(), "--starter=false")
 		if err != nil {

@@ -19,7 +19,7 @@ func ssoHub(t *testing.T, provider, github *ssotest.Provider) *hub {
 	t.Helper()
 
 	addr := testenv.Address()
-	h := &hub{url: "http://" + addr + "/hub", data: t.TempDir()}
+	h := &hub{program: filepath.Join(bin(), "mcphub"), url: "http://" + addr + "/hub", data: t.TempDir()}
 	h.args = []string{"serve", "--addr", addr, "--base-url", h.url, "--data", h.data, "--starter=false", "--scan=quick", "--sso-only", "--offline"}
 
 	providers := "MCPHUB_SSO_PROVIDERS=id=acme name=Acme%20SSO company admin-group=admins issuer=" + provider.URL + " " + ssotest.Client +

@@ -12,8 +12,8 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/config"
 )
 
-// Now is the clock of the hub.
-func Now() time.Time { return time.Now().UTC() }
+// Now is the clock of the hub. It is a variable only for the tests of released data, whose build of the hub sets it back.
+var Now = func() time.Time { return time.Now().UTC() }
 
 // OpenStore opens the database. With relaxed, commits do not wait for the disk, which suits work that can be repeated.
 func OpenStore(ctx context.Context, c *config.Config, log *slog.Logger, relaxed bool) (*sqlstore.Store, error) {
