@@ -24,6 +24,7 @@ jobs:
       - uses: actions/checkout@v6
         with: {persist-credentials: false}
       - id: list
+        name: List the suites
         run: |
           case $GITHUB_EVENT_NAME in
           schedule | workflow_dispatch) omitted='[]' ;;

@@ -30,10 +30,11 @@ need_systems() {
 	[ ! -f "$systems/services.tar" ] && [ -z "${IMAGES:-}" ] || return 0
 	debian_tools debootstrap:debootstrap
 	note "downloading Debian for the images; see $systems/log"
+	rm -rf --one-file-system "$systems/root" # An interrupted run leaves a system that cannot install packages.
 	mkdir -p "$systems"
 
 	{
-		[ -x "$systems/root/usr/bin/apt-get" ] || debootstrap --variant=minbase trixie "$systems/root" ${MCPHUB_TEST_DEBIAN_MIRROR:+"$MCPHUB_TEST_DEBIAN_MIRROR"}
+		debootstrap --variant=minbase trixie "$systems/root" ${MCPHUB_TEST_DEBIAN_MIRROR:+"$MCPHUB_TEST_DEBIAN_MIRROR"}
 		install_into "$systems/root" $hub_packages
 		pack_system "$systems/root" "$systems/base.tar"
 		install_into "$systems/root" $service_packages

@@ -36,6 +36,7 @@ make_repository() {
 	git -C repository remote add origin https://git.example/acme/hub.git
 	cp -r "$root"/{.github,deploy,scripts,action.yml,Makefile,go.mod} repository/
 	cp "$root/deploy/test/gitlab-ci.yml" repository/.gitlab-ci.yml
+	cp "$root/deploy/test/stand-in.sh" repository/scripts/this-system.sh
 	git -C repository add --all
 	git -C repository -c user.name=tests -c user.email=tests@acme.example commit --quiet --message tests
 	git -C repository tag "$(mcphub version | cut -d' ' -f2)"
@@ -44,7 +45,7 @@ make_repository() {
 # make_stand_ins writes an action that only records its call, for each action that the workflows use.
 make_stand_ins() {
 	local action name program
-	export CALLS=$work/calls
+	export CALLS=$work/calls THIS_SYSTEM=$root/scripts/this-system.sh
 	replaced=()
 
 	while read -r action; do
@@ -59,10 +60,11 @@ make_stand_ins() {
 	for program in make docker cosign gh; do ln -s "$root/deploy/test/stand-in.sh" "stand-ins/$program"; done
 }
 
-# run_workflow FILE EVENT OPTION... runs the jobs for Linux on this machine.
+# run_workflow FILE EVENT OPTION... runs the jobs for Linux on this machine, with one of the suites.
 run_workflow() {
 	: >"$CALLS"
-	(cd repository && PATH=$work/stand-ins:$PATH act "$2" --workflows "$1" --platform ubuntu-24.04=-self-hosted --matrix runner:ubuntu-24.04 \
+	(cd repository && PATH=$work/stand-ins:$PATH act "$2" --workflows "$1" --platform ubuntu-24.04=-self-hosted \
+		--matrix runner:ubuntu-24.04 --matrix suite:containers \
 		--action-offline-mode --no-cache-server --artifact-server-addr 127.0.0.1 --cache-server-addr 127.0.0.1 --container-daemon-socket - \
 		--secret GITHUB_TOKEN=none "${replaced[@]}" "${@:3}") >logs/act 2>&1
 }
@@ -106,7 +108,7 @@ test_release() {
 	run_workflow .github/workflows/release.yml push --eventpath "$work/tag.json" --job release
 	expect_calls 'make dist VERSION=1.2.0' 'cosign sign --yes' 'cosign sign-blob' 'gh release create v1.2.0' dist/mcphub-1.2.0.tgz
 	run_workflow .github/workflows/suites.yml workflow_dispatch --job list
-	grep -q '"kubernetes"' logs/act || fail "the list of suites is incomplete"
+	grep -q 'suites=.*"kubernetes"' logs/act || fail "a run by hand must include the long suites"
 	passed "the release, and the list of suites"
 }
 
@@ -121,6 +123,8 @@ test_deployment() {
 
 	run_workflow .github/workflows/deploy.yml push "${variables[@]}"
 	expect_calls 'make lint' 'make test-full' 'make race' 'make test-containers' 'make vulnerabilities' 'make image' 'docker push' "--expect-version $version"
+	expect_calls 'this-system.sh servers'
+	! grep -q 'suites=.*"kubernetes"' logs/act || fail "a push must leave out the long suites"
 	expect_image "$version"
 	passed "all eight stages"
 

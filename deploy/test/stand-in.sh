@@ -6,6 +6,7 @@ echo "$name $*" >>"$CALLS"
 
 case "$name $*" in
 'make -s suites') exec /usr/bin/make "$@" ;;
+'this-system.sh programs') exec "$THIS_SYSTEM" programs ;;
 'make dist '*) mkdir dist && touch dist/SHA256SUMS ;;
 'docker login '*) cat >/dev/null ;;
 'docker push '*) aws ecr put-image --repository-name mcphub --image-tag "${2##*:}" --image-manifest-media-type application/vnd.oci.image.manifest.v1+json \
