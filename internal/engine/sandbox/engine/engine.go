@@ -183,6 +183,19 @@ func (c *Client) Wait(ctx context.Context, id string) error {
 // Remove stops a container and removes it with its volumes. It is no error if it does not exist or is already being
 // removed.
 func (c *Client) Remove(ctx context.Context, id string) error {
+	err := c.removeOnce(ctx, id)
+
+	// The request cancels the automatic removal. If it then fails because the container exits at that moment, nothing else
+	// would remove the container.
+	var s *statusError
+	if errors.As(err, &s) && s.code == http.StatusInternalServerError {
+		return c.removeOnce(ctx, id)
+	}
+
+	return err
+}
+
+func (c *Client) removeOnce(ctx context.Context, id string) error {
 	err := c.ask(ctx, http.MethodDelete, "/containers/"+url.PathEscape(id)+"?force=1&v=1", nil, nil)
 
 	var s *statusError

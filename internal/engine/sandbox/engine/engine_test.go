@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox/engine"
@@ -193,5 +194,36 @@ func TestNewEngine(t *testing.T) {
 
 	if _, err := c.Import(t.Context(), strings.NewReader("")); err == nil || err.Error() != "manifest unknown" {
 		t.Errorf("import: %v", err)
+	}
+}
+
+// TestRemoveTriesAgain: Docker fails to remove a container that exits while it is being killed, and has by then canceled its
+// automatic removal.
+func TestRemoveTriesAgain(t *testing.T) {
+	var attempts atomic.Int32
+
+	socket := listening(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/containers/exiting":
+			if attempts.Add(1) == 1 {
+				http.Error(w, `{"message":"could not kill the container"}`, http.StatusInternalServerError)
+			}
+		case "/containers/stuck":
+			http.Error(w, `{"message":"the disk is busy"}`, http.StatusInternalServerError)
+		}
+	}))
+
+	c, err := engine.New("unix://" + socket)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+
+	if err := c.Remove(t.Context(), "exiting"); err != nil {
+		t.Errorf("a container that exits: %v", err)
+	}
+
+	if err := c.Remove(t.Context(), "stuck"); err == nil || !strings.Contains(err.Error(), "the disk is busy") {
+		t.Errorf("a container that cannot be removed: %v", err)
 	}
 }
