@@ -36,7 +36,7 @@ func dockerd(t *testing.T) string {
 
 	socket := "unix://" + filepath.Join(dir, "docker.sock")
 	serve(t, dir, socket, "dockerd", "--data-root", dir+"/data", "--exec-root", dir+"/exec", "--host", socket, "--pidfile", dir+"/pid",
-		"--bridge", "none", "--iptables=false", "--ip6tables=false", "--storage-driver", "vfs")
+		"--bridge", "none", "--iptables=false", "--ip6tables=false", "--ip-forward=false", "--storage-driver", "vfs")
 
 	return socket
 }

@@ -168,7 +168,7 @@ func newEngine(name string) (*tested, error) {
 	if name == "docker" {
 		e.args = []string{
 			"dockerd", "--data-root", dir + "/data", "--exec-root", dir + "/exec", "--host", "unix://" + socket, "--pidfile", dir + "/pid",
-			"--bridge", "none", "--iptables=false", "--ip6tables=false", "--storage-driver", "vfs",
+			"--bridge", "none", "--iptables=false", "--ip6tables=false", "--ip-forward=false", "--storage-driver", "vfs",
 		}
 		if rootless() {
 			e.args = append([]string{"rootlesskit", "--state-dir", dir + "/kit", "--net", "host", "--copy-up", "/etc", "--copy-up", "/run", "--propagation", "rslave",
@@ -225,8 +225,7 @@ func (e *tested) start() error {
 
 		select {
 		case <-ended:
-			said, _ := os.ReadFile(filepath.Join(e.dir, "log"))
-			return fmt.Errorf("%s does not start here: %s", e.name, said[max(0, len(said)-600):])
+			return fmt.Errorf("%s does not start here: %s", e.name, e.logEnd())
 		case <-time.After(100 * time.Millisecond):
 		}
 	}
@@ -365,12 +364,27 @@ func (e *tested) inspect(t *testing.T, id string) string {
 func (e *tested) left(t *testing.T) int {
 	t.Helper()
 
+	return len(e.containers(t))
+}
+
+func (e *tested) logEnd() string {
+	text, err := os.ReadFile(filepath.Join(e.dir, "log"))
+	if err != nil {
+		return err.Error()
+	}
+
+	return string(text[max(0, len(text)-3000):])
+}
+
+func (e *tested) containers(t *testing.T) []engine.Container {
+	t.Helper()
+
 	list, err := e.client.List(context.Background(), "dev.mcpm.sandbox=1")
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	return len(list)
+	return list
 }
 
 // none waits until there is no container any more.
@@ -386,7 +400,7 @@ func (e *tested) settles(t *testing.T, n int) {
 	deadline := time.Now().Add(20 * time.Second)
 	for e.left(t) != n {
 		if time.Now().After(deadline) {
-			t.Fatalf("there are %d containers, want %d", e.left(t), n)
+			t.Fatalf("want %d containers, but the engine has %+v; its log ends with\n%s", n, e.containers(t), e.logEnd())
 		}
 
 		time.Sleep(20 * time.Millisecond)

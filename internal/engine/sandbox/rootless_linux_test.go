@@ -10,14 +10,14 @@ import (
 	"testing"
 )
 
-// rootlessScript gives an ordinary user a name and ranges of IDs in a private copy of /etc, and starts the tests as
-// this user. It runs in a process namespace, which also ends what Podman leaves behind.
+// rootlessScript gives an ordinary user a name and ranges of IDs in an overlay of /etc, and starts the tests as
+// this user. A mount on a single file would vanish when a package that is installed meanwhile replaces the file.
+// The script runs in a process namespace, which also ends what Podman leaves behind.
 const rootlessScript = `set -e
-for file in passwd group subuid subgid; do
-	touch /etc/$file
-	mount --bind "$1/$file" /etc/$file
-done
-exec setpriv --reuid 12345 --regid 12345 --clear-groups "$1/test" -test.run TestContainer -test.v`
+cp /etc/resolv.conf "$1/etc/" # The tests have mounted their own, which the overlay would hide.
+mount -t overlay -o "lowerdir=$1/etc:/etc" overlay /etc
+setpriv --reuid 12345 --regid 12345 --clear-groups "$1/test" -test.run TestContainer -test.v
+exit # The shell must stay process 1, because it reaps the helpers of each container.`
 
 // TestRootless runs the tests with a rootless Docker and Podman, without control groups.
 func TestRootless(t *testing.T) {
@@ -43,14 +43,25 @@ func TestRootless(t *testing.T) {
 
 	copySelf(t, filepath.Join(dir, "test"))
 
-	passwd, _ := os.ReadFile("/etc/passwd")
+	if err := os.Mkdir(filepath.Join(dir, "etc"), 0o755); err != nil {
+		t.Fatal(err)
+	}
 
-	group, _ := os.ReadFile("/etc/group")
+	passwd, err := os.ReadFile("/etc/passwd")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	group, err := os.ReadFile("/etc/group")
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	for name, text := range map[string]string{
 		"passwd": string(passwd) + fmt.Sprintf("rootless:x:12345:12345::%s:/bin/sh\n", dir), "group": string(group) + "rootless:x:12345:\n",
 		"subuid": "rootless:1000000:65536\n", "subgid": "rootless:1000000:65536\n",
 	} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, "etc", name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
