@@ -69,7 +69,7 @@ run() {
 	shift 2
 	cores=$(getconf _NPROCESSORS_ONLN)
 	step "$name" "$budget" go tool gotestsum --format-hide-empty-pkg --hide-summary skipped --jsonfile "$MCPHUB_TEST_RUN/last.json" --raw-command -- \
-		env GOOS="${TEST_GOOS:-}" go test -json -vet=off -timeout 30m -p $((cores + 1)) -parallel $((cores + 2)) "$@" || status=$?
+		env GOOS="${TEST_GOOS:-}" go test -json -vet=off -timeout 30m -p $((cores + 1)) -parallel $((cores * 3)) "$@" || status=$?
 	cat "$MCPHUB_TEST_RUN/last.json" >>"$MCPHUB_TEST_RUN/tests.json"
 	awk -f scripts/skipped.awk "$MCPHUB_TEST_RUN/last.json" >>"$MCPHUB_TEST_RUN/skipped"
 	return "$status"

@@ -8,6 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/bwrap"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // withBubblewrap makes a test use bubblewrap, as the user "nobody" if the test runs as root.
@@ -37,6 +38,8 @@ func withBubblewrap(t *testing.T) place {
 
 // TestBubblewrapEscapes is TestEscapes with bubblewrap.
 func TestBubblewrapEscapes(t *testing.T) {
+	testenv.Slow(t, "starts many sandboxes")
+
 	p := withBubblewrap(t)
 	escapes(t, p, p.spec)
 }

@@ -340,6 +340,8 @@ func TestPublic(t *testing.T) {
 
 // TestRefusedLoopback: a connection to a service of the machine is reported, since the sandbox has its own localhost.
 func TestRefusedLoopback(t *testing.T) {
+	testenv.Slow(t, "starts many sandboxes")
+
 	for _, addr := range []string{"127.0.0.1:5433", "[::1]:5434"} {
 		var (
 			mu   sync.Mutex

@@ -11,6 +11,7 @@ import (
 	"unsafe"
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
 )
@@ -18,6 +19,8 @@ import (
 // TestOldKernels: what a server can do on kernels with each version of Landlock. Before Linux 5.19, which has version
 // 2, it cannot move files between directories unless it may start programs. Everything else is the same.
 func TestOldKernels(t *testing.T) {
+	testenv.Slow(t, "starts many sandboxes")
+
 	p, in := moving(t)
 
 	abi := sandbox.LandlockABI()

@@ -21,6 +21,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/trace"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 	"golang.org/x/sys/unix"
 )
 
@@ -76,21 +77,6 @@ func watched(s *sandbox.Spec) *sandbox.Spec {
 	return s
 }
 
-// freePort returns a port that no program listens on, and that the kernel does not pick.
-func freePort(t *testing.T) int {
-	t.Helper()
-
-	for n := 20000; n < 21000; n++ {
-		if addrs, err := egress.Listening(uint16(n)); err == nil && len(addrs) == 0 {
-			return n
-		}
-	}
-
-	t.Fatal("no port is free")
-
-	return 0
-}
-
 // background runs a server until the test ends.
 func background(t *testing.T, s *sandbox.Spec) {
 	t.Helper()
@@ -108,7 +94,7 @@ func background(t *testing.T, s *sandbox.Spec) {
 // opens that port, and only as long as it holds.
 func TestConnectsToMachine(t *testing.T) {
 	p, other := newPlace(t), newPlace(t)
-	v4, v6, vacant := port(p.loopback), port(p.loopback6), strconv.Itoa(freePort(t))
+	v4, v6, vacant := port(p.loopback), port(p.loopback6), strconv.Itoa(testenv.Port())
 
 	const always = 1000
 
@@ -194,7 +180,7 @@ func greeting(host string, port int) (string, error) {
 
 // TestOffersPort: a port that a server listens on is reported, and nothing reaches it before a yes.
 func TestOffersPort(t *testing.T) {
-	p, n := newPlace(t), freePort(t)
+	p, n := newPlace(t), testenv.Port()
 
 	for _, want := range []sandbox.Listener{{Port: n}, {Port: n + 1, Internal: true}} {
 		arg := "127.0.0.1:" + strconv.Itoa(want.Port)
@@ -225,7 +211,7 @@ func TestOffersPort(t *testing.T) {
 
 // TestPublishes: a permitted port is open on localhost alone, and a server also starts if the port is taken.
 func TestPublishes(t *testing.T) {
-	p, n := newPlace(t), freePort(t)
+	p, n := newPlace(t), testenv.Port()
 	taken := make(chan error, 1)
 
 	s := watched(p.spec("serve", ":"+strconv.Itoa(n)))

@@ -16,6 +16,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 	"golang.org/x/sys/unix"
 )
 
@@ -110,10 +111,9 @@ func TestEnds(t *testing.T) {
 
 // TestManyAtOnce: two hundred sandboxes start at the same time, all of them work, and none leaves anything behind.
 func TestManyAtOnce(t *testing.T) {
-	starts := 200
-	if testing.Short() {
-		starts = 20
-	}
+	testenv.Slow(t, "starts many sandboxes")
+
+	const starts = 200
 
 	p := newPlace(t)
 
@@ -295,6 +295,8 @@ func TestRefused(t *testing.T) {
 
 // TestNobody runs the tests as another user than root.
 func TestNobody(t *testing.T) {
+	testenv.Slow(t, "starts many sandboxes")
+
 	if os.Getuid() != 0 {
 		t.Skip("who runs the tests is not root already")
 	}

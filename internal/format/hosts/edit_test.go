@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 	"github.com/rogpeppe/go-internal/txtar"
 )
 
@@ -74,6 +75,8 @@ func pack(data []byte) []byte {
 // TestInsertRemoveGolden: for each case in testdata/HOST, adding the server to before gives after, and removing it
 // gives exactly before again.
 func TestInsertRemoveGolden(t *testing.T) {
+	testenv.Slow(t, "compares thousands of cases")
+
 	for _, h := range hosts.All() {
 		cases, err := filepath.Glob("testdata/" + h.ID + "/*.txtar")
 		if err != nil || len(cases) < 5 {

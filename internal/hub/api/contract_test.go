@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/catalogs"
 	"github.com/mcphub/mcphub/internal/hub/mirror"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
@@ -218,6 +219,7 @@ func TestContractNotices(t *testing.T) {
 // TestContractWithRealServers reads the starter catalog through every public operation about a server.
 func TestContractWithRealServers(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t, "sends thousands of requests")
 
 	h := newHub(t, nil)
 	entries, err := catalogs.Starter()

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // pages returns the names on all pages of a list.
@@ -68,6 +69,7 @@ func TestListFilters(t *testing.T) {
 // TestLongFilteredList: a filtered list goes on where a search ends.
 func TestLongFilteredList(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t, "sends thousands of requests")
 
 	h := newHub(t, nil)
 

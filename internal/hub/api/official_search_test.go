@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/bleveindex"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // add publishes a server in the anonymous namespace.
@@ -98,6 +99,7 @@ func TestOfficialSearch(t *testing.T) {
 // look-up.
 func TestVSCode(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t, "sends thousands of requests")
 
 	for _, limit := range []int{1, 3, 7, 14, 100} {
 		t.Run(fmt.Sprint("limit ", limit), func(t *testing.T) { pagesWhilePublishing(t, limit) })

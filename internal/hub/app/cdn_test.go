@@ -24,6 +24,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/cdn/cdntest"
 	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 var zebraFiles = []string{
@@ -234,10 +235,16 @@ func checkWithdrawals(t *testing.T, kind string) {
 	}
 }
 
-func TestNothingPrivateInASharedCache(t *testing.T) { checkNothingPrivate(t, "purged") }
-func TestVarnishHasNothingPrivate(t *testing.T)     { checkNothingPrivate(t, "varnish") }
-func TestWithdrawalsArePurged(t *testing.T)         { checkWithdrawals(t, "purged") }
-func TestVarnishForgetsWithdrawals(t *testing.T)    { checkWithdrawals(t, "varnish") }
+func TestNothingPrivateInASharedCache(t *testing.T) {
+	t.Parallel()
+	testenv.Slow(t, "sends thousands of requests")
+
+	checkNothingPrivate(t, "purged")
+}
+
+func TestVarnishHasNothingPrivate(t *testing.T)  { checkNothingPrivate(t, "varnish") }
+func TestWithdrawalsArePurged(t *testing.T)      { checkWithdrawals(t, "purged") }
+func TestVarnishForgetsWithdrawals(t *testing.T) { checkWithdrawals(t, "varnish") }
 
 // Without purges, only time removes a response. The hub's own cache must send the same headers as the policy.
 func TestResponsesExpireWithoutPurges(t *testing.T) {

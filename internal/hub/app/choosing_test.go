@@ -16,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // shows requests a page as a visitor, and returns its text without tags. A word that starts with ! must be missing.
@@ -64,6 +65,7 @@ func (w *watched) settle() {
 
 func TestStarterServersHelpToChoose(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t, "sends thousands of requests")
 
 	w := newWatched(t, "--starter=true", "--scan=quick")
 	w.settle()

@@ -18,11 +18,13 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // TestEveryRouteFollowsARename: what a route answers for a name, it answers after the organization and the server were renamed.
 func TestEveryRouteFollowsARename(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t, "sends thousands of requests")
 
 	c := newCompany(t)
 	c.indexed()

@@ -28,11 +28,7 @@ service:
 func (w *world) collector() (address string, stop func() string) {
 	program := os.Getenv("MCPHUB_TEST_OTELCOL")
 	if program == "" {
-		if os.Getenv("MCPHUB_TEST_ALL") == "1" {
-			w.t.Fatal("MCPHUB_TEST_OTELCOL is not set: run make test-otlp")
-		}
-
-		w.t.Skip("MCPHUB_TEST_OTELCOL is not set: run make test-otlp")
+		testenv.Missing(w.t, "an OpenTelemetry collector: run make test-otlp")
 	}
 
 	address = testenv.Address()

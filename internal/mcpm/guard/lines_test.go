@@ -5,14 +5,14 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // TestHugeLine reads a message of 256 MB on one line. The response has its ID, which is at the end, and the message is
 // never in memory.
 func TestHugeLine(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it has one goroutine, and is slow with the race detector")
-	}
+	testenv.Slow(t, "compares thousands of cases")
 
 	part := strings.Repeat(`{"id":7,"text":"\"id\":8"},`, 1<<15)
 	n := 256 << 20 / len(part)

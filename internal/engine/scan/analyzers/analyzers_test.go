@@ -20,6 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/scan/analyzers"
 	"github.com/mcphub/mcphub/internal/engine/scan/analyzers/analyzerstest"
 	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 func TestMain(m *testing.M) {
@@ -158,11 +159,9 @@ func TestImport(t *testing.T) {
 	pack.Dir = t.TempDir()
 
 	name, err := pack.Output()
-	if err != nil && os.Getenv("MCPHUB_TEST_ALL") == "" {
-		t.Skipf("npm pack: %v", err)
+	if err != nil {
+		testenv.Missing(t, "npm pack: "+err.Error())
 	}
-
-	must(t, err)
 
 	s, requests := empty(t)
 	s.Packages.Offline = true

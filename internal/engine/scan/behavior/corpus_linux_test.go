@@ -1,7 +1,6 @@
 package behavior_test
 
 import (
-	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/scan/corpus"
 	"github.com/mcphub/mcphub/internal/engine/scan/prepare"
 	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 func TestMain(m *testing.M) {
@@ -33,13 +33,11 @@ func must(t *testing.T, err error) {
 func TestCorpus(t *testing.T) {
 	t.Parallel()
 
-	if testing.Short() {
-		t.Skip("it starts many servers")
-	}
+	testenv.Slow(t, "starts many sandboxes")
 
 	for _, program := range []string{"node", "python3"} {
-		if _, err := exec.LookPath(program); err != nil && os.Getenv("MCPHUB_TEST_ALL") == "" {
-			t.Skip(program + " is missing")
+		if _, err := exec.LookPath(program); err != nil {
+			testenv.Missing(t, program)
 		}
 	}
 

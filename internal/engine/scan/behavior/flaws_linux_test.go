@@ -153,8 +153,10 @@ func TestNode(t *testing.T) {
 func TestPython(t *testing.T) {
 	t.Parallel()
 
-	if _, err := exec.LookPath("python3"); testing.Short() || (err != nil && os.Getenv("MCPHUB_TEST_ALL") == "") {
-		t.Skip("it starts Python")
+	testenv.Slow(t, "starts many sandboxes")
+
+	if _, err := exec.LookPath("python3"); err != nil {
+		testenv.Missing(t, "python3")
 	}
 
 	dir := bundle(t, "tools.py", "<", "psycopg2.py", "")
@@ -172,9 +174,7 @@ func TestPython(t *testing.T) {
 func TestCompiled(t *testing.T) {
 	t.Parallel()
 
-	if testing.Short() {
-		t.Skip("it builds a program")
-	}
+	testenv.Slow(t, "builds a program")
 
 	dir := t.TempDir()
 	must(t, testenv.Build(t.Context(), dir+"/server", nil, "./testdata/compiled"))

@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/scan/prepare"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // answers is a server that reads a key and contacts a host when its tool is called. Its tool is named after what it can see.
@@ -55,9 +56,11 @@ func node(t *testing.T) string {
 	t.Helper()
 
 	out, err := exec.CommandContext(t.Context(), "node", "-p", "process.execPath").Output()
-	if testing.Short() || (err != nil && os.Getenv("MCPHUB_TEST_ALL") == "") {
-		t.Skip("it starts Node.js")
+	if err != nil {
+		testenv.Missing(t, "node")
 	}
+
+	testenv.Slow(t, "starts many sandboxes")
 
 	must(t, err)
 

@@ -1,7 +1,6 @@
 package corpus_test
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -31,9 +30,7 @@ func must(t *testing.T, err error) {
 func tools(t *testing.T) string {
 	t.Helper()
 
-	if testing.Short() {
-		t.Skip("runs programs of other projects")
-	}
+	testenv.Slow(t, "installs real packages")
 
 	var log strings.Builder
 
@@ -41,11 +38,10 @@ func tools(t *testing.T) string {
 	install.Stderr = &log
 
 	dir, err := install.Output()
-	if err != nil && os.Getenv("MCPHUB_TEST_ALL") != "1" {
-		t.Skipf("scripts/scan-tools.sh: %v\n%s", err, &log)
+	if err != nil {
+		t.Log(&log)
+		testenv.Missing(t, "the programs of scripts/scan-tools.sh")
 	}
-
-	must(t, err)
 
 	return strings.TrimSpace(string(dir))
 }
@@ -84,9 +80,7 @@ func TestCorpusWithLockedSemgrep(t *testing.T) {
 func semgrep(t *testing.T) *analyzers.Set {
 	t.Helper()
 
-	if testing.Short() {
-		t.Skip("downloads Semgrep")
-	}
+	testenv.Slow(t, "installs real packages")
 
 	return analyzerstest.Real(t, analyzers.Semgrep)
 }

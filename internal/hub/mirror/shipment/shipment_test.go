@@ -16,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
 	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 type signer ed25519.PrivateKey
@@ -97,6 +98,8 @@ func TestFileIsATarArchiveWithItsBlobs(t *testing.T) {
 }
 
 func TestEveryChangedByteIsRefused(t *testing.T) {
+	testenv.Slow(t, "compares thousands of cases")
+
 	file, origin := sample(t, 2)
 	random := rand.New(rand.NewPCG(49, 1))
 

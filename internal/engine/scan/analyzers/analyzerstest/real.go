@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/scan/analyzers"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // Cached returns the analyzers in the user's cache. It downloads them from the registries that the user's settings name.
@@ -38,17 +39,18 @@ func Cached() *analyzers.Set {
 // call sandbox.Init.
 func Real(t testing.TB, names ...string) *analyzers.Set {
 	t.Helper()
+	testenv.Slow(t, "installs real packages")
 
 	s := Cached()
 
 	for _, name := range names {
 		err := try(t, s, name)
-		if err != nil && (os.Getenv("MCPHUB_TEST_ALL") == "" || runtime.GOOS != "linux") {
+		if err != nil && runtime.GOOS != "linux" {
 			t.Skipf("%s is not available: %v", name, err)
 		}
 
 		if err != nil {
-			t.Fatalf("%s is not available: %v", name, err)
+			testenv.Missing(t, name+": "+err.Error())
 		}
 	}
 

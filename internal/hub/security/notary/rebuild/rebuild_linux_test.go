@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/bundle"
 	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/security/notary/rebuild"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 func TestMain(m *testing.M) {
@@ -47,10 +48,12 @@ fs.writeFileSync("dist/index.js", "// built\n");
 
 func TestRebuild(t *testing.T) {
 	for _, program := range []string{"git", "npm"} {
-		if _, err := exec.LookPath(program); testing.Short() || (err != nil && os.Getenv("MCPHUB_TEST_ALL") != "1") {
-			t.Skipf("runs %s in a sandbox", program)
+		if _, err := exec.LookPath(program); err != nil {
+			testenv.Missing(t, program)
 		}
 	}
+
+	testenv.Slow(t, "builds a program")
 
 	root := t.TempDir()
 	source := filepath.Join(root, "db")
@@ -97,8 +100,8 @@ func TestRebuild(t *testing.T) {
 		must(0, err)
 
 		result, err := b.Rebuild(t.Context(), &core.Version{Version: tt.version, Manifest: []byte(text), Bundle: &packed}, forge.URL+"/db", tt.commit)
-		if core.KindOf(err) == core.Unavailable && os.Getenv("MCPHUB_TEST_ALL") != "1" {
-			t.Skip(err)
+		if core.KindOf(err) == core.Unavailable {
+			testenv.Missing(t, "a sandbox: "+err.Error())
 		}
 
 		got := "no source"
