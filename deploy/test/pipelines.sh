@@ -143,6 +143,11 @@ test_deployment() {
 	passed "an alarm fails a deployment, but not a rollback by hand"
 }
 
+# The provider mostly waits, so the other tests run in the meantime. For OpenSearch, it would wait 10 minutes.
+start_moto
+apply_aws 'opensearch = { enabled = false }' 'high_availability = false' &
+applying=$!
+
 hub=http://127.0.0.1:8080
 start_hub
 make_repository
@@ -150,6 +155,5 @@ make_stand_ins
 test_action
 test_gitlab
 test_release
-start_moto
-apply_aws 'opensearch = { enabled = false }' 'high_availability = false' # The provider waits 10 minutes for OpenSearch.
+wait "$applying"
 test_deployment

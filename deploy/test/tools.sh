@@ -6,6 +6,9 @@ root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 
 export CHECKPOINT_DISABLE=1 AWS_EC2_METADATA_DISABLED=true ACT_DISABLE_VERSION_CHECK=1 TFLINT_DISABLE_VERSION_CHECK=1
 
+# The tools are installed without bytecode, so Python must keep what it compiles at their first start.
+unset PYTHONDONTWRITEBYTECODE
+
 fail() {
 	note "FAILED: $*"
 	exit 1
