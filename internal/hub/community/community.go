@@ -82,7 +82,11 @@ func mayWrite(actor core.Actor, on bool, feature string) error {
 
 // Publishes reports whether the actor has a role with which they upload a server. Being an administrator is not such a role.
 func Publishes(actor core.Actor, srv *core.Server) bool {
-	return srv != nil && slices.ContainsFunc(actor.AllGrants(), func(g core.Grant) bool {
+	return allowUploads(actor.AllGrants(), srv)
+}
+
+func allowUploads(grants []core.Grant, srv *core.Server) bool {
+	return srv != nil && slices.ContainsFunc(grants, func(g core.Grant) bool {
 		return g.Role.Allows(core.MayStage) && core.Covers(g.Target, string(srv.Name))
 	})
 }

@@ -130,7 +130,7 @@ func (s *Service) Review(ctx context.Context, actor core.Actor, ref string, in w
 		return nil, err
 	}
 
-	if Publishes(person, srv) {
+	if allowUploads(person.Grants(), srv) {
 		return nil, core.Errorf(core.Forbidden, "you publish %s, so you cannot rate it", srv.Name).WithHint("you can respond to its reviews")
 	}
 

@@ -35,19 +35,42 @@ func (s *Service) ConditionsMet(ctx context.Context, actor core.Actor, p core.Pe
 	return nil
 }
 
-// WithAllRoles returns an actor with the roles that the rules for credentials have taken from it. Use it to decide what binds a person,
-// so that a weak credential frees them of nothing, and never to allow something.
-func (s *Service) WithAllRoles(ctx context.Context, actor core.Actor) (core.Actor, error) {
+// Person is the holder of a credential, with the roles that the rules for credentials have taken from it. It decides what binds a
+// person, so that a weak credential frees them of nothing. It is not an Actor, so it cannot be used to allow something.
+type Person struct {
+	actor core.Actor
+}
+
+// Admin reports whether the person acts as an administrator.
+func (p Person) Admin() bool { return p.actor.Admin() }
+
+// Is reports whether the person has the account with this ID.
+func (p Person) Is(accountID string) bool { return p.actor.AccountID == accountID }
+
+// HasRoleFor reports whether one of the person's roles allows an action.
+func (p Person) HasRoleFor(action core.Permission, target string) bool {
+	return p.actor.RolesAllow(action, target)
+}
+
+// Grants returns all roles of the person, including those in their own namespaces.
+func (p Person) Grants() []core.Grant { return p.actor.AllGrants() }
+
+// WithAllRoles returns the person behind an actor.
+func (s *Service) WithAllRoles(ctx context.Context, actor core.Actor) (Person, error) {
 	if !actor.HasAccount() {
-		return actor, nil
+		return Person{actor}, nil
 	}
 
 	_, grants, err := s.store.GrantsOf(ctx, actor.AccountID)
+	if err != nil {
+		return Person{}, err
+	}
+
 	if len(grants) > len(actor.Grants) {
 		actor.Grants = grants
 	}
 
-	return actor, err
+	return Person{actor}, nil
 }
 
 // Permitted checks the roles and the credential of an actor.

@@ -154,7 +154,12 @@ func (s reviewPages) oneCase(c *view.ConsoleRequest) (templ.Component, error) {
 		return casePage(c, v), nil
 	}
 
-	if err := moderation.MayDecide(c.Actor, found); err != nil {
+	person, err := s.Registry.WithAllRoles(c.Ctx, c.Actor)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := moderation.MayDecide(person, found); err != nil {
 		v.Barred = err.Error()
 	}
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
 // Kind says what a case is about.
@@ -210,8 +211,8 @@ func (s *Service) contentCase(ctx context.Context, actor core.Actor, id string) 
 }
 
 // hasStake reports whether a moderator wrote something, or publishes the server that it is about.
-func hasStake(actor core.Actor, authorID string, server core.Name) bool {
-	return !actor.Admin() && (actor.AccountID == authorID || (server != "" && actor.RolesAllow(core.MayStage, string(server))))
+func hasStake(person registry.Person, authorID string, server core.Name) bool {
+	return !person.Admin() && (person.Is(authorID) || (server != "" && person.HasRoleFor(core.MayStage, string(server))))
 }
 
 // DecideContent hides or restores content, or dismisses the reports. The author learns the reason, unless they are dismissed.

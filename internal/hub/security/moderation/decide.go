@@ -63,13 +63,13 @@ func (s *Service) Decide(ctx context.Context, actor core.Actor, id string, actio
 	return s.execute(ctx, actor, v, Step{Action: action, Reason: reason, By: actor.Name, ByID: actor.AccountID})
 }
 
-// MayDecide returns why a moderator must leave a case to another one, or nil. The person has all their roles.
-func MayDecide(person core.Actor, c *Case) error {
-	if !person.Admin() && person.RolesAllow(core.MayPublish, string(c.Name)) {
+// MayDecide returns why a moderator must leave a case to another one, or nil.
+func MayDecide(person registry.Person, c *Case) error {
+	if !person.Admin() && person.HasRoleFor(core.MayPublish, string(c.Name)) {
 		return core.Errorf(core.Forbidden, "you can publish %s, so another moderator must decide", c.Name)
 	}
 
-	if d := c.Decision(); c.Status == Appealed && d != nil && d.ByID == person.AccountID {
+	if d := c.Decision(); c.Status == Appealed && d != nil && person.Is(d.ByID) {
 		return core.Errorf(core.Forbidden, "this is an appeal against your decision, so another moderator must decide").
 			WithHint("an administrator can appoint one at /admin/moderators")
 	}

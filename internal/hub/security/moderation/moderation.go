@@ -168,7 +168,7 @@ func (s *Service) visibleCases(ctx context.Context, actor core.Actor, rows ...*c
 		}
 
 		switch own := actor.RolesAllow(core.MayPublish, string(c.Name)) && actor.CredentialAllows(core.MayRead, string(c.Name)); {
-		case moderator && (actor.Admin() || !person.RolesAllow(core.MayPublish, string(c.Name))):
+		case moderator && (actor.Admin() || !person.HasRoleFor(core.MayPublish, string(c.Name))):
 			all = append(all, c)
 		case own && (len(c.Steps) > 0 || c.Trouble != ""):
 			all = append(all, c.forPublisher())

@@ -73,15 +73,18 @@ func (s *Service) authorities(ctx context.Context, namespaces []string) ([]Autho
 
 // namespacesOf returns the namespaces in which an actor has a role, also one that its credential cannot use.
 func (s *Service) namespacesOf(ctx context.Context, actor core.Actor) (namespaces []string, _ error) {
-	actor, err := s.Registry.WithAllRoles(ctx, actor)
+	person, err := s.Registry.WithAllRoles(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
 
-	for _, g := range actor.AllGrants() {
+	for _, g := range person.Grants() {
 		if !strings.Contains(g.Target, "/") {
 			namespaces = append(namespaces, g.Target)
 		}
 	}
 
-	return namespaces, err
+	return namespaces, nil
 }
 
 // AuthoritiesOver returns those whose rules apply to an actor.
