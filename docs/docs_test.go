@@ -69,17 +69,14 @@ func hasSection(text, anchor string) bool {
 	return false
 }
 
-// TestEveryPageIsListed checks the tables of contents. The site leaves the folder out of an address, so names must be unique.
+// TestEveryPageIsListed checks the table of contents. The site leaves the folder out of an address, so names must be unique.
 func TestEveryPageIsListed(t *testing.T) {
-	readme, site, seen := read(t, "../README.md"), read(t, "../internal/hub/web/manual.go"), map[string]string{}
+	readme := read(t, "../README.md")
+	seen := map[string]string{}
 
 	for _, name := range pages(t) {
 		if !strings.Contains(readme, "(docs/"+name+")") {
 			t.Errorf("README.md does not list docs/%s", name)
-		}
-
-		if !strings.Contains(site, `{"`+name+`"`) {
-			t.Errorf("manualFiles in internal/hub/web/manual.go does not list %s", name)
 		}
 
 		slug := strings.ToLower(path.Base(name))

@@ -1,7 +1,6 @@
 package app_test
 
 import (
-	"io/fs"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -17,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/health"
 	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
@@ -60,20 +60,6 @@ func allMetrics(t *testing.T) string {
 	return w.Body.String()
 }
 
-// declaredParts returns the parts in the source of the hub, also those that need another service.
-func declaredParts(t *testing.T) (parts []string) {
-	files, err := fs.Glob(os.DirFS(".."), "*/*.go")
-	must(t, err)
-
-	for _, file := range files {
-		if !strings.HasSuffix(file, "_test.go") {
-			parts = append(parts, captures(`(?:health\.Part\{\s*Name: |\bcheck\{)"(\w+)"`, readText(t, "../"+file))...)
-		}
-	}
-
-	return parts
-}
-
 func TestAlertsFitTheHubAndTheManual(t *testing.T) {
 	t.Parallel()
 
@@ -98,7 +84,7 @@ func TestAlertsFitTheHubAndTheManual(t *testing.T) {
 		}
 	}
 
-	for _, part := range append(declaredParts(t), captures(`mcphub_degraded\{part="(\w+)"`, metrics)...) {
+	for _, part := range append(captures(`mcphub_degraded\{part="(\w+)"`, metrics), health.OptionalNames[:]...) {
 		if !strings.Contains(runbooks, "\n### "+part+"\n") {
 			t.Errorf("the part %s needs a section in runbooks.md", part)
 		}

@@ -60,7 +60,7 @@ func (h *Hub) openBackups(context.Context) error {
 	took := gauge("mcphub_backup_duration_seconds", "Time to write and read back the last good backup.")
 	size := gauge("mcphub_backup_size_bytes", "Size of the last good backup.")
 
-	h.parts = append(h.parts, health.Part{Name: "backup", Every: 5 * time.Second, Check: func(ctx context.Context) error {
+	h.parts = append(h.parts, health.Part{Name: health.Backup, Every: 5 * time.Second, Check: func(ctx context.Context) error {
 		state, err := schedule.State(ctx)
 		if err != nil {
 			return health.ErrUnknown

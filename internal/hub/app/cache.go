@@ -61,7 +61,7 @@ func (h *Hub) shareCache() (core.Cache, error) {
 	}
 
 	h.closers = append(h.closers, client)
-	h.parts = append(h.parts, health.Part{Name: "cache", Every: 2 * time.Second, Check: client.Ping})
+	h.parts = append(h.parts, health.Part{Name: health.Cache, Every: 2 * time.Second, Check: client.Ping})
 	h.cache, h.searches, h.limiter = h.perBuild(client.Cache(h.cache)), h.perBuild(client.Cache(h.searches)), client.Limiter(h.limiter)
 	h.Registry.ShareGeneration(client.Cache(nil))
 

@@ -78,11 +78,11 @@ func (h *Hub) openReplica(ctx context.Context) error {
 
 	h.replica = region.New(region.Config{
 		Store: h.Store, Primary: primary, Transport: primaryTransport(), Key: key, Prefix: c.Prefix, MaxLag: c.Edge.MaxLag, Log: h.Log,
-		Now: time.Now, Sleep: core.Sleep, Client: client, NeedsRenewal: h.needsRenewal, Written: h.dropOutdated(),
+		Now: time.Now, Sleep: core.Sleep, Client: client, NeedsRenewal: h.needsRenewal, Written: h.dropOutdated(), //nolint:forbidigo // A request waits for the replica.
 	})
 	h.replica.AddJobs(h.Jobs)
 	h.progress, h.edge.ReplicaLag = region.OpenProgress(filepath.Join(c.Data, progressFile)), h.replica.Lag
-	h.parts = append(h.parts, health.Part{Name: "replica", Every: time.Second, Check: func(context.Context) error { return h.replica.Problem() }})
+	h.parts = append(h.parts, health.Part{Name: health.Replica, Every: time.Second, Check: func(context.Context) error { return h.replica.Problem() }})
 
 	h.Metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "mcphub_replica_lag_seconds", Help: "Time since the replica was last known to have all commits of the primary region.",

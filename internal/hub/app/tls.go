@@ -29,7 +29,7 @@ func (h *Hub) openTLS(ctx context.Context) (err error) {
 		return err
 	}
 
-	h.parts = append(h.parts, health.Part{Name: "tls", Every: certificates.RefreshEvery, Check: h.certificate.Refresh})
+	h.parts = append(h.parts, health.Part{Name: health.TLS, Every: certificates.RefreshEvery, Check: h.certificate.Refresh})
 
 	promauto.With(h.Metrics).NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "mcphub_tls_certificate_expiry_timestamp_seconds", Help: "When the certificate that this hub serves expires; 0 without one.",

@@ -38,9 +38,31 @@ type check struct {
 	run   func(context.Context) error
 }
 
-// Part is a further part of the hub that can be degraded. Each needs an alert and a section in docs/operate/runbooks.md.
+// Optional identifies a part that only some hubs have. Each needs an alert and a section in docs/operate/runbooks.md.
+type Optional int
+
+const (
+	Backup Optional = iota
+	Cache
+	Certificate
+	Replica
+	Series
+	TLS
+)
+
+// OptionalNames has the name of each optional part in /readyz and in the metrics.
+var OptionalNames = [...]string{
+	Backup:      "backup",
+	Cache:       "cache",
+	Certificate: "certificate",
+	Replica:     "replica",
+	Series:      "series",
+	TLS:         "tls",
+}
+
+// Part is a further part of the hub that can be degraded.
 type Part struct {
-	Name  string
+	Name  Optional
 	Every time.Duration
 	Check func(context.Context) error // Check fails with a core.Error, whose message is public.
 }
@@ -109,15 +131,15 @@ func New(c Config) *Monitor {
 	}
 
 	if c.Settings.CheckCert {
-		m.checks = append(m.checks, check{"certificate", time.Minute, 5 * time.Second, m.checkCertificate})
+		m.checks = append(m.checks, check{OptionalNames[Certificate], time.Minute, 5 * time.Second, m.checkCertificate})
 	}
 
 	if c.Series != nil {
-		m.checks = append(m.checks, check{"series", 5 * time.Second, checkEvery, c.Series.Ping})
+		m.checks = append(m.checks, check{OptionalNames[Series], 5 * time.Second, checkEvery, c.Series.Ping})
 	}
 
 	for _, p := range c.Parts {
-		m.checks = append(m.checks, check{p.Name, p.Every, p.Every, p.Check})
+		m.checks = append(m.checks, check{OptionalNames[p.Name], p.Every, p.Every, p.Check})
 	}
 
 	m.metrics = newGauges(m, c.Metrics)

@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
@@ -154,9 +155,13 @@ func Tool(v *core.Version, name string) (core.Capability, bool) {
 }
 
 // Call calls a tool of a version. It fails with Invalid if the tool does not exist, the version cannot be called or the
-// arguments are too long, with RateLimited if there are too many calls, and with Unavailable if the server does not
-// respond.
+// arguments are too long, with Forbidden if the version is recalled, with RateLimited if there are too many calls, and with
+// Unavailable if the server does not respond.
 func (s *Service) Call(ctx context.Context, m *manifest.Manifest, v *core.Version, tool string, arguments json.RawMessage) (*Answer, error) {
+	if err := registry.RefuseRecalled(v); err != nil {
+		return nil, err
+	}
+
 	if _, ok := Tool(v, tool); !ok {
 		return nil, core.Errorf(core.Invalid, "version %s has no tool %q", v.Version, tool)
 	}
@@ -190,7 +195,7 @@ func (s *Service) Call(ctx context.Context, m *manifest.Manifest, v *core.Versio
 
 // enter waits for a free slot.
 func (s *Service) enter(ctx context.Context) (leave func(), err error) {
-	late := time.NewTimer(waitTime)
+	late := time.NewTimer(waitTime) //nolint:forbidigo // A request waits for its turn.
 	defer late.Stop()
 
 	select {

@@ -18,6 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/playground"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
@@ -150,6 +151,23 @@ func TestBundle(t *testing.T) {
 	left, err := os.ReadDir(s.Dir)
 	if err != nil || len(left) != 0 {
 		t.Errorf("%v is left, %v", left, err)
+	}
+}
+
+func TestRecalledVersionIsNotRun(t *testing.T) {
+	t.Parallel()
+
+	s, blobs := service(t)
+	m, v := published(t, blobs, server)
+	v.Message = registry.RecallMark + "an advisory"
+
+	for _, state := range []core.State{core.Quarantined, core.Yanked} {
+		v.State = state
+
+		_, err := s.Call(within(t), m, v, "echo", nil)
+		if core.KindOf(err) != core.Forbidden {
+			t.Errorf("calling a recalled version that is %s: got %v, want a refusal", state, err)
+		}
 	}
 }
 

@@ -91,7 +91,7 @@ func environment(set map[string]string) []string {
 
 // unpack extracts the bundle of a version to a directory, and verifies its digest.
 func (s *Service) unpack(ctx context.Context, v *core.Version, dir string) error {
-	r, err := s.Blobs.Open(ctx, v.Bundle.Digest, 0, -1)
+	r, err := s.Blobs.Open(ctx, v.Bundle.Digest, 0, -1) //nolint:forbidigo // Call refuses recalled versions.
 	if err != nil {
 		return err
 	}

@@ -1,37 +1,66 @@
-package sqlstore
+package sqlstore_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/mcphub/mcphub/internal/hub/backend/conform"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
 )
 
-// TestChangesOfAccessHaveAnEvent finds the next function that would leave a cached lookup of a credential valid.
+// changesOfAccess are the statements after which a cached lookup of a credential is wrong, each with an optional condition.
+var changesOfAccess = []string{
+	"INSERT ON members",
+	"UPDATE ON members",
+	"DELETE ON members",
+	"INSERT ON shares",
+	"UPDATE ON shares",
+	"DELETE ON shares",
+	"UPDATE ON accounts",
+	"DELETE ON accounts",
+	"UPDATE ON namespaces",
+	"DELETE ON namespaces WHEN old.released_at = 0", // A released namespace gives no access.
+	"UPDATE ON tokens WHEN old.last_used = new.last_used AND old.used = new.used",
+	"DELETE ON tokens WHEN old.expires_at = 0", // Expired tokens are purged without an event.
+}
+
+// requireEvents returns a migration after which a transaction cannot commit unless an event follows its changes of access. Each
+// change adds a row that violates a deferred foreign key, and an event removes those rows.
+func requireEvents() string {
+	text := `CREATE TABLE no_rows (id INTEGER PRIMARY KEY);
+		CREATE TABLE changes_without_event (id INTEGER REFERENCES no_rows (id) DEFERRABLE INITIALLY DEFERRED);
+		CREATE TRIGGER event_added AFTER INSERT ON events BEGIN DELETE FROM changes_without_event; END;`
+
+	for i, change := range changesOfAccess {
+		text += fmt.Sprintf("CREATE TRIGGER change_%d AFTER %s BEGIN INSERT INTO changes_without_event VALUES (1); END;", i, change)
+	}
+
+	return text
+}
+
+// Only an event ends the cached lookups of credentials. If this test fails with an error about a foreign key, end the failing
+// method with finishAccess.
 func TestChangesOfAccessHaveAnEvent(t *testing.T) {
 	t.Parallel()
 
-	changes := regexp.MustCompile(`(UPDATE|DELETE FROM|INSERT INTO) (tokens|accounts|namespaces|members|shares)\b`)
-	allowed := map[string]string{
-		"TouchToken": "only notes the last use", "PurgeExpired": "deletes what has no effect anymore",
-		"dropAccess": "is a part of other changes", "Spend": "has an event when it revokes",
-	}
-	files, _ := filepath.Glob("*.go")
+	template := t.TempDir()
+	migrateWith(t, "sqlite:"+filepath.Join(template, "hub.db"), withMigration(t, requireEvents()))
 
-	for _, file := range files {
-		source, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
+	conform.Store(t, func(t *testing.T) conform.Backend {
+		if strings.Contains(t.Name(), "/dump/") {
+			t.Skip("a restore needs the schema of this release")
 		}
 
-		for _, function := range strings.Split(string(source), "\nfunc ")[1:] {
-			head, _, _ := strings.Cut(strings.TrimPrefix(function, "(s *Store) "), "(")
-			hasEvent := strings.Contains(function, "s.finishAccess(") || strings.Contains(function, "\n\t\ts.appendEvents(")
+		dir := t.TempDir()
+		ok(t, os.CopyFS(dir, os.DirFS(template)))
 
-			if changes.MatchString(function) && !hasEvent && allowed[head] == "" && !strings.HasSuffix(file, "_test.go") {
-				t.Errorf("%s: %s must end with finishAccess", file, head)
-			}
-		}
-	}
+		s, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(dir, "hub.db"), sqlstore.Options{Log: quiet.Log, Relaxed: true})
+		ok(t, err)
+		t.Cleanup(func() { s.Close() })
+
+		return s
+	})
 }
