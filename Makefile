@@ -81,11 +81,8 @@ stop-services: ## stop what `make services` started
 
 lint: lint-go lint-scripts ## both of the following
 
-lint-go: ## gofmt, vet, staticcheck, and blank lines between steps
-	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { gofmt -l $$(git ls-files '*.go'); exit 1; }
-	go vet ./...
-	go tool staticcheck ./...
-	@go tool wsl -tags nomsgpack ./... || { echo "go tool wsl -fix -tags nomsgpack ./... adds the missing blank lines"; exit 1; }
+lint-go: ## gofmt, vet, staticcheck, and the rules in .golangci.yml, in one run of golangci-lint
+	@scripts/lint-go.sh
 
 lint-scripts: ## ShellCheck, Ruff, mypy, ESLint, and tsc
 	@scripts/lint-scripts.sh

@@ -83,7 +83,7 @@ func printNames(out io.Writer, what string, names []core.Name) {
 
 	fmt.Fprintf(out, "%s %s:\n", what, core.Plural(len(names), "server"))
 
-	for _, name := range names[:min(len(names), mostNamed)] {
+	for _, name := range names[:min(len(names), mostNamed)] { //nolint:gocritic // The rest is counted below.
 		fmt.Fprintf(out, "  %s\n", name)
 	}
 

@@ -97,7 +97,7 @@ func printRestoreNotice(ctx context.Context, out io.Writer, store core.Events) e
 		return err
 	}
 
-	events, err := store.EventsAfter(ctx, last-1, 1)
+	events, err := store.EventsAfter(ctx, last-1, 1) //nolint:forbidigo // It reads one event.
 	if err != nil || len(events) == 0 {
 		return err
 	}

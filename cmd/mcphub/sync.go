@@ -91,7 +91,7 @@ stay removed. The hub can be running or stopped. Private and loopback addresses 
 					return nil
 				}
 
-				if core.Sleep(cmd.Context(), every) != nil {
+				if core.Sleep(cmd.Context(), every) != nil { //nolint:forbidigo // The command itself repeats.
 					return nil
 				}
 			}

@@ -61,7 +61,7 @@ func (t Tools) run(ctx context.Context, what, dir string, command ...string) ([]
 	cmd.Dir, cmd.Env = dir, t.Environ
 	cmd.WaitDelay = 5 * time.Second
 	cmd.Cancel = func() error {
-		if cmd.Process.Signal(os.Interrupt) == nil {
+		if cmd.Process.Signal(os.Interrupt) == nil { //nolint:forbidigo // The process is killed if this fails.
 			return nil
 		}
 

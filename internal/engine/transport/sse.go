@@ -38,7 +38,7 @@ func readEvents(r io.Reader, fn func(event) error) error {
 		}
 
 		if first {
-			line = bytes.TrimPrefix(line, []byte("\xEF\xBB\xBF")) // Event streams are always UTF-8.
+			line = bytes.TrimPrefix(line, []byte("\xEF\xBB\xBF")) //nolint:gocritic // Event streams are always UTF-8.
 		}
 
 		if len(line) == 0 {

@@ -442,11 +442,11 @@ func problemOf(resp *http.Response) error {
 	}
 
 	if reason, hint := neterr.Status(resp); reason != "" {
-		return core.Errorf(kind, "%s responded with %s: %s", resp.Request.URL.Host, resp.Status, reason).WithHint("%s", hint)
+		return core.Errorf(kind, "%s responded with %s: %s", resp.Request.URL.Host, resp.Status, reason).WithHint("%s", hint) //nolint:forbidigo // neterr.Status gave the reason.
 	}
 
-	return core.Errorf(kind, "%s responded with %s", resp.Request.URL.Host, resp.Status).
-		WithHint("check that %s is an mcphub and that the path before /api is correct", resp.Request.URL.Host)
+	return core.Errorf(kind, "%s responded with %s", resp.Request.URL.Host, resp.Status). //nolint:forbidigo // neterr.Status knows no reason.
+												WithHint("check that %s is an mcphub and that the path before /api is correct", resp.Request.URL.Host)
 }
 
 // readLimited reads all of r, and fails when that is more than limit bytes.

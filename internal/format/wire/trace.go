@@ -19,7 +19,7 @@ func (t traced) RoundTrip(req *http.Request) (*http.Response, error) {
 	if err != nil {
 		answer = err.Error()
 	} else {
-		answer = resp.Status
+		answer = resp.Status //nolint:forbidigo // It is only traced.
 	}
 
 	t.tell(req.Method, req.URL.Redacted(), answer, time.Since(began))

@@ -156,7 +156,7 @@ func (s *server) listAdvisories(ctx context.Context, in *listAdvisoriesIn) (*jso
 		return nil, err
 	}
 
-	out := s.advisoryList(all[:min(len(all), in.Limit)])
+	out := s.advisoryList(all[:min(len(all), in.Limit)]) //nolint:gocritic // The response leads to the next page.
 	if len(all) > in.Limit {
 		out.Body.NextCursor = all[in.Limit-1].ID
 	}

@@ -78,7 +78,7 @@ func (s *server) listConfigurationRevisions(ctx context.Context, in *configurati
 
 	list, err := s.Notary.ConfigurationHistory(ctx, actor, in.Namespace, in.Offset, in.Limit+1)
 
-	return &ConfigurationHistory{Revisions: list[:min(len(list), in.Limit)], More: len(list) > in.Limit}, err
+	return &ConfigurationHistory{Revisions: list[:min(len(list), in.Limit)], More: len(list) > in.Limit}, err //nolint:gocritic // More reports the rest.
 }
 
 func (s *server) replaceEnrollmentCode(ctx context.Context, in *ConfigurationRef) (*notary.Managed, error) {

@@ -103,7 +103,7 @@ func (s *server) serveItem(c *gin.Context, want fetch.Item) error {
 	}
 
 	file := &blobFile{size: item.Size, open: func(offset, length int64) (io.ReadCloser, error) {
-		return s.Depot.Blobs.Open(ctx, item.Digest, offset, length)
+		return s.Depot.Blobs.Open(ctx, item.Digest, offset, length) //nolint:forbidigo // The depot has packages, and no bundles.
 	}}
 	defer file.Close()
 

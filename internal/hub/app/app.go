@@ -220,7 +220,7 @@ func (h *Hub) seed(ctx context.Context) error {
 
 	// The catalog is empty. It must not be seeded again if its servers were removed.
 	for seq := int64(0); ; {
-		events, err := h.Store.EventsAfter(ctx, seq, 500)
+		events, err := h.Store.EventsAfter(ctx, seq, 500) //nolint:forbidigo // It looks once for an earlier server.
 		if err != nil || slices.ContainsFunc(events, func(e core.Event) bool { return e.Action == core.ActionServerCreated }) {
 			return err
 		}

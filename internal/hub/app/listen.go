@@ -122,7 +122,7 @@ func (h *Hub) answer(ctx context.Context, all []endpoint) error {
 	if delay := h.Config.Operation.ShutdownDelay; delay > 0 {
 		h.stopping.Store(true)
 		h.Log.Info("shutting down; serving until load balancers have noticed", "delay", delay)
-		time.Sleep(delay)
+		time.Sleep(delay) //nolint:forbidigo // A shutdown waits for the load balancer.
 	}
 
 	h.Log.Info("shutting down; finishing open requests")
@@ -133,7 +133,7 @@ func (h *Hub) answer(ctx context.Context, all []endpoint) error {
 		<-failed
 	}
 
-	time.Sleep(acceptedGrace)
+	time.Sleep(acceptedGrace) //nolint:forbidigo // A shutdown waits for accepted connections.
 
 	end, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishTime)
 	defer cancel()

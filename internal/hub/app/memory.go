@@ -30,7 +30,7 @@ func limitMemory() (stop func()) {
 
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		tick := time.NewTicker(memoryEvery)
+		tick := time.NewTicker(memoryEvery) //nolint:forbidigo // It starts before the store is open.
 		defer tick.Stop()
 
 		var last int64

@@ -4,8 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"go/ast"
-	"go/types"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -106,41 +104,6 @@ func TestReferencesFollowARename(t *testing.T) {
 	if _, err := publish(forNamespace, "@globex/ajar", "3.0.0"); err == nil || !strings.Contains(err.Error(), "rule credentials") {
 		t.Errorf("the policy for the old name: %v", err)
 	}
-}
-
-// TestEveryNewNameIsChecked: each function that stores a name calls a check for it.
-func TestEveryNewNameIsChecked(t *testing.T) {
-	t.Parallel()
-
-	stores := []string{
-		"CreateAccount", "CreateOrganization", "RenameAccount", "VacateName", "MoveServer", "ClaimNamespace", "Submit", "register", "transfer", "submit",
-	}
-	checks := []string{"CheckName", "checkName", "CheckRename", "CheckMove", "holdFor", "ApproveName"}
-	exempt := map[string]string{
-		"auth.CreateAccount": "is for administrators", "auth.Setup": "creates an administrator", "ownership.vacate": "makes the name up",
-		"auth.register": "its callers check", "registry.submit": "its callers check", "ownership.moveServer": "MoveServer checks",
-		"auth/federation.assign":  "has a proof, and holdFor sees its servers",
-		"ownership.MoveNamespace": "keeps the name", "ownership.HandOver": "is for administrators",
-		"ownership.CreateServiceAccount": "extends the name of its organization, and gets no namespace",
-	}
-
-	sources(t, func(where string, f *ast.FuncDecl) {
-		var stored, checked bool
-
-		ast.Inspect(f, func(n ast.Node) bool {
-			if call, ok := n.(*ast.CallExpr); ok {
-				name := types.ExprString(call.Fun)
-				name = name[strings.LastIndexByte(name, '.')+1:]
-				stored, checked = stored || slices.Contains(stores, name), checked || slices.Contains(checks, name)
-			}
-
-			return true
-		})
-
-		if stored && !checked && exempt[where] == "" {
-			t.Errorf("%s stores a name without one of %v", where, checks)
-		}
-	})
 }
 
 func TestStrangersCannotPassForMakers(t *testing.T) {

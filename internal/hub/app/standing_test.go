@@ -2,12 +2,7 @@ package app_test
 
 import (
 	"encoding/json"
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"go/types"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -123,20 +118,6 @@ var readers = map[string]func(*company) func() bool{
 	},
 }
 
-// otherKinds are the records that need no entry above, with the reason.
-var otherKinds = map[string]string{
-	"oauth-code": "needs the session that approved it", "oauth-device": "needs the session that approved it", "oauth-client": "gives no access",
-	"alert subscription": "is checked for each alert", "alert delivery": "is checked for each attempt", "alert": "is filtered by the viewer",
-	"identity": "is checked at each sign-in", "second factors": "needs an enabled account", "namespace proof": "counts for the current owner only",
-	"list of issuers": "only serves trusted publishers", "registry URL": "is the setting for registry secrets", "team": "has only members",
-	"approved name": "counts for the current owner only", "removed member": "restricts", "staging rule": "restricts", "rename": "restricts",
-	"used proof": "restricts", "unverified email": "restricts", "default visibility": "is a setting of the owner", "version origin": "describes",
-	"email domain check": "is the hub's own", "missing email domain": "is the hub's own",
-	"renewal": "repeats tokens that are checked at each use", "rate limit": "restricts", "logout token": "restricts",
-	"provider factor": "needs an enabled account", "auth.RulesKind": "restricts",
-	"notification": "is checked when it is read", "delivery": "is checked when it is read", "notification preferences": "needs an enabled account",
-}
-
 func (c *company) status(role, request string) int {
 	method, target, _ := strings.Cut(request, " ")
 	return c.send(c.credential(role), method, target, "").Code
@@ -180,48 +161,6 @@ func TestAccessEndsWithTheRight(t *testing.T) {
 			}
 		})
 	}
-}
-
-// sources calls fn for each function in the packages that deal with accounts.
-func sources(t *testing.T, fn func(where string, f *ast.FuncDecl)) {
-	t.Helper()
-
-	for _, dir := range []string{"auth", "auth/oauth", "auth/sso", "auth/federation", "registry", "ownership", "security/alerts"} {
-		paths, err := filepath.Glob("../" + dir + "/*.go")
-		must(t, err)
-
-		for _, path := range slices.DeleteFunc(paths, func(p string) bool { return strings.HasSuffix(p, "_test.go") }) {
-			file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
-			must(t, err)
-
-			for _, d := range file.Decls {
-				if f, ok := d.(*ast.FuncDecl); ok {
-					fn(dir+"."+f.Name.Name, f)
-				}
-			}
-		}
-	}
-}
-
-func TestEveryRecordEndsWithItsRight(t *testing.T) {
-	t.Parallel()
-
-	sources(t, func(where string, f *ast.FuncDecl) {
-		ast.Inspect(f, func(n ast.Node) bool {
-			table, ok := n.(*ast.CompositeLit)
-			if !ok || table.Type == nil || !strings.HasPrefix(types.ExprString(table.Type), "core.Table[") {
-				return true
-			}
-
-			kind := types.ExprString(table.Elts[1].(*ast.KeyValueExpr).Value)
-			if kind = strings.Trim(strings.Replace(kind, "core.KindPublisher", core.KindPublisher, 1), `"`); legacies[kind] == nil &&
-				readers[kind] == nil && otherKinds[kind] == "" {
-				t.Errorf("%s stores %q: if it can give access later, ask registry.Entitled then and add it to legacies; otherwise add it to otherKinds", where, kind)
-			}
-
-			return true
-		})
-	})
 }
 
 func TestBanEndsOffersAndUploads(t *testing.T) {

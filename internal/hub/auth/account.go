@@ -24,7 +24,7 @@ func (s *Service) CreateAccount(ctx context.Context, actor core.Actor, n NewAcco
 		return nil, err
 	}
 
-	return a, s.store.CreateAccount(ctx, a, s.event(core.ActionAccountCreated, actor.AccountID, actor.Name, a.ID, a.Name, actor.RequestID))
+	return a, s.store.CreateAccount(ctx, a, s.event(core.ActionAccountCreated, actor.AccountID, actor.Name, a.ID, a.Name, actor.RequestID)) //nolint:forbidigo // Administrators may choose any name.
 }
 
 // prepare validates the data for a new account. Its error has an issue for each invalid field.
@@ -295,7 +295,7 @@ func (s *Service) Setup(ctx context.Context, secret string, n NewAccount, reques
 		return nil, err
 	}
 
-	return a, s.store.CreateAccount(ctx, a, s.event(core.ActionAccountCreated, "", "setup link", a.ID, a.Name, requestID))
+	return a, s.store.CreateAccount(ctx, a, s.event(core.ActionAccountCreated, "", "setup link", a.ID, a.Name, requestID)) //nolint:forbidigo // It creates the first administrator.
 }
 
 func (s *Service) needsAdmin(ctx context.Context) (bool, error) {

@@ -93,7 +93,7 @@ func (s *Service) popular(ctx context.Context, servers Popularity, target string
 	if strings.Contains(target, "/") {
 		list[0], err = servers.Server(ctx, target)
 	} else {
-		list, err = servers.List(ctx, core.ServerQuery{Scope: target, Sort: core.SortInstalls, Limit: 100}) // If none of these servers is popular, no other is.
+		list, err = servers.List(ctx, core.ServerQuery{Scope: target, Sort: core.SortInstalls, Limit: 100}) //nolint:gocritic // If none of these servers is popular, no other is.
 	}
 
 	if core.KindOf(err) == core.NotFound {

@@ -37,7 +37,7 @@ func (s *Service) Renew(ctx context.Context, refresh, requestID string) (*Sessio
 		case row.Value.Sealed != "":
 			return s.openRenewal(refresh, row.Value)
 		case row.Revision > 0: // Another request is renewing it.
-			if err := core.Sleep(ctx, renewalPoll); err != nil {
+			if err := core.Sleep(ctx, renewalPoll); err != nil { //nolint:forbidigo // A request waits for another request.
 				return nil, err
 			}
 

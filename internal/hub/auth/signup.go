@@ -180,7 +180,7 @@ func (s *Service) register(ctx context.Context, by core.Actor, a *core.Account) 
 	ev := s.event(core.ActionAccountCreated, cmp.Or(by.AccountID, a.ID), cmp.Or(by.Name, a.Name), a.ID, a.Name, by.RequestID)
 	ev.After = core.JSON(map[string]any{"email": a.Email, "role": a.Role})
 
-	if err := s.store.CreateAccount(ctx, a, ev); err != nil {
+	if err := s.store.CreateAccount(ctx, a, ev); err != nil { //nolint:forbidigo // The callers call checkName.
 		return err
 	}
 

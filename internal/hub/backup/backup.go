@@ -178,7 +178,7 @@ func addBundles(ctx context.Context, blobs core.Blobs, out *tar.Writer, n *Conte
 
 // copyBlob copies a blob, and compares it with its digest. The packages of an isolated hub can be too large for memory.
 func copyBlob(ctx context.Context, blobs core.Blobs, want string, to io.Writer) (int64, error) {
-	r, err := blobs.Open(ctx, want, 0, -1)
+	r, err := blobs.Open(ctx, want, 0, -1) //nolint:forbidigo // A backup has all blobs.
 	if err != nil {
 		return 0, err
 	}

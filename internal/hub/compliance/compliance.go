@@ -193,7 +193,7 @@ func (s *Service) create(ctx context.Context, actor core.Actor, sh shelf, p Peri
 	select {
 	case s.turn <- struct{}{}:
 		defer func() { <-s.turn }()
-	case <-time.After(maxWait):
+	case <-time.After(maxWait): //nolint:forbidigo // It is the timeout of a request.
 		return nil, core.Errorf(core.Unavailable, "the hub is busy with other reports").WithHint("try again in a minute")
 	case <-ctx.Done():
 		return nil, ctx.Err()

@@ -113,7 +113,7 @@ func (s *Service) vanished(ctx context.Context, w vanishing) (gone []goneVersion
 func (s *Service) eachMirrored(ctx context.Context, fn func(*core.Server) error) error {
 	mirrored := true
 
-	q := core.ServerQuery{Sort: core.SortName, Limit: 100, Mirrored: &mirrored}
+	q := core.ServerQuery{Sort: core.SortName, Limit: 100, Mirrored: &mirrored} //nolint:gocritic // The loop reads the next page.
 	for {
 		page, err := s.Store.List(ctx, q)
 		if err != nil {

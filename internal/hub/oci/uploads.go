@@ -154,7 +154,7 @@ func (s *Service) occupy(ctx context.Context, id string) (received *atomic.Int64
 		select {
 		case <-ctx.Done():
 			return nil, nil, ctx.Err()
-		case <-time.After(occupiedLook):
+		case <-time.After(occupiedLook): //nolint:forbidigo // A request waits for another request.
 		}
 	}
 }

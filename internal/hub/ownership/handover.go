@@ -56,7 +56,7 @@ func (s *Service) HandOver(ctx context.Context, actor core.Actor, scope, recipie
 // vacate gives an account a name that resembles no other, so that its namespace can pass to someone else.
 func (s *Service) vacate(ctx context.Context, actor core.Actor, acc *core.Account) (string, error) {
 	name := "former-" + acc.ID[max(0, len(acc.ID)-12):]
-	return name, s.Store.VacateName(ctx, acc.ID, name, s.Registry.ChangeEvent(actor, "account.renamed", acc.ID, name, "name", acc.Name, name))
+	return name, s.Store.VacateName(ctx, acc.ID, name, s.Registry.ChangeEvent(actor, "account.renamed", acc.ID, name, "name", acc.Name, name)) //nolint:forbidigo // The hub makes this name up.
 }
 
 // AddMember makes a person a member of an organization without an invitation, or sets their role. It fails with Forbidden unless
@@ -111,7 +111,7 @@ func (s *Service) ClaimNamespace(ctx context.Context, actor core.Actor, scope, a
 		return err
 	}
 
-	err = s.Store.ClaimNamespace(ctx, core.Namespace{Scope: scope, AccountID: acc.ID, ClaimedBy: actor.AccountID, CreatedAt: s.Now()},
+	err = s.Store.ClaimNamespace(ctx, core.Namespace{Scope: scope, AccountID: acc.ID, ClaimedBy: actor.AccountID, CreatedAt: s.Now()}, //nolint:forbidigo // ApproveName follows.
 		s.event(actor, core.ActionNamespaceClaimed, scope, scope))
 	if core.KindOf(err) == core.Exists {
 		have, lost := s.Store.Namespace(ctx, scope)

@@ -96,7 +96,7 @@ func (s *Service) CreateOrganization(ctx context.Context, actor core.Actor, name
 
 	org := &core.Account{ID: core.NewID(), Name: name, Role: core.RoleOrganization, CreatedAt: s.Now()}
 
-	if err := s.Store.CreateOrganization(ctx, org, actor.AccountID, s.event(actor, "organization.created", org.ID, name)); err != nil {
+	if err := s.Store.CreateOrganization(ctx, org, actor.AccountID, s.event(actor, "organization.created", org.ID, name)); err != nil { //nolint:forbidigo // CheckName ran above.
 		return nil, err
 	}
 

@@ -86,7 +86,7 @@ func (s *Service) CreateServiceAccount(ctx context.Context, actor core.Actor, or
 
 	ctx = context.WithoutCancel(ctx) // The account must not be left without its organization.
 
-	err = s.Store.CreateAccount(ctx, a, s.event(actor, core.ActionAccountCreated, a.ID, a.Name))
+	err = s.Store.CreateAccount(ctx, a, s.event(actor, core.ActionAccountCreated, a.ID, a.Name)) //nolint:forbidigo // It extends its organization's name, and gets no namespace.
 	if core.KindOf(err) == core.Exists {
 		return core.Member{}, core.Errorf(core.Exists, "%s exists, or was deleted in the last hour", a.Name).WithHint("choose another name")
 	} else if err != nil {

@@ -192,7 +192,7 @@ func (s *Service) moveServer(ctx context.Context, actor core.Actor, o *Offer, us
 
 	ev := s.Registry.ChangeEvent(actor, core.ActionServerRenamed, srv.ID, o.NewName.String(), "name", from.String(), o.NewName.String())
 
-	return s.Store.MoveServer(ctx, from, o.NewName, ev, used...)
+	return s.Store.MoveServer(ctx, from, o.NewName, ev, used...) //nolint:forbidigo // MoveServer calls CheckMove.
 }
 
 // ownAccount returns the actor's account, or an organization that they manage.
@@ -237,7 +237,7 @@ func (s *Service) RenameAccount(ctx context.Context, actor core.Actor, old, name
 		return err
 	}
 
-	if err := s.Store.RenameAccount(ctx, acc.ID, name, s.Now().Add(reservedFor),
+	if err := s.Store.RenameAccount(ctx, acc.ID, name, s.Now().Add(reservedFor), //nolint:forbidigo // CheckRename ran above.
 		s.Registry.ChangeEvent(actor, "account.renamed", acc.ID, name, "name", acc.Name, name)); err != nil {
 		return err
 	}

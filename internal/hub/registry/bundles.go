@@ -37,7 +37,7 @@ func (s *Service) openBundle(ctx context.Context, v *core.Version) (io.ReadClose
 		return nil, err
 	}
 
-	return s.blobs.Open(ctx, v.Bundle.Digest, 0, -1)
+	return s.blobs.Open(ctx, v.Bundle.Digest, 0, -1) //nolint:forbidigo // It is for the hub's own checks.
 }
 
 // BundleCheck is the result of CheckBundles.

@@ -128,7 +128,7 @@ const alwaysOutlined = 5000
 
 // changed returns the servers that changed since the last refresh, the latest first.
 func (d *Directory) changed(ctx context.Context) (added []*listing, _ error) {
-	for q := (core.ServerQuery{Sort: core.SortUpdated, Limit: 100}); ; {
+	for q := (core.ServerQuery{Sort: core.SortUpdated, Limit: 100}); ; { //nolint:gocritic // The loop reads the next page.
 		rows, err := d.s.store.List(ctx, q)
 		if err != nil || len(rows) == 0 {
 			return added, err

@@ -97,7 +97,7 @@ func (s *Service) everIn(ctx context.Context, namespace string) (all []*core.Ser
 		all = append(all, servers...)
 	}
 
-	for q := (core.ServerQuery{Sort: core.SortName, Limit: 100, Scope: namespace, Mirrored: new(false)}); ; {
+	for q := (core.ServerQuery{Sort: core.SortName, Limit: 100, Scope: namespace, Mirrored: new(false)}); ; { //nolint:gocritic // The loop reads the next page.
 		page, err := s.store.List(ctx, q)
 		all = append(all, page...)
 

@@ -76,7 +76,7 @@ func (s *Service) reportIncomplete(ctx context.Context) error {
 // findIncomplete continues after the last checked server.
 func (s *Service) findIncomplete(ctx context.Context, known *incomplete) error {
 	here := false
-	q := core.ServerQuery{Sort: core.SortName, Limit: 100, Mirrored: &here}
+	q := core.ServerQuery{Sort: core.SortName, Limit: 100, Mirrored: &here} //nolint:gocritic // The loop reads the next page.
 
 	for {
 		if known.After != "" {
@@ -154,7 +154,7 @@ func (s *Service) lacks(ctx context.Context, v *core.Version) (why, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 
-	r, err := s.blobs.Open(ctx, v.Bundle.Digest, 0, -1)
+	r, err := s.blobs.Open(ctx, v.Bundle.Digest, 0, -1) //nolint:forbidigo // It looks for missing files.
 	if err != nil {
 		return nil, err
 	}

@@ -38,7 +38,7 @@ func (s *Service) mostInstalled(ctx context.Context) ([]core.Name, error) {
 
 	var names []core.Name
 
-	for q := (core.ServerQuery{Sort: core.SortInstalls, Limit: 100}); len(names) < maxPopular; {
+	for q := (core.ServerQuery{Sort: core.SortInstalls, Limit: 100}); len(names) < maxPopular; { //nolint:gocritic // The loop reads the next page.
 		page, err := s.store.List(core.SeeingPublic(ctx), q)
 		if err != nil {
 			return nil, err

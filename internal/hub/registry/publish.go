@@ -330,7 +330,7 @@ func (s *Service) submit(ctx context.Context, actor core.Actor, d *draft, p Publ
 		return nil, err
 	}
 
-	err = s.store.Submit(ctx, sub)
+	err = s.store.Submit(ctx, sub) //nolint:forbidigo // The caller asks holdFor.
 	if core.KindOf(err) == core.Exists {
 		moved, terr := s.retarget(ctx, d)
 		if terr != nil {
@@ -340,7 +340,7 @@ func (s *Service) submit(ctx context.Context, actor core.Actor, d *draft, p Publ
 
 		if moved {
 			sub.Server = d.server
-			err = s.store.Submit(ctx, sub)
+			err = s.store.Submit(ctx, sub) //nolint:forbidigo // The caller asks holdFor.
 		}
 	}
 
@@ -413,7 +413,7 @@ func (s *Service) awaitChecks(ctx context.Context, id string, wait time.Duration
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 
-	tick := time.NewTicker(50 * time.Millisecond)
+	tick := time.NewTicker(50 * time.Millisecond) //nolint:forbidigo // A request waits for its job.
 	defer tick.Stop()
 
 	for {

@@ -116,7 +116,7 @@ func (s *Service) Bundle(ctx context.Context, ref, version string) (*core.Versio
 	}
 
 	return v, func(offset, length int64) (io.ReadCloser, error) {
-		return s.blobs.Open(ctx, v.Bundle.Digest, offset, length)
+		return s.blobs.Open(ctx, v.Bundle.Digest, offset, length) //nolint:forbidigo // RefuseRecalled ran above.
 	}, nil
 }
 

@@ -16,7 +16,7 @@ func Recalled(v *core.Version) bool {
 }
 
 // Available reports whether a version can be installed. Its state does not tell, since a recalled version is only yanked.
-func Available(v *core.Version) bool { return v.State.Fetchable() && !Recalled(v) }
+func Available(v *core.Version) bool { return v.State.Fetchable() && !Recalled(v) } //nolint:forbidigo // This is the replacement.
 
 // RefuseRecalled fails with Forbidden and the reason for a recalled version.
 func RefuseRecalled(v *core.Version) error {

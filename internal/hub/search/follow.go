@@ -135,7 +135,7 @@ func (f *follower) update(ctx context.Context) error {
 			defer f.s.onChange()
 		}
 
-		return f.s.store.SetCursor(ctx, f.cursor, events[len(events)-1].Seq)
+		return f.s.store.SetCursor(ctx, f.cursor, events[len(events)-1].Seq) //nolint:forbidigo // Each engine has a cursor that a rebuild moves.
 	})
 	if err != nil {
 		return err
@@ -328,7 +328,7 @@ func (f *follower) rebuildIndex(ctx context.Context) error {
 		return err
 	}
 
-	if err := f.s.store.SetCursor(ctx, f.cursor, last); err != nil {
+	if err := f.s.store.SetCursor(ctx, f.cursor, last); err != nil { //nolint:forbidigo // Each engine has a cursor that a rebuild moves.
 		return err
 	}
 

@@ -133,7 +133,7 @@ func (s *Service) preloadRecords(ctx context.Context) error {
 
 		q.After = &core.ServerAfter{Name: page[len(page)-1].Name}
 		select {
-		case <-time.After(time.Since(start)):
+		case <-time.After(time.Since(start)): //nolint:forbidigo // A task leaves time for requests.
 		case <-ctx.Done():
 			return nil
 		}

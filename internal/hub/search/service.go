@@ -92,7 +92,7 @@ func New(c Config) *Service {
 	s.index = audienceIndex{c.Index, s.audiences}
 
 	if s.sleep = c.Sleep; s.sleep == nil {
-		s.sleep = core.Sleep
+		s.sleep = core.Sleep //nolint:forbidigo // Tests replace the pause.
 	}
 
 	s.inUse = make(chan struct{})

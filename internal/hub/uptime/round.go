@@ -171,7 +171,7 @@ func (r *round) work(ctx context.Context, f finished) {
 // wait returns after a pause, or when a probe has ended.
 func (r *round) wait(pause time.Duration) error {
 	select {
-	case <-time.After(pause):
+	case <-time.After(pause): //nolint:forbidigo // A task spreads its probes over time.
 		return nil
 	case f := <-r.done:
 		delete(r.known, f.id)

@@ -90,7 +90,7 @@ func (s catalogPages) popular(ctx context.Context) ([]*core.Server, error) {
 
 // newest fills in the lists of new and of updated servers. In a hub that was just filled, only what was published on it is new.
 func (s catalogPages) newest(ctx context.Context, v *homeView) error {
-	newest, err := s.Registry.ByIDs(ctx, v.Overview.Newest[:min(2*homeShort, len(v.Overview.Newest))]) // The page links to the whole list.
+	newest, err := s.Registry.ByIDs(ctx, v.Overview.Newest[:min(2*homeShort, len(v.Overview.Newest))]) //nolint:gocritic // The page links to the whole list.
 	if err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (s catalogPages) shortList(ctx context.Context, list []*core.Server) ([]*co
 	merged, err := s.Search.WithoutCopies(ctx, list)
 
 	var out []*core.Server
-	for _, res := range merged[:min(homeShort, len(merged))] { // The page links to the whole list.
+	for _, res := range merged[:min(homeShort, len(merged))] { //nolint:gocritic // The page links to the whole list.
 		out = append(out, res.Server)
 	}
 

@@ -242,5 +242,5 @@ func (s *site) incidents(ctx context.Context, limit int) ([]registry.Withdrawal,
 	all, err := s.directory.Withdrawals(ctx, feedSize)
 	all = slices.DeleteFunc(all, func(w registry.Withdrawal) bool { return w.State != core.Quarantined && w.Reason == "" })
 
-	return all[:min(limit, len(all))], err // The page calls them recent.
+	return all[:min(limit, len(all))], err //nolint:gocritic // The page calls them recent.
 }

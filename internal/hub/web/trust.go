@@ -116,7 +116,7 @@ func (s securityPages) transparencyLog(w http.ResponseWriter, r *http.Request) (
 			return core.Errorf(core.Unavailable, "cannot read the transparency log").WithCause(err)
 		}
 
-		for _, text := range entries[:min(int64(len(entries)), last+1-index)] { // The rest is on the page of newer entries.
+		for _, text := range entries[:min(int64(len(entries)), last+1-index)] { //nolint:gocritic // The rest is on the page of newer entries.
 			e := logEntry{Index: index}
 			if err := json.Unmarshal(text, &e.Entry); err != nil {
 				return err

@@ -52,7 +52,7 @@ func readStarter(file string, into any) error {
 		return fmt.Errorf("starter catalog: %w", err)
 	}
 
-	data, err := fs.ReadFile(archive, file) // WriteStarter wrote the file.
+	data, err := fs.ReadFile(archive, file) //nolint:gocritic // WriteStarter wrote the file.
 	if err != nil {
 		return err
 	}

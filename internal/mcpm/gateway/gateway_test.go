@@ -1,5 +1,3 @@
-//lint:file-ignore SA1019 sampling and roots are deprecated in the protocol of 2026-07-28, and passed on for those who have them
-
 package gateway_test
 
 import (

@@ -180,7 +180,7 @@ func (l Log) List() ([]Generation, error) {
 func (l Log) Read(n int) (*Generation, error) {
 	path := l.path(n)
 
-	data, err := store.ReadFile(path, maxFile)
+	data, err := store.ReadFile(path, maxFile) //nolint:gocritic // Only mcpm writes this file.
 	if err != nil {
 		return nil, err
 	}

@@ -199,7 +199,7 @@ func (l *Lookup) search(ctx context.Context, text string) ([]core.Name, error) {
 			l.report.Warnf("%s: %s", r, res.Notice)
 		}
 
-		for _, hit := range res.Servers[:min(len(res.Servers), maxHits)] { // The hub was asked for no more.
+		for _, hit := range res.Servers[:min(len(res.Servers), maxHits)] { //nolint:gocritic // The hub was asked for no more.
 			n, err := core.ParseMirrorName(hit.Name)
 			if err == nil && l.settings.RegistryFor(n) == r { // The scope has its own hub.
 				out = append(out, n)

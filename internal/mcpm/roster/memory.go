@@ -79,7 +79,7 @@ func (m *Memory) read() (*remembered, []byte) {
 
 	var r remembered
 
-	text, err := store.ReadFile(m.file(), maxRemembered)
+	text, err := store.ReadFile(m.file(), maxRemembered) //nolint:gocritic // Only mcpm writes this file.
 	if err != nil || json.Unmarshal(text, &r) != nil || r.Values != current || r.Lists == nil {
 		r = remembered{Values: current, Lists: map[string]map[string][]json.RawMessage{}}
 	}

@@ -266,7 +266,7 @@ func (d *draft) pypiPackage(spec string) error {
 	}
 
 	d.Type, d.ID, d.Extras, d.Version = model.RegistryTypePyPI, parts[1], parts[2], version
-	if d.Command = strings.TrimSuffix(d.Command, ".exe"); d.Command == d.ID { // This names an entry point, in its own letter case.
+	if d.Command = strings.TrimSuffix(d.Command, ".exe"); d.Command == d.ID { //nolint:gocritic // This names an entry point, in its own letter case.
 		d.Command = ""
 	}
 

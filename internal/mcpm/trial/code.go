@@ -171,7 +171,7 @@ func usesIn(tree string, name core.Name) uses {
 	if len(u.hosts) > maxHosts {
 		own, _, _ := strings.Cut(core.Nickname(string(name)), "-")
 		u.hosts = slices.DeleteFunc(u.hosts, func(host string) bool { return !strings.Contains(host, own) })
-		u.hosts = u.hosts[:min(len(u.hosts), maxHosts)] // The user is asked when the server needs another one.
+		u.hosts = u.hosts[:min(len(u.hosts), maxHosts)] //nolint:gocritic // The user is asked when the server needs another one.
 	}
 
 	slices.Sort(u.hosts)

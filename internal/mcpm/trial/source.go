@@ -20,7 +20,7 @@ func ProposeForSource(m *manifest.Manifest, dir string, files []bundle.File) {
 			strings.HasSuffix(f.Path, "_test.go") || strings.Contains(f.Path, "node_modules/") || strings.HasPrefix(f.Path, "vendor/")
 	})
 
-	for _, f := range code[:min(len(code), maxRead)] { // The author checks the proposal.
+	for _, f := range code[:min(len(code), maxRead)] { //nolint:gocritic // The author checks the proposal.
 		if text, err := store.ReadFile(filepath.Join(dir, f.Path), maxSource); err == nil {
 			u.read(string(text))
 		}

@@ -80,7 +80,7 @@ func (c *Client) once(ctx context.Context, path string, body []byte) ([]byte, er
 	defer resp.Body.Close()
 
 	if c.Trace != nil {
-		c.Trace(method, req.URL.String(), resp.Status, time.Since(begun))
+		c.Trace(method, req.URL.String(), resp.Status, time.Since(begun)) //nolint:forbidigo // It is only traced.
 	}
 
 	if resp.StatusCode == http.StatusOK {

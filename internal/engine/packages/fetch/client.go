@@ -117,7 +117,7 @@ func (c *Client) once(ctx context.Context, r Request, header http.Header, wanted
 		return nil, unreachable(ctx, req.URL, err)
 	}
 
-	c.trace(req, res.Status, began)
+	c.trace(req, res.Status, began) //nolint:forbidigo // It is only traced.
 
 	if slices.Contains(wanted, res.StatusCode) {
 		res.Body = counted{res.Body}

@@ -65,7 +65,7 @@ func (p *Proxy) connectThrough(ctx context.Context, up *url.URL, target string) 
 	}
 
 	if res.StatusCode != http.StatusOK || from.Buffered() > 0 { // The host must not send anything before a request.
-		return nil, errors.Join(fmt.Errorf("the proxy %s in the environment answered %s for %s", up.Host, res.Status, target), conn.Close())
+		return nil, errors.Join(fmt.Errorf("the proxy %s in the environment answered %s for %s", up.Host, res.Status, target), conn.Close()) //nolint:forbidigo // The sandbox cannot import neterr.
 	}
 
 	return conn, conn.SetDeadline(time.Time{})

@@ -200,7 +200,7 @@ func (f File) Read() (Text, error) {
 		return Text{File: f}, fmt.Errorf("it is larger than %d MB", maxWhole>>20)
 	}
 
-	return Text{File: f, Bytes: bytes.TrimPrefix(text, []byte("\ufeff"))}, err // Findings need the offsets of the file.
+	return Text{File: f, Bytes: bytes.TrimPrefix(text, []byte("\ufeff"))}, err //nolint:gocritic // Findings need the offsets of the file.
 }
 
 // CopyTo copies the file to a new one.

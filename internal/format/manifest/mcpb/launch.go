@@ -64,7 +64,7 @@ func (s *Start) Program(goos string) (file, program string, err error) {
 	}
 
 	c := s.on(goos).Command
-	switch base := strings.TrimSuffix(c, ".exe"); { // A command with a directory is a file of the archive.
+	switch base := strings.TrimSuffix(c, ".exe"); { //nolint:gocritic // A command with a directory is a file of the archive.
 	case c == "" && s.Type == "binary":
 		c = s.EntryPoint
 	case c == "" && s.Type == "python":

@@ -248,7 +248,7 @@ func (s *Service) assign(ctx context.Context, actor core.Actor, to *core.Account
 	ev := actor.Event(core.ActionNamespaceClaimed, row.Key, row.Key)
 	ev.After = core.JSON(map[string]string{"owner": to.Name})
 
-	return s.Store.ClaimNamespace(ctx, core.Namespace{Scope: row.Key, AccountID: to.ID, ClaimedBy: actor.AccountID, CreatedAt: s.Now()}, ev)
+	return s.Store.ClaimNamespace(ctx, core.Namespace{Scope: row.Key, AccountID: to.ID, ClaimedBy: actor.AccountID, CreatedAt: s.Now()}, ev) //nolint:forbidigo // The owner has a proof, and holdFor checks its servers.
 }
 
 // free reports whether a proof can take a namespace that has no owner. It cannot take one of another GitHub ID, or the

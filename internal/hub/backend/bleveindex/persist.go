@@ -36,7 +36,7 @@ func writeFailed(err error, store string) {
 		})
 	}
 
-	time.Sleep(failurePause)
+	time.Sleep(failurePause) //nolint:forbidigo // It slows down the retries of Bleve.
 }
 
 // engineConfig returns the settings with which Bleve opens an index.

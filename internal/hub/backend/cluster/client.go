@@ -52,7 +52,7 @@ type Client struct {
 
 // New returns a Client for the hosts of a target. auth adds credentials to a request.
 func New(t Target, auth func(*http.Request)) *Client {
-	c := &Client{auth: auth, Wait: core.Sleep, http: &http.Client{Transport: &http.Transport{
+	c := &Client{auth: auth, Wait: core.Sleep, http: &http.Client{Transport: &http.Transport{ //nolint:forbidigo // It only reaches the search engines that the operator named.
 		Proxy:       http.ProxyFromEnvironment,
 		DialContext: (&net.Dialer{Timeout: 3 * time.Second}).DialContext, TLSHandshakeTimeout: 5 * time.Second,
 		MaxIdleConnsPerHost: 32, IdleConnTimeout: time.Minute, DisableCompression: true,
@@ -246,7 +246,7 @@ func (c *Client) send(ctx context.Context, at *node, limit time.Duration, method
 // responseError returns the error in a response.
 func responseError(res *http.Response, b []byte) error {
 	e := &ResponseError{Status: res.StatusCode, Text: strings.ToValidUTF8(string(b[:min(len(b), maxMessage)]), ""),
-		RetryAfter: core.ParseRetryAfter(res.Header.Get("Retry-After"), time.Now())}
+		RetryAfter: core.ParseRetryAfter(res.Header.Get("Retry-After"), time.Now())} //nolint:forbidigo // The caller waits and retries.
 
 	var (
 		body struct{ Error json.RawMessage }

@@ -74,7 +74,7 @@ func openLog(path string, into *set) (*logFile, error) {
 func (l *logFile) rewrite(s *set) error {
 	path := l.f.Name()
 
-	f, err := os.CreateTemp(filepath.Dir(path), fileName+".*") // The old file must be closed between the write and the rename.
+	f, err := os.CreateTemp(filepath.Dir(path), fileName+".*") //nolint:gocritic // The old file must be closed between the write and the rename.
 	if err != nil {
 		return failed("written", err)
 	}

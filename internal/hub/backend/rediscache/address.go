@@ -136,7 +136,7 @@ func trust(c *tls.Config, file string) error {
 		return invalid("ca needs TLS")
 	}
 
-	pem, err := os.ReadFile(file)
+	pem, err := os.ReadFile(file) //nolint:gocritic // Tools write certificates, without a byte order mark.
 	if c.RootCAs = x509.NewCertPool(); err != nil || !c.RootCAs.AppendCertsFromPEM(pem) {
 		return core.Errorf(core.Invalid, "cache: cannot read a certificate from %s", file).WithHint("ca names a file in the PEM format").WithCause(err)
 	}

@@ -51,7 +51,7 @@ func (e *export) matching(ctx context.Context, text string) (all []chosen, _ err
 
 	found := false
 
-	for q := (core.ServerQuery{Sort: core.SortName, Limit: 100, Scope: scope}); ; {
+	for q := (core.ServerQuery{Sort: core.SortName, Limit: 100, Scope: scope}); ; { //nolint:gocritic // The loop reads the next page.
 		page, err := e.Store.List(ctx, q)
 		if err != nil {
 			return nil, err

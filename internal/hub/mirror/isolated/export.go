@@ -245,7 +245,7 @@ func (e *export) gather(ctx context.Context, actor core.Actor) error {
 
 	if sum := e.catalog.Advisories.Database.Digest; sum == "" {
 		e.warn("this hub has no copy of OSV, so packages cannot be audited on the other one; run mcphub admin advisories update")
-	} else if _, err := e.spool.add(sum, func() (io.ReadCloser, error) { return e.Blobs.Open(ctx, sum, 0, -1) }); err != nil {
+	} else if _, err := e.spool.add(sum, func() (io.ReadCloser, error) { return e.Blobs.Open(ctx, sum, 0, -1) }); err != nil { //nolint:forbidigo // Recalled versions were skipped.
 		return err
 	}
 
@@ -268,7 +268,7 @@ func (e *export) server(ctx context.Context, name core.Name, carried []*version)
 			continue
 		}
 
-		if !v.State.Fetchable() {
+		if !v.State.Fetchable() { //nolint:forbidigo // Recalled versions were skipped.
 			v.State = core.Yanked
 		}
 

@@ -97,7 +97,7 @@ func Run(ctx context.Context, c Config) (*Report, error) {
 // pause waits until running requests have linked their blobs. It always waits, since another run may have filled the
 // trash just before.
 func (s *collector) pause(ctx context.Context) error {
-	timer := time.NewTimer(s.Settle)
+	timer := time.NewTimer(s.Settle) //nolint:forbidigo // A collection waits for running uploads.
 	defer timer.Stop()
 
 	select {

@@ -271,7 +271,7 @@ func (r *Remote) refused(res *http.Response) *failure {
 	switch {
 	case code == http.StatusTooManyRequests || code >= 500:
 		f := r.fail(true, "try again later, or use the built-in model", "returned status %d", code)
-		f.after = core.ParseRetryAfter(res.Header.Get("Retry-After"), time.Now())
+		f.after = core.ParseRetryAfter(res.Header.Get("Retry-After"), time.Now()) //nolint:forbidigo // The caller waits and retries.
 
 		return f
 	case code == http.StatusUnauthorized || code == http.StatusForbidden:

@@ -143,7 +143,7 @@ func (n *announcement) notice(srv *core.Server, baseURL string) (core.Notice, st
 		nothing = "You don't need to do anything."
 	)
 
-	versions := strings.Join(n.versions[:min(len(n.versions), 10)], ", ")
+	versions := strings.Join(n.versions[:min(len(n.versions), 10)], ", ") //nolint:gocritic // The rest is counted below.
 	if more := len(n.versions) - 10; more > 0 {
 		versions += fmt.Sprintf(", and %d more", more)
 	}

@@ -75,8 +75,8 @@ func (s *Service) localCopy(ctx context.Context, m *mirror) (*Database, error) {
 		return db, nil
 	}
 
-	blob, err := s.Blobs.Open(ctx, m.Database.Digest, 0, -1)
-	if core.KindOf(err) == core.NotFound { // Backups leave out the database.
+	blob, err := s.Blobs.Open(ctx, m.Database.Digest, 0, -1) //nolint:forbidigo // It is the advisory database.
+	if core.KindOf(err) == core.NotFound {                   // Backups leave out the database.
 		return nil, noDatabase()
 	}
 
@@ -164,7 +164,7 @@ func (s *Service) OpenFile(ctx context.Context, sum string) (io.ReadCloser, int6
 
 	for _, f := range []osv.File{row.Value.Database, row.Value.Extract} {
 		if f.Digest == sum && sum != "" {
-			r, err := s.Blobs.Open(ctx, sum, 0, -1)
+			r, err := s.Blobs.Open(ctx, sum, 0, -1) //nolint:forbidigo // It is the advisory database.
 			return r, f.Size, err
 		}
 	}

@@ -187,7 +187,7 @@ func (s *Service) Download(ctx context.Context, actor core.Actor) (*ImportReport
 
 	if report.Invalid > 0 {
 		s.Log.WarnContext(ctx, "skipped invalid OSV advisories", "count", report.Invalid,
-			"first", report.Problems[:min(len(report.Problems), 5)]) // The count includes the others.
+			"first", report.Problems[:min(len(report.Problems), 5)]) //nolint:gocritic // The count includes the others.
 	}
 
 	return report, failed

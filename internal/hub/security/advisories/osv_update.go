@@ -338,7 +338,7 @@ func newest(list []osv.Record) []osv.Record {
 		return cmp.Or(b.Modified.Compare(a.Modified), cmp.Compare(a.ID, b.ID))
 	})
 
-	return list[:min(len(list), latestOfEach)] // The database has all records.
+	return list[:min(len(list), latestOfEach)] //nolint:gocritic // The database has all records.
 }
 
 // store writes a database to the blob store, in gzip.

@@ -92,7 +92,7 @@ func quarantineIn(ev core.Event) (after versionChange, ok bool) {
 		return after, false
 	}
 
-	return after, after.State == core.Quarantined || (before.State == core.Quarantined && after.State.Fetchable())
+	return after, after.State == core.Quarantined || (before.State == core.Quarantined && after.State.Fetchable()) //nolint:forbidigo // It looks for the end of a quarantine.
 }
 
 // outdating are the starts of actions that can change the signed files. New versions and names wait for rebuildAfter.

@@ -109,7 +109,7 @@ func (t *Target) withdrawn() *core.Error {
 	}
 
 	state := string(t.Version.State)
-	if t.Version.State.Fetchable() {
+	if t.Version.State.Fetchable() { //nolint:forbidigo // It says why a version is not available.
 		state = "recalled"
 	}
 

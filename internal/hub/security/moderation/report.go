@@ -90,7 +90,7 @@ func (s *Service) Flag(ctx context.Context, v *core.Version, trouble string, evi
 	if !known {
 		c, err := s.update(ctx, v, func(c *Case) (core.Event, error) {
 			c.reopen()
-			c.Trouble, c.Evidence = trouble, evidence[:min(len(evidence), keptEvidence)] // The case links to the whole scan.
+			c.Trouble, c.Evidence = trouble, evidence[:min(len(evidence), keptEvidence)] //nolint:gocritic // The case links to the whole scan.
 
 			return core.Event{}, nil
 		})

@@ -92,7 +92,7 @@ func (s *Service) finishRound(ctx context.Context, r *core.Row[round]) error {
 // queueRound queues the remaining servers of a round. Each page is stored together with the progress.
 func (s *Service) queueRound(ctx context.Context, r *core.Row[round]) error {
 	for !r.Value.Queued {
-		query := core.ServerQuery{Sort: core.SortName, Limit: 100}
+		query := core.ServerQuery{Sort: core.SortName, Limit: 100} //nolint:gocritic // The loop reads the next page.
 		if r.Value.After != "" {
 			query.After = &core.ServerAfter{Name: r.Value.After}
 		}
@@ -164,7 +164,7 @@ func (s *Service) nightlyJob(ctx context.Context, job *core.Job) error {
 	}
 
 	others, err := s.Store.Versions(ctx, server.ID)
-	if others = slices.DeleteFunc(others, func(v *core.Version) bool { return v.ID == server.Latest.VersionID || !v.State.Fetchable() }); len(others) == 0 {
+	if others = slices.DeleteFunc(others, func(v *core.Version) bool { return v.ID == server.Latest.VersionID || !v.State.Fetchable() }); len(others) == 0 { //nolint:forbidigo // Recalled versions are scanned, too.
 		return err
 	}
 

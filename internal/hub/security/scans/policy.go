@@ -140,7 +140,7 @@ func (s *Service) act(ctx context.Context, v *core.Version, r *storedReport) (re
 		return judged.retry, s.actInReview(ctx, v, judged)
 	}
 
-	if err := s.rate(ctx, v.ServerID); err != nil || len(judged.suspicious) == 0 || !v.State.Fetchable() {
+	if err := s.rate(ctx, v.ServerID); err != nil || len(judged.suspicious) == 0 || !v.State.Fetchable() { //nolint:forbidigo // It judges a scan.
 		return false, err
 	}
 

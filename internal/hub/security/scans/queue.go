@@ -99,7 +99,7 @@ func (s *Service) rescan(ctx context.Context, id string, reuse bool) error {
 		return err
 	}
 
-	if v.State != core.InReview && v.State != core.Quarantined && !v.State.Fetchable() {
+	if v.State != core.InReview && v.State != core.Quarantined && !v.State.Fetchable() { //nolint:forbidigo // Recalled versions are scanned, too.
 		return nil
 	}
 

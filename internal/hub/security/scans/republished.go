@@ -41,7 +41,7 @@ func (s *Service) repeatsRecalled(ctx context.Context, v *core.Version) (string,
 		return "", err
 	}
 
-	for _, old := range all[:min(len(all), maxCompared)] { // Each comparison is a download, and the scan checks the code anyway.
+	for _, old := range all[:min(len(all), maxCompared)] { //nolint:gocritic // Each comparison is a download, and the scan checks the code anyway.
 		if other, _ := s.codeOf(ctx, old); other == code { // A lost bundle must not keep a fix from being published.
 			return "it has the same code as " + old.Version + ", which is recalled", nil
 		}
@@ -69,7 +69,7 @@ func (s *Service) codeOf(ctx context.Context, v *core.Version) (string, error) {
 		return string(core.JSON(files)), nil
 	}
 
-	r, err := s.Registry.OpenBundle(ctx, v)
+	r, err := s.Registry.OpenBundle(ctx, v) //nolint:forbidigo // It compares the bundle with a new version.
 	if err != nil {
 		return "", err
 	}

@@ -208,7 +208,7 @@ func (s *Service) copyFiles(ctx context.Context, v *core.Version, m *manifest.Ma
 	}
 
 	if v.Bundle != nil {
-		r, err := s.Registry.OpenBundle(ctx, v)
+		r, err := s.Registry.OpenBundle(ctx, v) //nolint:forbidigo // It scans the bundle.
 		if err != nil {
 			return err
 		}

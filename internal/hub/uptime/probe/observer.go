@@ -117,7 +117,7 @@ func (o *observer) note(method string, resp *http.Response, err error) {
 		o.answered = true
 
 		if e.status == http.StatusTooManyRequests || e.status == http.StatusServiceUnavailable {
-			o.retryAfter = min(core.ParseRetryAfter(resp.Header.Get("Retry-After"), time.Now()), maxPause) // The schedule waits, and no request is repeated.
+			o.retryAfter = min(core.ParseRetryAfter(resp.Header.Get("Retry-After"), time.Now()), maxPause) //nolint:forbidigo // The schedule waits, and no request is repeated.
 		}
 	}
 

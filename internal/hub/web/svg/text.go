@@ -118,7 +118,7 @@ const maxRunes = 500
 func (s style) printable(text string) []rune {
 	runes := []rune(strings.Join(strings.Fields(text), " "))
 
-	runes = runes[:min(len(runes), maxRunes)] // A card has no room for more.
+	runes = runes[:min(len(runes), maxRunes)] //nolint:gocritic // A card has no room for more.
 
 	return slices.DeleteFunc(runes, func(r rune) bool {
 		return !unicode.IsGraphic(r) || r > 0xffff || s.find(r) == nil

@@ -2,7 +2,7 @@ package view
 
 import (
 	"go/ast"
-	"go/parser"
+	"go/parser" //nolint:depguard // Actions are plain strings, so no type or lint rule can list them.
 	"go/token"
 	"go/types"
 	"io/fs"

@@ -6,10 +6,6 @@ import (
 	"io"
 	"net/http/httptest"
 	"net/url"
-	"os"
-	"path/filepath"
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -87,30 +83,6 @@ func TestListInTheStore(t *testing.T) {
 		})
 		if err != nil || rows.Caption != want || len(rows.Items) != ListRows || rows.partial != rows.Narrowed {
 			t.Errorf("%s: %q with %d rows, %v", query, rows.Caption, len(rows.Items), err)
-		}
-	}
-}
-
-// A signed-in page that shows rows or page links by itself has no search and no filters.
-func TestSignedInListsAreListings(t *testing.T) {
-	summaries := []string{"attention.templ", "overview.templ"} // They show the first rows, and link to the list.
-
-	for _, pattern := range []string{"account/*", "admin/*", "statuspage/consoles", "approvals", "configuration", "exceptions", "moderation*", "notifications"} {
-		names, _ := filepath.Glob("../" + pattern + ".templ")
-		if len(names) == 0 {
-			t.Errorf("no template matches %s", pattern)
-		}
-
-		for _, name := range names {
-			text, err := os.ReadFile(name)
-			if err != nil {
-				t.Fatal(err)
-			}
-
-			own := regexp.MustCompile(`view\.(?:ConsoleTable|PageLinks)|<table`).Find(text)
-			if own != nil && !slices.Contains(summaries, filepath.Base(name)) {
-				t.Errorf("%s uses %s instead of ListTable or ListEntries", name, own)
-			}
 		}
 	}
 }

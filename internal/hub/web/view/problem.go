@@ -103,7 +103,7 @@ func (s *Site) suggestInstead(r *http.Request, v *ProblemView, kind core.Kind) {
 	}
 
 	near = slices.DeleteFunc(near, func(srv *core.Server) bool { return !similarName(v.Searched, srv.Name) })
-	v.Near = near[:min(len(near), 6)] // These are only suggestions.
+	v.Near = near[:min(len(near), 6)] //nolint:gocritic // These are only suggestions.
 }
 
 // similarName reports whether a word of what was looked for is in a name, perhaps with a typo.

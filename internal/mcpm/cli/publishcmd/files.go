@@ -84,7 +84,7 @@ func (p *release) write() (err error) {
 	}
 
 	if runtime.GOOS != "windows" {
-		_ = os.Remove(p.archive.Name()) // The open file stays usable, and is gone even if mcpm is killed.
+		_ = os.Remove(p.archive.Name()) //nolint:gocritic // The open file stays usable, and is gone even if mcpm is killed.
 	}
 
 	p.bundle, err = bundle.Write(p.archive, p.project.Dir, p.files, bundle.Options{})

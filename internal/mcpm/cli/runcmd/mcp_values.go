@@ -77,7 +77,7 @@ func (o *mcpOptions) lacking(name core.Name, m *manifest.Manifest) []launcher.Se
 // plain returns the settings for the form. MCP forbids asking for secrets in forms.
 func plain(needed []launcher.Setting) []launcher.Setting {
 	fields := slices.DeleteFunc(slices.Clone(needed), func(s launcher.Setting) bool { return s.Secret })
-	return fields[:min(len(fields), maxFields)] // The result of the installation names what is still missing.
+	return fields[:min(len(fields), maxFields)] //nolint:gocritic // The result of the installation names what is still missing.
 }
 
 // form returns the schema of a form. Its fields are optional, so that users can set a value later.

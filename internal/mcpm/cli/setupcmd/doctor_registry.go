@@ -162,7 +162,7 @@ func (o *doctorOptions) registry(ctx context.Context, base string) []finding {
 		Parts  map[string]string `json:"parts"`
 	}
 	if json.Unmarshal(data, &ready) != nil || (ready.Status != "ready" && ready.Status != "not ready") {
-		f := bad("this is not an mcphub (status %s)", resp.Status)
+		f := bad("this is not an mcphub (status %s)", resp.Status) //nolint:forbidigo // The hint says what to check.
 		if reason, hint := neterr.Status(resp); reason != "" {
 			f = bad("status %d: %s", resp.StatusCode, reason)
 			f[0].Hint = hint

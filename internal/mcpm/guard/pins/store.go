@@ -323,7 +323,7 @@ func files(dir string, fits func(Key) bool) ([]*File, error) {
 
 		path := filepath.Join(dir, e.Name())
 
-		data, err := store.ReadFile(path, maxFile)
+		data, err := store.ReadFile(path, maxFile) //nolint:gocritic // Only mcpm writes this file.
 		if err != nil {
 			return nil, err
 		}

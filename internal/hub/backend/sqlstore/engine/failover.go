@@ -96,7 +96,7 @@ func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
 			return retryingConn{conn.(*stdlib.Conn)}, nil
 		}
 
-		if ctx.Err() != nil || !c.record(err) || ctx.Value(noWait{}) != nil || core.Sleep(ctx, reconnectEvery) != nil {
+		if ctx.Err() != nil || !c.record(err) || ctx.Value(noWait{}) != nil || core.Sleep(ctx, reconnectEvery) != nil { //nolint:forbidigo // A query waits for the database.
 			return nil, err
 		}
 	}

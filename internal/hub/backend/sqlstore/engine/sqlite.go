@@ -95,7 +95,7 @@ func (db *DB) openSQLite(path string, relaxed bool) error {
 // same time, or closes the last connection, SQLite returns "busy" without waiting for busy_timeout
 // (https://sqlite.org/wal.html, section 9), so this function retries.
 func (db *DB) firstConnection() error {
-	for end := time.Now().Add(busyTimeout); ; time.Sleep(10 * time.Millisecond) {
+	for end := time.Now().Add(busyTimeout); ; time.Sleep(10 * time.Millisecond) { //nolint:forbidigo // Opening a file waits for another process.
 		err := db.Write.Ping()
 		if f, _ := db.fault(err); f != faultBusy || time.Now().After(end) {
 			return err

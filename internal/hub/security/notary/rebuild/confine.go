@@ -168,7 +168,7 @@ func (b *Builder) run(ctx context.Context, j job, network []string) (*outcome, e
 
 // watch returns which limit a build exceeded, or "" when ctx ends.
 func watch(ctx context.Context, dir string, limit time.Duration) string {
-	late := time.After(limit)
+	late := time.After(limit) //nolint:forbidigo // A job watches its child process.
 
 	for {
 		select {
@@ -176,7 +176,7 @@ func watch(ctx context.Context, dir string, limit time.Duration) string {
 			return ""
 		case <-late:
 			return fmt.Sprintf("it took longer than %s", limit)
-		case <-time.After(lookEvery):
+		case <-time.After(lookEvery): //nolint:forbidigo // A job watches its child process.
 			if tooLarge(dir) {
 				return fmt.Sprintf("it wrote more than %d GiB or %d files", maxDisk>>30, maxFiles)
 			}

@@ -176,7 +176,7 @@ func (b *Builder) build(ctx context.Context, j job, host string) (*outcome, erro
 }
 
 func (b *Builder) published(ctx context.Context, v *core.Version) (map[string]string, error) {
-	r, err := b.Blobs.Open(ctx, v.Bundle.Digest, 0, -1)
+	r, err := b.Blobs.Open(ctx, v.Bundle.Digest, 0, -1) //nolint:forbidigo // It compares the bundle with its source.
 	if err != nil {
 		return nil, err
 	}

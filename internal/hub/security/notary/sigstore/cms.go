@@ -72,7 +72,7 @@ func parseSignedData(der []byte) (*signedData, error) {
 
 func (d *signedData) certificates() []*x509.Certificate {
 	all, _ := x509.ParseCertificates(d.Certificates.inside()) // Without certificates, no signer is found.
-	return all[:min(len(all), maxCertificates)]               // A certificate that is not read never counts as valid.
+	return all[:min(len(all), maxCertificates)]               //nolint:gocritic // A certificate that is not read never counts as valid.
 }
 
 // signer returns which of the certificates signed the content with a digest, or nil.
