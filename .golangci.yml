@@ -143,6 +143,9 @@ linters:
       # This is the field of http.Client, and not the type.
       - { text: "use of `Transport`", linters: [forbidigo] }
 
+      # Only tests use this package, and it starts no batch files.
+      - { text: "portability:", path: ^internal/lib/testenv/ }
+
       # The gateway passes sampling and roots on, although MCP has deprecated them.
       - { text: "SA1019: .* the (sampling|roots) feature", path: ^internal/mcpm/gateway/.*_test\.go$ }
 

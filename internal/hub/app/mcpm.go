@@ -21,7 +21,7 @@ func (h *Hub) offerMcpm(ctx context.Context) error {
 	}
 
 	for end := Now().Add(mcpmPatience); isMissing(program) && Now().Before(end); {
-		if err := core.Sleep(ctx, time.Second); err != nil {
+		if err := core.Sleep(ctx, time.Second); err != nil { //nolint:forbidigo // It waits once, until mcpm is built.
 			return err
 		}
 	}
