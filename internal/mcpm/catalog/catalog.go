@@ -29,7 +29,7 @@ type Source interface {
 // Public has the servers that need no hub. It is safe for concurrent use.
 type Public struct {
 	Official *webapi.Client // Official is nil if the official registry is not asked.
-	Offline  bool           // Offline means that --offline is the reason for that.
+	Offline  bool           // --offline is the reason for that.
 	Report   progress.Reporter
 
 	listed sync.Map // listed has a function for each server that returns its versions in the official registry.

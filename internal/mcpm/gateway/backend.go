@@ -36,7 +36,7 @@ type backend struct {
 	sess   *session
 
 	starting  sync.Mutex // starting is held while the server starts or stops.
-	skipProbe bool       // skipProbe means that the server failed at server/discover. It is used while starting is held.
+	skipProbe bool       // The server failed at server/discover. It is used while starting is held.
 
 	// Closed when Open has returned for the first time, and when the first start has succeeded or failed.
 	opened, greeted         chan struct{}
@@ -47,7 +47,7 @@ type backend struct {
 	newest       *transport.Conn
 	instructions []json.RawMessage // instructions is nil before the first start.
 	rules        string
-	missed       bool // missed means that the server did not answer in time.
+	missed       bool // The server did not answer in time.
 	capabilities object
 	lists        map[string][]json.RawMessage // lists is indexed by method.
 	last         map[string][]json.RawMessage // last has the latest lists, even if they may have changed since.
@@ -56,7 +56,7 @@ type backend struct {
 	changes      int            // changes is the number of changes of its lists.
 	watchers     map[string]int // watchers counts the subscriptions to each resource or task.
 	busyUntil    time.Time      // busyUntil is when the tasks of the server expire.
-	pageRead     bool           // pageRead means that the client has read the page of an app.
+	pageRead     bool           // The client has read the page of an app.
 	failure      error
 	retryAt      time.Time
 	pause        time.Duration

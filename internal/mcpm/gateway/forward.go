@@ -20,7 +20,7 @@ type exchange struct {
 	call    *pendingCall // call is nil until the request is sent.
 	answers chan *jsonrpc.Message
 
-	asTask    bool                        // asTask means that the gateway waits for the task in place of the client.
+	asTask    bool                        // The gateway waits for the task in place of the client.
 	request   string                      // request identifies what a suspended exchange was asked.
 	questions map[string]*jsonrpc.Message // questions holds what the client was asked, by the key of the input request.
 	expiry    *time.Timer

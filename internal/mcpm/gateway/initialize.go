@@ -109,7 +109,7 @@ func (s *session) clientCapabilities() json.RawMessage {
 	return objectOf(s.serverInitParams())["capabilities"]
 }
 
-// These are the extensions that work with several servers.
+// Extensions that work with several servers.
 const (
 	appsExtension  = "io.modelcontextprotocol/ui"
 	tasksExtension = "io.modelcontextprotocol/tasks"

@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
-// These are the prefixes of a URI that two servers have. The prefix of the server and the URI follow. The page of an MCP App
+// Prefixes of a URI that two servers have. The prefix of the server and the URI follow. The page of an MCP App
 // has to keep its scheme.
 const (
 	uriScheme  = "mcpm:"

@@ -30,7 +30,7 @@ type serverConn struct {
 	lastUsed time.Time
 
 	questions  []question      // questions holds the requests of the server for a stateless client.
-	lacksRoots bool            // lacksRoots means that the server gave up waiting for the roots.
+	lacksRoots bool            // The server gave up waiting for the roots.
 	taskTokens map[string]bool // taskTokens holds the progress tokens of calls that continue as tasks.
 }
 
@@ -47,7 +47,7 @@ type pendingCall struct {
 	clientID     json.RawMessage // clientID is the request of the client that it belongs to, or nil.
 	token        json.RawMessage // token is the progress token.
 	acknowledged bool
-	suspended    bool // suspended means that the client has yet to repeat the request.
+	suspended    bool // The client has yet to repeat the request.
 	stream       bool // stream marks a subscription, which stays pending without keeping the server busy.
 	answer       func(*jsonrpc.Message)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
 )
 
-// These are the a server that exceeds one of these limits is stopped, because reading its output would use a processor for ever.
+// A server that exceeds one of these limits is stopped, because reading its output would use a processor forever.
 const (
 	maxLine      = 256 << 20 // maxLine limits the bytes of one line, and of all text within floodTime.
 	maxTextLines = 100_000   // maxTextLines limits the lines that are no messages, within floodTime.

@@ -36,7 +36,7 @@ type Config struct {
 	Learn           string                   // Learn is the command that shows what the sandbox of the server blocks, or "".
 	Sandbox         Sandbox                  // Sandbox is nil if the server has none.
 	Setup           string                   // Setup changes with the user's values, arguments, and permissions for the server.
-	Shared          bool                     // Shared means that the server does not learn the capabilities of the client.
+	Shared          bool                     // The server does not learn the capabilities of the client.
 
 	// All three are optional. Reload returns the current rules, which replace Policy and Only. Exit says how a server
 	// whose output has ended failed, or "" if it was stopped. Stop ends a server that the guard no longer reads.
@@ -66,14 +66,14 @@ type Guard struct {
 	ownRequests map[string]chan *envelope // ownRequests holds the requests of the guard without an answer, by ID.
 	next        int
 	consents    map[string]pendingConsent // consents holds the calls that wait for the user's consent, by the state that the client returns.
-	canElicit   bool                      // canElicit means that the client can ask the user.
+	canElicit   bool                      // The client can ask the user.
 	initialized bool
 	clientKind  string
 	// clientMeta lists what the client sends about itself with each request. It is nil if it used initialize.
 	clientMeta    map[string]json.RawMessage
 	toolChanges   int  // toolChanges is the number of tools/list_changed notifications.
-	rejectsNew    bool // rejectsNew means that new tools are not trusted.
-	toolsCurrent  bool // toolsCurrent means that the tools were listed and have not changed since.
+	rejectsNew    bool // New tools are not trusted.
+	toolsCurrent  bool // The tools were listed and have not changed since.
 	blocked       map[string]string
 	toolAnswers   map[string]bool // toolAnswers has the user's answers about new tools, by digest.
 	toolQuestions int
@@ -104,9 +104,9 @@ type request struct {
 	masked      string // masked is what was taken out of its arguments.
 	complete    bool   // complete marks a tools/list that asks for the first page.
 	cursor      string
-	listens     bool // listens means that the request subscribes to changes of the tools.
+	listens     bool // The request subscribes to changes of the tools.
 	toolChanges int
-	sent        bool   // sent means that the server got the call, and may have done its work.
+	sent        bool   // The server got the call, and may have done its work.
 	held        bool   // held marks a failed call that waits for the user's permission.
 	line        []byte // line is the request as the server got it. It is only kept for servers in a sandbox.
 	params      map[string]json.RawMessage

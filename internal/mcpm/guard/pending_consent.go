@@ -16,7 +16,7 @@ import (
 // pendingConsent is a call that the client repeats with the user's answer: in the newest protocol, servers cannot send
 // requests (MCP 2026-07-28, SEP-2322).
 type pendingConsent struct {
-	aside   bool // aside means that the call goes on whatever the user says about the permission.
+	aside   bool // The call goes on whatever the user says about the permission.
 	tool    string
 	params  map[string]json.RawMessage
 	expires time.Time

@@ -164,7 +164,7 @@ const maxSandboxNotices = 5
 // notice is a text about the sandbox for the next call that fails.
 type notice struct {
 	subject, text string
-	always        bool // always means that it also goes with a call that succeeds.
+	always        bool // It also goes with a call that succeeds.
 }
 
 // Refused records that the sandbox refused something. The next call that fails says so, with the command that allows it.

@@ -16,7 +16,7 @@ type scanner struct {
 	extraKeys int // extraKeys is the number of keys beyond maxKeys.
 	id        []byte
 	method    []byte
-	isArray   bool // isArray means that the value is an array.
+	isArray   bool // The value is an array.
 
 	depth    int
 	quoted   bool

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// These are the minimum lengths of the values that are masked everywhere, in bytes.
+// Minimum lengths of the values that are masked everywhere, in bytes.
 const (
 	minSecretLength = 6 // Shorter values would often match by chance.
 	minLineLength   = 16

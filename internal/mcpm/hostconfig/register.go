@@ -25,12 +25,12 @@ type Registrar struct {
 	Env       hosts.Env
 	Command   string            // Command is the absolute path of mcpm.
 	EnvVars   map[string]string // EnvVars holds the environment of entries, such as MCPM_HOME if it is not the default.
-	DryRun    bool              // DryRun means to only report changes.
+	DryRun    bool              // Only report changes.
 	GiveBack  bool              // GiveBack restores the user's entry when the entry that replaced it is removed.
 	Returning bool              // Returning remembers the applications of removed servers, which may be added again.
 	Earlier   []Entry           // Earlier has the former entries of servers that are added again.
-	OnPath    bool              // OnPath means that the mcpm in PATH is this one, so that files in repositories can name it.
-	Force     bool              // Force means to also replace entries that the user edited.
+	OnPath    bool              // The mcpm in PATH is this one, so that files in repositories can name it.
+	Force     bool              // Also replace entries that the user edited.
 
 	Takes  func(host string, found bool) bool // Takes reports whether an application gets servers. If it is nil, the installed ones do.
 	Within []string                           // Within holds the applications whose files may be edited. It is nil for all.

@@ -15,9 +15,9 @@ type File struct {
 	Host    hosts.Host
 	Scope   hosts.Scope
 	Path    string        // Path is "" if the application does not support this system.
-	Moved   bool          // Moved means that the user changed its path.
-	Found   bool          // Found means that the application is installed, or the project file exists.
-	Takes   bool          // Takes means that installed servers are added to the file.
+	Moved   bool          // The user changed its path.
+	Found   bool          // The application is installed, or the project file exists.
+	Takes   bool          // Installed servers are added to the file.
 	Servers [][]core.Name // Servers holds the servers of each requested project, sorted.
 	Beyond  int           // Beyond counts servers that mcpm added for other projects.
 	Others  int           // Others counts entries not managed by mcpm.

@@ -39,7 +39,7 @@ type Plan struct {
 	imported    map[core.Name]bool
 	fresh       map[core.Name]bool // fresh has the servers whose locked versions do not count.
 
-	Merged   bool                            // Merged means that the lockfile has merge conflicts.
+	Merged   bool                            // The lockfile has merge conflicts.
 	mixed    map[core.Name]bool              // mixed holds the entries in which a merge combined lines of both sides.
 	Moved    []core.Name                     // Moved holds the servers whose options were only in the lockfile.
 	Replaced map[core.Name]*manifest.Options // Replaced holds the earlier options of servers that get others.
@@ -60,8 +60,8 @@ type Step struct {
 	Previous *store.Locked // Previous is nil for a new server.
 	Old      *manifest.Manifest
 	New      *versions.Fetched
-	Direct   bool  // Direct means that the server is in mcp.json.
-	Started  bool  // Started means that the server has answered.
+	Direct   bool  // The server is in mcp.json.
+	Started  bool  // The server has answered.
 	Failure  error // Failure says why the server does not start.
 }
 

@@ -221,7 +221,7 @@ type Missing struct {
 	Name     core.Name
 	Versions string
 	Hub      string
-	Off      bool // Off means that it is installed, but switched off.
+	Off      bool // It is installed, but switched off.
 	Warns    bool
 	proof.Violation
 }

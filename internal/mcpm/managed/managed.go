@@ -73,7 +73,7 @@ type Manager struct {
 type State struct {
 	proof.Enrollment
 	File   string
-	Own    bool          // Own means that the user enrolled the machine, and may end that.
+	Own    bool          // The user enrolled the machine, and may end that.
 	Issued *proof.Issued // Issued is nil if there is no valid configuration.
 	Err    error         // Err says why Issued is nil.
 	Kept   Kept

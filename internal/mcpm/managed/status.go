@@ -39,7 +39,7 @@ type Summary struct {
 type Problem struct {
 	Text    string `json:"text"`
 	Hint    string `json:"hint,omitempty"`
-	Warning bool   `json:"warning,omitempty"` // Warning means that nothing is refused because of it.
+	Warning bool   `json:"warning,omitempty"` // Nothing is refused because of it.
 }
 
 // String describes an enrollment in one line.

@@ -11,12 +11,12 @@ import (
 	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
-// These are the values of Operation.Error besides the codes of JSON-RPC.
+// Values of Operation.Error besides the codes of JSON-RPC.
 const (
-	ToolError = "tool_error" // ToolError means that a successful response has isError.
+	ToolError = "tool_error" // A successful response has isError.
 	Timeout   = "timeout"
-	Closed    = "connection_closed" // Closed means that the server ended before it answered.
-	Canceled  = "cancelled"         // Canceled means that the client lost interest, which is not the fault of the server.
+	Closed    = "connection_closed" // The server ended before it answered.
+	Canceled  = "cancelled"         // The client lost interest, which is not the fault of the server.
 )
 
 // Operation is a request of the client, and its outcome.
@@ -34,7 +34,7 @@ type Operation struct {
 	Error             string // Error is "" after a success.
 	BytesIn, BytesOut int
 	Tokens            int  // Tokens estimates what the result of a tool costs a model.
-	Partial           bool // Partial means that the server asked for input, so the client will repeat the request.
+	Partial           bool // The server asked for input, so the client will repeat the request.
 
 	Tools     map[string]int // Tools has the estimated tokens of each definition in the result of tools/list.
 	FirstPage bool
@@ -65,7 +65,7 @@ type Session struct {
 	mu               sync.Mutex
 	pending, tasks   map[string]*Operation
 	client, protocol string
-	leaving, closed  bool // leaving means that the client has closed its side.
+	leaving, closed  bool // The client has closed its side.
 }
 
 // New returns a Session, or nil without observers. crashed reports whether a server whose output has ended was not stopped.

@@ -18,7 +18,7 @@ const (
 // splitter collects the pieces of a stream into lines.
 type splitter struct {
 	start    []byte
-	overlong bool // overlong means that the start of the current line was already passed on.
+	overlong bool // The start of the current line was already passed on.
 }
 
 // feed passes all bytes on in order: each line with its line break, and in pieces with first false what exceeds maxLine.

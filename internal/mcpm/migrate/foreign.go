@@ -24,7 +24,7 @@ import (
 // Format is the format of a file.
 type Format string
 
-// These are the formats, in addition to those of AI applications.
+// Formats, in addition to those of AI applications.
 const (
 	MCPMServers    Format = "mcpm.sh"
 	MCPMProfiles   Format = "mcpm.sh-profiles"

@@ -15,7 +15,6 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// These are the limits of a file.
 const (
 	MaxFile    = 4 << 20 // MaxFile is in bytes; files of AI applications may be larger.
 	MaxServers = 500
@@ -25,8 +24,8 @@ const (
 
 // Remote and Name are types of servers, in addition to the registry types npm, pypi and oci.
 const (
-	Remote = "remote" // Remote means that Identifier is a URL.
-	Name   = "name"   // Name means that Identifier is a name in the official registry or the Docker catalog.
+	Remote = "remote" // Identifier is a URL.
+	Name   = "name"   // Identifier is a name in the official registry or the Docker catalog.
 )
 
 // Server is a server in a file.

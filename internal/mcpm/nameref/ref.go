@@ -16,7 +16,7 @@ type Ref struct {
 	Of    core.Name // Of is the server behind a new alias, otherwise empty.
 	Rng   semver.Range
 	Local string // Local is the range, where it is one for a member of the workspace: "workspace:^".
-	Given bool   // Given means that a range was given.
+	Given bool   // A range was given.
 }
 
 // MaxRef is the maximum length of an argument.

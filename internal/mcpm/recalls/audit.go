@@ -22,7 +22,7 @@ type Finding struct {
 	Hub     string   // Hub is the URL of the hub that has the record.
 	Package *Package // Package is nil if it is about the server itself.
 	Path    []string // Path holds the packages that lead to it, and its own name.
-	Lost    bool     // Lost means that the hub no longer lists this recall of a server, but has not lifted it.
+	Lost    bool     // The hub no longer lists this recall of a server, but has not lifted it.
 
 	Exception *findings.Exception // Exception is the one that accepts it, or one that has expired. It may be nil.
 }
@@ -52,8 +52,8 @@ func (f *Finding) Page() string {
 type Auditor struct {
 	Home     store.Home
 	Settings *store.Settings
-	NoHub    bool // NoHub means that the default hub only has a say about servers whose entry names it.
-	WithOSV  bool // WithOSV means that the answers of OSV say which packages were checked.
+	NoHub    bool // The default hub only has a say about servers whose entry names it.
+	WithOSV  bool // The answers of OSV say which packages were checked.
 
 	Exceptions []findings.Exception // Exceptions are the user's own.
 	Now        func() time.Time     // Now is nil if no exception applies, not even one of a hub.
@@ -162,10 +162,10 @@ type Result struct {
 	Accepted []Finding // Accepted has the findings with an exception, which are not among the others.
 	Packages int       // Packages says how many were compared.
 
-	Listed    bool           // Listed means that a list of recalls covers the server, or no hub has the server.
-	OfHub     bool           // OfHub means that a hub has a say about the server itself.
+	Listed    bool           // A list of recalls covers the server, or no hub has the server.
+	OfHub     bool           // A hub has a say about the server itself.
 	Unchecked map[string]int // Unchecked counts, by ecosystem, the packages for which no complete database exists.
-	Opaque    bool           // Opaque means that the server has an image or an archive, whose content is not in the lockfile.
+	Opaque    bool           // The server has an image or an archive, whose content is not in the lockfile.
 	Unordered []string       // Unordered holds the packages that have advisories, and a version that cannot be compared with them.
 	AsOf      time.Time      // AsOf is the date of the oldest database that its packages were compared with.
 }

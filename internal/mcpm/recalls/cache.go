@@ -18,7 +18,7 @@ import (
 	"github.com/rogpeppe/go-internal/lockedfile"
 )
 
-// These are the files of a hub. All but the first are databases, so that a start only reads the entries that concern it.
+// Files of a hub. All but the first are databases, so that a start only reads the entries that concern it.
 const (
 	stateFile    = "state.json"
 	recallsFile  = "recalls.db"
@@ -27,7 +27,7 @@ const (
 	databaseFile = "osv.db"
 )
 
-// These are the times between requests.
+// Times between requests.
 const (
 	daily      = 24 * time.Hour
 	retryAfter = 10 * time.Minute
@@ -62,7 +62,7 @@ type State struct {
 	// The last request before the start of a server.
 	Asked    time.Time `json:"asked,omitzero"`
 	Answered bool      `json:"answered,omitempty"`
-	Slow     bool      `json:"slow,omitempty"` // Slow means that the last request took too long to wait for, or is still open.
+	Slow     bool      `json:"slow,omitempty"` // The last request took too long to wait for, or is still open.
 }
 
 // Copy is a downloaded database.

@@ -23,7 +23,7 @@ const OSV = "osv"
 
 const askedFile = "asked.json"
 
-// These are the limits of an audit with OSV.
+// Limits of an audit with OSV.
 const (
 	batchSize     = 1000 // batchSize is the limit of the API.
 	maxPages      = 20

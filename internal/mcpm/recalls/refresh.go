@@ -148,7 +148,6 @@ func (r *Remote) accept(s *State, list *osv.RecallList, keys string, before Stat
 // Depth says which databases a command needs.
 type Depth int
 
-// These are the depths.
 const (
 	Extract Depth = iota + 1
 	Whole

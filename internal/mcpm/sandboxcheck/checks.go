@@ -18,12 +18,11 @@ import (
 // Status is the result of a check.
 type Status string
 
-// These are the results of a check.
 const (
 	OK      Status = "ok"
 	Absent  Status = "absent"
-	Notice  Status = "notice"  // Notice means that everything works, but the user should know.
-	Problem Status = "problem" // Problem means that something does not work.
+	Notice  Status = "notice"  // Everything works, but the user should know.
+	Problem Status = "problem" // Something does not work.
 )
 
 // Finding is what one check found.

@@ -11,7 +11,7 @@ import (
 	"github.com/zalando/go-keyring"
 )
 
-// These are the timeouts of the keychain. Users need time to enter a password, but a service that hangs must not block mcpm.
+// Timeouts of the keychain. Users need time to enter a password, but a service that hangs must not block mcpm.
 const (
 	answerTime = 5 * time.Second
 	unlockTime = time.Minute

@@ -19,7 +19,6 @@ import (
 // Place says where a secret is stored. Its text is written to config.json.
 type Place string
 
-// These are the places.
 const (
 	InKeychain Place = "keychain"
 	InFile     Place = "file"

@@ -14,8 +14,8 @@ type options struct {
 	valued []string
 	flags  []string
 	plain  []string // plain lists the options without which the program works the same for mcpm.
-	any    bool     // any means that unknown options have a value.
-	scopes bool     // scopes means that --@SCOPE:registry is an option with a value.
+	any    bool     // Unknown options have a value.
+	scopes bool     // --@SCOPE:registry is an option with a value.
 }
 
 type option struct{ name, value string }

@@ -18,7 +18,6 @@ import (
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
-// These are the limits of a snippet.
 const (
 	MaxText    = 512 << 10 // MaxText is in bytes.
 	MaxServers = 100
@@ -28,7 +27,7 @@ const (
 	maxWraps    = 8 // maxWraps limits the commands inside of commands.
 )
 
-// These are the types of servers, in addition to the registry types npm, pypi, oci and mcpb.
+// Types of servers, in addition to the registry types npm, pypi, oci and mcpb.
 const (
 	Remote = migrate.Remote
 	Git    = "git"

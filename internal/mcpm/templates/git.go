@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// These are the limits of a template from Git.
+// Limits of a template from Git.
 const (
 	maxFiles = 1000
 	maxSize  = 16 << 20

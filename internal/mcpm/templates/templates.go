@@ -24,7 +24,7 @@ var builtin embed.FS
 // Languages are the names of the templates in mcpm.
 var Languages = []string{"typescript", "python", "go"}
 
-// These are the transports of a template.
+// Transports of a template.
 const (
 	Stdio = "stdio"
 	HTTP  = "http"

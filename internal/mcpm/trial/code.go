@@ -17,7 +17,7 @@ import (
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
-// These are the limits for reading the code of a package.
+// Limits for reading the code of a package.
 const (
 	maxSource = 4 << 20 // maxSource limits the bytes of one file.
 	maxRead   = 2_000
@@ -57,7 +57,7 @@ type uses struct {
 	workDir  bool
 }
 
-// These are the words in code that starts programs, and in code that starts a browser.
+// Words in code that starts programs, and in code that starts a browser.
 var (
 	programWords = []string{
 		"child_process", `"execa"`, `'execa'`, "simple-git", "cross-spawn",

@@ -27,7 +27,7 @@ type Request struct {
 	Options *manifest.Options // Options is what mcp.json gets. It is empty if the user only named the package.
 	Unused  []string          // Unused lists what the package cannot be given.
 
-	written bool // written means that the request comes from a project's mcp.json, which may be untrusted.
+	written bool // The request comes from a project's mcp.json, which may be untrusted.
 	at      Place
 	names   []string
 }

@@ -41,7 +41,7 @@ type Trial struct {
 	Registries map[core.Name]string // Registries has the registries in the options of packages. They replace those of Known.
 
 	Request *Request // Request is what the user asks for now, or nil.
-	NoStart bool     // NoStart means to only read the code.
+	NoStart bool     // Only read the code.
 }
 
 // Offer returns the versions of a package.
@@ -292,7 +292,7 @@ type outcome struct {
 	report      *transport.Report // report is nil if it did not answer.
 	failure     error             // failure says why it did not answer.
 	needs       manifest.Permissions
-	looksAround bool     // looksAround means that the server searched its working directory.
+	looksAround bool     // The server searched its working directory.
 	refused     []string // refused has the warnings about what it tried to use, and is never proposed.
 }
 

@@ -66,7 +66,7 @@ func secretKey(p store.Project, name core.Name, input string) string {
 type Stored struct {
 	Placements  map[string]secret.Placement // Placements holds the place of each secret.
 	File        *secret.File
-	FileExisted bool  // FileExisted means that the file already existed, so the user has seen the warning about it.
+	FileExisted bool  // The file already existed, so the user has seen the warning about it.
 	CleanupErr  error // CleanupErr says why the old value of a replaced secret could not be deleted. It is nil if it was.
 }
 

@@ -17,13 +17,13 @@ type Result struct {
 	Proof  *proof.Proof  // Proof goes into the lockfile. It may be nil.
 	Logged *proof.Logged // Logged is nil unless the proof is verified.
 
-	Live      bool            // Live means that the proof comes from the hub, not from a lockfile.
-	Renew     bool            // Renew means that the proof in the lockfile is from a history that the user gave up.
+	Live      bool            // The proof comes from the hub, not from a lockfile.
+	Renew     bool            // The proof in the lockfile is from a history that the user gave up.
 	Published time.Time       // Published is the date that the hub states without proof.
 	Policies  []*proof.Policy // Policies lists the policies that the hub sent.
 
 	Catalog  string // Catalog is store.Starter or store.Official for a version without a hub.
-	Untested bool   // Untested means that the version is newer than the one in the starter catalog.
+	Untested bool   // The version is newer than the one in the starter catalog.
 }
 
 // Request asks a hub for a version.

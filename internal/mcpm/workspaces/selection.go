@@ -32,7 +32,6 @@ type Selection struct {
 // Reach is what a command works on at the root of a workspace, if no member is selected.
 type Reach bool
 
-// These are the values of Reach.
 const (
 	RootOnly Reach = false // RootOnly selects the mcp.json of the root.
 	Whole    Reach = true  // Whole selects the root and all members.

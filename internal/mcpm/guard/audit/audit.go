@@ -29,17 +29,16 @@ type Entry struct {
 	Millis    float64   `json:"millis,omitempty"`
 }
 
-// These are the decisions.
 const (
 	Allowed  = "allowed"
-	Asked    = "asked"    // Asked means that the user is asked, and the client repeats the call with the answer.
-	Denied   = "denied"   // Denied means that the call did not reach the server, or its answer did not reach the client.
-	Failed   = "failed"   // Failed means the server ended before it answered.
-	Canceled = "canceled" // Canceled means the client canceled the call, or the session ended.
-	Blocked  = "blocked"  // Blocked means that a tool was removed from the list.
-	Masked   = "masked"   // Masked means that the message was forwarded without a secret.
-	Recorded = "recorded" // Recorded means that the tools were seen for the first time.
-	Accepted = "accepted" // Accepted means the user accepted a tool.
+	Asked    = "asked"    // The user is asked, and the client repeats the call with the answer.
+	Denied   = "denied"   // The call did not reach the server, or its answer did not reach the client.
+	Failed   = "failed"   // The server ended before it answered.
+	Canceled = "canceled" // The client canceled the call, or the session ended.
+	Blocked  = "blocked"  // A tool was removed from the list.
+	Masked   = "masked"   // The message was forwarded without a secret.
+	Recorded = "recorded" // The tools were seen for the first time.
+	Accepted = "accepted" // The user accepted a tool.
 )
 
 // Refusal reports whether something was blocked.

@@ -14,7 +14,7 @@ import (
 
 // Why a definition is trusted.
 const (
-	FromPublisher = "publisher" // FromPublisher means that the definition is in the manifest, whose digest is in the lockfile.
+	FromPublisher = "publisher" // The definition is in the manifest, whose digest is in the lockfile.
 	FromFirstUse  = "first use"
 	FromPerson    = "accepted"
 )
@@ -34,7 +34,7 @@ type Waiting struct {
 	Digest     string          `json:"digest"`
 	Definition json.RawMessage `json:"definition"`
 	Time       time.Time       `json:"time"`
-	Declined   bool            `json:"declined,omitempty"` // Declined means that the user does not want to be asked about it.
+	Declined   bool            `json:"declined,omitempty"` // The user does not want to be asked about it.
 }
 
 // Declared is a tool in a manifest. It is a definition only if it has a schema; otherwise it is a summary, which only

@@ -33,7 +33,7 @@ type Key struct {
 // File has the known tools of one server.
 type File struct {
 	Key
-	Complete bool               `json:"complete"` // Complete means that all tools were seen once, so others are new.
+	Complete bool               `json:"complete"` // All tools were seen once, so others are new.
 	Clients  []string           `json:"clients,omitempty"`
 	Setups   []string           `json:"setups,omitempty"` // Setups holds the user's choices with which all tools were seen.
 	Tools    map[string]Pin     `json:"tools"`

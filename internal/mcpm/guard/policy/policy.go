@@ -12,10 +12,9 @@ import (
 // Action says how to handle a call. Higher values are stricter.
 type Action int
 
-// These are the actions.
 const (
 	Allow Action = iota
-	Ask          // Ask means to ask the user each time.
+	Ask          // Ask the user each time.
 	Deny
 )
 
@@ -25,11 +24,10 @@ type Secrets int
 // These constants say how to handle secrets.
 const (
 	Pass Secrets = iota
-	Mask         // Mask means that the server gets a placeholder.
+	Mask         // The server gets a placeholder.
 	Block
 )
 
-// These are the defaults.
 const (
 	DefaultMaxResult = 16 << 20 // DefaultMaxResult is in bytes.
 	DefaultTimeout   = 10 * time.Minute
@@ -37,7 +35,7 @@ const (
 
 // Policy applies to one server.
 type Policy struct {
-	Off       bool // Off means that the guard is disabled.
+	Off       bool // The guard is disabled.
 	Secrets   Secrets
 	MaxResult int64 // MaxResult limits the bytes of one message from the server.
 	Timeout   time.Duration

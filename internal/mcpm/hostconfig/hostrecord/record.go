@@ -27,7 +27,7 @@ type Record struct {
 type File struct {
 	Host    string           `json:"host"`
 	Own     string           `json:"own,omitempty"`     // Own is the project that the file belongs to. It is "" for the user's file.
-	Created bool             `json:"created,omitempty"` // Created means that the file did not exist.
+	Created bool             `json:"created,omitempty"` // The file did not exist.
 	Dirs    []string         `json:"dirs,omitempty"`    // Dirs holds the directories created for it, outermost first.
 	Backup  string           `json:"backup,omitempty"`  // Backup is the backup from before the first entry.
 	Undo    hosts.Undo       `json:"undo,omitzero"`
@@ -39,7 +39,7 @@ type File struct {
 type Entry struct {
 	Server  core.Name `json:"server"`
 	Project string    `json:"project,omitempty"` // Project is the directory of the project. It is "" for global servers.
-	Left    bool      `json:"left,omitempty"`    // Left means that the server was removed, but the entry was kept because the user edited it.
+	Left    bool      `json:"left,omitempty"`    // The server was removed, but the entry was kept because the user edited it.
 	Was     string    `json:"was,omitempty"`     // Was is the backup with the user's entry that it replaced.
 }
 

@@ -34,8 +34,8 @@ func Read(getenv func(string) string, endpoint, version string) (*Config, error)
 // Peer describes one side of mcpm in a session with a server.
 type Peer struct {
 	Server, Version string
-	Inbound         bool   // Inbound means that mcpm receives the requests. Otherwise it sends them to the server.
-	HTTP            bool   // HTTP means that the transport is not a pipe.
+	Inbound         bool   // mcpm receives the requests. Otherwise it sends them to the server.
+	HTTP            bool   // The transport is not a pipe.
 	URL             string // URL is the address of a remote server. Only its host and port are exported.
 }
 

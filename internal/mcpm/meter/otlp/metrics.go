@@ -78,7 +78,7 @@ func (e *Exporter) record(s series, value float64) {
 	h.sum, h.min, h.max = h.sum+value, min(h.min, value), max(h.max, value)
 }
 
-// These are the values of OTLP's AggregationTemporality.
+// Values of OTLP's AggregationTemporality.
 const (
 	deltaTemporality      = 1
 	cumulativeTemporality = 2

@@ -41,7 +41,7 @@ type Key struct {
 	// These fields are only set for calls that were made while the user shared usage.
 	Hub       string `json:"hub,omitempty"`
 	Published string `json:"published,omitempty"` // Published is the name of the server on the hub.
-	Declared  bool   `json:"declared,omitempty"`  // Declared means that the publisher named the tool.
+	Declared  bool   `json:"declared,omitempty"`  // The publisher named the tool.
 }
 
 type row struct {
