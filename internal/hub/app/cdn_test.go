@@ -242,8 +242,15 @@ func TestNothingPrivateInASharedCache(t *testing.T) {
 	checkNothingPrivate(t, "purged")
 }
 
-func TestVarnishHasNothingPrivate(t *testing.T)  { checkNothingPrivate(t, "varnish") }
-func TestWithdrawalsArePurged(t *testing.T)      { checkWithdrawals(t, "purged") }
+func TestVarnishHasNothingPrivate(t *testing.T) { checkNothingPrivate(t, "varnish") }
+
+func TestWithdrawalsArePurged(t *testing.T) {
+	t.Parallel()
+	testenv.Slow(t, "sends thousands of requests")
+
+	checkWithdrawals(t, "purged")
+}
+
 func TestVarnishForgetsWithdrawals(t *testing.T) { checkWithdrawals(t, "varnish") }
 
 // Without purges, only time removes a response. The hub's own cache must send the same headers as the policy.
