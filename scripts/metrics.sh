@@ -55,7 +55,7 @@ otelcol=$programs/otelcol-$(cat "$root"/scripts/otelcol/{go.mod,main.go} | cksum
 start_otelcol() {
 	[ -x "$otelcol" ] && return
 	note "building an OpenTelemetry collector"
-	CGO_ENABLED=0 go build -C "$root/scripts/otelcol" -ldflags '-s -w' -o "$otelcol" . >"$programs/otelcol.log" 2>&1 && return
+	GOWORK=off CGO_ENABLED=0 go build -C "$root/scripts/otelcol" -ldflags '-s -w' -o "$otelcol" . >"$programs/otelcol.log" 2>&1 && return
 	note "cannot build the collector: see $programs/otelcol.log"
 	return 1
 }
