@@ -1,11 +1,23 @@
 # mcphub: `make run` starts a hub, and `make test` tests it. Both work on a fresh machine with Go.
 export CGO_ENABLED ?= 0
-# All targets use the same flags, so that each package is compiled once. Without the tag, Gin brings 9 MB of unused codecs.
+
+# Nested calls of make start from the user's flags again.
+USER_GOFLAGS ?= $(GOFLAGS)
+export USER_GOFLAGS := $(USER_GOFLAGS)
+
+# Without the tag, Gin brings 9 MB of unused codecs.
 # The linker drops the information for debuggers from programs and tests, so the compiler need not write it.
 # The compiler spends a third of its time on garbage collection; with COMPILER_MEMORY to spare, it rarely collects.
 COMPILER_MEMORY ?= 1500MiB
-SHARED_FLAGS = -trimpath -tags=nomsgpack -gcflags=all=-dwarf=false '-toolexec=env GOGC=off GOMEMLIMIT=$(COMPILER_MEMORY)'
-export GOFLAGS := $(strip $(filter-out $(SHARED_FLAGS) GOMEMLIMIT=%,$(GOFLAGS)) $(SHARED_FLAGS))
+OPTIMIZED = $(USER_GOFLAGS) -trimpath -tags=nomsgpack -gcflags=all=-dwarf=false '-toolexec=env GOGC=off GOMEMLIMIT=$(COMPILER_MEMORY)'
+
+# Inlining takes almost half of the compiler's time. `make run` and the tests only have it in the packages that compute.
+INLINED = std modernc.org/... $(addprefix github.com/mcphub/mcphub/internal/,lib/... core/... format/... engine/... hub/search/... hub/backend/localvec)
+QUICK = $(OPTIMIZED) '-gcflags=all=-dwarf=false -l' $(INLINED:%=-gcflags=%=-dwarf=false)
+
+export GOFLAGS := $(strip $(QUICK))
+build linux-hub dist cross bench bench-security env-optimized: GOFLAGS := $(strip $(OPTIMIZED))
+
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 COMMIT  ?= $(shell git rev-parse --short HEAD 2>/dev/null)
 LDFLAGS  = -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
@@ -17,22 +29,22 @@ PROGRAMS ?= mcphub mcpm
 ARCH    ?= $(shell go env GOARCH)
 IMAGE   ?= mcphub
 
-.PHONY: help env run build bin/mcphub bin/mcpm linux-hub image test test-full test-all suites vulnerabilities race e2e cover \
+.PHONY: help env env-optimized run build bin/mcphub bin/mcpm linux-hub image test test-full test-all suites vulnerabilities race e2e cover \
 	services stop-services lint lint-go lint-scripts bench bench-security generate dist catalog man fuzz cross
 
 # The programs need nothing from the modules bench and tools, so Go need not download their requirements.
 run bin/mcphub bin/mcpm linux-hub cross: export GOWORK = off
 
 help: ## list the targets
-	@grep -hE '^[a-z%-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*##/\t/' | expand -t 16
+	@grep -hE '^[a-z% -]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*##/\t/' | expand -t 20
 
-env: ## print the variables for go commands that share the build cache with these targets: eval "$(make -s env)"
-	@echo "export CGO_ENABLED=$$CGO_ENABLED GOFLAGS=\"$$GOFLAGS\""
+env env-optimized: ## print the variables for go commands that share the build cache with the tests, or with build: eval "$(make -s env)"
+	@echo "export CGO_ENABLED=$$CGO_ENABLED USER_GOFLAGS=\"$$USER_GOFLAGS\" GOFLAGS=\"$$GOFLAGS\""
 
 run: ## build and start a hub on http://localhost:8080, and then build mcpm
 	@exec scripts/run.sh
 
-build: bin/mcphub bin/mcpm ## build both programs
+build: bin/mcphub bin/mcpm ## build both programs with all optimizations
 
 bin/mcphub:
 	go build $(BUILDFLAGS) -ldflags '$(LDFLAGS)' -o $@ ./cmd/mcphub

@@ -2,6 +2,7 @@
 # Builds a release of mcpm as users get it, which fails above its size limit, and the hub for other systems. Nothing is published.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+eval "$(make -s env-optimized)"
 
 # One processor for each system, and the other one where our code depends on it. Every further pair takes minutes.
 targets='darwin/arm64 windows/amd64'

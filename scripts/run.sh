@@ -43,6 +43,7 @@ build_mcpm() {
 	nice make -s bin/mcpm
 	ln -sf "$PWD/bin/mcpm" "$offered"
 	echo "Built bin/mcpm in $SECONDS s. To use it: export PATH=\"$PWD/bin:\$PATH\""
+	echo "For production and for benchmarks, make build compiles both programs with all optimizations."
 }
 
 build_hub
