@@ -45,7 +45,7 @@ func newCompletion(a *app.App) *cobra.Command {
 // suggestTime is the time limit for suggestions of the hub, because the user waits for them.
 const suggestTime = 700 * time.Millisecond
 
-// These are the commands that complete names of servers on the hub, and those that complete installed ones.
+// Some commands complete the names of servers on the hub, and others those of installed servers.
 var (
 	anyServer    = strings.Fields("install try info open report request review follow stats deprecate yank unpublish")
 	lockedServer = strings.Fields("uninstall update run tools call enable disable allow accept test config metrics why outdated export unlink")

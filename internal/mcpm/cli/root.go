@@ -29,7 +29,7 @@ import (
 const intro = `mcpm finds, installs, and runs MCP servers: programs that provide tools, resources, and prompts
 to AI applications.`
 
-// These are the groups in which help lists the commands.
+// The help lists the commands in these groups.
 const (
 	groupEveryday = "everyday"
 	groupUse      = "use"

@@ -13,7 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 )
 
-// These are the exit codes of mcpm. Scripts rely on them.
+// Scripts rely on these exit codes.
 const (
 	exitDone      = 0
 	ExitNo        = 1 // ExitNo means that the answer is no: a difference, a mismatch, a failed test.

@@ -18,7 +18,6 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
-// These are the time limits for finding suggestions.
 const (
 	hintTime    = 2 * time.Second
 	packageTime = 5 * time.Second

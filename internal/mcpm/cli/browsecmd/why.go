@@ -50,7 +50,7 @@ type link struct {
 	part *workspaces.Part
 }
 
-// These are the limits for dependency chains, because a lockfile can contain more than anyone reads.
+// A lockfile can contain more dependency chains than anyone reads.
 const (
 	maxChains = 200
 	maxSteps  = 100_000

@@ -17,7 +17,6 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// These are the export formats.
 const (
 	formatServer    = "server.json"
 	formatCompose   = "compose"

@@ -16,7 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/certs"
 )
 
-// These are the variables with which a CI job gets its identity token.
+// A CI job gets its identity token with these variables.
 const (
 	idTokenVariable    = "MCPM_ID_TOKEN"
 	actionsURLVariable = "ACTIONS_ID_TOKEN_REQUEST_URL"

@@ -19,7 +19,6 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 )
 
-// These are the times of requests.
 const (
 	startWait   = 250 * time.Millisecond // startWait says how long a start waits for the daily list; after that, it arrives in the background.
 	requestTime = 30 * time.Second

@@ -20,7 +20,7 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// These are the states of a server in mcpm status.
+// mcpm status shows one of these states for each server.
 const (
 	working   = "working"
 	ready     = "ready" // A ready server has all that it needs, and was not started.

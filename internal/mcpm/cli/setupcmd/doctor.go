@@ -37,7 +37,7 @@ func NewDoctor(a *app.App) *cobra.Command {
 	return c
 }
 
-// These are the time limits. Reading the store can take longer than running a program.
+// Reading the store can take longer than running a program.
 const (
 	shortly = 6 * time.Second
 	longer  = 60 * time.Second

@@ -18,7 +18,7 @@ import (
 
 // This file reports damage that build 5065b58 could leave. Release 0.3.0 removes it; opening the data does not depend on it.
 
-// These are the limits of the search for placeholders. Files with settings are small.
+// Files with settings are small, so the search for placeholders has low limits.
 const (
 	maxSearched     = 20_000
 	maxSearchedFile = 1 << 20

@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/sandboxcheck"
 )
 
-// These are the results of a check.
+// A check has one of these results.
 const (
 	fine    = sandboxcheck.OK
 	absent  = sandboxcheck.Absent
@@ -18,7 +18,7 @@ const (
 	problem = sandboxcheck.Problem
 )
 
-// These are the repairs of --fix.
+// --fix can make these repairs.
 const (
 	fixStore = "store"
 	fixHosts = "hosts"

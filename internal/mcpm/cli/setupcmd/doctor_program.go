@@ -14,7 +14,6 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/programs"
 )
 
-// These are the limits for the output and the time of a program.
 const (
 	maxSaid = 8 << 10
 	maxTime = 4 * time.Second // maxTime is below the limit of a probe, so that the probe can continue with the next program.

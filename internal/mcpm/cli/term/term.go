@@ -105,7 +105,7 @@ func (t *IO) Advice(text string) string {
 	return t.Rewrite(text)
 }
 
-// These are the only the terminal's own colors, so that they match the user's theme.
+// Only the terminal's own colors are used, so that they match the user's theme.
 var (
 	accent = lipgloss.NewStyle().Foreground(lipgloss.Cyan)
 	green  = lipgloss.NewStyle().Foreground(lipgloss.Green)
