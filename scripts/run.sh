@@ -26,7 +26,7 @@ build_hub() {
 	# Go downloads only as many modules at once as it has threads.
 	packages=$(GOMAXPROCS=16 go list -deps ./cmd/mcphub | wc -l)
 	make -s bin/mcphub BUILDFLAGS=-v 2>&1 | progress $((packages))
-	echo "Built bin/mcphub in $SECONDS s. mcpm is built next, which takes about a minute the first time."
+	echo "Built bin/mcphub in $SECONDS s. mcpm is built next, which takes half a minute the first time."
 }
 
 # The hub waits for this link, so it never offers the mcpm of an earlier build.
