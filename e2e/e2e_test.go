@@ -66,7 +66,7 @@ func buildAndRun(m *testing.M) (int, error) {
 }
 
 // mainScripts follow the main paths through both programs. They are quick, and download nothing.
-var mainScripts = []string{"client", "gateway", "guard", "hosts", "hub_commands", "lifecycle", "lock", "login", "remote", "trust"}
+var mainScripts = []string{"client", "gateway", "guard", "hub_commands", "lifecycle", "lock", "login", "remote", "sync", "trust"}
 
 func TestScripts(t *testing.T) {
 	t.Parallel()

@@ -90,6 +90,7 @@ func publishImage(t *testing.T, h *hub, key, version, image string) {
 // TestImageBackup moves images to another hub with a backup.
 func TestImageBackup(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t, "copies container images")
 
 	if _, err := exec.LookPath("skopeo"); err != nil {
 		testenv.Missing(t, "skopeo")

@@ -29,6 +29,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/oci"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/testenv"
 )
 
 // border has a connected hub and an isolated one.
@@ -267,6 +268,7 @@ func TestIncrementsForAnIsolatedHub(t *testing.T) {
 
 func TestImagesForAnIsolatedHub(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t, "copies container images")
 
 	b, ctx := newBorder(t), t.Context()
 	b.out.Config.AllowPrivate = true

@@ -99,6 +99,10 @@ func TestInImageRefused(t *testing.T) {
 	k, e, p = pinned(t, about(""))
 
 	file := filepath.Join(k.Home.Trees().Path(e.Artifacts[0].Tree.ID(platform)), "server", "index.js")
+	if err := os.Chmod(file, 0o600); err != nil {
+		t.Fatal(err)
+	}
+
 	if err := os.WriteFile(file, []byte("evil"), 0o600); err != nil {
 		t.Fatal(err)
 	}
