@@ -179,15 +179,30 @@ func TestDocker(t *testing.T) {
 // TestDockerScripts runs the scripts in testdata/docker with Docker.
 func TestDockerScripts(t *testing.T) {
 	t.Parallel()
-
-	testscript.Run(t, scripts("testdata/docker", "DOCKER_HOST="+dockerd(t)))
+	runWithEngine(t, dockerd)
 }
 
 // TestPodmanScripts runs them with Podman.
 func TestPodmanScripts(t *testing.T) {
 	t.Parallel()
+	runWithEngine(t, podman)
+}
 
-	testscript.Run(t, scripts("testdata/docker", "DOCKER_HOST="+podman(t)))
+// runWithEngine gives each script an engine of its own, because the scripts list all images and containers.
+func runWithEngine(t *testing.T, start func(*testing.T) string) {
+	files, err := filepath.Glob("testdata/docker/*.txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, file := range files {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			params := scripts("", "DOCKER_HOST="+start(t))
+			params.Files = []string{file}
+
+			testscript.Run(t, params)
+		})
+	}
 }
 
 func retag(r tool, from, to string) string {
