@@ -13,8 +13,9 @@ if [ ! -x "$linter" ] || [[ $(readlink "$linter") != *"$version"/* ]]; then
 	from_conda golangci-lint "$version" || from_source github.com/golangci/golangci-lint/v2/cmd/golangci-lint "v$version"
 fi
 
-# golangci-lint does not notice a change of rules.go, and would repeat its earlier results.
-GOLANGCI_LINT_CACHE=$cache/lint-go-$(cksum <scripts/lint/rules/rules.go | cut -d' ' -f1)
+# golangci-lint does not notice a change of rules.go, and would repeat its earlier results. Those have absolute paths, so each
+# clone needs its own cache.
+GOLANGCI_LINT_CACHE=$cache/lint-go-$({ pwd && cat scripts/lint/rules/rules.go; } | cksum | cut -d' ' -f1)
 export GOLANGCI_LINT_CACHE
 
 if [ $# = 0 ]; then
