@@ -7,13 +7,14 @@ import (
 	"sync"
 )
 
-// No system picks a port of this range for a connection, or for a listener on port 0.
-const firstPort, ports = 20000, 10000
+// No system picks a port between 20000 and 32000 for a connection, or for a listener on port 0. Tests get those of the
+// lower half, and the upper half has a lock for each.
+const firstPort, ports = 20000, 6000
 
 // claims keeps the sockets that reserve ports open until the process ends.
 var claims struct {
 	sync.Mutex
-	sockets []net.PacketConn
+	sockets []net.Listener
 }
 
 // Port returns a TCP port of 127.0.0.1 on which nothing listens, and which no other test gets while this process runs. Use it
@@ -37,9 +38,9 @@ func Address() string { return addressOf(Port()) }
 
 func addressOf(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }
 
-// claim uses the UDP port of the same number as a lock, which works between processes and users, and ends with its process.
+// claim uses a listener on another port as a lock, which works between processes and users, and ends with its process.
 func claim(port int) bool {
-	lock, err := net.ListenPacket("udp", addressOf(port))
+	lock, err := net.Listen("tcp", addressOf(port+ports))
 	if err != nil {
 		return false
 	}

@@ -3,6 +3,7 @@ package testenv
 import (
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -28,13 +29,10 @@ func TestPortIsGivenOnce(t *testing.T) {
 func TestPortInUseIsNotGiven(t *testing.T) {
 	t.Parallel()
 
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
+	// The lock of a port listens, like the program of a user would.
+	port := Port() + ports
 
-	if port := l.Addr().(*net.TCPAddr).Port; claim(port) {
+	if claim(port) {
 		t.Errorf("port %d was given although a program listens on it", port)
 	}
 }
@@ -62,6 +60,10 @@ func TestProgram(t *testing.T) {
 // The module in this test has a program, and a test that only builds and starts it.
 func TestCacheSeesAChangedProgram(t *testing.T) {
 	t.Parallel()
+
+	if _, err := exec.LookPath("go"); err != nil {
+		t.Skip("there is no Go for this system, as under Wine")
+	}
 
 	module := t.TempDir()
 	write := func(name, text string) {
