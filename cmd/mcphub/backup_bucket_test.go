@@ -96,8 +96,6 @@ func withKey(t *testing.T, a backup.Archive, key string) backup.Archive {
 }
 
 func TestBackupsInABucket(t *testing.T) {
-	t.Parallel()
-
 	t.Run("directory", func(t *testing.T) { testBucket(t, "file://"+filepath.ToSlash(t.TempDir())) })
 	t.Run("s3", func(t *testing.T) { testBucket(t, strings.Replace(conform.Bucket(t), "?", "/hub?", 1)) })
 }
@@ -170,8 +168,6 @@ func testBucket(t *testing.T, address string) {
 }
 
 func TestLargeUploadsToS3(t *testing.T) {
-	t.Parallel()
-
 	bucket, err := blobstore.OpenFolder(t.Context(), conform.Bucket(t), false)
 	must(t, err)
 

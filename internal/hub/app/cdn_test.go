@@ -342,8 +342,6 @@ func TestDownloadsFromTheCDN(t *testing.T) {
 }
 
 func TestDownloadsFromTheBucket(t *testing.T) {
-	t.Parallel()
-
 	f := newFronted(t, "unpurged", core.Private, "--downloads=bucket", "--blobs", conform.Bucket(t))
 
 	for i, path := range zebraFiles {
