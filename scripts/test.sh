@@ -63,13 +63,14 @@ start() {
 	eval "$(scripts/services.sh env)"
 }
 
+cores=$(getconf _NPROCESSORS_ONLN)
+
 # run NAME BUDGET ARGUMENT... runs go test. Tests often wait, so more run at once than there are cores. `make lint` has vet.
 run() {
-	local name=$1 budget=$2 status=0 cores
+	local name=$1 budget=$2 status=0
 	shift 2
-	cores=$(getconf _NPROCESSORS_ONLN)
 	step "$name" "$budget" go tool gotestsum --format-hide-empty-pkg --hide-summary skipped --jsonfile "$MCPHUB_TEST_RUN/last.json" --raw-command -- \
-		env GOOS="${TEST_GOOS:-}" go test -json -vet=off -timeout 30m -p $((cores + 1)) -parallel $((cores * 3)) "$@" || status=$?
+		env GOOS="${TEST_GOOS:-}" go test -json -vet=off -timeout 30m -p $((cores + 1)) -parallel $((cores + 2)) "$@" || status=$?
 	cat "$MCPHUB_TEST_RUN/last.json" >>"$MCPHUB_TEST_RUN/tests.json"
 	awk -f scripts/skipped.awk "$MCPHUB_TEST_RUN/last.json" >>"$MCPHUB_TEST_RUN/skipped"
 	return "$status"
@@ -80,7 +81,7 @@ run_light() { run "$1" "$2" -skip "^($skip)\$" "${@:3}"; }
 
 # run_quick installs and starts nothing. Tests that are slow, or that need more than this machine has, skip themselves.
 run_quick() {
-	MCPHUB_TEST_ALL='' run_light "quick tests" 300 -short "$@" $(light | slowest_first)
+	MCPHUB_TEST_ALL='' run_light "quick tests" 300 -short -parallel $((cores * 3)) "$@" $(light | slowest_first)
 }
 
 # run_rest takes its tests from the skips of run_quick, so no test can be missing from both.
