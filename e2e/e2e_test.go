@@ -236,7 +236,8 @@ func (h *hub) start(env []string) error {
 	}
 	go func(cmd *exec.Cmd, done chan error) { done <- cmd.Wait() }(h.cmd, h.done)
 
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	// The limit only catches a hub that hangs. On a busy machine, the first start can take most of a minute.
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
 
 	for ctx.Err() == nil {
