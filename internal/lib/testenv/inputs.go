@@ -40,11 +40,17 @@ const sourceFiles = `{{if and .Module .Module.Main}}{{.Module.GoMod}}
 {{end}}{{range .EmbedFiles}}{{$.Dir}}/{{.}}
 {{end}}{{end}}`
 
-// WatchPrograms is Watch for the source of Go programs, with all that they import and embed.
-func WatchPrograms(ctx context.Context, packages ...string) error {
-	out, err := goCommand(ctx, append([]string{"list", "-deps", "-f", sourceFiles}, packages...)...).Output()
+// watchPrograms is Watch for the source of Go programs, with all that they import and embed.
+func watchPrograms(ctx context.Context, variables, packages []string) error {
+	var messages strings.Builder
+
+	cmd := goCommand(ctx, append([]string{"list", "-deps", "-f", sourceFiles}, packages...)...)
+	cmd.Env = append(cmd.Env, variables...)
+	cmd.Stderr = &messages
+
+	out, err := cmd.Output()
 	if err != nil {
-		return fmt.Errorf("listing the files of %v: %w", packages, err)
+		return fmt.Errorf("listing the files of %v: %w\n%s", packages, err, &messages)
 	}
 
 	dirs := map[string]bool{}
@@ -77,7 +83,7 @@ func WatchPrograms(ctx context.Context, packages ...string) error {
 // Build builds Go programs into a file or a directory, and watches their source. The variables are for go build, such as
 // GOOS=windows.
 func Build(ctx context.Context, output string, variables []string, packages ...string) error {
-	if err := WatchPrograms(ctx, packages...); err != nil {
+	if err := watchPrograms(ctx, variables, packages); err != nil {
 		return err
 	}
 
