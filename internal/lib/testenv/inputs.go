@@ -61,9 +61,8 @@ func watchPrograms(ctx context.Context, variables, packages []string) error {
 			continue
 		}
 
-		if _, err := os.Stat(name); err != nil {
-			return err
-		}
+		// Only the call counts, and a file from an overlay does not exist.
+		_, _ = os.Stat(name)
 
 		if filepath.Base(name) != "go.mod" {
 			dirs[filepath.Dir(name)] = true
