@@ -105,7 +105,7 @@ suite() {
 		;;
 	windows)
 		tests=TestWindows
-		services='postgres engines wine'
+		services='postgres engines wine tools'
 		covers='cmd/mcpm internal/lib internal/format internal/engine internal/mcpm e2e/testdata/windows e2e/testdata/winapp scripts/wine.sh scripts/wine-skips.txt'
 		budget=300
 		;;
