@@ -59,6 +59,8 @@ type Options struct {
 
 	locked    *store.Locked // locked is the entry in the lockfile. It is nil if the server is not installed.
 	checkOnly bool          // Only find missing values: read no secrets and return no Server.
+
+	secretsOnly bool // Only read the secrets.
 }
 
 // files returns the locked files that the server starts from, or nil.
@@ -150,6 +152,10 @@ func (ln *Launcher) launch(ctx context.Context, p store.Project, name core.Name,
 	vars, err := ln.valuesOf(ctx, p, name, inputs, stored, o)
 	if err != nil {
 		return nil, &valuesError{err}
+	}
+
+	if o.secretsOnly {
+		return &Launched{Secrets: secretsOf(inputs, vars)}, nil
 	}
 
 	ln, tree, err := ln.openPackages(ctx, &o)

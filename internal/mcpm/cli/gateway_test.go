@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/mcpm/cli"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
@@ -20,6 +21,10 @@ func moody(file string) {
 	mood, _ := os.ReadFile(file)
 	if string(mood) == "hang" {
 		time.Sleep(time.Hour)
+	}
+
+	if string(mood) == "record start" {
+		_ = os.WriteFile(file+".started", nil, 0o600)
 	}
 
 	s := mcp.NewServer(&mcp.Implementation{Name: "moody", Version: "1"}, &mcp.ServerOptions{Instructions: "Read before you write."})
@@ -212,6 +217,45 @@ func TestGatewayRemembers(t *testing.T) {
 	}
 
 	a.awaitTools("one__crash one__flood one__wait one__write two__read")
+}
+
+// TestGatewayStartsNothingForLists: a server that does not run still has its tools listed and its secret protected, and a call
+// of one that was switched off says so.
+func TestGatewayStartsNothingForLists(t *testing.T) {
+	t.Parallel()
+
+	w := moodyWorld(t)
+	w.hub.add(t, `{"name": "@acme/idle", "version": "1.0.0", "description": "Never starts",
+		"servers": {"main": {"command": "missing", "env": {"IDLE_KEY": "${IDLE_KEY}"}}}, "configuration": {"IDLE_KEY": {"secret": true}}}`, nil)
+
+	a := w.application("gateway")
+	a.awaitTools(toolsOfOne + " " + toolsOfTwo)
+	a.quit()
+
+	w.vars["IDLE_KEY"] = "idle-9876543210"
+	w.must("install", "@acme/idle", "--yes", "--no-hosts", "--no-start")
+	w.write("two", "record start")
+
+	a = w.application("gateway")
+	if got := a.tools(); got != toolsOfOne+" "+toolsOfTwo {
+		t.Errorf("the tools are %s", got)
+	}
+
+	r, err := a.CallTool(t.Context(), &mcp.CallToolParams{Name: "one__read", Arguments: map[string]string{"text": "idle-9876543210"}})
+	if got := fmt.Sprint(err, string(core.JSON(r))); !strings.Contains(got, "IDLE_KEY") {
+		t.Errorf("the secret of another server was passed on: %s", got)
+	}
+
+	if _, err := os.Stat(w.path("two.started")); err == nil {
+		t.Error("a server started for a list")
+	}
+
+	w.must("disable", "@acme/two")
+	a.awaitTools(toolsOfOne)
+
+	if got := a.use("two__read"); !strings.Contains(got, "@acme/two is switched off; mcpm enable @acme/two") {
+		t.Error(got)
+	}
 }
 
 // TestGatewayRules: rules and the selection apply to the next call and the next list.

@@ -41,9 +41,9 @@ type backend struct {
 	starting  sync.Mutex // starting is held while the server starts or stops.
 	skipProbe bool       // The server failed at server/discover. It is used while starting is held.
 
-	// opened is closed when Open first returns, and greeted when the first start has succeeded or failed.
-	opened, greeted         chan struct{}
-	markOpened, markGreeted func()
+	greeted     chan struct{} // greeted is closed when the first start has succeeded or failed.
+	markGreeted func()
+	loadSecrets func() context.Context
 
 	mu           sync.Mutex
 	conn         *serverConn
@@ -51,6 +51,7 @@ type backend struct {
 	instructions []json.RawMessage // instructions is nil before the first start.
 	rules        string
 	missed       bool // The server did not answer in time.
+	used         bool // The running server has got a request of the client.
 	capabilities object
 	lists        map[string][]json.RawMessage // lists is indexed by method.
 	last         map[string][]json.RawMessage // last has the latest lists, even if they may have changed since.
@@ -66,8 +67,8 @@ type backend struct {
 }
 
 func newBackend(s *session, m Member) *backend {
-	b := &backend{member: m, sess: s, watchers: map[string]int{}, opened: make(chan struct{}), greeted: make(chan struct{})}
-	b.markOpened = sync.OnceFunc(func() { close(b.opened) })
+	b := &backend{member: m, sess: s, last: map[string][]json.RawMessage{}, watchers: map[string]int{}, greeted: make(chan struct{})}
+	b.loadSecrets = sync.OnceValue(func() context.Context { return b.startLoadingSecrets(s.g.patience()) })
 	b.markGreeted = sync.OnceFunc(func() { close(b.greeted) })
 
 	if m.Rules != nil {
@@ -184,17 +185,16 @@ func (b *backend) connect(ctx context.Context) (*serverConn, error) {
 	b.failure = nil
 	b.pause = 0
 	b.instructions = instructionsOf(told.Instructions)
+	b.used = false
+	b.lists = nil
 
-	if len(b.lists) > 0 {
-		methods := slices.Collect(maps.Keys(b.lists))
-		b.lists = nil
+	shown := slices.Collect(maps.Keys(b.last))
 
-		go func() {
-			for _, m := range methods {
-				b.retryList(listKinds[m])
-			}
-		}()
-	}
+	go func() {
+		for _, method := range shown {
+			b.retryList(listKinds[method])
+		}
+	}()
 
 	return r, nil
 }
@@ -209,11 +209,17 @@ func (b *backend) withHint(err error) error {
 		text = "it " + rest
 	}
 
-	if he := (*core.Error)(nil); errors.As(err, &he) && he.Hint != "" {
-		text += "; " + strings.Join(strings.Fields(he.Hint), " ")
+	return &rewordedError{text + hintOf(err), err}
+}
+
+// hintOf returns the hint of an error as the rest of its line, or "".
+func hintOf(err error) string {
+	e, ok := errors.AsType[*core.Error](err)
+	if !ok || e.Hint == "" {
+		return ""
 	}
 
-	return &rewordedError{text, err}
+	return "; " + strings.Join(strings.Fields(strings.ReplaceAll(e.Hint, "\n", "; ")), " ")
 }
 
 // rewordedError is an error with another text.
@@ -227,8 +233,6 @@ func (r *rewordedError) Unwrap() error { return r.error }
 
 func (b *backend) start(ctx context.Context) (*serverConn, *greeting, error) {
 	conn, err := b.member.Open(b.sess.ctx)
-	b.markOpened()
-
 	if err != nil {
 		return nil, nil, err
 	}
@@ -251,8 +255,7 @@ func (b *backend) start(ctx context.Context) (*serverConn, *greeting, error) {
 		_, _ = r.sendRequest("logging/setLevel", level, &pendingCall{answer: func(*jsonrpc.Message) {}})
 	}
 
-	b.record(instructionsKey, instructionsOf(told.Instructions))
-	b.record(extensionsKey, extensionsOf(told.Capabilities))
+	b.recordGreeting(told)
 
 	return r, told, nil
 }
@@ -295,6 +298,17 @@ func (b *backend) supports(capability string) bool {
 	defer b.mu.Unlock()
 
 	return b.capabilities[capability] != nil
+}
+
+// isRunning must be called with mu held.
+func (b *backend) isRunning() bool { return b.conn != nil && !b.conn.isClosed() }
+
+// markUsed notes that the server gets a request, which may change its lists.
+func (b *backend) markUsed() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	b.used = true
 }
 
 // retire stops a server that was replaced, once it has answered its calls.

@@ -54,6 +54,10 @@ func dialogWith(t *testing.T, list ...gateway.Member) *dialog {
 	g := &gateway.Gateway{Version: "1", Patience: time.Minute}
 	g.SetMembers(list)
 
+	return dialogOn(t, g)
+}
+
+func dialogOn(t *testing.T, g *gateway.Gateway) *dialog {
 	fromClient, toGateway := io.Pipe()
 	fromGateway, toClient := io.Pipe()
 

@@ -105,7 +105,8 @@ func (s *session) mergeLists(ctx context.Context, k kind) []json.RawMessage {
 	return items
 }
 
-// exposedKey returns the name or URI of an item in the list of several servers. URIs change only if another server has the same.
+// exposedKey returns the name or URI of an item in the list of several servers. URIs change only for skills, and if another server
+// has the same.
 func (s *session) exposedKey(k kind, d *directory, e entry) string {
 	if k.key == "name" {
 		if len(d.owners[e.name]) == 1 && !strings.Contains(e.name, separator) && isOnlyForPages(e.fields) {
@@ -113,6 +114,10 @@ func (s *session) exposedKey(k kind, d *directory, e entry) string {
 		}
 
 		return exposedName(e.backend.member.Prefix, e.name)
+	}
+
+	if strings.HasPrefix(e.name, skillScheme) {
+		return e.backend.skillURI(e.name)
 	}
 
 	if cmp.Or(s.parseRenamedURI(e.name).backend, s.directory("tools/list").pages[e.name], d.owners[e.name][0]) != e.backend {

@@ -68,12 +68,14 @@ func (s *session) newExchange(ctx context.Context, m *jsonrpc.Message) (*exchang
 		return nil, err
 	}
 
-	s.awaitOpening(ctx)
+	s.awaitSecrets(ctx)
 
 	r, err := t.backend.connectFor(ctx)
 	if err != nil {
 		return nil, rpcErrorf(jsonrpc.InternalError, "%s: %v", t.backend.member.Name, err)
 	}
+
+	t.backend.markUsed()
 
 	x := &exchange{destination: t, run: r, method: m.Method, params: params, answers: make(chan *jsonrpc.Message, 1)}
 
@@ -219,6 +221,10 @@ func (s *session) expose(x *exchange, m, answer *jsonrpc.Message) *jsonrpc.Messa
 	case "resources/read":
 		b.noteRead(x.name)
 		result = withExposedURI(result, x.name, objectOf(m.Params).text("uri"))
+	case skillsGet, directoryRead:
+		if s.onlyBackend() == nil {
+			result = b.exposeSkill(result, x.name, objectOf(m.Params).text("uri"))
+		}
 	case "tools/call", "tasks/result":
 		s.rememberLinks(b, result)
 

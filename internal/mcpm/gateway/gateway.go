@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 )
 
@@ -23,8 +22,11 @@ type Member struct {
 	// Open starts or reaches the server, which ends with ctx.
 	Open func(ctx context.Context) (*transport.Conn, error)
 
+	// LoadSecrets tells the guard the secrets of the server, without starting it. It may be nil.
+	LoadSecrets func()
+
 	Memory Memory
-	Rules  func() string // Rules returns a text that changes with the user's rules for the tools. It may be nil.
+	Rules  func() string // Rules returns a text that changes with what the guard lets pass. It may be nil.
 }
 
 // Gateway is an MCP server that consists of other servers. Its members may change while it runs.
@@ -35,8 +37,8 @@ type Gateway struct {
 	Patience time.Duration // Patience says how long a list waits for servers whose lists are not remembered. The default is 5 s.
 	CallWait time.Duration // CallWait says how long a call waits for the start of its server; the default is 45 s.
 
-	// LeftOut returns the reasons why servers were excluded. They are added to the error for an unknown tool. It may be nil.
-	LeftOut func() []string
+	// Absences returns the servers that are left out, for the errors of their calls. It may be nil.
+	Absences func() []Absence
 
 	mu       sync.Mutex
 	members  []Member
@@ -73,23 +75,10 @@ func (g *Gateway) ApplyRules() {
 			changed = b.applyRules() || changed
 		}
 
-		s.mu.Lock()
-		listed := s.names["tools/list"] != nil
-		s.mu.Unlock()
-
-		if changed && listed {
-			s.listChanged(listKinds["tools/list"])
+		if changed {
+			s.toolsChanged()
 		}
 	}
-}
-
-// exclusionSuffix returns the reasons from LeftOut as a suffix for the error about an unknown name.
-func (g *Gateway) exclusionSuffix() string {
-	if g.LeftOut == nil || len(g.LeftOut()) == 0 {
-		return ""
-	}
-
-	return "; " + core.Some(g.LeftOut(), 3)
 }
 
 func (g *Gateway) patience() time.Duration { return cmp.Or(g.Patience, defaultPatience) }

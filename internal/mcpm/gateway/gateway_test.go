@@ -452,7 +452,7 @@ func TestCannotStart(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if want := `"@acme/db: it needs TOKEN; mcpm config @acme/db --set TOKEN=... or another way"`; !strings.Contains(out.String(), want) {
+	if want := `"@acme/db: it needs TOKEN; mcpm config @acme/db --set TOKEN=...; or another way"`; !strings.Contains(out.String(), want) {
 		t.Errorf("no %s in %s", want, out.String())
 	}
 }

@@ -56,9 +56,9 @@ func (s *session) addCapabilities(ctx context.Context, version string, result ma
 
 	// Extensions of the server itself are only offered with a single server, since their methods cannot be routed among several.
 	if b := s.onlyBackend(); b != nil {
-		for _, more := range b.recall(extensionsKey) {
-			maps.Copy(capabilities, objectOf(more))
-		}
+		maps.Copy(capabilities, b.ownCapabilities())
+	} else {
+		capabilities.edit("extensions", s.declareSkills)
 	}
 
 	if version == versions[0] {
@@ -91,6 +91,24 @@ func extensionsOf(capabilities object) []json.RawMessage {
 	}
 
 	return []json.RawMessage{jsonrpc.Encode(own)}
+}
+
+// ownCapabilities returns the result of extensionsOf for the last start, in this session or an earlier one.
+func (b *backend) ownCapabilities() object {
+	b.mu.Lock()
+	declared := b.capabilities
+	b.mu.Unlock()
+
+	own := extensionsOf(declared)
+	if declared == nil {
+		own = b.recall(extensionsKey).Items
+	}
+
+	if len(own) == 0 {
+		return object{}
+	}
+
+	return objectOf(own[0])
 }
 
 // serverInitParams returns the params with which servers are initialized: those of the client, with the agreed version.

@@ -25,7 +25,7 @@ func (s *session) instructions(ctx context.Context) string {
 	known := make([][]json.RawMessage, len(all))
 
 	for i, b := range all {
-		known[i] = b.recall(instructionsKey)
+		known[i] = b.recall(instructionsKey).Items
 		if known[i] == nil {
 			b.requestList(listKinds["tools/list"])
 		}
@@ -59,8 +59,12 @@ func (b *backend) formatInstructions(instructions []json.RawMessage) string {
 		return text
 	}
 
-	return fmt.Sprintf("# Server %s\nThese instructions only apply to the tools and prompts whose names begin with %s%s.\n\n%s",
-		b.member.Name, b.member.Prefix, separator, text)
+	scope := fmt.Sprintf("These instructions only apply to the tools and prompts whose names begin with %s%s.", b.member.Prefix, separator)
+	if strings.Contains(text, skillScheme) {
+		scope += fmt.Sprintf(" Read %sPATH as %s.", skillScheme, b.skillURI(skillScheme+"PATH"))
+	}
+
+	return fmt.Sprintf("# Server %s\n%s\n\n%s", b.member.Name, scope, text)
 }
 
 // instructionsOf returns the instructions in a server's greeting, in the form of a Memory.

@@ -29,23 +29,29 @@ type listing struct {
 	instead []json.RawMessage
 }
 
-// lists returns one list from each server. For a server that is not ready, it returns the remembered list, and the client is
-// notified later if the real one differs. It waits a few seconds at most for servers whose list is unknown.
+// lists returns one list from each server. A server whose remembered list is current does not start. For a server that is not
+// ready, it returns what is remembered, and the client is notified later if the real list differs. It waits a few seconds at most
+// for servers whose list is unknown.
 func (s *session) lists(ctx context.Context, k kind, all []*backend) [][]json.RawMessage {
 	out := make([][]json.RawMessage, len(all))
 	wait := make([]bool, len(all))
+	pending := make([]*listing, len(all))
 
 	for i, b := range all {
-		if k.capability == "tools" {
-			b.applyRules()
+		if b.applyRules() && k.capability != "tools" {
+			s.toolsChanged()
 		}
 
-		out[i], wait[i] = b.fallbackList(k)
+		pending[i] = b.listFromMemory(k)
+		if pending[i] == nil {
+			out[i], wait[i] = b.fallbackList(k)
+		}
 	}
 
-	pending := make([]*listing, len(all))
 	for i, b := range all {
-		pending[i] = b.requestList(k)
+		if pending[i] == nil {
+			pending[i] = b.requestList(k)
+		}
 	}
 
 	for i, b := range all {
@@ -122,7 +128,7 @@ func (b *backend) completeList(k kind, l *listing) {
 	free()
 
 	if err == nil {
-		b.record(k.method, items) // Record the list before the client gets it, since the client may then end the gateway at once.
+		b.recordList(k, items) // Record the list before the client gets it, since the client may then end the gateway at once.
 	}
 
 	b.mu.Lock()
@@ -135,10 +141,6 @@ func (b *backend) completeList(k kind, l *listing) {
 	changed := l.missed && !sameItems(items, l.instead)
 
 	if err == nil {
-		if b.last == nil {
-			b.last = map[string][]json.RawMessage{}
-		}
-
 		b.last[k.method] = items
 		b.retries = 0
 		b.missed = false
@@ -158,6 +160,10 @@ func (b *backend) completeList(k kind, l *listing) {
 	case err == nil:
 		if changed {
 			s.listChanged(k)
+		}
+
+		if k.capability == "tools" {
+			b.recordOtherLists()
 		}
 	default:
 		if first {
@@ -203,6 +209,17 @@ func (s *session) listChanged(k kind) {
 	s.notify(&jsonrpc.Message{Method: "notifications/" + k.capability + "/list_changed"}, nil)
 }
 
+// toolsChanged tells the client to request the tools again, if it has them.
+func (s *session) toolsChanged() {
+	s.mu.Lock()
+	listed := s.names["tools/list"] != nil
+	s.mu.Unlock()
+
+	if listed {
+		s.listChanged(listKinds["tools/list"])
+	}
+}
+
 // reportFailure tells the client and the user that a server is left out.
 func (s *session) reportFailure(b *backend, err error) {
 	s.g.logf("%s is omitted: %v", b.member.Name, err)
@@ -213,6 +230,10 @@ func (s *session) reportFailure(b *backend, err error) {
 
 // waitForList waits until the server has given a list, for a request that needs it.
 func (b *backend) waitForList(ctx context.Context, k kind) {
+	if b.listFromMemory(k) != nil {
+		return
+	}
+
 	select {
 	case <-b.requestList(k).done:
 	case <-ctx.Done():

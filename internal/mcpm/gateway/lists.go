@@ -18,6 +18,16 @@ var listKinds = map[string]kind{
 	"prompts/list":             {"prompts/list", "prompts", "name", "prompts"},
 	"resources/list":           {"resources/list", "resources", "uri", "resources"},
 	"resources/templates/list": {"resources/templates/list", "resourceTemplates", "uriTemplate", "resources"},
+	skillsList:                 {skillsList, "skills", "uri", "resources"},
+}
+
+// isDeclaredIn reports whether a server with these capabilities has the list.
+func (k kind) isDeclaredIn(capabilities object) bool {
+	if k.method == skillsList {
+		return objectOf(capabilities["extensions"])[skillsExtension] != nil
+	}
+
+	return capabilities[k.capability] != nil
 }
 
 const (
@@ -42,7 +52,13 @@ func (s *session) list(ctx context.Context, m *jsonrpc.Message) (any, error) {
 		return nil, rpcErrorf(jsonrpc.InvalidParams, "unknown cursor %q: the list has only one page", asked.Cursor)
 	}
 
-	items := s.mergeLists(ctx, k)
+	var items []json.RawMessage
+	if k.method == skillsList {
+		items = s.mergeSkills(ctx)
+	} else {
+		items = s.mergeLists(ctx, k)
+	}
+
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -54,7 +70,6 @@ func (s *session) list(ctx context.Context, m *jsonrpc.Message) (any, error) {
 func (b *backend) list(ctx context.Context, k kind) ([]json.RawMessage, error) {
 	b.mu.Lock()
 	known, ok := b.lists[k.method]
-	changes := b.changes
 	b.mu.Unlock()
 
 	if ok {
@@ -66,13 +81,24 @@ func (b *backend) list(ctx context.Context, k kind) ([]json.RawMessage, error) {
 		return nil, err
 	}
 
+	return b.listFrom(ctx, r, k)
+}
+
+// listFrom requests a list from the running server, and caches it.
+func (b *backend) listFrom(ctx context.Context, r *serverConn, k kind) (_ []json.RawMessage, err error) {
+	b.mu.Lock()
+	changes := b.changes
+	declared := k.isDeclaredIn(b.capabilities)
+	b.mu.Unlock()
+
 	items := []json.RawMessage{}
 
-	if b.supports(k.capability) {
+	if declared {
 		ctx, cancel := context.WithTimeout(ctx, listTime)
 		defer cancel()
 
-		if items, err = r.listAllPages(ctx, k); err != nil {
+		items, err = r.listAllPages(ctx, k)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -18,32 +18,37 @@ import (
 type memory struct {
 	lists  sync.Map
 	missed atomic.Bool
+	known  []string
 }
 
 // remembering returns the memory of a server that had one tool and no instructions.
 func remembering(tool string) *memory {
 	m := &memory{}
-	m.Record(nil, "initialize", []json.RawMessage{})
-	m.Record(nil, "tools/list", []json.RawMessage{json.RawMessage(`{"name":"` + tool + `","inputSchema":{"type":"object"}}`)})
+	m.lists.Store("initialize", gateway.List{Items: []json.RawMessage{}})
+	m.lists.Store("tools/list", gateway.List{Items: []json.RawMessage{json.RawMessage(`{"name":"` + tool + `","inputSchema":{"type":"object"}}`)}})
 
 	return m
 }
 
-func (m *memory) Recall(_ json.RawMessage, method string) []json.RawMessage {
-	if items, ok := m.lists.Load(method); ok {
-		return items.([]json.RawMessage)
+func (m *memory) Recall(_ json.RawMessage, method string) gateway.List {
+	if list, ok := m.lists.Load(method); ok {
+		return list.(gateway.List)
 	}
 
 	if m.missed.Load() {
-		return []json.RawMessage{}
+		return gateway.List{Items: []json.RawMessage{}}
 	}
 
-	return nil
+	return gateway.List{}
 }
 
-func (m *memory) Record(_ json.RawMessage, method string, items []json.RawMessage) {
-	m.lists.Store(method, items)
+func (m *memory) Record(_ json.RawMessage, lists map[string]gateway.List) {
+	for method, list := range lists {
+		m.lists.Store(method, list)
+	}
 }
+
+func (m *memory) KnownTools() []string { return m.known }
 
 func (m *memory) Missed() { m.missed.Store(true) }
 
@@ -93,29 +98,112 @@ func TestRememberedLists(t *testing.T) {
 	}
 }
 
-// TestCallWaitsForSecrets: no call is passed on before the other servers are opened, which is when their secrets become
-// known.
-func TestCallWaitsForSecrets(t *testing.T) {
+// counted gives a member a memory, and counts its starts.
+func counted(m *gateway.Member) *atomic.Int32 {
+	starts := new(atomic.Int32)
+	open := m.Open
+
+	m.Memory = &memory{}
+	m.Open = func(ctx context.Context) (*transport.Conn, error) {
+		starts.Add(1)
+		return open(ctx)
+	}
+
+	return starts
+}
+
+var allLists = []string{"tools/list", "prompts/list", "resources/list", "resources/templates/list", "skills/list"}
+
+func TestFurtherConnectionsStartNothingForLists(t *testing.T) {
 	t.Parallel()
 
-	list := members(t, "one", "two")
-	list[0].Memory, list[1].Memory = remembering("echo"), remembering("echo")
-	start := gated(&list[1])
+	list := append(members(t, "one"), skilled("two", `{}`, "skill://report"))
+	one := counted(&list[0])
+	two := counted(&list[1])
 
-	g := &gateway.Gateway{Version: "1", Log: testWriter{t}, Patience: time.Hour}
+	g := &gateway.Gateway{Version: "1", Patience: time.Minute}
+	g.SetMembers(list)
+
+	connect := func() *dialog {
+		c := dialogOn(t, g)
+		c.ask("initialize", `"protocolVersion":"2025-11-25"`, "io.modelcontextprotocol/skills")
+
+		return c
+	}
+
+	connect().ask("tools/list", "", "one__echo")
+
+	for _, m := range list {
+		for _, method := range allLists {
+			eventually(t, m.Name+" has given "+method, func() bool { return m.Memory.Recall(nil, method).Current })
+		}
+	}
+
+	for range 3 {
+		c := connect()
+		for i, want := range []string{"one__echo", "one__greet", "one://own", "one://t/{x}", "skill://two/report/SKILL.md"} {
+			c.ask(allLists[i], "", want)
+		}
+
+		c.ask("tools/call", `"name":"invented"`, "no server has")
+	}
+
+	connect().ask("tools/call", `"name":"one__echo","arguments":{"text":"hi"}`, "one hi")
+
+	if one.Load() != 2 || two.Load() != 1 {
+		t.Errorf("the servers started %d and %d times, want 2 and 1", one.Load(), two.Load())
+	}
+}
+
+func TestFirstCallCorrectsRememberedLists(t *testing.T) {
+	t.Parallel()
+
+	known := remembering("before")
+	known.lists.Store("tools/list", gateway.List{Items: known.Recall(nil, "tools/list").Items, Current: true})
+
+	list := members(t, "one")
+	list[0].Memory = known
+
+	g := &gateway.Gateway{Version: "1", Patience: time.Minute}
 	g.SetMembers(list)
 
 	n := &told{}
 	s := overLines(t, g, n)
-	listed(t, s)
-	eventually(t, "the first server runs", func() bool { return n.tools.Load() == 1 })
 
-	var started atomic.Bool
+	if got := listed(t, s); got != "before" {
+		t.Errorf("the tools are %s", got)
+	}
 
-	time.AfterFunc(200*time.Millisecond, func() { started.Store(true); start() })
+	call(t, s, "grow", "")
+	eventually(t, "the client was told", func() bool { return n.tools.Load() > 0 })
+	eventually(t, "the list has the new tool", func() bool { return strings.Contains(listed(t, s), "grown") })
 
-	if got := call(t, s, "one__echo", "hi"); got != "one hi" || !started.Load() {
-		t.Errorf("%s; the other server was opened: %v", got, started.Load())
+	if known.Recall(nil, "tools/list").Current {
+		t.Error("the next connection would get a tool that only this process has")
+	}
+}
+
+// TestCallWaitsForSecrets: no call is passed on before the secrets of the other servers are known, which need not start for that.
+func TestCallWaitsForSecrets(t *testing.T) {
+	t.Parallel()
+
+	var loaded atomic.Bool
+
+	list := members(t, "one", "two")
+	list[0].Memory = remembering("echo")
+	starts := counted(&list[1])
+	list[1].Memory = remembering("echo")
+	list[1].LoadSecrets = func() {
+		time.Sleep(200 * time.Millisecond)
+		loaded.Store(true)
+	}
+
+	g := &gateway.Gateway{Version: "1", Log: testWriter{t}, Patience: time.Hour}
+	g.SetMembers(list)
+
+	got := call(t, overLines(t, g, &told{}), "one__echo", "hi")
+	if got != "one hi" || !loaded.Load() || starts.Load() != 0 {
+		t.Errorf("%s; the other server's secrets were loaded: %v, and it started %d times", got, loaded.Load(), starts.Load())
 	}
 }
 

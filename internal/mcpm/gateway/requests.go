@@ -81,8 +81,10 @@ func (s *session) answer(ctx context.Context, m *jsonrpc.Message, c *clientReque
 	case "server/discover":
 		result = s.addCapabilities(ctx, jsonrpc.StatelessVersion, map[string]any{"supportedVersions": allVersions()})
 	case "ping":
-	case "tools/list", "prompts/list", "resources/list", "resources/templates/list":
+	case "tools/list", "prompts/list", "resources/list", "resources/templates/list", skillsList:
 		result, err = s.list(ctx, m)
+	case skillsGet, directoryRead:
+		return s.answerSkill(ctx, m)
 	case "tasks/list":
 		result, err = s.listTasks(ctx)
 	case "resources/subscribe", "resources/unsubscribe":

@@ -29,23 +29,40 @@ func (b *backend) renamedURI(uri string) string {
 	return uriScheme + b.member.Prefix + ":" + uri
 }
 
-// parseRenamedURI reverses renamedURI. The server is nil for other URIs.
-func (s *session) parseRenamedURI(uri string) destination {
+// splitRenamedURI reverses renamedURI. The prefix is "" for other URIs.
+func splitRenamedURI(uri string) (prefix, own string) {
 	if rest, ok := strings.CutPrefix(uri, pagePrefix); ok {
-		prefix, rest, _ := strings.Cut(rest, "/")
-		return destination{s.backendWithPrefix(prefix), pageScheme + rest}
+		prefix, rest, _ = strings.Cut(rest, "/")
+		return prefix, pageScheme + rest
 	}
 
 	if rest, ok := strings.CutPrefix(uri, uriScheme); ok {
-		prefix, rest, _ := strings.Cut(rest, ":")
-		return destination{s.backendWithPrefix(prefix), rest}
+		prefix, own, _ = strings.Cut(rest, ":")
 	}
 
-	return destination{}
+	return prefix, own
 }
 
-// exposedURI returns the URI of a server's resource in the merged lists.
+// parseRenamedURI returns the destination of a renamed URI. The server is nil for other URIs.
+func (s *session) parseRenamedURI(uri string) destination {
+	prefix, own := splitRenamedURI(uri)
+	if prefix == "" {
+		return destination{}
+	}
+
+	return destination{s.backendWithPrefix(prefix), own}
+}
+
+// exposedURI returns the URI of a server's resource in the merged lists, or that with which the client has subscribed.
 func (s *session) exposedURI(b *backend, uri string) string {
+	if strings.HasPrefix(uri, skillScheme) && s.onlyBackend() == nil {
+		if s.isWatched(uri) {
+			return b.ownSkillURI(uri)
+		}
+
+		return b.skillURI(uri)
+	}
+
 	if owner := s.ownerOf(uri); owner != nil && owner != b {
 		return b.renamedURI(uri)
 	}
@@ -86,6 +103,14 @@ func (s *session) resolveResource(ctx context.Context, uri string) (destination,
 		return t, nil
 	}
 
+	if strings.HasPrefix(uri, skillScheme) {
+		return s.resolveSkill(ctx, uri)
+	}
+
+	if s.g.isAbsent(prefixInURI(uri)) {
+		return destination{}, s.missingResource(uri)
+	}
+
 	b := cmp.Or(s.onlyBackend(), s.ownerOf(uri))
 	if b == nil {
 		if strings.HasPrefix(uri, pageScheme) {
@@ -101,13 +126,17 @@ func (s *session) resolveResource(ctx context.Context, uri string) (destination,
 	}
 
 	if b == nil {
-		e := rpcErrorf(jsonrpc.ResourceMissing, "no server has the resource %q", uri)
-		e.Data = jsonrpc.Encode(map[string]string{"uri": uri})
-
-		return destination{}, e
+		return destination{}, s.missingResource(uri)
 	}
 
 	return destination{b, uri}, nil
+}
+
+func (s *session) missingResource(uri string) error {
+	e := s.g.missing(jsonrpc.ResourceMissing, prefixInURI(uri), "no server has the resource %q", uri)
+	e.Data = jsonrpc.Encode(map[string]string{"uri": uri})
+
+	return e
 }
 
 func (s *session) templateOwner(ctx context.Context, uri string) (best *backend) {

@@ -26,6 +26,9 @@ func (s *session) route(ctx context.Context, m *jsonrpc.Message) (t destination,
 		t, err = s.routeByName(ctx, "prompts/list", p)
 	case "resources/read":
 		t, err = s.routeByURI(ctx, p)
+	case skillsGet, directoryRead:
+		t, err = s.resolveSkill(ctx, p.text("uri"))
+		p["uri"] = jsonrpc.Encode(t.name)
 	case "completion/complete":
 		if p["ref"] == nil {
 			return t, nil, rpcErrorf(jsonrpc.InvalidParams, "completion/complete needs a ref")
@@ -58,6 +61,10 @@ func (s *session) routeByName(ctx context.Context, method string, params object)
 	name := params.text("name")
 
 	t, ok := s.directory(method).find(s, name)
+	if !ok && s.g.isAbsent(prefixInName(name)) {
+		return t, s.g.missing(jsonrpc.InvalidParams, prefixInName(name), "no server has %q", name)
+	}
+
 	if !ok {
 		t, ok = s.parseExposedName(name)
 	}
@@ -125,7 +132,7 @@ func (s *session) searchName(ctx context.Context, method, name string) (destinat
 	}
 
 	if len(owners) == 0 {
-		return destination{}, rpcErrorf(jsonrpc.InvalidParams, "no server has %q%s", name, s.g.exclusionSuffix())
+		return s.findUnlisted(method, name)
 	}
 
 	if len(owners) == 1 {
@@ -136,8 +143,12 @@ func (s *session) searchName(ctx context.Context, method, name string) (destinat
 		return destination{open[0], name}, nil
 	}
 
-	return destination{}, rpcErrorf(jsonrpc.InvalidParams, "%d servers have %q; use its name with a prefix, such as %q",
-		len(owners), name, exposedName(owners[0].member.Prefix, name))
+	return destination{}, ambiguousName(len(owners), owners[0], name)
+}
+
+func ambiguousName(owners int, first *backend, name string) error {
+	return rpcErrorf(jsonrpc.InvalidParams, "%d servers have %q; use its name with a prefix, such as %q",
+		owners, name, exposedName(first.member.Prefix, name))
 }
 
 func (s *session) backendWithPrefix(prefix string) *backend {

@@ -13,14 +13,26 @@ import (
 // maxServerRequests says how many requests of servers may wait for the client at once.
 const maxServerRequests = 1000
 
-// clearLists removes cached lists.
+// clearLists removes cached lists. Some servers complete their lists after the start, so what was recorded before the first call
+// is outdated, too.
 func (b *backend) clearLists(methods ...string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+	outdated := map[string]List{}
 
+	b.mu.Lock()
 	b.changes++
-	for _, m := range methods {
-		delete(b.lists, m)
+
+	for _, method := range methods {
+		items, cached := b.lists[method]
+		if cached && !b.used {
+			outdated[method] = List{Items: items}
+		}
+
+		delete(b.lists, method)
+	}
+	b.mu.Unlock()
+
+	if len(outdated) > 0 {
+		b.record(outdated)
 	}
 }
 
@@ -67,7 +79,7 @@ func (s *session) handleServer(b *backend, r *serverConn, m *jsonrpc.Message) er
 	case "notifications/prompts/list_changed":
 		b.clearLists("prompts/list")
 	case "notifications/resources/list_changed":
-		b.clearLists("resources/list", "resources/templates/list")
+		b.clearLists("resources/list", "resources/templates/list", skillsList)
 	case "notifications/resources/updated":
 		m.Params = withField(m.Params, "uri", s.exposedURI(b, p.text("uri")))
 	}

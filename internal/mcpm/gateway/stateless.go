@@ -104,7 +104,7 @@ func (s *session) addStatelessFields(method string, m *jsonrpc.Message) {
 		result.edit("_meta", func(meta object) { meta[jsonrpc.MetaServer] = jsonrpc.Encode(s.serverInfo()) })
 
 		_, isList := listKinds[method]
-		cacheable := isList || method == "server/discover" || method == "resources/read"
+		cacheable := isList || slices.Contains([]string{"server/discover", "resources/read", skillsGet, directoryRead}, method)
 
 		if cacheable && result.text("resultType") == "complete" {
 			result.addMissing("ttlMs", 0)

@@ -166,6 +166,20 @@ func (s *session) subscribe(ctx context.Context, m *jsonrpc.Message) (err error)
 	return err
 }
 
+// isWatched reports whether the client has subscribed to exactly this URI.
+func (s *session) isWatched(uri string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for _, l := range s.listeners {
+		if slices.Contains(l.filter.URIs, uri) {
+			return true
+		}
+	}
+
+	return s.watches[uri] != nil
+}
+
 func (s *session) watchResource(ctx context.Context, uri string) (stop func(), err error) {
 	t, err := s.resolveResource(ctx, uri)
 	if err != nil {

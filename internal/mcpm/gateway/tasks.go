@@ -28,7 +28,7 @@ func (s *session) resolveTask(id string) (destination, error) {
 		return destination{b, own}, nil
 	}
 
-	return destination{}, rpcErrorf(jsonrpc.InvalidParams, "no server has the task %q", id)
+	return destination{}, s.g.missing(jsonrpc.InvalidParams, prefix, "no server has the task %q", id)
 }
 
 // exposeTasks returns a result or the params of a server's message with the IDs of tasks that the client knows.

@@ -31,6 +31,15 @@ func (d Disabled) Has(p store.Project, name core.Name) bool {
 	return off
 }
 
+// Refuse returns an error if a server is switched off.
+func (d Disabled) Refuse(p store.Project, name core.Name) error {
+	if !d.Has(p, name) {
+		return nil
+	}
+
+	return store.Refused("%s is switched off", name).WithHint("mcpm enable%s %s", p.Flag(), name)
+}
+
 // Disable switches servers off, and removes them from the user's files. The files of a project stay, since others use them.
 func (r *Registrar) Disable(p store.Project, names []core.Name) ([]Change, error) {
 	entries := Entries(r.Home, p)

@@ -133,6 +133,11 @@ func (gs *Guards) For(in *launcher.Installed, l *launcher.Launched) (*Guard, err
 	return g, nil
 }
 
+// Protect keeps the secrets of a server that does not run out of the messages of the others.
+func (gs *Guards) Protect(name core.Name, secrets map[string]string) {
+	gs.vault.Add(name.String(), secrets)
+}
+
 // Confined connects the guard to the sandbox of its server. Both may be nil.
 func (g *Guard) Confined(sv *launcher.Supervisor) {
 	if g != nil && sv != nil {

@@ -30,8 +30,7 @@ type Rules struct {
 	rules *guard.Rules
 
 	pinsStamp string
-	accepted  time.Time
-	accepts   int
+	summary   pins.Summary
 }
 
 // RulesOf returns the rules of a server in a project.
@@ -105,11 +104,10 @@ func (r *Rules) Revision() string {
 	return rules.Revision()
 }
 
-// Accepts counts how often the user has accepted tools since the first call of Accepts. entry is the key of the server in its
-// manifest.
-func (r *Rules) Accepts(entry string) int {
-	if r.locked == nil || entry == "" {
-		return 0
+// Summary returns what the guard has decided so far. entry is the key of the server in its manifest.
+func (r *Rules) Summary(entry string) pins.Summary {
+	if r.locked == nil || entry == "" || r.Off() {
+		return pins.Summary{}
 	}
 
 	r.mu.Lock()
@@ -118,30 +116,12 @@ func (r *Rules) Accepts(entry string) int {
 	store := pins.Open(PinsDir(r.home.Dir), r.pinsKey(entry), nil)
 
 	stamp := store.Stamp()
-	if stamp == r.pinsStamp {
-		return r.accepts
+	if stamp != r.pinsStamp {
+		r.pinsStamp = stamp
+		r.summary = store.Summary()
 	}
 
-	known, err := store.Read()
-	if err != nil {
-		return r.accepts
-	}
-
-	for _, p := range known.Tools {
-		if p.From != pins.FromPerson || !p.Time.After(r.accepted) {
-			continue
-		}
-
-		r.accepted = p.Time
-
-		if r.pinsStamp != "" {
-			r.accepts++
-		}
-	}
-
-	r.pinsStamp = stamp
-
-	return r.accepts
+	return r.summary
 }
 
 // Managed implements roster.Rules.

@@ -18,6 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/gateway"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/policy"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 )
@@ -26,27 +27,33 @@ import (
 type Roster struct {
 	Home     store.Home
 	UserHome string
+	Dir      string // Dir is the current directory.
+	Getenv   func(string) string
 	Project  store.Project
 	Only     []core.Name // If Only is nil, the gateway has all servers of mcp.json.
 	Servers  Servers
 	Report   progress.Reporter
 	Disabled int // Disabled is above 0 if servers were left out because they are switched off or forbidden.
 
-	refusals sync.Map // refusals has the last warning about each forbidden server.
+	mu       sync.Mutex
+	prefixes map[core.Name]string // prefixes has the last prefix of each server that the roster has had.
+	absent   map[core.Name]error
 
 	seen string // seen is the stamp of the files when they were last read.
 }
 
 // Servers admits, guards, and starts the servers of a roster.
 type Servers interface {
-	// Admits reports whether a locked server may be a member.
-	Admits(in *launcher.Installed) bool
+	// Recalled returns the recall of a locked server, or nil.
+	Recalled(in *launcher.Installed) error
 	// RecallStamp returns a text that changes with the known recalls.
 	RecallStamp() string
 	// Rules returns the guard's rules for a server. locked is nil for a linked server.
 	Rules(p store.Project, name core.Name, locked *store.Locked) Rules
 	// Opener returns the function that connects a client session to a server.
 	Opener(memory *Memory) func(context.Context) (*transport.Conn, error)
+	// LoadSecrets tells the guards the secrets of a server.
+	LoadSecrets(name core.Name)
 }
 
 // Rules decide which tools a server may offer.
@@ -57,8 +64,8 @@ type Rules interface {
 	Managed() (setup string, refusal error)
 	// Revision returns a text that changes with the rules.
 	Revision() string
-	// Accepts returns how often the user has accepted changed tools.
-	Accepts(entry string) int
+	// Summary returns what the guard has decided so far.
+	Summary(entry string) pins.Summary
 	// Offered returns the tools that pass the guard, or nil if the server must be asked.
 	Offered(entry string, tools []json.RawMessage) []json.RawMessage
 }
@@ -79,6 +86,7 @@ func (r *Roster) read() ([]gateway.Member, error) {
 		}
 
 		if asked == nil {
+			r.setAbsent(nil, nil)
 			return nil, nil
 		}
 
@@ -113,19 +121,16 @@ func (r *Roster) read() ([]gateway.Member, error) {
 
 	var out []gateway.Member
 
+	named := map[core.Name]string{}
+	absent := map[core.Name]error{}
+
 	for i, n := range names {
 		memory := memories[n]
-		if disabled.Has(memory.project, n) {
-			r.Disabled++
-			continue
-		}
+		named[n] = prefixes[texts[i]]
 
-		if memory.locked != nil && !r.Servers.Admits(&launcher.Installed{Name: n, Project: memory.project, Locked: memory.locked}) {
-			continue
-		}
-
-		if r.forbidden(memory) {
-			r.Disabled++
+		reason := r.whyAbsent(memory, disabled)
+		if reason != nil {
+			absent[n] = reason
 			continue
 		}
 
@@ -136,37 +141,14 @@ func (r *Roster) read() ([]gateway.Member, error) {
 			Open:   r.Servers.Opener(memory),
 			Memory: memory,
 			Rules:  memory.revision,
+
+			LoadSecrets: sync.OnceFunc(func() { r.Servers.LoadSecrets(n) }),
 		})
 	}
 
+	r.setAbsent(named, absent)
+
 	return out, nil
-}
-
-// forbidden reports whether a managed configuration forbids a server. It says why once.
-func (r *Roster) forbidden(m *Memory) bool {
-	_, err := m.rules.Managed()
-	if err == nil {
-		r.refusals.Delete(m.Name)
-		return false
-	}
-
-	text := fmt.Sprintf("%s is left out: %s", m.Name, progress.Clean(err.Error()))
-	if before, _ := r.refusals.Swap(m.Name, text); before != text {
-		r.Report.Warnf("%s", text)
-	}
-
-	return true
-}
-
-// Refusals says why a managed configuration keeps servers out of the gateway.
-func (r *Roster) Refusals() (texts []string) {
-	for _, text := range r.refusals.Range {
-		texts = append(texts, fmt.Sprint(text))
-	}
-
-	slices.Sort(texts)
-
-	return texts
 }
 
 // memories returns the memory of each server. Like mcpm run, it looks among the global servers if the project lacks one.
@@ -214,8 +196,12 @@ func (r *Roster) memoryOf(p store.Project, name core.Name, locked *store.Locked,
 
 	setup, _ := rules.Managed()
 
-	m := &Memory{home: r.Home, project: p, Name: name, version: string(text) + setup, rules: rules, locked: locked}
-	m.Stamp = m.version + m.valuesDigest() + r.Home.SecretsStamp(p, name)
+	m := &Memory{home: r.Home, project: p, Name: name, version: string(text) + setup, getenv: r.Getenv, rules: rules, locked: locked}
+	if p.Global {
+		m.place = r.Dir
+	}
+
+	m.Stamp = m.version + m.valuesDigest()
 
 	return m
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
-	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig/hostrecord"
@@ -120,9 +119,5 @@ func (a *App) RefuseDisabled(in *launcher.Installed) error {
 		return err
 	}
 
-	if !disabled.Has(in.Project, in.Name) {
-		return nil
-	}
-
-	return store.Refused("%s is switched off", in.Name).WithHint("mcpm enable%s %s", in.Project.Flag(), in.Name)
+	return disabled.Refuse(in.Project, in.Name)
 }

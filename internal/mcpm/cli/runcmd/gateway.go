@@ -89,7 +89,7 @@ func (o *gatewayOptions) run(ctx context.Context) error {
 
 	o.meters.HTTP = o.listen != ""
 
-	g := &gateway.Gateway{Version: app.Version, Log: o.IO.Err, Idle: o.idle, LeftOut: m.roster.Refusals}
+	g := &gateway.Gateway{Version: app.Version, Log: o.IO.Err, Idle: o.idle, Absences: m.roster.Absences}
 	g.SetMembers(m.now)
 
 	watched, stop := context.WithCancel(ctx)

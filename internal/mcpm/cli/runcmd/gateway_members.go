@@ -51,7 +51,7 @@ func newMembers(ctx context.Context, o *gatewayOptions, gate *admission.Gate) (*
 		guards:   o.Guards(),
 		once:     map[string]*gateway.Shared{},
 	}
-	m.roster = &roster.Roster{Home: h, UserHome: o.Env.UserHome, Project: scopes[0], Servers: m, Report: o.IO}
+	m.roster = &roster.Roster{Home: h, UserHome: o.Env.UserHome, Dir: o.Dir, Getenv: o.Getenv, Project: scopes[0], Servers: m, Report: o.IO}
 
 	refs, err := o.Finder().AllInstalled(o.args, o.global)
 	if err != nil {
@@ -129,16 +129,15 @@ func (m *members) sharedNames() (map[core.Name]bool, error) {
 	return out, nil
 }
 
-// Admits reports whether a server may be a member. A recalled one is left out, so that not even its remembered tools reach
-// a model.
-func (m *members) Admits(in *launcher.Installed) bool {
+// Recalled implements roster.Servers. A recalled server is left out, so that not even its remembered tools reach a model.
+func (m *members) Recalled(in *launcher.Installed) error {
 	m.launching.Lock()
 	defer m.launching.Unlock()
 
 	err := m.gate.Admit(in)
 	if core.KindOf(err) != admission.RecalledKind {
 		delete(m.recalled, in.Name)
-		return true
+		return nil
 	}
 
 	if !m.recalled[in.Name] {
@@ -147,7 +146,25 @@ func (m *members) Admits(in *launcher.Installed) bool {
 
 	m.recalled[in.Name] = true
 
-	return false
+	return err
+}
+
+// LoadSecrets implements roster.Servers. It leaves errors to the start of the server.
+func (m *members) LoadSecrets(name core.Name) {
+	m.launching.Lock()
+	defer m.launching.Unlock()
+
+	in, err := m.o.Launcher().Find(name, m.o.global)
+	if err != nil {
+		return
+	}
+
+	secrets, err := m.o.Launcher().SecretsOf(m.ctx, in)
+	if err != nil {
+		return
+	}
+
+	m.guards.Protect(name, secrets)
 }
 
 // RecallStamp implements roster.Servers.
@@ -235,7 +252,7 @@ func (m *members) launch(ctx context.Context, memory *roster.Memory) (*launcher.
 		return nil, nil, nil, err
 	}
 
-	memory.Started(l.Key)
+	memory.Started(roster.Start{Entry: l.Key, Remote: l.Server.Command == "", Variables: launcher.Variables(in.Manifest, l.Spec)})
 
 	g, err := m.guards.For(in, l)
 	if err != nil {
