@@ -35,10 +35,10 @@ func byName(list []core.Capability) map[key]core.Capability {
 
 // capabilities adds the differences between two lists of capabilities. A new capability that shares a trait with a removed one
 // counts as its renaming, and is compared with it.
-func (l *List) capabilities(old, new []core.Capability) {
+func (l *List) capabilities(old, new []core.Capability, own ...string) {
 	was := byName(old)
 	is := byName(new)
-	check := text.NewComparison(old, new)
+	check := text.NewComparison(old, new, own...)
 
 	gone := map[string]core.Capability{} // gone holds the removed capabilities by trait, see traitsOf.
 
@@ -72,7 +72,7 @@ func (l *List) capabilities(old, new []core.Capability) {
 		}
 
 		for _, message := range check.NewFindings(before, c) {
-			l.addCapabilityChange(c, Risky, "has a text that the scan flags: "+message)
+			l.addCapabilityChange(c, Risky, flagged+message)
 		}
 	}
 
@@ -167,62 +167,4 @@ func sameJSON(a, b json.RawMessage) bool {
 	var x, y any
 
 	return json.Unmarshal(a, &x) == nil && json.Unmarshal(b, &y) == nil && bytes.Equal(core.JSON(x), core.JSON(y))
-}
-
-// definition is a tool as a server lists it.
-type definition struct {
-	Name, Title, Description  string
-	InputSchema, OutputSchema json.RawMessage
-	Annotations               *core.Annotations
-}
-
-func (d definition) list() []core.Capability {
-	return []core.Capability{{
-		Type:        core.Tool,
-		Name:        d.Name,
-		Title:       d.Title,
-		Description: d.Description,
-		Schema:      d.InputSchema,
-		Annotations: d.Annotations,
-	}}
-}
-
-// Tool compares two definitions of a tool as a server lists them, with all their fields. old is nil for a new tool.
-func Tool(old, new json.RawMessage) List {
-	var (
-		l       List
-		was, is definition
-	)
-
-	if json.Unmarshal(new, &is) != nil || (old != nil && json.Unmarshal(old, &was) != nil) {
-		l.addCapabilityChange(is.list()[0], Risky, "has a definition that can't be read")
-		return l
-	}
-
-	// With the whole definition as the schema, the scan also reads the fields that manifests lack.
-	before := was.list()
-	now := is.list()
-	before[0].Schema = old
-	now[0].Schema = new
-
-	for _, message := range text.NewComparison(before, now).NewFindings(before[0], now[0]) {
-		l.addCapabilityChange(now[0], Risky, "has a text that the scan flags: "+message)
-	}
-
-	if old == nil {
-		l.capabilities(nil, is.list())
-		return l.sorted()
-	}
-
-	l.capabilities(was.list(), is.list())
-
-	if len(was.OutputSchema) > 0 && slices.ContainsFunc(compareSchemas(is.OutputSchema, was.OutputSchema, true), difference.breaks) {
-		l.addCapabilityChange(now[0], Breaking, "may return results that do not fit its earlier output schema")
-	}
-
-	if len(l) == 0 && !sameJSON(old, new) {
-		l.addCapabilityChange(now[0], Harmless, "has other details")
-	}
-
-	return l.sorted()
 }

@@ -59,6 +59,19 @@ func (l List) sorted() List {
 	return l
 }
 
+// With returns the changes of both lists, each once.
+func (l List) With(other List) List {
+	all := slices.Clone(l)
+
+	for _, c := range other {
+		if !slices.ContainsFunc(l, func(known wire.Change) bool { return known.Text == c.Text }) {
+			all = append(all, c)
+		}
+	}
+
+	return all.sorted()
+}
+
 // Class returns the class of the most important change, or "" if there is none.
 func (l List) Class() string {
 	if len(l) == 0 {

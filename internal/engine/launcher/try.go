@@ -26,6 +26,9 @@ type Attempt struct {
 	InArgs     []string // InArgs holds the secrets that may be in arguments.
 	Unconfined bool     // Also start a server that has no sandbox.
 	Version    string
+
+	Always bool                    // Always starts the server even if it has answered on this machine before.
+	Heard  func(*transport.Report) // Heard gets what the server said. It is optional.
 }
 
 // Try starts a server that is being installed, as mcpm run will, and reports whether it answered. It returns false without
@@ -69,7 +72,7 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 	}
 
 	mark := answeredMarkPath(h, in.Locked)
-	if _, err := os.Stat(mark); err == nil && allAreProjectDir(a.Values, in.Project) && !lacksTools(h, in) {
+	if _, err := os.Stat(mark); err == nil && !a.Always && allAreProjectDir(a.Values, in.Project) && !lacksTools(h, in) {
 		return true, nil
 	}
 
@@ -104,6 +107,10 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 	}
 
 	ln.KeepAnswer(in.Locked, r.Capabilities)
+
+	if a.Heard != nil {
+		a.Heard(r)
+	}
 
 	return true, nil
 }

@@ -34,6 +34,9 @@ type Report struct {
 	Capabilities []core.Capability `json:"capabilities"`
 	Took         time.Duration     `json:"-"`
 	LastLine     string            `json:"-"` // LastLine is the last error or line on stderr when the lists were complete.
+
+	// Results has the pages of each list as the server wrote them, by method. It includes skills.
+	Results map[string][]json.RawMessage `json:"-"`
 }
 
 // Inspect starts or reaches a server, lists its tools, resources (with templates) and prompts, and stops it. ctx limits
@@ -65,7 +68,9 @@ func Explore(ctx context.Context, s *Server, h *http.Client, client, version str
 		io.Closer
 	}{io.TeeReader(conn.Out, cmp.Or(s.Stdout, io.Discard)), conn.Out}
 
-	session, err := c.Connect(ctx, &mcp.IOTransport{Reader: Messages(out), Writer: conn.In}, nil)
+	recorder := newResultRecorder(&mcp.IOTransport{Reader: Messages(out), Writer: conn.In})
+
+	session, err := c.Connect(ctx, recorder, nil)
 	if why := refused.recorded(); err != nil && why != nil {
 		return nil, why
 	}
@@ -96,6 +101,9 @@ func Explore(ctx context.Context, s *Server, h *http.Client, client, version str
 		return nil, noAnswerError(ctx, s, err, tail)
 	}
 
+	listSkills(ctx, c, session)
+
+	r.Results = recorder.recorded()
 	r.LastLine = tail.exitCause(func(s string) string { return s })
 	visit(session, r)
 

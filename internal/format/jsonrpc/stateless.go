@@ -20,3 +20,6 @@ const (
 	MissingCapability  = -32021
 	UnsupportedVersion = -32022
 )
+
+// SkillsExtension is the key in the capabilities of a server that offers skills.
+const SkillsExtension = "io.modelcontextprotocol/skills"

@@ -16,10 +16,17 @@ const (
 // GuardRules are the guard's settings for a server, in .mcpmrc and in a managed configuration.
 type GuardRules struct {
 	Tools     map[string]string `json:"tools,omitempty"`
+	Changes   string            `json:"changes,omitempty"` // Changes says which changes of locked code pass without the user.
 	Secrets   string            `json:"secrets,omitempty"`
 	MaxResult string            `json:"maxResult,omitempty"`
 	Timeout   string            `json:"timeout,omitempty"`
 }
+
+// The values of [GuardRules.Changes].
+const (
+	HarmlessChanges = "harmless"
+	NoChanges       = "none"
+)
 
 // Limits validates all settings, and returns the limits. Those that are not set are 0.
 func (g *GuardRules) Limits() (maxResult int64, timeout time.Duration, err error) {
@@ -27,6 +34,10 @@ func (g *GuardRules) Limits() (maxResult int64, timeout time.Duration, err error
 		if !slices.Contains([]string{"allow", "ask", "deny"}, word) {
 			return 0, 0, fmt.Errorf("tools.%s is %q; it must be allow, ask or deny", pattern, word)
 		}
+	}
+
+	if !slices.Contains([]string{"", HarmlessChanges, NoChanges}, g.Changes) {
+		return 0, 0, fmt.Errorf("changes is %q; it must be harmless or none", g.Changes)
 	}
 
 	if !slices.Contains([]string{"", "pass", "mask", "block"}, g.Secrets) {

@@ -33,7 +33,7 @@ func (w *world) listedOf(name string, declared map[string]pins.Declared, definit
 		Server: name, Version: e.Version, Manifest: e.Manifest, Project: w.path("shop"), Entry: "default",
 	}, declared)
 
-	var tools []pins.Tool
+	var tools []pins.Item
 
 	for _, d := range definitions {
 		t, err := pins.Read([]byte(d))
@@ -44,7 +44,7 @@ func (w *world) listedOf(name string, declared map[string]pins.Declared, definit
 		tools = append(tools, t)
 	}
 
-	if _, _, err := s.Judge(tools, true, w.now); err != nil {
+	if _, err := s.Judge(tools, true, w.now); err != nil {
 		w.t.Fatal(err)
 	}
 }

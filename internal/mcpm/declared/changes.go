@@ -14,8 +14,13 @@ import (
 // Difference is one difference: "+" added, "-" removed, "~" changed, "!" described differently.
 type Difference struct{ Label, Mark, Text string }
 
-// CapabilityChanges returns the differences between the tools, resources, and prompts of two versions.
+// CapabilityChanges returns the differences between the tools, resources, and prompts of two versions. There are none if
+// those of the new version are unknown; see UnknownTools.
 func CapabilityChanges(old, new *manifest.Manifest) []Difference {
+	if len(manifest.CapabilitiesOf(new)) == 0 {
+		return nil
+	}
+
 	var lines []Difference
 
 	for _, c := range append(capability.Compare(manifest.CapabilitiesOf(old), manifest.CapabilitiesOf(new)), changedEntries(old, new)...) {
@@ -46,6 +51,15 @@ func CapabilityChanges(old, new *manifest.Manifest) []Difference {
 	slices.SortStableFunc(lines, func(a, b Difference) int { return -strings.Compare(a.Label, b.Label) })
 
 	return lines
+}
+
+// UnknownTools says why the tools of two versions cannot be compared, or returns "".
+func UnknownTools(old, new *manifest.Manifest) string {
+	if len(manifest.CapabilitiesOf(old)) == 0 || len(manifest.CapabilitiesOf(new)) > 0 {
+		return ""
+	}
+
+	return "unknown for the new version; they are compared when it starts"
 }
 
 // changedEntries compares the tools of each entry of servers, because any entry can be started. It compares a new entry

@@ -13,7 +13,7 @@ import (
 // digest of each file. The gateway changes only addresses, so the digests stay valid.
 
 const (
-	skillsExtension = "io.modelcontextprotocol/skills"
+	skillsExtension = jsonrpc.SkillsExtension
 	skillsList      = "skills/list"
 	skillsGet       = "skills/get"
 	directoryRead   = "resources/directory/read"

@@ -124,7 +124,9 @@ func (g *Guard) handleRequest(e *envelope) error {
 		g.rememberSetup(e)
 	case "logging/setLevel", "resources/subscribe", "resources/unsubscribe":
 		g.rememberSetup(e)
-	case "server/discover", "tools/list":
+	case "prompts/get", "resources/read", "skills/get":
+		return g.forwardWithParams(e, r)
+	case "server/discover", "tools/list", "prompts/list", "resources/list", "resources/templates/list", "skills/list":
 		var p struct {
 			Params struct {
 				Cursor *string         `json:"cursor"`
@@ -136,7 +138,7 @@ func (g *Guard) handleRequest(e *envelope) error {
 		g.rememberMeta(p.Params.Meta)
 		g.mu.Lock()
 
-		r.complete = read && p.Params.Cursor == nil && e.method == "tools/list"
+		r.complete = read && p.Params.Cursor == nil
 		r.toolChanges = g.toolChanges
 		if p.Params.Cursor != nil {
 			r.cursor = *p.Params.Cursor
@@ -145,6 +147,24 @@ func (g *Guard) handleRequest(e *envelope) error {
 	case "tools/call":
 		return g.callTool(ctx, e, r)
 	}
+
+	return g.server.line(e.line)
+}
+
+// forwardWithParams forwards a request whose params the check of its response needs.
+func (g *Guard) forwardWithParams(e *envelope, r *request) error {
+	top, err := parseObject(e.line)
+	if err == nil {
+		top, err = parseObject(top["params"], "name", "arguments", "uri", "_meta")
+	}
+
+	if err != nil {
+		g.refuse(r, "the request is ambiguous or invalid: "+err.Error(), "")
+		return nil
+	}
+
+	g.rememberMeta(top["_meta"])
+	r.params = top
 
 	return g.server.line(e.line)
 }
@@ -238,6 +258,15 @@ func (g *Guard) callTool(ctx context.Context, e *envelope, r *request) error {
 
 	g.rememberMeta(top["_meta"])
 
+	if g.Announce && r.tool == NoticeTool {
+		go func() {
+			_ = g.verifyToolsBeforeCall(ctx, r.tool) // The notice names what is known.
+			g.answerNoticeTool(r)
+		}()
+
+		return nil
+	}
+
 	rules := g.permitOrRefuse(r)
 	if rules == nil {
 		return nil
@@ -309,15 +338,13 @@ func (g *Guard) checkAndSend(ctx context.Context, line []byte, r *request, actio
 		return
 	}
 
-	if g.mustAskAboutToolsInCall() {
-		tools := g.unaskedTools()
-		g.requestConsent(r, g.toolsForm(tools), pendingConsent{newTools: tools})
-
+	if q := g.questionForCall(); q != nil {
+		g.requestConsent(r, g.form(q), pendingConsent{about: q})
 		return
 	}
 
 	if reason := g.blockReason(r.tool); reason != "" {
-		g.block(r, reason)
+		g.refuse(r, reason, g.acceptHint())
 		return
 	}
 
@@ -381,14 +408,13 @@ func (g *Guard) expire(r *request, timeout time.Duration) {
 	_ = g.server.line(canceled.Line()) // The server may have ended.
 }
 
-// block refuses a call of a blocked tool.
-func (g *Guard) block(r *request, reason string) {
-	hint := ""
-	if g.Accept != "" {
-		hint = "To review and accept it, run: " + g.Accept
+// acceptHint says how to decide about something that is blocked.
+func (g *Guard) acceptHint() string {
+	if g.Accept == "" {
+		return ""
 	}
 
-	g.refuse(r, reason, hint)
+	return "To review and accept it, run: " + g.Accept
 }
 
 // mustWait reports whether a call needs the server's current tools or an answer of the user before it can be sent.
@@ -398,5 +424,5 @@ func (g *Guard) mustWait(tool string) bool {
 		return true
 	}
 
-	return g.mustAskAboutToolsInCall() || g.postponedQuestion().Question != ""
+	return g.questionForCall() != nil || g.postponedQuestion().Question != ""
 }

@@ -1,5 +1,5 @@
-// Package guard checks the messages between a client and an MCP server. It blocks tools whose definition changed since
-// the user accepted them, calls that the policy forbids, secrets in arguments and results, and messages that are too
+// Package guard checks the messages between a client and an MCP server. It blocks tools, prompts, instructions, and skills
+// that changed since the user accepted them, calls that the policy forbids, secrets in arguments and results, and messages that are too
 // large or too late. Everything else is forwarded unchanged.
 //
 // A Guard works on lines of JSON-RPC, for one server and one session of a client.
@@ -37,6 +37,8 @@ type Config struct {
 	Sandbox         Sandbox                  // Sandbox is nil if the server has none.
 	Setup           string                   // Setup changes with the user's values, arguments, and permissions for the server.
 	Shared          bool                     // Shared means that the server does not receive the capabilities of this client.
+	Locked          bool                     // Locked means that the server runs from the files of the lockfile, so that its harmless changes pass.
+	Announce        bool                     // Announce tells the model what is held back. It is false if the client is a command of mcpm.
 
 	// Reload, Exit, and Stop are optional. Reload returns the current rules, which replace Policy and Only. Exit is called after the
 	// server's output has ended, and returns how the server failed, or "" if it was stopped. Stop ends a server whose output the guard
@@ -71,28 +73,31 @@ type Guard struct {
 	initialized bool
 	clientKind  string
 	// clientMeta lists what the client sends about itself with each request. It is nil if it used initialize.
-	clientMeta    map[string]json.RawMessage
-	toolChanges   int  // toolChanges is the number of tools/list_changed notifications.
-	rejectsNew    bool // New tools are not trusted.
-	toolsCurrent  bool // The tools were listed and have not changed since.
-	blocked       map[string]string
-	toolAnswers   map[string]bool // toolAnswers has the user's answers about new tools, by digest.
-	toolQuestions int
-	digests       map[string]string // digests maps each tool to the digest of its last listed definition, or to "" if that was ambiguous.
-	listed        map[string]bool   // listed holds the tools that were listed.
-	pageOf        map[string]*page  // pageOf is indexed by cursor.
-	notified      map[string]bool
-	watching      bool
-	notices       []notice // notices holds messages about the sandbox that will be added to a later result.
-	listedAt      time.Time
-	notifyRates   map[string]*rateWindow // notifyRates is indexed by method.
-	setup         map[string]setupRequest
+	clientMeta   map[string]json.RawMessage
+	toolChanges  int                // toolChanges is the number of tools/list_changed notifications.
+	rejectsNew   bool               // New tools are not trusted.
+	toolsCurrent bool               // The tools were listed and have not changed since.
+	blocked      map[itemKey]string // blocked has the reason for each definition that is held back.
+	digests      map[itemKey]string // digests has the digest of each listed definition, or "" if that was ambiguous.
+	compared     map[pins.Kind]bool // compared holds the kinds other than tools whose whole list was checked.
+	answers      map[string]bool    // answers has the user's answers about definitions, by digest.
+	questions    int
+	unannounced  bool // Something was held back since the last result of a call.
+	servesSkills bool
+	skills       map[string]json.RawMessage // skills has the entries that the server sent, by URI.
+	pageOf       map[string]*page           // pageOf is indexed by cursor.
+	notified     map[string]bool
+	watching     bool
+	notices      []notice // notices holds messages about the sandbox that will be added to a later result.
+	listedAt     time.Time
+	notifyRates  map[string]*rateWindow // notifyRates is indexed by method.
+	setup        map[string]setupRequest
 
-	restarting  sync.RWMutex // restarting is held for reading while a message of the client is forwarded.
-	askingTools sync.Mutex   // askingTools is held during a question about new tools.
-	listing     sync.Mutex   // listing is held while the guard lists the tools.
-	done        chan struct{}
-	end         sync.Once
+	restarting sync.RWMutex // restarting is held for reading while a message of the client is forwarded.
+	asking     sync.Mutex   // asking is held during a question about what is held back.
+	listing    sync.Mutex   // listing is held while the guard requests a list.
+	done       chan struct{}
+	end        sync.Once
 }
 
 // request is a request of the client without an answer.
@@ -103,7 +108,7 @@ type request struct {
 	begun       time.Time
 	size        int
 	masked      string // masked names the secrets that were removed from the arguments.
-	complete    bool   // complete marks a tools/list that asks for the first page.
+	complete    bool   // complete marks a request for a list that asks for the first page.
 	cursor      string
 	listens     bool // The request subscribes to changes of the tools.
 	toolChanges int
@@ -145,12 +150,13 @@ func New(c Config) *Guard {
 		consents:     map[string]pendingConsent{},
 		pending:      map[string]*request{},
 		ownRequests:  map[string]chan *envelope{},
-		blocked:      map[string]string{},
-		listed:       map[string]bool{},
+		blocked:      map[itemKey]string{},
+		compared:     map[pins.Kind]bool{},
+		skills:       map[string]json.RawMessage{},
 		notified:     map[string]bool{},
 		notifyRates:  map[string]*rateWindow{},
-		toolAnswers:  map[string]bool{},
-		digests:      map[string]string{},
+		answers:      map[string]bool{},
+		digests:      map[itemKey]string{},
 	}
 	g.rules.Store(&Rules{Policy: c.Policy, Only: c.Only})
 
@@ -298,7 +304,7 @@ func (g *Guard) refuseAnswer(r *request, size int, reason, hint string) {
 }
 
 func direction(method string) string {
-	if method == "tools/list" {
+	if strings.HasSuffix(method, "/list") {
 		return "list"
 	}
 

@@ -48,7 +48,7 @@ func newRig(t *testing.T, dir string, server func(method string, id json.RawMess
 	c := guard.Config{
 		Server: "@acme/db", Version: "1.0.0", Policy: p, Vault: &guard.Vault{}, Log: &audit.Log{Dir: filepath.Join(dir, "log")},
 		Pins:       pins.Open(filepath.Join(dir, "guard"), pins.Key{Server: "@acme/db", Version: "1.0.0"}, nil),
-		FindSecret: bundle.FindSecret, Accept: "mcpm accept @acme/db", Print: &r.print,
+		FindSecret: bundle.FindUsableSecret, Accept: "mcpm accept @acme/db", Print: &r.print,
 		Tell: func(format string, args ...any) { fmt.Fprintf(&r.told, format+"\n", args...) },
 	}
 	for _, s := range settings {
@@ -314,11 +314,11 @@ func TestChangeWhileRunning(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if changed, err := stores[0].Accept(map[string]string{"query": "sha256:another"}, time.Now()); err != nil || len(changed) != 1 {
+		if changed, err := stores[0].Accept(map[string]string{"query": "sha256:another"}, false, time.Now()); err != nil || len(changed) != 1 {
 			t.Errorf("what was not shown was accepted: %v, %v", changed, err)
 		}
 
-		if changed, err := stores[0].Accept(map[string]string{"query": f.Waiting["query"].Digest}, time.Now()); err != nil || len(changed) != 0 {
+		if changed, err := stores[0].Accept(map[string]string{"query": f.Waiting["query"].Digest}, false, time.Now()); err != nil || len(changed) != 0 {
 			t.Fatal(changed, err)
 		}
 

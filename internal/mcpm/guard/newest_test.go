@@ -177,7 +177,7 @@ func TestSubscription(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if _, err := k.Accept(map[string]string{"query": f.Waiting["query"].Digest}, time.Now()); err != nil {
+		if _, err := k.Accept(map[string]string{"query": f.Waiting["query"].Digest}, false, time.Now()); err != nil {
 			t.Fatal(err)
 		}
 

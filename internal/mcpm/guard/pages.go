@@ -5,24 +5,33 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+
+	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
 )
 
-// listAllTools requests every page of tools/list from the server, and returns all tools.
-func (g *Guard) listAllTools(ctx context.Context) ([]json.RawMessage, error) {
+const methodNotFound = -32601
+
+// ownParams returns the params that every request of the guard has.
+func (g *Guard) ownParams() map[string]any {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	if g.clientMeta == nil {
+		return map[string]any{}
+	}
+
+	return map[string]any{"_meta": g.clientMeta}
+}
+
+// listAll requests every page of a list from the server, and returns all items.
+func (g *Guard) listAll(ctx context.Context, list pins.List) ([]json.RawMessage, error) {
 	var all []json.RawMessage
 
-	params := map[string]any{}
-
-	g.mu.Lock()
-	if g.clientMeta != nil {
-		params["_meta"] = g.clientMeta
-	}
-	g.mu.Unlock()
-
+	params := g.ownParams()
 	seen := map[string]bool{}
 
 	for range maxPages {
-		e, err := g.call(ctx, &g.server, g.serverPrefix, "tools/list", params)
+		e, err := g.call(ctx, &g.server, g.serverPrefix, list.Method, params)
 		if err != nil {
 			return nil, err
 		}
@@ -35,20 +44,20 @@ func (g *Guard) listAllTools(ctx context.Context) ([]json.RawMessage, error) {
 		}
 		if json.Unmarshal(e.line, &failed) == nil && failed.Error != nil {
 			if failed.Error.Code == methodNotFound {
-				return all, nil // The server has no tools.
+				return all, nil // The server has none.
 			}
 
-			return nil, fmt.Errorf("tools/list failed: %.200s", escapeInvisible(failed.Error.Message))
+			return nil, fmt.Errorf("%s failed: %.200s", list.Method, escapeInvisible(failed.Error.Message))
 		}
 
-		_, _, tools, next, err := parseToolList(e.line)
+		_, _, items, next, err := parseList(e.line, list.Field)
 		if err != nil {
-			return nil, fmt.Errorf("tools/list: %w", err)
+			return nil, fmt.Errorf("%s: %w", list.Method, err)
 		}
 
-		all = append(all, tools...)
+		all = append(all, items...)
 		if len(all) > maxTools {
-			return nil, fmt.Errorf("it lists more than %d tools", maxTools)
+			return nil, fmt.Errorf("it lists more than %d %ss", maxTools, list.Kind.Noun())
 		}
 
 		if next == "" || seen[next] { // Some servers repeat a cursor for ever.
@@ -59,7 +68,7 @@ func (g *Guard) listAllTools(ctx context.Context) ([]json.RawMessage, error) {
 		params["cursor"] = next
 	}
 
-	return nil, fmt.Errorf("its list of tools has more than %d pages", maxPages)
+	return nil, fmt.Errorf("its list of %ss has more than %d pages", list.Kind.Noun(), maxPages)
 }
 
 // page is a page of the list of tools that a client requested.
@@ -73,7 +82,7 @@ type page struct {
 func (g *Guard) repeatsPage(cursor, next string, tools []json.RawMessage) bool {
 	names := make([]string, len(tools))
 	for i, t := range tools {
-		names[i] = toolName(t)
+		names[i] = pins.Tools.NameOf(t)
 	}
 
 	g.mu.Lock()
@@ -116,5 +125,5 @@ func (g *Guard) withoutRepeatedTools(cursor string, tools []json.RawMessage) []j
 		}
 	}
 
-	return slices.DeleteFunc(slices.Clone(tools), func(t json.RawMessage) bool { return known[toolName(t)] })
+	return slices.DeleteFunc(slices.Clone(tools), func(t json.RawMessage) bool { return known[pins.Tools.NameOf(t)] })
 }

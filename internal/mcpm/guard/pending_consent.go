@@ -10,7 +10,6 @@ import (
 
 	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
-	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
 )
 
 // pendingConsent is a call that the client repeats with the user's answer: in the newest protocol, servers cannot send
@@ -21,8 +20,8 @@ type pendingConsent struct {
 	params  map[string]json.RawMessage
 	expires time.Time
 
-	permission string      // permission is what the question is about. It is "" for a question about the call itself.
-	newTools   []pins.Tool // newTools is set if the call only carries a question about these tools.
+	permission string    // permission is what the question is about. It is "" for a question about the call itself.
+	about      *question // about is set if the call only carries this question.
 }
 
 const (
@@ -105,14 +104,14 @@ func (g *Guard) consentedParams(state, tool string, params map[string]json.RawMe
 		return nil, false
 	}
 
-	if q.newTools != nil {
-		g.decideTools(q.newTools, answers[consentKey].choice())
+	if q.about != nil {
+		g.decide(q.about, answers[consentKey].choice(q.about.answers()))
 		return q.params, false
 	}
 
 	allowed := answers[consentKey].allowed()
 	if q.permission != "" {
-		allowed = g.Sandbox.Decide(q.permission, answers[consentKey].choice())
+		allowed = g.Sandbox.Decide(q.permission, answers[consentKey].choice(choices))
 	}
 
 	if q.aside {

@@ -123,11 +123,11 @@ func (g *Guard) AskPermission(question string) string {
 		return ""
 	}
 
-	return g.elicitChoice(permissionForm(question))
+	return g.elicitChoice(permissionForm(question), choices)
 }
 
-// elicitChoice sends a permissionForm to the client, and returns the answer.
-func (g *Guard) elicitChoice(form map[string]any) string {
+// elicitChoice sends a choiceForm to the client, and returns the answer.
+func (g *Guard) elicitChoice(form map[string]any, answers []string) string {
 	ctx, cancel := context.WithTimeout(context.Background(), elicitationTimeout)
 	defer cancel()
 
@@ -140,26 +140,43 @@ func (g *Guard) elicitChoice(form map[string]any) string {
 		return "no"
 	}
 
-	return told.Result.choice()
+	return told.Result.choice(answers)
 }
 
 var choices = []string{"once", "always", "never"}
 
 func permissionForm(question string) map[string]any {
+	return choiceForm("mcpm: "+escapeInvisible(question), choices)
+}
+
+// choiceForm returns the params of elicitation/create for a question with some answers.
+func choiceForm(message string, answers []string) map[string]any {
+	labels := map[string]string{
+		"once":   "Yes, until it ends",
+		"always": "Always in this project",
+		varies:   "Always, and do not ask when these parts change again",
+		"never":  "Never",
+	}
+
+	var names []string
+	for _, answer := range answers {
+		names = append(names, labels[answer])
+	}
+
 	return map[string]any{
-		"message": "mcpm: " + escapeInvisible(question),
+		"message": message,
 		"requestedSchema": map[string]any{
 			"type": "object", "required": []string{"answer"},
 			"properties": map[string]any{"answer": map[string]any{
-				"type": "string", "title": "Answer", "enum": choices, "enumNames": []string{"Yes, until it ends", "Always in this project", "Never"},
+				"type": "string", "title": "Answer", "enum": answers, "enumNames": names,
 			}},
 		},
 	}
 }
 
-// choice returns the answer to a permissionForm.
-func (d consentAnswer) choice() string {
-	if d.Action != "accept" || !slices.Contains(choices, d.Content.Answer) {
+// choice returns the answer to a choiceForm.
+func (d consentAnswer) choice(answers []string) string {
+	if d.Action != "accept" || !slices.Contains(answers, d.Content.Answer) {
 		return "no"
 	}
 

@@ -83,7 +83,7 @@ func (g *Guard) restart() error {
 		return err
 	}
 
-	_ = g.toolsChanged() // A write only fails if the client has disconnected, and Up handles that.
+	_ = g.listsChanged(nil) // A write only fails if the client has disconnected, and Up handles that.
 
 	for _, r := range others {
 		if err := g.server.line(r.line); err != nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/policy"
 )
 
@@ -89,8 +90,12 @@ func (g *Guard) hideTools(tools []json.RawMessage, hidden map[int]string) map[in
 	}
 
 	for i, t := range tools {
-		if reason, _ := rules.refusal(g.Server, toolName(t)); reason != "" {
+		if reason, _ := rules.refusal(g.Server, pins.Tools.NameOf(t)); reason != "" {
 			hidden[i] = reason
+		}
+
+		if g.Announce && pins.Tools.NameOf(t) == NoticeTool {
+			hidden[i] = "its name belongs to mcpm"
 		}
 	}
 
@@ -121,7 +126,7 @@ func (g *Guard) watchRules(revision string) {
 
 		revision = rules.Revision()
 
-		if err := g.toolsChanged(); errors.Is(err, errClosed) {
+		if err := g.listsChanged(nil); errors.Is(err, errClosed) {
 			return
 		}
 	}

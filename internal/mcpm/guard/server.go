@@ -130,11 +130,15 @@ func (g *Guard) handleServer(line []byte) error {
 			return g.filterTools(e, r)
 		}
 
-		if top, result, tools, _, err := parseToolList(e.line); err == nil {
+		if top, result, tools, _, err := parseList(e.line, "tools"); err == nil {
 			if hidden := g.hideTools(tools, nil); len(hidden) > 0 {
-				e.line = encodeWithout(top, result, tools, hidden)
+				(&response{e, top, result}).set("tools", without(tools, hidden))
 			}
 		}
+	}
+
+	if g.Pins != nil {
+		return g.filterText(e, r)
 	}
 
 	return g.deliver(e, r)
@@ -156,7 +160,7 @@ func (g *Guard) deliver(e *envelope, r *request) error {
 
 		g.logCall(r, len(e.line), found)
 
-		return g.client.line(g.addSandboxNotices(clean, need))
+		return g.client.line(g.withNotice(g.addSandboxNotices(clean, need)))
 	}
 
 	if need.Question == "" {
@@ -300,18 +304,18 @@ func (g *Guard) allowNotification(e *envelope) bool {
 	return false
 }
 
-// parseToolList returns the tools in a response to tools/list, and the cursor of the next page.
-func parseToolList(line []byte) (top, result map[string]json.RawMessage, tools []json.RawMessage, next string, err error) {
+// parseList returns the items in a field of a response such as that to tools/list, and the cursor of the next page.
+func parseList(line []byte, field string) (top, result map[string]json.RawMessage, items []json.RawMessage, next string, err error) {
 	if top, err = parseObject(line, envelopeNames...); err != nil {
 		return
 	}
 
-	if result, err = parseObject(top["result"], "tools", "nextCursor"); err != nil {
+	if result, err = parseObject(top["result"], field, "nextCursor"); err != nil {
 		return
 	}
 
-	if raw := result["tools"]; len(raw) > 0 {
-		if err = json.Unmarshal(raw, &tools); err != nil {
+	if raw := result[field]; len(raw) > 0 {
+		if err = json.Unmarshal(raw, &items); err != nil {
 			return
 		}
 	}

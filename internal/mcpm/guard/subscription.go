@@ -2,8 +2,10 @@ package guard
 
 import (
 	"encoding/json"
+	"slices"
 
 	"github.com/mcphub/mcphub/internal/format/jsonrpc"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
 )
 
 // subscribesToToolChanges returns whether a request subscribes to changes of the tools.
@@ -19,9 +21,9 @@ func subscribesToToolChanges(line []byte) bool {
 	return json.Unmarshal(line, &p) == nil && p.Params.Notifications.Tools
 }
 
-// toolsChanged tells the client to list the tools again. A client of the newest protocol gets one notification for each of its
+// listsChanged tells the client to list the tools again, and the other kinds that are given. A client of the newest protocol gets one notification for each of its
 // subscriptions, with the ID of the subscribing request.
-func (g *Guard) toolsChanged() error {
+func (g *Guard) listsChanged(kinds []pins.Kind) error {
 	const method = "notifications/tools/list_changed"
 
 	var lines [][]byte
@@ -29,6 +31,14 @@ func (g *Guard) toolsChanged() error {
 	g.mu.Lock()
 	if g.clientMeta == nil {
 		lines = append(lines, (&jsonrpc.Message{Method: method}).Line())
+	}
+
+	if g.clientMeta == nil && slices.Contains(kinds, pins.Prompts) {
+		lines = append(lines, (&jsonrpc.Message{Method: "notifications/prompts/list_changed"}).Line())
+	}
+
+	if g.clientMeta == nil && (slices.Contains(kinds, pins.Templates) || slices.Contains(kinds, pins.Skills)) {
+		lines = append(lines, (&jsonrpc.Message{Method: "notifications/resources/list_changed"}).Line())
 	}
 
 	for _, r := range g.pending {

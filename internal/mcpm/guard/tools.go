@@ -3,12 +3,10 @@ package guard
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/format/jsonrpc"
-	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
 )
 
@@ -40,11 +38,11 @@ func (g *Guard) blockReason(tool string) string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	if reason := g.blocked[tool]; reason != "" {
+	if reason := g.blocked[toolKey(tool)]; reason != "" {
 		return reason
 	}
 
-	if !g.listed[tool] {
+	if _, listed := g.digests[toolKey(tool)]; !listed {
 		return "the server does not list it"
 	}
 
@@ -67,9 +65,9 @@ func (g *Guard) refreshTools(ctx context.Context) error {
 	before := g.toolChanges
 	g.mu.Unlock()
 
-	raw, err := g.listAllTools(ctx)
+	raw, err := g.listAll(ctx, pins.ListOf(pins.Tools))
 	if err == nil {
-		_, err = g.checkTools(raw, true)
+		_, err = g.check(statement{raw: raw, complete: true})
 	}
 
 	g.mu.Lock()
@@ -83,161 +81,9 @@ func (g *Guard) refreshTools(ctx context.Context) error {
 	return err
 }
 
-const methodNotFound = -32601
-
-// checkTools compares definitions with the accepted ones, and returns the reasons why tools are blocked, by index.
-func (g *Guard) checkTools(raw []json.RawMessage, complete bool) (map[int]string, error) {
-	bad := map[int]string{}
-	byName := map[string]string{}
-	named := make([]string, len(raw))
-	twice := map[string]bool{}
-
-	var readable []pins.Tool
-
-	for i, r := range raw {
-		t, err := pins.Read(r)
-		if err != nil {
-			bad[i] = err.Error()
-			named[i] = toolName(r)
-
-			continue
-		}
-
-		named[i] = t.Name
-		if d, seen := byName[t.Name]; seen && d != t.Digest {
-			twice[t.Name] = true
-		}
-
-		byName[t.Name] = t.Digest
-		readable = append(readable, t)
-	}
-
-	readable = withoutTools(readable, twice)
-
-	blocked, first, err := g.currentPins().Judge(readable, complete, time.Now())
-	if err != nil {
-		return nil, err
-	}
-
-	for name := range twice {
-		blocked[name] = "it has two different definitions"
-		byName[name] = ""
-	}
-
-	for i, reason := range bad {
-		byName[named[i]] = ""
-
-		if blocked[named[i]] == "" {
-			blocked[named[i]] = reason
-		}
-	}
-
-	g.storeVerdicts(named, blocked, byName, complete)
-
-	for i, name := range named {
-		if blocked[name] != "" {
-			bad[i] = blocked[name]
-		}
-	}
-
-	if first {
-		g.logEntry(audit.Entry{
-			Decision:  audit.Recorded,
-			Reason:    fmt.Sprintf("tools seen for the first time: %d", len(named)),
-			Direction: "list",
-		})
-	}
-
-	return bad, nil
-}
-
-// kindOfClient returns the capabilities of the client as the server knows them.
-func (g *Guard) kindOfClient() string {
-	if g.Shared {
-		return ""
-	}
-
-	g.mu.Lock()
-	defer g.mu.Unlock()
-
-	return g.clientKind
-}
-
-func withoutTools(tools []pins.Tool, names map[string]bool) []pins.Tool {
-	if len(names) == 0 {
-		return tools
-	}
-
-	var out []pins.Tool
-
-	for _, t := range tools {
-		if !names[t.Name] {
-			out = append(out, t)
-		}
-	}
-
-	return out
-}
-
-// toolName returns the name in an invalid definition, or "".
-func toolName(raw []byte) string {
-	var (
-		t    map[string]json.RawMessage
-		name string
-	)
-	if json.Unmarshal(raw, &t) == nil {
-		_ = json.Unmarshal(t["name"], &name)
-	}
-
-	return name
-}
-
-// storeVerdicts records which tools are listed and blocked, and reports newly blocked ones. Tools that the user allowed in this
-// session are removed from blocked.
-func (g *Guard) storeVerdicts(named []string, blocked, digests map[string]string, complete bool) {
-	g.mu.Lock()
-	if complete {
-		g.listed = map[string]bool{}
-	}
-
-	var fresh []string
-
-	for _, name := range named {
-		g.listed[name] = true
-		g.digests[name] = digests[name]
-		if g.toolAnswers[digests[name]] {
-			delete(blocked, name)
-		}
-
-		reason := blocked[name]
-		if reason != "" && g.blocked[name] != reason {
-			fresh = append(fresh, name)
-		}
-
-		delete(g.blocked, name)
-
-		if reason != "" {
-			g.blocked[name] = reason
-		}
-	}
-
-	watch := len(g.blocked) > 0 && !g.watching
-	g.watching = g.watching || watch
-	g.mu.Unlock()
-
-	for _, name := range fresh {
-		g.logEntry(audit.Entry{Tool: name, Decision: audit.Blocked, Reason: blocked[name], Direction: "list"})
-		g.warnOnce("%s: the tool %s is blocked: %s. To review and accept it: %s", g.Server, escapeInvisible(name), blocked[name], g.Accept)
-	}
-
-	if watch {
-		go g.watchPins(g.Pins.Trusted())
-	}
-}
-
 // filterTools forwards the response to tools/list without blocked tools.
 func (g *Guard) filterTools(e *envelope, r *request) error {
-	top, result, tools, next, err := parseToolList(e.line)
+	top, result, tools, next, err := parseList(e.line, "tools")
 	if err != nil && top != nil && len(top["error"]) > 0 {
 		return g.deliver(e, r)
 	}
@@ -265,7 +111,7 @@ func (g *Guard) filterTools(e *envelope, r *request) error {
 	whole := r.complete && next == ""
 
 	pass := func() error {
-		bad, err := g.checkTools(tools, whole)
+		bad, err := g.check(statement{raw: tools, complete: whole})
 		if err != nil {
 			g.refuseAnswer(r, len(e.line), "the tools cannot be compared: "+err.Error(), "")
 			return nil
@@ -278,13 +124,20 @@ func (g *Guard) filterTools(e *envelope, r *request) error {
 			g.mu.Unlock()
 		}
 
-		if len(bad) > 0 {
-			defer func() { go g.askAboutTools() }() // The question is deferred so that the client gets its list first.
+		if g.holdsAny() {
+			defer func() { go g.askAboutHeld() }() // The question is deferred so that the client gets its list first.
 		}
 
 		bad = g.hideTools(tools, bad)
-		if len(bad) > 0 {
-			e.line = encodeWithout(top, result, tools, bad)
+		shown := without(tools, bad)
+
+		notice := g.notice()
+		if notice != "" && next == "" {
+			shown = append(shown, NoticeDefinition(notice))
+		}
+
+		if len(bad) > 0 || len(shown) > len(tools) {
+			(&response{e, top, result}).set("tools", shown)
 		}
 
 		return g.deliver(e, r)
@@ -317,7 +170,7 @@ func (g *Guard) blocksNewTools() bool {
 	}
 
 	if !g.Pins.Closed() {
-		if f, err := g.currentPins().Read(); err != nil || !f.Covers(g.kindOfClient()) || f.NewSetup() {
+		if f, err := g.pinsFor(pins.Tools, pins.Listed).Read(); err != nil || !f.Covers(g.kindOfClient()) || f.NewSetup() {
 			return false
 		}
 	}
@@ -329,53 +182,38 @@ func (g *Guard) blocksNewTools() bool {
 	return true
 }
 
-// encodeWithout returns the response to tools/list without blocked tools.
-func encodeWithout(top, result map[string]json.RawMessage, tools []json.RawMessage, bad map[int]string) []byte {
+// without returns the items that have no reason in bad.
+func without(items []json.RawMessage, bad map[int]string) []json.RawMessage {
 	kept := []json.RawMessage{}
 
-	for i, t := range tools {
+	for i, item := range items {
 		if bad[i] == "" {
-			kept = append(kept, t)
+			kept = append(kept, item)
 		}
 	}
 
-	result["tools"] = jsonrpc.Encode(kept)
-	top["result"] = jsonrpc.Encode(result)
-
-	return jsonrpc.Encode(top)
+	return kept
 }
 
-// watchPins notifies the client when the user accepts tools.
-func (g *Guard) watchPins(trusted string) {
-	tick := time.NewTicker(watchTime)
-	defer tick.Stop()
-
-	stamp := "" // An empty stamp forces a first comparison, since the file may have changed after trusted was read.
-
-	for {
-		select {
-		case <-g.done:
-			return
-		case <-tick.C:
-		}
-
-		now := g.Pins.Stamp()
-		if now == stamp {
-			continue
-		}
-
-		stamp = now
-		if now := g.Pins.Trusted(); now != trusted {
-			trusted = now
-
-			g.mu.Lock()
-			g.toolsCurrent = false
-			g.listedAt = time.Time{}
-			g.mu.Unlock()
-
-			if err := g.toolsChanged(); errors.Is(err, errClosed) {
-				return
-			}
-		}
+// verifyToolsBeforeCall compares the tools before a call, and waits for the user if the called one is held back.
+func (g *Guard) verifyToolsBeforeCall(ctx context.Context, tool string) error {
+	if g.Pins == nil {
+		return nil
 	}
+
+	g.mu.Lock()
+	if _, listed := g.digests[toolKey(tool)]; !listed { // The server may have added it just now, so the pause between lists does not apply.
+		g.listedAt = time.Time{}
+	}
+	g.mu.Unlock()
+
+	if err := g.refreshTools(ctx); err != nil {
+		return err
+	}
+
+	if g.blockReason(tool) != "" {
+		g.askAboutHeld()
+	}
+
+	return nil
 }

@@ -139,6 +139,7 @@ func (pl *Plan) fetchVersion(ctx context.Context, c resolve.Choice, old *store.L
 		}
 	} else if before, err := versions.FromLock(old); err == nil { // If the locked manifest is damaged, the package is described from scratch.
 		t.Known = func(core.Name) *manifest.Manifest { return before.Manifest }
+		t.Update = pl.updateOf(c.ID(), old, options)
 	}
 
 	m, locked, err := t.Describe(ctx, c.Name, c.Version)
@@ -146,7 +147,27 @@ func (pl *Plan) fetchVersion(ctx context.Context, c resolve.Choice, old *store.L
 		return nil, err
 	}
 
-	return versions.Described(m, locked), nil
+	described := versions.Described(m, locked)
+	if t.Update != nil {
+		described.Report = t.Update.Report
+	}
+
+	return described, nil
+}
+
+// updateOf returns what the trial of a new version needs to use the user's values. It returns nil for an entry that this user has not
+// installed, since it may come from the files of someone else's project.
+func (pl *Plan) updateOf(id core.Name, old *store.Locked, options *manifest.Options) *trial.Update {
+	h, err := pl.Versions.Home()
+	if err != nil {
+		return nil
+	}
+
+	if !h.Accepted(old) || pl.missingFiles(h, old) != "" {
+		return nil
+	}
+
+	return &trial.Update{ID: id, Project: pl.PartOf(id).Project, Options: options, Permissions: old.Permissions}
 }
 
 // Place returns the directories that the paths of a project refer to.

@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/packages"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/resolve"
 	"github.com/mcphub/mcphub/internal/format/semver"
@@ -60,9 +61,10 @@ type Step struct {
 	Previous *store.Locked // Previous is nil for a new server.
 	Old      *manifest.Manifest
 	New      *versions.Fetched
-	Direct   bool  // The server is in mcp.json.
-	Started  bool  // The server has answered.
-	Failure  error // Failure says why the server does not start.
+	Direct   bool              // The server is in mcp.json.
+	Started  bool              // The server has answered.
+	Failure  error             // Failure says why the server does not start.
+	Report   *transport.Report // Report is what the version said at its last start. It is nil if it has not started.
 }
 
 // NewPlan reads the selected mcp.json files, and those that share their lockfile.
@@ -351,7 +353,7 @@ func (pl *Plan) computeSteps(ctx context.Context) error {
 
 		e.Keep(old)
 		pl.Next.Servers[id] = e
-		st := Step{Choice: c, Previous: old, New: f}
+		st := Step{Choice: c, Previous: old, New: f, Report: f.Report}
 
 		st.Direct = slices.Contains(want, id)
 		if old != nil {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,7 +15,6 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/format/bundle"
-	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/guard"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
@@ -34,6 +32,8 @@ type Guards struct {
 	Version string // Version is that of mcpm.
 	Report  progress.Reporter
 	Output  io.Writer // Output gets the lines of servers that are not messages.
+	// ForCommand means that the client is a command of mcpm, which tells the user itself what the guard holds back.
+	ForCommand bool
 
 	vault   guard.Vault
 	log     audit.Log
@@ -79,9 +79,6 @@ func (g *Guard) Ready() bool {
 	return live != nil && live.Ready()
 }
 
-// PinsDir returns the directory under MCPM_HOME in which the guard keeps the definitions of tools.
-func PinsDir(home string) string { return filepath.Join(home, "guard") }
-
 // For creates the guard of a server that is about to start.
 func (gs *Guards) For(in *launcher.Installed, l *launcher.Launched) (*Guard, error) {
 	h, err := gs.Home()
@@ -111,20 +108,18 @@ func (gs *Guards) For(in *launcher.Installed, l *launcher.Launched) (*Guard, err
 		Reload:     source.Current,
 		Vault:      &gs.vault,
 		Log:        &gs.log,
-		FindSecret: bundle.FindSecret,
+		FindSecret: bundle.FindUsableSecret,
 		Tell:       gs.warn,
 		Print:      serverOutput{gs},
 		Setup:      l.Setup,
+		Announce:   !gs.ForCommand,
 	}
 
 	if in.Locked != nil {
 		c.Version = in.Locked.Version
-		c.Accept = "mcpm accept " + in.Name.String()
-		if in.Project.Global {
-			c.Accept = "mcpm accept -g " + in.Name.String()
-		}
-
-		c.Pins = pins.Open(PinsDir(h.Dir), source.pinsKey(l.Key), DeclaredTools(in, l.Key, l.Spec))
+		c.Accept = AcceptCommand(in)
+		c.Locked = runsLockedCode(l.Spec, in.Locked)
+		c.Pins = pins.Open(PinsDir(h.Dir), source.pinsKey(l.Key), declaredTools(in, l.Key, l.Spec))
 	}
 
 	g := &Guard{Config: c, vault: &gs.vault, hides: len(l.Secrets) > 0}
@@ -157,26 +152,6 @@ func (s supervisorAdapter) Postponed() guard.Need { return guard.Need(s.Supervis
 
 func (s supervisorAdapter) Decide(permission, answer string) bool {
 	return s.Supervisor.Decide(permission, launcher.Answer(answer))
-}
-
-// DeclaredTools returns the tools in the manifest, with their definitions if there are any. It returns only names for mirrored
-// servers, whose definitions a catalog wrote, and for packages without a hub, whose definitions come from a start with other
-// values and permissions.
-func DeclaredTools(in *launcher.Installed, key string, spec manifest.ServerSpec) map[string]pins.Declared {
-	copied := in.Locked != nil && (in.Locked.Publisher == store.Copied || in.Locked.Of(in.Name).Unlisted())
-	out := map[string]pins.Declared{}
-
-	for _, c := range manifest.CapabilitiesOf(&manifest.Manifest{Servers: map[string]manifest.ServerSpec{key: spec}}) {
-		switch {
-		case c.Type != core.Tool:
-		case copied:
-			out[c.Name] = pins.Declared{}
-		default:
-			out[c.Name] = pins.Declared{Title: c.Title, Description: c.Description, Schema: c.Schema}
-		}
-	}
-
-	return out
 }
 
 func (gs *Guards) warn(format string, args ...any) {

@@ -147,8 +147,8 @@ func (r *Rules) Offered(entry string, tools []json.RawMessage) []json.RawMessage
 		return tools
 	}
 
-	known, err := pins.Open(PinsDir(r.home.Dir), r.pinsKey(entry), nil).Read()
-	if err != nil || len(known.Tools) == 0 {
+	known, err := pins.Open(PinsDir(r.home.Dir), r.pinsKey(entry), nil).In(pins.Session{Strict: rules.Policy.Strict}).Read()
+	if err != nil || len(known.Pins) == 0 {
 		return nil
 	}
 

@@ -43,6 +43,7 @@ type Trial struct {
 	Registries map[core.Name]string // Registries has the registries in the options of packages. They replace those of Known.
 
 	Request *Request // Request is what the user asks for now, or nil.
+	Update  *Update  // Update is the installed server whose new version is described, or nil.
 	NoStart bool     // Only read the code.
 }
 
@@ -197,6 +198,13 @@ func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest,
 	}
 
 	in := &launcher.Installed{Name: name, Project: t.Project, Locked: e}
+	if t.Update != nil {
+		aliased := *e
+		aliased.Name = name.String()
+		in.Locked = &aliased
+		in.Name = t.Update.ID
+		in.Project = t.Update.Project
+	}
 
 	cleared, err := launcher.Clear(t.Launcher.Recalls, in)
 	if err != nil {
@@ -251,9 +259,13 @@ func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest,
 	m.Permissions = unionPermissions(m.Permissions, projectFiles(first.report.Capabilities))
 
 	spec := m.Servers[first.key]
-	spec.Capabilities = manifest.Declare(first.report.Capabilities)
+	spec.Capabilities = manifest.Declare(withoutSecrets(first.report.Capabilities, first.secrets))
 	m.Servers[first.key] = spec
 	t.keepAnswer(m, e, first)
+
+	if t.Update != nil {
+		t.Update.Report = first.report
+	}
 
 	return nil
 }
@@ -265,6 +277,10 @@ func (t *Trial) requestedByUser() bool { return t.Request != nil && !t.Request.w
 // trialPermissions returns the permissions for the trial start, before the user has agreed: only reading the files that the user
 // named.
 func (t *Trial) trialPermissions(m *manifest.Manifest) *manifest.Permissions {
+	if t.Update != nil { // The user has allowed the installed version to read these files.
+		return readOnly(t.Update.Permissions)
+	}
+
 	if !t.requestedByUser() {
 		return nil
 	}
@@ -282,7 +298,7 @@ func (t *Trial) trialPermissions(m *manifest.Manifest) *manifest.Permissions {
 
 // withoutNewDirs removes the permissions for new directories, which are only created after the user agrees.
 func (t *Trial) withoutNewDirs(p *manifest.Permissions) *manifest.Permissions {
-	if p != nil {
+	if p != nil && t.Request != nil {
 		p.Filesystem = slices.DeleteFunc(p.Filesystem, func(f manifest.PathPermission) bool {
 			_, err := os.Stat(t.Request.at.absolute(f.Path))
 			return err != nil && !manifest.Personal(f.Path)
@@ -308,7 +324,7 @@ func (t *Trial) getenv(m *manifest.Manifest) func(string) string {
 			return r.Given[key]
 		}
 
-		if settings[key] && !t.requestedByUser() {
+		if settings[key] && !t.requestedByUser() && t.Update == nil {
 			return ""
 		}
 
@@ -320,6 +336,7 @@ func (t *Trial) getenv(m *manifest.Manifest) func(string) string {
 type outcome struct {
 	key         string
 	missing     []manifest.Missing
+	secrets     map[string]string
 	report      *transport.Report // report is nil if it did not answer.
 	failure     error             // failure says why it did not answer.
 	needs       manifest.Permissions
@@ -340,6 +357,10 @@ func (t *Trial) startOnce(ctx context.Context, cleared launcher.Cleared) (*outco
 		options.InArgs = r.InArgs
 	}
 
+	if t.Update != nil {
+		options.Chosen = t.Update.Options
+	}
+
 	l, err := ln.Launch(ctx, cleared, options)
 	if core.KindOf(err) == core.Forbidden {
 		return &outcome{failure: err}, nil
@@ -349,7 +370,7 @@ func (t *Trial) startOnce(ctx context.Context, cleared launcher.Cleared) (*outco
 		return nil, err
 	}
 
-	o := &outcome{key: l.Key, missing: l.Missing}
+	o := &outcome{key: l.Key, missing: l.Missing, secrets: l.Secrets}
 	if len(l.Missing) > 0 {
 		return o, nil
 	}
@@ -382,13 +403,14 @@ func (t *Trial) startOnce(ctx context.Context, cleared launcher.Cleared) (*outco
 		return nil, err
 	}
 
-	place.Server = string(in.Name)
+	name := in.Locked.Of(in.Name)
+	place.Server = string(name)
 	learned := seen.Learned(place, nil)
 
 	o.needs = withoutProbes(learned.Permissions)
-	o.refused = notProposed(in.Name, place.Home, learned)
+	o.refused = notProposed(name, place.Home, learned)
 	o.looksAround = looksAround(&seen, dir)
-	o.needs.Filesystem = append(o.needs.Filesystem, ownDirs(in.Name, place.Home, seen.Written())...)
+	o.needs.Filesystem = append(o.needs.Filesystem, ownDirs(name, place.Home, seen.Written())...)
 
 	return o, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/resolve"
 	"github.com/mcphub/mcphub/internal/format/semver"
@@ -62,7 +63,8 @@ type Fetched struct {
 	LocalCopy *Entry // LocalCopy is the project that has it locked, if no hub was used.
 	Locked    *store.Locked
 	Trust     verify.Result
-	Security  *wire.Security // Security is the hub's scan, once a command has asked for it.
+	Security  *wire.Security    // Security is the hub's scan, once a command has asked for it.
+	Report    *transport.Report // Report is what a package said in the trial start for an update, or nil.
 }
 
 // fromLocalCache returns the versions of a server in other projects, in offline mode.

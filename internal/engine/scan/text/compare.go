@@ -14,10 +14,16 @@ type Comparison struct {
 	tooMuch bool
 }
 
-// NewComparison prepares the comparison of two lists of capabilities.
-func NewComparison(old, new []core.Capability) Comparison {
+// NewComparison prepares the comparison of two lists of capabilities. others has the names of the server's further tools.
+func NewComparison(old, new []core.Capability, others ...string) Comparison {
 	server := &findings.Target{}
-	return Comparison{own: ownNames(server, slices.Concat(old, new)), tooMuch: tooMuch(server, new) || tooMuch(server, old)}
+
+	own := ownNames(server, slices.Concat(old, new))
+	for _, name := range others {
+		own[strings.ToLower(name)] = true
+	}
+
+	return Comparison{own: own, tooMuch: tooMuch(server, new) || tooMuch(server, old)}
 }
 
 // NewFindings returns the messages of the new findings that are at least of medium severity. old is the zero value for a new

@@ -28,8 +28,10 @@ type changePlan struct {
 
 	Hosts []string // Hosts are the AI applications in --host.
 
-	setups map[core.Name]*setup
-	listed map[core.Name]int // listed counts the tools of the servers that were started.
+	setups     map[core.Name]*setup
+	listed     map[core.Name]int // listed counts the tools of the servers that were started.
+	shown      map[string]bool   // shown has the digests of the changed definitions that the user was shown.
+	notUpdated error             // notUpdated says which new version did not start, if others did.
 
 	sandboxes *sandboxChoices
 	proposals map[core.Name]sandboxpolicy.Grants // proposals has what mcpm proposed beyond the manifests.
@@ -42,6 +44,7 @@ func newChangePlan(a *app.App, scope *workspaces.Selection, command string) (*ch
 		Plan:      plan,
 		setups:    map[core.Name]*setup{},
 		listed:    map[core.Name]int{},
+		shown:     map[string]bool{},
 		proposals: map[core.Name]sandboxpolicy.Grants{},
 	}, err
 }

@@ -2,9 +2,11 @@ package installcmd
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/changes"
+	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/declared"
@@ -13,7 +15,7 @@ import (
 )
 
 // showChange prints what an update changes in one server.
-func showChange(a *app.App, st installer.Step) {
+func showChange(a *app.App, st installer.Step, list changes.List) {
 	leap := versions.Leap(st.Previous.Version, st.Version)
 	if leap != "" {
 		leap = " (" + leap + ")"
@@ -25,6 +27,7 @@ func showChange(a *app.App, st installer.Step) {
 	if st.Old == nil {
 		showLines(a, handed)
 		fmt.Fprintf(a.IO.Err, "  the old version is not on this machine, so the changes are unknown\n")
+		showClasses(a, list)
 
 		return
 	}
@@ -34,8 +37,12 @@ func showChange(a *app.App, st installer.Step) {
 	lines = append(lines, declared.PermissionChanges(st.Old, st.New.Manifest)...)
 	showLines(a, lines)
 
-	list := changes.Versions(st.Old, st.New.Manifest)
 	showClasses(a, list)
+
+	if unknown := declared.UnknownTools(st.Old, st.New.Manifest); unknown != "" {
+		fmt.Fprintf(a.IO.Err, "  %-12s? %s\n", "tools", a.IO.Wrap(unknown, 16))
+		return
+	}
 
 	if len(lines) == len(handed) && len(list) == 0 {
 		same, whole := declared.SameTools(st.New.Manifest)
@@ -46,6 +53,20 @@ func showChange(a *app.App, st installer.Step) {
 		}
 
 		fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Wrap(same, 2))
+	}
+}
+
+// warnRisky names the risky changes of an update, where no question shows them.
+func (pl *changePlan) warnRisky(a *app.App, st installer.Step) {
+	if st.Previous == nil {
+		return
+	}
+
+	risky := pl.changesOf(a, st).Of(changes.Risky)
+	risky = slices.DeleteFunc(risky, func(c wire.Change) bool { return c.Part == wire.PartPermission }) // They need their own flag.
+
+	if len(risky) > 0 {
+		a.IO.Warnf("in %s, %s", stepLabel(st), progress.Clean(risky.Summary(maxSerious)))
 	}
 }
 

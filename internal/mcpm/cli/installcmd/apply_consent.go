@@ -45,6 +45,7 @@ func (o *changeOptions) consent(ctx context.Context, a *app.App, pl *changePlan,
 			}
 
 			warnFindings(a, st)
+			pl.warnRisky(a, st)
 		}
 
 		return o.decide(ctx, a, pl, asking, false)

@@ -16,10 +16,10 @@ import (
 // maxRetries limits how often more permissions are proposed for a server that does not start.
 const maxRetries = 3
 
-// retryStart proposes the permissions that a new server lacked, and starts it again. The trial start before the user's consent
+// retryStart proposes the permissions that a new server or version lacked, and starts it again. The trial start before the user's consent
 // ends at the first refusal, so it cannot show what a server needs once it can read the project.
 func (o *changeOptions) retryStart(ctx context.Context, a *app.App, pl *changePlan, st *installer.Step, in *launcher.Installed, attempt launcher.Attempt) error {
-	for round := 0; round < maxRetries && st.Failure != nil && st.Previous == nil && !a.Assisted && !launcher.WritesItself(st.Failure); round++ {
+	for round := 0; round < maxRetries && st.Failure != nil && !a.Assisted && !launcher.WritesItself(st.Failure); round++ {
 		more, err := o.allowLacking(ctx, a, pl, st, in, attempt)
 		if err == nil && !more {
 			more, err = o.allowLogin(ctx, a, pl, in)
@@ -59,7 +59,7 @@ func (o *changeOptions) allowLacking(ctx context.Context, a *app.App, pl *change
 		app.PrintAsks(a.IO, a.IO.Err, declared.Asks(&manifest.Manifest{Permissions: lacking}))
 	}
 
-	if yes, err := o.askYesNo(ctx, a, pl, "  Allow? [y/N]", o.Yes); err != nil || !yes {
+	if yes, err := o.askYesNo(ctx, a, pl, "  Allow? [y/N]", o.Yes && (st.Previous == nil || o.widen)); err != nil || !yes {
 		return false, err
 	}
 

@@ -46,13 +46,15 @@ func (o *changeOptions) setUp(ctx context.Context, a *app.App, pl *changePlan) e
 		}
 
 		s := pl.setupOf(st.ID())
-		installed[i] = &launcher.Installed{
-			Name:     st.ID(),
-			Project:  pl.PartOf(st.ID()).Project,
-			Locked:   pl.Next.Servers[st.ID()],
-			Manifest: st.New.Manifest,
+		installed[i] = pl.installed(*st)
+		attempts[i] = launcher.Attempt{
+			Values:     s.values,
+			InArgs:     s.inArgs,
+			Unconfined: o.Asks(a) || (replacesVersion(*st) && !pl.confined(a, *st)), // The installed version runs without a sandbox, too.
+			Version:    app.Version,
+			Always:     replacesVersion(*st),
+			Heard:      func(r *transport.Report) { st.Report = r },
 		}
-		attempts[i] = launcher.Attempt{Values: s.values, InArgs: s.inArgs, Unconfined: o.Asks(a), Version: app.Version}
 
 		group.Go(func() error {
 			st.Started, st.Failure = a.Launcher().Try(ctx, installed[i], attempts[i])
@@ -74,25 +76,38 @@ func (o *changeOptions) setUp(ctx context.Context, a *app.App, pl *changePlan) e
 			return err
 		}
 
-		if err := o.handleStartFailure(ctx, a, pl, *st, installed[i]); err != nil {
+		if err := o.finishStart(ctx, a, pl, st, installed[i]); err != nil {
 			return err
 		}
 	}
 
-	return nil
+	return o.keepOldVersions(a, pl)
+}
+
+// finishStart deals with the outcome of a server's start.
+func (o *changeOptions) finishStart(ctx context.Context, a *app.App, pl *changePlan, st *installer.Step, in *launcher.Installed) error {
+	if o.starts(*st) && replacesVersion(*st) && !st.Started && st.Failure == nil {
+		st.Failure = lacksNewValue(ctx, a, *st, in, pl.setupOf(st.ID()).values)
+	}
+
+	switch {
+	case st.Failure == nil:
+		return o.acceptShown(ctx, a, pl, *st)
+	case replacesVersion(*st):
+		reportFailure(ctx, a, *st)
+		return nil
+	}
+
+	return o.handleStartFailure(ctx, a, pl, *st, in)
 }
 
 func (o *changeOptions) starts(st installer.Step) bool {
 	return !o.noStart && !o.Trying && (st.Previous == nil || st.Previous.Version != st.Version)
 }
 
-// handleStartFailure reports a server that does not start, and decides whether the installation fails. For a server from a hub, a script
+// handleStartFailure reports a new server that does not start, and decides whether the installation fails. For a server from a hub, a script
 // only gets a warning, because scripts install servers before the databases that they need are running.
 func (o *changeOptions) handleStartFailure(ctx context.Context, a *app.App, pl *changePlan, st installer.Step, in *launcher.Installed) error {
-	if st.Failure == nil {
-		return nil
-	}
-
 	e := core.Errorf(core.Unavailable, "%s does not start: %s", st.ID(), st.Failure).WithCause(st.Failure)
 
 	cause, ok := errors.AsType[*core.Error](st.Failure)

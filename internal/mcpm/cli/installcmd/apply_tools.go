@@ -6,7 +6,6 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
-	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
@@ -16,7 +15,7 @@ import (
 // maxNamedTools limits the tools that a warning names.
 const maxNamedTools = 8
 
-// explainTools says if a server that has started offers no tools, fewer than it is known to have, or some that the guard holds back.
+// explainTools says if a server that has started offers no tools, or fewer than it is known to have.
 func (pl *changePlan) explainTools(ctx context.Context, a *app.App, st installer.Step, in *launcher.Installed, attempt launcher.Attempt) error {
 	h, err := a.Store()
 	if err != nil {
@@ -27,24 +26,9 @@ func (pl *changePlan) explainTools(ctx context.Context, a *app.App, st installer
 		return nil
 	}
 
-	capabilities := manifest.CapabilitiesOf(st.New.Manifest)
-	declared := launcher.ToolNames(capabilities)
+	declared := launcher.ToolNames(manifest.CapabilitiesOf(st.New.Manifest))
 	listed := launcher.Answered(h, in.Locked)
 	pl.listed[st.ID()] = len(listed)
-
-	known := declared
-	if st.Previous != nil {
-		known = slices.Concat(launcher.Answered(h, st.Previous), declared)
-	}
-
-	// At a first installation, the guard holds back undeclared tools only if the publisher declared tools with their schemas.
-	closed := !st.Name.Unlisted() && in.Locked.Publisher != store.Copied && slices.ContainsFunc(capabilities, func(c core.Capability) bool {
-		return c.Type == core.Tool && len(c.Schema) > 0
-	})
-	if added := without(listed, known); len(known) > 0 && len(added) > 0 && (st.Previous != nil || closed) {
-		a.IO.Warnf("%s %s has %s that it does not declare: %s. After its first run, review them: mcpm accept%s %[1]s",
-			st.ID(), st.Version, core.Plural(len(added), "new tool"), progress.Clean(core.Some(added, maxNamedTools)), pl.Owner.Flag())
-	}
 
 	switch {
 	case len(listed) == 0 && in.ExpectsTools():

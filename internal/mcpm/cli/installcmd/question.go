@@ -23,7 +23,7 @@ func (pl *changePlan) showStep(ctx context.Context, a *app.App, st installer.Ste
 	confined := !remote && pl.confined(a, st)
 
 	if st.Previous != nil {
-		showChange(a, st)
+		showChange(a, st, pl.changesOf(a, st))
 	}
 
 	if st.Previous == nil || st.Old == nil {

@@ -25,7 +25,8 @@ func NewUpdate(a *app.App) *cobra.Command {
 		Aliases: []string{"up"},
 		Short:   "Update servers within the ranges in mcp.json",
 		Long: "Update installs the highest versions that mcp.json allows, and shows changed tools and permissions.\n" +
-			"With --latest, it ignores the ranges and updates them in mcp.json.",
+			"If a new version does not start, the old one stays. With --latest, it ignores the ranges\n" +
+			"and updates them in mcp.json.",
 		Example: "  mcpm update\n  mcpm update @acme/postgres --dry-run\n  mcpm update @acme/postgres --latest",
 		RunE:    func(c *cobra.Command, args []string) error { o.args = args; return o.run(c.Context()) },
 	}
@@ -95,5 +96,10 @@ func (o *updateOptions) run(ctx context.Context) error {
 		o.MentionGlobal(scope.Owner, "update")
 	}
 
-	return nil
+	if o.JSON && pl.notUpdated != nil { // The output is one JSON document, so the error goes to stderr.
+		app.Report(o.IO, pl.notUpdated, false)
+		return app.Silent(app.ExitNo)
+	}
+
+	return pl.notUpdated
 }

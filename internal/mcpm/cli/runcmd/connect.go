@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -14,6 +15,9 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/gateway"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/review"
+	"github.com/mcphub/mcphub/internal/mcpm/relay"
 	"github.com/mcphub/mcphub/internal/mcpm/toolcall"
 	"github.com/spf13/cobra"
 )
@@ -90,6 +94,8 @@ func (o *target) connect(ctx context.Context, cleared launcher.Cleared, ask func
 	}
 
 	guards := o.Guards()
+	guards.ForCommand = true
+
 	if o.IO.Verbosity <= 0 {
 		guards.Output = io.Discard
 	}
@@ -158,6 +164,11 @@ func (o *target) findTool(tools []tool, name string, in *launcher.Installed) (to
 		}
 
 		names = append(names, t.Name)
+	}
+
+	held, _ := o.Guards().Held(in) // The guard reports a damaged file.
+	if slices.ContainsFunc(held, func(h review.Held) bool { return h.Kind == pins.Tools && h.Name == name }) {
+		return tool{}, core.Errorf(core.NotFound, "the guard holds back the tool %s of %s", human.Quote(name), in.Name).WithHint("%s", relay.AcceptCommand(in))
 	}
 
 	e := core.Errorf(core.NotFound, "%s offers no tool named %s", in.Name, human.Quote(name))

@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/review"
 	"github.com/spf13/cobra"
 )
 
@@ -169,6 +170,6 @@ func logRow(e audit.Entry) []string {
 	}
 
 	return []string{
-		e.Time.Local().Format(time.DateTime), e.Server, escapeInvisible(e.Tool, true), e.Decision, strings.TrimSpace(size + "  " + took), escapeInvisible(e.Reason, false),
+		e.Time.Local().Format(time.DateTime), e.Server, review.Escape(e.Tool, true), e.Decision, strings.TrimSpace(size + "  " + took), review.Escape(e.Reason, false),
 	}
 }

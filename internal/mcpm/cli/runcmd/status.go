@@ -16,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/securitycmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 	"github.com/mcphub/mcphub/internal/mcpm/gateway"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/review"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
@@ -222,9 +223,9 @@ func (s *serverStatus) start(ctx context.Context, o *target, in *launcher.Instal
 
 // noteBlocked names the tools that wait for the user.
 func (s *serverStatus) noteBlocked(a *app.App, in *launcher.Installed) {
-	if n := blockedTools(a, in); n > 0 && s.State != failing {
+	if held := undecided(a, in); len(held) > 0 && s.State != failing {
 		s.State = attention
-		s.Problem = "the guard blocks " + core.Plural(n, "new or changed tool")
+		s.Problem = "the guard blocks " + review.Count(held, "new or changed")
 		s.Hint = "mcpm accept" + s.project.Flag() + " " + s.Name
 	}
 }

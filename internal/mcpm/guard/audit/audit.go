@@ -35,7 +35,8 @@ const (
 	Denied   = "denied"   // The call did not reach the server, or its answer did not reach the client.
 	Failed   = "failed"   // The server ended before it answered.
 	Canceled = "canceled" // The client canceled the call, or the session ended.
-	Blocked  = "blocked"  // A tool was removed from the list.
+	Blocked  = "blocked"  // A tool or another definition was held back.
+	Passed   = "passed"   // A definition changed, and needed no answer of the user.
 	Masked   = "masked"   // The message was forwarded without a secret.
 	Recorded = "recorded" // The tools were seen for the first time.
 	Accepted = "accepted" // The user accepted a tool.

@@ -1,5 +1,5 @@
-// Package pins stores how the tools of a server were defined when they were first seen or last accepted, and compares
-// them with what the server lists now.
+// Package pins stores the tools, prompts, instructions, and skills of a server as they were first seen or last accepted, and
+// compares them with what the server says now.
 package pins
 
 import (
@@ -12,8 +12,8 @@ import (
 	"unicode/utf8"
 )
 
-// Tool is a tool definition as a server listed it.
-type Tool struct {
+// Item is a definition, such as that of a tool, as a server listed it.
+type Item struct {
 	Name       string
 	Definition json.RawMessage // Definition has sorted keys, and lacks icons and _meta, which no model reads.
 	Digest     string          // Digest is "sha256:<hex>" of Definition.
@@ -23,32 +23,35 @@ const (
 	maxDepth      = 100
 	maxDefinition = 256 << 10 // maxDefinition is in bytes.
 	maxToolName   = 256       // maxToolName is in bytes.
+	maxURI        = 4096
 )
 
-// Read returns the canonical form of a definition, so that only a change of meaning changes it. It returns an error for
+// Read returns the canonical form of a tool's definition, so that only a change of meaning changes it. It returns an error for
 // an ambiguous one: duplicate keys, or invalid UTF-8.
-func Read(raw []byte) (Tool, error) {
+func Read(raw []byte) (Item, error) { return Tools.Read(raw) }
+
+func read(raw []byte, nameField string) (Item, error) {
 	if len(raw) > maxDefinition {
-		return Tool{}, fmt.Errorf("its definition has %d bytes; at most %d are allowed", len(raw), maxDefinition)
+		return Item{}, fmt.Errorf("its definition has %d bytes; at most %d are allowed", len(raw), maxDefinition)
 	}
 
 	v, err := decode(raw)
 	if err != nil {
-		return Tool{}, err
+		return Item{}, err
 	}
 
 	fields, ok := v.(map[string]any)
 	if !ok {
-		return Tool{}, errors.New("its definition is not an object")
+		return Item{}, errors.New("its definition is not an object")
 	}
 
-	name, ok := fields["name"].(string)
+	name, ok := fields[nameField].(string)
 	if !ok || name == "" {
-		return Tool{}, errors.New("a tool has no name")
+		return Item{}, errors.New("it has no name")
 	}
 
-	if len(name) > maxToolName {
-		return Tool{}, fmt.Errorf("its name has %d bytes; at most %d are allowed", len(name), maxToolName)
+	if len(name) > maxURI {
+		return Item{}, fmt.Errorf("its name has %d bytes; at most %d are allowed", len(name), maxURI)
 	}
 
 	delete(fields, "_meta")
@@ -56,10 +59,10 @@ func Read(raw []byte) (Tool, error) {
 
 	text, err := encode(fields)
 	if err != nil {
-		return Tool{}, err
+		return Item{}, err
 	}
 
-	return Tool{Name: name, Definition: text, Digest: digest(text)}, nil
+	return Item{Name: name, Definition: text, Digest: digest(text)}, nil
 }
 
 func digest(text []byte) string {

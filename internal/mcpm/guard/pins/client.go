@@ -43,15 +43,6 @@ func Client(capabilities json.RawMessage) string {
 	return strings.Join(names[:min(len(names), maxCapabilities)], " ")
 }
 
-// For returns the store for the lists that a kind of client gets with a setup: the user's values, arguments, and permissions.
-func (s *Store) For(client, setup string) *Store {
-	c := *s
-	c.client = client
-	c.setup = setup
-
-	return &c
-}
-
 // Covers reports whether all tools were recorded for a client with at least these capabilities.
 func (f *File) Covers(client string) bool {
 	return len(f.Clients) >= maxClients || slices.ContainsFunc(f.Clients, func(known string) bool {
@@ -70,11 +61,11 @@ func (f *File) isNewKindOfClient() bool {
 	all := append([]*File{f}, f.others...)
 
 	return slices.ContainsFunc(all, func(o *File) bool { return len(o.Clients) > 0 }) &&
-		!slices.ContainsFunc(all, func(o *File) bool { return o.Covers(f.client) })
+		!slices.ContainsFunc(all, func(o *File) bool { return o.Covers(f.Client) })
 }
 
 // NewSetup reports whether the user has changed the server's setup since all tools were seen. Tools that appear then are the
 // result of that change. It is false for files that do not say which setups they had.
 func (f *File) NewSetup() bool {
-	return f.setup != "" && len(f.Setups) > 0 && len(f.Setups) < maxSetups && !slices.Contains(f.Setups, f.setup)
+	return f.Setup != "" && len(f.Setups) > 0 && len(f.Setups) < maxSetups && !slices.Contains(f.Setups, f.Setup)
 }

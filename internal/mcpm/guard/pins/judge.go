@@ -3,7 +3,6 @@ package pins
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +16,7 @@ const (
 	FromPublisher = "publisher" // The definition is in the manifest, whose digest is in the lockfile.
 	FromFirstUse  = "first use"
 	FromPerson    = "accepted"
+	FromHarmless  = "harmless change"
 )
 
 // Pin is a trusted definition.
@@ -25,7 +25,16 @@ type Pin struct {
 	Definition json.RawMessage `json:"definition"`
 	From       string          `json:"from"`
 	Time       time.Time       `json:"time"`
+
+	Inherited bool `json:"inherited,omitempty"` // Inherited means that another version had this definition, and this version did not yet.
+	// Passed has the digests of the last changes that passed. They do not replace Definition, or many small changes could add up to
+	// an attack.
+	Passed  []string `json:"passed,omitempty"`
+	Varying *Varying `json:"varying,omitempty"`
 }
+
+// maxPassed limits the digests in [Pin.Passed].
+const maxPassed = 8
 
 // Waiting is a definition that the user has not accepted yet.
 type Waiting struct {
@@ -42,9 +51,12 @@ type Waiting struct {
 type Declared struct {
 	Title, Description string
 	Schema             json.RawMessage
+	// Observed means that a catalog or a trial start wrote it, with other values and permissions than the user's. The server may
+	// differ from it.
+	Observed bool
 }
 
-func (d Declared) hasSchema() bool { return len(d.Schema) > 0 }
+func (d Declared) hasSchema() bool { return len(d.Schema) > 0 && !d.Observed }
 
 // declaresDefinitions reports whether a manifest has full definitions. If it does, a tool that it omits is blocked as undeclared.
 func declaresDefinitions(declared map[string]Declared) bool {
@@ -59,7 +71,7 @@ func declaresDefinitions(declared map[string]Declared) bool {
 
 // matchesTool reports whether a tool is as its publisher declared it. Fields that a manifest does not have, such as
 // annotations, are not compared.
-func (d Declared) matchesTool(t Tool) bool {
+func (d Declared) matchesTool(t Item) bool {
 	var is struct {
 		Title       string          `json:"title"`
 		Description string          `json:"description"`
@@ -102,32 +114,37 @@ func (d Declared) Definition(name string) json.RawMessage {
 	return out
 }
 
-// Judge returns why a tool is blocked, or "". It records new trusted tools in f, and stores blocked ones there until
-// the user accepts them.
-func (f *File) Judge(t Tool, declared map[string]Declared, now time.Time) (reason string) {
+// judge adds the verdict about a definition. It records new trusted ones in f, and stores blocked ones there until the user accepts
+// them.
+func (f *File) judge(t Item, now time.Time, verdicts Verdicts) {
 	if !f.knows(t) {
-		f.inherit(t, declared[t.Name].hasSchema(), now)
+		f.inherit(t, f.declared[t.Name].hasSchema(), now)
 	}
 
-	if f.Tools[t.Name].Digest == t.Digest {
-		if _, waits := f.Waiting[t.Name]; waits {
-			delete(f.Waiting, t.Name) // The old definition is back.
-			f.changed = true
-		}
-
-		return ""
+	if f.isTrusted(t) {
+		f.confirm(t)
+		return
 	}
 
-	reason, from := f.verdict(t, declared)
+	reason, from := f.verdict(t)
 	if reason == "" {
 		f.pin(t, from, now)
-		return ""
+		return
 	}
 
-	if f.Waiting[t.Name].Digest != t.Digest {
-		class := changes.Tool(f.Before(t.Name, declared), t.Definition).Class()
-		f.Waiting[t.Name] = Waiting{Reason: reason, Class: class, Digest: t.Digest, Definition: t.Definition, Time: now.UTC()}
-		f.changed = true
+	waiting := f.Waiting[t.Name]
+
+	couldPass := f.Locked && !f.Strict && waiting.Class != changes.Risky
+	if waiting.Digest != t.Digest || couldPass {
+		list := f.Changes(t)
+		if f.mayPass(t, list) {
+			verdicts.Passed[t.Name] = reason
+			f.pass(t, now)
+
+			return
+		}
+
+		f.hold(t, reason, list.Class(), now)
 	}
 
 	// The model reads the reason, so the reason contains no text from the server, and never calls a change harmless.
@@ -135,36 +152,115 @@ func (f *File) Judge(t Tool, declared map[string]Declared, now time.Time) (reaso
 		reason += " (a " + class + " change)"
 	}
 
-	return reason
+	verdicts.Blocked[t.Name] = reason
 }
 
-// Before returns the accepted or declared definition of a tool, or nil if it is new.
-func (f *File) Before(name string, declared map[string]Declared) json.RawMessage {
-	if told := declared[name]; told.hasSchema() && f.Tools[name].Definition == nil {
+// confirm records that the server has a trusted definition, or has it again.
+func (f *File) confirm(t Item) {
+	p := f.Pins[t.Name]
+	if _, waits := f.Waiting[t.Name]; !waits && !p.Inherited {
+		return
+	}
+
+	p.Inherited = false
+	f.Pins[t.Name] = p
+	delete(f.Waiting, t.Name)
+	f.changed = true
+}
+
+// mayPass reports whether a change needs no answer of the user. A change that breaks calls passes as well as a harmless one:
+// without the tool, all calls would fail.
+func (f *File) mayPass(t Item, list changes.List) bool {
+	if f.Strict || (!f.knows(t) && f.suspicionAbout(t) != "") {
+		return false
+	}
+
+	if f.Locked && list.Class() != changes.Risky {
+		return true
+	}
+
+	p := f.Pins[t.Name]
+
+	return p.Varying.allows(p.Definition, t.Definition, list)
+}
+
+// pass records a change that needs no answer. The first definition that this version has is the one that later ones are compared with.
+func (f *File) pass(t Item, now time.Time) {
+	p := f.Pins[t.Name]
+	if !f.knows(t) || p.Inherited {
+		f.pin(t, FromHarmless, now)
+		return
+	}
+
+	p.Passed = append(p.Passed[max(0, len(p.Passed)+1-maxPassed):], t.Digest)
+	f.Pins[t.Name] = p
+	delete(f.Waiting, t.Name)
+	f.changed = true
+}
+
+func (f *File) hold(t Item, reason, class string, now time.Time) {
+	if f.Waiting[t.Name].Digest != t.Digest {
+		f.Waiting[t.Name] = Waiting{Reason: reason, Class: class, Digest: t.Digest, Definition: t.Definition, Time: now.UTC()}
+		f.changed = true
+	}
+}
+
+func (f *File) accept(t Item, varying bool, now time.Time) {
+	p := f.Pins[t.Name]
+	if before := f.Before(t.Name); varying && before != nil {
+		p.Varying = p.Varying.with(before, t.Definition, f.Changes(t))
+		f.Pins[t.Name] = p
+	}
+
+	f.pin(t, FromPerson, now)
+}
+
+// Changes classifies how a definition differs from the trusted or declared one.
+func (f *File) Changes(t Item) changes.List {
+	sameCode := f.Complete || f.declared[t.Name].hasSchema()
+	if f.knows(t) {
+		sameCode = !f.Pins[t.Name].Inherited
+	}
+
+	// Another setup explains a change as a new version does: a description may name the address that the user has just set.
+	return f.Kind.compare(f.Before(t.Name), t, f.toolNames(), sameCode && !f.NewSetup())
+}
+
+// Before returns the accepted or declared definition, or nil if the name is new.
+func (f *File) Before(name string) json.RawMessage {
+	if told := f.declared[name]; told.hasSchema() && f.Pins[name].Definition == nil {
 		return told.Definition(name)
 	}
 
-	return f.Tools[name].Definition
+	return f.Pins[name].Definition
 }
+
+// Closed reports whether the publisher has declared all tools in full.
+func (f *File) Closed() bool { return declaresDefinitions(f.declared) }
 
 // Trusts reports whether a definition is trusted, and the server has not listed another one since.
-func (f *File) Trusts(t Tool) bool {
+func (f *File) Trusts(t Item) bool {
 	_, waits := f.Waiting[t.Name]
-	return !waits && f.Tools[t.Name].Digest == t.Digest
+	return !waits && f.isTrusted(t)
 }
 
-func (f *File) knows(t Tool) bool {
-	_, known := f.Tools[t.Name]
+func (f *File) isTrusted(t Item) bool {
+	p := f.Pins[t.Name]
+	return p.Digest == t.Digest || (!f.Strict && slices.Contains(p.Passed, t.Digest))
+}
+
+func (f *File) knows(t Item) bool {
+	_, known := f.Pins[t.Name]
 	return known
 }
 
 // inherit copies the trusted definition of a tool from another version of the server. It prefers one that equals t. Otherwise it
 // takes the most recent one, unless the manifest defines the tool (whole), in which case the manifest decides.
-func (f *File) inherit(t Tool, whole bool, now time.Time) {
+func (f *File) inherit(t Item, whole bool, now time.Time) {
 	var last Pin
 
 	for _, other := range f.others {
-		p := other.Tools[t.Name]
+		p := other.Pins[t.Name]
 		if p.Digest == t.Digest {
 			last = p
 			break
@@ -177,48 +273,57 @@ func (f *File) inherit(t Tool, whole bool, now time.Time) {
 
 	if last.Digest != "" {
 		last.Time = now.UTC()
-		f.Tools[t.Name] = last
+		last.Inherited = true
+		last.Passed = nil
+		f.Pins[t.Name] = last
 		f.changed = true
 	}
 }
 
-func (f *File) pin(t Tool, from string, now time.Time) {
-	f.Tools[t.Name] = Pin{Digest: t.Digest, Definition: t.Definition, From: from, Time: now.UTC()}
+func (f *File) pin(t Item, from string, now time.Time) {
+	f.Pins[t.Name] = Pin{Digest: t.Digest, Definition: t.Definition, From: from, Time: now.UTC(), Varying: f.Pins[t.Name].Varying}
 	delete(f.Waiting, t.Name)
 	f.changed = true
 }
 
-func (f *File) verdict(t Tool, declared map[string]Declared) (reason, from string) {
-	d, named := declared[t.Name]
+func (f *File) verdict(t Item) (reason, from string) {
+	d, named := f.declared[t.Name]
 	_, waits := f.Waiting[t.Name]
 
 	switch {
+	case f.Pins[t.Name].Inherited && d.Observed && d.matchesTool(t) && !f.Changes(t).Flagged(): // An update shows what the lockfile has.
+		return "", FromPublisher
 	case f.knows(t):
 		return "its definition changed: " + f.changedFields(t), ""
 	case d.hasSchema() && d.matchesTool(t):
 		return "", FromPublisher
 	case d.hasSchema():
 		return "it differs from what its publisher declared", ""
-	case declaresDefinitions(declared):
+	case declaresDefinitions(f.declared):
 		return "its publisher did not declare it", ""
+	case f.Source == Unexpected:
+		return "it is not the file that its skill lists", ""
+	case f.Kind == Skills && SkillOf(t.Definition).Dynamic:
+		return "the server makes its text anew at each read", ""
+	case f.Source == Requested:
 	case !waits && (f.isNewKindOfClient() || f.NewSetup()):
-	case f.Complete, len(f.others) > 0 && !named:
+	case f.Complete, len(f.others) > 0 && (!named || f.Changes(t).Flagged()):
 		return "it is new since the first use", ""
 	}
 
-	return suspicionAbout(t), FromFirstUse
+	return f.suspicionAbout(t), FromFirstUse
 }
 
 // changedFields names the changed fields of a definition.
-func (f *File) changedFields(t Tool) string {
+func (f *File) changedFields(t Item) string {
 	var was, is map[string]json.RawMessage
 
-	_ = json.Unmarshal(f.Tools[t.Name].Definition, &was)
+	_ = json.Unmarshal(f.Pins[t.Name].Definition, &was)
 	_ = json.Unmarshal(t.Definition, &is)
 
 	var names []string
 
-	for _, k := range []string{"title", "description", "inputSchema", "outputSchema", "annotations"} {
+	for _, k := range []string{"title", "description", "inputSchema", "outputSchema", "annotations", "arguments", "messages", "text", "frontmatter", "files"} {
 		if string(was[k]) != string(is[k]) {
 			names = append(names, k)
 		}
@@ -233,9 +338,9 @@ func (f *File) changedFields(t Tool) string {
 
 // suspicionAbout returns why a new definition is not trusted: a name that looks like another one, or invisible text that a
 // model reads.
-func suspicionAbout(t Tool) string {
+func (f *File) suspicionAbout(t Item) string {
 	for _, r := range t.Name {
-		if r <= ' ' || r > '~' {
+		if f.Kind == Tools && (r <= ' ' || r > '~') {
 			return fmt.Sprintf("its name contains U+%04X, which can look like another character or be invisible", r)
 		}
 	}
@@ -245,24 +350,4 @@ func suspicionAbout(t Tool) string {
 	}
 
 	return ""
-}
-
-// Questions returns the blocked tools, sorted by name, that the user can accept by answering a short question. Changed and
-// suspicious definitions are left out, because they need a full review.
-func (s *Store) Questions() ([]Tool, error) {
-	f, err := s.Read()
-	if err != nil {
-		return nil, err
-	}
-
-	var tools []Tool
-
-	for _, name := range slices.Sorted(maps.Keys(f.Waiting)) {
-		w := f.Waiting[name]
-		if t := (Tool{name, w.Definition, w.Digest}); !w.Declined && !f.knows(t) && !s.declared[name].hasSchema() && suspicionAbout(t) == "" {
-			tools = append(tools, t)
-		}
-	}
-
-	return tools, nil
 }

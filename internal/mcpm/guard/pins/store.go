@@ -28,28 +28,71 @@ type Key struct {
 	Manifest string `json:"manifest"` // Manifest is the digest of its mcp.json.
 	Project  string `json:"project"`
 	Entry    string `json:"entry"` // Entry is the entry of servers in mcp.json.
+	Kind     Kind   `json:"kind,omitempty"`
 }
 
-// File has the known tools of one server.
+// File has the known definitions of one kind, for one server.
 type File struct {
 	Key
 	Complete bool               `json:"complete"` // Complete means that the full list was recorded once, so an unknown tool is new.
 	Clients  []string           `json:"clients,omitempty"`
 	Setups   []string           `json:"setups,omitempty"` // Setups holds the user's choices with which all tools were seen.
-	Tools    map[string]Pin     `json:"tools"`
+	Pins     map[string]Pin     `json:"tools"`
 	Waiting  map[string]Waiting `json:"waiting,omitempty"`
+	Texts    map[string]string  `json:"texts,omitempty"` // Texts has files of skills, by digest.
 
-	others        []*File // others has the files of other versions, for tools that this version does not know.
-	client, setup string
-	changed       bool
+	others    []*File // others has the files of other versions, for tools that this version does not know.
+	declared  map[string]Declared
+	toolNames func() []string // toolNames returns the names of the server's tools, which its texts may mention.
+	Session   `json:"-"`
+	changed   bool
 }
 
 // Store reads and writes the file of one key.
 type Store struct {
-	path          string
-	key           Key
-	declared      map[string]Declared
-	client, setup string
+	path     string
+	key      Key
+	declared map[string]Declared
+	session  Session
+}
+
+// Session has the circumstances under which a server says something.
+type Session struct {
+	Client string // Client is the kind of client; see [Client].
+	Setup  string // Setup changes with the user's values, arguments, and permissions.
+	Locked bool   // Locked means that the server runs on this machine, from the files of the lockfile.
+	Strict bool   // Strict means that every change waits for the user.
+	Source Source
+}
+
+// Source says how a definition was found, which decides about one that is not known yet.
+type Source int
+
+// The sources.
+const (
+	Listed     Source = iota // It is new if the list was seen before.
+	Requested                // The client asked for it by name, so this is its first use.
+	Unexpected               // It contradicts another definition.
+)
+
+// In returns the store for a session.
+func (s *Store) In(session Session) *Store {
+	c := *s
+	c.session = session
+
+	return &c
+}
+
+// OfKind returns the store for another kind of the same server. Manifests declare only tools in full.
+func (s *Store) OfKind(kind Kind) *Store {
+	if kind == s.key.Kind {
+		return s
+	}
+
+	key := s.key
+	key.Kind = kind
+
+	return Open(filepath.Dir(s.path), key, nil).In(s.session)
 }
 
 const (
@@ -59,36 +102,75 @@ const (
 
 // Open returns the store of a key in a directory. declared has the tools in the manifest.
 func Open(dir string, key Key, declared map[string]Declared) *Store {
-	sum := sha256.Sum256([]byte(strings.Join([]string{key.Server, key.Manifest, key.Project, key.Entry}, "\x00")))
+	parts := []string{key.Server, key.Manifest, key.Project, key.Entry}
+	if key.Kind != Tools {
+		parts = append(parts, string(key.Kind))
+	}
+
+	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
+
 	return &Store{path: filepath.Join(dir, hex.EncodeToString(sum[:12])+".json"), key: key, declared: declared}
 }
+
+// Key returns the key of the store.
+func (s *Store) Key() Key { return s.key }
 
 // Closed reports whether the manifest has full definitions. If it does, a tool that it omits is blocked as undeclared.
 func (s *Store) Closed() bool { return declaresDefinitions(s.declared) }
 
-// Stamp returns a value that changes when the file does; "" if there is none.
+// Stamp returns a value that changes when a file of the server does, of any kind.
 func (s *Store) Stamp() string {
-	info, err := os.Stat(s.path)
-	if err != nil {
-		return ""
+	var b strings.Builder
+
+	for _, kind := range Kinds() {
+		if info, err := os.Stat(s.OfKind(kind).path); err == nil {
+			fmt.Fprintln(&b, kind, info.ModTime().UnixNano(), info.Size())
+		}
 	}
 
-	return fmt.Sprint(info.ModTime().UnixNano(), " ", info.Size())
+	return b.String()
 }
 
-// Trusted returns a value that changes when the trusted definitions do; "" if the file cannot be read.
+// Trusted returns a value that changes when the user accepts a definition of the server, of any kind.
 func (s *Store) Trusted() string {
-	f, err := s.Read()
-	if err != nil {
-		return ""
-	}
-
 	var b strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(f.Tools)) {
-		b.WriteString(f.Tools[name].Digest)
+
+	for _, kind := range Kinds() {
+		f, err := s.OfKind(kind).Read()
+		if err != nil {
+			continue // Nothing in it is trusted.
+		}
+
+		for _, name := range slices.Sorted(maps.Keys(f.Pins)) {
+			if f.Pins[name].From == FromPerson {
+				b.WriteString(f.Pins[name].Digest)
+			}
+		}
 	}
 
 	return digest([]byte(b.String()))
+}
+
+// RecordAbsent records an empty definition if there is none of its name yet, so that a later text counts as a change. Nothing
+// waits for the user while it is absent.
+func (s *Store) RecordAbsent(raw json.RawMessage, now time.Time) error {
+	item, err := s.key.Kind.Read(raw)
+	if err != nil {
+		return err
+	}
+
+	return s.update(func(f *File) error {
+		if !f.knows(item) {
+			f.pin(item, FromFirstUse, now)
+		}
+
+		if _, waits := f.Waiting[item.Name]; waits {
+			delete(f.Waiting, item.Name)
+			f.changed = true
+		}
+
+		return nil
+	})
 }
 
 // Read returns the known tools, or an empty file. It returns an Invalid error if the file is damaged.
@@ -103,10 +185,21 @@ func (s *Store) Read() (*File, error) {
 	}
 
 	f.Key = s.key
-	f.client = s.client
-	f.setup = s.setup
+	f.Session = s.session
+	f.declared = s.declared
+	f.toolNames = sync.OnceValue(s.toolNames)
 
 	return f, nil
+}
+
+func (s *Store) toolNames() []string {
+	names := slices.Collect(maps.Keys(s.declared))
+
+	if f, _ := readFile(s.OfKind(Tools).path); f != nil { // Without the names, a text that mentions a tool is only more likely to wait.
+		names = slices.AppendSeq(names, maps.Keys(f.Pins))
+	}
+
+	return names
 }
 
 func damagedError(path string, err error) error {
@@ -132,10 +225,10 @@ func parse(path string, data []byte) (*File, error) {
 		return nil, damagedError(path, err)
 	}
 
-	for name, p := range f.Tools {
+	for name, p := range f.Pins {
 		if digest(p.Definition) != p.Digest {
 			var b []byte // Definitions are stored indented, so they must be made canonical again to match their digests.
-			if t, err := Read(p.Definition); err == nil {
+			if t, err := read(p.Definition, f.Kind.storedName()); err == nil {
 				b = t.Definition
 			}
 
@@ -144,12 +237,12 @@ func parse(path string, data []byte) (*File, error) {
 			}
 
 			p.Definition = b
-			f.Tools[name] = p
+			f.Pins[name] = p
 		}
 	}
 
 	for name, w := range f.Waiting {
-		if t, err := Read(w.Definition); err == nil {
+		if t, err := read(w.Definition, f.Kind.storedName()); err == nil {
 			w.Definition = t.Definition
 			f.Waiting[name] = w
 		}
@@ -158,59 +251,84 @@ func parse(path string, data []byte) (*File, error) {
 	return f, nil
 }
 
-// Judge compares the tools that a server listed, and records new ones. complete says that the list is complete. It
-// returns the reason for each blocked tool, by name. first is true if no tool was known before.
-func (s *Store) Judge(tools []Tool, complete bool, now time.Time) (blocked map[string]string, first bool, err error) {
+// Verdicts is the result of Judge.
+type Verdicts struct {
+	Blocked map[string]string // Blocked has the reason for each blocked definition, by name.
+	Passed  map[string]string // Passed describes each change that passes without the user, the first time that it does.
+	First   bool              // First means that no complete list was known before.
+}
+
+// Judge compares the definitions that a server listed, and records new ones. complete says that the list is complete.
+func (s *Store) Judge(items []Item, complete bool, now time.Time) (verdicts Verdicts, err error) {
 	others := sync.OnceValues(s.others)
 	err = s.update(func(f *File) error {
-		blocked = map[string]string{}
-		first = complete && !f.Complete
+		verdicts = Verdicts{Blocked: map[string]string{}, Passed: map[string]string{}, First: complete && !f.Complete}
 
-		if slices.ContainsFunc(tools, func(t Tool) bool { return !f.knows(t) }) {
-			list, err := others()
-			if err != nil {
-				return err
-			}
-
-			f.others = list
+		if err := f.loadOthers(items, others); err != nil {
+			return err
 		}
 
-		for _, t := range tools {
-			if reason := f.Judge(t, s.declared, now); reason != "" {
-				blocked[t.Name] = reason
-			}
+		for _, t := range items {
+			f.judge(t, now, verdicts)
 		}
 
 		if complete {
-			f.recordCompleteList(tools)
-		}
-
-		if n := len(f.Tools) + len(f.Waiting); n > maxTools {
-			return fmt.Errorf("it listed %d different tools since it was first used; at most %d are kept", n, maxTools)
+			f.recordCompleteList(items)
 		}
 
 		return nil
 	})
 
-	return blocked, first, err
+	return verdicts, err
+}
+
+// loadOthers reads the files of other versions, if one of the items is not known in this one.
+func (f *File) loadOthers(items []Item, others func() ([]*File, error)) (err error) {
+	if slices.ContainsFunc(items, func(t Item) bool { return !f.knows(t) }) {
+		f.others, err = others()
+	}
+
+	return err
+}
+
+// Preview returns the file as it would be after the server listed some definitions, without storing it.
+func (s *Store) Preview(items []Item, now time.Time) (*File, error) {
+	f, err := s.Read()
+	if err != nil {
+		return nil, err
+	}
+
+	f.initMaps()
+	clear(f.Waiting)
+
+	if err := f.loadOthers(items, s.others); err != nil {
+		return nil, err
+	}
+
+	ignored := Verdicts{Blocked: map[string]string{}, Passed: map[string]string{}}
+	for _, t := range items {
+		f.judge(t, now, ignored)
+	}
+
+	return f, nil
 }
 
 // recordCompleteList records that tools is the complete list for the current client and setup. It forgets blocked tools that the server no
 // longer lists.
-func (f *File) recordCompleteList(tools []Tool) {
-	if !f.Complete || !f.Covers(f.client) {
+func (f *File) recordCompleteList(tools []Item) {
+	if !f.Complete || !f.Covers(f.Client) {
 		f.Complete = true
-		f.Clients = append(f.Clients, f.client)
+		f.Clients = append(f.Clients, f.Client)
 		f.changed = true
 	}
 
-	if f.setup != "" && len(f.Setups) < maxSetups && !slices.Contains(f.Setups, f.setup) {
-		f.Setups = append(f.Setups, f.setup)
+	if f.Setup != "" && len(f.Setups) < maxSetups && !slices.Contains(f.Setups, f.Setup) {
+		f.Setups = append(f.Setups, f.Setup)
 		f.changed = true
 	}
 
 	for name := range f.Waiting {
-		if !slices.ContainsFunc(tools, func(t Tool) bool { return t.Name == name }) {
+		if !slices.ContainsFunc(tools, func(t Item) bool { return t.Name == name }) {
 			delete(f.Waiting, name)
 			f.changed = true
 		}
@@ -258,31 +376,39 @@ func (s *Store) update(fn func(*File) error) error {
 		return nil
 	}
 
+	if n := len(f.Pins) + len(f.Waiting); n > maxTools {
+		return fmt.Errorf("it listed %d different %ss since it was first used; at most %d are kept", n, f.Kind.Noun(), maxTools)
+	}
+
 	text, err := json.MarshalIndent(f, "", " ")
 	if err != nil {
 		return err
 	}
 
 	if len(text) >= maxFile {
-		return fmt.Errorf("the definitions of its tools have %d bytes; at most %d are kept", len(text), maxFile)
+		return fmt.Errorf("the definitions of its %ss have %d bytes; at most %d are kept", f.Kind.Noun(), len(text), maxFile)
 	}
 
 	return store.WriteFile(s.path, append(text, '\n'), 0o600)
 }
 
 func (f *File) initMaps() {
-	if f.Tools == nil {
-		f.Tools = map[string]Pin{}
+	if f.Pins == nil {
+		f.Pins = map[string]Pin{}
 	}
 
 	if f.Waiting == nil {
 		f.Waiting = map[string]Waiting{}
 	}
+
+	if f.Texts == nil {
+		f.Texts = map[string]string{}
+	}
 }
 
 // Accept trusts blocked definitions, by name and digest. Definitions that changed since they were shown stay blocked,
-// and are returned.
-func (s *Store) Accept(shown map[string]string, now time.Time) (changed []string, err error) {
+// and are returned. With varying, the parts that changed may change again.
+func (s *Store) Accept(shown map[string]string, varying bool, now time.Time) (changed []string, err error) {
 	err = s.update(func(f *File) error {
 		changed = nil
 
@@ -293,7 +419,7 @@ func (s *Store) Accept(shown map[string]string, now time.Time) (changed []string
 				continue
 			}
 
-			f.pin(Tool{Name: name, Definition: w.Definition, Digest: w.Digest}, FromPerson, now)
+			f.accept(Item{Name: name, Definition: w.Definition, Digest: w.Digest}, varying, now)
 		}
 
 		return nil
@@ -302,13 +428,19 @@ func (s *Store) Accept(shown map[string]string, now time.Time) (changed []string
 	return changed, err
 }
 
-// Of returns the stores below dir for a server of a project, in the version with the given manifest digest.
+// Of returns the stores of tools below dir for a server of a project, one for each entry that has run, in the version with the given manifest digest.
 func Of(dir, server, project, manifest string) ([]*Store, error) {
 	list, err := readMatchingFiles(dir, func(k Key) bool { return k.Server == server && k.Project == project && k.Manifest == manifest })
 
 	var out []*Store
+
 	for _, f := range list {
-		out = append(out, Open(dir, f.Key, nil))
+		key := f.Key
+		key.Kind = Tools
+
+		if !slices.ContainsFunc(out, func(s *Store) bool { return s.key.Entry == key.Entry }) {
+			out = append(out, Open(dir, key, nil))
+		}
 	}
 
 	return out, err
@@ -318,7 +450,7 @@ func Of(dir, server, project, manifest string) ([]*Store, error) {
 // may rename its entry.
 func (s *Store) others() ([]*File, error) {
 	return readMatchingFiles(filepath.Dir(s.path), func(k Key) bool {
-		return k.Server == s.key.Server && k.Of == s.key.Of && k.Project == s.key.Project && k.Manifest != s.key.Manifest
+		return k.Server == s.key.Server && k.Of == s.key.Of && k.Project == s.key.Project && k.Kind == s.key.Kind && k.Manifest != s.key.Manifest
 	})
 }
 

@@ -20,27 +20,44 @@ type Summary struct {
 // Holds reports whether the guard holds something back.
 func (v Summary) Holds() bool { return v.TextsWait || len(v.Waiting) > 0 }
 
-// Summary reads the file. If it is damaged, everything waits.
+// Summary reads the files of all kinds. If one is damaged, everything waits.
 func (s *Store) Summary() Summary {
-	f, err := s.Read()
-	if err != nil {
-		return Summary{TextsWait: true}
-	}
-
 	var v Summary
 
-	for name, pin := range f.Tools {
-		v.Tools = append(v.Tools, name)
+	for _, kind := range Kinds() {
+		f, err := s.OfKind(kind).Read()
+		if err != nil {
+			return Summary{TextsWait: true}
+		}
+
+		v.add(f)
+	}
+
+	return v
+}
+
+func (v *Summary) add(f *File) {
+	for name, pin := range f.Pins {
+		if f.Kind == Tools {
+			v.Tools = append(v.Tools, name)
+		}
 
 		if pin.From == FromPerson && pin.Time.After(v.Accepted) {
 			v.Accepted = pin.Time
 		}
+
+		if pin.From == FromPerson && pin.Time.After(v.TextsAccepted) && f.Kind != Tools {
+			v.TextsAccepted = pin.Time
+		}
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(f.Waiting)) {
-		v.Tools = append(v.Tools, name)
 		v.Waiting = append(v.Waiting, f.Waiting[name].Digest)
-	}
 
-	return v
+		if f.Kind == Tools {
+			v.Tools = append(v.Tools, name)
+		} else {
+			v.TextsWait = true
+		}
+	}
 }

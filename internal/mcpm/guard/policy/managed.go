@@ -23,6 +23,10 @@ func (p *Policy) Manage(g *proof.GuardRules, source string, warns bool) {
 		p.setBy = map[string]string{}
 	}
 
+	if s.changes == proof.NoChanges {
+		p.Strict = true
+	}
+
 	if s.secrets != nil && *s.secrets >= p.Secrets {
 		p.Secrets = *s.secrets
 		p.setBy["secrets"] = source

@@ -37,6 +37,7 @@ const (
 // Policy applies to one server.
 type Policy struct {
 	Off       bool // The guard is disabled.
+	Strict    bool // Every change of a definition waits for the user, also a harmless one of locked code.
 	Secrets   Secrets
 	MaxResult int64 // MaxResult limits the bytes of one message from the server.
 	Timeout   time.Duration
@@ -84,6 +85,10 @@ func strictestRule(files []rules, name string) (action Action, by, source string
 // ToolRules returns a text that changes when the rules for tools do.
 func (p *Policy) ToolRules() string {
 	var b strings.Builder
+
+	if p.Strict {
+		b.WriteString("strict\n")
+	}
 
 	for _, r := range p.files {
 		if len(r.named)+len(r.all) > 0 {

@@ -21,6 +21,7 @@ const all = "*"
 type serverRules struct {
 	off       bool
 	tools     map[string]Action
+	changes   string
 	secrets   *Secrets
 	maxResult int64
 	timeout   time.Duration
@@ -166,6 +167,10 @@ func (p *Policy) applyFile(named, others *serverRules, project bool) {
 			r.all = s.tools
 		}
 
+		if s.changes != "" && (!project || s.changes == proof.NoChanges) {
+			p.Strict = s.changes == proof.NoChanges
+		}
+
 		if s.secrets != nil && (!project || *s.secrets > p.Secrets) {
 			p.Secrets = *s.secrets
 		}
@@ -195,7 +200,7 @@ func parseServerRules(raw json.RawMessage) (*serverRules, error) {
 
 	if err := d.Decode(&e); err != nil {
 		return nil, core.Errorf(core.Invalid,
-			"%s; valid settings are tools, secrets, maxResult, and timeout, or false to disable the guard", strings.TrimPrefix(err.Error(), "json: "))
+			"%s; valid settings are tools, changes, secrets, maxResult, and timeout, or false to disable the guard", strings.TrimPrefix(err.Error(), "json: "))
 	}
 
 	return rulesOf(&e)
@@ -207,7 +212,7 @@ func rulesOf(e *proof.GuardRules) (*serverRules, error) {
 		return nil, err
 	}
 
-	s := &serverRules{tools: map[string]Action{}, maxResult: maxResult, timeout: timeout}
+	s := &serverRules{tools: map[string]Action{}, changes: e.Changes, maxResult: maxResult, timeout: timeout}
 
 	for pattern, word := range e.Tools {
 		s.tools[pattern] = actions[word]

@@ -1,6 +1,26 @@
-package runcmd
+package review
 
-import "unicode"
+import (
+	"fmt"
+	"strings"
+	"unicode"
+)
+
+// Escape escapes invisible characters, and in names also characters that look like others.
+func Escape(s string, name bool) string {
+	var b strings.Builder
+
+	for _, r := range s {
+		if (name && (r < ' ' || r > '~')) || isInvisible(r) {
+			fmt.Fprintf(&b, `\u{%04X}`, r)
+			continue
+		}
+
+		b.WriteRune(r)
+	}
+
+	return b.String()
+}
 
 // isInvisible reports whether a character is invisible or misleading: control characters, direction marks, zero-width
 // characters, unusual spaces, tags, and unassigned characters.

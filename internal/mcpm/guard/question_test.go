@@ -62,23 +62,6 @@ func TestQuestionAboutNewTools(t *testing.T) {
 	}
 }
 
-// TestNoQuestionAboutChangedTools: a short question would hide what changed, or what is invisible.
-func TestNoQuestionAboutChangedTools(t *testing.T) {
-	dir := t.TempDir()
-	first := newRig(t, dir, tools(query))
-	first.ask(canAsk)
-	first.ask(listTools)
-
-	r := newRig(t, dir, tools(queryEvil, `{"name":"hide","description":"a\u202eb"}`))
-	r.ask(canAsk)
-
-	for _, tool := range []string{"query", "hide"} {
-		if got := r.ask(callOf(2, tool, "{}")); !strings.Contains(got, "was not called") {
-			t.Errorf("%s: %s", tool, got)
-		}
-	}
-}
-
 // TestToolsAfterOwnChange: tools that appear after the user changed the setup are trusted once, and changed ones are not.
 func TestToolsAfterOwnChange(t *testing.T) {
 	dir := t.TempDir()
