@@ -1,13 +1,13 @@
 package launcher
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -34,7 +34,7 @@ func (ln *Launcher) openDependencies(o *Options) (*packages.Tree, error) {
 }
 
 // useDependencies makes a server of a bundle find its packages.
-func (ln *Launcher) useDependencies(tree *packages.Tree, s *transport.Server, o Options) error {
+func (ln *Launcher) useDependencies(ctx context.Context, tree *packages.Tree, s *transport.Server, o Options) error {
 	h, err := ln.Home()
 	if err != nil {
 		return err
@@ -56,8 +56,9 @@ func (ln *Launcher) useDependencies(tree *packages.Tree, s *transport.Server, o 
 		return nil
 	}
 
-	if !tree.Note.PythonInstalled() {
-		return core.Errorf(core.NotFound, "the Python version that it was installed with no longer exists: %s", tree.Note.Python)
+	python, err := ln.Packages.PythonOf(ctx, tree.Note)
+	if err != nil {
+		return err
 	}
 
 	path := tree.Dir
@@ -71,7 +72,7 @@ func (ln *Launcher) useDependencies(tree *packages.Tree, s *transport.Server, o 
 		return slices.Contains(pythonVariables, name)
 	})
 
-	s.Command = tree.Note.Python
+	s.Command = python
 	s.Args = isolatedPythonArgs(tree.Dir, o.Bundle, s.Args)
 	s.Env = append(s.Env, "PYTHONPATH="+path)
 	s.Reads = append(s.Reads, tree.Dir)

@@ -170,7 +170,7 @@ func (in *Installed) Identity() string {
 
 // Ended tells how to find missing permissions after a server failed in its sandbox.
 func (ln *Launcher) Ended(in *Installed) {
-	ln.Report.Notef("mcpm: the server ran in a sandbox. To find missing permissions: mcpm run%s %s --learn. To add them: mcpm allow%s %s\n",
+	ln.Report.Notef("mcpm: a guess: it lacks a permission in its sandbox. To find missing permissions: mcpm run%s %s --learn. To add them: mcpm allow%s %s\n",
 		in.Project.Flag(), in.Name, in.Project.Flag(), in.Name)
 }
 

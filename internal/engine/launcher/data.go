@@ -24,6 +24,12 @@ func (ln *Launcher) withData(at sandboxpolicy.Machine, p store.Project, name cor
 		return at
 	}
 
+	if o.locked != nil { // A server of another branch was not in the lockfile when its project was moved.
+		if err := FollowFiles(h, p, name, o.locked.Of(name)); err != nil {
+			ln.Report.Warnf("cannot move the files that %s saved before its project was moved: %v", name, err)
+		}
+	}
+
 	at.Private = ln.workDir(h, p, at.Workspace, name, core.Name(m.Name), o)
 	if o.Packed == nil { // A packed project keeps no data, so authors and scans see the first start of a new user.
 		at.Kept = DataDir(h, p, name, core.Name(m.Name))
@@ -152,7 +158,7 @@ func Source(name core.Name) string {
 // files.
 func (ln *Launcher) placeDefaults(inputs []values.Input, vars map[string]string, p store.Project, name core.Name, m *manifest.Manifest, o Options) {
 	for _, in := range inputs {
-		if o.Bundle == "" && vars[in.Name] == "" && in.Type == "filepath" && in.Default != "" && filepath.IsLocal(in.Default) {
+		if o.Bundle == "" && vars[in.Name] == "" && in.Type == "filepath" && filepath.IsLocal(in.Default) && !strings.HasPrefix(in.Default, "${") {
 			vars[in.Name] = ln.placeDefault(in, p, name, m, o)
 		}
 	}

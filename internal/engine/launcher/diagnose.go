@@ -34,7 +34,7 @@ func (ln *Launcher) Diagnose(ctx context.Context, in *Installed, a Attempt) (rea
 	}
 
 	if len(names) > 0 {
-		reasons = append(reasons, fmt.Sprintf("It has no value for %s. To set one: mcpm config%s %s", core.Some(names, maxNamed), in.Project.Flag(), in.Name))
+		reasons = append(reasons, fmt.Sprintf("Guess: it lacks a value for %s. To set one: mcpm config%s %s", core.Some(names, maxNamed), in.Project.Flag(), in.Name))
 	}
 
 	if w := ln.watchStart(ctx, in, a); w != nil && w.report != nil {
@@ -108,9 +108,13 @@ func (w *watched) lacking() *learn.Learned {
 	return lackingIn(w.seen.Learned(w.at, nil), w.at, w.Server.Sandbox)
 }
 
-// reasons describes what the server did not get.
+// reasons returns what the server wrote, and then what it did not get.
 func (w *watched) reasons(in *Installed) (reasons []string) {
 	s := w.Server
+
+	if w.report.LastLine != "" && len(w.Secrets) == 0 { // The line could contain a secret.
+		reasons = append(reasons, "It wrote: "+human.Shorten(w.report.LastLine, maxLastLine))
+	}
 
 	sought := slices.DeleteFunc(w.seen.Sought(s.Dir), func(name string) bool {
 		_, err := os.Lstat(filepath.Join(s.Dir, name))
@@ -120,18 +124,14 @@ func (w *watched) reasons(in *Installed) (reasons []string) {
 	switch {
 	case len(sought) == 0:
 	case s.Dir == w.at.Workspace:
-		reasons = append(reasons, "It looked for "+core.Some(sought, maxNamed)+", which this project does not have.")
+		reasons = append(reasons, "Guess: it looked for "+core.Some(sought, maxNamed)+", which this project does not have.")
 	default:
-		reasons = append(reasons, "It looked for "+core.Some(sought, maxNamed)+" in its working directory. To let it work in the project: "+
+		reasons = append(reasons, "Guess: it looked for "+core.Some(sought, maxNamed)+" in its working directory. To let it work in the project: "+
 			in.allowCommand("write=."))
 	}
 
 	if lacking := w.lacking().Allow(); lacking != "" {
-		reasons = append(reasons, "The sandbox refused it something. To allow that: mcpm allow"+in.Project.Flag()+" "+in.Name.String()+lacking)
-	}
-
-	if w.report.LastLine != "" && len(w.Secrets) == 0 { // The line could contain a secret.
-		reasons = append(reasons, "It wrote: "+human.Shorten(w.report.LastLine, maxLastLine))
+		reasons = append(reasons, "Guess: it needs something that the sandbox refused. To allow that: mcpm allow"+in.Project.Flag()+" "+in.Name.String()+lacking)
 	}
 
 	return reasons

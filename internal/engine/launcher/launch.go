@@ -166,6 +166,7 @@ func (ln *Launcher) launch(ctx context.Context, p store.Project, name core.Name,
 	browser := ln.chooseBrowser(inputs, vars, o.Confined)
 	workspace := ln.workspaceOf(p, o)
 	ln.placeDefaults(inputs, vars, p, name, m, o)
+	ln.fillDefaults(inputs, vars, m, workspace)
 	ln.addPlaces(vars, spec, workspace, o.Bundle)
 
 	l, missing, err := manifest.Launch(m, spec, vars)
@@ -195,11 +196,11 @@ func (ln *Launcher) launch(ctx context.Context, p store.Project, name core.Name,
 		Headers:   l.Headers,
 		AllowHTTP: o.AllowHTTP,
 	}
-	if err := ln.useLocked(spec, out.Server, o); err != nil {
+	if err := ln.useLocked(ctx, spec, out.Server, o); err != nil {
 		return nil, err
 	}
 
-	if err := ln.useDependencies(tree, out.Server, o); err != nil {
+	if err := ln.useDependencies(ctx, tree, out.Server, o); err != nil {
 		return nil, err
 	}
 
@@ -266,7 +267,7 @@ func (o Options) mergeValues(stored map[string]store.Value) map[string]store.Val
 }
 
 // useLocked makes an installed server start from its locked files.
-func (ln *Launcher) useLocked(spec manifest.ServerSpec, s *transport.Server, o Options) error {
+func (ln *Launcher) useLocked(ctx context.Context, spec manifest.ServerSpec, s *transport.Server, o Options) error {
 	if o.files() == nil {
 		return nil
 	}
@@ -275,7 +276,7 @@ func (ln *Launcher) useLocked(spec manifest.ServerSpec, s *transport.Server, o O
 		return ln.startArchive(o.files(), p, s, o.Confined)
 	}
 
-	return ln.startPinned(o.files(), s, o.Confined)
+	return ln.startPinned(ctx, o.files(), s, o.Confined)
 }
 
 // confine adds the sandbox or container.

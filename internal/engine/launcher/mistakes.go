@@ -1,6 +1,7 @@
 package launcher
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -39,6 +40,10 @@ func RunnerOf(dir, command string) string {
 func (in *Installed) StartError(s *transport.Server, err error) error {
 	if e, ok := errors.AsType[*core.Error](err); ok && in.Packed != nil && s != nil {
 		stripStorePaths(e, s)
+	}
+
+	if e, ok := errors.AsType[*core.Error](err); ok && e.Kind == core.Unavailable {
+		e.Hint = cmp.Or(Guess(e), e.Hint)
 	}
 
 	if s == nil || core.KindOf(err) != core.NotFound {

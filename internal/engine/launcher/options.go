@@ -47,15 +47,14 @@ func (ln *Launcher) withOptions(
 	stored = at.WithOptions(stored, chosen)
 
 	for name, text := range chosen.Settings() {
-		variable := strings.TrimSuffix(strings.TrimPrefix(text, "${"), "}")
 		local := slices.ContainsFunc(inputs, func(in values.Input) bool { return in.Name == name && in.FromEnv })
 
-		namesOther := text == "${"+variable+"}" && variable != name
+		namesOther := manifest.Personal(text) && text != "${"+name+"}"
 		if !local || !namesOther || stored[name].Set() {
 			continue
 		}
 
-		if v := ln.Given(variable); v != "" {
+		if v := ln.fillVariables(at, text); v != "" {
 			stored[name] = store.Value{Text: v, Plain: true, Entry: true}
 		}
 	}
@@ -63,7 +62,9 @@ func (ln *Launcher) withOptions(
 	repeated := o.Chosen != nil && o.locked != nil
 
 	for _, in := range inputs { // Warn of missing optional values. Missing required values cause an error later.
-		expected := manifest.Personal(chosen.Values[in.Name]) && !in.Required
+		text := cmp.Or(chosen.Values[in.Name], chosen.Env[in.Name])
+
+		expected := manifest.Personal(text) && !in.Required && !strings.Contains(text, ":-")
 		if !expected || repeated {
 			continue
 		}
@@ -83,6 +84,43 @@ func (ln *Launcher) withOptions(
 	}
 
 	return stored, args, nil
+}
+
+// fillVariables returns a text of the options with the values of the environment, or "" if a variable without a default has none.
+func (ln *Launcher) fillVariables(at store.Places, text string) string {
+	complete := true
+
+	text = manifest.ExpandOptions(text, func(name, fallback string, optional bool) string {
+		if reference := "${" + name + "}"; !manifest.Personal(reference) {
+			return at.Fill(reference)
+		}
+
+		value := cmp.Or(ln.Given(name), at.Fill(fallback))
+		complete = complete && (value != "" || optional)
+
+		return value
+	})
+	if !complete {
+		return ""
+	}
+
+	return text
+}
+
+// fillDefaults gives the settings of a package without a hub the defaults of its options, as in ${NAME:-default}. The sandbox
+// needs them as values, because permissions name these settings.
+func (ln *Launcher) fillDefaults(inputs []values.Input, vars map[string]string, m *manifest.Manifest, workspace string) {
+	if kind, _ := core.Name(m.Name).Package(); kind == "" || kind == core.MCPBPackage {
+		return
+	}
+
+	at := store.Places{Workspace: workspace, Home: ln.UserHome}
+
+	for _, in := range inputs {
+		if vars[in.Name] == "" && in.Default != "" {
+			vars[in.Name] = at.Fill(in.Default)
+		}
+	}
 }
 
 // reveal returns the text of stored values. Without a place for secrets, only plain values exist.

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
@@ -29,9 +30,31 @@ func (ln *Launcher) useRuntime(ctx context.Context, name core.Name, m *manifest.
 		}
 	}
 
+	if o.files() != nil && s.Command == "node" {
+		node, err := ln.Packages.NodeOf(ctx, o.files(), cmp.Or(m.Engines[toolchain.Node], s.Runtime))
+		if err != nil {
+			return err
+		}
+
+		if node != "" {
+			ln.useNode(s, node)
+			return nil
+		}
+	}
+
 	ln.chooseRuntime(ctx, name, m, s)
 
 	return nil
+}
+
+// useNode starts a server with a certain Node.js. The sandbox hides the home of mcpm, so it has to show one that is kept there.
+func (ln *Launcher) useNode(s *transport.Server, node string) {
+	s.Command = node
+	s.Env = withPath(s.Env, filepath.Dir(node))
+
+	if h, err := ln.Home(); err == nil && paths.Within(h.Dir, node) {
+		s.Reads = append(s.Reads, filepath.Dir(node))
+	}
 }
 
 // useLockedRuntime also puts the runtime into PATH, since many servers start node or python themselves.

@@ -1,6 +1,7 @@
 package launcher
 
 import (
+	"context"
 	"fmt"
 	"runtime"
 	"strings"
@@ -18,7 +19,7 @@ import (
 
 // startPinned makes a server start from the store instead of with npx or uvx, without a network. It fails with NotFound
 // if the package is not installed, and with Integrity if files were changed.
-func (ln *Launcher) startPinned(e *store.Locked, s *transport.Server, confined bool) error {
+func (ln *Launcher) startPinned(ctx context.Context, e *store.Locked, s *transport.Server, confined bool) error {
 	r, ok, err := manifest.RunnerOf(s.Command, s.Args)
 	if err != nil {
 		return err
@@ -43,11 +44,10 @@ func (ln *Launcher) startPinned(e *store.Locked, s *transport.Server, confined b
 		return startNPM(doc, r, s, kept)
 	}
 
-	if !tree.Note.PythonInstalled() {
-		return core.Errorf(core.NotFound, "the Python version that it was installed with no longer exists: %s", tree.Note.Python)
+	s.Command, err = ln.Packages.PythonOf(ctx, tree.Note)
+	if err != nil {
+		return err
 	}
-
-	s.Command = tree.Note.Python
 
 	return startPyPI(r, s, kept)
 }

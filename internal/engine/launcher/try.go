@@ -99,7 +99,7 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 			e.Hint = otherRuntimeHint(l.Server.Command)
 
 			if WritesItself(e) {
-				e.Hint = "it tries to change its own files, which are locked. Look in its README for a setting that moves its logs or data elsewhere"
+				e.Hint = "a guess: it tries to change its own files, which are locked. Look in its README for a setting that moves its logs or data elsewhere"
 			}
 		}
 

@@ -138,9 +138,7 @@ func (pm *Manager) installedHere(art *store.Artifact) bool {
 		return false
 	}
 
-	note, err := h.Trees().Note(art.Tree.ID(store.Platform))
-
-	return err == nil && treeUsable(note)
+	return pm.treeUsable(context.Background(), h, art)
 }
 
 // LostRuntime reports whether an installed package cannot start because Node.js or its Python was removed. Installing it
@@ -149,6 +147,10 @@ func (pm *Manager) LostRuntime(e *store.Locked) bool {
 	return slices.ContainsFunc(e.Artifacts, func(art store.Artifact) bool {
 		if art.Tree == nil || art.Type != model.RegistryTypeNPM {
 			return art.Tree != nil && art.Type == model.RegistryTypePyPI && !pm.installedHere(&art)
+		}
+
+		if !pm.installedHere(&art) {
+			return true
 		}
 
 		_, err := exec.LookPath(toolchain.Node)

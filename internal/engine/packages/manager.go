@@ -401,7 +401,12 @@ func (pm *Manager) verifyTrees(e *store.Locked, whole bool) error {
 			continue
 		}
 
-		if _, err := pm.OpenArtifact(art, whole); err != nil {
+		t, err := pm.OpenArtifact(art, whole)
+		if err != nil {
+			return err
+		}
+
+		if err := pm.checkRuntime(context.Background(), art, t); err != nil {
 			return err
 		}
 	}

@@ -47,7 +47,7 @@ func (pm *Manager) fetchTree(ctx context.Context, h store.Home, art *store.Artif
 		return err
 	}
 
-	if err == nil && treeUsable(have) { // Files are verified when they are used, and never replaced silently.
+	if err == nil && pm.treeUsable(ctx, h, art) { // Files are verified when they are used, and never replaced silently.
 		return recordFiles(art, trees, id, have)
 	}
 
@@ -108,6 +108,10 @@ func (pm *Manager) fillTree(
 
 	if strings.HasSuffix(note.Platform, unbuilt) {
 		id += unbuilt
+	}
+
+	if art.Type == model.RegistryTypeNPM && r == nil {
+		pm.noteNode(ctx, &note, b.Dir(), id)
 	}
 
 	// The digest in the lockfile comes from the machine that created it. Another machine may get different files of the same
@@ -199,17 +203,17 @@ type TreeNote struct {
 	Python   string `json:"python,omitempty"` // Python is the interpreter for which it was installed.
 	Digest   string `json:"digest,omitempty"` // Digest identifies the files, so that another project need not read their list. Older notes lack it.
 
+	Node      string `json:"node,omitempty"`      // Node is the machine's Node.js at the installation. Older notes lack it.
+	NodeMajor int    `json:"nodeMajor,omitempty"` // NodeMajor is its major version.
+
 	Runtime *store.Runtime `json:"runtime,omitempty"` // Runtime is set if the tree is Node.js or Python itself.
 }
 
-// treeUsable reports whether the Python interpreter that a tree's note names, if any, still exists.
-func treeUsable(note string) bool {
-	var n TreeNote
-	return json.Unmarshal([]byte(note), &n) == nil && n.PythonInstalled()
+// treeUsable reports whether the store has the tree of a package, and this machine a runtime for it.
+func (pm *Manager) treeUsable(ctx context.Context, h store.Home, art *store.Artifact) bool {
+	t := pm.storedTree(h, art)
+	return t != nil && t.Note.Platform != "" && pm.checkRuntime(ctx, art, t) == nil
 }
-
-// PythonInstalled reports whether the interpreter for which the packages were installed, if any, still exists.
-func (n TreeNote) PythonInstalled() bool { return n.Python == "" || isRegular(n.Python) }
 
 func isRegular(path string) bool {
 	info, err := os.Stat(path)

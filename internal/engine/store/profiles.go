@@ -52,6 +52,28 @@ func SplitProfileKey(key string) (profile, input string) {
 	return "", key
 }
 
+// IsInternalKey reports whether the name of a stored value is one that mcpm made up, as for a profile or a sign-in. Messages do not
+// show such names.
+func IsInternalKey(key string) bool { return strings.Contains(key, ":") }
+
+// DescribeKey returns what a stored value is called in messages, such as "SHOP_NAME in the profile staging".
+func DescribeKey(key string) string {
+	profile, input := SplitProfileKey(key)
+
+	switch {
+	case strings.HasPrefix(input, "oauth:"):
+		input = "the sign-in"
+	case IsInternalKey(input):
+		input = "a setting"
+	}
+
+	if profile == "" {
+		return input
+	}
+
+	return input + " in the profile " + profile
+}
+
 // Profiles returns the sorted names of the profiles among the values of a server, after DefaultProfile.
 func Profiles(stored map[string]Value) []string {
 	names := map[string]bool{}

@@ -21,6 +21,10 @@ func (h Home) Remember(p Project) error {
 		return nil
 	}
 
+	if err := h.Identify(p.Owner().Dir); err != nil {
+		return err
+	}
+
 	unlock, err := h.Lock("projects")
 	if err != nil {
 		return err
@@ -47,7 +51,11 @@ func (h Home) Projects() ([]Project, error) {
 	}
 
 	all := []Project{h.Global()}
-	for _, dir := range dirs {
+	for i, dir := range dirs {
+		if slices.Contains(dirs[:i], dir) { // A project was moved to the path of a deleted one.
+			continue
+		}
+
 		if filepath.Dir(dir) != h.TriedDir() { // Servers that were only tried are left out, so their files can be collected.
 			all = append(all, Project{Dir: dir})
 		}

@@ -13,6 +13,9 @@ const (
 	Refused   = "run:never" // Refused stores the permissions that the user does not want to be asked about again.
 )
 
+// All stands for everything that is stored for a server, in mcpm config --unset.
+const All = "all"
+
 // List returns a stored list.
 func List(stored map[string]store.Value, name string) []string {
 	return ListOf(stored[name].Text)

@@ -3,9 +3,11 @@ package manifest
 import (
 	"bytes"
 	"maps"
+	"strings"
 
 	"github.com/mcphub/mcphub/internal/format/manifest/edit"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
 // Options are what a project chose for one of its dependencies. They are shared with everyone who has the project, so
@@ -53,9 +55,27 @@ func (o *Options) Settings() map[string]string {
 	return all
 }
 
+// optionVariableRE is variableRE with an optional default, which may begin in the project or the home directory.
+var optionVariableRE = lazyregexp.New(`\$?\$\{([A-Za-z_][A-Za-z0-9_.-]*)(:-(?:[^{}]|\$\{(?:HOME|workspace)\})*)?\}`)
+
+// ExpandOptions is Expand for a text of Options, which may also have ${NAME:-default}. optional says whether it has that form.
+func ExpandOptions(text string, get func(name, fallback string, optional bool) string) string {
+	if !strings.Contains(text, "${") {
+		return text
+	}
+
+	return optionVariableRE.ReplaceAllStringFunc(text, func(found string) string {
+		if strings.HasPrefix(found, "$$") {
+			return found[1:]
+		}
+
+		return get(strings.Cut(found[2:len(found)-1], ":-"))
+	})
+}
+
 // Personal reports whether a text of Options refers to a value that each user provides.
 func Personal(text string) (personal bool) {
-	Expand(text, func(name string) string {
+	ExpandOptions(text, func(name, _ string, _ bool) string {
 		personal = personal || (name != "workspace" && name != "HOME")
 		return ""
 	})

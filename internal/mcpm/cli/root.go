@@ -57,6 +57,10 @@ var withFullNames = []string{"run", "gateway", "mcp", "ci", "migrate", "export",
 // withProfile are the commands that can start servers with the values of a profile.
 var withProfile = []string{"run", "gateway", "tools", "call", "test"}
 
+// leavingEntries are the commands that do not correct the path of mcpm in entries on their own: applications start them, or they
+// report on entries.
+var leavingEntries = []string{"run", "gateway", "mcp", "status", "doctor", "hosts"}
+
 // Main runs mcpm with the given arguments and returns its exit code.
 func Main(ctx context.Context, env *app.Env, args []string) int {
 	a := app.NewApp(env)
@@ -101,6 +105,10 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 
 		err := begin(c, args)
 		if err == nil {
+			err = followMoves(a, c)
+		}
+
+		if err == nil {
 			a.UpdateManaged(c.Context(), c)
 			keepFlags(a, root, from)
 			shortenNames(a, c)
@@ -139,11 +147,37 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 	return app.CodeOf(err)
 }
 
-// shortenNames makes the messages and tables of a command use short names.
-func shortenNames(a *app.App, c *cobra.Command) {
+// followMoves catches up with a move of the project or of mcpm, before a command reads what is stored for them.
+func followMoves(a *app.App, c *cobra.Command) error {
+	top := topCommand(c)
+	if top.GroupID == "" || top.GroupID == groupAccount {
+		return nil
+	}
+
+	if err := a.FollowProject(c.Context()); err != nil {
+		return err
+	}
+
+	dryRun, _ := c.Flags().GetBool("dry-run")
+	if !dryRun && !slices.Contains(leavingEntries, top.Name()) {
+		a.FollowProgram()
+	}
+
+	return nil
+}
+
+// topCommand returns the command below the root that c belongs to.
+func topCommand(c *cobra.Command) *cobra.Command {
 	for c.HasParent() && c.Parent().HasParent() {
 		c = c.Parent()
 	}
+
+	return c
+}
+
+// shortenNames makes the messages and tables of a command use short names.
+func shortenNames(a *app.App, c *cobra.Command) {
+	c = topCommand(c)
 
 	if !a.JSON && c.GroupID != groupPublish && !slices.Contains(withFullNames, c.Name()) {
 		a.IO.ShortNames = func() func(string) string { return a.ShortNames() }

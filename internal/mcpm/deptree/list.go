@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/format/manifest"
@@ -27,6 +28,7 @@ type Row struct {
 	Tokens   int       `json:"tokens,omitempty"`   // Tokens is the estimate for the definitions of the tools.
 	Member   string    `json:"member,omitempty"`   // Member is the directory of the workspace member that depends on it.
 	Disabled bool      `json:"disabled,omitempty"` // Disabled means that the user has switched the server off.
+	launcher.Marks
 }
 
 // Rows returns the servers as a flat list, sorted by name.

@@ -32,6 +32,7 @@ type Doctor struct {
 	Admission *admission.Checker
 
 	Registrar     func(dryRun bool) (*hostconfig.Registrar, error)
+	Follow        func(ctx context.Context, dir string) error // Follow gives a moved project what is stored for its former path.
 	WithoutHub    func() bool
 	LockedHub     func() string // LockedHub returns the hub that the lockfile uses, or "".
 	LinuxProgram  func(context.Context) ([]byte, error)

@@ -31,7 +31,7 @@ func (d *Doctor) Repair(ctx context.Context, found []Finding) (done []string) {
 	}
 
 	if hasFix(found, fixHosts) {
-		done = append(done, d.repairHosts()...)
+		done = append(done, d.repairHosts(ctx)...)
 	}
 
 	for _, line := range done {
@@ -47,7 +47,7 @@ func hasFix(found []Finding, fix string) bool {
 
 // repairHosts restores the entries of mcpm in the files of AI applications, like mcpm install. It keeps what users added
 // to them, and the backup from before the first entry.
-func (d *Doctor) repairHosts() (done []string) {
+func (d *Doctor) repairHosts(ctx context.Context) (done []string) {
 	fail := func(err error) []string {
 		d.Report.Warnf("the AI applications were not repaired: %v", err)
 		return done
@@ -61,6 +61,25 @@ func (d *Doctor) repairHosts() (done []string) {
 	m, err := d.readHostRecords(r)
 	if err != nil {
 		return fail(err)
+	}
+
+	done, err = d.followMoves(ctx, m)
+	if err != nil {
+		return fail(err)
+	}
+
+	m, err = d.readHostRecords(r)
+	if err != nil {
+		return fail(err)
+	}
+
+	missing, err := d.missingEntries(m)
+	if err != nil {
+		return fail(err)
+	}
+
+	for _, f := range missing {
+		m.recorded[place{f.Project, f.Server}] = nil
 	}
 
 	tell := func(changes []hostconfig.Change) {
@@ -78,7 +97,7 @@ func (d *Doctor) repairHosts() (done []string) {
 	byDir := map[string]place{}
 
 	for _, at := range places {
-		if projectDeleted(at.project) {
+		if projectDeleted(at.project) || m.dropped(at) {
 			changes, err := r.Unregister(at.project, []core.Name{at.name})
 			if err != nil {
 				return fail(err)

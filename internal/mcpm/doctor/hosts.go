@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -39,6 +38,7 @@ type hostRecords struct {
 	recorded map[place][]string          // recorded lists, for each server, the applications to which mcpm added it.
 	edited   map[string]map[place]string // edited has the entries of mcpm that were edited by hand, by application.
 	gone     map[string]map[place]bool   // gone has the entries that were deleted, by application.
+	moved    map[string]string           // moved has the new directory of each missing project that was searched for, or "".
 	global   store.Project
 	home     store.Home
 }
@@ -51,6 +51,7 @@ func (d *Doctor) readHostRecords(r *hostconfig.Registrar) (*hostRecords, error) 
 		recorded: map[place][]string{},
 		edited:   map[string]map[place]string{},
 		gone:     map[string]map[place]bool{},
+		moved:    map[string]string{},
 		global:   r.Home.Global(),
 		home:     r.Home,
 	}
@@ -171,9 +172,16 @@ func (d *Doctor) hosts(context.Context) []Finding {
 		without []string
 	)
 
+	missing, err := d.missingEntries(m)
+	if err != nil {
+		return []Finding{{Name: "records", Status: Problem, Text: err.Error()}}
+	}
+
 	found := r.Found()
 	for _, h := range found {
-		list := d.host(h, r.Env, m)
+		lacking := slices.DeleteFunc(slices.Clone(missing), func(f Finding) bool { return f.Name != h.Name })
+
+		list := d.host(h, r.Env, m, slices.Concat(lacking, d.projectEntries(h, r.Env, m)))
 		if len(list) == 0 {
 			without = append(without, h.Name)
 		}
@@ -192,8 +200,8 @@ func (d *Doctor) hosts(context.Context) []Finding {
 	return out
 }
 
-// host compares the entries of one AI application with the installed servers.
-func (d *Doctor) host(h hosts.Host, env hosts.Env, m *hostRecords) []Finding {
+// host compares the entries of one AI application with the installed servers. out has its findings so far.
+func (d *Doctor) host(h hosts.Host, env hosts.Env, m *hostRecords, out []Finding) []Finding {
 	path := h.UserPath(env)
 	if path == "" {
 		return nil
@@ -218,8 +226,6 @@ func (d *Doctor) host(h hosts.Host, env hosts.Env, m *hostRecords) []Finding {
 		return []Finding{say(Problem, "", hint, "%s cannot be read: %v", path, err)}
 	}
 
-	var out []Finding
-
 	seen := map[place]bool{}
 
 	for _, key := range slices.Sorted(maps.Keys(entries)) {
@@ -241,14 +247,14 @@ func (d *Doctor) host(h hosts.Host, env hosts.Env, m *hostRecords) []Finding {
 				hint = "mcpm doctor --fix"
 			}
 
-			out = append(out, say(Problem, fix, hint, "%q starts %s, %s", phrase.Short(key), phrase.Short(command), why))
+			out = append(out, say(Problem, fix, hint, "%q starts %s, %s", phrase.Short(key), phrase.Short(command), why).about(at))
 
 			continue
 		}
 
 		if members := hosts.Misplaced(h, entries[key]); len(members) > 0 {
 			out = append(out, say(Problem, fix, "mcpm doctor --fix",
-				"%q has both a command and settings of a remote server (%s); %s may reject the whole file", phrase.Short(key), strings.Join(members, ", "), h.Name))
+				"%q has both a command and settings of a remote server (%s); %s may reject the whole file", phrase.Short(key), strings.Join(members, ", "), h.Name).about(at))
 
 			continue
 		}
@@ -257,16 +263,25 @@ func (d *Doctor) host(h hosts.Host, env hosts.Env, m *hostRecords) []Finding {
 		switch {
 		case err != nil:
 			out = append(out, say(Problem, "", "restore the lockfile from version control", "%q: %v", phrase.Short(key), err))
-		case !have && projectDeleted(at.project):
+		case projectDeleted(at.project) && d.movedTo(m, at.project) != "":
+			out = append(out, say(Notice, fix, "mcpm doctor --fix",
+				"%q starts %s%s, which is now %s", phrase.Short(key), at.name, projectPhrase(at.project), d.movedTo(m, at.project)).about(at))
+		case projectDeleted(at.project):
 			hint := "remove the entry"
 			if fix != "" {
 				hint = "mcpm doctor --fix"
 			}
 
-			out = append(out, say(Problem, fix, hint, "%q starts %s%s, which no longer exists", phrase.Short(key), at.name, projectPhrase(at.project)))
+			out = append(out, say(Problem, fix, hint, "%q starts %s%s, which no longer exists", phrase.Short(key), at.name, projectPhrase(at.project)).about(at))
 		case !have:
-			out = append(out, say(Problem, "", "mcpm install "+d.projectFlags(at.project)+at.name.String()+", or remove the entry",
-				"%q starts %s, which is not installed%s", phrase.Short(key), at.name, strings.TrimSuffix(projectPhrase(at.project), forAllProjects)))
+			hint := "mcpm doctor --fix"
+			if fix == "" || !m.dropped(at) {
+				hint = "mcpm install " + d.projectFlags(at.project) + at.name.String() + ", or remove the entry"
+				fix = ""
+			}
+
+			out = append(out, say(Problem, fix, hint,
+				"%q starts %s, which is not installed%s", phrase.Short(key), at.name, strings.TrimSuffix(projectPhrase(at.project), forAllProjects)).about(at))
 		case fix != "" && at.project.Global && !slices.Contains(hosts.Runs(h, entries[key]), "-g"):
 			out = append(out, say(Notice, fix, "mcpm doctor --fix", "%q has no -g, so a project with its own %s would replace it", phrase.Short(key), at.name))
 		}
@@ -282,7 +297,7 @@ func (d *Doctor) host(h hosts.Host, env hosts.Env, m *hostRecords) []Finding {
 			out = append(out, say(Notice, "", "mcpm hosts sync --force"+d.syncFlags(at.project),
 				"%q was edited by hand and no longer runs %s%s", phrase.Short(key), at.name, projectPhrase(at.project)))
 		} else if m.gone[h.ID][at] { // An entry that is neither edited nor deleted is in the project's own file for the application.
-			out = append(out, say(Notice, fixHosts, "mcpm doctor --fix", "the entry of %s%s is missing", at.name, projectPhrase(at.project)))
+			out = append(out, missingEntry(h, at))
 		}
 	}
 
@@ -297,8 +312,7 @@ func (d *Doctor) host(h hosts.Host, env hosts.Env, m *hostRecords) []Finding {
 
 // projectDeleted reports whether the directory of a project was deleted.
 func projectDeleted(p store.Project) bool {
-	_, err := os.Stat(p.Dir)
-	return !p.Global && errors.Is(err, fs.ErrNotExist)
+	return !p.Global && store.Missing(p.Dir)
 }
 
 // parseEntry parses an entry that runs mcpm: the server, its project, and the program.

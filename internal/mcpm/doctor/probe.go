@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/sandboxcheck"
@@ -32,6 +34,9 @@ type Finding struct {
 	Text   string              `json:"text"`
 	Hint   string              `json:"hint,omitempty"`
 	Fix    string              `json:"fix,omitempty"` // Fix is what --fix can repair: store or hosts.
+
+	Project store.Project `json:"-"` // Project and Server are set if the finding is about the entry of a server.
+	Server  core.Name     `json:"-"`
 }
 
 // probe checks one part of the machine without changing anything. If it does not stop with its context, doctor

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/human"
 )
@@ -85,6 +86,9 @@ func (d *Doctor) checkStoredFiles(h store.Home, p store.Project, name core.Name,
 	he := (*core.Error)(nil)
 	switch {
 	case !errors.As(err, &he):
+	case errors.Is(err, packages.ErrRuntimeChanged):
+		f.Fix = fixStore
+		f.Hint = he.Hint
 	case he.Kind == core.NotFound:
 		f.Status = Notice
 		f.Fix = fixStore

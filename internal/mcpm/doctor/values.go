@@ -7,6 +7,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
+	"github.com/mcphub/mcphub/internal/mcpm/phrase"
 	"github.com/mcphub/mcphub/internal/mcpm/secret"
 )
 
@@ -35,11 +36,16 @@ func (d *Doctor) damagedValues(ctx context.Context, h store.Home) []Finding {
 			continue
 		}
 
+		profile, input := store.SplitProfileKey(v.Input)
+		if store.IsInternalKey(input) {
+			continue
+		}
+
 		out = append(out, Finding{
 			Name:   v.Server.String(),
 			Status: Problem,
-			Text:   v.Input + projectPhrase(v.Project) + " has a wrong value: it " + wrong,
-			Hint:   "mcpm config " + d.projectFlags(v.Project) + v.Server.String() + " --set " + v.Input,
+			Text:   store.DescribeKey(v.Input) + projectPhrase(v.Project) + " has a wrong value: it " + wrong,
+			Hint:   "mcpm config " + d.projectFlags(v.Project) + v.Server.String() + phrase.Prefixed(" --profile ", profile) + " --set " + input,
 		})
 	}
 

@@ -22,6 +22,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/manifest/workspace"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 )
 
@@ -360,4 +361,20 @@ func (l Log) path(n int) string { return filepath.Join(l.dir, strconv.Itoa(n)+".
 
 func errCannotSave(err error) error {
 	return core.Errorf(core.Unavailable, "cannot save the history of this project: %v", err).WithHint("check the permissions of MCPM_HOME").WithCause(err)
+}
+
+// Move gives the generations of a project to its new path. They replace those of a deleted project at that path.
+func Move(h store.Home, m store.Move) error {
+	from := Of(h, store.Project{Dir: m.From}).dir
+	to := Of(h, store.Project{Dir: m.To}).dir
+
+	if store.Missing(from) {
+		return nil
+	}
+
+	if err := os.RemoveAll(to); err != nil {
+		return err
+	}
+
+	return atomicfile.Move(from, to)
 }

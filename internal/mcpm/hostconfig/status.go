@@ -1,6 +1,7 @@
 package hostconfig
 
 import (
+	"encoding/json"
 	"os"
 	"slices"
 
@@ -56,6 +57,10 @@ func (r *Registrar) Files(projects ...store.Project) ([]File, error) {
 				continue
 			}
 
+			if !f.Found && !f.Takes && sharesFile(h, p.Path, r.Env) { // The file is no sign of this application.
+				continue
+			}
+
 			own := File{Host: h, Scope: hosts.Project, Path: p.Path, Found: true}
 			own.countEntries(rec.Files[p.Path], keys)
 			out = append(out, own)
@@ -63,6 +68,12 @@ func (r *Registrar) Files(projects ...store.Project) ([]File, error) {
 	}
 
 	return out, nil
+}
+
+// sharesFile reports whether an application uses the project file of one that comes before it, as VS Code Insiders does.
+func sharesFile(h hosts.Host, path string, env hosts.Env) bool {
+	first := slices.IndexFunc(hosts.All(), func(other hosts.Host) bool { return other.ProjectPath(env) == path })
+	return first >= 0 && hosts.All()[first].ID != h.ID
 }
 
 // countEntries reads the file. It does not count recorded entries that the file no longer has.
@@ -90,6 +101,10 @@ func (f *File) countEntries(rec *hostrecord.File, keys []string) {
 			e = rec.Entries[key]
 		}
 
+		if e.Server == "" && f.Scope == hosts.Project && len(keys) > 0 { // The entry came with a clone or another branch.
+			e = hostrecord.Entry{Server: sharedServer(f.Host, value), Project: keys[0]}
+		}
+
 		i := slices.Index(keys, e.Project)
 		switch {
 		case e.Server == "" || !hostrecord.Runs(f.Host, value, e.Server):
@@ -104,6 +119,21 @@ func (f *File) countEntries(rec *hostrecord.File, keys []string) {
 	for _, names := range f.Servers {
 		slices.Sort(names)
 	}
+}
+
+// sharedServer returns the server that an entry in a project's file runs with the mcpm on PATH, or "".
+func sharedServer(h hosts.Host, value json.RawMessage) core.Name {
+	line := hosts.Runs(h, value)
+	if len(line) < 3 || line[0] != "mcpm" || slices.Contains(line, "-g") {
+		return ""
+	}
+
+	name, err := core.ParseLocalName(line[2])
+	if err != nil {
+		return ""
+	}
+
+	return name
 }
 
 func isFile(path string) bool {

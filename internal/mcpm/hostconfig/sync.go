@@ -1,10 +1,7 @@
 package hostconfig
 
 import (
-	"errors"
-	"io/fs"
 	"maps"
-	"os"
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -50,10 +47,7 @@ func (r *Registrar) Sync(wants ...Want) ([]Change, error) {
 
 		for _, w := range wants {
 			if f.Own == "" && !w.Project.Global {
-				f.Follow(w.Project.Key(), w.Servers, func(dir string) bool {
-					_, err := os.Stat(dir)
-					return errors.Is(err, fs.ErrNotExist)
-				})
+				f.Follow(w.Project.Key(), w.Servers, store.Missing)
 			}
 
 			if !r.Returning {
@@ -121,12 +115,7 @@ func (r *Registrar) Recorded() ([]Want, error) {
 	var out []Want
 
 	for _, dir := range slices.Sorted(maps.Keys(servers)) {
-		w := Want{store.ProjectAt(dir), slices.Sorted(maps.Keys(servers[dir]))}
-		if dir == "" {
-			w.Project = r.Home.Global()
-		}
-
-		out = append(out, w)
+		out = append(out, Want{r.projectAt(dir), slices.Sorted(maps.Keys(servers[dir]))})
 	}
 
 	return out, nil

@@ -27,6 +27,10 @@ func (im *Importer) lostSettings(it *Item, k *onhub.Known, key string) (notes []
 		notes = append(notes, "not imported: "+core.List(gone))
 	}
 
+	if len(it.Filled) > 0 {
+		notes = append(notes, "read from your environment now, not at each start: "+core.List(it.Filled))
+	}
+
 	for _, name := range []string{"envFile", "env_keys", "env_vars"} {
 		if kept[name] != nil && slices.Contains(it.Unread, name) {
 			notes = append(notes, name+" stays in the entry; in the sandbox, the server only gets the variables that it declares")

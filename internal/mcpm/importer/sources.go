@@ -144,7 +144,7 @@ func (im *Importer) readFile(from string) ([]*Source, error) {
 			continue
 		}
 
-		found, err := migrate.FromHost(h, text)
+		found, err := im.references().FromHost(h, text)
 		if err != nil {
 			return nil, core.Errorf(core.KindOf(err), "%s: %s", path, err.Error())
 		}
@@ -210,7 +210,7 @@ func (im *Importer) readHosts(id string) []*Source {
 
 			var found []migrate.Server
 			if err == nil {
-				found, err = migrate.FromHost(h, text)
+				found, err = im.references().FromHost(h, text)
 			}
 
 			if err != nil {
@@ -280,4 +280,14 @@ func (im *Importer) readTools(tool string) []*Source {
 	}
 
 	return all
+}
+
+// references returns what the references in entries mean for the project that gets the servers.
+func (im *Importer) references() migrate.Context {
+	c := migrate.Context{Getenv: im.Getenv, Home: im.UserHome}
+	if !im.Global {
+		c.Workspace = im.FindProject().Dir
+	}
+
+	return c
 }

@@ -152,7 +152,12 @@ func (inst *Installer) dropDamaged(h store.Home, e *store.Locked) error {
 	}
 
 	for _, art := range e.Artifacts {
-		if art.Tree == nil || inst.Packages.Verify(&store.Locked{Artifacts: []store.Artifact{art}}) == nil {
+		if art.Tree == nil {
+			continue
+		}
+
+		err := inst.Packages.Verify(&store.Locked{Artifacts: []store.Artifact{art}})
+		if err == nil || errors.Is(err, packages.ErrRuntimeChanged) { // Such a tree works again if its runtime returns.
 			continue
 		}
 

@@ -68,10 +68,25 @@ func (pl *Plan) Add(ctx context.Context, refs []nameref.Ref, o AddOptions) error
 
 		for _, pt := range pl.Selected {
 			pt.Edits[i].Range = cmp.Or(r.Local, rng)
+
+			if r.Local == "" && rng != r.Rng.String() {
+				pl.warnUnpinned(pt, r.Name, rng)
+			}
 		}
 	}
 
 	return nil
+}
+
+// warnUnpinned says if a range replaces an exact version in mcp.json, although the user named no version.
+func (pl *Plan) warnUnpinned(pt *Part, name core.Name, rng string) {
+	specs, _, _ := pt.Specs() // Solve has reported errors.
+	pinned := specs[name].Range
+
+	if _, err := core.ParseVersion(pinned); err == nil && pinned != rng {
+		pl.installer.Report.Warnf("%s was pinned to %s, and this changes it to %s. To keep the pin: mcpm install%s --exact %s@%[2]s",
+			name, pinned, rng, pt.Project.Flag(), name)
+	}
 }
 
 // Update plans to move some servers, or all selected ones, to the highest versions in their ranges. With latest, it also

@@ -40,8 +40,8 @@ func BeforeClean(h store.Home) error {
 	return nil
 }
 
-// Refill downloads a server again if mcpm cache clean removed it. It never downloads other servers, so the lockfile of a cloned
-// repository cannot start a server that the user did not install.
+// Refill downloads a server again if mcpm cache clean removed it, or if its Python is gone. It never downloads other servers, so the
+// lockfile of a cloned repository cannot start a server that the user did not install.
 func (in *Installer) Refill(ctx context.Context, name core.Name, global bool) error {
 	h, err := in.Home()
 	if err != nil {
@@ -49,10 +49,6 @@ func (in *Installer) Refill(ctx context.Context, name core.Name, global bool) er
 	}
 
 	if in.Offline {
-		return nil
-	}
-
-	if _, err := os.Stat(filepath.Join(h.Dir, "cleaned")); err != nil {
 		return nil
 	}
 
@@ -70,6 +66,11 @@ func (in *Installer) Refill(ctx context.Context, name core.Name, global bool) er
 		e := lock.Servers[name]
 		if e == nil {
 			continue
+		}
+
+		if in.Packages.NeedsOtherPython(ctx, e) && h.Lacking(e, store.Platform) == "" {
+			in.Report.Notef("mcpm: installing %s %s again, because its Python is no longer on this machine\n", name, e.Version)
+			return in.Repair(ctx, p, name, e)
 		}
 
 		if _, err := os.Stat(cleanedMarkPath(h, e)); err != nil || h.Lacking(e, store.Platform) == "" {

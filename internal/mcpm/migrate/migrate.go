@@ -46,6 +46,7 @@ type Server struct {
 	Headers   map[string]string
 	Query     string   // Query is the query of the URL, stored separately because it may contain keys.
 	Elsewhere []string // Elsewhere holds the names of values that the other tool stores.
+	Filled    []string // Filled holds the variables that were replaced with their current values.
 	Unread    []string // Unread holds the fields and options of the entry that no other field of Server covers.
 	Ours      bool     // Ours marks an entry of mcpm, whose Identifier is the name of the server.
 }
@@ -58,7 +59,10 @@ func (s *Server) fail(why string) {
 }
 
 // FromHost parses the file of an AI application. Servers are sorted by name.
-func FromHost(h hosts.Host, text []byte) ([]Server, error) {
+func FromHost(h hosts.Host, text []byte) ([]Server, error) { return Context{}.FromHost(h, text) }
+
+// FromHost is like the function, and fills in the references that cannot stay in the entry of mcpm.
+func (c Context) FromHost(h hosts.Host, text []byte) ([]Server, error) {
 	entries, err := h.Entries(text)
 	if err != nil {
 		return nil, err
@@ -77,12 +81,54 @@ func FromHost(h hosts.Host, text []byte) ([]Server, error) {
 			continue
 		}
 
+		e, filled := c.fill(e)
+
 		s := fromEntry(key, e)
+		s.Filled = filled
 		s.Unread = append(unread, s.Unread...)
 		out = append(out, s)
 	}
 
 	return out, nil
+}
+
+// fill replaces the references in the command, the arguments, the address, and the headers of an entry, and returns the names of
+// their variables. References in its environment stay, because the application passes their values to mcpm.
+func (c Context) fill(e hosts.Entry) (_ hosts.Entry, filled []string) {
+	if c.Getenv == nil {
+		return e, nil
+	}
+
+	apply := func(expand func(string) string, text string) string {
+		variables := VariablesIn(c.Normalize(text))
+		forBridge := slices.ContainsFunc(variables, func(v Variable) bool { return e.Env[v.Name] != "" }) // See expandRemoteArgs.
+
+		expanded := expand(text)
+		if forBridge || Reference(expanded) {
+			return text
+		}
+
+		for _, v := range variables {
+			filled = append(filled, v.Name)
+		}
+
+		return expanded
+	}
+
+	e.Command = apply(c.Expand, e.Command)
+	e.URL = apply(c.Expand, e.URL)
+
+	for i, arg := range e.Args {
+		e.Args[i] = apply(c.Expand, arg)
+	}
+
+	for name, value := range e.Headers {
+		e.Headers[name] = apply(c.ExpandSecrets, value)
+	}
+
+	slices.Sort(filled)
+
+	return e, slices.Compact(filled)
 }
 
 func checkServerCount(n int) error {

@@ -87,6 +87,15 @@ func (m Machine) commonDirs() []string {
 	return dirs
 }
 
+// keptVersions returns the directories in which Homebrew keeps other versions of a runtime than the current one, such as node@20.
+func (m Machine) keptVersions(runtime string) (dirs []string) {
+	for _, prefix := range []string{"/opt/homebrew", "/usr/local", "/home/linuxbrew/.linuxbrew"} {
+		dirs = append(dirs, globNewestFirst(filepath.Join(prefix, "opt", runtime+"@*", "bin"))...)
+	}
+
+	return dirs
+}
+
 // inHome returns a path in the user's home directory.
 func (m Machine) inHome(path string) string { return filepath.Join(m.Home, filepath.FromSlash(path)) }
 

@@ -84,7 +84,9 @@ func (m Machine) All(runtime string) []string {
 
 	var all []string
 
-	for _, dir := range slices.Concat(filepath.SplitList(m.Getenv("PATH")), places(m), m.commonDirs()) {
+	remembered := []string{m.remembered()[name]}
+
+	for _, dir := range slices.Concat(filepath.SplitList(m.Getenv("PATH")), remembered, places(m), m.commonDirs(), m.keptVersions(runtime)) {
 		if !filepath.IsAbs(dir) || filepath.Base(dir) == "shims" {
 			continue
 		}

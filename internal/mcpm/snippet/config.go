@@ -346,16 +346,32 @@ func (c *config) entry(name string, n *jsonc.Node) {
 	d.passwords = c.passwords
 	d.Name = cmp.Or(name, text(n, "name"))
 
-	err := d.entry(n)
-	if err == nil {
-		d.Server, err = d.finish()
+	s := d.server(n)
+	if (s.Problem != nil || d.unidentified()) && bracedVariable.MatchString(string(n.JSON())) {
+		s.waiting = &waiting{name: cmp.Or(name, text(n, "name")), passwords: c.passwords, entry: n}
 	}
 
+	c.out = append(c.out, s)
+}
+
+// bracedVariable matches the start of a reference that Resolve may fill in.
+var bracedVariable = lazyregexp.New(`\$\{|\{env:`)
+
+func (d *draft) server(n *jsonc.Node) Server {
+	failed := func(err error) Server {
+		return Server{Name: strings.ToValidUTF8(strings.Map(dropControlChar, d.Name), ""), Problem: err}
+	}
+
+	if err := d.entry(n); err != nil {
+		return failed(err)
+	}
+
+	s, err := d.finish()
 	if err != nil {
-		d.Server = Server{Name: strings.ToValidUTF8(strings.Map(dropControlChar, d.Name), ""), Problem: err}
+		return failed(err)
 	}
 
-	c.out = append(c.out, d.Server)
+	return s
 }
 
 func dropControlChar(r rune) rune {
@@ -379,6 +395,10 @@ func (d *draft) entry(n *jsonc.Node) error {
 	e, unread, err := hosts.ParseAll(hostOf(n), json.RawMessage(n.JSON()))
 	if err != nil {
 		return err
+	}
+
+	if d.expand != nil {
+		e = d.expandFirst(e)
 	}
 
 	for _, name := range unread {
@@ -444,7 +464,7 @@ func (d *draft) field(name string, value *jsonc.Node) bool {
 
 // anyInstallable returns all servers, or the first server's error if none can be installed.
 func anyInstallable(all []Server) ([]Server, error) {
-	if len(all) > 0 && !slices.ContainsFunc(all, func(s Server) bool { return s.Problem == nil }) {
+	if len(all) > 0 && !slices.ContainsFunc(all, func(s Server) bool { return s.Problem == nil || s.waiting != nil }) {
 		return nil, all[0].Problem
 	}
 

@@ -56,6 +56,8 @@ type Server struct {
 	Unused    []string // Unused holds the fields and options that no other field of Server covers.
 	Part      int      // Part is the code block of the text, from 0; servers of different parts are often ways to install the same one.
 	Problem   error    // Problem says why this server of a configuration with several cannot be installed; Type is then "".
+
+	waiting *waiting // waiting is set if Resolve may remove the Problem, or change ID and Version.
 }
 
 // Mount is a directory, file or volume that a container sees.
@@ -285,6 +287,7 @@ type draft struct {
 	unused    []string
 	envFiles  []string
 	dir       string
+	expand    func(string) string // expand fills in variables. It is nil until Resolve reads an entry again.
 }
 
 func newDraft() *draft {

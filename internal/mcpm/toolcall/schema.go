@@ -10,21 +10,23 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/jsonrpc"
-	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // Schema is the part of a JSON schema that says how to read a value from a word.
 type Schema struct {
+	Ref         string            `json:"$ref"`
 	Type        any               `json:"type"`
 	Title       string            `json:"title"`
 	Description string            `json:"description"`
 	Enum        []any             `json:"enum"`
+	Const       json.RawMessage   `json:"const"`
+	Nullable    bool              `json:"nullable"`
 	Default     json.RawMessage   `json:"default"`
 	Items       *Schema           `json:"items"`
 	AnyOf       []Schema          `json:"anyOf"`
 	OneOf       []Schema          `json:"oneOf"`
+	AllOf       []Schema          `json:"allOf"`
 	Properties  map[string]Schema `json:"properties"`
 	Required    []string          `json:"required"`
 }
@@ -38,19 +40,83 @@ func (s Schema) types() (types []string) {
 		}
 	}
 
-	for _, alternative := range slices.Concat(s.AnyOf, s.OneOf) {
+	for _, alternative := range s.alternatives() {
 		types = append(types, alternative.types()...)
 	}
 
-	return slices.Compact(types)
+	if len(types) == 0 {
+		types = s.impliedTypes()
+	}
+
+	var distinct []string
+
+	for _, t := range types {
+		if !slices.Contains(distinct, t) {
+			distinct = append(distinct, t)
+		}
+	}
+
+	return distinct
+}
+
+// impliedTypes returns the types that follow from the other keywords of a schema without "type".
+func (s Schema) impliedTypes() (types []string) {
+	for _, v := range s.Enum {
+		if _, isText := v.(string); isText {
+			types = append(types, "string")
+		} else if fits := jsonTypes(string(jsonrpc.Encode(v))); len(fits) > 0 {
+			types = append(types, fits[0])
+		}
+	}
+
+	if len(s.Properties) > 0 {
+		types = append(types, "object")
+	}
+
+	return types
+}
+
+func (s Schema) alternatives() []Schema { return slices.Concat(s.AnyOf, s.OneOf) }
+
+// allowsNull reports whether the schema names null as a value.
+func (s Schema) allowsNull() bool {
+	list, _ := s.Type.([]any)
+	named := s.Type == "null" || slices.Contains(list, "null") || slices.Contains(s.Enum, nil)
+
+	return named || s.Nullable || slices.ContainsFunc(s.alternatives(), Schema.allowsNull)
+}
+
+// Allowed returns the only values that the schema allows besides null, or nil if it allows others.
+func (s Schema) Allowed() (values []any) {
+	if len(s.Enum) > 0 {
+		return s.Enum
+	}
+
+	for _, alternative := range s.alternatives() {
+		more := alternative.Allowed()
+		if len(more) == 0 && alternative.Type != "null" {
+			return nil
+		}
+
+		values = append(values, more...)
+	}
+
+	return values
 }
 
 // Kind names the types for people, such as "string or integer".
-func (s Schema) Kind() string { return cmp.Or(strings.Join(s.types(), " or "), "any type") }
+func (s Schema) Kind() string {
+	types := s.types()
+	if len(types) > 0 && s.allowsNull() {
+		types = append(types, "null")
+	}
+
+	return cmp.Or(strings.Join(types, " or "), "any type")
+}
 
 // Choices returns the allowed values, if the schema lists them.
 func (s Schema) Choices() (choices []string) {
-	for _, v := range s.Enum {
+	for _, v := range s.Allowed() {
 		choices = append(choices, fmt.Sprint(v))
 	}
 
@@ -101,13 +167,15 @@ func jsonTypes(text string) []string {
 	return nil
 }
 
-// Value converts a word to a value of the schema. A text stays a text wherever the schema allows one.
+// Value converts a word to a value of the schema. A text stays a text wherever the schema allows one, except for null.
 func (s Schema) Value(word string) (json.RawMessage, bool) {
 	types := s.types()
 	fits := jsonTypes(word)
 
 	switch {
-	case slices.Contains(types, "string") || (len(types) == 0 && len(fits) == 0):
+	case word == "null" && (s.allowsNull() || len(types) == 0):
+		return json.RawMessage(word), true
+	case slices.Contains(types, "string") && !s.meansOther(word, fits), len(types) == 0 && len(fits) == 0:
 		return jsonrpc.Encode(word), true
 	case len(types) == 0 || slices.ContainsFunc(fits, func(t string) bool { return slices.Contains(types, t) }):
 		return json.RawMessage(word), true
@@ -119,37 +187,19 @@ func (s Schema) Value(word string) (json.RawMessage, bool) {
 	return nil, false
 }
 
-// Arguments converts words of the form KEY=VALUE to the arguments of a tool. Repeating a key adds to an array.
-func (s Schema) Arguments(words []string) (map[string]json.RawMessage, *core.Error) {
-	arguments := map[string]json.RawMessage{}
-
-	for _, word := range words {
-		key, text, ok := strings.Cut(word, "=")
-		if !ok {
-			return nil, core.Errorf(core.Invalid, "%s is not of the form KEY=VALUE", human.Quote(word))
-		}
-
-		p, known := s.Properties[key]
-		if !known && len(s.Properties) > 0 {
-			return nil, core.Errorf(core.Invalid, "the tool has no parameter %s; it has %s", human.Quote(key), core.List(s.Names()))
-		}
-
-		value, ok := p.Value(text)
-		if !ok {
-			return nil, core.Errorf(core.Invalid, "%s must be of the type %s; it is %s", key, p.Kind(), human.Quote(text))
-		}
-
-		if earlier := arguments[key]; earlier != nil {
-			var first, second []json.RawMessage
-			if json.Unmarshal(earlier, &first) != nil || json.Unmarshal(value, &second) != nil {
-				return nil, core.Errorf(core.Invalid, "%s is given twice", key)
-			}
-
-			value = jsonrpc.Encode(append(first, second...))
-		}
-
-		arguments[key] = value
+// meansOther reports whether a word is meant as another type than the text that the schema also allows: it is an object or a list
+// that the schema allows, or a number or a boolean where only certain texts are.
+func (s Schema) meansOther(word string, fits []string) bool {
+	if !slices.ContainsFunc(fits, func(t string) bool { return slices.Contains(s.types(), t) }) {
+		return false
 	}
 
-	return arguments, nil
+	if fits[0] == "object" || fits[0] == "array" {
+		return true
+	}
+
+	return !slices.ContainsFunc(append(s.alternatives(), s), func(one Schema) bool {
+		allowsText := len(one.alternatives()) == 0 && slices.Contains(one.types(), "string")
+		return allowsText && (len(one.Enum) == 0 || slices.Contains(one.Enum, any(word)))
+	})
 }

@@ -23,7 +23,7 @@ func OptionsOf(m *manifest.Manifest, shared map[string]string) *manifest.Options
 
 	text := func(in model.InputWithVariables) string {
 		for name, v := range in.Variables {
-			in.Value = strings.ReplaceAll(in.Value, "{"+name+"}", reference(name))
+			in.Value = strings.ReplaceAll(in.Value, "{"+name+"}", referenceTo(name, v))
 
 			if v.IsSecret {
 				o.Secrets = append(o.Secrets, name)
@@ -165,19 +165,9 @@ func (r *Request) runner(p *model.Package, words []string) error {
 	return nil
 }
 
-// template converts a text of the options. Each ${NAME} in it becomes a setting.
+// template converts a text of the options.
 func (r *Request) template(text string) model.InputWithVariables {
-	variables := map[string]model.Input{}
-
-	text = manifest.Expand(text, func(name string) string {
-		variables[name] = model.Input{IsRequired: !manifest.KnownVariable(name), IsSecret: slices.Contains(r.Options.Secrets, name)}
-		return "{" + name + "}"
-	})
-	if len(variables) == 0 {
-		return literalInput(text)
-	}
-
-	return model.InputWithVariables{Input: model.Input{Value: text}, Variables: variables}
+	return template(text, func(name string) bool { return slices.Contains(r.Options.Secrets, name) })
 }
 
 // keyValueInputs converts variables or headers of the options.

@@ -70,6 +70,7 @@ func TestEveryPartOfASnippetIsUsedOrNamed(t *testing.T) {
 	elsewhere := map[string]string{
 		"Name": "the key of the dependency", "Type": "its value", "ID": "its value", "Version": "its value", "Extras": "its value", "Path": "its value",
 		"Part": "chooses among examples", "Problem": "an error", "EnvFiles": "become Inputs", "Dir": "named by install", "Unused": "named by install",
+		"waiting": "Resolve turns it into the other fields",
 	}
 	parts := map[string]snippet.Server{
 		"Registry": {Registry: "https://a.example"}, "With": {With: []string{"b"}},

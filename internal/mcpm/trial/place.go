@@ -18,6 +18,7 @@ type Place struct {
 	Dir       string // Dir is the working directory.
 	Workspace string // Workspace is the project. It is "" for all projects.
 	Home      string
+	Getenv    func(string) string // Getenv reads the variables that the command refers to. It may be nil.
 }
 
 var (

@@ -2,6 +2,7 @@ package trial
 
 import (
 	"cmp"
+	"maps"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -93,8 +94,8 @@ func (r *Request) sharedValues(inputs []snippet.Input) map[string]string {
 	out := map[string]string{}
 
 	for _, in := range inputs {
-		if variable, ok := snippet.Variable(in.Refers); ok && !in.Header {
-			out[in.Name] = reference(variable)
+		if text := Followed(in); text != "" {
+			out[in.Name] = text
 		} else if text, ok := r.at.Share(in.Name, r.Given[in.Name]); ok && text != "" && !in.Secret && !in.Private {
 			out[in.Name] = text
 		}
@@ -307,6 +308,18 @@ func (r *Request) value(option, word, access string) model.InputWithVariables {
 		return r.template(word)
 	}
 
+	if text := followed(word, isSecret(strings.TrimLeft(option, "-"), word)); text != "" && !r.written {
+		value := r.following(text, isSecret(strings.TrimLeft(option, "-"), word), access)
+
+		for _, name := range slices.Sorted(maps.Keys(value.Variables)) {
+			if value.Variables[name].IsSecret {
+				r.InArgs = append(r.InArgs, name)
+			}
+		}
+
+		return value
+	}
+
 	if items, separator := r.at.splitPathList(word); len(items) > 1 && access != "" {
 		return r.listValue(option, items, separator, access)
 	}
@@ -409,6 +422,15 @@ func (r *Request) allowValue(value, access string) {
 func (r *Request) variables(p *model.Package, s snippet.Server) {
 	for _, in := range s.Inputs {
 		kv := model.KeyValueInput{Name: in.Name}
+
+		text := Followed(in)
+		if _, whole := snippet.Variable(text); text != "" && !whole { // The launcher follows a plain ${NAME} in the options itself.
+			kv.InputWithVariables = r.following(text, in.Secret, accessOf(s))
+			p.EnvironmentVariables = append(p.EnvironmentVariables, kv)
+
+			continue
+		}
+
 		kv.IsSecret = in.Secret || isSecret("", cmp.Or(in.Value, in.Example))
 		kv.Placeholder = in.Example
 		kv.IsRequired = in.Value == ""

@@ -10,7 +10,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
@@ -22,7 +21,6 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/resolve"
-	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/sandboxcheck"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -249,7 +247,9 @@ func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest,
 	}
 
 	if first.report == nil {
-		if asked := settingsIn(first.failure, t.getenv(m)); t.requestedByUser() && first.needs.Network == nil {
+		asked, line := settingsIn(first.failure, t.getenv(m))
+		if len(asked) > 0 && t.requestedByUser() && first.needs.Network == nil {
+			t.reportMissing(name, line, asked)
 			addSettings(m, first.key, asked, len(first.needs.Filesystem) == 0) // If the server also lacked files, they may be the real cause, so the value is optional.
 		}
 
@@ -413,46 +413,6 @@ func (t *Trial) startOnce(ctx context.Context, cleared launcher.Cleared) (*outco
 	o.needs.Filesystem = append(o.needs.Filesystem, ownDirs(name, place.Home, seen.Written())...)
 
 	return o, nil
-}
-
-// variable matches names of environment variables in messages. Single words could be anything.
-var variable = lazyregexp.New(`\b[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\b`)
-
-// complaint matches lines about a missing value, unlike those of a stack trace.
-var complaint = lazyregexp.New(`(?i)requir|missing|\bset\b|provide|variable|\benv|KeyError|not (found|defined|configured)`)
-
-// settingsIn returns the environment variables that a server misses, according to its output.
-func settingsIn(err error, getenv func(string) string) []string {
-	var known *core.Error
-	if !errors.As(err, &known) {
-		return nil
-	}
-
-	var out []string
-
-	for _, issue := range known.Issues {
-		if !complaint.MatchString(issue.Message) {
-			continue
-		}
-
-		for _, name := range variable.FindAllString(issue.Message, -1) {
-			if getenv(name) == "" && !slices.Contains(out, name) && !isCode(name) && len(out) < maxAsked {
-				out = append(out, name)
-			}
-		}
-	}
-
-	return out
-}
-
-const maxAsked = 5
-
-// isCode reports whether a word in a message is an error code, which looks like a variable.
-func isCode(name string) bool {
-	return slices.ContainsFunc([]string{"ERR_", "ERROR_", "UNSUPPORTED_", "INVALID_", "UNKNOWN_", "MODULE_NOT_"}, func(front string) bool {
-		return strings.HasPrefix(name, front)
-	}) ||
-		strings.HasSuffix(name, "_ERROR") || strings.HasSuffix(name, "_NOT_FOUND") || name == "NODE_OPTIONS"
 }
 
 // addSettings adds settings to an entry.

@@ -58,7 +58,7 @@ func TestSettingsIn(t *testing.T) {
 	})
 	known := func(name string) string { return map[string]string{"HOME_SET": "x"}[name] }
 
-	if got := settingsIn(err, known); !slices.Equal(got, []string{"TICKETS_TOKEN", "TICKETS_FILE"}) {
+	if got, _ := settingsIn(err, known); !slices.Equal(got, []string{"TICKETS_TOKEN", "TICKETS_FILE"}) {
 		t.Errorf("got %v", got)
 	}
 }

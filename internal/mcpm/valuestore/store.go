@@ -185,7 +185,7 @@ func deleteSecrets(ctx context.Context, v *secret.Vault, p store.Project, name c
 		}
 
 		if err != nil {
-			return placeError(err, place, "cannot delete %s of %s from %s", k, name, PlaceName(place))
+			return placeError(err, place, "cannot delete %s of %s from %s", store.DescribeKey(k), name, PlaceName(place))
 		}
 	}
 

@@ -4,8 +4,11 @@ package capability
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
+	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -139,6 +142,8 @@ func (r *reader) field(name string, raw json.RawMessage, required bool, depth in
 		f.Meaning = n.Title
 	}
 
+	raw, n = r.withoutNull(raw, n)
+
 	for _, e := range n.Enum {
 		f.Choices = append(f.Choices, text(e))
 	}
@@ -162,17 +167,45 @@ func (r *reader) read(raw json.RawMessage, hops int) (node, bool) {
 		return n, false
 	}
 
-	path, ok := strings.CutPrefix(n.Ref, "#/")
-	if !ok {
+	var target json.RawMessage
+
+	switch {
+	case strings.HasPrefix(n.Ref, "#/"):
+		target = r.target(n.Ref)
+	case len(n.AllOf) == 1 && n.Type == nil && n.Properties == nil: // This is how a reference gets a description in older drafts.
+		target = n.AllOf[0]
+	default:
 		return n, true
 	}
 
-	target, ok := r.read(r.target(path), hops+1)
-	if n.Description != "" {
-		target.Description = n.Description
+	meant, ok := r.read(target, hops+1)
+	meant.Description = cmp.Or(n.Description, meant.Description)
+
+	if n.Default != nil {
+		meant.Default = n.Default
 	}
 
-	return target, ok
+	return meant, ok
+}
+
+// withoutNull returns the other alternative of a schema that allows one thing or null. It returns other schemas unchanged.
+func (r *reader) withoutNull(raw json.RawMessage, n node) (json.RawMessage, node) {
+	alternatives := slices.Concat(n.AnyOf, n.OneOf)
+	if len(alternatives) != 2 {
+		return raw, n
+	}
+
+	first, _ := r.read(alternatives[0], 0)
+	second, _ := r.read(alternatives[1], 0)
+
+	switch {
+	case text(second.Type) == "null":
+		return alternatives[0], first
+	case text(first.Type) == "null":
+		return alternatives[1], second
+	}
+
+	return raw, n
 }
 
 // target returns the part of the document that a reference points to, or nil.
@@ -181,20 +214,60 @@ func (r *reader) target(path string) json.RawMessage {
 		return at
 	}
 
-	at := r.root
-
-	for step := range strings.SplitSeq(path, "/") {
-		var m map[string]json.RawMessage
-		if !r.decode(at, &m) {
-			return nil
-		}
-
-		at = m[strings.NewReplacer("~1", "/", "~0", "~").Replace(step)]
+	r.left -= len(r.root)
+	if r.left < 0 {
+		return nil
 	}
 
-	r.targets[path] = at
+	r.targets[path] = Pointer(r.root, path)
+
+	return r.targets[path]
+}
+
+// maxSteps limits the length of a reference.
+const maxSteps = 32
+
+// Pointer returns the part of a document that a reference such as "#/$defs/Color" or "#/anyOf/0" points to, or nil.
+func Pointer(root json.RawMessage, ref string) json.RawMessage {
+	steps := strings.Split(ref, "/")
+	if steps[0] != "#" || len(steps) > maxSteps {
+		return nil
+	}
+
+	at := root
+
+	for _, step := range steps[1:] {
+		if plain, err := url.PathUnescape(step); err == nil {
+			step = plain
+		}
+
+		at = child(at, strings.NewReplacer("~1", "/", "~0", "~").Replace(step))
+	}
 
 	return at
+}
+
+// child returns a member of an object or an item of an array, or nil.
+func child(parent json.RawMessage, name string) json.RawMessage {
+	var object map[string]json.RawMessage
+	if json.Unmarshal(parent, &object) == nil {
+		return object[name]
+	}
+
+	var items []json.RawMessage
+
+	_ = json.Unmarshal(parent, &items) // Other values have no items.
+
+	i, err := strconv.Atoi(name)
+	if err != nil {
+		return nil
+	}
+
+	if i < 0 || i >= len(items) {
+		return nil
+	}
+
+	return items[i]
 }
 
 // typeOf describes the type of a schema in words, such as "array of string" or "string or null". It returns "any" if the schema

@@ -107,8 +107,8 @@ func kindOf(f capability.Field) kind {
 		return choiceKind
 	}
 
-	types := strings.Split(f.Type, " or ")
-	switch types[0] {
+	first, _, _ := strings.Cut(strings.TrimPrefix(f.Type, "null or "), " or ")
+	switch first {
 	case "boolean":
 		return choiceKind
 	case "string":
@@ -173,6 +173,11 @@ func (v *View) Arguments() (json.RawMessage, error) {
 // value converts the text of a form field into JSON of the input's type. Text that is not JSON counts as a string if the type
 // allows one.
 func (in Input) value() (json.RawMessage, error) {
+	nullable := slices.Contains(strings.Split(in.Type, " or "), "null")
+	if nullable && (in.Value == "null" || (in.Value == "" && in.Kind != textKind)) {
+		return json.RawMessage("null"), nil
+	}
+
 	if in.Value == "" && in.Kind != textKind {
 		return nil, core.Errorf(core.Invalid, "%q is required", in.Name)
 	}
@@ -196,7 +201,7 @@ func (in Input) value() (json.RawMessage, error) {
 
 		return json.RawMessage(plain), nil
 	case choiceKind:
-		if strings.HasPrefix(in.Type, "string") || !json.Valid([]byte(plain)) {
+		if strings.HasPrefix(strings.TrimPrefix(in.Type, "null or "), "string") || !json.Valid([]byte(plain)) {
 			return asText()
 		}
 

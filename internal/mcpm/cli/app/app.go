@@ -3,7 +3,6 @@ package app
 import (
 	"context"
 	"net/http"
-	"os"
 	"path/filepath"
 	"runtime"
 	"sync"
@@ -124,11 +123,12 @@ func (a *App) Begin() error {
 			dir = filepath.Join(a.Dir, dir)
 		}
 
-		if !isDir(dir) {
-			return core.Errorf(core.NotFound, "-C %s is not a directory", a.DirFlag)
+		dir, err := a.existingDir(filepath.Clean(dir))
+		if err != nil {
+			return err
 		}
 
-		a.Dir = filepath.Clean(dir)
+		a.Dir = dir
 	}
 
 	if a.Dir == "" {
@@ -420,17 +420,6 @@ func CredentialOf(s *wire.Session) store.Credential {
 	}
 }
 
-func sameFile(a, b string) bool {
-	x, err := os.Stat(a)
-	if err != nil {
-		return false
-	}
-
-	y, err := os.Stat(b)
-
-	return err == nil && os.SameFile(x, y)
-}
-
 // findDir returns the first directory that matches a pattern, or "".
 func findDir(pattern string) string {
 	found, _ := filepath.Glob(pattern) // A malformed pattern, as from a home directory with special characters, matches nothing.
@@ -458,7 +447,7 @@ func (a *App) Registrar(dryRun bool) (*hostconfig.Registrar, error) {
 
 	r := &hostconfig.Registrar{
 		Home:    h,
-		Command: a.Exe,
+		Command: a.program().Command(),
 		DryRun:  dryRun,
 		Takes:   s.TakesHost,
 		Now:     a.Now,
@@ -466,8 +455,15 @@ func (a *App) Registrar(dryRun bool) (*hostconfig.Registrar, error) {
 	}
 	r.UseWSL(a.wsl())
 
+	if !dryRun {
+		if err := a.program().Provide(); err != nil {
+			a.IO.Warnf("cannot keep a copy of mcpm, so the entries of AI applications will need mcpm doctor --fix after an upgrade: %v", err)
+			r.Command = a.Exe
+		}
+	}
+
 	if path, err := a.Machine().LookPath("mcpm"); err == nil {
-		r.OnPath = sameFile(path, a.Exe)
+		r.OnPath = hostconfig.SameFile(path, a.Exe)
 	}
 
 	if h.Dir != filepath.Join(a.Env.UserHome, ".mcpm") { // AI applications don't set MCPM_HOME, so their entries must.

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
@@ -143,6 +144,10 @@ func (o *listOptions) asTable(v *deptree.View) (section, error) {
 
 		for i := range rows {
 			names[rows[i].Name] = true
+
+			if rows[i].Why != "missing" {
+				rows[i].Marks = o.Launcher().MarksOf(installedOf(one, rows[i]))
+			}
 		}
 
 		all = append(all, rows...)
@@ -150,6 +155,14 @@ func (o *listOptions) asTable(v *deptree.View) (section, error) {
 	}
 
 	return section{servers: all, all: len(names), missing: missing, print: func() { t.Print(o.IO) }}, nil
+}
+
+func installedOf(v *deptree.View, r deptree.Row) *launcher.Installed {
+	if r.Linked != "" {
+		return &launcher.Installed{Name: r.Name, Project: v.Project, Bundle: r.Linked}
+	}
+
+	return &launcher.Installed{Name: r.Name, Project: v.Project, Locked: v.Locked.Servers[r.Name]}
 }
 
 // relativeDir returns the directory of a working copy, relative to the workspace if it is inside.
@@ -197,6 +210,8 @@ func (o *listOptions) addRows(t *term.Table, rows []deptree.Row) (missing int) {
 
 		if r.Disabled {
 			r.Version += " (" + switchedOff + ")" // Narrow terminals drop the other columns.
+		} else {
+			r.Version += r.Note()
 		}
 
 		cost := ""

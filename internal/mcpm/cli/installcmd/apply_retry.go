@@ -2,11 +2,14 @@ package installcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/declared"
 	"github.com/mcphub/mcphub/internal/mcpm/installer"
@@ -22,7 +25,7 @@ func (o *changeOptions) retryStart(ctx context.Context, a *app.App, pl *changePl
 	for round := 0; round < maxRetries && st.Failure != nil && !a.Assisted && !launcher.WritesItself(st.Failure); round++ {
 		more, err := o.allowLacking(ctx, a, pl, st, in, attempt)
 		if err == nil && !more {
-			more, err = o.allowLogin(ctx, a, pl, in)
+			more, err = o.allowLogin(ctx, a, pl, in, st.Failure)
 		}
 
 		if err != nil {
@@ -53,7 +56,8 @@ func (o *changeOptions) allowLacking(ctx context.Context, a *app.App, pl *change
 		return false, nil
 	}
 
-	a.IO.Notef("  To start, %s also needs:\n", st.ID())
+	printFailure(a, st.ID(), st.Failure)
+	a.IO.Notef("  Guess: to start, it also needs what the sandbox refused:\n")
 
 	if a.IO.Verbosity >= 0 || o.Asks(a) {
 		app.PrintAsks(a.IO, a.IO.Err, declared.Asks(&manifest.Manifest{Permissions: lacking}))
@@ -74,15 +78,29 @@ func (o *changeOptions) allowLacking(ctx context.Context, a *app.App, pl *change
 	return true, err
 }
 
+// printFailure shows the server's own error, which comes before any guess at its cause.
+func printFailure(a *app.App, id core.Name, failure error) {
+	line := failure.Error()
+	if e, ok := errors.AsType[*core.Error](failure); ok && len(e.Issues) > 0 {
+		line = e.Issues[0].Message
+	}
+
+	a.IO.Notef("  %s\n", a.IO.Wrap(id.String()+" does not start: "+progress.Clean(line), 4))
+}
+
 // allowLogin asks whether a server may use the user's login for the service that it is named after. --yes does not answer this
 // question.
-func (o *changeOptions) allowLogin(ctx context.Context, a *app.App, pl *changePlan, in *launcher.Installed) (bool, error) {
+func (o *changeOptions) allowLogin(ctx context.Context, a *app.App, pl *changePlan, in *launcher.Installed, failure error) (bool, error) {
 	login, lacks := a.Launcher().LackingLogin(in)
 	if !lacks {
 		return false, nil
 	}
 
-	question := a.IO.Wrap(fmt.Sprintf("%s does not start. May it %s? [y/N]", in.Name, login.Action()), 2)
+	if o.Asks(a) {
+		printFailure(a, in.Name, failure)
+	}
+
+	question := a.IO.Wrap(fmt.Sprintf("Guess: it lacks your login. May it %s? [y/N]", login.Action()), 2)
 	yes, err := o.askYesNo(ctx, a, pl, "  "+question, false)
 	if err != nil {
 		return false, err

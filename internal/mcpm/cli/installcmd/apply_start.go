@@ -1,6 +1,7 @@
 package installcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"runtime"
@@ -124,13 +125,13 @@ func (o *changeOptions) handleStartFailure(ctx context.Context, a *app.App, pl *
 	lacksLogin = lacksLogin && !launcher.WritesItself(st.Failure)
 
 	if st.Name.Unlisted() && !o.Asks(a) && !lacksLogin {
-		advice := "check its arguments and variables"
+		advice := cmp.Or(launcher.Guess(st.Failure), "check its arguments and variables")
 
 		switch {
 		case launcher.WritesItself(st.Failure):
 			advice = cause.Hint
 		case namesPort(in.Locked.Options):
-			advice = "mcpm talks to it on stdin and stdout; if --port makes it serve HTTP instead, omit that argument"
+			advice = "a guess: mcpm talks to it on stdin and stdout; if --port makes it serve HTTP instead, omit that argument"
 		}
 
 		return app.No(e.WithHint("%s; to install it anyway, add --no-start", advice))

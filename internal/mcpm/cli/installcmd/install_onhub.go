@@ -27,6 +27,10 @@ func (o *installOptions) findOnHub(ctx context.Context, l *onhub.Lookup, s snipp
 		return "", nil, nil
 	}
 
+	if slices.ContainsFunc(s.Args, func(arg string) bool { return len(migrate.VariablesIn(arg)) > 0 }) { // Nor arguments from the environment.
+		return "", nil, nil
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, lookupTime)
 	defer cancel()
 
@@ -61,6 +65,11 @@ func (o *installOptions) findOnHub(ctx context.Context, l *onhub.Lookup, s snipp
 	}
 
 	if !o.placeValues(k.Manifest, key, given) {
+		return "", nil, nil
+	}
+
+	declared := onhub.InputNames(k.Manifest, k.Manifest.Servers[key])
+	if slices.ContainsFunc(s.Inputs, func(in snippet.Input) bool { return trial.Followed(in) != "" && !slices.Contains(declared, in.Name) }) {
 		return "", nil, nil
 	}
 
@@ -116,6 +125,10 @@ func (o *installOptions) requestFor(m *manifest.Manifest, key string, s snippet.
 	}
 
 	for _, in := range s.Inputs {
+		if text := trial.Followed(in); text != "" && s.Type != snippet.Remote {
+			r.Options.Values[in.Name] = text
+		}
+
 		sent := in.Header == (s.Type == snippet.Remote)
 		if !sent || (in.Value == "" && !in.Header && !slices.ContainsFunc(inputs, func(x values.Input) bool { return x.Name == in.Name })) {
 			r.Unused = append(r.Unused, in.Name)

@@ -1,7 +1,6 @@
 package installcmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,6 +20,17 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/snippet"
 	"github.com/mcphub/mcphub/internal/mcpm/trial"
 )
+
+// resolveReferences gives the references in an entry their meaning, and names the variables that are not read again.
+func (o *installOptions) resolveReferences(s snippet.Server) snippet.Server {
+	s, filled := s.Resolve(migrate.Context{Getenv: o.Getenv, Workspace: o.place().Workspace, Home: o.Env.UserHome})
+	if len(filled) > 0 && s.Problem == nil {
+		address, _, _ := strings.Cut(s.ID, "?")
+		o.IO.Warnf("%s gets %s from your environment as it is now, not at each start", progress.Clean(address), core.List(filled))
+	}
+
+	return s
+}
 
 // withEnvFiles adds the variables in the files that an entry names. Those of the entry itself take precedence.
 func (o *installOptions) withEnvFiles(s snippet.Server, at trial.Place) snippet.Server {
@@ -104,8 +114,7 @@ func (o *installOptions) warnUnused(id core.Name, s snippet.Server, r *trial.Req
 	}
 
 	for _, in := range s.Inputs {
-		if _, variable := snippet.Variable(in.Refers); in.Refers != "" &&
-			(!variable || in.Header || !trial.Described(core.Name(cmp.Or(r.Draft, &manifest.Manifest{}).Name))) {
+		if in.Refers != "" && trial.Followed(in) == "" {
 			o.IO.Warnf("%s: %s refers to %.80s, which mcpm does not fill in. To set it: mcpm config%s %[1]s",
 				id, progress.Clean(in.Name), progress.Clean(in.Refers), o.globalFlag())
 		}

@@ -35,6 +35,10 @@ func (o *installOptions) parseArguments(ctx context.Context) ([]nameref.Ref, map
 		return o.parseNames(ctx)
 	}
 
+	for i, s := range all {
+		all[i] = o.resolveReferences(s)
+	}
+
 	if all, err = o.firstExample(all); err != nil {
 		return nil, nil, err
 	}
@@ -156,7 +160,10 @@ func (o *installOptions) place() trial.Place {
 	p := o.FindProject()
 	p.Global = o.global
 
-	return installer.Place(o.Machine(), p)
+	at := installer.Place(o.Machine(), p)
+	at.Getenv = o.Launcher().Given
+
+	return at
 }
 
 // snippets returns the servers in the arguments, in a file, or in standard input. It returns nil if the arguments are

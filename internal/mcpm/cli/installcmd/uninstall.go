@@ -8,6 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/nameref"
 	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
@@ -161,5 +162,9 @@ func printKeptValues(a *app.App, p store.Project, name core.Name) {
 	}
 
 	names := slices.Sorted(maps.Keys(own))
+	if slices.ContainsFunc(names, store.IsInternalKey) {
+		names = []string{values.All}
+	}
+
 	a.IO.Notef("Its values were kept. To delete them, run mcpm config%s %s --unset %s\n", p.Flag(), name, strings.Join(names, " --unset "))
 }

@@ -32,8 +32,8 @@ func NewCall(a *app.App) *cobra.Command {
 		Long: "Starts a server, calls one tool, and prints the text of its result. --json prints the whole result. The exit\n" +
 			"code is 1 if the tool reports an error. A server that is not installed is tried, as with mcpm try.\n" +
 			"A directory, such as ., is your own server; mcpm builds it first, as mcpm test does.\n\n" +
-			"Each value gets the type that the tool declares. Repeat a key to give a list. The arguments can also be one\n" +
-			"JSON object, or - to read that from stdin.",
+			"Each value gets the type that the tool declares. Repeat a key to give a list, and write filter.since=VALUE\n" +
+			"for a nested input. The arguments can also be one JSON object, or - to read that from stdin.",
 		Example: "  mcpm call postgres query sql='select 1'\n  mcpm call notes add '{\"tags\": [\"a\", \"b\"]}' --json\n" +
 			"  mcpm call npm:time-mcp current_time format=YYYY-MM-DD --yes\n  mcpm call . count_words text='one two'",
 		Args: app.Args(2, -1, "the names of a server and of a tool"),

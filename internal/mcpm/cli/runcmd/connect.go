@@ -128,7 +128,8 @@ func (o *target) connect(ctx context.Context, cleared launcher.Cleared, ask func
 type tool struct {
 	Name        string          `json:"name"`
 	Description string          `json:"description"`
-	Schema      toolcall.Schema `json:"inputSchema"`
+	Schema      toolcall.Schema `json:"-"`
+	RawSchema   json.RawMessage `json:"inputSchema"`
 
 	raw json.RawMessage
 }
@@ -142,16 +143,27 @@ func (o *target) toolsOf(ctx context.Context, in *launcher.Installed, c *gateway
 
 	if err != nil {
 		return nil, core.Errorf(core.Unavailable, "%s does not work: %v", in.Name, err).
-			WithHint("to see all of its output: mcpm test %s", o.argument(in))
+			WithHint("%sto see all of its output: mcpm test %s", guessFor(err), o.argument(in))
 	}
 
 	tools := make([]tool, len(list))
 	for i, raw := range list {
 		_ = json.Unmarshal(raw, &tools[i]) // Fields that do not parse are ignored, because the server validates arguments itself.
 		tools[i].raw = raw
+		tools[i].Schema = toolcall.ParseSchema(tools[i].RawSchema)
 	}
 
 	return tools, nil
+}
+
+// guessFor returns the likely cause of an error as the start of a hint, or "".
+func guessFor(err error) string {
+	guess := launcher.Guess(err)
+	if guess == "" {
+		return ""
+	}
+
+	return guess + "; "
 }
 
 // findTool returns the tool with a name.

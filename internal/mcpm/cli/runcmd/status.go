@@ -15,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/securitycmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
+	"github.com/mcphub/mcphub/internal/mcpm/doctor"
 	"github.com/mcphub/mcphub/internal/mcpm/gateway"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/review"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
@@ -41,6 +42,7 @@ type serverStatus struct {
 	Hosts   []string `json:"hosts"`
 	Problem string   `json:"problem,omitempty"`
 	Hint    string   `json:"hint,omitempty"`
+	launcher.Marks
 
 	project store.Project
 	id      core.Name
@@ -53,11 +55,16 @@ func NewStatus(a *app.App) *cobra.Command {
 		Use:   "status",
 		Short: "Check that your servers work",
 		Long: "Starts the servers of the project and those for all projects, and shows for each whether it works, how many\n" +
-			"tools it offers, and which AI applications have it. The exit code is 1 if one does not work. To check this\n" +
-			"machine instead, use mcpm doctor.",
+			"tools it offers, and which AI applications have it. It also checks their entries in the applications, and\n" +
+			"offers to repair them. The exit code is 1 if one does not work. To check this machine instead, use mcpm doctor.",
 		Example: "  mcpm status\n  mcpm status --no-start --json",
 		Args:    app.Args(0, 0, "no argument"),
 		RunE: func(c *cobra.Command, _ []string) error {
+			entries, err := checkEntries(c.Context(), a)
+			if err != nil {
+				return err
+			}
+
 			servers, err := listServers(a)
 			if err != nil {
 				return err
@@ -67,7 +74,7 @@ func NewStatus(a *app.App) *cobra.Command {
 				return err
 			}
 
-			return showStatus(a, servers)
+			return showStatus(a, servers, entries)
 		},
 	}
 	c.Flags().BoolVar(&noStart, "no-start", false, "check only what is known without starting the servers")
@@ -186,6 +193,7 @@ func (s *serverStatus) prepare(ctx context.Context, o *target) (*launcher.Instal
 	}
 
 	s.Version = in.Version()
+	s.Marks = o.Launcher().MarksOf(in)
 
 	if err := o.RefuseDisabled(in); core.KindOf(err) == store.RefusedKind {
 		s.State = off
@@ -243,7 +251,11 @@ func (s *serverStatus) fail(err error) {
 	}
 }
 
-func showStatus(a *app.App, servers []*serverStatus) error {
+func showStatus(a *app.App, servers []*serverStatus, entries []doctor.Finding) error {
+	for _, s := range servers {
+		s.noteEntries(entries)
+	}
+
 	troubled := slices.DeleteFunc(slices.Clone(servers), func(s *serverStatus) bool { return s.Problem == "" })
 
 	rules, err := a.Managed().Status(a.FindProject())
@@ -251,7 +263,8 @@ func showStatus(a *app.App, servers []*serverStatus) error {
 		return err
 	}
 
-	ok := len(troubled) == 0 && rules.OK()
+	brokenEntries, _, _ := doctor.Count(entries)
+	ok := len(troubled) == 0 && brokenEntries == 0 && rules.OK()
 
 	if a.JSON {
 		out := map[string]any{"ok": ok, "servers": servers}
@@ -259,9 +272,13 @@ func showStatus(a *app.App, servers []*serverStatus) error {
 			out["managed"] = rules
 		}
 
+		if len(entries) > 0 {
+			out["entries"] = entries
+		}
+
 		app.PrintJSON(a.IO, out)
 	} else {
-		printStatus(a, servers, troubled)
+		printStatus(a, servers, troubled, entries)
 		securitycmd.PrintManaged(a, rules)
 	}
 
@@ -272,9 +289,12 @@ func showStatus(a *app.App, servers []*serverStatus) error {
 	return nil
 }
 
-func printStatus(a *app.App, servers, troubled []*serverStatus) {
+func printStatus(a *app.App, servers, troubled []*serverStatus, entries []doctor.Finding) {
 	colors := map[string]func(string) string{working: a.IO.Green, ready: a.IO.Green, off: a.IO.Dim, attention: a.IO.Yellow, failing: a.IO.Red}
-	paint := func(state string) string { return colors[state](state) }
+	paint := func(cell string) string {
+		state, _, _ := strings.Cut(cell, " ")
+		return colors[state](state) + cell[len(state):]
+	}
 	table := &term.Table{
 		Names:  []int{0},
 		Flex:   []int{4},
@@ -297,7 +317,7 @@ func printStatus(a *app.App, servers, troubled []*serverStatus) {
 			hosts = "in no AI application"
 		}
 
-		table.Row(s.Name, s.Version, s.State, tools, hosts)
+		table.Row(s.Name, s.Version, s.State+s.Note(), tools, hosts)
 	}
 
 	table.Print(a.IO)
@@ -310,11 +330,15 @@ func printStatus(a *app.App, servers, troubled []*serverStatus) {
 		}
 	}
 
+	printEntries(a, entries)
+
 	switch {
 	case len(servers) == 0:
 		a.IO.Notef("No servers are installed. To find some, run mcpm search WORDS.\n")
 	case len(troubled) > 0:
 		a.IO.Notef("\n%s attention.\n", core.Count(len(troubled), "server needs", "servers need"))
+	case len(entries) > 0:
+		a.IO.Notef("\n%s attention.\n", core.Count(len(entries), "entry needs", "entries need"))
 	case slices.ContainsFunc(servers, func(s *serverStatus) bool { return s.State == ready }):
 		a.IO.Notef("No problems found, but the servers were not started.\n")
 	case slices.ContainsFunc(servers, func(s *serverStatus) bool { return s.State == working }):

@@ -3,7 +3,6 @@ package runcmd
 import (
 	"context"
 	"encoding/json"
-	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -102,16 +101,19 @@ func (o *target) showTool(in *launcher.Installed, t tool) {
 
 	example := "mcpm call " + o.argument(in) + " " + shell.Quote(t.Name)
 
-	for _, name := range t.Schema.Names() {
-		p := t.Schema.Properties[name]
-		facts := t.Schema.Properties[name].Kind()
-		if slices.Contains(t.Schema.Required, name) {
-			facts = facts + ", required"
-			example = example + " " + shell.Quote(name+"=VALUE")
+	for _, p := range t.Schema.Parameters() {
+		facts := p.Kind()
+		if p.Required {
+			facts += ", required"
 		}
 
-		facts += phrase.Prefixed(", one of ", strings.Trim(string(jsonrpc.Encode(append([]any{}, p.Enum...))), "[]")) + phrase.Prefixed(", default ", string(p.Default))
-		o.IO.Printf("\n  %s  %s\n", o.IO.Accent(progress.Clean(name)), o.IO.Dim(o.IO.Wrap(progress.Clean(facts), 4)))
+		if p.Needed {
+			example += " " + shell.Quote(p.Name+"=VALUE")
+		}
+
+		facts += phrase.Prefixed(", one of ", strings.Trim(string(jsonrpc.Encode(append([]any{}, p.Allowed()...))), "[]"))
+		facts += phrase.Prefixed(", default ", string(p.Default))
+		o.IO.Printf("\n  %s  %s\n", o.IO.Accent(progress.Clean(p.Name)), o.IO.Dim(o.IO.Wrap(progress.Clean(facts), 4)))
 
 		if p.Description != "" {
 			o.IO.Printf("    %s\n", o.IO.Wrap(progress.Clean(strings.Join(strings.Fields(p.Description), " ")), 4))

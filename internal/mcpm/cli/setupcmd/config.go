@@ -61,7 +61,7 @@ func NewConfig(a *app.App) *cobra.Command {
 	o.profiles.declare(f)
 	f.BoolVarP(&o.global, "global", "g", false, "for all projects, not just this one")
 	f.StringArrayVar(&o.set, "set", nil, "store a value, `KEY=VALUE`; KEY alone asks or reads stdin; repeatable")
-	f.StringArrayVar(&o.unset, "unset", nil, "delete the value of `KEY`; repeatable")
+	f.StringArrayVar(&o.unset, "unset", nil, "delete the value of `KEY`, or \"all\" with profiles; repeatable")
 	f.StringVar(&o.get, "get", "", "print the stored value of `KEY`")
 	f.BoolVar(&o.reveal, "reveal", false, "let --get print a secret to a pipe or file")
 	f.StringArrayVar(&o.inArgs, "in-args", nil, "pass the secret `KEY` as an argument, visible to other users")
@@ -109,6 +109,11 @@ func (o *configOptions) run(ctx context.Context) error {
 	}
 
 	r, err := app.InstalledRef(o.App, o.name, o.global)
+	if name, parseErr := core.ParseLocalName(o.name); core.KindOf(err) == core.NotFound && len(o.unset) > 0 && parseErr == nil {
+		r.Name = name // The values of an uninstalled server can still be deleted.
+		err = nil
+	}
+
 	if err != nil {
 		return err
 	}

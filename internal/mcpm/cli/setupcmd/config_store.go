@@ -17,6 +17,11 @@ import (
 
 // store applies --set, --unset, and --in-args. It makes all changes or none.
 func (o *configOptions) store(ctx context.Context, s *server) error {
+	_, isInput := s.input(values.All)
+	if slices.Equal(o.unset, []string{values.All}) && len(o.set)+len(o.inArgs) == 0 && !isInput && o.profiles.edit == "" {
+		return o.unsetAll(ctx, s)
+	}
+
 	for _, k := range o.unset {
 		if _, known := s.input(k); !known && !hasStoredValue(s, k) {
 			return errUnknownValue(s, k)
@@ -49,6 +54,36 @@ func (o *configOptions) store(ctx context.Context, s *server) error {
 	if len(typed) > 0 {
 		o.IO.Notef("%s may now be in your shell history. To enter it at a prompt: mcpm config%s %s --set %s\n",
 			core.List(typed), s.flag, s.name, typed[0])
+	}
+
+	return nil
+}
+
+// unsetAll deletes everything that is stored for a server in its project, including profiles, arguments, and the sign-in.
+func (o *configOptions) unsetAll(ctx context.Context, s *server) error {
+	h, err := o.Store()
+	if err != nil {
+		return err
+	}
+
+	own, err := h.OwnValues(s.project, s.name)
+	if err != nil {
+		return err
+	}
+
+	if !o.dryRun {
+		if _, err := o.Values().Set(ctx, s.project, s.name, nil, nil, slices.Collect(maps.Keys(own))); err != nil {
+			return err
+		}
+	}
+
+	switch {
+	case o.JSON:
+		app.PrintJSON(o.IO, map[string]any{"name": s.name.String(), "set": []string{}, "unset": o.unset, "inArgs": []string{}, "dryRun": o.dryRun})
+	case o.dryRun:
+		o.IO.Notef("Nothing was changed (--dry-run).\n")
+	default:
+		o.IO.Notef("Deleted all values of %s.\n", s.name)
 	}
 
 	return nil

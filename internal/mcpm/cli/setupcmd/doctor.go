@@ -53,6 +53,7 @@ func (o *doctorOptions) doctor() *doctor.Doctor {
 		Managed:       o.Managed(),
 		Admission:     o.Admission(),
 		Registrar:     o.Registrar,
+		Follow:        o.Follow,
 		WithoutHub:    o.WithoutHub,
 		LockedHub:     o.LockedHub,
 		LinuxProgram:  installcmd.LinuxProgram(o.App),

@@ -70,14 +70,14 @@ func (o *listOptions) run() error {
 		Drop:   []int{1, 4},
 		Colors: []func(string) string{o.IO.Accent, nil, o.state, nil, o.IO.Dim},
 	}
-	found := 0
+	found := map[string]bool{}
 	takes := 0
 
 	for _, r := range rows {
 		t.Row(r.ID, r.Name, r.statusText(), r.servers(), shortPath(o.App, r.File))
 
-		if r.Scope == string(hosts.User) && r.Found {
-			found++
+		if r.Found {
+			found[r.ID] = true
 		}
 
 		if r.Scope == string(hosts.User) && r.Takes {
@@ -95,13 +95,13 @@ func (o *listOptions) run() error {
 
 	o.warnUnknown()
 
-	if found == 0 && takes == 0 {
+	if len(found) == 0 && takes == 0 {
 		o.IO.Notef("No supported AI application found. To use one anyway, run mcpm hosts add HOST.\n")
 		return nil
 	}
 
 	o.IO.Notef("Found %s; %d %s the servers that you install. To change this, run mcpm hosts add or remove.\n",
-		core.Plural(found, "application"), takes, getOrGets(takes))
+		core.Plural(len(found), "application"), takes, getOrGets(takes))
 
 	return nil
 }

@@ -1,0 +1,54 @@
+package launcher
+
+import (
+	"errors"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+// guesses are the likely causes of errors that many servers end with, and that do not say what to do.
+var guesses = []struct {
+	output *lazyregexp.Regexp
+	cause  string
+}{
+	{
+		lazyregexp.New(`version .(GLIBC|GLIBCXX|CXXABI|OPENSSL)_[\d.]+' not found`),
+		"it was built for newer system libraries than this machine has; try an older version of the server, or a newer system",
+	},
+	{
+		lazyregexp.New(`cannot open shared object file|Library not loaded:|Error loading shared library`),
+		"this machine lacks a system library; install the package that has the file which the error names",
+	},
+	{
+		lazyregexp.New(`NODE_MODULE_VERSION|compiled against a different Node\.js|Module did not self-register`),
+		"it has a native module for another version of Node.js; try the Node.js that its README names",
+	},
+	{
+		lazyregexp.New(`ERR_UNKNOWN_BUILTIN_MODULE|ERR_REQUIRE_ESM|ReferenceError: (fetch|File|crypto|ReadableStream) is not defined`),
+		"it needs a newer Node.js",
+	},
+	{
+		lazyregexp.New(`EADDRINUSE|Address already in use`),
+		"another program, or another copy of the server, uses its port",
+	},
+}
+
+// Guess returns the likely cause of a server's error, marked as a guess, or "". It belongs after the error, and changes nothing.
+func Guess(err error) string {
+	output := err.Error()
+
+	if e, ok := errors.AsType[*core.Error](err); ok {
+		for _, issue := range e.Issues {
+			output += "\n" + issue.Message
+		}
+	}
+
+	for _, g := range guesses {
+		if g.output.MatchString(output) {
+			return "a guess: " + g.cause
+		}
+	}
+
+	return ""
+}
