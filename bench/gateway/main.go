@@ -1,6 +1,7 @@
 // Command gateway measures mcpm gateway with twelve servers: ten of the starter catalog, one that hangs at its start, and
 // one that crashes. It reports the time to the first list of tools, the latency that the gateway adds to a call, and
-// memory. It needs Linux, Node.js, Python, and access to their package registries or to bench/mirror.
+// memory. With -idle, it measures the ten servers behind mcpm run instead.
+// It needs Linux, Node.js, Python, and access to their package registries or to bench/mirror.
 package main
 
 import (
@@ -30,7 +31,9 @@ func main() {
 	flag.StringVar(&p.mcpm, "mcpm", "bin/mcpm", "the `program` to measure")
 	flag.StringVar(&p.mcphub, "mcphub", "bin/mcphub", "the `program` of the hub")
 	flag.StringVar(&p.dir, "dir", "", "keep the installed servers in this `directory` for further runs")
+	flag.StringVar(&p.other, "other", "", "another mcpm `program` for -idle, such as an earlier release")
 
+	idle := flag.Duration("idle", 0, "only measure the memory of ten servers behind mcpm run, after this idle `time`")
 	starts := flag.Int("starts", 5, "number of starts after the first")
 	calls := flag.Int("calls", 1000, "number of calls on each connection")
 
@@ -39,13 +42,13 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 
-	if err := run(ctx, p, *starts, *calls); err != nil {
+	if err := run(ctx, p, *idle, *starts, *calls); err != nil {
 		fmt.Fprintln(os.Stderr, "gateway:", err)
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, p *project, starts, calls int) (err error) {
+func run(ctx context.Context, p *project, idle time.Duration, starts, calls int) (err error) {
 	if starts < 1 || calls < 1 {
 		return errors.New("-starts and -calls must be at least 1")
 	}
@@ -59,6 +62,10 @@ func run(ctx context.Context, p *project, starts, calls int) (err error) {
 
 	if err := p.prepare(ctx); err != nil {
 		return err
+	}
+
+	if idle > 0 {
+		return p.compareIdle(ctx, idle)
 	}
 
 	if err := p.starts(ctx, starts); err != nil {

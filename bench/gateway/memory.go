@@ -1,28 +1,63 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 )
 
-// printMemory prints the memory of the gateway and of all processes below it. PSS divides shared pages among processes.
-func printMemory(gateway int) error {
-	mcpm, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", gateway))
+// memory is that of some processes, in KiB. PSS divides shared pages among processes.
+type memory struct {
+	processes           int
+	rss, pss, anonymous int
+}
+
+func (m *memory) add(pids ...int) {
+	for _, pid := range pids {
+		m.processes++
+		m.rss += field(pid, "smaps_rollup", "Rss:")
+		m.pss += field(pid, "smaps_rollup", "Pss:")
+		m.anonymous += field(pid, "smaps_rollup", "Pss_Anon:")
+	}
+}
+
+// processesBelow divides the processes below mcpm into its own helpers and those of servers.
+func processesBelow(root int) (helpers, servers []int, err error) {
+	mcpm, err := os.Stat(fmt.Sprintf("/proc/%d/exe", root))
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
 
-	var helpers, servers []int
+	for _, pid := range descendants(root) {
+		exe, err := os.Stat(fmt.Sprintf("/proc/%d/exe", pid))
+		if errors.Is(err, fs.ErrPermission) {
+			return nil, nil, fmt.Errorf("%w; only root can measure the helpers of a sandbox", err)
+		}
 
-	for _, pid := range descendants(gateway) {
-		if exe, _ := os.Readlink(fmt.Sprintf("/proc/%d/exe", pid)); exe == mcpm {
+		if err == nil && (os.SameFile(exe, mcpm) || isBubblewrap(pid)) {
 			helpers = append(helpers, pid)
 		} else {
 			servers = append(servers, pid)
 		}
+	}
+
+	return helpers, servers, nil
+}
+
+func isBubblewrap(pid int) bool {
+	name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid))
+	return string(name) == "bwrap\n"
+}
+
+// printMemory prints the memory of the gateway and of all processes below it.
+func printMemory(gateway int) error {
+	helpers, servers, err := processesBelow(gateway)
+	if err != nil {
+		return err
 	}
 
 	fmt.Print("\n| memory | processes | RSS | PSS |\n|---|---|---|---|\n")
@@ -31,15 +66,10 @@ func printMemory(gateway int) error {
 		name string
 		pids []int
 	}{{"gateway", []int{gateway}}, {"sandboxes", helpers}, {"servers", servers}} {
-		rss := 0
-		pss := 0
+		var used memory
 
-		for _, pid := range group.pids {
-			rss = rss + field(pid, "smaps_rollup", "Rss:")
-			pss = pss + field(pid, "smaps_rollup", "Pss:")
-		}
-
-		fmt.Printf("| %s | %d | %d MiB | %d MiB |\n", group.name, len(group.pids), rss>>10, pss>>10)
+		used.add(group.pids...)
+		fmt.Printf("| %s | %d | %d MiB | %d MiB |\n", group.name, used.processes, used.rss>>10, used.pss>>10)
 	}
 
 	return nil

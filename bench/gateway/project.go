@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,7 +32,7 @@ var (
 // project is a directory with the twelve servers, the home of mcpm, and the data of a hub.
 type project struct {
 	dir, mcpm, mcphub string
-	token             string
+	other, token      string
 }
 
 func (p *project) path(elem ...string) string {
@@ -64,7 +65,11 @@ func (p *project) output(ctx context.Context, stdin, program string, args ...str
 
 // prepare installs the servers, unless an earlier run did, and removes what the gateway and the guard remember.
 func (p *project) prepare(ctx context.Context) (err error) {
-	for _, path := range []*string{&p.dir, &p.mcpm, &p.mcphub} {
+	for _, path := range []*string{&p.dir, &p.mcpm, &p.mcphub, &p.other} {
+		if *path == "" {
+			continue
+		}
+
 		if *path, err = filepath.Abs(*path); err != nil {
 			return err
 		}
@@ -120,7 +125,7 @@ func (p *project) install(ctx context.Context) error {
 		return err
 	}
 
-	_, err = p.output(ctx, "", p.mcpm, append([]string{"install", "--yes", "--no-hosts", "--no-start"}, names...)...)
+	_, err = p.output(ctx, "", cmp.Or(p.other, p.mcpm), append([]string{"install", "--yes", "--no-hosts", "--no-start"}, names...)...)
 
 	return err
 }

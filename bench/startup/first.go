@@ -17,7 +17,8 @@ import (
 )
 
 // firstStarts measures how long a user with empty caches waits for a PyPI package without a catalog. uvx runs until the
-// server has listed its tools. mcpm install does the same in the sandbox, since it starts the server to describe it.
+// server has listed its tools. mcpm install starts the server in the sandbox to describe it, and an application then waits for
+// mcpm run, so the first answer takes both.
 func (p *place) firstStarts(ctx context.Context, registry mirror.Options, names, other string, rounds int) error {
 	c, stop, err := p.withMirror(ctx, registry)
 	if err != nil {
@@ -31,7 +32,7 @@ func (p *place) firstStarts(ctx context.Context, registry mirror.Options, names,
 	}
 
 	fmt.Printf("\n## With empty caches, median of %d\n\n", rounds)
-	fmt.Print("| package | program | time | CPU time | to uvx | CPU to uvx | next start |\n|---|---|---|---|---|---|---|\n")
+	fmt.Print("| package | program | first answer | to uvx | CPU time | CPU to uvx | of it, installation | next start |\n|---|---|---|---|---|---|---|---|\n")
 
 	for name := range strings.SplitSeq(names, ",") {
 		if err := c.mirror.Fill(model.RegistryTypePyPI, name, ""); err != nil {
@@ -39,19 +40,21 @@ func (p *place) firstStarts(ctx context.Context, registry mirror.Options, names,
 		}
 
 		first := map[string][]usage{}
+		installs := map[string][]usage{}
 		next := map[string][]usage{}
 
 		for round := -1; round < rounds; round++ { // The first round fills the mirror.
 			for i := range programs {
 				program := programs[(i+round+1)%len(programs)]
 
-				cold, again, err := c.firstStart(ctx, program, name)
+				install, cold, again, err := c.firstStart(ctx, program, name)
 				if err != nil {
 					return fmt.Errorf("%s with %s: %w", name, program, err)
 				}
 
 				if round >= 0 {
 					first[program] = append(first[program], cold)
+					installs[program] = append(installs[program], install)
 					next[program] = append(next[program], again)
 				}
 			}
@@ -63,25 +66,26 @@ func (p *place) firstStarts(ctx context.Context, registry mirror.Options, names,
 		for i, program := range programs {
 			own := first[program]
 			uvx := first["uvx"]
-			fmt.Printf("| %s | %s | %.2f s | %.2f s | %.2f | %.2f | %.2f s |\n", name, []string{"uvx", "mcpm", other}[i],
-				median(own, wall).Seconds(), median(own, cpu).Seconds(), median(own, wall).Seconds()/median(uvx, wall).Seconds(),
-				median(own, cpu).Seconds()/median(uvx, cpu).Seconds(), median(next[program], wall).Seconds())
+			fmt.Printf("| %s | %s | %.2f s | %.2f | %.2f s | %.2f | %.2f s | %.2f s |\n", name, []string{"uvx", "mcpm", other}[i],
+				median(own, wall).Seconds(), median(own, wall).Seconds()/median(uvx, wall).Seconds(),
+				median(own, cpu).Seconds(), median(own, cpu).Seconds()/median(uvx, cpu).Seconds(),
+				median(installs[program], wall).Seconds(), median(next[program], wall).Seconds())
 		}
 	}
 
 	return nil
 }
 
-// firstStart returns the usage with empty caches, and that of the next start.
-func (c *comparison) firstStart(ctx context.Context, program, name string) (first, next usage, err error) {
+// firstStart returns the usage of the installation, that until the first answer with empty caches, and that of the next start.
+func (c *comparison) firstStart(ctx context.Context, program, name string) (installed, first, next usage, err error) {
 	dir, err := os.MkdirTemp(c.dir, "first-*")
 	if err != nil {
-		return first, next, err
+		return installed, first, next, err
 	}
 	defer os.RemoveAll(dir)
 
 	if err := os.Mkdir(filepath.Join(dir, "project"), 0o755); err != nil {
-		return first, next, err
+		return installed, first, next, err
 	}
 
 	command := func(args ...string) *exec.Cmd {
@@ -97,19 +101,27 @@ func (c *comparison) firstStart(ctx context.Context, program, name string) (firs
 		first, err = listTools(ctx, command(name))
 		next, again := listTools(ctx, command(name))
 
-		return first, next, cmp.Or(err, again)
+		return installed, first, next, cmp.Or(err, again)
 	}
 
 	install := command("install", "--yes", "--no-hosts", "--direct", "pypi:"+name)
 	begun := time.Now()
 	if out, err := install.CombinedOutput(); err != nil {
-		return first, next, fmt.Errorf("%w: %s", err, out)
+		return installed, first, next, fmt.Errorf("%w: %s", err, out)
 	}
 
-	first = usage{wall: time.Since(begun), cpu: install.ProcessState.UserTime() + install.ProcessState.SystemTime()}
+	installed = usage{wall: time.Since(begun), cpu: install.ProcessState.UserTime() + install.ProcessState.SystemTime()}
+
+	first, err = listTools(ctx, command("run", core.Nickname("pypi:"+name)))
+	if err != nil {
+		return installed, first, next, err
+	}
+
+	first.wall += installed.wall
+	first.cpu += installed.cpu
 	next, err = listTools(ctx, command("run", core.Nickname("pypi:"+name)))
 
-	return first, next, err
+	return installed, first, next, err
 }
 
 // listTools returns the time until a server has listed its tools, and its CPU time until it has ended.

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"syscall"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/lib/idle"
 )
 
 const (
@@ -61,6 +63,8 @@ func runGroupKeeper() {
 	if err != nil || group <= 1 {
 		os.Exit(2)
 	}
+
+	idle.ReleaseCode()
 
 	if n, _ := os.Stdin.Read(make([]byte, 1)); n > 0 {
 		os.Exit(0)

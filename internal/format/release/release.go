@@ -2,10 +2,10 @@
 package release
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
 // SumsFile lists the files of a release with their SHA-256 digests, like sha256sum.
@@ -29,8 +29,8 @@ type File struct {
 }
 
 var (
-	line    = regexp.MustCompile(`^([0-9a-f]{64}) [ *]([A-Za-z0-9][A-Za-z0-9._+~-]*)$`)
-	archive = regexp.MustCompile(`^mcpm_(.+)_(linux|darwin|windows)_(amd64|arm64)\.(tar\.gz|zip)$`)
+	line    = lazyregexp.New(`^([0-9a-f]{64}) [ *]([A-Za-z0-9][A-Za-z0-9._+~-]*)$`)
+	archive = lazyregexp.New(`^mcpm_(.+)_(linux|darwin|windows)_(amd64|arm64)\.(tar\.gz|zip)$`)
 )
 
 const maxFiles = 200

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
@@ -15,14 +16,14 @@ import (
 //go:embed ids.txt
 var ids string
 
-var known = func() map[string]string {
+var known = sync.OnceValue(func() map[string]string {
 	m := map[string]string{}
 	for _, id := range strings.Fields(ids) {
 		m[strings.ToLower(id)] = id
 	}
 
 	return m
-}()
+})
 
 var (
 	tokenRE = lazyregexp.New(`\(|\)|[A-Za-z0-9.:+-]+`)
@@ -54,7 +55,7 @@ func Canonical(expr string) string {
 	words := slices.DeleteFunc(strings.Fields(strings.ToLower(strings.ReplaceAll(expr, ",", " "))), func(w string) bool {
 		return slices.Contains([]string{"the", "license", "licence", "version"}, w)
 	})
-	if id := known[strings.Join(words, "-")]; id != "" {
+	if id := known()[strings.Join(words, "-")]; id != "" {
 		return id
 	}
 
@@ -63,7 +64,7 @@ func Canonical(expr string) string {
 			return upper
 		}
 
-		return cmp.Or(known[strings.ToLower(token)], token)
+		return cmp.Or(known()[strings.ToLower(token)], token)
 	})
 	if _, err := Check(spelled); err != nil {
 		return strings.TrimSpace(expr)
@@ -148,7 +149,7 @@ func (p *parser) simple(depth int) error {
 		return fmt.Errorf("%q is not a license identifier", id)
 	}
 
-	if known[strings.ToLower(strings.TrimSuffix(id, "+"))] == "" {
+	if known()[strings.ToLower(strings.TrimSuffix(id, "+"))] == "" {
 		p.unknown = append(p.unknown, id)
 	}
 

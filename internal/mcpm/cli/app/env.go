@@ -15,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/certs"
 	"github.com/mcphub/mcphub/internal/lib/checkout"
+	"github.com/mcphub/mcphub/internal/lib/idle"
 	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 	"github.com/mcphub/mcphub/internal/mcpm/managed"
@@ -73,6 +74,13 @@ func (e *Env) CollectLess(percent int) (restore func()) {
 	before := e.setGCPercent(percent)
 
 	return func() { e.setGCPercent(before) }
+}
+
+// StaySmall returns unused memory to the system whenever a command that serves a client has nothing to do, until ctx ends.
+func (e *Env) StaySmall(ctx context.Context) {
+	if e.setGCPercent != nil {
+		go idle.ReleaseMemory(ctx)
+	}
 }
 
 // System returns the Env of this process.

@@ -97,6 +97,8 @@ func (o *gatewayOptions) run(ctx context.Context) error {
 
 	go m.roster.Follow(watched, g)
 
+	o.StaySmall(watched)
+
 	if o.listen != "" {
 		return o.serve(ctx, g, len(m.now))
 	}

@@ -207,6 +207,8 @@ func (o *runOptions) start(used, ctx context.Context, cleared launcher.Cleared) 
 	used, abort := context.WithCancel(used)
 	defer abort()
 
+	o.StaySmall(used)
+
 	l, err := o.confined.Launch(ctx, o.App, cleared, launcher.Options{Entry: o.entry, Args: o.extra, AllowHTTP: o.allowHTTP})
 	if err != nil {
 		return err
