@@ -188,6 +188,11 @@ func startPyPI(r manifest.Runner, s *transport.Server, k CompileCache) error {
 	s.Reads = append(s.Reads, k.Tree)
 	k.Python(s)
 
+	if _, target, err := findEntryPoint(k.Tree, r); err == nil {
+		module, _, _ := strings.Cut(target, ":")
+		s.Python = transport.PythonCode{Tree: k.Tree, Cache: k.dir("python"), Module: module}
+	}
+
 	return nil
 }
 

@@ -92,6 +92,9 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 	ctx, cancel := context.WithTimeout(ctx, StartTime)
 	defer cancel()
 
+	stopCompiling := ln.Precompile(ctx, l.Server)
+	defer stopCompiling()
+
 	r, err := transport.Inspect(ctx, l.Server, nil, "mcpm", a.Version)
 	if err != nil {
 		if e, ok := errors.AsType[*core.Error](err); ok && e.Kind == core.Unavailable {

@@ -25,6 +25,7 @@ type Conn struct {
 	stderr   *tailWriter
 	exit     func() string
 	stop     func()
+	kill     func() // kill is nil unless the server is a process with pipes.
 	stopping atomic.Bool
 	once     sync.Once
 }
@@ -50,6 +51,17 @@ const outputTime = 300 * time.Millisecond
 func (c *Conn) Stop() {
 	c.stopping.Store(true)
 	c.once.Do(c.stop)
+}
+
+// Kill is like Stop, but does not let a local server exit by itself, which takes Python up to half a second.
+func (c *Conn) Kill() {
+	c.stopping.Store(true)
+
+	if c.kill != nil {
+		c.kill()
+	}
+
+	c.Stop()
 }
 
 // Open starts or reaches a server. Its stderr, and messages for the user, go to log line by line. When ctx is done, the
@@ -131,9 +143,17 @@ func openLocal(s *Server, log io.Writer) (*Conn, error) {
 		_ = fromServer.Close()
 	}
 
+	kill := func() {
+		select {
+		case <-ended:
+		default:
+			server.forward(os.Kill)
+		}
+	}
+
 	exit := sync.OnceValue(func() string { return describeExit(server, copied) })
 
-	return &Conn{In: toServer, Out: fromServer, stderr: tail, exit: exit, stop: stop}, nil
+	return &Conn{In: toServer, Out: fromServer, stderr: tail, exit: exit, stop: stop, kill: kill}, nil
 }
 
 func closeFiles(files ...*os.File) {

@@ -107,6 +107,10 @@ func Explore(ctx context.Context, s *Server, h *http.Client, client, version str
 	r.LastLine = tail.exitCause(func(s string) string { return s })
 	visit(session, r)
 
+	if s.Disposable {
+		conn.Kill()
+	}
+
 	return r, nil
 }
 

@@ -34,6 +34,11 @@ type Server struct {
 	// Paths that the sandbox mounts in addition to the granted ones: the files of the server, and its cache of compiled code.
 	Reads, Writes []string
 
+	Python PythonCode // Python is set for a package from PyPI.
+
+	// Disposable means that the server keeps nothing, so that Inspect need not wait for its orderly exit.
+	Disposable bool
+
 	// Sandbox, if set, has the permissions of a local server. Its Command, Args, Env and Dir are set from the fields
 	// above; in a container, only Args and Env are.
 	Sandbox *sandbox.Spec
@@ -43,6 +48,13 @@ type Server struct {
 
 	// Replacer, if set, controls the process of a local server. The streams of the server must stay open until it ends.
 	Replacer *Replacer
+}
+
+// PythonCode says where the modules of a server are.
+type PythonCode struct {
+	Tree   string
+	Cache  string // Cache is the directory of the bytecode.
+	Module string // Module is the first one that the server imports.
 }
 
 // Remote reports whether the server is reached by URL.

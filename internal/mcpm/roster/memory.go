@@ -170,7 +170,7 @@ func (m *Memory) KnownTools() []string { return m.rules.Summary(m.entry()).Tools
 // conditions returns the digest of what can change a list without making the earlier one unfit to show.
 func (m *Memory) conditions(start Start, summary pins.Summary) string {
 	stored, _ := m.home.Values(m.project, m.Name) // The start of the server reports the error.
-	parts := []any{stored, m.rules.Revision(), summary.Accepted.UnixNano()}
+	parts := []any{stored, m.rules.Revision(), summary.Accepted.UnixNano(), summary.Waiting}
 
 	for _, name := range start.Variables {
 		parts = append(parts, m.getenv(name))

@@ -234,7 +234,7 @@ func TestWhatEndsRememberedLists(t *testing.T) {
 			r.Servers = servers{summary: pins.Summary{TextsWait: true}}
 		}},
 		{name: "a held tool", tools: standIn, skills: standIn, change: func(r *roster.Roster) {
-			r.Servers = servers{summary: pins.Summary{Waiting: []string{"digest"}}}
+			r.Servers = servers{summary: pins.Summary{Waiting: []string{"digest"}, Undecided: true}}
 		}},
 		{name: "an accepted change", tools: standIn, skills: unknown, change: func(r *roster.Roster) {
 			r.Servers = servers{summary: pins.Summary{Accepted: time.Now(), TextsAccepted: time.Now().Add(time.Second)}}

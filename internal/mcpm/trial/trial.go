@@ -10,6 +10,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"sync"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
@@ -123,6 +124,13 @@ func (t *Trial) canConfine(ctx context.Context) (bool, error) {
 }
 
 func (t *Trial) download(ctx context.Context, m *manifest.Manifest, e *store.Locked) error {
+	var testing sync.WaitGroup
+	defer testing.Wait()
+
+	if !t.NoStart { // The first test of the sandbox takes a moment. Its result is stored, and is needed after the download.
+		testing.Go(func() { _, _ = t.canConfine(ctx) })
+	}
+
 	if err := t.Launcher.Packages.Lock(ctx, m, e, nil); err != nil {
 		return err
 	}
@@ -392,6 +400,11 @@ func (t *Trial) startOnce(ctx context.Context, cleared launcher.Cleared) (*outco
 	var seen learn.Recorder
 
 	seen.Into(l.Server.Sandbox, l.Server.Reads, l.Server.Sandbox.Container == nil)
+
+	l.Server.Disposable = true
+
+	stopCompiling := ln.Precompile(ctx, l.Server)
+	defer stopCompiling()
 
 	o.report, o.failure = transport.Inspect(ctx, l.Server, nil, "mcpm", t.Version)
 	if errors.Is(ctx.Err(), context.Canceled) {
