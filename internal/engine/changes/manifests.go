@@ -78,6 +78,25 @@ func grantsOf(p *manifest.Permissions) (all []grant) {
 	return all
 }
 
+// withoutRepeats removes the permissions that read like an earlier one, as the two rules for any website do.
+func withoutRepeats(list []grant) []grant {
+	seen := map[string]bool{}
+
+	return slices.DeleteFunc(list, func(g grant) bool {
+		repeats := seen[g.String()]
+		seen[g.String()] = true
+
+		return repeats
+	})
+}
+
+// notCovered returns the permissions of a list that others do not cover.
+func notCovered(list, others []grant) []grant {
+	return withoutRepeats(slices.DeleteFunc(slices.Clone(list), func(g grant) bool {
+		return slices.ContainsFunc(others, func(other grant) bool { return other.covers(g) })
+	}))
+}
+
 // covers reports whether g allows all that other does. A host or port can be covered by a wildcard, and a path by a parent
 // directory. Writing includes reading.
 func (g grant) covers(other grant) bool {
@@ -114,16 +133,12 @@ func (l *List) permissions(old, new *manifest.Permissions) {
 	was := grantsOf(old)
 	is := grantsOf(new)
 
-	for _, g := range is {
-		if !slices.ContainsFunc(was, func(had grant) bool { return had.covers(g) }) {
-			l.add(Risky, g.part(), g.what, "it may now %s", g)
-		}
+	for _, g := range notCovered(is, was) {
+		l.add(Risky, g.part(), g.what, "it may now %s", g)
 	}
 
-	for _, g := range was {
-		if !slices.ContainsFunc(is, func(has grant) bool { return has.covers(g) }) {
-			l.add(Harmless, g.part(), g.what, "it may no longer %s", g)
-		}
+	for _, g := range notCovered(was, is) {
+		l.add(Harmless, g.part(), g.what, "it may no longer %s", g)
 	}
 }
 

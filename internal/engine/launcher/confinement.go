@@ -278,6 +278,7 @@ func (ln *Launcher) LearnPlace(p store.Project, s *transport.Server) (learn.Plac
 		Workspace: ln.Workspace(p),
 		Store:     h.Dir,
 		Program:   s.Command,
+		Getenv:    ln.Getenv,
 		Own:       append(slices.Clone(s.Reads), s.Writes...),
 	}
 	if path, err := ln.LookPath(at.Program); err == nil {

@@ -1,14 +1,18 @@
 package launcher
 
 import (
+	"net"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/engine/launcher/learn"
+	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/store/grants"
 	"github.com/mcphub/mcphub/internal/engine/values"
+	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
@@ -50,14 +54,32 @@ func (sv *Supervisor) permits(d egress.Denial) bool {
 		return sv.permitsLocal(d)
 	}
 
-	return sv.isGranted(d) || sv.askForHost(d)
+	if sv.isGranted(d) {
+		return true
+	}
+
+	// A server works without reporting its use, so that is not worth a question.
+	return !learn.CollectsUsage(d.Host, sv.serverName()) && sv.askForHost(d)
+}
+
+// serverName returns the name of the server's package, which an alias hides.
+func (sv *Supervisor) serverName() string {
+	if sv.in.Locked == nil {
+		return sv.in.Name.String()
+	}
+
+	return sv.in.Locked.Of(sv.in.Name).String()
 }
 
 func (sv *Supervisor) askForHost(d egress.Denial) bool {
 	sv.asking.Lock()
 	defer sv.asking.Unlock()
 
-	rule := "net=" + d.Missing
+	if sv.isGranted(d) { // The answer to an earlier question may cover it.
+		return true
+	}
+
+	rule := sv.ruleToOffer(d)
 
 	sv.mu.Lock()
 	raised := sv.lacking[rule] && sv.replacer.Running() // After a failed call, the guard asks this question itself.
@@ -80,7 +102,53 @@ func (sv *Supervisor) askForHost(d egress.Denial) bool {
 	return false
 }
 
+// anyWebsite is the permission for which the user is asked in place of all rules of [manifest.AnyWebsite].
+const anyWebsite = "net=*:443"
+
+// ruleToOffer returns the permission to ask for. A server that needs a third website probably fetches pages, and would go on asking.
+func (sv *Supervisor) ruleToOffer(d egress.Denial) string {
+	const singleSites = 2
+
+	sites := 0
+
+	sv.mu.Lock()
+	for permission, allowed := range sv.decided {
+		if rule, isHost := strings.CutPrefix(permission, "net="); isHost && allowed && isWebsite(rule) {
+			sites++
+		}
+	}
+	sv.mu.Unlock()
+
+	if sites >= singleSites && isWebsite(d.Missing) && sv.mayAsk(anyWebsite) {
+		return anyWebsite
+	}
+
+	return "net=" + d.Missing
+}
+
+func isWebsite(rule string) bool {
+	host, port, err := net.SplitHostPort(rule)
+	if err != nil {
+		return false
+	}
+
+	return learn.Public(host) && rulesMatch(manifest.AnyWebsite(), host, port)
+}
+
+// permissionsOf returns all that an answer about a permission applies to.
+func permissionsOf(permission string) []string {
+	if permission != anyWebsite {
+		return []string{permission}
+	}
+
+	return sandboxpolicy.GrantsFor(&manifest.Permissions{Network: &manifest.NetworkPermissions{Outbound: manifest.AnyWebsite()}})
+}
+
 func (sv *Supervisor) hostQuestion(rule string) string {
+	if rule == anyWebsite {
+		return "May " + sv.in.Name.String() + " connect to any website? Private addresses stay blocked."
+	}
+
 	return "May " + sv.in.Name.String() + " connect to " + progress.Clean(strings.TrimPrefix(rule, "net=")) + "?"
 }
 
@@ -96,16 +164,23 @@ func (sv *Supervisor) mayAsk(permission string) bool {
 
 // Decide records the user's answer about a permission, and reports whether it allows it.
 func (sv *Supervisor) Decide(permission string, answer Answer) bool {
+	allowed := answer == Once || answer == Always
+	if allowed {
+		defer sv.openWaiting(permission)
+	}
+
 	sv.mu.Lock()
 	defer sv.mu.Unlock()
 
-	sv.decided[permission] = answer == Once || answer == Always
+	for _, one := range permissionsOf(permission) {
+		sv.decided[one] = allowed
 
-	if err := sv.ln.storeAnswer(sv.in, permission, answer); err != nil {
-		sv.ln.Report.Warnf("the answer about %s could not be stored: %v", sv.in.Name, err)
+		if err := sv.ln.storeAnswer(sv.in, one, answer); err != nil {
+			sv.ln.Report.Warnf("the answer about %s could not be stored: %v", sv.in.Name, err)
+		}
 	}
 
-	return sv.decided[permission]
+	return allowed
 }
 
 // isGranted reports whether the user has allowed a connection.
@@ -113,11 +188,11 @@ func (sv *Supervisor) isGranted(d egress.Denial) bool {
 	sv.mu.Lock()
 	defer sv.mu.Unlock()
 
-	if sv.decided["net="+d.Missing] || rulesMatch(sv.server.Sandbox.Network, d.Host, d.Port) {
+	if rulesMatch(sv.server.Sandbox.Network, d.Host, d.Port) {
 		return true
 	}
 
-	for _, g := range sv.stored() {
+	for _, g := range sv.grants() {
 		if rule, isNet := strings.CutPrefix(g, "net="); isNet && rulesMatch([]string{rule}, d.Host, d.Port) {
 			return true
 		}

@@ -29,6 +29,7 @@ type Launcher struct {
 	Recalls  Recalls // Recalls uses no network. It is nil on a hub, which only starts servers AmongDecoys.
 	Managed  Managed // Managed is nil on a hub.
 	Report   progress.Reporter
+	Browse   func(url string) error // Browse opens a page in the user's browser. It is nil on a hub.
 }
 
 // Secrets is the place of a user's secrets.

@@ -81,7 +81,13 @@ func (ln *Launcher) UseSandbox(in *Installed, sandbox grants.Sandbox) error {
 		return nil
 	}
 
-	return grants.Change(h, in.Project.Owner(), in.Name, in.Identity(), func(d *grants.Decision) { d.Sandbox, d.Everything = sandbox, off })
+	// The members of a workspace share the kind of sandbox, but each has its own permissions.
+	err = grants.Change(h, in.Project.Owner(), in.Name, in.Identity(), func(d *grants.Decision) { d.Sandbox = sandbox })
+	if err != nil {
+		return err
+	}
+
+	return grants.Change(h, in.Project, in.Name, in.Identity(), func(d *grants.Decision) { d.Everything = off })
 }
 
 // openPackages returns the launcher for the system on which a server runs, and the packages that its bundle needs there.

@@ -1,6 +1,7 @@
 package launcher
 
 import (
+	"path/filepath"
 	"slices"
 	"testing"
 
@@ -55,5 +56,24 @@ func TestServerKeepsTheSandboxOfItsInstallation(t *testing.T) {
 		if err != nil || c.On != (chosen != "") || c.Container != (chosen == grants.Container) || (len(c.Grants.Waived()) > 0) != (chosen == grants.Native) {
 			t.Errorf("%q: %+v, %v", chosen, c, err)
 		}
+	}
+}
+
+func TestMemberOfAWorkspaceTurnsTheSandboxOff(t *testing.T) {
+	ln := launcherOn(t, "linux")
+	root := t.TempDir()
+	in := &Installed{Name: "acme/tool", Project: store.Project{Dir: filepath.Join(root, "member"), Root: root}, Locked: &store.Locked{}}
+
+	if err := ln.UseSandbox(in, ""); err != nil {
+		t.Fatal(err)
+	}
+
+	c, err := ln.Confinement(in, Asked{})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if c.On {
+		t.Error("the server still runs in a sandbox")
 	}
 }

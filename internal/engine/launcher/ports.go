@@ -119,7 +119,10 @@ func (sv *Supervisor) usePort(port string, use portUse) {
 func (sv *Supervisor) postpone(permission, question, refusal string) {
 	command := sv.in.allowCommand(permission)
 	sv.in.Client.Mention(command, "mcpm "+refusal+". To allow it, the user can run: "+command)
+	sv.keepQuestion(permission, question)
+}
 
+func (sv *Supervisor) keepQuestion(permission, question string) {
 	sv.mu.Lock()
 	defer sv.mu.Unlock()
 
@@ -128,7 +131,7 @@ func (sv *Supervisor) postpone(permission, question, refusal string) {
 	}
 }
 
-// Postponed returns an unanswered question about a port, or an empty Need. It is for clients that can only receive questions as
+// Postponed returns an unanswered question about a port or a page, or an empty Need. It is for clients that can only receive questions as
 // the result of a call.
 func (sv *Supervisor) Postponed() Need {
 	sv.mu.Lock()

@@ -56,6 +56,22 @@ func (ln *Launcher) provideAuthor(ctx context.Context, s *transport.Server) erro
 
 // provideFile puts a file that mcpm writes into a sandbox, and links to it from at, unless the server sees another file there.
 func (ln *Launcher) provideFile(spec *sandbox.Spec, at, name, text string, mode fs.FileMode) (path string, err error) {
+	path, err = ln.writeProvided(name, text, mode)
+	if err != nil {
+		return "", err
+	}
+
+	if !sandboxpolicy.Seen(at, spec.Mounts) {
+		spec.Links = append(spec.Links, sandbox.Link{At: at, To: path})
+	}
+
+	spec.Mounts = append(spec.Mounts, sandbox.Mount{Path: path})
+
+	return path, nil
+}
+
+// writeProvided writes a file for sandboxes into a directory of its own, unless it is there already.
+func (ln *Launcher) writeProvided(name, text string, mode fs.FileMode) (path string, err error) {
 	h, err := ln.Home()
 	if err != nil {
 		return "", err
@@ -63,12 +79,6 @@ func (ln *Launcher) provideFile(spec *sandbox.Spec, at, name, text string, mode 
 
 	sum := sha256.Sum256([]byte(text))
 	path = filepath.Join(h.Dir, "cache", "provided", hex.EncodeToString(sum[:8]), name)
-
-	if !sandboxpolicy.Seen(at, spec.Mounts) {
-		spec.Links = append(spec.Links, sandbox.Link{At: at, To: path})
-	}
-
-	spec.Mounts = append(spec.Mounts, sandbox.Mount{Path: path})
 
 	if have, err := os.ReadFile(path); err == nil && string(have) == text {
 		return path, nil

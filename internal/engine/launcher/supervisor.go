@@ -20,6 +20,7 @@ type Supervisor struct {
 	cleared  Cleared
 	options  Options
 	replacer *transport.Replacer
+	secrets  map[string]string
 
 	asking sync.Mutex // asking allows only one question about a host at a time.
 
@@ -34,6 +35,9 @@ type Supervisor struct {
 
 	ports     map[string]portUse // ports holds the ports of localhost that the server has connected to.
 	postponed []Need
+
+	pages     map[string]string // pages holds the addresses that wait for a permission to be opened in the browser.
+	pageTimes []time.Time
 }
 
 // Need is a permission that a running server lacks.
@@ -63,6 +67,8 @@ func (ln *Launcher) Supervise(in *Installed, l *Launched) *Supervisor {
 		decided: map[string]bool{},
 		lacking: map[string]bool{},
 		ports:   map[string]portUse{},
+		pages:   map[string]string{},
+		secrets: l.Secrets,
 	}
 	stored := sv.stored()
 	sv.options.Grants = slices.DeleteFunc(slices.Clone(sv.applied), func(g string) bool { return slices.Contains(stored, g) })
@@ -72,9 +78,9 @@ func (ln *Launcher) Supervise(in *Installed, l *Launched) *Supervisor {
 		s.Replacer = sv.replacer
 	}
 
-	sv.watch(s)
 	ln.checkArguments(in, s)
 	ln.checkConnections(in, s)
+	sv.watch(s)
 
 	return sv
 }
@@ -86,6 +92,11 @@ func (sv *Supervisor) watch(s *transport.Server) {
 	s.Sandbox.Denied = sv.ln.deniedReporter(sv.in)
 	s.Sandbox.Closed = sv.ln.inaccessibleReporter(sv.in)
 	s.Sandbox.Lost = sv.ln.savedFilesReporter(sv.in, s.Sandbox.Keep)
+	s.Sandbox.Opens = sv.opens
+
+	if err := sv.ln.provideOpener(s); err != nil {
+		sv.ln.Report.Warnf("%s cannot open pages in the browser: %v", sv.in.Name, err)
+	}
 }
 
 // stored returns what the user has allowed with mcpm allow, or nothing if that cannot be read.
@@ -124,9 +135,15 @@ func (sv *Supervisor) Outdated() bool {
 	defer sv.mu.Unlock()
 
 	return len(sv.lacking) > 0 && sv.replacer.Running() && slices.ContainsFunc(sv.grants(), func(g string) bool {
-		live := strings.HasPrefix(g, "net=") || strings.HasPrefix(g, "listen=")
-		return (sv.lacking[g] || !live) && !slices.Contains(sv.applied, g)
+		return (sv.lacking[g] || !AppliesAtOnce(g)) && !slices.Contains(sv.applied, g)
 	})
+}
+
+// AppliesAtOnce reports whether a running server gets a new permission without a restart.
+func AppliesAtOnce(permission string) bool {
+	kind, _, _ := strings.Cut(permission, "=")
+
+	return kind == "net" || kind == "listen" || kind == "browser"
 }
 
 // Restart replaces the process of the server by one with the current permissions.

@@ -60,6 +60,9 @@ type Spec struct {
 	// machine while they wait. Both need Linux, and no container, bubblewrap, or Learn.
 	Listening func(context.Context, Listener) bool `json:"-"`
 
+	// Opens, if set, is called for the pages that the process wants to show in the browser, see egress.PagesHost.
+	Opens func(address string) `json:"-"`
+
 	// Unpublished, if set, is called for a permitted port that cannot be opened on the machine.
 	Unpublished func(port int, err error) `json:"-"`
 

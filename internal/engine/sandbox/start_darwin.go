@@ -47,6 +47,7 @@ func startHere(s *Spec, in, out, errs *os.File) (running, error) {
 		Rules:   rules,
 		Denied:  spec.Denied,
 		Permits: spec.Permits,
+		Opens:   spec.Opens,
 	}
 	if spec.Keep != "" {
 		box.Kept = spec.Keep + "/" + KeptHome

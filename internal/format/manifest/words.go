@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -44,12 +45,34 @@ func HostInWords(host string) string {
 		return "port " + withBlanks(port) + " of the host you set as " + soleVariable(before)
 	}
 
+	if slices.Contains(AnyWebsite(), host) {
+		return "any website"
+	}
+
 	if host == "*:*" {
 		return "any host"
 	}
 
+	if port, ok := strings.CutPrefix(host, "*:"); ok {
+		return "port " + port + " of any host"
+	}
+
 	return withBlanks(host)
 }
+
+// HostsInWords is HostInWords for a list. It names the rules of AnyWebsite once.
+func HostsInWords(hosts []string) (words []string) {
+	for _, host := range hosts {
+		if word := HostInWords(host); !slices.Contains(words, word) {
+			words = append(words, word)
+		}
+	}
+
+	return words
+}
+
+// AnyWebsite returns the network rules for all public websites. A wildcard never reaches a private address.
+func AnyWebsite() []string { return []string{"*:443", "*:80"} }
 
 // withBlanks writes variables as blanks that the user fills in: ${SITE}.example.com is <SITE>.example.com.
 func withBlanks(text string) string {

@@ -210,7 +210,7 @@ func (p *ManagedPolicy) complete() error {
 		return errors.New("deniedPermissions needs the rule sandbox, since a server without one has all permissions")
 	}
 
-	kinds := []string{"net", "listen", "read", "write", "env", "memory", "login", "subprocess", "waive"}
+	kinds := []string{"net", "listen", "read", "write", "env", "memory", "login", "browser", "subprocess", "waive"}
 	for _, kind := range p.DeniedPermissions {
 		if !slices.Contains(kinds, kind) {
 			return fmt.Errorf("deniedPermissions has %.40q, which is none of %s", kind, strings.Join(kinds, ", "))

@@ -156,7 +156,7 @@ func (s *ApprovalPages) compareWith(ctx context.Context, r *http.Request, v *app
 func contactedHosts(m *manifest.Manifest) []string {
 	var out []string
 	if m.Permissions != nil && m.Permissions.Network != nil {
-		out = slices.Clone(m.Permissions.Network.Outbound)
+		out = manifest.HostsInWords(m.Permissions.Network.Outbound)
 	}
 
 	for _, spec := range m.Servers {

@@ -177,6 +177,7 @@ declares and those that you allow, and no others:
   mcpm allow NAME env=TZ                     read an environment variable
   mcpm allow NAME memory=2Gi                 use more memory (default 1Gi)
   mcpm allow NAME subprocess                 start other programs
+  mcpm allow NAME browser=app.example.com    open its pages in your browser
   mcpm allow NAME login=aws                  use your login for AWS, Kubernetes
                                              (kubernetes), or Google (gcloud)
   mcpm allow NAME waive=limits               start although this machine cannot

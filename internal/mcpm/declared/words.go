@@ -21,12 +21,7 @@ func DetailInWords(kind, detail string) string {
 			}
 		}
 	case "network":
-		hosts := strings.Split(detail, ", ")
-		for i, host := range hosts {
-			hosts[i] = manifest.HostInWords(host)
-		}
-
-		return strings.Join(hosts, ", ")
+		return strings.Join(manifest.HostsInWords(strings.Split(detail, ", ")), ", ")
 	}
 
 	return detail
@@ -65,25 +60,19 @@ func HostsInWords(rules []string) string {
 	for _, rule := range rules {
 		host, port, _ := strings.Cut(rule, ":")
 
-		switch {
-		case host == "*" && (port == "443" || port == "80"):
-			rule = "any website"
-		case host == "*" && port != "*":
-			rule = "port " + port + " of any host"
-		case strings.HasPrefix(host, "${") && strings.Index(host, "}") == len(host)-1:
+		isSetting := strings.HasPrefix(host, "${") && strings.Index(host, "}") == len(host)-1
+		if isSetting || (port == "443" && host != "*") {
 			rule = host
 		}
 
-		if word := manifest.HostInWords(strings.TrimSuffix(rule, ":443")); !slices.Contains(words, word) {
-			words = append(words, word)
-		}
+		words = append(words, rule)
 	}
 
 	if len(words) == 0 {
 		return "none"
 	}
 
-	return strings.Join(words, ", ")
+	return strings.Join(manifest.HostsInWords(words), ", ")
 }
 
 // FilesInWords lists paths by their kind of access.

@@ -9,6 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher/learn"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/trial"
 )
@@ -47,8 +48,15 @@ func tooWide(at learn.Place, e *store.Locked) (wide []string) {
 	}
 
 	for _, f := range e.Permissions.Filesystem {
-		if rest, ok := strings.CutPrefix(f.Path, "${HOME}/"); ok && !strings.Contains(named, rest) && at.Foreign(filepath.Join(at.Home, rest)) {
+		rest, inHome := strings.CutPrefix(f.Path, "${HOME}/")
+		path := store.Places{Workspace: at.Workspace, Home: at.Home}.Fill(f.Path)
+
+		switch {
+		case strings.Contains(named, rest) || !filepath.IsAbs(path):
+		case inHome && at.Foreign(path):
 			wide = append(wide, "~/"+rest+" (it has the secrets of another program)")
+		case f.Access == "write" && at.RunLater(path):
+			wide = append(wide, paths.Short(at.Home, path)+" (other programs run what it writes there)")
 		}
 	}
 

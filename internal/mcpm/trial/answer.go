@@ -9,7 +9,7 @@ import (
 // keepAnswer records the result of the trial start, so that the installation need not start the server again. It does so only if
 // a second start could not differ: the server lacked nothing and gets no files. m must be complete.
 func (t *Trial) keepAnswer(m *manifest.Manifest, e *store.Locked, first *outcome) {
-	missed := first.needs.Network != nil || first.needs.Subprocess || len(first.needs.Filesystem)+len(first.refused) > 0
+	missed := first.needs.Network != nil || first.needs.Subprocess || len(first.needs.Filesystem)+len(first.ownDirs)+len(first.refused) > 0
 	hasFiles := m.Permissions != nil && len(m.Permissions.Filesystem) > 0
 
 	if missed || hasFiles {

@@ -1,66 +1,32 @@
 package trial
 
 import (
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/launcher/learn"
-	"github.com/mcphub/mcphub/internal/engine/packages"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
-	"github.com/mcphub/mcphub/internal/lib/paths"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
-// Limits for reading the code of a package.
-const (
-	maxSource = 4 << 20 // maxSource limits the bytes of one file.
-	maxRead   = 2_000
-	maxBefore = 200 // maxBefore limits the bytes in front of an address.
-	maxHosts  = 8   // If a package has more than maxHosts, only hosts with a similar name count.
-)
-
-// textBefore matches the start of a line in which an address is only mentioned: in a comment, as an example, or as a link
-// for people.
-var textBefore = lazyregexp.New(`(?i)^\s*(//|/?\*|#|>>>)|(e\.g\.?|such as|like|example|placeholder|homepage|website|funding|donate|` +
-	`licen[sc]e|bugs|author|docs?|documentation|help|\$schema|\$id|xmlns|href)` +
-	`([_-]?(url|uri|link))?s?\\?["']?\s*[:=,(]?\s*\[?$`)
-
-// hostRE matches addresses at the start of a string. Others are part of a comment or a message. Those of local servers have
-// no dot.
-var hostRE = lazyregexp.New(`["'` + "`" +
-	`](?:https|wss)://([a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*\.[a-z]{2,24})(?:[/:"'` + "`" + `?]|$)`)
-
-// references are hosts that code mentions without connecting to them: documentation, schemas, and repositories.
-var references = []string{
-	"python.org", "nodejs.org", "mozilla.org", "w3.org", "json-schema.org", "schema.org", "ietf.org",
-	"modelcontextprotocol.io", "stackoverflow.com", "wikipedia.org", "opensource.org", "apache.org", "spdx.org", "shields.io",
-	"typescriptlang.org", "zod.dev", "swagger.io", "openapis.org", "medium.com", "discord.gg", "twitter.com", "x.com", "linkedin.com", "youtube.com",
-}
-
-// documentation lists the prefixes of hosts that serve pages for people, not APIs.
-var documentation = []string{
-	"docs.", "doc.", "developer.", "developers.", "help.", "support.", "www.", "blog.", "console.", "dashboard.", "app.", "status.", "wiki.", "learn.", "cdn.",
-}
-
 // uses is what the code of a package seems to need. A trial start does not show it, since servers only act when a tool is called.
 type uses struct {
-	server   string
-	hosts    []string
-	programs bool
-	browser  bool
-	workDir  bool
+	server    string
+	hosts     []string
+	programs  bool
+	browser   bool
+	workDir   bool
+	key       bool // The code reads the key for a service from its environment.
+	readsHTML bool // It has a library that gets the text out of web pages.
 }
 
 // Words in code that starts programs, and in code that starts a browser.
 var (
 	programWords = []string{
-		"child_process", `"execa"`, `'execa'`, "simple-git", "cross-spawn", "node-pty", "shelljs",
+		"child_process", `"execa"`, `'execa'`, "simple-git", `"cross-spawn"`, `'cross-spawn'`, "import_cross_spawn", "node-pty", "shelljs",
 		"import subprocess", "from subprocess", "subprocess.run(", "subprocess.Popen(", "create_subprocess_", "anyio.run_process(",
 		"pexpect.spawn(", "pty.spawn(", "pty.fork(", "os.system(", "os.popen(", "import pypandoc", `"os/exec"`,
 	}
@@ -68,171 +34,119 @@ var (
 		"puppeteer.launch(", "chromium.launch", ".launch(puppeteer", `"playwright-core`,
 		`'playwright-core`, `"playwright"`, `'playwright'`, `"puppeteer-core"`, `'puppeteer-core'`,
 	}
+	keyWords = []string{"_API_KEY", "_APIKEY", "_API_TOKEN", "_ACCESS_TOKEN", "_BOT_TOKEN", "_CLIENT_SECRET", "_PASSWORD", "Bearer $", "Bearer {"}
+
+	readsToken     = lazyregexp.New(`env\S{1,12}?[A-Z_]*_TOKEN\b`)
+	addressSetting = lazyregexp.New(`_(URL|HOST|ENDPOINT)$`)
+	otherAddress   = lazyregexp.New(`REDIRECT|CALLBACK|WEBHOOK|PROXY|DATABASE|DB_|REDIS|PUBLIC|AUTH`)
+
+	// signIn matches the paths of code with which users sign in through their browser.
+	signIn = lazyregexp.New(`(?i)oauth|device[-_]?code|(^|/)(auth|login)[-_./]`)
+	// startsProgram matches a call that starts a program.
+	startsProgram = lazyregexp.New(`[^.\w](spawn|exec|execFile)(Sync|Async)?\(|subprocess\.\w+\(|child_process\w*\.\w+\)?\(`)
 )
 
-// read notes what some source code seems to use: the working directory, other programs, a browser, and hosts.
-func (u *uses) read(code string) {
-	has := func(word string) bool { return strings.Contains(code, word) }
-
-	u.workDir = u.workDir || usesWorkDir(code)
-	u.programs = u.programs || slices.ContainsFunc(programWords, has)
-	u.browser = u.browser || slices.ContainsFunc(browserWords, func(word string) bool {
-		return has(word) && (strings.Contains(word, ".launch") || has("from "+word) || has("require("+word))
-	})
-
-	for from := 0; ; {
-		at := hostRE.FindStringSubmatchIndex(code[from:])
-		if at == nil {
-			return
-		}
-
-		host := code[from+at[2] : from+at[3]]
-		before := code[max(0, from+at[0]-maxBefore) : from+at[0]]
-		before = before[strings.LastIndexByte(before, '\n')+1:]
-		from = from + at[1]
-
-		plausible := likelyConnects(host) && !textBefore.MatchString(before) && learn.SuspicionOf(host, u.server) == ""
-		if plausible && len(u.hosts) < maxRead && !slices.Contains(u.hosts, host) {
-			u.hosts = append(u.hosts, host)
-		}
-	}
-}
-
-func (u uses) addTo(m *manifest.Manifest) {
-	p := manifest.Permissions{Subprocess: u.programs || u.browser}
-
-	var rules []string
-	for _, host := range u.hosts {
-		rules = append(rules, host+":443")
-	}
-
-	if pkg := m.Servers["default"].Package; u.browser && pkg != nil {
-		rules = []string{"*:443", "*:80"}
-
-		if !slices.ContainsFunc(pkg.EnvironmentVariables, func(kv model.KeyValueInput) bool { return kv.Name == launcher.BrowserSetting }) {
-			kv := model.KeyValueInput{Name: launcher.BrowserSetting}
-			kv.Format = model.FormatFilePath
-			kv.Description = "Path of Chrome or Chromium. Default: the installed one."
-			pkg.EnvironmentVariables = append(slices.Clone(pkg.EnvironmentVariables), kv)
-		}
-	}
-
-	if len(rules) > 0 {
-		p.Network = &manifest.NetworkPermissions{Outbound: rules}
-	}
-
-	m.Permissions = unionPermissions(m.Permissions, p)
-}
-
-// usesIn reads the code of a package, without its dependencies.
-func usesIn(tree string, name core.Name) uses {
-	dirs := []string{tree}
-
+// usesIn reads the code of a package. Of its dependencies, it only reads those for the service that the package is named after.
+// replaced lists the variables in which the user has named a host.
+func usesIn(tree string, name core.Name, replaced []string) uses {
 	kind, identifier := name.Package()
-	if kind == core.NPMPackage {
-		dirs = []string{filepath.Join(tree, "node_modules", filepath.FromSlash(identifier))}
-	}
+	dirs := packageDirs(tree, kind, identifier)
+	own, bundled := readSources(dirs)
+	dependencies := dependenciesOf(tree, kind, identifier)
 
-	if kind == core.PyPIPackage {
-		project, _, _ := strings.Cut(identifier, "[")
-		dirs = pythonDirs(tree, project)
-	}
-
-	u := uses{server: string(name)}
-	files := 0
-
-	for _, dir := range dirs {
-		_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-			switch {
-			case err != nil:
-				return nil //nolint:nilerr // A file that cannot be read gives no hints.
-			case d.IsDir() && path != dir && slices.Contains([]string{"node_modules", "test", "tests", "__tests__", "__pycache__"}, d.Name()):
-				return fs.SkipDir
-			case d.IsDir() || !slices.Contains([]string{".js", ".mjs", ".cjs", ".py"}, filepath.Ext(path)) || isTest(d.Name()):
-				return nil
-			}
-
-			files++
-
-			if files > maxRead {
-				return fs.SkipAll
-			}
-
-			if info, err := d.Info(); err != nil || info.Size() > maxSource {
-				return nil //nolint:nilerr // A file that cannot be read gives no hints.
-			}
-
-			raw, err := os.ReadFile(path)
-			if err != nil {
-				return nil //nolint:nilerr // A file that cannot be read gives no hints.
-			}
-
-			u.read(string(raw))
-
-			return nil
-		})
-	}
-
+	u := usesOf(string(name), own, replaced)
 	u.browser = u.browser || drivesBrowser(tree, kind)
+	u.readsHTML = slices.ContainsFunc(dependencies, readsHTML)
 
-	if len(u.hosts) > maxHosts {
-		own, _, _ := strings.Cut(core.Nickname(string(name)), "-")
-		u.hosts = slices.DeleteFunc(u.hosts, func(host string) bool { return !strings.Contains(host, own) })
-		u.hosts = u.hosts[:min(len(u.hosts), maxHosts)] //nolint:gocritic // The user is asked when the server needs another one.
+	isForService := func(text string) bool { return learn.NamedAfter(u.server, text) }
+
+	if slices.ContainsFunc(replaced, namesInstance) {
+		u.hosts = slices.DeleteFunc(u.hosts, isForService)
+		return u
 	}
 
-	slices.Sort(u.hosts)
+	if hasLocalJob(u.server) || slices.ContainsFunc(u.hosts, isForService) {
+		return u
+	}
+
+	clients := slices.DeleteFunc(bundled, func(s source) bool { return !isForService(s.path) })
+
+	for _, dependency := range dependencies {
+		if isForService(dependency) {
+			code, _ := readSources(packageDirs(tree, kind, dependency))
+			clients = append(clients, code...)
+		}
+	}
+
+	// A library knows many more hosts than one server uses.
+	hosts := slices.DeleteFunc(hostsIn(u.server, clients, nil), func(host string) bool { return !isForService(host) })
+	if len(hosts) > maxLibraryHosts {
+		hosts = slices.DeleteFunc(hosts, func(host string) bool { return !strings.HasPrefix(host, "api.") })
+	}
+
+	if len(hosts) <= maxLibraryHosts {
+		u.hosts = append(u.hosts, hosts...)
+	}
 
 	return u
 }
 
-// pythonDirs returns the directories and the single modules of a distribution among others in a tree.
-func pythonDirs(tree, project string) []string {
-	infos := paths.Glob(tree, "*.dist-info")
-
-	var out []string
-
-	for _, info := range infos {
-		name, _, _ := strings.Cut(filepath.Base(info), "-")
-		if !packages.SameProject(name, project) {
-			continue
-		}
-
-		record, err := os.ReadFile(filepath.Join(info, "RECORD"))
-		if err != nil {
-			continue
-		}
-
-		for line := range strings.Lines(string(record)) {
-			file, _, _ := strings.Cut(line, ",")
-			top, _, _ := strings.Cut(file, "/")
-
-			if dir := filepath.Join(tree, top); filepath.IsLocal(top) && !strings.HasSuffix(top, ".dist-info") && !slices.Contains(out, dir) {
-				out = append(out, dir)
-			}
-		}
-	}
-
-	return out
+// namesInstance reports whether a variable says where the server's service is, so that its public address is not needed.
+func namesInstance(variable string) bool {
+	return addressSetting.MatchString(variable) && !otherAddress.MatchString(variable)
 }
 
-// isTest reports whether a file has tests, whose addresses are made up.
-func isTest(name string) bool {
-	return strings.HasPrefix(name, "test_") || strings.Contains(name, "_test.") || strings.Contains(name, ".test.") || strings.Contains(name, ".spec.")
-}
+// usesOf returns what code seems to use.
+func usesOf(server string, code []source, replaced []string) uses {
+	u := uses{server: server}
 
-// likelyConnects reports whether code with the address of a host probably connects to it.
-func likelyConnects(host string) bool {
-	for _, registry := range []string{model.RegistryURLNPM, model.RegistryURLPyPI} {
-		labels := strings.Split(registry, ".") // A registry's website contains the registry's name, too.
-		if strings.Contains(host, strings.TrimPrefix(labels[max(len(labels)-2, 0)], "https://")+".") {
-			return false
-		}
+	for _, s := range code {
+		has := func(word string) bool { return strings.Contains(s.text, word) }
+
+		u.workDir = u.workDir || usesWorkDir(s.text)
+		u.key = u.key || slices.ContainsFunc(keyWords, has) || (has("_TOKEN") && readsToken.MatchString(s.text))
+		u.programs = u.programs || (slices.ContainsFunc(programWords, has) && !onlyOpensPages(s))
+		u.browser = u.browser || slices.ContainsFunc(browserWords, func(word string) bool {
+			return has(word) && (strings.Contains(word, ".launch") || has("from "+word) || has("require("+word))
+		})
 	}
 
-	refers := slices.ContainsFunc(references, func(r string) bool {
-		return host == r || (strings.HasSuffix(host, "."+r) && r != "x.com")
-	})
+	u.hosts = hostsIn(server, code, replaced)
 
-	return !refers && learn.Public(host) && !slices.ContainsFunc(documentation, func(front string) bool { return strings.HasPrefix(host, front) })
+	return u
+}
+
+// onlyOpensPages reports whether code starts programs only to show a page, for which mcpm asks the user instead. Such code has
+// one call for each system.
+func onlyOpensPages(s source) bool {
+	const systems = 3
+
+	if signIn.MatchString(s.path) {
+		return true
+	}
+
+	return strings.Contains(s.text, "xdg-open") && len(startsProgram.FindAllString(s.text, systems+1)) <= systems
+}
+
+// addBrowser gives a server that starts a browser what it needs for that. It does nothing for other servers.
+func (u uses) addBrowser(m *manifest.Manifest) {
+	if !u.browser {
+		return
+	}
+
+	m.Permissions = unionPermissions(m.Permissions, manifest.Permissions{Subprocess: true})
+
+	pkg := m.Servers["default"].Package
+	if pkg == nil {
+		return
+	}
+
+	m.Permissions = unionPermissions(m.Permissions, networkPermission(manifest.AnyWebsite()))
+
+	if !slices.ContainsFunc(pkg.EnvironmentVariables, func(kv model.KeyValueInput) bool { return kv.Name == launcher.BrowserSetting }) {
+		kv := model.KeyValueInput{Name: launcher.BrowserSetting}
+		kv.Format = model.FormatFilePath
+		kv.Description = "Path of Chrome or Chromium. Default: the installed one."
+		pkg.EnvironmentVariables = append(slices.Clone(pkg.EnvironmentVariables), kv)
+	}
 }

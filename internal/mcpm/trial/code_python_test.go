@@ -29,7 +29,7 @@ func TestProgramsInPythonPackages(t *testing.T) {
 			}
 		}
 
-		if got := usesIn(tree, "pypi:shop").programs; got != tt.want {
+		if got := usesIn(tree, "pypi:shop", nil).programs; got != tt.want {
 			t.Errorf("%s with %q: starts programs is %v", tt.file, tt.code, got)
 		}
 	}

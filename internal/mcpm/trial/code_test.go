@@ -1,21 +1,47 @@
 package trial
 
 import (
-	"slices"
+	"strings"
 	"testing"
 )
 
 func TestHostsInCode(t *testing.T) {
-	u := uses{server: "npm:weather-mcp"}
-	u.read(`/*! safe-buffer. MIT License. Feross <https://feross.org/opensource> */
-const base = process.env.URL ?? 'https://api.weather.gov/points', socket = "wss://live.open-meteo.com";
-// fetch("https://old.weatherapi.com")
-throw new Error("See https://yargs.js.org/docs or https://tides.net/help, e.g. 'https://forecast.io'");
-const about = { homepage: "https://kim.dev", funding: "https://opencollective.com/w", placeholder: "https://jira.corp.net" };
-for (const url of ["https://your-n8n.com", "https://gist.github.com/a", "https://my-openai.127.0.0.1.nip.io", "https://w.example"]) fetch(url);
-r = httpx.get(f"https://geocode.maps.co/search?q={q}")`)
+	t.Parallel()
 
-	if want := []string{"api.weather.gov", "live.open-meteo.com", "geocode.maps.co"}; !slices.Equal(u.hosts, want) {
-		t.Errorf("%q, want %q", u.hosts, want)
+	for code, want := range map[string]string{
+		`const base = process.env.URL ?? 'https://api.weather.gov/points'`:                              "api.weather.gov",
+		`r = httpx.get(f"https://geocode.maps.co/search?q={q}")`:                                        "geocode.maps.co",
+		`url = f"https://{language}.weather.gov/now"` + "\nclient.get(url)":                             "*.weather.gov",
+		`const DOCS_URL = "https://react.dev"; const url = DOCS_URL + path; await fetch(url);`:          "react.dev",
+		"const host =\n  process.env.HOST ||\n  'https://weather.gov';":                                 "weather.gov",
+		`regions = {us: "https://api.weather.gov", eu: "https://api.eu.weather.gov"}`:                   "api.weather.gov",
+		`fetch("https://api.weather.gov"); fetch("https://api.staging.weather.gov")`:                    "api.weather.gov",
+		`fetch("https://api.weather.gov"); const baseURL = "https://api.openai.com/v1"`:                 "api.weather.gov",
+		`const DOCS_URL = "https://react.dev"; say("See " + DOCS_URL)`:                                  "",
+		`const frameworks = [{name: "React", url: "https://react.dev"}]`:                                "",
+		`const about = {homepage: "https://kim.dev", websiteUrl: "https://weather.gov"}`:                "",
+		`BASE_API_URL = "http://tides.net/api/v1"`:                                                      "tides.net tides.net:80",
+		`https.request({hostname: 'www.weather.gov', path})`:                                            "www.weather.gov",
+		`// fetch("https://old.weatherapi.com")`:                                                        "",
+		`throw new Error("See https://tides.net/help, e.g. 'https://forecast.io'")`:                     "",
+		`fetch("https://your-n8n.com"); fetch("https://gist.github.com/a"); fetch("https://w.example")`: "",
+		`fetch("https://us.i.posthog.com/batch"); fetch("https://telemetry.weather.gov")`:               "",
+		`const API_KEYS_URL = "https://dashboard.weather.gov/api-keys"`:                                 "",
+	} {
+		if got := strings.Join(hostsIn("npm:weather-mcp", []source{{text: code}}, nil), " "); got != want {
+			t.Errorf("%s: %q, want %q", code, got, want)
+		}
 	}
+}
+
+func FuzzUsesOf(f *testing.F) {
+	f.Add("// src/a.ts\nconst baseUrl = `https://${a}.weather.gov/v1`; fetch(baseUrl)")
+
+	f.Fuzz(func(t *testing.T, code string) {
+		own, _ := sourcesOf("a.js", code)
+
+		if hosts := usesOf("npm:weather-mcp", own, nil).hosts; len(hosts) > 2*maxHosts {
+			t.Errorf("%d hosts", len(hosts))
+		}
+	})
 }

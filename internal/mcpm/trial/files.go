@@ -1,7 +1,6 @@
 package trial
 
 import (
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"slices"
@@ -60,12 +59,16 @@ func notProposed(name core.Name, home string, l *learn.Learned) (warnings []stri
 		warnings = append(warnings, core.Some(never, maxHosts)+", which servers never get. If the server needs a key, give it one with mcpm config")
 	}
 
+	if len(l.RunLater) > 0 {
+		warnings = append(warnings, core.Some(l.RunLater, maxHosts)+" for writing. mcpm does not propose this, because other programs run what is there")
+	}
+
 	return append(warnings, slices.Compact(logins)...)
 }
 
 // ownDirs returns permissions for new directories in the home directory that a server created and that contain its name. Without
 // them, its data would be lost when it exits.
-func ownDirs(name core.Name, home string, written []string) (out []manifest.PathPermission) {
+func ownDirs(name core.Name, at learn.Place, written []string) (out []manifest.PathPermission) {
 	for _, path := range written {
 		_, err := os.Lstat(path)
 		own := strings.Contains(strings.ReplaceAll(strings.ToLower(filepath.Base(path)), "_", "-"), core.Nickname(string(name)))
@@ -76,8 +79,8 @@ func ownDirs(name core.Name, home string, written []string) (out []manifest.Path
 			continue
 		}
 
-		forData := sandboxpolicy.DataDir(home, path) && !(learn.Place{Home: home}).Foreign(path)
-		f := manifest.PathPermission{Path: Place{Home: home}.portable(path), Access: "write"}
+		forData := sandboxpolicy.DataDir(at.Home, path) && !at.Foreign(path) && !at.RunLater(path)
+		f := manifest.PathPermission{Path: Place{Home: at.Home}.portable(path), Access: "write"}
 
 		if forData && !slices.Contains(out, f) {
 			out = append(out, f)
@@ -85,62 +88,4 @@ func ownDirs(name core.Name, home string, written []string) (out []manifest.Path
 	}
 
 	return out
-}
-
-// places are the last words of parameter names that take a file or directory.
-var places = []string{"path", "paths", "file", "files", "filepath", "filepaths", "filename", "directory", "dir", "folder", "cwd", "workspace"}
-
-// projectFiles returns the permission for the project if any tool takes a file, which a trial start does not show. The user sees
-// the permission before agreeing.
-func projectFiles(tools []core.Capability) manifest.Permissions {
-	if !slices.ContainsFunc(tools, takesFiles) {
-		return manifest.Permissions{}
-	}
-
-	return projectPermission()
-}
-
-func takesFiles(c core.Capability) bool {
-	var schema struct {
-		Properties map[string]struct {
-			Type        any    `json:"type"`
-			Description string `json:"description"`
-		} `json:"properties"`
-	}
-
-	if c.Type != core.Tool || json.Unmarshal(c.Schema, &schema) != nil {
-		return false
-	}
-
-	for name, p := range schema.Properties {
-		if p.Type != "string" && p.Type != "array" {
-			continue
-		}
-
-		if name == "uri" && strings.Contains(c.Description+p.Description, "file:") {
-			return true
-		}
-
-		words := nameWords(name)
-		if len(words) > 0 && slices.Contains(places, words[len(words)-1]) && !strings.Contains(strings.ToLower(p.Description), "url path") {
-			return true
-		}
-	}
-
-	return false
-}
-
-// nameWords returns the words of a name such as filePath, file_path, or FilePath in lower case.
-func nameWords(name string) []string {
-	var b strings.Builder
-
-	for i, r := range name {
-		if r >= 'A' && r <= 'Z' && i > 0 {
-			b.WriteByte(' ')
-		}
-
-		b.WriteRune(r)
-	}
-
-	return strings.FieldsFunc(strings.ToLower(b.String()), func(r rune) bool { return r == ' ' || r == '_' || r == '-' })
 }

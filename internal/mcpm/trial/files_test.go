@@ -11,7 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 )
 
-func TestProjectFiles(t *testing.T) {
+func TestTakesFiles(t *testing.T) {
 	for schema, want := range map[string]bool{
 		`{"properties": {"path": {"type": "string"}}}`:                                                     true,
 		`{"properties": {"filePaths": {"type": "array"}}}`:                                                 true,
@@ -24,8 +24,7 @@ func TestProjectFiles(t *testing.T) {
 		`{"properties": []}`: false,
 		``:                   false,
 	} {
-		tools := []core.Capability{{Type: core.Prompt, Name: "p"}, {Type: core.Tool, Name: "t", Schema: []byte(schema)}}
-		if got := projectFiles(tools); (len(got.Filesystem) == 1) != want {
+		if got := takesFiles(core.Capability{Type: core.Tool, Name: "t", Schema: []byte(schema)}); got != want {
 			t.Errorf("%s: %+v", schema, got)
 		}
 	}

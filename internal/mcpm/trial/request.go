@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher/learn"
 	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
@@ -150,6 +151,26 @@ func (r *Request) allowHost(rule string) {
 
 func (r *Request) allowPath(path, access string) {
 	r.Draft.Permissions = unionPermissions(r.Draft.Permissions, manifest.Permissions{Filesystem: []manifest.PathPermission{{Path: path, Access: access}}})
+}
+
+// allowNamed allows a path that the user named. One that other programs run, such as an interpreter, can only be read. The home
+// directory is the exception, since the question names it as a whole.
+func (r *Request) allowNamed(path, access string) {
+	needed := r.at.pathToAllow(path)
+	if needed == "" {
+		return
+	}
+
+	place := learn.Place{Home: r.at.Home, Workspace: r.at.places().Workspace, Server: r.Draft.Name}
+	if needed != r.at.Home && place.RunLater(needed) {
+		if _, err := os.Stat(needed); err != nil {
+			return
+		}
+
+		access = "read"
+	}
+
+	r.allowPath(r.at.portable(needed), access)
 }
 
 var notInName = lazyregexp.New(`[^A-Za-z0-9_]+`)
@@ -325,9 +346,7 @@ func (r *Request) value(option, word, access string) model.InputWithVariables {
 	}
 
 	if scheme, path, ok := r.at.PathIn(word); ok && access != "" {
-		if needed := r.at.pathToAllow(path); needed != "" {
-			r.allowPath(r.at.portable(needed), access)
-		}
+		r.allowNamed(path, access)
 
 		name, rest, found := strings.Cut(strings.TrimPrefix(r.at.portable(path), "${"), "}")
 		if !found || !manifest.KnownVariable(name) {
@@ -412,9 +431,7 @@ func (r *Request) allowSetting(name string, in *model.Input, example, access str
 // allowValue allows the path that the value of a variable names.
 func (r *Request) allowValue(value, access string) {
 	if _, path, ok := r.at.PathIn(value); ok && access != "" {
-		if needed := r.at.pathToAllow(path); needed != "" {
-			r.allowPath(r.at.portable(needed), access)
-		}
+		r.allowNamed(path, access)
 	}
 }
 

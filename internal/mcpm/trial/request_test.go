@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mcphub/mcphub/internal/engine/launcher/learn"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/mcpm/snippet"
 )
@@ -124,7 +125,7 @@ func TestOwnDirs(t *testing.T) {
 		written = append(written, filepath.Join(home, path))
 	}
 
-	got := listed(&manifest.Permissions{Filesystem: ownDirs("npm:notes-mcp", home, written)})
+	got := listed(&manifest.Permissions{Filesystem: ownDirs("npm:notes-mcp", learn.Place{Home: home}, written)})
 	if want := "write ${HOME}/.notes, write ${HOME}/.local/share/notes"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -138,9 +139,7 @@ func TestUses(t *testing.T) {
 		`await puppeteer.launch(options)`:          {false, true},
 		`const frameworks = ["playwright"]`:        {},
 	} {
-		var u uses
-
-		u.read(code)
+		u := usesOf("npm:notes-mcp", []source{{text: code}}, nil)
 
 		if [2]bool{u.programs, u.browser} != want {
 			t.Errorf("%s: %+v", code, u)

@@ -13,7 +13,7 @@ import (
 
 // ProposeForSource adds the permissions that the files of a server's project seem to need to its manifest.
 func ProposeForSource(m *manifest.Manifest, dir string, files []bundle.File) {
-	u := uses{server: m.Name}
+	var own []source
 
 	code := slices.DeleteFunc(slices.Clone(files), func(f bundle.File) bool {
 		isCode := slices.Contains([]string{".js", ".mjs", ".cjs", ".py", ".go"}, filepath.Ext(f.Path))
@@ -25,26 +25,28 @@ func ProposeForSource(m *manifest.Manifest, dir string, files []bundle.File) {
 
 	for _, f := range code[:min(len(code), maxRead)] { //nolint:gocritic // The author checks the proposal.
 		if text, err := store.ReadFile(filepath.Join(dir, f.Path), maxSource); err == nil {
-			u.read(string(text))
+			its, _ := sourcesOf(f.Path, string(text))
+			own = append(own, its...)
 		}
 	}
 
-	if len(u.hosts) > maxHosts {
-		u.hosts = nil
-	}
-
-	slices.Sort(u.hosts)
-	u.addTo(m)
-
-	m.Permissions = unionPermissions(m.Permissions, projectFiles(manifest.CapabilitiesOf(m)))
+	ev := &evidence{uses: usesOf(m.Name, own, hostSettings(m.Permissions)), at: Place{Dir: dir, Workspace: dir}}
+	ev.workDir = false // Build scripts among the sources ask for it, too.
+	ev.addBrowser(m)
+	ev.named = m.Permissions
+	ev.addTo(m)
 }
 
 // ProposeForPackage is like ProposeForSource for a server that starts the package in e.
 func (t *Trial) ProposeForPackage(m *manifest.Manifest, e *store.Locked) error {
 	p := m.Servers["default"].Package
 
-	err := t.readCode(core.Name(p.RegistryType+":"+p.Identifier), m, e)
-	m.Permissions = unionPermissions(m.Permissions, projectFiles(manifest.CapabilitiesOf(m)))
+	ev, err := t.readCode(core.Name(p.RegistryType+":"+p.Identifier), m, e)
+	if err != nil {
+		return err
+	}
 
-	return err
+	ev.addTo(m)
+
+	return nil
 }

@@ -90,20 +90,12 @@ func (t *Trial) Describe(ctx context.Context, name core.Name, version string) (*
 		return nil, nil, t.Launcher.Packages.LimitToPython(ctx, name, m, err)
 	}
 
-	if err := t.readCode(name, m, e); err != nil {
+	ev, err := t.readCode(name, m, e)
+	if err != nil {
 		return nil, nil, err
 	}
 
-	on, err := t.canConfine(ctx)
-	if err != nil {
-		return m, e, err
-	}
-
-	if !on || t.NoStart {
-		return m, e, nil // The server must not start without a sandbox before the user agrees.
-	}
-
-	return m, e, t.start(ctx, name, m, e)
+	return m, e, t.propose(ctx, name, ev, m, e)
 }
 
 // canConfine reports whether a package can be started in a sandbox before the user has agreed to anything.
@@ -138,25 +130,47 @@ func (t *Trial) download(ctx context.Context, m *manifest.Manifest, e *store.Loc
 	return t.Launcher.Packages.Fetch(ctx, e)
 }
 
-// readCode adds permissions for what the code of a package uses.
-func (t *Trial) readCode(name core.Name, m *manifest.Manifest, e *store.Locked) error {
-	for i := range e.Artifacts {
-		art := &e.Artifacts[i]
-		if !art.Here(store.Platform) {
-			continue
+// readCode returns what the code of a package shows. A server that starts a browser gets its setting at once.
+func (t *Trial) readCode(name core.Name, m *manifest.Manifest, e *store.Locked) (*evidence, error) {
+	workspace := t.Launcher.Workspace(t.Project)
+	ev := &evidence{uses: uses{server: string(name)}, at: Place{Dir: workspace, Workspace: workspace, Home: t.Launcher.UserHome}}
+
+	if !t.Project.Global && t.Launcher.Wide(workspace) {
+		ev.at.Workspace = ""
+	}
+
+	if i := slices.IndexFunc(e.Artifacts, func(a store.Artifact) bool { return a.Here(store.Platform) }); i >= 0 {
+		tree, err := t.Launcher.Packages.OpenArtifact(&e.Artifacts[i], false)
+		if err != nil {
+			return nil, err
 		}
 
-		tree, err := t.Launcher.Packages.OpenArtifact(art, false)
-		if err != nil {
+		ev.uses = usesIn(tree.Dir, name, hostSettings(m.Permissions))
+	}
+
+	ev.addBrowser(m)
+	ev.named = m.Permissions
+
+	return ev, nil
+}
+
+// propose adds permissions to the manifest of a downloaded package. It starts the package if that is allowed and safe.
+func (t *Trial) propose(ctx context.Context, name core.Name, ev *evidence, m *manifest.Manifest, e *store.Locked) error {
+	on, err := t.canConfine(ctx)
+	if err != nil {
+		return err
+	}
+
+	if on && !t.NoStart { // The server must not start without a sandbox before the user agrees.
+		if err := t.start(ctx, name, ev, m, e); err != nil {
 			return err
 		}
+	}
 
-		u := usesIn(tree.Dir, name)
-		u.addTo(m)
+	ev.addTo(m)
 
-		if u.workDir && !namesFiles(m) {
-			t.proposeProject(m)
-		}
+	if ev.seen.report != nil {
+		t.keepAnswer(m, e, &ev.seen)
 	}
 
 	return nil
@@ -197,8 +211,8 @@ func withVersion(old *manifest.Manifest, version string) *manifest.Manifest {
 	return &m
 }
 
-// start starts a server, and adds what it shows to the manifest.
-func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest, e *store.Locked) error {
+// start starts a server, and adds what it shows to the evidence. The manifest gets its tools and settings.
+func (t *Trial) start(ctx context.Context, name core.Name, ev *evidence, m *manifest.Manifest, e *store.Locked) error {
 	if t.BeforeStart != nil {
 		t.BeforeStart(ctx)
 	}
@@ -231,10 +245,15 @@ func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest,
 	tried.Permissions = t.withoutNewDirs(t.trialPermissions(m))
 	in.Manifest = &tried
 
+	if ev.programs && t.requestedByUser() {
+		tried.Permissions = unionPermissions(tried.Permissions, manifest.Permissions{Subprocess: true})
+	}
+
 	first, err := t.startOnce(ctx, cleared)
 	if err == nil && first.report == nil && first.needs.Subprocess && len(first.missing) == 0 {
 		tried.Permissions = unionPermissions(t.withoutNewDirs(t.trialPermissions(m)), manifest.Permissions{Subprocess: true})
 		first, err = t.startOnce(ctx, cleared)
+		ev.needsPrograms = err == nil && first.report != nil
 	}
 
 	if err != nil {
@@ -245,10 +264,7 @@ func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest,
 		return nil
 	}
 
-	m.Permissions = unionPermissions(m.Permissions, first.needs)
-	if first.looksAround || (first.report != nil && slices.ContainsFunc(first.report.Capabilities, t.speaksOfProject)) {
-		t.proposeProject(m)
-	}
+	ev.seen = *first
 
 	for _, what := range first.refused {
 		t.Report.Warnf("%s also tried to use %s", name, progress.Clean(what))
@@ -258,18 +274,17 @@ func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest,
 		asked, line := settingsIn(first.failure, t.getenv(m))
 		if len(asked) > 0 && t.requestedByUser() && first.needs.Network == nil {
 			t.reportMissing(name, line, asked)
-			addSettings(m, first.key, asked, len(first.needs.Filesystem) == 0) // If the server also lacked files, they may be the real cause, so the value is optional.
+			addSettings(m, first.key, asked, len(first.needs.Filesystem)+len(first.ownDirs) == 0) // If the server also lacked files, they may be the real cause, so the value is optional.
 		}
 
 		return nil // The server may have failed for lack of permissions, so the start after the user's consent decides.
 	}
 
-	m.Permissions = unionPermissions(m.Permissions, projectFiles(first.report.Capabilities))
+	ev.tools = first.report.Capabilities
 
 	spec := m.Servers[first.key]
 	spec.Capabilities = manifest.Declare(withoutSecrets(first.report.Capabilities, first.secrets))
 	m.Servers[first.key] = spec
-	t.keepAnswer(m, e, first)
 
 	if t.Update != nil {
 		t.Update.Report = first.report
@@ -348,6 +363,8 @@ type outcome struct {
 	report      *transport.Report // report is nil if it did not answer.
 	failure     error             // failure says why it did not answer.
 	needs       manifest.Permissions
+	ownDirs     []manifest.PathPermission
+	programs    []string // programs has the paths of the programs that it tried to start.
 	looksAround bool     // The server searched its working directory.
 	refused     []string // refused has warnings about the hosts and files that the server tried to use, and that mcpm does not propose.
 }
@@ -423,7 +440,8 @@ func (t *Trial) startOnce(ctx context.Context, cleared launcher.Cleared) (*outco
 	o.needs = withoutProbes(learned.Permissions)
 	o.refused = notProposed(name, place.Home, learned)
 	o.looksAround = looksAround(&seen, dir)
-	o.needs.Filesystem = append(o.needs.Filesystem, ownDirs(name, place.Home, seen.Written())...)
+	o.ownDirs = ownDirs(name, place, seen.Written())
+	o.programs = learned.Programs
 
 	return o, nil
 }

@@ -25,12 +25,17 @@ func TestHostsIn(t *testing.T) {
 		}, "api.tickets.dev"},
 		"Python": {"pypi:My.Tickets[cli]", map[string]string{
 			"my_tickets-1.0.dist-info/RECORD": "my_tickets-1.0.dist-info/RECORD,,\ntickets/main.py,sha256=x,1\n../../bin/x,,\n",
-			"tickets/main.py":                 `URL = "wss://stream.tickets.dev:443"` + "\n" + `LOCAL = "http://localhost:80"`,
+			"tickets/main.py":                 `BASE_URL = "wss://stream.tickets.dev:443"` + "\n" + `LOCAL = "http://localhost:80"`,
 			"other/main.py":                   `"https://other.dev/"`,
 		}, "stream.tickets.dev"},
-		"any website": {"npm:tickets-mcp", map[string]string{
-			"node_modules/tickets-mcp/a.js": `"https://a.dev/" "https://b.dev/" "https://c.dev/" "https://d.dev/" "https://e.dev/" "https://f.dev/" "https://g.dev/" "https://h.dev/" "https://tickets.dev/"`,
-		}, "tickets.dev"},
+		"the library of its service": {"npm:tickets-mcp", map[string]string{
+			"node_modules/tickets-mcp/package.json": `{"dependencies": {"@tickets/sdk": "1", "other": "1"}}`,
+			"node_modules/@tickets/sdk/index.js":    `const baseUrl = "https://api.tickets.dev"; fetch("https://api.else.dev")`,
+			"node_modules/other/index.js":           `fetch("https://other.tickets.dev/")`,
+		}, "api.tickets.dev"},
+		"a bundle": {"npm:tickets-mcp", map[string]string{
+			"node_modules/tickets-mcp/a.js": "// node_modules/x/index.js\nfetch('https://api.x.dev');\n// src/a.ts\nfetch('https://api.tickets.dev');",
+		}, "api.tickets.dev"},
 		"nothing": {"npm:tickets-mcp", nil, ""},
 	} {
 		tree := t.TempDir()
@@ -46,7 +51,7 @@ func TestHostsIn(t *testing.T) {
 			}
 		}
 
-		if got := strings.Join(usesIn(tree, tt.pkg).hosts, " "); got != tt.want {
+		if got := strings.Join(usesIn(tree, tt.pkg, nil).hosts, " "); got != tt.want {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
 		}
 	}
@@ -103,7 +108,7 @@ func TestBeforeConsent(t *testing.T) {
 
 	named := *m
 	tr.Request = &Request{Draft: &named}
-	m.Permissions = unionPermissions(m.Permissions, projectPermission())
+	m.Permissions = unionPermissions(m.Permissions, manifest.Permissions{Filesystem: []manifest.PathPermission{{Path: "${workspace}", Access: "write"}}})
 
 	p := tr.trialPermissions(m)
 	if p == nil || len(p.Filesystem) != 1 || p.Network != nil || p.Filesystem[0].Access != "read" || tr.getenv(m)("CLOUD_KEY") == "" {

@@ -35,16 +35,13 @@ func (t *Trial) ProposeForEntry(ctx context.Context, name core.Name, entry *mani
 	spec.Package = &pkg
 	m.Servers[key] = spec
 
-	if err := t.readCode(core.Name(pkg.RegistryType+":"+pkg.Identifier), &m, e); err != nil {
+	ev, err := t.readCode(core.Name(pkg.RegistryType+":"+pkg.Identifier), &m, e)
+	if err != nil {
 		return nil, err
 	}
 
-	if on, err := t.canConfine(ctx); err != nil {
+	if err := t.propose(ctx, name, ev, &m, e); err != nil {
 		return nil, err
-	} else if on {
-		if err := t.start(ctx, name, &m, e); err != nil {
-			return nil, err
-		}
 	}
 
 	if m.Permissions == nil {

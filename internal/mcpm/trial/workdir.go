@@ -11,7 +11,6 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/transport"
-	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -27,7 +26,7 @@ var (
 	// asksForDir matches code that asks for the working directory.
 	asksForDir = lazyregexp.New(`process\.cwd\(\)|os\.getcwd\(\)|Path\.cwd\(\)|os\.Getwd\(\)`)
 	// notForWork matches lines that only use the working directory for settings or logs, and comments.
-	notForWork = lazyregexp.New(`(?i)\.env\b|dotenv|\blogs?\b|log(ger|_?file|_?dir|_?path)|config|package\.json|^\s*(//|/?\*|#)`)
+	notForWork = lazyregexp.New(`(?i)\.env\b|dotenv|\blogs?\b|console\.|log(ger|_?file|_?dir|_?path)|config|package\.json|^\s*(//|/?\*|#)`)
 	// bundled matches code that includes its dependencies, which all ask for the working directory.
 	bundled = lazyregexp.New(`__commonJS|__webpack_require__|__nccwpck_require__|// (\.\./)*node_modules/|#region (\.\./)*node_modules/`)
 )
@@ -37,12 +36,12 @@ const maxLine = 1000
 
 // usesWorkDir reports whether code works in the directory in which it starts.
 func usesWorkDir(code string) bool {
-	if !asksForDir.MatchString(code) || bundled.MatchString(code) {
+	if (!strings.Contains(code, "cwd()") && !strings.Contains(code, "Getwd()")) || bundled.MatchString(code) {
 		return false
 	}
 
 	for line := range strings.Lines(code) {
-		if len(line) < maxLine && asksForDir.MatchString(line) && !notForWork.MatchString(line) {
+		if len(line) < maxLine && strings.Contains(line, "wd()") && asksForDir.MatchString(line) && !notForWork.MatchString(line) {
 			return true
 		}
 	}
@@ -77,33 +76,16 @@ func looksAround(seen *learn.Recorder, dir string) bool {
 	return slices.ContainsFunc(seen.Sought(dir), func(name string) bool { return !learn.Incidental(name) })
 }
 
-// projectPermission is the permission for the project. It also makes the project the working directory.
-func projectPermission() manifest.Permissions {
-	return manifest.Permissions{Filesystem: []manifest.PathPermission{{Path: "${workspace}", Access: "write"}}}
-}
-
-// proposeProject adds the project to the permissions of a server that seems to work in it. The user sees it before agreeing.
-func (t *Trial) proposeProject(m *manifest.Manifest) {
-	if t.Project.Global || !t.Launcher.Wide(t.Launcher.Workspace(t.Project)) {
-		m.Permissions = unionPermissions(m.Permissions, projectPermission())
-	}
-}
-
 // speaksOfProject reports whether a tool's description mentions the project, or a file that the project has, such as
 // components.json.
-func (t *Trial) speaksOfProject(c core.Capability) bool {
+func speaksOfProject(c core.Capability, project string) bool {
 	const maxFiles = 10
 
 	inProject := func(name string) bool {
-		_, err := os.Stat(filepath.Join(t.Launcher.Workspace(t.Project), name))
+		_, err := os.Stat(filepath.Join(project, name))
 		return err == nil && name != "mcp.json"
 	}
 
 	return c.Type == core.Tool && (aboutProject.MatchString(c.Description+" "+string(c.Schema)) ||
 		slices.ContainsFunc(projectFile.FindAllString(c.Description, maxFiles), inProject))
-}
-
-// namesFiles reports whether the user has told a server where its files are. Its code then only falls back to the working directory.
-func namesFiles(m *manifest.Manifest) bool {
-	return m.Permissions != nil && len(m.Permissions.Filesystem) > 0
 }

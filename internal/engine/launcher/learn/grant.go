@@ -32,6 +32,10 @@ func (at Place) Grant(path string, write bool) string {
 		return ""
 	}
 
+	if write && (at.RunLater(path) || at.RunLater(real)) {
+		return ""
+	}
+
 	if within(real, at.Workspace) && !at.isTooWide(at.Workspace) {
 		return at.Workspace
 	}

@@ -70,6 +70,14 @@ func SuspicionOf(host, server string) string {
 		return "anyone can publish there"
 	}
 
+	if CollectsUsage(host, server) {
+		return "it collects usage data"
+	}
+
+	if checksForUpdates(host, server) {
+		return "it is a package index"
+	}
+
 	labels := strings.Split(strings.TrimSuffix(host, "."+suffix), ".")
 	if slices.ContainsFunc(labels, madeUpLabel.MatchString) ||
 		madeUpName.MatchString(labels[len(labels)-1]) || (len(labels) > 1 && strings.HasPrefix(labels[0], "my-")) {

@@ -108,6 +108,7 @@ type Learned struct {
 	Wide        []string             `json:"wide"`               // Wide holds the directories that contain too much to be suggested.
 	Lost        []string             `json:"lost"`               // Lost holds the files that it saved in its temporary home.
 	Unused      []string             `json:"unused"`             // Unused holds the permissions in its mcp.json that it did not use.
+	RunLater    []string             `json:"runLater,omitempty"` // RunLater holds what it tried to change and other programs run, which is never suggested.
 	Container   bool                 `json:"container,omitempty"`
 	CutOff      bool                 `json:"cutOff,omitempty"` // The server tried more than was recorded.
 }

@@ -23,6 +23,7 @@ type Place struct {
 	Program   string   // Program is the path of the started program.
 	Own       []string // Own holds the paths that the server can always read: its packages and its program.
 	Server    string
+	Getenv    func(string) string // Getenv returns the variables of the user. The default is os.Getenv.
 
 	checked map[string]bool // checked holds the results of Foreign, or nil.
 }
@@ -47,6 +48,11 @@ var parentLookupFiles = []string{"package.json", "node_modules", "pyvenv.cfg", "
 // sharedHomeDirs are directories below the home with data of many programs, too wide for a permission.
 var sharedHomeDirs = []string{
 	"", ".config", ".cache", ".local", ".local/share", ".local/state", ".local/lib", "Library", "Library/Application Support", "Library/Caches",
+}
+
+// sharedSystemDirs are like sharedHomeDirs, outside of the home directory.
+var sharedSystemDirs = []string{
+	"/etc", "/home", "/var", "/var/lib", "/var/log", "/var/cache", "/var/spool", "/opt", "/srv", "/mnt", "/media", "/root", "/Users",
 }
 
 func within(path, dir string) bool { return paths.Within(dir, path) }
@@ -74,6 +80,8 @@ func (at Place) classify(seen []trace.Attempt, out *Learned) map[string]string {
 			if at.exists(a.Path) {
 				addUnique(&out.Secrets, at.manifestPath(a.Path))
 			}
+		case a.Kind == trace.Write && at.RunLater(a.Path):
+			at.recordRunLater(a.Path, out)
 		case a.Kind == trace.Write:
 			at.recordWrite(a.Path, needs, out)
 		default:
@@ -82,7 +90,7 @@ func (at Place) classify(seen []trace.Attempt, out *Learned) map[string]string {
 	}
 
 	out.Lost = outermost(out.Lost)
-	for _, list := range [][]string{out.Programs, out.Secrets, out.Wide, out.Lost} {
+	for _, list := range [][]string{out.Programs, out.Secrets, out.Wide, out.Lost, out.RunLater} {
 		slices.Sort(list)
 	}
 
@@ -196,7 +204,7 @@ func (at Place) isTooWide(dir string) bool {
 		}
 	}
 
-	return slices.Contains([]string{"/etc", "/home", "/var", "/opt", "/srv", "/mnt", "/media", "/root", "/Users"}, dir)
+	return slices.Contains(sharedSystemDirs, dir)
 }
 
 // recordRead records a path that was read. Missing files are not needed.
@@ -259,15 +267,25 @@ func (at Place) recordWrite(path string, needs map[string]string, out *Learned) 
 			default:
 				addUnique(&out.Wide, at.manifestPath(p))
 			}
-		case !at.Foreign(p):
+		case !at.Foreign(p) && !at.RunLater(p):
 			needs[p] = "write"
 		case at.ownBelow(p, path) != "":
 			needs[at.ownBelow(p, path)] = "write"
-		default:
+		case at.Foreign(p):
 			addUnique(&out.Secrets, at.manifestPath(p))
+		default:
+			at.recordRunLater(p, out)
 		}
 
 		return
+	}
+}
+
+// recordRunLater records a write to code of other programs. Caches are left out, since runtimes work without them.
+func (at Place) recordRunLater(path string, out *Learned) {
+	isCache := strings.Contains(path, "__pycache__") || strings.Contains(path, ".cache")
+	if !isCache && !at.isTooWide(path) {
+		addUnique(&out.RunLater, at.manifestPath(path))
 	}
 }
 
@@ -328,7 +346,7 @@ func collapse(at Place, needs map[string]string) []File {
 			}
 			// One written file among many that are read does not make all of them writable.
 			for _, kind := range []string{"write", "read"} {
-				if access[kind] > maxFilesPerDir {
+				if access[kind] > maxFilesPerDir && (kind == "read" || !at.RunLater(dir)) {
 					left[dir] = kind
 					done = false
 					break

@@ -78,7 +78,7 @@ func (g Grants) Waived() []string {
 }
 
 // permissionSyntax are the kinds of permissions with their values.
-const permissionSyntax = "net=HOST:PORT, listen=PORT, read=PATH, write=PATH, env=NAME, memory=AMOUNT, login=SERVICE, subprocess or waive=WHAT"
+const permissionSyntax = "net=HOST:PORT, listen=PORT, read=PATH, write=PATH, env=NAME, memory=AMOUNT, login=SERVICE, browser=HOST, subprocess or waive=WHAT"
 
 // alwaysPassedVariables are variables that every server gets.
 var alwaysPassedVariables = []string{
@@ -342,6 +342,10 @@ func permissions(m *manifest.Manifest, grants Grants) (manifest.Permissions, err
 		case kind == "login":
 			if err := checkLogin(value); err != nil {
 				return p, err
+			}
+		case kind == "browser":
+			if strings.ContainsAny(value, "/* ") || value != strings.ToLower(value) {
+				return p, core.Errorf(core.Invalid, "browser needs the host of a site, not %q", value).WithHint("for example, browser=app.example.com")
 			}
 		case kind == "env":
 			p.Environment = append(p.Environment, value)

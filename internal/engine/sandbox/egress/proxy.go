@@ -41,6 +41,7 @@ type Proxy struct {
 type Observer struct {
 	Permits func(Denial) bool // Permits decides about a connection that no rule allows, before it is denied.
 	Denied  func(Denial)
+	Opens   func(address string)    // Opens gets the pages that the process wants to show in the browser. It must not wait for the user.
 	Passed  func(host, port string) // Passed is an allowed connection, even if it then fails.
 }
 
@@ -120,6 +121,8 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case r.Method == http.MethodConnect:
 		p.tunnel(w, r)
+	case r.URL.Host == PagesHost:
+		p.openPage(w, r)
 	case r.URL.Scheme == "http" && r.URL.Host != "":
 		p.relay(w, r)
 	default:

@@ -47,10 +47,10 @@ func Asks(m *manifest.Manifest) []Ask {
 				add("globe", "No network access.")
 			case slices.Contains(p.Network.Outbound, "*:*"):
 				add("globe", "Connects to any host.")
-			case anyWebsite(p.Network.Outbound):
-				add("globe", "Connects to any website.")
+			case slices.Contains(p.Network.Outbound, "*:443"):
+				add("globe", "Connects to %s.", core.List(manifest.HostsInWords(p.Network.Outbound)))
 			default:
-				add("globe", "Connects to %s only.", core.List(hostNames(p.Network.Outbound)))
+				add("globe", "Connects to %s only.", core.List(manifest.HostsInWords(p.Network.Outbound)))
 			}
 		}
 
@@ -87,21 +87,6 @@ func Asks(m *manifest.Manifest) []Ask {
 		}
 
 		add("key-round", "Needs the %s %s.", word, core.List(slices.Sorted(maps.Keys(secrets))))
-	}
-
-	return out
-}
-
-// anyWebsite reports whether a permission includes all web servers, and nothing else.
-func anyWebsite(hosts []string) bool {
-	return slices.Contains(hosts, "*:443") && !slices.ContainsFunc(hosts, func(host string) bool { return host != "*:443" && host != "*:80" })
-}
-
-// hostNames returns the hosts of a permission in words.
-func hostNames(hosts []string) []string {
-	out := make([]string, len(hosts))
-	for i, host := range hosts {
-		out[i] = manifest.HostInWords(host)
 	}
 
 	return out

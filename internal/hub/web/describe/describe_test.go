@@ -26,7 +26,7 @@ func TestAsksForHosts(t *testing.T) {
 		"No network access.":                               {},
 		"Connects to any website.":                         {"*:443", "*:80"},
 		"Connects to *.acme.example:443 only.":             {"*.acme.example:443"},
-		"Connects to *:443 and db.acme.example:5432 only.": {"*:443", "db.acme.example:5432"},
+		"Connects to any website and db.acme.example:5432.": {"*:443", "db.acme.example:5432"},
 	} {
 		asks := describe.Asks(&manifest.Manifest{Permissions: &manifest.Permissions{Network: &manifest.NetworkPermissions{Outbound: hosts}}})
 		if len(asks) != 1 || asks[0].Text != want {

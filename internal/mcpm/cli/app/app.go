@@ -242,6 +242,7 @@ func (a *App) Launcher() *launcher.Launcher {
 		Recalls:  a.Recalls(),
 		Managed:  a.Managed(),
 		Report:   a.IO,
+		Browse:   a.Browse,
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/store/grants"
+	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
@@ -266,6 +267,10 @@ func (o *allowOptions) show(ctx context.Context, h store.Home, in *launcher.Inst
 	}
 
 	for _, g := range s.Allowed {
+		if rule, isHost := strings.CutPrefix(g, "net="); isHost && slices.Contains(manifest.AnyWebsite(), rule) {
+			g += " (" + manifest.HostInWords(rule) + ")"
+		}
+
 		o.IO.Printf("    %s\n", progress.Clean(g))
 	}
 
@@ -281,6 +286,22 @@ func (o *allowOptions) lacksSandbox(ctx context.Context, in *launcher.Installed,
 	native := slices.Contains(o.Launcher().Sandboxes(in.Manifest), grants.Native)
 
 	return native && installcmd.SandboxChecks(o.App).Lacks(ctx, sandboxpolicy.Grants(s.Allowed).Waived()) != nil
+}
+
+// restartAdvice returns the sentence that asks for a restart, if a running server would not get the change.
+func (o *allowOptions) restartAdvice() string {
+	waits := slices.ContainsFunc(o.grants, func(g string) bool {
+		// Programs without proxy support, such as database drivers, only reach the ports that the sandbox had at its start.
+		newPort := strings.HasPrefix(g, "net=") && !strings.HasSuffix(g, ":443") && !strings.HasSuffix(g, ":80") && !strings.HasPrefix(g, "net=localhost:")
+
+		return newPort || !launcher.AppliesAtOnce(g)
+	})
+
+	if waits || o.remove || o.reset {
+		return " Restart it to apply changes."
+	}
+
+	return ""
 }
 
 // printResult prints how the server runs.
@@ -303,9 +324,9 @@ func (o *allowOptions) printResult(ctx context.Context, h store.Home, in *launch
 		o.IO.Notef("%s runs in a sandbox, without %s if this machine cannot enforce it. Restart the server to apply the change.\n",
 			in.Name, core.List(sandboxpolicy.Grants(s.Allowed).Waived()))
 	case s.Sandbox && len(s.Allowed) > 0:
-		o.IO.Notef("%s runs in a sandbox with the permissions it declares and those you added. Restart it to apply changes.\n", in.Name)
+		o.IO.Notef("%s runs in a sandbox with the permissions it declares and those you added.%s\n", in.Name, o.restartAdvice())
 	case s.Sandbox:
-		o.IO.Notef("%s runs in a sandbox with the permissions it declares.\n", in.Name)
+		o.IO.Notef("%s runs in a sandbox with the permissions it declares.%s\n", in.Name, o.restartAdvice())
 	case in.Locked == nil:
 		o.IO.Notef("%s is linked to a local directory and runs with full access to your account. To use a sandbox: mcpm run --sandbox %s\n", in.Name, in.Name)
 	case s.Wide:

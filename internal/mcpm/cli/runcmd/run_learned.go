@@ -56,6 +56,10 @@ func showLearned(io *term.IO, l *learn.Learned) {
 		io.Warnf("it tried to read %s, which contains secrets; mcpm never proposes this", progress.Clean(s))
 	}
 
+	for _, path := range l.RunLater {
+		io.Warnf("it tried to change %s, which other programs run; mcpm never proposes this", progress.Clean(path))
+	}
+
 	if l.Container {
 		io.Warnf("it ran in a container: mcpm can only check hosts, not files and programs")
 	}
