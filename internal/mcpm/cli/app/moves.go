@@ -105,7 +105,18 @@ func (a *App) FollowProgram() {
 	mark := h.Path("cache", "program")
 
 	checked, _ := store.ReadFile(mark, 4096) // Without the file, the entries are checked.
-	if string(checked) != program.Command() && a.repoint() {
+	if string(checked) == program.Command() {
+		return
+	}
+
+	projects, _ := h.Projects() // The commands that need the list report its errors.
+	for _, p := range projects {
+		if !p.Global {
+			_ = h.Identify(p.Dir) // This is the first command after an upgrade, and earlier releases recorded no identities.
+		}
+	}
+
+	if a.repoint() {
 		_ = store.WriteCache(mark, []byte(program.Command()))
 	}
 }
