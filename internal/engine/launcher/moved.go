@@ -32,7 +32,7 @@ func FollowFiles(h store.Home, p store.Project, name, of core.Name) error {
 			continue
 		}
 
-		if err := os.RemoveAll(l.To); err != nil {
+		if err := os.RemoveAll(l.To); err != nil { //nolint:forbidigo // It has no saved files.
 			return err
 		}
 

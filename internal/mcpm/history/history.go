@@ -372,7 +372,7 @@ func Move(h store.Home, m store.Move) error {
 		return nil
 	}
 
-	if err := os.RemoveAll(to); err != nil {
+	if err := os.RemoveAll(to); err != nil { //nolint:forbidigo // No server can write here.
 		return err
 	}
 

@@ -6,11 +6,11 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
 	"github.com/mcphub/mcphub/internal/mcpm/snippet"
 	"github.com/modelcontextprotocol/registry/pkg/model"
-	"github.com/mcphub/mcphub/internal/engine/store"
 )
 
 // Followed returns the text for mcp.json of a variable that takes its value from other variables at each start, or "".
