@@ -18,5 +18,6 @@ run go run ./bench/startup -rounds 6 -ten=false
 run go run ./bench/startup -compare 3 -tools bun,uv -delay 20ms -bandwidth 62500000
 run go run ./bench/startup -first 3
 run go run ./bench/gateway
+run go run ./bench/gateway -idle 30s
 
 exit "$status"

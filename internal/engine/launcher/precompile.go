@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"runtime"
 	"slices"
+	"sync/atomic"
 
 	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/engine/transport"
@@ -17,13 +18,21 @@ import (
 //go:embed precompile.py
 var precompileScript string
 
+// starting counts the servers between Precompile and its stop.
+var starting atomic.Int32
+
 // Precompile speeds up the first start of a Python server, almost half of which is compiling its modules: another process
 // compiles them on another processor. Call it right before the start, and call stop when the server has answered. If anything
 // fails, the server compiles its modules itself.
 func (ln *Launcher) Precompile(ctx context.Context, s *transport.Server) (stop func()) {
-	compiler := ln.compilerFor(s)
-	if compiler == nil || runtime.GOMAXPROCS(0) < 2 {
-		return func() {}
+	var compiler *transport.Server
+
+	if 2*int(starting.Add(1)) <= runtime.GOMAXPROCS(0) { // It also compiles modules that are not needed, so it only uses a spare processor.
+		compiler = ln.compilerFor(s)
+	}
+
+	if compiler == nil {
+		return func() { starting.Add(-1) }
 	}
 
 	ctx, cancel := context.WithCancel(ctx)
@@ -44,6 +53,7 @@ func (ln *Launcher) Precompile(ctx context.Context, s *transport.Server) (stop f
 	return func() {
 		cancel()
 		<-ended
+		starting.Add(-1)
 	}
 }
 
