@@ -18,7 +18,7 @@ function send(address, done) {
 // Returns the address that a command opens, if any.
 function pageOf(args) {
   if (args[1] !== '-c') {
-    return OPENER.test(args[0]) ? args[1] : undefined;
+    return OPENER.test(args[0]) ? (args.find((arg) => ADDRESS.test(arg)) ?? args[1]) : undefined;
   }
 
   const command = args[2] ?? '';
