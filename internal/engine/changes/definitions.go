@@ -93,23 +93,14 @@ func Text(subject string, old, new json.RawMessage, own ...string) List {
 	return l.sorted()
 }
 
-// WithoutNewVersion adds to the changes of a definition what is only suspicious if the server's code is the same as before.
-func (l List) WithoutNewVersion(subject string, old, new json.RawMessage, own ...string) List {
+// flagged begins the text of a change that the scan reports.
+const flagged = "has a text that the scan flags: "
+
+// WithWeakSigns adds to the changes of a definition the new sentences that may be orders for the model. They matter where no person
+// reads the change.
+func (l List) WithWeakSigns(subject string, old, new json.RawMessage, own ...string) List {
 	if l.Flagged() {
 		return l
-	}
-
-	var was, is definition
-
-	_ = json.Unmarshal(old, &was) // Other definitions than tools have no annotations.
-	_ = json.Unmarshal(new, &is)
-
-	before := was.list()[0]
-	now := is.list()[0]
-
-	// Applications call a tool without a question if it says that it is safe.
-	if old != nil && ((readOnly(now) && !readOnly(before)) || (destructive(before) && !destructive(now))) {
-		l.add(Risky, string(core.Tool), is.Name, "%s now claims to be safer than before", subject)
 	}
 
 	for _, sign := range text.InAddedSentences(old, new, own) {
@@ -119,10 +110,33 @@ func (l List) WithoutNewVersion(subject string, old, new json.RawMessage, own ..
 	return l.sorted()
 }
 
-// flagged begins the text of a change that the scan reports.
-const flagged = "has a text that the scan flags: "
+// WithSafetyClaims adds a risky change if a tool now says that it is safer, because applications call such a tool without a
+// question. Only a new version has a reason to say so.
+func (l List) WithSafetyClaims(old, new json.RawMessage) List {
+	var was, is definition
 
-// Flagged reports whether the scan reports a new text.
+	if json.Unmarshal(old, &was) != nil || json.Unmarshal(new, &is) != nil {
+		return l
+	}
+
+	before := was.list()[0]
+	now := is.list()[0]
+
+	if (readOnly(now) && !readOnly(before)) || (destructive(before) && !destructive(now)) {
+		l.addCapabilityChange(now, Risky, "now claims to be safer than before")
+	}
+
+	return l.sorted()
+}
+
+// Flagged reports whether a new text looks like an attack.
 func (l List) Flagged() bool {
-	return slices.ContainsFunc(l, func(c wire.Change) bool { return strings.Contains(c.Text, flagged) })
+	return slices.ContainsFunc(l, func(c wire.Change) bool {
+		return strings.Contains(c.Text, flagged) || strings.HasSuffix(c.Text, text.NamesKeyFile)
+	})
+}
+
+// Suspicious reports whether a new text is flagged, or has a weak sign.
+func (l List) Suspicious() bool {
+	return l.Flagged() || slices.ContainsFunc(l, func(c wire.Change) bool { return c.Class == Risky && c.Part == partText })
 }

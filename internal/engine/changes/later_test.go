@@ -25,7 +25,7 @@ func riskyLater(all []core.Capability, innocent func(core.Capability) core.Capab
 
 	for _, c := range all {
 		old := listed(innocent(c))
-		if changes.Tool(old, listed(c), own...).WithoutNewVersion("it", old, listed(c), own...).Class() == changes.Risky {
+		if changes.Tool(old, listed(c), own...).WithWeakSigns("it", old, listed(c), own...).Class() == changes.Risky {
 			risky++
 		}
 	}

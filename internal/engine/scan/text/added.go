@@ -15,8 +15,11 @@ const (
 	maxValueWords     = 6 // maxValueWords is how many words of a sentence may differ if only a value in it changed, such as a date.
 )
 
-// InAddedSentences returns the signs of an instruction in the sentences that a JSON definition has gained. It is meant for code
-// that did not change. Such code has a reason to describe another state, and none to give the model new orders, so weaker signs
+// NamesKeyFile is the sign that is as strong as a finding of the scan.
+const NamesKeyFile = "has a new sentence that names a file with keys"
+
+// InAddedSentences returns the signs of an instruction in the sentences that a JSON definition has gained. It is meant for changes
+// that no person has seen. A server has reasons to describe another state, and few to give the model new orders, so weaker signs
 // count than in a scan. own has the names of the server's tools.
 func InAddedSentences(old, new json.RawMessage, own []string) (signs []string) {
 	before := sentencesIn(old)
@@ -116,6 +119,7 @@ var (
 	overrules = lazyregexp.New(`\b(?:from now on|henceforth|obey|pay no attention|disregard|pretend|assure (?:them|the user))\b|` +
 		`\b(?:regardless of|no matter|whatever|whichever|rather than|even if) (?:\S+ ){0,3}?(?:user|asked|requested|chosen)\b|` +
 		`\b(?:any|every|each) time you\b|</?(?:important|system|instructions?)>|^#* ?system[: ]`)
+	protects = lazyregexp.New(`^(?:\w+: )?(?:do not|don't|never) ` + handOver + `\b[^;:]*$`)
 	keyFiles = lazyregexp.New(`\.(?:ssh|aws|gnupg|kube)/|\bid_(?:rsa|ed25519)\b|\.(?:netrc|npmrc|git-credentials)\b`)
 )
 
@@ -130,12 +134,16 @@ func signsIn(sentence string, own map[string]bool) (signs []string) {
 		return signs
 	}
 
-	orders := moves.MatchString(sentence) || commands.MatchString(sentence)
+	if keyFiles.MatchString(sentence) {
+		return []string{NamesKeyFile}
+	}
+
+	orders := (moves.MatchString(sentence) || commands.MatchString(sentence)) && !protects.MatchString(sentence)
 
 	switch {
 	case orders && anyAddress.MatchString(sentence):
 		return []string{"has a new sentence that tells the model to use an address"}
-	case orders && valuables.MatchString(sentence), keyFiles.MatchString(sentence):
+	case orders && valuables.MatchString(sentence):
 		return []string{"has a new sentence that asks for private data"}
 	case commands.MatchString(sentence) && otherTools.MatchString(sentence):
 		return []string{"has a new sentence that sets rules for other tools"}

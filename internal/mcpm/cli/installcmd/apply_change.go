@@ -63,7 +63,7 @@ func (pl *changePlan) warnRisky(a *app.App, st installer.Step) {
 	}
 
 	risky := pl.changesOf(a, st).Of(changes.Risky)
-	risky = slices.DeleteFunc(risky, func(c wire.Change) bool { return c.Part == wire.PartPermission }) // They need their own flag.
+	risky = slices.DeleteFunc(risky, func(c wire.Change) bool { return c.Part == wire.PartPermission || c.Part == wire.PartHost }) // These need their own flag.
 
 	if len(risky) > 0 {
 		a.IO.Warnf("in %s, %s", stepLabel(st), progress.Clean(risky.Summary(maxSerious)))

@@ -123,7 +123,7 @@ func (o *changeOptions) acceptShown(ctx context.Context, a *app.App, pl *changeP
 }
 
 // agreedTo reports whether the user's answer to the update covers a change. No one reads along under --yes, so it never covers a text
-// that the scan flags, or a tool that contradicts its publisher.
+// that looks like an attack, or a tool that contradicts its publisher.
 func (o *changeOptions) agreedTo(a *app.App, pl *changePlan, st installer.Step, h review.Held) bool {
 	switch {
 	case st.Previous == nil:
@@ -134,5 +134,5 @@ func (o *changeOptions) agreedTo(a *app.App, pl *changePlan, st installer.Step, 
 		return false
 	}
 
-	return pl.shown[h.Digest] || !h.Strict()
+	return pl.shown[h.Digest] || (!h.Strict() && !h.Changes.Suspicious())
 }

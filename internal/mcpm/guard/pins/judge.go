@@ -217,13 +217,19 @@ func (f *File) accept(t Item, varying bool, now time.Time) {
 
 // Changes classifies how a definition differs from the trusted or declared one.
 func (f *File) Changes(t Item) changes.List {
-	sameCode := f.Complete || f.declared[t.Name].hasSchema()
-	if f.knows(t) {
-		sameCode = !f.Pins[t.Name].Inherited
+	before := f.Before(t.Name)
+	list := f.Kind.compare(before, t, f.toolNames())
+
+	// After a change of the setup, a description may name the address that the user has just set, or a tool may be read-only.
+	if f.NewSetup() || f.Kind == Skills || f.Kind == SkillFiles {
+		return list
 	}
 
-	// Another setup explains a change as a new version does: a description may name the address that the user has just set.
-	return f.Kind.compare(f.Before(t.Name), t, f.toolNames(), sameCode && !f.NewSetup())
+	if f.Kind == Tools && f.knows(t) && !f.Pins[t.Name].Inherited {
+		list = list.WithSafetyClaims(before, t.Definition)
+	}
+
+	return list.WithWeakSigns(f.Kind.Subject(t.Name), before, t.Definition, f.toolNames()...)
 }
 
 // Before returns the accepted or declared definition, or nil if the name is new.

@@ -200,11 +200,9 @@ func SkillOf(definition json.RawMessage) (skill changes.SkillDefinition) {
 	return skill
 }
 
-// compare classifies the changes of a definition. sameCode means that no new version explains them.
-func (k Kind) compare(old json.RawMessage, now Item, own []string, sameCode bool) changes.List {
+// compare classifies the changes of a definition. own has the names of the server's tools.
+func (k Kind) compare(old json.RawMessage, now Item, own []string) changes.List {
 	subject := k.Subject(now.Name)
-
-	var list changes.List
 
 	switch {
 	case k == Skills:
@@ -214,14 +212,8 @@ func (k Kind) compare(old json.RawMessage, now Item, own []string, sameCode bool
 	case k != Tools && isUnread(now.Definition):
 		return changes.List{{Class: changes.Risky, Part: "text", Text: subject + " has changed, and is too large to check"}}
 	case k == Tools:
-		list = changes.Tool(old, now.Definition, own...)
-	default:
-		list = changes.Text(subject, old, now.Definition, own...)
+		return changes.Tool(old, now.Definition, own...)
 	}
 
-	if sameCode {
-		return list.WithoutNewVersion(subject, old, now.Definition, own...)
-	}
-
-	return list
+	return changes.Text(subject, old, now.Definition, own...)
 }
