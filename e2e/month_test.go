@@ -49,6 +49,7 @@ type month struct {
 	home, project string
 	program       string // program is the mcpm that the user types.
 	env           []string
+	code          string      // code is the program of every package.
 	released      atomic.Bool // released makes the newest version of each package its latest.
 	steps         int         // steps counts how often each server was called.
 }
@@ -117,7 +118,7 @@ func newMonth(t *testing.T) (*month, *httptest.Server) {
 		}
 	}
 
-	m := &month{T: t, home: t.TempDir()}
+	m := &month{T: t, home: t.TempDir(), code: monthServer}
 
 	registry := httptest.NewServer(http.HandlerFunc(m.serveRegistry))
 	t.Cleanup(registry.Close)
@@ -134,7 +135,7 @@ func newMonth(t *testing.T) (*month, *httptest.Server) {
 
 func (m *month) serveRegistry(w http.ResponseWriter, r *http.Request) {
 	answer := httptest.NewRecorder()
-	npmtest.Handler(monthPackage).ServeHTTP(answer, r)
+	npmtest.Handler(m.packageFiles).ServeHTTP(answer, r)
 
 	body := answer.Body.Bytes()
 	if m.released.Load() {
@@ -145,8 +146,8 @@ func (m *month) serveRegistry(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(body)
 }
 
-func monthPackage(name, version string) map[string]string {
-	return map[string]string{"package.json": fmt.Sprintf(`{"name": %q, "version": %q, "bin": "cli.js"}`, name, version), "cli.js": monthServer}
+func (m *month) packageFiles(name, version string) map[string]string {
+	return map[string]string{"package.json": fmt.Sprintf(`{"name": %q, "version": %q, "bin": "cli.js"}`, name, version), "cli.js": m.code}
 }
 
 func (m *month) check(err error) {

@@ -83,7 +83,8 @@ var topics = map[string]topic{
 	"guard": {"guard", `The guard checks the messages between an AI application and a server. It runs in
 mcpm run and mcpm gateway.
 
-A tool that is new or has changed is blocked until you accept it:
+Tools, prompts, instructions, and skills that change are held back until you
+accept them. Harmless changes of a server that runs from locked files pass.
 
   mcpm accept @acme/db    show the changes and ask
   mcpm log --denied       show what was refused, and why
@@ -98,6 +99,7 @@ or for all (*):
   }
 
   tools       allow, ask, or deny, by name or pattern
+  changes     which changes of locked files pass: harmless (default) or none
   secrets     in arguments: block (default), mask, or pass
   maxResult   largest message from a server (default 16Mi)
   timeout     longest call (default 10m)

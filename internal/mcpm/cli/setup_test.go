@@ -31,18 +31,3 @@ func TestSetUp(t *testing.T) {
 	text += "\n" + w.transcript(cmds("config clock --json", "list", "install -g @acme/clock --yes --no-hosts")...)
 	golden(t, "setup.txt", text)
 }
-
-// TestUndeclaredTools: an update names tools that the guard will hold back.
-func TestUndeclaredTools(t *testing.T) {
-	t.Parallel()
-
-	w := newWorld(t)
-	w.hub.add(t, clock(t, "1.0.0", `["today"]`), nil)
-	w.must("install", "@acme/clock", "--yes", "--no-hosts", "--no-start")
-	w.hub.add(t, clock(t, "1.1.0", `["today"]`), nil)
-
-	w.width, w.input = 200, "y\n"
-	if _, _, said := w.mcpm("update"); !strings.Contains(said, "has 1 new tool that it does not declare: now") {
-		t.Error(said)
-	}
-}

@@ -7,7 +7,6 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/lib/progress"
-	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/installer"
 )
@@ -59,7 +58,7 @@ func (o *changeOptions) keepOldVersions(a *app.App, pl *changePlan) error {
 	}
 
 	for i, st := range failed {
-		failure := oldVersionStays(pl, st)
+		failure := oldVersionStays(st)
 		if o.Verb != "update" || !pl.KeepLocked(st.ID()) {
 			return app.No(failure)
 		}
@@ -79,7 +78,7 @@ func (o *changeOptions) keepOldVersions(a *app.App, pl *changePlan) error {
 }
 
 // oldVersionStays returns the error for a new version that does not start, with the server's own output.
-func oldVersionStays(pl *changePlan, st installer.Step) error {
+func oldVersionStays(st installer.Step) error {
 	e := core.Errorf(core.Unavailable, "%s does not start, so %s stays: %s", stepLabel(st), st.Previous.Version, st.Failure).WithCause(st.Failure)
 	hint := ""
 
@@ -91,5 +90,5 @@ func oldVersionStays(pl *changePlan, st installer.Step) error {
 		}
 	}
 
-	return e.WithHint("%sto update it anyway: mcpm install%s %s --no-start", hint, pl.Owner.Flag(), shell.Quote(st.ID().String()+"@"+st.Version))
+	return e.WithHint("%sto update it anyway, add --no-start", hint)
 }
