@@ -3,6 +3,7 @@ package installcmd
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/changes"
@@ -32,7 +33,7 @@ func showChange(a *app.App, st installer.Step, list changes.List) {
 		return
 	}
 
-	lines := append(handed, declared.CapabilityChanges(st.Old, st.New.Manifest)...)
+	lines := append(handed, briefly(a, declared.CapabilityChanges(st.Old, st.New.Manifest))...)
 	lines = append(lines, declared.InputChanges(st.Old, st.New.Manifest)...)
 	lines = append(lines, declared.PermissionChanges(st.Old, st.New.Manifest)...)
 	showLines(a, lines)
@@ -54,6 +55,37 @@ func showChange(a *app.App, st installer.Step, list changes.List) {
 
 		fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Wrap(same, 2))
 	}
+}
+
+// maxDetailed is how many lines about changed tools an update shows without -v.
+const maxDetailed = 12
+
+// briefly replaces many lines about changed tools by one, so that the new and removed tools and the risky changes stay in sight.
+func briefly(a *app.App, lines []declared.Difference) []declared.Difference {
+	var (
+		kept    []declared.Difference
+		changed []string
+	)
+
+	for _, l := range lines {
+		if l.Label != "tools" || l.Mark == "+" || l.Mark == "-" {
+			kept = append(kept, l)
+			continue
+		}
+
+		name, _, _ := strings.Cut(l.Text, ": ")
+		changed = append(changed, name)
+	}
+
+	if len(changed) <= maxDetailed || a.IO.Verbosity > 0 {
+		return lines
+	}
+
+	slices.Sort(changed)
+
+	summary := core.Some(slices.Compact(changed), maxNamedTools) + " changed (-v shows how)"
+
+	return slices.Insert(kept, 0, declared.Difference{Label: "tools", Mark: "~", Text: summary})
 }
 
 // warnRisky names the risky changes of an update, where no question shows them.

@@ -43,7 +43,7 @@ func (pl *changePlan) heldBack(a *app.App, st installer.Step) (*review.Version, 
 		return nil, nil, nil
 	}
 
-	version := review.NewVersion(tools, st.Report)
+	version := review.NewVersion(tools, st.Report.Instructions, st.Report.Results)
 	held, err := version.Preview(a.Now())
 
 	return &version, held, err

@@ -88,7 +88,7 @@ func (o *acceptOptions) run(ctx context.Context) error {
 		if o.JSON {
 			app.PrintJSON(o.IO, map[string]any{"name": in.Name.String(), "waiting": []any{}, "accepted": false})
 		} else if all == 0 {
-			o.IO.Notef("Nothing of %s %s waits for you.\n", in.Name, in.Version())
+			o.IO.Notef("All tools of %s %s are accepted.\n", in.Name, in.Version())
 		}
 
 		return nil

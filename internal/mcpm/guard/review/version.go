@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
 )
 
@@ -15,16 +14,16 @@ type Version struct {
 	items map[pins.Kind][]pins.Item
 }
 
-// NewVersion reads the report of a start. tools is the store of the version's tools. Invalid definitions are left out, because no
-// answer of the user lets them pass.
-func NewVersion(tools *pins.Store, r *transport.Report) Version {
+// NewVersion reads a version's instructions, and the pages of its lists by method. tools is the store of its tools.
+// Invalid definitions are left out, because no answer of the user lets them pass.
+func NewVersion(tools *pins.Store, instructions string, results map[string][]json.RawMessage) Version {
 	lists := map[pins.Kind][]json.RawMessage{}
-	if r.Instructions != "" {
-		lists[pins.Instructions] = []json.RawMessage{pins.InstructionsOf(core.JSON(r.Instructions))}
+	if instructions != "" {
+		lists[pins.Instructions] = []json.RawMessage{pins.InstructionsOf(core.JSON(instructions))}
 	}
 
 	for _, list := range pins.Lists() {
-		for _, result := range r.Results[list.Method] {
+		for _, result := range results[list.Method] {
 			var (
 				fields map[string]json.RawMessage
 				page   []json.RawMessage
