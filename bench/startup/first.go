@@ -32,7 +32,7 @@ func (p *place) firstStarts(ctx context.Context, registry mirror.Options, names,
 	}
 
 	fmt.Printf("\n## With empty caches, median of %d\n\n", rounds)
-	fmt.Print("| package | program | first answer | to uvx | CPU time | CPU to uvx | of it, installation | next start |\n|---|---|---|---|---|---|---|---|\n")
+	fmt.Print("| package | program | first answer | to uvx | of it, installation | next start |\n|---|---|---|---|---|---|\n")
 
 	for name := range strings.SplitSeq(names, ",") {
 		if err := c.mirror.Fill(model.RegistryTypePyPI, name, ""); err != nil {
@@ -61,14 +61,12 @@ func (p *place) firstStarts(ctx context.Context, registry mirror.Options, names,
 		}
 
 		wall := func(u usage) time.Duration { return u.wall }
-		cpu := func(u usage) time.Duration { return u.cpu }
 
 		for i, program := range programs {
 			own := first[program]
 			uvx := first["uvx"]
-			fmt.Printf("| %s | %s | %.2f s | %.2f | %.2f s | %.2f | %.2f s | %.2f s |\n", name, []string{"uvx", "mcpm", other}[i],
+			fmt.Printf("| %s | %s | %.2f s | %.2f | %.2f s | %.2f s |\n", name, []string{"uvx", "mcpm", other}[i],
 				median(own, wall).Seconds(), median(own, wall).Seconds()/median(uvx, wall).Seconds(),
-				median(own, cpu).Seconds(), median(own, cpu).Seconds()/median(uvx, cpu).Seconds(),
 				median(installs[program], wall).Seconds(), median(next[program], wall).Seconds())
 		}
 	}
@@ -110,7 +108,7 @@ func (c *comparison) firstStart(ctx context.Context, program, name string) (inst
 		return installed, first, next, fmt.Errorf("%w: %s", err, out)
 	}
 
-	installed = usage{wall: time.Since(begun), cpu: install.ProcessState.UserTime() + install.ProcessState.SystemTime()}
+	installed = usage{wall: time.Since(begun)}
 
 	first, err = listTools(ctx, command("run", core.Nickname("pypi:"+name)))
 	if err != nil {
@@ -118,13 +116,12 @@ func (c *comparison) firstStart(ctx context.Context, program, name string) (inst
 	}
 
 	first.wall += installed.wall
-	first.cpu += installed.cpu
 	next, err = listTools(ctx, command("run", core.Nickname("pypi:"+name)))
 
 	return installed, first, next, err
 }
 
-// listTools returns the time until a server has listed its tools, and its CPU time until it has ended.
+// listTools returns the time until a server has listed its tools.
 func listTools(ctx context.Context, cmd *exec.Cmd) (usage, error) {
 	begun := time.Now()
 
@@ -137,9 +134,6 @@ func listTools(ctx context.Context, cmd *exec.Cmd) (usage, error) {
 	u := usage{wall: time.Since(begun)}
 
 	_ = s.Close()
-	if cmd.ProcessState != nil {
-		u.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-	}
 
 	return u, err
 }
