@@ -216,7 +216,7 @@ func TestGatewayRemembers(t *testing.T) {
 		t.Error(got)
 	}
 
-	a.awaitTools("one__crash one__flood one__wait one__write two__read")
+	a.awaitTools("one__crash one__flood one__wait one__write one__mcpm_held_back two__read")
 }
 
 // TestGatewayStartsNothingForLists: a server that does not run still has its tools listed and its secret protected, and a call
