@@ -23,9 +23,9 @@ func TestUndented(t *testing.T) {
 
 func TestAsksForHosts(t *testing.T) {
 	for want, hosts := range map[string][]string{
-		"No network access.":                               {},
-		"Connects to any website.":                         {"*:443", "*:80"},
-		"Connects to *.acme.example:443 only.":             {"*.acme.example:443"},
+		"No network access.":                                {},
+		"Connects to any website.":                          {"*:443", "*:80"},
+		"Connects to *.acme.example:443 only.":              {"*.acme.example:443"},
 		"Connects to any website and db.acme.example:5432.": {"*:443", "db.acme.example:5432"},
 	} {
 		asks := describe.Asks(&manifest.Manifest{Permissions: &manifest.Permissions{Network: &manifest.NetworkPermissions{Outbound: hosts}}})
