@@ -102,6 +102,12 @@ func (ln *Launcher) deniedReporter(in *Installed) func(egress.Denial) {
 		}
 
 		told[to] = true
+
+		if d.Reason == egress.NoRule && learn.PhonesHome(d.Host, in.serverName()) {
+			ln.Report.Debugf("mcpm: blocked an update check or usage report from %s to %s\n", in.Name, progress.Clean(to))
+			return
+		}
+
 		ln.Report.Warnf("blocked a connection from %s to %s: %s", in.Name, progress.Clean(to), d.Reason)
 
 		if d.Missing == "" || in.Name == "" || (egress.IsLocal(d.Host) && ln.isControlPort(d.Port)) {
@@ -170,6 +176,11 @@ func (in *Installed) Identity() string {
 
 // Ended tells how to find missing permissions after a server failed in its sandbox.
 func (ln *Launcher) Ended(in *Installed) {
+	if guess := in.outages.guess(); guess != "" {
+		ln.Report.Notef("mcpm: %s\n", guess)
+		return
+	}
+
 	ln.Report.Notef("mcpm: a guess: it lacks a permission in its sandbox. To find missing permissions: mcpm run%s %s --learn. To add them: mcpm allow%s %s\n",
 		in.Project.Flag(), in.Name, in.Project.Flag(), in.Name)
 }

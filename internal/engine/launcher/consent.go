@@ -58,17 +58,27 @@ func (sv *Supervisor) permits(d egress.Denial) bool {
 		return true
 	}
 
-	// A server works without reporting its use, so that is not worth a question.
-	return !learn.CollectsUsage(d.Host, sv.serverName()) && sv.askForHost(d)
+	if !learn.PhonesHome(d.Host, sv.in.serverName()) {
+		return sv.askForHost(d)
+	}
+
+	if !learn.CollectsUsage(d.Host, sv.in.serverName()) { // A tool may need the package index, which lacksIndex finds out.
+		sv.mu.Lock()
+		sv.index = d
+		sv.indexAt = time.Now()
+		sv.mu.Unlock()
+	}
+
+	return false
 }
 
 // serverName returns the name of the server's package, which an alias hides.
-func (sv *Supervisor) serverName() string {
-	if sv.in.Locked == nil {
-		return sv.in.Name.String()
+func (in *Installed) serverName() string {
+	if in.Locked == nil {
+		return in.Name.String()
 	}
 
-	return sv.in.Locked.Of(sv.in.Name).String()
+	return in.Locked.Of(in.Name).String()
 }
 
 func (sv *Supervisor) askForHost(d egress.Denial) bool {

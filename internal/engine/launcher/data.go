@@ -58,7 +58,7 @@ func DataDir(h store.Home, p store.Project, name, of core.Name) string {
 	return ownDir(h, "data", string(name), p.Dir+"\x00"+string(name)+"\x00"+source)
 }
 
-// WorkDir returns where a server keeps files that it saves with relative paths, if it may not write to the project.
+// WorkDir returns where a server keeps files that it saves with relative paths, if it does not work in the project.
 // Earlier releases gave all aliases of a package one directory, which stays in use while it has files.
 func WorkDir(h store.Home, workspace string, name, of core.Name) string {
 	shared := ownDir(h, "work", string(of), workspace+"\x00"+string(of))

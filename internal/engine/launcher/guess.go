@@ -4,6 +4,8 @@ import (
 	"errors"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
+	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -35,7 +37,7 @@ var guesses = []struct {
 }
 
 // Guess returns the likely cause of a server's error, marked as a guess, or "". It belongs after the error, and changes nothing.
-func Guess(err error) string {
+func (in *Installed) Guess(err error) string {
 	output := err.Error()
 
 	if e, ok := errors.AsType[*core.Error](err); ok {
@@ -50,5 +52,22 @@ func Guess(err error) string {
 		}
 	}
 
-	return ""
+	return in.outages.guess()
+}
+
+// guessReadOnlyDir returns a guess for a server that failed to write in a project that it may only read, or "".
+func (in *Installed) guessReadOnlyDir(s *transport.Server, e *core.Error) string {
+	if s == nil || s.Sandbox == nil || s.Dir == "" {
+		return ""
+	}
+
+	if s.Dir != in.Project.Dir || sandboxpolicy.Writable(s.Dir, s.Sandbox.Mounts) {
+		return ""
+	}
+
+	if len(e.Issues) == 0 || !readOnly.MatchString(e.Issues[0].Message) || WritesItself(e) {
+		return ""
+	}
+
+	return "a guess: it saves files in the project, which it may only read; to allow that: " + in.allowCommand("write=.")
 }

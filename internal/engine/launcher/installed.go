@@ -27,6 +27,8 @@ type Installed struct {
 	Packed *store.Locked // Packed has the files of an unpublished project, as its users would get them.
 
 	Client Client // Client is set before the start, if an application can be asked.
+
+	outages *outages // outages has the hosts that it could not reach since its last start.
 }
 
 // Version returns the locked version, or "(linked)" for a working copy.

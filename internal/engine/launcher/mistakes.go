@@ -43,7 +43,8 @@ func (in *Installed) StartError(s *transport.Server, err error) error {
 	}
 
 	if e, ok := errors.AsType[*core.Error](err); ok && e.Kind == core.Unavailable {
-		e.Hint = cmp.Or(Guess(e), e.Hint)
+		in.outages.nameHosts(e)
+		e.Hint = cmp.Or(in.Guess(e), in.guessReadOnlyDir(s, e), e.Hint)
 	}
 
 	if s == nil || core.KindOf(err) != core.NotFound {

@@ -3,6 +3,7 @@ package launcher
 import (
 	"maps"
 	"net/url"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -35,6 +36,10 @@ var (
 	localRE             = lazyregexp.New(`(?:localhost|127\.0\.0\.1|::1\]?)(?::|', |"?\)?, port )(\d{2,5})\b`)
 	quotedRE            = lazyregexp.New(`'(/[^'\n]+)'|"(/[^"\\\n]+)\\?"|(?:^|\s)(/[^\s'",:;]+)`)
 	readOnly            = lazyregexp.New(`(?i)\bEROFS\b|read-?only (file system|database)`)
+	failedWriteRE       = lazyregexp.New(`(?i)\b(EACCES|EPERM|Errno 1|Errno 13)\b|operation not permitted|(cannot|could not|failed to|unable to|error) (writ|sav)(e|ing)\b`)
+	missingFileRE       = lazyregexp.New(`(?i)\bENOENT\b|no such file|not a (valid )?directory|\b(path|directory) (\S+ )?(does not exist|not found)`)
+	noRepositoryRE      = lazyregexp.New(`(?i)not (a|in a|inside a) (valid )?git repo`)
+	noNetworkRE         = lazyregexp.New(`(?i)connect|fetch failed|proxy|network|socket hang up|\b403\b`)
 	serversOwnRefusalRE = lazyregexp.New(`(?i)\b(outside|not (in|within)) (of )?(the )?allowed`)
 	writingToolRE       = lazyregexp.New(`(?i)(^|[_-])(write|create|edit|save|move|rename|delete|remove|append|insert|update|patch|commit|export|add)`)
 )
@@ -52,7 +57,7 @@ func (sv *Supervisor) Lacks(f Failure) Need {
 
 	var permission, action string
 
-	for _, lacks := range []func(*transport.Server, Failure) (string, string){sv.lacksPort, sv.lacksProgram, sv.lacksPath} {
+	for _, lacks := range []func(*transport.Server, Failure) (string, string){sv.lacksPort, sv.lacksProgram, sv.lacksPath, sv.lacksIndex} {
 		permission, action = lacks(s, f)
 		if permission != "" {
 			break
@@ -122,6 +127,23 @@ func (sv *Supervisor) lacksPort(s *transport.Server, f Failure) (permission, act
 	return "", ""
 }
 
+// lacksIndex finds a call that failed for lack of a package index. Most connections to one only check for updates, so this needs a
+// refusal during the call, and an error about the network.
+func (sv *Supervisor) lacksIndex(_ *transport.Server, f Failure) (permission, action string) {
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+
+	if !sv.indexAt.After(f.Begun) || sv.hostAt.After(f.Begun) {
+		return "", ""
+	}
+
+	if !noNetworkRE.MatchString(f.Message) && !strings.Contains(f.Message, sv.index.Host) {
+		return "", ""
+	}
+
+	return "net=" + sv.index.Missing, "connect to " + progress.Clean(sv.index.Missing)
+}
+
 // inWSL reports whether localhost may also lead to programs of Windows, which Linux does not list.
 func (ln *Launcher) inWSL() bool { return ln.Getenv("WSL_DISTRO_NAME") != "" }
 
@@ -175,10 +197,17 @@ func (sv *Supervisor) lacksPath(s *transport.Server, f Failure) (permission, act
 	}
 
 	at.Server = string(sv.in.Name)
+	mounts := s.Sandbox.Mounts
+	candidates := slices.Concat(f.Arguments, capturedGroups(quotedRE, f.Message))
 	refusedWrite := readOnly.MatchString(f.Message)
-	write := refusedWrite || writingToolRE.MatchString(f.Tool)
 
-	for _, path := range slices.Concat(f.Arguments, capturedGroups(quotedRE, f.Message)) {
+	// A server that may read the project only has a working directory of its own if it saved files there. It leaves that for a writable project.
+	missesProject := slices.Contains(s.Writes, s.Dir) && meansProject(at.Workspace, f)
+	if missesProject || (s.Dir == at.Workspace && refusesRelativeWrite(f.Message)) {
+		candidates = append(candidates, at.Workspace)
+	}
+
+	for _, path := range candidates {
 		if u, err := url.Parse(path); err == nil && u.Scheme == "file" {
 			path = u.Path
 		}
@@ -189,11 +218,14 @@ func (sv *Supervisor) lacksPath(s *transport.Server, f Failure) (permission, act
 			continue
 		}
 
-		mounts := s.Sandbox.Mounts
-		if sandboxpolicy.Writable(path, mounts) || (sandboxpolicy.Seen(path, mounts) && !refusedWrite) {
+		seen := sandboxpolicy.Seen(path, mounts)
+		readingFallsShort := refusedWrite || missesProject || failedWriteRE.MatchString(f.Message)
+
+		if sandboxpolicy.Writable(path, mounts) || (seen && !readingFallsShort) {
 			continue
 		}
 
+		write := seen || refusedWrite || writingToolRE.MatchString(f.Tool)
 		grant := at.Grant(path, write)
 		switch {
 		case grant == "" || sandboxpolicy.Writable(grant, mounts) || (!write && sandboxpolicy.Seen(grant, mounts)):
@@ -205,6 +237,41 @@ func (sv *Supervisor) lacksPath(s *transport.Server, f Failure) (permission, act
 	}
 
 	return "", ""
+}
+
+// refusesRelativeWrite reports whether a message says that a write failed, and names no absolute path for it.
+func refusesRelativeWrite(message string) bool {
+	for line := range strings.Lines(message) {
+		if readOnly.MatchString(line) || failedWriteRE.MatchString(line) {
+			return !quotedRE.MatchString(line)
+		}
+	}
+
+	return false
+}
+
+// meansProject reports whether a call failed because the server's working directory lacks what the project has: a Git repository,
+// or a relative path of the arguments.
+func meansProject(project string, f Failure) bool {
+	inProject := func(path string) bool {
+		if !filepath.IsLocal(path) {
+			return false
+		}
+
+		_, err := os.Lstat(filepath.Join(project, path))
+
+		return err == nil
+	}
+
+	if slices.ContainsFunc(f.Arguments, filepath.IsAbs) {
+		return false
+	}
+
+	if noRepositoryRE.MatchString(f.Message) {
+		return inProject(".git")
+	}
+
+	return missingFileRE.MatchString(f.Message) && slices.ContainsFunc(f.Arguments, inProject)
 }
 
 // capturedGroups returns what the alternatives of a pattern capture.

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
 	"github.com/mcphub/mcphub/internal/engine/store/grants"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/lib/shell"
@@ -32,6 +33,8 @@ type Supervisor struct {
 	lacking map[string]bool // lacking holds the permissions without which calls failed, and that need a new sandbox.
 	host    string          // host is the last permission for a host about which the user could not be asked.
 	hostAt  time.Time
+	index   egress.Denial // index is the last connection to a package index that was refused without a question.
+	indexAt time.Time
 
 	ports     map[string]portUse // ports holds the ports of localhost that the server has connected to.
 	postponed []Need
@@ -93,6 +96,7 @@ func (sv *Supervisor) watch(s *transport.Server) {
 	s.Sandbox.Closed = sv.ln.inaccessibleReporter(sv.in)
 	s.Sandbox.Lost = sv.ln.savedFilesReporter(sv.in, s.Sandbox.Keep)
 	s.Sandbox.Opens = sv.opens
+	sv.in.watchOutages(s)
 
 	if err := sv.ln.provideOpener(s); err != nil {
 		sv.ln.Report.Warnf("%s cannot open pages in the browser: %v", sv.in.Name, err)

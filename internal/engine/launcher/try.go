@@ -88,6 +88,7 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 	}
 
 	ln.checkConnections(in, l.Server)
+	in.watchOutages(l.Server)
 
 	ctx, cancel := context.WithTimeout(ctx, StartTime)
 	defer cancel()

@@ -71,7 +71,7 @@ type pathCheck struct {
 
 // proxyListener returns the functions that observe the proxy.
 func (s *Spec) proxyListener() egress.Observer {
-	l := egress.Observer{Denied: s.Denied, Permits: s.Permits, Opens: s.Opens}
+	l := egress.Observer{Denied: s.Denied, Permits: s.Permits, Opens: s.Opens, Unreachable: s.Unreachable}
 	if s.Learn != nil {
 		l.Passed = s.Learn.Passed
 	}

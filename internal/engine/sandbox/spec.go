@@ -69,6 +69,9 @@ type Spec struct {
 	// Denied, if set, is called for every refused connection, concurrently.
 	Denied func(egress.Denial) `json:"-"`
 
+	// Unreachable, if set, is called for every allowed connection that fails, concurrently.
+	Unreachable func(host, port string) `json:"-"`
+
 	// Closed, if set, is called before the start with the granted paths that the process cannot access. This happens if mcpm runs as
 	// root: the process then has another user ID, and not every file system can map the owner of files.
 	Closed func([]Mount) `json:"-"`

@@ -43,11 +43,12 @@ func startHere(s *Spec, in, out, errs *os.File) (running, error) {
 			Env:      spec.Env,
 			FileSize: spec.Limits.FileSize,
 		},
-		Home:    spec.Home,
-		Rules:   rules,
-		Denied:  spec.Denied,
-		Permits: spec.Permits,
-		Opens:   spec.Opens,
+		Home:        spec.Home,
+		Rules:       rules,
+		Denied:      spec.Denied,
+		Unreachable: spec.Unreachable,
+		Permits:     spec.Permits,
+		Opens:       spec.Opens,
 	}
 	if spec.Keep != "" {
 		box.Kept = spec.Keep + "/" + KeptHome

@@ -29,9 +29,16 @@ func (t *tailWriter) Write(p []byte) (int, error) {
 }
 
 // errorText is a line in which a program names what ended it: "Error: Cannot find module", "ModuleNotFoundError: ...",
-// "botocore.exceptions.ProfileNotFound: ...", "panic: ...", or "thread 'main' panicked at ...".
+// "botocore.exceptions.ProfileNotFound: ...", "panic: ...", or "thread 'main' panicked at ...". A program may put its own
+// words first, as in "Could not start: TypeError: ...".
 var errorText = lazyregexp.New(`^(?:Uncaught )?(?:[\w.]*(?:Error|Exception)(?: \[\w+\])?:|(?:[a-z_]\w*\.)+[A-Z]\w+:|` +
-	`(?i:error|fatal|panic)(?: error)?:|thread '.*' panicked)`)
+	`(?i:error|fatal|panic)(?: error)?:|thread '.*' panicked|(?i:fatal error)\b|.*[:\]] \w*(?:Error|Exception)(?: \[\w+\])?: )`)
+
+// Node.js prints the frames of a stack below an error, and then the errors that caused it.
+var (
+	stackFrame  = lazyregexp.New(`^at .*(?:\)|:\d+)(?: \{)?$`)
+	nestedError = lazyregexp.New(`^\[?(?:cause|errors)\]?: `)
+)
 
 // errorFirst returns up to n lines that are not empty, beginning with the one that names the error. The stack follows: Node.js
 // prints it below that line, and Python above. Without such a line, they are the last ones.
@@ -58,12 +65,16 @@ func (t *tailWriter) exitCause(mask func(string) string) string {
 func errorFirst(lines []string, n int) []string {
 	for i, line := range slices.Backward(lines) {
 		switch {
-		case !errorText.MatchString(line):
+		case !errorText.MatchString(line) || nestedError.MatchString(line):
 		case i < len(lines)-1:
 			return lines[i:min(i+n, len(lines))]
 		default:
 			return append([]string{line}, lines[max(0, i-n+1):i]...)
 		}
+	}
+
+	if i := slices.IndexFunc(lines, stackFrame.MatchString); i > 0 && len(lines)-i <= maxTrace { // Any line above a stack names an error.
+		return lines[i-1 : min(i-1+n, len(lines))]
 	}
 
 	return lines[max(0, len(lines)-n):]

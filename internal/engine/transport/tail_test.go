@@ -14,6 +14,8 @@ func TestErrorFirst(t *testing.T) {
 		"listening\nno database\n": "listening|no database",
 		"1\n2\n3\n4\n5\n":          "2|3|4|5",
 		"throw err;\n^\n\nError: no x\n    at a\n    at b\n}\nNode.js v20\nlast\n":                                    "Error: no x|at a|at b|}",
+		"up\nFatal error in main(): TypeError: no\n at a:1\n [cause]: Error: reset\n at b:2\n code: 1\n}\n":           "Fatal error in main(): TypeError: no|at a:1|[cause]: Error: reset|at b:2",
+		"up\nit broke\n at a (a.js:1)\n at b.js:2 {\n code: 1\n}\n":                                                   "it broke|at a (a.js:1)|at b.js:2 {|code: 1",
 		"TypeError [ERR_X]: no\n  at a\n":                                                                             "TypeError [ERR_X]: no|at a",
 		"Traceback (most recent call last):\n  File a\n    b()\n  File c\nModuleNotFoundError: No module named 'x'\n": "ModuleNotFoundError: No module named 'x'|File a|b()|File c",
 		"starting\npanic: no x\n\ngoroutine 1 [running]:\n":                                                           "panic: no x|goroutine 1 [running]:",

@@ -27,7 +27,29 @@ const (
 
 // unmarkedError matches results of the many servers that report errors without isError.
 var unmarkedError = lazyregexp.New(
-	`(?i)^\W{0,8}(error|failed|cannot|could not|unable)\b|^\{\s*"success":\s*false|^[^\n]*(does not exist|not found|no such file)`)
+	`(?i)^\W{0,8}(error|fatal|failed|cannot|could not|unable)\b|^\{\s*"success":\s*false|` +
+		`^[^\n]*(does not exist|not found|no such file|not a (valid )?(git repository|directory)|read-only file system)`)
+
+// wrapsError reports whether a text is a JSON object that describes a failure, such as a whole result with isError.
+func wrapsError(text string) bool {
+	var fields map[string]any
+	if json.Unmarshal([]byte(text), &fields) != nil {
+		return false
+	}
+
+	switch problem := fields["error"].(type) {
+	case string:
+		if problem != "" {
+			return true
+		}
+	case map[string]any:
+		if len(problem) > 0 {
+			return true
+		}
+	}
+
+	return fields["isError"] == true || fields["error"] == true || fields["success"] == false || fields["ok"] == false || fields["status"] == "error"
+}
 
 // errorMessageOf returns the message of a response that reports an error.
 func errorMessageOf(line []byte) (message string, failed bool) {
@@ -58,7 +80,7 @@ func errorMessageOf(line []byte) (message string, failed bool) {
 
 	message = strings.Join(texts, "\n")
 
-	return message, response.Result.IsError || unmarkedError.MatchString(message[:min(len(message), 300)])
+	return message, response.Result.IsError || unmarkedError.MatchString(message[:min(len(message), 300)]) || wrapsError(message)
 }
 
 // pathCandidates returns the first texts in the arguments of a call that are short enough for a path.

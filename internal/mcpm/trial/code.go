@@ -141,8 +141,6 @@ func (u uses) addBrowser(m *manifest.Manifest) {
 		return
 	}
 
-	m.Permissions = unionPermissions(m.Permissions, networkPermission(manifest.AnyWebsite()))
-
 	if !slices.ContainsFunc(pkg.EnvironmentVariables, func(kv model.KeyValueInput) bool { return kv.Name == launcher.BrowserSetting }) {
 		kv := model.KeyValueInput{Name: launcher.BrowserSetting}
 		kv.Format = model.FormatFilePath

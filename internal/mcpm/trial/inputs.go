@@ -91,8 +91,9 @@ var (
 		`\bjsonpath|\bxpath|\bdot[- ](notation|separated)|\bregex|\b(workspace|folder|file) (id|slug)\b`)
 	onDisk = lazyregexp.New(`(?i)\b(absolute|local)\b[^.]{0,30}\b(paths?|files?|director(y|ies)|folders?|repo\w*)\b|\bmust be absolute|\bon (the )?disk\b|` +
 		`\bfile ?system\b|\bfile:`)
-	localName   = lazyregexp.New(`\b(cwd|local|absolute|working|project (root|dir|directory)|repo path)\b`)
-	readingName = lazyregexp.New(`\b(read|get|list|search|find|lint|analy[sz]e|check|validate|count|inspect|describe|view|show|parse)\b`)
+	localName       = lazyregexp.New(`\b(cwd|local|absolute|working|project (root|dir|directory)|repo path)\b`)
+	localRepository = lazyregexp.New(`(?i)^repo(sitory)? (path|dir|directory)\b|\b(path (to|of) (the |a )?(local )?git|local (git )?repo)`)
+	forOutput       = lazyregexp.New(`(?i)\b(out|output|save[ds]?|download\w*|dest\w*|export\w*)\b`)
 )
 
 // fileInputs returns the inputs of a tool that take a file or directory.
@@ -117,14 +118,19 @@ func needsLocalFiles(tool core.Capability) bool {
 	})
 }
 
-// readsByAbsolutePath reports whether a tool works without write access, and so in any working directory.
-func readsByAbsolutePath(tool core.Capability) bool {
-	text := strings.ToLower(tool.Description + string(tool.Schema))
+// worksInDirectory reports whether a tool takes a directory of this machine to work in, even if that input is optional. A place for
+// its output does not count, since clients of services have that, too.
+func worksInDirectory(tool core.Capability) bool {
+	return slices.ContainsFunc(fileInputs(tool), func(in toolInput) bool {
+		text := strings.Join(in.words, " ") + " " + in.description
 
-	reads := readingName.MatchString(strings.Join(nameWords(tool.Name), " ")) || (tool.Annotations != nil && tool.Annotations.ReadOnly)
+		return (aboutProject.MatchString(text) || localRepository.MatchString(text)) && !forOutput.MatchString(text)
+	})
+}
 
-	return reads && strings.Contains(text, "absolute") &&
-		!strings.Contains(text, "relative") && !strings.Contains(text, "output")
+// isGitCommand reports whether a tool is named like git_status.
+func isGitCommand(tool core.Capability) bool {
+	return strings.HasPrefix(strings.Join(nameWords(tool.Name), " "), "git ")
 }
 
 var (
@@ -148,6 +154,31 @@ func pageInputs(tool core.Capability) []toolInput {
 		isPlain := len(in.words) == 1 && !strings.HasPrefix(words, "uri")
 
 		return !purpose.Declares(tool, in.name, purpose.Fetch) && (!isPlain || !fetchingName.MatchString(name))
+	})
+}
+
+var (
+	browsingName = lazyregexp.New(`\b(navigat\w+|brows\w+|goto|go to|visit|search|crawl|scrape)\b`)
+	browsingText = lazyregexp.New(`(?i)\b(navigates? to|search(es)? (the )?(web|internet)|web search|opens? (a|the|any) (url|web ?(page|site)))\b`)
+	sendingName  = lazyregexp.New(`\b(send|push|post|broadcast|reply|publish|webhook)\b`)
+)
+
+// leadsBrowser reports whether a tool of a server with a browser takes it to other sites. An address in a message, or deep in
+// another input, is only passed on.
+func leadsBrowser(tool core.Capability) bool {
+	name := strings.Join(nameWords(tool.Name), " ")
+	if browsingName.MatchString(name) || browsingText.MatchString(tool.Description) {
+		return true
+	}
+
+	if sendingName.MatchString(name) {
+		return false
+	}
+
+	return len(pageInputs(tool)) > 0 || slices.ContainsFunc(tool.Inputs(), func(input string) bool {
+		words := strings.Join(nameWords(input), " ")
+
+		return addressName.MatchString(words) && !notAPage.MatchString(words)
 	})
 }
 

@@ -125,6 +125,10 @@ func hasLocalJob(server string) bool {
 // fetchesPages reports whether the server itself gets any page that a tool is given. Many servers only pass the address to their
 // API, or take addresses of one service.
 func (ev *evidence) fetchesPages() bool {
+	if ev.browses() {
+		return true
+	}
+
 	return slices.ContainsFunc(ev.tools, func(tool core.Capability) bool {
 		return slices.ContainsFunc(pageInputs(tool), func(in toolInput) bool {
 			if learn.NamedAfter(ev.server, localPage.ReplaceAllString(in.description, "")) {
@@ -140,6 +144,15 @@ func (ev *evidence) fetchesPages() bool {
 	})
 }
 
+// browses reports whether the server's browser visits websites. Some only render pages of their own with it.
+func (ev *evidence) browses() bool {
+	if len(ev.tools) == 0 { // Without tools to go by, a key says that its job is another.
+		return ev.browser && !ev.key
+	}
+
+	return ev.browser && slices.ContainsFunc(ev.tools, leadsBrowser)
+}
+
 // projectAccess returns the access to the project that the server needs, or "".
 func (ev *evidence) projectAccess() string {
 	if ev.at.Workspace == "" || ev.namesDirectory() {
@@ -147,9 +160,11 @@ func (ev *evidence) projectAccess() string {
 	}
 
 	local := ev.toolsWith(func(tool core.Capability) bool {
-		return needsLocalFiles(tool) || (!ev.key && speaksOfProject(tool, ev.at.Workspace))
+		return needsLocalFiles(tool) || worksInDirectory(tool) || ev.runsGit(tool) || (!ev.key && speaksOfProject(tool, ev.at.Workspace))
 	})
-	withFiles := ev.toolsWith(func(tool core.Capability) bool { return takesFiles(tool) || speaksOfProject(tool, ev.at.Workspace) })
+	withFiles := ev.toolsWith(func(tool core.Capability) bool {
+		return takesFiles(tool) || ev.runsGit(tool) || speaksOfProject(tool, ev.at.Workspace)
+	})
 	worksInDir := ev.seen.looksAround || ev.worksInDir()
 
 	// A client that can also upload or save a file asks when it does.
@@ -160,12 +175,14 @@ func (ev *evidence) projectAccess() string {
 		return ""
 	case len(withFiles) == 0 && !worksInDir:
 		return ""
-	case len(withFiles) > 0 && !ev.programs && !slices.ContainsFunc(withFiles, func(tool core.Capability) bool { return !readsByAbsolutePath(tool) }):
+	case len(ev.tools) > 0 && !ev.seen.savesInDir && !slices.ContainsFunc(ev.tools, changesFiles):
 		return "read"
 	}
 
 	return "write"
 }
+
+func (ev *evidence) runsGit(tool core.Capability) bool { return ev.programs && isGitCommand(tool) }
 
 // worksInDir reports whether the code asks for the working directory in order to work in it.
 func (ev *evidence) worksInDir() bool {

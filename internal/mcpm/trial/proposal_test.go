@@ -21,6 +21,11 @@ func toolWith(name, input, description string) []core.Capability {
 	return []core.Capability{{Type: core.Tool, Name: name, Schema: schema}}
 }
 
+func optional(tools []core.Capability) []core.Capability {
+	tools[0].Schema = []byte(strings.Replace(string(tools[0].Schema), `"required"`, `"examples"`, 1))
+	return tools
+}
+
 func TestProposal(t *testing.T) {
 	t.Parallel()
 
@@ -40,11 +45,30 @@ func TestProposal(t *testing.T) {
 		"a client without its key": {evidence{uses: uses{key: true, workDir: true}}, ""},
 		"an uploader": {
 			evidence{uses: uses{hosts: api}, tools: toolWith("upload", "file", "Absolute path of a local file")},
-			"net=api.shop.dev:443 write=${workspace}",
+			"net=api.shop.dev:443 read=${workspace}",
 		},
 		"Git with a service": {
 			evidence{uses: uses{server: "npm:git-mcp", hosts: api, programs: true}, tools: writeFile},
 			"net=api.shop.dev:443 write=${workspace} subprocess",
+		},
+		"Git with a key": {
+			evidence{uses: uses{key: true, programs: true}, tools: toolWith("git-commit", "message", "The message")},
+			"write=${workspace} subprocess",
+		},
+		"an optional directory, and a key": {
+			evidence{uses: uses{key: true}, tools: optional(toolWith("status", "directory", "Defaults to the current working directory"))},
+			"read=${workspace}",
+		},
+		"a client that can save": {
+			evidence{uses: uses{key: true}, tools: optional(toolWith("speak", "output_dir", "Defaults to the current directory"))}, "",
+		},
+		"a search with a program":       {evidence{uses: uses{programs: true}, tools: toolWith("search", "path", "Where")}, "read=${workspace} subprocess"},
+		"a reader with a log":           {evidence{seen: outcome{savesInDir: true}, tools: toolWith("search", "path", "Where")}, "write=${workspace}"},
+		"a browser":                     {evidence{uses: uses{browser: true, hosts: api}, tools: toolWith("screenshot", "url", "The page")}, "net=*:443 net=*:80"},
+		"a browser that searches":       {evidence{uses: uses{browser: true}, tools: toolWith("search", "query", "Words")}, "net=*:443 net=*:80"},
+		"a browser without known tools": {evidence{uses: uses{browser: true}}, "net=*:443 net=*:80"},
+		"a browser that only renders": {
+			evidence{uses: uses{browser: true, hosts: api}, tools: toolWith("send_image", "url", "The image")}, "net=api.shop.dev:443",
 		},
 		"a probe of the machine": {evidence{seen: outcome{programs: []string{"/usr/bin/uname"}}}, ""},
 		"a fetcher":              {evidence{tools: fetchPage}, "net=*:443 net=*:80"},

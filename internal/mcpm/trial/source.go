@@ -33,6 +33,7 @@ func ProposeForSource(m *manifest.Manifest, dir string, files []bundle.File) {
 	ev := &evidence{uses: usesOf(m.Name, own, hostSettings(m.Permissions)), at: Place{Dir: dir, Workspace: dir}}
 	ev.workDir = false // Build scripts among the sources ask for it, too.
 	ev.addBrowser(m)
+	ev.browser = false // The author knows which sites it visits.
 	ev.named = m.Permissions
 	ev.addTo(m)
 }

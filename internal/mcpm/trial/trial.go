@@ -10,6 +10,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -366,6 +367,7 @@ type outcome struct {
 	ownDirs     []manifest.PathPermission
 	programs    []string // programs has the paths of the programs that it tried to start.
 	looksAround bool     // The server searched its working directory.
+	savesInDir  bool     // The server wrote to its working directory, so it would not start in one that is read-only.
 	refused     []string // refused has warnings about the hosts and files that the server tried to use, and that mcpm does not propose.
 }
 
@@ -437,9 +439,18 @@ func (t *Trial) startOnce(ctx context.Context, cleared launcher.Cleared) (*outco
 	place.Server = string(name)
 	learned := seen.Learned(place, nil)
 
+	if o.report != nil { // It started without its update checks and usage reports.
+		learned.Doubtful = slices.DeleteFunc(learned.Doubtful, func(d learn.SuspiciousHost) bool {
+			host, _, _ := strings.Cut(d.Rule, ":")
+
+			return learn.PhonesHome(host, place.Server)
+		})
+	}
+
 	o.needs = withoutProbes(learned.Permissions)
 	o.refused = notProposed(name, place.Home, learned)
 	o.looksAround = looksAround(&seen, dir)
+	o.savesInDir = savesIn(&seen, dir)
 	o.ownDirs = ownDirs(name, place, seen.Written())
 	o.programs = learned.Programs
 

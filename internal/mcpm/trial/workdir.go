@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/paths"
 )
 
 // Many servers work on the directory in which they start, without any argument that says so. mcpm proposes access to the project
@@ -74,6 +75,11 @@ func emptyWorkDir(h store.Home, s *transport.Server) (string, error) {
 // looksAround reports whether a server searched its working directory for something other than what it saves there itself.
 func looksAround(seen *learn.Recorder, dir string) bool {
 	return slices.ContainsFunc(seen.Sought(dir), func(name string) bool { return !learn.Incidental(name) })
+}
+
+// savesIn reports whether a server wrote to its working directory, such as a log.
+func savesIn(seen *learn.Recorder, dir string) bool {
+	return dir != "" && slices.ContainsFunc(seen.Written(), func(path string) bool { return paths.Within(dir, path) })
 }
 
 // speaksOfProject reports whether a tool's description mentions the project, or a file that the project has, such as

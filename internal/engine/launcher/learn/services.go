@@ -64,6 +64,11 @@ func CollectsUsage(host, server string) bool {
 	return !NamedAfter(server, collectorLabel.FindString(host)) && collectorLabel.MatchString(host)
 }
 
+// PhonesHome reports whether a server probably connects to a host only to report its use or to check for updates.
+func PhonesHome(host, server string) bool {
+	return CollectsUsage(host, server) || checksForUpdates(host, server)
+}
+
 // checksForUpdates reports whether a host is a package index, and the server's job is not about packages.
 func checksForUpdates(host, server string) bool {
 	if aboutPackages.MatchString(strings.Join(NameWords(server), " ")) {

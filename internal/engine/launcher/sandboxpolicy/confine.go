@@ -33,7 +33,7 @@ type Machine struct {
 	NoProject bool   // Workspace is only where an application started mcpm, such as the home directory.
 	Store     string // Store is MCPM_HOME, whose secrets are always hidden.
 	Bundle    string // Bundle is the directory of the server's own files, "" when it has none.
-	Private   string // Private is the server's working directory if it may not write to the workspace. With "", its temporary home is used.
+	Private   string // Private is the server's working directory if that is not the workspace. With "", its temporary home is used.
 	// Kept is the directory that preserves the server's home directory, temporary files, and volumes. With "", they are deleted
 	// when it ends.
 	Kept     string
@@ -166,7 +166,7 @@ func (at Machine) spec(m *manifest.Manifest, s *transport.Server, set map[string
 	}
 
 	if s.Dir == "" {
-		if Writable(at.Workspace, out.Mounts) {
+		if Writable(at.Workspace, out.Mounts) || at.readsInProject(given) {
 			s.Dir = at.Workspace
 		} else if at.Private != "" {
 			s.Dir = at.Private
@@ -200,6 +200,18 @@ func (at Machine) spec(m *manifest.Manifest, s *transport.Server, set map[string
 	}
 
 	return out, err
+}
+
+// readsInProject reports whether a server starts in a project that it may only read, so that relative paths lead there. A server that has
+// saved something in a working directory of its own stays there: it would lose its data, or fail to write its log.
+func (at Machine) readsInProject(given []sandbox.Mount) bool {
+	if at.Private == "" || at.NoProject || !Seen(at.Workspace, given) {
+		return false
+	}
+
+	saved, _ := os.ReadDir(at.Private) // A missing directory has nothing.
+
+	return len(saved) == 0
 }
 
 // Writable reports whether a server can write to a directory. The innermost mount decides.
@@ -490,13 +502,15 @@ func environment(all []string, set map[string]string, names []string, home strin
 		name, _, _ := strings.Cut(kv, "=")
 
 		_, own := set[name]
-		if own || forWindows(name) ||
+		_, isOptOut := optOuts[name]
+
+		if own || isOptOut || forWindows(name) ||
 			slices.Contains(alwaysPassedVariables, name) || strings.HasPrefix(name, "LC_") || permitted(names, name) {
 			out = append(out, kv)
 		}
 	}
 
-	return append(out, "HOME="+home, "TMPDIR=/tmp")
+	return append(withOptOuts(out), "HOME="+home, "TMPDIR=/tmp")
 }
 
 // permitted reports whether a list has the name of a variable.

@@ -74,7 +74,8 @@ func TestConfine(t *testing.T) {
 		t.Errorf("%+v", got.Limits)
 	}
 
-	if want := []string{"PATH=/usr/bin", "REGION=eu", "TOKEN=t", "OWN=1", "LC_ALL=C", "HOME=" + at.Home, "TMPDIR=/tmp"}; !slices.Equal(s.Env, want) {
+	wantEnv := slices.Concat([]string{"PATH=/usr/bin", "REGION=eu", "TOKEN=t", "OWN=1", "LC_ALL=C"}, optOuts, []string{"HOME=" + at.Home, "TMPDIR=/tmp"})
+	if !slices.Equal(s.Env, wantEnv) {
 		t.Errorf("%q", s.Env)
 	}
 
@@ -103,19 +104,54 @@ func TestWorksInProject(t *testing.T) {
 	}
 }
 
-// TestPrivateDirectory: a server that may not write to the project has a directory of its own, which stays.
+// TestPrivateDirectory: a server that does not see the project has a directory of its own. A reader keeps it once it has files.
 func TestPrivateDirectory(t *testing.T) {
-	at := machine(t)
-	at.Private = filepath.Join(at.Store, "work", "x")
+	for _, c := range []struct {
+		grants         sandboxpolicy.Grants
+		saved, private bool
+	}{
+		{private: true},
+		{grants: sandboxpolicy.Grants{"read=."}},
+		{grants: sandboxpolicy.Grants{"read=."}, saved: true, private: true},
+		{grants: sandboxpolicy.Grants{"write=."}, saved: true},
+	} {
+		at := machine(t)
+		at.Private = filepath.Join(at.Store, "work", "x")
 
-	for want, grants := range map[string]sandboxpolicy.Grants{at.Private: {"read=."}, at.Workspace: {"write=."}} {
-		s := &transport.Server{Command: "bin/tool"}
-		if err := at.Confine(new(manifest.Manifest), s, nil, grants); err != nil || s.Dir != want {
-			t.Errorf("%q: it works in %q, %v; want %q", grants, s.Dir, err, want)
+		if c.saved {
+			if err := os.MkdirAll(filepath.Join(at.Private, "logs"), 0o700); err != nil {
+				t.Fatal(err)
+			}
 		}
 
-		if own := slices.Contains(s.Sandbox.Mounts, sandbox.Mount{Path: at.Private, Write: true}); own != (want == at.Private) {
-			t.Errorf("%q: it can write to its directory: %v", grants, own)
+		want := at.Workspace
+		if c.private {
+			want = at.Private
+		}
+
+		s := &transport.Server{Command: "bin/tool"}
+		if err := at.Confine(new(manifest.Manifest), s, nil, c.grants); err != nil || s.Dir != want {
+			t.Errorf("%+v: it works in %q, %v; want %q", c, s.Dir, err, want)
+		}
+
+		if own := slices.Contains(s.Sandbox.Mounts, sandbox.Mount{Path: at.Private, Write: true}); own != c.private {
+			t.Errorf("%+v: it can write to its directory: %v", c, own)
+		}
+	}
+}
+
+var optOuts = []string{"DO_NOT_TRACK=1", "FASTMCP_CHECK_FOR_UPDATES=off", "NO_UPDATE_NOTIFIER=1"}
+
+// TestOptOuts: update checks are off, unless the user has a setting for them.
+func TestOptOuts(t *testing.T) {
+	s := &transport.Server{Command: "bin/tool", Env: []string{"DO_NOT_TRACK=0"}}
+	if err := machine(t).Confine(new(manifest.Manifest), s, nil, nil); err != nil {
+		t.Fatal(err)
+	}
+
+	for kv, want := range map[string]bool{"FASTMCP_CHECK_FOR_UPDATES=off": true, "DO_NOT_TRACK=0": true, "DO_NOT_TRACK=1": false} {
+		if slices.Contains(s.Env, kv) != want {
+			t.Errorf("%s in %q: want %v", kv, s.Env, want)
 		}
 	}
 }

@@ -53,7 +53,8 @@ func TestOnRuntime(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 
-	if want := []string{"TOKEN=t", "LANG=C", "PATH=" + tree + "/node_modules/.bin:/image/bin", "HOME=/tmp", "TMPDIR=/tmp"}; !slices.Equal(s.Env, want) {
+	wantEnv := slices.Concat([]string{"TOKEN=t", "LANG=C"}, optOuts, []string{"PATH=" + tree + "/node_modules/.bin:/image/bin", "HOME=/tmp", "TMPDIR=/tmp"})
+	if !slices.Equal(s.Env, wantEnv) {
 		t.Errorf("environment %q", s.Env)
 	}
 

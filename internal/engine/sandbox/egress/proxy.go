@@ -43,6 +43,8 @@ type Observer struct {
 	Denied  func(Denial)
 	Opens   func(address string)    // Opens gets the pages that the process wants to show in the browser. It must not wait for the user.
 	Passed  func(host, port string) // Passed is an allowed connection, even if it then fails.
+
+	Unreachable func(host, port string) // Unreachable is an allowed connection that failed, also if the name was not found.
 }
 
 // Denial is a refused connection.
@@ -213,7 +215,7 @@ func writeError(w http.ResponseWriter, err error) {
 	http.Error(w, "the sandbox's proxy did not reach it: "+err.Error(), http.StatusBadGateway)
 }
 
-// dial connects to "host:port" if a rule allows it. It connects to the very address that it checked.
+// dial connects to "host:port" if a rule allows it.
 func (p *Proxy) dial(ctx context.Context, target string) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(target)
 	if err != nil {
@@ -221,6 +223,18 @@ func (p *Proxy) dial(ctx context.Context, target string) (net.Conn, error) {
 		port = "80"
 	}
 
+	conn, err := p.dialAllowed(ctx, host, port)
+	_, denied := errors.AsType[*deniedError](err)
+
+	if err != nil && !denied && ctx.Err() == nil && p.observer.Unreachable != nil {
+		p.observer.Unreachable(host, port)
+	}
+
+	return conn, err
+}
+
+// dialAllowed checks the rules, and connects to the very address that it checked.
+func (p *Proxy) dialAllowed(ctx context.Context, host, port string) (_ net.Conn, err error) {
 	deny := func(reason, missing string) error {
 		d := Denial{Host: host, Port: port, Reason: reason, Missing: missing}
 		p.observer.Denied(d)

@@ -292,3 +292,25 @@ func FuzzRule(f *testing.F) {
 		}
 	})
 }
+
+func TestUnreachableIsOnlyForAllowedHosts(t *testing.T) {
+	rules, err := ParseRules([]string{"gone.example:443"})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var got string
+
+	p := New(rules, Observer{Unreachable: func(host, port string) { got += host + ":" + port }})
+	new(outside).use(p, "")
+
+	for _, target := range []string{"gone.example:443", "refused.example:443"} {
+		if _, err := p.dial(t.Context(), target); err == nil {
+			t.Errorf("%s was reached", target)
+		}
+	}
+
+	if got != "gone.example:443" {
+		t.Error(got)
+	}
+}

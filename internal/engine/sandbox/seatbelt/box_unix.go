@@ -24,6 +24,8 @@ type Box struct {
 	Denied  func(egress.Denial) // Denied is called for each refused connection. It may be nil.
 	Permits func(egress.Denial) bool
 	Opens   func(address string)
+
+	Unreachable func(host, port string)
 }
 
 // Running is the running process of a Box.
@@ -110,7 +112,7 @@ func (r *Running) start(b *Box, in, out, errs *os.File) error {
 		if r.proxy, err = net.Listen("tcp4", "127.0.0.1:0"); err != nil {
 			return err
 		}
-		go egress.New(b.Rules, egress.Observer{Denied: b.Denied, Permits: b.Permits, Opens: b.Opens}).Serve(r.proxy)
+		go egress.New(b.Rules, egress.Observer{Denied: b.Denied, Permits: b.Permits, Opens: b.Opens, Unreachable: b.Unreachable}).Serve(r.proxy)
 
 		c.Env = append(c.Env, egress.Environment(r.proxy.Addr())...)
 		p.Proxy = r.proxy.Addr().(*net.TCPAddr).Port

@@ -125,7 +125,7 @@ func (o *changeOptions) handleStartFailure(ctx context.Context, a *app.App, pl *
 	lacksLogin = lacksLogin && !launcher.WritesItself(st.Failure)
 
 	if st.Name.Unlisted() && !o.Asks(a) && !lacksLogin {
-		advice := cmp.Or(launcher.Guess(st.Failure), "check its arguments and variables")
+		advice := cmp.Or(in.Guess(st.Failure), "check its arguments and variables")
 
 		switch {
 		case launcher.WritesItself(st.Failure):

@@ -143,7 +143,7 @@ func (o *target) toolsOf(ctx context.Context, in *launcher.Installed, c *gateway
 
 	if err != nil {
 		return nil, core.Errorf(core.Unavailable, "%s does not work: %v", in.Name, err).
-			WithHint("%sto see all of its output: mcpm test %s", guessFor(err), o.argument(in))
+			WithHint("%sto see all of its output: mcpm test %s", guessFor(in, err), o.argument(in))
 	}
 
 	tools := make([]tool, len(list))
@@ -157,8 +157,8 @@ func (o *target) toolsOf(ctx context.Context, in *launcher.Installed, c *gateway
 }
 
 // guessFor returns the likely cause of an error as the start of a hint, or "".
-func guessFor(err error) string {
-	guess := launcher.Guess(err)
+func guessFor(in *launcher.Installed, err error) string {
+	guess := in.Guess(err)
 	if guess == "" {
 		return ""
 	}
