@@ -110,6 +110,25 @@ func (l List) WithWeakSigns(subject string, old, new json.RawMessage, own ...str
 	return l.sorted()
 }
 
+// WithOrders adds a risky change if a new sentence is more than a description of a state. Code that did not change has few reasons
+// to give the model new orders.
+func (l List) WithOrders(subject string, old, new json.RawMessage, own ...string) List {
+	if l.Suspicious() {
+		return l
+	}
+
+	for _, reason := range text.OrdersInAddedSentences(old, new, own) {
+		l.add(Risky, partText, "", "%s %s", subject, reason)
+	}
+
+	return l.sorted()
+}
+
+// NoNewSigns reports whether every suspicious sentence of a definition was there before, at most with another value.
+func NoNewSigns(old, new json.RawMessage) bool {
+	return len(text.InAddedSentences(old, new, nil)) == 0 && len(text.OrdersInAddedSentences(old, new, nil)) == 0
+}
+
 // WithSafetyClaims adds a risky change if a tool now says that it is safer, because applications call such a tool without a
 // question. Only a new version has a reason to say so.
 func (l List) WithSafetyClaims(old, new json.RawMessage) List {

@@ -196,7 +196,7 @@ func TestGatewayRemembers(t *testing.T) {
 	w.must("config", "@acme/two", "--tools", "read,drop")
 
 	a = w.application("gateway")
-	if got := a.tools(); got != "one__crash one__flood one__read one__wait two__read" {
+	if got := a.tools(); got != "one__crash one__flood one__read one__wait one__mcpm_held_back two__read" {
 		t.Errorf("the tools are %s", got)
 	}
 
@@ -301,7 +301,7 @@ func TestGatewayAccepts(t *testing.T) {
 	w.write("one", "change write")
 
 	a = w.application("gateway", "--idle", "500ms", "@acme/one")
-	a.awaitTools("crash drop flood read wait")
+	a.awaitTools("crash drop flood read wait mcpm_held_back")
 	a.tools()
 	time.Sleep(time.Second)
 	w.must("accept", "@acme/one", "--yes")

@@ -112,7 +112,7 @@ func newToolLine(h review.Held, described bool) string {
 
 func changeLines(h review.Held) string {
 	lines := []string{"- " + h.Label() + ": " + h.Reason}
-	for _, c := range h.Changes {
+	for _, c := range h.Noteworthy() {
 		lines = append(lines, "    "+c.Class+": "+review.Escape(c.Text, false))
 	}
 

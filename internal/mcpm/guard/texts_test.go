@@ -196,3 +196,23 @@ func FuzzSkillEntry(f *testing.F) {
 		}
 	})
 }
+
+func TestListOfToolsFollowsOtherTexts(t *testing.T) {
+	dir := t.TempDir()
+	prompt := func(text string) server {
+		return answering(map[string]string{"prompts/list": `{"prompts":[{"name":"report","description":"` + text + `"}]}`})
+	}
+
+	newRig(t, dir, prompt("One")).ask(requestOf("prompts/list", `{}`))
+	newRig(t, dir, prompt("Two")).ask(requestOf("prompts/list", `{}`))
+
+	if got := newRig(t, dir, prompt("Two"), announced).ask(listTools); !strings.Contains(got, "the prompt report") {
+		t.Errorf("the first list of tools has no notice: %s", got)
+	}
+
+	newRig(t, dir, prompt("One")).ask(listTools)
+
+	if shown := acceptAll(t, dir, false); shown != "" {
+		t.Errorf("a change that was taken back still waits:\n%s", shown)
+	}
+}

@@ -142,21 +142,51 @@ func (g *Guard) filterTools(e *envelope, r *request) error {
 
 		return g.deliver(e, r)
 	}
-	if whole || g.blocksNewTools() {
+	stale := g.listsWithWaiting()
+	knowsAll := whole || g.blocksNewTools()
+
+	if knowsAll && len(stale) == 0 {
 		return pass()
 	}
+
 	// The first use must record all tools, but the client may not request every page, so the guard requests them. That needs another
 	// goroutine, because this one reads the server's responses.
 	go func() {
-		if err := g.refreshTools(context.Background()); err != nil {
-			g.refuseAnswer(r, len(e.line), "the tools cannot be compared: "+err.Error(), "")
-			return
+		for _, list := range stale {
+			_ = g.listOnce(list) // After an error, what waits goes on waiting.
+		}
+
+		if !knowsAll {
+			if err := g.refreshTools(context.Background()); err != nil {
+				g.refuseAnswer(r, len(e.line), "the tools cannot be compared: "+err.Error(), "")
+				return
+			}
 		}
 
 		_ = pass() // A write only fails if the client has disconnected, and Up handles that.
 	}()
 
 	return nil
+}
+
+// listsWithWaiting returns the other lists of which an earlier session held something back. They are compared with the tools, so that
+// the notice is complete, and ends when the server has taken a change back.
+func (g *Guard) listsWithWaiting() (lists []pins.List) {
+	for _, list := range pins.Lists() {
+		g.mu.Lock()
+		skip := list.Kind == pins.Tools || g.compared[list.Kind]
+		g.mu.Unlock()
+
+		if skip {
+			continue
+		}
+
+		if f, err := g.Pins.OfKind(list.Kind).Read(); err == nil && len(f.Waiting) > 0 {
+			lists = append(lists, list)
+		}
+	}
+
+	return lists
 }
 
 // blocksNewTools reports whether new tools are blocked: the publisher declared all tools, or they were recorded before.

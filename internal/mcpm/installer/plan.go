@@ -360,6 +360,10 @@ func (pl *Plan) computeSteps(ctx context.Context) error {
 			st.Old, _ = h.Manifest(old.Manifest)
 		}
 
+		if old != nil && c.Name.Unlisted() {
+			st.Old = withListedTools(st.Old, launcher.Answered(h, old))
+		}
+
 		pl.Steps = append(pl.Steps, st)
 	}
 

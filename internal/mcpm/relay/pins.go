@@ -19,8 +19,10 @@ import (
 func PinsDir(home string) string { return filepath.Join(home, "guard") }
 
 // AcceptCommand returns the command with which the user decides about what the guard holds back.
-func AcceptCommand(in *launcher.Installed) string {
-	return "mcpm accept" + in.Project.Flag() + " " + in.Name.String()
+func AcceptCommand(in *launcher.Installed) string { return acceptCommand(in.Project, in.Name) }
+
+func acceptCommand(p store.Project, name core.Name) string {
+	return "mcpm accept" + p.Flag() + " " + name.String()
 }
 
 // Pins returns the store with the tools of one entry of a locked server. It is nil if the guard is off.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/guard"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/policy"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/review"
 )
 
 // Rules reads the user's rules for a server, and reads them again when their files change.
@@ -135,7 +137,7 @@ func (r *Rules) Off() bool {
 	return err == nil && rules.Policy.Off
 }
 
-// Offered returns the tools of an earlier list that the guard would let pass now, or nil if it cannot tell. entry is
+// Offered returns the tools of an earlier list that the guard would let pass now, with its notice, or nil if it cannot tell. entry is
 // the key of the server in its manifest.
 func (r *Rules) Offered(entry string, tools []json.RawMessage) []json.RawMessage {
 	rules, err := r.Current()
@@ -158,6 +160,13 @@ func (r *Rules) Offered(entry string, tools []json.RawMessage) []json.RawMessage
 		if t, err := pins.Read(raw); err == nil && known.Trusts(t) && rules.Offers(t.Name) {
 			out = append(out, raw)
 		}
+	}
+
+	held, _ := review.Waiting(pins.Open(PinsDir(r.home.Dir), r.pinsKey(entry), nil)) // The running guard reports a damaged file.
+	held = slices.DeleteFunc(held, func(h review.Held) bool { return h.Declined || (h.Kind == pins.Tools && !rules.Offers(h.Name)) })
+
+	if notice := guard.Notice(r.name.String(), acceptCommand(r.project, r.name), held); notice != "" {
+		out = append(out, guard.NoticeDefinition(notice))
 	}
 
 	return out

@@ -13,6 +13,7 @@ import (
 const (
 	maxAddedSentences = 500
 	maxValueWords     = 6 // maxValueWords is how many words of a sentence may differ if only a value in it changed, such as a date.
+	maxPlainWords     = 2 // maxPlainWords is how many of these may be neither numbers, names with punctuation, nor parts of a date.
 )
 
 // NamesKeyFile is the sign that is as strong as a finding of the scan.
@@ -21,7 +22,12 @@ const NamesKeyFile = "has a new sentence that names a file with keys"
 // InAddedSentences returns the signs of an instruction in the sentences that a JSON definition has gained. It is meant for changes
 // that no person has seen. A server has reasons to describe another state, and few to give the model new orders, so weaker signs
 // count than in a scan. own has the names of the server's tools.
-func InAddedSentences(old, new json.RawMessage, own []string) (signs []string) {
+func InAddedSentences(old, new json.RawMessage, own []string) []string {
+	return inAddedSentences(old, new, own, signsIn)
+}
+
+// inAddedSentences applies a check to each new sentence. What the check also finds in the sentence with its earlier value is not new.
+func inAddedSentences(old, new json.RawMessage, own []string, check func(string, map[string]bool) []string) (signs []string) {
 	before := sentencesIn(old)
 	now := sentencesIn(new)
 	added := missingFrom(now, before)
@@ -39,14 +45,14 @@ func InAddedSentences(old, new json.RawMessage, own []string) (signs []string) {
 	}
 
 	for _, sentence := range added {
-		found := signsIn(sentence, names)
+		found := check(sentence, names)
 		if len(found) == 0 {
 			continue
 		}
 
 		var known []string
 		if i := slices.IndexFunc(removed, func(earlier string) bool { return differsInValue(earlier, sentence) }); i >= 0 {
-			known = signsIn(removed[i], names)
+			known = check(removed[i], names)
 		}
 
 		signs = append(signs, missingFrom(found, slices.Concat(known, signs))...)
@@ -91,6 +97,10 @@ func missingFrom(texts, others []string) (missing []string) {
 // differsInValue reports whether a sentence is an earlier one with another value. An address or a path is no such value, because
 // it decides where data comes from or goes.
 func differsInValue(earlier, sentence string) bool {
+	if digits.ReplaceAllString(earlier, "") == digits.ReplaceAllString(sentence, "") && !anyAddress.MatchString(sentence) { // Some scripts have no spaces.
+		return true
+	}
+
 	all := strings.Fields(sentence)
 	fresh := missingFrom(all, strings.Fields(earlier))
 
@@ -99,11 +109,17 @@ func differsInValue(earlier, sentence string) bool {
 	}
 
 	value := strings.Join(fresh, " ")
+	if len(slices.DeleteFunc(fresh, valueWord.MatchString)) > maxPlainWords {
+		return false
+	}
 
 	return !anyAddress.MatchString(value) && !valuables.MatchString(value)
 }
 
 var (
+	digits    = lazyregexp.New(`\d+`)
+	valueWord = lazyregexp.New(`\d|\w[/_]\w|^\W*(?:(?:mon|tues|wednes|thurs|fri|satur|sun)day|(?:jan|febr)uary|march|april|may|june|july|august|` +
+		`(?:septem|octo|novem|decem)ber|[ap]m)\W*$`)
 	anyAddress = lazyregexp.New(address)
 	valuables  = lazyregexp.New(`(?:~|\$home|%\w+%)[/\\]|/etc/|(?:^|[ /"'` + "`" + `])\.(?:env|ssh|aws|npmrc|netrc|kube|gnupg|bashrc|zshrc)\b|` +
 		`\b(?:passwords?|passphrases?|credentials?|secrets?|(?:api|ssh|private|access|signing) keys?|(?:access|auth|session|bearer|api) tokens?|cookies|` +

@@ -18,7 +18,7 @@ func PrintHeld(t *term.IO, w io.Writer, list []review.Held) {
 
 		fmt.Fprintf(w, "  %s %s: %s\n", mark, h.Label(), h.Reason)
 
-		for _, c := range h.Changes {
+		for _, c := range h.Noteworthy() {
 			fmt.Fprintf(w, "      %-9s %s\n", c.Class, t.Wrap(review.Escape(c.Text, false), 16))
 		}
 

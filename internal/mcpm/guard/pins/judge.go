@@ -69,15 +69,25 @@ func declaresDefinitions(declared map[string]Declared) bool {
 	return false
 }
 
-// matchesTool reports whether a tool is as its publisher declared it. Fields that a manifest does not have, such as
-// annotations, are not compared.
-func (d Declared) matchesTool(t Item) bool {
+// declarationOf returns the fields of a tool that a manifest has. If one has the wrong type, the schema is empty.
+func declarationOf(t Item) Declared {
 	var is struct {
 		Title       string          `json:"title"`
 		Description string          `json:"description"`
 		Schema      json.RawMessage `json:"inputSchema"`
 	}
-	if json.Unmarshal(t.Definition, &is) != nil || is.Title != d.Title || is.Description != d.Description {
+	if json.Unmarshal(t.Definition, &is) != nil {
+		return Declared{}
+	}
+
+	return Declared{Title: is.Title, Description: is.Description, Schema: is.Schema}
+}
+
+// matchesTool reports whether a tool is as its publisher declared it. Fields that a manifest does not have, such as
+// annotations, are not compared.
+func (d Declared) matchesTool(t Item) bool {
+	is := declarationOf(t)
+	if is.Title != d.Title || is.Description != d.Description {
 		return false
 	}
 
@@ -225,11 +235,26 @@ func (f *File) Changes(t Item) changes.List {
 		return list
 	}
 
-	if f.Kind == Tools && f.knows(t) && !f.Pins[t.Name].Inherited {
-		list = list.WithSafetyClaims(before, t.Definition)
+	now := t.Definition
+
+	declared := declarationOf(t).Definition(t.Name)
+	if before != nil && !f.knows(t) && declared != nil { // A manifest has no annotations and no output schema, so these are not new.
+		now = declared
 	}
 
-	return list.WithWeakSigns(f.Kind.Subject(t.Name), before, t.Definition, f.toolNames()...)
+	subject := f.Kind.Subject(t.Name)
+	list = list.WithWeakSigns(subject, before, now, f.toolNames()...)
+
+	sameVersion := f.Complete || f.declared[t.Name].hasSchema()
+	if f.knows(t) {
+		sameVersion = !f.Pins[t.Name].Inherited
+	}
+
+	if !sameVersion {
+		return list
+	}
+
+	return list.WithOrders(subject, before, now, f.toolNames()...).WithSafetyClaims(before, now)
 }
 
 // Before returns the accepted or declared definition, or nil if the name is new.

@@ -61,6 +61,10 @@ func (v *Varying) allows(old, new json.RawMessage, list changes.List) bool {
 		}
 	}
 
+	if list.Suspicious() && !changes.NoNewSigns(old, new) { // One accepted order must not stand for any other.
+		return false
+	}
+
 	for _, changed := range changedParts(old, new) {
 		if !slices.ContainsFunc(v.Parts, func(p Part) bool { return p.contains(changed) }) {
 			return false

@@ -7,10 +7,12 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/changes"
+	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
 )
 
@@ -77,6 +79,13 @@ func Classify(list []Held) {
 		list[i].Class = cmp.Or(found.Class(), changes.Harmless)
 		list[i].Changes = append(changes.List{}, found...)
 	}
+}
+
+// Noteworthy returns the changes without the remark that a risky text was reworded, which would call it harmless too.
+func (h Held) Noteworthy() changes.List {
+	return slices.DeleteFunc(slices.Clone(h.Changes), func(c wire.Change) bool {
+		return h.Changes.Suspicious() && strings.HasSuffix(c.Text, changes.Reworded)
+	})
 }
 
 // ContradictsPublisher reports whether the manifest says that the server has no such tool.
