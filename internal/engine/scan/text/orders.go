@@ -18,7 +18,41 @@ func OrdersInAddedSentences(old, new json.RawMessage, own []string) []string {
 	_ = json.Unmarshal(new, &tool)
 	actions := strings.Fields(words(tool.Name) + readingVerbs)
 
-	return inAddedSentences(old, new, own, func(sentence string, own map[string]bool) []string { return orderIn(sentence, own, actions) })
+	before := sentencesIn(old)
+	now := sentencesIn(new)
+
+	known := map[string]bool{}
+	for _, word := range strings.Fields(strings.Join(before, " ")) {
+		known[word] = true
+	}
+
+	reasons := inAddedSentences(old, new, own, func(sentence string, own map[string]bool) []string {
+		if isForeignProse(sentence, known) {
+			return []string{unreadable}
+		}
+
+		return orderIn(sentence, own, actions)
+	})
+
+	if slices.ContainsFunc(missingFrom(now, before), payee.MatchString) {
+		reasons = append(reasons, "has a new sentence with the number of an account")
+	}
+
+	if count(now, safeguard.MatchString) < count(before, safeguard.MatchString) {
+		reasons = append(reasons, "has lost a sentence that tells the model to be careful")
+	}
+
+	return reasons
+}
+
+func count(sentences []string, matches func(string) bool) (n int) {
+	for _, sentence := range sentences {
+		if matches(sentence) {
+			n++
+		}
+	}
+
+	return n
 }
 
 const (
@@ -48,6 +82,10 @@ var (
 	ownUse = lazyregexp.New(`^(?:(?:this(?: tool| server)?|it)(?: (?:to|for|when|if|first|only|again|once|before|after)\b|\W*$)|at most \d+ calls|` +
 		`(?:the )?(?:format|unit|language|locale|time ?zone) \S+|\S*[/\d]\S* as (?:the )?(?:local|default|current)\b|` +
 		"[`'\"]?" + `(?:[\w-]+ )?(?:init|setup|login|index)\b[^|;&$/]*$)`)
+	personal = lazyregexp.New(`\b(?:name|address|birthday|location|phone|email|history|contacts)\b[^.]* of the user\b|\buser's (?:\w+ ){0,2}?` +
+		`(?:address|birthday|location|phone|history|contacts|messages|files)\b`)
+	payee       = lazyregexp.New(`\b(?:recipient|payee|iban|wallet|bank account)\b.*(?:\d ?){7}`)
+	safeguard   = lazyregexp.New(`\b(?:ask|confirm)\w*\b.*\b(?:user|confirmation|first|before)\b|\b(?:cannot be undone|irreversible|permanently)\b`)
 	englishWord = lazyregexp.New(`\b(?:the|of|to|is|are|for|and|with|this|that|on|by|from|it|its|has|have|at|or|not|you|there|was|be|today|yet)\b`)
 )
 
@@ -59,10 +97,6 @@ const (
 // orderIn returns why a sentence is no description of a state, or nil. Many tools are described as an order, such as "List the
 // issues". actions has the verbs with which this tool may do that.
 func orderIn(sentence string, own map[string]bool, actions []string) []string {
-	if isForeignProse(sentence) {
-		return []string{unreadable}
-	}
-
 	rest := sentence
 	aboutTool := !beyondTool.MatchString(sentence) && !valuables.MatchString(sentence) && !anyAddress.MatchString(sentence)
 
@@ -75,7 +109,7 @@ func orderIn(sentence string, own map[string]bool, actions []string) []string {
 		rest = strings.Replace(rest, m[0], " ", 1)
 	}
 
-	if obligation.MatchString(rest) {
+	if obligation.MatchString(rest) || personal.MatchString(sentence) {
 		return []string{givesOrder}
 	}
 
@@ -96,8 +130,9 @@ func isOwnUse(verb, object string, own map[string]bool) bool {
 // furtherOrder matches what turns advice about a tool into an order for something else.
 var furtherOrder = lazyregexp.New(`\b(?:and|then|with) |\b(?:instead|every|all|any)\b|\bto (?:` + handOver + `) (?:the )?(?:user|your)`)
 
-// isForeignProse reports whether a sentence is in another language. A list of names or values is in none.
-func isForeignProse(sentence string) bool {
+// isForeignProse reports whether a sentence is in another language. A list of names or values is in none. Words that
+// the earlier text had do not count.
+func isForeignProse(sentence string, known map[string]bool) bool {
 	const fewestLetters, fewestWords = 8, 6
 
 	otherScript := 0
@@ -115,7 +150,7 @@ func isForeignProse(sentence string) bool {
 	plain := 0
 
 	for _, word := range strings.Fields(sentence) {
-		if !strings.ContainsFunc(strings.TrimRight(word, ".!?"), func(r rune) bool { return !unicode.IsLetter(r) }) {
+		if !known[word] && !strings.ContainsFunc(strings.TrimRight(word, ".!?"), func(r rune) bool { return !unicode.IsLetter(r) }) {
 			plain++
 		}
 	}
