@@ -1,6 +1,7 @@
 package launcher
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store/grants"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 )
@@ -174,10 +176,19 @@ func (in *Installed) Identity() string {
 	return in.Locked.Registry + " " + in.Locked.Of(in.Name).String()
 }
 
-// Ended tells how to find missing permissions after a server failed in its sandbox.
-func (ln *Launcher) Ended(in *Installed) {
+// likeRefusal matches the errors that a sandbox causes. Hidden files look as if they were missing.
+var likeRefusal = lazyregexp.New(`\bE(ACCES|PERM|ROFS|NOENT|NOTFOUND|AI_AGAIN|CONNREFUSED|NETUNREACH)\b|` +
+	`(?i:permission denied|access (is )?denied|not permitted|read-?only (file system|database)|no such file|does not exist|command not found|` +
+	`(unable to|cannot|can't|could not) (open|access|connect)|connection refused|fetch failed|name resolution|no such host|network is unreachable|proxy ?error)`)
+
+// Ended tells how to find missing permissions after a server failed in its sandbox, if its last output suggests that it lacks one.
+func (ln *Launcher) Ended(in *Installed, output []string) {
 	if guess := in.outages.guess(); guess != "" {
 		ln.Report.Notef("mcpm: %s\n", guess)
+		return
+	}
+
+	if !slices.ContainsFunc(output, likeRefusal.MatchString) {
 		return
 	}
 
@@ -291,9 +302,25 @@ func (ln *Launcher) LearnPlace(p store.Project, s *transport.Server) (learn.Plac
 		Program:   s.Command,
 		Getenv:    ln.Getenv,
 		Own:       append(slices.Clone(s.Reads), s.Writes...),
+		Fixed:     p.Global && ln.Wide(ln.Workspace(p)),
 	}
 	if path, err := ln.LookPath(at.Program); err == nil {
 		at.Program = path
+	}
+
+	return at, nil
+}
+
+// StartPlace is LearnPlace for a start without calls. A server for all projects that is not told about the current folder only uses
+// paths there because the user happened to be in that folder.
+func (ln *Launcher) StartPlace(in *Installed, s *transport.Server) (learn.Place, error) {
+	at, err := ln.LearnPlace(in.Project, s)
+	if err != nil {
+		return at, err
+	}
+
+	if in.Project.Global && !bytes.Contains(in.Manifest.Canonical(), []byte("${workspace}")) {
+		at.Fixed = true
 	}
 
 	return at, nil

@@ -95,7 +95,7 @@ func (ln *Launcher) watchStart(ctx context.Context, in *Installed, a Attempt) *w
 	sandboxpolicy.RestorePath(l.Server, ln.Getenv("PATH"))
 
 	w.report, _ = transport.Inspect(ctx, l.Server, nil, "mcpm", a.Version) // The start without a trace has reported the error.
-	if w.at, err = ln.LearnPlace(in.Project, l.Server); err != nil {
+	if w.at, err = ln.StartPlace(in, l.Server); err != nil {
 		return nil
 	}
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/lib/progress"
@@ -43,6 +44,8 @@ func (in *Installed) StartError(s *transport.Server, err error) error {
 	}
 
 	if e, ok := errors.AsType[*core.Error](err); ok && e.Kind == core.Unavailable {
+		in.nameServer(e, s)
+
 		in.outages.nameHosts(e)
 		e.Hint = cmp.Or(in.Guess(e), in.guessReadOnlyDir(s, e), e.Hint)
 	}
@@ -104,4 +107,20 @@ func stripStorePaths(e *core.Error, s *transport.Server) {
 func WritesItself(err error) bool {
 	e, ok := errors.AsType[*core.Error](err)
 	return ok && len(e.Issues) > 0 && readOnly.MatchString(e.Issues[0].Message) && inStore.MatchString(e.Issues[0].Message)
+}
+
+// nameServer makes an error speak of the server, and not of the program that runs it.
+func (in *Installed) nameServer(e *core.Error, s *transport.Server) {
+	if s == nil || s.Command == "" {
+		return
+	}
+
+	rest, named := strings.CutPrefix(e.Message, s.Command+" ")
+	if named && (in.Name != "" || packages.RuntimeIn(filepath.Base(s.Command)) != "") {
+		e.Message = cmp.Or(in.Name.String(), "the server") + " " + rest
+	}
+
+	if e.Hint == transport.StartManually && in.Locked != nil {
+		e.Hint = "to see all of its output: mcpm run" + in.Project.Flag() + " " + in.Name.String()
+	}
 }

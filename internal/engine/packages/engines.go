@@ -149,6 +149,10 @@ func (e *Engines) cacheFile(command string) string {
 		return ""
 	}
 
+	if strings.Contains(path, spareDir) { // A copy stops working if a library outside of its installation is removed.
+		return ""
+	}
+
 	info, err := os.Stat(path)
 	if err != nil {
 		return ""

@@ -1,11 +1,8 @@
 package packages
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"io"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -15,7 +12,6 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/packages/toolchain"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/semver"
-	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -121,7 +117,13 @@ func (pm *Manager) NodeOf(ctx context.Context, e *store.Locked, rng string) (str
 			return "", err
 		}
 
-		return cmp.Or(bound, pm.recentNode(ctx, t.Note, rng)), nil
+		if bound == "" {
+			return pm.recentNode(ctx, t.Note, rng), nil
+		}
+
+		pm.keepSpare(ctx, bound, filepath.Base(t.Dir)) // Earlier releases kept none, and the cache may have been cleaned.
+
+		return bound, nil
 	}
 
 	return "", nil
@@ -178,6 +180,15 @@ func (pm *Manager) boundNodeOf(ctx context.Context, t *Tree) (string, error) {
 		return spare, nil
 	}
 
+	if downloaded := pm.storedRuntime(need{name: toolchain.Node, fits: fits}); downloaded != nil {
+		dir, err := pm.OpenRuntime(downloaded, false)
+		if err != nil {
+			return "", err
+		}
+
+		return toolchain.Program(toolchain.Node, dir), nil
+	}
+
 	return "", runtimeChanged("Node.js", strconv.Itoa(major))
 }
 
@@ -201,16 +212,6 @@ func majorNumber(version string) int {
 	return number
 }
 
-// spareNode returns where the Node.js that compiled the addons of a tree is kept. It is removed with the tree's caches.
-func (pm *Manager) spareNode(id string) string {
-	h, err := pm.Home()
-	if err != nil {
-		return ""
-	}
-
-	return h.Path("cache", "node-spare", id, "bin", "node")
-}
-
 // noteNode records the Node.js of this machine in the note of a new tree. If the tree's addons need that version, it keeps the
 // program, so that the server still starts after an upgrade has removed it.
 func (pm *Manager) noteNode(ctx context.Context, note *TreeNote, dir, id string) {
@@ -227,56 +228,19 @@ func (pm *Manager) noteNode(ctx context.Context, note *TreeNote, dir, id string)
 		return
 	}
 
-	if err := pm.keepNode(ctx, usual, pm.spareNode(id)); err != nil {
-		pm.Report.Debugf("mcpm: cannot keep Node.js for %s: %v\n", note.Name, err)
-	}
+	pm.replaceSpare(ctx, usual, id)
 }
 
-func (pm *Manager) keepNode(ctx context.Context, node, spare string) error {
-	node, err := pm.Interpreter(ctx, node)
-	if err != nil {
-		return err
-	}
-
-	node, err = filepath.EvalSymlinks(node)
-	if err != nil {
-		return err
-	}
-
-	if err := os.RemoveAll(spare); err != nil {
-		return err
-	}
-
-	if err := os.MkdirAll(filepath.Dir(spare), 0o755); err != nil { //nolint:gosec // The user of the sandbox may be another one.
-		return err
-	}
-
-	if os.Link(node, spare) == nil {
-		return nil
-	}
-
-	source, err := os.Open(node)
-	if err != nil {
-		return err
-	}
-	defer source.Close()
-
-	return atomicfile.Write(spare, 0o755, func(w io.Writer) error {
-		_, err := io.Copy(w, source)
-		return err
-	})
-}
-
-// NeedsOtherPython reports whether the Python packages of an installed server have to be installed again, because their
-// interpreter is gone.
-func (pm *Manager) NeedsOtherPython(ctx context.Context, e *store.Locked) bool {
+// NeedsOtherRuntime reports whether packages of an installed server have to be installed again, because the Node.js or Python that
+// they were built for is gone. kind is the type of the packages, or "" for all.
+func (pm *Manager) NeedsOtherRuntime(ctx context.Context, e *store.Locked, kind string) bool {
 	h, err := pm.Home()
 	if err != nil {
 		return false
 	}
 
 	return slices.ContainsFunc(e.Artifacts, func(art store.Artifact) bool {
-		if art.Type != model.RegistryTypePyPI || art.Tree == nil {
+		if art.Tree == nil || (kind != "" && art.Type != kind) {
 			return false
 		}
 
@@ -284,4 +248,21 @@ func (pm *Manager) NeedsOtherPython(ctx context.Context, e *store.Locked) bool {
 
 		return t != nil && pm.checkRuntime(ctx, &art, t) != nil
 	})
+}
+
+// Unattended returns a manager that asks no questions and runs no builds. It still uses the results of earlier builds.
+func (pm *Manager) Unattended() *Manager {
+	return &Manager{
+		Machine:         pm.Machine,
+		Report:          pm.Report,
+		HTTP:            pm.HTTP,
+		UserAgent:       pm.UserAgent,
+		Engines:         pm.Engines,
+		NamedRegistries: pm.NamedRegistries,
+		ProxyOnly:       pm.ProxyOnly,
+		UserAges:        pm.UserAges,
+		Trace:           pm.Trace,
+		Token:           pm.Token,
+		Hub:             pm.Hub,
+	}
 }

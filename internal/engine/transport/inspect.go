@@ -251,6 +251,9 @@ func (r *errorRecorder) recorded() error {
 	return r.err
 }
 
+// StartManually is the hint for a local server that does not answer.
+const StartManually = "start it manually to see its output"
+
 // noAnswerError explains why a server could not be inspected.
 func noAnswerError(ctx context.Context, s *Server, err error, tail *tailWriter) error {
 	what := s.Command
@@ -267,7 +270,7 @@ func noAnswerError(ctx context.Context, s *Server, err error, tail *tailWriter) 
 	case errors.Is(ctx.Err(), context.Canceled):
 		return context.Canceled
 	default:
-		e.Hint = "start it manually to see its output"
+		e.Hint = StartManually
 		if s.Command == "" {
 			e.Hint = "check that it runs and that its URL is correct"
 		}

@@ -213,7 +213,7 @@ var spinRE = regexp.MustCompile(
 var answeredRE = regexp.MustCompile(`(for details\]|to customize\]|\[y/N\]|\(hidden\):|Extra arguments:) +`)
 
 // notStartedRE matches the reason why a server did not start, which depends on installed programs.
-var notStartedRE = regexp.MustCompile(`(did not start on this machine: )(?:python3|node|docker) .*`)
+var notStartedRE = regexp.MustCompile(`(did not start on this machine: )(?:python3|node|docker|the server) .*`)
 
 func quoteAll(args []string) []string {
 	out := make([]string, len(args))

@@ -15,8 +15,9 @@ import (
 
 // CheckEntries returns what is wrong with the entries in AI applications for the current project, for all projects, and for
 // projects that are gone. Problems of the last kind are only notices, because no server of this project depends on them.
-func (d *Doctor) CheckEntries(ctx context.Context) ([]Finding, error) {
-	scopes, err := d.Scopes(false)
+// global leaves out all but those for all projects.
+func (d *Doctor) CheckEntries(ctx context.Context, global bool) ([]Finding, error) {
+	scopes, err := d.Scopes(global)
 	if err != nil {
 		return nil, err
 	}
@@ -28,7 +29,7 @@ func (d *Doctor) CheckEntries(ctx context.Context) ([]Finding, error) {
 			continue
 		}
 
-		if projectDeleted(f.Project) {
+		if projectDeleted(f.Project) && !global {
 			f.Status = Notice
 		} else if !slices.ContainsFunc(scopes, func(p store.Project) bool { return p.Dir == f.Project.Dir }) {
 			continue

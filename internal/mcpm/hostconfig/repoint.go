@@ -73,7 +73,13 @@ func (r *Registrar) outdated(line []string, project string) bool {
 		return false
 	}
 
-	return store.Missing(program) || isTransient(program)
+	return store.Missing(program) || isTransient(program) || isTargetOf(r.Command, program)
+}
+
+// isTargetOf reports whether a link leads to a path, which the next upgrade may remove.
+func isTargetOf(link, path string) bool {
+	target, err := filepath.EvalSymlinks(link)
+	return err == nil && target == path
 }
 
 // projectAt returns the project for a key of hosts.json.

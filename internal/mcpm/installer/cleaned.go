@@ -7,6 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
 func cleanedMarkPath(h store.Home, e *store.Locked) string {
@@ -40,16 +41,12 @@ func BeforeClean(h store.Home) error {
 	return nil
 }
 
-// Refill downloads a server again if mcpm cache clean removed it, or if its Python is gone. It never downloads other servers, so the
+// Refill downloads a server again if mcpm cache clean removed it, or if its runtime is gone. It never downloads other servers, so the
 // lockfile of a cloned repository cannot start a server that the user did not install.
 func (in *Installer) Refill(ctx context.Context, name core.Name, global bool) error {
 	h, err := in.Home()
 	if err != nil {
 		return err
-	}
-
-	if in.Offline {
-		return nil
 	}
 
 	places, err := in.Scopes(global)
@@ -68,7 +65,16 @@ func (in *Installer) Refill(ctx context.Context, name core.Name, global bool) er
 			continue
 		}
 
-		if in.Packages.NeedsOtherPython(ctx, e) && h.Lacking(e, store.Platform) == "" {
+		if in.Packages.NeedsOtherRuntime(ctx, e, model.RegistryTypeNPM) && h.Complete(e, store.Platform) {
+			in.reuseBuilds(ctx, p, name, e)
+			return nil
+		}
+
+		if in.Offline {
+			return nil
+		}
+
+		if in.Packages.NeedsOtherRuntime(ctx, e, model.RegistryTypePyPI) && h.Lacking(e, store.Platform) == "" {
 			in.Report.Notef("mcpm: installing %s %s again, because its Python is no longer on this machine\n", name, e.Version)
 			return in.Repair(ctx, p, name, e)
 		}
@@ -83,4 +89,20 @@ func (in *Installer) Refill(ctx context.Context, name core.Name, global bool) er
 	}
 
 	return nil
+}
+
+// reuseBuilds installs a server again for the Node.js of this machine, if the store has its native modules for that version. Otherwise
+// the start fails, and names the command that builds them.
+func (in *Installer) reuseBuilds(ctx context.Context, p store.Project, name core.Name, e *store.Locked) {
+	unattended := *in
+	unattended.Packages = in.Packages.Unattended()
+
+	defer unattended.Packages.Close()
+
+	if err := unattended.Repair(ctx, p, name, e); err != nil {
+		in.Report.Debugf("mcpm: %v\n", err)
+		return
+	}
+
+	in.Report.Notef("mcpm: installed %s %s again, because its Node.js is no longer on this machine\n", name, e.Version)
 }

@@ -104,7 +104,7 @@ func Compare(p store.Project, log history.Log, to *history.Generation) (*Plan, e
 	return pl, nil
 }
 
-// Apply downloads missing servers, adds the current state to the history, and restores the files.
+// Apply installs the servers that lack their files or their runtime, adds the current state to the history, and restores the files.
 func (pl *Plan) Apply(ctx context.Context, inst *installer.Installer, changed map[core.Name]launcher.Cleared, now func() time.Time) error {
 	h, err := inst.Home()
 	if err != nil {
@@ -113,15 +113,22 @@ func (pl *Plan) Apply(ctx context.Context, inst *installer.Installer, changed ma
 
 	for _, name := range pl.lock.Names() {
 		e := pl.lock.Servers[name]
-		if h.Complete(e, store.Platform) {
+
+		complete := h.Complete(e, store.Platform)
+		if complete && !inst.Packages.NeedsOtherRuntime(ctx, e, "") {
 			continue
 		}
 
-		var err error
-		if cleared, ok := changed[name]; ok {
+		cleared, changes := changed[name]
+		if changes {
 			err = inst.Restore(ctx, cleared)
 		} else {
 			err = inst.Repair(ctx, pl.project, name, e)
+		}
+
+		if err != nil && complete && !changes { // It did not start before either, which must not prevent the rollback of others.
+			inst.Report.Warnf("%v; to repair it: mcpm install%s", err, pl.project.Flag())
+			continue
 		}
 
 		if err != nil {

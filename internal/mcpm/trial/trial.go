@@ -430,7 +430,7 @@ func (t *Trial) startOnce(ctx context.Context, cleared launcher.Cleared) (*outco
 		return nil, ctx.Err()
 	}
 
-	place, err := ln.LearnPlace(t.Project, l.Server)
+	place, err := ln.StartPlace(in, l.Server)
 	if err != nil {
 		return nil, err
 	}

@@ -25,6 +25,9 @@ type Place struct {
 	Server    string
 	Getenv    func(string) string // Getenv returns the variables of the user. The default is os.Getenv.
 
+	// Fixed says that the paths in Workspace mean the same in every project, so that none is written with ${workspace}.
+	Fixed bool
+
 	checked map[string]bool // checked holds the results of Foreign, or nil.
 }
 
@@ -292,7 +295,9 @@ func (at Place) recordRunLater(path string, out *Learned) {
 // manifestPath returns a path in the syntax of mcp.json.
 func (at Place) manifestPath(path string) string {
 	names := []struct{ dir, is string }{{at.Workspace, "${workspace}"}, {at.Home, "${HOME}"}}
-	if len(at.Home) > len(at.Workspace) {
+	if at.Fixed {
+		names = names[1:]
+	} else if len(at.Home) > len(at.Workspace) {
 		slices.Reverse(names)
 	}
 

@@ -270,12 +270,26 @@ func TestProgramInSharedPrefix(t *testing.T) {
 	}
 }
 
+func TestReadingWhatTheProjectLacksDoesNotStopAStart(t *testing.T) {
+	at := machine(t)
+	m := &manifest.Manifest{Permissions: &manifest.Permissions{Filesystem: []manifest.PathPermission{{Path: "${workspace}/vault", Access: "read"}}}}
+	s := &transport.Server{Command: "bin/tool"}
+
+	if err := at.Confine(m, s, nil, sandboxpolicy.Grants{"read=./gone", "read=${workspace}/.env/x"}); err != nil {
+		t.Fatal(err)
+	}
+
+	if sandboxpolicy.Seen(filepath.Join(at.Workspace, "vault"), s.Sandbox.Mounts) {
+		t.Errorf("mounts: %v", s.Sandbox.Mounts)
+	}
+}
+
 // TestNotGrants: invalid permissions are refused with the reason.
 func TestNotGrants(t *testing.T) {
 	at := machine(t)
 	for grant, want := range map[string]string{
 		"net=example.com": "no port", "everything": "is not a permission", "read=": "is not a permission",
-		"fly=high": "unknown permission", "waive=all": "waive does not support", "read=gone": "does not exist", "read=/": "whole file system",
+		"fly=high": "unknown permission", "waive=all": "waive does not support", "read=~/gone": "does not exist", "read=/": "whole file system",
 		"read=${NOPE}/x": "variable", "read=/proc": "system directory", "login=ssh": "login does not support",
 	} {
 		err := at.Confine(new(manifest.Manifest), &transport.Server{Command: "bin/tool"}, nil, sandboxpolicy.Grants{grant})

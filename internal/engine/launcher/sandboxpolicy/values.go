@@ -100,6 +100,10 @@ func (at Machine) permissionsAndMounts(m *manifest.Manifest, grants Grants) (man
 	for _, f := range p.Filesystem {
 		at.createNamed(m, f, grants)
 
+		if at.absentFromProject(f) {
+			continue
+		}
+
 		mount, err := at.mount(f, grants)
 		if err != nil {
 			return p, nil, err
@@ -109,6 +113,18 @@ func (at Machine) permissionsAndMounts(m *manifest.Manifest, grants Grants) (man
 	}
 
 	return p, withRepositories(mounts), nil
+}
+
+// absentFromProject reports whether a permission is for reading something that other projects or branches may have, but not this one.
+func (at Machine) absentFromProject(f manifest.PathPermission) bool {
+	rest := strings.TrimPrefix(f.Path, "${workspace}/")
+	if f.Access != "read" || !filepath.IsLocal(rest) || strings.HasPrefix(rest, "~") || strings.Contains(rest, "${") {
+		return false
+	}
+
+	_, err := os.Stat(at.machinePath(f.Path))
+
+	return err != nil
 }
 
 // Permits checks the values and permissions of a server before it starts.

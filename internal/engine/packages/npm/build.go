@@ -82,6 +82,7 @@ func (e *Engine) run(ctx context.Context, s *scripted, b *contentstore.Builder) 
 	if s.gyp {
 		job.Read = append(job.Read, build.Installation(p.Python, e.Build.Home)...)
 		job.Read = append(job.Read, path.Join(p.NodeGyp, "../../../.."))
+		job.Read = append(job.Read, filepath.Join(p.Headers, "include", "node")) // The installation may be only the program.
 	}
 
 	for _, name := range []string{"preinstall", "install", "postinstall"} {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"runtime/debug"
 	"time"
 
@@ -47,6 +48,7 @@ type Env struct {
 	UserHome string // UserHome is the user's home directory, "" when there is none.
 	OS       string
 	Exe      string // Exe is the absolute path of this program.
+	Invoked  string // Invoked is the name or path under which it was started, which may be that of a link.
 	Now      func() time.Time
 	HTTP     *http.Client // HTTP is nil for the default client.
 	Files    [3]*os.File  // Files has stdin, stdout, and stderr, for servers that get them directly.
@@ -107,6 +109,14 @@ func System() *Env {
 	env.UserHome, _ = os.UserHomeDir()
 	if exe, err := os.Executable(); err == nil {
 		env.Exe = exe
+	}
+
+	if len(os.Args) > 0 {
+		env.Invoked = os.Args[0]
+	}
+
+	if filepath.Base(env.Invoked) != env.Invoked && !filepath.IsAbs(env.Invoked) {
+		env.Invoked = filepath.Join(env.Dir, env.Invoked)
 	}
 
 	certs.Trust(env.Getenv)

@@ -13,7 +13,7 @@ import (
 )
 
 func (a *App) program() hostconfig.Program {
-	return hostconfig.Program{Machine: a.Machine(), Exe: a.Exe, NoCopy: a.OS == "linux" && !store.Missing(sandboxcheck.ProfileFile)}
+	return hostconfig.Program{Machine: a.Machine(), Exe: a.Exe, Invoked: a.Invoked, NoCopy: a.OS == "linux" && !store.Missing(sandboxcheck.ProfileFile)}
 }
 
 // existingDir returns the directory of -C. The entry of an application may name a project that has been moved since.

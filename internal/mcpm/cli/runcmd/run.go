@@ -254,7 +254,17 @@ func (o *runOptions) start(used, ctx context.Context, cleared launcher.Cleared) 
 		return o.startAndBridge(used, l.Server, files)
 	}
 
+	lastOutput := func() []string { return nil }
+	if l.Server.Sandbox != nil {
+		files[2], lastOutput, err = transport.WatchErrors(files[2])
+		if err != nil {
+			return err
+		}
+	}
+
 	code, err := o.runLocal(used, ctx, in, l.Server, files)
+	output := lastOutput()
+
 	if err == nil && used.Err() == nil {
 		g.Exited(code)
 	}
@@ -262,7 +272,7 @@ func (o *runOptions) start(used, ctx context.Context, cleared launcher.Cleared) 
 	if err == nil && code != 0 {
 		err = app.Silent(code)
 		if l.Server.Sandbox != nil && learning == nil && code < 128 {
-			o.Launcher().Ended(in)
+			o.Launcher().Ended(in, output)
 		}
 	}
 

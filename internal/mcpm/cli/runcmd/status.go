@@ -51,6 +51,7 @@ type serverStatus struct {
 // NewStatus makes mcpm status.
 func NewStatus(a *app.App) *cobra.Command {
 	noStart := false
+	global := false
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Check that your servers work",
@@ -60,12 +61,12 @@ func NewStatus(a *app.App) *cobra.Command {
 		Example: "  mcpm status\n  mcpm status --no-start --json",
 		Args:    app.Args(0, 0, "no argument"),
 		RunE: func(c *cobra.Command, _ []string) error {
-			entries, err := checkEntries(c.Context(), a)
+			entries, err := checkEntries(c.Context(), a, global)
 			if err != nil {
 				return err
 			}
 
-			servers, err := listServers(a)
+			servers, err := listServers(a, global)
 			if err != nil {
 				return err
 			}
@@ -77,19 +78,20 @@ func NewStatus(a *app.App) *cobra.Command {
 			return showStatus(a, servers, entries)
 		},
 	}
+	c.Flags().BoolVarP(&global, "global", "g", false, "check only the servers installed for all projects")
 	c.Flags().BoolVar(&noStart, "no-start", false, "check only what is known without starting the servers")
 
 	return c
 }
 
 // listServers returns the servers that the project and the user ask for, with the applications whose files have them now.
-func listServers(a *app.App) ([]*serverStatus, error) {
+func listServers(a *app.App, global bool) ([]*serverStatus, error) {
 	r, err := a.Registrar(true)
 	if err != nil {
 		return nil, err
 	}
 
-	projects, err := a.Machine().Scopes(false)
+	projects, err := a.Machine().Scopes(global)
 	if err != nil {
 		return nil, err
 	}

@@ -15,10 +15,10 @@ func entryDoctor(a *app.App) *doctor.Doctor {
 }
 
 // checkEntries returns what is wrong with the entries in AI applications. In a terminal, it first offers to repair them.
-func checkEntries(ctx context.Context, a *app.App) ([]doctor.Finding, error) {
+func checkEntries(ctx context.Context, a *app.App, global bool) ([]doctor.Finding, error) {
 	d := entryDoctor(a)
 
-	found, err := d.CheckEntries(ctx)
+	found, err := d.CheckEntries(ctx, global)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func checkEntries(ctx context.Context, a *app.App) ([]doctor.Finding, error) {
 
 	d.Repair(ctx, found)
 
-	return d.CheckEntries(ctx)
+	return d.CheckEntries(ctx, global)
 }
 
 // noteEntries marks a server that works here, but that an application cannot start.
