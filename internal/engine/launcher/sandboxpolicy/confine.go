@@ -166,7 +166,7 @@ func (at Machine) spec(m *manifest.Manifest, s *transport.Server, set map[string
 	}
 
 	if s.Dir == "" {
-		if Writable(at.Workspace, out.Mounts) || at.readsInProject(given) {
+		if Writable(at.Workspace, out.Mounts) || at.readsInProject(m, given) {
 			s.Dir = at.Workspace
 		} else if at.Private != "" {
 			s.Dir = at.Private
@@ -203,8 +203,13 @@ func (at Machine) spec(m *manifest.Manifest, s *transport.Server, set map[string
 }
 
 // readsInProject reports whether a server starts in a project that it may only read, so that relative paths lead there. A server that has
-// saved something in a working directory of its own stays there: it would lose its data, or fail to write its log.
-func (at Machine) readsInProject(given []sandbox.Mount) bool {
+// saved something in a working directory of its own stays there: it would lose its data, or fail to write its log. So does a server
+// with a publisher's manifest, since no trial start has shown that it writes nothing.
+func (at Machine) readsInProject(m *manifest.Manifest, given []sandbox.Mount) bool {
+	if !core.Name(m.Name).Unlisted() {
+		return false
+	}
+
 	if at.Private == "" || at.NoProject || !Seen(at.Workspace, given) {
 		return false
 	}

@@ -1,6 +1,7 @@
 package sandboxpolicy_test
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
@@ -109,9 +110,11 @@ func TestPrivateDirectory(t *testing.T) {
 	for _, c := range []struct {
 		grants         sandboxpolicy.Grants
 		saved, private bool
+		name           string
 	}{
 		{private: true},
 		{grants: sandboxpolicy.Grants{"read=."}},
+		{grants: sandboxpolicy.Grants{"read=."}, name: "@acme/notes", private: true},
 		{grants: sandboxpolicy.Grants{"read=."}, saved: true, private: true},
 		{grants: sandboxpolicy.Grants{"write=."}, saved: true},
 	} {
@@ -130,7 +133,7 @@ func TestPrivateDirectory(t *testing.T) {
 		}
 
 		s := &transport.Server{Command: "bin/tool"}
-		if err := at.Confine(new(manifest.Manifest), s, nil, c.grants); err != nil || s.Dir != want {
+		if err := at.Confine(&manifest.Manifest{Name: cmp.Or(c.name, "npm:notes")}, s, nil, c.grants); err != nil || s.Dir != want {
 			t.Errorf("%+v: it works in %q, %v; want %q", c, s.Dir, err, want)
 		}
 
