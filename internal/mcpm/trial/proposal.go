@@ -190,7 +190,9 @@ func (ev *evidence) worksInDir() bool {
 		return false
 	}
 
-	return len(ev.tools) == 0 || ev.programs || ev.toolsSay(aboutFiles)
+	described := slices.ContainsFunc(ev.tools, func(tool core.Capability) bool { return tool.Description != "" })
+
+	return !described || ev.programs || ev.toolsSay(aboutFiles) // Without descriptions, the code is all there is to go by.
 }
 
 // namesDirectory reports whether the user has told the server where to work.
