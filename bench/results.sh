@@ -16,7 +16,7 @@ run go run ./bench/search -latency 27000 -duration 5s
 run go run ./bench -peer=false -postgres= -duration 5s
 run go run ./bench/startup -rounds 6 -ten=false
 run go run ./bench/startup -compare 3 -tools bun,uv -delay 20ms -bandwidth 62500000
-run go run ./bench/startup -first 3
+run go run ./bench/startup -first 5 -packages wikipedia-mcp
 run go run ./bench/gateway
 run go run ./bench/gateway -idle 30s
 
