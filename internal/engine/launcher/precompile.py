@@ -20,7 +20,7 @@ STATEMENT = re.compile(
 )
 
 
-def source_of(tree, module):
+def source_of(tree: str, module: str) -> "str | None":
     base = os.path.join(tree, *module.split("."))
     for path in (os.path.join(base, "__init__.py"), base + ".py"):
         if os.path.isfile(path) and os.path.getsize(path) <= MAX_SOURCE:
@@ -28,9 +28,10 @@ def source_of(tree, module):
     return None
 
 
-def imports_in(source, package):
+def imports_in(source: str, package: "list[str]") -> "tuple[list[str], list[str]]":
     """Returns the modules that are imported at once, and those that may be later. An imported name may be a module, too."""
-    at_once, later = [], []
+    at_once: "list[str]" = []
+    later: "list[str]" = []
     deferring = False
     for found in STATEMENT.finditer(source):
         if found["indent"] is None:
@@ -45,14 +46,14 @@ def imports_in(source, package):
     return at_once, later
 
 
-def precompile(module, path):
+def precompile(module: str, path: str) -> None:
     if os.path.exists(cache_from_source(path)):
         return
     with suppress(Exception):  # The program reports the modules that it cannot import.
         SourceFileLoader(module, path).get_code(module)
 
 
-def main(tree, cache, first):
+def main(tree: str, cache: str, first: str) -> None:
     with suppress(AttributeError, OSError):
         os.nice(10)  # On a busy machine, the program itself comes first.
 
@@ -61,7 +62,7 @@ def main(tree, cache, first):
 
     # The program takes the imports of a module from first to last. Taking the last one first avoids doing the same work.
     waiting = [first]
-    deferred = deque()
+    deferred: "deque[str]" = deque()
     seen = {""}
     while waiting or deferred:
         module = waiting.pop() if waiting else deferred.popleft()
