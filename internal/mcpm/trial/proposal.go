@@ -175,11 +175,18 @@ func (ev *evidence) projectAccess() string {
 		return ""
 	case len(withFiles) == 0 && !worksInDir:
 		return ""
-	case len(ev.tools) > 0 && !ev.seen.savesInDir && !slices.ContainsFunc(ev.tools, changesFiles):
+	case len(ev.tools) > 0 && !ev.seen.savesInDir && !slices.ContainsFunc(ev.tools, ev.mayWrite):
 		return "read"
 	}
 
 	return "write"
+}
+
+// mayWrite reports whether a tool may change files. One that does not say what it does can do that through any program.
+func (ev *evidence) mayWrite(tool core.Capability) bool {
+	saysNothing := tool.Description == "" && !readingVerb.MatchString(strings.Join(nameWords(tool.Name), " "))
+
+	return changesFiles(tool) || (ev.programs && saysNothing)
 }
 
 func (ev *evidence) runsGit(tool core.Capability) bool { return ev.programs && isGitCommand(tool) }

@@ -100,7 +100,7 @@ func (at Machine) permissionsAndMounts(m *manifest.Manifest, grants Grants) (man
 	for _, f := range p.Filesystem {
 		at.createNamed(m, f, grants)
 
-		if at.absentFromProject(f) {
+		if at.absentFromProject(f) && !slices.Contains(grants, "read="+f.Path) { // What the user typed may be a typo.
 			continue
 		}
 
