@@ -204,9 +204,9 @@ func (at Machine) spec(m *manifest.Manifest, s *transport.Server, set map[string
 
 // readsInProject reports whether a server starts in a project that it may only read, so that relative paths lead there. A server that has
 // saved something in a working directory of its own stays there: it would lose its data, or fail to write its log. So does a server
-// with a publisher's manifest, since no trial start has shown that it writes nothing.
+// whose publisher declared its permissions, since no trial start has shown that it writes nothing.
 func (at Machine) readsInProject(m *manifest.Manifest, given []sandbox.Mount) bool {
-	if !core.Name(m.Name).Unlisted() {
+	if m.Permissions != nil && !core.Name(m.Name).Unlisted() {
 		return false
 	}
 

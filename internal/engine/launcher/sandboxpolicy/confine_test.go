@@ -133,7 +133,7 @@ func TestPrivateDirectory(t *testing.T) {
 		}
 
 		s := &transport.Server{Command: "bin/tool"}
-		if err := at.Confine(&manifest.Manifest{Name: cmp.Or(c.name, "npm:notes")}, s, nil, c.grants); err != nil || s.Dir != want {
+		if err := at.Confine(&manifest.Manifest{Name: cmp.Or(c.name, "npm:notes"), Permissions: &manifest.Permissions{}}, s, nil, c.grants); err != nil || s.Dir != want {
 			t.Errorf("%+v: it works in %q, %v; want %q", c, s.Dir, err, want)
 		}
 
