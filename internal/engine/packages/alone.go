@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
 	"github.com/mcphub/mcphub/internal/engine/packages/npm"
+	"github.com/mcphub/mcphub/internal/engine/packages/pypi"
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
 	"github.com/mcphub/mcphub/internal/engine/packages/toolchain"
 	"github.com/mcphub/mcphub/internal/engine/store"
@@ -42,17 +43,44 @@ func (pm *Manager) Download(ctx context.Context, p Alone, b *contentstore.Builde
 		return e.Install(ctx, p.Name, map[string]json.RawMessage{"node_modules/" + p.Name: locked}, b)
 	}
 
-	python, err := pm.python(ctx, "") // The interpreter is only used to choose the wheel for this system.
-	if err != nil || !pythonFits(sdkPython, python.version()) {
-		python = Python{Python: usualPython()}
-	}
-
-	e, _, err := pm.engineWith("", python)
+	e, err := pm.downloadEngine(ctx, "")
 	if err != nil {
 		return err
 	}
 
 	return e.Install(ctx, p.Name, map[string]json.RawMessage{p.Name: core.JSON(pypiPackage{Version: p.Version, Hashes: p.Digests})}, b)
+}
+
+// DownloadToRead adds the files of one package to a tree, without locking its dependencies. It comes from the same registry as
+// the npm or PyPI package of a server. The tree is not fit to run.
+func (pm *Manager) DownloadToRead(ctx context.Context, server Package, want fetch.Need, b *contentstore.Builder) (fetch.Single, error) {
+	if server.Type == model.RegistryTypeNPM {
+		e, err := pm.npmEngine(ctx, server.Registry)
+		if err != nil {
+			return fetch.Single{}, err
+		}
+
+		return e.Alone(ctx, want, b)
+	}
+
+	e, err := pm.downloadEngine(ctx, server.Registry)
+	if err != nil {
+		return fetch.Single{}, err
+	}
+
+	return e.Alone(ctx, want, b)
+}
+
+// downloadEngine returns an engine that needs no installed Python. An interpreter is only used to choose the wheel for this system.
+func (pm *Manager) downloadEngine(ctx context.Context, registry string) (*pypi.Engine, error) {
+	python, err := pm.python(ctx, "")
+	if err != nil || !pythonFits(sdkPython, python.version()) {
+		python = Python{Python: usualPython()}
+	}
+
+	e, _, err := pm.engineWith(registry, python)
+
+	return e, err
 }
 
 // usualPython describes a typical recent interpreter for this platform. It stands in when no suitable Python is installed.

@@ -160,7 +160,9 @@ func (p *Preparer) addEntry(ctx context.Context, t *findings.Target, s *Subject,
 
 	if err := p.Packages.Lock(ctx, m, s.Locked, &before); err != nil {
 		t.Packages = append(t.Packages, Named(m)...)
-		return kind, fmt.Errorf("its packages could not be locked: %w", err)
+		addGap(t, kind, fmt.Errorf("its packages could not be locked: %w", err))
+
+		return kind, p.addNamedAlone(ctx, t, m, spec)
 	}
 
 	return kind, nil

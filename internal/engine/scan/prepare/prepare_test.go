@@ -3,6 +3,7 @@ package prepare_test
 import (
 	"archive/tar"
 	"bytes"
+	"crypto/sha256"
 	"fmt"
 	"io"
 	"log"
@@ -73,6 +74,56 @@ func TestNPM(t *testing.T) {
 	// An entry that cannot be fetched keeps checks from passing, and its name can still be looked up.
 	if got.NeedFiles() == nil || len(got.Packages) != 2 || !slices.ContainsFunc(got.Packages, func(p findings.Package) bool { return p.Name == "two" && p.Own }) {
 		t.Errorf("packages %+v, gaps %+v", got.Packages, got.Missing)
+	}
+}
+
+func TestOneDependencyHidesNothing(t *testing.T) {
+	t.Setenv("HOME", t.TempDir())
+	t.Setenv("NPM_CONFIG_REGISTRY", npmtest.Start(t, func(name, version string) map[string]string {
+		files := npmtest.Program(name, version)
+		files["package.json"] = fmt.Sprintf(`{"name": %q, "version": %q, "bin": "cli.sh", "dependencies": {"gone": "7.0.0", "two": "~1.4.0"}}`, name, version)
+
+		return files
+	}))
+	t.Setenv("npm_config_registry", os.Getenv("NPM_CONFIG_REGISTRY"))
+
+	got := target(t, false, `"servers": {"a": {"command": "npx", "args": ["-y", "one@1.0.0"]}}`)
+	if len(got.Parts) != 2 || !strings.Contains(read(got.Parts[0], got.Parts[0].Own[0]+"/cli.sh"), "one@1.0.0") {
+		t.Fatalf("parts %+v, gaps %+v", got.Parts, got.Missing)
+	}
+
+	if last := got.Packages[len(got.Packages)-1]; last.Name != "two" || last.Version != "1.4.1" || read(got.Parts[1], "node_modules/two/cli.sh") == "" {
+		t.Errorf("the other dependency is missing: %+v", got.Packages)
+	}
+
+	if err := got.NeedFiles(); err == nil || !strings.Contains(err.Error(), "gone") {
+		t.Errorf("got %v, want the dependency as the reason", err)
+	}
+}
+
+func TestSourceDistributionIsRead(t *testing.T) {
+	source := npmtest.Pack(map[string]string{"notes.py": "print(1)"})
+
+	index := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, ".tar.gz") {
+			_, _ = w.Write(source)
+			return
+		}
+
+		w.Header().Set("Content-Type", "text/html")
+		fmt.Fprintf(w, `<a href="/notes-1.0.0.tar.gz#sha256=%x">notes-1.0.0.tar.gz</a>`, sha256.Sum256(source))
+	}))
+	t.Cleanup(index.Close)
+
+	t.Setenv("HOME", t.TempDir())
+
+	for _, name := range []string{"PIP_INDEX_URL", "UV_INDEX_URL", "UV_DEFAULT_INDEX"} {
+		t.Setenv(name, index.URL)
+	}
+
+	got := target(t, false, `"servers": {"a": {"command": "uvx", "args": ["notes==1.0.0"]}}`)
+	if len(got.Parts) != 1 || read(got.Parts[0], "notes.py") != "print(1)" || got.NeedFiles() == nil {
+		t.Errorf("parts %+v, gaps %+v", got.Parts, got.Missing)
 	}
 }
 

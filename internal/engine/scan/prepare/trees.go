@@ -42,7 +42,13 @@ func (p *Preparer) addTree(ctx context.Context, t *findings.Target, art *store.A
 	}
 
 	if err := p.Packages.Fetch(ctx, &store.Locked{Artifacts: []store.Artifact{*art}}); err != nil {
-		return fmt.Errorf("%s could not be downloaded: %w", part.Name, err)
+		addGap(t, part.Kind, fmt.Errorf("%s could not be downloaded: %w", part.Name, err))
+
+		if doc == nil || doc.OfBundle() {
+			return nil
+		}
+
+		return p.addAlone(ctx, t, packages.Package{Type: doc.Type, Name: doc.Name, Version: doc.Version, Extras: doc.Extras, Registry: doc.Registry})
 	}
 
 	tree, err := p.Packages.OpenArtifact(art, false)
