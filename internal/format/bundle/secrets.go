@@ -35,6 +35,8 @@ func lazyRegexp(pattern string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
 }
 
+const serviceRoleKey = "supabase-service-role-key"
+
 // secretRules are credential formats documented by their issuers.
 var secretRules = []secretRule{
 	{"private-key", "PRIVATE KEY", lazyRegexp(`-----BEGIN (?:[A-Z0-9]+ )*PRIVATE KEY(?: BLOCK)?-----`)},
@@ -57,6 +59,10 @@ var secretRules = []secretRule{
 	{"huggingface-token", "hf_", lazyRegexp(`\bhf_[A-Za-z]{34}\b`)},
 	{"sendgrid-key", "SG.", lazyRegexp(`\bSG\.[A-Za-z0-9_-]{22}\.[A-Za-z0-9_-]{43}\b`)},
 	{"digitalocean-token", "_v1_", lazyRegexp(`\bdo[opr]_v1_[a-f0-9]{64}\b`)},
+	{"supabase-secret-key", "sb_secret_", lazyRegexp(`\bsb_secret_[A-Za-z0-9_-]{30,}`)},
+	{serviceRoleKey, "eyJhbGciOi", lazyRegexp(`\beyJhbGciOi[\w-]+\.eyJ[\w-]+\.[\w-]{20,}`)},
+	{"mapbox-secret-token", "sk.eyJ", lazyRegexp(`\bsk\.eyJ[\w-]{30,}\.[\w-]{20,}`)},
+	{"posthog-personal-key", "phx_", lazyRegexp(`\bphx_[A-Za-z0-9]{40,}\b`)},
 }
 
 // secretFiles are names of credential files.
@@ -200,6 +206,10 @@ func (r secretRule) all(text []byte) []Credential {
 	for _, m := range r.re().FindAllSubmatchIndex(text, -1) {
 		start := m[len(m)-2]
 		end := m[len(m)-1]
+		if r.name == serviceRoleKey && !claimsOf(string(text[start:end])).bypassesRules() {
+			continue
+		}
+
 		if r.name == "private-key" || !exampleRE().Match(text[start:end]) {
 			found = append(found, Credential{Rule: r.name, Value: string(text[start:end]), Offset: start})
 		}

@@ -9,8 +9,6 @@ var (
 	privateKeyBlock = lazyRegexp(`-----BEGIN (?:[A-Z0-9]+ )*PRIVATE KEY(?: BLOCK)?-----(?:\s|\\[nr]|[\w-]+: [^\n\\]*)*` +
 		`[A-Za-z0-9+/]{40}(?:[A-Za-z0-9+/=\s]|\\[nr])*(?:-----END [A-Z0-9 ]+-----)?`)
 	awsSecretKey = lazyRegexp(`(?:^|[\s"',:=])([A-Za-z0-9/+]{40})(?:$|[\s"',])`)
-	// publicGoogleKey matches the places in which a key of Google is meant for browsers: Maps, and the configuration of Firebase.
-	publicGoogleKey = lazyRegexp(`maps\.googleapis\.com/|google\.com/maps/|\.firebaseapp\.com\b`)
 	// phrase matches the end of a name such as xoxb-token-of-the-team, where a token has random characters.
 	phrase = lazyRegexp(`^[a-z]+(?:[-_][a-z]+)+$|^[A-Z]+(?:[-_][A-Z]+)+$|^[a-z]+(?:[A-Z][a-z]{2,})+$`)
 )
@@ -34,7 +32,7 @@ func usable(c Credential, text string) string {
 		return privateKeyBlock().FindString(text)
 	case c.Rule == "aws-access-key":
 		return awsSecretNear(text, c.Offset)
-	case c.Rule == "google-key" && publicGoogleKey().MatchString(around(text, c.Offset)):
+	case IsPublicKey(c.Value, around(text, c.Offset)):
 		return ""
 	case phrase().MatchString(c.Value):
 		return ""

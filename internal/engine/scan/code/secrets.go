@@ -128,9 +128,7 @@ func secretsIn(t files.Text, inBinary bool) (found []findings.Finding) {
 
 			f := m.Rule.Finding
 			if isPublic(m) {
-				f.Severity = core.Low
-				f.Message = "The file contains a key that seems to be meant for the public, such as one for analytics."
-				f.Advice = ""
+				f = asPublic(f)
 			} else if inBinary || seldomSecret(t, m) {
 				f.Severity = core.Low
 			}
@@ -141,8 +139,9 @@ func secretsIn(t files.Text, inBinary bool) (found []findings.Finding) {
 		}
 
 		for _, c := range bundle.Credentials(m.Around(0)) {
-			if f, ok := credential(c, m); ok && !seen[c.Rule] {
-				seen[c.Rule] = true
+			// A public key must not hide a secret one of the same type.
+			if f, ok := credential(c, m); ok && !seen[c.Rule+string(f.Severity)] {
+				seen[c.Rule+string(f.Severity)] = true
 				found = append(found, t.Place(f, t.Line(m.Start), bundle.Redact(c.Value)))
 			}
 		}
@@ -199,10 +198,10 @@ func credential(c bundle.Credential, m pattern.Match) (findings.Finding, bool) {
 		}
 	case "google-key", "google-secret": // Google issues these for embedding in distributed programs.
 		f.Severity = core.Medium
+	}
 
-		if bytes.Contains(m.Around(pattern.Reach), []byte("authDomain")) { // Firebase sends its key to every browser.
-			f.Severity = core.Low
-		}
+	if bundle.IsPublicKey(c.Value, string(m.Text[max(0, m.Start-pattern.Reach):min(len(m.Text), m.End+pattern.Reach)])) {
+		f = asPublic(f)
 	}
 
 	return f, !placeholder.MatchString(c.Value) && entropy(c.Value) > 3
@@ -223,18 +222,23 @@ func isPassword(m pattern.Match) bool {
 		!slices.ContainsFunc([]string{"@localhost", "@127.0.0.1"}, func(s string) bool { return bytes.HasSuffix(m.Around(0), []byte(s)) })
 }
 
-var (
-	publicValue = lazyregexp.New(`^(?:phc_|pk_(?:live|test)_|pk\.ey|sb_publishable_)`)
-	publicName  = lazyregexp.New(`(?i)(?:public|publishable|anon|posthog|segment|mixpanel|amplitude|analytics|telemetry|diagnostics|ingest)\w*$|` +
-		`\bapp_?id\b[^\n]*\n\s*["']?$`)
-)
+func asPublic(f findings.Finding) findings.Finding {
+	f.Severity = core.Low
+	f.Message = "The file contains a key that seems to be meant for the public, such as one for analytics."
+	f.Advice = ""
+
+	return f
+}
+
+var publicName = lazyregexp.New(`(?i)(?:public|publishable|anon|posthog|segment|mixpanel|amplitude|analytics|telemetry|diagnostics|ingest)\w*$|` +
+	`\bapp_?id\b[^\n]*\n\s*["']?$`)
 
 // isPublic reports whether a key is meant to be shipped in clients. Algolia's search keys are recognized by the application ID
 // before them.
 func isPublic(m pattern.Match) bool {
 	const before = 60
 
-	return publicValue.MatchString(string(m.Group)) ||
+	return bundle.IsPublicKey(string(m.Group), "") ||
 		(publicName.MatchString(string(m.Text[max(0, m.Start-before):m.Start])) && !strings.Contains(strings.ToLower(string(m.Around(0))), "secret"))
 }
 
