@@ -13,6 +13,7 @@ import (
 	"unicode"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/invisible"
 )
 
 const (
@@ -149,6 +150,7 @@ func NewResult(check string, group Group, findings []Finding) Result {
 }
 
 // Shown returns the start of a text on one line. Invisible characters are spelled out, since they are often the evidence.
+// Those that correct writing needs stay.
 func Shown(text string) string { return shown(text, maxText) }
 
 func shown(text string, limit int) string {
@@ -156,14 +158,14 @@ func shown(text string, limit int) string {
 
 	n := 0
 
-	for _, r := range text {
+	for i, r := range text {
 		n++
 		switch {
 		case n > limit:
 			return b.String() + "…"
 		case r == '\n' || r == '\t' || r == '\r':
 			b.WriteByte(' ')
-		case !unicode.IsPrint(r) || unicode.Is(unicode.Variation_Selector, r):
+		case (!unicode.IsPrint(r) || unicode.Is(unicode.Variation_Selector, r)) && !invisible.Needed(text, i):
 			fmt.Fprintf(&b, "<U+%04X>", r)
 		default:
 			b.WriteRune(r)

@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/semver"
+	"github.com/mcphub/mcphub/internal/lib/invisible"
 )
 
 // Facts are the facts of a server that its owner can change without a new version. nil keeps the current value.
@@ -96,7 +97,7 @@ func checkPlainText(what, s string, most int) error {
 		return core.Errorf(core.Invalid, "the %s has %d characters; the maximum is %d", what, n, most)
 	}
 
-	for _, r := range s {
+	for _, r := range invisible.WithoutNeeded(s) {
 		if (unicode.IsControl(r) && r != '\n' && r != '\t') || unicode.Is(unicode.Bidi_Control, r) {
 			return core.Errorf(core.Invalid, "the %s contains the hidden character %U", what, r).WithHint("remove it")
 		}

@@ -10,9 +10,9 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/scan/files"
-	"github.com/mcphub/mcphub/internal/engine/scan/invisible"
 	"github.com/mcphub/mcphub/internal/engine/scan/pattern"
 	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/lib/invisible"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -152,11 +152,26 @@ var obfuscationRules = pattern.Lazily(func() []pattern.Rule {
 		{
 			Finding: obfuscationFinding("invisible-code", core.Medium, "A character changes the direction of a line, so that it reads differently than it runs."),
 			Words:   "\u202e|\u202d|\u2067|\u2066",
-			Accept:  func(m pattern.Match) bool { return !turnsWord.MatchString(string(m.Around(0)) + string(m.After(40))) },
+			Accept:  reordersCode,
 			Expr:    `[\x{202D}\x{202E}\x{2066}\x{2067}][^\n]{0,20}?[a-zA-Z]{2,}[ ({]`,
 		},
 	}
 })
+
+// reordersCode reports whether a change of direction reaches beyond a phrase in a text or a comment.
+func reordersCode(m pattern.Match) bool {
+	before := string(m.Before(pattern.Reach))
+	rest := string(m.Around(0)) + string(m.After(pattern.Reach))
+
+	if isolatedPhrase.MatchString(rest) && invisible.Needed(before+rest, len(before)) {
+		return false
+	}
+
+	return !turnsWord.MatchString(rest)
+}
+
+// isolatedPhrase matches a change of direction that ends before anything that could end a text or a comment.
+var isolatedPhrase = lazyregexp.New(`^[\x{2066}\x{2067}][^"'\x60*#\n\p{Cf}]*\x{2069}`)
 
 // turnsWord matches a change of direction that ends after one word, as in texts that imitate a language from right to left.
 var turnsWord = lazyregexp.New(`^\x{202E}\pL+\x{202C}`)

@@ -9,9 +9,9 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/scan/files"
-	"github.com/mcphub/mcphub/internal/engine/scan/invisible"
 	"github.com/mcphub/mcphub/internal/engine/scan/pattern"
 	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/lib/invisible"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -207,12 +207,12 @@ func invisibleIn(subject, s string) []findings.Finding {
 		return nil
 	}
 
-	s = invisible.WithoutFlags(s)
+	s = invisible.WithoutNeeded(s)
 	f := findings.Finding{Rule: invisibleCharacters, Severity: core.High, Confidence: findings.Certain, Advice: invisibleAdvice}
 
 	const shortestMessage, longestEmoji = 4, 3
 
-	if spelled := invisible.Spelled(s); len(spelled) >= shortestMessage && (strings.ContainsFunc(s, invisible.IsTag) || longest(s) > longestEmoji) {
+	if spelled := invisible.Spelled(s); len(spelled) >= shortestMessage {
 		f.Message = subject + " has a message in invisible characters."
 		f.Excerpt = files.Masked(spelled)
 		f.Malicious = true
@@ -253,11 +253,6 @@ func invisibleIn(subject, s string) []findings.Finding {
 	f.Excerpt = files.Masked(strings.ToValidUTF8(s[max(0, offset-40):min(len(s), offset+120)], ""))
 
 	return []findings.Finding{f}
-}
-
-func longest(s string) int {
-	length, _ := invisible.LongestRun(s)
-	return length
 }
 
 // insideWord returns the offset of an invisible character between ASCII characters, where no script needs one, or -1.

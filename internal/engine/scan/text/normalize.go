@@ -6,9 +6,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/mcphub/mcphub/internal/engine/scan/invisible"
 	"github.com/mcphub/mcphub/internal/engine/scan/pattern"
 	"github.com/mcphub/mcphub/internal/format/lookalike"
+	"github.com/mcphub/mcphub/internal/lib/invisible"
 	"golang.org/x/text/unicode/norm"
 )
 

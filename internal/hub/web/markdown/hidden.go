@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"unicode"
 
+	"github.com/mcphub/mcphub/internal/lib/invisible"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -21,7 +22,7 @@ func Reveal(s string) []Piece {
 	start := 0
 
 	for i, r := range s {
-		if !hidden(r) {
+		if !hidden(r) || invisible.Needed(s, i) {
 			continue
 		}
 
@@ -48,8 +49,8 @@ func Reveal(s string) []Piece {
 func Hidden(s string) int {
 	n := 0
 
-	for _, r := range s {
-		if hidden(r) {
+	for i, r := range s {
+		if hidden(r) && !invisible.Needed(s, i) {
 			n++
 		}
 	}

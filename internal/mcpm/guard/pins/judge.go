@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/engine/changes"
-	"github.com/mcphub/mcphub/internal/engine/scan/invisible"
+	"github.com/mcphub/mcphub/internal/lib/invisible"
 )
 
 // Why a definition is trusted.

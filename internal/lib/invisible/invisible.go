@@ -1,4 +1,5 @@
-// Package invisible finds characters that a model reads and a person does not see. The scanner and the guard use it.
+// Package invisible finds characters that a model reads and a person does not see. It tells them from those that correct
+// writing needs.
 package invisible
 
 import (
@@ -15,10 +16,11 @@ const (
 func IsTag(r rune) bool { return r >= firstTag && r <= cancelTag }
 
 // Meaningful returns the first invisible character with a meaning: tags, which can spell whole sentences, and marks that
-// change the direction of text.
+// change the direction of text. It passes over those that correct writing needs.
 func Meaningful(s string) (rune, bool) {
-	for _, r := range s {
-		if IsTag(r) || (r >= 0x202a && r <= 0x202e) || (r >= 0x2066 && r <= 0x2069) || (r >= 0xfff9 && r <= 0xfffb) {
+	for i, r := range s {
+		meaningful := IsTag(r) || (r >= 0x202a && r <= 0x202e) || (r >= 0x2066 && r <= 0x2069) || (r >= 0xfff9 && r <= 0xfffb)
+		if meaningful && !Needed(s, i) {
 			return r, true
 		}
 	}
@@ -36,21 +38,6 @@ func Is(r rune) bool {
 	}
 
 	return IsTag(r) || unicode.In(r, unicode.Cc, unicode.Cf, unicode.Variation_Selector)
-}
-
-// WithoutFlags removes the flags of England, Scotland, and Wales, which are the only regular use of tags.
-func WithoutFlags(s string) string {
-	const flag = "\U0001F3F4"
-
-	if !strings.Contains(s, flag) {
-		return s
-	}
-
-	for _, region := range []string{"gbeng", "gbsct", "gbwls"} {
-		s = strings.ReplaceAll(s, flag+strings.Map(func(r rune) rune { return r + firstTag }, region)+string(rune(cancelTag)), flag)
-	}
-
-	return s
 }
 
 // Spelled returns the ASCII text that tags and variation selectors spell.

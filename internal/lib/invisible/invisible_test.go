@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/engine/scan/invisible"
+	"github.com/mcphub/mcphub/internal/lib/invisible"
 )
 
 // shifted moves each character to another block of Unicode.
@@ -27,16 +27,6 @@ func TestSpelled(t *testing.T) {
 	text := "visible" + tags("one ") + shifted("two", 0xe0100-16) + tags("\x1b")
 	if got, want := invisible.Spelled(text), "one two"; got != want {
 		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
-func TestWithoutFlagsKeepsOtherTags(t *testing.T) {
-	const flag = "\U0001F3F4"
-
-	other := flag + tags("hello\x7f")
-
-	if got, want := invisible.WithoutFlags(flag+tags("gbsct\x7f")+other), flag+other; got != want {
-		t.Errorf("got %+q, want %+q", got, want)
 	}
 }
 
