@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -180,12 +179,26 @@ func pythonStartup(t files.Text) []findings.Finding {
 		return found
 	}
 
-	if len(found) > 0 ||
-		(t.Ext() == ".pth" && slices.ContainsFunc([]string{"b64decode", "subprocess", "os.system", "marshal", "fromhex", "socket"}, func(w string) bool {
-			return bytes.Contains(t.Bytes, []byte(w))
-		})) {
+	if len(found) > 0 || (t.Ext() == ".pth" && usesPowerfulModule(string(t.Bytes))) {
 		return []findings.Finding{t.At(c.finding(pattern.Sign(core.High, findings.Likely, "decodes code, starts programs, or uses the network"), false), at[0])}
 	}
 
 	return []findings.Finding{runsAtInstallFinding(t, "The file runs at every start of Python.", at[0])}
+}
+
+var (
+	powerfulName = lazyregexp.New(`b64decode|subprocess|os\.system|marshal|fromhex|socket`)
+	amongWords   = lazyregexp.New(`\b([A-Za-z]+) (?:subprocess|marshal|socket) [A-Za-z]+\b`)
+)
+
+// usesPowerfulModule reports whether Python code names what decodes code, starts programs, or opens connections. Such a name
+// between two words is part of a message, unless it is imported there.
+func usesPowerfulModule(source string) bool {
+	for _, m := range amongWords.FindAllStringSubmatch(source, maxCommands) {
+		if !strings.HasSuffix(m[1], "import") && !strings.HasSuffix(m[1], "from") { // An escaped line break adds an "n".
+			source = strings.Replace(source, m[0], m[1], 1)
+		}
+	}
+
+	return powerfulName.MatchString(source)
 }
