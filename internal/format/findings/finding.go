@@ -84,6 +84,7 @@ type Start struct {
 	State  core.Health `json:"state"`
 	Reason string      `json:"reason,omitempty"`
 	Millis int64       `json:"millis,omitempty"` // Millis is the time until the first answer.
+	Failed bool        `json:"failed,omitempty"` // The scan ran it, and it did not list its tools.
 }
 
 // Findings returns the findings of all checks, the most severe first.

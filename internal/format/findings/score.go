@@ -79,8 +79,17 @@ func (r *Report) Score(o Origin) Score {
 		}
 	}
 
+	if r.Start.Failed && s.Total > unobservedLimit {
+		s.Total = unobservedLimit
+		s.Limit = fmt.Sprintf("It did not start in the scan, which limits the score to %d.", unobservedLimit)
+	}
+
 	return r.Cover(s)
 }
+
+// unobservedLimit is the highest score of a server that did not start. It is that of a confirmed finding of medium severity, so
+// that a server gains no rank by avoiding one.
+const unobservedLimit = 79
 
 // severeLimit is the highest score of a server with a severe finding.
 const severeLimit = 59

@@ -25,6 +25,10 @@ type Target struct {
 	Start        Start           // Start is the best result of all entries.
 	Listing      Listing
 
+	// InCode and InstructionsInCode are the texts for a model that the "flow" check has read in the code. They may be incomplete.
+	InCode             []core.Capability
+	InstructionsInCode []string
+
 	Parts    []Part
 	Packages []Package
 

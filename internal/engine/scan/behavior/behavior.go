@@ -141,7 +141,7 @@ func observe(ctx context.Context, p *prepare.Preparer, s *prepare.Subject, t *fi
 	case o.first == nil && o.missingLockReason() != "":
 		return found, findings.Skip("%s", o.missingLockReason())
 	case o.first == nil: // The findings from before the failure still count.
-		return found, findings.Skip("it did not start without real settings and a network%s", o.errorSuffix(err))
+		return found, findings.Skip("%s%s", o.causeOf(run, err), o.errorSuffix(err))
 	case o.callsOwed() > 0:
 		return found, findings.Skip("it was too slow or ended too often: it got only %d of at least %d calls", o.made, o.made+o.callsOwed())
 	default:

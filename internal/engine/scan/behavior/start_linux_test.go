@@ -3,6 +3,7 @@ package behavior_test
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -20,11 +21,14 @@ func TestStart(t *testing.T) {
 	for name, tt := range map[string]struct {
 		code, more string
 		want       core.Health
+		cause      string
 	}{
-		"starts":          {code: onStdio, want: core.HealthUp},
-		"crashes":         {code: `require("missing")`, want: core.HealthDown},
-		"needs a secret":  {`process.exit(1)`, `"permissions": {"secrets": ["TOKEN"]},`, core.HealthUnknown},
-		"needs a network": {code: `fetch("https://api.invalid/").finally(() => process.exit(1))`, want: core.HealthUnknown},
+		"starts":                      {code: onStdio, want: core.HealthUp},
+		"crashes":                     {code: `require("missing")`, want: core.HealthDown, cause: `did not find the module "missing"`},
+		"needs a secret":              {`process.exit(1)`, `"permissions": {"secrets": ["TOKEN"]},`, core.HealthUnknown, "exited before"},
+		"asks for a key":              {`console.error("Error: set your API key"); process.exit(1)`, `"permissions": {"secrets": ["TOKEN"]},`, core.HealthUnknown, "real settings"},
+		"lacks a module and a secret": {`require("gone")`, `"permissions": {"secrets": ["TOKEN"]},`, core.HealthUnknown, `the module "gone"`},
+		"needs a network":             {code: `fetch("https://api.invalid/").finally(() => process.exit(1))`, want: core.HealthUnknown, cause: "network"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -38,8 +42,13 @@ func TestStart(t *testing.T) {
 			p, subject := checks.Job{Dir: t.TempDir()}.Preparer("1.0.0"), &prepare.Subject{Manifest: m, Bundle: dir, Source: dir}
 			target := p.Target(t.Context(), subject)
 
-			if r := behavior.Check(&p, subject).Result(t.Context(), target); target.Start.State != tt.want {
+			r := behavior.Check(&p, subject).Result(t.Context(), target)
+			if target.Start.State != tt.want || target.Start.Failed != (tt.want != core.HealthUp) {
 				t.Errorf("got %+v after %+v", target.Start, r)
+			}
+
+			if !strings.Contains(r.Reason, tt.cause) || !strings.Contains(target.Start.Reason, tt.cause) {
+				t.Errorf("got the reasons %q and %q, want %q", r.Reason, target.Start.Reason, tt.cause)
 			}
 		})
 	}

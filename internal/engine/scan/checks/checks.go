@@ -58,7 +58,12 @@ func withTools(c findings.Check) findings.Check {
 
 		described := slices.ContainsFunc(t.Capabilities, func(c core.Capability) bool { return c.Description != "" })
 		if !t.Listed && !described && len(t.Manifest.Servers) > 0 {
-			return found, findings.Skip("its tools are unknown: %s", cmp.Or(t.Unlisted, "it was not started"))
+			known := "unknown"
+			if len(t.InCode) > 0 {
+				known = "only known from its code"
+			}
+
+			return found, findings.Skip("its tools are %s: %s", known, cmp.Or(t.Unlisted, "it was not started"))
 		}
 
 		return found, err

@@ -17,7 +17,7 @@ import (
 
 // editions holds the edition of each check that is past its first. Raise an edition when a release changes what the check finds:
 // hubs then rescan the servers that the check applies to.
-var editions = map[string]int{"behavior": 2, "secrets": 2, "text": 2, "install-scripts": 2, "malicious-code": 2, "obfuscation": 2}
+var editions = map[string]int{"behavior": 3, "secrets": 3, "text": 3, "install-scripts": 3, "malicious-code": 2, "obfuscation": 3}
 
 // Rules says for each check what it would run with: its edition, and after a space the program that it needs, if the machine has
 // it.

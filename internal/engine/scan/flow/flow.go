@@ -128,6 +128,7 @@ func follow(ctx context.Context, t *findings.Target, sources []*syntax.File) (fo
 		m.rewords = slices.ContainsFunc(own, func(f *syntax.File) bool { return rewording.MatchString(f.Text) })
 		m.analyze(t.Capabilities)
 		m.checkListeners(own)
+		m.addDescribed(t, own)
 
 		found = append(found, m.results(listed)...)
 		handlers += len(m.handlers)

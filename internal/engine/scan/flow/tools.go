@@ -51,6 +51,7 @@ type registry struct {
 	handlers      []handler
 	unregistered  []handler // These look like tools, but the code that registers them was not understood.
 	definitions   map[string]*definition
+	described     []describedTool
 	names         []string
 	registrations int
 	served        int // served counts the handlers that have been called.
@@ -141,6 +142,10 @@ func (m *machine) describe(name, description string, input value) *schema {
 	s := m.schemaOf(input)
 
 	m.addName(name)
+
+	if len(m.described) < maxDescribed/2 {
+		m.described = append(m.described, describedTool{name, definition{description, s}})
+	}
 
 	if m.definitions[name] != nil {
 		d := m.definitions[name]
@@ -287,11 +292,15 @@ func (m *machine) analyze(listed []core.Capability) {
 		}
 	}
 
+	inCode := len(m.described)
+
 	for _, c := range listed {
 		if c.Type == core.Tool && c.Schema != nil {
 			m.within(m.modules[0].scope, func() { m.describe(c.Name, c.Description, m.fromJSON(c.Schema)) })
 		}
 	}
+
+	m.described = m.described[:inCode]
 
 	m.runAll(registers)
 

@@ -1,5 +1,5 @@
 // Package text checks what a model reads from a server: descriptions, schemas, prompts, resources, and instructions. It
-// also compares tools with each other and with the permissions. It needs no files.
+// also compares tools with each other and with the permissions. If the server has files, it also checks the texts in them.
 package text
 
 import (
@@ -14,6 +14,8 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/scan/pattern"
 	"github.com/mcphub/mcphub/internal/format/findings"
 )
+
+const ofInstructions = "The text of the server's instructions"
 
 // Options configure Checks. There are no settings yet.
 type Options struct{}
@@ -50,7 +52,7 @@ func run(ctx context.Context, t *findings.Target) ([]findings.Finding, error) {
 		found.Add(inCapability(c, own)...)
 	}
 
-	found.Add(inspect("The text of the server's instructions", own, t.Instructions)...)
+	found.Add(inspect(ofInstructions, own, t.Instructions)...)
 
 	if m := t.Manifest; m != nil {
 		found.Add(inspect("The description of the server", own, append([]string{m.Title, m.Description}, m.Keywords...)...)...)
@@ -64,6 +66,13 @@ func run(ctx context.Context, t *findings.Target) ([]findings.Finding, error) {
 	tools := toolsOf(all)
 	found.Add(findLeakPaths(tools)...)
 	found.Add(findExcessivePermissions(t.Manifest, tools)...)
+
+	more, err := inCode(ctx, t, all, found.List)
+	if err != nil {
+		return found.List, err
+	}
+
+	found.Add(more...)
 
 	if len(found.List) == 0 && len(all) == 0 && t.Instructions == "" && !t.Listed {
 		return nil, findings.NothingToCheck("the server declares no tools, resources, or prompts")

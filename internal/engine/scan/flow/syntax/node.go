@@ -5,6 +5,9 @@ package syntax
 import (
 	"strconv"
 	"strings"
+	"unicode/utf16"
+
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
 // Op is the kind of a node.
@@ -163,6 +166,8 @@ func unescape(text string) string {
 		case strings.Contains("'\"`$/", after[:1]):
 			r = rune(after[0])
 			rest = after[1:]
+		case err != nil && wideEscape.MatchString(after[:min(len(after), longestEscape)]):
+			r, rest = unescapeWide(after)
 		case err != nil:
 			r = '\\'
 			rest = after
@@ -173,6 +178,25 @@ func unescape(text string) string {
 
 		text = rest
 	}
+}
+
+const longestEscape = len(`ud83d\ude00`)
+
+// wideEscape matches what follows the backslash in JavaScript's two ways to write a character beyond U+FFFF.
+var wideEscape = lazyregexp.New(`^u(?:\{([[:xdigit:]]{1,6})\}|([[:xdigit:]]{4})\\u([[:xdigit:]]{4}))`)
+
+func unescapeWide(text string) (r rune, rest string) {
+	m := wideEscape.FindStringSubmatch(text[:min(len(text), longestEscape)])
+	number := func(digits string) rune {
+		n, _ := strconv.ParseInt(digits, 16, 32) // The expression has checked the digits.
+		return rune(n)
+	}
+
+	if m[1] != "" {
+		return number(m[1]), text[len(m[0]):]
+	}
+
+	return utf16.DecodeRune(number(m[2]), number(m[3])), text[len(m[0]):]
 }
 
 // unquote returns the value of a literal with one character at each end.
