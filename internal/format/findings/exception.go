@@ -57,7 +57,7 @@ func (e *Exception) Check(now time.Time) error {
 
 	for _, text := range []*string{&e.ID, &e.Server, &e.Package, &e.File, &e.Tool, &e.Host, &e.Reason, &e.Until} {
 		*text = strings.Join(strings.Fields(*text), " ")
-		if Shown(*text) != *text || !utf8.ValidString(*text) {
+		if !input.IsVisibleLine(*text) || utf8.RuneCountInString(*text) > maxText {
 			return invalid("has a text with invisible characters, or with more than %d characters", maxText)
 		}
 	}
@@ -150,14 +150,23 @@ func (e *Exception) String() string {
 
 	text := "Accepted by " + cmp.Or(who, "you")
 	if e.Until != "" {
-		text += " until " + e.Until
+		text += " until " + Shown(e.Until)
 	}
 
 	if e.Source == ByPublisher {
 		text += " (it still counts)"
 	}
 
-	return Shown(text + ": " + cmp.Or(e.Reason, "no reason given"))
+	return text + ": " + ShownReason(cmp.Or(e.Reason, "no reason given"))
+}
+
+// ShownReason is like Shown for a text that a person wrote. It keeps the invisible characters that emoji and scripts need.
+func ShownReason(text string) string {
+	if input.IsVisibleLine(text) && utf8.RuneCountInString(text) <= maxText {
+		return text
+	}
+
+	return Shown(text)
 }
 
 // ParseExceptions parses a file of exceptions, in JSON with comments. It fails with Invalid for a field that it does not know, since

@@ -133,3 +133,18 @@ func FuzzExceptions(f *testing.F) {
 		}
 	})
 }
+
+func TestReasonMayHaveAJoinedEmoji(t *testing.T) {
+	for reason, valid := range map[string]bool{"Checked by 👩\u200d💻 ✔\ufe0f": true, "Checked\u200d by us": false} {
+		file := `{"exceptions": [{"id": "CVE-1", "reason": "` + reason + `", "until": "2027-02-01"}]}`
+
+		list, err := findings.ParseExceptions("file", []byte(file), findings.ByUser, today)
+		if (err == nil) != valid {
+			t.Fatalf("%+q: got the error %v", reason, err)
+		}
+
+		if valid && !strings.HasSuffix(list[0].String(), reason) {
+			t.Errorf("%+q is shown as %+q", reason, list[0].String())
+		}
+	}
+}

@@ -7,11 +7,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox/mask"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/trace"
+	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/mcphub/mcphub/internal/lib/paths"
 )
 
@@ -125,7 +124,7 @@ func outermost(list []string) []string {
 
 // fitsInManifest reports whether mcp.json can contain a path.
 func fitsInManifest(path string) bool {
-	return utf8.ValidString(path) && !strings.Contains(path, "${") && !strings.ContainsFunc(path, func(r rune) bool { return r != ' ' && !unicode.IsGraphic(r) })
+	return input.IsVisibleLine(path) && !strings.Contains(path, "${")
 }
 
 func addUnique(list *[]string, text string) {

@@ -13,10 +13,10 @@ import (
 	"strings"
 	"sync"
 	"time"
-	"unicode"
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
 const (
@@ -217,6 +217,8 @@ func (id *identity) checkTrigger() error {
 
 // clip returns untrusted text as one line of at most n bytes.
 func clip(s string, n int) string {
-	s = strings.Join(strings.FieldsFunc(s, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " ")
+	s = input.ReplaceUnseen(s, func(rune) string { return " " })
+	s = strings.Join(strings.Fields(s), " ")
+
 	return strings.ToValidUTF8(s[:min(len(s), n)], "") // This cuts a text, not a list.
 }

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 	"unicode/utf8"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
 // Limits of clients.
@@ -102,7 +102,7 @@ func (m *Metadata) check() error {
 		m.Name = "Unnamed application"
 	}
 
-	if utf8.RuneCountInString(m.Name) > maxName || strings.ContainsFunc(m.Name, func(r rune) bool { return !unicode.IsPrint(r) }) {
+	if utf8.RuneCountInString(m.Name) > maxName || !input.IsVisibleLine(m.Name) {
 		return refuse(InvalidMetadata, "client_name must have at most %d characters, and no invisible ones", maxName)
 	}
 

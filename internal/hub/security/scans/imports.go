@@ -95,7 +95,7 @@ func (s *Service) addImported(ctx context.Context, v *core.Version, r *findings.
 		all = append(all, cleared...)
 
 		for _, c := range cleared { // Cleared findings stay in the report with an exception, so that users see what the publisher has cleared.
-			c.Exception = &findings.Exception{ID: c.Advisory, Reason: findings.Shown(c.Statement.Reason), Source: findings.ByVEX}
+			c.Exception = &findings.Exception{ID: c.Advisory, Reason: findings.ShownReason(c.Statement.Reason), Source: findings.ByVEX}
 			r.Results[i].Findings = append(r.Results[i].Findings, c.Finding)
 		}
 	}

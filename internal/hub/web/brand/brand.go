@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"os"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -43,7 +42,7 @@ type document struct{ html, address string }
 func Load(s Settings) (b Brand, err error) {
 	b.name = strings.TrimSpace(s.Name)
 	b.contact = strings.TrimSpace(s.Contact)
-	if utf8.RuneCountInString(b.name) > maxName || strings.ContainsFunc(b.name, func(r rune) bool { return !unicode.IsGraphic(r) }) {
+	if utf8.RuneCountInString(b.name) > maxName || !input.IsVisibleLine(b.name) {
 		return b, core.Errorf(core.Invalid, "hub-name %s must be one line of at most %d characters", human.Quote(b.name), maxName)
 	}
 

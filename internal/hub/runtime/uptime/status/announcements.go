@@ -180,7 +180,7 @@ func (in *NewAnnouncement) validate(now time.Time) error {
 	switch {
 	case in.Kind != Maintenance && in.Kind != Report:
 		return core.Errorf(core.Invalid, "unknown kind of announcement %s", human.Quote(in.Kind)).WithHint("use maintenance or incident")
-	case in.Title == "" || utf8.RuneCountInString(in.Title) > maxTitle || input.Unseen(strings.ReplaceAll(in.Title, " ", "")) != "":
+	case in.Title == "" || utf8.RuneCountInString(in.Title) > maxTitle || !input.IsVisibleLine(in.Title):
 		return core.Errorf(core.Invalid, "the title must be one line of 1 to %d visible characters", maxTitle)
 	case utf8.RuneCountInString(in.Text) > maxText:
 		return core.Errorf(core.Invalid, "the text has more than %d characters", maxText)
