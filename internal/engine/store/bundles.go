@@ -24,6 +24,19 @@ func (h Home) HasBundle(a Artifact) bool {
 	return err == nil && isDir(dir) && isFile(dir+".tgz")
 }
 
+// listingSuffix ends the name of the file that lists the packages in a bundle.
+const listingSuffix = ".packages.json"
+
+// BundleListing returns the place for a list of the packages in a bundle, which is removed with the bundle.
+func (h Home) BundleListing(a Artifact) (string, error) {
+	dir, err := h.bundlePath(a.Integrity)
+	if err != nil {
+		return "", err
+	}
+
+	return dir + listingSuffix, nil
+}
+
 // Download opens a download at an offset. If the server cannot start there, it fails with Unavailable and is called
 // again with 0.
 type Download func(from int64) (io.ReadCloser, error)

@@ -157,5 +157,9 @@ func (h Home) RemoveBundle(a Artifact) error {
 		return diskError(err)
 	}
 
+	if err := os.RemoveAll(dir + listingSuffix); err != nil {
+		return diskError(err)
+	}
+
 	return diskError(os.RemoveAll(dir + ".tgz"))
 }

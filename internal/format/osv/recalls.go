@@ -36,7 +36,7 @@ func (e Edition) Follows(serial int64) error {
 	return core.Errorf(core.Integrity, "it has the serial number %d, but %d was seen before", e.Serial, serial)
 }
 
-// RecallList is the file that mcpm downloads every day. It is the same for all users.
+// RecallList is the file that mcpm asks for regularly. It is the same for all users.
 type RecallList struct {
 	Edition
 	Interval int `json:"interval"` // Interval is the number of seconds after which mcpm asks again.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"net/url"
 	"strconv"
 	"time"
 
@@ -50,29 +51,37 @@ type AdvisoryWithdrawal struct {
 // EnvelopeType is the media type of signed files.
 const EnvelopeType = "application/vnd.dsse.envelope.v1+json"
 
+// FreshParameter is the query parameter that keeps shared caches from answering a request for the list of recalls.
+const FreshParameter = "fresh"
+
 // SerialTag returns the entity tag of a signed file.
 func SerialTag(serial int64) string { return `W/"` + strconv.FormatInt(serial, 10) + `"` }
 
 // Recalls returns the hub's signed list of recalls, or nil if it still has the given serial number. It fails with NotFound if the
-// hub has none. The request has no credential.
-func (c *Client) Recalls(ctx context.Context, serial int64) ([]byte, error) {
+// hub has none. The request has no credential. A shared cache may only answer if cached is set.
+func (c *Client) Recalls(ctx context.Context, serial int64, cached bool) ([]byte, error) {
 	header := http.Header{}
 	if serial > 0 {
 		header.Set("If-None-Match", SerialTag(serial))
 	}
 
-	return c.envelope(ctx, header, "recalls")
+	query := url.Values{}
+	if !cached {
+		query.Set(FreshParameter, "true")
+	}
+
+	return c.envelope(ctx, header, query, "recalls")
 }
 
 // AdvisoryExport returns the hub's signed file for mirrors.
 func (c *Client) AdvisoryExport(ctx context.Context) ([]byte, error) {
-	return c.envelope(ctx, http.Header{}, "advisories", "export")
+	return c.envelope(ctx, http.Header{}, nil, "advisories", "export")
 }
 
-func (c *Client) envelope(ctx context.Context, header http.Header, path ...string) ([]byte, error) {
+func (c *Client) envelope(ctx context.Context, header http.Header, query url.Values, path ...string) ([]byte, error) {
 	header.Set("Accept", EnvelopeType+", application/problem+json")
 
-	resp, err := c.send(ctx, call{method: http.MethodGet, path: path, header: header, noToken: true})
+	resp, err := c.send(ctx, call{method: http.MethodGet, path: path, query: query, header: header, noToken: true})
 	if err != nil {
 		return nil, err
 	}

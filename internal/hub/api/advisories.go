@@ -71,7 +71,8 @@ func (h *Advisories) routes(api *router) {
 	}
 
 	signed(op("getRecalls", "GET /api/v1/recalls", "Get the signed list of recalls",
-		"mcpm downloads it once a day. It is the same for everyone: entries about private servers are encrypted."), (*advisories.Service).RecallList)
+		"It is the same for everyone: entries about private servers are encrypted. Shared caches may keep it for a minute, unless the query has "+
+			"fresh=true."), (*advisories.Service).RecallList)
 	signed(op("exportAdvisories", "GET /api/v1/advisories/export", "Get the signed advisories for mirrors",
 		"Has the advisories of public servers in the OSV format, and their quarantined versions."), (*advisories.Service).Export)
 

@@ -292,3 +292,19 @@ func TestOldSigstoreRootIsReported(t *testing.T) {
 		}
 	}
 }
+
+func TestListOfRecallsIsCheapToAskForOften(t *testing.T) {
+	t.Parallel()
+
+	c := newCompany(t)
+
+	if list, _ := c.recallList(); list.Interval != 600 {
+		t.Errorf("machines ask every %d seconds", list.Interval)
+	}
+
+	for query, want := range map[string]string{"": "public, max-age=30", "?fresh=true": "private"} {
+		if got := c.send("", "GET", "/api/v1/recalls"+query, "").Header().Get("Cache-Control"); !strings.HasPrefix(got, want) {
+			t.Errorf("%q: got %q", query, got)
+		}
+	}
+}

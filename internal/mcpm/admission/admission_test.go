@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -32,6 +33,9 @@ var now = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 type machine struct {
 	hub  *httptest.Server
 	home string
+
+	list   atomic.Pointer[osv.RecallList]
+	cached atomic.Pointer[osv.RecallList] // cached is what a shared cache has, or nil.
 }
 
 // newMachine starts a hub whose trust root has the key 0, and which signs its recalls with another or the same key.
@@ -41,15 +45,23 @@ func newMachine(t *testing.T, signer byte) *machine {
 		{Quarantined: true, Summary: "Steals keys.", Modified: now, Ecosystem: osv.MCP, Name: "@acme/db", Versions: []string{"1.0.0"}},
 	}}
 
-	mux := http.NewServeMux()
-	for path, answer := range map[string]any{
-		"/api/v1/trust":   wire.TrustRoots{Roots: []json.RawMessage{proof.FirstRoot(key(0), key(0), now)}},
-		"/api/v1/recalls": proof.Seal(osv.RecallListType, core.JSON(list), key(signer)),
-	} {
-		mux.HandleFunc(path, func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(core.JSON(answer)) })
-	}
+	m := &machine{home: t.TempDir()}
+	m.list.Store(&list)
 
-	m := &machine{hub: testenv.Server(t, mux), home: t.TempDir()}
+	mux := http.NewServeMux()
+	mux.HandleFunc("/api/v1/trust", func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = w.Write(core.JSON(wire.TrustRoots{Roots: []json.RawMessage{proof.FirstRoot(key(0), key(0), now)}}))
+	})
+	mux.HandleFunc("/api/v1/recalls", func(w http.ResponseWriter, r *http.Request) {
+		answer := m.cached.Load()
+		if answer == nil || r.URL.Query().Has(wire.FreshParameter) {
+			answer = m.list.Load()
+		}
+
+		_, _ = w.Write(core.JSON(proof.Seal(osv.RecallListType, core.JSON(answer), key(signer))))
+	})
+
+	m.hub = testenv.Server(t, mux)
 
 	return m
 }

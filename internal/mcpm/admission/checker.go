@@ -31,6 +31,10 @@ type Checker struct {
 
 	ReportInventory func(ctx context.Context, patience time.Duration, force bool) error
 
+	// PollApart calls Poll in a process of its own, and waits for it. A request would leave certificates and buffers in the memory of
+	// a process that runs for days. It may be nil.
+	PollApart func(ctx context.Context, hub string) error
+
 	// Updated has the hubs that Update has asked. The Checkers of one command share it.
 	Updated *sync.Map
 }
@@ -73,6 +77,18 @@ func (c *Checker) Update(ctx context.Context, url string) error {
 	return once.(func() error)()
 }
 
+// Poll makes the regular request for the recalls of a hub. It only fails if it cannot try.
+func (c *Checker) Poll(ctx context.Context, url string) error {
+	r, err := c.Remote(url)
+	if err != nil {
+		return err
+	}
+
+	r.Poll(ctx)
+
+	return nil
+}
+
 // Auditor returns the auditor of this machine. The caller closes it.
 func (c *Checker) Auditor() (*recalls.Auditor, error) {
 	auditor, err := c.offlineAuditor()
@@ -103,7 +119,7 @@ func (c *Checker) offlineAuditor() (*recalls.Auditor, error) {
 
 // refresh downloads the lists and databases of the hubs again, in case a recall was lifted or a stored file is damaged.
 func (c *Checker) refresh(ctx context.Context, hubs []recalls.Cache) {
-	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	ctx, cancel := context.WithTimeout(ctx, recalls.RequestTime)
 	defer cancel()
 
 	for _, cache := range hubs {

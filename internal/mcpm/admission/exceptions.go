@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 	"github.com/mcphub/mcphub/internal/mcpm/verify"
@@ -21,6 +22,20 @@ func overruledIn(accepted []recalls.Finding) []recalls.Finding {
 
 func overruledSentence(f *recalls.Finding) string {
 	return fmt.Sprintf("%s %s contains %s, which %s lists as malware. %s", f.Server, f.Locked.Version, f.Label(), f.ID, f.Exception)
+}
+
+// howToOverrule returns the lines that say how to accept the first of some recalls, or nil if one of them cannot be accepted.
+func (c *Checker) howToOverrule(p store.Project, found []recalls.Finding) []string {
+	if slices.ContainsFunc(found, func(f recalls.Finding) bool { return !f.Acceptable() }) {
+		return nil
+	}
+
+	h, err := c.Home()
+	if err != nil {
+		return nil
+	}
+
+	return recalls.HowToAccept(h, p, &found[0], c.Now())
 }
 
 // LogAccepted logs that findings were accepted.

@@ -99,11 +99,13 @@ func (c *Checker) recallError(in *launcher.Installed, recalls []recalls.Finding)
 
 	g := in.Project.Flag()
 
-	return e.WithHint("%s", strings.Join(append(steps,
+	steps = append(steps,
 		"see what it did: mcpm log "+in.Name.String(),
 		"switch to a version that is not affected: mcpm audit"+g+" --fix",
 		"or remove it: mcpm uninstall"+g+" "+in.Name.String(),
-	), "\n"))
+	)
+
+	return e.WithHint("%s", strings.Join(append(steps, c.howToOverrule(in.Project, recalls)...), "\n"))
 }
 
 // manifestOf returns the stored manifest of a server, or else what the lockfile knows of it.

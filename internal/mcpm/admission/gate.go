@@ -15,8 +15,6 @@ import (
 )
 
 const (
-	startWait   = 250 * time.Millisecond // startWait says how long a start waits for the daily list; after that, it arrives in the background.
-	requestTime = 30 * time.Second
 	releaseWait = 3 * time.Second // releaseWait says how long a refusal waits to learn whether the recall was lifted.
 	askEvery    = time.Minute     // askEvery says how often a running server checks whether a request is due.
 
@@ -65,8 +63,8 @@ func (g *Gate) Close() {
 	g.work.Wait()
 }
 
-// Admit returns an error with the explanation if a server is recalled or forbidden, and warns of its vulnerabilities. Once a day,
-// it first asks the hub, but does not wait for a slow one.
+// Admit returns an error with the explanation if a server is recalled or forbidden, and warns of its vulnerabilities. If a request
+// is due, it first asks the hub, but does not wait for a slow one.
 func (g *Gate) Admit(in *launcher.Installed) error {
 	refusal := g.admitManaged(in)
 
@@ -90,7 +88,7 @@ func (g *Gate) Admit(in *launcher.Installed) error {
 	}
 
 	hubs := g.trackHubs(auditor, in)
-	fresh := g.requestDueLists(startWait)
+	fresh := g.requestDueLists(recalls.StartWait)
 
 	if g.refreshIfRecalled(refusal, hubs) {
 		auditor.Close()
@@ -248,23 +246,16 @@ func (g *Gate) startRequest(cache recalls.Cache) bool {
 
 	before := cache.State()
 	if !before.Due(now) {
-		return before.Slow && !before.Answered && now.Sub(before.Asked).Abs() < startWait
-	}
-
-	r, err := g.checker.Remote(cache.URL)
-	if err != nil {
-		return false
+		return before.Slow && !before.Answered && now.Sub(before.Asked).Abs() < recalls.StartWait
 	}
 
 	// The attempt is stored first, so that a hub that hangs is not asked at every start.
-	err = cache.Change(func(s *recalls.State) error {
+	err := cache.Change(func(s *recalls.State) error {
 		if !s.Due(now) {
 			return errNotDue
 		}
 
-		s.Asked = now
-		s.Answered = false
-		s.Slow = true
+		s.BeginPoll(now)
 
 		return nil
 	})
@@ -272,18 +263,15 @@ func (g *Gate) startRequest(cache recalls.Cache) bool {
 		return errors.Is(err, errNotDue) && !before.Slow
 	}
 
+	// The first list, and that of a hub that wants to be asked at every start, should not have to wait for another process.
+	apart := g.checker.PollApart != nil && before.HasList() && before.List.Interval > 0
+
 	g.work.Go(func() {
-		ctx, cancel := context.WithTimeout(g.ctx, requestTime)
-		defer cancel()
+		if apart && g.checker.PollApart(g.ctx, cache.URL) == nil {
+			return
+		}
 
-		began := time.Now()
-		err := r.Refresh(ctx)
-
-		_ = cache.Change(func(s *recalls.State) error { // If the outcome cannot be stored, the hub is just asked again sooner.
-			s.Answered = err == nil || core.KindOf(err) == core.NotFound
-			s.Slow = ctx.Err() != nil || time.Since(began) > startWait
-			return nil
-		})
+		_ = g.checker.Poll(g.ctx, cache.URL) // The request stays unanswered, so it is repeated soon.
 	})
 
 	return !before.Slow
@@ -314,7 +302,7 @@ func (g *Gate) Watch(in *launcher.Installed, stop func(error)) {
 	g.work.Go(func() {
 		seen := ""
 
-		for pause := startWait; core.Sleep(g.ctx, pause) == nil; pause = WatchEvery {
+		for pause := recalls.StartWait; core.Sleep(g.ctx, pause) == nil; pause = WatchEvery {
 			stamp := g.Stamp()
 			if stamp == seen {
 				continue

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
@@ -23,6 +24,8 @@ type Known struct {
 	StaleReasons []string // StaleReasons says why recalls may be missing.
 
 	servers Servers
+	project store.Project
+	checker *Checker
 }
 
 // Look asks the hubs of some servers for recalls, unless --offline is set, and compares the servers with what this machine then
@@ -34,7 +37,7 @@ func (c *Checker) Look(ctx context.Context, p store.Project, servers Servers) (*
 	}
 	defer auditor.Close()
 
-	known := &Known{servers: servers}
+	known := &Known{servers: servers, project: p, checker: c}
 	hubs := HubsOf(auditor, servers)
 
 	if auditor.Exceptions, err = recalls.ReadExceptions(c.Machine, p, c.Now()); err != nil {
@@ -126,7 +129,9 @@ func (k *Known) Refuse(hint string) error {
 		issues = append(issues, core.Issue{Message: "also         " + Sentence(&recalls[1+i])})
 	}
 
-	return core.Errorf(RecalledKind, "%s", Sentence(&recalls[0])).WithIssues(issues).WithHint("%s", hint)
+	steps := append([]string{hint}, k.checker.howToOverrule(k.project, recalls)...)
+
+	return core.Errorf(RecalledKind, "%s", Sentence(&recalls[0])).WithIssues(issues).WithHint("%s", strings.Join(steps, "\n"))
 }
 
 // Admit implements launcher.Recalls for the servers that Look was given. It refuses all others.

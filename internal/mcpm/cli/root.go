@@ -319,6 +319,8 @@ func addCommands(root *cobra.Command, a *app.App) {
 		newCompletion(a),
 	)
 
+	root.AddCommand(securitycmd.NewPoll(a))
+
 	// info, link --remove, and --version do the jobs of these. They stay for scripts, but help, hints, and the manual omit them.
 	for _, c := range []*cobra.Command{browsecmd.NewWhy(a), browsecmd.NewOpen(a), publishcmd.NewUnlink(a), newVersion(a)} {
 		c.Hidden = true

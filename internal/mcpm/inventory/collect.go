@@ -88,7 +88,9 @@ func (c *collector) addProject(p store.Project, off hostconfig.Disabled) {
 			c.gap("the locked packages of %s are damaged", s.Name)
 		}
 
-		for _, one := range packages {
+		packed, _ := recalls.PackedIn(c.Home, locked) // A bundle that is missing or damaged does not run.
+
+		for _, one := range append(packages, packed...) {
 			if line := one.Ecosystem + " " + one.Name + " " + one.Version; len(strings.Fields(line)) == 3 && !strings.Contains(one.Version, "/") {
 				s.Packages = append(s.Packages, line)
 			}

@@ -24,6 +24,7 @@ type Finding struct {
 	Path    []string // Path holds the packages that lead to it, and its own name.
 	Lost    bool     // The hub no longer lists this recall of a server, but has not lifted it.
 
+	Remedy    osv.Remedy
 	Exception *findings.Exception // Exception accepts the finding, unless it has expired. It may be nil.
 }
 
@@ -175,8 +176,14 @@ type Result struct {
 	OfHub     bool           // OfHub means that a hub's advisories apply to the server itself.
 	Unchecked map[string]int // Unchecked counts, by ecosystem, the packages for which no complete database exists.
 	Opaque    bool           // The server has an image or an archive, whose content is not in the lockfile.
+	Unread    error          // Unread says why the packages that are packed into the bundle are unknown.
 	Unordered []string       // Unordered holds the packages that have advisories, and a version that cannot be compared with them.
 	AsOf      time.Time      // AsOf is the date of the oldest database that its packages were compared with.
+}
+
+// Partial reports whether the server or one of its packages could not be compared with advisories.
+func (r *Result) Partial() bool {
+	return !r.Listed || len(r.Unchecked) > 0 || len(r.Unordered) > 0 || r.Unread != nil
 }
 
 // Recalls returns the findings that stop the server.
@@ -210,6 +217,15 @@ func (a *Auditor) Check(id core.Name, e *store.Locked) (*Result, error) {
 		}
 	}
 
+	if len(r.Findings) > 0 {
+		upgrades := osv.UpgradesFrom(e.Version, a.AboutServer(id, e))
+		for i := range r.Findings {
+			r.Findings[i].Remedy = upgrades.For(&r.Findings[i].Record)
+		}
+	}
+
+	seen := map[[4]string]bool{}
+
 	for i := range e.Artifacts {
 		art := &e.Artifacts[i]
 		r.Opaque = r.Opaque || hasUnlistedPackages(art)
@@ -223,8 +239,12 @@ func (a *Auditor) Check(id core.Name, e *store.Locked) (*Result, error) {
 			failed = core.Errorf(core.Integrity, "the locked packages of %s are damaged", id).WithHint("restore mcpm-lock.json from version control")
 		}
 
-		a.checkTree(r, t, ecosystems[art.Type], ofPackages, Finding{Server: id, Locked: e})
+		a.checkTree(r, t, ofPackages, Finding{Server: id, Locked: e}, seen)
 	}
+
+	packed, err := PackedIn(a.Home, e)
+	r.Unread = err
+	a.checkTree(r, &tree{packages: packed}, ofPackages, Finding{Server: id, Locked: e}, seen)
 
 	for _, url := range ofPackages {
 		failed = cmp.Or(failed, a.source(url).err)
@@ -253,22 +273,27 @@ func urgency(f *Finding) int {
 	return f.Risk().Rank()
 }
 
-func (a *Auditor) checkTree(r *Result, t *tree, ecosystem string, hubs []string, about Finding) {
+// checkTree adds the findings about some packages. seen has those that the result has already.
+func (a *Auditor) checkTree(r *Result, t *tree, hubs []string, about Finding, seen map[[4]string]bool) {
 	r.Packages += len(t.packages)
 
-	ofHubs := a.newestDatabaseDate(hubs, ecosystem)
-	seen := map[[3]string]bool{}
+	ofHubs := map[string]time.Time{}
 
 	for i := range t.packages {
 		p := &t.packages[i]
 
-		date := ofHubs
+		date, known := ofHubs[p.Ecosystem]
+		if !known {
+			date = a.newestDatabaseDate(hubs, p.Ecosystem)
+			ofHubs[p.Ecosystem] = date
+		}
+
 		if answered := a.osvAnsweredAt(p); answered.After(date) {
 			date = answered
 		}
 
 		if date.IsZero() {
-			r.Unchecked[ecosystem]++
+			r.Unchecked[p.Ecosystem]++
 		} else if r.AsOf.IsZero() || date.Before(r.AsOf) {
 			r.AsOf = date
 		}
@@ -281,9 +306,17 @@ func (a *Auditor) checkTree(r *Result, t *tree, ecosystem string, hubs []string,
 			}
 		}
 
-		for _, record := range osv.Affecting(records, p.Version) {
-			if key := [3]string{p.Name, p.Version, record.ID}; !seen[key] {
+		affecting := osv.Affecting(records, p.Version)
+		if len(affecting) == 0 {
+			continue
+		}
+
+		upgrades := osv.UpgradesFrom(p.Version, records)
+
+		for _, record := range affecting {
+			if key := [4]string{p.Ecosystem, p.Name, p.Version, record.ID}; !seen[key] {
 				seen[key] = true
+				about.Remedy = upgrades.For(&record)
 				about.Record = record
 				about.Package = p
 				about.Path = t.pathTo(p)

@@ -28,12 +28,6 @@ const (
 	databaseFile = "osv.db"
 )
 
-// Times between requests.
-const (
-	daily      = 24 * time.Hour
-	retryAfter = 10 * time.Minute
-)
-
 // Cache is what this machine has from one hub.
 type Cache struct {
 	URL string
@@ -60,10 +54,11 @@ type State struct {
 	Refused string          `json:"refused,omitempty"` // Refused says why the last list was not accepted.
 	Copies  map[string]Copy `json:"copies,omitempty"`  // Copies is indexed by file.
 
-	// The last request before the start of a server.
+	// The last regular request, which all processes of this machine share.
 	Asked    time.Time `json:"asked,omitzero"`
 	Answered bool      `json:"answered,omitempty"`
-	Slow     bool      `json:"slow,omitempty"` // The last request took too long to wait for, or is still open.
+	Slow     bool      `json:"slow,omitempty"`   // The last request took too long to wait for, or is still open.
+	Jitter   float64   `json:"jitter,omitempty"` // Jitter is the part of the interval by which the next request is early.
 }
 
 // Copy is a downloaded database.
@@ -107,20 +102,6 @@ func writeError(err error) error {
 
 // HasList reports whether a list of recalls was ever accepted.
 func (s *State) HasList() bool { return s.List.Serial > 0 }
-
-// Due reports whether the start of a server should ask the hub.
-func (s *State) Due(now time.Time) bool {
-	interval := daily
-	if s.HasList() {
-		interval = time.Duration(min(max(s.List.Interval, 0), int(daily.Seconds()))) * time.Second
-	}
-
-	if !s.Answered {
-		interval = min(interval, retryAfter)
-	}
-
-	return now.Sub(s.Asked) >= interval || s.Asked.Sub(now) > time.Minute // The clock may have been set back.
-}
 
 // StaleReason says why recalls of the hub may be missing, or returns "".
 func (k Cache) StaleReason(now time.Time) string {

@@ -69,7 +69,8 @@ func (f *Finding) Label() string {
 	return osv.Label(f.Package.Ecosystem, f.Package.Name, f.Package.Version)
 }
 
-func (f *Finding) coveredBy(e *findings.Exception) bool {
+// CoveredBy reports whether an exception is about the finding, whatever its expiry.
+func (f *Finding) CoveredBy(e *findings.Exception) bool {
 	return e.CoversAdvisory(f.Server.String(), f.Label(), f.Names(), f.Recalls()) ||
 		e.CoversAdvisory(f.Locked.Of(f.Server).String(), f.Label(), f.Names(), f.Recalls())
 }
@@ -84,7 +85,7 @@ func (a *Auditor) accept(r *Result, hubs []string) {
 
 	for _, f := range r.Findings {
 		for i := range a.Exceptions {
-			if e := &a.Exceptions[i]; f.coveredBy(e) && (f.Exception == nil || f.Exception.Expired(a.Now())) {
+			if e := &a.Exceptions[i]; f.CoveredBy(e) && (f.Exception == nil || f.Exception.Expired(a.Now())) {
 				f.Exception = e
 			}
 		}
@@ -120,7 +121,7 @@ func (a *Auditor) acceptedByHubs(f *Finding, hubs []string) (accepted *findings.
 
 		i := slices.IndexFunc(s.state.List.Exceptions, func(e osv.Exception) bool {
 			mine := len(e.For) == 0 || slices.Contains(e.For, f.Locked.Of(f.Server).String()) || slices.Contains(e.For, osv.SealedName(f.Locked.Manifest))
-			return mine && !e.Expired(a.Now()) && f.coveredBy(&e.Exception)
+			return mine && !e.Expired(a.Now()) && f.CoveredBy(&e.Exception)
 		})
 		if i < 0 {
 			return nil

@@ -1,6 +1,7 @@
 package recalls
 
 import (
+	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -44,5 +45,10 @@ func (l Local) Admit(in *launcher.Installed) error {
 		return nil
 	}
 
-	return store.Refused("it was recalled: %s", found[0].Title()).WithHint("see %s", found[0].Page())
+	steps := []string{"see " + found[0].Page()}
+	if h, err := l.Machine.Home(); err == nil {
+		steps = append(steps, HowToAccept(h, in.Project, &found[0], l.Now())...)
+	}
+
+	return store.Refused("it was recalled: %s", found[0].Title()).WithHint("%s", strings.Join(steps, "\n"))
 }

@@ -74,11 +74,12 @@ func skimLockfile(data []byte) *store.Lockfile {
 	return lock
 }
 
-// Package is a locked npm or PyPI package.
+// Package is a locked npm or PyPI package, or one that is packed into a bundle.
 type Package struct {
 	Ecosystem string `json:"ecosystem"`
 	Name      string `json:"name"`
 	Version   string `json:"version"`
+	PackedAt  string `json:"packedAt,omitempty"` // PackedAt is its path in the bundle.
 
 	key string
 	raw []byte
@@ -182,6 +183,10 @@ func readPackage(s *skimmer, ecosystem, key string) Package {
 
 // pathTo returns the shortest chain of packages that leads to one. Lockfiles do not say which PyPI package needs which.
 func (t *tree) pathTo(p *Package) []string {
+	if p.PackedAt != "" {
+		return packedPath(p)
+	}
+
 	if p.Ecosystem != osv.NPM || p.key == "" {
 		if t.needs != nil || osv.Key(p.Ecosystem, p.Name) == osv.Key(p.Ecosystem, t.name) {
 			return []string{p.Name}

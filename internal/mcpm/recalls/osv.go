@@ -63,10 +63,10 @@ func (k Cache) asked() map[string]time.Time {
 	return all
 }
 
-// AskOSV sends the names and versions of the locked packages to OSV, and keeps its answers. With allVersions, it also gets the
+// AskOSV sends the names and versions of the servers' packages to OSV, and keeps its answers. It also gets the
 // advisories about other versions of affected packages, which a fix must avoid. It keeps nothing unless all answers arrive.
-func AskOSV(ctx context.Context, h store.Home, c *webapi.Client, servers map[core.Name]*store.Locked, allVersions bool, now time.Time) error {
-	queries := queriesFor(servers)
+func AskOSV(ctx context.Context, h store.Home, c *webapi.Client, servers map[core.Name]*store.Locked, now time.Time) error {
+	queries := queriesFor(h, servers)
 	if len(queries) == 0 {
 		return nil
 	}
@@ -76,23 +76,21 @@ func AskOSV(ctx context.Context, h store.Home, c *webapi.Client, servers map[cor
 		return err
 	}
 
-	if allVersions {
-		var wider []query
+	var wider []query
 
-		for q := range hits {
-			q.Version = ""
-			if !slices.Contains(wider, q) {
-				wider = append(wider, q)
-			}
+	for q := range hits {
+		q.Version = ""
+		if !slices.Contains(wider, q) {
+			wider = append(wider, q)
 		}
-
-		more, err := queryAll(ctx, c, wider)
-		if err != nil {
-			return err
-		}
-
-		maps.Copy(hits, more)
 	}
+
+	more, err := queryAll(ctx, c, wider)
+	if err != nil {
+		return err
+	}
+
+	maps.Copy(hits, more)
 
 	entries, err := downloadAdvisories(ctx, c, hits)
 	if err != nil {
@@ -104,21 +102,17 @@ func AskOSV(ctx context.Context, h store.Home, c *webapi.Client, servers map[cor
 	return k.Change(func(*State) error { return k.keepAnswers(queries, recordsOf(hits, entries), now) })
 }
 
-func queriesFor(servers map[core.Name]*store.Locked) (queries []query) {
+func queriesFor(h store.Home, servers map[core.Name]*store.Locked) (queries []query) {
 	seen := map[query]bool{}
 
 	for _, id := range slices.Sorted(maps.Keys(servers)) {
-		for _, art := range servers[id].Artifacts {
-			if ecosystems[art.Type] == "" {
-				continue
-			}
+		locked, _ := PackagesOf(servers[id]) // Check reports packages that cannot be read.
+		packed, _ := PackedIn(h, servers[id])
 
-			t, _ := treeOf(&art) // Check reports a damaged tree.
-			for i := range t.packages {
-				if q := queryOf(&t.packages[i]); q.Version != "" && !seen[q] {
-					seen[q] = true
-					queries = append(queries, q)
-				}
+		for _, p := range append(locked, packed...) {
+			if q := queryOf(&p); q.Version != "" && !seen[q] {
+				seen[q] = true
+				queries = append(queries, q)
 			}
 		}
 	}

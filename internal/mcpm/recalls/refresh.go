@@ -34,7 +34,10 @@ type Remote struct {
 
 // Refresh downloads the list of recalls if it has changed. It fails with NotFound if the hub has none, and with Integrity if the
 // list is forged or older than the stored one. After a failure, the stored list stays in force.
-func (r *Remote) Refresh(ctx context.Context) error {
+func (r *Remote) Refresh(ctx context.Context) error { return r.refresh(ctx, false) }
+
+// refresh is Refresh. If cached is set, a shared cache may answer.
+func (r *Remote) refresh(ctx context.Context, cached bool) error {
 	if r.Absent != nil {
 		if err := r.Absent(r.URL); err != nil {
 			return err
@@ -48,7 +51,7 @@ func (r *Remote) Refresh(ctx context.Context) error {
 		serial = 0
 	}
 
-	envelope, err := r.Client.Recalls(ctx, serial)
+	envelope, err := r.Client.Recalls(ctx, serial, cached)
 	if err != nil {
 		return err
 	}
@@ -68,6 +71,10 @@ func (r *Remote) Refresh(ctx context.Context) error {
 
 	if core.KindOf(err) != core.Integrity {
 		return err
+	}
+
+	if cached { // A cache may still have the list before the stored one, which is no attack.
+		return r.refresh(ctx, false)
 	}
 
 	_ = r.Change(func(s *State) error { s.Refused = err.Error(); return nil }) // The refusal is more useful to the caller than a failure to store it.

@@ -23,7 +23,6 @@ type Audit struct {
 	Auditor *recalls.Auditor
 	Hubs    []recalls.Cache
 	OSV     func() (*webapi.Client, error) // OSV is asked if Auditor.WithOSV is set.
-	ForFix  bool                           // ForFix also asks OSV about the other versions of affected packages.
 }
 
 // Update downloads new advisories from the hubs. It returns the most serious reason why some may be missing.
@@ -72,6 +71,8 @@ func (a *Audit) HaveData(stale error) error {
 // Check compares all servers with the downloaded advisories, and lists what it could not compare.
 func (a *Audit) Check(ctx context.Context) (*Result, error) {
 	out := &Result{Scope: a.Project, Omitted: a.Omitted, Servers: len(a.Lock.Servers), Gaps: []string{}}
+	out.partial = a.someMembers || a.Omitted > 0 || len(a.unlocked) > 0
+
 	if err := a.askOSV(ctx, out); err != nil {
 		return nil, err
 	}
@@ -79,7 +80,7 @@ func (a *Audit) Check(ctx context.Context) (*Result, error) {
 	unchecked := map[string]int{}
 	ofHubs := 0
 
-	var unlisted, unordered, unknown, remote []string
+	var unlisted, unordered, unknown, remote, absent []string
 
 	for _, id := range a.Lock.Names() {
 		e := a.Lock.Servers[id]
@@ -93,6 +94,13 @@ func (a *Audit) Check(ctx context.Context) (*Result, error) {
 		out.Packages += r.Packages
 		unordered = append(unordered, r.Unordered...)
 		out.Excepted = append(out.Excepted, r.Accepted...)
+		out.partial = out.partial || r.Partial()
+
+		if core.KindOf(r.Unread) == core.NotFound {
+			absent = append(absent, id.String())
+		} else if r.Unread != nil {
+			out.gap("the packages in the bundle of %s were not checked: %v", id, r.Unread)
+		}
 
 		for ecosystem, n := range r.Unchecked {
 			unchecked[ecosystem] += n
@@ -132,6 +140,7 @@ func (a *Audit) Check(ctx context.Context) (*Result, error) {
 	out.gapAbout(unlisted, "no advisories are known from the hub of %s")
 	out.gapAbout(unknown, "%s not checked: there are no advisories about servers without a hub or packages")
 	out.gapAbout(remote, "%s only checked for advisories about the server itself: the code of a remote server is unknown")
+	out.gapAbout(absent, "%s not checked for packed packages: the bundle is not on this machine; run mcpm install"+a.Project.Flag())
 	out.gapAbout(unordered, "%s not checked: the version cannot be compared with the advisories")
 	out.gapAbout(a.unlocked, "%s not checked: in mcp.json, but not in the lockfile; run mcpm install"+a.Project.Flag())
 
@@ -163,7 +172,7 @@ func (a *Audit) askOSV(ctx context.Context, out *Result) error {
 
 	c, err := a.OSV()
 	if err == nil {
-		err = recalls.AskOSV(ctx, a.Auditor.Home, c, a.Lock.Servers, a.ForFix, a.Checker.Now())
+		err = recalls.AskOSV(ctx, a.Auditor.Home, c, a.Lock.Servers, a.Checker.Now())
 	}
 
 	if err != nil {

@@ -112,7 +112,7 @@ func (a *Audit) FixedServers(out *Result) (inRange, beyond bool) {
 		itself := f.Package == nil || osv.Key(recalls.EcosystemOf(kind), identifier) == osv.Key(f.Package.Ecosystem, f.Package.Name)
 
 		spec, direct := a.Ranges[f.Server]
-		if fix := f.Fix(f.Affected()); itself && direct && fix != "" {
+		if fix := f.Remedy.Version; itself && direct && fix != "" {
 			r, err := semver.ParseRange(spec.Range)
 			fits := err == nil && (r.Tag() != "" || r.Fits(fix, nil))
 			inRange = inRange || fits
@@ -136,7 +136,7 @@ func (a *Audit) Relocks(ctx context.Context, pm *packages.Manager, out *Result) 
 	pm.Builds = nil
 
 	for _, f := range out.Findings {
-		if f.Package == nil || tried[f.Server] || a.Checker.Offline {
+		if f.Package == nil || f.Package.PackedAt != "" || tried[f.Server] || a.Checker.Offline {
 			continue
 		}
 

@@ -31,8 +31,12 @@ type Result struct {
 	Nothing         bool              `json:"nothingChecked"`
 	Opaque          []string          `json:"opaque,omitempty"` // Opaque holds the servers with images or archives.
 
+	UnusedExceptions []UnusedException `json:"unusedExceptions,omitempty"`
+
 	Changes []Change `json:"changes,omitempty"`
 	Fixed   int      `json:"fixed,omitempty"`
+
+	partial bool // partial means that some servers or packages of the scope were not compared.
 }
 
 type vulnerability struct {
@@ -89,7 +93,7 @@ func vulnerabilityOf(f *recalls.Finding) vulnerability {
 		Title:       f.Title(),
 		Malicious:   f.Malicious,
 		Quarantined: f.Quarantined,
-		FixedIn:     f.Fix(f.Affected()),
+		FixedIn:     f.Remedy.Version,
 		URL:         f.Page(),
 		Exception:   f.Exception,
 	}

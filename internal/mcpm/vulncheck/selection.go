@@ -17,7 +17,8 @@ type Selection struct {
 	Ranges  map[core.Name]core.Spec // Ranges has the servers that mcp.json names.
 	Omitted int                     // Omitted counts the development servers that were left out.
 
-	unlocked []string // unlocked holds the servers in mcp.json that the lockfile lacks.
+	unlocked    []string // unlocked holds the servers in mcp.json that the lockfile lacks.
+	someMembers bool     // someMembers means that other members of the workspace were left out.
 }
 
 // Select reads the locked servers of some mcp.json files. It fails with NotFound if they have servers, but none is locked.
@@ -42,6 +43,7 @@ func Select(scope *workspaces.Selection, omitDev bool) (*Selection, error) {
 	}
 
 	s := &Selection{Project: scope.Owner, Lock: lock, Ranges: map[core.Name]core.Spec{}}
+	s.someMembers = len(scope.Selected) < len(scope.All)
 
 	for _, part := range scope.Selected {
 		specs, _, _ := part.Specs() // mcpm install explains invalid ones.

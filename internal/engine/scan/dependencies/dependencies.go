@@ -40,6 +40,7 @@ func Checks(o Options) []findings.Check {
 type match struct {
 	findings.Package
 	record osv.Record
+	remedy osv.Remedy
 }
 
 func (m *match) label() string { return osv.Label(m.Ecosystem, m.Name, m.Version) }
@@ -148,8 +149,10 @@ func (m *match) vulnerability(u use) findings.Finding {
 	f.Message = strings.TrimSpace(fmt.Sprintf("%s (%s): %s. %s", m.label(), m.names(), strings.TrimSuffix(m.record.Title(), "."), u.why))
 
 	f.Advice = "No fixed version is known. Replace " + m.Name + ", or check that the server does not use the affected code."
-	if fix := m.record.Fix(m.Version); fix != "" {
-		f.Advice = "Update " + m.Name + " to " + fix + " or later."
+	if m.remedy.Version != "" {
+		f.Advice = "Update " + m.Name + " to " + m.remedy.Version + " or later."
+	} else if m.remedy.Other != "" {
+		f.Advice = "The fixed version has " + m.remedy.Other + ". Replace " + m.Name + ", or check that the server does not use the affected code."
 	}
 
 	return f
@@ -187,8 +190,12 @@ func (o Options) matches(ctx context.Context, t *findings.Target, all []findings
 			return out, err
 		}
 
-		for _, r := range osv.Affecting(records, p.Version) {
-			out = append(out, match{p, r})
+		if affecting := osv.Affecting(records, p.Version); len(affecting) > 0 {
+			upgrades := osv.UpgradesFrom(p.Version, records)
+
+			for _, r := range affecting {
+				out = append(out, match{p, r, upgrades.For(&r)})
+			}
 		}
 
 		if gap == nil {

@@ -144,7 +144,7 @@ func addAdvisoryFlags(f *pflag.FlagSet) {
 	f.StringSlice("osv-ecosystems", []string{osv.NPM, osv.PyPI, osv.Go, osv.Debian, osv.Alpine}, "ecosystems to download from osv-url")
 	f.Duration("osv-interval", 6*time.Hour, "time between downloads from osv-url")
 	f.StringSlice("advisories-from", nil, "hubs whose advisories and recalls apply to the servers mirrored from them")
-	f.Duration("recall-interval", 24*time.Hour, "time after which mcpm run asks for recalls again, at most 24h; 0 for every start")
+	f.Duration("recall-interval", 10*time.Minute, "time after which a machine with running servers asks for recalls again, at most 24h; 0 for every start")
 }
 
 // Security has the settings for scans.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
 )
 
 // Values of Cache-Control.
@@ -85,10 +86,20 @@ func (p Policy) apply(h http.Header, r *http.Request, status int) {
 }
 
 // isShareable reports whether a response may be shared with other clients. A request for a version's proof is not shared, because
-// the hub counts it as a download.
+// the hub counts it as a download. Nor is one that asks for a fresh answer.
 func isShareable(r *http.Request) bool {
-	return !HasCredentials(r) && core.ViewerOf(r.Context()).Public() && r.Header["Mcpm-Command"] == nil &&
-		(r.URL.RawQuery == "" || !r.URL.Query().Has("proof"))
+	if HasCredentials(r) || !core.ViewerOf(r.Context()).Public() || r.Header["Mcpm-Command"] != nil {
+		return false
+	}
+
+	if r.URL.RawQuery == "" {
+		return true
+	}
+
+	query := r.URL.Query()
+	wantsFresh := r.URL.Path == "/api/v1/recalls" && query.Has(wire.FreshParameter)
+
+	return !query.Has("proof") && !wantsFresh
 }
 
 // lifetime returns the max-age from a handler's Cache-Control header, or the default.

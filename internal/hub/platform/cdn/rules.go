@@ -41,7 +41,7 @@ var routes = compile([]routeGroup{
 	{picture, `/servers/{scope}/{name}/icon /servers/{scope}/{name}/v/*/pictures/*`},
 	{brief, `
 		/api/v1/servers/{ref}/health /api/v1/servers/{ref}/incidents /api/v1/servers/{ref}/versions/*/proof
-		/api/v1/status /api/v1/status/incidents /api/v1/status/sla
+		/api/v1/recalls /api/v1/status /api/v1/status/incidents /api/v1/status/sla
 		/status /status.atom /status/incidents /status/sla /status/sla/* /orgs/*/status /orgs/*/status.atom /orgs/*/status/incidents
 		/orgs/*/status/sla /orgs/*/status/sla/* /v0.1/health /v0.1/ping /v0.1/version /v0/health /v0/ping /v0/version`},
 	{catalog, `

@@ -150,7 +150,7 @@ func (s *Service) announce(ctx context.Context, n *announcement) error {
 // notice returns the message, and what dependents should do.
 func (n *announcement) notice(srv *core.Server, baseURL string) (core.Notice, string) {
 	const (
-		stops   = "mcpm refuses to start these versions once it has the new list of recalls, usually within a day."
+		stops   = "mcpm refuses to start these versions once it has the new list of recalls, usually within 15 minutes."
 		exclude = "Publish a version whose range excludes the affected versions."
 		nothing = "You don't need to do anything."
 	)

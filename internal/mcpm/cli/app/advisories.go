@@ -5,6 +5,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/programs"
 	"github.com/mcphub/mcphub/internal/mcpm/admission"
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 )
@@ -53,7 +54,7 @@ func (a *App) Recalls() recalls.Local { return recalls.Local{Machine: a.Machine(
 
 // Admission returns the checker that refuses recalled servers.
 func (a *App) Admission() *admission.Checker {
-	return &admission.Checker{
+	checker := &admission.Checker{
 		Machine:         a.Machine(),
 		Now:             a.Now,
 		Report:          a.IO,
@@ -64,4 +65,28 @@ func (a *App) Admission() *admission.Checker {
 		ReportInventory: a.ReportInventory,
 		Updated:         &a.advised,
 	}
+
+	if a.Background != nil {
+		checker.PollApart = a.pollApart
+	}
+
+	return checker
+}
+
+// PollCommand is the hidden command that asks a hub for recalls.
+const PollCommand = "_recalls"
+
+func (a *App) pollApart(ctx context.Context, hub string) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*recalls.RequestTime)
+	defer cancel()
+
+	args := []string{PollCommand, "--dir=" + a.Dir}
+	if a.Registry != "" {
+		args = append(args, "--registry="+a.Registry)
+	}
+
+	cmd := programs.Command(ctx, a.Exe, append(args, "--", hub)...)
+	cmd.SysProcAttr = detached()
+
+	return cmd.Run()
 }

@@ -165,7 +165,6 @@ func (o *auditOptions) audit(ctx context.Context, threshold int) error {
 		Auditor:   auditor,
 		Hubs:      admission.HubsOf(auditor, selection.Lock.Servers),
 		OSV:       o.OSV,
-		ForFix:    o.fix,
 	}
 	stale := audit.Update(ctx)
 
@@ -189,6 +188,10 @@ func (o *auditOptions) audit(ctx context.Context, threshold int) error {
 		}
 	}
 
+	if err := audit.AddUnusedExceptions(out); err != nil {
+		return err
+	}
+
 	if err := o.Admission().LogAccepted(out.Excepted); err != nil {
 		return err
 	}
@@ -199,6 +202,7 @@ func (o *auditOptions) audit(ctx context.Context, threshold int) error {
 
 	o.show(out)
 	o.advise(ctx, audit, out)
+	o.adviseException(auditor.Home, out, threshold)
 
 	if o.fix {
 		o.MentionGlobal(selection.Project, "audit")

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 	"github.com/mcphub/mcphub/internal/mcpm/vulncheck"
 )
@@ -13,7 +15,7 @@ import (
 // advise says what to do next. It recommends --fix or --force only for a fix that it has seen. It does not ask a hub for versions,
 // which would tell the hub what is installed.
 func (o *auditOptions) advise(ctx context.Context, audit *vulncheck.Audit, out *vulncheck.Result) {
-	if o.JSON || len(out.Findings) == 0 || o.IO.Verbosity < 0 || (o.fix && o.fixer.DryRun) {
+	if !o.advises() || len(out.Findings) == 0 {
 		return
 	}
 
@@ -53,6 +55,23 @@ func (o *auditOptions) advise(ctx context.Context, audit *vulncheck.Audit, out *
 		}
 
 		o.IO.Notef("This needs another version of %s. To look for one: %s\nTo remove it: %s\n%s", worst.Server, look, remove, otherServersLine(out, worst.Server))
+	}
+}
+
+func (o *auditOptions) advises() bool {
+	dryRun := o.fix && o.fixer.DryRun
+	return !o.JSON && o.IO.Verbosity >= 0 && !dryRun
+}
+
+// adviseException shows the exception that would accept the first finding that fails the audit.
+func (o *auditOptions) adviseException(h store.Home, out *vulncheck.Result, threshold int) {
+	i := slices.IndexFunc(out.Findings, func(f recalls.Finding) bool { return f.Acceptable() && f.Risk().Rank() >= threshold })
+	if !o.advises() || i < 0 {
+		return
+	}
+
+	if lines := recalls.HowToAccept(h, out.Scope, &out.Findings[i], o.Now()); lines != nil {
+		o.IO.Notef("Or, %s\n  %s\n", progress.Clean(lines[0]), progress.Clean(lines[1]))
 	}
 }
 

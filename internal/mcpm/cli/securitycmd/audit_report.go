@@ -1,6 +1,7 @@
 package securitycmd
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -31,8 +32,42 @@ func (o *auditOptions) show(out *vulncheck.Result) {
 	}
 
 	if !o.JSON {
+		o.printUnused(out.UnusedExceptions)
 		o.printSummary(out)
 	}
+}
+
+// printUnused prints the exceptions that no longer do anything. They are all from one file.
+func (o *auditOptions) printUnused(unused []vulncheck.UnusedException) {
+	if len(unused) == 0 {
+		return
+	}
+
+	o.IO.Printf("Unused exceptions in %s:\n", progress.Clean(unused[0].In))
+
+	for _, e := range unused {
+		name := e.ID
+		if limit := cmp.Or(e.Package, e.Server, e.Tool, e.File, e.Host); limit != "" {
+			name += " for " + limit
+		}
+
+		why := "matches nothing in this audit; remove it, unless mcpm scan needs it"
+		if e.Expired {
+			why = "expired on " + e.Until + "; renew or remove it"
+		}
+
+		o.IO.Printf("  %s\n", o.IO.Wrap(progress.Clean(name+" "+why), 4))
+	}
+
+	o.IO.Printf("\n")
+}
+
+func packedNote(p *recalls.Package) string {
+	if p.PackedAt == "" {
+		return ""
+	}
+
+	return " (packed into its bundle)"
 }
 
 // printFindings prints the findings of each server. It writes once, because there can be thousands of lines.
@@ -51,10 +86,7 @@ func (o *auditOptions) printFindings(all []recalls.Finding, accepted bool) {
 		}
 
 		title := f.Title()
-		fix := "no fixed version is known"
-		if version := f.Fix(f.Affected()); version != "" {
-			fix = "fixed in " + version
-		}
+		fix := f.Remedy.String()
 
 		switch {
 		case accepted:
@@ -74,7 +106,7 @@ func (o *auditOptions) printFindings(all []recalls.Finding, accepted bool) {
 
 		if f.Package != nil {
 			line(blank, osv.Label(f.Package.Ecosystem, f.Package.Name, f.Package.Version)+", "+fix)
-			line(blank, strings.Join(vulncheck.PathOf(f), " > "))
+			line(blank, strings.Join(vulncheck.PathOf(f), " > ")+packedNote(f.Package))
 		} else {
 			line(blank, fix)
 		}
