@@ -171,6 +171,7 @@ type Result struct {
 	Findings []Finding // Findings has recalls first, and the others by severity.
 	Accepted []Finding // Accepted has the findings with an exception, which are not among the others.
 	Packages int       // Packages says how many were compared.
+	Packed   int       // Packed says how many of the packages are packed into the bundle.
 
 	Listed    bool           // A list of recalls covers the server, or no hub has the server.
 	OfHub     bool           // OfHub means that a hub's advisories apply to the server itself.
@@ -244,6 +245,7 @@ func (a *Auditor) Check(id core.Name, e *store.Locked) (*Result, error) {
 
 	packed, err := PackedIn(a.Home, e)
 	r.Unread = err
+	r.Packed = len(packed)
 	a.checkTree(r, &tree{packages: packed}, ofPackages, Finding{Server: id, Locked: e}, seen)
 
 	for _, url := range ofPackages {

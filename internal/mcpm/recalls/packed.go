@@ -1,7 +1,6 @@
 package recalls
 
 import (
-	"encoding/json"
 	"path"
 	"path/filepath"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
 // packedEcosystems are those whose packages run from a bundle.
@@ -34,7 +34,7 @@ func PackedIn(h store.Home, e *store.Locked) ([]Package, error) {
 	var packed []Package
 
 	text, err := store.ReadFile(listing, store.MaxLock)
-	if err == nil && json.Unmarshal(text, &packed) == nil {
+	if err == nil && input.Unmarshal(text, &packed) == nil {
 		return packed, nil
 	}
 

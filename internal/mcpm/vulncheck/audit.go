@@ -79,6 +79,7 @@ func (a *Audit) Check(ctx context.Context) (*Result, error) {
 
 	unchecked := map[string]int{}
 	ofHubs := 0
+	lockedPackages := 0
 
 	var unlisted, unordered, unknown, remote, absent []string
 
@@ -92,6 +93,7 @@ func (a *Audit) Check(ctx context.Context) (*Result, error) {
 
 		out.Findings = append(out.Findings, r.Findings...)
 		out.Packages += r.Packages
+		lockedPackages += r.Packages - r.Packed
 		unordered = append(unordered, r.Unordered...)
 		out.Excepted = append(out.Excepted, r.Accepted...)
 		out.partial = out.partial || r.Partial()
@@ -130,7 +132,7 @@ func (a *Audit) Check(ctx context.Context) (*Result, error) {
 	}
 
 	hasServers := out.Servers+a.Omitted > 0
-	serversSuffice := ofHubs > 0 && len(unchecked) == 0
+	serversSuffice := ofHubs > 0 && lockedPackages == 0 // Without a database, packed packages are only a gap.
 	out.Nothing = hasServers && out.Packages == 0 && !serversSuffice
 
 	for _, ecosystem := range slices.Sorted(maps.Keys(unchecked)) {
