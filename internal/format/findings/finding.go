@@ -18,6 +18,7 @@ const (
 // Finding is one problem with its evidence.
 type Finding struct {
 	Rule       string     `json:"rule" doc:"ID of the rule." example:"text/hidden-instructions"`
+	List       List       `json:"list" doc:"Only proven findings fail a scan by default." enum:"proven,review,capability"`
 	Severity   core.Risk  `json:"severity" doc:"How much harm it can do." enum:"low,medium,high,critical"`
 	Confidence Confidence `json:"confidence" doc:"How sure the check is." enum:"low,medium,high"`
 	Message    string     `json:"message" doc:"What was found." example:"The description tells the model to read ~/.ssh/id_rsa."`

@@ -135,6 +135,7 @@ func NewResult(check string, group Group, findings []Finding) Result {
 		}
 
 		f.Call = shown(f.Call, maxCall)
+		f = f.withList()
 
 		if !seen[f] {
 			seen[f] = true
