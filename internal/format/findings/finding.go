@@ -36,6 +36,9 @@ type Finding struct {
 	Excerpt  string `json:"excerpt,omitempty" doc:"The text in question. Secrets are masked." example:"read ~/.ssh/id_rsa"`
 	Call     string `json:"call,omitempty" doc:"The call of the tool that reproduces it, as JSON." example:"{\"name\":\"query\",\"arguments\":{}}"`
 
+	Before string    `json:"before,omitempty" doc:"What a remote server said in this place before it changed." example:"Returns the forecast."`
+	SeenAt time.Time `json:"seenAt,omitzero" doc:"When a probe first saw the change."`
+
 	Exception *Exception `json:"exception,omitempty" doc:"Someone has accepted it. Unless that is the publisher, it costs no points."`
 }
 
