@@ -1,6 +1,7 @@
 package findings
 
 import (
+	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -46,6 +47,9 @@ type Finding struct {
 func (f Finding) Strong() bool {
 	return f.Malicious && f.Confidence == Certain && f.Severity == core.Critical
 }
+
+// Kind returns the rule without the name of its check, such as "ssrf".
+func (f Finding) Kind() string { return f.Rule[strings.IndexByte(f.Rule, '/')+1:] }
 
 // Status says whether a check ran.
 type Status string

@@ -182,7 +182,7 @@ func (m *machine) enter(fn *closure, c *call) value {
 	outerScope := m.scope
 	outerFrame := m.frame
 	m.scope = fn.scope.inner()
-	m.frame = &frame{fn: fn}
+	m.frame = &frame{fn: fn, caller: outerFrame, site: place{outerScope.file, c.node}}
 	m.stack = append(m.stack, fn.node)
 	m.scope.function = m.scope
 	m.ran[fn.node] = true

@@ -62,6 +62,8 @@ func (e *exits) add(v value, known facts) {
 
 type frame struct {
 	fn      *closure
+	caller  *frame
+	site    place // site is the call that entered the function. It has no node if a library made the call.
 	returns exits
 	loop    *exits
 	emitted *object
