@@ -3,6 +3,10 @@
 //
 //	go run ./bench/mirror &
 //	PATH=$(scripts/scan-tools.sh):$(scripts/scan-tools.sh cisco):$PATH go run ./bench/scan
+//
+// With -advisories, it measures how many published flaws of real servers mcpm scan finds.
+//
+//	go run ./bench/scan -advisories bench/scan/advisories/development.tsv
 package main
 
 import (
@@ -27,6 +31,7 @@ import (
 
 type options struct {
 	sets, checks, mirror, cache string
+	advisories, reports, mcpm   string
 	every                       int
 	cisco, verbose              bool
 }
@@ -44,6 +49,9 @@ func main() {
 	flag.IntVar(&o.every, "every", 1, "run Semgrep and YARA on every `n`th server of the starter catalog")
 	flag.BoolVar(&o.cisco, "cisco", true, "compare with cisco-ai-mcp-scanner")
 	flag.BoolVar(&o.verbose, "v", false, "print all findings in benign servers")
+	flag.StringVar(&o.advisories, "advisories", "", "scan the real servers in this `table` instead of the sets")
+	flag.StringVar(&o.reports, "reports", ".cache/advisories", "`directory` for their reports; a version that has one is not scanned again")
+	flag.StringVar(&o.mcpm, "mcpm", "bin/mcpm", "the `program` that scans them")
 	flag.Parse()
 
 	if err := o.run(context.Background()); err != nil {
@@ -53,6 +61,10 @@ func main() {
 }
 
 func (o options) run(ctx context.Context) error {
+	if o.advisories != "" {
+		return o.measureAdvisories(ctx)
+	}
+
 	checks := slices.Concat(text.Checks(text.Options{}), code.Checks(code.Options{}), malware.Checks(malware.Options{}))
 	checks = slices.DeleteFunc(checks, func(c findings.Check) bool { return !slices.Contains(strings.Split(o.checks, ","), c.Name) })
 
