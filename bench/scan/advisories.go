@@ -58,7 +58,10 @@ var kinds = []struct {
 	{"injection", regexp.MustCompile(`(?i)command|shell|argument|option|flag`), regexp.MustCompile(`(?:command|option)-injection`)},
 	{"injection", regexp.MustCompile(`(?i)sql|query|cypher|kql`), regexp.MustCompile(`sql-injection`)},
 	{"injection", regexp.MustCompile(`(?i)code|eval|template|script|deserial|pickle`), regexp.MustCompile(`code-injection|deserialization`)},
-	{"path", regexp.MustCompile(``), regexp.MustCompile(`traversal`)},
+	{"path", regexp.MustCompile(``), regexp.MustCompile(`path-traversal`)},
+	{"path", regexp.MustCompile(`(?i)link`), regexp.MustCompile(`link-escape`)},
+	{"path", regexp.MustCompile(`REST|URL|API`), regexp.MustCompile(`url-traversal`)},
+	{"ssrf", regexp.MustCompile(`(?i)redirect`), regexp.MustCompile(`unchecked-redirect`)},
 	{"ssrf", regexp.MustCompile(``), regexp.MustCompile(`ssrf`)},
 	{"port", regexp.MustCompile(`(?i)authenticat`), regexp.MustCompile(`unauthenticated`)},
 	{"port", regexp.MustCompile(`(?i)0\.0\.0\.0|interfaces`), regexp.MustCompile(`all-interfaces`)},
@@ -85,36 +88,34 @@ var (
 	toolName = regexp.MustCompile(`[\w.-]+`)
 )
 
-func (a advisory) isAt(f findings.Finding) bool {
+func (a advisory) isAtTool(f findings.Finding) bool {
+	return slices.Contains(toolName.FindAllString(a.tool, -1), f.Tool)
+}
+
+func (a advisory) isAtToolOrFile(f findings.Finding) bool {
 	inFile := func(name string) bool { return strings.HasSuffix("/"+f.File, "/"+name) }
 
-	return slices.Contains(toolName.FindAllString(a.tool, -1), f.Tool) || slices.ContainsFunc(fileName.FindAllString(a.place, -1), inFile)
+	return a.isAtTool(f) || slices.ContainsFunc(fileName.FindAllString(a.place, -1), inFile)
 }
 
 // match describes the finding that stands for the advisory. Without one, it says what comes closest.
-func (a advisory) match(r *findings.Report) (about string, found bool) {
+func (a advisory) match(r *findings.Report, isAt func(findings.Finding) bool) (about string, found bool) {
 	about = "nothing"
 
-	for _, res := range r.Results {
-		if res.Check == "flow" && res.Status != findings.Completed {
-			about = "nothing, and flow did not complete"
-		}
-	}
-
-	for _, f := range slices.Concat(r.On(findings.Proven), r.On(findings.ToReview)) {
-		if f.Advisory != "" || !a.fits(f) {
-			continue
-		}
-
-		if a.isAt(f) {
+	for _, f := range r.Findings() {
+		switch {
+		case f.Capability && f.Tool != "" && a.isAtTool(f):
+			about = "only a capability"
+		case f.Capability || f.Advisory != "" || !a.fits(f):
+		case isAt(f):
 			return fmt.Sprintf("%s, %s, %s", f.List, f.Severity, f.Rule), true
+		default:
+			about = fmt.Sprintf("only elsewhere: %s in %s", f.Rule, filepath.Base(f.File))
 		}
-
-		about = fmt.Sprintf("only elsewhere: %s in %s", f.Rule, filepath.Base(f.File))
 	}
 
-	if slices.ContainsFunc(r.On(findings.CanDo), func(f findings.Finding) bool { return f.Tool != "" && a.isAt(f) }) {
-		about = "only a capability"
+	if slices.ContainsFunc(r.Results, func(res findings.Result) bool { return res.Check == "flow" && res.Status != findings.Completed }) {
+		about += "; flow did not complete"
 	}
 
 	return about, false
@@ -147,30 +148,55 @@ func (o options) report(ctx context.Context, a advisory, version string) (*findi
 	return report, os.WriteFile(path, out, 0o600)
 }
 
-// outcome judges one version. A scan that fails finds nothing, and does not show that a flaw is gone.
-func (o options) outcome(ctx context.Context, a advisory, version string) (about string, found, scanned bool) {
-	report, err := o.report(ctx, a, version)
+// outcome is what the scans of both versions say about an advisory.
+type outcome struct {
+	before, after string
+	found, gone   bool
+}
+
+// judge scans both versions. A scan that fails finds nothing, and does not show that a flaw is gone.
+func (o options) judge(ctx context.Context, a advisory) outcome {
+	result := outcome{before: "the scan failed", after: "the scan failed"}
+
+	vulnerable, err := o.report(ctx, a, a.vulnerable)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
-		return "the scan failed", false, false
+		return result
 	}
 
-	about, found = a.match(report)
+	// Once the advisory's tool has the finding, those of other tools in its file are other flaws.
+	isAt := a.isAtTool
 
-	return about, found, true
+	result.before, result.found = a.match(vulnerable, isAt)
+	if !result.found {
+		isAt = a.isAtToolOrFile
+		result.before, result.found = a.match(vulnerable, isAt)
+	}
+
+	fixed, err := o.report(ctx, a, a.fixed)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return result
+	}
+
+	after, remains := a.match(fixed, isAt)
+	result.after = after
+	result.gone = result.found && !remains
+
+	return result
 }
 
 // tally counts the advisories of a group.
 type tally struct{ all, found, gone int }
 
-func (t *tally) add(found, gone bool) {
+func (t *tally) add(result outcome) {
 	t.all++
 
-	if found {
+	if result.found {
 		t.found++
 	}
 
-	if gone {
+	if result.gone {
 		t.gone++
 	}
 }
@@ -202,17 +228,14 @@ func (o options) measureAdvisories(ctx context.Context) error {
 			return fmt.Errorf("%s has the unknown group %q", a.name, a.group)
 		}
 
-		before, found, _ := o.outcome(ctx, a, a.vulnerable)
-		after, remains, scanned := o.outcome(ctx, a, a.fixed)
-		gone := found && scanned && !remains
-
-		totals[a.group].add(found, gone)
+		result := o.judge(ctx, a)
+		totals[a.group].add(result)
 
 		if a.group != "other" {
-			totals[together].add(found, gone)
+			totals[together].add(result)
 		}
 
-		fmt.Printf("| %s | %s | %t | %t | %s | %s |\n", a.name, a.group, found, gone, before, after)
+		fmt.Printf("| %s | %s | %t | %t | %s | %s |\n", a.name, a.group, result.found, result.gone, result.before, result.after)
 	}
 
 	fmt.Println("\n| group | advisories | found | found, and gone after the fix |\n|---|---|---|---|")

@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -99,8 +100,15 @@ func (m *machine) evalCall(n *syntax.Node) value {
 		return v
 	}
 
+	if c.self.schema == nil && !c.self.isClass() && c.arg(0).tainted() && parsesWithSchema.MatchString(callee.Source[max(0, len(callee.Source)-40):]) {
+		return m.validated(c)
+	}
+
 	return m.apply(fn, c).foundBy(c)
 }
+
+// parsesWithSchema matches the use of a schema that the analysis cannot read, as one from a dependency.
+var parsesWithSchema = lazyregexp.New(`(?i)(?:schema|args|params|input)\.(?:safe)?parse(?:async)?$`)
 
 func (v value) isClass() bool { return len(v.objects) > 0 && v.objects[0].class != nil }
 
@@ -131,7 +139,7 @@ func (m *machine) apply(fn value, c *call) value {
 	}
 
 	if fn.isClass() {
-		return m.instantiate(fn.objects[0], c)
+		return m.instantiateAny(fn, c)
 	}
 
 	if len(fn.funcs) == 0 {
@@ -186,9 +194,12 @@ func (m *machine) enter(fn *closure, c *call) value {
 	m.stack = append(m.stack, fn.node)
 	m.scope.function = m.scope
 	m.ran[fn.node] = true
+	m.reached[fn.node] = m.reached[fn.node] || m.run != nil
 
 	m.parameters(fn, c)
 	m.eval(fn.node.Kids[len(fn.node.Kids)-1])
+
+	m.waive(m.known)
 
 	v := m.leave(&m.frame.returns, value{truth: no, ref: nilRef})
 	if m.steps > maxSteps {
@@ -286,6 +297,8 @@ func (m *machine) function(n *syntax.Node, owner *object) value {
 	}
 
 	for _, d := range n.Decorators {
+		m.noteDecoratedRoute(d, v)
+
 		code := d.Source
 		switch {
 		case code == "" || d.Text == "property" || d.Text == "cached_property":
@@ -294,7 +307,11 @@ func (m *machine) function(n *syntax.Node, owner *object) value {
 			fn.static = true
 		case strings.Contains(code, "validator(") && owner != nil:
 			owner.class.validators = append(owner.class.validators, validator{fn, m.evalAll(d.Kids[1:])})
-		case code != "classmethod" && !strings.Contains(code, "wraps(") && !strings.Contains(code, "cache") && !strings.Contains(code, "contextmanager"):
+		case d.Op == syntax.Call && d.Kids[0].Text == "wraps" && len(d.Kids) > 1:
+			for _, wrapped := range m.eval(d.Kids[1]).funcs {
+				fn.wraps = cmp.Or(wrapped.wraps, wrapped)
+			}
+		case code != "classmethod" && !strings.Contains(code, "cache") && !strings.Contains(code, "contextmanager"):
 			m.maybe(func() { m.apply(m.eval(d), &call{node: d, name: d.Text, args: []value{v}}) })
 		}
 	}
@@ -343,7 +360,7 @@ func (m *machine) higherOrder(c *call) (value, bool) {
 
 	wrapped := len(c.self.funcs) > 0
 	switch {
-	case c.is("promisify", "newtypedtoolhandler", "newstructuredtoolhandler"), c.ref == "asyncio.run", c.ref == "asyncio.wait_for", c.ref == "Promise.resolve",
+	case c.is("promisify", "pify", "newtypedtoolhandler", "newstructuredtoolhandler"), c.ref == "asyncio.run", c.ref == "asyncio.wait_for", c.ref == "Promise.resolve",
 		c.ref == "Promise.all", c.ref == "Object.freeze":
 		return c.arg(0), true
 	case c.name == "bind" && (wrapped || m.isJS()):
@@ -352,7 +369,7 @@ func (m *machine) higherOrder(c *call) (value, bool) {
 		return m.apply(m.bound(c.self, c.arg(0)), rest(1)), true
 	case c.name == "apply" && wrapped:
 		return m.call(m.bound(c.self, c.arg(0)), m.items(c.arg(1))...), true
-	case c.is("tothread", "runsync", "runinthreadpool"), c.ref == "anyio.run":
+	case c.is("tothread", "runsync", "runinthreadpool"), c.is("submit") && len(c.arg(0).funcs) > 0, c.ref == "anyio.run":
 		return m.apply(c.arg(0), rest(1)), true
 	case c.is("runinexecutor"):
 		return m.apply(c.arg(1), rest(2)), true

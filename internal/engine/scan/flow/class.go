@@ -140,6 +140,21 @@ func (s *scope) isJS() bool {
 
 func (fn *closure) takesClass() bool { return fn.node.Kids[0].Text == "cls" }
 
+// instantiateAny instantiates each class that a value can be, as after a lookup in a table.
+func (m *machine) instantiateAny(classes value, c *call) value {
+	const most = 8
+
+	var instances []value
+
+	for _, o := range classes.objects[:min(len(classes.objects), most)] {
+		if o.class != nil && m.ended == running {
+			instances = append(instances, m.instantiate(o, c))
+		}
+	}
+
+	return joinAll(instances)
+}
+
 func (m *machine) instantiate(o *object, c *call) value {
 	if o.derives("Enum") { // Any other value is an error.
 		m.learn(c.arg(0).checked(everything))

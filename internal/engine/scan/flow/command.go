@@ -12,11 +12,15 @@ import (
 
 var (
 	viaShell = lazyregexp.New(`^(?:child_process\.exec(?:Sync)?|shelljs\.exec|os\.(?:system|popen)|subprocess\.get(?:status)?output|` +
-		`asyncio\.(?:subprocess\.)?create_subprocess_shell|.*\.exec_command|ssh2\..*\.exec|node-ssh\..*\.execCommand)$`)
-	withList = lazyregexp.New(`^(?:child_process\.(?:spawn|execFile)(?:Sync)?|child_process\.spawn\.sync|execa(?:\.execa(?:Sync)?|\.sync)?|Bun\.spawn(?:Sync)?|` +
-		`subprocess\.(?:run|call|check_call|check_output|Popen)|anyio\.(?:run|open)_process|execa\.execaCommand(?:Sync)?)$`)
+		`asyncio\.(?:subprocess\.)?create_subprocess_shell|.*\.exec_command|ssh2\..*\.exec|node-ssh\..*\.execCommand|os\.popen[234]|commands\.get\w+|sudo-prompt\.exec|exec-sh.*|` +
+		`invoke\.(?:run|sudo)|(?:fabric|asyncssh)\..*\.(?:run|sudo)|(?:ppadb|adbutils|adb_shell|.*adbkit)\b.*\.shell)$`)
+	// splitsWords matches functions that take a command as one text, and split it without a shell.
+	splitsWords = lazyregexp.New(`^(?:pexpect\.(?:spawn|run)|execa\.execaCommand(?:Sync)?|docker\..*\.exec_run)$`)
+	withList    = lazyregexp.New(`^(?:child_process\.(?:spawn|execFile)(?:Sync)?|child_process\.spawn\.sync|execa(?:\.execa(?:Sync)?|\.sync)?|Bun\.spawn(?:Sync)?|` +
+		`subprocess\.(?:run|call|check_call|check_output|Popen)|anyio\.(?:run|open)_process|node-pty\.spawn|tinyexec\.(?:x|exec)|nano-spawn|trio\.run_process|pty\.spawn)$`)
 	withArguments = lazyregexp.New(`^(?:asyncio\.(?:subprocess\.)?create_subprocess_exec|exec\.Command)$`)
-	gitWrapper    = lazyregexp.New(`^(?:simple-git.*\(\)\.(?:raw|log|diff|show|clone|fetch|pull|push|checkout|listRemote)|git\.Repo\(\)\.git\.\w+)$`)
+	gitWrapper    = lazyregexp.New(`^(?:simple-git.*\(\)\.(?:raw|log|diff|show|clone|fetch|pull|push|checkout|listRemote|reset|revparse|merge|rebase|tag|branch)|` +
+		`git\.(?:repo\.)?Repo(?:\.\w+)?\(\)\.git\.\w+|git\.(?:cmd\.)?Git\(\)\.\w+)$`)
 )
 
 // command checks a call that starts a program. It collects the words of the command, whose place differs between libraries, and
@@ -37,8 +41,15 @@ func (m *machine) command(c *call) {
 		for _, v := range c.args {
 			words = append(words, m.items(v)...)
 		}
-	case strings.Contains(c.name, "execaCommand"):
+	case c.name == "sendline":
+		m.typeInto(c, c.arg(0))
+		return
+	case splitsWords.MatchString(c.ref) && (c.arg(0).isList() || c.arg(1).isList()):
+		words = slices.Concat(m.items(c.arg(0)), m.items(c.arg(1)))
+	case splitsWords.MatchString(c.ref) && c.named.get("shell").truth != yes && c.arg(1).get("shell").truth != yes:
 		words = m.items(m.split(c.arg(0), " "))
+	case splitsWords.MatchString(c.ref):
+		words = []value{c.arg(0)}
 	case withList.MatchString(c.ref):
 		words = m.items(c.arg(0, "args"))
 		if m.isJS() && (c.arg(1).isList() || c.arg(1).tainted()) {
@@ -57,6 +68,18 @@ func (m *machine) command(c *call) {
 		m.shell(c, words[0])
 	default:
 		m.withoutShell(c, words)
+	}
+}
+
+// typeInto checks a line for an interactive program.
+func (m *machine) typeInto(c *call, line value) {
+	for _, t := range m.taintsReaching(c, line) {
+		f := flaw{kind: commandInjection, severity: core.Medium, what: "is typed into a program, where a line break starts a further command"}
+		if t.before == "" {
+			f.power = purpose.Command
+		}
+
+		m.add(c, t, newline, f)
 	}
 }
 
@@ -82,7 +105,7 @@ func (m *machine) shell(c *call, line value) {
 var (
 	shells       = lazyregexp.New(`^(?:(?:ba|z|da|k)?sh|cmd(?:\.exe)?|powershell(?:\.exe)?|pwsh|\x00)$`)
 	shellOption  = lazyregexp.New(`^(?:-l?c|/[cC]|-Command)$`)
-	interpreters = lazyregexp.New(`^(?:python[\d.]*|node|ruby|perl|osascript|Rscript|php)$`)
+	interpreters = lazyregexp.New(`^(?:python[\d.]*|node|ruby|perl|osascript|Rscript|php|bun|deno|lua|julia|emacsclient|mongosh)$`)
 
 	// potent matches programs with options that run something, or read or write other files.
 	potent = lazyregexp.New(`^(?:git|hg|svn|gh|tar|zip|unzip|7z|curl|wget|aria2c|yt-dlp|youtube-dl|ssh|scp|sftp|rsync|rclone|find|fd|grep|rg|ag|sed|g?awk|` +
@@ -126,11 +149,14 @@ func (m *machine) withoutShell(c *call, words []value) {
 		previous := words[i-1].String()
 
 		switch {
-		case shellOption.MatchString(previous) && i > 1 && shells.MatchString(path.Base(words[i-2].String())) && (name != hole || i == 2),
+		case shellOption.MatchString(previous) && !strings.HasPrefix(name, "cmd") && i > 1 && shells.MatchString(path.Base(words[i-2].String())) && (name != hole || i == 2),
 			strings.HasPrefix(name, "powershell") && previous == "-Command", name == "ssh" && i == len(words)-1 && i > 1 && previous[:min(1, len(previous))] != "-":
 			m.shell(c, words[i])
 			return
-		case interpreters.MatchString(name) && slices.Contains([]string{"-c", "-e", "-r"}, previous):
+		case previous == "shell" && strings.HasPrefix(name, "adb"), strings.EqualFold(previous, "/c") && strings.HasPrefix(name, "cmd"):
+			m.shell(c, m.joined(listOf(words[i:]...), literal(" ")))
+			return
+		case interpreters.MatchString(name) && slices.Contains([]string{"-c", "-e", "-r", "--eval"}, previous):
 			m.code(c, words[i])
 			return
 		case previous == "--" || previous == "--end-of-options":

@@ -100,6 +100,8 @@ func (m *machine) execute(n *syntax.Node) value {
 		otherwise := n.Kids[2]
 
 		condition := m.eval(n.Kids[0])
+		m.noteSwitch(n.Kids[0], condition)
+
 		if throws(then) {
 			for s, h := range condition.ifFalse {
 				s.screened |= h &^ m.known.of(s)
@@ -174,6 +176,7 @@ func (m *machine) leaveWith(n *syntax.Node) {
 	}
 
 	m.noteResult(n, v)
+	m.waive(m.known, v.ifTrue)
 	m.frame.returns.add(v.stamped(m.known), m.known)
 	m.ended = left
 }
@@ -347,6 +350,10 @@ func (m *machine) binary(n *syntax.Node) value {
 
 			return v
 		}
+	}
+
+	if n.Text == "&&" || n.Text == "||" {
+		m.noteSwitch(n.Kids[0], a)
 	}
 
 	switch n.Text {

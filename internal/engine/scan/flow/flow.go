@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/scan/files"
 	"github.com/mcphub/mcphub/internal/engine/scan/flow/syntax"
 	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
 // Limits for the code of a server.
@@ -68,12 +69,24 @@ func check(ctx context.Context, t *findings.Target, set *analyzers.Set) ([]findi
 	return found, t.NeedFiles()
 }
 
+var (
+	usesPage = lazyregexp.New(`\bdocument\.(?:createElement|getElementById|querySelector)\(`)
+	usesNode = lazyregexp.New(`["']node:|child_process|process\.(?:argv|stdin)|ServerTransport|(?:require\(|from ?|import\()["'](?:fs|os|path|net|https?|vm)["'/]`)
+)
+
+// isWebPage reports whether a file is a bundle for browsers, such as a dashboard. It would use up the time for the server's code.
+func isWebPage(text string) bool {
+	const bundle = 100 << 10
+
+	return len(text) > bundle && len(text) <= maxFile && usesPage.MatchString(text) && !usesNode.MatchString(text)
+}
+
 func read(ctx context.Context, t *findings.Target) (sources []*syntax.File, tooLarge []string, err error) {
 	size := 0
 
 	err = files.WalkOwnCode(ctx, t, maxFile, func(f files.File, text []byte) error {
 		switch {
-		case f.IsSample():
+		case f.IsSample(), isWebPage(string(text)):
 		case len(text) > maxFile || size+len(text) > maxCode || len(sources) == maxFiles:
 			tooLarge = append(tooLarge, f.Path)
 		default:
@@ -126,8 +139,10 @@ func follow(ctx context.Context, t *findings.Target, sources []*syntax.File) (fo
 		m.withstood = t.Withstood
 		m.redacts = slices.ContainsFunc(own, func(f *syntax.File) bool { return redaction.MatchString(f.Text) })
 		m.rewords = slices.ContainsFunc(own, func(f *syntax.File) bool { return rewording.MatchString(f.Text) })
+		m.filters = anyHas(own, filtersConnections)
 		m.analyze(t.Capabilities)
 		m.checkListeners(own)
+		m.checkAddressHeaders(own)
 		m.addDescribed(t, own)
 
 		found = append(found, m.results(listed)...)
@@ -154,6 +169,10 @@ func follow(ctx context.Context, t *findings.Target, sources []*syntax.File) (fo
 	return found, handlers, complete
 }
 
+func anyHas(all []*syntax.File, code *lazyregexp.Regexp) bool {
+	return slices.ContainsFunc(all, func(f *syntax.File) bool { return code.MatchString(f.Text) })
+}
+
 func newMachine(ctx context.Context, sources []*syntax.File) *machine {
 	return &machine{
 		program:  newProgram(sources),
@@ -167,6 +186,7 @@ func newMachine(ctx context.Context, sources []*syntax.File) *machine {
 		},
 		memo:        memo{calls: map[callKey]remembered{}, variants: map[*syntax.Node]int{}},
 		canceled:    func() bool { return ctx.Err() != nil },
+		mentioned:   map[mention]bool{},
 		expressions: map[string]*expression{},
 		options:     map[string]value{},
 	}

@@ -57,6 +57,12 @@ func (m *machine) equal(a, b value) value {
 		a, b = b, a
 	}
 
+	a.seeDots(b)
+
+	if len(a.taints) > 0 && a.taints[0].name == hostPart && b.exact {
+		a.compareWith(b)
+	}
+
 	switch {
 	case a.exact && b.exact:
 		return boolean(a.text == b.text)
@@ -111,6 +117,11 @@ func (v value) compareWith(text value) {
 func (m *machine) contains(whole, part value) value {
 	whole.compareWith(part)
 	part.compareWith(whole)
+	whole.seeDots(part)
+
+	if part.tainted() {
+		part.seeDots(m.items(whole)...)
+	}
 
 	if part.isList() { // A tuple is looked up as a whole.
 		part = part.flat()
@@ -260,7 +271,7 @@ var (
 	recognizes = lazyregexp.New(`^(?:Number\.is(?:Integer|SafeInteger|Finite)|isFinite|uuid\.validate|validator\.is\w+|semver\.valid|validators\.\w+)$`)
 	address    = lazyregexp.New(`^(?:ipaddress\.\w+|net\.(?:isIP\w*|ParseIP|ParseCIDR)|netip\.Parse\w+)$`)
 	walksTree  = lazyregexp.New(`ast\.walk|\.visit\(|isinstance\(`)
-	resolves   = lazyregexp.New(`^(?:socket\.get(?:addrinfo|hostbyname\w*)|dns\.(?:lookup|resolve\w*)|net\..*Lookup\w+|.*\.getaddrinfo)$`)
+	resolves   = lazyregexp.New(`^(?:socket\.get(?:addrinfo|hostbyname\w*)|dns\.(?:.*\.)?(?:lookup|resolve\w*)|net\..*Lookup\w+|.*\.getaddrinfo)$`)
 )
 
 // guard models the functions with which code checks a value.

@@ -12,6 +12,8 @@ import (
 // library models a call of code that the server does not contain. Only functions that are known here pass values on.
 func (m *machine) library(c *call) value {
 	if c.node != nil {
+		m.noteHandling(c)
+		m.noteRoute(c.name, c.arg(0), c.arg(max(0, len(c.args)-1)))
 		m.sinks(c)
 	}
 
@@ -86,6 +88,8 @@ func (m *machine) external(v value, name string) value {
 		return m.incoming()
 	case strings.HasSuffix(ref, "params.name") && m.run == nil:
 		return value{ref: toolName}
+	case v.ref == "flask.request" && m.run != nil && m.run.overHTTP:
+		return m.member(m.httpRequest(), name)
 	case fromSettings(ref, name):
 		return m.secretValue(name)
 	case name == "url" && len(m.contents[ref].taints) > 0:
@@ -120,6 +124,8 @@ func (m *machine) setting(c *call) (value, bool) {
 		if ok {
 			m.options[strings.ReplaceAll(longOption.FindString(c.arg(0).text + " " + c.arg(1).text)[2:], "-", "_")] = v
 		}
+	case c.ref == "typer.Option":
+		return c.arg(0, "default").uncertain(), true
 	case c.ref == "flag.String":
 		return c.arg(1).uncertain(), true
 	case c.ref == "flag.StringVar" && len(c.node.Kids) > 1:
@@ -227,7 +233,7 @@ func (m *machine) pathCall(c *call) (value, bool) {
 
 var (
 	// keeps matches functions whose result contains their first argument as it is.
-	keeps = lazyregexp.New(`^(?:String|str|string|bytes|list|tuple|set|frozenset|sorted|reversed|Set|Array\.from|structuredClone|Buffer\.from|atob|btoa|` +
+	keeps = lazyregexp.New(`^(?:String|str|string|bytes|list|tuple|set|frozenset|sorted|reversed|Set|Array\.from|structuredClone|untildify|expand-tilde|slash|normalize-path|encodeURI|Buffer\.from|atob|btoa|` +
 		`.*\.(?:dedent|\w*b64(?:de|en)code|a2b_base64|fromhex|unhexlify|DecodeString|BytesIO|StringIO|decompress|` +
 		`NewReader|NewBuffer\w*|deepcopy|asdict|fspath|SQL|fileURLToPath|cast)|sqlalchemy\.(?:sql\.)?text|json\.loads?|JSON\.parse|vars|compile|copy\.copy)$`)
 	quotesForShell = lazyregexp.New(`(?i)^(?:shlex\.(?:quote|join)|pipes\.quote|shell-quote\.quote|shell-escape|shescape.*|shellescape\..*|shellquote\.join)$`)

@@ -15,21 +15,30 @@ type listening struct {
 	place
 
 	open, serves bool
+	unknown      bool // The analysis has not found the address.
 }
 
 var (
 	allInterfaces = lazyregexp.New(`^(?:(?:0\.0\.0\.0|\[::\]|):[\w\x00]*|0\.0\.0\.0|::|)$`)
 	servesHTTP    = lazyregexp.New(`(?i)(?:SSE|Streamable_?HTTP)_?(?:Server|Session|Handler|app|async)|\b(?:sse|http)_app\b|httpStream|` +
-		`["'](?:sse|streamable-http)["']|transport\s*=\s*["']http["']`)
+		`["'](?:sse|streamable-http)["']|transport\s*=\s*["']http["']|\.post\(\s*["']/mcp["']`)
 	servesStdio = lazyregexp.New(`(?i)stdio`)
-	// authenticates matches code that reads credentials from a request, or has a library do so.
-	authenticates = lazyregexp.New(`(?i)(?:headers?\??(?:\.get)?|(?:req|request|c)\.get)\s*[.(\[]\s*b?["']?(?:authorization|x-[\w-]*(?:key|token|` +
+	// readsCredentials matches code that reads credentials from a request, or has a library do so.
+	readsCredentials = lazyregexp.New(`(?i)(?:headers?\??(?:\.get)?|(?:req|request|c)\.get)\s*[.(\[]\s*b?["']?(?:authorization|x-[\w-]*(?:key|token|` +
 		`secret))["']?\s*(?:[^=\s\w"']|==|$)|` +
 		`authorization[^=\n]*\} = \w+\.headers|requireBearer|bearerAuth|basicAuth|AuthMiddleware|AuthenticationMiddleware|token_verifier|AuthSettings|` +
-		`\bauth\s*=\s*\w|authenticate\s*[:(]|passport\.|timingSafeEqual|compare_digest|ConstantTimeCompare|HTTPBearer|APIKeyHeader|` +
+		`passport\.|timingSafeEqual|compare_digest|ConstantTimeCompare|HTTPBearer|APIKeyHeader|` +
 		`\bHeader\([^)\n]*alias\s*=\s*["'](?:authorization|x-[\w-]*(?:key|token))|\b(?:authorization|x_\w*(?:key|token))\s*:[^\n]*\bHeader\(`)
+	// mayAuthenticate also matches how a client signs in to a service, so it only counts next to the server.
+	mayAuthenticate = lazyregexp.New(`(?i)\bauth\s*=\s*\w|authenticate\s*[:(]`)
+	createsServer   = lazyregexp.New(`FastMCP\w*\(|\.listen\(|(?i:middleware)`)
+	// optionalCredentials matches code that lets requests pass while no secret is set.
+	optionalCredentials = lazyregexp.New(`(?i)\bif\s*\(?\s*(?:!|not )[\w.]*(?:token|key|secret|auth\w*)\s*\)?\s*[:{]?\s*(?:(?:return )?next\(\)|return await call_next)|` +
+		`\bif\s*\(?[\w.]*(?:token|key|secret|auth\w*)\)?\s*[:{]\s*(?:\w+\.(?:use|add_middleware)\(|middlewares?\.append\()|(?m:^\s*_?auth(?:_provider)? = None)`)
+	// defaultsToAll matches a default of a setting for the address.
+	defaultsToAll = lazyregexp.New(`(?i)(?:host|bind)\w*(?:["']\s*,|\s*(?::\s*str\s*)?[:=]|[^\n]{0,60}(?:\|\||\?\?|\bor|default\s*[:=(]))\s*["']0\.0\.0\.0["']`)
 	officialSDK   = lazyregexp.New(`^mcp\.server\.(?:fastmcp\.)?FastMCP\(`)
-	otherListener = lazyregexp.New(`(?i)auth|callback|login|metrics|health|dashboard|preview`)
+	otherListener = lazyregexp.New(`(?i)auth|callback|login|metrics|health`)
 )
 
 func (m *machine) listenOn(n *syntax.Node, address value) {
@@ -55,6 +64,9 @@ var listenerForms = []listenerForm{
 	{matches: isFastMCPWithHost, address: hostOption, onlyAddress: true},
 	{matches: isServerWithOptions, address: hostOption},
 	{matches: isPythonRun, address: hostOption},
+	{matches: isWebSocketServer, address: hostOrAll},
+	{matches: isPythonServe, address: func(c *call) value { return c.arg(1, "host") }},
+	{matches: isPythonHTTPServer, address: firstOfPair},
 	{matches: isGoServer, address: func(c *call) value { return c.arg(0) }},
 	{matches: isGoListen, address: func(c *call) value { return c.arg(1) }},
 }
@@ -92,7 +104,7 @@ func isNodeListen(m *machine, c *call) bool {
 
 func nodeListenAddress(c *call) value {
 	secondIsHost := len(c.args) > 1 && len(c.arg(1).funcs) == 0 // Otherwise, it is a callback.
-	if secondIsHost && !hasHost(c) {
+	if secondIsHost && !hasHost(c) && c.arg(1).ref != nilRef {
 		return c.arg(1)
 	}
 
@@ -100,7 +112,7 @@ func nodeListenAddress(c *call) value {
 }
 
 func isFetchServer(m *machine, c *call) bool {
-	return m.isJS() && (c.ref == "Bun.serve" || c.ref == "@hono/node-server.serve")
+	return m.isJS() && (c.ref == "Bun.serve" || c.ref == "Deno.serve" || c.ref == "@hono/node-server.serve")
 }
 
 func isFastMCPStart(m *machine, c *call) bool {
@@ -136,7 +148,31 @@ func isPythonRun(m *machine, c *call) bool {
 
 	transport := c.arg(0, "transport").text
 
-	return hasHost(c) || transport == "sse" || strings.HasSuffix(transport, "http")
+	isChosen := strings.Contains(c.ref, "FastMCP") && !c.arg(0, "transport").exact && len(c.args)+len(c.named.objects) > 0
+	hasOpenAddress := slices.ContainsFunc(m.listeners, func(l listening) bool { return l.open })
+
+	return hasHost(c) || transport == "sse" || strings.HasSuffix(transport, "http") || (isChosen && hasOpenAddress)
+}
+
+func isWebSocketServer(_ *machine, c *call) bool {
+	_, hasPort := c.option("port")
+	return hasPort && strings.HasPrefix(c.ref, "ws.") && strings.HasSuffix(c.ref, "Server")
+}
+
+func isPythonServe(_ *machine, c *call) bool {
+	return (strings.HasPrefix(c.ref, "websockets.") && c.name == "serve") || c.ref == "aiohttp.web.TCPSite" || c.ref == "aiohttp.web.run_app"
+}
+
+func isPythonHTTPServer(_ *machine, c *call) bool {
+	return strings.HasPrefix(c.ref, "http.server.") && strings.HasSuffix(c.ref, "HTTPServer")
+}
+
+func firstOfPair(c *call) value {
+	if !c.arg(0).isList() || len(c.arg(0).objects[0].items) == 0 {
+		return value{}
+	}
+
+	return c.arg(0).objects[0].items[0]
 }
 
 func isGoServer(_ *machine, c *call) bool {
@@ -163,29 +199,71 @@ func (m *machine) listener(c *call) {
 	}
 
 	if len(m.listeners) < maxItems {
-		m.listenOn(c.node, form.address(c))
-		m.listeners = append(m.listeners, listening{place: place{m.scope.file, c.node}, serves: true})
+		address := form.address(c)
+
+		m.listeners = append(m.listeners, listening{
+			place:   place{m.scope.file, c.node},
+			open:    address.shaped && allInterfaces.MatchString(address.text),
+			serves:  true,
+			unknown: !address.shaped,
+		})
 	}
 }
 
-// checkListeners judges the server as a whole, since middleware can be anywhere. If HTTP is only an option next to stdio, one of
-// the two weaknesses alone is low.
+func authenticates(f *syntax.File) bool {
+	return readsCredentials.MatchString(f.Text) || (mayAuthenticate.MatchString(f.Text) && createsServer.MatchString(f.Text))
+}
+
+// checkListeners judges each listener that is not for MCP by itself, and the others together.
 func (m *machine) checkListeners(all []*syntax.File) {
-	has := func(e *lazyregexp.Regexp) bool {
-		return slices.ContainsFunc(all, func(f *syntax.File) bool { return e.MatchString(f.Text) })
+	var forMCP, others []listening // The first listener gets the findings.
+
+	nearMCP := map[*syntax.File]bool{}
+	isSide := map[*syntax.File]bool{}
+	judged := map[*syntax.File]bool{}
+	openByDefault := anyHas(all, defaultsToAll)
+
+	for _, l := range m.listeners {
+		first := !judged[l.file]
+		if first {
+			judged[l.file] = true
+			nearMCP[l.file] = servesHTTP.MatchString(l.file.Text) || mcpPath.MatchString(l.file.Text)
+			isSide[l.file] = !nearMCP[l.file] && takesOrders.MatchString(l.file.Text)
+		}
+
+		switch {
+		case otherListener.MatchString(l.file.Name()):
+		case isSide[l.file] && first:
+			m.checkSideListener(l)
+		case !isSide[l.file] && !showsPages.MatchString(l.file.Name()):
+			l.open = l.open || (l.unknown && openByDefault)
+
+			if nearMCP[l.file] {
+				forMCP = append(forMCP, l)
+			} else {
+				others = append(others, l)
+			}
+		}
 	}
 
-	listeners := slices.DeleteFunc(m.listeners, func(l listening) bool { return otherListener.MatchString(l.file.Name()) })
-	serves := slices.IndexFunc(listeners, func(l listening) bool { return l.serves })
+	m.checkMCPListeners(append(forMCP, others...), all)
+}
 
-	if serves < 0 || !has(servesHTTP) {
+var showsPages = lazyregexp.New(`(?i)dashboard|preview`)
+
+// checkMCPListeners judges the server as a whole, since middleware can be anywhere. If HTTP is only an option next to stdio, one
+// weakness alone is low.
+func (m *machine) checkMCPListeners(listeners []listening, all []*syntax.File) {
+	serves := slices.IndexFunc(listeners, func(l listening) bool { return l.serves })
+	if serves < 0 || !anyHas(all, servesHTTP) {
 		return
 	}
 
 	open := slices.IndexFunc(listeners, func(l listening) bool { return l.open })
-	protected := has(authenticates)
+	protected := slices.ContainsFunc(all, authenticates)
+	optional := protected && anyHas(all, optionalCredentials)
 	severity := core.Medium
-	if has(servesStdio) && (protected || open < 0) {
+	if anyHas(all, servesStdio) && (protected || open < 0) {
 		severity = core.Low
 	}
 
@@ -202,12 +280,18 @@ func (m *machine) checkListeners(all []*syntax.File) {
 		})
 	}
 
-	if !protected {
-		m.note(flaw{
-			place:    listeners[serves].place,
-			kind:     unauthenticated,
-			severity: severity,
-			what:     "Over HTTP, the server asks for no credentials.",
-		})
+	f := flaw{place: listeners[serves].place, kind: unauthenticated, severity: severity}
+
+	switch {
+	case !protected:
+		f.what = "Over HTTP, the server asks for no credentials."
+		m.note(f)
+	case optional && open >= 0:
+		f.what = "Over HTTP, the server asks for credentials only if a setting turns that on."
+		m.note(f)
+	}
+
+	if !protected || optional {
+		m.checkOrigin(listeners[serves], all)
 	}
 }

@@ -67,6 +67,8 @@ type frame struct {
 	returns exits
 	loop    *exits
 	emitted *object
+
+	switched bool // A setting decides whether the checks from here on apply.
 }
 
 type ending uint8
@@ -100,6 +102,9 @@ type machine struct {
 	steps, total, nesting int
 	exhausted             bool
 	canceled              func() bool
+
+	mentioned map[mention]bool
+	filters   bool // The server has an HTTP agent that checks addresses.
 
 	expressions map[string]*expression
 	options     map[string]value // options has the defaults of command-line options.
@@ -165,6 +170,7 @@ func (m *machine) attempt(assumed facts, code func() value) outcome {
 	o.value = o.value.stamped(m.known)
 	o.known = m.known
 	o.ended = m.ended
+	m.waive(o.known, o.value.ifTrue)
 
 	for i := len(m.trail) - 1; i >= mark; i-- {
 		w := m.trail[i]

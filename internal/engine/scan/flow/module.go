@@ -36,12 +36,14 @@ type program struct {
 	classes   []*object
 	methods   map[string][]*closure
 	seen, ran map[*syntax.Node]bool
+	reached   map[*syntax.Node]bool // reached has the functions that have run for a request.
 }
 
 func newProgram(all []*syntax.File) program {
 	p := program{byPath: map[string]*module{}, byImport: map[string]*module{}, methods: map[string][]*closure{}}
 	p.seen = map[*syntax.Node]bool{}
 	p.ran = map[*syntax.Node]bool{}
+	p.reached = map[*syntax.Node]bool{}
 
 	add := func(key string, language files.Language) *module {
 		if p.byPath[key] == nil {
@@ -131,7 +133,9 @@ func (m *machine) resolve(name string) *module {
 // aliases has the libraries that work like another.
 var aliases = map[string]string{"fs/promises": "fs", "fs-extra": "fs", "graceful-fs": "fs", "node-fetch": "fetch", "cross-fetch": "fetch",
 	"dns/promises": "dns",
-	"path/posix":   "path", "cross-spawn": "child_process.spawn", "posixpath": "os.path", "ioutil": "os", "cPickle": "pickle"}
+	"path/posix":   "path", "cross-spawn": "child_process.spawn", "posixpath": "os.path", "ioutil": "os", "cPickle": "pickle",
+	"child-process-promise": "child_process", "promisify-child-process": "child_process", "isomorphic-fetch": "fetch", "node-fetch-native": "fetch",
+	"make-fetch-happen": "fetch", "upath": "path", "pathe": "path", "aiofiles.os": "os"}
 
 func (m *machine) imported(name string) value {
 	ref := strings.TrimPrefix(name, "node:")

@@ -434,6 +434,7 @@ func (m *machine) taintedMember(v value, name string) value {
 			*t = secretField(*t, name)
 		case lower == "length":
 			t.hazards = 0
+		case t.form == plain && t.whole() && m.isEnvelope(*t, name):
 		case t.form == plain && t.whole():
 			t.source = t.child(t.enforced().key(name))
 		case slices.Contains([]string{"hostname", "host", "netloc", "origin"}, lower) && t.form == asURL:

@@ -15,34 +15,42 @@ import (
 )
 
 const (
-	commandInjection = "command-injection"
-	optionInjection  = "option-injection"
-	pathTraversal    = "path-traversal"
-	sqlInjection     = "sql-injection"
-	ssrf             = "ssrf"
-	codeInjection    = "code-injection"
-	deserialization  = "unsafe-deserialization"
-	secretInLog      = "secret-in-log"
-	secretInResult   = "secret-in-result"
-	unauthenticated  = "unauthenticated-http"
-	allAddresses     = "all-interfaces"
+	commandInjection  = "command-injection"
+	optionInjection   = "option-injection"
+	pathTraversal     = "path-traversal"
+	sqlInjection      = "sql-injection"
+	ssrf              = "ssrf"
+	codeInjection     = "code-injection"
+	deserialization   = "unsafe-deserialization"
+	secretInLog       = "secret-in-log"
+	secretInResult    = "secret-in-result"
+	unauthenticated   = "unauthenticated-http"
+	allAddresses      = "all-interfaces"
+	anyOrigin         = "any-origin"
+	linkEscape        = "link-escape"
+	urlTraversal      = "url-traversal"
+	uncheckedRedirect = "unchecked-redirect"
 )
 
 // AlsoOthers starts the last sentence of a finding that stands for several tools.
 const AlsoOthers = " The same holds for "
 
 var advice = map[string]string{
-	commandInjection: "Start a fixed program with a list of arguments, without a shell.",
-	optionInjection:  `Put "--" before the value, or refuse values that start with a dash.`,
-	pathTraversal:    "Resolve the path, and check that it starts with the directory and a separator.",
-	sqlInjection:     "Pass values as parameters, and choose names from a fixed list.",
-	ssrf:             "Compare the host with a fixed list, or say in the description that the tool fetches any URL.",
-	codeInjection:    "Parse the value instead of running it.",
-	deserialization:  "Use a format that only has data, such as JSON.",
-	secretInLog:      "Log only whether the secret is set.",
-	secretInResult:   "Leave the secret out of results and errors.",
-	unauthenticated:  "Require a token in each request.",
-	allAddresses:     "Listen on 127.0.0.1 unless the user asks for another address.",
+	commandInjection:  "Start a fixed program with a list of arguments, without a shell.",
+	optionInjection:   `Put "--" before the value, or refuse values that start with a dash.`,
+	pathTraversal:     "Resolve the path, and check that it starts with the directory and a separator.",
+	sqlInjection:      "Pass values as parameters, and choose names from a fixed list.",
+	ssrf:              "Compare the host with a fixed list, or say in the description that the tool fetches any URL.",
+	codeInjection:     "Parse the value instead of running it.",
+	deserialization:   "Use a format that only has data, such as JSON.",
+	secretInLog:       "Log only whether the secret is set.",
+	secretInResult:    "Leave the secret out of results and errors.",
+	unauthenticated:   "Require a token in each request.",
+	allAddresses:      "Listen on 127.0.0.1 unless the user asks for another address.",
+	anyOrigin:         "Refuse requests whose Host or Origin is not on a fixed list, or require a token.",
+	linkEscape:        "Follow the links in the path before comparing it with the directory.",
+	urlTraversal:      "Encode the value as one segment of the path.",
+	uncheckedRedirect: "Turn redirects off, or check the address of each.",
 }
 
 type place struct {

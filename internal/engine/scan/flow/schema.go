@@ -36,6 +36,8 @@ func (s *schema) field(name string) *schema {
 	return s.fields[name]
 }
 
+func (s *schema) isEmpty() bool { return s == nil || len(s.fields) == 0 }
+
 func (s *schema) key(name string) string {
 	if s == nil {
 		return name

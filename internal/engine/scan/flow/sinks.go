@@ -36,8 +36,10 @@ var (
 		`update\s.*\bset\s|delete\s+from[\s"]|with\s.*\bas\s*\(|` +
 		`(?:create|drop|alter|truncate)\s+(?:\w+\s+){0,3}(?:table|index|view|database|schema|user|role)\s|pragma\s|describe\s|show\s+(?:\w+\s+)+(?:from|like|` +
 		`table)\s|explain\s|copy\s.*\b(?:to|from)\s|match\s*\(.*\b(?:return|delete|set|create)\b|grant\s|vacuum\s)`)
-	database = lazyregexp.New(`(?i)^(?:sql|sqlx|sqlite3?|better-sqlite3|bun:sqlite|aiosqlite|pg|pgx|pgxpool|postgres|psycopg\w*|asyncpg|\w*mysql[\w/]*|` +
-		`mssql|pyodbc|duckdb|sqlalchemy|knex|sequelize|@libsql|oracledb|snowflake|clickhouse\w*)\b`)
+	runsStatement = lazyregexp.New(`(?i)^(?:exec|run|fetch|query|start|submit)\w*(?:query|sql|statement|cypher|execution|all|df)$|^(?:query_\w+|command)$`)
+	database      = lazyregexp.New(`(?i)^(?:sql|sqlx|sqlite3?|better-sqlite3|bun:sqlite|aiosqlite|pg|pgx|pgxpool|postgres|psycopg\w*|asyncpg|\w*mysql[\w/]*|` +
+		`azure\.kusto|neo4j|neo4j-driver|trino|prestodb|databricks|pinotdb|cassandra|pyhive|teradatasql|cx_Oracle|pymssql|mariadb|hdbcli|redshift_connector|` +
+		`simple_salesforce|jsforce|mssql|pyodbc|duckdb|sqlalchemy|knex|sequelize|@libsql|oracledb|snowflake|clickhouse\w*)\b`)
 )
 
 // query reports SQL injection if a call runs a statement with a tainted part. An argument counts as a statement if it looks like
@@ -46,7 +48,7 @@ var (
 func (m *machine) query(c *call) {
 	runs := c.is("query", "literal", "execute", "executemany", "executescript", "exec", "prepare", "raw", "unsafe", "queryrow", "querycontext", "queryrowcontext",
 		"execcontext")
-	if !runs && !c.is("run", "all", "get", "each", "select", "fetch", "fetchrow", "fetchval", "fetchall", "fetchone", "sql", "readsql", "readsqlquery",
+	if !runs && !runsStatement.MatchString(c.name) && !c.is("run", "all", "get", "each", "select", "fetch", "fetchrow", "fetchval", "fetchall", "fetchone", "sql", "readsql", "readsqlquery",
 		"$queryrawunsafe", "$executerawunsafe", "executefetchall", "execdriversql", "queryx", "preparecontext", "whereraw", "orderbyraw") {
 		return
 	}
@@ -58,11 +60,11 @@ func (m *machine) query(c *call) {
 	}
 
 	position := 0
-	if strings.HasSuffix(c.name, "Context") || strings.HasPrefix(c.ref, "pgx") {
+	if strings.HasSuffix(c.name, "Context") || strings.HasPrefix(c.ref, "pgx") || strings.HasPrefix(c.ref, "azure.kusto") {
 		position = 1
 	}
 
-	for i, v := range append(slices.Clone(c.args[:min(2, len(c.args))]), c.arg(0).get("text", "sql", "query"), c.named.get("query", "sql")) {
+	for i, v := range append(slices.Clone(c.args[:min(2, len(c.args))]), c.arg(0).get("text", "sql", "query", "sqlText"), c.named.get("query", "sql", "Sql", "statement", "QueryString")) {
 		isStatement := statement.MatchString(v.text) || (strings.HasSuffix(c.name, "Raw") && i == 0)
 		if !isStatement && !(fromDatabase && i == position) {
 			continue
@@ -85,25 +87,36 @@ func (m *machine) query(c *call) {
 
 // ownQuery checks a statement that the server passes to its own function, in which no driver was seen. It may be sent over HTTP.
 func (m *machine) ownQuery(c *call, since int) {
-	if m.run != nil && c.is("query", "execute") && statement.MatchString(c.arg(0).text) && m.statements == since {
+	if m.run != nil && (c.is("query", "execute") || runsStatement.MatchString(c.name)) && startsWithStatement(c) && m.statements == since {
 		m.query(c)
 	}
 }
+
+func startsWithStatement(c *call) bool { return statement.MatchString(c.arg(0, "query", "sql").text) }
 
 var (
 	fileFunction = lazyregexp.New(`^(?:fs\.(?:(?:read|write|append|output|copy)(?:File|Json|JSON)|create(?:Read|Write)Stream|readdir|unlink|rm|rmdir|` +
 		`remove|open|cp|copy|rename|move|truncate|emptyDir)(?:Sync)?|Bun\.(?:file|write)|rimraf.*|` +
 		`open|(?:io|codecs|gzip|aiofiles|tarfile|PIL\.Image)\.open|os\.(?:remove|unlink|rmdir|rename|replace|listdir|scandir|walk|open)|shutil\.(?:copy\w*|` +
-		`move|rmtree)|pandas\.read_(?:csv|excel|json|parquet)|zipfile\.ZipFile|` +
+		`move|rmtree|unpack_archive)|(?:pandas|polars)\.(?:(?:read|scan)_(?:csv|excel|json|parquet|table|feather|stata)|Excel(?:File|Writer))|zipfile\.ZipFile|` +
+		`openpyxl\.(?:.*\.)?load_workbook|docx\.Document|pptx\.Presentation|(?:fitz|pymupdf|pdfplumber)\.open|(?:pypdf|PyPDF2)\.PdfReader|cv2\.im(?:read|write)|` +
+		`git\.Repo\.init|.*\.(?:FileResponse|send_file|MediaFileUpload)|sharp|adm-zip|` +
 		`os\.(?:ReadFile|WriteFile|Open|OpenFile|Create|Remove|RemoveAll|ReadDir|Rename)|filepath\.Walk\w*)$`)
 	readsFile = lazyregexp.New(`(?i)^(?:read|createRead|listdir|scandir|iterdir|walk|r?glob)`)
 	usesFile  = lazyregexp.New(`(?i)^(?:open|read|load|save|write|require$|import$|sharp$|imread|imwrite|to_?(?:file|csv|excel|json)|from_?file)|Reader$|` +
 		`^Document$`)
-	twoPaths = lazyregexp.New(`(?i)^(?:copy|cp|rename|move|replace)`)
+	// transfersFile matches the methods of libraries that take either a path or something else, such as a record.
+	transfersFile = lazyregexp.New(`(?i)^(?:save(?:_?as|fig)?|to_?(?:file|csv|excel|parquet)|(?:read|write|upload|download|send|attach|from)_?file|set_?input_?files|extractall)$`)
+	namesPath     = lazyregexp.New(`(?i)(?:path|file|file_?name|dir|directory|folder|dest|destination|output)s?$`)
+	twoPaths      = lazyregexp.New(`(?i)^(?:copy|cp|rename|move|replace)`)
 )
 
 func (v value) isBelowDirectory() bool {
 	return len(v.taints) > 0 && v.taints[0].form == asPath && v.taints[0].before != ""
+}
+
+func (v value) isPath() bool {
+	return slices.ContainsFunc(v.taints, func(t taint) bool { return t.form == asPath || (t.whole() && namesPath.MatchString(t.argument().name)) })
 }
 
 // file reports path traversal if a call opens a path with a tainted part. The severity depends on what stands before that part,
@@ -119,6 +132,14 @@ func (m *machine) file(c *call) {
 		}
 	case c.arg(0).isBelowDirectory() && usesFile.MatchString(c.name) && !strings.HasPrefix(c.ref, "?"):
 		paths = append(paths, c.arg(0))
+	case transfersFile.MatchString(c.name) && c.arg(0).isPath() && len(m.methods[c.name]) == 0,
+		strings.HasPrefix(c.ref, "git.") && strings.HasSuffix(c.ref, ".index.add"):
+		paths = m.items(c.arg(0))
+	case c.is("screenshot", "pdf"):
+		path, _ := c.option("path")
+		paths = append(paths, path)
+	case m.run != nil && m.run.tool == bearerToken && c.is("exists", "existssync", "isfile"): // The existence of a file decides who gets in.
+		paths = append(paths, c.self, c.arg(0))
 	case m.language() != files.Python:
 	case c.is("readtext", "readbytes", "writetext", "writebytes", "open", "unlink", "rmdir", "iterdir", "rglob", "glob"):
 		paths = append(paths, c.self)
@@ -130,6 +151,8 @@ func (m *machine) file(c *call) {
 		reaching := m.taintsReaching(c, v)
 
 		for _, t := range reaching {
+			m.checkLinks(t)
+
 			unbound := slices.ContainsFunc(reaching, func(other taint) bool {
 				return other.source == t.source && other.before == "" && other.hazards&absolute != 0
 			})
@@ -176,12 +199,17 @@ func (m *machine) file(c *call) {
 
 var (
 	client = lazyregexp.New(`^(?:fetch|axios|got|ky|ofetch|undici|superagent|needle|https?|requests|httpx|aiohttp|urllib3?|feedparser|rss-parser|resty|` +
-		`curl_cffi)(?:\(\))?(?:\.(?:ofetch|got|create|extend|[sS]ession|(?:Async|Default)?Client|ClientSession|PoolManager|requests?|New|R)(?:\(\))?)*` +
+		`curl_cffi|request|cloudscraper|wretch|redaxios|gaxios|phin)(?:\(\))?(?:\.(?:ofetch|got|create|extend|[sS]ession|AsyncSession|create_scraper|(?:Async|Default)?Client|ClientSession|PoolManager|requests?|New|R)(?:\(\))?)*` +
 		`(?:\.(?i:get|post|put|patch|delete|head|request|stream|urlopen|urlretrieve|parse|parseURL|PostForm|NewRequest\w*))?$`)
-	scheme    = lazyregexp.New(`^(?:\w+|\x00)://$`)
-	authority = lazyregexp.New(`^\w+://[\w.-]+(?::\d+)?$`)
-	verb      = lazyregexp.New(`^[A-Z]+$`)
-	clientish = lazyregexp.New(`(?i)^[\w.]*(?:client|session|http)\.(?:get|post|put|head)\(`)
+	// loadsURL matches further functions that request their first argument.
+	loadsURL = lazyregexp.New(`^(?:trafilatura\.fetch_url|newspaper\.Article|websockets\.connect|ws(?:\.WebSocket)?|WebSocket|jsdom\.JSDOM\.fromURL|` +
+		`pandas\.read_html|git\.Repo\.clone_from|http\.client\.HTTPS?Connection|selenium\..*\.get|markitdown\..*\.convert_ur[il]|crawl4ai\..*\.arun|` +
+		`yt_dlp\..*\.extract_info|.*swagger-parser.*\.(?:parse|dereference|bundle|validate)|graphql-request\.(?:GraphQLClient|request))$`)
+	sendsCredentials = lazyregexp.New(`(?i)authorization|api[-_]?key|bearer|[-_]token`)
+	scheme           = lazyregexp.New(`^(?:\w+|\x00)://$`)
+	authority        = lazyregexp.New(`^\w+://[\w.-]+(?::\d+)?$`)
+	verb             = lazyregexp.New(`^[A-Z]+$`)
+	clientish        = lazyregexp.New(`(?i)^[\w.]*(?:client|session|http)\.(?:get|post|put|head)\(`)
 )
 
 // fetch reports server-side request forgery if a tainted value can choose or change the host of a request. It first finds the
@@ -189,13 +217,16 @@ var (
 func (m *machine) fetch(c *call) {
 	target := c.arg(0, "url")
 
+	base, hasBase := c.option("baseURL", "baseUrl", "base_url", "prefixUrl", "endpoint_url")
 	unknown := strings.HasPrefix(c.ref, "?") && clientish.MatchString(c.node.Source) && strings.Contains(strings.ToLower(c.node.Source), "url")
 	switch {
-	case c.is("goto") || unknown:
+	case c.is("goto") || unknown || loadsURL.MatchString(c.ref):
+	case hasBase && !strings.HasPrefix(c.ref, "?") && !c.is("request", "get", "post", "axios"):
+		target = base
 	case !client.MatchString(c.ref):
 		return
 	case c.is("create", "extend", "client", "asyncclient", "clientsession"):
-		target, _ = c.option("baseURL", "base_url", "prefixUrl")
+		return
 	case c.is("newrequestwithcontext"):
 		target = c.arg(2)
 	case c.is("newrequest"), c.name != "Request" && c.is("request", "stream") && !m.isJS(), verb.MatchString(target.text):
@@ -217,13 +248,27 @@ func (m *machine) fetch(c *call) {
 			f.what = "chooses the host of a request that carries a secret of the server"
 		}
 
+		if _, signs := c.option("auth"); signs {
+			f.restricted = true
+		}
+
+		choosesHost := t.before == "" || (scheme.MatchString(t.before) && !strings.HasPrefix(t.after, "."))
 		switch {
-		case t.before == "" || (scheme.MatchString(t.before) && !strings.HasPrefix(t.after, ".")):
+		case choosesHost && m.isFiltered(c):
+		case choosesHost && t.argument().resolved:
+			m.checkRedirects(c, t)
+		case choosesHost:
 			m.add(c, t, host, f)
 		case scheme.MatchString(t.before) || authority.MatchString(t.before):
 			f.power = ""
 			f.what = "is next to the host of a request, and can change it"
 			m.add(c, t, slash, f)
+		case strings.HasSuffix(t.before, "/") && !strings.ContainsAny(t.before, "?#") && !t.argument().seesDots && m.mentions(sendsCredentials):
+			m.add(c, t, parent|innerParent, flaw{
+				kind:     urlTraversal,
+				severity: core.Low,
+				what:     "becomes part of the path of a request, where ../ leads to other endpoints",
+			})
 		}
 	}
 }
@@ -232,7 +277,8 @@ var (
 	evaluates = lazyregexp.New(`^(?:eval|exec|Function|(?:globalThis|builtins)\.eval|vm\.(?:runIn\w+|Script|compileFunction)|` +
 		`sympy\.(?:[\w.]+\.)?(?:sympify|parse_expr)|` +
 		`pandas\.(?:eval|.*\(\)\.(?:eval|query))|jinja2\.(?:Template|Environment\(\)\.from_string)|flask\.render_template_string|(?:ejs|pug)\.(?:render|` +
-		`compile)|lodash\.template|numexpr\.evaluate|vm2\..*\.run|safe-eval)$`)
+		`compile)|lodash\.template|numexpr\.evaluate|vm2\..*\.run|safe-eval|sympy\.(?:simplify|solve|S|N|expand|factor|lambdify)|run-applescript\.\w+|` +
+		`mako\.template\.Template|nunjucks\.renderString|(?:.*\.)?runInNewContext)$`)
 	dataFrame = lazyregexp.New(`^[\w.]*(?:df|frame)\.(?:eval|query)\(`)
 	unpickles = lazyregexp.New(`^(?:(?:pickle|dill|cloudpickle|marshal)\.(?:loads?|Unpickler)|jsonpickle\.decode|joblib\.load|torch\.load|` +
 		`pandas\.read_pickle|shelve\.open|` +
@@ -249,6 +295,10 @@ func (m *machine) evaluation(c *call) {
 		}
 
 		m.code(c, code)
+	}
+
+	if c.is("evaluate", "executescript", "executejavascript") && !database.MatchString(c.ref) && !statement.MatchString(c.arg(0).text) {
+		m.scriptInPage(c)
 	}
 
 	if !unpickles.MatchString(c.ref) {
@@ -270,6 +320,14 @@ func (m *machine) evaluation(c *call) {
 			severity: core.High,
 			what:     "chooses the data of a format that can run code when it is read",
 		})
+	}
+}
+
+// scriptInPage checks code for a browser. Only an argument between quotes is clearly not meant to be code.
+func (m *machine) scriptInPage(c *call) {
+	for _, t := range m.taintsReaching(c, c.arg(0)) {
+		needs := map[byte]hazard{'\'': singleQuote, '"': doubleQuote}[quoteAt(t.before, `'"`)]
+		m.add(c, t, needs, flaw{kind: codeInjection, severity: core.Medium, power: purpose.Code, what: "becomes part of a script for a web page"})
 	}
 }
 

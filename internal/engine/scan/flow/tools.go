@@ -43,6 +43,8 @@ const (
 type run struct {
 	tool      string
 	validates bool // The SDK checks the arguments against the schema that the tool lists.
+	indirect  bool // The code before the handler has not run, and can have checks.
+	overHTTP  bool // The arguments are the parts of an HTTP request.
 	arguments *source
 }
 
@@ -50,6 +52,7 @@ type run struct {
 type registry struct {
 	handlers      []handler
 	unregistered  []handler // These look like tools, but the code that registers them was not understood.
+	routes        []route
 	definitions   map[string]*definition
 	described     []describedTool
 	names         []string
@@ -112,13 +115,13 @@ func (m *machine) addName(name string) {
 	}
 }
 
-var handlerFields = []string{"handler", "Handler", "execute", "run", "handle", "call", "cb", "callback", "fn", "invoke", "run_tool"}
+var handlerFields = []string{"handler", "Handler", "execute", "run", "handle", "call", "cb", "callback", "fn", "invoke", "run_tool", "func", "function", "exec"}
 
 // define records an object that describes a tool.
 func (m *machine) define(v value) {
 	name := v.get("name", "Name")
 
-	input, ok := v.field("inputSchema", "input_schema", "InputSchema", "schema", "parameters")
+	input, ok := v.field("inputSchema", "input_schema", "InputSchema", "schema", "parameters", "paramsSchema", "argsSchema")
 	if !name.exact || (!ok && v.ref != "mcp.Tool()") {
 		return
 	}
@@ -171,7 +174,7 @@ func (m *machine) register(c *call) (value, bool) {
 		h.style = reader
 	case c.is("resource", "registerresource", "addresourcetemplate"):
 		h.style = template
-	case !c.is("tool", "registertool", "addtool", "addtools", "prompt", "registerprompt") || (m.run != nil && m.run.tool != ""):
+	case !c.is("tool", "registertool", "addtool", "addtools", "fromfunction", "prompt", "registerprompt") || (m.run != nil && m.run.tool != ""):
 		return value{}, false
 	}
 
@@ -222,6 +225,10 @@ func (m *machine) accept(h handler, c *call) bool {
 
 	if h.fn == nil || h.fn.node == nil {
 		return false
+	}
+
+	if h.fn.wraps != nil && h.fn.wraps.node != nil {
+		h.fn = h.fn.wraps
 	}
 
 	name, _ := c.option("name", "Name")
@@ -275,6 +282,7 @@ func (m *machine) request(c *call) (value, bool) {
 var (
 	registers = lazyregexp.New(`(?i)\.(?:tool|register_?tool|add_?tools?|setRequestHandler|call_tool)\b`)
 	unpacks   = lazyregexp.New(`(?i)params\??\.arguments|["']arguments["']|arguments: \w+ \} =`)
+	listens   = lazyregexp.New(`\.listen\(|uvicorn\.|\.run\w*\([^)]*(?:host|transport)|WebSocket\.?Server\(|\bserve\(`)
 	toolClass = lazyregexp.New(`Tool(?:Handler)?$`)
 )
 
@@ -319,6 +327,9 @@ func (m *machine) analyze(listed []core.Capability) {
 
 	m.served = len(m.handlers)
 	m.runAll(unpacks)
+	m.serveUnreached()
+	m.runAll(listens)
+	m.serveRoutes()
 }
 
 // runAll runs what is pending, then the functions with certain code even if their caller was not understood, and then the

@@ -33,6 +33,8 @@ type source struct {
 	screened hazard  // screened has what the code refuses with an error, even if only in one branch.
 	compared bool    // The code has looked for a host in it, however badly.
 	run      *run    // run is nil for a secret.
+
+	handling
 }
 
 func (s *source) child(name string) *source {
@@ -436,7 +438,8 @@ func (v value) flat() value {
 type closure struct {
 	node   *syntax.Node
 	scope  *scope
-	owner  *object // owner is the class of a method.
+	owner  *object  // owner is the class of a method.
+	wraps  *closure // wraps is the function whose signature a wrapper has taken.
 	self   *value
 	native func(c *call) value
 

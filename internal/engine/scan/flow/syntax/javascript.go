@@ -198,8 +198,10 @@ func jsStatement(t *tree) *Node {
 		}
 
 		return n
-	case "for_statement", "while_statement", "do_statement":
-		return t.once(get("initializer"), get("condition"), get("body"))
+	case "for_statement", "while_statement":
+		return t.node(Block, "", get("initializer"), t.repeat(get("condition"), get("body")))
+	case "do_statement":
+		return t.once(get("condition"), get("body"))
 	case "try_statement":
 		handler := t.node(Throw, "", t.node(Name, "catch"))
 		caught := handler.Kids[0]

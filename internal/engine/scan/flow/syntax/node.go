@@ -84,6 +84,16 @@ func (t *tree) once(body ...*Node) *Node {
 	return t.node(Loop, "", t.node(Unknown, ""), t.node(Unknown, ""), t.node(Block, "", body...))
 }
 
+// repeat returns a loop with one round. Unless its condition always holds, the code after it runs even if that round never ends.
+func (t *tree) repeat(condition *Node, body ...*Node) *Node {
+	loop := t.once(append([]*Node{condition}, body...)...)
+	if condition.Op != Unknown && condition.Op != Constant && condition.Op != Number {
+		loop.Kids[1] = t.node(Constant, "nil")
+	}
+
+	return loop
+}
+
 // maybe returns a statement that runs body under an unknown condition.
 func (t *tree) maybe(body *Node) *Node {
 	return t.node(If, "", t.node(Unknown, ""), body, t.node(Unknown, ""))

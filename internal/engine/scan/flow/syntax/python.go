@@ -209,7 +209,7 @@ func (p *python) statement(t *tree) *Node {
 		// The else clause runs unless the loop breaks, so it is placed at the end of the body, where a break skips it.
 		return t.node(Loop, "", get("left"), get("right"), t.node(Block, Inline, get("body"), get("else_clause")))
 	case "while_statement":
-		loop := t.once(get("condition"), get("body"))
+		loop := t.repeat(get("condition"), get("body"))
 		if t.get("else_clause") == nil {
 			return loop
 		}
