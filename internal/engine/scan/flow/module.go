@@ -146,8 +146,9 @@ func (m *machine) imported(name string) value {
 	// The name stays for the case that a library and a file of the server have the same one.
 	v := value{ref: cmp.Or(aliases[ref], ref)}
 
+	// Only a package of Python imports from itself. Any other file means a library of the same name.
 	mod := m.resolve(name)
-	if mod == nil || (mod == m.scope.module && !m.isJS()) {
+	if mod == nil || (mod == m.scope.module && !m.isJS() && m.scope.file.Name() != "__init__.py") {
 		return v
 	}
 
