@@ -64,6 +64,32 @@ func (f LatestFacts) Unstartable() bool {
 	return len(f.PackageTypes) > 0 && !slices.ContainsFunc(f.PackageTypes, func(t string) bool { return t != "nuget" && t != "cargo" })
 }
 
+// Counting returns the facts with the numbers of tools, resources, and prompts in a list.
+func (f LatestFacts) Counting(list []Capability) LatestFacts {
+	count := map[CapabilityType]int{}
+	for _, c := range list {
+		count[c.Type]++
+	}
+
+	f.Tools = count[Tool]
+	f.Resources = count[Resource]
+	f.Prompts = count[Prompt]
+
+	return f
+}
+
+// Sighting says how and when a hub saw a running server list its capabilities.
+type Sighting struct {
+	By string    `json:"by" enum:"probe,scan" doc:"What saw the server list them."`
+	At time.Time `json:"at,omitzero" doc:"When. While probes see the same list, this is renewed once a day."`
+}
+
+// Values of Sighting.By.
+const (
+	SeenByProbe = "probe"
+	SeenByScan  = "scan"
+)
+
 // Version is a version of a server. Manifest, ServerJSON and Bundle never change after Submit; the state, its message
 // and the latest flag do.
 type Version struct {
@@ -83,6 +109,7 @@ type Version struct {
 	Readme         string // Readme is Markdown, at most 256 KiB; untrusted.
 	Bundle         *Bundle
 	Capabilities   []Capability // Submit and Version set Capabilities. Lists leave them out.
+	Seen           Sighting     // Seen is set if Capabilities are not only declared. The store never sets it.
 	Facts          LatestFacts
 
 	Latest          bool

@@ -37,6 +37,10 @@ type Summaries interface {
 	// ReleasedAt to what it declares.
 	SetSummary(ctx context.Context, serverID, versionID string, s Summary, ev Event, with ...RecordChange) error
 
+	// SetCapabilities replaces the numbers of a server's tools, resources, and prompts, and its names for CountCapabilities. It leaves
+	// them if the version is no longer the latest. A change of the server's versions may set them to what the latest declares.
+	SetCapabilities(ctx context.Context, serverID, versionID string, list []Capability, ev Event) error
+
 	// SetReception replaces the reception of a server.
 	SetReception(ctx context.Context, serverID string, r Reception, ev Event, with ...RecordChange) error
 }

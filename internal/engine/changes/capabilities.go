@@ -71,8 +71,8 @@ func (l *List) capabilities(old, new []core.Capability, own ...string) {
 			l.added(c, onlyRead)
 		}
 
-		for _, message := range check.NewFindings(before, c) {
-			l.addCapabilityChange(c, Risky, flagged+message)
+		for _, f := range check.NewFindings(before, c) {
+			l.addCapabilityChange(c, Risky, flagged+f.Message)
 		}
 	}
 

@@ -50,8 +50,8 @@ func Tool(old, new json.RawMessage, own ...string) List {
 	before[0].Schema = old
 	now[0].Schema = new
 
-	for _, message := range text.NewComparison(before, now, own...).NewFindings(before[0], now[0]) {
-		l.addCapabilityChange(now[0], Risky, flagged+message)
+	for _, f := range text.NewComparison(before, now, own...).NewFindings(before[0], now[0]) {
+		l.addCapabilityChange(now[0], Risky, flagged+f.Message)
 	}
 
 	if old == nil {
@@ -80,8 +80,8 @@ func Text(subject string, old, new json.RawMessage, own ...string) List {
 	before := []core.Capability{{Type: "text", Schema: old}}
 	now := []core.Capability{{Type: "text", Schema: new}}
 
-	for _, message := range text.NewComparison(before, now, own...).NewFindings(before[0], now[0]) {
-		l.add(Risky, partText, "", "%s %s%s", subject, flagged, message)
+	for _, f := range text.NewComparison(before, now, own...).NewFindings(before[0], now[0]) {
+		l.add(Risky, partText, "", "%s %s%s", subject, flagged, f.Message)
 	}
 
 	if old == nil {

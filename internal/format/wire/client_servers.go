@@ -78,6 +78,14 @@ func (c *Client) Version(ctx context.Context, name, version, command string) (*V
 	return out, c.do(ctx, r, out)
 }
 
+// Capabilities returns the tools, resources, and prompts of a version.
+func (c *Client) Capabilities(ctx context.Context, name, version string) (*ServerCapabilities, error) {
+	r := call{method: http.MethodGet, path: []string{"servers", name, "capabilities"}, query: url.Values{"version": {version}}}
+	out := &ServerCapabilities{}
+
+	return out, c.do(ctx, r, out)
+}
+
 // PutServer sets what is shown about a server, and publishes its first version when a manifest is in it.
 func (c *Client) PutServer(ctx context.Context, name string, in PutServer) (*ServerDetail, error) {
 	out := &ServerDetail{}

@@ -135,7 +135,8 @@ type VersionDetail struct {
 	Version
 	Manifest     json.RawMessage   `json:"manifest" doc:"The mcp.json in canonical form. manifestDigest is the digest of these exact bytes."`
 	ServerJSON   json.RawMessage   `json:"server" doc:"The server.json of the official registry format."`
-	Capabilities []core.Capability `json:"capabilities,omitempty" doc:"Declared tools, resources, and prompts."`
+	Capabilities []core.Capability `json:"capabilities,omitempty" doc:"Tools, resources, and prompts."`
+	Seen         core.Sighting     `json:"capabilitiesSeen,omitzero" doc:"Where the capabilities come from. Missing if they are only declared."`
 	Readme       string            `json:"readme,omitempty" doc:"Markdown written by the publisher. Sanitize it before you show it." example:"# Postgres"`
 	Description  string            `json:"description,omitempty" doc:"Full description of this version." example:"Runs SQL queries on PostgreSQL."`
 	Build        *Build            `json:"build,omitempty" doc:"The CI job that uploaded this version, if a trusted publisher did."`
@@ -184,6 +185,7 @@ func NewVersionDetail(v *core.Version) VersionDetail {
 		Manifest:     v.Manifest,
 		ServerJSON:   v.ServerJSON,
 		Capabilities: v.Capabilities,
+		Seen:         v.Seen,
 		Readme:       v.ShownReadme(),
 		Description:  v.FullText,
 		PublishedBy:  v.Publisher,
@@ -210,9 +212,10 @@ type CapabilityList struct {
 	NextCursor   string                 `json:"nextCursor,omitempty" doc:"Send this as cursor to get the next page. Missing on the last page." example:"eyJ0IjoidG9vbCJ9"`
 }
 
-// ServerCapabilities is what one version declares.
+// ServerCapabilities is what one version offers.
 type ServerCapabilities struct {
 	Name         string            `json:"name" doc:"Server name." example:"@acme/postgres"`
 	Version      string            `json:"version" doc:"Version number." example:"2.3.1"`
-	Capabilities []core.Capability `json:"capabilities" doc:"Declared tools, resources, and prompts."`
+	Capabilities []core.Capability `json:"capabilities" doc:"Tools, resources, and prompts."`
+	Seen         core.Sighting     `json:"capabilitiesSeen,omitzero" doc:"Where the capabilities come from. Missing if they are only declared."`
 }

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"slices"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/moderation"
@@ -154,7 +154,7 @@ func newCase(c *moderation.Case) wire.Case {
 		Status:     string(c.Status),
 		Since:      c.Since.UTC(),
 		Trouble:    c.Trouble,
-		Evidence:   append([]findings.Finding{}, c.Evidence...),
+		Evidence:   orEmpty(slices.Concat(c.Changes, c.Evidence)),
 		Reports:    []wire.CaseReport{},
 		Steps:      []wire.CaseStep{},
 		Appealable: c.Appealable(),

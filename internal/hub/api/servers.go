@@ -51,7 +51,7 @@ func (h *Servers) routes(api *router) {
 	register(api, get("getVersion", "/servers/{id}/versions/{version}", "Get a version and its manifest",
 		"Returns everything that was published with a version, except for its bundle.", http.StatusGone), h.getVersion)
 	register(api, get("listServerCapabilities", "/servers/{id}/capabilities", "List the tools, resources, and prompts of a version",
-		"Returns what the manifest declares. A running server may offer more.", http.StatusGone), h.serverCapabilities)
+		"Returns what probes saw, or else what a scan saw, or else what the manifest declares.", http.StatusGone), h.serverCapabilities)
 	register(api, get("search", "/search", "Search servers",
 		"Finds servers by keywords and by meaning. The text can include filters: `tool:query lang:python license:mit transport:stdio host:cursor publisher:acme`. "+
 			"Separate alternative values with commas."), h.search)
@@ -93,7 +93,7 @@ func (h *Servers) getServer(ctx context.Context, in *ServerRef) (*jsonOut[wire.S
 
 	out := &jsonOut[wire.ServerDetail]{Body: wire.ServerDetail{Server: wire.NewServer(srv)}}
 
-	v, err := h.Registry.VersionOf(ctx, srv, srv.Latest.Version)
+	v, err := h.Registry.VersionWithToolsOf(ctx, srv, srv.Latest.Version)
 	switch {
 	case err == nil:
 		detail := wire.NewVersionDetail(v)
@@ -136,7 +136,7 @@ type versionIn struct {
 }
 
 func (h *Servers) getVersion(ctx context.Context, in *versionIn) (*jsonOut[wire.VersionDetail], error) {
-	v, err := h.Registry.Version(ctx, in.ID, in.Version)
+	v, err := h.Registry.VersionWithTools(ctx, in.ID, in.Version)
 	if err != nil {
 		return nil, err
 	}
@@ -176,7 +176,7 @@ type serverCapabilitiesIn struct {
 }
 
 func (h *Servers) serverCapabilities(ctx context.Context, in *serverCapabilitiesIn) (*jsonOut[wire.ServerCapabilities], error) {
-	v, err := h.Registry.Version(ctx, in.ID, in.Version)
+	v, err := h.Registry.VersionWithTools(ctx, in.ID, in.Version)
 	if err != nil {
 		return nil, err
 	}
@@ -185,6 +185,7 @@ func (h *Servers) serverCapabilities(ctx context.Context, in *serverCapabilities
 		Name:         v.Name.String(),
 		Version:      v.Version,
 		Capabilities: orEmpty(v.Capabilities),
+		Seen:         v.Seen,
 	}}, nil
 }
 

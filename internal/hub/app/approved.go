@@ -18,12 +18,11 @@ func (h *Hub) openApproved(context.Context) error {
 		Notary:    h.Notary,
 		Notifier:  h.Auth,
 		Inbox:     h.Scans.Alerts.Keep,
-		Listed:    h.Profiles.Listed,
 		BaseURL:   h.Scans.Alerts.BaseURL,
 		Now:       Now,
 	}
 	h.Scans.Listed = func(ctx context.Context, v *core.Version, l findings.Listing) error {
-		return errors.Join(h.Profiles.NoteListing(ctx, v, l), h.Approved.Refresh(ctx, v.ServerID))
+		return errors.Join(h.Profiles.NoteListing(ctx, v, l), h.Changes.Scanned(ctx, v), h.Approved.Refresh(ctx, v.ServerID))
 	}
 	h.Approved.AddJobs(h.Jobs)
 	h.Auth.Accounts.AddExport("serverRequests", h.Approved.PersonalData)

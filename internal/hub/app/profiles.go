@@ -29,6 +29,7 @@ func (h *Hub) openProfiles(context.Context) error {
 		}
 	}
 
+	h.Registry.SetTools(h.Profiles.WithTools)
 	h.Profiles.AddJobs(h.Jobs)
 
 	return nil

@@ -75,6 +75,7 @@ func (h *Hub) openSearch(context.Context) error {
 
 	h.rendering = limiter.New(concurrencyLimit(h.Config))
 	c.Limiter = h.rendering
+	c.WithTools = h.Registry.WithTools
 	h.Search = search.New(c)
 	h.Search.AddJobs(h.Jobs)
 

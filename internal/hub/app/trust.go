@@ -157,7 +157,7 @@ func (h *Hub) CheckProvenance(ctx context.Context, s *notary.Service, server, ve
 
 // openChanges starts the change history, which also lets policies check whether an upload violates semantic versioning.
 func (h *Hub) openChanges(context.Context) error {
-	h.Changes = &changelog.Service{Store: h.Store, Now: Now, Changed: h.Registry.Changed}
+	h.Changes = &changelog.Service{Store: h.Store, Now: Now, Changed: h.Registry.Changed, WithTools: h.Registry.WithTools}
 	h.Changes.AddJobs(h.Jobs)
 	h.Registry.Publishing.AddVersionCheck(h.Notary.SemverCheck(h.Changes.Breaks))
 

@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"errors"
 	"net/url"
 	"slices"
 	"strings"
@@ -69,7 +70,7 @@ func (h *Hub) openUptime(context.Context) error {
 		HostGap:      time.Minute / time.Duration(p.HostRate),
 		NetworkCheck: p.NetworkCheck,
 	})
-	h.Uptime.Listed = h.Changes.Listed
+	h.Uptime.Listed = h.noteProbe
 	h.Uptime.AddJobs(h.Jobs)
 
 	h.Status = status.New(status.Config{
@@ -83,6 +84,27 @@ func (h *Hub) openUptime(context.Context) error {
 	h.Status.AddJobs(h.Jobs, c.Role != "worker")
 
 	return nil
+}
+
+// noteProbe passes on the tools and prompts that a probe saw. It leaves out resources, which are often data. The verdict comes
+// first, so that it is right when followers hear of the change.
+func (h *Hub) noteProbe(ctx context.Context, srv *core.Server, entry string, list []core.Capability) error {
+	ctx = core.SeeingAll(ctx)
+	list = slices.DeleteFunc(slices.Clone(list), func(c core.Capability) bool { return c.Type == core.Resource })
+
+	v, err := h.Store.VersionByID(ctx, srv.Latest.VersionID)
+	if err != nil {
+		return err
+	}
+
+	judged := h.Scans.Probed(ctx, v, entry, list)
+
+	isNews, shown := h.Profiles.NoteProbe(ctx, srv, v, list)
+	if isNews && shown == nil {
+		shown = h.Approved.Refresh(ctx, srv.ID)
+	}
+
+	return errors.Join(judged, shown, h.Changes.Listed(ctx, srv, entry, list))
 }
 
 // failingServices translates the problems of this hub for its status page. A hub without its database stores no heartbeat at all.

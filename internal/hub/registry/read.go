@@ -85,6 +85,41 @@ func (s *Service) VersionOf(ctx context.Context, srv *core.Server, version strin
 	return v, nil
 }
 
+// Tools returns a version with the capabilities that the hub saw it offer.
+type Tools func(context.Context, *core.Version) (*core.Version, error)
+
+// SetTools sets the function behind WithTools. Call it before the service is used.
+func (s *Service) SetTools(tools Tools) { s.tools = tools }
+
+// WithTools returns a version with the tools that it really offers. All that shows or compares tools goes through it.
+func (s *Service) WithTools(ctx context.Context, v *core.Version) (*core.Version, error) {
+	if s.tools == nil {
+		return v, nil
+	}
+
+	return s.tools(ctx, v)
+}
+
+// VersionWithTools is like Version, with the tools of WithTools.
+func (s *Service) VersionWithTools(ctx context.Context, ref, version string) (*core.Version, error) {
+	srv, err := s.Server(ctx, ref)
+	if err != nil {
+		return nil, err
+	}
+
+	return s.VersionWithToolsOf(ctx, srv, version)
+}
+
+// VersionWithToolsOf is like VersionWithTools for a server that was already read.
+func (s *Service) VersionWithToolsOf(ctx context.Context, srv *core.Server, version string) (*core.Version, error) {
+	v, err := s.VersionOf(ctx, srv, version)
+	if err != nil {
+		return nil, err
+	}
+
+	return s.WithTools(ctx, v)
+}
+
 func reasonSuffix(message string) string {
 	if message == "" {
 		return ""

@@ -72,6 +72,7 @@ type Service struct {
 	conditions []Condition
 	notifier   core.Notifier
 	inbox      Inbox
+	tools      Tools
 	runner     *jobs.Runner // runner is nil in commands.
 	generation generation
 	names      nameList

@@ -89,9 +89,16 @@ func (s *Service) loadDocuments(ctx context.Context, servers []*core.Server) ([]
 
 	out := make([]core.Document, 0, len(servers))
 	for _, srv := range servers {
-		if v := versions[srv.Latest.VersionID]; v != nil { // A version that was just replaced is missing. A later event indexes it.
-			out = append(out, Document(srv, v))
+		v := versions[srv.Latest.VersionID]
+		if v == nil { // A version that was just replaced is missing. A later event indexes it.
+			continue
 		}
+
+		if v, err = s.withTools(ctx, v); err != nil {
+			return nil, err
+		}
+
+		out = append(out, Document(srv, v))
 	}
 
 	return out, nil

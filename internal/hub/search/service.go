@@ -47,6 +47,9 @@ type Config struct {
 	OnChange   func()           // OnChange is called when results may have changed.
 	Limiter    *limiter.Limiter // Limiter bounds how many searches run at once. It may be nil.
 
+	// WithTools returns a version with the tools that it really offers. It may be nil.
+	WithTools func(context.Context, *core.Version) (*core.Version, error)
+
 	// Sleep waits until d has passed or ctx is done, in which case it returns an error. The default uses the clock.
 	Sleep func(ctx context.Context, d time.Duration) error
 
@@ -57,6 +60,8 @@ type Config struct {
 
 // Service finds servers. Its methods are safe for concurrent use.
 type Service struct {
+	withTools func(context.Context, *core.Version) (*core.Version, error)
+
 	store           Store
 	index           core.Index
 	audiences       *audiences
@@ -102,6 +107,11 @@ func New(c Config) *Service {
 	s.sleep = c.Sleep
 	if s.sleep == nil {
 		s.sleep = core.Sleep //nolint:forbidigo // Tests replace the pause.
+	}
+
+	s.withTools = c.WithTools
+	if s.withTools == nil {
+		s.withTools = func(_ context.Context, v *core.Version) (*core.Version, error) { return v, nil }
 	}
 
 	s.inUse = make(chan struct{})
@@ -213,6 +223,12 @@ func (s *Service) readTexts(ctx context.Context, ids []string) (map[string]versi
 
 	out := make(map[string]versionTexts, len(rows))
 	for id, t := range rows {
+		v, err := s.withTools(ctx, &core.Version{ID: id, Capabilities: t.Capabilities})
+		if err != nil {
+			return nil, err
+		}
+
+		t.Capabilities = v.Capabilities
 		all := []string{t.Readme}
 		inputs := make([][]string, len(t.Capabilities))
 		for i := range t.Capabilities {

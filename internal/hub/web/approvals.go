@@ -126,7 +126,15 @@ func (s *ApprovalPages) compareWith(ctx context.Context, r *http.Request, v *app
 		old = &core.Version{Manifest: []byte("{}")}
 	}
 
-	v.Changes = &compareView{Old: old, New: v.Review.Version}
+	v.Changes = &compareView{}
+	if v.Changes.Old, err = s.Registry.WithTools(ctx, old); err != nil {
+		return err
+	}
+
+	if v.Changes.New, err = s.Registry.WithTools(ctx, v.Review.Version); err != nil {
+		return err
+	}
+
 	if err := v.Changes.fill(); err != nil {
 		return err
 	}

@@ -327,7 +327,7 @@ func (s *CatalogPages) capability(w http.ResponseWriter, r *http.Request) error 
 	for _, hit := range found.Results {
 		srv := hit.Server
 
-		version, err := s.Registry.VersionOf(r.Context(), srv, "latest")
+		version, err := s.Registry.VersionWithToolsOf(r.Context(), srv, "latest")
 		if err != nil {
 			continue // The server was withdrawn in the meantime.
 		}

@@ -75,11 +75,11 @@ func (s *ServerPages) compare(w http.ResponseWriter, r *http.Request) error {
 
 	to = cmp.Or(to, newer.Version)
 	from = cmp.Or(from, older.Version)
-	if v.Old, err = s.Registry.VersionOf(r.Context(), srv, from); err != nil {
+	if v.Old, err = s.Registry.VersionWithToolsOf(r.Context(), srv, from); err != nil {
 		return err
 	}
 
-	if v.New, err = s.Registry.VersionOf(r.Context(), srv, to); err != nil {
+	if v.New, err = s.Registry.VersionWithToolsOf(r.Context(), srv, to); err != nil {
 		return err
 	}
 

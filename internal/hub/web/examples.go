@@ -13,7 +13,7 @@ const quickExamples = 3
 
 // examples returns the publisher's examples, and then those that the hub has added.
 func (v *serverView) examples() []manifest.Example {
-	return slices.Concat(v.Manifest.Examples, v.Profile.Requests, v.Profile.Listing.Examples)
+	return slices.Concat(v.Manifest.Examples, v.Profile.Requests, v.Profile.Examples)
 }
 
 // requests returns the examples for the quick start.

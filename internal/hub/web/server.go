@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/capability"
 	"github.com/mcphub/mcphub/internal/format/wire"
@@ -76,7 +77,7 @@ type serverView struct {
 	Version    *core.Version
 	Manifest   *manifest.Manifest
 	Profile    enrichment.Profile
-	Listed     bool // The capabilities are those that the server listed in a scan.
+	Flagged    []findings.Finding // Flagged has the changes of a remote server. It is only set on the overview.
 	Count      int
 	Versions   []*core.Version // Versions is only set on pages that list versions. The newest comes first, or the highest for a mirrored server.
 	Exact      bool            // Exact reports whether the address names the version.
@@ -164,7 +165,7 @@ func (s *ServerPages) load(w http.ResponseWriter, r *http.Request) (*serverView,
 		return nil, err
 	}
 
-	v.Version, v.Listed = v.Profile.Complete(v.Version), v.Profile.Replaces(v.Version)
+	v.Version = v.Profile.Complete(v.Version)
 
 	if v.Version.Version != srv.Latest.Version {
 		then := manifest.AtVersion(*srv, v.Manifest)
@@ -224,6 +225,10 @@ func (s *ServerPages) server(w http.ResponseWriter, r *http.Request) error {
 			if v.Score, err = s.verdictOf(r.Context(), v.Server); err != nil {
 				return err
 			}
+		}
+
+		if v.Flagged, err = s.Security.LiveFindings(r.Context(), v.Version); err != nil {
+			return err
 		}
 
 		if v.Unapproved, err = s.unapprovedBy(r.Context(), view.Visitor(r), v); err != nil {

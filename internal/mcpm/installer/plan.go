@@ -15,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/resolve"
 	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/declared"
 	"github.com/mcphub/mcphub/internal/mcpm/trial"
 	"github.com/mcphub/mcphub/internal/mcpm/versions"
 	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
@@ -61,6 +62,7 @@ type Step struct {
 	Previous *store.Locked // Previous is nil for a new server.
 	Old      *manifest.Manifest
 	New      *versions.Fetched
+	Seen     declared.Seen     // Seen has the tools that the hub saw in both versions.
 	Direct   bool              // The server is in mcp.json.
 	Started  bool              // The server has answered.
 	Failure  error             // Failure says why the server does not start.
@@ -358,6 +360,7 @@ func (pl *Plan) computeSteps(ctx context.Context) error {
 		st.Direct = slices.Contains(want, id)
 		if old != nil {
 			st.Old, _ = h.Manifest(old.Manifest)
+			st.Seen = pl.Versions.SeenTools(ctx, c.Name, old.Version, f)
 		}
 
 		if old != nil && c.Name.Unlisted() {

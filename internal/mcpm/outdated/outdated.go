@@ -281,10 +281,11 @@ func (r *Server) compare(ctx context.Context, source *versions.Source, locked *s
 		return nil
 	}
 
-	r.Changes = changes.Versions(old, f.Manifest)
+	seen := source.SeenTools(ctx, r.Of, r.Locked, f)
+	r.Changes = seen.Changes(old, f.Manifest)
 	r.Class = r.Changes.Class()
 
-	for _, d := range declared.CapabilityChanges(old, f.Manifest) {
+	for _, d := range seen.CapabilityChanges(old, f.Manifest) {
 		switch {
 		case d.Label == "tools" && d.Mark == "+":
 			r.Added = append(r.Added, d.Text)

@@ -26,15 +26,17 @@ func NewComparison(old, new []core.Capability, others ...string) Comparison {
 	return Comparison{own: own, tooMuch: tooMuch(server, new) || tooMuch(server, old)}
 }
 
-// NewFindings returns the messages of the new findings that are at least of medium severity. old is the zero value for a new
-// capability.
-func (c Comparison) NewFindings(old, new core.Capability) (messages []string) {
+// TooMuchRule is the rule of the finding that a comparison returns if it cannot check the texts.
+const TooMuchRule = "live/too-much-text"
+
+// NewFindings returns the new findings that are at least of medium severity. old is the zero value for a new capability.
+func (c Comparison) NewFindings(old, new core.Capability) (fresh []findings.Finding) {
 	if old.Name == new.Name && sameDefinition(old, new) {
 		return nil
 	}
 
 	if c.tooMuch {
-		return []string{"The server has too much text to check."}
+		return []findings.Finding{{Rule: TooMuchRule, Severity: core.Medium, Confidence: findings.Possible, Message: "The server has too much text to check."}}
 	}
 
 	find := func(one core.Capability) []findings.Finding {
@@ -51,12 +53,12 @@ func (c Comparison) NewFindings(old, new core.Capability) (messages []string) {
 	for _, f := range found {
 		// A rule that fired before may now fire for another sentence, so only the same excerpt is known.
 		again := slices.ContainsFunc(known, func(k findings.Finding) bool { return k.Rule == f.Rule && k.Excerpt == f.Excerpt })
-		if !again && f.Severity.Rank() >= core.Medium.Rank() && !slices.Contains(messages, f.Message) {
-			messages = append(messages, f.Message)
+		if !again && f.Severity.Rank() >= core.Medium.Rank() {
+			fresh = append(fresh, f)
 		}
 	}
 
-	return messages
+	return fresh
 }
 
 // Letters returns the words of a name without what separates them, so that listFiles and list_files are equal.

@@ -69,7 +69,7 @@ func (t *tools) server(ctx context.Context, in serverIn) (serverOut, error) {
 		return serverOut{}, err
 	}
 
-	v, err := t.Registry.VersionOf(ctx, srv, cmp.Or(in.Version, "latest"))
+	v, err := t.Registry.VersionWithToolsOf(ctx, srv, cmp.Or(in.Version, "latest"))
 	if err != nil {
 		return serverOut{}, err
 	}

@@ -64,7 +64,6 @@ type Service struct {
 	Notary    *notary.Service
 	Notifier  core.Notifier
 	Inbox     func(ctx context.Context, accountIDs []string, target string, n core.Notice) error
-	Listed    func(context.Context, *core.Version) ([]core.Capability, error) // Listed returns the capabilities that a scan found.
 	BaseURL   string
 	Now       func() time.Time
 }

@@ -197,6 +197,18 @@ func (s *Service) classifyVersions(ctx context.Context, e *entry, all []*core.Ve
 
 // risks returns the changes since the reviewed version that make v need a new approval. A failed comparison counts as a risk.
 func (s *Service) risks(ctx context.Context, reviewed, v *core.Version) (changes.List, error) {
+	wasDeclared := listsTools(reviewed)
+	isDeclared := listsTools(v)
+
+	reviewed, err := s.Registry.WithTools(ctx, reviewed)
+	if err != nil {
+		return nil, err
+	}
+
+	if v, err = s.Registry.WithTools(ctx, v); err != nil {
+		return nil, err
+	}
+
 	list, unknown, err := changelog.Compare(reviewed, v)
 	with := func(text string) (changes.List, error) {
 		return append(list.Of(changes.Risky), wire.Change{Class: changes.Risky, Text: text}), nil
@@ -205,41 +217,27 @@ func (s *Service) risks(ctx context.Context, reviewed, v *core.Version) (changes
 	switch {
 	case err != nil:
 		return with("its manifest cannot be compared")
+	case !wasDeclared && reviewed.Seen.By != "" && v.Seen.By == "":
+		return with("no scan has seen its tools")
 	case !unknown:
 		return list.Of(changes.Risky), nil
-	case listsTools(reviewed):
+	case wasDeclared:
 		return with("it no longer lists its tools")
-	case listsTools(v):
+	case isDeclared:
 		return with("it lists tools, and the reviewed version did not")
 	}
 
-	// Neither manifest lists tools, so compare the tools that the scans found.
-	was, err := s.Listed(ctx, reviewed)
-	if err != nil {
-		return nil, err
-	}
-
-	if len(was) == 0 {
-		return list.Of(changes.Risky), nil
-	}
-
-	is, err := s.Listed(ctx, v)
-	if err == nil && len(is) == 0 {
-		return with("no scan has seen its tools")
-	}
-
-	return append(list, changes.Capabilities(was, is)...).Of(changes.Risky), err
+	return list.Of(changes.Risky), nil
 }
 
-// knowsTools reports whether the manifest or a scan of a version says what it offers.
+// knowsTools reports whether the manifest, a scan, or a probe of a version says what it offers.
 func (s *Service) knowsTools(ctx context.Context, v *core.Version) (bool, error) {
-	if listsTools(v) {
-		return true, nil
+	v, err := s.Registry.WithTools(ctx, v)
+	if err != nil {
+		return false, err
 	}
 
-	listed, err := s.Listed(ctx, v)
-
-	return len(listed) > 0, err
+	return listsTools(v), nil
 }
 
 func listsTools(v *core.Version) bool { return v.Facts.Tools+v.Facts.Prompts+v.Facts.Resources > 0 }

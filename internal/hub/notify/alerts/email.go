@@ -112,7 +112,12 @@ func (s *Service) sendEmail(ctx context.Context, r *reader, rows []*core.Row[Ite
 }
 
 func (s *Service) compose(accountID string, items []Item, unsubscribe string) core.Notice {
-	n := core.Notice{Subject: items[0].Alert.Title, Unsubscribe: unsubscribe}
+	// The subject must not hide a warning behind harmless news.
+	warning := slices.IndexFunc(items, func(item Item) bool {
+		return item.Alert.Kind == RiskyChange || item.Alert.Kind == Quarantined || item.Alert.Kind == Advisory
+	})
+
+	n := core.Notice{Subject: items[max(warning, 0)].Alert.Title, Unsubscribe: unsubscribe}
 	n.ID = fmt.Sprintf("%s.%d.%s", strings.ReplaceAll(items[0].Alert.ID, " ", "-"), len(items), accountID)
 
 	if len(items) > 1 {

@@ -1,5 +1,5 @@
 // Package enrichment collects what a manifest does not say about a server: the readme and the dependencies of its package, the tools
-// that it listed in a scan, and the figures of its repository. It keeps the summary of each server up to date with them.
+// that it listed in probes and scans, and the figures of its repository. It keeps the summary of each server up to date with them.
 package enrichment
 
 import (
@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/hub/platform/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry/contents"
@@ -38,18 +37,16 @@ type Service struct {
 // Profile is what is known about a version besides its manifest. Each part can be empty.
 type Profile struct {
 	Package    contents.Package
-	Listing    findings.Listing
+	Examples   []manifest.Example // Examples has the calls that worked in a scan.
 	Repository Repository
 	Requests   []manifest.Example // Requests has the examples that come with the starter catalog.
+
+	listings listings
 }
 
-// packageTable and listingTable have the ID of a version as key.
+// packageTable has the ID of a version as key.
 func packageTable(s *Service) core.Table[contents.Package] {
 	return core.Table[contents.Package]{Store: s.Store, Kind: "package profile"}
-}
-
-func listingTable(s *Service) core.Table[findings.Listing] {
-	return core.Table[findings.Listing]{Store: s.Store, Kind: "listed capabilities"}
 }
 
 // Of returns the profile of a version, which the caller may see.
@@ -65,21 +62,17 @@ func (s *Service) Of(ctx context.Context, srv *core.Server, v *core.Version) (p 
 		return p, err
 	}
 
-	if p.Listing, err = valueOf(ctx, listingTable(s), v.ID); err != nil {
+	if p.listings, err = s.listingsOf(ctx, v); err != nil {
 		return p, err
 	}
+
+	p.Examples = p.listings.Examples
 
 	if name := s.GitHub.nameOf(srv); name != "" {
 		p.Repository, err = valueOf(ctx, repositoryTable(s), name)
 	}
 
 	return p, err
-}
-
-// Listed returns what a version listed in a scan, or nil.
-func (s *Service) Listed(ctx context.Context, v *core.Version) ([]core.Capability, error) {
-	l, err := valueOf(ctx, listingTable(s), v.ID)
-	return l.Capabilities, err
 }
 
 func valueOf[T any](ctx context.Context, table core.Table[T], key string) (value T, err error) {
@@ -91,55 +84,14 @@ func valueOf[T any](ctx context.Context, table core.Table[T], key string) (value
 	return row.Value, nil
 }
 
-// Complete returns a copy of a version with the readme and the capabilities that it lacks.
+// Complete returns a copy of a version with the readme that it lacks, and with the capabilities of WithTools.
 func (p Profile) Complete(v *core.Version) *core.Version {
-	full := *v
+	full := p.listings.applyTo(v)
 	if full.Readme == "" {
 		full.Readme = p.Package.Readme
 	}
 
-	if p.Replaces(v) {
-		count := map[core.CapabilityType]int{}
-		for _, c := range p.Listing.Capabilities {
-			count[c.Type]++
-		}
-
-		full.Capabilities = p.Listing.Capabilities
-		full.Facts.Tools = count[core.Tool]
-		full.Facts.Resources = count[core.Resource]
-		full.Facts.Prompts = count[core.Prompt]
-	}
-
-	return &full
-}
-
-// Replaces reports whether the capabilities that a server listed in a scan say more than the capabilities in its manifest.
-func (p Profile) Replaces(v *core.Version) bool {
-	return len(p.Listing.Capabilities) > 0 && !declaresSchemas(v)
-}
-
-func declaresSchemas(v *core.Version) bool {
-	return slices.ContainsFunc(v.Capabilities, func(c core.Capability) bool { return len(c.Schema) > 0 })
-}
-
-// maxListing is in bytes. No manifest can declare more.
-const maxListing = 1 << 20
-
-// NoteListing keeps what a server listed in a scan, unless its manifest has the same. An empty listing leaves the last one.
-func (s *Service) NoteListing(ctx context.Context, v *core.Version, l findings.Listing) error {
-	if declaresSchemas(v) {
-		l.Capabilities = nil
-	}
-
-	if len(l.Capabilities)+len(l.Examples) == 0 {
-		return nil
-	}
-
-	if size := len(core.JSON(l)); size > maxListing || len(l.Capabilities) > manifest.MaxCapabilities {
-		return core.Errorf(core.TooLarge, "%d capabilities with %d bytes are more than a page can show", len(l.Capabilities), size)
-	}
-
-	return save(ctx, s, listingTable(s), v, l)
+	return full
 }
 
 // save stores a part of a profile, and updates the summary.
@@ -238,6 +190,18 @@ func (s *Service) summarize(ctx context.Context, ids []string) (unread []core.Re
 
 		if p.Package.Name == "" && s.Packages.Main(v) != "" {
 			unread = append(unread, jobs.Enqueue(packageJob, v.ID, v.ID, nil, s.Now()))
+		}
+
+		// A change of any version resets the numbers to those of the manifest.
+		full := p.Complete(v)
+		counted := full.Facts.Tools == srv.Latest.Tools && full.Facts.Prompts == srv.Latest.Prompts && full.Facts.Resources == srv.Latest.Resources
+
+		if full.Seen.By != "" && !counted {
+			if err := s.storeOffered(ctx, full); err != nil {
+				return nil, err
+			}
+
+			s.Changed()
 		}
 
 		if now := p.summary(srv, v); now.Tokens != srv.Tokens || now.Archived != srv.Archived || !now.ReleasedAt.Equal(srv.ReleasedAt) {

@@ -136,7 +136,7 @@ func (s *Service) isKnownLabel(ctx context.Context, srv *core.Server, label stri
 		number = name
 	}
 
-	v, err := s.Registry.Version(ctx, srv.ID, number)
+	v, err := s.Registry.VersionWithTools(ctx, srv.ID, number)
 
 	switch {
 	case isMissing(err):

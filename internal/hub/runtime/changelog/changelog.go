@@ -35,6 +35,9 @@ type Service struct {
 	Store   Store
 	Now     func() time.Time
 	Changed func() // Changed invalidates cached pages.
+
+	// WithTools returns a version with the tools that it really offers.
+	WithTools func(context.Context, *core.Version) (*core.Version, error)
 }
 
 // recordTable has the server as owner. The key is the ID of a version, or a new one for a change between versions.
@@ -112,7 +115,7 @@ func previousVersion(all []*core.Version, next *core.Version) (found *core.Versi
 	return found
 }
 
-// Compare returns the changes between two versions. It reports whether their tools are unknown.
+// Compare returns the changes between two versions: in their manifests, and in the tools that the hub saw. It reports whether their tools are unknown.
 func Compare(old, new *core.Version) (list changes.List, unknown bool, err error) {
 	was, _, err := manifest.Parse(old.Manifest)
 	if err != nil {
@@ -128,7 +131,65 @@ func Compare(old, new *core.Version) (list changes.List, unknown bool, err error
 		was.Permissions = is.Permissions
 	}
 
-	return changes.Versions(was, is), !changes.ListsTools(was, is), nil
+	list = changes.Versions(was, is)
+	before := toolsOf(old, was)
+	after := toolsOf(new, is)
+	unknown = len(before) == 0 || len(after) == 0
+
+	if !unknown && (old.Seen.By != "" || new.Seen.By != "") {
+		list = list.With(changes.Capabilities(before, after))
+	}
+
+	return list, unknown, nil
+}
+
+func toolsOf(v *core.Version, m *manifest.Manifest) []core.Capability {
+	if v.Seen.By != "" {
+		return v.Capabilities
+	}
+
+	return manifest.CapabilitiesOf(m)
+}
+
+// Scanned adds to the records of a version and of its successors what follows from the tools that a scan has just seen.
+func (s *Service) Scanned(ctx context.Context, scanned *core.Version) error {
+	ctx = core.SeeingAll(ctx)
+
+	all, err := s.Store.Versions(ctx, scanned.ServerID)
+	if err != nil {
+		return err
+	}
+
+	for _, v := range all {
+		if core.CompareVersions(v.Version, v.PublishedAt, scanned.Version, scanned.PublishedAt) < 0 {
+			continue
+		}
+
+		old := previousVersion(all, v)
+		if old == nil || (v.ID != scanned.ID && old.ID != scanned.ID) {
+			continue
+		}
+
+		if err := s.recordVersion(ctx, all, v.Version); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// withScannedTools leaves out what probes saw, since Listed records its changes.
+func (s *Service) withScannedTools(ctx context.Context, v *core.Version) (*core.Version, error) {
+	full, err := s.WithTools(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+
+	if full.Seen.By == core.SeenByProbe {
+		return v, nil
+	}
+
+	return full, nil
 }
 
 func (s *Service) recordVersion(ctx context.Context, all []*core.Version, number string) error {
@@ -147,17 +208,35 @@ func (s *Service) recordVersion(ctx context.Context, all []*core.Version, number
 		return err
 	case v.State == core.Unpublished && row.Revision > 0:
 		return recordTable(s).Delete(ctx, row, core.Event{})
-	case v.State == core.Unpublished || row.Revision > 0 || old == nil:
+	case v.State == core.Unpublished || old == nil:
+		return nil
+	case row.Revision > 0 && (row.Value.From != old.Version || row.Value.More > 0):
 		return nil
 	}
 
-	list, unknown, err := Compare(old, v)
-	if err != nil || len(list) == 0 {
+	if old, err = s.withScannedTools(ctx, old); err != nil {
+		return err
+	}
+
+	if v, err = s.withScannedTools(ctx, v); err != nil {
+		return err
+	}
+
+	found, unknown, err := Compare(old, v)
+	if err != nil {
 		return nil //nolint:nilerr // A manifest that cannot be read must not stop the history of other servers.
 	}
 
+	known := changes.List(row.Value.Changes)
+	list := known.With(found)
+	unknown = unknown && (row.Revision == 0 || row.Value.Unknown)
+
+	if len(list) == 0 || (len(list) == len(known) && unknown == row.Value.Unknown) {
+		return nil
+	}
+
 	row.Owner = v.ServerID
-	row.Value = wire.ChangeRecord{At: v.PublishedAt.UTC(), From: old.Version, Version: v.Version, Unknown: unknown}
+	row.Value = wire.ChangeRecord{At: v.PublishedAt.UTC(), From: old.Version, Version: v.Version, Unknown: unknown, Changes: known}
 
 	return s.save(ctx, row, v.Name, list)
 }
@@ -165,13 +244,15 @@ func (s *Service) recordVersion(ctx context.Context, all []*core.Version, number
 // save stores a record, together with the event that tells followers of a risky change, and with other rows.
 func (s *Service) save(ctx context.Context, row *core.Row[wire.ChangeRecord], name core.Name, list changes.List, others ...core.RecordChange) error {
 	r := &row.Value
+	hasNewRisk := len(list.Of(changes.Risky)) > len(changes.List(r.Changes).Of(changes.Risky))
+
 	r.ID = row.Key
 	r.Class = list.Class()
 	r.Changes, r.More = core.First(list, maxChanges)
 
 	var ev core.Event
 
-	if r.Class == changes.Risky && s.Now().Sub(r.At) < newsAge {
+	if hasNewRisk && s.Now().Sub(r.At) < newsAge {
 		when := "In version " + r.Version
 		if r.From == "" {
 			when = "Without a new version"

@@ -23,7 +23,7 @@ func newFixture(t *testing.T) *fixture {
 	t.Helper()
 
 	c := company.New(t)
-	s := &changelog.Service{Store: c.Store, Now: c.Now, Changed: func() {}}
+	s := &changelog.Service{Store: c.Store, Now: c.Now, Changed: func() {}, WithTools: c.Registry.WithTools}
 	s.AddJobs(c.Jobs)
 
 	return &fixture{Company: c, s: s, ctx: t.Context()}

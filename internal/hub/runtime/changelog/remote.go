@@ -52,9 +52,13 @@ func (s *Service) Listed(ctx context.Context, srv *core.Server, entry string, li
 	var found changes.List
 
 	if row.Revision > 0 {
-		if found, err = s.unrecorded(ctx, srv, seen, changes.Capabilities(seen.Capabilities, list)); err != nil {
-			return err
-		}
+		found, err = s.unrecorded(ctx, srv, seen, changes.Capabilities(seen.Capabilities, list))
+	} else {
+		found, err = s.undeclaredInLatest(ctx, srv, list)
+	}
+
+	if err != nil {
+		return err
 	}
 
 	if len(found) > 0 && !seen.admit(found.Class(), core.DayOf(now)) {
@@ -82,6 +86,26 @@ func (s *Service) Listed(ctx context.Context, srv *core.Server, entry string, li
 	}
 
 	return err
+}
+
+func (s *Service) undeclaredInLatest(ctx context.Context, srv *core.Server, list []core.Capability) (changes.List, error) {
+	v, err := s.Store.VersionByID(core.SeeingAll(ctx), srv.Latest.VersionID)
+	if err != nil {
+		return nil, err
+	}
+
+	return Undeclared(v, list), nil
+}
+
+// Undeclared returns the risky differences between what a version declares and what its first probe lists. Only flagged texts count
+// if it declares nothing, or comes from another catalog, whose lists are often incomplete.
+func Undeclared(v *core.Version, list []core.Capability) changes.List {
+	risky := changes.Capabilities(v.Capabilities, list).Of(changes.Risky)
+	if len(v.Capabilities) > 0 && !v.Mirrored {
+		return risky
+	}
+
+	return slices.DeleteFunc(risky, func(c wire.Change) bool { return !changes.List{c}.Flagged() })
 }
 
 // admit counts a record, and reports whether it is within the day's limit.

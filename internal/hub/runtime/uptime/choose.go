@@ -69,6 +69,24 @@ func endpointOf(m *manifest.Manifest) *endpoint {
 	return nil
 }
 
+// Addresses returns the address of each remote entry. It leaves out the query and the login, which rarely lead to another server.
+func Addresses(m *manifest.Manifest) map[string]string {
+	all := map[string]string{}
+
+	for key, spec := range m.Servers {
+		l, _, err := manifest.Launch(m, withoutHeaders(spec), nil)
+		if err != nil {
+			continue
+		}
+
+		if u, err := url.Parse(l.URL); err == nil && u.Host != "" {
+			all[key] = strings.ToLower(u.Host) + strings.TrimRight(u.Path, "/")
+		}
+	}
+
+	return all
+}
+
 func withoutHeaders(spec manifest.ServerSpec) manifest.ServerSpec {
 	spec.Headers = nil
 

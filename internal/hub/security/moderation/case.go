@@ -48,6 +48,7 @@ type Case struct {
 	Since    time.Time          `json:"since"`             // Since is when the case got its status.
 	Trouble  string             `json:"trouble,omitempty"` // Trouble summarizes the findings of the scan.
 	Evidence []findings.Finding `json:"evidence,omitempty"`
+	Changes  []findings.Finding `json:"changes,omitempty"` // Changes has the flagged changes of a remote server.
 	Reports  []Report           `json:"reports,omitempty"`
 	More     int                `json:"more,omitempty"` // More is the number of reports that were not kept.
 	Steps    []Step             `json:"steps,omitempty"`
@@ -109,7 +110,7 @@ func (c *Case) Urgent() bool {
 	decidedByHub := d != nil && d.ByID == ""
 	trustedReport := slices.ContainsFunc(c.Reports, func(r Report) bool { return r.Trusted })
 
-	return c.Trouble != "" || decidedByHub || trustedReport
+	return c.Trouble != "" || slices.ContainsFunc(c.Changes, isProven) || decidedByHub || trustedReport
 }
 
 // forPublisher leaves out who reported and who decided, which protects them from retaliation.

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
@@ -30,6 +31,9 @@ type Service struct {
 	Notifier core.Notifier
 	Now      func() time.Time
 	BaseURL  string
+
+	// Live returns the flagged changes of a remote server that count against a version. It may be nil.
+	Live func(context.Context, *core.Version) ([]findings.Finding, error)
 
 	// Reports about content need these fields.
 	Contents Contents
@@ -121,7 +125,16 @@ func (s *Service) Case(ctx context.Context, actor core.Actor, id string) (*Case,
 		return nil, err
 	}
 
-	return all[0], nil
+	c := all[0]
+
+	live, err := s.liveChanges(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+
+	c.Changes = withChanges(c.Changes, live, sameText)
+
+	return c, nil
 }
 
 func noCaseError(id string) error {
@@ -171,7 +184,7 @@ func (s *Service) visibleCases(ctx context.Context, actor core.Actor, rows ...*c
 		switch {
 		case moderator && (actor.Admin() || !person.HasRoleFor(core.MayPublish, string(c.Name))):
 			all = append(all, c)
-		case own && (len(c.Steps) > 0 || c.Trouble != ""):
+		case own && (len(c.Steps) > 0 || c.Trouble != "" || len(c.Changes) > 0):
 			all = append(all, c.forPublisher())
 		}
 	}

@@ -60,6 +60,8 @@ func (c *Case) Entry() Entry {
 	d := c.Decision()
 	switch {
 	case c.Trouble != "":
+	case len(c.Changes) > 0:
+		e.Summary = c.changesSummary()
 	case len(c.Reports) > 0:
 		e.Summary = summarize(c.Reports, c.More)
 	case d != nil:

@@ -149,7 +149,7 @@ func (s *Service) EachFlagged(ctx context.Context, fn func(*core.Version, []find
 		d := c.Decision()
 		upheldByModerator := d != nil && d.ByID != "" && d.Action != Approve
 
-		if len(c.Evidence) == 0 || len(c.Reports) > 0 || upheldByModerator {
+		if len(c.Evidence) == 0 || len(c.Reports) > 0 || len(c.Changes) > 0 || upheldByModerator {
 			continue
 		}
 
@@ -244,11 +244,17 @@ func (s *Service) clearFindings(ctx context.Context, c *Case) error {
 		return err
 	}
 
-	if len(c.Evidence) == 0 {
+	live, err := s.liveChanges(ctx, c)
+	if err != nil {
+		return err
+	}
+
+	harmless := slices.Concat(c.Evidence, c.Changes, live)
+	if len(harmless) == 0 {
 		return nil
 	}
 
-	for _, f := range c.Evidence {
+	for _, f := range harmless {
 		row.Value = append(row.Value, fingerprint(f))
 	}
 

@@ -104,6 +104,10 @@ func (s *Service) rejudgeIfCovered(ctx context.Context, srv *core.Server, change
 		return nil
 	}
 
+	if err := s.rateIfChanged(ctx, srv.ID); err != nil {
+		return err
+	}
+
 	known, err := reportTable(s).GetOrNew(ctx, srv.Latest.VersionID)
 	if err != nil {
 		return err

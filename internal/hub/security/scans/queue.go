@@ -11,6 +11,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/platform/jobs"
+	"github.com/mcphub/mcphub/internal/hub/security/moderation"
 )
 
 const (
@@ -233,6 +234,10 @@ func (s *Service) afterChange(ctx context.Context, ev core.Event) error {
 
 	if ev.Action == actionCarried {
 		return s.updateScore(ctx, ev.Subject)
+	}
+
+	if ev.Action == "moderation."+string(moderation.Approve) {
+		return s.rateIfChanged(ctx, ev.Subject)
 	}
 
 	if !strings.HasPrefix(ev.Action, "version.") || json.Unmarshal(ev.After, &after) != nil {

@@ -128,6 +128,10 @@ func (s *Service) Status(ctx context.Context, v *core.Version) (*Status, error) 
 		return nil, err
 	}
 
+	if err := s.addLive(ctx, v, st.Report); err != nil {
+		return nil, err
+	}
+
 	if err := s.applyExceptions(ctx, v, st.Report, r.Declared); err != nil {
 		return nil, err
 	}
@@ -188,11 +192,16 @@ func (s *Service) updateScore(ctx context.Context, serverID string) error {
 		return nil
 	}
 
+	changed, err := s.hasChanges(ctx, srv.ID)
+	if err != nil {
+		return err
+	}
+
 	var rating core.Rating
 
 	if known, err := reportTable(s).GetOrNew(ctx, srv.Latest.VersionID); err != nil {
 		return err
-	} else if known.Revision > 0 {
+	} else if known.Revision > 0 || changed {
 		v, err := s.Store.VersionByID(ctx, srv.Latest.VersionID)
 		if err != nil {
 			return err

@@ -27,7 +27,7 @@ const (
 
 func (s *OverviewPages) sources() []Source {
 	return []Source{
-		s.waitingVersions, stoppedVersions, s.openAdvisories, s.seriousFindings, s.incidents, userReports, s.openOffers, s.expiringKeys, s.unverifiedEmail,
+		s.waitingVersions, stoppedVersions, s.changedServers, s.openAdvisories, s.seriousFindings, s.incidents, userReports, s.openOffers, s.expiringKeys, s.unverifiedEmail,
 		s.Organizations.missingFactor,
 	}
 }
@@ -69,6 +69,40 @@ func stoppedVersions(_ context.Context, who Subject) (items []Item, _ error) {
 			Path:   view.ManagePath(v.Name),
 			Urgent: v.State == core.Quarantined,
 		})
+	}
+
+	return items, nil
+}
+
+// changedServers lists the remote servers with a flagged change. Such a change lowers the score.
+func (s *OverviewPages) changedServers(ctx context.Context, who Subject) (items []Item, _ error) {
+	remote := slices.DeleteFunc(slices.Clone(who.Servers), func(srv *core.Server) bool {
+		return !slices.Contains(srv.Latest.PackageTypes, core.RemotePackage) || !srv.Latest.State.Resolvable()
+	})
+	slices.SortStableFunc(remote, byScore)
+
+	servers, _ := core.First(remote, maxExamined)
+	for _, srv := range servers {
+		v, err := s.Registry.VersionOf(ctx, srv, srv.Latest.Version)
+		if err != nil {
+			return items, err
+		}
+
+		found, err := s.Security.LiveFindings(ctx, v)
+		if err != nil {
+			return items, err
+		}
+
+		if len(found) > 0 {
+			items = append(items, Item{
+				Kind:   "findings",
+				Text:   srv.Name.String() + " changed without a new version",
+				Detail: found[0].Tool + ": " + found[0].Message,
+				Action: "Open",
+				Path:   ui.ServerPath(srv.Name),
+				Urgent: true,
+			})
+		}
 	}
 
 	return items, nil
@@ -135,7 +169,7 @@ func (s *OverviewPages) seriousFindings(ctx context.Context, who Subject) (items
 		}
 
 		found = slices.DeleteFunc(found, func(f findings.Finding) bool {
-			return !f.Counts() || f.Exception != nil || (f.Severity != core.High && f.Severity != core.Critical)
+			return !f.Counts() || f.Exception != nil || !f.SeenAt.IsZero() || (f.Severity != core.High && f.Severity != core.Critical)
 		})
 		if len(found) > 0 {
 			items = append(items, Item{

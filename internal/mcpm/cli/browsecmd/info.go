@@ -284,6 +284,10 @@ func (o *infoOptions) show(s *wire.ServerDetail, registry string) {
 
 	if s.LatestVersion != nil {
 		o.printCapabilities(s.LatestVersion.Capabilities)
+
+		if seen := s.LatestVersion.Seen; !seen.At.IsZero() {
+			o.IO.Printf("\n  Seen by a %s of the hub on %s.\n", progress.Clean(seen.By), seen.At.Format(time.DateOnly))
+		}
 	}
 
 	if about != nil {

@@ -33,20 +33,24 @@ func showChange(a *app.App, st installer.Step, list changes.List) {
 		return
 	}
 
-	lines := append(handed, briefly(a, declared.CapabilityChanges(st.Old, st.New.Manifest))...)
+	lines := append(handed, briefly(a, st.Seen.CapabilityChanges(st.Old, st.New.Manifest))...)
 	lines = append(lines, declared.InputChanges(st.Old, st.New.Manifest)...)
 	lines = append(lines, declared.PermissionChanges(st.Old, st.New.Manifest)...)
 	showLines(a, lines)
 
 	showClasses(a, list)
 
-	if unknown := declared.UnknownTools(st.Old, st.New.Manifest); unknown != "" {
+	if unknown := declared.UnknownTools(st.Old, st.New.Manifest); unknown != "" && !st.Seen.Known() {
 		fmt.Fprintf(a.IO.Err, "  %-12s? %s\n", "tools", a.IO.Wrap(unknown, 16))
 		return
 	}
 
 	if len(lines) == len(handed) && len(list) == 0 {
 		same, whole := declared.SameTools(st.New.Manifest)
+
+		if st.Seen.Known() && !whole {
+			same = "the hub saw the same tools"
+		}
 
 		same += ", same permissions"
 		if !whole {

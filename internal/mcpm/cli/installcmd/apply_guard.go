@@ -54,7 +54,7 @@ func (pl *changePlan) heldBack(a *app.App, st installer.Step) (*review.Version, 
 func (pl *changePlan) changesOf(a *app.App, st installer.Step) changes.List {
 	var list changes.List
 	if st.Old != nil {
-		list = changes.Versions(st.Old, st.New.Manifest)
+		list = st.Seen.Changes(st.Old, st.New.Manifest)
 	}
 
 	_, held, _ := pl.heldBack(a, st) // The error occurs again after the start, and is reported then.

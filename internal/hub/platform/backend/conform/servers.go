@@ -198,6 +198,15 @@ func standings(t *testing.T, open func(t *testing.T) Backend) {
 		f.ok(f.SetHealth(f.ctx, a.ID, core.HealthUp, core.Event{}))
 		equal(f, "time of the update", f.stored(a).UpdatedAt, before)
 	})
+	each(t, open, "SetCapabilities counts only for the latest version", func(f *fixture) {
+		a := server("acme/aa")
+		list := []core.Capability{{Type: core.Tool, Name: "find"}, {Type: core.Prompt, Name: "ask"}}
+
+		f.ok(f.Save(f.ctx, a, event("")))
+		f.ok(f.SetCapabilities(f.ctx, a.ID, "", list, core.Event{}))
+		f.ok(f.SetCapabilities(f.ctx, a.ID, "another version", nil, core.Event{}))
+		equal(f, "numbers", []int{f.stored(a).Latest.Tools, f.stored(a).Latest.Prompts}, []int{1, 1})
+	})
 	each(t, open, "summary and reception stay when the server is saved", func(f *fixture) {
 		a := server("acme/aa")
 		sum := core.Summary{Tokens: 40, ReleasedAt: time.Unix(1e9, 0).UTC(), Archived: true}

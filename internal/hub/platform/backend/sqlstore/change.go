@@ -178,12 +178,7 @@ func (c *change) copyLatestFacts(next *versionRow, before string) error {
 		c.b.Addf("DELETE FROM capabilities WHERE server_id = ?", c.srv.ID)
 	}
 
-	if len(declared) > 0 {
-		rows := make([]capabilityRow, len(declared))
-		for i, d := range declared {
-			rows[i] = capabilityRow{Type: string(d.Type), Name: d.Name, ServerID: c.srv.ID}
-		}
-
+	if rows := capabilityRows(c.srv.ID, declared); len(rows) > 0 {
 		c.b.Add(c.tx.NewInsert().Model(&rows).On("CONFLICT DO NOTHING")) // A name may be declared twice.
 	}
 

@@ -26,6 +26,46 @@ func (s *Store) SetSummary(ctx context.Context, serverID, versionID string, sum 
 		sum.Tokens, micros(sum.ReleasedAt), archived, serverID, versionID)
 }
 
+// SetCapabilities implements core.Summaries.
+func (s *Store) SetCapabilities(ctx context.Context, serverID, versionID string, list []core.Capability, ev core.Event) error {
+	counts := core.LatestFacts{}.Counting(list)
+
+	return s.db.Tx(ctx, func(tx bun.Tx) error {
+		result, err := tx.ExecContext(ctx, "UPDATE servers SET latest_tools = ?, latest_resources = ?, latest_prompts = ? WHERE id = ? AND latest_id = ?",
+			counts.Tools, counts.Resources, counts.Prompts, serverID, versionID)
+		if err != nil {
+			return err
+		}
+
+		updated, err := result.RowsAffected()
+		if err != nil {
+			return err
+		}
+
+		if updated == 0 {
+			return nil
+		}
+
+		b := engine.NewBatch(tx)
+		b.Addf("DELETE FROM capabilities WHERE server_id = ?", serverID)
+
+		if rows := capabilityRows(serverID, list); len(rows) > 0 {
+			b.Add(tx.NewInsert().Model(&rows).On("CONFLICT DO NOTHING"))
+		}
+
+		return s.finish(ctx, b, ev)
+	})
+}
+
+func capabilityRows(serverID string, list []core.Capability) []capabilityRow {
+	rows := make([]capabilityRow, len(list))
+	for i, c := range list {
+		rows[i] = capabilityRow{Type: string(c.Type), Name: c.Name, ServerID: serverID}
+	}
+
+	return rows
+}
+
 // SetReception implements core.Summaries.
 func (s *Store) SetReception(ctx context.Context, serverID string, r core.Reception, ev core.Event, with ...core.RecordChange) error {
 	return s.updateWith(ctx, ev, with, "UPDATE servers SET stars = ?, ratings = ?, rating = ? WHERE id = ?",
