@@ -38,7 +38,7 @@ const (
 
 // Exception accepts one finding or advisory until a date.
 type Exception struct {
-	ID      string `json:"id" doc:"An advisory by its ID or an alias, or a rule." example:"CVE-2026-1234"`
+	ID      string `json:"id" doc:"An advisory by its ID or an alias, a rule, or the ID of a finding." example:"CVE-2026-1234"`
 	Server  string `json:"server,omitempty" doc:"Only for this server." example:"@acme/postgres"`
 	Package string `json:"package,omitempty" doc:"Only for this package. Malware needs it, with the version." example:"npm:left-pad@1.3.0"`
 	File    string `json:"file,omitempty" doc:"Only in this file. A rule needs the file, the tool, or the host of its finding." example:"dist/index.js"`
@@ -88,7 +88,7 @@ func (e *Exception) Expired(now time.Time) bool { return e.Until < now.UTC().For
 
 // Covers reports whether an exception is about a finding of a server, whatever its expiry.
 func (e *Exception) Covers(server string, f Finding) bool {
-	return e.covers(server, f, append(f.Advisories(), f.Rule))
+	return e.covers(server, f, f.names())
 }
 
 // CoversAdvisory is like Covers for an advisory with all its names. pkg is "" if it is about the server itself.
@@ -99,7 +99,6 @@ func (e *Exception) CoversAdvisory(server, pkg string, names []string, malicious
 // covers reports whether the exception accepts a finding. Its ID must be one of names, and each of its limits must match. Malware
 // needs the exact version of the package, and a finding with a location needs an exception with a location.
 func (e *Exception) covers(server string, f Finding, names []string) bool {
-	fits := func(want, got string) bool { return want == "" || want == got }
 	exactly := e.Package != "" && samePackage(e.Package, f.Package)
 
 	switch {
@@ -109,15 +108,27 @@ func (e *Exception) covers(server string, f Finding, names []string) bool {
 		return false
 	case e.Package != "" && !exactly && !samePackage(e.Package, withoutVersion(f.Package)):
 		return false
-	case !fits(e.File, f.File) || !fits(e.Tool, f.Tool) || !fits(e.Host, f.Host):
+	case !e.fitsFile(f), !e.fitsTool(f), e.Host != "" && e.Host != f.Host:
 		return false
 	case f.Advisory != "": // An exception for malware needs the exact version: the next version of a wrongly listed package can be real malware.
 		return !strings.EqualFold(e.ID, f.Rule) && (exactly || !f.Malicious)
+	case f.isOfServer(), strings.EqualFold(e.ID, f.withID().ID):
+		return true
 	}
 
 	// An exception with only a rule would also accept all future findings of that rule, so it needs a location if the finding has
 	// one.
 	return e.File+e.Tool+e.Host+e.Package != "" || f.File+f.Tool+f.Host+f.Package == ""
+}
+
+// fitsFile also knows the file of the dangerous call, which can differ between checks, as a source does from its build.
+func (e *Exception) fitsFile(f Finding) bool {
+	return e.File == "" || e.File == f.File || (len(f.Path) > 0 && e.File == f.Path[len(f.Path)-1].File)
+}
+
+// fitsTool also knows the first of the tools that share a call. Earlier releases of flow had one finding for them, in that tool.
+func (e *Exception) fitsTool(f Finding) bool {
+	return e.Tool == "" || e.Tool == f.Tool || (e.Tool == f.FirstTool && strings.EqualFold(e.ID, "flow/"+f.Kind()))
 }
 
 func withoutVersion(label string) string {

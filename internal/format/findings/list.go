@@ -1,10 +1,6 @@
 package findings
 
-import (
-	"encoding/json"
-
-	"github.com/mcphub/mcphub/internal/core"
-)
+import "encoding/json"
 
 // List says how much is known about a finding. Its severity says how much harm it can do, and Malicious whether it shows intent.
 type List string
@@ -26,21 +22,14 @@ func (f Finding) withList() Finding {
 	switch {
 	case f.Capability:
 		f.List = CanDo
-	case f.List != "":
-	case f.Advisory != "":
-		f.List = Proven
-	case f.Confidence == Possible:
-		f.List = ToReview
-	case f.Call != "" && f.Severity != core.Low, f.Severity.Rank() >= core.High.Rank():
-		f.List = Proven
-	default:
-		f.List = ToReview
+	case f.List == "":
+		f.List = f.listOfRule()
 	}
 
 	return f
 }
 
-// UnmarshalJSON also reads the findings of earlier releases, which are on no list.
+// UnmarshalJSON also reads the findings of earlier releases, which are on no list and have no ID.
 func (f *Finding) UnmarshalJSON(data []byte) error {
 	type plain Finding
 
@@ -48,19 +37,23 @@ func (f *Finding) UnmarshalJSON(data []byte) error {
 		return err
 	}
 
-	*f = f.withList()
+	*f = f.withList().withID()
 
 	return nil
 }
 
-// On returns the findings of a list, the most severe first.
+// On returns the findings of a list, the most severe first. Repeats among those to review are grouped.
 func (r *Report) On(list List) []Finding {
 	var all []Finding
 
-	for _, f := range r.Findings() {
+	for _, f := range withoutEchoes(r.Findings()) {
 		if f.withList().List == list {
 			all = append(all, f)
 		}
+	}
+
+	if list == ToReview {
+		return grouped(all)
 	}
 
 	return all

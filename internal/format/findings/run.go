@@ -18,7 +18,8 @@ import (
 
 const (
 	CheckTime   = 5 * time.Minute
-	maxFindings = 100
+	maxFindings = 100  // maxFindings limits the flaws of a result, and apart from them its capabilities.
+	maxItems    = 50   // maxItems limits each list in a finding.
 	maxText     = 400  // maxText limits the characters of each text in a finding.
 	maxCall     = 2000 // maxCall is higher than maxText, since a truncated call cannot reproduce a finding.
 )
@@ -86,7 +87,7 @@ func (c Check) Result(ctx context.Context, t *Target) Result {
 
 // withoutRepeats removes the findings in the repository that are also in the same file of a bundle or package.
 func withoutRepeats(all []Finding) []Finding {
-	shipped := map[Finding]bool{}
+	shipped := map[string]bool{}
 
 	for _, f := range all {
 		if f.Part == string(Repository) {
@@ -96,11 +97,11 @@ func withoutRepeats(all []Finding) []Finding {
 		f.Part = string(Repository)
 
 		for more := true; more; _, f.File, more = strings.Cut(f.File, "/") { // A package's files have a directory prefix, so every suffix of the path is recorded.
-			shipped[f] = true
+			shipped[f.key()] = true
 		}
 	}
 
-	return slices.DeleteFunc(all, func(f Finding) bool { return f.Part == string(Repository) && shipped[f] })
+	return slices.DeleteFunc(all, func(f Finding) bool { return f.Part == string(Repository) && shipped[f.key()] })
 }
 
 func (c Check) runGuarded(ctx context.Context, t *Target) (findings []Finding, err error) {
@@ -127,27 +128,56 @@ func (c Check) runGuarded(ctx context.Context, t *Target) (findings []Finding, e
 // NewResult returns a completed result. Its findings are sorted, without duplicates, within the limits, and safe to show.
 func NewResult(check string, group Group, findings []Finding) Result {
 	unique := []Finding{}
-	seen := map[Finding]bool{}
+	seen := map[string]bool{}
 
 	for _, f := range findings {
-		for _, text := range []*string{&f.Rule, &f.Message, &f.Advice, &f.Part, &f.File, &f.Tool, &f.Host, &f.Package, &f.Advisory, &f.Excerpt} {
-			*text = Shown(*text)
+		f = f.showable().withList().withID()
+		if f.Evidence == nil && f.isShared() {
+			f.Evidence = []string{f.Rule}
 		}
 
-		f.Call = shown(f.Call, maxCall)
-		f = f.withList()
-
-		if !seen[f] {
-			seen[f] = true
+		key := f.key()
+		if !seen[key] {
+			seen[key] = true
 			unique = append(unique, f)
 		}
 	}
 
 	sortFindings(unique)
 
-	n := min(len(unique), maxFindings)
+	flaws := slices.IndexFunc(unique, func(f Finding) bool { return f.Capability })
+	if flaws < 0 {
+		flaws = len(unique)
+	}
 
-	return Result{Check: check, Group: group, Status: Completed, Findings: slices.Clip(unique[:n]), Omitted: len(unique) - n}
+	kept := min(flaws, maxFindings)
+	unique = unique[:min(len(unique), flaws+maxFindings)]
+	unique = slices.Delete(unique, kept, flaws)
+
+	return Result{Check: check, Group: group, Status: Completed, Findings: slices.Clip(unique), Omitted: flaws - kept}
+}
+
+// showable returns a finding whose texts and lists are within the limits, and safe to show.
+func (f Finding) showable() Finding {
+	f.Arguments = slices.Clone(f.Arguments[:min(len(f.Arguments), maxItems)])
+	f.Path = slices.Clone(f.Path[max(0, len(f.Path)-maxItems):])
+	f.Call = shown(f.Call, maxCall)
+
+	texts := []*string{&f.Rule, &f.Message, &f.Advice, &f.Part, &f.File, &f.Tool, &f.FirstTool, &f.Host, &f.Package, &f.Advisory, &f.Excerpt, &f.Before}
+
+	for i := range f.Arguments {
+		texts = append(texts, &f.Arguments[i])
+	}
+
+	for i := range f.Path {
+		texts = append(texts, &f.Path[i].File)
+	}
+
+	for _, text := range texts {
+		*text = Shown(*text)
+	}
+
+	return f
 }
 
 // Shown returns the start of a text on one line. Invisible characters are spelled out, since they are often the evidence.
@@ -176,8 +206,10 @@ func shown(text string, limit int) string {
 	return b.String()
 }
 
-func sortFindings(all []Finding) {
-	weight := func(f Finding) int {
+// Compare orders findings by their weight: proven ones before those to review and capabilities, and then the most severe first.
+func Compare(a, b Finding) int {
+	list := func(f Finding) int { return slices.Index([]List{Proven, ToReview, CanDo}, f.withList().List) }
+	harm := func(f Finding) int {
 		if f.Strong() {
 			return core.Critical.Rank() + 1
 		}
@@ -185,7 +217,11 @@ func sortFindings(all []Finding) {
 		return f.Severity.Rank()
 	}
 
+	return cmp.Or(list(a)-list(b), harm(b)-harm(a))
+}
+
+func sortFindings(all []Finding) {
 	slices.SortStableFunc(all, func(a, b Finding) int {
-		return cmp.Or(weight(b)-weight(a), cmp.Compare(a.Rule, b.Rule), cmp.Compare(a.Part, b.Part), cmp.Compare(a.File, b.File), a.Line-b.Line)
+		return cmp.Or(Compare(a, b), cmp.Compare(a.Rule, b.Rule), cmp.Compare(a.Part, b.Part), cmp.Compare(a.File, b.File), a.Line-b.Line)
 	})
 }

@@ -71,14 +71,18 @@ func sarifResults(findings []Finding) (rules, results []object) {
 		}
 
 		// Code hosts need a file, and the manifest is where tools and permissions are declared.
-		place := object{"artifactLocation": object{"uri": (&url.URL{Path: cmp.Or(f.File, "mcp.json")}).String()}, "region": object{"startLine": max(f.Line, 1)}}
-		location := object{"physicalLocation": place}
+		location := sarifLocation(Step{cmp.Or(f.File, "mcp.json"), f.Line})
 
 		if f.Tool != "" {
 			location["logicalLocations"] = []object{{"name": f.Tool, "kind": "function"}}
 		}
 
 		result := object{"ruleId": id, "level": level[0], "message": object{"text": sarifMessage(f)}, "locations": []object{location}, "properties": f}
+		result["partialFingerprints"] = object{"mcphubFinding/v1": f.withID().ID}
+
+		if len(f.Path) > 0 {
+			result["codeFlows"] = []object{sarifFlow(f.Path)}
+		}
 
 		// Viewers hide suppressed results, so a publisher's exception only appears in the message.
 		if f.Capability {
@@ -91,6 +95,22 @@ func sarifResults(findings []Finding) (rules, results []object) {
 	}
 
 	return rules, results
+}
+
+func sarifLocation(at Step) object {
+	return object{"physicalLocation": object{
+		"artifactLocation": object{"uri": (&url.URL{Path: at.File}).String()},
+		"region":           object{"startLine": max(at.Line, 1)},
+	}}
+}
+
+func sarifFlow(path []Step) object {
+	steps := make([]object, len(path))
+	for i, step := range path {
+		steps[i] = object{"location": sarifLocation(step)}
+	}
+
+	return object{"threadFlows": []object{{"locations": steps}}}
 }
 
 // sarifMessage has the call and the exception, because code hosts show no properties.

@@ -213,17 +213,17 @@ const maxOfKind = 1000
 // Findings collects findings within a limit.
 type Findings struct {
 	List   []findings.Finding
-	counts map[findings.Finding]int
+	counts map[[3]string]int
 }
 
 // Add adds findings.
 func (c *Findings) Add(found ...findings.Finding) {
 	if c.counts == nil {
-		c.counts = map[findings.Finding]int{}
+		c.counts = map[[3]string]int{}
 	}
 
 	for _, f := range found {
-		kind := findings.Finding{Rule: f.Rule, Severity: f.Severity, Confidence: f.Confidence}
+		kind := [3]string{f.Rule, string(f.Severity), string(f.Confidence)}
 		c.counts[kind]++
 
 		if c.counts[kind] <= maxOfKind {

@@ -63,7 +63,7 @@ func (s *Service) saveReport(ctx context.Context, v *core.Version, r *storedRepo
 	}
 
 	before := old.Value.Findings()
-	newFindings = slices.DeleteFunc(r.Findings(), func(f findings.Finding) bool { return slices.Contains(before, f) })
+	newFindings = slices.DeleteFunc(r.Findings(), func(f findings.Finding) bool { return slices.ContainsFunc(before, f.Equal) })
 
 	old.Value = *r
 
