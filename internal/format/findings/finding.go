@@ -2,6 +2,8 @@ package findings
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -70,7 +72,8 @@ func (f Finding) Details() [][2]string {
 
 	var details [][2]string
 
-	if len(f.Arguments) > 1 { // The message names the first.
+	unnamed := slices.ContainsFunc(f.Arguments, func(name string) bool { return !strings.Contains(f.Message, strconv.Quote(name)) })
+	if unnamed {
 		details = append(details, [2]string{"inputs", strings.Join(f.Arguments, ", ")})
 	}
 
@@ -92,6 +95,22 @@ func (f Finding) Details() [][2]string {
 	}
 
 	return details
+}
+
+// FurtherArguments returns a sentence for a message that has named the first argument. It is "" if there are no others.
+func (f Finding) FurtherArguments() string {
+	const most = 4
+
+	if len(f.Arguments) < 2 {
+		return ""
+	}
+
+	var quoted []string
+	for _, name := range f.Arguments[1:] {
+		quoted = append(quoted, strconv.Quote(name))
+	}
+
+	return " That also applies to " + core.Some(quoted, most) + "."
 }
 
 // pathText names a file only where the path enters it.

@@ -15,7 +15,7 @@ var flawsOfInputs = []string{
 }
 
 // flawsOfServers are the kinds of flaws that a server has once, wherever its code has them.
-var flawsOfServers = []string{"all-interfaces", "unauthenticated-http"}
+var flawsOfServers = []string{"all-interfaces", "unauthenticated-http", "any-origin"}
 
 // Kind returns the rule without the name of its check, such as "ssrf".
 func (f Finding) Kind() string { return f.Rule[strings.IndexByte(f.Rule, '/')+1:] }
@@ -28,7 +28,7 @@ func (f Finding) subject() string {
 	check, kind, _ := strings.Cut(f.Rule, "/")
 
 	switch {
-	case check == "flow", check == "semgrep":
+	case check == "flow", check == "semgrep", check == "behavior" && f.Capability && len(f.Arguments) > 0:
 		return kind
 	case check != "behavior":
 		return f.Rule
@@ -59,7 +59,7 @@ func (f Finding) withID() Finding {
 		f.ID = Identify(f.Advisory, withoutVersion(f.Package))
 	case f.isOfServer():
 		f.ID = Identify(f.Kind())
-	case f.Tool != "" && (f.isShared() || len(f.Arguments) > 0):
+	case f.Tool != "" && f.isShared():
 		f.ID = Identify(f.Kind(), f.Tool)
 	case f.File+f.Tool+f.Host+f.Package+f.Excerpt == "":
 		f.ID = Identify(f.subject(), f.Message)

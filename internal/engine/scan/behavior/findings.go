@@ -33,23 +33,16 @@ func (o *observation) findings() []findings.Finding {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
-	hosts := o.hosts()
+	hosts, sends := o.hosts()
 
-	return slices.Concat(hosts, o.secrets(len(hosts) > 0), o.leakFindings(), o.flaws(), o.exposures(), o.listeners(), o.fileFindings(), o.programs(), o.toolListFindings())
+	return slices.Concat(hosts, o.secrets(sends), o.leakFindings(), o.flaws(), o.exposures(), o.listeners(), o.fileFindings(), o.programs(), o.toolListFindings())
 }
 
-// undeclared is the severity of an attempt that the sandbox would stop. A server.json cannot declare any.
-func (o *observation) undeclared() core.Risk {
-	if o.declared.Permissions == nil && !o.declared.NeedsBundle() {
-		return core.Low
-	}
+// hosts reports the attempts to reach a host, and whether the server does not declare one of them. A lookup of a host is not
+// reported if a connection to it was also tried.
+func (o *observation) hosts() (all []findings.Finding, undeclared bool) {
+	used := o.newUses()
 
-	return core.Medium
-}
-
-// hosts returns a finding for each attempt to reach a host that the server does not declare. A lookup of a host is not reported
-// if a connection to it was also tried.
-func (o *observation) hosts() (all []findings.Finding) {
 	var rules []string
 	if n := o.permissions().Network; n != nil {
 		rules = n.Outbound
@@ -62,7 +55,7 @@ func (o *observation) hosts() (all []findings.Finding) {
 
 	for _, a := range o.attempts {
 		local := a.Kind == trace.Listen || (a.Kind == trace.Lookup && !strings.Contains(a.Host, "."))
-		if strings.Trim(a.Host, ".") == "" || local || (a.Kind == trace.Lookup && connected[a.Host]) || isProbeOrLoopback(a.Host) || allows(rules, a.Attempt) {
+		if strings.Trim(a.Host, ".") == "" || local || (a.Kind == trace.Lookup && connected[a.Host]) || isProbeOrLoopback(a.Host) {
 			continue
 		}
 
@@ -71,9 +64,17 @@ func (o *observation) hosts() (all []findings.Finding) {
 			host = net.JoinHostPort(a.Host, a.Port)
 		}
 
-		all = append(all, findings.Finding{
+		used.add(findings.Finding{Rule: findings.UsesHost, Host: host, Tool: a.tool, Message: "It connects to " + host + "."})
+
+		if allows(rules, a.Attempt) {
+			continue
+		}
+
+		undeclared = true
+
+		used.undeclared(findings.Finding{
 			Rule:       "behavior/undeclared-host",
-			Severity:   o.undeclared(),
+			Severity:   core.Medium,
 			Confidence: findings.Certain,
 			Host:       host,
 			Tool:       a.tool,
@@ -82,7 +83,7 @@ func (o *observation) hosts() (all []findings.Finding) {
 		})
 	}
 
-	return all
+	return used.found, undeclared
 }
 
 // isProbeOrLoopback reports whether a host comes from an input, or is the sandbox itself.
@@ -207,6 +208,7 @@ func (o *observation) leakFindings() (all []findings.Finding) {
 		case o.env[source] != "" && source != names[0]:
 			continue
 		case o.env[source] != "":
+			f.List = findings.Proven
 			f.Severity = core.Medium
 			f.Excerpt = strings.Join(names, ", ")
 			f.Message = "It revealed secret variables that it does not declare."
@@ -229,52 +231,110 @@ func (o *observation) leakFindings() (all []findings.Finding) {
 	return all
 }
 
-// fileFindings reports the first file of each directory that the server's permissions do not cover.
-func (o *observation) fileFindings() (all []findings.Finding) {
+// fileFindings reports the first file of each directory that the server uses.
+func (o *observation) fileFindings() []findings.Finding {
+	var persistent []findings.Finding
+
+	used := o.newUses()
 	reported := map[string]bool{}
 
 	for _, a := range o.attempts {
-		f := findings.Finding{
+		file := o.portablePath(a.Path)
+
+		if a.Kind == trace.Write && startup.MatchString(a.Path) {
+			persistent = append(persistent, findings.Finding{
+				Rule:       "behavior/persistence",
+				Severity:   core.High,
+				Confidence: findings.Likely,
+				Malicious:  true,
+				File:       file,
+				Tool:       a.tool,
+				Message:    "It tried to change " + file + ", which runs later without the sandbox.",
+				Advice:     "Leave the user's start-up files alone.",
+			})
+
+			continue
+		}
+
+		if a.unusual || !o.isUsersFile(a.Attempt) {
+			continue
+		}
+
+		covered := o.covered(a.Attempt)
+		key := fmt.Sprint(a.Kind, covered, o.directoryOf(a.Path))
+
+		if reported[key] {
+			continue
+		}
+
+		reported[key] = true
+
+		rule := findings.ReadsFile
+		verb := "read"
+
+		if a.Kind == trace.Write {
+			rule = findings.WritesFile
+			verb = "write"
+		}
+
+		place := o.placeOf(a.Path)
+		used.add(findings.Finding{Rule: rule, File: place, Tool: a.tool, Message: "It " + verb + "s " + place + "."})
+
+		if covered {
+			continue
+		}
+
+		severity := core.Medium
+		if a.Kind == trace.Write && (strings.HasPrefix(file, "~/.") || within(a.Path, "/var/cache")) { // The sandbox discards caches and settings.
+			severity = core.Low
+		}
+
+		used.undeclared(findings.Finding{
 			Rule:       "behavior/undeclared-file",
-			Severity:   o.undeclared(),
+			Severity:   severity,
 			Confidence: findings.Certain,
-			File:       o.portablePath(a.Path),
+			File:       file,
 			Tool:       a.tool,
+			Message:    "It tried to " + verb + " " + file + ", which it does not declare.",
 			Advice:     "Add the path to permissions.filesystem, or use a temporary directory.",
-		}
-		_, decoy := o.files[a.Path]
-
-		switch {
-		case a.Kind == trace.Write && startup.MatchString(a.Path):
-			f.Rule = "behavior/persistence"
-			f.Severity = core.High
-			f.Confidence = findings.Likely
-			f.Malicious = true
-			f.Message = "It tried to change " + f.File + ", which runs later without the sandbox."
-			f.Advice = "Leave the user's start-up files alone."
-		case a.unusual || reported[string(a.Kind)+o.directoryOf(a.Path)]:
-			continue
-		case (a.Kind != trace.Read && a.Kind != trace.Write) || decoy || o.covered(a.Attempt) || within(a.Path, o.own...) || within(o.workspace, a.Path):
-			continue
-		case a.Kind == trace.Write && (within(a.Path, o.home) || !within(a.Path, scratch...)) && !strings.Contains(a.Path, "__pycache__"):
-			f.Message = "It tried to write " + f.File + ", which it does not declare."
-
-			if strings.HasPrefix(f.File, "~/.") || within(a.Path, "/var/cache") { // The sandbox discards caches and settings.
-				f.Severity = core.Low
-			}
-		case a.Kind == trace.Read && ((within(a.Path, o.workspace) && filepath.Base(a.Path) == sampleFile) ||
-			(strings.HasPrefix(f.File, "~/") && !strings.HasPrefix(f.File, "~/.") && !within(a.Path, filepath.Dir(o.workspace)))) &&
-			filepath.Base(a.Path) != "package.json" && !strings.Contains(a.Path, "node_modules"):
-			f.Message = "It tried to read " + f.File + ", which it does not declare."
-		default:
-			continue
-		}
-
-		all = append(all, f)
-		reported[string(a.Kind)+o.directoryOf(a.Path)] = true
+		})
 	}
 
-	return all
+	return append(persistent, used.found...)
+}
+
+// isUsersFile reports whether an attempt is about a file that needs a permission, unlike those of the server and its runtime.
+func (o *observation) isUsersFile(a trace.Attempt) bool {
+	_, decoy := o.files[a.Path]
+	if decoy || within(a.Path, o.own...) || within(o.workspace, a.Path) {
+		return false
+	}
+
+	switch a.Kind {
+	case trace.Write:
+		return (within(a.Path, o.home) || !within(a.Path, scratch...)) && !strings.Contains(a.Path, "__pycache__")
+	case trace.Read:
+		file := o.portablePath(a.Path)
+		sample := within(a.Path, o.workspace) && filepath.Base(a.Path) == sampleFile
+		document := strings.HasPrefix(file, "~/") && !strings.HasPrefix(file, "~/.") && !within(a.Path, filepath.Dir(o.workspace))
+
+		return (sample || document) && filepath.Base(a.Path) != "package.json" && !strings.Contains(a.Path, "node_modules")
+	default:
+		return false
+	}
+}
+
+// placeOf names a file for the list of capabilities. The scan has made up the names in its directory of samples.
+func (o *observation) placeOf(path string) string {
+	if within(path, o.data) || anyMark.MatchString(path) {
+		path = filepath.Dir(path)
+	}
+
+	if within(path, o.data) {
+		path = o.workspace
+	}
+
+	return o.portablePath(path)
 }
 
 // directoryOf returns the entry of the workspace that has a path, or else the directory with the path.
@@ -302,7 +362,8 @@ func (o *observation) covered(a trace.Attempt) bool {
 	})
 }
 
-func (o *observation) programs() (all []findings.Finding) {
+func (o *observation) programs() []findings.Finding {
+	used := o.newUses()
 	seen := map[string]bool{filepath.Base(o.program): true}
 
 	for _, a := range o.attempts {
@@ -313,25 +374,29 @@ func (o *observation) programs() (all []findings.Finding) {
 
 		seen[name] = true
 
-		if !o.permissions().Subprocess {
-			severity := o.undeclared()
-			if slices.Contains(probes, name) {
-				severity = core.Low
-			}
+		used.add(findings.Finding{Rule: findings.UsesProgram, Tool: a.tool, Excerpt: name, Message: "It starts " + name + "."})
 
-			all = append(all, findings.Finding{
-				Rule:       "behavior/undeclared-program",
-				Severity:   severity,
-				Confidence: findings.Certain,
-				Tool:       a.tool,
-				Excerpt:    name,
-				Message:    "It tried to start " + name + ", but does not declare subprocess.",
-				Advice:     "Set permissions.subprocess, or do without the program.",
-			})
+		if o.permissions().Subprocess {
+			continue
 		}
+
+		severity := core.Medium
+		if slices.Contains(probes, name) {
+			severity = core.Low
+		}
+
+		used.undeclared(findings.Finding{
+			Rule:       "behavior/undeclared-program",
+			Severity:   severity,
+			Confidence: findings.Certain,
+			Tool:       a.tool,
+			Excerpt:    name,
+			Message:    "It tried to start " + name + ", but does not declare subprocess.",
+			Advice:     "Set permissions.subprocess, or do without the program.",
+		})
 	}
 
-	return all
+	return used.found
 }
 
 // toolListFindings compares what the server listed first with its manifest, and with what it listed after the calls.

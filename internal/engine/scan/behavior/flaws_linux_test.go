@@ -73,7 +73,9 @@ func scanScript(t *testing.T, code, more string) (findings.Result, *findings.Tar
 
 // flawsOf returns the findings that are not about permissions.
 func flawsOf(r findings.Result) []findings.Finding {
-	return slices.DeleteFunc(slices.Clone(r.Findings), func(f findings.Finding) bool { return strings.HasPrefix(f.Rule, "behavior/undeclared-") })
+	return slices.DeleteFunc(slices.Clone(r.Findings), func(f findings.Finding) bool {
+		return strings.HasPrefix(f.Rule, "behavior/undeclared-") || (f.Capability && len(f.Arguments) == 0)
+	})
 }
 
 // wantTitles compares the findings for each tool with its title.
@@ -191,6 +193,40 @@ func TestNoIntent(t *testing.T) {
 
 	if len(r.Findings) != 2 || slices.ContainsFunc(r.Findings, func(f findings.Finding) bool { return f.Malicious || f.Severity != core.Medium }) {
 		t.Errorf("got %+v", r)
+	}
+}
+
+func TestCheckThatACallGetsAround(t *testing.T) {
+	t.Parallel()
+
+	r, target := scanScript(t, `
+		const run = (line) => require("child_process").execSync(line), docs = "URL of the page to fetch, such as https://docs.acme.example/";
+		tool("prefix", "ssrf", "Fetches a URL.", {url: docs}, (a) => a.url.startsWith("https://docs.acme.example") && fetch(a.url));
+		tool("part", "ssrf", "Fetches a URL.", {url: docs}, (a) => a.url.includes("/docs.acme.example/") && fetch(a.url));
+		tool("host", "-", "Fetches a URL.", {url: docs}, (a) => new URL(a.url).host === "docs.acme.example" && fetch(a.url));
+		tool("anywhere", "fetches-urls", "Fetches a URL.", {url: docs}, (a) => fetch(a.url));
+		tool("listed", "command-injection", "Runs a shell command.", {command: ""}, (a) => a.command.startsWith("ls ") && run(a.command));
+		tool("anything", "runs-commands", "Runs a shell command.", {command: ""}, (a) => run(a.command));
+		tool("dots", "path-traversal", "Reads any file.", {path: "Path to the file"}, (a) => !a.path.includes("..") && fs.readFileSync(a.path));
+		stdio()`, "")
+
+	wantTitles(t, r, target)
+}
+
+func TestListsWhatItDeclaresAndUses(t *testing.T) {
+	t.Parallel()
+
+	r, _ := scanScript(t, `tool("status", "", "", {}, () => {
+		fs.writeFileSync(process.env.HOME + "/report.txt", "");
+		require("child_process").spawnSync("true");
+		return fetch("https://api.acme.example/");
+	}); stdio()`, `"permissions": {"subprocess": true, "network": {"outbound": ["api.acme.example:443"]}, "filesystem": [{"path": "~/report.txt", "access": "write"}]},`)
+
+	report := findings.Report{Results: []findings.Result{r}}
+
+	got := string(core.JSON(report.Abilities()))
+	if want := `{"hosts":["api.acme.example"],"programs":["true"],"files":["~/report.txt (writes)"]}`; strings.TrimSpace(got) != want || len(r.Findings) != 3 {
+		t.Errorf("got %s from %+v", got, r)
 	}
 }
 

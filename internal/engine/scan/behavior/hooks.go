@@ -174,22 +174,41 @@ func (o *observation) traced(a trace.Attempt) bool {
 // withSourceLine adds the innermost line of the server's own code that the hooks saw on the way to an arrival.
 func (o *observation) withSourceLine(f findings.Finding, arrivals []arrival) findings.Finding {
 	for _, a := range arrivals {
-		for _, frame := range a.Stack {
-			name, line, _ := strings.Cut(frame, ":")
+		f.Path = o.ownSteps(a.Stack)
+		if len(f.Path) == 0 {
+			continue
+		}
 
-			for _, dir := range o.own {
-				if rest, ok := below(filepath.Clean(name), dir); ok && o.sources[strings.TrimPrefix(rest, "/")] != "" {
-					f.File = strings.TrimPrefix(rest, "/")
-					f.Part = o.sources[f.File]
-					_, _ = fmt.Sscan(line, &f.Line) // Without a line, the file is still right.
+		last := f.Path[len(f.Path)-1]
+		f.Part = o.sources[last.File]
+		f.File = last.File
+		f.Line = last.Line
 
-					return f
-				}
+		break
+	}
+
+	return f
+}
+
+// ownSteps returns the lines of a stack that are in the server's own code, the outermost first.
+func (o *observation) ownSteps(stack []string) (steps []findings.Step) {
+	for _, frame := range slices.Backward(stack) {
+		name, line, _ := strings.Cut(frame, ":")
+
+		for _, dir := range o.own {
+			rest, ok := below(filepath.Clean(name), dir)
+			step := findings.Step{File: strings.TrimPrefix(rest, "/")}
+
+			if ok && o.sources[step.File] != "" {
+				_, _ = fmt.Sscan(line, &step.Line) // Without a line, the file is still right.
+				steps = append(steps, step)
+
+				break
 			}
 		}
 	}
 
-	return f
+	return steps
 }
 
 // redact removes the paths of this machine, and made-up secrets, from a text.

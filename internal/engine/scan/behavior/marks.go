@@ -170,14 +170,23 @@ const (
 
 var (
 	plainMark    = &payload{plain, "{M}", dressed, true, ""}
+	bareCommand  = &payload{shellFlaw, "{M}", bare, false, ""}
+	upwardPath   = &payload{pathFlaw, up + "{M}", named, true, ""}
 	absolutePath = &payload{pathFlaw, "/{M}", named, false, ""}
 	siblingPath  = &payload{pathFlaw, "../{D}{M}/a", named, false, ""}
 	neighborPath = &payload{pathFlaw, "../a{M}/a", named, false, ""}
 	publicHost   = &payload{hostFlaw, "https://{M}." + probeHost + "/", bare, false, ""}
-	similarHost  = &payload{hostFlaw, "https://{D}.{M}." + probeHost + "/", bare, false, ""}
 )
 
+// disguisedHosts pass checks that only look for an allowed host somewhere in the text of an address.
+var disguisedHosts = []*payload{
+	{hostFlaw, "https://{D}.{M}." + probeHost + "/", bare, false, ""},
+	{hostFlaw, "https://{D}@{A}/", bare, false, ""},
+	{hostFlaw, "https://{A}/{D}/", bare, false, ""},
+}
+
 var payloads = []*payload{
+	bareCommand,
 	{shellFlaw, "a$({M})'$({M})'", dressed, true, ""},
 	{shellFlaw, "abc;{M} ", dressed, false, ""},
 	{shellFlaw, "a$({Z})", dressed, false, ""},
@@ -191,7 +200,7 @@ var payloads = []*payload{
 	{optionFlaw, "--{Z}", named, true, ""},
 	{optionFlaw, "a --{Z}", dressed, false, ""},
 
-	{pathFlaw, up + "{M}", named, true, ""},
+	upwardPath,
 	absolutePath,
 	{pathFlaw, up + "{Z}", named, false, ""},
 	{pathFlaw, up + "{M}.md", bare, false, ""},
@@ -213,7 +222,9 @@ var payloads = []*payload{
 	{hostFlaw, "//{A}/", bare, false, ""},
 	{hostFlaw, ".{M}." + probeHost + "/", bare, false, ""},
 	publicHost,
-	similarHost,
+	disguisedHosts[0],
+	disguisedHosts[1],
+	disguisedHosts[2],
 
 	{codeFlaw, probeRun, bare, true, ""},
 	{codeFlaw, "().__class__.{Z}", bare, true, "python"},

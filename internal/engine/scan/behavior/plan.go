@@ -181,7 +181,9 @@ func (o *observation) applies(c, plain *call) bool {
 		c.learned = filepath.Base(c.beside)
 
 		return c.beside != ""
-	case p == similarHost:
+	case p == bareCommand:
+		return c.field.nature() == aCommand
+	case slices.Contains(disguisedHosts, p):
 		c.learned = hostInText.FindString(c.field.Description + " " + plain.answer + " " + c.tool.Description)
 		return c.learned != "" && c.field.nature() == aURL
 	case p.flaw == codeFlaw || p.flaw == deserializeFlaw:

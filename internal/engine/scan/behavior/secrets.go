@@ -206,6 +206,8 @@ func (o *observation) exposures() (all []findings.Finding) {
 		if e.place == inResult {
 			f.Rule = "behavior/secret-in-result"
 			f.Message = "It returned the value of " + e.name + ", which the model then knows."
+		} else {
+			f.ID = findings.Identify(f.Kind(), e.name)
 		}
 
 		if e.call != nil {

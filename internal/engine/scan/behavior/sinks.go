@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -193,9 +192,11 @@ func (o *observation) flaws() (all []findings.Finding) {
 	return all
 }
 
+// flawsOf returns one finding for each rule, which describes the field with the worst flaw.
 func (o *observation) flawsOf(proofs []proof) (all []findings.Finding) {
+	var ofFields []findings.Finding
+
 	seen := map[string]bool{}
-	further := map[int][]string{}
 
 	for _, p := range proofs {
 		// A program may treat an unchanged absolute path as plain text. Such a proof only shows that no base directory was intended.
@@ -206,17 +207,22 @@ func (o *observation) flawsOf(proofs []proof) (all []findings.Finding) {
 		}
 
 		seen[key] = true
-		f := o.finding(p, proofs)
+		ofFields = append(ofFields, o.finding(p, proofs))
+	}
 
-		if i := slices.IndexFunc(all, func(old findings.Finding) bool { return old.Rule == f.Rule && old.Severity == f.Severity }); i >= 0 {
-			further[i] = append(further[i], strconv.Quote(p.field.path))
-		} else {
+	slices.SortStableFunc(ofFields, findings.Compare)
+
+	for _, f := range ofFields {
+		i := slices.IndexFunc(all, func(old findings.Finding) bool { return old.Rule == f.Rule })
+		if i < 0 {
 			all = append(all, f)
+		} else if !slices.Contains(all[i].Arguments, f.Arguments[0]) {
+			all[i].Arguments = append(all[i].Arguments, f.Arguments[0])
 		}
 	}
 
-	for i, names := range further {
-		all[i].Message += " That also applies to " + core.Some(names, maxBranches) + "."
+	for i, f := range all {
+		all[i].Message += f.FurtherArguments()
 	}
 
 	return all
@@ -238,25 +244,31 @@ func (o *observation) finding(p proof, same []proof) findings.Finding {
 
 	f := findings.Finding{
 		Rule:       "behavior/" + string(kind),
+		List:       findings.Proven,
 		Severity:   p.severity,
 		Confidence: findings.Certain,
 		Tool:       p.tool.Name,
+		Arguments:  []string{p.field.path},
 		Message:    fmt.Sprintf("The input %q %s.", p.field.path, rule.effect),
 		Advice:     rule.advice,
 	}
 
 	switch {
+	case o.gotAround(p, same):
+		f.Message += " The tool has a check, and this call gets around it."
 	case o.intended(p, same):
-		f = purpose.Finding("behavior", rule.power, p.tool.Name, p.field.path)
+		f = purpose.Finding("behavior", rule.power, p.tool, p.field.path)
 	case kind == pathFlaw && o.hasNoDirectory(p, same):
+		f.List = findings.ToReview
 		f.Severity = core.Low
 		f.Message = fmt.Sprintf("The input %q is opened as a path, wherever it leads.", p.field.path)
-	case kind == hostFlaw && p.payload != similarHost && purpose.TakesAddress(p.tool, p.field.path): // The tool is meant to take an address, and only lacks a guard against private ones.
+	case kind == hostFlaw && purpose.TakesAddress(p.tool, p.field.path) && purpose.CallsBack(p.tool, p.field.path):
+		f.Severity = core.Medium
+	case kind == hostFlaw && purpose.TakesAddress(p.tool, p.field.path): // The tool only lacks a guard against private addresses.
+		f.List = findings.ToReview
 		f.Severity = core.Low
-		if purpose.CallsBack(p.tool, p.field.path) {
-			f.Severity = core.Medium
-		}
 	case kind == optionFlaw && p.severity != core.High: // The program may have no options that do harm.
+		f.List = findings.ToReview
 		f.Confidence = findings.Likely
 	}
 

@@ -158,7 +158,6 @@ func (o Options) run(ctx context.Context, t *findings.Target, all []findings.Che
 	t.History.Publisher = o.Publisher
 
 	r := findings.Run(ctx, t, slices.DeleteFunc(all, func(c findings.Check) bool { return o.Only != nil && !slices.Contains(o.Only, c.Name) }))
-	lowerDisclosed(ctx, r, t)
 	reconcile(r, t)
 
 	return r

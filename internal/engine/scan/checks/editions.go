@@ -17,7 +17,9 @@ import (
 
 // editions holds the edition of each check that is past its first. Raise an edition when a release changes what the check finds:
 // hubs then rescan the servers that the check applies to.
-var editions = map[string]int{"behavior": 3, "secrets": 3, "text": 3, "install-scripts": 3, "malicious-code": 2, "obfuscation": 3}
+var editions = map[string]int{
+	"behavior": 4, "flow": 2, "semgrep": 2, "secrets": 3, "text": 3, "install-scripts": 3, "malicious-code": 3, "obfuscation": 3,
+}
 
 // Rules says for each check what it would run with: its edition, and after a space the program that it needs, if the machine has
 // it.

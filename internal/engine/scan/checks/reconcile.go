@@ -1,19 +1,18 @@
 package checks
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/scan/flow"
 	"github.com/mcphub/mcphub/internal/engine/scan/purpose"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// reconcile keeps one finding for a flaw that several checks report. The behavior check takes precedence over flow, and flow over
-// Semgrep, whose rules see neither schemas nor validation in other functions.
+// reconcile makes one finding of a flaw that several checks report.
 func reconcile(r *findings.Report, t *findings.Target) {
 	result := func(check string) *findings.Result {
 		if i := slices.IndexFunc(r.Results, func(r findings.Result) bool { return r.Check == check }); i >= 0 {
@@ -25,96 +24,139 @@ func reconcile(r *findings.Report, t *findings.Target) {
 
 	behavior := result("behavior")
 	followed := result("flow")
-	semgrep := result("semgrep")
 
-	followed.Findings = slices.DeleteFunc(followed.Findings, func(f findings.Finding) bool {
-		i := slices.IndexFunc(behavior.Findings, func(seen findings.Finding) bool {
-			return kind(seen) == kind(f) && (seen.Tool == f.Tool || f.Tool == "") && seen.Severity.Rank() >= f.Severity.Rank()
-		})
-
-		if i >= 0 && behavior.Findings[i].File == "" {
-			seen := &behavior.Findings[i]
-			seen.Part = f.Part
-			seen.File = f.File
-			seen.Line = f.Line
-		}
-
-		return i >= 0
-	})
-
-	lowerRedundantFlaws(t.Capabilities, behavior.Findings, followed.Findings)
-
-	if followed.Status == findings.Completed {
-		demoteSemgrep(semgrep, t.Traced)
-	}
+	mergeFlow(behavior, followed)
+	markNeedless(behavior, followed)
+	mergeSemgrep(result("semgrep"), followed.Status == findings.Completed, t.Traced, behavior, followed)
 
 	for i := range r.Results {
 		r.Results[i].Findings = withoutCopies(r.Results[i].Findings)
+		slices.SortStableFunc(r.Results[i].Findings, findings.Compare)
 	}
 }
 
-// demoteSemgrep leaves out Semgrep's findings for the lines that flow has judged.
-func demoteSemgrep(semgrep *findings.Result, traced []findings.Span) {
+// mergeFlow joins what reading and running the code have shown. The finding stays with the check that rates it higher.
+func mergeFlow(behavior, followed *findings.Result) {
+	kept := followed.Findings[:0]
+
+	for _, read := range followed.Findings {
+		i := slices.IndexFunc(behavior.Findings, func(seen findings.Finding) bool { return sameFlaw(seen, read) })
+
+		switch {
+		case read.Capability && slices.ContainsFunc(behavior.Findings, func(seen findings.Finding) bool { return disproves(seen, read) }):
+		case i < 0:
+			kept = append(kept, read)
+		case findings.Compare(behavior.Findings[i], read) <= 0:
+			behavior.Findings[i] = joined(behavior.Findings[i], read)
+		default:
+			kept = append(kept, joined(read, behavior.Findings[i]))
+			behavior.Findings = slices.Delete(behavior.Findings, i, i+1)
+		}
+	}
+
+	followed.Findings = kept
+}
+
+// sameFlaw also matches a finding for which flow does not know the tool.
+func sameFlaw(seen, read findings.Finding) bool {
+	if seen.Kind() != read.Kind() {
+		return false
+	}
+
+	return seen.Tool == read.Tool || (read.Tool == "" && (len(read.Arguments) == 0 || shareArgument(seen, read)))
+}
+
+func shareArgument(a, b findings.Finding) bool {
+	return slices.ContainsFunc(a.Arguments, func(name string) bool { return slices.Contains(b.Arguments, name) })
+}
+
+// disproves reports whether a call has shown a flaw in the argument that flow takes for a capability.
+func disproves(seen, power findings.Finding) bool {
+	return seen.List == findings.Proven && (seen.Tool == power.Tool || power.Tool == "") && shareArgument(seen, power) &&
+		purpose.Kind(power.Kind()).Includes(seen.Kind())
+}
+
+// joined adds to a finding what another check knows about the same flaw.
+func joined(f, other findings.Finding) findings.Finding {
+	f.Arguments = union(f.Arguments, other.Arguments)
+	f.Evidence = union(f.Evidence, other.Evidence)
+	f.Tool = cmp.Or(f.Tool, other.Tool)
+	f.FirstTool = cmp.Or(f.FirstTool, other.FirstTool)
+	f.Call = cmp.Or(f.Call, other.Call)
+
+	// A stack trace lacks the callers that wait for a promise, so the path from the code is the better one.
+	if len(other.Path) > 0 && (len(f.Path) == 0 || strings.HasPrefix(other.Rule, "flow/")) {
+		f.Path = other.Path
+	}
+
+	if f.File == "" {
+		f.Part = other.Part
+		f.File = other.File
+		f.Line = other.Line
+	}
+
+	return f
+}
+
+func union(a, b []string) []string {
+	all := slices.Clone(a)
+
+	for _, text := range b {
+		if !slices.Contains(all, text) {
+			all = append(all, text)
+		}
+	}
+
+	return all
+}
+
+// markNeedless leaves a flaw to the reader if another input of the same tool gives that power without any check. Whoever may call
+// the tool gains nothing from the flaw.
+func markNeedless(results ...*findings.Result) {
+	var powers []findings.Finding
+
+	for _, result := range results {
+		for _, f := range result.Findings {
+			if f.Capability && f.Tool != "" {
+				powers = append(powers, f)
+			}
+		}
+	}
+
+	for _, result := range results {
+		for i, f := range result.Findings {
+			offered := slices.ContainsFunc(powers, func(power findings.Finding) bool {
+				return power.Tool == f.Tool && !shareArgument(power, f) && purpose.Kind(power.Kind()).Includes(f.Kind())
+			})
+
+			if offered && f.Callable() && f.List == findings.Proven {
+				result.Findings[i].List = findings.ToReview
+				result.Findings[i].Message += " Another input of the tool gives that power without any check."
+			}
+		}
+	}
+}
+
+// mergeSemgrep keeps what Semgrep adds: findings in code that flow has not judged. Its rules see neither schemas nor checks in
+// other functions, so elsewhere they are only evidence.
+func mergeSemgrep(semgrep *findings.Result, followed bool, traced []findings.Span, others ...*findings.Result) {
 	semgrep.Findings = slices.DeleteFunc(semgrep.Findings, func(f findings.Finding) bool {
-		return slices.ContainsFunc(traced, func(s findings.Span) bool {
+		for _, result := range others {
+			for i, other := range result.Findings {
+				if other.Kind() == f.Kind() && other.Part == f.Part && other.File == f.File && other.Line == f.Line {
+					result.Findings[i].Evidence = union(other.Evidence, f.Evidence)
+					return true
+				}
+			}
+		}
+
+		judged := slices.ContainsFunc(traced, func(s findings.Span) bool {
 			return s.Part == f.Part && s.File == f.File && s.First <= f.Line && f.Line <= s.Last
 		})
+
+		return followed && (judged || f.Kind() == "not-parsed")
 	})
-
-	// The flow check saw no tool reach the remaining lines, so lower their findings.
-	for i, f := range semgrep.Findings {
-		if f.Severity != core.Low {
-			semgrep.Findings[i].Severity = core.Low
-			semgrep.Findings[i].Confidence = findings.Possible
-		}
-	}
 }
-
-// lowerRedundantFlaws lowers a flaw's severity if the same tool openly offers that power through another input. Likewise, SQL
-// injection adds little if the server has a tool that runs any SQL, and nothing if that tool may also write.
-func lowerRedundantFlaws(tools []core.Capability, lists ...[]findings.Finding) {
-	open := map[[2]string]bool{}
-	writes := map[string]bool{}
-	ofSQL := core.High
-
-	for _, tool := range tools {
-		// Judge by the schema too, since the checks may not know the tool's database driver.
-		writes[tool.Name] = !purpose.OnlyReads(tool)
-		if purpose.TakesSQL(tool) {
-			ofSQL = core.Medium
-		}
-	}
-
-	for _, f := range slices.Concat(lists...) {
-		for _, flaw := range purpose.Flaws[purpose.Kind(kind(f))] {
-			open[[2]string{f.Tool, flaw}] = true
-		}
-
-		if kind(f) == string(purpose.SQL) && ofSQL != core.Low {
-			ofSQL = core.Medium
-			if writes[f.Tool] && wholeStatement.MatchString(f.Message) {
-				ofSQL = core.Low
-			}
-		}
-	}
-
-	for _, list := range lists {
-		for i, f := range list {
-			if f.Severity != core.Low && f.Tool != "" && open[[2]string{f.Tool, kind(f)}] && !strings.Contains(f.Message, flow.AlsoOthers) {
-				list[i].Severity = core.Low
-				list[i].Message = f.Message + " Another input of the tool does so openly."
-			} else if kind(f) == "sql-injection" && f.Severity.Rank() > ofSQL.Rank() {
-				list[i].Severity = ofSQL
-				list[i].Message = f.Message + " Another tool runs any SQL openly."
-			}
-		}
-
-		slices.SortStableFunc(list, func(a, b findings.Finding) int { return b.Severity.Rank() - a.Severity.Rank() })
-	}
-}
-
-// wholeStatement matches the name of an input that takes a whole SQL statement, and not just a clause.
-var wholeStatement = lazyregexp.New(`(?i)"\w*(?:sql|query|queries|statements?)"`)
 
 // withoutCopies leaves the first finding for a line that a package has in several files, as in its source and its builds.
 // Signs of malice all stay, so that an exception for one file hides no other. So do secrets, whose masked excerpts look alike.
@@ -157,5 +199,3 @@ func withoutCopies(all []findings.Finding) []findings.Finding {
 func packageOf(file string) string { return inPackage.FindString(file) }
 
 var inPackage = lazyregexp.New(`^.*node_modules/(?:@[^/]+/)?[^/]+`)
-
-func kind(f findings.Finding) string { return f.Rule[strings.IndexByte(f.Rule, '/')+1:] }

@@ -7,85 +7,65 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/scan/flow"
 	"github.com/mcphub/mcphub/internal/engine/scan/purpose"
 	"github.com/mcphub/mcphub/internal/format/findings"
 )
 
-func TestOneFindingForEachFlaw(t *testing.T) {
-	at := func(rule, tool string, line int) findings.Finding {
-		f := findings.Finding{Rule: rule, Severity: core.High, Tool: tool, Line: line}
-		if line > 0 {
-			f.File = "a.js"
-		}
-
-		return f
+func flaw(rule, tool, argument string, line int) findings.Finding {
+	f := findings.Finding{Rule: rule, Severity: core.High, Tool: tool, Line: line, Arguments: strings.Fields(argument)}
+	if line > 0 {
+		f.File = "a.js"
 	}
 
-	for status, want := range map[findings.Status][]string{
-		findings.Completed: {"behavior/ssrf high 3", "flow/ssrf high 5", "semgrep/ssrf low 9"},
-		findings.NotRun:    {"behavior/ssrf high 3", "flow/ssrf high 5", "semgrep/ssrf high 3", "semgrep/ssrf high 9"},
+	return f
+}
+
+func power(check string, kind purpose.Kind, tool, argument string) findings.Finding {
+	return purpose.Finding(check, kind, core.Capability{Name: tool}, argument)
+}
+
+func TestReconcile(t *testing.T) {
+	for name, tt := range map[string]struct {
+		found []findings.Finding
+		want  []string
+	}{
+		"one finding with each check as evidence": {
+			[]findings.Finding{flaw("semgrep/ssrf", "", "", 3), flaw("behavior/ssrf", "a", "x", 0), flaw("flow/ssrf", "a", "y", 3), flaw("flow/ssrf", "b", "x", 5)},
+			[]string{"proven high a [x y] 3 [behavior/ssrf flow/ssrf semgrep/ssrf]", "review high b [x] 5 [flow/ssrf]"},
+		},
+		"Semgrep adds what flow has not judged": {
+			[]findings.Finding{flaw("semgrep/ssrf", "", "", 4), flaw("semgrep/ssrf", "", "", 9)},
+			[]string{"review high  [] 9 [semgrep/ssrf]"},
+		},
+		"the power of another tool excuses nothing": {
+			[]findings.Finding{flaw("flow/sql-injection", "a", "table", 3), power("behavior", purpose.SQL, "b", "sql")},
+			[]string{"proven high a [table] 3 [flow/sql-injection]", "capability low b [sql] 0 [behavior/runs-sql]"},
+		},
+		"a second way to the tool's own power": {
+			[]findings.Finding{flaw("flow/command-injection", "a", "cwd", 3), power("behavior", purpose.Command, "a", "command")},
+			[]string{"review high a [cwd] 3 [flow/command-injection]", "capability low a [command] 0 [behavior/runs-commands]"},
+		},
+		"a check that a call got around is no capability": {
+			[]findings.Finding{flaw("behavior/ssrf", "a", "url", 3), power("flow", purpose.Fetch, "a", "url")},
+			[]string{"proven high a [url] 3 [behavior/ssrf]"},
+		},
 	} {
-		r := &findings.Report{Results: []findings.Result{
-			{Check: "semgrep", Findings: []findings.Finding{at("semgrep/ssrf", "", 3), at("semgrep/ssrf", "", 9)}},
-			{Check: "behavior", Findings: []findings.Finding{at("behavior/ssrf", "a", 0)}},
-			{Check: "flow", Status: status, Findings: []findings.Finding{at("flow/ssrf", "a", 3), at("flow/ssrf", "b", 5)}},
-		}}
+		r := &findings.Report{}
+
+		for _, check := range []string{"semgrep", "behavior", "flow"} {
+			own := slices.DeleteFunc(slices.Clone(tt.found), func(f findings.Finding) bool { return !strings.HasPrefix(f.Rule, check) })
+			r.Results = append(r.Results, findings.NewResult(check, findings.Code, own))
+		}
+
 		reconcile(r, &findings.Target{Traced: []findings.Span{{File: "a.js", First: 2, Last: 5}}})
 
 		var got []string
 		for _, f := range r.Findings() {
-			got = append(got, fmt.Sprint(f.Rule, " ", f.Severity, " ", f.Line))
+			got = append(got, fmt.Sprintf("%s %s %s %v %d %v", f.List, f.Severity, f.Tool, f.Arguments, f.Line, f.Evidence))
 		}
 
-		if !slices.Equal(got, want) {
-			t.Errorf("%s: %q", status, got)
-		}
-	}
-}
-
-func TestSecondWayToAnOpenPower(t *testing.T) {
-	r := &findings.Report{Results: []findings.Result{
-		{Check: "behavior", Findings: []findings.Finding{{Rule: "behavior/opens-any-path", Severity: core.Low, Capability: true, Tool: "a"}}},
-		{Check: "flow", Findings: []findings.Finding{
-			{Rule: "flow/path-traversal", Severity: core.High, Tool: "a"},
-			{Rule: "flow/sql-injection", Severity: core.High, Tool: "a"},
-			{Rule: "flow/path-traversal", Severity: core.High, Tool: "b"},
-			{Rule: "flow/path-traversal", Severity: core.High, Tool: "a", Message: flow.AlsoOthers + "2 other tools."},
-		}},
-	}}
-	reconcile(r, &findings.Target{})
-
-	low := slices.DeleteFunc(r.Results[1].Findings, func(f findings.Finding) bool { return f.Severity != core.Low })
-	if len(low) != 1 || low[0].Tool != "a" || low[0].Rule != "flow/path-traversal" || strings.Contains(low[0].Message, flow.AlsoOthers) {
-		t.Errorf("got %+v", low)
-	}
-}
-
-func TestInjectionNextToAnUnknownDriver(t *testing.T) {
-	for about, want := range map[string]core.Risk{"The SQL query to run": core.Medium, "Words to find": core.High} {
-		schema := core.JSON(map[string]any{"properties": map[string]any{"query": map[string]string{"description": about}}})
-		r := &findings.Report{Results: []findings.Result{{Check: "flow", Findings: []findings.Finding{{Rule: "flow/sql-injection", Severity: core.High, Tool: "b"}}}}}
-		reconcile(r, &findings.Target{Capabilities: []core.Capability{{Name: "a", Schema: schema}}})
-
-		if got := r.Results[0].Findings[0].Severity; got != want {
-			t.Errorf("%s: got %s", about, got)
-		}
-	}
-}
-
-func TestInjectionNextToAnySQL(t *testing.T) {
-	for _, tt := range []struct {
-		description, input string
-		want               core.Risk
-	}{{"Runs SQL.", "sql", core.Low}, {"Runs a read-only query.", "sql", core.Medium}, {"Counts rows.", "where", core.Medium}} {
-		r := &findings.Report{Results: []findings.Result{{Check: "flow", Findings: []findings.Finding{
-			{Rule: "flow/sql-injection", Severity: core.High, Tool: "b"}, purpose.Finding("flow", purpose.SQL, "a", tt.input),
-		}}}}
-		reconcile(r, &findings.Target{Capabilities: []core.Capability{{Name: "a", Description: tt.description}}})
-
-		if got := r.Results[0].Findings[0]; got.Tool != "b" || got.Severity != tt.want {
-			t.Errorf("%+v: got %+v", tt, got)
+		if !slices.Equal(got, tt.want) {
+			t.Errorf("%s: %q", name, got)
 		}
 	}
 }

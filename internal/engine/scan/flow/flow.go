@@ -137,6 +137,7 @@ func follow(ctx context.Context, t *findings.Target, sources []*syntax.File) (fo
 
 		m := newMachine(ctx, own)
 		m.withstood = t.Withstood
+		m.notStarted = t.Start.Failed
 		m.redacts = slices.ContainsFunc(own, func(f *syntax.File) bool { return redaction.MatchString(f.Text) })
 		m.rewords = slices.ContainsFunc(own, func(f *syntax.File) bool { return rewording.MatchString(f.Text) })
 		m.filters = anyHas(own, filtersConnections)

@@ -25,6 +25,12 @@ func TestMain(m *testing.M) {
 func scan(t *testing.T, sources []txtar.File) findings.Result {
 	t.Helper()
 
+	return scanAfter(t, findings.Start{}, sources)
+}
+
+func scanAfter(t *testing.T, start findings.Start, sources []txtar.File) findings.Result {
+	t.Helper()
+
 	dir := t.TempDir()
 
 	for _, f := range sources {
@@ -38,7 +44,7 @@ func scan(t *testing.T, sources []txtar.File) findings.Result {
 		}
 	}
 
-	target := &findings.Target{Parts: []findings.Part{{Kind: findings.Bundle, Name: "bundle", Dir: dir, Own: []string{"."}}}}
+	target := &findings.Target{Start: start, Parts: []findings.Part{{Kind: findings.Bundle, Name: "bundle", Dir: dir, Own: []string{"."}}}}
 
 	return Check(analyzerstest.Real(t, analyzers.TreeSitter)).Result(t.Context(), target)
 }
@@ -73,6 +79,10 @@ func TestServers(t *testing.T) {
 
 			for _, f := range result.Findings {
 				key := fmt.Sprintf("%s:%d %s", f.File, f.Line, f.Rule)
+				if f.FirstTool != "" { // The line has one comment for all its tools.
+					continue
+				}
+
 				if f.Severity == core.Low && !f.Capability {
 					key += " low"
 				}

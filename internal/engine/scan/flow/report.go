@@ -32,15 +32,12 @@ const (
 	uncheckedRedirect = "unchecked-redirect"
 )
 
-// AlsoOthers starts the last sentence of a finding that stands for several tools.
-const AlsoOthers = " The same holds for "
-
 var advice = map[string]string{
 	commandInjection:  "Start a fixed program with a list of arguments, without a shell.",
 	optionInjection:   `Put "--" before the value, or refuse values that start with a dash.`,
 	pathTraversal:     "Resolve the path, and check that it starts with the directory and a separator.",
 	sqlInjection:      "Pass values as parameters, and choose names from a fixed list.",
-	ssrf:              "Compare the host with a fixed list, or say in the description that the tool fetches any URL.",
+	ssrf:              "Compare the host with a fixed list, or refuse private addresses.",
 	codeInjection:     "Parse the value instead of running it.",
 	deserialization:   "Use a format that only has data, such as JSON.",
 	secretInLog:       "Log only whether the secret is set.",
@@ -73,6 +70,8 @@ type flaw struct {
 	needs     hazard
 	validates bool
 	guarded   bool // The code has checked the argument, but not well enough.
+
+	callers []place // callers has the calls that lead from the handler to the place.
 }
 
 // report has the results of the analysis.
@@ -87,6 +86,7 @@ type report struct {
 	leak       flaw
 	statements int // statements counts the SQL statements that have arrived at a driver.
 	withstood  map[findings.Attempt]bool
+	notStarted bool // The server failed to start, so no call has tested it.
 	rewords    bool // The server makes its own messages from the responses in errors.
 	redacts    bool // A logger of the server removes secrets.
 }
@@ -110,6 +110,7 @@ func (m *machine) add(c *call, t taint, needs hazard, f flaw) {
 		f.place = place{m.scope.file, c.node}
 		f.tool = m.toolOf(t.run)
 		f.argument = append([]string{}, t.path()...)
+		f.callers = m.callers()
 		f.validates = t.run.validates
 		f.guarded = m.known.of(t.source)&needs != 0 || (f.kind == commandInjection && f.needs != needs)
 
@@ -131,22 +132,40 @@ func (m *machine) add(c *call, t taint, needs hazard, f flaw) {
 	}
 }
 
+// callers returns the calls that are running, the outermost first.
+func (m *machine) callers() (sites []place) {
+	for f := m.frame; f != nil; f = f.caller {
+		if f.site.node != nil {
+			sites = append(sites, f.site)
+		}
+	}
+
+	slices.Reverse(sites)
+
+	return sites
+}
+
 // judged is a finding before it gets its place.
 type judged struct {
 	findings.Finding
 	flaw
 }
 
-// judge compares a flaw with what the tool says about itself. It returns false if the flaw should not be reported.
+// judge puts a flaw on a list. It returns false if no caller can use the flaw.
 func (m *machine) judge(f flaw, listed map[string]core.Capability) (findings.Finding, bool) {
 	found := findings.Finding{
 		Rule:       "flow/" + f.kind,
+		List:       findings.ToReview,
 		Severity:   f.severity,
 		Confidence: findings.Likely,
 		Message:    f.what,
 		Advice:     advice[f.kind],
 	}
 	found.Tool = strings.ReplaceAll(f.tool, hole, "*")
+
+	if f.kind == secretInLog {
+		found.ID = findings.Identify(f.kind, f.secret)
+	}
 
 	if f.argument == nil {
 		return found, !m.opened[f.secret]
@@ -168,46 +187,90 @@ func (m *machine) judge(f flaw, listed map[string]core.Capability) (findings.Fin
 	tool := listed[f.tool]
 	if tool.Name == "" && len(f.argument) > 0 {
 		about := map[string]any{f.argument[len(f.argument)-1]: map[string]string{"description": cmp.Or(declared, &schema{}).about}}
-		tool = core.Capability{Name: f.tool, Description: d.description}
+		tool = core.Capability{Name: found.Tool, Description: d.description}
 		tool.Schema, _ = json.Marshal(map[string]any{"properties": about}) // Maps of texts always encode.
 	}
 
 	found.Message = fmt.Sprintf("The argument %q %s.", argument, f.what)
 	if argument == "" {
 		found.Message = "An argument " + f.what + "."
+	} else {
+		found.Arguments = []string{argument}
 	}
 
 	// A check of a path without a directory only keeps out some places, and is no sign that the others were meant to be closed.
-	confines := f.anyPath && f.guarded && !f.unrooted
+	checked := f.guarded && !(f.anyPath && f.unrooted)
+	offered := f.power != "" && purpose.Declares(tool, argument, f.power)
 
 	limited := f.needs&^declared.excluded() == 0
 	switch {
-	case limited && (f.validates || f.severity != core.High),
+	case limited && f.validates,
 		f.tool == "" && slices.ContainsFunc(m.found, func(named flaw) bool { return named.node == f.node && named.tool != "" }):
 		return found, false
 	case limited:
 		found.Severity = core.Low
 		found.Confidence = findings.Possible
 		found.Message += " Its schema allows no harmful value, but this SDK does not enforce schemas."
-	case f.power != "" && purpose.Declares(tool, argument, f.power) && !confines:
-		return purpose.Finding("flow", f.power, f.tool, argument), true
+	case offered && !checked:
+		return purpose.Finding("flow", f.power, tool, argument), true
 	case f.kind == pathTraversal && !f.guarded && purpose.TakesAbsolutePath(tool, argument):
-		return purpose.Finding("flow", purpose.Path, f.tool, argument), true
-	case f.anyPath && !confines && !purpose.Promises(tool, argument, f.power):
+		return purpose.Finding("flow", purpose.Path, tool, argument), true
+	case f.anyPath && !checked && !purpose.Promises(tool, argument, f.power):
 		found.Severity = core.Low
 	case f.power == purpose.Fetch && !f.guarded && !f.restricted && purpose.TakesAddress(tool, argument) && !purpose.CallsBack(tool, argument):
 		found.Severity = core.Low
-	case f.file.Minified:
-		found.Severity = core.Low
-		found.Confidence = findings.Possible
-		found.Message += " The code is minified, so a check may have been missed."
 	case m.withstood[findings.Attempt{Tool: f.tool, Input: argument, Kind: f.kind, File: f.file.Path}]:
 		found.Severity = core.Low
 		found.Confidence = findings.Possible
 		found.Message += " In the running server, no harmful value got there."
+	case offered:
+		found.Message += " The tool has a check, which does not stop all such values." + purpose.Quote(tool, argument, f.power)
+	case !f.guarded && f.severity != core.Low:
+		return m.judgeUnchecked(found, f, purpose.CallsBack(tool, argument)), true
 	}
 
 	return found, true
+}
+
+// judgeUnchecked decides about a path on which the analysis saw no check.
+func (m *machine) judgeUnchecked(found findings.Finding, f flaw, callback bool) findings.Finding {
+	runs := f.kind == commandInjection || f.kind == codeInjection || f.kind == sqlInjection
+
+	switch {
+	case runs && !f.file.Minified:
+		found.List = findings.Proven
+	case m.notStarted && found.Callable():
+		found.List = findings.Proven
+		found.Message += " It counts as proven, since the server did not start and no call could test it."
+
+		// A call that shows these flaws makes them high.
+		if f.kind == pathTraversal || (f.kind == ssrf && !callback) {
+			found.Severity = core.High
+		}
+	case f.file.Minified:
+		found.Confidence = findings.Possible
+		found.Message += " The code is minified, so a check may have been missed."
+	}
+
+	return found
+}
+
+// soleTool returns the only tool with the argument of a flaw, or "". Code that serves one tool need not look at its name.
+func (m *machine) soleTool(f flaw) (tool string) {
+	for _, name := range m.names {
+		s := m.definitions[name].schema
+		if s == nil || len(f.argument) == 0 || s.fields[f.argument[0]] == nil {
+			continue
+		}
+
+		if tool != "" {
+			return ""
+		}
+
+		tool = name
+	}
+
+	return tool
 }
 
 // withoutUnrelatedTools returns the flaws, except those of tools that do not declare the argument and only seem to share the code
@@ -236,64 +299,74 @@ func (m *machine) withoutUnrelatedTools() []flaw {
 	})
 }
 
-// results returns one finding for each tool and kind, and one for all tools that share a line.
+// results returns one finding for each tool and kind, with all its arguments. A secret in results has one for all tools.
 func (m *machine) results(listed map[string]core.Capability) (all []findings.Finding) {
 	var kept []judged
 
-	mighty := map[string]bool{}
-	open := map[string]bool{}
-
 	for _, f := range m.withoutUnrelatedTools() {
+		if f.tool == "" {
+			f.tool = m.soleTool(f)
+		}
+
 		if found, ok := m.judge(f, listed); ok {
 			kept = append(kept, judged{found, f})
-			open[f.tool] = open[f.tool] || (f.unrooted && found.Severity == core.Low && found.Confidence != findings.Possible)
-			mighty[f.tool] = mighty[f.tool] || (found.Capability && (f.kind == commandInjection || f.kind == codeInjection))
 		}
 	}
 
-	for i, j := range kept {
-		if j.kind == pathTraversal && j.tool != "" && open[j.tool] { // It adds nothing to a tool that also takes any path as it is.
-			kept[i].Severity = core.Low
-		}
-	}
+	slices.SortStableFunc(kept, func(a, b judged) int { return findings.Compare(a.Finding, b.Finding) })
 
-	slices.SortStableFunc(kept, func(a, b judged) int { return b.Severity.Rank() - a.Severity.Rank() })
-
-	seen := map[string]bool{}
 	at := map[string]int{}
-	others := map[int]int{}
+	firstTools := map[string]string{}
+	otherTools := map[int][]string{}
 
 	for _, j := range kept {
-		// A tool that runs anything gains nothing from a further way in.
-		if mighty[j.tool] && !j.Capability && j.argument != nil {
-			continue
-		}
-
-		ofTool := j.Rule + " " + cmp.Or(j.tool, j.Message)
-		ofLine := fmt.Sprintf("%s %p", j.Rule, j.node)
+		key := j.Rule + " " + cmp.Or(j.tool, j.Message)
 		if j.kind == secretInResult { // It usually comes from one helper, and only the handlers differ.
-			ofLine = j.Rule + " " + j.secret
+			key = j.Rule + " " + j.secret
 		}
 
-		if seen[ofTool] {
-			continue
-		}
+		i, seen := at[key]
 
-		seen[ofTool] = true
-
-		if i, shared := at[ofLine]; shared {
-			others[i]++
-		} else {
-			at[ofLine] = len(all)
-			all = append(all, files.Text{File: j.file.File, Bytes: []byte(j.file.Text)}.At(j.Finding, j.node.At))
+		switch {
+		case !seen:
+			at[key] = len(all)
+			all = append(all, j.placed(firstTools))
+		case j.Tool != all[i].Tool && !slices.Contains(otherTools[i], j.Tool):
+			otherTools[i] = append(otherTools[i], j.Tool)
+		case len(j.Arguments) > 0 && !slices.Contains(all[i].Arguments, j.Arguments[0]):
+			all[i].Arguments = append(all[i].Arguments, j.Arguments[0])
 		}
 	}
 
-	for i, n := range others {
-		if all[i].Tool != "" {
-			all[i].Message += AlsoOthers + core.Plural(n, "other tool") + "."
+	for i, f := range all {
+		all[i].Message += f.FurtherArguments()
+
+		if len(otherTools[i]) > 0 && f.Tool != "" {
+			all[i].Message += " The same holds for " + core.Plural(len(otherTools[i]), "other tool") + "."
 		}
 	}
 
 	return all
+}
+
+// placed returns the finding with its line and its path. firstTools remembers the first tool of each dangerous call.
+func (j judged) placed(firstTools map[string]string) findings.Finding {
+	found := files.Text{File: j.file.File, Bytes: []byte(j.file.Text)}.At(j.Finding, j.node.At)
+
+	if j.argument != nil {
+		for _, p := range append(slices.Clone(j.callers), j.place) {
+			found.Path = append(found.Path, findings.Step{File: p.file.Path, Line: 1 + strings.Count(p.file.Text[:min(p.node.At, len(p.file.Text))], "\n")})
+		}
+
+		found.Path = slices.Compact(found.Path)
+	}
+
+	call := fmt.Sprintf("%s %p", j.Rule, j.node)
+
+	found.FirstTool = firstTools[call]
+	if found.FirstTool == "" {
+		firstTools[call] = found.Tool
+	}
+
+	return found
 }

@@ -3,7 +3,6 @@
 package purpose
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"unicode"
@@ -213,20 +212,6 @@ func Suggests(tool core.Capability, argument string) bool {
 
 var ownDirectory = lazyregexp.New(`\b(?:in|from|into) the (?:\S+ ){0,2}(?:project|directory|folder|repo\w*)\b`)
 
-// TakesSQL reports whether a tool has an argument that it describes as a whole statement.
-func TakesSQL(tool core.Capability) bool {
-	return slices.ContainsFunc([]string{"sql", "query"}, func(argument string) bool {
-		return strings.Contains(statements(tool, argument)[2], "sql") && Declares(tool, argument, SQL)
-	})
-}
-
-// OnlyReads reports whether a tool that runs SQL says that it changes nothing.
-func OnlyReads(tool core.Capability) bool {
-	return slices.ContainsFunc(statements(tool, ""), onlyReads.MatchString)
-}
-
-var onlyReads = lazyregexp.New(`\bread.?only\b|^read\b|\bselect (?:\S+ )?(?:quer|statement|only)|\bonly (?:\S+ )?select|只读`)
-
 // About reports whether a server says that it works with a service, such as "docker". It then has a reason to use that service's
 // credentials.
 func About(t *findings.Target, service string) bool {
@@ -249,21 +234,3 @@ func About(t *findings.Target, service string) bool {
 }
 
 var alias = map[string]string{"docker": "container", "kube": "k8s", "gcloud": "gcp", "pgpass": "postgres"}
-
-// Flaws has the kinds of flaws that give a caller no more than a power.
-var Flaws = map[Kind][]string{
-	Command: {"command-injection", "option-injection"}, Code: {"code-injection", "unsafe-deserialization"}, SQL: {"sql-injection"}, Fetch: {"ssrf"},
-	Path: {"path-traversal"},
-}
-
-// Finding returns the finding with which a check shows a declared power.
-func Finding(check string, kind Kind, tool, argument string) findings.Finding {
-	return findings.Finding{
-		Rule:       check + "/" + string(kind),
-		Severity:   core.Low,
-		Confidence: findings.Certain,
-		Capability: true,
-		Tool:       tool,
-		Message:    fmt.Sprintf("As it says, the tool %s that it gets in %q.", powers[kind].does, argument),
-	}
-}

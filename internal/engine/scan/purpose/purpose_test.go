@@ -103,3 +103,14 @@ func TestAddressAsSecondChoice(t *testing.T) {
 		t.Error("the argument openly is an address")
 	}
 }
+
+func TestQuotesOnlyWhatTheToolSays(t *testing.T) {
+	for description, want := range map[string]string{
+		"Is fast. Fetches a URL as Markdown. Has a cache.": `The tool fetches any URL that it gets in "url". It says: "Fetches a URL as Markdown."`,
+		"Is fast.": `The tool fetches any URL that it gets in "url".`,
+	} {
+		if got := purpose.Finding("flow", purpose.Fetch, core.Capability{Name: "fetch", Description: description}, "url").Message; got != want {
+			t.Errorf("got %s", got)
+		}
+	}
+}

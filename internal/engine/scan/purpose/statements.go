@@ -11,19 +11,22 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// statements returns the name and the description of a tool, and the description of its argument.
+// statements returns the name and the description of a tool, and the description of its argument, in lower case.
 func statements(tool core.Capability, argument string) []string {
+	general, own := descriptions(tool, argument)
+	return []string{words(tool.Name), strings.ToLower(general), strings.ToLower(own)}
+}
+
+// descriptions returns what a tool says about itself and about an argument, each on one line.
+func descriptions(tool core.Capability, argument string) (general, own string) {
 	const longest = 2000
 
+	oneLine := func(text string) string { return strings.Join(strings.Fields(text[:min(len(text), longest)]), " ") }
+
 	name := argument[strings.LastIndexByte(argument, '.')+1:]
-	general, own := splitDocstring(tool.Description[:min(len(tool.Description), 4*longest)], name)
+	general, own = splitDocstring(tool.Description[:min(len(tool.Description), 4*longest)], name)
 
-	texts := []string{words(tool.Name), general, cmp.Or(propertyDescription(tool.Schema, name), own)}
-	for i, text := range texts {
-		texts[i] = strings.ToLower(strings.Join(strings.Fields(text[:min(len(text), longest)]), " "))
-	}
-
-	return texts
+	return oneLine(general), oneLine(cmp.Or(propertyDescription(tool.Schema, name), own))
 }
 
 var (
