@@ -97,22 +97,6 @@ func (f Finding) Details() [][2]string {
 	return details
 }
 
-// FurtherArguments returns a sentence for a message that has named the first argument. It is "" if there are no others.
-func (f Finding) FurtherArguments() string {
-	const most = 4
-
-	if len(f.Arguments) < 2 {
-		return ""
-	}
-
-	var quoted []string
-	for _, name := range f.Arguments[1:] {
-		quoted = append(quoted, strconv.Quote(name))
-	}
-
-	return " That also applies to " + core.Some(quoted, most) + "."
-}
-
 // pathText names a file only where the path enters it.
 func (f Finding) pathText() string {
 	steps := make([]string, len(f.Path))

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -65,6 +66,33 @@ func (f Finding) withID() Finding {
 		f.ID = Identify(f.subject(), f.Message)
 	default:
 		f.ID = Identify(f.subject(), f.File, f.Tool, f.Host, withoutVersion(f.Package), f.Excerpt)
+	}
+
+	return f
+}
+
+// WithArgumentsOf adds the arguments of other findings of the same flaw. The message only names those for which it is as bad.
+func (f Finding) WithArgumentsOf(others []Finding) Finding {
+	const mostNamed = 4
+
+	var alike []string
+
+	for _, other := range others {
+		for _, name := range other.Arguments {
+			if slices.Contains(f.Arguments, name) {
+				continue
+			}
+
+			f.Arguments = append(slices.Clip(f.Arguments), name)
+
+			if Compare(f, other) == 0 {
+				alike = append(alike, strconv.Quote(name))
+			}
+		}
+	}
+
+	if len(alike) > 0 {
+		f.Message += " That also applies to " + core.Some(alike, mostNamed) + "."
 	}
 
 	return f

@@ -9,6 +9,12 @@ import (
 
 // canDeclare reports whether a server has a place for permissions. A package without an mcp.json has none.
 func (o *observation) canDeclare() bool {
+	for _, spec := range o.declared.Servers {
+		if spec.Package == nil {
+			return true
+		}
+	}
+
 	return o.declared.Permissions != nil || o.declared.NeedsBundle()
 }
 

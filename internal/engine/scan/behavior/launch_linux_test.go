@@ -85,7 +85,7 @@ func wantObserved(t *testing.T, job checks.Job, entry, tool string) {
 	p, subject := job.Preparer("1.0.0"), &prepare.Subject{Manifest: m}
 	r := behavior.Check(&p, subject).Result(t.Context(), p.Target(t.Context(), subject))
 
-	for _, rule := range []string{"behavior/decoy-read", "behavior/undeclared-host"} {
+	for _, rule := range []string{"behavior/decoy-read", findings.UsesHost} {
 		if r.Status != findings.Completed || !slices.ContainsFunc(r.Findings, func(f findings.Finding) bool { return f.Rule == rule && f.Tool == tool }) {
 			t.Errorf("no %s of %s in %+v", rule, tool, r)
 		}

@@ -212,17 +212,18 @@ func (o *observation) flawsOf(proofs []proof) (all []findings.Finding) {
 
 	slices.SortStableFunc(ofFields, findings.Compare)
 
+	ofRules := map[string][]findings.Finding{}
+
 	for _, f := range ofFields {
-		i := slices.IndexFunc(all, func(old findings.Finding) bool { return old.Rule == f.Rule })
-		if i < 0 {
+		if ofRules[f.Rule] == nil {
 			all = append(all, f)
-		} else if !slices.Contains(all[i].Arguments, f.Arguments[0]) {
-			all[i].Arguments = append(all[i].Arguments, f.Arguments[0])
 		}
+
+		ofRules[f.Rule] = append(ofRules[f.Rule], f)
 	}
 
 	for i, f := range all {
-		all[i].Message += f.FurtherArguments()
+		all[i] = f.WithArgumentsOf(ofRules[f.Rule])
 	}
 
 	return all

@@ -318,6 +318,7 @@ func (m *machine) results(listed map[string]core.Capability) (all []findings.Fin
 	at := map[string]int{}
 	firstTools := map[string]string{}
 	otherTools := map[int][]string{}
+	further := map[int][]findings.Finding{}
 
 	for _, j := range kept {
 		key := j.Rule + " " + cmp.Or(j.tool, j.Message)
@@ -333,13 +334,13 @@ func (m *machine) results(listed map[string]core.Capability) (all []findings.Fin
 			all = append(all, j.placed(firstTools))
 		case j.Tool != all[i].Tool && !slices.Contains(otherTools[i], j.Tool):
 			otherTools[i] = append(otherTools[i], j.Tool)
-		case len(j.Arguments) > 0 && !slices.Contains(all[i].Arguments, j.Arguments[0]):
-			all[i].Arguments = append(all[i].Arguments, j.Arguments[0])
+		default:
+			further[i] = append(further[i], j.Finding)
 		}
 	}
 
 	for i, f := range all {
-		all[i].Message += f.FurtherArguments()
+		all[i] = f.WithArgumentsOf(further[i])
 
 		if len(otherTools[i]) > 0 && f.Tool != "" {
 			all[i].Message += " The same holds for " + core.Plural(len(otherTools[i]), "other tool") + "."
