@@ -179,7 +179,10 @@ func (o options) judge(ctx context.Context, a advisory) outcome {
 		return result
 	}
 
-	after, remains := a.match(fixed, isAt)
+	// A finding of a rule that the vulnerable version did not have is another flaw, as when a shell gives way to a list of options.
+	after, remains := a.match(fixed, func(f findings.Finding) bool {
+		return isAt(f) && slices.ContainsFunc(vulnerable.Findings(), func(old findings.Finding) bool { return isAt(old) && old.Kind() == f.Kind() })
+	})
 	result.after = after
 	result.gone = result.found && !remains
 

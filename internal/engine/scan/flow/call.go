@@ -100,15 +100,23 @@ func (m *machine) evalCall(n *syntax.Node) value {
 		return v
 	}
 
-	if c.self.schema == nil && !c.self.isClass() && c.arg(0).tainted() && parsesWithSchema.MatchString(callee.Source[max(0, len(callee.Source)-40):]) {
+	if c.self.schema == nil && !c.self.isClass() && parsesWithSchema(c) {
 		return m.validated(c)
 	}
 
 	return m.apply(fn, c).foundBy(c)
 }
 
-// parsesWithSchema matches the use of a schema that the analysis cannot read, as one from a dependency.
-var parsesWithSchema = lazyregexp.New(`(?i)(?:schema|args|params|input)\.(?:safe)?parse(?:async)?$`)
+var schemaParse = lazyregexp.New(`(?i)(?:schema|args|params|input)\.(?:safe)?parse(?:async)?$`)
+
+// parsesWithSchema finds the use of a schema that the analysis cannot read, as one from a dependency.
+func parsesWithSchema(c *call) bool {
+	const longest = 40
+
+	callee := c.node.Kids[0].Source
+
+	return strings.Contains(c.key(), "parse") && schemaParse.MatchString(callee[max(0, len(callee)-longest):]) && c.arg(0).flat().tainted()
+}
 
 func (v value) isClass() bool { return len(v.objects) > 0 && v.objects[0].class != nil }
 
@@ -352,6 +360,8 @@ func (m *machine) valuesOf(v value) []value {
 	return items
 }
 
+var wrapsHandler = lazyregexp.New(`^(?:with[A-Z]|wrap|trace|instrument)`)
+
 // higherOrder models library functions that call or wrap a function.
 func (m *machine) higherOrder(c *call) (value, bool) {
 	rest := func(from int) *call {
@@ -393,6 +403,11 @@ func (m *machine) higherOrder(c *call) (value, bool) {
 		})
 
 		return joinAll(results), true
+	case c.ref == "module.createRequire()" && c.arg(0).exact:
+		return m.imported(c.arg(0).text), true
+	case m.isJS() && m.run == nil && wrapsHandler.MatchString(c.name) && len(c.args) > 0 && len(c.args[len(c.args)-1].funcs) > 0:
+		m.callBack(c)
+		return c.args[len(c.args)-1], true
 	case c.ref == "getattr":
 		return m.lookUp(c.arg(0), c.arg(1)), true
 	}

@@ -41,7 +41,7 @@ func (m *machine) command(c *call) {
 		for _, v := range c.args {
 			words = append(words, m.items(v)...)
 		}
-	case c.name == "sendline":
+	case c.name == "sendline", strings.HasSuffix(c.ref, "().stdin.write") && isCommandLine(c.arg(0)):
 		m.typeInto(c, c.arg(0))
 		return
 	case splitsWords.MatchString(c.ref) && (c.arg(0).isList() || c.arg(1).isList()):
@@ -66,15 +66,28 @@ func (m *machine) command(c *call) {
 		m.shell(c, m.joined(listOf(words...), literal(" ")))
 	case shell.truth == yes:
 		m.shell(c, words[0])
+	case shell.truth != no && m.isJS() && shellOnWindows.MatchString(c.node.Source[:min(len(c.node.Source), maxText)]):
+		m.withoutShell(c, words)
+
+		for _, t := range m.taintsReaching(c, listOf(words[1:]...).flat()) {
+			m.add(c, t, ampersand|pipe, flaw{kind: commandInjection, severity: core.Medium, doubtful: true, what: "becomes part of a shell command on Windows"})
+		}
 	default:
 		m.withoutShell(c, words)
 	}
 }
 
+var shellOnWindows = lazyregexp.New(`\bshell\s*:[^,}]*(?i:win)`)
+
+// isCommandLine tells one command with a value in it from a document that a program gets as its input.
+func isCommandLine(v value) bool {
+	return strings.Count(v.text, "\n") == 1 && strings.HasSuffix(v.text, "\n") && !strings.HasPrefix(v.text, chosen)
+}
+
 // typeInto checks a line for an interactive program.
 func (m *machine) typeInto(c *call, line value) {
 	for _, t := range m.taintsReaching(c, line) {
-		f := flaw{kind: commandInjection, severity: core.Medium, what: "is typed into a program, where a line break starts a further command"}
+		f := flaw{kind: commandInjection, severity: core.Medium, doubtful: true, what: "is typed into a program, where a line break starts a further command"}
 		if t.before == "" {
 			f.power = purpose.Command
 		}
@@ -169,6 +182,10 @@ func (m *machine) withoutShell(c *call, words []value) {
 		for _, t := range m.taintsReaching(c, words[i]) {
 			if t.before == "" && (t.form == asWords || words[i-1].ref == loneOption || !takesValue(name, previous)) {
 				m.add(c, t, dash, optionFlaw(name))
+			}
+
+			if t.whole() && (name == "curl" || name == "wget") && !takesValue(name, previous) && !t.argument().resolved {
+				m.add(c, t, host, flaw{kind: ssrf, severity: core.Medium, power: purpose.Fetch, restricted: t.compared, what: "chooses the host of a request"})
 			}
 		}
 	}

@@ -9,6 +9,7 @@ import (
 )
 
 const (
+	typeOf     = "typeof"
 	hostPart   = "#host"
 	unreadable = "expression" // unreadable is the ref of a regular expression whose text is not known.
 )
@@ -53,8 +54,16 @@ func (v value) foundBy(c *call) value {
 // equal evaluates a == b. The result is a constant if both sides are known. Otherwise it says which hazards of a tainted side are
 // ruled out when the comparison is true or false.
 func (m *machine) equal(a, b value) value {
-	if b.tainted() || a.ref == nilRef || b.ref == toolName {
+	if b.tainted() || b.ref == typeOf || a.ref == nilRef || b.ref == toolName {
 		a, b = b, a
+	}
+
+	if a.ref == typeOf && (b.text == "number" || b.text == "boolean") {
+		return value{ifTrue: a.ifTrue}
+	}
+
+	if a.ref == typeOf {
+		return value{}
 	}
 
 	a.seeDots(b)
@@ -283,6 +292,8 @@ func (m *machine) guard(c *call) (value, bool) {
 		m.learn(first.checked(everything))
 	case recognizes.MatchString(c.ref), c.ref == "isinstance" && m.schemaOf(c.arg(1)).excluded() == everything:
 		return value{ifTrue: first.checked(everything)}, true
+	case c.ref == typeOf:
+		return value{ref: typeOf, ifTrue: first.checked(everything)}, true
 	case c.ref == "isNaN" || c.ref == "Number.isNaN":
 		return value{ifFalse: first.checked(everything)}, true
 	case address.MatchString(c.ref) && m.language() == files.Python:

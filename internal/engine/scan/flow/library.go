@@ -240,7 +240,7 @@ var (
 	quotesAsCode   = lazyregexp.New(`^(?:JSON\.stringify|json\.(?:dumps|Marshal\w*)|repr|strconv\.Quote|util\.inspect|pprint\.pformat|yaml\.(?:safe_)?dump)$`)
 	encodes        = lazyregexp.New(`^(?:encodeURIComponent|urllib\.parse\.(?:quote\w*|urlencode)|url\.(?:Query|Path)Escape|URLSearchParams|` +
 		`querystring\.stringify)$`)
-	parsesURL = lazyregexp.New(`^(?:URL|url\.(?:URL|parse|Parse\w*)|urllib\.parse\.url(?:parse|split|join)|(?:httpx|yarl)\.URL)$`)
+	parsesURL = lazyregexp.New(`^(?:URL|url\.(?:URL|parse|Parse\w*)|(?:urllib\.parse|requests\.compat)\.url(?:parse|split|join)|(?:httpx|yarl)\.URL)$`)
 )
 
 // conversion models library calls that decode, quote, encode, format, or compile a text. Quoting and encoding remove hazards from

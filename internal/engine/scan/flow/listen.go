@@ -259,6 +259,8 @@ func (m *machine) checkMCPListeners(listeners []listening, all []*syntax.File) {
 		return
 	}
 
+	m.hasPort = true
+
 	open := slices.IndexFunc(listeners, func(l listening) bool { return l.open })
 	protected := slices.ContainsFunc(all, authenticates)
 	optional := protected && anyHas(all, optionalCredentials)

@@ -1,6 +1,8 @@
 package flow
 
 import (
+	"slices"
+
 	"github.com/mcphub/mcphub/internal/engine/scan/files"
 	"github.com/mcphub/mcphub/internal/engine/scan/flow/syntax"
 )
@@ -104,6 +106,7 @@ type machine struct {
 	canceled              func() bool
 
 	mentioned map[mention]bool
+	hasPort   bool // The server can serve MCP over HTTP.
 	filters   bool // The server has an HTTP agent that checks addresses.
 
 	expressions map[string]*expression
@@ -244,6 +247,9 @@ func (m *machine) merge(outcomes ...outcome) value {
 func (m *machine) mergeCell(c *cell, outcomes []outcome) {
 	var possible []value
 
+	// If one branch leaves the variable empty, a later test of it shows which branch has run.
+	tells := slices.ContainsFunc(outcomes, func(o outcome) bool { return o.writes[c].truth == no })
+
 	for _, o := range outcomes {
 		v, written := o.writes[c]
 		if !written {
@@ -253,7 +259,7 @@ func (m *machine) mergeCell(c *cell, outcomes []outcome) {
 		// Local variables do not outlive a branch that leaves the function.
 		if (written || !c.unset) && (o.ended != left || (written && c.frame != m.frame)) {
 			v = v.given(o.known)
-			if v.truth != 0 {
+			if v.truth != 0 || tells {
 				v = v.stamped(o.known)
 			}
 

@@ -345,6 +345,11 @@ func (m *machine) replace(text, old, replacement value, all bool) value {
 		lost &= absolute | dash
 	}
 
+	// A normalized path only has .. at its start.
+	if text.isNormal() && old.expr != nil && old.expr.re.FindString("../../a") == "../../" {
+		lost |= upward
+	}
+
 	// A slash that replaces another is not gone.
 	if replacement.text == "/" {
 		lost &^= pathSyntax | slash

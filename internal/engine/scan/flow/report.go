@@ -69,7 +69,10 @@ type flaw struct {
 	argument  []string
 	needs     hazard
 	validates bool
-	guarded   bool // The code has checked the argument, but not well enough.
+	guarded   bool   // The code has checked the argument, but not well enough.
+	doubtful  bool   // Code that the analysis has not seen can make it harmless.
+	bySetting bool   // The code has a check that is enough, and a setting turns it on or off.
+	excess    string // excess says why the tool does not offer this, even if it says so.
 
 	callers []place // callers has the calls that lead from the handler to the place.
 }
@@ -113,6 +116,7 @@ func (m *machine) add(c *call, t taint, needs hazard, f flaw) {
 		f.callers = m.callers()
 		f.validates = t.run.validates
 		f.guarded = m.known.of(t.source)&needs != 0 || (f.kind == commandInjection && f.needs != needs)
+		m.qualify(&f, c, t)
 
 		// The analysis can have misread a check, or taken a way that no value takes. Only running the code may then call it a
 		// severe flaw.
@@ -211,6 +215,8 @@ func (m *machine) judge(f flaw, listed map[string]core.Capability) (findings.Fin
 		found.Severity = core.Low
 		found.Confidence = findings.Possible
 		found.Message += " Its schema allows no harmful value, but this SDK does not enforce schemas."
+	case f.bySetting:
+		return unlessLimited(f, tool, argument), true
 	case offered && !checked:
 		return purpose.Finding("flow", f.power, tool, argument), true
 	case f.kind == pathTraversal && !f.guarded && purpose.TakesAbsolutePath(tool, argument):
@@ -225,7 +231,7 @@ func (m *machine) judge(f flaw, listed map[string]core.Capability) (findings.Fin
 		found.Message += " In the running server, no harmful value got there."
 	case offered:
 		found.Message += " The tool has a check, which does not stop all such values." + purpose.Quote(tool, argument, f.power)
-	case !f.guarded && f.severity != core.Low:
+	case !f.guarded && !f.doubtful && f.severity != core.Low:
 		return m.judgeUnchecked(found, f, purpose.CallsBack(tool, argument)), true
 	}
 
@@ -310,6 +316,7 @@ func (m *machine) results(listed map[string]core.Capability) (all []findings.Fin
 
 		if found, ok := m.judge(f, listed); ok {
 			kept = append(kept, judged{found, f})
+			kept = append(kept, m.excess(found, f)...)
 		}
 	}
 

@@ -19,6 +19,7 @@ func (m *machine) sinks(c *call) {
 		m.command(c)
 		m.query(c)
 		m.file(c)
+		m.queryOverHTTP(c)
 		m.fetch(c)
 		m.evaluation(c)
 	}
@@ -35,7 +36,7 @@ var (
 	statement = lazyregexp.New(`(?is)^[\s(\x00]*(?:--[^\n]*\n\s*)*(?:select\s.*\bfrom[\s("]|select\s+\w+\(|insert\s+(?:or\s+\w+\s+)?into\s|` +
 		`update\s.*\bset\s|delete\s+from[\s"]|with\s.*\bas\s*\(|` +
 		`(?:create|drop|alter|truncate)\s+(?:\w+\s+){0,3}(?:table|index|view|database|schema|user|role)\s|pragma\s|describe\s|show\s+(?:\w+\s+)+(?:from|like|` +
-		`table)\s|explain\s|copy\s.*\b(?:to|from)\s|match\s*\(.*\b(?:return|delete|set|create)\b|grant\s|vacuum\s)`)
+		`table)\s|explain\s|copy\s.*\b(?:to|from)\s|match\s*\(.*\b(?:return|delete|set|create)\b|grant\s|vacuum\s|(?:use|desc|call)\s+[\x60"\[]?[\x00\x01]|set\s+\w+\s+to\s)`)
 	runsStatement = lazyregexp.New(`(?i)^(?:exec|run|fetch|query|start|submit)\w*(?:query|sql|statement|cypher|execution|all|df)$|^(?:query_\w+|command)$`)
 	database      = lazyregexp.New(`(?i)^(?:sql|sqlx|sqlite3?|better-sqlite3|bun:sqlite|aiosqlite|pg|pgx|pgxpool|postgres|psycopg\w*|asyncpg|\w*mysql[\w/]*|` +
 		`azure\.kusto|neo4j|neo4j-driver|trino|prestodb|databricks|pinotdb|cassandra|pyhive|teradatasql|cx_Oracle|pymssql|mariadb|hdbcli|redshift_connector|` +
@@ -73,7 +74,7 @@ func (m *machine) query(c *call) {
 		m.statements++
 
 		for _, t := range m.taintsReaching(c, v) {
-			needs := map[byte]hazard{0: space | parentheses, '\'': singleQuote, '"': doubleQuote, '`': backtick}[quoteAt(t.before, "'\"`")]
+			needs := neededInSQL(t.before)
 			f := flaw{kind: sqlInjection, severity: core.High, power: purpose.SQL, what: "becomes part of an SQL statement"}
 
 			if strings.HasSuffix(t.before, "[") && strings.HasPrefix(t.after, "]") {
@@ -81,6 +82,30 @@ func (m *machine) query(c *call) {
 			}
 
 			m.add(c, t, needs, f)
+		}
+	}
+}
+
+func neededInSQL(before string) hazard {
+	return map[byte]hazard{0: space | parentheses, '\'': singleQuote, '"': doubleQuote, '`': backtick}[quoteAt(before, "'\"`")]
+}
+
+// queryOverHTTP checks the statements in the body or the parameters of a request.
+func (m *machine) queryOverHTTP(c *call) {
+	if !c.is("post", "get", "request", "fetch") {
+		return
+	}
+
+	for _, t := range listOf(c.arg(1), c.arg(2), c.named).flat().given(m.known).taints {
+		before := strings.TrimPrefix(t.before, `"`) // The body can be JSON.
+		if t.run != nil && t.run == m.run && before != "" && statement.MatchString(before+chosen+t.after) {
+			m.add(c, t, neededInSQL(before), flaw{
+				kind:     sqlInjection,
+				severity: core.Medium,
+				doubtful: true,
+				power:    purpose.SQL,
+				what:     "becomes part of an SQL statement that the server sends to a service",
+			})
 		}
 	}
 }
@@ -100,7 +125,7 @@ var (
 		`open|(?:io|codecs|gzip|aiofiles|tarfile|PIL\.Image)\.open|os\.(?:remove|unlink|rmdir|rename|replace|listdir|scandir|walk|open)|shutil\.(?:copy\w*|` +
 		`move|rmtree|unpack_archive)|(?:pandas|polars)\.(?:(?:read|scan)_(?:csv|excel|json|parquet|table|feather|stata)|Excel(?:File|Writer))|zipfile\.ZipFile|` +
 		`openpyxl\.(?:.*\.)?load_workbook|docx\.Document|pptx\.Presentation|(?:fitz|pymupdf|pdfplumber)\.open|(?:pypdf|PyPDF2)\.PdfReader|cv2\.im(?:read|write)|` +
-		`git\.Repo\.init|.*\.(?:FileResponse|send_file|MediaFileUpload)|sharp|adm-zip|` +
+		`markitdown\..*\.convert(?:_local)?|anyio\.open_file|git\.Repo\.init|.*\.(?:FileResponse|send_file|MediaFileUpload)|sharp|adm-zip|` +
 		`os\.(?:ReadFile|WriteFile|Open|OpenFile|Create|Remove|RemoveAll|ReadDir|Rename)|filepath\.Walk\w*)$`)
 	readsFile = lazyregexp.New(`(?i)^(?:read|createRead|listdir|scandir|iterdir|walk|r?glob)`)
 	usesFile  = lazyregexp.New(`(?i)^(?:open|read|load|save|write|require$|import$|sharp$|imread|imwrite|to_?(?:file|csv|excel|json)|from_?file)|Reader$|` +
@@ -141,6 +166,8 @@ func (m *machine) file(c *call) {
 	case m.run != nil && m.run.tool == bearerToken && c.is("exists", "existssync", "isfile"): // The existence of a file decides who gets in.
 		paths = append(paths, c.self, c.arg(0))
 	case m.language() != files.Python:
+	case c.is("rename") && c.arg(0).isBelowDirectory():
+		paths = append(paths, c.self, c.arg(0))
 	case c.is("readtext", "readbytes", "writetext", "writebytes", "open", "unlink", "rmdir", "iterdir", "rglob", "glob"):
 		paths = append(paths, c.self)
 	}
@@ -199,7 +226,7 @@ func (m *machine) file(c *call) {
 
 var (
 	client = lazyregexp.New(`^(?:fetch|axios|got|ky|ofetch|undici|superagent|needle|https?|requests|httpx|aiohttp|urllib3?|feedparser|rss-parser|resty|` +
-		`curl_cffi|request|cloudscraper|wretch|redaxios|gaxios|phin)(?:\(\))?(?:\.(?:ofetch|got|create|extend|[sS]ession|AsyncSession|create_scraper|(?:Async|Default)?Client|ClientSession|PoolManager|requests?|New|R)(?:\(\))?)*` +
+		`curl_cffi|[rR]equest|cloudscraper|wretch|redaxios|gaxios|phin)(?:\(\))?(?:\.(?:ofetch|got|create|extend|[sS]ession|AsyncSession|create_scraper|(?:Async|Default)?Client|ClientSession|PoolManager|requests?|New|R)(?:\(\))?)*` +
 		`(?:\.(?i:get|post|put|patch|delete|head|request|stream|urlopen|urlretrieve|parse|parseURL|PostForm|NewRequest\w*))?$`)
 	// loadsURL matches further functions that request their first argument.
 	loadsURL = lazyregexp.New(`^(?:trafilatura\.fetch_url|newspaper\.Article|websockets\.connect|ws(?:\.WebSocket)?|WebSocket|jsdom\.JSDOM\.fromURL|` +
@@ -209,7 +236,7 @@ var (
 	scheme           = lazyregexp.New(`^(?:\w+|\x00)://$`)
 	authority        = lazyregexp.New(`^\w+://[\w.-]+(?::\d+)?$`)
 	verb             = lazyregexp.New(`^[A-Z]+$`)
-	clientish        = lazyregexp.New(`(?i)^[\w.]*(?:client|session|http)\.(?:get|post|put|head)\(`)
+	clientish        = lazyregexp.New(`(?i)^[\w.]*(?:client|session|http|axios\w*)\.(?:get|post|put|patch|delete|head)\(`)
 )
 
 // fetch reports server-side request forgery if a tainted value can choose or change the host of a request. It first finds the
@@ -263,6 +290,11 @@ func (m *machine) fetch(c *call) {
 			f.power = ""
 			f.what = "is next to the host of a request, and can change it"
 			m.add(c, t, slash, f)
+		case t.before == hole:
+			f.power = ""
+			f.severity = core.Low
+			f.what = "follows the address of a service without a slash, and can change its host"
+			m.add(c, t, slash, f)
 		case strings.HasSuffix(t.before, "/") && !strings.ContainsAny(t.before, "?#") && !t.argument().seesDots && m.mentions(sendsCredentials):
 			m.add(c, t, parent|innerParent, flaw{
 				kind:     urlTraversal,
@@ -301,6 +333,11 @@ func (m *machine) evaluation(c *call) {
 		m.scriptInPage(c)
 	}
 
+	if c.is("write", "writetext", "writefile", "writefilesync") {
+		m.scriptInFile(c, c.arg(0))
+		m.scriptInFile(c, c.arg(1))
+	}
+
 	if !unpickles.MatchString(c.ref) {
 		return
 	}
@@ -323,11 +360,35 @@ func (m *machine) evaluation(c *call) {
 	}
 }
 
+var endsQuote = map[byte]hazard{'\'': singleQuote, '"': doubleQuote}
+
 // scriptInPage checks code for a browser. Only an argument between quotes is clearly not meant to be code.
 func (m *machine) scriptInPage(c *call) {
 	for _, t := range m.taintsReaching(c, c.arg(0)) {
-		needs := map[byte]hazard{'\'': singleQuote, '"': doubleQuote}[quoteAt(t.before, `'"`)]
-		m.add(c, t, needs, flaw{kind: codeInjection, severity: core.Medium, power: purpose.Code, what: "becomes part of a script for a web page"})
+		needs := endsQuote[quoteAt(t.before, `'"`)]
+		m.add(c, t, needs, flaw{kind: codeInjection, severity: core.Medium, doubtful: true, what: "becomes part of a script for a web page"})
+	}
+}
+
+var (
+	script        = lazyregexp.New(`(?m)^\s*(?:import \w|from [\w.]+ import|#!/|tell application|library\()`)
+	startsProgram = lazyregexp.New(`subprocess|child_process|execa`)
+)
+
+// scriptInFile checks a script that the server writes from a template, in order to run it.
+func (m *machine) scriptInFile(c *call, text value) {
+	if !text.tainted() || !script.MatchString(text.text) || !m.mentions(startsProgram) {
+		return
+	}
+
+	for _, t := range m.taintsReaching(c, text) {
+		line := t.before[strings.LastIndexByte(t.before, '\n')+1:]
+		m.add(c, t, endsQuote[quoteAt(line, `'"`)], flaw{
+			kind:     codeInjection,
+			severity: core.Medium,
+			doubtful: true,
+			what:     "becomes part of a script that the server writes",
+		})
 	}
 }
 

@@ -33,10 +33,11 @@ type handler struct {
 type style uint8
 
 const (
-	direct     style = iota
-	dispatcher       // It gets the name of the tool.
-	reader           // It gets the URI of a resource.
-	template         // It gets the variables of a resource's URI.
+	direct           style = iota
+	dispatcher             // It gets the name of the tool.
+	paramsDispatcher       // It gets a context, and an object with the name and the arguments.
+	reader                 // It gets the URI of a resource.
+	template               // It gets the variables of a resource's URI.
 )
 
 // run is one call of a handler.
@@ -165,6 +166,10 @@ func (m *machine) describe(name, description string, input value) *schema {
 func (m *machine) register(c *call) (value, bool) {
 	h := handler{}
 	first := c.arg(0)
+
+	if fn, ok := c.named.field("on_call_tool"); ok {
+		m.accept(handler{style: paramsDispatcher}, &call{args: []value{fn}})
+	}
 
 	switch {
 	case c.is("setrequesthandler") && (strings.Contains(first.ref+c.node.Code()[:min(80, len(c.node.Code()))], "CallTool") || first.text == "tools/call"),
@@ -383,7 +388,7 @@ func (m *machine) start(fn *closure) {
 
 // serve calls a handler. A dispatcher first gets an unknown name, which shows the names that it knows, and then each of them.
 func (m *machine) serve(h handler) {
-	if h.style != dispatcher {
+	if h.style != dispatcher && h.style != paramsDispatcher {
 		m.callHandler(h, h.name)
 		return
 	}
@@ -436,6 +441,12 @@ func (m *machine) handlerCall(h handler, fn *closure) *call {
 	}
 
 	switch {
+	case h.style == paramsDispatcher:
+		both := &object{}
+		m.setField(both, "name", name)
+		m.setField(both, "arguments", args)
+
+		c.args = []value{{}, both.value()}
 	case m.isJS() && (h.style == dispatcher || h.style == reader):
 		request := &object{}
 		inner := &object{}

@@ -156,6 +156,8 @@ func jsOperation(t *tree) *Node {
 		switch t.get("operator").String() {
 		case "!":
 			return t.node(Not, "", get("argument"))
+		case "typeof":
+			return t.node(Call, "", t.node(Name, "typeof"), get("argument"))
 		case "void":
 			return t.node(Block, Inline, get("argument"), t.node(Constant, "nil"))
 		case "delete":
