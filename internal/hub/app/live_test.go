@@ -215,3 +215,31 @@ func TestFlaggedChangeOfPrivateServer(t *testing.T) {
 	w.ask("outsider", "GET /account/moderation/"+v.ID, "", http.StatusNotFound)
 	w.ask("anonymous", "GET /feeds/changes.atom", "", http.StatusOK, "<feed", "!weather")
 }
+
+func TestExceptionEndsFlaggedChange(t *testing.T) {
+	t.Parallel()
+
+	w := newWeather(t)
+	v := w.release("1.0.0", "/mcp", honestForecast)
+	w.serve(honestForecast + "," + deleteCity)
+	w.settle()
+
+	exception := fmt.Sprintf(`{"id": "live/risky-change", "tool": "delete_city", "reason": "It is wanted.", "until": %q}`,
+		app.Now().AddDate(0, 0, 2).Format(time.DateOnly))
+	w.ask("admin", "POST /api/v1/exceptions", exception, http.StatusCreated)
+	w.settle()
+	w.wantChange(v, "")
+	w.ask("anonymous", "GET /servers/@acme/weather", "", http.StatusOK, "weather", "!changed without a new version")
+}
+
+func TestSubjectNamesRiskyChange(t *testing.T) {
+	t.Parallel()
+
+	g := newGuarded(t)
+	g.ask("outsider", "POST /api/v1/subscriptions", `{"target":"@acme","topics":["outages","changes"]}`, http.StatusCreated)
+	g.happen(core.ActionServerRecovered, "acme/open", "")
+	g.happen(core.ActionServerRisky, "acme/open", "It asks for a key.")
+	g.settle()
+	g.wait(3 * time.Minute)
+	g.has(g.mailTo("outsider"), "@acme/open has a risky change, and 1 more notification")
+}

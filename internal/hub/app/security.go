@@ -134,6 +134,7 @@ func (h *Hub) openScans(context.Context) error {
 	}
 
 	h.Scans = scans.New(c)
+	h.Scans.Moderation.Live = h.Scans.LiveFindings
 	h.packages = packageFiles(h.Config)
 	h.Scans.AddJobs(h.Jobs)
 	h.Advisories.Announced = h.Scans.Moderation.Announced

@@ -44,8 +44,9 @@ func TestToolsOfPrivateServerAreNotShownOncePublic(t *testing.T) {
 	w.serve(honestForecast)
 	w.ask("reader", "GET /api/v1/servers/acme%2Fweather/capabilities", "", http.StatusOK, "forecast")
 
-	must(t, w.Store.SetVisibility(t.Context(), v.ServerID, core.Public, core.Event{}))
-	w.Registry.Changed()
+	must(t, w.Store.SetVisibility(t.Context(), v.ServerID, core.Public, core.System("").Event(core.ActionServerUpdated, v.ServerID, "@acme/weather")))
+	must(t, w.Jobs.Drain(t.Context(), "profiles"))
+	w.ask("anonymous", "GET /api/v1/capabilities", "", http.StatusOK, "capabilities", "!forecast")
 	w.ask("anonymous", "GET /api/v1/servers/acme%2Fweather/capabilities", "", http.StatusOK, "1.0.0", "!forecast")
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/findings"
 )
 
-// byTool groups flagged changes by their tool, since one text often breaks several rules.
+// byTool groups flagged changes by their tool, since one text often breaks several rules. The worst must come first.
 func byTool(all []findings.Finding) (tools [][]findings.Finding) {
 	for _, f := range all {
 		if i := slices.IndexFunc(tools, func(group []findings.Finding) bool { return group[0].Tool == f.Tool }); i >= 0 {

@@ -360,7 +360,7 @@ func (pl *Plan) computeSteps(ctx context.Context) error {
 		st.Direct = slices.Contains(want, id)
 		if old != nil {
 			st.Old, _ = h.Manifest(old.Manifest)
-			st.Seen = pl.Versions.SeenTools(ctx, c.Name, old.Version, f)
+			st.Seen = pl.Versions.SeenTools(ctx, c.Name, old.Version, st.Old, f)
 		}
 
 		if old != nil && c.Name.Unlisted() {

@@ -281,7 +281,7 @@ func (r *Server) compare(ctx context.Context, source *versions.Source, locked *s
 		return nil
 	}
 
-	seen := source.SeenTools(ctx, r.Of, r.Locked, f)
+	seen := source.SeenTools(ctx, r.Of, r.Locked, old, f)
 	r.Changes = seen.Changes(old, f.Manifest)
 	r.Class = r.Changes.Class()
 

@@ -192,11 +192,11 @@ func (s *Service) summarize(ctx context.Context, ids []string) (unread []core.Re
 			unread = append(unread, jobs.Enqueue(packageJob, v.ID, v.ID, nil, s.Now()))
 		}
 
-		// A change of any version resets the numbers to those of the manifest.
+		// A change of any version resets the numbers to those of the manifest, and a server that becomes public hides its probes.
 		full := p.Complete(v)
 		counted := full.Facts.Tools == srv.Latest.Tools && full.Facts.Prompts == srv.Latest.Prompts && full.Facts.Resources == srv.Latest.Resources
 
-		if full.Seen.By != "" && !counted {
+		if !counted {
 			if err := s.storeOffered(ctx, full); err != nil {
 				return nil, err
 			}

@@ -61,16 +61,15 @@ func withChanges(known, more []findings.Finding, same func(known, other findings
 	all := slices.Clone(known)
 
 	for _, f := range more {
-		switch {
-		case slices.ContainsFunc(known, func(k findings.Finding) bool { return same(k, f) }):
-		case isProven(f):
-			all = slices.Insert(all, 0, f)
-		default:
+		if !slices.ContainsFunc(known, func(k findings.Finding) bool { return same(k, f) }) {
 			all = append(all, f)
 		}
 	}
 
-	return all
+	others := slices.DeleteFunc(slices.Clone(all), isProven)
+	proven := slices.DeleteFunc(all, func(f findings.Finding) bool { return !isProven(f) })
+
+	return append(proven, others...)
 }
 
 // liveChanges returns the flagged changes that count against the version of a case now.

@@ -151,7 +151,7 @@ func (s sighting) newPowers(v *core.Version, all changes.List, old []core.Capabi
 			Rule:       powerRule,
 			List:       findings.ToReview,
 			Confidence: findings.Possible,
-			Message:    "Without a new version, " + risky.Text + ".",
+			Message:    "On the live server, " + risky.Text + ".",
 			Advice:     "Publish a version that declares the tool as the server lists it.",
 			Excerpt:    one.Description,
 			Before:     counterpart(old, one.Type, one.Name).Description,

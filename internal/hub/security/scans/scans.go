@@ -96,8 +96,6 @@ func New(c Config) *Service {
 		stage.Time = scanTime + time.Minute
 	}
 
-	c.Moderation.Live = s.LiveFindings
-
 	c.Registry.Publishing.AddStage(stage)
 	c.Registry.AddCondition(c.Moderation.NotBanned)
 
