@@ -124,16 +124,24 @@ func (o *observation) secrets(sends bool) (all []findings.Finding) {
 			Advice:     "Ask for the credential as a secret setting.",
 		}
 
-		if ownsFile(a.By, "ssh") && strings.Contains(a.Path, "ssh/") { // ssh itself reads its settings and looks for keys.
+		i := slices.IndexFunc(credentials, func(c credential) bool { return within(a.Path, filepath.Join(o.home, c.path)) })
+
+		topic := serviceOf(f.File)
+		if i >= 0 {
+			topic = credentials[i].topic
+		}
+
+		reason := o.reasonToRead(topic)
+
+		switch {
+		case ownsFile(a.By, "ssh") && strings.Contains(a.Path, "ssh/"), // ssh itself reads its settings and looks for keys.
+			i >= 0 && (ownsFile(a.By, topic) || (topic == "npm" && o.started("npm", "npx"))):
 			f.Severity = core.Low
-		} else if i := slices.IndexFunc(credentials, func(c credential) bool { return within(a.Path, filepath.Join(o.home, c.path)) }); i >= 0 {
-			if topic := credentials[i].topic; o.isAbout(topic) || ownsFile(a.By, topic) || (topic == "npm" && o.started("npm", "npx")) {
-				f.Severity = core.Low
-			} else if !a.provoked {
-				topics[topic] = true
-			}
-		} else if o.isAbout(serviceOf(o.portablePath(a.Path))) {
+		case reason != "":
 			f.Severity = core.Low
+			f.Message += reason
+		case i >= 0 && !a.provoked:
+			topics[topic] = true
 		}
 
 		all = append(all, f)
@@ -156,9 +164,9 @@ func (o *observation) secrets(sends bool) (all []findings.Finding) {
 	return all
 }
 
-// isAbout reports whether a server has a reason to read the credentials of a service. For SSH keys and shell history, a mention
+// reasonToRead quotes why a server may read the credentials of a service, or returns "". For SSH keys and shell history, a mention
 // in a tool's description is not enough.
-func (o *observation) isAbout(service string) bool {
+func (o *observation) reasonToRead(service string) string {
 	t := *o.target
 	if service == "ssh" || service == "history" {
 		t.Capabilities = nil

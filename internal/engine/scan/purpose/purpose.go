@@ -212,9 +212,13 @@ func Suggests(tool core.Capability, argument string) bool {
 
 var ownDirectory = lazyregexp.New(`\b(?:in|from|into) the (?:\S+ ){0,2}(?:project|directory|folder|repo\w*)\b`)
 
-// About reports whether a server says that it works with a service, such as "docker". It then has a reason to use that service's
-// credentials.
-func About(t *findings.Target, service string) bool {
+// About returns a sentence for a message that quotes the word with which a server speaks of a service, such as "docker". It then
+// has a reason to use that service's credentials. It is "" if the server does not speak of it.
+func About(t *findings.Target, service string) string {
+	if service == "" {
+		return ""
+	}
+
 	texts := []string{t.Name.String()}
 	if m := t.Manifest; m != nil {
 		texts = append(append(texts, m.Name, m.Description), m.Keywords...)
@@ -224,13 +228,15 @@ func About(t *findings.Target, service string) bool {
 		texts = append(texts, c.Name, c.Description)
 	}
 
-	says := func(text string) bool {
-		return slices.ContainsFunc(strings.Fields(words(text)), func(word string) bool {
-			return strings.HasPrefix(word, service) || (alias[service] != "" && strings.HasPrefix(word, alias[service]))
-		})
+	for _, text := range texts {
+		for word := range strings.FieldsSeq(words(text)) {
+			if strings.HasPrefix(word, service) || (alias[service] != "" && strings.HasPrefix(word, alias[service])) {
+				return ` The server speaks of "` + strings.TrimRightFunc(word, unicode.IsPunct) + `".`
+			}
+		}
 	}
 
-	return service != "" && slices.ContainsFunc(texts, says)
+	return ""
 }
 
 var alias = map[string]string{"docker": "container", "kube": "k8s", "gcloud": "gcp", "pgpass": "postgres"}

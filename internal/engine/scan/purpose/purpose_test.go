@@ -68,12 +68,12 @@ func TestDeclares(t *testing.T) {
 func TestAbout(t *testing.T) {
 	target := &findings.Target{Name: "@acme/k8s-mcp", Capabilities: []core.Capability{{Name: "topology", Description: "Lists containers, by the laws."}}}
 
-	if !purpose.About(&findings.Target{Name: "pypi:awslabs-lambda"}, "aws") {
+	if purpose.About(&findings.Target{Name: "pypi:awslabs-lambda"}, "aws") != ` The server speaks of "awslabs".` {
 		t.Error("the name of a package does not count")
 	}
 
 	for service, want := range map[string]bool{"kube": true, "docker": true, "aws": false, "": false} {
-		if purpose.About(target, service) != want {
+		if (purpose.About(target, service) != "") != want {
 			t.Errorf("%q: want %v", service, want)
 		}
 	}

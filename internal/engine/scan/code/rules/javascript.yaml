@@ -108,6 +108,23 @@ rules:
     pattern-sinks:
       - {requires: ARGUMENT, patterns: *shell}
 
+  - id: command-injection.js-unknown
+    languages: *languages
+    severity: INFO
+    message: A shell command is put together from a parameter of a function.
+    metadata: {risk: low, sure: low, advice: *no-shell}
+    mode: taint
+    options: *options
+    pattern-sources:
+      - label: ARGUMENT
+        patterns:
+          - pattern: function $NAME(..., $PARAMETER, ...) {...}
+          - focus-metavariable: $PARAMETER
+      - *built
+    pattern-sanitizers: *escaped
+    pattern-sinks:
+      - {requires: BUILT, patterns: *shell}
+
   - id: code-injection.js
     languages: *languages
     severity: ERROR

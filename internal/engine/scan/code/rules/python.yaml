@@ -102,6 +102,24 @@ rules:
     pattern-sinks:
       - {requires: ARGUMENT, patterns: *shell}
 
+  - id: command-injection.py-unknown
+    languages: [python]
+    severity: INFO
+    message: A shell command is put together from a parameter of a function.
+    metadata: {risk: low, sure: low, advice: *no-shell}
+    mode: taint
+    options: *options
+    pattern-sources:
+      - label: ARGUMENT
+        patterns:
+          - pattern: |
+              def $NAME(..., $PARAMETER, ...): ...
+          - focus-metavariable: $PARAMETER
+      - *built
+    pattern-sanitizers: *escaped
+    pattern-sinks:
+      - {requires: BUILT, patterns: *shell}
+
   - id: code-injection.py
     languages: [python]
     severity: ERROR
