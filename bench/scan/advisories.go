@@ -83,13 +83,12 @@ func (a advisory) fits(f findings.Finding) bool {
 	return byWords || (byGroup && !named && a.group != "other")
 }
 
-var (
-	fileName = regexp.MustCompile(`[\w./@-]+\.(?:py|[cm]?[jt]s|go)\b`)
-	toolName = regexp.MustCompile(`[\w.-]+`)
-)
+var fileName = regexp.MustCompile(`[\w./@-]+\.(?:py|[cm]?[jt]s|go)\b`)
 
 func (a advisory) isAtTool(f findings.Finding) bool {
-	return slices.Contains(toolName.FindAllString(a.tool, -1), f.Tool)
+	name := regexp.QuoteMeta(strings.TrimPrefix(f.Tool, "route "))
+
+	return name != "" && regexp.MustCompile(`(?:^|[\s,;])`+name+`(?:$|[\s,;])`).MatchString(a.tool)
 }
 
 func (a advisory) isAtToolOrFile(f findings.Finding) bool {

@@ -10,6 +10,7 @@ import (
 
 const (
 	typeOf     = "typeof"
+	commonPath = "common path"
 	hostPart   = "#host"
 	unreadable = "expression" // unreadable is the ref of a regular expression whose text is not known.
 )
@@ -75,6 +76,8 @@ func (m *machine) equal(a, b value) value {
 	switch {
 	case a.exact && b.exact:
 		return boolean(a.text == b.text)
+	case a.ref == commonPath:
+		return value{ifTrue: a.inside(true)}
 	case a.ref == toolName && b.exact:
 		m.noteNames(a, b)
 		return value{ifTrue: facts{m.named(b.text): everything}}
@@ -314,7 +317,10 @@ func (m *machine) guard(c *call) (value, bool) {
 		m.learn(c.self.inside(true))
 		return c.self.given(m.known), true
 	case c.is("commonpath"):
-		return first.flat().derived().each(func(t *taint) { t.hazards = t.hazards.onlyIf(t.normal) }), true
+		common := first.flat().derived().each(func(t *taint) { t.hazards = t.hazards.onlyIf(t.normal) })
+		common.ref = commonPath
+
+		return common, true
 	case c.ref == "any" || c.ref == "all":
 		return map[string]func([]value) value{"any": anyOf, "all": allOf}[c.ref](m.items(first)), true
 	default:

@@ -68,7 +68,7 @@ func (m *machine) checkSideListener(l listening) {
 			place:    l.place,
 			kind:     unauthenticated,
 			severity: core.Medium,
-			what:     "A further port of the server is open on all interfaces, and asks for no credentials.",
+			what:     "The port that " + l.file.Name() + " opens is on all interfaces, and asks for no credentials.",
 		})
 	}
 
@@ -77,7 +77,7 @@ func (m *machine) checkSideListener(l listening) {
 			place:    l.place,
 			kind:     anyOrigin,
 			severity: core.Low,
-			what:     "A further port of the server compares neither Host nor Origin with a list, so a web page can reach it.",
+			what:     "The port that " + l.file.Name() + " opens compares neither Host nor Origin with a list, so a web page can reach it.",
 		})
 	}
 }

@@ -322,7 +322,7 @@ func (m *machine) classSchema(o *object) *schema {
 	return s
 }
 
-var builder = lazyregexp.New(`^(?:zod|z\d*\b|external_exports|exports_external|valibot|joi|yup|@sinclair/typebox)`)
+var builder = lazyregexp.New(`^(?:zod|z\d*\b|external_exports|exports_external|valibot|joi|yup|@sinclair/typebox)|^[^(]*\.(?:zod|z)\.`)
 
 // schemaCall models the functions that build schemas, and those that validate with them.
 func (m *machine) schemaCall(c *call) (value, bool) {

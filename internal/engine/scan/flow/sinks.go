@@ -140,6 +140,11 @@ func (v value) isBelowDirectory() bool {
 	return len(v.taints) > 0 && v.taints[0].form == asPath && v.taints[0].before != ""
 }
 
+// mayBeOwn reports whether the server has a method of that name, other than the running one, which can pass the call on.
+func (m *machine) mayBeOwn(c *call) bool {
+	return len(m.methods[c.name]) > 0 && (m.frame.fn == nil || m.frame.fn.node.Text != c.name)
+}
+
 func (v value) isPath() bool {
 	return slices.ContainsFunc(v.taints, func(t taint) bool { return t.form == asPath || (t.whole() && namesPath.MatchString(t.argument().name)) })
 }
@@ -157,7 +162,7 @@ func (m *machine) file(c *call) {
 		}
 	case c.arg(0).isBelowDirectory() && usesFile.MatchString(c.name) && !strings.HasPrefix(c.ref, "?"):
 		paths = append(paths, c.arg(0))
-	case transfersFile.MatchString(c.name) && c.arg(0).isPath() && len(m.methods[c.name]) == 0,
+	case transfersFile.MatchString(c.name) && c.arg(0).isPath() && !m.mayBeOwn(c),
 		strings.HasPrefix(c.ref, "git.") && strings.HasSuffix(c.ref, ".index.add"):
 		paths = m.items(c.arg(0))
 	case c.is("screenshot", "pdf"):
