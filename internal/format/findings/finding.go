@@ -48,9 +48,7 @@ type Finding struct {
 	Path      []Step   `json:"path,omitempty" doc:"The calls from the tool's handler to the dangerous one."`
 	Evidence  []string `json:"evidence,omitempty" doc:"The rule of each check that saw the flaw." example:"[\"behavior/ssrf\",\"flow/ssrf\"]"`
 	FirstTool string   `json:"firstTool,omitempty" doc:"Another tool that reaches the same call, and whose exception for a rule of flow covers this, too." example:"log"`
-
-	// Also has the places of the findings that Report.On has grouped with this one.
-	Also []string `json:"-"`
+	Also      []string `json:"also,omitempty" doc:"Further places with the same finding to review." example:"[\"tool diff (branch)\"]"`
 
 	Exception *Exception `json:"exception,omitempty" doc:"Someone has accepted it. Unless that is the publisher, it costs no points."`
 }

@@ -34,17 +34,26 @@ func grouped(all []Finding) []Finding {
 		key := [2]string{f.subject(), string(f.Severity)}
 		i, seen := first[key]
 
-		switch {
-		case f.Exception != nil:
+		if f.Exception != nil {
 			groups = append(groups, f)
-		case !seen:
-			first[key] = len(groups)
-			groups = append(groups, f)
-		case f.Message == groups[i].Message && f.Where() != "":
-			groups[i].Also = append(groups[i].Also, f.Where())
-		default:
-			groups[i].Also = append(groups[i].Also, strings.TrimPrefix(f.Where()+": "+f.Message, ": "))
+			continue
 		}
+
+		if !seen {
+			first[key] = len(groups)
+			f.Also = slices.Clone(f.Also)
+			groups = append(groups, f)
+
+			continue
+		}
+
+		place := f.Where()
+		if place == "" || f.Message != groups[i].Message {
+			place = strings.TrimPrefix(place+": "+f.Message, ": ")
+		}
+
+		groups[i].Also = append(groups[i].Also, place)
+		groups[i].Also = append(groups[i].Also, f.Also...)
 	}
 
 	return groups

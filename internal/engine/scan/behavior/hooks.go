@@ -190,25 +190,38 @@ func (o *observation) withSourceLine(f findings.Finding, arrivals []arrival) fin
 	return f
 }
 
-// ownSteps returns the lines of a stack that are in the server's own code, the outermost first.
+// ownSteps returns the last lines of a stack that are in the server's own code, the outermost first. Own code that is further out,
+// behind the frames of the SDK, has only started the server.
 func (o *observation) ownSteps(stack []string) (steps []findings.Step) {
-	for _, frame := range slices.Backward(stack) {
-		name, line, _ := strings.Cut(frame, ":")
-
-		for _, dir := range o.own {
-			rest, ok := below(filepath.Clean(name), dir)
-			step := findings.Step{File: strings.TrimPrefix(rest, "/")}
-
-			if ok && o.sources[step.File] != "" {
-				_, _ = fmt.Sscan(line, &step.Line) // Without a line, the file is still right.
-				steps = append(steps, step)
-
-				break
-			}
+	for _, frame := range stack {
+		step, own := o.stepOf(frame)
+		if own {
+			steps = append(steps, step)
+		} else if len(steps) > 0 {
+			break
 		}
 	}
 
+	slices.Reverse(steps)
+
 	return steps
+}
+
+// stepOf reports false for a frame that is not in the server's own code.
+func (o *observation) stepOf(frame string) (findings.Step, bool) {
+	name, line, _ := strings.Cut(frame, ":")
+
+	for _, dir := range o.own {
+		rest, ok := below(filepath.Clean(name), dir)
+		step := findings.Step{File: strings.TrimPrefix(rest, "/")}
+
+		if ok && o.sources[step.File] != "" {
+			_, _ = fmt.Sscan(line, &step.Line) // Without a line, the file is still right.
+			return step, true
+		}
+	}
+
+	return findings.Step{}, false
 }
 
 // redact removes the paths of this machine, and made-up secrets, from a text.

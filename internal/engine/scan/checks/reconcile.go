@@ -27,6 +27,7 @@ func reconcile(r *findings.Report, t *findings.Target) {
 
 	mergeFlow(behavior, followed)
 	markNeedless(behavior, followed)
+	followed.Findings = foldSharedCalls(followed.Findings)
 	mergeSemgrep(result("semgrep"), followed.Status == findings.Completed, t.Traced, behavior, followed)
 
 	for i := range r.Results {
@@ -135,6 +136,28 @@ func markNeedless(results ...*findings.Result) {
 			}
 		}
 	}
+}
+
+// foldSharedCalls leaves one finding to review for the tools that reach the same call. Proven flaws stay apart, since each must be
+// fixed or accepted.
+func foldSharedCalls(all []findings.Finding) []findings.Finding {
+	kept := all[:0]
+
+	for _, f := range all {
+		i := slices.IndexFunc(kept, func(first findings.Finding) bool {
+			return first.Tool == f.FirstTool && first.Rule == f.Rule && first.Part == f.Part && findings.Compare(first, f) == 0
+		})
+
+		if i < 0 || f.FirstTool == "" || f.List != findings.ToReview || f.Call != "" {
+			kept = append(kept, f)
+			continue
+		}
+
+		place := strings.TrimSuffix("tool "+f.Tool+" ("+strings.Join(f.Arguments, ", ")+")", " ()")
+		kept[i].Also = append(kept[i].Also, place)
+	}
+
+	return kept
 }
 
 // mergeSemgrep keeps what Semgrep adds: findings in code that flow has not judged. Its rules see neither schemas nor checks in

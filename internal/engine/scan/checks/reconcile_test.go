@@ -70,6 +70,22 @@ func TestReconcile(t *testing.T) {
 	}
 }
 
+func TestToolsThatShareACall(t *testing.T) {
+	for list, want := range map[findings.List]string{findings.ToReview: "1 [tool b (y)]", findings.Proven: "2 []"} {
+		first := flaw("flow/ssrf", "a", "x", 3)
+		first.List = list
+
+		second := flaw("flow/ssrf", "b", "y", 3)
+		second.List = list
+		second.FirstTool = "a"
+
+		kept := foldSharedCalls([]findings.Finding{first, second})
+		if got := fmt.Sprint(len(kept), " ", kept[0].Also); got != want {
+			t.Errorf("%s: got %s", list, got)
+		}
+	}
+}
+
 func TestCopiesOfALine(t *testing.T) {
 	at := func(file, excerpt string, malicious bool) findings.Finding {
 		return findings.Finding{Rule: "a/b", Message: "Seen.", File: "node_modules/" + file, Excerpt: excerpt, Malicious: malicious}
