@@ -16,6 +16,7 @@ type listening struct {
 
 	open, serves bool
 	unknown      bool // The analysis has not found the address.
+	uncalled     bool // The analysis has not found the caller.
 }
 
 var (
@@ -210,6 +211,16 @@ func (m *machine) listener(c *call) {
 	}
 }
 
+// findUncalledListeners runs the functions that listen and have not run, as those that a command line library calls.
+func (m *machine) findUncalledListeners() {
+	called := len(m.listeners)
+	m.runAll(listens)
+
+	for i := called; i < len(m.listeners); i++ {
+		m.listeners[i].uncalled = true
+	}
+}
+
 func authenticates(f *syntax.File) bool {
 	return readsCredentials.MatchString(f.Text) || (mayAuthenticate.MatchString(f.Text) && createsServer.MatchString(f.Text))
 }
@@ -265,7 +276,7 @@ func (m *machine) checkMCPListeners(listeners []listening, all []*syntax.File) {
 	protected := slices.ContainsFunc(all, authenticates)
 	optional := protected && anyHas(all, optionalCredentials)
 	severity := core.Medium
-	if anyHas(all, servesStdio) && (protected || open < 0) {
+	if (anyHas(all, servesStdio) || listeners[serves].uncalled) && (protected || open < 0) {
 		severity = core.Low
 	}
 

@@ -333,7 +333,7 @@ func (m *machine) analyze(listed []core.Capability) {
 	m.served = len(m.handlers)
 	m.runAll(unpacks)
 	m.serveUnreached()
-	m.runAll(listens)
+	m.findUncalledListeners()
 	m.serveRoutes()
 }
 
