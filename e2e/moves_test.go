@@ -21,9 +21,9 @@ type person struct {
 	token string
 }
 
-func (h *hub) signedIn(t *testing.T, name string) *person {
+func (h *hub) signedIn(t *testing.T, name string, flags ...string) *person {
 	t.Helper()
-	h.addUser(t, name)
+	h.addUser(t, name, flags...)
 
 	p := &person{t: t, url: h.url}
 

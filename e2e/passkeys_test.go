@@ -47,9 +47,9 @@ func (h *hub) adminOutput(t testing.TB, args ...string) string {
 }
 
 // addUser creates an account with passkeyPassword.
-func (h *hub) addUser(t testing.TB, name string) {
+func (h *hub) addUser(t testing.TB, name string, flags ...string) {
 	t.Helper()
-	h.adminOutput(t, "user", "add", name, "--email", name+"@example.com")
+	h.adminOutput(t, append([]string{"user", "add", name, "--email", name + "@example.com"}, flags...)...)
 }
 
 func (x *tab) fill(selector, text string) {

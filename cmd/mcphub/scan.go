@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/scan/checks"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/hub/app"
@@ -40,7 +39,7 @@ advisories in the data directory. The exit code is 1 for a severe finding, if a 
 	f := cmd.Flags()
 	f.BoolVar(&o.json, "json", false, "print JSON")
 	f.BoolVar(&o.sarif, "sarif", false, "print SARIF")
-	f.StringVar(&o.level, "level", "high", "the lowest severity that fails: low, medium, high, or critical")
+	f.StringVar(&o.level, "level", "", "fail from this `SEVERITY`, also for findings to review: low, medium, high, or critical")
 	f.StringSliceVar(&o.Only, "checks", nil, "run only these checks")
 	f.BoolVar(&o.job, "job", false, "read a job of a hub from stdin")
 	f.Lookup("job").Hidden = true
@@ -49,7 +48,7 @@ advisories in the data directory. The exit code is 1 for a severe finding, if a 
 }
 
 func (o *scanOptions) run(cmd *cobra.Command, arg string) error {
-	level, err := core.ParseRisk(o.level)
+	level, err := findings.ParseLevel(o.level)
 	if err != nil {
 		return err
 	}
@@ -68,13 +67,16 @@ func (o *scanOptions) run(cmd *cobra.Command, arg string) error {
 		return err
 	}
 
-	switch out, score := cmd.OutOrStdout(), r.Score(findings.Origin{}); {
+	out := cmd.OutOrStdout()
+	scored := r.Scored(findings.Origin{})
+
+	switch {
 	case o.sarif:
 		_, err = fmt.Fprintf(out, "%s\n", r.SARIF())
 	case o.json:
-		err = json.NewEncoder(out).Encode(findings.Scored{Report: r, Score: score})
+		err = json.NewEncoder(out).Encode(scored)
 	default:
-		err = r.Print(out, score, findings.Style{})
+		err = scored.Print(out, findings.Style{Publisher: true, AllChecks: true})
 	}
 
 	if why := cmp.Or(r.Fails(level), r.Unread()); why != "" {

@@ -1,6 +1,10 @@
 package core
 
-import "context"
+import (
+	"cmp"
+	"context"
+	"fmt"
+)
 
 // Signer signs documents in the name of the hub.
 type Signer interface {
@@ -8,16 +12,29 @@ type Signer interface {
 	Sign(ctx context.Context, payloadType string, payload []byte) ([]byte, error)
 }
 
-// Rating is a security score.
+// Rating is the verdict and the security score of a server's latest version.
 type Rating struct {
-	Known    bool // Known is false until a scan has measured something.
-	Points   int  // Points is 0 to 100.
-	Complete bool // No check is missing.
+	Verdict  Verdict `json:",omitzero"` // Verdict is zero if nothing is known. Use Shown.
+	Known    bool    // Known is false until a scan has measured something.
+	Points   int     // Points is 0 to 100.
+	Complete bool    // No check is missing.
 }
 
-// Ratings stores security scores.
+// Shown returns the verdict, also of a server that was never rated.
+func (r Rating) Shown() Verdict { return cmp.Or(r.Verdict, Unscanned()) }
+
+// Label returns the verdict in a few words, with the score if there is one.
+func (r Rating) Label() string {
+	if !r.Known {
+		return r.Shown().Title
+	}
+
+	return fmt.Sprintf("%s, %d/100", r.Shown().Title, r.Points)
+}
+
+// Ratings stores verdicts and security scores.
 type Ratings interface {
-	// SetSecurity sets the score of a server and appends ev. It does nothing if the score is the same, or the version is no
+	// SetSecurity sets the rating of a server and appends ev. It does nothing if the rating is the same, or the version is no
 	// longer the latest. The server does not count as updated.
 	SetSecurity(ctx context.Context, serverID, versionID string, r Rating, ev Event) error
 }

@@ -195,7 +195,7 @@ func conformance(s *Server, v *Version) QualityPart {
 
 func security(s *Server) QualityPart {
 	if !s.Security.Known {
-		return QualityPart{Name: "security", Evidence: []Evidence{{Fact: "Not scanned"}}}
+		return QualityPart{Name: "security", Evidence: []Evidence{{Fact: s.Security.Shown().Title}}}
 	}
 
 	return QualityPart{Name: "security", Known: true, Evidence: []Evidence{{"Security score", s.Security.Points, 100}}}

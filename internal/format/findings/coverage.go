@@ -1,15 +1,11 @@
 package findings
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 )
-
-// NotScanned is shown in the place of a score until code and dependencies were checked.
-const NotScanned = "Not scanned"
 
 // codeReadingChecks are the checks that read a server's files and need no other program.
 var codeReadingChecks = []string{"malicious-code", "secrets", "obfuscation"}
@@ -36,15 +32,20 @@ func (r *Report) statusOf(check string) Status {
 }
 
 // Scanned reports whether the code and the dependencies were checked. Every place that shows or uses a score depends on it.
-func (r *Report) Scanned() bool {
-	return !slices.ContainsFunc(codeReadingChecks, func(check string) bool { return r.statusOf(check) != Completed }) && r.ComparedPackages()
+func (r *Report) Scanned() bool { return r.readCode() && r.ComparedPackages() }
+
+func (r *Report) readCode() bool {
+	return !slices.ContainsFunc(codeReadingChecks, func(check string) bool { return r.statusOf(check) != Completed })
+}
+
+// settled reports whether a check left nothing open.
+func (r *Report) settled(check string) bool {
+	status := r.statusOf(check)
+	return status == Completed || status == NotApplicable
 }
 
 // ComparedPackages reports whether all packages, if there are any, were compared with current advisories.
-func (r *Report) ComparedPackages() bool {
-	status := r.statusOf("vulnerabilities")
-	return status == Completed || status == NotApplicable
-}
+func (r *Report) ComparedPackages() bool { return r.settled("vulnerabilities") }
 
 // Gaps names what was not checked, with the reason. Checks with the same reason share a line.
 func (r *Report) Gaps() []string {
@@ -61,7 +62,7 @@ func (r *Report) Gaps() []string {
 
 	for _, result := range r.Results {
 		if r.isGap(result) {
-			reason, _, _ := strings.Cut(result.Reason, "; install ") // Advice to install a program only helps on the machine that scans, so it is cut off.
+			reason, _ := result.splitReason()
 			note(result.Check, reason)
 		}
 	}
@@ -99,7 +100,7 @@ func (r *Report) Unread() string {
 	return ""
 }
 
-// Cover adds the coverage of the checks to a score. For an unscanned server, it sets the total to 0 unless a severe finding
+// Cover adds the coverage of the checks to a score. For an unscanned server, it sets the total to 0 unless a bad verdict
 // limits it, so that programs that only compare totals never see a good one.
 func (r *Report) Cover(s Score) Score {
 	s.Scanned = r.Scanned()
@@ -112,7 +113,7 @@ func (r *Report) Cover(s Score) Score {
 		}
 	}
 
-	if !s.Scanned && !slices.ContainsFunc(r.Findings(), func(f Finding) bool { most, _ := scoreLimit(f); return most <= severeLimit }) {
+	if !s.Scanned && !r.level().Bad() {
 		s.Total = 0
 		s.Measured = 0
 		s.Limit = ""
@@ -121,43 +122,82 @@ func (r *Report) Cover(s Score) Score {
 	return s
 }
 
-// Rating returns the score for lists, badges, and filters. An unscanned server has points only if severe findings limit them.
-func (s Score) Rating() core.Rating {
-	if !s.Scanned && s.Measured > 0 {
-		return core.Rating{Points: max(s.Total, 1)}
+// Rating returns what lists, badges, and filters know of a report. An unscanned server has points only if its verdict is bad.
+func (s Scored) Rating() core.Rating {
+	if s.Verdict.Level == core.VerdictUnscanned {
+		return core.Rating{}
 	}
 
-	return core.Rating{Known: s.Scanned, Points: s.Total, Complete: s.Scanned && len(s.Gaps) == 0}
-}
-
-// Count returns "3 findings (1 high, 2 low)", or "" if there are none.
-func (r *Report) Count() string {
-	counts := map[core.Risk]int{}
-	total := 0
-
-	for _, result := range r.Results {
-		flaws, _ := Split(result.Findings)
-		total += len(flaws) + result.Omitted
-
-		for _, f := range flaws {
-			counts[f.Severity]++
-		}
+	rating := core.Rating{Verdict: s.Verdict, Known: s.Score.Scanned, Points: s.Score.Total}
+	if !rating.Known && s.Score.Measured > 0 {
+		rating.Points = max(rating.Points, 1)
 	}
 
-	var parts []string
+	rating.Complete = rating.Known && len(s.Score.Gaps) == 0
 
-	for _, risk := range slices.Backward(core.Risks) {
-		if counts[risk] > 0 {
-			parts = append(parts, fmt.Sprint(counts[risk], " ", risk))
-		}
-	}
-
-	if total == 0 {
-		return ""
-	}
-
-	return core.Plural(total, "finding") + " (" + strings.Join(parts, ", ") + ")"
+	return rating
 }
 
 // Awaited is the reason that a hub gives for holding a version until its full scan is done.
 const Awaited = "it waits for its scan"
+
+// areas are the parts of a server that a verdict names.
+var areas = []struct {
+	name string
+	done func(*Report) bool
+}{
+	{"code", (*Report).readCode},
+	{"descriptions", func(r *Report) bool { return r.statusOf("text") == Completed }},
+	{"dependencies", func(r *Report) bool { return r.statusOf("vulnerabilities") == Completed }},
+}
+
+// checkedArea returns the most important part of a server that was checked, or "".
+func (r *Report) checkedArea() string {
+	for _, area := range areas {
+		if area.done(r) {
+			return area.name
+		}
+	}
+
+	return ""
+}
+
+// unchecked says in short sentences what a verdict does not cover. Gaps has the reasons.
+func (r *Report) unchecked() (sentences []string) {
+	var missing []string
+
+	if !r.readCode() {
+		missing = append(missing, "code")
+	}
+
+	if !r.ComparedPackages() {
+		missing = append(missing, "dependencies")
+	}
+
+	if !r.settled("text") {
+		missing = append(missing, "descriptions")
+	}
+
+	if !r.settled("behavior") && !r.Start.Failed {
+		missing = append(missing, "behavior")
+	}
+
+	if len(missing) > 0 {
+		text := core.List(missing)
+		sentences = append(sentences, strings.ToUpper(text[:1])+text[1:]+" not checked.")
+	}
+
+	if r.readCode() && slices.ContainsFunc(r.Results, r.isGapInCode) {
+		sentences = append(sentences, "Code only partly checked.")
+	}
+
+	if r.Start.Failed {
+		sentences = append(sentences, "It did not start in the scan.")
+	}
+
+	return sentences
+}
+
+func (r *Report) isGapInCode(result Result) bool {
+	return r.isGap(result) && !slices.Contains([]string{"vulnerabilities", "malicious-packages", "text", "behavior"}, result.Check)
+}

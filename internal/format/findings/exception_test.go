@@ -60,11 +60,11 @@ func TestEffectOfExceptions(t *testing.T) {
 		var out strings.Builder
 
 		score, sarif := r.Score(findings.Origin{}), string(r.SARIF())
-		if err := r.Print(&out, score, findings.Style{}); err != nil {
+		if err := r.Scored(findings.Origin{}).Print(&out, findings.Style{}); err != nil {
 			t.Fatal(err)
 		}
 
-		for _, text := range []string{out.String(), sarif, strings.Join(r.Brief(score), " ")} {
+		for _, text := range []string{out.String(), sarif, strings.Join(r.Scored(findings.Origin{}).Brief(), " ")} {
 			if !strings.Contains(text, injection.Message) || strings.Contains(text, "Only we call it.") != tt.shown {
 				t.Errorf("%+v: %s", tt, text)
 			}
@@ -77,27 +77,27 @@ func TestEffectOfExceptions(t *testing.T) {
 }
 
 func TestCallsAndCapabilitiesAreShown(t *testing.T) {
-	fetch := findings.Finding{Rule: "flow/ssrf", Severity: core.Low, Message: "It fetches any URL.", Capability: true}
+	fetch := findings.Finding{Rule: "flow/fetches-urls", Tool: "get", Severity: core.Low, Message: "It fetches any URL.", Capability: true}
 	r := findings.Report{Results: []findings.Result{findings.NewResult("flow", findings.Code, []findings.Finding{fetch, injection})}}
 
 	var out strings.Builder
-	if err := r.Print(&out, r.Score(findings.Origin{}), findings.Style{}); err != nil {
+	if err := r.Scored(findings.Origin{}).Print(&out, findings.Style{}); err != nil {
 		t.Fatal(err)
 	}
 
-	flaws, capabilities, _ := strings.Cut(out.String(), "Capabilities:")
-	if !strings.Contains(flaws, "call   "+injection.Call) || !strings.Contains(flaws, "1 finding, 1 capability") || !strings.Contains(capabilities, fetch.Message) {
+	flaws, capabilities, _ := strings.Cut(out.String(), "What it can do")
+	if !strings.Contains(flaws, "call   "+injection.Call) || !strings.Contains(flaws, "1 proven finding.") || !strings.Contains(capabilities, "any URL (tool get)") {
 		t.Error(out.String())
 	}
 
-	for _, want := range []string{`To reproduce it, call: {\"name`, `"kind":"informational","level":"none"`, `"ruleId":"flow/ssrf/capability"`} {
+	for _, want := range []string{`To reproduce it, call: {\"name`, `"kind":"informational","level":"none"`, `"ruleId":"flow/fetches-urls/capability"`} {
 		if !strings.Contains(string(r.SARIF()), want) {
 			t.Errorf("no %s in %s", want, r.SARIF())
 		}
 	}
 
-	if r.Count() != "1 finding (1 high)" || !strings.HasPrefix(r.Fails(core.Low), "1 finding") {
-		t.Errorf("%q, %q", r.Count(), r.Fails(core.Low))
+	if !strings.HasPrefix(r.Fails(core.Low), "1 finding") {
+		t.Error(r.Fails(core.Low))
 	}
 }
 

@@ -164,3 +164,9 @@ func (r *Report) Findings() []Finding {
 
 	return all
 }
+
+// Check returns the name of the check in the rule of a finding.
+func (f Finding) Check() string {
+	check, _, _ := strings.Cut(f.Rule, "/")
+	return check
+}

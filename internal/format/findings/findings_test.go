@@ -83,15 +83,15 @@ func TestScore(t *testing.T) {
 		"a name vouches for little": {[]findings.Result{result("typosquatting", findings.Malware)}, findings.Origin{}, 0, 0},
 		"uploads cannot raise":      {[]findings.Result{result(findings.Imported+"x", findings.Code)}, findings.Origin{}, 0, 0},
 		"a rule counts once":        {[]findings.Result{result("text", findings.Text, medium, again)}, findings.Origin{}, 85, 20},
-		"weights":                   {[]findings.Result{clean, result("behavior", findings.Behavior, medium)}, findings.Origin{}, 89, 30},
+		"weights":                   {[]findings.Result{clean, result("behavior", findings.Behavior, medium)}, findings.Origin{}, 95, 30},
 		"high": {
-			[]findings.Result{clean, result("behavior", findings.Behavior, finding("a", core.High, findings.Likely))}, findings.Origin{}, 59, 30,
+			[]findings.Result{clean, result("behavior", findings.Behavior, finding("a", core.High, findings.Likely))}, findings.Origin{}, 39, 30,
 		},
 		"confirmed injection": {
 			[]findings.Result{clean, result("behavior", findings.Behavior, finding("a", core.High, findings.Certain))}, findings.Origin{}, 39, 30,
 		},
-		"confirmed medium": {
-			[]findings.Result{clean, result("behavior", findings.Behavior, finding("a", core.Medium, findings.Certain))}, findings.Origin{}, 79, 30,
+		"a medium finding to review": {
+			[]findings.Result{clean, result("behavior", findings.Behavior, finding("a", core.Medium, findings.Certain))}, findings.Origin{}, 95, 30,
 		},
 		"a capability is free": {
 			[]findings.Result{result("flow", findings.Code, findings.Finding{Rule: "a", Severity: core.Low, Capability: true})}, findings.Origin{}, 100, 20,
@@ -99,10 +99,10 @@ func TestScore(t *testing.T) {
 		"a CVE counts once": {
 			[]findings.Result{
 				clean, result("x", findings.Dependencies, cve("a", core.Low)), result("y", findings.Dependencies, cve("b", core.Medium), cve("c", core.Medium)),
-			}, findings.Origin{}, 94, 35,
+			}, findings.Origin{}, 89, 35,
 		},
 		"high, but unsure": {
-			[]findings.Result{clean, result("behavior", findings.Behavior, finding("a", core.High, findings.Possible))}, findings.Origin{}, 92, 30,
+			[]findings.Result{clean, result("behavior", findings.Behavior, finding("a", core.High, findings.Possible))}, findings.Origin{}, 69, 30,
 		},
 		"malware": {
 			[]findings.Result{
@@ -156,11 +156,11 @@ func TestNotScanned(t *testing.T) {
 			}
 
 			s := r.Score(findings.Origin{Signed: true})
-			if s.Scanned == isNeeded || s.Rating().Known == isNeeded || (s.Total == 0) != isNeeded || (s.String() == findings.NotScanned) != isNeeded {
+			if s.Scanned == isNeeded || (s.Total == 0) != isNeeded {
 				t.Errorf("%s %s: %s, %+v", missing, status, s, s)
 			}
 
-			if len(s.Gaps) != 1 || s.Gaps[0] != missing+": because" || (!isNeeded && !strings.Contains(s.String(), "1 incomplete")) {
+			if len(s.Gaps) != 1 || s.Gaps[0] != missing+": because" {
 				t.Errorf("%s %s: %s with the gaps %q", missing, status, s, s.Gaps)
 			}
 		}
@@ -169,8 +169,8 @@ func TestNotScanned(t *testing.T) {
 	r := findings.Report{
 		Results: []findings.Result{findings.NewResult("text", findings.Text, []findings.Finding{{Severity: core.High, Confidence: findings.Likely}})},
 	}
-	if s := r.Score(findings.Origin{}); s.Rating() != (core.Rating{Points: 50}) || !strings.HasPrefix(s.String(), findings.NotScanned) {
-		t.Errorf("a severe finding without a scan: %s, %+v", s, s.Rating())
+	if got := r.Scored(findings.Origin{}).Rating(); got.Known || got.Points != 39 || !got.Verdict.Level.Bad() {
+		t.Errorf("a severe finding without a scan: %+v", got)
 	}
 }
 
@@ -189,7 +189,7 @@ func TestWorkedExample(t *testing.T) {
 	}}
 
 	s := r.Score(findings.Origin{Signed: true})
-	if s.String() != "93 of 100, from 6 of 6 parts" || len(s.Gaps) > 0 || fmt.Sprint(s.Optional) != "[semgrep]" {
+	if s.String() != "89 of 100" || len(s.Gaps) > 0 || fmt.Sprint(s.Optional) != "[semgrep]" {
 		t.Errorf("without Semgrep: %s, %+v", s, s)
 	}
 

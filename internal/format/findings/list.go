@@ -58,3 +58,6 @@ func (r *Report) On(list List) []Finding {
 
 	return all
 }
+
+// Flaws returns the proven findings, and then those to review.
+func (r *Report) Flaws() []Finding { return append(r.On(Proven), r.On(ToReview)...) }

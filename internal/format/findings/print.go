@@ -8,140 +8,192 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Style adapts text to a terminal. The zero value is plain.
+// Style adapts a report to a terminal and its reader. The zero value is plain.
 type Style struct {
-	Paint func(r core.Risk, text string) string
+	Paint func(color, text string) string // The colors are those of a verdict.
 	Wrap  func(text string, indent int) string
+
+	Publisher bool // Publisher means that the reader can change the server, and gets advice for that.
+	AllChecks bool // AllChecks adds a line for each check.
 }
 
-// Print writes a report for people. Its texts are safe to show, see NewResult.
-func (r *Report) Print(w io.Writer, score Score, s Style) error {
-	if s.Paint == nil {
-		s.Paint = func(_ core.Risk, text string) string { return text }
+// Headings has the names of the lists.
+var Headings = map[List]string{Proven: "Proven", ToReview: "To review", CanDo: "What it can do"}
+
+// Print writes a report for whoever ran the scan. Its texts are safe to show, see NewResult.
+func (s Scored) Print(w io.Writer, style Style) error {
+	p := printer{Style: style}
+	if p.Paint == nil {
+		p.Paint = func(_, text string) string { return text }
 	}
 
-	if s.Wrap == nil {
-		s.Wrap = func(text string, _ int) string { return text }
+	if p.Wrap == nil {
+		p.Wrap = func(text string, _ int) string { return text }
 	}
 
-	var b strings.Builder
+	p.line("%s: %s", Shown(strings.TrimSpace(s.Name+" "+s.Version)), p.Paint(s.Verdict.Level.Color(), s.Verdict.Title))
+	p.text(0, s.Verdict.Remarks())
 
-	fmt.Fprintf(&b, "%s\n", Shown(strings.TrimSpace(r.Name+" "+r.Version)))
-
-	for _, result := range r.Results {
-		fmt.Fprintf(&b, "  %-20s%s\n", result.Check, s.Wrap(result.Summary(), 22))
+	if s.Score.Scanned {
+		p.text(0, "Security score: "+s.Score.String()+". "+s.Score.Limit)
 	}
 
-	flaws, capabilities := Split(r.Findings())
+	p.findings(Proven, s.On(Proven))
+	p.findings(ToReview, s.On(ToReview))
+	p.table(Headings[CanDo], s.Abilities.Lines())
+	p.coverage(s)
 
-	for _, f := range flaws {
-		s.finding(&b, s.Paint(f.Severity, fmt.Sprintf("%-8s", f.Severity)), f)
-	}
-
-	if len(capabilities) > 0 {
-		fmt.Fprintf(&b, "\n%s\n", s.Wrap("Capabilities: the tools declare these, so they are not flaws and cost no points.", 0))
-	}
-
-	for _, f := range capabilities {
-		s.finding(&b, "declared", f)
-	}
-
-	fmt.Fprintf(&b, "\n%s\n", s.Wrap(strings.TrimSpace("Security score: "+score.String()+". "+score.Limit), 0))
-
-	for _, gap := range score.Gaps {
-		fmt.Fprintf(&b, "%s\n", s.Wrap("Not checked: "+gap, 2))
-	}
-
-	if len(score.Optional) > 0 {
-		fmt.Fprintf(&b, "%s\n", s.Wrap("Optional checks that did not run: "+strings.Join(score.Optional, ", "), 2))
-	}
-
-	_, err := io.WriteString(w, b.String())
+	_, err := io.WriteString(w, p.out.String())
 
 	return err
 }
 
-func (s Style) finding(b *strings.Builder, label string, f Finding) {
-	line := func(name, text string) {
+type printer struct {
+	Style
+	out strings.Builder
+}
+
+func (p *printer) line(format string, args ...any) { fmt.Fprintf(&p.out, format+"\n", args...) }
+
+func (p *printer) text(indent int, text string) {
+	if text != "" {
+		p.line("%*s%s", indent, "", p.Wrap(strings.TrimSpace(text), 2*indent))
+	}
+}
+
+func (p *printer) table(heading string, rows [][2]string) {
+	width := 0
+	for _, row := range rows {
+		width = max(width, len(row[0])+2)
+	}
+
+	if len(rows) > 0 {
+		p.line("\n%s", heading)
+	}
+
+	for _, row := range rows {
+		p.line("  %-*s%s", width, row[0], p.Wrap(row[1], width+2))
+	}
+}
+
+var severityColors = map[core.Risk]string{core.Medium: "amber", core.High: "red", core.Critical: "red"}
+
+func (p *printer) findings(list List, all []Finding) {
+	for i, f := range all {
+		p.line("")
+
+		if i == 0 {
+			p.line("%s", Headings[list])
+		}
+
+		p.finding(f)
+	}
+}
+
+func (p *printer) finding(f Finding) {
+	const indent = 19
+
+	fact := func(name, text string) {
 		if text != "" {
-			fmt.Fprintf(b, "          %-7s%s\n", name, text)
+			p.line("%12s%-7s%s", "", name, text)
 		}
 	}
 
-	fmt.Fprintf(b, "\n%s  %s\n", label, s.Wrap(f.Message, 10))
-	line("where", s.Wrap(f.Where(), 17))
-	line("text", s.Wrap(f.Excerpt, 17))
-	line("call", f.Call) // It is not wrapped, so that it can be copied.
+	p.line("  %s  %s", p.Paint(severityColors[f.Severity], fmt.Sprintf("%-8s", f.Severity)), p.Wrap(f.Message, 12))
+	fact("where", p.Wrap(f.Where(), indent))
+	fact("before", p.Wrap(f.Before, indent))
+	fact("text", p.Wrap(f.Excerpt, indent))
+	fact("call", f.Call) // It is not wrapped, so that it can be copied.
 
-	if !f.Capability {
-		line("fix", s.Wrap(f.Advice, 17))
+	for _, detail := range f.Details() {
+		fact(detail[0], p.Wrap(detail[1], indent))
 	}
 
-	line("rule", s.Wrap(f.Rule+", confidence "+string(f.Confidence), 17))
+	if p.Publisher {
+		fact("fix", p.Wrap(f.Advice, indent))
+	}
+
+	fact("rule", f.Rule)
 
 	if f.Exception != nil {
-		line("note", s.Wrap(f.Exception.String(), 17))
+		fact("note", p.Wrap(f.Exception.String(), indent))
 	}
 }
 
-// String returns the score with how much of it was measured.
-func (s Score) String() string {
-	switch {
-	case s.Measured == 0:
-		return NotScanned
-	case !s.Scanned:
-		return fmt.Sprintf("%s; %d of 100 from the findings so far", NotScanned, s.Total)
-	}
-
-	n := 0
-	partial := 0
-
-	for _, p := range s.Parts {
-		if p.Partial {
-			partial++
-		} else if p.Measured {
-			n++
+// coverage prints what was not checked, and how that can change.
+func (p *printer) coverage(s Scored) {
+	if p.AllChecks {
+		var rows [][2]string
+		for _, result := range s.Results {
+			rows = append(rows, [2]string{result.Check, result.Summary()})
 		}
+
+		p.table("Checks", rows)
+
+		return
 	}
 
-	if partial > 0 {
-		return fmt.Sprintf("%d of 100, from %d complete and %d incomplete of %d parts", s.Total, n, partial, len(s.Parts))
+	var lines []string
+
+	for _, gap := range s.Score.Gaps {
+		lines = append(lines, p.withAdvice(s.Report, gap))
 	}
 
-	return fmt.Sprintf("%d of 100, from %d of %d parts", s.Total, n, len(s.Parts))
+	if len(lines) > 0 {
+		p.line("\nNot checked")
+	}
+
+	for _, line := range lines {
+		p.text(2, line)
+	}
 }
 
-// Fails returns why a report is not good enough, or "": a finding of at least this severity, or a check that failed.
-func (r *Report) Fails(least core.Risk) string {
-	n := 0
-
-	for _, f := range r.Findings() {
-		if f.Counts() && f.Severity.Rank() >= least.Rank() {
-			n++
-		}
-	}
-
-	if n > 0 {
-		return fmt.Sprintf("%s of severity %s or higher", core.Plural(n, "finding"), least)
-	}
-
+// withAdvice adds to a gap what the reader can do about it.
+func (p *printer) withAdvice(r *Report, gap string) string {
 	for _, result := range r.Results {
-		if result.Status == Failed {
-			return "the check " + result.Check + " failed: " + result.Reason
+		reason, advice := result.splitReason()
+
+		helps := len(advice.ForOperator) > 0 || (p.Publisher && len(advice.ForPublisher) > 0)
+		if helps && strings.HasSuffix(gap, ": "+reason) {
+			return strings.TrimSuffix(gap, reason) + result.Reason
 		}
 	}
 
-	return ""
+	return gap
 }
+
+// maxAbilities is how many entries a line of abilities names.
+const maxAbilities = 12
+
+// Lines returns a label and a text for each kind of ability that a scan saw.
+func (a Abilities) Lines() (lines [][2]string) {
+	add := func(label string, all []string) {
+		if len(all) > 0 {
+			lines = append(lines, [2]string{label, core.Some(all, maxAbilities)})
+		}
+	}
+
+	add("hosts", a.Hosts)
+	add("programs", a.Programs)
+	add("files", a.Files)
+
+	return lines
+}
+
+// String returns the score of a server that has one.
+func (s Score) String() string { return fmt.Sprintf("%d of 100", s.Total) }
 
 // briefFindings says how many findings a summary names.
 const briefFindings = 5
 
-// Worst returns a line for each of the worst findings.
+// Worst returns a line for each of the worst findings, the proven ones first.
 func (r *Report) Worst() (lines []string) {
-	all, _ := Split(r.Findings())
-	for _, f := range all[:min(len(all), briefFindings)] {
-		line := strings.TrimSuffix(fmt.Sprintf("%s: %s (%s)", f.Severity, f.Message, f.Where()), " ()")
+	first, more := core.First(r.Flaws(), briefFindings)
+
+	for _, f := range first {
+		list := strings.ToLower(Headings[f.withList().List])
+
+		line := strings.TrimSuffix(fmt.Sprintf("%s, %s: %s (%s)", list, f.Severity, f.Message, f.Where()), " ()")
 		if f.Exception != nil {
 			line += " " + f.Exception.String()
 		}
@@ -149,34 +201,42 @@ func (r *Report) Worst() (lines []string) {
 		lines = append(lines, line)
 	}
 
-	if more := len(all) - briefFindings; more > 0 {
+	if more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}
 
 	return lines
 }
 
-// Brief returns a summary for a user who decides about an installation: the score, the worst findings, and the gaps.
-func (r *Report) Brief(score Score) []string {
-	lines := append([]string{strings.TrimSpace("Security score: " + score.String() + ". " + r.Count())}, r.Worst()...)
-
-	if _, capabilities := Split(r.Findings()); len(capabilities) > 0 {
-		var texts []string
-
-		for _, f := range capabilities {
-			text := strings.TrimSuffix(f.Message, ".")
-			if does, ok := strings.CutPrefix(text, "As it says, the tool "); ok && f.Tool != "" {
-				text = core.Plain(f.Tool) + " " + does
-			}
-
-			texts = append(texts, text)
-		}
-
-		lines = append(lines, "Declared capabilities: "+core.Some(texts, 3))
+// Headline returns the verdict with the score, if there is one.
+func (s Scored) Headline() string {
+	if !s.Rating().Known {
+		return s.Verdict.String()
 	}
 
-	if len(score.Gaps) > 0 {
-		lines = append(lines, "Not checked: "+strings.Join(score.Gaps, "; "))
+	return s.Verdict.String() + " Security score: " + s.Score.String() + "."
+}
+
+// Short returns the title of the verdict with the score and the date, for a line that has other facts, too.
+func (s Scored) Short() string {
+	text := s.Rating().Label()
+	if s.Verdict.Date != "" {
+		text += " (" + s.Verdict.Date + ")"
+	}
+
+	return text
+}
+
+// Brief returns a summary for a user who decides about an installation. Its first line is the Headline.
+func (s Scored) Brief() []string {
+	lines := append([]string{s.Headline()}, s.Worst()...)
+
+	for _, line := range s.Abilities.Lines() {
+		lines = append(lines, "can use "+line[0]+": "+line[1])
+	}
+
+	for _, gap := range s.Score.Gaps {
+		lines = append(lines, "not checked: "+gap)
 	}
 
 	return lines

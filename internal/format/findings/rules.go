@@ -1,8 +1,6 @@
 package findings
 
 import (
-	"strings"
-
 	"github.com/mcphub/mcphub/internal/core"
 )
 
@@ -76,11 +74,9 @@ var provenFrom = map[string]core.Risk{
 
 // listOfRule returns the list of a finding whose check has chosen none.
 func (f Finding) listOfRule() List {
-	check, _, _ := strings.Cut(f.Rule, "/")
-
 	least, known := provenFrom[f.Rule]
 	if !known {
-		least, known = provenFrom[check]
+		least, known = provenFrom[f.Check()]
 	}
 
 	if !known {

@@ -9,14 +9,14 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Score is the security score with its parts. docs/security/scans.md explains how it is calculated; keep both in sync.
+// Score is the security score with its parts. docs/reference/scan-rules.md explains how it is calculated; keep both in sync.
 type Score struct {
-	Total    int         `json:"total" doc:"0 to 100: the weighted average of the measured parts, or less after a severe finding." example:"92"`
+	Total    int         `json:"total" doc:"0 to 100: the weighted average of the measured parts, within the range of the verdict." example:"92"`
 	Measured int         `json:"measured" doc:"Weight of the measured parts, of 100. With 0, total has no meaning." example:"90"`
-	Limit    string      `json:"limit,omitempty" doc:"Why the total is below the average." example:"A finding of high severity limits the score to 59."`
+	Limit    string      `json:"limit,omitempty" doc:"Why the total is not the average." example:"A proven finding limits the score to 59."`
 	Parts    []ScorePart `json:"parts" doc:"All parts, measured or not."`
 
-	Scanned bool     `json:"scanned" doc:"Whether code and dependencies were checked. If not, total and measured are 0, unless a severe finding limits the score." example:"true"`
+	Scanned bool     `json:"scanned" doc:"Whether code and dependencies were checked. If not, total and measured are 0, unless the verdict is bad." example:"true"`
 	Gaps    []string `json:"gaps" doc:"The checks that did not complete, with the reason." example:"[\"behavior: the server did not start\"]"`
 
 	Optional []string `json:"optional,omitempty" doc:"Checks that only add to a completed one, and did not run. They are not gaps." example:"[\"clamav\"]"`
@@ -71,51 +71,57 @@ func (r *Report) Score(o Origin) Score {
 		s.Total = int(math.Round(float64(sum) / float64(s.Measured)))
 	}
 
-	// Clean parts must not hide a severe finding.
-	for _, f := range r.Findings() {
-		if most, what := scoreLimit(f); s.Total > most {
-			s.Total = most
-			s.Limit = fmt.Sprintf("%s limits the score to %d.", what, most)
-		}
-	}
-
-	if r.Start.Failed && s.Total > unobservedLimit {
-		s.Total = unobservedLimit
-		s.Limit = fmt.Sprintf("It did not start in the scan, which limits the score to %d.", unobservedLimit)
-	}
+	r.keepInRange(&s)
 
 	return r.Cover(s)
 }
 
-// unobservedLimit is the highest score of a server that did not start. It is that of a confirmed finding of medium severity, so
-// that a server gains no rank by avoiding one.
-const unobservedLimit = 79
+// keepInRange keeps a score from contradicting the verdict. Clean parts must not hide a flaw.
+func (r *Report) keepInRange(s *Score) {
+	level := r.level()
 
-// severeLimit is the highest score of a server with a severe finding.
-const severeLimit = 59
+	if least := lowestScores[level]; s.Total < least {
+		s.Total = least
+		s.Limit = fmt.Sprintf("Nothing serious is proven, so the score is at least %d.", least)
+	}
 
-// scoreLimit returns the highest score that a finding allows. An advisory weighs less than a flaw in the server's own code: to
-// import a vulnerable package does not show that a tool exposes the vulnerability.
-func scoreLimit(f Finding) (most int, what string) {
-	own := f.Advisory == ""
+	limit := func(most int, cause string) {
+		if s.Total > most {
+			s.Total = most
+			s.Limit = fmt.Sprintf("%s limits the score to %d.", cause, most)
+		}
+	}
+
+	if level == core.VerdictReview {
+		limit(89, "The need for a review")
+	}
+
+	if r.Start.Failed {
+		limit(79, "That it did not start in the scan")
+	}
+
+	for _, f := range r.Findings() {
+		limit(r.scoreLimit(f))
+	}
+}
+
+var lowestScores = map[core.VerdictLevel]int{core.VerdictReview: 60, core.VerdictPartial: 80, core.VerdictClean: 80}
+
+// scoreLimit returns the highest score that a finding allows.
+func (r *Report) scoreLimit(f Finding) (most int, cause string) {
+	level := r.weigh(f)
 
 	switch {
-	case !f.Counts():
-		return 100, ""
-	case f.Strong():
+	case level == core.VerdictHarmful:
 		return 0, "Evidence of malware"
-	case f.Confidence == Possible:
-		return 100, ""
-	case f.Severity == core.Critical:
+	case level == core.VerdictProblems && f.Severity == core.Critical:
 		return 29, "A critical finding"
-	case f.Severity == core.High && f.Confidence == Certain && own:
-		return 39, "A confirmed finding of high severity"
-	case f.Severity == core.High:
-		return severeLimit, "A finding of high severity"
-	case f.Severity == core.Medium && f.Confidence == Certain && own:
-		return 79, "A confirmed finding of medium severity"
-	case f.Severity == core.Medium && own:
-		return 89, "A finding of medium severity"
+	case level == core.VerdictProblems && f.Severity == core.High && !r.inDependency(f):
+		return 39, "A proven finding of high severity"
+	case level == core.VerdictProblems:
+		return 59, "A proven finding"
+	case level == core.VerdictReview && f.Severity != core.Medium:
+		return 69, "A severe finding to review"
 	}
 
 	return 100, ""
@@ -181,10 +187,17 @@ func (f Finding) cost() (key string, points int) {
 // Imported is the start of the names of results that a publisher uploaded. They can only lower the score.
 const Imported = "imported: "
 
-// Scored is a report with its score.
+// Scored is a report with all that follows from it.
 type Scored struct {
 	*Report
-	Score Score `json:"score"`
+	Verdict   core.Verdict `json:"verdict"`
+	Score     Score        `json:"score"`
+	Abilities Abilities    `json:"abilities"`
+}
+
+// Scored returns the verdict and the score of a report.
+func (r *Report) Scored(o Origin) Scored {
+	return Scored{Report: r, Verdict: r.Verdict(), Score: r.Score(o), Abilities: r.Abilities()}
 }
 
 // namesOnly are checks that see too little to vouch for their group.
@@ -234,7 +247,7 @@ func (o Origin) part() ScorePart {
 func (r Result) Summary() string {
 	var words []string
 
-	flaws, capabilities := Split(r.Findings)
+	flaws, _ := Split(r.Findings)
 
 	if n := len(flaws) + r.Omitted; n > 0 {
 		words = append(words, core.Plural(n, "finding"))
@@ -244,10 +257,6 @@ func (r Result) Summary() string {
 
 	if n := len(slices.DeleteFunc(flaws, Finding.Counts)); n > 0 {
 		words = append(words, fmt.Sprint(n, " accepted"))
-	}
-
-	if len(capabilities) > 0 {
-		words = append(words, core.Count(len(capabilities), "capability", "capabilities"))
 	}
 
 	if state := map[Status]string{NotApplicable: "does not apply", NotRun: "not run", Failed: "failed"}[r.Status]; state != "" {

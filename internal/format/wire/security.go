@@ -12,18 +12,65 @@ import (
 
 // Security is the security report of a version.
 type Security struct {
-	Name       string            `json:"name" doc:"Server name." example:"@acme/postgres"`
-	Version    string            `json:"version" doc:"Version number." example:"1.2.0"`
-	State      core.State        `json:"state" doc:"Status of the version." example:"published"`
-	Score      findings.Score    `json:"score" doc:"The security score."`
-	Full       bool              `json:"full" doc:"False if only the quick checks ran, which read the manifest."`
-	Waiting    bool              `json:"waiting" doc:"Whether a scan is requested or running."`
-	ScannedAt  *time.Time        `json:"scannedAt,omitempty" doc:"Time of the last scan. Missing if the quick checks ran just for this request."`
-	Packages   int               `json:"packages" doc:"Number of packages in the locked trees." example:"93"`
-	Checks     []findings.Result `json:"checks" doc:"All checks in order, and imported reports."`
-	Cleared    []ClearedFinding  `json:"cleared" doc:"Findings that cost no points because of a VEX statement of the publisher. They are also in checks."`
-	History    []Vulnerability   `json:"history" doc:"Advisories that scans found in this server, newest first."`
-	Provenance Provenance        `json:"provenance" doc:"Who published and built the version."`
+	Name       string             `json:"name" doc:"Server name." example:"@acme/postgres"`
+	Version    string             `json:"version" doc:"Version number." example:"1.2.0"`
+	State      core.State         `json:"state" doc:"Status of the version." example:"published"`
+	Verdict    core.Verdict       `json:"verdict" doc:"What is known, from scans, probes, advisories, recalls, and moderation."`
+	Score      findings.Score     `json:"score" doc:"The security score. It never contradicts the verdict."`
+	Abilities  findings.Abilities `json:"abilities" doc:"What the server can do, as far as the scan saw it."`
+	Full       bool               `json:"full" doc:"False if only the quick checks ran, which read the manifest."`
+	Waiting    bool               `json:"waiting" doc:"Whether a scan is requested or running."`
+	ScannedAt  *time.Time         `json:"scannedAt,omitempty" doc:"Time of the last scan. Missing if the quick checks ran just for this request."`
+	Packages   int                `json:"packages" doc:"Number of packages in the locked trees." example:"93"`
+	Checks     []findings.Result  `json:"checks" doc:"All checks in order, and imported reports."`
+	Cleared    []ClearedFinding   `json:"cleared" doc:"Findings that cost no points because of a VEX statement of the publisher. They are also in checks."`
+	History    []Vulnerability    `json:"history" doc:"Advisories that scans found in this server, newest first."`
+	Provenance Provenance         `json:"provenance" doc:"Who published and built the version."`
+}
+
+// NewSecurity renders a report.
+func NewSecurity(s findings.Scored) *Security {
+	out := &Security{
+		Name:      s.Name,
+		Version:   s.Version,
+		Verdict:   s.Verdict,
+		Score:     s.Score,
+		Abilities: s.Abilities,
+		Checks:    s.Results,
+		Cleared:   []ClearedFinding{},
+		History:   []Vulnerability{},
+	}
+
+	if !s.ScannedAt.IsZero() {
+		out.ScannedAt = &s.ScannedAt
+	}
+
+	return out
+}
+
+// Scored returns the report behind a response. Without one, the version is not scanned.
+func (s *Security) Scored() findings.Scored {
+	if s == nil {
+		return findings.Scored{Report: &findings.Report{}, Verdict: core.Unscanned()}
+	}
+
+	r := &findings.Report{Name: s.Name, Version: s.Version, Results: s.Checks}
+	if s.ScannedAt != nil {
+		r.ScannedAt = *s.ScannedAt
+	}
+
+	return findings.Scored{Report: r, Verdict: s.Verdict, Score: s.Score, Abilities: s.Abilities}
+}
+
+// VerdictList has the verdicts of the latest versions of all servers that have one.
+type VerdictList struct {
+	Verdicts []SharedVerdict `json:"verdicts" doc:"Each verdict once, the worst first."`
+}
+
+// SharedVerdict is a verdict with the versions that have it.
+type SharedVerdict struct {
+	core.Verdict
+	Versions map[string]string `json:"versions" doc:"Version numbers by server name." example:"{\"@acme/postgres\":\"1.2.0\"}"`
 }
 
 // ClearedFinding is a finding that a VEX statement clears.
@@ -124,10 +171,22 @@ func (c *Client) Security(ctx context.Context, name, version string) (*Security,
 	}
 
 	if out.Score.Gaps == nil { // Older hubs give a score to servers that they have not scanned.
-		out.Score = (&findings.Report{Results: out.Checks}).Cover(out.Score)
+		out.Score = out.Scored().Cover(out.Score)
+	}
+
+	if out.Verdict.Level == "" { // Older hubs have no verdicts.
+		out.Verdict = out.Scored().Report.Verdict()
+		out.Abilities = out.Scored().Report.Abilities()
 	}
 
 	return out, nil
+}
+
+// Verdicts returns the verdicts of all servers. It fails with NotFound on older hubs.
+func (c *Client) Verdicts(ctx context.Context) (*VerdictList, error) {
+	out := &VerdictList{}
+
+	return out, c.do(ctx, call{method: http.MethodGet, path: []string{"security", "verdicts"}}, out)
 }
 
 // ReportToModerators sends a report, with the user's account if they are signed in.

@@ -30,6 +30,7 @@ type Server struct {
 	Installs    int64             `json:"installs" doc:"Number of installs from this hub." example:"1280"`
 	Score       int               `json:"score" doc:"Metadata score, 0 to 100: how complete the description of the server is. Halved for deprecated servers. Not a security score." example:"85"`
 	Health      core.Health       `json:"health,omitempty" doc:"State in the last probes or in the last scan. Missing if the server was never checked." enum:"up,sign-in,not-mcp,down,unknown"`
+	Verdict     core.Verdict      `json:"verdict,omitzero" doc:"Security verdict of the latest version."`
 	Security    *int              `json:"securityScore,omitempty" doc:"Security score of the latest version, 0 to 100. Missing if it was not scanned." example:"92"`
 	Complete    bool              `json:"securityComplete,omitempty" doc:"True if no check is missing from that score."`
 	Tokens      int               `json:"tokens,omitempty" doc:"Estimated tokens that the definitions of its tools take in each conversation. Missing if unknown." example:"1240"`
@@ -55,6 +56,7 @@ func NewServer(s *core.Server) Server {
 	}
 
 	return Server{
+		Verdict:     s.Security.Shown(),
 		Security:    security,
 		Complete:    s.Security.Complete,
 		Tokens:      s.Tokens,

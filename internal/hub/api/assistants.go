@@ -28,7 +28,7 @@ func (h *Assistants) routes(api *router) {
 	server := tools.New(tools.Config{
 		Registry: h.Registry,
 		Search:   h.Search,
-		Security: h.Security.securityLines,
+		Security: h.Security.scored,
 		BaseURL:  h.BaseURL,
 		Version:  h.Version,
 		Log:      h.Log,

@@ -24,7 +24,10 @@ type Security struct {
 
 func (h *Security) routes(api *router) {
 	register(api, operation("security", "getSecurity", "GET /api/v1/servers/{id}/security", "Get the security report",
-		"Returns the score, the result of each check, and who published the version.", http.StatusGone), h.getSecurity)
+		"Returns the verdict, the score, the result of each check, and who published the version.", http.StatusGone), h.getSecurity)
+
+	register(api, operation("security", "listVerdicts", "GET /api/v1/security/verdicts", "List all verdicts",
+		"Returns the verdict of each server's latest version, so that a client need not say which servers it uses."), h.listVerdicts)
 
 	sarif := operation("security", "getSarif", "GET /api/v1/servers/{id}/security/sarif", "Get the findings as SARIF",
 		"Returns SARIF 2.1.0 with one run for each check. With `signed`, it is in a DSSE envelope that the hub's trust root verifies.", http.StatusGone)
@@ -77,29 +80,29 @@ func (h *Security) securityOf(ctx context.Context, v *core.Version) (*jsonOut[wi
 		return nil, err
 	}
 
-	out := wire.Security{
-		Name:       v.Name.String(),
-		Version:    v.Version,
-		State:      v.State,
-		Score:      st.Score,
-		Full:       st.Full,
-		Waiting:    st.Waiting,
-		Packages:   st.Count,
-		Checks:     st.Report.Results,
-		Cleared:    []wire.ClearedFinding{},
-		History:    append([]wire.Vulnerability{}, history...),
-		Provenance: *st.Origin,
-	}
-
-	if !st.Report.ScannedAt.IsZero() {
-		out.ScannedAt = &st.Report.ScannedAt
-	}
+	out := wire.NewSecurity(st.Scored)
+	out.Version = v.Version
+	out.State = v.State
+	out.Full = st.Full
+	out.Waiting = st.Waiting
+	out.Packages = st.Count
+	out.History = append(out.History, history...)
+	out.Provenance = *st.Origin
 
 	for _, c := range st.Cleared {
 		out.Cleared = append(out.Cleared, wire.ClearedFinding{Finding: c.Finding, Reason: c.Statement.Reason})
 	}
 
-	return &jsonOut[wire.Security]{Body: out}, nil
+	return &jsonOut[wire.Security]{Body: *out}, nil
+}
+
+func (h *Security) listVerdicts(ctx context.Context, _ *struct{}) (*jsonOut[wire.VerdictList], error) {
+	list, err := h.Security.Verdicts(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	return &jsonOut[wire.VerdictList]{Body: *list}, nil
 }
 
 type sarifIn struct {
@@ -166,16 +169,16 @@ func (h *Security) importReport(ctx context.Context, in *importIn) (*jsonOut[wir
 	return h.securityOf(ctx, v)
 }
 
-// securityLines sums up the scan of a version for assistants.
-func (h *Security) securityLines(ctx context.Context, v *core.Version) ([]string, error) {
+// scored returns what is known about a version, for assistants.
+func (h *Security) scored(ctx context.Context, v *core.Version) (findings.Scored, error) {
 	if h.Security == nil {
-		return []string{"Security score: " + findings.NotScanned}, nil
+		return new(findings.Report).Scored(findings.Origin{}), nil
 	}
 
 	st, err := h.Security.Status(ctx, v)
 	if err != nil {
-		return nil, err
+		return findings.Scored{}, err
 	}
 
-	return st.Report.Brief(st.Score), nil
+	return st.Scored, nil
 }

@@ -116,6 +116,7 @@ func (h *Hub) openScans(context.Context) error {
 		Offline:      h.Config.Offline,
 		Layers:       h.Images.ReadLayers,
 		Options:      h.checkOptions,
+		Advisories:   h.Advisories.Findings,
 		Started:      h.Uptime.NoteStart,
 		Finished:     h.counts.Scans(checks.Names()),
 	}

@@ -147,10 +147,10 @@ func (h *Hub) signedInPages(site *view.Site, servers *web.ServerPages, compariso
 
 	approvals := &web.ApprovalPages{Site: site, Security: h.Scans, Packages: h.packages}
 	moderation := &web.ModerationPages{Site: site, Security: h.Scans, Approvals: approvals}
-	approved := &web.ApprovedPages{Site: site, Approved: h.Approved, Notary: h.Notary, Security: h.Scans, Comparison: comparison}
+	approved := &web.ApprovedPages{Site: site, Approved: h.Approved, Notary: h.Notary, Comparison: comparison}
 	inbox := &web.NotificationPages{Site: site, Alerts: h.Scans.Alerts}
 	machines := &oversight.Pages{Site: site, Ownership: h.Ownership, Inventory: h.Inventory, Compliance: h.Compliance}
-	ownServers := &account.ServerPages{Site: site, Ownership: h.Ownership, Score: servers.ShownScore}
+	ownServers := &account.ServerPages{Site: site, Ownership: h.Ownership}
 	organizations := &account.OrganizationPages{Site: site, Servers: ownServers, Ownership: h.Ownership, Trusted: h.Federation}
 
 	overview := &account.OverviewPages{

@@ -62,6 +62,7 @@ type approvalView struct {
 	First    bool
 	Hosts    []lineChange
 	Files    *diffView
+	Rating   core.Rating
 	Findings []findings.Finding
 	Manifest string
 	OfName   bool   // OfName reports whether the visitor approves the name instead of the content.
@@ -113,6 +114,12 @@ func (s *ApprovalPages) approval(w http.ResponseWriter, r *http.Request) error {
 // compareWith compares a version with an earlier one, which may be nil. Everything in a first version is new.
 func (s *ApprovalPages) compareWith(ctx context.Context, r *http.Request, v *approvalView, old *core.Version) (err error) {
 	if v.Findings, err = s.Security.Findings(ctx, v.Review.Version); err != nil {
+		return err
+	}
+
+	v.Findings, _ = findings.Split(v.Findings)
+
+	if v.Rating, err = s.Security.Rating(ctx, v.Review.Version); err != nil {
 		return err
 	}
 

@@ -13,7 +13,6 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/governance/approved"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
-	"github.com/mcphub/mcphub/internal/hub/security/scans"
 	"github.com/mcphub/mcphub/internal/hub/web/account"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
@@ -24,7 +23,6 @@ type ApprovedPages struct {
 
 	Approved   *approved.Service
 	Notary     *notary.Service
-	Security   *scans.Service
 	Comparison *ComparisonPages
 }
 
@@ -129,29 +127,12 @@ func (s *ApprovedPages) serverReview(c *view.ConsoleRequest) (templ.Component, e
 	}
 
 	if r.Target != nil && r.Server != nil {
-		v.Facts, err = s.factsOf(c.Ctx, r.Server, r.Version)
+		v.Facts, err = s.Comparison.columnOf(c.Ctx, r.Server, r.Version)
 	}
 
 	c.Titled("Review a server", "")
 
 	return serverReviewPage(c, v), err
-}
-
-// factsOf describes a version that need not be the latest.
-func (s *ApprovedPages) factsOf(ctx context.Context, srv *core.Server, version *core.Version) (column, error) {
-	facts, err := s.Comparison.columnOf(ctx, srv, version)
-	if err != nil {
-		return facts, err
-	}
-
-	status, err := s.Security.Status(ctx, version)
-	if err != nil {
-		return column{}, err
-	}
-
-	facts.Score = &scanView{Status: status}
-
-	return facts, nil
 }
 
 func (s *ApprovedPages) approveServer(c *view.ConsoleRequest) error {

@@ -121,7 +121,7 @@ func acceptPath(actor core.Actor, name core.Name, f findings.Finding) string {
 	}
 
 	switch {
-	case !f.Counts() || strings.HasPrefix(f.Rule, "recall/"):
+	case !f.Counts() || f.Check() == findings.RecallCheck || f.Check() == findings.ModerationCheck:
 	case actor.Admin():
 		query.Set("server", name.String())
 		return "/admin/exceptions?" + query.Encode() + "#add"

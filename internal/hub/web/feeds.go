@@ -449,12 +449,7 @@ func (s *Feeds) badge(w http.ResponseWriter, r *http.Request) error {
 	case "installs.svg":
 		b = svg.Badge("installs", ui.Number(srv.Installs), "")
 	case "security.svg":
-		score, err := scoreOf(r.Context(), s.Security, srv)
-		if err != nil {
-			return err
-		}
-
-		b = svg.Badge("security", strings.ToLower(score.short("/")), score.color())
+		b = svg.Badge("security", strings.ToLower(srv.Security.Label()), srv.Security.Verdict.Level.Color())
 	case "score.svg":
 		b = svg.Badge("metadata", strconv.Itoa(srv.Described())+"%", "")
 	default:

@@ -55,6 +55,8 @@ func (s *ServerPages) files(r *http.Request, v *core.Version) (*filesView, error
 		return nil, err
 	}
 
+	found = withoutAdvice(found, view.Visitor(r), v.Name)
+
 	from, found, err := s.Packages.Select(s.Registry.Bundles, v, out.Package, found)
 	if err != nil {
 		return nil, err

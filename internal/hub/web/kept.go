@@ -17,7 +17,7 @@ import (
 type kept struct {
 	readmes   cache.Cache[markdown.Page]
 	manifests cache.Cache[keptManifest]
-	verdicts  cache.Cache[verdict]
+	ratings   cache.Cache[core.Rating]
 }
 
 type keptManifest struct {
@@ -25,13 +25,10 @@ type keptManifest struct {
 	size int
 }
 
-// verdict is the score of a server, as its overview shows it.
-type verdict struct{ headline, summary, color string }
-
 const (
-	keptBytes    = 8 << 20
-	keptVerdicts = 2000
-	verdictTTL   = 10 * time.Second // A scan can change the summary without changing the score.
+	keptBytes   = 8 << 20
+	keptRatings = 2000
+	ratingTTL   = 10 * time.Second // The rating of an older version can change without an event.
 )
 
 func newKept() kept {
@@ -42,7 +39,7 @@ func newKept() kept {
 			TTL:  func(markdown.Page) time.Duration { return time.Hour },
 		}),
 		manifests: cache.New(cache.Options[keptManifest]{Max: keptBytes, Size: func(_ string, m keptManifest) uint32 { return uint32(1024 + 4*m.size) }}),
-		verdicts:  cache.New(cache.Options[verdict]{Max: keptVerdicts, TTL: func(verdict) time.Duration { return verdictTTL }}),
+		ratings:   cache.New(cache.Options[core.Rating]{Max: keptRatings, TTL: func(core.Rating) time.Duration { return ratingTTL }}),
 	}
 }
 
@@ -74,24 +71,21 @@ func (k kept) manifest(v *core.Version) (*manifest.Manifest, error) {
 	return m, err
 }
 
-// verdictOf computes the verdict again after any change of the catalog, or of the server's score.
-func (s *ServerPages) verdictOf(ctx context.Context, srv *core.Server) (verdict, error) {
+// keptRating rates a version again after any change of the catalog, or of the server's rating.
+func (s *ServerPages) keptRating(ctx context.Context, srv *core.Server, v *core.Version) (core.Rating, error) {
 	local, seen := s.Registry.Generation()
 
-	key := fmt.Sprint(srv.Latest.VersionID, srv.Security, local, seen)
-	if v, ok := s.kept.verdicts.Get(key); ok {
-		return v, nil
+	key := fmt.Sprint(v.ID, srv.Security, local, seen)
+	if rating, ok := s.kept.ratings.Get(key); ok {
+		return rating, nil
 	}
 
-	score, err := scoreOf(ctx, s.Security, srv)
+	rating, err := s.Security.Rating(ctx, v)
 	if err != nil {
-		return verdict{}, err
+		return core.Rating{}, err
 	}
 
-	v := verdict{score.headline(" of "), score.summary(s.Now()), score.color()}
-	if score.Report != nil { // The first scan should show at once.
-		s.kept.verdicts.Set(key, v)
-	}
+	s.kept.ratings.Set(key, rating)
 
-	return v, nil
+	return rating, nil
 }

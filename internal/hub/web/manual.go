@@ -107,7 +107,7 @@ var manualFiles = []struct{ name, lede string }{
 	{"security/overview.md", "The threat model: what is protected, from whom, and the limits."},
 	{"security/sandbox.md", "Allow a folder or a host, and find missing permissions."},
 	{"security/guard.md", "Changed tools, secrets in messages, rules, and the log."},
-	{"security/scans.md", "mcpm scan, the security score, reports, and alerts."},
+	{"security/scans.md", "The verdict, mcpm scan, the score, reports, and alerts."},
 	{"security/behavior.md", "How a scan runs a server with marked values, and what that finds."},
 	{"security/analyzers.md", "The programs that scans download, and how to import them without a network."},
 	{"security/advisories.md", "mcpm audit, and recalls that stop installed servers."},

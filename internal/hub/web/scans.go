@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"strconv"
-	"time"
 
 	"github.com/a-h/templ"
 	"github.com/mcphub/mcphub/internal/core"
@@ -17,7 +16,6 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry/contents"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
 	"github.com/mcphub/mcphub/internal/hub/security/scans"
-	"github.com/mcphub/mcphub/internal/hub/web/ui"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
@@ -27,15 +25,51 @@ const shownFindings = 40
 // scanView has the data of the Security tab.
 type scanView struct {
 	*scans.Status
-	Findings   []findings.Finding
-	More       int
-	Declared   []findings.Finding // Declared has the capabilities of tools, which are not flaws.
+	Lists      []findingGroup
 	Visitor    core.Actor
 	Files      map[string]registry.File // Files is empty unless a finding is in a file.
 	Packages   []string                 // Packages are those whose files the hub can show.
 	History    []wire.Vulnerability
 	Advisories []*advisories.Advisory
 	Publishes  bool // Publishes reports whether the visitor can publish the server.
+}
+
+// findingGroup has the first findings of a list.
+type findingGroup struct {
+	List     findings.List
+	Findings []findings.Finding
+	More     int
+}
+
+var listMeanings = map[findings.List]string{
+	findings.Proven:   "A call reproduced these, the code or text leaves no doubt, or an advisory names them.",
+	findings.ToReview: "These are signs, and no proof. Read them to decide.",
+}
+
+// withoutAdvice removes the advice from findings, unless the visitor can publish the server.
+func withoutAdvice(all []findings.Finding, visitor core.Actor, server core.Name) []findings.Finding {
+	if visitor.May(core.MayPublish, string(server)) {
+		return all
+	}
+
+	for i := range all {
+		all[i].Advice = ""
+	}
+
+	return all
+}
+
+// advice returns what the visitor can do about the checks that did not run.
+func (s *scanView) advice() (lines []string) {
+	if s.Publishes {
+		lines = s.Advice.ForPublisher
+	}
+
+	if s.Visitor.Admin() {
+		lines = slices.Concat(lines, s.Advice.ForOperator)
+	}
+
+	return lines
 }
 
 func (s *ServerPages) scanView(ctx context.Context, actor core.Actor, srv *core.Server, v *core.Version) (*scanView, error) {
@@ -48,11 +82,14 @@ func (s *ServerPages) scanView(ctx context.Context, actor core.Actor, srv *core.
 		return nil, err
 	}
 
-	all, declared := findings.Split(st.Report.Findings())
-	out := &scanView{Status: st, Findings: all[:min(len(all), shownFindings)], Publishes: actor.May(core.MayPublish, string(v.Name))} //nolint:gocritic // The page counts the rest.
-	out.More = len(all) - len(out.Findings)
-	out.Declared = declared
-	out.Visitor = actor
+	out := &scanView{Status: st, Visitor: actor, Publishes: actor.May(core.MayPublish, string(v.Name))}
+
+	for _, list := range []findings.List{findings.Proven, findings.ToReview} {
+		first, more := core.First(withoutAdvice(st.Report.On(list), actor, v.Name), shownFindings)
+		if len(first) > 0 {
+			out.Lists = append(out.Lists, findingGroup{list, first, more})
+		}
+	}
 
 	if !registry.Recalled(v) {
 		out.Packages = s.Packages.Of(v)
@@ -82,12 +119,11 @@ var ofOwnCode = []string{"flow", "semgrep", "secrets"}
 
 // findingLinks returns what a visitor can do with a finding on the Security tab.
 func (v *serverView) findingLinks(f findings.Finding) (all []link) {
-	check, _, _ := strings.Cut(f.Rule, "/")
 	line := "#L" + strconv.Itoa(max(f.Line, 1))
 
 	if contents.InBundle(f) && v.Scan.Files[f.File].Path != "" {
 		all = append(all, link{"Show the code", v.To(v.filePath("", f.File) + line)})
-	} else if pkg, file := contents.InPackage(f); slices.Contains(v.Scan.Packages, pkg) && slices.Contains(ofOwnCode, check) {
+	} else if pkg, file := contents.InPackage(f); slices.Contains(v.Scan.Packages, pkg) && slices.Contains(ofOwnCode, f.Check()) {
 		all = append(all, link{"Show the code", v.To(v.filePath(pkg, file) + line)})
 	}
 
@@ -110,81 +146,6 @@ func (s *scanView) extent() string {
 	}
 
 	return text + "."
-}
-
-// scoreColor returns green, amber, or red.
-// short returns the score in a few words. Every page and badge shows it this way, so that none hides a gap.
-func (s *scanView) short(of string) string {
-	score := s.Score
-	switch {
-	case score.Measured == 0:
-		return findings.NotScanned
-	case !score.Scanned:
-		return findings.NotScanned + ", severe findings"
-	case len(score.Gaps) > 0:
-		return strconv.Itoa(score.Total) + of + "100, incomplete"
-	default:
-		return strconv.Itoa(score.Total) + of + "100"
-	}
-}
-
-// headline is like short, for places that also show the summary. A scan that could not check everything has findings, but no score.
-func (s *scanView) headline(of string) string {
-	if s.Full && s.Score.Measured == 0 {
-		return findings.NotScanned + " completely"
-	}
-
-	return s.short(of)
-}
-
-// summary returns a text such as "1 high finding, scanned 2 days ago", or "" without a scan.
-func (s *scanView) summary(now time.Time) string {
-	if s.Report == nil {
-		return ""
-	}
-
-	if !s.Full && s.Score.Measured == 0 {
-		return "Its code has not been checked"
-	}
-
-	counts := map[core.Risk]int{}
-
-	for _, f := range s.Report.Findings() {
-		if f.Counts() {
-			counts[f.Severity]++
-		}
-	}
-
-	var parts []string
-
-	for _, severity := range []core.Risk{core.Critical, core.High, core.Medium} {
-		if counts[severity] > 0 {
-			parts = append(parts, core.Plural(counts[severity], string(severity)+" finding"))
-		}
-	}
-
-	if len(parts) == 0 {
-		parts = []string{"No medium or high findings"}
-	}
-
-	if len(s.Score.Gaps) > 0 {
-		parts[len(parts)-1] += " in the checks that ran"
-	}
-
-	if at := s.Report.ScannedAt; !at.IsZero() {
-		parts = append(parts, "scanned "+ui.Ago(at, now))
-	}
-
-	return strings.Join(parts, ", ")
-}
-
-// color returns the color of the score. Only a complete scan is green.
-func (s *scanView) color() string {
-	if color := ui.ScoreColor(s.Score.Total); s.Score.Measured > 0 && (color != "green" || len(s.Score.Gaps) == 0) {
-		return color
-	}
-
-	return ""
 }
 
 var riskBadges = map[core.Risk]string{core.Medium: "badge-amber", core.High: "badge-red", core.Critical: "badge-red"}
@@ -242,25 +203,6 @@ func subscribed(target string) string {
 	return view.ShownScope(target)
 }
 
-// scoreOf returns the score of a server's latest version. It reads the report only if there is something to show.
-func scoreOf(ctx context.Context, security *scans.Service, srv *core.Server) (*scanView, error) {
-	if srv.Security == (core.Rating{}) || security == nil {
-		scanned, err := security.HasReport(ctx, srv.Latest.VersionID)
-		if !scanned {
-			return &scanView{Status: &scans.Status{}}, err
-		}
-	}
-
-	v, err := security.Store.VersionByID(ctx, srv.Latest.VersionID)
-	if err != nil {
-		return nil, err
-	}
-
-	st, err := security.Status(ctx, v)
-
-	return &scanView{Status: st}, err
-}
-
 // scansHere describes the scans of this hub with its settings.
 func scansHere(ctx context.Context, security *scans.Service) (string, error) {
 	if security == nil {
@@ -291,14 +233,4 @@ func scansHere(ctx context.Context, security *scans.Service) (string, error) {
 	}
 
 	return text + " Each night, it repeats the scans that new rules or advisories affect, and others in turn.", nil
-}
-
-// ShownScore returns the security score of a server in the words of its page, and its color or "".
-func (s *ServerPages) ShownScore(ctx context.Context, srv *core.Server) (text, color string, _ error) {
-	score, err := scoreOf(ctx, s.Security, srv)
-	if err != nil {
-		return "", "", err
-	}
-
-	return score.headline("/"), score.color(), nil
 }

@@ -100,7 +100,7 @@ type serverView struct {
 	Installs   view.Chart
 	Build      *core.Build // Build is nil unless a trusted publisher uploaded the version.
 	Scan       *scanView   // Scan is nil on a hub without scans.
-	Score      verdict     // Score is only set on the overview of the latest version.
+	Rating     core.Rating // Rating is only set on the overview.
 	Files      *filesView
 	Activity   *statuspage.Activity
 	Social     social.Head
@@ -221,10 +221,8 @@ func (s *ServerPages) server(w http.ResponseWriter, r *http.Request) error {
 		v.Data = s.structured(v)
 		v.Readme = s.keptReadme(v)
 
-		if v.Version.Latest {
-			if v.Score, err = s.verdictOf(r.Context(), v.Server); err != nil {
-				return err
-			}
+		if v.Rating, err = s.keptRating(r.Context(), v.Server, v.Version); err != nil {
+			return err
 		}
 
 		if v.Flagged, err = s.Security.LiveFindings(r.Context(), v.Version); err != nil {

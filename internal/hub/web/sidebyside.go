@@ -48,7 +48,7 @@ type sideBySideView struct {
 type column struct {
 	*core.Server
 	Profile     enrichment.Profile
-	Score       *scanView
+	Rating      core.Rating // Rating is that of the version.
 	Asks        []describe.Ask
 	Needs       []string
 	Tools       []core.Capability
@@ -124,19 +124,17 @@ func (s *ComparisonPages) column(ctx context.Context, name string) (c column, er
 		return c, err
 	}
 
-	if c, err = s.columnOf(ctx, srv, version); err != nil {
-		return c, err
-	}
-
-	c.Score, err = scoreOf(ctx, s.Security, srv)
-
-	return c, err
+	return s.columnOf(ctx, srv, version)
 }
 
-// columnOf describes a version, without its score.
+// columnOf describes a version, which need not be the latest.
 func (s *ComparisonPages) columnOf(ctx context.Context, srv *core.Server, version *core.Version) (c column, err error) {
 	m, _, err := manifest.Parse(version.Manifest)
 	if err != nil {
+		return c, err
+	}
+
+	if c.Rating, err = s.Security.Rating(ctx, version); err != nil {
 		return c, err
 	}
 

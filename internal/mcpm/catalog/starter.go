@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"archive/zip"
-	"cmp"
 	_ "embed"
 	"encoding/json"
 	"errors"
@@ -129,27 +128,11 @@ func Scan(digest string) *wire.Security {
 		return nil
 	}
 
-	return &wire.Security{
-		Name:      r.Name,
-		Version:   r.Version,
-		State:     core.Published,
-		Score:     r.Score(findings.Origin{}),
-		Full:      true,
-		ScannedAt: &r.ScannedAt,
-		Checks:    r.Results,
-		Cleared:   []wire.ClearedFinding{},
-		History:   []wire.Vulnerability{},
-	}
-}
+	out := wire.NewSecurity(r.Scored(findings.Origin{}))
+	out.State = core.Published
+	out.Full = true
 
-// ScanLines describes a result of Scan. It has no score, because its packages were compared with no advisories.
-func ScanLines(s *wire.Security) []string {
-	r := &findings.Report{Results: s.Checks}
-	lines := append([]string{fmt.Sprintf("Scanned on %s: %s.", s.ScannedAt.Format(time.DateOnly), cmp.Or(r.Count(), "no findings"))}, r.Worst()...)
-
-	gaps := slices.DeleteFunc(slices.Clone(s.Score.Gaps), func(gap string) bool { return strings.Contains(gap, "vulnerabilities: ") })
-
-	return append(lines, "Not checked: "+strings.Join(append(gaps, "advisories, which mcpm audit looks up"), "; "))
+	return out
 }
 
 // WriteStarter writes the archive that mcpm contains.
@@ -172,13 +155,16 @@ func WriteStarter(to io.Writer, entries []catalogs.Entry) error {
 	var index []*listing
 
 	for _, e := range entries {
-		index = append(index, listingOf(&e))
+		l := listingOf(&e)
+		index = append(index, l)
 
 		if err := add(fileOf(e.Version.Name), starterFile{e.Version.Manifest, e.Version.ServerJSON, e.Version.PublishedAt}); err != nil {
 			return err
 		}
 
 		if s := scans[e.Version.Name]; s != nil {
+			l.Server.Verdict = s.Verdict()
+
 			if err := add(scanFile(s.Digest), s.Report); err != nil {
 				return err
 			}

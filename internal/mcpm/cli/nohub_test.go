@@ -20,7 +20,7 @@ const (
 )
 
 // starterScan matches what changes with each make catalog.
-var starterScan = regexp.MustCompile(`(scanned, no findings|\d+ findings? \(.*\));`)
+var starterScan = regexp.MustCompile(`No problems found in its code(?: \(|\. .* As of )[\d-]+[).]`)
 
 func TestInfoShowsTheScanOfTheStarterCatalog(t *testing.T) {
 	t.Parallel()
@@ -33,7 +33,7 @@ func TestInfoShowsTheScanOfTheStarterCatalog(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	date := "Scanned on " + catalog.Scan(tested.Version.ManifestDigest).ScannedAt.Format(time.DateOnly)
+	date := "As of " + catalog.Scan(tested.Version.ManifestDigest).ScannedAt.Format(time.DateOnly)
 	w.says(0, date, "info --offline "+memory)
 	w.says(0, date, "info --offline "+memory+"@"+tested.Version.Version)
 }
@@ -52,7 +52,7 @@ func TestWithoutHub(t *testing.T) {
 	p.publish("com.acme/weather", "1.1.0", "acme-weather")
 
 	got += w.transcript(cmds("outdated", "update"+quietly, "audit")...)
-	got = starterScan.ReplaceAllString(got, "[its scan];")
+	got = starterScan.ReplaceAllString(got, "[its verdict]")
 	golden(t, "nohub.txt", strings.ReplaceAll(got, p.URL, "http://public.test"))
 
 	if _, out, _ := w.mcpm("doctor"); !strings.Contains(out, "none; mcpm uses the starter catalog") || strings.Contains(out, "not an mcphub") {

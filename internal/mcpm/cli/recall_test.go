@@ -5,7 +5,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/npm/npmtest"
@@ -265,7 +264,7 @@ func TestFindingsComeBeforeTheQuestion(t *testing.T) {
 
 	serve()
 	w.says(0, "secrets: not yet", "info @acme/clock")
-	w.says(2, "; not scanned;", "install @acme/clock")
+	w.says(2, "Trust     Not scanned;", "install @acme/clock")
 
 	serve(findings.Finding{Severity: core.High, Confidence: findings.Likely, Message: "It hides something."})
 

@@ -1,7 +1,6 @@
 package cli_test
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -9,35 +8,16 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 )
 
-// scoredClock returns a world whose hub has run all checks that it can on @acme/clock.
-func scoredClock(t *testing.T, score findings.Score) *world {
-	t.Helper()
+func TestInfoAndQuestionShowTheVerdictOfTheHub(t *testing.T) {
+	t.Parallel()
 
-	w, at := newWorld(t), epoch
+	w := newWorld(t)
 	w.hub.add(t, clock(t, "1.0.0", `["now"]`), nil)
-	w.hub.files = map[string][]byte{"/api/v1/servers/acme/clock/security": core.JSON(wire.Security{Score: score, Full: true, ScannedAt: &at})}
+	w.hub.files = map[string][]byte{"/api/v1/servers/acme/clock/security": core.JSON(wire.Security{
+		Verdict: core.Verdict{Level: core.VerdictPartial, Title: "No problems found in its code", Detail: "Behavior not checked.", Date: "2026-03-01"},
+		Score:   findings.Score{Scanned: true, Total: 96, Measured: 80, Gaps: []string{"behavior: it needs Linux"}},
+	})}
 
-	return w
-}
-
-func TestInfoHasOneAnswerAboutTheScan(t *testing.T) {
-	t.Parallel()
-
-	_, out, _ := scoredClock(t, findings.Score{}).mcpm("info", "@acme/clock")
-	if !strings.Contains(out, "Not scanned completely") || strings.Contains(out, "\n  scanned") {
-		t.Errorf("without a score:\n%s", out)
-	}
-
-	scoredClock(t, findings.Score{Scanned: true, Total: 96, Measured: 80, Gaps: []string{}}).says(0, "\n  scanned", "info @acme/clock")
-}
-
-func TestQuestionHasAShortScore(t *testing.T) {
-	t.Parallel()
-
-	for want, gaps := range map[string][]string{
-		"security score 96 of 100;":             {},
-		"security score 96 of 100, incomplete;": {"behavior: it did not start"},
-	} {
-		scoredClock(t, findings.Score{Scanned: true, Total: 96, Measured: 80, Gaps: gaps}).says(0, want, "install --dry-run @acme/clock")
-	}
+	w.says(0, "No problems found in its code. Behavior not checked. As of 2026-03-01. Security score: 96 of 100.", "info @acme/clock")
+	w.says(0, "Trust     No problems found in its code, 96/100 (2026-03-01); not signed", "install --dry-run @acme/clock")
 }

@@ -91,7 +91,7 @@ func (t *Tools) provenance(ctx context.Context, ref nameref.Ref) string {
 	}
 
 	if err != nil {
-		return "\nIt is not from a hub. Not verified: its publisher and its code."
+		return "\nIt is not from a hub. Its publisher is not verified."
 	}
 
 	return "\nFrom " + core.OriginName(f.Registry) + ". " + f.Trust.Label()

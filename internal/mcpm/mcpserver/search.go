@@ -30,15 +30,16 @@ type summary struct {
 	Notice    string `json:"notice,omitempty"`
 	Total     int64  `json:"total"`
 	Servers   []struct {
-		Name        string     `json:"name"`
-		Title       string     `json:"title,omitempty"`
-		Description string     `json:"description"`
-		Version     string     `json:"version"`
-		State       core.State `json:"state"`
-		Packages    []string   `json:"packageTypes,omitempty"`
-		Tools       int        `json:"tools"`
-		Installs    int64      `json:"installs"`
-		Origin      string     `json:"origin,omitempty"`
+		Name        string       `json:"name"`
+		Title       string       `json:"title,omitempty"`
+		Description string       `json:"description"`
+		Version     string       `json:"version"`
+		State       core.State   `json:"state"`
+		Packages    []string     `json:"packageTypes,omitempty"`
+		Tools       int          `json:"tools"`
+		Installs    int64        `json:"installs"`
+		Origin      string       `json:"origin,omitempty"`
+		Verdict     core.Verdict `json:"verdict,omitzero"`
 	} `json:"servers"`
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/digest"
 	"github.com/mcphub/mcphub/internal/engine/changes"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/resolve"
@@ -17,6 +18,8 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/declared"
 	"github.com/mcphub/mcphub/internal/mcpm/deptree"
 	"github.com/mcphub/mcphub/internal/mcpm/phrase"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
+	"github.com/mcphub/mcphub/internal/mcpm/verdicts"
 	"github.com/mcphub/mcphub/internal/mcpm/versions"
 )
 
@@ -25,8 +28,10 @@ const recentDays = 30
 
 // Comparer asks registries for newer versions.
 type Comparer struct {
-	Source *versions.Source
-	Now    func() time.Time
+	Source   *versions.Source
+	Verdicts verdicts.Source
+	Known    []recalls.Finding // Known has the advisories on this machine about the locked versions.
+	Now      func() time.Time
 }
 
 // Server is one row of mcpm outdated.
@@ -58,6 +63,13 @@ type Server struct {
 	Class   string       `json:"class,omitempty"` // Class is that of the most important change on the way to the latest version.
 	Changes changes.List `json:"changes,omitempty"`
 
+	Verdict       core.Verdict `json:"verdict,omitzero"` // Verdict is that of the locked version.
+	LatestVerdict core.Verdict `json:"latestVerdict,omitzero"`
+	Score         *int         `json:"securityScore,omitempty"`
+	LatestScore   *int         `json:"latestSecurityScore,omitempty"`
+
+	latestRegistry, latestManifest string
+
 	remote []wire.ChangeRecord // remote has what a remote server changed without a new version.
 }
 
@@ -82,7 +94,7 @@ func (r Server) Summary() string {
 		parts = append(parts, "no version matches "+r.Range)
 	}
 
-	var news []string
+	news := r.securityNews()
 
 	for _, class := range []string{changes.Risky, changes.Breaking} {
 		if len(r.Changes.Of(class)) > 0 {
@@ -146,11 +158,13 @@ func (cp *Comparer) Compare(ctx context.Context, v *deptree.View, names []core.N
 
 	wg.Wait()
 
-	for i, r := range c.All {
-		if errs[i] != nil {
-			return nil, errs[i]
-		}
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
+	}
 
+	cp.addVerdicts(ctx, v, c.All)
+
+	for _, r := range c.All {
 		c.Remote = append(c.Remote, r.remote...)
 		if r.old {
 			c.Outdated = append(c.Outdated, r)
@@ -271,6 +285,9 @@ func (r *Server) compare(ctx context.Context, source *versions.Source, locked *s
 	if err != nil {
 		return err
 	}
+
+	r.latestRegistry = f.Registry
+	r.latestManifest = digest.SHA256(f.Canonical)
 
 	if by := versions.Publisher(f.Detail); locked.Publisher != "" && by != locked.Publisher {
 		r.Publisher = cmp.Or(by, "unknown")

@@ -2,7 +2,6 @@ package recalls
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -10,9 +9,6 @@ import (
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/osv"
 )
-
-// suggestedDays is how long a suggested exception lasts.
-const suggestedDays = 90
 
 // Acceptable reports whether a user's exception can accept a finding. None accepts a recall of the server itself.
 func (f *Finding) Acceptable() bool { return !f.Recalls() || f.Package != nil }
@@ -23,25 +19,21 @@ func HowToAccept(h store.Home, p store.Project, f *Finding, now time.Time) []str
 		return nil
 	}
 
-	limit := fmt.Sprintf(`"server": %q`, f.Server.String())
+	e := findings.ExceptionFor(findings.Finding{Advisory: f.ID}, now)
 	if f.Package != nil {
-		limit = fmt.Sprintf(`"package": %q`, f.Label())
+		e.Package = f.Label()
+	} else {
+		e.Server = f.Server.String()
 	}
-
-	until := now.UTC().AddDate(0, 0, suggestedDays).Format(time.DateOnly)
-	text := fmt.Sprintf(`{"id": %q, %s, "reason": "WHY", "until": %q}`, f.ID, limit, until)
 
 	file := ExceptionsFileOf(h, p)
-	if _, err := os.Stat(file); err != nil {
-		text = `{"exceptions": [` + text + `]}`
-	}
 
 	condition := f.ID + " does not matter to you"
 	if f.Recalls() {
 		condition = f.Package.Name + " is a private package that only has the name of the malware"
 	}
 
-	return []string{fmt.Sprintf("if %s, add an exception to %s:", condition, file), text}
+	return []string{fmt.Sprintf("if %s, add an exception to %s:", condition, file), e.ToPaste(file)}
 }
 
 // ExceptionsFileOf returns the file for the exceptions of a project. That of the servers for all projects also applies to each project.

@@ -372,13 +372,13 @@ func (r *Result) Label() string {
 	switch {
 	case r.Logged != nil:
 	case r.Untested:
-		return "Not verified: its publisher and its code. Its permissions were tested with an older version."
+		return "Its publisher is not verified. Its permissions were tested with an older version."
 	case r.Catalog == store.Starter && r.Untried:
 		return "Not tested: its address is from its maker's documentation."
 	case r.Catalog == store.Starter:
-		return "Its permissions were tested. Not verified: its publisher and its code."
+		return "Its permissions were tested. Its publisher is not verified."
 	case r.Catalog == store.Official:
-		return "Not verified: its publisher and its code. Its permissions were not tested."
+		return "Its publisher is not verified. Its permissions were not tested."
 	case r.Live:
 		return "Not proven: the hub does not sign what it offers."
 	default:

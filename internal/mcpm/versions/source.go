@@ -64,6 +64,7 @@ type Fetched struct {
 	Locked    *store.Locked
 	Trust     verify.Result
 	Security  *wire.Security    // Security is the hub's scan, once a command has asked for it.
+	Verdict   core.Verdict      // Verdict is set with Security, and also uses the advisories on this machine.
 	Report    *transport.Report // Report is what a package said in the trial start for an update, or nil.
 }
 

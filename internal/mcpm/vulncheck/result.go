@@ -9,6 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
+	"github.com/mcphub/mcphub/internal/mcpm/verdicts"
 )
 
 // Result is the result of an audit, and its JSON.
@@ -20,6 +21,7 @@ type Result struct {
 
 	Project         string            `json:"project"`
 	Global          bool              `json:"global"`
+	Verdicts        []verdicts.Server `json:"verdicts"`
 	Vulnerabilities []vulnerability   `json:"vulnerabilities"`
 	Accepted        []vulnerability   `json:"accepted,omitempty"` // Accepted holds those with an exception, which do not count.
 	Severities      map[core.Risk]int `json:"severities"`

@@ -37,6 +37,7 @@ type found struct {
 	Why         []string `json:"why,omitempty" jsonschema:"What matches the query."`
 	Deprecated  bool     `json:"deprecated,omitempty"`
 	Health      string   `json:"health,omitempty" jsonschema:"up, sign-in, not-mcp, down, or unknown."`
+	Verdict     string   `json:"verdict" jsonschema:"What is known about its security."`
 	Page        string   `json:"page"`
 }
 
@@ -91,6 +92,7 @@ func (t *tools) found(s *core.Server) found {
 		Score:       s.Score,
 		Installs:    s.Installs,
 		Deprecated:  s.Latest.State == core.Deprecated,
+		Verdict:     s.Security.Shown().String(),
 		Page:        t.page(s.Name),
 		Health:      string(s.Health),
 	}

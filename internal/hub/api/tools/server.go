@@ -25,7 +25,7 @@ type serverOut struct {
 	License          string       `json:"license,omitempty"`
 	Repository       string       `json:"repository,omitempty"`
 	State            string       `json:"state"`
-	Security         []string     `json:"security,omitempty" jsonschema:"The security score, the worst findings, and what was not checked."`
+	Security         []string     `json:"security,omitempty" jsonschema:"The verdict with the score, the worst findings, and what was not checked."`
 	Message          string       `json:"message,omitempty" jsonschema:"Reason for the deprecation or yank."`
 	Published        string       `json:"published,omitempty"`
 	Versions         []string     `json:"versions" jsonschema:"Newest first, at most 20."`
@@ -113,9 +113,13 @@ func (t *tools) server(ctx context.Context, in serverIn) (serverOut, error) {
 		out.Capabilities = append(out.Capabilities, capability{string(c.Type), c.Name, human.Shorten(c.Description, maxText)})
 	}
 
-	if out.Security, err = t.Security(ctx, v); err != nil {
+	scored, err := t.Security(ctx, v)
+	if err != nil {
 		return serverOut{}, err
 	}
+
+	out.Verdict = scored.Verdict.String()
+	out.Security = scored.Brief()
 
 	if p := m.Permissions; p != nil {
 		out.Permissions = &permissions{Environment: p.Environment, Programs: p.Subprocess}

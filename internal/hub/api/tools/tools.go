@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
@@ -18,7 +19,7 @@ import (
 // Config configures the tools.
 type Config struct {
 	Registry *registry.Service
-	Security func(context.Context, *core.Version) ([]string, error) // Security summarizes the scan of a version.
+	Security func(context.Context, *core.Version) (findings.Scored, error)
 	Search   *search.Service
 	BaseURL  string // BaseURL has no trailing slash.
 	Version  string

@@ -11,6 +11,7 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/hub/api/tools"
 	"github.com/mcphub/mcphub/internal/hub/hubtest/company"
 	"github.com/mcphub/mcphub/internal/hub/platform/backend/bleveindex"
@@ -44,7 +45,9 @@ func newFixture(t *testing.T, scanErr error) *fixture {
 
 	server := testenv.Server(t, tools.New(tools.Config{
 		Registry: c.Registry, Search: finder, BaseURL: company.BaseURL, Log: c.Log,
-		Security: func(context.Context, *core.Version) ([]string, error) { return nil, scanErr },
+		Security: func(context.Context, *core.Version) (findings.Scored, error) {
+			return new(findings.Report).Scored(findings.Origin{}), scanErr
+		},
 	}))
 
 	client := mcp.NewClient(&mcp.Implementation{Name: "tester", Version: "1"}, nil)

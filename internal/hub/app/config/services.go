@@ -164,7 +164,7 @@ type Security struct {
 
 func addSecurityFlags(f *pflag.FlagSet) {
 	f.String("scan", "full", "quick (download and run nothing), full, or first (publish nothing before its full scan)")
-	f.String("scan-hold", "", "hold new versions with findings of this severity for a moderator (default only evidence of malware)")
+	f.String("scan-hold", "", "hold new versions with proven findings of this severity for a moderator (default only evidence of malware)")
 	f.StringSlice("scan-require", nil, "checks that must have run before a version is published, such as semgrep")
 	f.Bool("scan-allow-failures", false, "publish although a check failed or the advisories are outdated")
 	f.String("scan-nightly", "03:00", "local time at which servers with new rules or without a scan are scanned, or off")

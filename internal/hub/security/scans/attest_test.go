@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/scan/checks"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/platform/backend/conform"
 	"github.com/mcphub/mcphub/internal/hub/platform/backend/sqlstore/storetest"
 	"github.com/mcphub/mcphub/internal/hub/platform/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/security/moderation"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
 
@@ -38,7 +40,11 @@ func TestAttestationsAfterARateLimit(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	s, runner := New(Config{Store: store, Registry: servers, Notary: evidence, Log: log, Now: now}), jobs.New(jobs.Config{Store: store, Log: log, Now: now, Worker: "a"})
+	s := New(Config{
+		Store: store, Registry: servers, Notary: evidence, Log: log, Now: now, Moderation: &moderation.Service{Store: store},
+		Options: func(context.Context) (checks.Options, bool, error) { return checks.Options{}, false, nil },
+	})
+	runner := jobs.New(jobs.Config{Store: store, Log: log, Now: now, Worker: "a"})
 	s.AddJobs(runner)
 
 	if err := s.attest(t.Context(), conform.Publish(t, store, "acme/db", "1.0.0", "")); core.KindOf(err) != core.Unavailable {

@@ -104,10 +104,6 @@ func (s *Service) rejudgeIfCovered(ctx context.Context, srv *core.Server, change
 		return nil
 	}
 
-	if err := s.rateIfChanged(ctx, srv.ID); err != nil {
-		return err
-	}
-
 	known, err := reportTable(s).GetOrNew(ctx, srv.Latest.VersionID)
 	if err != nil {
 		return err
@@ -120,7 +116,7 @@ func (s *Service) rejudgeIfCovered(ctx context.Context, srv *core.Server, change
 	if !slices.ContainsFunc(known.Value.Findings(), func(f findings.Finding) bool {
 		return slices.ContainsFunc(changed, func(e findings.Exception) bool { return e.Covers("", f) })
 	}) {
-		return nil
+		return s.rateIfRated(ctx, srv) // An exception can also cover evidence that is not from a scan.
 	}
 
 	v, err := s.Store.VersionByID(ctx, srv.Latest.VersionID)

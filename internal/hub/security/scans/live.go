@@ -12,9 +12,6 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/runtime/uptime"
 )
 
-// liveCheck is the name of the result that has the flagged changes of a remote server.
-const liveCheck = "live"
-
 // liveState has the flagged changes of a server at all its addresses.
 type liveState struct {
 	Changes   []liveChange `json:"changes,omitempty"`
@@ -199,9 +196,7 @@ func (s *Service) addLive(ctx context.Context, v *core.Version, r *findings.Repo
 		}
 	}
 
-	if len(found) > 0 {
-		r.Results = append(r.Results, findings.NewResult(liveCheck, findings.Text, found))
-	}
+	addResult(r, findings.LiveCheck, findings.Text, found...)
 
 	return nil
 }
@@ -223,33 +218,4 @@ func (s *Service) LiveFindings(ctx context.Context, v *core.Version) ([]findings
 	}
 
 	return slices.DeleteFunc(r.Findings(), func(f findings.Finding) bool { return !f.Counts() }), nil
-}
-
-// hasChanges reports whether probes have flagged a change of a server.
-func (s *Service) hasChanges(ctx context.Context, serverID string) (bool, error) {
-	row, err := liveTable(s).GetOrNew(ctx, serverID)
-	if err != nil {
-		return false, err
-	}
-
-	return len(row.Value.Changes) > 0, nil
-}
-
-// rateIfChanged updates the score of a server with flagged changes, after a decision or an exception that may concern them.
-func (s *Service) rateIfChanged(ctx context.Context, serverID string) error {
-	changed, err := s.hasChanges(ctx, serverID)
-	if err != nil {
-		return err
-	}
-
-	if !changed {
-		return nil
-	}
-
-	err = s.updateScore(ctx, serverID)
-	if core.KindOf(err) == core.NotFound {
-		return nil
-	}
-
-	return err
 }

@@ -171,7 +171,7 @@ func (s sighting) change(one core.Capability, f findings.Finding) liveChange {
 	f.SeenAt = s.at
 
 	// The check's own severity decides the list, so it is raised afterwards.
-	f = findings.NewResult(liveCheck, findings.Text, []findings.Finding{f}).Findings[0]
+	f = findings.NewResult(findings.LiveCheck, findings.Text, []findings.Finding{f}).Findings[0]
 	if f.List != findings.Proven {
 		f.List = findings.ToReview
 	}

@@ -12,7 +12,7 @@ import (
 
 // Policy says which versions wait for a moderator instead of being published. Those with strong evidence of malware always do.
 type Policy struct {
-	Hold          core.Risk // Hold is the lowest severity that holds a version, or "".
+	Hold          core.Risk // Hold is the lowest severity of a proven finding that holds a version, or "".
 	Require       []string  // Require has the checks that must have run, if they apply.
 	Everything    bool      // Everything reports whether versions without a bundle wait for their full scan, too.
 	AllowFailures bool      // AllowFailures publishes a version although a check failed or the advisories are outdated.
@@ -21,33 +21,33 @@ type Policy struct {
 	AllowOutdated bool
 }
 
-// verdict is what follows from a report.
-type verdict struct {
+// ruling is what the policy makes of a report.
+type ruling struct {
 	hold       string             // hold is why the version must not be published, or "".
 	retry      bool               // retry reports whether another scan may lift the hold.
 	evidence   []findings.Finding // evidence has the findings that caused the hold.
 	suspicious []findings.Finding // suspicious has the findings that a moderator should see in any case.
 }
 
-func (s *Service) judge(ctx context.Context, v *core.Version, r *storedReport) (verdict, error) {
+func (s *Service) judge(ctx context.Context, v *core.Version, r *storedReport) (ruling, error) {
 	cleared, err := s.Moderation.Cleared(ctx, v.ServerID)
 	if err != nil {
-		return verdict{}, err
+		return ruling{}, err
 	}
 
 	accepted := findings.Report{Results: slices.Clone(r.Results)}
 	if err := s.applyExceptions(ctx, v, &accepted, nil); err != nil {
-		return verdict{}, err
+		return ruling{}, err
 	}
 
-	var out verdict
+	var out ruling
 
 	for _, f := range slices.DeleteFunc(accepted.Findings(), cleared) {
 		if f.Capability || acceptedByOperator(f) {
 			continue
 		}
 
-		if f.Strong() || (s.Policy.Hold != "" && f.Severity.Rank() >= s.Policy.Hold.Rank()) {
+		if f.Strong() || s.Policy.holds(f) {
 			out.evidence = append(out.evidence, f)
 		}
 
@@ -73,6 +73,10 @@ func (s *Service) judge(ctx context.Context, v *core.Version, r *storedReport) (
 	out.retry = out.hold != ""
 
 	return out, nil
+}
+
+func (p Policy) holds(f findings.Finding) bool {
+	return p.Hold != "" && f.List == findings.Proven && f.Severity.Rank() >= p.Hold.Rank()
 }
 
 // summarize names the worst of some findings.
@@ -160,7 +164,7 @@ func (s *Service) actOnReport(ctx context.Context, v *core.Version, r *storedRep
 	return false, s.Moderation.Flag(ctx, v, summarize(judged.suspicious), judged.suspicious)
 }
 
-func (s *Service) actInReview(ctx context.Context, v *core.Version, judged verdict) error {
+func (s *Service) actInReview(ctx context.Context, v *core.Version, judged ruling) error {
 	_, hold, err := s.Registry.Approvals.Submission(ctx, v)
 
 	switch {

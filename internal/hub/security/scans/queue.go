@@ -11,7 +11,6 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/platform/jobs"
-	"github.com/mcphub/mcphub/internal/hub/security/moderation"
 )
 
 const (
@@ -212,7 +211,7 @@ func (s *Service) handleEvents(ctx context.Context, events []core.Event) error {
 			return err
 		}
 
-		if err := errors.Join(s.afterChange(ctx, ev), s.afterException(ctx, ev)); err != nil {
+		if err := errors.Join(s.afterChange(ctx, ev), s.afterException(ctx, ev), s.afterDecision(ctx, ev)); err != nil {
 			return err
 		}
 	}
@@ -234,10 +233,6 @@ func (s *Service) afterChange(ctx context.Context, ev core.Event) error {
 
 	if ev.Action == actionCarried {
 		return s.updateScore(ctx, ev.Subject)
-	}
-
-	if ev.Action == "moderation."+string(moderation.Approve) {
-		return s.rateIfChanged(ctx, ev.Subject)
 	}
 
 	if !strings.HasPrefix(ev.Action, "version.") || json.Unmarshal(ev.After, &after) != nil {

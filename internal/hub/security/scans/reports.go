@@ -14,7 +14,6 @@ import (
 	"github.com/mcphub/mcphub/internal/format/findings/imported"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/platform/jobs"
-	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
 
@@ -86,11 +85,12 @@ func (r *storedReport) inherit(old *storedReport) {
 
 // Status is all that is known about the security of a version.
 type Status struct {
-	Report  *findings.Report // Report includes imported results, and the exceptions for its findings.
+	findings.Scored // Its report includes all evidence, and the exceptions for its findings.
+
+	Advice  findings.Advice // Advice is only for those whom it names.
 	Full    bool
 	Waiting bool // Waiting reports whether a scan is requested.
 	Count   int  // Count is the number of packages.
-	Score   findings.Score
 	Cleared []imported.Cleared
 	Origin  *notary.Evidence
 }
@@ -105,7 +105,7 @@ func (s *Service) Status(ctx context.Context, v *core.Version) (*Status, error) 
 	r := &known.Value
 
 	if known.Revision == 0 {
-		if r, err = s.scan(ctx, v, false); err != nil {
+		if r, err = s.runChecks(ctx, v, false); err != nil {
 			return nil, err
 		}
 
@@ -121,8 +121,9 @@ func (s *Service) Status(ctx context.Context, v *core.Version) (*Status, error) 
 		return nil, err
 	}
 
-	st := &Status{Report: &r.Report, Full: r.Full, Count: r.Count, Waiting: waiting}
+	st := &Status{Scored: findings.Scored{Report: &r.Report}, Full: r.Full, Count: r.Count, Waiting: waiting}
 	st.Report.Name = v.Name.String()
+	st.Advice = st.Report.TakeAdvice()
 
 	if st.Cleared, err = s.addImported(ctx, v, st.Report); err != nil {
 		return nil, err
@@ -132,7 +133,15 @@ func (s *Service) Status(ctx context.Context, v *core.Version) (*Status, error) 
 		return nil, err
 	}
 
+	if err := s.addAdvisories(ctx, v, st.Report); err != nil {
+		return nil, err
+	}
+
 	if err := s.applyExceptions(ctx, v, st.Report, r.Declared); err != nil {
+		return nil, err
+	}
+
+	if err := s.addDecisions(ctx, v, st.Report); err != nil {
 		return nil, err
 	}
 
@@ -140,18 +149,7 @@ func (s *Service) Status(ctx context.Context, v *core.Version) (*Status, error) 
 		return nil, err
 	}
 
-	if registry.Recalled(v) {
-		recall := findings.Finding{
-			Rule:       "recall/version",
-			Severity:   core.Critical,
-			Confidence: findings.Certain,
-			Malicious:  true,
-			Message:    "This version is recalled. " + v.Message,
-		}
-		st.Report.Results = append(st.Report.Results, findings.NewResult("recall", findings.Malware, []findings.Finding{recall}))
-	}
-
-	st.Score = st.Report.Score(originOf(st.Origin))
+	st.Scored = st.Report.Scored(originOf(st.Origin))
 
 	return st, nil
 }
@@ -178,54 +176,6 @@ func originOf(e *notary.Evidence) findings.Origin {
 	}
 
 	return o
-}
-
-// updateScore stores the score of a server's latest version on the server, for lists and search. Only a stored report counts, not quick
-// checks on demand.
-func (s *Service) updateScore(ctx context.Context, serverID string) error {
-	srv, err := s.Store.Server(ctx, serverID)
-	if err != nil {
-		return err
-	}
-
-	if srv.Latest.VersionID == "" {
-		return nil
-	}
-
-	changed, err := s.hasChanges(ctx, srv.ID)
-	if err != nil {
-		return err
-	}
-
-	var rating core.Rating
-
-	if known, err := reportTable(s).GetOrNew(ctx, srv.Latest.VersionID); err != nil {
-		return err
-	} else if known.Revision > 0 || changed {
-		v, err := s.Store.VersionByID(ctx, srv.Latest.VersionID)
-		if err != nil {
-			return err
-		}
-
-		st, err := s.Status(ctx, v)
-		if err != nil {
-			return err
-		}
-
-		rating = st.Score.Rating()
-	}
-
-	if rating == srv.Security {
-		return nil
-	}
-
-	defer s.Registry.Changed()
-
-	ev := core.System("").Event(core.ActionServerRated, srv.ID, srv.Name.String())
-	ev.Before = core.JSON(srv.Security)
-	ev.After = core.JSON(rating)
-
-	return s.Store.SetSecurity(ctx, srv.ID, srv.Latest.VersionID, rating, ev)
 }
 
 // Vulnerabilities returns the advisories that scans found in the latest versions of a server, the newest first.
@@ -295,7 +245,9 @@ func (s *Service) notifyMaintainers(ctx context.Context, v *core.Version, newFin
 	r := findings.Report{Results: []findings.Result{{Findings: newFindings}}}
 	_ = s.applyExceptions(ctx, v, &r, nil) // If exceptions cannot be read, the notice also has the accepted findings, which is harmless.
 
-	newFindings = slices.DeleteFunc(r.Findings(), func(f findings.Finding) bool { return f.Severity.Rank() < core.High.Rank() || f.Exception != nil })
+	newFindings = slices.DeleteFunc(r.Findings(), func(f findings.Finding) bool {
+		return f.Exception != nil || (f.Severity.Rank() < core.High.Rank() && !r.IsAgainst(f))
+	})
 
 	// Strong evidence leads to a quarantine, which sends its own notice.
 	installableFromHere := !v.Mirrored && v.State.Resolvable()
@@ -336,15 +288,4 @@ func (s *Service) Tree(ctx context.Context, v *core.Version) (packages []string,
 	}
 
 	return packages, nil
-}
-
-// HasReport reports whether a version was ever scanned. A nil Service has no reports.
-func (s *Service) HasReport(ctx context.Context, versionID string) (bool, error) {
-	if s == nil {
-		return false, nil
-	}
-
-	known, err := reportTable(s).GetOrNew(ctx, versionID)
-
-	return err == nil && known.Revision > 0, err
 }

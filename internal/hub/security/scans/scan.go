@@ -30,6 +30,18 @@ const (
 // scan checks a version. If the scanner dies, the report says that its checks failed. An error means that the hub itself
 // could not go on.
 func (s *Service) scan(ctx context.Context, v *core.Version, full bool) (*storedReport, error) {
+	began := time.Now()
+
+	r, err := s.runChecks(ctx, v, full)
+	if err == nil && s.Finished != nil {
+		s.Finished(&r.Report, full, time.Since(began))
+	}
+
+	return r, err
+}
+
+// runChecks is scan without the metrics.
+func (s *Service) runChecks(ctx context.Context, v *core.Version, full bool) (*storedReport, error) {
 	m, _, err := manifest.Parse(v.Manifest)
 	if err != nil {
 		return nil, err
@@ -46,7 +58,6 @@ func (s *Service) scan(ctx context.Context, v *core.Version, full bool) (*stored
 	}
 
 	r := &storedReport{Full: full, Outdated: outdated}
-	began := time.Now()
 
 	if !full {
 		reason := "the full scan has not run yet"
@@ -67,10 +78,6 @@ func (s *Service) scan(ctx context.Context, v *core.Version, full bool) (*stored
 	r.Name = v.Name.String()
 	r.Digest = v.ManifestDigest
 	r.ScannedAt = s.Now().UTC().Truncate(time.Second)
-
-	if s.Finished != nil && ctx.Err() == nil {
-		s.Finished(&r.Report, full, time.Since(began))
-	}
 
 	return r, ctx.Err()
 }

@@ -71,6 +71,9 @@ type Config struct {
 	// Listed is called with what a server said about itself in a scan. It may be nil.
 	Listed func(ctx context.Context, v *core.Version, listing findings.Listing) error
 
+	// Advisories returns the advisories of this hub about a version. It may be nil.
+	Advisories func(ctx context.Context, v *core.Version) ([]findings.Finding, error)
+
 	// Layers reads an image of this hub, see oci.Service.ReadLayers.
 	Layers func(ctx context.Context, image, namespace string, each func(io.Reader) error) (bool, error)
 }
@@ -82,6 +85,7 @@ type Service struct {
 
 	runner  *jobs.Runner
 	stores  stores
+	rated   ratedServers
 	stopped context.Context
 	stop    context.CancelFunc
 }

@@ -13,9 +13,9 @@ import (
 )
 
 // scoreRules is the version of the scoring rules. Raise it to have stored scores calculated again.
-const scoreRules, scoreRulesName = 3, "security.scores"
+const scoreRules, scoreRulesName = 4, "security.scores"
 
-// CorrectScores calculates the scores again that an earlier release stored. It does so once, also after a restore.
+// CorrectScores calculates the verdicts and scores again that an earlier release stored. It does so once, also after a restore.
 func (s *Service) CorrectScores(ctx context.Context) error {
 	done, err := scoreEditionTable(s).GetOrNew(ctx, scoreRulesName)
 	if err != nil {
@@ -29,16 +29,12 @@ func (s *Service) CorrectScores(ctx context.Context) error {
 	removed := 0
 
 	err = s.eachServer(ctx, func(ctx context.Context, srv *core.Server) error {
-		if !srv.Security.Known {
-			return nil
-		}
-
 		if err := s.updateScore(ctx, srv.ID); err != nil {
 			return err
 		}
 
 		after, err := s.Store.Server(ctx, srv.ID)
-		if err == nil && !after.Security.Known {
+		if err == nil && srv.Security.Known && !after.Security.Known {
 			removed++
 		}
 
@@ -49,7 +45,7 @@ func (s *Service) CorrectScores(ctx context.Context) error {
 	}
 
 	if removed > 0 {
-		s.Log.WarnContext(ctx, "servers had a security score although their code or dependencies were not checked; they now show Not scanned",
+		s.Log.WarnContext(ctx, "servers had a security score although their code or dependencies were not checked; they now have none",
 			"servers", removed,
 			"hint", "their Security tab names the gaps; dependencies need advisories: see mcphub admin advisories status")
 	}
@@ -99,6 +95,10 @@ func (s *Service) applyNewAdvisories(ctx context.Context, srv *core.Server) erro
 	known, err := reportTable(s).GetOrNew(ctx, srv.Latest.VersionID)
 	if err != nil {
 		return err
+	}
+
+	if known.Revision == 0 { // The quick checks compare the packages that its manifest names.
+		return s.updateScore(ctx, srv.ID)
 	}
 
 	if known.Value.Count == 0 {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/catalogs"
+	"github.com/mcphub/mcphub/internal/format/findings"
 )
 
 // Seed stores the scans that come with the starter catalog, after a new hub has imported its entries.
@@ -23,6 +24,10 @@ func Seed(ctx context.Context, store Store, entries []catalogs.Entry) error {
 		if core.KindOf(err) == core.NotFound { // The rules of the hub refused this entry during the import.
 			continue
 		} else if err != nil {
+			return err
+		}
+
+		if err := storeRating(ctx, store, srv, scan.Scored(findings.Origin{}).Rating()); err != nil {
 			return err
 		}
 

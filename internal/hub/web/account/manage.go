@@ -1,7 +1,6 @@
 package account
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -21,9 +20,6 @@ type ServerPages struct {
 	*view.Site
 
 	Ownership *ownership.Service
-
-	// Score returns the security score of a server in the words of its page, which name gaps, and its color or "".
-	Score func(context.Context, *core.Server) (text, color string, err error)
 }
 
 // Routes implements view.Feature.

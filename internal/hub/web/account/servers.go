@@ -57,9 +57,8 @@ type serverRows struct {
 
 type serverRow struct {
 	*core.Server
-	Trend          view.Chart
-	Verdict, Color string
-	Feedback       *registry.Feedback // Feedback is nil unless the visitor may publish the server.
+	Trend    view.Chart
+	Feedback *registry.Feedback // Feedback is nil unless the visitor may publish the server.
 }
 
 func (s *ServerPages) serverRows(c *view.ConsoleRequest, servers []*core.Server) (*serverRows, error) {
@@ -72,9 +71,6 @@ func (s *ServerPages) serverRows(c *view.ConsoleRequest, servers []*core.Server)
 		}
 
 		row := serverRow{Server: srv, Trend: view.NewChart(days, registry.FeedbackDays, s.Now())}
-		if row.Verdict, row.Color, err = s.Score(c.Ctx, srv); err != nil {
-			return nil, err
-		}
 
 		if c.May(core.MayPublish, string(srv.Name)) {
 			feedback, err := s.Registry.Statistics.Feedback(c.Ctx, c.Actor, srv)

@@ -107,18 +107,6 @@ func LetterSVG(srv *core.Server) []byte {
 		hueColors[Hue(srv.Name)], templ.EscapeString(Letter(srv)))
 }
 
-// ScoreColor returns the color of a security score.
-func ScoreColor(points int) string {
-	switch {
-	case points >= 80:
-		return "green"
-	case points >= 60:
-		return "amber"
-	}
-
-	return "red"
-}
-
 // Rating returns a text such as "4.3 (12 ratings)".
 func Rating(r core.Reception) string {
 	return fmt.Sprintf("%.1f (%s)", r.Average, core.Plural(r.Ratings, "rating"))

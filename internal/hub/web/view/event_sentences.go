@@ -149,7 +149,7 @@ var eventSentences = map[string]string{
 	"server.failing":           "Users reported more errors than usual for {what}",
 	"server.health":            "The health of {what} changed",
 	"server.name_approved":     "{who} approved the name of {what}",
-	"server.rated":             "The security score of {what} changed",
+	"server.rated":             "The security verdict of {what} was updated",
 	"server.reception_changed": "The stars or the rating of {what} changed",
 	"server.recovered":         "{what} recovered",
 	"server.renamed":           "{who} renamed a server to {what}",

@@ -127,6 +127,10 @@ func (o *infoOptions) run(ctx context.Context) error {
 		o.security, _ = hub.Security(ctx, string(r.Name), s.LatestVersion.Version.Version) // Older hubs have none.
 	}
 
+	if o.security != nil { // The server's own field is about the latest version.
+		s.Verdict = o.security.Verdict
+	}
+
 	switch {
 	case o.JSON:
 		app.PrintJSON(o.IO, struct {

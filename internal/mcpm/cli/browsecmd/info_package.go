@@ -7,7 +7,6 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/npm"
 	"github.com/mcphub/mcphub/internal/engine/store"
-	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/resolve"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
@@ -90,7 +89,7 @@ func (o *infoOptions) showPackage(ctx context.Context, ref nameref.Ref) error {
 	o.IO.Fact("versions", "%d", p.Versions)
 	o.IO.Fact("tags", "%s", tagList(p.DistTags))
 	o.IO.Fact("listed as", "%s", core.List(p.Servers))
-	o.IO.Fact("security", "Not verified: its publisher, and that it is an MCP server. %s. To scan it: mcpm scan %s", findings.NotScanned, shell.Quote(arg))
+	o.IO.Fact("security", "Not verified: its publisher, and that it is an MCP server. %s. To scan it: mcpm scan %s", core.Unscanned().Title, shell.Quote(arg))
 	o.showInstalled(ref.Of)
 	o.IO.Notef("\nTo see its tools and permissions: mcpm install --dry-run %s\n", shell.Quote(arg))
 

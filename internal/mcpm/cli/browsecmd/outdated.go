@@ -127,7 +127,17 @@ func (o *outdatedOptions) compare(ctx context.Context, v *deptree.View, refs []n
 		return nil, err
 	}
 
-	comparer := &outdated.Comparer{Source: o.Versions(v.Locked), Now: o.Now}
+	source, err := o.Verdicts()
+	if err != nil {
+		return nil, err
+	}
+
+	known, err := o.Admission().Look(ctx, v.Project, v.Locked.Servers)
+	if err != nil {
+		return nil, err
+	}
+
+	comparer := &outdated.Comparer{Source: o.Versions(v.Locked), Verdicts: source, Known: known.Findings, Now: o.Now}
 
 	return comparer.Compare(ctx, v, names)
 }
@@ -163,6 +173,10 @@ func (o *outdatedOptions) printJSON(results []*outdated.Result) {
 		out["changedRemotely"] = first.Remote
 	}
 
+	if all := first.Verdicts(); all != nil {
+		out["verdicts"] = all
+	}
+
 	if len(results) > 1 {
 		out["globalOutdated"] = results[1].Outdated
 	}
@@ -177,12 +191,13 @@ func (o *outdatedOptions) print(c *outdated.Result, both bool) {
 	}
 
 	if !o.JSON {
-		if both && len(c.Outdated)+len(c.Remote) > 0 {
+		if both && len(c.Outdated)+len(c.Remote)+len(c.Verdicts()) > 0 {
 			o.IO.Printf("%s\n", scopeHeading(o.IO, c.View))
 		}
 
 		o.show(c.Outdated)
 		o.showChanges(c.Outdated, c.Remote)
+		o.showVerdicts(c)
 	}
 
 	o.printSummary(c.View, c.Outdated, len(c.All), both)
@@ -247,6 +262,19 @@ func (o *outdatedOptions) show(rows []outdated.Server) {
 	if len(rows) > 0 {
 		t.Print(o.IO)
 	}
+}
+
+func (o *outdatedOptions) showVerdicts(c *outdated.Result) {
+	lines := o.VerdictLines(c.Verdicts())
+	if len(lines) == 0 {
+		return
+	}
+
+	if len(c.Outdated)+len(c.Remote) > 0 {
+		o.IO.Notef("\n")
+	}
+
+	o.IO.Notef("%s\n\n", strings.Join(lines, "\n"))
 }
 
 // printSummary prints how many servers are outdated, and which command updates them.

@@ -124,12 +124,13 @@ func (o *searchOptions) printResults(res *wire.SearchResult) {
 	t := term.Table{
 		Flex:   []int{2},
 		Least:  56,
-		Drop:   []int{5, 3, 4, 1},
-		Colors: []func(string) string{o.IO.Accent, o.IO.Dim, nil, o.IO.Dim, o.IO.Dim, o.IO.Dim},
+		Drop:   []int{6, 3, 4, 1, 5},
+		Colors: []func(string) string{o.IO.Accent, o.IO.Dim, nil, o.IO.Dim, o.IO.Dim, o.IO.Dim, o.IO.Dim},
 	}
 
 	for _, s := range res.Servers {
-		t.Row(short(s.Name), s.Version, o.describe(s.Server), pluralOrEmpty(s.Tools, "tool"), o.scoreRemark(s.Server), formatInstalls(s.Installs))
+		t.Row(short(s.Name), s.Version, o.describe(s.Server), pluralOrEmpty(s.Tools, "tool"), o.scoreRemark(s.Server), calmVerdict(s.Verdict),
+			formatInstalls(s.Installs))
 	}
 
 	t.Print(o.IO)
@@ -174,6 +175,10 @@ func (o *searchOptions) describe(s wire.Server) string {
 		text = "deprecated. " + text
 	}
 
+	if s.Verdict.Level.Warns() { // Narrow terminals drop the column of the other verdicts.
+		text = s.Verdict.Title + ". " + text
+	}
+
 	if o.WithoutHub() && s.Origin != store.Starter {
 		text = unchecked + " " + text
 	}
@@ -185,6 +190,15 @@ func (o *searchOptions) describe(s wire.Server) string {
 	}
 
 	return term.CutWords(text, 150)
+}
+
+// calmVerdict returns the title of a verdict that is no warning.
+func calmVerdict(v core.Verdict) string {
+	if v.Level.Warns() {
+		return ""
+	}
+
+	return progress.Clean(v.Title)
 }
 
 func pluralOrEmpty(n int, noun string) string {
@@ -207,7 +221,7 @@ func (o *searchOptions) scoreRemark(s wire.Server) string {
 // unchecked marks the results from the official registry. It is part of the description, which narrow terminals do not drop.
 const unchecked = "(unchecked)"
 
-// printSources says which sources were searched if there is no hub. Only info and install say whether a server was scanned.
+// printSources says which sources were searched if there is no hub.
 func (o *searchOptions) printSources(res *wire.SearchResult) {
 	if !o.WithoutHub() {
 		return

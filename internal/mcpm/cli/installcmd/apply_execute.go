@@ -133,6 +133,7 @@ type installedJSON struct {
 	Started  *bool          `json:"started,omitempty"` // Started is missing if the server was not tried.
 	Verified bool           `json:"verified"`          // Verified means that the version is in the transparency log of its hub.
 
+	Verdict  core.Verdict   `json:"verdict,omitzero"`
 	Security *wire.Security `json:"security,omitempty"` // Security is missing if no hub has scanned the version.
 }
 
@@ -367,6 +368,7 @@ func (pl *changePlan) answer(changes []hostconfig.Change, dryRun bool, seconds f
 		j.Registry = st.New.Registry
 		j.Verified = st.New.Trust.Logged != nil
 		j.Security = st.New.Security
+		j.Verdict = st.New.Verdict
 
 		if st.Name != st.ID() {
 			j.Server = st.Name.String()

@@ -5,19 +5,18 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core/digest"
-	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/admission"
-	"github.com/mcphub/mcphub/internal/mcpm/catalog"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/installer"
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
-	"golang.org/x/sync/errgroup"
+	"github.com/mcphub/mcphub/internal/mcpm/verdicts"
 )
 
 // scanTimeout says how long an installation waits for the hub's scan reports.
@@ -64,37 +63,28 @@ func (o *changeOptions) refuseRecalls(ctx context.Context, a *app.App, pl *chang
 
 // review gets what is known about the security of new versions, so that the user learns it before the question.
 func (o *changeOptions) review(ctx context.Context, a *app.App, pl *changePlan, asking []installer.Step) (installer.ClearedPlan, error) {
-	limited, cancel := context.WithTimeout(ctx, scanTimeout)
-	defer cancel()
-
-	var group errgroup.Group
-	group.SetLimit(installer.Concurrency)
-
-	reports := make([]*wire.Security, len(asking))
-
-	for i, st := range asking {
-		if st.New.Registry == store.Starter {
-			reports[i] = catalog.Scan(digest.SHA256(st.New.Canonical))
-			continue
-		}
-
-		if st.Name.Unlisted() || st.New.LocalCopy != nil || a.Offline {
-			continue
-		}
-
-		group.Go(func() error {
-			if c, err := a.ClientAt(st.New.Registry); err == nil {
-				if s, err := c.Security(limited, string(st.Name), st.Version); err == nil { // After an error, the version counts as not scanned.
-					reports[i] = s
-				}
-			}
-
-			return nil
-		})
+	source, err := a.Verdicts()
+	if err != nil {
+		return installer.ClearedPlan{}, err
 	}
 
+	source.Patience = scanTimeout
+
+	var versions []verdicts.Version
+	for _, st := range asking {
+		versions = append(versions, verdicts.Version{Name: st.Name, Version: st.Version, Registry: st.New.Registry, Manifest: digest.SHA256(st.New.Canonical)})
+	}
+
+	var (
+		reports []*wire.Security
+		asked   sync.WaitGroup
+	)
+
+	asked.Go(func() { reports = source.Reports(ctx, versions) })
+
 	cleared, vulnerable, err := o.refuseRecalls(ctx, a, pl)
-	_ = group.Wait()
+
+	asked.Wait()
 
 	if err != nil {
 		return installer.ClearedPlan{}, err
@@ -102,6 +92,7 @@ func (o *changeOptions) review(ctx context.Context, a *app.App, pl *changePlan, 
 
 	for i, st := range asking {
 		st.New.Security = reports[i]
+		st.New.Verdict = verdicts.Of(reports[i], verdicts.Local{Server: st.ID(), Findings: vulnerable})
 
 		own := slices.DeleteFunc(slices.Clone(vulnerable), func(f recalls.Finding) bool { return f.Server != st.ID() })
 		if len(own) > 0 {
@@ -112,24 +103,27 @@ func (o *changeOptions) review(ctx context.Context, a *app.App, pl *changePlan, 
 	return cleared, nil
 }
 
-// warnFindings prints the result of a scan that has findings, where no question shows them.
+// warnFindings prints a verdict that warns, where no question shows it.
 func warnFindings(a *app.App, st installer.Step) {
-	if reportOf(st).Count() == "" {
+	if !st.New.Verdict.Level.Warns() {
 		return
 	}
 
-	a.IO.Warnf("%s has security findings", stepLabel(st))
+	a.IO.Warnf("%s: %s", stepLabel(st), progress.Clean(scoredOf(st).Headline()))
 
-	for _, line := range scanLines(st) {
+	for _, line := range scoredOf(st).Worst() {
 		fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Wrap(progress.Clean(line), 4))
 	}
 }
 
-// reportOf returns the scan of a version. It is empty if there is none.
-func reportOf(st installer.Step) *findings.Report {
-	if st.New.Security == nil {
-		return &findings.Report{}
+// scoredOf returns what is known about a new version. The hub's score does not count if this machine knows more than the hub.
+func scoredOf(st installer.Step) findings.Scored {
+	scored := st.New.Security.Scored()
+
+	if st.New.Verdict.Level != "" && st.New.Verdict != scored.Verdict {
+		scored.Verdict = st.New.Verdict
+		scored.Score.Scanned = false
 	}
 
-	return &findings.Report{Results: st.New.Security.Checks}
+	return scored
 }

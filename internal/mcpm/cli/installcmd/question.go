@@ -3,17 +3,11 @@ package installcmd
 import (
 	"context"
 	"fmt"
-	"slices"
-	"strings"
 
-	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/store"
-	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/declared"
 	"github.com/mcphub/mcphub/internal/mcpm/installer"
-	"github.com/mcphub/mcphub/internal/mcpm/phrase"
 )
 
 // showStep prints what a user must know to accept a version: who made it, what it can access, what it needs, and how far it
@@ -31,11 +25,7 @@ func (pl *changePlan) showStep(ctx context.Context, a *app.App, st installer.Ste
 		pl.showAccess(ctx, a, st, confined)
 	}
 
-	showFact(a, "Trust", trustOf(st, confined))
-
-	for _, line := range seriousFindings(st) {
-		showWarning(a, "Finding", line)
-	}
+	showTrust(a, st)
 
 	if a.IO.Verbosity > 0 {
 		showDetails(a, st)
@@ -57,57 +47,22 @@ func showLabeled(a *app.App, paint func(string) string, label, text string) {
 	}
 }
 
-// trustOf says in one line what protects the user, and what was not checked.
-func trustOf(st installer.Step, confined bool) string {
-	var parts []string
-
-	if confined {
-		parts = append(parts, "sandboxed")
+// showTrust prints the verdict, and who vouches for the version. Only a verdict that warns takes more than one line.
+func showTrust(a *app.App, st installer.Step) {
+	vouches := "publisher not verified"
+	if !st.Name.Unlisted() {
+		vouches = st.New.Trust.Brief()
 	}
 
-	parts = append(parts, scanInBrief(st))
-
-	if st.Name.Unlisted() {
-		parts = append(parts, "publisher not verified")
-	} else {
-		parts = append(parts, st.New.Trust.Brief())
+	if !st.New.Verdict.Level.Warns() {
+		showFact(a, "Trust", scoredOf(st).Short()+"; "+vouches)
+		return
 	}
 
-	return strings.Join(parts, "; ")
-}
+	showFact(a, "Trust", vouches)
+	showWarning(a, "Security", scoredOf(st).Headline())
 
-func scanInBrief(st installer.Step) string {
-	s := st.New.Security
-	count := reportOf(st).Count()
-
-	switch {
-	case s == nil:
-		return "not scanned"
-	case st.New.Registry == store.Starter && count == "": // Scans in the starter catalog have no score, because they ran without advisories.
-		return "scanned, no findings"
-	case st.New.Registry == store.Starter:
-		return count
-	case !s.Score.Scanned && s.Full:
-		return "not scanned completely" + phrase.Prefixed("; ", count)
-	case !s.Score.Scanned: // The quick checks may have found something.
-		return "not scanned" + phrase.Prefixed("; ", count)
+	for _, line := range scoredOf(st).Worst() {
+		showWarning(a, "Finding", line)
 	}
-
-	return "security score " + scoreInBrief(s.Score) + phrase.Prefixed("; ", count)
-}
-
-// scoreInBrief leaves the number of measured parts to mcpm info.
-func scoreInBrief(s findings.Score) string {
-	if !s.Rating().Complete {
-		return fmt.Sprintf("%d of 100, incomplete", s.Total)
-	}
-
-	return fmt.Sprintf("%d of 100", s.Total)
-}
-
-// seriousFindings returns the high and critical findings. The line about trust counts the others, too.
-func seriousFindings(st installer.Step) []string {
-	serious := slices.DeleteFunc(reportOf(st).Findings(), func(f findings.Finding) bool { return f.Severity.Rank() < core.High.Rank() })
-
-	return (&findings.Report{Results: []findings.Result{{Findings: serious}}}).Worst()
 }

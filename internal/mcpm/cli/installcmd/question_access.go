@@ -26,7 +26,7 @@ func (pl *changePlan) showAccess(ctx context.Context, a *app.App, st installer.S
 		showWarning(a, "Access", "all your files, programs, and the network: it runs without a sandbox")
 	default:
 		showFact(a, "Network", declared.HostsInWords(p.Network.Outbound))
-		showFact(a, "Files", declared.FilesInWords(p.Filesystem, a.Env.UserHome))
+		showFact(a, "Files", declared.FilesInWords(p.Filesystem, a.Env.UserHome)+" (sandboxed)")
 
 		if p.Subprocess {
 			showFact(a, "Programs", "can start other programs")

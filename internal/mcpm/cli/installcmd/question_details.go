@@ -4,11 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/engine/store"
-	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/progress"
-	"github.com/mcphub/mcphub/internal/mcpm/catalog"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/declared"
 	"github.com/mcphub/mcphub/internal/mcpm/installer"
@@ -52,13 +49,8 @@ func showDetails(a *app.App, st installer.Step) {
 
 // scanLines returns the result of the scan, or how to get one.
 func scanLines(st installer.Step) []string {
-	s := st.New.Security
-
-	switch {
-	case s != nil && st.New.Registry == store.Starter:
-		return catalog.ScanLines(s)
-	case s != nil:
-		return (&findings.Report{Results: s.Checks}).Brief(s.Score)
+	if st.New.Security != nil {
+		return scoredOf(st).Brief()
 	}
 
 	name := st.Name.String()
@@ -66,7 +58,7 @@ func scanLines(st installer.Step) []string {
 		name += "@" + st.Version
 	}
 
-	return []string{findings.NotScanned + ". To scan it: mcpm scan " + name}
+	return []string{"To scan it: mcpm scan " + name}
 }
 
 // cleanLines makes untrusted text safe to display, and keeps its lines. It removes empty ones.

@@ -2,10 +2,8 @@ package publishcmd
 
 import (
 	"context"
-	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/wire"
 )
 
@@ -30,14 +28,13 @@ func (o *publishOptions) printScan(ctx context.Context, c *wire.Client, p *relea
 		return nil
 	}
 
-	r := &findings.Report{Results: s.Checks}
-	if count := r.Count(); count != "" {
-		o.IO.Warnf("the scan of %s %s has %s. Users see them before they install it. Details: %s/servers/%[1]s/security", p.name, p.manifest.Version, count, c.Base())
+	if s.Verdict.Level.Warns() {
+		o.IO.Warnf("users will see %q before they install %s %s. Details: %s/servers/%[2]s/security", s.Verdict.Title, p.name, p.manifest.Version, c.Base())
 	}
 
 	label := "security"
-	for _, line := range r.Brief(s.Score) {
-		o.step(label, "%s", strings.TrimPrefix(line, "Security score: "))
+	for _, line := range s.Scored().Brief() {
+		o.step(label, "%s", line)
 		label = ""
 	}
 

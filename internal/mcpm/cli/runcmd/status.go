@@ -34,18 +34,20 @@ const (
 
 // serverStatus is one server in the output of mcpm status.
 type serverStatus struct {
-	Name    string   `json:"name"`
-	Version string   `json:"version,omitempty"`
-	Global  bool     `json:"global"`
-	State   string   `json:"state"`
-	Tools   *int     `json:"tools,omitempty"` // Tools is missing if the server was not started.
-	Hosts   []string `json:"hosts"`
-	Problem string   `json:"problem,omitempty"`
-	Hint    string   `json:"hint,omitempty"`
+	Name    string       `json:"name"`
+	Version string       `json:"version,omitempty"`
+	Global  bool         `json:"global"`
+	State   string       `json:"state"`
+	Tools   *int         `json:"tools,omitempty"` // Tools is missing if the server was not started.
+	Hosts   []string     `json:"hosts"`
+	Problem string       `json:"problem,omitempty"`
+	Hint    string       `json:"hint,omitempty"`
+	Verdict core.Verdict `json:"verdict,omitzero"`
 	launcher.Marks
 
 	project store.Project
 	id      core.Name
+	locked  *store.Locked // locked is nil unless the server is installed from a registry.
 }
 
 // NewStatus makes mcpm status.
@@ -56,7 +58,7 @@ func NewStatus(a *app.App) *cobra.Command {
 		Use:   "status",
 		Short: "Check that your servers work",
 		Long: "Starts the servers of the project and those for all projects, and shows for each whether it works, how many\n" +
-			"tools it offers, and which AI applications have it. It also checks their entries in the applications, and\n" +
+			"tools it offers, which AI applications have it, and its verdict. It also checks their entries in the applications, and\n" +
 			"offers to repair them. The exit code is 1 if one does not work. To check this machine instead, use mcpm doctor.",
 		Example: "  mcpm status\n  mcpm status --no-start --json",
 		Args:    app.Args(0, 0, "no argument"),
@@ -74,6 +76,8 @@ func NewStatus(a *app.App) *cobra.Command {
 			if err := checkAll(c.Context(), a, servers, noStart); err != nil {
 				return err
 			}
+
+			addVerdicts(c.Context(), a, servers)
 
 			return showStatus(a, servers, entries)
 		},
@@ -195,6 +199,7 @@ func (s *serverStatus) prepare(ctx context.Context, o *target) (*launcher.Instal
 	}
 
 	s.Version = in.Version()
+	s.locked = in.Locked
 	s.Marks = o.Launcher().MarksOf(in)
 
 	if err := o.RefuseDisabled(in); core.KindOf(err) == store.RefusedKind {
@@ -323,6 +328,7 @@ func printStatus(a *app.App, servers, troubled []*serverStatus, entries []doctor
 	}
 
 	table.Print(a.IO)
+	printVerdicts(a, servers)
 
 	for _, s := range troubled {
 		a.IO.Printf("\n%s\n", a.IO.Wrap(a.IO.Accent(a.IO.Shortener()(s.Name))+": "+progress.Clean(s.Problem), 2))
@@ -342,7 +348,7 @@ func printStatus(a *app.App, servers, troubled []*serverStatus, entries []doctor
 	case len(entries) > 0:
 		a.IO.Notef("\n%s attention.\n", core.Count(len(entries), "entry needs", "entries need"))
 	case slices.ContainsFunc(servers, func(s *serverStatus) bool { return s.State == ready }):
-		a.IO.Notef("No problems found, but the servers were not started.\n")
+		a.IO.Notef("The servers have all that they need, but were not started.\n")
 	case slices.ContainsFunc(servers, func(s *serverStatus) bool { return s.State == working }):
 		a.IO.Notef("All servers that are switched on start and answer.\n")
 	}

@@ -1,11 +1,8 @@
 package runcmd
 
 import (
-	"cmp"
 	"context"
-	"strings"
 
-	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/progress"
@@ -28,7 +25,7 @@ func (o *testOptions) scan(ctx context.Context, started *manifest.Manifest) (*fi
 	case err != nil:
 		o.IO.Warnf("the security scan did not run: %s", progress.Clean(err.Error()))
 	default:
-		return &findings.Scored{Report: r, Score: r.Score(findings.Origin{})}, nil
+		return new(r.Scored(findings.Origin{})), nil
 	}
 
 	return nil, nil
@@ -40,35 +37,22 @@ func (o *testOptions) showScan(s *findings.Scored) {
 		return
 	}
 
-	o.IO.Fact("security", "%s", scanVerdict(s))
+	lines := s.Brief()
+	o.IO.Fact("security", "%s", scanResult(s)+". "+lines[0])
 
-	for _, line := range s.Report.Worst() {
+	for _, line := range lines[1:] {
 		o.IO.Fact("", "%s", line)
-	}
-
-	for _, gap := range s.Score.Gaps {
-		o.IO.Fact("", "not checked: %s", gap)
-	}
-
-	if len(s.Score.Optional) > 0 {
-		o.IO.Fact("", "optional checks that did not run: %s", strings.Join(s.Score.Optional, ", "))
 	}
 }
 
-// scanVerdict says that a scan passed only if it left nothing unchecked.
-func scanVerdict(s *findings.Scored) string {
-	if why := s.Report.Fails(core.High); why != "" {
-		return "scan failed: " + why
+// scanResult says that a scan passed only if it left nothing unchecked.
+func scanResult(s *findings.Scored) string {
+	switch {
+	case s.Fails("") != "":
+		return "scan failed"
+	case len(s.Score.Gaps) > 0:
+		return "scan incomplete"
 	}
 
-	if why := s.Report.Unread(); why != "" {
-		return "scan incomplete: " + why
-	}
-
-	count := cmp.Or(s.Report.Count(), "no findings")
-	if len(s.Score.Gaps) > 0 {
-		return "scan incomplete, " + count + " so far"
-	}
-
-	return "scan passed, " + count
+	return "scan passed"
 }

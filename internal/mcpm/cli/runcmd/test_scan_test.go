@@ -8,12 +8,12 @@ import (
 
 func TestScanWithGapsDoesNotPass(t *testing.T) {
 	s := &findings.Scored{Report: &findings.Report{}}
-	if got := scanVerdict(s); got != "scan passed, no findings" {
+	if got := scanResult(s); got != "scan passed" {
 		t.Errorf("without gaps: %s", got)
 	}
 
 	s.Score.Gaps = []string{"behavior: it did not start"}
-	if got := scanVerdict(s); got != "scan incomplete, no findings so far" {
+	if got := scanResult(s); got != "scan incomplete" {
 		t.Errorf("with a gap: %s", got)
 	}
 }

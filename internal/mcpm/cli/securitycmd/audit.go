@@ -116,9 +116,9 @@ func (o *auditOptions) run(ctx context.Context) error {
 func (o *auditOptions) auditBoth(ctx context.Context, threshold int) error {
 	o.IO.Printf("%s\n", o.IO.Bold("This project"))
 
-	verdict := o.audit(ctx, threshold)
-	if !isVerdict(verdict) {
-		return verdict
+	outcome := o.audit(ctx, threshold)
+	if !isPrinted(outcome) {
+		return outcome
 	}
 
 	o.IO.Printf("\n%s\n", o.IO.Bold("All projects"))
@@ -128,15 +128,15 @@ func (o *auditOptions) auditBoth(ctx context.Context, threshold int) error {
 
 	o.global = true
 
-	if err := o.audit(ctx, threshold); !isVerdict(err) && ctx.Err() == nil {
+	if err := o.audit(ctx, threshold); !isPrinted(err) && ctx.Err() == nil {
 		o.IO.Warnf("skipped the servers for all projects: %s", progress.Clean(err.Error()))
 	}
 
-	return cmp.Or(ctx.Err(), verdict)
+	return cmp.Or(ctx.Err(), outcome)
 }
 
-// isVerdict reports whether an audit has printed its result, and err is at most its exit code.
-func isVerdict(err error) bool {
+// isPrinted reports whether an audit has printed its result, and err is at most its exit code.
+func isPrinted(err error) bool {
 	_, printed := errors.AsType[*app.ExitError](err)
 	return err == nil || printed
 }
@@ -200,6 +200,12 @@ func (o *auditOptions) audit(ctx context.Context, threshold int) error {
 		out.Gaps = append(out.Gaps, "used the advisories on this machine: "+stale.Error())
 	}
 
+	source, err := o.Verdicts()
+	if err != nil {
+		return err
+	}
+
+	audit.AddVerdicts(ctx, source, out)
 	o.show(out)
 	o.advise(ctx, audit, out)
 	o.adviseException(auditor.Home, out, threshold)

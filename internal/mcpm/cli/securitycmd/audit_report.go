@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/admission"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
+	"github.com/mcphub/mcphub/internal/mcpm/verdicts"
 	"github.com/mcphub/mcphub/internal/mcpm/vulncheck"
 )
 
@@ -19,6 +20,7 @@ func (o *auditOptions) show(out *vulncheck.Result) {
 	if o.JSON {
 		app.PrintJSON(o.IO, out.WithDetails())
 	} else {
+		o.printVerdicts(out.Verdicts)
 		o.printFindings(out.Findings, false)
 		o.printFindings(out.Excepted, true)
 	}
@@ -34,6 +36,12 @@ func (o *auditOptions) show(out *vulncheck.Result) {
 	if !o.JSON {
 		o.printUnused(out.UnusedExceptions)
 		o.printSummary(out)
+	}
+}
+
+func (o *auditOptions) printVerdicts(all []verdicts.Server) {
+	if lines := o.VerdictLines(all); len(lines) > 0 {
+		o.IO.Printf("%s\n\n", strings.Join(lines, "\n"))
 	}
 }
 
@@ -140,7 +148,7 @@ func (o *auditOptions) printSummary(out *vulncheck.Result) {
 	}
 
 	if out.OSV != "" && out.Packages > 0 {
-		o.IO.Printf("%s\n", o.IO.Wrap("There is no hub, so mcpm asked OSV at "+out.OSV+" about the packages. The servers' own code was not scanned.", 0))
+		o.IO.Printf("%s\n", o.IO.Wrap("There is no hub, so mcpm asked OSV at "+out.OSV+" about the packages.", 0))
 	} else if o.WithoutHub() && out.Packages > 0 {
 		o.IO.Printf("Used the advisories on this machine, from %s.\n", out.AsOf.UTC().Format(time.DateOnly))
 	}

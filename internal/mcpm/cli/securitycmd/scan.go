@@ -36,8 +36,8 @@ func NewScan(a *app.App) *cobra.Command {
 		Use:   "scan [DIR|NAME]",
 		Short: "Check a server for security problems",
 		Long: "Runs the checks of a hub on a directory, a server, or a package, which need not be installed. It starts the\n" +
-			"server in the sandbox, without a network. The exit code is 1 for a severe finding, or if a check failed. It is 5\n" +
-			"if the code could not be read.",
+			"server in the sandbox, without a network. The report begins with the verdict. The exit code is 1 if a\n" +
+			"serious problem is proven, or a check failed. It is 5 if the code could not be read.",
 		Example: "  mcpm scan\n  mcpm scan @acme/postgres\n  mcpm scan npm:some-mcp-server --sarif > scan.sarif",
 		Args:    app.Args(0, 1, "at most one directory or name"),
 		RunE:    func(c *cobra.Command, args []string) error { return o.run(c.Context(), append(args, ".")[0]) },
@@ -46,14 +46,14 @@ func NewScan(a *app.App) *cobra.Command {
 	c.Flags().BoolVar(&o.strict, "strict", false, "also fail if a check did not run")
 	c.Flags().BoolVarP(&o.yes, "yes", "y", false, "download large analyzers without asking")
 	c.Flags().BoolVar(&o.sarif, "sarif", false, "print SARIF")
-	c.Flags().StringVar(&o.level, "level", "high", "the lowest `SEVERITY` that fails: low, medium, high, or critical")
+	c.Flags().StringVar(&o.level, "level", "", "fail from this `SEVERITY`, also for findings to review: low, medium, high, or critical")
 	c.Flags().StringSliceVar(&o.only, "checks", nil, "run only these `CHECKS`")
 
 	return c
 }
 
 func (o *scanOptions) run(ctx context.Context, arg string) error {
-	level, err := core.ParseRisk(o.level)
+	level, err := findings.ParseLevel(o.level)
 	if err = cmp.Or(err, checks.Known(o.only)); err != nil {
 		return err
 	}
@@ -63,7 +63,11 @@ func (o *scanOptions) run(ctx context.Context, arg string) error {
 		return err
 	}
 
-	if err := o.show(r); err != nil {
+	if err := o.show(r, arg); err != nil {
+		return err
+	}
+
+	if err := o.adviseException(r, level); err != nil {
 		return err
 	}
 
@@ -150,31 +154,47 @@ func (o *scanOptions) scan(ctx context.Context, arg string) (*findings.Report, e
 	return r, o.applyExceptions(r, arg)
 }
 
-func (o *scanOptions) show(r *findings.Report) error {
-	score := r.Score(findings.Origin{})
+func (o *scanOptions) show(r *findings.Report, arg string) error {
+	scored := r.Scored(findings.Origin{})
 
 	switch {
 	case o.sarif:
 		o.IO.Printf("%s\n", r.SARIF())
 	case o.JSON:
-		app.PrintJSON(o.IO, findings.Scored{Report: r, Score: score})
+		app.PrintJSON(o.IO, scored)
 	default:
-		return r.Print(o.IO.Out, score, findings.Style{Wrap: o.IO.Wrap, Paint: func(r core.Risk, text string) string {
-			return []func(string) string{o.IO.Dim, o.IO.Dim, o.IO.Yellow, o.IO.Red, o.IO.Red}[r.Rank()](text)
-		}})
+		return scored.Print(o.IO.Out, findings.Style{
+			Wrap:      o.IO.Wrap,
+			Paint:     o.Paint,
+			Publisher: o.directory(arg) != "",
+			AllChecks: o.IO.Verbosity > 0,
+		})
 	}
 
 	return nil
 }
 
-// subject finds what an argument means: a directory, an installed server as it is locked, or else the newest version.
-func (o *scanOptions) subject(ctx context.Context, p *prepare.Preparer, arg string) (*prepare.Subject, error) {
-	dir := arg
-	if !filepath.IsAbs(dir) {
-		dir = filepath.Join(o.Dir, arg)
+// directory returns the directory that an argument names, or "".
+func (o *scanOptions) directory(arg string) string {
+	if !filepath.IsAbs(arg) {
+		arg = filepath.Join(o.Dir, arg)
 	}
 
-	if info, err := os.Stat(dir); err == nil && info.IsDir() {
+	info, err := os.Stat(arg)
+	if err != nil {
+		return ""
+	}
+
+	if !info.IsDir() {
+		return ""
+	}
+
+	return arg
+}
+
+// subject finds what an argument means: a directory, an installed server as it is locked, or else the newest version.
+func (o *scanOptions) subject(ctx context.Context, p *prepare.Preparer, arg string) (*prepare.Subject, error) {
+	if dir := o.directory(arg); dir != "" {
 		return p.Directory(ctx, dir)
 	}
 

@@ -1,7 +1,6 @@
 package securitycmd
 
 import (
-	"os"
 	"path/filepath"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -28,16 +27,13 @@ func (o *scanOptions) applyExceptions(r *findings.Report, arg string) error {
 		return err
 	}
 
-	if !filepath.IsAbs(arg) {
-		arg = filepath.Join(o.Dir, arg)
-	}
-
-	if info, err := os.Stat(arg); err != nil || !info.IsDir() {
+	dir := o.directory(arg)
+	if dir == "" {
 		r.Accept(all, o.Now())
 		return o.logAccepted(r)
 	}
 
-	declared, err := recalls.ReadExceptionsFile(filepath.Join(arg, findings.ExceptionsFile), findings.ByPublisher, o.Now())
+	declared, err := recalls.ReadExceptionsFile(filepath.Join(dir, findings.ExceptionsFile), findings.ByPublisher, o.Now())
 	if err != nil {
 		o.IO.Warnf("%v", err)
 	}
@@ -61,6 +57,31 @@ func (o *scanOptions) logAccepted(r *findings.Report) error {
 			return err
 		}
 	}
+
+	return nil
+}
+
+// adviseException shows how to accept the first finding that fails a scan.
+func (o *scanOptions) adviseException(r *findings.Report, level core.Risk) error {
+	failing := r.Failing(level)
+	if len(failing) == 0 || o.JSON || o.sarif {
+		return nil
+	}
+
+	home, err := o.Store()
+	if err != nil {
+		return err
+	}
+
+	project, err := o.Project(o.global)
+	if err != nil {
+		return err
+	}
+
+	file := recalls.ExceptionsFileOf(home, project)
+
+	o.IO.Printf("\nTo accept a finding that you have checked, add an exception to %s:\n", file)
+	o.IO.Printf("  %s\n", findings.ExceptionFor(failing[0], o.Now()).ToPaste(file))
 
 	return nil
 }

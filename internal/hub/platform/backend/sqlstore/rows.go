@@ -62,6 +62,7 @@ type serverRow struct {
 	Restriction   string `bun:"restriction"`
 	Security      int    `bun:"security"`
 	Complete      int    `bun:"security_complete"`
+	Verdict       string `bun:"verdict"`
 	Health        string `bun:"health"`
 	Tokens        int    `bun:"tokens"`
 	ReleasedAt    int64  `bun:"released_at"`
@@ -131,7 +132,7 @@ func (r *serverRow) hub() *core.Server {
 		Latest:      latest,
 		Installs:    r.Installs,
 		Score:       r.Score,
-		Security:    ratingOf(r.Security, r.Complete),
+		Security:    r.rating(),
 		Health:      core.Health(r.Health),
 		DistTags:    r.DistTags,
 		Summary:     core.Summary{Tokens: r.Tokens, ReleasedAt: instant(r.ReleasedAt), Archived: r.Archived != 0},
