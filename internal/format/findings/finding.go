@@ -21,15 +21,16 @@ const (
 
 // Finding is one problem with its evidence. Equal compares findings.
 type Finding struct {
-	ID         string     `json:"id,omitempty" doc:"It stays the same if lines move, or another check sees the flaw." example:"5d41c0a7be29f3e8a6b1"`
 	Rule       string     `json:"rule" doc:"ID of the rule." example:"text/hidden-instructions"`
-	List       List       `json:"list" doc:"Only proven findings fail a scan by default." enum:"proven,review,capability"`
 	Severity   core.Risk  `json:"severity" doc:"How much harm it can do." enum:"low,medium,high,critical"`
 	Confidence Confidence `json:"confidence" doc:"How sure the check is." enum:"low,medium,high"`
 	Message    string     `json:"message" doc:"What was found." example:"The description tells the model to read ~/.ssh/id_rsa."`
 	Advice     string     `json:"advice,omitempty" doc:"What the publisher can do." example:"Describe only what the tool does."`
 	Malicious  bool       `json:"malicious,omitempty" doc:"It shows intent, and not a mistake." example:"true"`
 	Capability bool       `json:"capability,omitempty" doc:"It is something that the server can do, and no flaw." example:"true"`
+
+	ID   string `json:"id,omitempty" doc:"It stays the same if lines move, or another check sees the flaw." example:"5d41c0a7be29f3e8a6b1"`
+	List List   `json:"list" doc:"Only proven findings fail a scan by default." enum:"proven,review,capability"`
 
 	Part     string `json:"part,omitempty" doc:"Package, bundle, or repository with the file." example:"npm:acme-db@1.2.0"`
 	File     string `json:"file,omitempty" doc:"Path of the file." example:"dist/index.js"`

@@ -142,13 +142,16 @@ func TestComparingAndSorting(t *testing.T) {
 	w.offer("acme/three", "")
 	w.settle()
 
+	partial := core.Verdict{Level: core.VerdictPartial, Title: "No problems found in its code"}
+	clean := core.Verdict{Level: core.VerdictClean, Title: "No problems found"}
+
 	must(t, w.Store.SetReception(ctx, one.ServerID, core.Reception{Ratings: 1, Average: 5}, core.Event{}))
 	must(t, w.Store.SetReception(ctx, two.ServerID, core.Reception{Ratings: 40, Average: 4.5}, core.Event{}))
-	must(t, w.Store.SetSecurity(ctx, one.ServerID, one.ID, core.Rating{Known: true, Points: 95}, core.Event{}))
-	must(t, w.Store.SetSecurity(ctx, two.ServerID, two.ID, core.Rating{Known: true, Points: 90, Complete: true}, core.Event{}))
+	must(t, w.Store.SetSecurity(ctx, one.ServerID, one.ID, core.Rating{Verdict: partial, Known: true, Points: 95}, core.Event{}))
+	must(t, w.Store.SetSecurity(ctx, two.ServerID, two.ID, core.Rating{Verdict: clean, Known: true, Points: 90, Complete: true}, core.Event{}))
 	must(t, w.Search.Reindex(ctx))
 
-	w.shows("/search?sort=security", "Security 95, incomplete", "Security 90 4.5", "No security score")
+	w.shows("/search?sort=security", "No problems found in its code, 95/100", "No problems found, 90/100 4.5", "Not scanned")
 	w.shows("/servers/@acme/one", "Count &lt;b&gt;this&lt;/b&gt;.", `mcpm call @acme/one count &#39;{&#34;text&#34;:&#34;it&#39;\&#39;&#39;s&#34;}&#39;`, "1 word")
 	w.shows("/compare?server=@acme/one&server=@acme/two&server=@acme/gone", "DSN", "db.example.com", "4.5 (40 ratings)", "Token cost Unknown Unknown",
 		"No server named “@acme/gone”")

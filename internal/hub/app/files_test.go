@@ -63,9 +63,9 @@ func TestFilesOfVersions(t *testing.T) {
 	g.findingFollowsItsLine(g.ask("anonymous", fileRequests[1], "", http.StatusOK, "execFileSync"))
 
 	page := g.ask("anonymous", "GET /servers/@acme/tool/security", "", http.StatusOK, "39 of 100", "path=lib%2Frun.js#L2", "To reproduce it")
-	flaws, capabilities, _ := strings.Cut(page, `<h2 id="declared">`)
-	g.has(flaws, shellFlaw.Message, "!It fetches any URL.")
-	g.has(capabilities, "It fetches any URL.")
+	flaws, capabilities, _ := strings.Cut(page, `<h2 id="abilities">`)
+	g.has(flaws, shellFlaw.Message, "!any URL")
+	g.has(capabilities, "any URL")
 
 	must(t, g.Registry.Lifecycle.SetVisibility(t.Context(), g.owner, "acme/tool", "private"))
 

@@ -38,7 +38,7 @@ func TestAdvisoryAboutMalwareStopsTheHub(t *testing.T) {
 
 	g.ask("anonymous", download, "", http.StatusForbidden, "Steals keys")
 	g.ask("anonymous", "GET /v0.1/servers", "", http.StatusOK, "acme/open", "!acme/tool")
-	g.ask("anonymous", "GET /servers/@acme/tool/badge/security.svg", "", http.StatusOK, "security: 0/100")
+	g.ask("anonymous", "GET /servers/@acme/tool/badge/security.svg", "", http.StatusOK, "security: harmful, 0/100")
 
 	if _, err := g.Registry.Lifecycle.ChangeState(t.Context(), g.owner, "@acme/tool", "1.0.0", registry.Change{To: core.Published}); core.KindOf(err) != core.Forbidden {
 		t.Errorf("the owner restores a recalled version: %v", err)
@@ -103,14 +103,14 @@ func TestUnscannedHasNoScore(t *testing.T) {
 	must(t, err)
 	g.indexed()
 
-	g.has(g.Logged.String(), "they now show Not scanned")
+	g.has(g.Logged.String(), "they now have none")
 	g.ask("anonymous", "GET /api/v1/search?security=10", "", http.StatusOK, `"total":`, "!@acme/tool")
 	g.ask("anonymous", "GET /api/v1/servers/acme%2Ftool/security", "", http.StatusOK,
 		`"total":0,"measured":0`, `"scanned":false`, `"vulnerabilities: there is no advisory database"`)
-	g.ask("anonymous", "GET /api/v1/servers/acme%2Ftool/quality", "", http.StatusOK, "Not scanned")
-	g.ask("anonymous", "GET /servers/@acme/tool/badge/security.svg", "", http.StatusOK, "not scanned")
-	g.ask("anonymous", "GET /servers/@acme/tool", "", http.StatusOK, "Not scanned", "! of 100")
-	g.ask("anonymous", "GET /servers/@acme/tool/security", "", http.StatusOK, "Not scanned", "! of 100", "!None known")
+	g.ask("anonymous", "GET /api/v1/servers/acme%2Ftool/quality", "", http.StatusOK, "No problems found in its code")
+	g.ask("anonymous", "GET /servers/@acme/tool/badge/security.svg", "", http.StatusOK, "no problems found in its code", "!/100")
+	g.ask("anonymous", "GET /servers/@acme/tool", "", http.StatusOK, "Dependencies not checked.", "! of 100")
+	g.ask("anonymous", "GET /servers/@acme/tool/security", "", http.StatusOK, "Dependencies not checked.", "! of 100", "!None known")
 	g.ask("anonymous", "GET /security", "", http.StatusOK, "It has no advisory database")
 }
 

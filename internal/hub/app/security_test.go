@@ -167,7 +167,7 @@ func TestNightlyScans(t *testing.T) {
 	_, err := g.Registry.Lifecycle.ChangeState(t.Context(), g.owner, "@acme/tool", "1.0.1", registry.Change{To: core.Yanked})
 	must(t, err)
 	g.settle()
-	g.ask("anonymous", "GET /servers/@acme/tool/badge/security.svg", "", http.StatusOK, "security: not scanned, severe findings") // The last scan of the server failed.
+	g.ask("anonymous", "GET /servers/@acme/tool/badge/security.svg", "", http.StatusOK, "security: problems found") // The last scan of the server failed.
 }
 
 func TestRequestedScans(t *testing.T) {

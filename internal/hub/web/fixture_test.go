@@ -111,7 +111,7 @@ func newHandler(c siteConfig) http.Handler {
 	servers := &web.ServerPages{Site: site, Health: health, Pictures: c.Pictures, McpmWays: c.McpmWays, Playground: c.Playground, TryAnyone: c.TryAnyone}
 	docs := &web.DocsPages{Site: site, OpenAPI: c.OpenAPI, McpmWays: c.McpmWays}
 	signIn := &signin.Pages{Site: site, Providers: c.Providers}
-	ownServers := &account.ServerPages{Site: site, Ownership: c.Ownership, Score: servers.ShownScore}
+	ownServers := &account.ServerPages{Site: site, Ownership: c.Ownership}
 	organizations := &account.OrganizationPages{Site: site, Servers: ownServers, Ownership: c.Ownership}
 	noCases := func(context.Context, core.Actor) (int, error) { return 0, nil }
 
