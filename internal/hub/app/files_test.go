@@ -48,7 +48,7 @@ func TestFilesOfVersions(t *testing.T) {
 
 	g := newGuarded(t)
 	g.upload("1.0.0", "lib/run.js", safeCode)
-	g.finds(shellFlaw, findings.Finding{Rule: "behavior/ssrf", Severity: core.Low, Capability: true, Message: "It fetches any URL."})
+	g.finds(shellFlaw, findings.Finding{Rule: "behavior/fetches-urls", Severity: core.Low, Capability: true, Message: "It fetches any URL."})
 	g.upload("1.1.0", "lib/run.js", shellCode, "logo.png", "\x89PNG\x00\x00\x00\x00")
 
 	g.ask("anonymous", files, "", http.StatusOK, "lib/", "1 finding", "index.js", "!run.js")

@@ -92,7 +92,7 @@ func TestAssistantWithoutHub(t *testing.T) {
 		t.Error(text)
 	}
 
-	for name, want := range map[string]string{"com.acme/weather": "From the official MCP Registry. Not verified", memory: "From the starter catalog."} {
+	for name, want := range map[string]string{"com.acme/weather": "From the official MCP Registry. Its publisher is not verified", memory: "From the starter catalog."} {
 		if text, _, _ := w.call(s, "installation", map[string]any{"name": name}); !strings.Contains(text, want) {
 			t.Error(text)
 		}

@@ -15,6 +15,7 @@ import (
 type Local struct {
 	Server   core.Name
 	Findings []recalls.Finding // Findings may also have those of other servers.
+	Accepted []recalls.Finding // Accepted has those with an exception in force.
 
 	// ComparedAt is when all its packages were compared with current advisories, if no hub does that. Otherwise it is zero.
 	ComparedAt time.Time
@@ -56,12 +57,7 @@ func (l Local) addTo(r *findings.Report) {
 
 	byCheck := map[string][]findings.Finding{}
 
-	for i := range l.Findings {
-		if l.Findings[i].Server != l.Server {
-			continue
-		}
-
-		f := findingOf(&l.Findings[i])
+	for _, f := range l.own() {
 		if f.Advisory == "" || !known[[2]string{f.Advisory, f.Package}] {
 			byCheck[f.Check()] = append(byCheck[f.Check()], f)
 		}
@@ -72,6 +68,25 @@ func (l Local) addTo(r *findings.Report) {
 			r.Results = append(r.Results, findings.NewResult(check, findings.Dependencies, found))
 		}
 	}
+}
+
+// own returns the findings of the server.
+func (l Local) own() (all []findings.Finding) {
+	for i := range l.Findings {
+		if l.Findings[i].Server == l.Server {
+			all = append(all, findingOf(&l.Findings[i]))
+		}
+	}
+
+	for i := range l.Accepted {
+		if l.Accepted[i].Server == l.Server {
+			f := findingOf(&l.Accepted[i])
+			f.Exception = l.Accepted[i].Exception
+			all = append(all, f)
+		}
+	}
+
+	return all
 }
 
 func findingOf(known *recalls.Finding) findings.Finding {

@@ -22,7 +22,7 @@ func (a *Audit) AddVerdicts(ctx context.Context, source verdicts.Source, out *Re
 	out.Verdicts = []verdicts.Server{}
 
 	for i, report := range source.Unnamed(ctx, versions) {
-		local := verdicts.Local{Server: ids[i], Findings: out.Findings}
+		local := verdicts.Local{Server: ids[i], Findings: out.Findings, Accepted: out.Excepted}
 		if len(out.Gaps) == 0 && !out.Nothing && onlyAuditCompares(a.Lock.Servers[ids[i]]) {
 			local.ComparedAt = a.Checker.Now()
 		}
