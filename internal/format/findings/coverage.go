@@ -174,7 +174,7 @@ func (r *Report) unchecked() (sentences []string) {
 		missing = append(missing, "dependencies")
 	}
 
-	if !r.settled("text") {
+	if !r.settled("text") && !r.readTextInCode() {
 		missing = append(missing, "descriptions")
 	}
 
@@ -191,11 +191,24 @@ func (r *Report) unchecked() (sentences []string) {
 		sentences = append(sentences, "Code only partly checked.")
 	}
 
+	if r.readTextInCode() {
+		sentences = append(sentences, "Descriptions only checked in its code.")
+	}
+
 	if r.Start.Failed {
 		sentences = append(sentences, "It did not start in the scan.")
 	}
 
 	return sentences
+}
+
+// OnlyInCode is part of the reason of the check of texts, if the server did not list its tools, but its code has their texts.
+const OnlyInCode = "only known from its code"
+
+func (r *Report) readTextInCode() bool {
+	return slices.ContainsFunc(r.Results, func(result Result) bool {
+		return result.Check == "text" && strings.HasPrefix(result.Reason, "its tools are "+OnlyInCode)
+	})
 }
 
 func (r *Report) isGapInCode(result Result) bool {

@@ -22,7 +22,7 @@ var causes = map[string]string{
 	RecallCheck:     "This version is recalled.",
 	ModerationCheck: "A moderator withdrew this version.",
 	AdvisoryCheck:   "This version has an advisory.",
-	LiveCheck:       "The live server changed what it tells the model.",
+	LiveCheck:       "The live server differs from what was published.",
 }
 
 // several is the number of findings to review that keeps a verdict from being good.

@@ -63,7 +63,7 @@ func TestFilesOfVersions(t *testing.T) {
 	g.findingFollowsItsLine(g.ask("anonymous", fileRequests[1], "", http.StatusOK, "execFileSync"))
 
 	page := g.ask("anonymous", "GET /servers/@acme/tool/security", "", http.StatusOK, "39 of 100", "path=lib%2Frun.js#L2", "To reproduce it")
-	flaws, capabilities, _ := strings.Cut(page, `<h2 id="abilities">`)
+	flaws, capabilities, _ := strings.Cut(page, `<h2 id="abilities"`)
 	g.has(flaws, shellFlaw.Message, "!any URL")
 	g.has(capabilities, "any URL")
 

@@ -229,7 +229,7 @@ func TestExceptionEndsFlaggedChange(t *testing.T) {
 	w.ask("admin", "POST /api/v1/exceptions", exception, http.StatusCreated)
 	w.settle()
 	w.wantChange(v, "")
-	w.ask("anonymous", "GET /servers/@acme/weather", "", http.StatusOK, "weather", "!changed without a new version")
+	w.ask("anonymous", "GET /servers/@acme/weather", "", http.StatusOK, "weather", "!differs from what was published")
 }
 
 func TestSubjectNamesRiskyChange(t *testing.T) {

@@ -70,10 +70,10 @@ func (r Server) securityNews() []string {
 	return []string{text}
 }
 
-// Verdicts returns the verdicts that matter for an update: those of the newer versions, and the warnings about locked ones.
+// Verdicts returns the verdicts that matter for an update: those of outdated servers, and the warnings about all others.
 func (c *Result) Verdicts() (all []verdicts.Server) {
 	for _, r := range c.All {
-		if r.Verdict.Level.Warns() {
+		if r.Verdict.Level.Warns() || (r.old && r.Verdict.Level != "" && r.Verdict != core.Unscanned()) {
 			all = append(all, verdicts.Server{Of: r.Of, Name: r.Spelled, Version: r.Locked, Verdict: r.Verdict})
 		}
 

@@ -119,4 +119,5 @@ type Server struct {
 	Name    string       `json:"name"`
 	Version string       `json:"version"`
 	Verdict core.Verdict `json:"verdict"`
+	Kept    bool         `json:"kept,omitempty"` // Kept means that its hub did not confirm the verdict now.
 }

@@ -80,12 +80,13 @@ func (s Source) report(ctx context.Context, v Version) *wire.Security {
 }
 
 // Unnamed is like Reports, but no hub learns which versions it wants. Hubs only list the verdicts of latest versions, so the
-// findings, and the verdicts of older versions, are those that this machine saw last.
-func (s Source) Unnamed(ctx context.Context, versions []Version) []*wire.Security {
+// findings, and the verdicts of older versions, are those that this machine saw last. listed says which verdicts are current.
+func (s Source) Unnamed(ctx context.Context, versions []Version) (reports []*wire.Security, listed []bool) {
 	ctx, cancel := context.WithTimeout(ctx, s.Patience)
 	defer cancel()
 
-	reports := make([]*wire.Security, len(versions))
+	reports = make([]*wire.Security, len(versions))
+	listed = make([]bool, len(versions))
 	lists := map[string][]wire.SharedVerdict{}
 
 	for i, v := range versions {
@@ -98,11 +99,12 @@ func (s Source) Unnamed(ctx context.Context, versions []Version) []*wire.Securit
 		for _, shared := range lists[v.Registry] {
 			if shared.Versions[v.Name.String()] == v.Version {
 				reports[i] = s.update(v, reports[i], shared.Verdict)
+				listed[i] = true
 			}
 		}
 	}
 
-	return reports
+	return reports, listed
 }
 
 func (s Source) list(ctx context.Context, registry string) []wire.SharedVerdict {

@@ -71,10 +71,10 @@ func TestAuditNamesNoServerAndKeepsVerdicts(t *testing.T) {
 	}}
 	versions := []verdicts.Version{{Name: "acme/db", Version: "1.0.0", Registry: hub.URL}, {Name: "acme/db", Version: "0.9.0", Registry: hub.URL}}
 
-	reports := source.Unnamed(t.Context(), versions)
+	reports, listed := source.Unnamed(t.Context(), versions)
 	hub.Close()
 
-	if reports[0].Scored().Verdict != bad || reports[1] != nil || !slices.Equal(asked, []string{"/api/v1/security/verdicts"}) {
+	if reports[0].Scored().Verdict != bad || reports[1] != nil || !listed[0] || listed[1] || !slices.Equal(asked, []string{"/api/v1/security/verdicts"}) {
 		t.Errorf("got %+v after %q", reports, asked)
 	}
 

@@ -189,7 +189,7 @@ func (a *Audit) askOSV(ctx context.Context, out *Result) error {
 
 func (a *Audit) whyUnchecked(ecosystem string) string {
 	why := "there is no advisory database for " + ecosystem + " from the hub"
-	remedy := "its operator can set --osv-url, or run mcphub admin advisories import FILE"
+	remedy := "tell its operator"
 	if a.Auditor.WithOSV {
 		why = "this machine has no answer from OSV about these " + ecosystem + " packages"
 		remedy = "check your connection and MCPM_OSV"

@@ -21,7 +21,9 @@ func (a *Audit) AddVerdicts(ctx context.Context, source verdicts.Source, out *Re
 
 	out.Verdicts = []verdicts.Server{}
 
-	for i, report := range source.Unnamed(ctx, versions) {
+	reports, listed := source.Unnamed(ctx, versions)
+
+	for i, report := range reports {
 		local := verdicts.Local{Server: ids[i], Findings: out.Findings, Accepted: out.Excepted}
 		if len(out.Gaps) == 0 && !out.Nothing && onlyAuditCompares(a.Lock.Servers[ids[i]]) {
 			local.ComparedAt = a.Checker.Now()
@@ -32,6 +34,7 @@ func (a *Audit) AddVerdicts(ctx context.Context, source verdicts.Source, out *Re
 			Name:    ids[i].String(),
 			Version: versions[i].Version,
 			Verdict: verdicts.Of(report, local),
+			Kept:    !listed[i] && report != nil && store.IsHub(versions[i].Registry),
 		})
 	}
 }

@@ -60,7 +60,7 @@ func withTools(c findings.Check) findings.Check {
 		if !t.Listed && !described && len(t.Manifest.Servers) > 0 {
 			known := "unknown"
 			if len(t.InCode) > 0 {
-				known = "only known from its code"
+				known = findings.OnlyInCode
 			}
 
 			return found, findings.Skip("its tools are %s: %s", known, cmp.Or(t.Unlisted, "it was not started"))

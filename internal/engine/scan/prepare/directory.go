@@ -39,6 +39,10 @@ func (p *Preparer) Directory(ctx context.Context, dir string) (*Subject, error) 
 
 	s := &Subject{Manifest: m, Source: dir}
 	if _, built, _ := project.ImageEntry(m); len(m.Servers) > 0 && !m.NeedsBundle() && !built { // mcpm publish reports the error.
+		if project.Read(dir).File == "" { // There is only an mcp.json, and reading that is no check of code.
+			s.Source = ""
+		}
+
 		return s, nil
 	}
 

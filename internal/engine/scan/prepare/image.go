@@ -119,7 +119,7 @@ func (p *Preparer) layers(ctx context.Context, ref images.Reference, locked *sto
 	}
 
 	if p.Packages.Offline {
-		return nil, nil, errors.New("--offline is set")
+		return nil, nil, errOffline
 	}
 
 	access, err := p.Packages.ImageAccess()

@@ -15,7 +15,7 @@ const remoteTime = 20 * time.Second
 // listRemote asks a remote server for its texts. Its tools are never called, since they act on someone's real service.
 func (p *Preparer) listRemote(ctx context.Context, t *findings.Target, m *manifest.Manifest, spec manifest.ServerSpec) error {
 	if p.Packages.Offline {
-		return errors.New("--offline is set")
+		return errOffline
 	}
 
 	l, missing, err := manifest.Launch(m, spec, map[string]string{})
@@ -43,3 +43,6 @@ func (p *Preparer) listRemote(ctx context.Context, t *findings.Target, m *manife
 
 	return nil
 }
+
+// errOffline names no setting, since the users of a hub read it.
+var errOffline = errors.New("the scan had no network")

@@ -53,7 +53,7 @@ func (p *Preparer) clone(ctx context.Context, address string) (string, error) {
 	}
 
 	if p.Packages.Offline {
-		return "", errors.New("--offline is set")
+		return "", errOffline
 	}
 
 	git, err := p.Packages.LookPath("git")

@@ -92,7 +92,11 @@ func (s *Service) Probed(ctx context.Context, v *core.Version, entry string, lis
 	last.Owner = v.ServerID
 	last.Value = current
 
-	return liveListingTable(s).Save(ctx, last, core.Event{})
+	if err := liveListingTable(s).Save(ctx, last, core.Event{}); err != nil {
+		return err
+	}
+
+	return s.updateScore(ctx, v.ServerID)
 }
 
 // actOnChanges updates the score and the case, and starts at most one scan an hour. The next probe repeats what fails.
@@ -166,6 +170,26 @@ func (s *Service) changesOf(ctx context.Context, v *core.Version) ([]liveChange,
 	declared := manifest.CapabilitiesOf(m)
 
 	return slices.DeleteFunc(row.Value.Changes, func(c liveChange) bool { return !used[c.Address] || c.powerIsIn(declared) }), nil
+}
+
+// noteProbedText completes the check of texts if a scan could not ask a remote server, but a probe has checked what it lists.
+func (s *Service) noteProbedText(ctx context.Context, v *core.Version, r *findings.Report) error {
+	i := slices.IndexFunc(r.Results, func(result findings.Result) bool { return result.Check == "text" && result.Status == findings.NotRun })
+	if i < 0 || !slices.Equal(v.Facts.PackageTypes, []string{core.RemotePackage}) {
+		return nil
+	}
+
+	last, err := liveListingTable(s).GetOrNew(ctx, v.ServerID)
+	if err != nil {
+		return err
+	}
+
+	if last.Value.VersionID == v.ID && len(last.Value.Capabilities) > 0 {
+		r.Results[i].Status = findings.Completed
+		r.Results[i].Reason = ""
+	}
+
+	return nil
 }
 
 // addLive adds the flagged changes of a remote server to the report of a version.

@@ -129,6 +129,10 @@ func (s *Service) Status(ctx context.Context, v *core.Version) (*Status, error) 
 		return nil, err
 	}
 
+	if err := s.noteProbedText(ctx, v, st.Report); err != nil {
+		return nil, err
+	}
+
 	if err := s.addLive(ctx, v, st.Report); err != nil {
 		return nil, err
 	}

@@ -58,7 +58,7 @@ func NewInfo(a *app.App) *cobra.Command {
 // With --offline, it first tries what this machine has stored.
 func (o *infoOptions) run(ctx context.Context) error {
 	if o.Offline {
-		if err := o.showFromLockfile(); core.KindOf(err) != core.NotFound || !o.WithoutHub() {
+		if err := o.showFromLockfile(ctx); core.KindOf(err) != core.NotFound || !o.WithoutHub() {
 			return err
 		}
 	}

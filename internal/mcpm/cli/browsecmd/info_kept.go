@@ -2,6 +2,7 @@ package browsecmd
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 	"github.com/mcphub/mcphub/internal/mcpm/declared"
+	"github.com/mcphub/mcphub/internal/mcpm/verdicts"
 )
 
 // keptJSON is the output about an installed server without its hub.
@@ -27,11 +29,12 @@ type keptJSON struct {
 	Artifacts    []store.Artifact   `json:"artifacts,omitempty"`
 	Capabilities []core.Capability  `json:"capabilities"`
 	Asks         []declared.Ask     `json:"asks"`
+	Verdict      core.Verdict       `json:"verdict,omitzero"`
 }
 
 // showFromLockfile shows an installed server from the lockfile and the store. It fails with NotFound if the server or version is
 // not installed.
-func (o *infoOptions) showFromLockfile() error {
+func (o *infoOptions) showFromLockfile(ctx context.Context) error {
 	r, err := app.InstalledRef(o.App, o.arg, false)
 	if err != nil {
 		return err
@@ -59,6 +62,15 @@ func (o *infoOptions) showFromLockfile() error {
 		label += " -> " + of.String()
 	}
 
+	if in.Locked != nil {
+		source, err := o.Verdicts()
+		if err != nil {
+			return err
+		}
+
+		o.security = source.Reports(ctx, []verdicts.Version{verdicts.Locked(r.Name, in.Locked)})[0]
+	}
+
 	caps := manifest.CapabilitiesOf(m)
 	if o.JSON {
 		ans := keptJSON{
@@ -75,6 +87,7 @@ func (o *infoOptions) showFromLockfile() error {
 				ans.Server = of.String()
 			}
 
+			ans.Verdict = o.security.Scored().Verdict
 			ans.Version = in.Locked.Version
 			ans.Registry = in.Locked.Registry
 			ans.Artifacts = in.Locked.Artifacts
@@ -99,6 +112,11 @@ func (o *infoOptions) showFromLockfile() error {
 	o.IO.Fact("keywords", "%s", strings.Join(m.Keywords, ", "))
 	facts := manifest.Facts(m, in.Locked != nil && in.Locked.Bundle() != nil)
 	o.IO.Fact("runs as", "%s", strings.Join(append(slices.Clone(facts.PackageTypes), facts.Transports...), ", "))
+
+	if in.Locked != nil {
+		o.showVerdict(r.Name.String())
+	}
+
 	o.printCapabilities(caps)
 	o.printDependencies(m)
 	o.printPermissions(m)

@@ -3,6 +3,7 @@ package browsecmd
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -124,16 +125,20 @@ func (o *searchOptions) printResults(res *wire.SearchResult) {
 	t := term.Table{
 		Flex:   []int{2},
 		Least:  56,
-		Drop:   []int{6, 3, 4, 1, 5},
+		Drop:   []int{6, 3, 4, 1},
 		Colors: []func(string) string{o.IO.Accent, o.IO.Dim, nil, o.IO.Dim, o.IO.Dim, o.IO.Dim, o.IO.Dim},
 	}
 
 	for _, s := range res.Servers {
-		t.Row(short(s.Name), s.Version, o.describe(s.Server), pluralOrEmpty(s.Tools, "tool"), o.scoreRemark(s.Server), calmVerdict(s.Verdict),
+		t.Row(short(s.Name), s.Version, o.describe(s.Server), pluralOrEmpty(s.Tools, "tool"), o.scoreRemark(s.Server), o.verdictColumn(s.Verdict),
 			formatInstalls(s.Installs))
 	}
 
 	t.Print(o.IO)
+
+	if !o.hasRoomForVerdicts() {
+		o.printVerdicts(res, short)
+	}
 }
 
 // maxLimit is the maximum number of results in one response.
@@ -175,7 +180,7 @@ func (o *searchOptions) describe(s wire.Server) string {
 		text = "deprecated. " + text
 	}
 
-	if s.Verdict.Level.Warns() { // Narrow terminals drop the column of the other verdicts.
+	if s.Verdict.Level.Warns() { // A warning must not wait for the end of the line.
 		text = s.Verdict.Title + ". " + text
 	}
 
@@ -192,13 +197,30 @@ func (o *searchOptions) describe(s wire.Server) string {
 	return term.CutWords(text, 150)
 }
 
-// calmVerdict returns the title of a verdict that is no warning.
-func calmVerdict(v core.Verdict) string {
-	if v.Level.Warns() {
+func (o *searchOptions) hasRoomForVerdicts() bool { return o.IO.Width == 0 || o.IO.Width >= 140 }
+
+// verdictColumn returns the title of a verdict that is no warning.
+func (o *searchOptions) verdictColumn(v core.Verdict) string {
+	if v.Level.Warns() || !o.hasRoomForVerdicts() {
 		return ""
 	}
 
 	return progress.Clean(v.Title)
+}
+
+// printVerdicts prints a line for each verdict that is no warning, with its servers.
+func (o *searchOptions) printVerdicts(res *wire.SearchResult, short func(string) string) {
+	names := map[string][]string{}
+
+	for _, s := range res.Servers {
+		if s.Verdict.Title != "" && !s.Verdict.Level.Warns() {
+			names[s.Verdict.Title] = append(names[s.Verdict.Title], short(s.Name))
+		}
+	}
+
+	for _, title := range slices.Sorted(maps.Keys(names)) {
+		o.IO.Printf("%s\n", o.IO.Dim(o.IO.Wrap(progress.Clean(title+": "+strings.Join(names[title], ", ")), 2)))
+	}
 }
 
 func pluralOrEmpty(n int, noun string) string {

@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/verdicts"
 )
 
-// addVerdicts fills in the verdicts of the locked servers. They do not decide whether a server works.
+// addVerdicts fills in the verdicts of the locked servers.
 func addVerdicts(ctx context.Context, a *app.App, servers []*serverStatus) {
 	byProject := map[store.Project]map[core.Name]*store.Locked{}
 
@@ -34,9 +34,20 @@ func addVerdicts(ctx context.Context, a *app.App, servers []*serverStatus) {
 
 		for _, s := range servers {
 			if s.project == project {
-				s.Verdict = all[s.id]
+				s.setVerdict(all[s.id])
 			}
 		}
+	}
+}
+
+// setVerdict also covers the minutes in which the hub knows of a recall, and this machine does not yet.
+func (s *serverStatus) setVerdict(v core.Verdict) {
+	s.Verdict = v
+
+	if v.Level == core.VerdictHarmful && s.State != failing && s.State != off {
+		s.State = attention
+		s.Problem = "it starts, but is harmful"
+		s.Hint = "mcpm uninstall" + s.project.Flag() + " " + s.Name
 	}
 }
 

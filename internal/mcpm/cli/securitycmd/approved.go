@@ -134,9 +134,26 @@ func (o *approvedOptions) add(ctx context.Context, c *wire.Client, args []string
 	}
 
 	o.IO.Printf("%s\n", progress.Clean("Approved "+strings.TrimSpace(a.Server+" "+a.Range)+" until "+a.Until+"."))
+	o.printVerdict(ctx, c, a)
 	o.warn(*a)
 
 	return nil
+}
+
+// printVerdict shows what is known about the version that was approved, if the hub has it.
+func (o *approvedOptions) printVerdict(ctx context.Context, c *wire.Client, a *wire.ApprovedServer) {
+	report, err := c.Security(ctx, a.Server, a.Version)
+	if err != nil {
+		return
+	}
+
+	text := progress.Clean(report.Name + " " + report.Version + ": " + report.Scored().Headline())
+
+	if report.Verdict.Level.Warns() {
+		o.IO.Warnf("%s", text)
+	} else {
+		o.IO.Notef("%s\n", o.IO.Wrap(text, 2))
+	}
 }
 
 // warn says what the range of an approval does not cover or check.

@@ -36,13 +36,41 @@ func (o *auditOptions) show(out *vulncheck.Result) {
 	if !o.JSON {
 		o.printUnused(out.UnusedExceptions)
 		o.printSummary(out)
+		o.remindOfVerdicts(out)
 	}
 }
 
 func (o *auditOptions) printVerdicts(all []verdicts.Server) {
-	if lines := o.VerdictLines(all); len(lines) > 0 {
-		o.IO.Printf("%s\n\n", strings.Join(lines, "\n"))
+	lines := o.VerdictLines(all)
+	if len(lines) == 0 {
+		return
 	}
+
+	if kept := namesOf(all, func(s verdicts.Server) bool { return s.Kept }); kept != "" && !o.Offline {
+		lines = append(lines, o.IO.Wrap("For "+kept+", that is the last verdict that this machine saw. For the current one: mcpm outdated", 0))
+	}
+
+	o.IO.Printf("%s\n\n", strings.Join(lines, "\n"))
+}
+
+// remindOfVerdicts keeps an audit without vulnerabilities from ending as if all were well.
+func (o *auditOptions) remindOfVerdicts(out *vulncheck.Result) {
+	bad := namesOf(out.Verdicts, func(s verdicts.Server) bool { return s.Verdict.Level.Bad() })
+	if bad != "" && len(out.Findings) == 0 {
+		o.IO.Printf("%s\n", o.IO.Wrap("But other problems are known in "+bad+". They do not change the exit code.", 0))
+	}
+}
+
+func namesOf(all []verdicts.Server, matches func(verdicts.Server) bool) string {
+	var names []string
+
+	for _, s := range all {
+		if matches(s) {
+			names = append(names, progress.Clean(s.Name))
+		}
+	}
+
+	return core.Some(names, 5)
 }
 
 // printUnused prints the exceptions that no longer do anything. They are all from one file.

@@ -78,6 +78,10 @@ func (o *scanOptions) adviseException(r *findings.Report, level core.Risk) error
 		return err
 	}
 
+	if failing[0].Malicious { // A project may be an untrusted clone, so only the user's own file accepts a sign of malice.
+		project = home.Global()
+	}
+
 	file := recalls.ExceptionsFileOf(home, project)
 
 	o.IO.Printf("\nTo accept a finding that you have checked, add an exception to %s:\n", file)

@@ -370,3 +370,18 @@ func TestFacetsFollow(t *testing.T) {
 		}
 	}
 }
+
+func TestRebuildsAtOnce(t *testing.T) {
+	x := open(t, t.TempDir())
+
+	results := conform.Together(4, func(int) error {
+		return x.Rebuild(t.Context(), func(put func(context.Context, []core.Document) error) error {
+			return put(t.Context(), []core.Document{{ID: "a"}})
+		})
+	})
+	if results[""] != 4 {
+		t.Fatalf("the results by kind of error are %v, want 4 successes", results)
+	}
+
+	count(t, x, 1)
+}

@@ -31,6 +31,8 @@ const (
 
 // Index is a core.Index.
 type Index struct {
+	rebuilding sync.Mutex // Two rebuilds would fill the same directory.
+
 	mu           sync.RWMutex // Rebuild and Close hold mu for writing.
 	index        bleve.Index
 	facetColumns *facetColumns
@@ -249,6 +251,9 @@ func (x *Index) batch(ctx context.Context, fill func(*bleve.Batch) error) error 
 
 // Rebuild implements core.Index. It fills a new index, and then replaces the old one.
 func (x *Index) Rebuild(ctx context.Context, fill func(put func(context.Context, []core.Document) error) error) error {
+	x.rebuilding.Lock()
+	defer x.rebuilding.Unlock()
+
 	fresh := &Index{}
 	if x.dir != "" {
 		fresh.dir = x.dir + ".new"

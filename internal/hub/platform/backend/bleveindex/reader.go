@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/blevesearch/bleve/v2"
 	"github.com/blevesearch/bleve/v2/index/scorch"
 	segment "github.com/blevesearch/scorch_segment_api/v2"
 )
@@ -45,6 +46,10 @@ func (x *Index) snapshot() (*scorch.IndexSnapshot, error) {
 	snapshot, ok := opened.(*scorch.IndexSnapshot)
 	if !ok {
 		return nil, fmt.Errorf("the index is a %T", opened)
+	}
+
+	if snapshot == nil { // A rebuild has failed after it closed the index.
+		return nil, bleve.ErrorIndexClosed
 	}
 
 	return snapshot, nil
