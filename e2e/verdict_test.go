@@ -54,7 +54,7 @@ func TestOneVerdict(t *testing.T) {
 	w.expect("a moderator's approval", domain.VerdictPartial, "No problems found in its descriptions.")
 
 	w.describe(poisonedForecast)
-	w.expect("a change that a probe saw", domain.VerdictProblems, "Problems found. The live server differs from what was published.")
+	w.expect("a change that a probe saw", domain.VerdictHarmful, "Harmful. The live server differs from what was published.")
 
 	w.advise(`"severity": "critical", "malicious": true`)
 	w.expect("a recall", domain.VerdictHarmful, "Harmful. This version is recalled.")

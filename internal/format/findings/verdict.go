@@ -17,12 +17,12 @@ const (
 	LiveCheck       = "live"
 )
 
-// causes has the sentences for evidence that is not from a scan.
-var causes = map[string]string{
-	RecallCheck:     "This version is recalled.",
-	ModerationCheck: "A moderator withdrew this version.",
-	AdvisoryCheck:   "This version has an advisory.",
-	LiveCheck:       "The live server differs from what was published.",
+// causes has the sentences for evidence that is not from a scan, the weightiest first.
+var causes = []struct{ check, sentence string }{
+	{RecallCheck, "This version is recalled."},
+	{ModerationCheck, "A moderator withdrew this version."},
+	{AdvisoryCheck, "This version has an advisory."},
+	{LiveCheck, "The live server differs from what was published."},
 }
 
 // several is the number of findings to review that keeps a verdict from being good.
@@ -140,9 +140,13 @@ func (r *Report) title(level core.VerdictLevel) string {
 }
 
 func (r *Report) causes() (sentences []string) {
-	for _, result := range r.Results {
-		if sentence := causes[result.Check]; sentence != "" && slices.ContainsFunc(result.Findings, Finding.Counts) {
-			sentences = append(sentences, sentence)
+	for _, cause := range causes {
+		applies := func(result Result) bool {
+			return result.Check == cause.check && slices.ContainsFunc(result.Findings, Finding.Counts)
+		}
+
+		if slices.ContainsFunc(r.Results, applies) {
+			sentences = append(sentences, cause.sentence)
 		}
 	}
 
