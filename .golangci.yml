@@ -97,7 +97,7 @@ linters:
         - pattern: ^(\w+\.\w*Blob\w*\.Open|registry\.Bundles\.Open)$
           msg: "recall: use registry.Bundles.Download, or call registry.RefuseRecalled before the hub hands out or runs a bundle"
         - pattern: ^(findings\.Score\.Total|core\.Rating\.Points)$
-          msg: "score: show it with Score.String, Report.Brief, or scanView.short, which say when a server is not scanned"
+          msg: "score: show it with Rating.Label or Scored.Headline, which show the verdict with it"
         - pattern: ^(\w+\.\w*Store|core\.\w+)\.(CreateAccount|CreateOrganization|RenameAccount|VacateName|MoveServer|ClaimNamespace|Submit)$
           msg: "new name: check it with CheckAccount, CheckRename, or CheckMove first, and name that check in the exception"
         - pattern: ^view\.(ConsoleTable|PageLinks)$
@@ -156,16 +156,16 @@ linters:
       - { text: "signed-in list:", path: ^internal/hub/web/(account/attention|admin/overview)_templ\.go$ }
 
       # These files use the number of a score, and know its gaps.
-      - { text: "score:", path: ^internal/core/quality\.go$ } # Says "Not scanned" without a known rating.
+      - { text: "score:", path: ^internal/core/quality\.go$ } # Gives the verdict without a known rating.
       - { text: "score:", path: ^internal/core/summary\.go$ } # Sorts unknown ratings last.
       - { text: "score:", path: ^internal/format/analysis/document\.go$ } # Only a known rating passes a filter.
       - { text: "score:", path: ^internal/format/wire/server\.go$ } # Omits an unknown score, and says whether it is complete.
-      - { text: "score:", path: ^internal/hub/platform/backend/sqlstore/ratings\.go$ } # Stores the result of Score.Rating.
-      - { text: "score:", path: ^internal/mcpm/cli/installcmd/question\.go$ } # Says in its own words when a server is not scanned.
+      - { text: "score:", path: ^internal/hub/platform/backend/sqlstore/ratings\.go$ } # Stores the result of Scored.Rating.
+      - { text: "score:", path: ^internal/mcpm/outdated/verdicts\.go$ } # Compares two known scores, after the verdict.
       - { text: "score:", path: ^internal/hub/search/quality\.go$ } # Only changes the rank.
       - { text: "score:", path: ^internal/hub/web/account/attention_sources\.go$ } # Only chooses which reports to read first.
-      - { text: "score:", path: ^internal/hub/web/scans\.go$ } # Words the score for all pages and badges.
-      - { text: "score:", path: ^internal/hub/web/ui/server_templ\.go$ } # Says in lists that a score is missing or incomplete.
+      - { text: "score:", path: ^internal/core/ports_trust\.go$ } # Words the score for lists and badges.
+      - { text: "score:", path: ^internal/hub/web/ui/server_templ\.go$ } # Shows a known score after the verdict.
 
       # These files remove directories in which no server can have saved files, or they call Rescue first.
       - { text: "saved files:", path: ^internal/engine/launcher/compiled\.go$ } # Compiled code.

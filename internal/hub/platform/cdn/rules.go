@@ -45,7 +45,7 @@ var routes = compile([]routeGroup{
 		/status /status.atom /status/incidents /status/sla /status/sla/* /orgs/*/status /orgs/*/status.atom /orgs/*/status/incidents
 		/orgs/*/status/sla /orgs/*/status/sla/* /v0.1/health /v0.1/ping /v0.1/version /v0/health /v0/ping /v0/version`},
 	{catalog, `
-		/api/v1/servers /api/v1/search /api/v1/suggest /api/v1/capabilities /v0.1/servers /v0/servers
+		/api/v1/servers /api/v1/search /api/v1/suggest /api/v1/capabilities /api/v1/security/verdicts /v0.1/servers /v0/servers
 		/api/v1/servers/{ref}/advisories /api/v1/servers/{ref}/changes /api/v1/servers/{ref}/installs /api/v1/servers/{ref}/metrics
 		/api/v1/servers/{ref}/quality /api/v1/servers/{ref}/related /api/v1/servers/{ref}/security /api/v1/servers/{ref}/security/sarif
 		/api/v1/servers/{ref}/versions/*/files /api/v1/servers/{ref}/versions/*/file /api/v1/servers/{ref}/compare
