@@ -77,7 +77,7 @@ func TestStarterServersHelpToChoose(t *testing.T) {
 	w.settle()
 
 	w.shows("/servers/com.microsoft/playwright-mcp", "by microsoft.com", "Open localhost:3000", "From npm:@playwright/mcp@", "Token cost About",
-		"Security score", "Not verified", "!Metadata 9", "!Released Unknown")
+		"Dependencies not checked.", "Not verified", "!Metadata 9", "!Released Unknown")
 	w.shows("/servers/com.microsoft/playwright-mcp/dependencies", "playwright-core", "in the last scan")
 	w.shows("/servers/com.microsoft/playwright-mcp/documentation?host=cursor", "mcpm install --host cursor com.microsoft/playwright-mcp", "Then ask")
 	w.shows("/servers/com.microsoft/playwright-mcp/reference", "browser_navigate(url: string)", "tools/call")
