@@ -125,7 +125,9 @@ var varying = regexp.MustCompile(strings.Join([]string{
 func sameOutput(a, b string) bool {
 	stable := func(text string) string {
 		text = strings.Join(strings.Fields(text), " ")
-		return varying.ReplaceAllString(text, "*")
+		text = varying.ReplaceAllString(text, "*")
+
+		return strings.ReplaceAll(text, " in *. Undo", ". Undo") // A very quick change does not say how long it took.
 	}
 
 	return stable(a) == stable(b)

@@ -73,14 +73,25 @@ func (pm *Manager) DownloadToRead(ctx context.Context, server Package, want fetc
 
 // downloadEngine returns an engine that needs no installed Python. An interpreter is only used to choose the wheel for this system.
 func (pm *Manager) downloadEngine(ctx context.Context, registry string) (*pypi.Engine, error) {
-	python, err := pm.python(ctx, "")
-	if err != nil || !pythonFits(sdkPython, python.version()) {
-		python = Python{Python: usualPython()}
-	}
-
-	e, _, err := pm.engineWith(registry, python)
+	e, _, err := pm.engineWith(registry, pm.pythonForWheels(ctx))
 
 	return e, err
+}
+
+// pythonForWheels returns the installed Python if servers can use it, and otherwise the usual one for this system.
+func (pm *Manager) pythonForWheels(ctx context.Context) Python {
+	usual := Python{Python: usualPython()}
+
+	python, err := pm.python(ctx, "")
+	if err != nil {
+		return usual
+	}
+
+	if !pythonFits(sdkPython, python.version()) {
+		return usual
+	}
+
+	return python
 }
 
 // usualPython describes a typical recent interpreter for this platform. It stands in when no suitable Python is installed.

@@ -18,7 +18,7 @@ var (
 
 // Advice says how the checks that did not run can run. Users of a server can do nothing about it.
 type Advice struct {
-	ForOperator  []string // ForOperator is for whoever runs the scan.
+	ForOperator  []string // ForOperator is for the person who runs the scan.
 	ForPublisher []string
 }
 

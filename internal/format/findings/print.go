@@ -20,7 +20,7 @@ type Style struct {
 // Headings has the names of the lists.
 var Headings = map[List]string{Proven: "Proven", ToReview: "To review", CanDo: "What it can do"}
 
-// Print writes a report for whoever ran the scan. Its texts are safe to show, see NewResult.
+// Print writes a report for the person who ran the scan. Its texts are safe to show, see NewResult.
 func (s Scored) Print(w io.Writer, style Style) error {
 	p := printer{Style: style}
 	if p.Paint == nil {

@@ -105,7 +105,7 @@ func (r *Report) inDependency(f Finding) bool {
 	return !slices.ContainsFunc(r.Packages, func(p Package) bool { return p.Own && strings.HasSuffix(f.Package, ":"+p.Name+"@"+p.Version) })
 }
 
-// open counts the findings on a list that nobody has accepted.
+// open counts the findings on a list that have no exception in force.
 func (r *Report) open(list List) int {
 	return len(slices.DeleteFunc(r.On(list), func(f Finding) bool { return !f.Counts() }))
 }

@@ -139,6 +139,7 @@ func (h *Hub) openScans(context.Context) error {
 	h.packages = packageFiles(h.Config)
 	h.Scans.AddJobs(h.Jobs)
 	h.Advisories.Announced = h.Scans.Moderation.Announced
+	h.Advisories.Rate = h.Scans.Rate
 	h.Scans.Alerts.AddJobs(h.Jobs)
 	h.Registry.SetInbox(h.Scans.Alerts.Keep)
 	h.Auth.Accounts.AddExport("notifications", h.Scans.Alerts.Export)

@@ -111,7 +111,7 @@ func union(a, b []string) []string {
 	return all
 }
 
-// markNeedless leaves a flaw to the reader if another input of the same tool gives that power without any check. Whoever may call
+// markNeedless leaves a flaw to the reader if another input of the same tool gives that power without any check. A client that may call
 // the tool gains nothing from the flaw.
 func markNeedless(results ...*findings.Result) {
 	var powers []findings.Finding

@@ -43,6 +43,9 @@ type Config struct {
 	// Announced reports whether the maintainers got a notice from moderation about the change of a version at a time. It may be nil.
 	Announced func(ctx context.Context, v *core.Version, at time.Time) (bool, error)
 
+	// Rate updates the stored verdict of a server. It may be nil.
+	Rate func(ctx context.Context, serverID string) error
+
 	HTTP        *http.Client // HTTP is for the addresses below, which the operator chose.
 	OSVURL      string       // OSVURL serves ECOSYSTEM/all.zip. Without it, nothing is downloaded.
 	DefaultOSV  bool         // The operator did not choose OSVURL, so a failed download is not a fault of the hub.

@@ -183,6 +183,10 @@ func (s *Service) save(ctx context.Context, actor core.Actor, row *core.Row[Advi
 
 	s.Registry.Changed()
 
+	if s.Rate != nil && a.State != Draft { // An audit right after the change must not get the earlier verdict.
+		_ = s.Rate(core.SeeingAll(ctx), a.ServerID) // The follower of the event repeats what fails.
+	}
+
 	return a, nil
 }
 

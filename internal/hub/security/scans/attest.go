@@ -54,5 +54,5 @@ func (s *Service) attestJob(ctx context.Context, job *core.Job) error {
 		return err
 	}
 
-	return s.updateScore(ctx, v.ServerID)
+	return s.Rate(ctx, v.ServerID)
 }

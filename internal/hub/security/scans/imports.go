@@ -69,7 +69,7 @@ func (s *Service) Import(ctx context.Context, actor core.Actor, ref, version str
 
 	s.Registry.Changed()
 
-	return v, s.updateScore(core.SeeingAll(ctx), v.ServerID)
+	return v, s.Rate(core.SeeingAll(ctx), v.ServerID)
 }
 
 // addImported adds the results of other scanners to a report, and marks the findings that their statements clear.

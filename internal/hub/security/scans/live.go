@@ -96,7 +96,7 @@ func (s *Service) Probed(ctx context.Context, v *core.Version, entry string, lis
 		return err
 	}
 
-	return s.updateScore(ctx, v.ServerID)
+	return s.Rate(ctx, v.ServerID)
 }
 
 // actOnChanges updates the score and the case, and starts at most one scan an hour. The next probe repeats what fails.
@@ -115,7 +115,7 @@ func (s *Service) actOnChanges(ctx context.Context, v *core.Version) error {
 
 	defer s.Registry.Changed()
 
-	if err := s.updateScore(ctx, v.ServerID); err != nil {
+	if err := s.Rate(ctx, v.ServerID); err != nil {
 		return err
 	}
 

@@ -153,7 +153,7 @@ func (s *Service) actOnReport(ctx context.Context, v *core.Version, r *storedRep
 		return judged.retry, s.actInReview(ctx, v, judged)
 	}
 
-	if err := s.updateScore(ctx, v.ServerID); err != nil {
+	if err := s.Rate(ctx, v.ServerID); err != nil {
 		return false, err
 	}
 

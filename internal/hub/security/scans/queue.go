@@ -152,7 +152,7 @@ func (s *Service) rescan(ctx context.Context, id string, reuse bool) error {
 		s.Log.WarnContext(ctx, "could not check where a version comes from", "server", v.Name, "version", v.Version, "error", err)
 	}
 
-	return s.updateScore(ctx, v.ServerID)
+	return s.Rate(ctx, v.ServerID)
 }
 
 func (s *Service) reportFor(ctx context.Context, v *core.Version, reuse bool) (*storedReport, error) {
@@ -232,7 +232,7 @@ func (s *Service) afterChange(ctx context.Context, ev core.Event) error {
 	}
 
 	if ev.Action == actionCarried {
-		return s.updateScore(ctx, ev.Subject)
+		return s.Rate(ctx, ev.Subject)
 	}
 
 	if !strings.HasPrefix(ev.Action, "version.") || json.Unmarshal(ev.After, &after) != nil {
@@ -253,7 +253,7 @@ func (s *Service) afterChange(ctx context.Context, ev core.Event) error {
 
 	v, err := s.Store.VersionByID(ctx, after.VersionID)
 	if err == nil && v.State.Visible() {
-		err = s.updateScore(ctx, v.ServerID)
+		err = s.Rate(ctx, v.ServerID)
 	}
 
 	if core.KindOf(err) == core.NotFound {

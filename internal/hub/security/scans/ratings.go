@@ -27,8 +27,8 @@ func (s *Service) Rating(ctx context.Context, v *core.Version) (core.Rating, err
 	return st.Rating(), nil
 }
 
-// updateScore stores the rating of a server's latest version on the server, for lists and search.
-func (s *Service) updateScore(ctx context.Context, serverID string) error {
+// Rate stores the rating of a server's latest version on the server, for lists and search.
+func (s *Service) Rate(ctx context.Context, serverID string) error {
 	srv, err := s.Store.Server(ctx, serverID)
 	if err != nil {
 		return err
@@ -66,13 +66,13 @@ func (s *Service) updateScore(ctx context.Context, serverID string) error {
 	return storeRating(ctx, s.Store, srv, rating)
 }
 
-// rateIfRated is like updateScore after a change that cannot give a verdict to a server without one.
+// rateIfRated is like Rate after a change that cannot give a verdict to a server without one.
 func (s *Service) rateIfRated(ctx context.Context, srv *core.Server) error {
 	if srv.Security.Verdict.Level == "" {
 		return nil
 	}
 
-	return s.updateScore(ctx, srv.ID)
+	return s.Rate(ctx, srv.ID)
 }
 
 func storeRating(ctx context.Context, store Store, srv *core.Server, rating core.Rating) error {
@@ -89,7 +89,7 @@ func (s *Service) afterDecision(ctx context.Context, ev core.Event) error {
 		return nil
 	}
 
-	err := s.updateScore(ctx, ev.Subject)
+	err := s.Rate(ctx, ev.Subject)
 	if core.KindOf(err) == core.NotFound {
 		return nil
 	}

@@ -29,7 +29,7 @@ func (s *Service) CorrectScores(ctx context.Context) error {
 	removed := 0
 
 	err = s.eachServer(ctx, func(ctx context.Context, srv *core.Server) error {
-		if err := s.updateScore(ctx, srv.ID); err != nil {
+		if err := s.Rate(ctx, srv.ID); err != nil {
 			return err
 		}
 
@@ -98,7 +98,7 @@ func (s *Service) applyNewAdvisories(ctx context.Context, srv *core.Server) erro
 	}
 
 	if known.Revision == 0 { // The quick checks compare the packages that its manifest names.
-		return s.updateScore(ctx, srv.ID)
+		return s.Rate(ctx, srv.ID)
 	}
 
 	if known.Value.Count == 0 {
@@ -117,14 +117,14 @@ func (s *Service) applyNewAdvisories(ctx context.Context, srv *core.Server) erro
 	// Reports of earlier releases have no tree.
 	if now != nil && slices.Equal(before, advisoriesIn(&was.Report)) {
 		if covered != was.ComparedPackages() {
-			return s.updateScore(ctx, srv.ID)
+			return s.Rate(ctx, srv.ID)
 		}
 
 		// The findings are unchanged, but the score may stem from an advisory that was added and withdrawn between two scans.
 		return s.rateIfDifferent(ctx, srv)
 	}
 
-	if err := s.updateScore(ctx, srv.ID); err != nil {
+	if err := s.Rate(ctx, srv.ID); err != nil {
 		return err
 	}
 
@@ -152,7 +152,7 @@ func (s *Service) rateIfDifferent(ctx context.Context, srv *core.Server) error {
 		return nil
 	}
 
-	return s.updateScore(ctx, srv.ID)
+	return s.Rate(ctx, srv.ID)
 }
 
 // refresh compares the packages of a report with the current advisories, so that its score does not wait for the next scan. It
