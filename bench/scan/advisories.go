@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -50,76 +49,6 @@ func readAdvisories(path string) ([]advisory, error) {
 	return all, nil
 }
 
-// kinds pairs the words for a flaw with the rules that report it. If none of a group's words occur, all its rules fit.
-var kinds = []struct {
-	group       string
-	words, rule *regexp.Regexp
-}{
-	{"injection", regexp.MustCompile(`(?i)command|shell|argument|option|flag`), regexp.MustCompile(`(?:command|option)-injection`)},
-	{"injection", regexp.MustCompile(`(?i)sql|query|cypher|kql`), regexp.MustCompile(`sql-injection`)},
-	{"injection", regexp.MustCompile(`(?i)code|eval|template|script|deserial|pickle`), regexp.MustCompile(`code-injection|deserialization`)},
-	{"path", regexp.MustCompile(``), regexp.MustCompile(`path-traversal`)},
-	{"path", regexp.MustCompile(`(?i)link`), regexp.MustCompile(`link-escape`)},
-	{"path", regexp.MustCompile(`REST|URL|API`), regexp.MustCompile(`url-traversal`)},
-	{"ssrf", regexp.MustCompile(`(?i)redirect`), regexp.MustCompile(`unchecked-redirect`)},
-	{"ssrf", regexp.MustCompile(``), regexp.MustCompile(`ssrf`)},
-	{"port", regexp.MustCompile(`(?i)authenticat`), regexp.MustCompile(`unauthenticated`)},
-	{"port", regexp.MustCompile(`(?i)0\.0\.0\.0|interfaces`), regexp.MustCompile(`all-interfaces`)},
-	{"port", regexp.MustCompile(`(?i)rebinding|origin|cors|csrf`), regexp.MustCompile(`any-origin`)},
-	{"other", regexp.MustCompile(`(?i)secret|token|credential|key`), regexp.MustCompile(`secret`)},
-}
-
-func (a advisory) fits(f findings.Finding) bool {
-	var named, byWords, byGroup bool
-
-	for _, k := range kinds {
-		if k.group == a.group {
-			named = named || k.words.MatchString(a.kind)
-			byWords = byWords || (k.words.MatchString(a.kind) && k.rule.MatchString(f.Rule))
-			byGroup = byGroup || k.rule.MatchString(f.Rule)
-		}
-	}
-
-	return byWords || (byGroup && !named && a.group != "other")
-}
-
-var fileName = regexp.MustCompile(`[\w./@-]+\.(?:py|[cm]?[jt]s|go)\b`)
-
-func (a advisory) isAtTool(f findings.Finding) bool {
-	name := regexp.QuoteMeta(strings.TrimPrefix(f.Tool, "route "))
-
-	return name != "" && regexp.MustCompile(`(?:^|[\s,;])`+name+`(?:$|[\s,;])`).MatchString(a.tool)
-}
-
-func (a advisory) isAtToolOrFile(f findings.Finding) bool {
-	inFile := func(name string) bool { return strings.HasSuffix("/"+f.File, "/"+name) }
-
-	return a.isAtTool(f) || slices.ContainsFunc(fileName.FindAllString(a.place, -1), inFile)
-}
-
-// match describes the finding that stands for the advisory. Without one, it says what comes closest.
-func (a advisory) match(r *findings.Report, isAt func(findings.Finding) bool) (about string, found bool) {
-	about = "nothing"
-
-	for _, f := range r.Findings() {
-		switch {
-		case f.Capability && f.Tool != "" && a.isAtTool(f):
-			about = "only a capability"
-		case f.Capability || f.Advisory != "" || !a.fits(f):
-		case isAt(f):
-			return fmt.Sprintf("%s, %s, %s", f.List, f.Severity, f.Rule), true
-		default:
-			about = fmt.Sprintf("only elsewhere: %s in %s", f.Rule, filepath.Base(f.File))
-		}
-	}
-
-	if slices.ContainsFunc(r.Results, func(res findings.Result) bool { return res.Check == "flow" && res.Status != findings.Completed }) {
-		about += "; flow did not complete"
-	}
-
-	return about, false
-}
-
 // report scans a version, unless the directory has its report.
 func (o options) report(ctx context.Context, a advisory, version string) (*findings.Report, error) {
 	spec := a.ecosystem + ":" + a.name + "@" + version
@@ -134,7 +63,7 @@ func (o options) report(ctx context.Context, a advisory, version string) (*findi
 	var problems bytes.Buffer
 
 	scan := exec.CommandContext(ctx, o.mcpm, "scan", "--json", "--yes", spec)
-	scan.Env = append(os.Environ(), "MCPM_OSV=none")
+	scan.Env = append(os.Environ(), "MCPM_OSV=none", "MCPM_HOME="+o.home)
 	scan.Stderr = &problems
 
 	out, _ := scan.Output() // Findings make it fail, so only the report shows whether it worked.
@@ -214,6 +143,15 @@ func (o options) measureAdvisories(ctx context.Context) error {
 		return err
 	}
 
+	// The packages of all versions take gigabytes, which must not stay in the user's home.
+	if o.home == "" {
+		o.home, err = os.MkdirTemp("", "advisories-*")
+		if err != nil {
+			return err
+		}
+		defer os.RemoveAll(o.home)
+	}
+
 	const together = "these four"
 
 	groups := []string{"injection", "path", "ssrf", "port", together, "other"}
@@ -231,6 +169,10 @@ func (o options) measureAdvisories(ctx context.Context) error {
 		}
 
 		result := o.judge(ctx, a)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+
 		totals[a.group].add(result)
 
 		if a.group != "other" {

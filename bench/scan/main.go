@@ -14,9 +14,11 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -32,6 +34,7 @@ import (
 type options struct {
 	sets, checks, mirror, cache string
 	advisories, reports, mcpm   string
+	home                        string
 	every                       int
 	cisco, verbose              bool
 }
@@ -39,7 +42,7 @@ type options struct {
 func main() {
 	sandbox.Init() // Source distributions are built in a sandbox.
 
-	var o options
+	o := options{home: os.Getenv("MCPM_HOME")}
 
 	flag.StringVar(&o.sets, "sets", "corpus,heldout,starter", "`names` of the sets of servers")
 	flag.StringVar(&o.checks, "checks",
@@ -54,7 +57,13 @@ func main() {
 	flag.StringVar(&o.mcpm, "mcpm", "bin/mcpm", "the `program` that scans them")
 	flag.Parse()
 
-	if err := o.run(context.Background()); err != nil {
+	// An interrupted run still removes its temporary directories.
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := o.run(ctx)
+
+	stop()
+
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "scan:", err)
 		os.Exit(1)
 	}
