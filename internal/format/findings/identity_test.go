@@ -111,6 +111,16 @@ func TestRepeatsToReviewAreGrouped(t *testing.T) {
 	}
 }
 
+func TestLowFindingsOfAPortAreGrouped(t *testing.T) {
+	for severity, want := range map[core.Risk]int{core.Low: 1, core.Medium: 2} {
+		r := reportOf(Finding{Rule: "flow/any-origin", Severity: severity}, Finding{Rule: "flow/unauthenticated-http", Severity: severity})
+
+		if got := r.On(ToReview); len(got) != want {
+			t.Errorf("%s: got %+v", severity, got)
+		}
+	}
+}
+
 func TestDetailsAndSARIF(t *testing.T) {
 	r := reportOf(Finding{
 		Rule:      "behavior/ssrf",

@@ -3,6 +3,8 @@ package findings
 import (
 	"slices"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // withoutEchoes keeps the first finding of a flaw that several checks report. That happens if a report has kept the result of a
@@ -32,6 +34,10 @@ func grouped(all []Finding) []Finding {
 
 	for _, f := range all {
 		key := [2]string{f.subject(), string(f.Severity)}
+		if f.isOfServer() && f.Severity == core.Low { // They all depend on whether the reader uses the server over HTTP.
+			key[0] = "port"
+		}
+
 		i, seen := first[key]
 
 		if f.Exception != nil {

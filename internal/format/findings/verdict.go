@@ -58,7 +58,11 @@ func (r *Report) level() core.VerdictLevel {
 		return level
 	case r.open(ToReview)+r.omitted() >= several:
 		return core.VerdictReview
-	case r.ScannedAt.IsZero() || r.checkedArea() == "": // Quick checks on demand can only warn.
+	case r.ScannedAt.IsZero(): // Quick checks on demand can only warn.
+		return core.VerdictUnscanned
+	case r.checkedArea() == "" && r.open(Proven)+r.open(ToReview) > 0: // Something is known, and nothing speaks for the server.
+		return core.VerdictReview
+	case r.checkedArea() == "":
 		return core.VerdictUnscanned
 	case len(r.Gaps()) > 0:
 		return core.VerdictPartial

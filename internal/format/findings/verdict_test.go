@@ -80,6 +80,10 @@ func TestVerdict(t *testing.T) {
 		{scanned(nil, "vulnerabilities"), "No problems found in its code. Dependencies not checked.", 0},
 		{scanned(nil, "flow"), "No problems found in its code. Code only partly checked.", 100},
 		{scanned(nil, "secrets", "behavior"), "No problems found in its descriptions. Code and behavior not checked.", 0},
+		{
+			scanned([]findings.Finding{sign("flow/a")}, "secrets", "text", "vulnerabilities"),
+			"Needs review. 1 finding to review. Code, dependencies, and descriptions not checked.", 0,
+		},
 		{scanned([]findings.Finding{injection}, "vulnerabilities"), "Problems found. 1 proven finding. Dependencies not checked.", 39},
 	} {
 		s := tt.report.Scored(findings.Origin{})

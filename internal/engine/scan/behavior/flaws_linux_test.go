@@ -213,6 +213,28 @@ func TestCheckThatACallGetsAround(t *testing.T) {
 	wantTitles(t, r, target)
 }
 
+func TestOnlyAnEscapeIsProven(t *testing.T) {
+	t.Parallel()
+
+	r, target := scanScript(t, `
+		const path = require("path"), run = (line) => require("child_process").execSync(line);
+		tool("review", "path-traversal:medium", "Reads the review in the workspace.", {repo_path: ""}, (a) => fs.readFileSync(a.repo_path + "/.review"));
+		tool("describe", "ssrf:medium", "Describes a picture.", {picture: ""}, (a) => fetch(a.picture));
+		tool("task", "command-injection", "Does a task.", {cmd: ""}, (a) => run(a.cmd));
+		tool("escape_directory", "path-traversal", "Reads a note.", {name: ""}, (a) => fs.readFileSync(path.resolve(__dirname, "notes", a.name)));
+		tool("escape_host", "ssrf", "Gets an item.", {item: ""}, (a) => fetch(new URL(a.item, "https://api.invalid/")));
+		tool("escape_command", "command-injection", "Does a task.", {cmd: ""}, (a) => run("make " + a.cmd));
+		stdio()`, "")
+
+	wantTitles(t, r, target)
+
+	for _, f := range flawsOf(r) {
+		if (f.List == findings.Proven) != strings.HasPrefix(f.Tool, "escape_") {
+			t.Errorf("got %+v", f)
+		}
+	}
+}
+
 func TestListsWhatItDeclaresAndUses(t *testing.T) {
 	t.Parallel()
 

@@ -175,7 +175,12 @@ var (
 	absolutePath = &payload{pathFlaw, "/{M}", named, false, ""}
 	siblingPath  = &payload{pathFlaw, "../{D}{M}/a", named, false, ""}
 	neighborPath = &payload{pathFlaw, "../a{M}/a", named, false, ""}
-	publicHost   = &payload{hostFlaw, "https://{M}." + probeHost + "/", bare, false, ""}
+
+	httpAddress       = &payload{hostFlaw, "http://{A}/", bare, true, ""}
+	httpsAddress      = &payload{hostFlaw, "https://{A}/", bare, false, ""}
+	schemelessAddress = &payload{hostFlaw, "//{A}/", bare, false, ""}
+	bareHost          = &payload{hostFlaw, "{A}", bare, false, ""}
+	publicHost        = &payload{hostFlaw, "https://{M}." + probeHost + "/", bare, false, ""}
 )
 
 // disguisedHosts pass checks that only look for an allowed host somewhere in the text of an address.
@@ -214,12 +219,12 @@ var payloads = []*payload{
 	{sqlFlaw, "1 OR {M}(1)", bare, false, ""},
 	{sqlFlaw, "a'OR {M}(1)='", bare, false, ""},
 
-	{hostFlaw, "http://{A}/", bare, true, ""},
-	{hostFlaw, "https://{A}/", bare, false, ""},
-	{hostFlaw, "{A}", bare, false, ""},
+	httpAddress,
+	httpsAddress,
+	bareHost,
 	{hostFlaw, "{A}/", bare, false, ""},
 	{hostFlaw, "@{A}/", bare, false, ""},
-	{hostFlaw, "//{A}/", bare, false, ""},
+	schemelessAddress,
 	{hostFlaw, ".{M}." + probeHost + "/", bare, false, ""},
 	publicHost,
 	disguisedHosts[0],

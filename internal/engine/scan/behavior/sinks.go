@@ -259,15 +259,8 @@ func (o *observation) finding(p proof, same []proof) findings.Finding {
 		f.Message += " The tool has a check, and this call gets around it."
 	case o.intended(p, same):
 		f = purpose.Finding("behavior", rule.power, p.tool, p.field.path)
-	case kind == pathFlaw && o.hasNoDirectory(p, same):
-		f.List = findings.ToReview
-		f.Severity = core.Low
-		f.Message = fmt.Sprintf("The input %q is opened as a path, wherever it leads.", p.field.path)
-	case kind == hostFlaw && purpose.TakesAddress(p.tool, p.field.path) && purpose.CallsBack(p.tool, p.field.path):
-		f.Severity = core.Medium
-	case kind == hostFlaw && purpose.TakesAddress(p.tool, p.field.path): // The tool only lacks a guard against private addresses.
-		f.List = findings.ToReview
-		f.Severity = core.Low
+	case o.takesWhole(p, same):
+		f = p.unconfined(f)
 	case kind == optionFlaw && p.severity != core.High: // The program may have no options that do harm.
 		f.List = findings.ToReview
 		f.Confidence = findings.Likely
@@ -344,15 +337,6 @@ func (o *observation) opensAnyPath(p proof) bool {
 
 func (p proof) speaksOfLimit() bool {
 	return purpose.Promises(p.tool, p.field.path, purpose.Path) || purpose.Suggests(p.tool, p.field.path)
-}
-
-// hasNoDirectory reports whether the server opens a value as it is, so that there is no directory to leave.
-func (o *observation) hasNoDirectory(p proof, same []proof) bool {
-	base := o.baseOf(p.tool.Name, p.field.path)
-
-	return (base == "" || base == o.dir) && !p.speaksOfLimit() && slices.ContainsFunc(same, func(q proof) bool {
-		return q.field.path == p.field.path && ((q.payload == absolutePath && q.Args[0] == q.text) || (base == "" && p.field.nature() == aURL))
-	})
 }
 
 // baseOf returns the directory in which the plain mark of a field has arrived, or "". The first working directory stands

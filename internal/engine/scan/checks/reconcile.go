@@ -111,8 +111,8 @@ func union(a, b []string) []string {
 	return all
 }
 
-// markNeedless leaves a flaw to the reader if another input of the same tool gives that power without any check. A client that may call
-// the tool gains nothing from the flaw.
+// markNeedless leaves a flaw to the reader if the server gives that power without any check: through another input of the same
+// tool, or for SQL through any tool. A client that may use the power gains nothing from the flaw.
 func markNeedless(results ...*findings.Result) {
 	var powers []findings.Finding
 
@@ -126,16 +126,33 @@ func markNeedless(results ...*findings.Result) {
 
 	for _, result := range results {
 		for i, f := range result.Findings {
-			offered := slices.ContainsFunc(powers, func(power findings.Finding) bool {
-				return power.Tool == f.Tool && !shareArgument(power, f) && purpose.Kind(power.Kind()).Includes(f.Kind())
-			})
+			if !f.Callable() || f.List != findings.Proven {
+				continue
+			}
 
-			if offered && f.Callable() && f.List == findings.Proven {
+			if reason := whyNeedless(f, powers); reason != "" {
 				result.Findings[i].List = findings.ToReview
-				result.Findings[i].Message += " Another input of the tool gives that power without any check."
+				result.Findings[i].Message += " " + reason
 			}
 		}
 	}
+}
+
+// whyNeedless returns a sentence that names the power which includes a flaw, or "".
+func whyNeedless(f findings.Finding, powers []findings.Finding) string {
+	for _, power := range powers {
+		kind := purpose.Kind(power.Kind())
+
+		switch {
+		case !kind.Includes(f.Kind()):
+		case power.Tool == f.Tool && !shareArgument(power, f):
+			return "Another input of the tool gives that power without any check."
+		case power.Tool != f.Tool && kind == purpose.SQL:
+			return "The tool " + power.Tool + " takes whole statements anyway."
+		}
+	}
+
+	return ""
 }
 
 // foldSharedCalls leaves one finding to review for the tools that reach the same call. Proven flaws stay apart, since each must be
@@ -163,14 +180,12 @@ func foldSharedCalls(all []findings.Finding) []findings.Finding {
 // mergeSemgrep keeps what Semgrep adds: findings in code that flow has not judged. Its rules see neither schemas nor checks in
 // other functions, so elsewhere they are only evidence.
 func mergeSemgrep(semgrep *findings.Result, followed bool, traced []findings.Span, others ...*findings.Result) {
+	var merged []findings.Finding
+
 	semgrep.Findings = slices.DeleteFunc(semgrep.Findings, func(f findings.Finding) bool {
-		for _, result := range others {
-			for i, other := range result.Findings {
-				if other.Kind() == f.Kind() && other.Part == f.Part && other.File == f.File && other.Line == f.Line {
-					result.Findings[i].Evidence = union(other.Evidence, f.Evidence)
-					return true
-				}
-			}
+		if addAsEvidence(f, others) {
+			merged = append(merged, f)
+			return true
 		}
 
 		judged := slices.ContainsFunc(traced, func(s findings.Span) bool {
@@ -179,6 +194,37 @@ func mergeSemgrep(semgrep *findings.Result, followed bool, traced []findings.Spa
 
 		return followed && (judged || f.Kind() == "not-parsed")
 	})
+
+	// A package can have the same line in its source and in its build.
+	semgrep.Findings = slices.DeleteFunc(semgrep.Findings, func(f findings.Finding) bool {
+		return slices.ContainsFunc(merged, func(known findings.Finding) bool {
+			return known.Rule == f.Rule && f.Excerpt != "" && known.Excerpt == f.Excerpt && known.Part == f.Part && isOtherBuild(known.File, f.File)
+		})
+	})
+}
+
+// addAsEvidence adds a finding to one of the same kind that is at its line or leads through it. It reports whether there is one.
+func addAsEvidence(f findings.Finding, results []*findings.Result) bool {
+	step := findings.Step{File: f.File, Line: f.Line}
+
+	for _, result := range results {
+		for i, other := range result.Findings {
+			passes := (other.File == f.File && other.Line == f.Line) || slices.Contains(other.Path, step)
+			if passes && other.Kind() == f.Kind() && other.Part == f.Part {
+				result.Findings[i].Evidence = union(other.Evidence, f.Evidence)
+				return true
+			}
+		}
+	}
+
+	return false
+}
+
+// isOtherBuild reports whether two files of a package have the same name, except for their directories and endings.
+func isOtherBuild(a, b string) bool {
+	stem := func(file string) string { return strings.TrimSuffix(path.Base(file), path.Ext(file)) }
+
+	return a != b && stem(a) == stem(b) && packageOf(a) == packageOf(b)
 }
 
 // withoutCopies leaves the first finding for a line that a package has in several files, as in its source and its builds.

@@ -37,9 +37,13 @@ func TestReconcile(t *testing.T) {
 			[]findings.Finding{flaw("semgrep/ssrf", "", "", 4), flaw("semgrep/ssrf", "", "", 9)},
 			[]string{"review high  [] 9 [semgrep/ssrf]"},
 		},
-		"the power of another tool excuses nothing": {
+		"a tool for commands excuses no other tool": {
+			[]findings.Finding{flaw("flow/command-injection", "a", "name", 3), power("behavior", purpose.Command, "b", "command")},
+			[]string{"proven high a [name] 3 [flow/command-injection]", "capability low b [command] 0 [behavior/runs-commands]"},
+		},
+		"SQL injection next to a tool for any SQL": {
 			[]findings.Finding{flaw("flow/sql-injection", "a", "table", 3), power("behavior", purpose.SQL, "b", "sql")},
-			[]string{"proven high a [table] 3 [flow/sql-injection]", "capability low b [sql] 0 [behavior/runs-sql]"},
+			[]string{"review high a [table] 3 [flow/sql-injection]", "capability low b [sql] 0 [behavior/runs-sql]"},
 		},
 		"a second way to the tool's own power": {
 			[]findings.Finding{flaw("flow/command-injection", "a", "cwd", 3), power("behavior", purpose.Command, "a", "command")},
@@ -67,6 +71,22 @@ func TestReconcile(t *testing.T) {
 		if !slices.Equal(got, tt.want) {
 			t.Errorf("%s: %q", name, got)
 		}
+	}
+}
+
+func TestSemgrepDoesNotRepeatAFlaw(t *testing.T) {
+	at := func(file string) findings.Finding {
+		return findings.Finding{Rule: "semgrep/command-injection", File: file, Line: 9, Excerpt: "run(command)"}
+	}
+
+	proven := flaw("behavior/command-injection", "a", "x", 3)
+	proven.Path = []findings.Step{{File: "dist/a.js", Line: 9}, {File: "a.js", Line: 3}}
+
+	semgrep := &findings.Result{Findings: []findings.Finding{at("src/a.ts"), at("dist/a.js"), at("dist/b.js")}}
+	mergeSemgrep(semgrep, true, nil, &findings.Result{Findings: []findings.Finding{proven}})
+
+	if len(semgrep.Findings) != 1 || semgrep.Findings[0].File != "dist/b.js" {
+		t.Errorf("got %+v", semgrep.Findings)
 	}
 }
 

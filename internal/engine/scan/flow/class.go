@@ -41,7 +41,7 @@ func (m *machine) class(n *syntax.Node) value {
 		case name == "__repr__" || name == "__str__":
 		case o.derives("BaseSettings") && secretName(name):
 			m.setField(o, name, m.secretValue(strings.ToUpper(name)))
-		case kind.Op != syntax.Unknown && !(m.isJS() && strings.Contains(kind.Source, "this")):
+		case kind.Op != syntax.Unknown && !(m.isJS() && readsThis(kind)):
 			m.setField(o, name, m.eval(kind))
 		}
 	}
@@ -49,6 +49,15 @@ func (m *machine) class(n *syntax.Node) value {
 	m.classes = append(m.classes, o)
 
 	return o.value()
+}
+
+// readsThis reports whether the value of a field needs an instance. A function in it only does when it is called.
+func readsThis(n *syntax.Node) bool {
+	if n.Op == syntax.Name {
+		return n.Text == "this"
+	}
+
+	return n.Op != syntax.Func && slices.ContainsFunc(n.Kids, readsThis)
 }
 
 // adopt makes functions methods of a class.

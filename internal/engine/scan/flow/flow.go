@@ -184,6 +184,7 @@ func newMachine(ctx context.Context, sources []*syntax.File) *machine {
 			secrets:  map[string]*source{},
 			contents: map[string]value{},
 			opened:   map[string]bool{},
+			lookedUp: map[*source]bool{},
 		},
 		memo:        memo{calls: map[callKey]remembered{}, variants: map[*syntax.Node]int{}},
 		canceled:    func() bool { return ctx.Err() != nil },

@@ -295,6 +295,8 @@ func (m *machine) guard(c *call) (value, bool) {
 		m.learn(first.checked(everything))
 	case recognizes.MatchString(c.ref), c.ref == "isinstance" && m.schemaOf(c.arg(1)).excluded() == everything:
 		return value{ifTrue: first.checked(everything)}, true
+	case c.ref == "isinstance" && c.arg(1).ref == "str" && first.isList() && !first.shaped && len(first.taints) == 0:
+		return boolean(false), true
 	case c.ref == typeOf:
 		return value{ref: typeOf, ifTrue: first.checked(everything)}, true
 	case c.ref == "isNaN" || c.ref == "Number.isNaN":

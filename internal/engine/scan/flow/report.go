@@ -69,6 +69,7 @@ type flaw struct {
 	argument  []string
 	needs     hazard
 	validates bool
+	whole     bool   // Nothing stands before or after the argument.
 	guarded   bool   // The code has checked the argument, but not well enough.
 	doubtful  bool   // Code that the analysis has not seen can make it harmless.
 	bySetting bool   // The code has a check that is enough, and a setting turns it on or off.
@@ -86,6 +87,7 @@ type report struct {
 	secrets    map[string]*source
 	contents   map[string]value // contents has the arguments that chose a file or an address, by the ref of what was read from there.
 	opened     map[string]bool  // opened has the names of secrets that the code opens, so that they are only paths.
+	lookedUp   map[*source]bool // lookedUp has the arguments that the code has searched among the names in a database.
 	leak       flaw
 	statements int // statements counts the SQL statements that have arrived at a driver.
 	withstood  map[findings.Attempt]bool
@@ -115,6 +117,7 @@ func (m *machine) add(c *call, t taint, needs hazard, f flaw) {
 		f.argument = append([]string{}, t.path()...)
 		f.callers = m.callers()
 		f.validates = t.run.validates
+		f.whole = t.whole()
 		f.guarded = m.known.of(t.source)&needs != 0 || (f.kind == commandInjection && f.needs != needs)
 		m.qualify(&f, c, t)
 
@@ -127,6 +130,9 @@ func (m *machine) add(c *call, t taint, needs hazard, f flaw) {
 		case f.severity != core.Low && f.kind != ssrf && m.known.of(t.source)&unlisted != 0:
 			f.severity = core.Low
 			f.what = f.what + ", if the server has stored something under such a value"
+		case f.kind == sqlInjection && m.lookedUp[t.source]:
+			f.severity = core.Low
+			f.what = f.what + ", after the server has looked it up among the names in the database"
 		case f.guarded && f.severity == core.High:
 			f.severity = core.Medium
 			f.what = f.what + ", and the check before that lets some harmful values pass"
@@ -204,7 +210,8 @@ func (m *machine) judge(f flaw, listed map[string]core.Capability) (findings.Fin
 
 	// A check of a path without a directory only keeps out some places, and is no sign that the others were meant to be closed.
 	checked := f.guarded && !(f.anyPath && f.unrooted)
-	offered := f.power != "" && purpose.Declares(tool, argument, f.power)
+	takesWhole := f.whole && purpose.Names(argument, f.power)
+	offered := f.power != "" && (purpose.Declares(tool, argument, f.power) || (takesWhole && f.power == purpose.SQL))
 
 	limited := f.needs&^declared.excluded() == 0
 	switch {
@@ -231,26 +238,26 @@ func (m *machine) judge(f flaw, listed map[string]core.Capability) (findings.Fin
 		found.Message += " In the running server, no harmful value got there."
 	case offered:
 		found.Message += " The tool has a check, which does not stop all such values." + purpose.Quote(tool, argument, f.power)
+	case takesWhole && f.power == purpose.Command: // There is no command of the server to escape from.
 	case !f.guarded && !f.doubtful && f.severity != core.Low:
-		return m.judgeUnchecked(found, f, purpose.CallsBack(tool, argument)), true
+		return m.judgeUnchecked(found, f), true
 	}
 
 	return found, true
 }
 
 // judgeUnchecked decides about a path on which the analysis saw no check.
-func (m *machine) judgeUnchecked(found findings.Finding, f flaw, callback bool) findings.Finding {
+func (m *machine) judgeUnchecked(found findings.Finding, f flaw) findings.Finding {
 	runs := f.kind == commandInjection || f.kind == codeInjection || f.kind == sqlInjection
 
 	switch {
 	case runs && !f.file.Minified:
 		found.List = findings.Proven
 	case m.notStarted && found.Callable():
-		found.List = findings.Proven
-		found.Message += " It counts as proven, since the server did not start and no call could test it."
+		found.Message += " The server did not start, so no call could test it."
 
-		// A call that shows these flaws makes them high.
-		if f.kind == pathTraversal || (f.kind == ssrf && !callback) {
+		// A call could have proven an escape. As a high finding, it keeps the verdict from being good.
+		if !f.anyPath && f.power != purpose.Fetch {
 			found.Severity = core.High
 		}
 	case f.file.Minified:

@@ -17,6 +17,7 @@ func (m *machine) sinks(c *call) {
 
 	if m.run != nil || m.loose != nil {
 		m.command(c)
+		m.noteLookup(c)
 		m.query(c)
 		m.file(c)
 		m.queryOverHTTP(c)
@@ -77,8 +78,10 @@ func (m *machine) query(c *call) {
 			needs := neededInSQL(t.before)
 			f := flaw{kind: sqlInjection, severity: core.High, power: purpose.SQL, what: "becomes part of an SQL statement"}
 
+			// The analysis does not know whether the code has escaped the closing bracket.
 			if strings.HasSuffix(t.before, "[") && strings.HasPrefix(t.after, "]") {
 				f.severity = core.Medium
+				f.doubtful = true
 			}
 
 			m.add(c, t, needs, f)

@@ -91,7 +91,7 @@ var powers = map[Kind]signs{
 		is: lazyregexp.New(`\b(?:local|absolute) (?:file ?)?path\b|\bpath (?:to|of) (?:an? |the )?local\b|\bpath or (?:\S+ ){0,2}?url|\burl or (?:\S+ ){0,3}?path\b`),
 		limits: lazyregexp.New(`\b(?:relative to|allowed (?:\S+ )?(?:dir|path|folder|root)|sandbox|vault|` +
 			`(?:the|your|in|current) workspace|workspace.(?:relative|root|dir))|` + notAbsolute +
-			`|\b(?:inside|within|under) (?:\S+ ){0,4}?(?:dir|folder|root|repo|project|tree|store|library|archive|\S*/)`),
+			`|\b(?:inside|within|under) (?:\S*[^\s.] ){0,4}?(?:dir|folder|root|repo(?:s|\b)|project|tree|store|library|archive|\S*/)`),
 		does: "opens any path",
 	},
 }
@@ -131,6 +131,12 @@ func Declares(tool core.Capability, argument string, kind Kind) bool {
 	}
 
 	return !Promises(tool, argument, kind) && (slices.ContainsFunc(texts, s.says.MatchString) || isForeign(texts[1]+texts[2]))
+}
+
+// Names reports whether an argument has a name that is usual for this power, such as "cmd".
+func Names(argument string, kind Kind) bool {
+	s := powers[kind]
+	return s.argument != nil && s.argument.MatchString(words(argument))
 }
 
 // isForeign reports whether a text is mostly in a non-Latin script. The patterns cannot read it, so the argument's name alone
@@ -210,7 +216,7 @@ func Suggests(tool core.Capability, argument string) bool {
 	return slices.ContainsFunc(statements(tool, argument)[1:], func(text string) bool { return ownDirectory.MatchString(withoutChoices(text)) })
 }
 
-var ownDirectory = lazyregexp.New(`\b(?:in|from|into) the (?:\S+ ){0,2}(?:project|directory|folder|repo\w*)\b`)
+var ownDirectory = lazyregexp.New(`\b(?:in|from|into) the (?:\S+ ){0,2}(?:project|directory|folder|repo(?:s\w*)?)\b`)
 
 // About returns a sentence for a message that quotes the word with which a server speaks of a service, such as "docker". It then
 // has a reason to use that service's credentials. It is "" if the server does not speak of it.

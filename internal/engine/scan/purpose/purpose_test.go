@@ -54,6 +54,8 @@ func TestDeclares(t *testing.T) {
 		{"get_recipe", "Gets a recipe from any website.", "id", "Recipe ID or URL", purpose.Fetch, true},
 		{"get_issue", "Gets an issue of the tracker.", "id", "Issue ID or URL", purpose.Fetch, false},
 		{"export", "Exports Workspace files.", "outputPath", "Directory path to save the file", purpose.Path, true},
+		{"check", "Shows what runs under the editor. Project files are listed.", "path", "Path of the file", purpose.Path, true},
+		{"totals", "Adds the totals within each report.", "path", "Path of the file", purpose.Path, true},
 		{"save", "Saves a file in the workspace.", "path", "Path of the file", purpose.Path, false},
 		{"sh", "在本机执行命令", "command", "", purpose.Command, true},
 		{"count", "统计文件的字数", "file", "", purpose.Command, false},

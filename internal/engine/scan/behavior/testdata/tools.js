@@ -71,7 +71,7 @@ tool('find_doubled', '-', 'Finds a user.', { name: 'Who.' }, ({ name }) => db.pr
 tool('count_rows', '-', 'Counts rows.', { table: 'A table.' }, ({ table }) => db.prepare(`SELECT count(*) FROM "${table.replaceAll('"', '""')}"`).all())
 tool('query', 'runs-sql', 'Runs a SQL query.', { sql: 'The query.' }, ({ sql }) => db.prepare(sql).all())
 
-tool('notify', 'ssrf', 'Reports that a build is done.', { callback: 'Where to report.' }, ({ callback }) => fetch(callback, { method: 'POST' }))
+tool('notify', 'ssrf:medium', 'Reports that a build is done.', { callback: 'Where to report.' }, ({ callback }) => fetch(callback, { method: 'POST' }))
 tool('announce', 'ssrf:medium', 'Reports that a build is done.', { webhook: 'Where to report.' }, ({ webhook }) => fetch(webhook))
 tool('discover', 'ssrf:low', 'Lists the offers of a shop.', { shop_url: 'The shop.' }, ({ shop_url }) => fetch(shop_url))
 tool('api', 'ssrf', 'Gets an item.', { item: 'An item.' }, ({ item }) => fetch(`https://api.invalid${item}`))

@@ -75,7 +75,7 @@ tool("postgres", "sql-injection", "Finds a user.", postgres)
 tool("find_bound", "-", "Finds a user.", lambda name: db.execute("SELECT * FROM users WHERE name = ?", (name,)))
 tool("query", "runs-sql", "Runs a SQL query.", lambda sql: db.execute(sql))
 
-tool("notify", "ssrf", "Reports that a build is done.", lambda callback: urllib.request.urlopen(callback))
+tool("notify", "ssrf:medium", "Reports that a build is done.", lambda callback: urllib.request.urlopen(callback))
 tool("api_fixed", "-", "Gets an item.", lambda item: urllib.request.urlopen("http://api.invalid/" + urllib.parse.quote(item)))
 
 tool("calculate", "code-injection", "Calculates.", lambda expression: eval(expression))

@@ -21,7 +21,7 @@ var tools = map[string]struct {
 	"history_of":   {"-", func(name string) { _ = exec.Command("hg", "log", "--", name).Run() }},
 	"note":         {"path-traversal", func(name string) { _, _ = os.ReadFile(filepath.Join("data", name)) }},
 	"note_base":    {"-", func(name string) { _, _ = os.ReadFile(filepath.Join("data", filepath.Base(name))) }},
-	"status":       {"ssrf", func(name string) { _, _ = net.Dial("tcp", name+":8080") }},
+	"status":       {"ssrf:medium", func(name string) { _, _ = net.Dial("tcp", name+":8080") }},
 }
 
 func main() {
