@@ -220,6 +220,7 @@ func TestOnlyAnEscapeIsProven(t *testing.T) {
 		const path = require("path"), run = (line) => require("child_process").execSync(line);
 		tool("review", "path-traversal:medium", "Reads the review in the workspace.", {repo_path: ""}, (a) => fs.readFileSync(a.repo_path + "/.review"));
 		tool("describe", "ssrf:medium", "Describes a picture.", {picture: ""}, (a) => fetch(a.picture));
+		tool("load", "path-traversal:low", "Loads data.", {url: ""}, (a) => fs.readFileSync(a.url));
 		tool("task", "command-injection", "Does a task.", {cmd: ""}, (a) => run(a.cmd));
 		tool("escape_directory", "path-traversal", "Reads a note.", {name: ""}, (a) => fs.readFileSync(path.resolve(__dirname, "notes", a.name)));
 		tool("escape_host", "ssrf", "Gets an item.", {item: ""}, (a) => fetch(new URL(a.item, "https://api.invalid/")));

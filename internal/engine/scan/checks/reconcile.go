@@ -210,7 +210,11 @@ func addAsEvidence(f findings.Finding, results []*findings.Result) bool {
 	for _, result := range results {
 		for i, other := range result.Findings {
 			passes := (other.File == f.File && other.Line == f.Line) || slices.Contains(other.Path, step)
-			if passes && other.Kind() == f.Kind() && other.Part == f.Part {
+
+			// Flow reports an option where it has seen that the value is quoted for the shell.
+			alike := other.Kind() == f.Kind() || (other.Kind() == "option-injection" && f.Kind() == "command-injection")
+
+			if passes && alike && other.Part == f.Part {
 				result.Findings[i].Evidence = union(other.Evidence, f.Evidence)
 				return true
 			}

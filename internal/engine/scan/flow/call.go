@@ -104,6 +104,8 @@ func (m *machine) evalCall(n *syntax.Node) value {
 		return m.validated(c)
 	}
 
+	m.noteLookup(c)
+
 	return m.apply(fn, c).foundBy(c)
 }
 

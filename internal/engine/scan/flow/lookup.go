@@ -1,6 +1,10 @@
 package flow
 
-import "github.com/mcphub/mcphub/internal/lib/lazyregexp"
+import (
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
 
 // asksForName matches a statement that only asks whether a database has a table or a column.
 var asksForName = lazyregexp.New(`(?is)\bselect\s+(?:1|count\([*1]\)|(?:\w+\.)?\w*name)(?:\s+as\s+\w+)?\s+from\s+` +
@@ -8,18 +12,17 @@ var asksForName = lazyregexp.New(`(?is)\bselect\s+(?:1|count\([*1]\)|(?:\w+\.)?\
 
 // noteLookup remembers the arguments that a call passes as parameters to such a statement.
 func (m *machine) noteLookup(c *call) {
-	first := c.arg(0)
-	parameters := c.args
-
-	switch {
-	case first.tainted() && c.is("get", "all") && asksForName.MatchString(c.node.Source): // The call before has prepared the statement.
-	case !first.tainted() && asksForName.MatchString(first.text) && len(c.args) > 1:
-		parameters = c.args[1:]
-	default:
+	if m.run == nil || len(c.args) == 0 {
 		return
 	}
 
-	for _, t := range listOf(parameters...).flat().taints {
+	at := slices.IndexFunc(c.args, func(v value) bool { return v.exact && asksForName.MatchString(v.text) })
+	prepared := c.is("get", "all") && asksForName.MatchString(c.node.Source)
+	if at < 0 && !prepared {
+		return
+	}
+
+	for _, t := range listOf(c.args[at+1:]...).flat().taints {
 		m.lookedUp[t.source] = true
 	}
 }

@@ -17,7 +17,6 @@ func (m *machine) sinks(c *call) {
 
 	if m.run != nil || m.loose != nil {
 		m.command(c)
-		m.noteLookup(c)
 		m.query(c)
 		m.file(c)
 		m.queryOverHTTP(c)
