@@ -346,7 +346,9 @@ func (o *observation) baseOf(tool, path string) string {
 		for _, a := range c.arrivals {
 			if c.payload == plainMark && c.tool.Name == tool && c.field.path == path && a.Kind == "file" && !strings.HasPrefix(c.text, "/") {
 				before, _, _ := strings.Cut(a.Args[0], "/"+markOf(c.number))
-				before, _, _ = strings.Cut(before, "/https:/") // The plain mark of an address was opened as a path.
+
+				// If an address was opened as a path, its scheme and host are no directory of the server.
+				before = strings.TrimSuffix(strings.TrimSuffix(before, "/"+probeHost), "/https:")
 
 				if slices.ContainsFunc(c.arrivals, func(noted arrival) bool { return noted.Dir == before }) {
 					return o.dir
