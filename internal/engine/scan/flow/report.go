@@ -239,6 +239,7 @@ func (m *machine) judge(f flaw, listed map[string]core.Capability) (findings.Fin
 	case offered:
 		found.Message += " The tool has a check, which does not stop all such values." + purpose.Quote(tool, argument, f.power)
 	case takesWhole && f.power == purpose.Command: // There is no command of the server to escape from.
+		found.Message = fmt.Sprintf("The argument %q is run as a command, whatever it is.", argument)
 	case !f.guarded && !f.doubtful && f.severity != core.Low:
 		return m.judgeUnchecked(found, f), true
 	}
