@@ -116,7 +116,8 @@ func (m *machine) shell(c *call, line value) {
 }
 
 var (
-	shells       = lazyregexp.New(`^(?:(?:ba|z|da|k)?sh|cmd(?:\.exe)?|powershell(?:\.exe)?|pwsh|\x00)$`)
+	shells       = lazyregexp.New(`^(?:(?:ba|z|da|k)?sh|cmd(?:\.exe)?|powershell(?:\.exe)?|pwsh)$`)
+	launchers    = lazyregexp.New(`^(?:docker|podman|sudo|env|wsl|nohup|timeout)$`)
 	shellOption  = lazyregexp.New(`^(?:-l?c|/[cC]|-Command)$`)
 	interpreters = lazyregexp.New(`^(?:python[\d.]*|node|ruby|perl|osascript|Rscript|php|bun|deno|lua|julia|emacsclient|mongosh)$`)
 
@@ -148,7 +149,9 @@ func (m *machine) withoutShell(c *call, words []value) {
 	name := path.Base(words[0].String())
 
 	for _, t := range m.taintsReaching(c, words[0]) {
-		if t.before == "" {
+		isAllowed := m.known[t.children["#0"]]&slash != 0 // The code has checked the first word.
+
+		if t.before == "" && !isAllowed {
 			m.add(c, t, host|slash, flaw{
 				kind:     commandInjection,
 				severity: core.High,
@@ -162,8 +165,8 @@ func (m *machine) withoutShell(c *call, words []value) {
 		previous := words[i-1].String()
 
 		switch {
-		case shellOption.MatchString(previous) && !strings.HasPrefix(name, "cmd") && i > 1 && shells.MatchString(path.Base(words[i-2].String())) && (name != hole || i == 2),
-			strings.HasPrefix(name, "powershell") && previous == "-Command", name == "ssh" && i == len(words)-1 && i > 1 && previous[:min(1, len(previous))] != "-":
+		case shellOption.MatchString(previous) && !strings.HasPrefix(name, "cmd") && endsWithShell(words[:i-1]),
+			(strings.HasPrefix(name, "powershell") || name == "pwsh") && previous == "-Command", name == "ssh" && i == len(words)-1 && i > 1 && previous[:min(1, len(previous))] != "-":
 			m.shell(c, words[i])
 			return
 		case previous == "shell" && strings.HasPrefix(name, "adb"), strings.EqualFold(previous, "/c") && strings.HasPrefix(name, "cmd"):
@@ -180,7 +183,8 @@ func (m *machine) withoutShell(c *call, words []value) {
 		}
 
 		for _, t := range m.taintsReaching(c, words[i]) {
-			if t.before == "" && (t.form == asWords || words[i-1].ref == loneOption || !takesValue(name, previous)) {
+			mayBeOption := t.before == "" && (t.form == asWords || words[i-1].ref == loneOption || !takesValue(name, previous))
+			if mayBeOption && t.argument().waived&dash == 0 {
 				m.add(c, t, dash, optionFlaw(name))
 			}
 
@@ -189,6 +193,22 @@ func (m *machine) withoutShell(c *call, words []value) {
 			}
 		}
 	}
+}
+
+// endsWithShell reports whether the last of the words names a shell. An unknown word only does where a program is expected.
+func endsWithShell(words []value) bool {
+	if len(words) == 0 {
+		return false
+	}
+
+	program := path.Base(words[0].String())
+	last := path.Base(words[len(words)-1].String())
+
+	if last == hole {
+		return len(words) == 1 || launchers.MatchString(program) || words[len(words)-2].text == "--"
+	}
+
+	return shells.MatchString(last) && program != hole
 }
 
 func optionFlaw(program string) flaw {

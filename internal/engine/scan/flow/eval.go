@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/engine/scan/files"
@@ -108,7 +109,7 @@ func (m *machine) execute(n *syntax.Node) value {
 			}
 		}
 
-		v := m.either(condition, m.later(then), m.later(otherwise))
+		v := m.either(condition, m.branch(then, condition.when(false)), m.branch(otherwise, condition.when(true)))
 		if masks(then) || masks(otherwise) {
 			return v.withoutSecrets()
 		}
@@ -133,6 +134,7 @@ func (m *machine) execute(n *syntax.Node) value {
 		return collected.value()
 	case syntax.Emit:
 		m.put(m.frame.emitted, n.Kids[0])
+		m.noteGrowth(m.frame.emitted)
 	case syntax.Try:
 		m.try(n)
 	case syntax.Return:
@@ -372,7 +374,12 @@ func (m *machine) binary(n *syntax.Node) value {
 	case n.Text == "in":
 		return m.contains(b, a)
 	case n.Text == "+" && python && (a.isList() || b.isList()):
-		return listOf(append(m.items(a), m.items(b)...)...)
+		first := m.items(a)
+		return listOf(slices.Concat(first, m.itemsAfter(first, b))...)
+	case n.Text == "&" && python && a.tainted():
+		return m.sharedCharacters(a, b)
+	case n.Text == "&" && python && b.tainted():
+		return m.sharedCharacters(b, a)
 	case n.Text == "+":
 		return concat(a, b)
 	case n.Text == "%" && python && a.shaped:

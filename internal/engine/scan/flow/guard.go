@@ -11,6 +11,7 @@ import (
 const (
 	typeOf     = "typeof"
 	commonPath = "common path"
+	asNumber   = "Number()"
 	hostPart   = "#host"
 	unreadable = "expression" // unreadable is the ref of a regular expression whose text is not known.
 )
@@ -63,19 +64,29 @@ func (m *machine) equal(a, b value) value {
 		return value{ifTrue: a.ifTrue}
 	}
 
+	if a.ref == typeOf && b.text == "string" {
+		return m.isText(a.ifTrue)
+	}
+
 	if a.ref == typeOf {
 		return value{}
 	}
 
+	if a.isList() && b.isList() {
+		return m.equalItems(m.items(a), m.items(b))
+	}
+
 	a.seeDots(b)
 
-	if len(a.taints) > 0 && a.taints[0].name == hostPart && b.exact {
+	if a.isHost() && b.exact {
 		a.compareWith(b)
 	}
 
 	switch {
 	case a.exact && b.exact:
 		return boolean(a.text == b.text)
+	case a.ref == listLength && b.text == "0":
+		return a.not()
 	case a.ref == commonPath:
 		return value{ifTrue: a.inside(true)}
 	case a.ref == toolName && b.exact:
@@ -93,6 +104,10 @@ func (m *machine) equal(a, b value) value {
 	case a.tainted() && b.tainted(): // A text that equals its cleaned form is clean.
 		lost := everything &^ (a.taints[0].hazards & b.taints[0].hazards)
 		return value{ifTrue: a.checked(lost).and(b.checked(lost))}
+	case b.text == ".." && a.isRelative() && a.taints[0].name == "#0":
+		return value{ifFalse: facts{a.taints[0].parent: pathSyntax}}
+	case b.text == "-" && len(a.taints) == 1 && a.taints[0].name == "#slice":
+		return value{ifFalse: facts{a.taints[0].parent: dash}}
 	case b.text == "..":
 		return value{ifTrue: a.checked(everything), ifFalse: a.withForm(plain).checked(upward.onlyIf(!a.isRelative()))}
 	case b.exact && len(b.text) == 1 && len(a.taints) == 1 && a.taints[0].name == "#0":
@@ -154,11 +169,13 @@ func (m *machine) contains(whole, part value) value {
 			}
 		}
 
-		return value{ifTrue: part.checked(everything), ifFalse: part.checked(refused)}
+		return value{ifTrue: part.checked(everything), ifFalse: part.checked(refused).and(m.notAmongOptions(part, whole))}
 	case whole.tainted() && part.exact && part.text != "":
 		return value{ifFalse: whole.checked(hazardsRefusedBy(func(s string) bool { return strings.Contains(s, part.text) }))}
 	case whole.tainted() && strings.HasSuffix(whole.ref, ".parents"):
 		return value{ifTrue: whole.inside(true)}
+	case !part.tainted() && whole.isList() && slices.ContainsFunc(m.items(whole), func(v value) bool { return strings.HasSuffix(v.ref, ".parents") }):
+		return value{ifTrue: whole.flat().inside(true)}
 	case part.exact && whole.isList() && !slices.ContainsFunc(m.items(whole), func(v value) bool { return !v.exact }) && part.ref == toolName:
 		return boolean(slices.ContainsFunc(m.items(whole), func(v value) bool { return v.text == part.text }))
 	}
@@ -202,6 +219,7 @@ func (m *machine) startsWith(v, prefix value) value {
 		var test value
 
 		v.compareWith(p)
+		v.seeDash(p)
 
 		text := p.String()
 		switch {
@@ -265,7 +283,7 @@ func (m *machine) match(pattern, text value, start, end bool) value {
 	}
 
 	v := text.part("group").lose(e.excludes(true, true))
-	v.ifTrue = text.checked(e.excludes(start, end))
+	v.ifTrue = text.checked(e.excludes(start, end) | host.onlyIf(text.isHost() && wholeDomain.MatchString(e.re.String())))
 	v.ifFalse = text.checked(hazardsRefusedBy(func(s string) bool {
 		at := e.re.FindStringIndex(s)
 		return at != nil && !end && (!start || at[0] == 0)
@@ -293,10 +311,22 @@ func (m *machine) guard(c *call) (value, bool) {
 	switch {
 	case converts.MatchString(c.ref):
 		m.learn(first.checked(everything))
+	case c.ref == "Number":
+		return value{ref: asNumber, ifTrue: first.checked(everything)}, true
+	case first.ref == asNumber && recognizes.MatchString(c.ref):
+		return value{ifTrue: first.ifTrue}, true
+	case first.ref == asNumber && c.is("isnan"):
+		return value{ifFalse: first.ifTrue}, true
 	case recognizes.MatchString(c.ref), c.ref == "isinstance" && m.schemaOf(c.arg(1)).excluded() == everything:
 		return value{ifTrue: first.checked(everything)}, true
 	case c.ref == "isinstance" && c.arg(1).ref == "str" && first.isList() && !first.shaped && len(first.taints) == 0:
 		return boolean(false), true
+	case c.ref == "isinstance" && c.arg(1).ref == "str":
+		return m.isText(first.checked(everything)), true
+	case c.is("issubset") && !first.flat().tainted():
+		return value{ifTrue: c.self.flat().checked(everything)}, true
+	case c.ref == "is-path-inside" || c.ref == "path-is-inside":
+		return value{ifTrue: first.normalized().inside(true)}, true
 	case c.ref == typeOf:
 		return value{ref: typeOf, ifTrue: first.checked(everything)}, true
 	case c.ref == "isNaN" || c.ref == "Number.isNaN":

@@ -38,6 +38,7 @@ const (
 	everything   = data<<1 - 1
 	substitution = dollar | backtick
 	shellSyntax  = semicolon | pipe | ampersand | newline | substitution
+	punctuation  = shellSyntax | singleQuote | doubleQuote | space | parentheses
 	upward       = parent | innerParent | sibling
 	pathSyntax   = upward | absolute
 )

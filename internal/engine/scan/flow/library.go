@@ -13,7 +13,7 @@ import (
 func (m *machine) library(c *call) value {
 	if c.node != nil {
 		m.noteHandling(c)
-		m.noteRoute(c.name, c.arg(0), c.arg(max(0, len(c.args)-1)))
+		m.noteRouteCall(c)
 		m.sinks(c)
 	}
 
@@ -27,7 +27,7 @@ func (m *machine) library(c *call) value {
 	}
 
 	for _, model := range []func(*call) (value, bool){
-		m.register, m.request, m.schemaCall, m.higherOrder, m.guard, m.setting, m.pathCall, m.conversion, m.collectionCall, m.textCall, m.byName,
+		m.register, m.request, m.currentRequest, m.schemaCall, m.higherOrder, m.guard, m.setting, m.pathCall, m.conversion, m.collectionCall, m.textCall, m.byName,
 	} {
 		if v, ok := model(c); ok {
 			return v
@@ -90,6 +90,8 @@ func (m *machine) external(v value, name string) value {
 		return value{ref: toolName}
 	case v.ref == "flask.request" && m.run != nil && m.run.overHTTP:
 		return m.member(m.httpRequest(), name)
+	case ref == "os.pardir" || ref == "os.path.pardir":
+		return literal("..")
 	case fromSettings(ref, name):
 		return m.secretValue(name)
 	case name == "url" && len(m.contents[ref].taints) > 0:
@@ -224,7 +226,7 @@ func (m *machine) pathCall(c *call) (value, bool) {
 		return value{taints: c.arg(0).taints}.part(c.key()).each(func(t *taint) { t.before, t.after, t.form = "", "", plain }).lose(pathSyntax | slash), true
 	case c.is("splitext", "parse"):
 		return c.arg(0).derived().withForm(asPath), true
-	case c.is("dirname", "dir", "expanduser", "expandvars", "fromslash", "toslash"):
+	case c.is("dirname", "dir", "expanduser", "expandvars", "normcase", "fromslash", "toslash"):
 		return c.arg(0).derived(), true
 	}
 
@@ -233,8 +235,8 @@ func (m *machine) pathCall(c *call) (value, bool) {
 
 var (
 	// keeps matches functions whose result contains their first argument as it is.
-	keeps = lazyregexp.New(`^(?:String|str|string|bytes|list|tuple|set|frozenset|sorted|reversed|Set|Array\.from|structuredClone|untildify|expand-tilde|slash|normalize-path|encodeURI|Buffer\.from|atob|btoa|` +
-		`.*\.(?:dedent|\w*b64(?:de|en)code|a2b_base64|fromhex|unhexlify|DecodeString|BytesIO|StringIO|decompress|` +
+	keeps = lazyregexp.New(`^(?:String|str|string|bytes|list|tuple|set|frozenset|sorted|reversed|Set|Array\.from|structuredClone|untildify|expand-tilde|slash|normalize-path|encodeURI|Buffer\.from|atob|` +
+		`.*\.(?:dedent|\w*b64decode|a2b_base64|fromhex|unhexlify|DecodeString|BytesIO|StringIO|decompress|` +
 		`NewReader|NewBuffer\w*|deepcopy|asdict|fspath|SQL|fileURLToPath|cast)|sqlalchemy\.(?:sql\.)?text|json\.loads?|JSON\.parse|vars|compile|copy\.copy)$`)
 	quotesForShell = lazyregexp.New(`(?i)^(?:shlex\.(?:quote|join)|pipes\.quote|shell-quote\.quote|shell-escape|shescape.*|shellescape\..*|shellquote\.join)$`)
 	quotesAsCode   = lazyregexp.New(`^(?:JSON\.stringify|json\.(?:dumps|Marshal\w*)|repr|strconv\.Quote|util\.inspect|pprint\.pformat|yaml\.(?:safe_)?dump)$`)
@@ -251,6 +253,12 @@ func (m *machine) conversion(c *call) (value, bool) {
 	switch {
 	case c.is("decodeuricomponent", "decodeuri", "unquote", "unquoteplus", "queryunescape", "pathunescape") && len(c.args) > 0:
 		return first.derived().each(restoreDecodedHazards), true
+	case c.ref == "btoa" || strings.HasSuffix(c.ref, "b64encode"):
+		return first.derived().lose(punctuation), true
+	case c.is("tostring") && (strings.HasPrefix(first.text, "base64") || first.text == "hex"):
+		return c.self.derived().lose(punctuation), true
+	case c.ref == "subprocess.list2cmdline": // It quotes for programs, and not for a shell.
+		return m.joined(first, literal(" ")), true
 	case keeps.MatchString(c.ref):
 		if c.is("cast") {
 			return c.arg(1), true

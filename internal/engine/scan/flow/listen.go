@@ -21,13 +21,14 @@ type listening struct {
 
 var (
 	allInterfaces = lazyregexp.New(`^(?:(?:0\.0\.0\.0|\[::\]|):[\w\x00]*|0\.0\.0\.0|::|)$`)
-	servesHTTP    = lazyregexp.New(`(?i)(?:SSE|Streamable_?HTTP)_?(?:Server|Session|Handler|app|async)|\b(?:sse|http)_app\b|httpStream|` +
+	servesHTTP    = lazyregexp.New(`(?i)(?:SSE|Streamable_?HTTP)_?(?:Server|Session|Handler|app|async)|\b(?:sse|http)_app\b|run_http_async|httpStream|` +
 		`["'](?:sse|streamable-http)["']|transport\s*=\s*["']http["']|\.post\(\s*["']/mcp["']`)
 	servesStdio = lazyregexp.New(`(?i)stdio`)
 	// readsCredentials matches code that reads credentials from a request, or has a library do so.
 	readsCredentials = lazyregexp.New(`(?i)(?:headers?\??(?:\.get)?|(?:req|request|c)\.get)\s*[.(\[]\s*b?["']?(?:authorization|x-[\w-]*(?:key|token|` +
 		`secret))["']?\s*(?:[^=\s\w"']|==|$)|` +
-		`authorization[^=\n]*\} = \w+\.headers|requireBearer|bearerAuth|basicAuth|AuthMiddleware|AuthenticationMiddleware|token_verifier|AuthSettings|` +
+		`authorization[^=\n]*\} = \w+\.headers|requireBearer|bearerAuth|basicAuth|AuthMiddleware|AuthenticationMiddleware|(?:token|JWT)_?verifier|==\s*b["']authorization|` +
+		`AuthSettings|` +
 		`passport\.|timingSafeEqual|compare_digest|ConstantTimeCompare|HTTPBearer|APIKeyHeader|` +
 		`\bHeader\([^)\n]*alias\s*=\s*["'](?:authorization|x-[\w-]*(?:key|token))|\b(?:authorization|x_\w*(?:key|token))\s*:[^\n]*\bHeader\(`)
 	// mayAuthenticate also matches how a client signs in to a service, so it only counts next to the server.
@@ -296,6 +297,7 @@ func (m *machine) checkMCPListeners(listeners []listening, all []*syntax.File) {
 	f := flaw{place: listeners[serves].place, kind: unauthenticated, severity: severity}
 
 	switch {
+	case open < 0 && !listeners[serves].unknown && checksOrigin(all): // Neither other machines nor web pages reach the port.
 	case !protected:
 		f.what = "Over HTTP, the server asks for no credentials."
 		m.note(f)

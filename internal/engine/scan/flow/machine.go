@@ -69,6 +69,7 @@ type frame struct {
 	returns exits
 	loop    *exits
 	emitted *object
+	untaken facts // untaken is what holds if the running branch does not run.
 
 	switched bool // A setting decides whether the checks from here on apply.
 }

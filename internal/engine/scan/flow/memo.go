@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/engine/scan/flow/syntax"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
 // Without these limits, the number of steps would grow exponentially with the depth of calls and loops.
@@ -14,6 +15,8 @@ const (
 	maxVariants = 6    // After so many costly calls of a function, only the taints in its arguments count.
 	loopSteps   = 1500 // After so many steps, the remaining rounds of a loop become one.
 )
+
+var setsUpTools = lazyregexp.New(`(?i)register\w*tools|tool_?definitions`)
 
 type callKey struct {
 	node      *syntax.Node
@@ -76,6 +79,11 @@ func (m *machine) invoke(fn *closure, c *call) value {
 
 	// Closures inside of functions can use variables of the caller, and handlers start a call of a tool.
 	if fn.scope.function != fn.scope.module.scope || len(m.stack) == 0 {
+		return m.enter(fn, c)
+	}
+
+	// Each call can register other tools, which the key does not show.
+	if m.run == nil && setsUpTools.MatchString(fn.node.Text) {
 		return m.enter(fn, c)
 	}
 

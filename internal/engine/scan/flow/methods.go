@@ -24,6 +24,10 @@ func (m *machine) collectionCall(c *call) (value, bool) {
 		c = &call{name: c.ref, self: c.arg(1), args: c.args[:min(1, len(c.args))]}
 	case "enumerate":
 		return m.mapped(c.arg(0), func(v value) value { return listOf(value{}, v) }), true
+	case "len":
+		if c.arg(0).isList() {
+			return c.arg(0).length(), true
+		}
 	case "next":
 		return joinAll(m.items(c.arg(0))).uncertain(), true
 	case "Object.defineProperty":
@@ -49,6 +53,7 @@ func (m *machine) collectionCall(c *call) (value, bool) {
 		o.add(value{text: c.arg(0).text, shaped: true, ref: loneOption})
 	case c.is("push", "append", "add"):
 		o.add(c.args...)
+		m.noteGrowth(o)
 	case c.is("unshift", "insert"):
 		o.items = append([]value{c.arg(len(c.args) - min(1, len(c.args)))}, o.items[:min(len(o.items), maxItems-1)]...)
 	case c.is("extend", "update"):
@@ -193,7 +198,10 @@ func (m *machine) iteration(c *call) (value, bool) {
 	}
 
 	if c.is("filter") {
-		return listOf(kept...), true
+		filtered := listOf(kept...)
+		filtered.objects[0].ifEmpty = anyOf(tests).ifFalse
+
+		return filtered, true
 	}
 
 	found := joinAll(kept).uncertain()
@@ -340,6 +348,10 @@ func (m *machine) replace(text, old, replacement value, all bool) value {
 
 		return ""
 	})
+
+	if replacement.text == "]]" { // That quotes a name in brackets for SQL Server.
+		lost |= space | parentheses
+	}
 
 	if !all {
 		lost &= absolute | dash

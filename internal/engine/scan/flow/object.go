@@ -21,6 +21,7 @@ type object struct {
 	made     *syntax.Node
 	returned bool
 	known    facts
+	ifEmpty  facts
 
 	class  *class  // class is set for a class.
 	of     *object // An instance refers to its class here.
@@ -118,6 +119,8 @@ func (m *machine) store(target *syntax.Node, key, v value) {
 	case len(owner.objects) > 0:
 	case strings.HasSuffix(owner.ref, ".settings") && key.text == "host":
 		m.listenOn(target, v)
+	case owner.ref == "URL()" && (key.text == "hostname" || key.text == "host") && v.tainted():
+		m.bind(syntax.Assign, target.Kids[0], concat(literal("https://"), v, literal("/")))
 	case key.text == "search" || key.text == "RawQuery":
 		m.bind(syntax.Assign, target.Kids[0], concat(owner, literal("?"), v))
 	case key.exact && len(owner.taints) == 1 && owner.taints[0].form == plain && owner.tainted() && v.tainted():
@@ -154,7 +157,7 @@ func (m *machine) put(o *object, n *syntax.Node) {
 
 func (m *machine) spread(into *object, v value) {
 	if into.list {
-		into.add(m.items(v)...)
+		into.add(m.itemsAfter(into.items, v)...)
 		return
 	}
 
@@ -247,6 +250,16 @@ func (m *machine) items(v value) []value {
 	return items
 }
 
+// itemsAfter returns the items that a list adds to others. After an option, a list of the caller counts as two items, because only
+// the first is the value of the option.
+func (m *machine) itemsAfter(before []value, list value) []value {
+	if len(before) > 0 && optionName.MatchString(before[len(before)-1].text) && list.tainted() && !list.isList() {
+		return []value{list, list}
+	}
+
+	return m.items(list)
+}
+
 func (m *machine) item(v value, i int) value {
 	var possible []value
 
@@ -288,6 +301,10 @@ func (v value) part(name string) value {
 func (m *machine) index(v value, keys []value) value {
 	if s := m.annotation(v, keys); s != nil {
 		return value{schema: s}
+	}
+
+	if m.language() == files.Python && v.isClass() && !v.objects[0].derives("Enum") { // The class is generic.
+		return v
 	}
 
 	key := keys[0]
@@ -339,6 +356,10 @@ func (m *machine) lookUp(v, key value) value {
 // member returns the field of a value with a name: the join of that field in each object that the value can be, and of its
 // taints.
 func (m *machine) member(v value, name string) value {
+	if name == "length" && v.isList() {
+		return v.length()
+	}
+
 	var possible []value
 
 	for _, o := range v.objects {
@@ -442,6 +463,10 @@ func (m *machine) taintedMember(v value, name string) value {
 			t.hazards = t.hazards.onlyIf(!afterHost.MatchString(t.before))
 			t.before = ""
 			t.after = ""
+		case t.form == asURL && t.run.overHTTP && lower == "searchparams":
+			*t = taint{source: t.run.arguments.child("query"), hazards: everything}
+		case t.form == asURL && t.run.overHTTP && lower == "pathname": // Parsing has resolved the dots.
+			*t = taint{source: t.child("#" + lower), hazards: t.hazards &^ (host | slash | pathSyntax)}
 		case slices.Contains([]string{"name", "stem", "base", "suffix", "ext"}, lower):
 			*t = taint{source: t.child("#" + lower), hazards: t.hazards &^ (pathSyntax | slash)}
 		case t.form == asURL && slices.Contains([]string{"pathname", "path", "search", "query", "protocol", "scheme", "port", "username", "password"}, lower):

@@ -59,16 +59,10 @@ func (m *machine) excess(capability findings.Finding, f flaw) []judged {
 		return nil
 	}
 
-	found := findings.Finding{
-		Rule:       "flow/" + f.kind,
-		List:       findings.ToReview,
-		Severity:   core.Low,
-		Confidence: findings.Likely,
-		Tool:       capability.Tool,
-		Arguments:  slices.Clone(capability.Arguments),
-		Message:    fmt.Sprintf("The argument %q %s. %s", strings.Join(f.argument, "."), f.what, f.excess),
-		Advice:     advice[f.kind],
-	}
+	message := fmt.Sprintf("The argument %q %s. %s", strings.Join(f.argument, "."), f.what, f.excess)
+
+	found, _ := m.judge(flaw{kind: f.kind, severity: core.Low, tool: capability.Tool, what: message}, nil) // Only a secret can be left out.
+	found.Arguments = slices.Clone(capability.Arguments)
 
 	return []judged{{found, f}}
 }

@@ -10,7 +10,8 @@ import (
 
 var (
 	// guardsHost matches the options and middleware of libraries that refuse requests for other hosts.
-	guardsHost = lazyregexp.New(`enableDnsRebindingProtection\s*:\s*[^f\s]|[hH]ost(?:Header)?Validation|createMcp\w+App|TrustedHostMiddleware|TRUSTED_HOSTS|` +
+	guardsHost = lazyregexp.New(`enableDnsRebindingProtection\s*(?:=\s*true|=[^;\n]*!==|:\s*[^f\s])|TransportSecuritySettings\(\s*allowed|` +
+		`host_origin_protection\s*=\s*[^F\s]|[hH]ost(?:Header)?Validation|createMcp\w+App|TrustedHostMiddleware|TRUSTED_HOSTS|` +
 		`enable_dns_rebinding_protection\s*=\s*[^F\s]|security_settings\s*=|CrossOriginProtection|verifyClient|\borigins\s*=\s*[\[\w]`)
 	unguardsHost = lazyregexp.New(`enable_dns_rebinding_protection\s*=\s*False`)
 	readsOrigin  = lazyregexp.New(`(?i)(?:^|[^{\w.])[\w.?]*headers\??\.(?:origin|host)\b|(?:headers?|get)\s*[(\[]\s*b?["'](?:origin|host)["']|` +
@@ -21,8 +22,10 @@ var (
 
 	anyOriginMayRead = lazyregexp.New(`(?i:access-control-allow-origin)["']\s*[,:]\s*b?["']\*|\bcors\w*(?:\.default\))?\(\)|\borigin\s*:\s*(?:["']\*["']|true)|` +
 		`allow_origins\s*=\s*\[["']\*|\bCORS\([\w.]+\)`)
-	// bareTransport matches the transports that check no host by default. Frameworks that start their own server do.
+	// bareTransport matches the transports that check no host by default. The official SDK for Python does if it starts the server.
 	bareTransport = lazyregexp.New(`(?:SSE|Sse|StreamableHTTP)ServerTransport|StreamableHTTPSessionManager|\.post\(\s*["']/mcp`)
+	// bareFramework matches the use of frameworks that start a server which checks no host by default.
+	bareFramework = lazyregexp.New(`(?m)^\s*(?:from|import) fastmcp\b|(?:from|require\()\s*["'](?:fastmcp|mcp-proxy|mcp-framework)["']`)
 )
 
 // checksOrigin reports whether the code refuses requests from web pages of other sites.
@@ -41,7 +44,7 @@ func (m *machine) checkOrigin(l listening, all []*syntax.File) {
 		return
 	case anyHas(all, anyOriginMayRead):
 		f.what = "Over HTTP, the server allows every origin, so any web page that the user opens can call it."
-	case anyHas(all, bareTransport) || anyHas(all, unguardsHost):
+	case anyHas(all, bareTransport), anyHas(all, unguardsHost), !l.open && anyHas(all, bareFramework):
 		f.what = "Over HTTP, the server compares neither Host nor Origin with a list, so a web page can reach it by DNS rebinding."
 	default:
 		return

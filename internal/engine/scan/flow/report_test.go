@@ -30,7 +30,7 @@ server.tool("fix", {}, ({rule}) => sh("lint fix --rule " + rule));
 }
 
 func TestNameInBracketsIsToReview(t *testing.T) {
-	const code = `server.tool("rows", {}, ({table}) => pool.query("SELECT * FROM [" + table.replaceAll("]", "]]") + "]"));`
+	const code = `server.tool("rows", {}, ({table}) => pool.query("SELECT * FROM [" + table + "]"));`
 
 	if f := scan(t, []txtar.File{{Name: "a.js", Data: []byte(code)}}).Findings[0]; f.List != findings.ToReview {
 		t.Errorf("got %+v", f)

@@ -374,8 +374,8 @@ func (m *machine) schemaCall(c *call) (value, bool) {
 		s = s.and(&schema{excludes: dash | (everything &^ (singleQuote | host)).onlyIf(c.is("email"))})
 	case c.is("startswith"):
 		s = s.stricter(m.schemaFromCheck(func(v value) value { return m.startsWith(v, first) }, true))
-	case c.is("refine", "transform"):
-		s = s.stricter(m.schemaFromCheck(func(v value) value { return m.call(first, v) }, c.is("refine")))
+	case c.is("refine", "transform", "superrefine"):
+		s = s.stricter(m.schemaFromCheck(func(v value) value { return m.call(first, v, m.refinement()) }, c.is("refine")))
 	}
 
 	return value{schema: s}, true

@@ -77,7 +77,7 @@ func (m *machine) query(c *call) {
 			needs := neededInSQL(t.before)
 			f := flaw{kind: sqlInjection, severity: core.High, power: purpose.SQL, what: "becomes part of an SQL statement"}
 
-			// The analysis does not know whether the code has escaped the closing bracket.
+			// The analysis knows only one way to escape the closing bracket.
 			if strings.HasSuffix(t.before, "[") && strings.HasPrefix(t.after, "]") {
 				f.severity = core.Medium
 				f.doubtful = true
@@ -237,7 +237,7 @@ var (
 		`(?:\.(?i:get|post|put|patch|delete|head|request|stream|urlopen|urlretrieve|parse|parseURL|PostForm|NewRequest\w*))?$`)
 	// loadsURL matches further functions that request their first argument.
 	loadsURL = lazyregexp.New(`^(?:trafilatura\.fetch_url|newspaper\.Article|websockets\.connect|ws(?:\.WebSocket)?|WebSocket|jsdom\.JSDOM\.fromURL|` +
-		`pandas\.read_html|git\.Repo\.clone_from|http\.client\.HTTPS?Connection|selenium\..*\.get|markitdown\..*\.convert_ur[il]|crawl4ai\..*\.arun|` +
+		`urllib\.request\.build_opener\(\)\.open|pandas\.read_html|git\.Repo\.clone_from|http\.client\.HTTPS?Connection|selenium\..*\.get|markitdown\..*\.convert_ur[il]|crawl4ai\..*\.arun|` +
 		`yt_dlp\..*\.extract_info|.*swagger-parser.*\.(?:parse|dereference|bundle|validate)|graphql-request\.(?:GraphQLClient|request))$`)
 	sendsCredentials = lazyregexp.New(`(?i)authorization|api[-_]?key|bearer|[-_]token`)
 	scheme           = lazyregexp.New(`^(?:\w+|\x00)://$`)
@@ -245,6 +245,21 @@ var (
 	verb             = lazyregexp.New(`^[A-Z]+$`)
 	clientish        = lazyregexp.New(`(?i)^[\w.]*(?:client|session|http|axios\w*)\.(?:get|post|put|patch|delete|head)\(`)
 )
+
+var (
+	serviceOptions = []string{"url", "uri", "host", "hostname", "server", "endpoint"}
+	createsClient  = lazyregexp.New(`^[\w@][^(]*\.(?:[A-Z]\w*|connect|create_?(?:[cC]lient|[cC]onnection|Pool|Transport))$`)
+)
+
+func (c *call) hasSecret() bool {
+	return slices.ContainsFunc(listOf(append(slices.Clone(c.args), c.named)...).flat().taints, taint.secret)
+}
+
+// signsIn reports whether a call gives the client of any library a secret, and an address that the caller chooses.
+func signsIn(c *call) bool {
+	address, _ := c.option(serviceOptions...)
+	return address.tainted() && createsClient.MatchString(c.ref) && !client.MatchString(c.ref) && c.hasSecret()
+}
 
 // fetch reports server-side request forgery if a tainted value can choose or change the host of a request. It first finds the
 // argument with the URL, which differs between HTTP clients.
@@ -255,8 +270,12 @@ func (m *machine) fetch(c *call) {
 	unknown := strings.HasPrefix(c.ref, "?") && clientish.MatchString(c.node.Source) && strings.Contains(strings.ToLower(c.node.Source), "url")
 	switch {
 	case c.is("goto") || unknown || loadsURL.MatchString(c.ref):
-	case hasBase && !strings.HasPrefix(c.ref, "?") && !c.is("request", "get", "post", "axios"):
+	case hasBase && !strings.HasPrefix(c.ref, "?") && (base.tainted() || !c.is("request", "get", "post", "axios")):
 		target = base
+	case c.is("buildrequest") && strings.HasPrefix(c.ref, "httpx."):
+		target = c.arg(1, "url")
+	case signsIn(c):
+		target, _ = c.option(serviceOptions...)
 	case !client.MatchString(c.ref):
 		return
 	case c.is("create", "extend", "client", "asyncclient", "clientsession"):
@@ -277,7 +296,7 @@ func (m *machine) fetch(c *call) {
 		f := flaw{kind: ssrf, severity: core.Medium, power: purpose.Fetch, what: "chooses the host of a request"}
 		f.restricted = t.compared
 
-		if slices.ContainsFunc(listOf(append(slices.Clone(c.args), c.named)...).flat().taints, taint.secret) {
+		if c.hasSecret() {
 			f.restricted = true
 			f.what = "chooses the host of a request that carries a secret of the server"
 		}

@@ -285,7 +285,7 @@ func (m *machine) request(c *call) (value, bool) {
 }
 
 var (
-	registers = lazyregexp.New(`(?i)\.(?:tool|register_?tool|add_?tools?|setRequestHandler|call_tool)\b`)
+	registers = lazyregexp.New(`(?i)\.(?:tool|register_?tool|add_?tools?|setRequestHandler|call_tool)\b|\bregister\w*tools\(`)
 	unpacks   = lazyregexp.New(`(?i)params\??\.arguments|["']arguments["']|arguments: \w+ \} =`)
 	listens   = lazyregexp.New(`\.listen\(|uvicorn\.|\.run\w*\([^)]*(?:host|transport)|WebSocket\.?Server\(|\bserve\(`)
 	toolClass = lazyregexp.New(`Tool(?:Handler)?$`)

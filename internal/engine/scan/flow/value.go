@@ -101,6 +101,16 @@ func (f facts) of(s *source) (h hazard) {
 	return h
 }
 
+func (f facts) include(g facts) bool {
+	for s, h := range g {
+		if h&^f.of(s) != 0 {
+			return false
+		}
+	}
+
+	return true
+}
+
 func (f facts) and(g facts) facts {
 	if len(f) < len(g) {
 		f, g = g, f
@@ -272,6 +282,10 @@ func (v value) when(isTrue bool) facts {
 
 	if len(v.taints) == 1 && v.taints[0].whole() {
 		return v.ifFalse.and(facts{v.taints[0].source: everything})
+	}
+
+	if len(v.objects) == 1 && v.isList() {
+		return v.ifFalse.and(v.objects[0].ifEmpty)
 	}
 
 	return v.ifFalse

@@ -16,6 +16,7 @@ type handling struct {
 	real       bool   // The code follows or refuses the links in it.
 	resolved   bool   // The code looks up the addresses of its host.
 	seesDots   bool   // The code looks for .. in it.
+	seesDash   bool   // The code asks whether it starts with a dash.
 	waived     hazard // waived has what the code refuses unless a setting turns that off.
 }
 
@@ -118,8 +119,10 @@ var limitSetting = lazyregexp.New(`(?i)allow|unsafe|insecure|restrict|sandbox|co
 
 // noteSwitch records that the rest of a function depends on such a setting.
 func (m *machine) noteSwitch(n *syntax.Node, condition value) {
-	independent := condition.truth == 0 && len(condition.taints)+len(condition.ifTrue)+len(condition.ifFalse) == 0
-	if m.run != nil && independent && len(n.Source) < maxText/10 && !strings.HasSuffix(n.Source, ")") && limitSetting.MatchString(n.Source) {
+	independent := condition.truth == 0 && len(condition.taints) == 0 && m.known.include(condition.ifTrue) && m.known.include(condition.ifFalse)
+	hasArguments := strings.HasSuffix(n.Source, ")") && !strings.HasSuffix(n.Source, "()")
+
+	if m.run != nil && independent && len(n.Source) < maxText/10 && !hasArguments && limitSetting.MatchString(n.Source) {
 		m.frame.switched = true
 	}
 }
