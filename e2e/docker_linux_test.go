@@ -67,7 +67,7 @@ func podman(t *testing.T) string {
 	}
 
 	socket := "unix://" + filepath.Join(dir, "podman.sock")
-	serve(t, dir, socket, []string{"CONTAINERS_CONF=" + conf}, "podman", "--runtime", "runc", "--root", dir+"/data",
+	serve(t, dir, socket, []string{"CONTAINERS_CONF=" + conf, "TMPDIR=" + dir}, "podman", "--runtime", "runc", "--root", dir+"/data",
 		"--runroot", dir+"/exec", "--storage-driver", "vfs", "--cgroup-manager", "cgroupfs",
 		"--events-backend", "file", "system", "service", "--time", "0", socket)
 

@@ -20,6 +20,7 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
 	domain "github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
 )
 
 const (
@@ -160,11 +161,7 @@ func (w *weather) decide(action string) {
 func (w *weather) expect(after string, level domain.VerdictLevel, start string) {
 	w.Helper()
 
-	var report struct {
-		State   domain.State
-		Verdict domain.Verdict
-		Score   struct{ Total int }
-	}
+	var report wire.Security
 
 	w.await(after, "the report", start, func() string {
 		w.admin.call("GET", weatherPath+"/security?version=1.0.0", "", &report)
@@ -176,7 +173,7 @@ func (w *weather) expect(after string, level domain.VerdictLevel, start string) 
 		w.Fatalf("after %s: %+v", after, report)
 	}
 
-	for _, p := range w.places(v) {
+	for _, p := range w.places(report.Scored().Rating()) {
 		if report.State.Resolvable() || !p.offersIt {
 			w.await(after, p.name, p.want, p.read)
 		}
@@ -208,12 +205,13 @@ type place struct {
 	offersIt   bool // It only shows versions that can be installed.
 }
 
-func (w *weather) places(v domain.Verdict) []place {
+func (w *weather) places(r domain.Rating) []place {
+	v := r.Verdict
 	sentences := v.String()
 	onPages := v.Title + " " + v.Remarks()
 	fields := strings.Trim(string(domain.JSON(v)), "{}\n")
 
-	inQuestion := v.Title + " (" + v.Date + ")"
+	inQuestion := v.Dated()
 	if v.Level.Warns() {
 		inQuestion = sentences
 	}
@@ -223,15 +221,15 @@ func (w *weather) places(v domain.Verdict) []place {
 		{"the security tab", onPages, w.page("/servers/@acme/weather/security"), false},
 		{"the comparison", onPages, w.page("/compare?server=@acme/weather"), true},
 		{"the page for approvers", onPages, w.page("/admin/approved/review?server=@acme/weather&version=1.0.0"), true},
-		{"a card", sentences, w.get("/servers"), true},
-		{"the search page", sentences, w.get("/search?q=weather"), true},
-		{"the badge", strings.ToLower(v.Title), w.get("/servers/@acme/weather/badge/security.svg"), false},
+		{"a card", r.Label(), w.page("/servers"), true},
+		{"the search page", r.Label(), w.page("/search?q=weather"), true},
+		{"the badge", strings.ToLower(r.Label()), w.get("/servers/@acme/weather/badge/security.svg"), false},
 		{"the server in the API", fields, w.get("/api/v1" + weatherPath), false},
 		{"the search in the API", fields, w.get("/api/v1/search?q=weather"), true},
 		{"the list of verdicts", fields, w.get("/api/v1/security/verdicts"), false},
 		{"search_servers", sentences, w.tool("search_servers", "query", "weather"), true},
 		{"get_server", sentences, w.tool("get_server", "name", "@acme/weather"), false},
-		{"mcpm search", v.Title, w.mcpm(w.user, "search weather"), true},
+		{"mcpm search", v.Dated(), w.mcpm(w.user, "search weather"), true},
 		{"mcpm audit", sentences, w.mcpm(w.user, "audit"), false}, // It comes before the commands that keep a report for it.
 		{"mcpm info", sentences, w.mcpm(w.user, "info @acme/weather@1.0.0"), true},
 		{"mcpm status", sentences, w.mcpm(w.user, "status --no-start"), false},

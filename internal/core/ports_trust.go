@@ -23,13 +23,14 @@ type Rating struct {
 // Shown returns the verdict, also of a server that was never rated.
 func (r Rating) Shown() Verdict { return cmp.Or(r.Verdict, Unscanned()) }
 
-// Label returns the verdict in a few words, with the score if there is one.
+// Label returns the verdict in a few words, with its score and its date.
 func (r Rating) Label() string {
+	verdict := r.Shown()
 	if !r.Known {
-		return r.Shown().Title
+		return verdict.Dated()
 	}
 
-	return fmt.Sprintf("%s, %d/100", r.Shown().Title, r.Points)
+	return verdict.withDate(fmt.Sprintf("%s, %d/100", verdict.Title, r.Points))
 }
 
 // Ratings stores verdicts and security scores.

@@ -64,4 +64,15 @@ func (v Verdict) Remarks() string {
 	return strings.TrimSpace(v.Detail + " As of " + v.Date + ".")
 }
 
+// Dated returns the title with the date, for a line that has other facts, too.
+func (v Verdict) Dated() string { return v.withDate(v.Title) }
+
+func (v Verdict) withDate(text string) string {
+	if v.Date == "" {
+		return text
+	}
+
+	return text + " (" + v.Date + ")"
+}
+
 func (v Verdict) String() string { return strings.TrimSpace(v.Title + ". " + v.Remarks()) }

@@ -203,6 +203,7 @@ func (e *tested) start() error {
 
 	e.cmd = exec.Command(e.args[0], e.args[1:]...)
 	e.cmd.Stdout, e.cmd.Stderr = log, log
+	e.cmd.Env = append(os.Environ(), "TMPDIR="+e.dir) // Podman leaves a copy of each image that it loads there.
 
 	e.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
 	if err := e.cmd.Start(); err != nil {

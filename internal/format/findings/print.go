@@ -218,14 +218,7 @@ func (s Scored) Headline() string {
 }
 
 // Short returns the title of the verdict with the score and the date, for a line that has other facts, too.
-func (s Scored) Short() string {
-	text := s.Rating().Label()
-	if s.Verdict.Date != "" {
-		text += " (" + s.Verdict.Date + ")"
-	}
-
-	return text
-}
+func (s Scored) Short() string { return s.Rating().Label() }
 
 // Brief returns a summary for a user who decides about an installation. Its first line is the Headline.
 func (s Scored) Brief() []string {

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -31,6 +33,8 @@ type ServerRequest struct {
 	State     string    `json:"state" enum:"pending,approved,declined,revoked" doc:"What became of it."`
 	Answer    string    `json:"answer,omitempty" doc:"The reason for the decision." example:"Use @acme/db."`
 	Until     string    `json:"until,omitempty" doc:"The last day of its approval." example:"2027-12-31"`
+
+	Verdict core.Verdict `json:"verdict,omitzero" doc:"The verdict of the version today. Only in the list for approvers, if the hub has the version."`
 }
 
 // ServerRequests is a page of requests.

@@ -18,6 +18,7 @@ func (h *Hub) openApproved(context.Context) error {
 		Notary:    h.Notary,
 		Notifier:  h.Auth,
 		Inbox:     h.Scans.Alerts.Keep,
+		Rating:    h.Scans.Rating,
 		BaseURL:   h.Scans.Alerts.BaseURL,
 		Now:       Now,
 	}

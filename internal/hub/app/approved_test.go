@@ -106,9 +106,12 @@ func TestApprovedServers(t *testing.T) {
 		t.Error("a request is made twice")
 	}
 
-	g.has(g.mailTo("owner"), "reader asks @acme to approve @acme/db 1.0.0", "/orgs/acme/approved/review?request="+id)
+	var report wire.Security
+
+	g.decode(g.ask("owner", "GET /api/v1/servers/@acme%2Fdb/security", "", 200), &report)
+	g.has(g.mailTo("owner"), "reader asks @acme to approve @acme/db 1.0.0", "Security: "+report.Verdict.String(), "/orgs/acme/approved/review?request="+id)
 	g.ask("owner", "GET /account/inbox", "", 200, "reader asks @acme")
-	g.ask("owner", "GET /orgs/acme/approved", "", 200, "2 pending requests", "!<b>Reports")
+	g.ask("owner", "GET /orgs/acme/approved", "", 200, "2 pending requests", "!<b>Reports", report.Verdict.Dated())
 	g.ask("owner", "GET /orgs/acme/approved/review?request="+id, "", 200, "Their teams: backend", " of 100", "mcp.example.com", "1 tool", "MIT", "Health")
 	g.ask("owner", "GET /orgs/acme/approved/review?request="+id, "", 200, `value="backend"`)
 

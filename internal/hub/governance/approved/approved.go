@@ -64,6 +64,7 @@ type Service struct {
 	Notary    *notary.Service
 	Notifier  core.Notifier
 	Inbox     func(ctx context.Context, accountIDs []string, target string, n core.Notice) error
+	Rating    func(context.Context, *core.Version) (core.Rating, error)
 	BaseURL   string
 	Now       func() time.Time
 }

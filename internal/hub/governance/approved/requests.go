@@ -1,6 +1,7 @@
 package approved
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -74,6 +75,11 @@ func (s *Service) Request(ctx context.Context, actor core.Actor, wish wire.Serve
 		return nil, err
 	}
 
+	verdict, err := s.verdictOf(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+
 	for _, a := range refusing {
 		r := request{ListKey: a.Key, ServerID: t.serverID()}
 		r.ServerRequest = wire.ServerRequest{
@@ -85,7 +91,7 @@ func (s *Service) Request(ctx context.Context, actor core.Actor, wish wire.Serve
 			State:      wire.RequestPending,
 		}
 
-		if err := s.submitRequest(ctx, actor, a, &r); err != nil {
+		if err := s.submitRequest(ctx, actor, a, &r, verdict); err != nil {
 			return nil, err
 		}
 
@@ -126,7 +132,7 @@ func (s *Service) authoritiesToAsk(ctx context.Context, actor core.Actor, t *Tar
 }
 
 // submitRequest stores a request and notifies the approvers. If an equal request is pending, it copies that request into r instead.
-func (s *Service) submitRequest(ctx context.Context, actor core.Actor, a notary.Authority, r *request) error {
+func (s *Service) submitRequest(ctx context.Context, actor core.Actor, a notary.Authority, r *request, verdict core.Verdict) error {
 	pending, err := core.Collect(requestTable(s).All(ctx, core.Query{Owner: actor.AccountID, Where: core.Columns{"state": wire.RequestPending}}))
 	if err != nil {
 		return err
@@ -152,8 +158,10 @@ func (s *Service) submitRequest(ctx context.Context, actor core.Actor, a notary.
 		return err
 	}
 
-	s.notifyAccounts(ctx, approvers, fmt.Sprintf("%s asks %s to approve %s", actor.Name, a.Source(), r.label()), r.Reason,
-		Path(a.Namespace)+"/review?request="+r.ID)
+	subject := fmt.Sprintf("%s asks %s to approve %s", actor.Name, a.Source(), r.label())
+	text := "Security: " + cmp.Or(verdict, core.Unscanned()).String() + "\n\nReason: " + r.Reason
+
+	s.notifyAccounts(ctx, approvers, subject, text, Path(a.Namespace)+"/review?request="+r.ID)
 
 	return nil
 }
@@ -214,7 +222,28 @@ func (s *Service) Pending(ctx context.Context, actor core.Actor, namespace strin
 		return nil, err
 	}
 
-	return s.page(ctx, core.Query{Where: core.Columns{"list": a.Key, "state": wire.RequestPending}, Offset: offset, Limit: limit})
+	requests, err := s.page(ctx, core.Query{Where: core.Columns{"list": a.Key, "state": wire.RequestPending}, Offset: offset, Limit: limit})
+	if err != nil {
+		return nil, err
+	}
+
+	for i, r := range requests {
+		t, err := s.Find(ctx, r.Server, r.Version)
+		if cannotBeShown(err) {
+			continue
+		}
+
+		if err != nil {
+			return nil, err
+		}
+
+		requests[i].Verdict, err = s.verdictOf(ctx, t)
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	return requests, nil
 }
 
 func (s *Service) page(ctx context.Context, q core.Query) ([]wire.ServerRequest, error) {

@@ -55,7 +55,7 @@ func (s *Service) Review(ctx context.Context, actor core.Actor, namespace, reque
 	}
 
 	r.Target, err = s.Find(ctx, server, version)
-	if kind := core.KindOf(err); kind == core.NotFound || kind == core.Gone || kind == core.Invalid { // The request can still be declined.
+	if cannotBeShown(err) { // The request can still be declined.
 		r.Obstacle = err.Error()
 		return r, nil
 	}

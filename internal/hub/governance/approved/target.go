@@ -59,6 +59,26 @@ func (s *Service) Find(ctx context.Context, server, version string) (*Target, er
 	return t, nil
 }
 
+// cannotBeShown reports whether Find failed because of what it was asked for.
+func cannotBeShown(err error) bool {
+	kind := core.KindOf(err)
+	return kind == core.NotFound || kind == core.Gone || kind == core.Invalid
+}
+
+// verdictOf returns the verdict of a target, or the zero value if the hub does not have it.
+func (s *Service) verdictOf(ctx context.Context, t *Target) (core.Verdict, error) {
+	if t.Version == nil {
+		return core.Verdict{}, nil
+	}
+
+	rating, err := s.Rating(ctx, t.Version)
+	if err != nil {
+		return core.Verdict{}, err
+	}
+
+	return rating.Shown(), nil
+}
+
 func isSemVer(version string) bool {
 	_, ok := core.ParseSemVer(version)
 	return ok

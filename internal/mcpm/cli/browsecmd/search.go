@@ -181,7 +181,7 @@ func (o *searchOptions) describe(s wire.Server) string {
 	}
 
 	if s.Verdict.Level.Warns() { // A warning must not wait for the end of the line.
-		text = s.Verdict.Title + ". " + text
+		text = s.Verdict.Dated() + ". " + text
 	}
 
 	if o.WithoutHub() && s.Origin != store.Starter {
@@ -205,21 +205,30 @@ func (o *searchOptions) verdictColumn(v core.Verdict) string {
 		return ""
 	}
 
-	return progress.Clean(v.Title)
+	return progress.Clean(v.Dated())
 }
 
-// printVerdicts prints a line for each verdict that is no warning, with its servers.
+// printVerdicts prints a line for each verdict that is no warning, with its servers and the oldest of their dates.
 func (o *searchOptions) printVerdicts(res *wire.SearchResult, short func(string) string) {
 	names := map[string][]string{}
+	oldest := map[string]core.Verdict{}
 
 	for _, s := range res.Servers {
-		if s.Verdict.Title != "" && !s.Verdict.Level.Warns() {
-			names[s.Verdict.Title] = append(names[s.Verdict.Title], short(s.Name))
+		v := s.Verdict
+		if v.Title == "" || v.Level.Warns() {
+			continue
 		}
+
+		if names[v.Title] == nil || v.Date < oldest[v.Title].Date {
+			oldest[v.Title] = v
+		}
+
+		names[v.Title] = append(names[v.Title], short(s.Name))
 	}
 
 	for _, title := range slices.Sorted(maps.Keys(names)) {
-		o.IO.Printf("%s\n", o.IO.Dim(o.IO.Wrap(progress.Clean(title+": "+strings.Join(names[title], ", ")), 2)))
+		line := oldest[title].Dated() + ": " + strings.Join(names[title], ", ")
+		o.IO.Printf("%s\n", o.IO.Dim(o.IO.Wrap(progress.Clean(line), 2)))
 	}
 }
 
