@@ -6,7 +6,7 @@
 //
 // With -advisories, it measures how many published flaws of real servers mcpm scan finds.
 //
-//	go run ./bench/scan -advisories bench/scan/advisories/development.tsv
+//	go run ./bench/scan -advisories bench/scan/advisories/fresh.tsv
 package main
 
 import (
