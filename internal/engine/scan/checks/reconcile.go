@@ -111,8 +111,8 @@ func union(a, b []string) []string {
 	return all
 }
 
-// markNeedless leaves a flaw to the reader if the server gives that power without any check: through another input of the same
-// tool, or for SQL through any tool. A client that may use the power gains nothing from the flaw.
+// markNeedless leaves a flaw to the reader if another input of the same tool gives that power without any check. The power of another
+// tool excuses nothing, since people allow tools one by one.
 func markNeedless(results ...*findings.Result) {
 	var powers []findings.Finding
 
@@ -130,29 +130,16 @@ func markNeedless(results ...*findings.Result) {
 				continue
 			}
 
-			if reason := whyNeedless(f, powers); reason != "" {
+			offered := slices.ContainsFunc(powers, func(power findings.Finding) bool {
+				return power.Tool == f.Tool && !shareArgument(power, f) && purpose.Kind(power.Kind()).Includes(f.Kind())
+			})
+
+			if offered {
 				result.Findings[i].List = findings.ToReview
-				result.Findings[i].Message += " " + reason
+				result.Findings[i].Message += " Another input of the tool gives that power without any check."
 			}
 		}
 	}
-}
-
-// whyNeedless returns a sentence that names the power which includes a flaw, or "".
-func whyNeedless(f findings.Finding, powers []findings.Finding) string {
-	for _, power := range powers {
-		kind := purpose.Kind(power.Kind())
-
-		switch {
-		case !kind.Includes(f.Kind()):
-		case power.Tool == f.Tool && !shareArgument(power, f):
-			return "Another input of the tool gives that power without any check."
-		case power.Tool != f.Tool && kind == purpose.SQL:
-			return "The tool " + power.Tool + " takes whole statements anyway."
-		}
-	}
-
-	return ""
 }
 
 // foldSharedCalls leaves one finding to review for the tools that reach the same call. Proven flaws stay apart, since each must be

@@ -43,7 +43,7 @@ func TestReconcile(t *testing.T) {
 		},
 		"SQL injection next to a tool for any SQL": {
 			[]findings.Finding{flaw("flow/sql-injection", "a", "table", 3), power("behavior", purpose.SQL, "b", "sql")},
-			[]string{"review high a [table] 3 [flow/sql-injection]", "capability low b [sql] 0 [behavior/runs-sql]"},
+			[]string{"proven high a [table] 3 [flow/sql-injection]", "capability low b [sql] 0 [behavior/runs-sql]"},
 		},
 		"a second way to the tool's own power": {
 			[]findings.Finding{flaw("flow/command-injection", "a", "cwd", 3), power("behavior", purpose.Command, "a", "command")},

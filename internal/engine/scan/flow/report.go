@@ -257,8 +257,9 @@ func (m *machine) judgeUnchecked(found findings.Finding, f flaw) findings.Findin
 	case m.notStarted && found.Callable():
 		found.Message += " The server did not start, so no call could test it."
 
-		// A call could have proven an escape. As a high finding, it keeps the verdict from being good.
+		// A call would have proven an escape, and a server must gain nothing by not starting.
 		if !f.anyPath && f.power != purpose.Fetch {
+			found.List = findings.Proven
 			found.Severity = core.High
 		}
 	case f.file.Minified:

@@ -47,7 +47,7 @@ func TestNotStartingDoesNotPay(t *testing.T) {
 	}
 
 	f := scanAfter(t, findings.Start{Failed: true}, sources).Findings[0]
-	if f.List != findings.ToReview || f.Severity != core.High || !strings.Contains(f.Message, "did not start") {
+	if f.List != findings.Proven || f.Severity != core.High || !strings.Contains(f.Message, "did not start") {
 		t.Errorf("after a failed start: %+v", f)
 	}
 }
