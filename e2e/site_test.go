@@ -456,7 +456,7 @@ func TestSiteAccessible(t *testing.T) {
 		x.sees("Needs attention")
 
 		for _, path := range []string{
-			"/account", "/account/keys", "/account/servers", "/servers/@acme/db", "/manage/@acme/db/health", "/orgs/acme/configuration",
+			"/account", "/account/keys", "/account/servers", "/servers/@acme/db", "/manage/@acme/db/health", "/orgs/acme/rules",
 			"/account/stars", "/account/collections", "/account/inbox", "/account/alerts", "/manage/@acme/db/exceptions",
 			"/account/profile", "/manage/@acme/db/analytics", "/manage/@acme/db/settings",
 		} {

@@ -220,7 +220,7 @@ func (w *weather) places(r domain.Rating) []place {
 		{"the overview", onPages, w.page("/servers/@acme/weather"), false},
 		{"the security tab", onPages, w.page("/servers/@acme/weather/security"), false},
 		{"the comparison", onPages, w.page("/compare?server=@acme/weather"), true},
-		{"the page for approvers", onPages, w.page("/admin/approved/review?server=@acme/weather&version=1.0.0"), true},
+		{"the page for approvers", onPages, w.page("/admin/rules/review?server=@acme/weather&version=1.0.0"), true},
 		{"a card", r.Label(), w.page("/servers"), true},
 		{"the search page", r.Label(), w.page("/search?q=weather"), true},
 		{"the badge", strings.ToLower(r.Label()), w.get("/servers/@acme/weather/badge/security.svg"), false},

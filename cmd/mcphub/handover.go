@@ -76,7 +76,7 @@ func newAdminMember() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&role, "role", "", "owner, maintainer, publisher, reader, or auditor")
+	cmd.Flags().StringVar(&role, "role", "", "owner, maintainer, publisher, reader, auditor, or approver")
 	cmd.Flags().BoolVar(&remove, "remove", false, "remove the member")
 	cmd.MarkFlagsOneRequired("role", "remove")
 	cmd.MarkFlagsMutuallyExclusive("role", "remove")

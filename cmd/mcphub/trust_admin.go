@@ -166,6 +166,7 @@ func printIndented(cmd *cobra.Command, value any) error {
 func newAdminPolicy() *cobra.Command {
 	return &cobra.Command{
 		Use: "policy [FILE]", Short: "Show or replace the policy for all uploads and installs", Args: cobra.MaximumNArgs(1),
+		Hidden:  true, // It stays for scripts. mcphub admin rules does its job.
 		Long:    "Show the policy of the hub. With a file, replace it; a file with [] removes it.",
 		Example: "  mcphub admin policy\n  mcphub admin policy policy.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -199,5 +200,5 @@ func addTrustCommands(root, admin *cobra.Command) {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return rebuild.Step(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout())
 		}})
-	admin.AddCommand(newAdminTrust(), newAdminPolicy(), newAdminConfiguration())
+	admin.AddCommand(newAdminTrust(), newAdminRules(&rulesAdmin{}), newAdminPolicy(), newAdminConfiguration())
 }

@@ -93,20 +93,20 @@ func (a Actor) RolesAllow(p Permission, target string) bool {
 	return slices.ContainsFunc(a.AllGrants(), func(g Grant) bool { return g.Role.Allows(p) && Covers(g.Target, target) })
 }
 
-// CredentialAllows is like May, but ignores the roles. Keys and applications cannot change who has access, unless they were
+// CredentialAllows is like May, but ignores the roles. Keys and applications cannot change who has access or approve servers, unless they were
 // made for it.
 func (a Actor) CredentialAllows(p Permission, target string) bool {
 	if !a.Can(p.Scope()) || !a.Limit.Allows(p, target) {
 		return false
 	}
 
-	if p != MayManage {
+	if p != MayManage && p != MayApprove {
 		return true
 	}
 
-	madeToManage := a.Limit != nil && slices.Contains(a.Limit.Actions, MayManage)
+	madeForIt := a.Limit != nil && len(a.Limit.Actions) > 0 // The limit has allowed the permission above.
 
-	return a.InPerson() || a.Can(ScopeAdmin) || madeToManage
+	return a.InPerson() || a.Can(ScopeAdmin) || madeForIt
 }
 
 // AllGrants returns Grants and the actor's own namespaces.

@@ -15,10 +15,11 @@ const (
 	MayMaintain Permission = "maintain" // Approve, deprecate, yank, and unpublish versions; set tags and facts.
 	MayManage   Permission = "manage"   // Change access, visibility, names, and trusted publishers.
 	MayAudit    Permission = "audit"    // Read the audit log.
+	MayApprove  Permission = "approve"  // Decide which servers an organization may use.
 )
 
 // Permissions lists all permissions.
-var Permissions = []Permission{MayRead, MayStage, MayPublish, MayMaintain, MayManage, MayAudit}
+var Permissions = []Permission{MayRead, MayStage, MayPublish, MayMaintain, MayManage, MayAudit, MayApprove}
 
 // Scope returns the scope that a credential needs for a permission.
 func (p Permission) Scope() Scope {
@@ -38,10 +39,11 @@ const (
 	Publisher  MemberRole = "publisher"
 	Reader     MemberRole = "reader"
 	Auditor    MemberRole = "auditor"
+	Approver   MemberRole = "approver"
 )
 
 // MemberRoles lists all roles of members.
-var MemberRoles = []MemberRole{Owner, Maintainer, Publisher, Reader, Auditor}
+var MemberRoles = []MemberRole{Owner, Maintainer, Publisher, Reader, Auditor, Approver}
 
 var rolePermissions = map[MemberRole][]Permission{
 	Owner:      Permissions,
@@ -49,6 +51,7 @@ var rolePermissions = map[MemberRole][]Permission{
 	Publisher:  {MayRead, MayStage, MayPublish},
 	Reader:     {MayRead},
 	Auditor:    {MayRead, MayAudit},
+	Approver:   {MayRead, MayApprove},
 }
 
 // Allows reports whether a role has a permission.
@@ -81,8 +84,8 @@ type Limit struct {
 	Addresses []string     `json:"addresses,omitempty"` // Addresses are networks such as 192.0.2.0/24.
 }
 
-// Allows reports whether a limit, which may be nil, allows something. All actions include reading, and publishing includes
-// staging.
+// Allows reports whether a limit, which may be nil, allows something. All actions include reading, publishing includes
+// staging, and managing includes approving.
 func (l *Limit) Allows(p Permission, target string) bool {
 	if l == nil {
 		return true
@@ -97,8 +100,9 @@ func (l *Limit) Allows(p Permission, target string) bool {
 	}
 
 	stagesByPublishing := p == MayStage && slices.Contains(l.Actions, MayPublish)
+	approvesByManaging := p == MayApprove && slices.Contains(l.Actions, MayManage)
 
-	return p == MayRead || stagesByPublishing
+	return p == MayRead || stagesByPublishing || approvesByManaging
 }
 
 // Affiliation is a membership that an identity provider vouches for.

@@ -144,7 +144,7 @@ func (ln *Launcher) applyManagedRules(
 		case v.Accepted || o.checkOnly || !givesAccess(m, spec, inputs[i], v.Text):
 			stored[v.Name] = store.Value{Text: v.Text, Plain: true, Entry: true}
 		case !o.Ephemeral:
-			return nil, store.Refused("%s waits for your consent to a value that can give it access: %s", name, v).WithHint("to review it: mcpm managed sync")
+			return nil, store.Refused("%s waits for your consent to a value that can give it access: %s", name, v).WithHint("to review it: mcpm rules sync")
 		}
 	}
 

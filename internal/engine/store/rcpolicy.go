@@ -33,7 +33,7 @@ func (s *Settings) addPolicy(text []byte, file string) error {
 
 	if slices.ContainsFunc(policies, func(p *proof.Policy) bool { return p.RequireSemver }) {
 		return core.Errorf(core.Invalid, "the policy of %s has the rule %s, which only a hub can check", file, proof.RuleSemver).
-			WithHint("move it to the policy of the organization or of the hub")
+			WithHint("move it to the rules of the organization or of the hub")
 	}
 
 	if slices.ContainsFunc(policies, func(p *proof.Policy) bool { return p.RequireApproval }) {

@@ -47,8 +47,8 @@ const (
 	leastGrace   = time.Hour // Machines need several chances to ask before the period ends.
 )
 
-// Configuration has the rules for the machines that are enrolled with an organization or with the operator of a hub. They are
-// not part of Policy, because hubs send policies to releases of mcpm that refuse unknown rules.
+// Configuration is a part of Rules, such as the one that enrolled machines get. Released versions of mcpm refuse keys that they do
+// not know, so new keys belong in Rules and Issued.
 type Configuration struct {
 	Mode        string `json:"mode,omitempty"`
 	GracePeriod string `json:"gracePeriod,omitempty"`
@@ -73,6 +73,8 @@ type ManagedPolicy struct {
 	RequiredTools     []string          `json:"requiredTools,omitempty"`
 	Guard             *GuardRules       `json:"guard,omitempty"`
 	Values            map[string]string `json:"values,omitempty"`
+
+	Binds string `json:"binds,omitempty"` // Only Rules have Binds.
 }
 
 // ParseConfiguration parses a configuration in JSON with comments. Like ParsePolicies, it fails with Invalid for anything that it
@@ -80,21 +82,39 @@ type ManagedPolicy struct {
 func ParseConfiguration(data []byte, source string) (*Configuration, error) {
 	c := &Configuration{Source: source}
 
-	err := c.decode(data)
+	err := decodeObject(data, MaxPolicy, c)
 	if err == nil {
 		err = c.complete()
 	}
 
+	if err == nil {
+		err = c.checkForMachines()
+	}
+
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "the configuration of %s is invalid: %.300s", source, strings.TrimPrefix(err.Error(), "json: ")).
-			WithHint("it can have mode, gracePeriod, inventory, requiredServers, allowedServers, deniedServers, and policies; see /docs/managed on the hub")
+			WithHint("it can have mode, gracePeriod, inventory, requiredServers, allowedServers, deniedServers, and policies; see /docs/rules-format on the hub")
 	}
 
 	return c, nil
 }
 
-func (c *Configuration) decode(data []byte) error {
-	text, err := plainJSON(data)
+func (c *Configuration) checkForMachines() error {
+	for _, p := range c.Policies {
+		if p.RequireSemver {
+			return errors.New("requireSemver is about uploads, so it belongs in the rules on the hub")
+		}
+
+		if p.Binds != "" {
+			return errors.New(`unknown field "binds"`)
+		}
+	}
+
+	return nil
+}
+
+func decodeObject(data []byte, limit int, into any) error {
+	text, err := plainJSON(data, limit)
 	if err != nil {
 		return err
 	}
@@ -106,13 +126,13 @@ func (c *Configuration) decode(data []byte) error {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 
-	return decoder.Decode(c)
+	return decoder.Decode(into)
 }
 
 // plainJSON returns a document without its comments and surrounding space.
-func plainJSON(data []byte) ([]byte, error) {
-	if len(data) > MaxPolicy {
-		return nil, fmt.Errorf("it has more than %d bytes", MaxPolicy)
+func plainJSON(data []byte, limit int) ([]byte, error) {
+	if len(data) > limit {
+		return nil, fmt.Errorf("it has more than %d bytes", limit)
 	}
 
 	text, err := input.Text(data)
@@ -192,10 +212,6 @@ func (p *ManagedPolicy) complete() error {
 	p.managed = true
 	if err := cmp.Or(p.Policy.complete(), checkList(RulePermissions, p.DeniedPermissions), checkList(RuleTools, p.RequiredTools)); err != nil {
 		return err
-	}
-
-	if p.RequireSemver {
-		return errors.New("requireSemver is about uploads, so it belongs in the policy on the hub")
 	}
 
 	if err := checkRange(RuleVersions, cmp.Or(p.Versions, "*")); err != nil {

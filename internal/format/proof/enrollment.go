@@ -58,6 +58,7 @@ type Issued struct {
 	Rules      json.RawMessage `json:"rules"`
 	Approved   Approvals       `json:"approved,omitempty"`
 	Person     string          `json:"person,omitempty"` // Person is the account whose teams count in Approved, or "".
+	Collector  string          `json:"collector,omitempty"`
 
 	Configuration *Configuration `json:"-"`
 }
@@ -84,6 +85,10 @@ func (r *Root) OpenConfiguration(envelope []byte, code Code) (*Issued, error) {
 	}
 
 	issued.Source = core.Plain(issued.Source)
+
+	if err := checkCollector(issued.Collector); err != nil {
+		return nil, Broken("the signed configuration is damaged").WithCause(err)
+	}
 
 	issued.Configuration, err = ParseConfiguration(issued.Rules, fmt.Sprintf("%s, revision %d", issued.Source, issued.Revision))
 	if err != nil {

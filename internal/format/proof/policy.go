@@ -41,6 +41,9 @@ type Policy struct {
 
 	Approved Approvals `json:"-"` // Approved comes from the hub next to the policy, so that no policy can approve a server by itself.
 
+	// Refusal is a hub's answer for one server, from rules that a policy cannot express.
+	Refusal *Violation `json:"-"`
+
 	age       time.Duration
 	witnesses []NoteKey
 	managed   bool // It is part of a ManagedPolicy.
@@ -87,7 +90,7 @@ func ParsePolicies(data []byte, source string) ([]*Policy, error) {
 }
 
 func parsePolicies(data []byte) ([]*Policy, error) {
-	text, err := plainJSON(data)
+	text, err := plainJSON(data, MaxPolicy)
 	if err != nil {
 		return nil, err
 	}
@@ -197,7 +200,7 @@ func (p *Policy) For(name string) *Policy {
 	one.RequireSemver = false // It is not for installs, and older releases of mcpm refuse rules that they do not know.
 
 	for _, e := range p.Exceptions {
-		if matchName(e.Server, name) && e.Rule != RuleSemver {
+		if matchName(e.Server, name) && e.Rule != RuleSemver && slices.Contains(ruleNames(), e.Rule) {
 			e.Server = "*"
 			one.Exceptions = append(one.Exceptions, e)
 		}

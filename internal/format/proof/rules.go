@@ -63,7 +63,16 @@ type Violation struct {
 }
 
 func (v Violation) String() string {
-	return fmt.Sprintf("%s (rule %s in the policy of %s)", v.Why, v.Rule, v.Source)
+	return fmt.Sprintf("%s (rule %s of %s)", v.Why, v.Rule, v.Source)
+}
+
+// Advice says what a user can do about a violation.
+func (v Violation) Advice() string {
+	if slices.Contains(fixedRules(), v.Rule) {
+		return "choose another server, or ask " + v.Source + " to change the rule"
+	}
+
+	return fmt.Sprintf("choose another version, or get an exception from the rule %s of %s", v.Rule, v.Source)
 }
 
 // Check returns the rules that a version does not pass, including those with an exception. A rule fails if the facts that it needs
@@ -71,6 +80,10 @@ func (v Violation) String() string {
 func (p *Policy) Check(f Facts) (found []Violation) {
 	if !p.Applies(f.Name) {
 		return nil
+	}
+
+	if p.Refusal != nil {
+		return []Violation{*p.Refusal}
 	}
 
 	for _, r := range rules() {
@@ -115,11 +128,10 @@ func (p *Policy) Age(name, version string, now time.Time) time.Duration {
 
 func (p *Policy) exception(rule string, f *Facts) *Exception {
 	for _, e := range p.Exceptions {
-		current := e.Until == "" || f.Now.UTC().Format(time.DateOnly) <= e.Until
 		coversVersion := e.Version == "" || e.Version == f.Version
 		covers := e.Rule == rule && matchName(e.Server, f.Name) && coversVersion
 
-		if current && covers {
+		if covers && !e.Expired(f.Now) {
 			return &e
 		}
 	}

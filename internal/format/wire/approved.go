@@ -60,6 +60,7 @@ type ApprovedServer struct {
 	ID        string    `json:"id" doc:"Its ID." example:"0193a6f2-7c1e-7b3a-9d4e-5f6a7b8c9d0e"`
 	List      string    `json:"list" doc:"Whose list it is in." example:"@acme"`
 	By        string    `json:"by" doc:"The account that approved it." example:"dana"`
+	Own       bool      `json:"own,omitempty" doc:"True if that account had requested the server itself."`
 	CreatedAt time.Time `json:"createdAt" doc:"When it was approved."`
 	Versions  []string  `json:"versions,omitempty" doc:"The versions that it covers now, the highest first." example:"[\"1.2.1\",\"1.2.0\"]"`
 	Held      []string  `json:"held,omitempty" doc:"The versions in its range that need approval again." example:"[\"1.3.0\"]"`
@@ -72,7 +73,7 @@ const ToolsUnknown = "it does not list its tools, so a later version in the rang
 // ApprovedServers is a list of approved servers.
 type ApprovedServers struct {
 	Source    string           `json:"source" doc:"Whose list it is." example:"@acme"`
-	Enforced  bool             `json:"enforced" doc:"Whether its policy or its managed configuration has the rule requireApproval."`
+	Enforced  bool             `json:"enforced" doc:"Whether its rules have requireApproval."`
 	Approvals []ApprovedServer `json:"approvals" doc:"By name. Expired ones stay for 90 days."`
 }
 

@@ -13,7 +13,7 @@ type EnrollmentRequest struct {
 
 // SignedConfiguration is the configuration of an enrolled machine.
 type SignedConfiguration struct {
-	Envelope json.RawMessage `json:"envelope" doc:"A DSSE envelope that the hub signed, as described at /docs/managed."`
+	Envelope json.RawMessage `json:"envelope" doc:"A DSSE envelope that the hub signed, as described at /docs/machine-rules."`
 }
 
 // SignedConfiguration returns the current configuration for an enrollment code. If the client has a credential, it proves the

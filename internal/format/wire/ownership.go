@@ -18,7 +18,7 @@ type Organization struct {
 // Member is a name with a role: a member of an organization, an organization of a member, or the holder of a share.
 type Member struct {
 	Name string `json:"name" doc:"Name of the person, organization, or team." example:"ada"`
-	Role string `json:"role" doc:"What the role allows is described in the manual." enum:"owner,maintainer,publisher,reader,auditor"`
+	Role string `json:"role" doc:"What the role allows is described in the manual." enum:"owner,maintainer,publisher,reader,auditor,approver"`
 
 	ServiceAccount bool `json:"serviceAccount,omitempty" doc:"Whether the member is a service account."`
 }
@@ -41,7 +41,7 @@ type NameChoice struct {
 
 // RoleChoice is a request with a role.
 type RoleChoice struct {
-	Role string `json:"role" doc:"The role." enum:"owner,maintainer,publisher,reader,auditor"`
+	Role string `json:"role" doc:"The role." enum:"owner,maintainer,publisher,reader,auditor,approver"`
 }
 
 // Invitation is a request to invite a person.
@@ -60,7 +60,7 @@ type Offer struct {
 	ID        string    `json:"id" doc:"ID of the offer." format:"uuid"`
 	Kind      string    `json:"kind" doc:"What is offered." enum:"membership,server,namespace"`
 	What      string    `json:"what" doc:"Name of the organization, server, or namespace." example:"acme"`
-	Role      string    `json:"role,omitempty" doc:"Role of a membership." enum:"owner,maintainer,publisher,reader,auditor"`
+	Role      string    `json:"role,omitempty" doc:"Role of a membership." enum:"owner,maintainer,publisher,reader,auditor,approver"`
 	NewName   string    `json:"newName,omitempty" doc:"Name that a server gets." example:"@globex/postgres"`
 	By        string    `json:"by" doc:"Who made the offer." example:"ada"`
 	To        string    `json:"to" doc:"The recipient." example:"globex"`

@@ -86,7 +86,7 @@ type OrganizationSecurity struct {
 // ServiceAccount is a member of an organization that is a program.
 type ServiceAccount struct {
 	Name      string    `json:"name" doc:"Name of the account." example:"acme-ci[bot]"`
-	Role      string    `json:"role" doc:"Its role in the organization." enum:"maintainer,publisher,reader,auditor"`
+	Role      string    `json:"role" doc:"Its role in the organization." enum:"maintainer,publisher,reader,auditor,approver"`
 	CreatedAt time.Time `json:"createdAt" doc:"When it was created."`
 	Keys      []Key     `json:"keys" doc:"Its API keys, without their secrets."`
 }
@@ -99,7 +99,7 @@ type ServiceAccountList struct {
 // NewServiceAccount describes a service account.
 type NewServiceAccount struct {
 	Name string `json:"name" maxLength:"100" doc:"The account is called ORGANIZATION-NAME[bot]." example:"ci"`
-	Role string `json:"role" doc:"Its role in the organization." enum:"maintainer,publisher,reader,auditor"`
+	Role string `json:"role" doc:"Its role in the organization." enum:"maintainer,publisher,reader,auditor,approver"`
 }
 
 // NewServiceKey describes a key of a service account.

@@ -9,7 +9,7 @@ import (
 // KeyLimits restrict an API key to less than its account may do.
 type KeyLimits struct {
 	Targets   []string          `json:"targets,omitempty" maxItems:"50" doc:"The only servers and namespaces that the key works for. Default: all." example:"acme/postgres"`
-	Actions   []core.Permission `json:"actions,omitempty" maxItems:"6" enum:"read,stage,publish,maintain,manage,audit" doc:"The only actions of the key, in addition to reading. Default: all but manage."`
+	Actions   []core.Permission `json:"actions,omitempty" maxItems:"7" enum:"read,stage,publish,maintain,manage,audit,approve" doc:"The only actions of the key, in addition to reading. Default: all but manage."`
 	Addresses []string          `json:"addresses,omitempty" maxItems:"50" doc:"The only IP addresses and networks that the key works from. Default: all." example:"192.0.2.0/24"`
 }
 

@@ -83,8 +83,8 @@ type ClearedFinding struct {
 type StoredException struct {
 	findings.Exception
 	Key string    `json:"key" doc:"Identifies the exception on this hub." example:"0193a6f2-7c1e-7b3a-9d4e-5f6a7b8c9d0e"`
-	By  string    `json:"by" doc:"Who added it." example:"dana"`
-	At  time.Time `json:"at" doc:"When it was added."`
+	By  string    `json:"by" doc:"Who added it. For an exception from a rule, the history of the rules has that." example:"dana"`
+	At  time.Time `json:"at,omitzero" doc:"When it was added."`
 }
 
 // ExceptionList has the exceptions of a server, an organization, or the hub.

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/format/proof"
 )
 
 // TrustRoots are the public keys of a hub.
@@ -149,12 +151,37 @@ func (c *Client) Proof(ctx context.Context, name, version string, q ProofQuery) 
 	}, out)
 }
 
+// Open verifies the signatures of a proof, and that the log includes its statement.
+func (p *Proof) Open(root *proof.Root) (*proof.Proof, *proof.Logged, error) {
+	statement, err := root.OpenBundle(p.Signature)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	opened := &proof.Proof{
+		Index:      p.Index,
+		Salt:       p.Salt,
+		Statement:  string(statement),
+		Hashes:     p.Hashes,
+		Checkpoint: p.Checkpoint,
+		Checked:    string(p.Checked),
+	}
+
+	logged, err := opened.Included()
+	if err != nil {
+		return nil, nil, err
+	}
+
+	return opened, logged, root.VerifyProof(opened, logged)
+}
+
 // HubPolicy is a policy that is stored on a hub.
 type HubPolicy struct {
 	Source string          `json:"source" doc:"Who set it." example:"@acme"`
 	Rules  json.RawMessage `json:"rules" doc:"A list of policies, as described at /docs/trust."`
 
-	Approved json.RawMessage `json:"approved,omitempty" doc:"For the rule requireApproval: your approvals of the server, as described at /docs/approved."`
+	Approved json.RawMessage `json:"approved,omitempty" doc:"For the rule requireApproval: your approvals of the server, as described at /docs/rules-format."`
+	Refusal  *Refusal        `json:"refusal,omitempty" doc:"Set if a rule refuses the server whatever its approvals. For earlier releases of mcpm, rules then requires an approval."`
 }
 
 // PolicyChange replaces a policy.

@@ -20,8 +20,8 @@ type Approved struct {
 func (h *Approved) routes(api *router) {
 	const (
 		list    = "/api/v1/approved-servers"
-		readers = " Requires the permission audit, or without a namespace an administrator."
-		writing = " Requires the permission manage, or without a namespace an administrator."
+		readers = " Requires the permission approve or audit, or without a namespace an administrator."
+		writing = " Requires the permission approve, or without a namespace an administrator."
 	)
 
 	op := func(id, route, summary, description string, failures ...int) huma.Operation {

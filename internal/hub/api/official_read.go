@@ -16,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/auth/federation"
+	"github.com/mcphub/mcphub/internal/hub/governance/approved"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 )
@@ -26,6 +27,7 @@ type Official struct {
 	Registry       *registry.Service
 	Search         *search.Service
 	Trusted        *federation.Service
+	Approved       *approved.Service
 	AllowAnonymous bool // AllowAnonymous issues tokens for auth.AnonymousNamespace.
 	BaseURL        string
 	Commit         string
@@ -117,6 +119,32 @@ func newList(rows []core.CatalogRow, next catalogCursor) *listOut {
 	}}
 }
 
+// catalog reads the rows of the official list.
+type catalog interface {
+	Page(ctx context.Context, q core.CatalogQuery) ([]core.CatalogRow, error)
+	PageByDate(ctx context.Context, name core.Name, includeDeleted bool) ([]core.CatalogRow, error)
+	LatestOf(ctx context.Context, serverIDs []string) ([]core.CatalogRow, error)
+}
+
+// catalogOf returns the catalog of a request. A registry URL only has what the rules let its holder run.
+func (h *Official) catalogOf(ctx context.Context) (catalog, error) {
+	u, ok := ctx.Value(registryURLKey{}).(registryURL)
+	if !ok || h.Approved == nil {
+		return h.Registry, nil
+	}
+
+	allowed, err := h.Approved.CatalogFor(ctx, u.Viewer.Namespaces, u.Holder)
+	if err != nil {
+		return nil, err
+	}
+
+	if allowed == nil {
+		return h.Registry, nil
+	}
+
+	return allowed, nil
+}
+
 func (h *Official) officialList(ctx context.Context, in *officialListIn) (*listOut, error) {
 	q, found, err := catalogQuery(in)
 	if err != nil {
@@ -127,14 +155,19 @@ func (h *Official) officialList(ctx context.Context, in *officialListIn) (*listO
 		return newList(nil, catalogCursor{}), nil
 	}
 
+	from, err := h.catalogOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
 	if len(found) > 0 {
-		return h.foundPage(ctx, nil, found, q.Limit)
+		return foundPage(ctx, from, nil, found, q.Limit)
 	}
 
 	limit := q.Limit
 	q.Limit++ // One more row shows whether there is a next page.
 
-	rows, pinned, err := h.namedFirst(ctx, q)
+	rows, pinned, err := h.namedFirst(ctx, from, q)
 	if err != nil {
 		return nil, err
 	}
@@ -163,7 +196,7 @@ func (h *Official) officialList(ctx context.Context, in *officialListIn) (*listO
 
 	found, complete := h.find(ctx, q.Search)
 
-	out, err := h.foundPage(ctx, rows, found, limit)
+	out, err := foundPage(ctx, from, rows, found, limit)
 	if err == nil && !complete {
 		out.CacheControl = noStore
 	}
@@ -292,7 +325,12 @@ func (h *Official) officialVersions(ctx context.Context, in *OfficialVersionsIn)
 		return nil, err
 	}
 
-	rows, err := h.Registry.PageByDate(ctx, name, in.IncludeDeleted)
+	from, err := h.catalogOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	rows, err := from.PageByDate(ctx, name, in.IncludeDeleted)
 	if err != nil {
 		return nil, err
 	}
@@ -315,7 +353,12 @@ func (h *Official) officialVersion(ctx context.Context, in *officialVersionIn) (
 		return nil, err
 	}
 
-	rows, err := h.Registry.Page(ctx, core.CatalogQuery{
+	from, err := h.catalogOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	rows, err := from.Page(ctx, core.CatalogQuery{
 		Limit:          1,
 		Name:           name,
 		Version:        in.Version,

@@ -33,7 +33,7 @@ const beforeAllNames = "!"
 
 // namedFirst returns a page of the list. If the search is a server's full name and that server would not come first, its latest
 // version moves to the top of the first page, for which pinned is true. Later pages omit that row.
-func (h *Official) namedFirst(ctx context.Context, q core.CatalogQuery) (rows []core.CatalogRow, pinned bool, err error) {
+func (h *Official) namedFirst(ctx context.Context, from catalog, q core.CatalogQuery) (rows []core.CatalogRow, pinned bool, err error) {
 	var named *core.Server
 
 	if findsMore(q) {
@@ -43,11 +43,11 @@ func (h *Official) namedFirst(ctx context.Context, q core.CatalogQuery) (rows []
 	}
 
 	if named == nil {
-		rows, err = h.Registry.Page(ctx, q)
+		rows, err = from.Page(ctx, q)
 		return rows, false, err
 	}
 
-	first, err := h.Registry.Page(ctx, core.CatalogQuery{
+	first, err := from.Page(ctx, core.CatalogQuery{
 		Limit:          1,
 		Search:         q.Search,
 		Version:        q.Version,
@@ -58,7 +58,7 @@ func (h *Official) namedFirst(ctx context.Context, q core.CatalogQuery) (rows []
 	}
 
 	q.Limit++ // One row is left out below.
-	if rows, err = h.Registry.Page(ctx, q); err != nil {
+	if rows, err = from.Page(ctx, q); err != nil {
 		return rows, false, err
 	}
 
@@ -66,12 +66,14 @@ func (h *Official) namedFirst(ctx context.Context, q core.CatalogQuery) (rows []
 		return rows, false, nil
 	}
 
-	rows = slices.DeleteFunc(rows, func(row core.CatalogRow) bool { return row.Name == named.Name && row.Version == named.Latest.Version })
+	rows = slices.DeleteFunc(rows, func(row core.CatalogRow) bool {
+		return row.Name == named.Name && (row.Version == named.Latest.Version || q.Version == "latest")
+	})
 	if q.AfterName != "" {
 		return rows, false, nil
 	}
 
-	latest, err := h.Registry.LatestOf(ctx, []string{named.ID})
+	latest, err := from.LatestOf(ctx, []string{named.ID})
 
 	return append(latest, rows...), len(latest) > 0, err
 }
@@ -104,11 +106,11 @@ func (h *Official) find(ctx context.Context, text string) (ids []string, complet
 }
 
 // foundPage appends the latest versions of servers to rows until the page is full.
-func (h *Official) foundPage(ctx context.Context, rows []core.CatalogRow, ids []string, limit int) (*listOut, error) {
+func foundPage(ctx context.Context, from catalog, rows []core.CatalogRow, ids []string, limit int) (*listOut, error) {
 	for len(rows) < limit && len(ids) > 0 { // Some may have been withdrawn.
 		n := min(limit-len(rows), len(ids))
 
-		more, err := h.Registry.LatestOf(ctx, ids[:n])
+		more, err := from.LatestOf(ctx, ids[:n])
 		if err != nil {
 			return nil, err
 		}

@@ -122,7 +122,7 @@ func (h *Servers) listVersions(ctx context.Context, in *ServerRef) (*jsonOut[wir
 		out.Body.Versions[i] = wire.NewVersion(v)
 	}
 
-	out.Body.Policies, err = h.Trust.policiesFor(ctx, srv.Name)
+	out.Body.Policies, err = h.Trust.policiesFor(ctx, srv.Name, nil)
 
 	return out, err
 }

@@ -39,14 +39,14 @@ func (h *Trust) routes(api *router) {
 	register(api, op("getSignature", version+"/signature", "Get the signature of a version",
 		"Returns the Sigstore bundle in which the hub certifies who published a version.", http.StatusGone), asJSON(h.getSignature))
 
-	register(api, secured(op("getHubPolicy", "GET /api/v1/policy", "Get the policy of the hub",
-		"Returns the rules for all uploads and installs. Requires an administrator.")), asJSON(h.getHubPolicy))
-	register(api, secured(op("setHubPolicy", "PUT /api/v1/policy", "Replace the policy of the hub",
-		"Sets the rules for all uploads and installs. Requires an administrator.", http.StatusConflict)), asJSON(h.setHubPolicy))
-	register(api, secured(op("getPolicy", "GET /api/v1/namespaces/{namespace}/policy", "Get the policy of a namespace",
-		"Returns the rules for its uploads, and for what its members install. Requires the permission manage.")), asJSON(h.getPolicy))
-	register(api, secured(op("setPolicy", "PUT /api/v1/namespaces/{namespace}/policy", "Replace the policy of a namespace",
-		"Sets the rules for its uploads, and for what its members install. Requires the permission manage.", http.StatusConflict)), asJSON(h.setPolicy))
+	register(api, replacedByRules(secured(op("getHubPolicy", "GET /api/v1/policy", "Get the policy of the hub",
+		"Returns the rules for all uploads and installs. Requires an administrator."))), asJSON(h.getHubPolicy))
+	register(api, replacedByRules(secured(op("setHubPolicy", "PUT /api/v1/policy", "Replace the policy of the hub",
+		"Sets the rules for all uploads and installs. Requires an administrator.", http.StatusConflict))), asJSON(h.setHubPolicy))
+	register(api, replacedByRules(secured(op("getPolicy", "GET /api/v1/namespaces/{namespace}/policy", "Get the policy of a namespace",
+		"Returns the rules for its uploads, and for what its members install. Requires the permission manage."))), asJSON(h.getPolicy))
+	register(api, replacedByRules(secured(op("setPolicy", "PUT /api/v1/namespaces/{namespace}/policy", "Replace the policy of a namespace",
+		"Sets the rules for its uploads, and for what its members install. Requires the permission manage.", http.StatusConflict))), asJSON(h.setPolicy))
 }
 
 // logRoutes serves the files of the public transparency log, see c2sp.org/tlog-tiles.
@@ -119,7 +119,7 @@ func (h *Trust) getProof(ctx context.Context, in *proofIn) (*wire.Proof, error) 
 
 // prove returns the proof of a version, and the policies that apply to the caller.
 func (h *Trust) prove(ctx context.Context, v *core.Version, q ProofParams) (*wire.Proof, []wire.HubPolicy, error) {
-	policies, err := h.policiesFor(ctx, v.Name)
+	policies, err := h.policiesFor(ctx, v.Name, v)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -133,7 +133,7 @@ func (h *Trust) prove(ctx context.Context, v *core.Version, q ProofParams) (*wir
 }
 
 // policiesFor returns the policies that apply when the caller installs a server.
-func (h *Trust) policiesFor(ctx context.Context, name core.Name) ([]wire.HubPolicy, error) {
+func (h *Trust) policiesFor(ctx context.Context, name core.Name, v *core.Version) ([]wire.HubPolicy, error) {
 	if h.Notary == nil {
 		return nil, nil
 	}
@@ -143,7 +143,7 @@ func (h *Trust) policiesFor(ctx context.Context, name core.Name) ([]wire.HubPoli
 		return nil, err
 	}
 
-	return h.Notary.PoliciesFor(ctx, actor, name)
+	return h.Notary.PoliciesFor(ctx, actor, name, v)
 }
 
 // addProvenance completes a version with where it comes from, and with its proof unless q is nil.

@@ -22,13 +22,13 @@ func (s *server) withViewer(next http.Handler) http.Handler {
 
 		secret, path, _ := strings.Cut(rest, "/")
 
-		viewer, listing, err := s.Ownership.ViewerOfURL(r.Context(), secret)
+		access, err := s.Ownership.AccessOfURL(r.Context(), secret)
 		if reads := onlyReads(r); err == nil &&
 			(!reads || (!strings.HasPrefix(path, "v0.1/servers") && !strings.HasPrefix(path, "v0/servers"))) {
 			err = core.Errorf(core.NotFound, "a registry URL only serves GET /v0.1/servers and the paths below it")
 		}
 
-		ctx := context.WithValue(core.WithViewer(r.Context(), viewer), registryURLKey{}, registryURL{listing, err})
+		ctx := context.WithValue(core.WithViewer(r.Context(), access.Viewer), registryURLKey{}, registryURL{access, err})
 		r = r.Clone(ctx)
 		r.Header.Del("Authorization") // The header is meant for another registry.
 
@@ -48,14 +48,15 @@ type registryURLKey struct{}
 
 // registryURL describes the registry URL through which a request came.
 type registryURL struct {
-	listing bool
-	err     error
+	ownership.URLAccess
+
+	err error
 }
 
 // mayList reports whether a request may list servers.
 func mayList(ctx context.Context) bool {
 	u, ok := ctx.Value(registryURLKey{}).(registryURL)
-	return !ok || u.listing
+	return !ok || u.Listing
 }
 
 // view lets a request see what its actor can, and refuses unknown registry URLs.

@@ -103,7 +103,7 @@ func newCompany(t testing.TB, args ...string) *company {
 	c.Search.AddJobs(indexer)
 	t.Cleanup(indexer.Start(ctx))
 
-	for _, name := range []string{"outsider", "reader", "auditor", "publisher", "maintainer", "owner", "admin"} {
+	for _, name := range []string{"outsider", "reader", "auditor", "approver", "publisher", "maintainer", "owner", "admin"} {
 		c.people[name] = &core.Account{ID: core.NewID(), Name: name, Email: name + "@example.com", Role: core.RoleUser}
 		if name == "admin" {
 			c.people[name].Role = core.RoleAdmin

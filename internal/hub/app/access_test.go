@@ -17,19 +17,21 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry/ownership"
 )
 
-const everyRole = "anonymous outsider reader auditor publisher maintainer key owner admin"
+const everyRole = "anonymous outsider reader auditor approver publisher maintainer key owner admin"
 
 // allowed has the roles of each rule. "key" is an API key of the owner, which is no cookie for pages.
 var allowed = map[string]string{
 	"anyone":   everyRole,
-	"account":  "outsider reader auditor publisher maintainer key owner admin",
-	"person":   "outsider reader auditor publisher maintainer owner admin",
-	"read":     "reader auditor publisher maintainer key owner admin",
-	"member":   "reader auditor publisher maintainer owner admin",
+	"account":  "outsider reader auditor approver publisher maintainer key owner admin",
+	"person":   "outsider reader auditor approver publisher maintainer owner admin",
+	"read":     "reader auditor approver publisher maintainer key owner admin",
+	"member":   "reader auditor approver publisher maintainer owner admin",
 	"publish":  "publisher maintainer key owner admin",
 	"maintain": "maintainer key owner admin",
 	"manage":   "owner admin",
 	"audit":    "auditor key owner admin",
+	"approve":  "approver owner admin",
+	"oversee":  "auditor approver key owner admin",
 	"admin":    "admin",
 	"proof":    "", // Such a route takes a password, a link, or a signature, and no role replaces that.
 	"none":     "",

@@ -123,6 +123,7 @@ func (h *Hub) APIFeatures() []api.Feature {
 			Search:         h.Search,
 			Auth:           h.Auth,
 			Trusted:        h.Federation,
+			Approved:       h.Approved,
 			Log:            h.Log,
 			AllowAnonymous: c.AllowAnonymous,
 			BaseURL:        c.BaseURL,
@@ -173,6 +174,7 @@ func (h *Hub) APIFeatures() []api.Feature {
 		&api.Discussions{Community: h.Community},
 
 		// Governance
+		&api.Rules{Notary: h.Notary, Rules: h.Rules},
 		&api.Configuration{Notary: h.Notary},
 		&api.Approved{Approved: h.Approved, Notary: h.Notary},
 		&api.Compliance{Compliance: h.Compliance, Inventory: h.Inventory},

@@ -26,6 +26,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/governance/approved"
 	"github.com/mcphub/mcphub/internal/hub/governance/compliance"
 	"github.com/mcphub/mcphub/internal/hub/governance/inventory"
+	"github.com/mcphub/mcphub/internal/hub/governance/rules"
 	"github.com/mcphub/mcphub/internal/hub/platform/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/platform/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/hub/platform/cdn"
@@ -89,6 +90,7 @@ type Hub struct {
 	Usage      *callstats.Service
 	Community  *community.Service
 	Inventory  *inventory.Service
+	Rules      *rules.Service
 	Compliance *compliance.Service
 	Handler    http.Handler
 

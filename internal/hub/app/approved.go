@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/governance/approved"
 )
 
-// openApproved starts the lists of approved servers, which the notary sends with policies and configurations.
+// openApproved starts the lists of approved servers, which the notary sends with the rules.
 func (h *Hub) openApproved(context.Context) error {
 	h.Approved = &approved.Service{
 		Store:     h.Store,
@@ -28,6 +28,7 @@ func (h *Hub) openApproved(context.Context) error {
 	h.Approved.AddJobs(h.Jobs)
 	h.Auth.Accounts.AddExport("serverRequests", h.Approved.PersonalData)
 	h.Notary.Approver = h.Approved.For
+	h.Scans.Exceptions.Notary = h.Notary
 
 	return nil
 }

@@ -109,16 +109,16 @@ func TestApprovedServers(t *testing.T) {
 	var report wire.Security
 
 	g.decode(g.ask("owner", "GET /api/v1/servers/@acme%2Fdb/security", "", 200), &report)
-	g.has(g.mailTo("owner"), "reader asks @acme to approve @acme/db 1.0.0", "Security: "+report.Verdict.String(), "/orgs/acme/approved/review?request="+id)
+	g.has(g.mailTo("owner"), "reader asks @acme to approve @acme/db 1.0.0", "Security: "+report.Verdict.String(), "/orgs/acme/rules/review?request="+id)
 	g.ask("owner", "GET /account/inbox", "", 200, "reader asks @acme")
-	g.ask("owner", "GET /orgs/acme/approved", "", 200, "2 pending requests", "!<b>Reports", report.Verdict.Dated())
-	g.ask("owner", "GET /orgs/acme/approved/review?request="+id, "", 200, "Their teams: backend", " of 100", "mcp.example.com", "1 tool", "MIT", "Health")
-	g.ask("owner", "GET /orgs/acme/approved/review?request="+id, "", 200, `value="backend"`)
+	g.ask("owner", "GET /orgs/acme/rules", "", 200, "2 pending requests", "!<b>Reports", report.Verdict.Dated())
+	g.ask("owner", "GET /orgs/acme/rules/review?request="+id, "", 200, "Their teams: backend", " of 100", "mcp.example.com", "1 tool", "MIT", "Health")
+	g.ask("owner", "GET /orgs/acme/rules/review?request="+id, "", 200, `value="backend"`)
 
 	form := "server=@acme/db&version=1.0.0&range=^1&teams=backend&reason=Fine.&until=" + g.until
-	g.does("owner", "POST /orgs/acme/approved/review/approve?request="+other, form+"&request="+other, 409, "does not cover")
-	g.does("owner", "POST /orgs/acme/approved/review/approve?request="+id, form+"&request="+id, saved)
-	g.does("owner", "POST /orgs/acme/approved/review/decline?request="+other, "answer=Not+for+you.&request="+other, saved)
+	g.does("owner", "POST /orgs/acme/rules/review/approve?request="+other, form+"&request="+other, 409, "does not cover")
+	g.does("owner", "POST /orgs/acme/rules/review/approve?request="+id, form+"&request="+id, saved)
+	g.does("owner", "POST /orgs/acme/rules/review/decline?request="+other, "answer=Not+for+you.&request="+other, saved)
 	g.has(g.mailTo("reader"), "@acme approved @acme/db 1.0.0", g.until)
 	g.has(g.mailTo("publisher"), "@acme declined", "Not for you.")
 	g.ask("publisher", "GET /account/requests", "", 200, "Declined", "Not for you.")
@@ -130,10 +130,10 @@ func TestApprovedServers(t *testing.T) {
 	g.wantOnMachine("reader", "@acme/db", all, "1.0.0 1.1.0")
 	g.wantOnMachine("publisher", "@acme/db", all, "")
 	g.wantOnMachine("anonymous", "@acme/db", all, "")
-	g.ask("owner", "GET /orgs/acme/approved", "", 200, "Needs approval again: 1.2.0")
-	g.ask("owner", "GET /orgs/acme/approved/review?server=@acme/db&version=1.2.0", "", 200, "Risky changes since 1.0.0", "delete_table",
+	g.ask("owner", "GET /orgs/acme/rules", "", 200, "Needs approval again: 1.2.0")
+	g.ask("owner", "GET /orgs/acme/rules/review?server=@acme/db&version=1.2.0", "", 200, "Risky changes since 1.0.0", "delete_table",
 		`value="backend"`, "The last approval was for backend.")
-	g.ask("auditor", "GET /orgs/acme/approved/settings", "", 200, "!mcp.example.com", "has no teams")
+	g.ask("auditor", "GET /orgs/acme/rules/settings", "", 200, "!mcp.example.com", "has no teams")
 	g.ask("auditor", "GET /api/v1/application-settings?namespace=acme&application=copilot&team=backend", "", 200, "mcp.example.com/db", g.until)
 
 	must(t, g.Ownership.SetTeamMember(t.Context(), g.owner, "acme", "backend", "reader", false))
@@ -143,7 +143,7 @@ func TestApprovedServers(t *testing.T) {
 
 	g.decode(g.ask("auditor", "GET"+approvedList, "", 200), &list)
 	g.ask("admin", "DELETE /api/v1/approved-servers/"+list.Approvals[0].ID+"?reason=x", "", 404)
-	g.does("owner", "POST /orgs/acme/approved/revoke", "reason=Replaced.&id="+list.Approvals[0].ID, saved)
+	g.does("owner", "POST /orgs/acme/rules/revoke", "reason=Replaced.&id="+list.Approvals[0].ID, saved)
 	g.has(g.mailTo("reader"), "revoked the approval", "Replaced.")
 	g.ask("reader", "GET /api/v1/server-requests", "", 200, `"state":"revoked"`)
 
@@ -191,10 +191,10 @@ func TestWhatApprovalsCannotLift(t *testing.T) {
 	must(t, g.Jobs.Drain(t.Context(), "approved-servers"))
 	g.wantOnMachine("reader", "@acme/tool", "1.0.0", "")
 	grant(`"server":"@acme/tool","version":"1.0.0"`, 409, "quarantined")
-	g.ask("owner", "GET /orgs/acme/approved/settings", "", 200, "hidden from you: @acme/tool")
+	g.ask("owner", "GET /orgs/acme/rules/settings", "", 200, "hidden from you: @acme/tool")
 
 	g.Approved.Now = func() time.Time { return app.Now().AddDate(0, 2, 0) }
-	g.ask("owner", "GET /orgs/acme/approved/settings", "", 200, "<title>Settings for AI applications", "!good@1.0.0")
+	g.ask("owner", "GET /orgs/acme/rules/settings", "", 200, "<title>Settings for AI applications", "!good@1.0.0")
 }
 
 func TestTheOperatorApproves(t *testing.T) {
@@ -204,8 +204,8 @@ func TestTheOperatorApproves(t *testing.T) {
 	g.ask("admin", "PUT /api/v1/policy", `{"rules":{"requireApproval":true}}`, 200)
 
 	id := g.request("outsider", "@acme/open", "")
-	g.has(g.mailTo("admin"), "/admin/approved/review?request="+id)
-	g.ask("owner", "GET /orgs/acme/approved/review?request="+id, "", 404)
+	g.has(g.mailTo("admin"), "/admin/rules/review?request="+id)
+	g.ask("owner", "GET /orgs/acme/rules/review?request="+id, "", 404)
 	g.ask("admin", "POST /api/v1/approved-servers", `{"server":"@acme/open","teams":["acme/backend"],"until":"`+g.until+`"}`, 200)
 	g.ask("reader", "GET /api/v1/servers/acme%2Fopen/versions", "", 200, "requireApproval", g.until)
 	g.ask("outsider", "GET /api/v1/servers/acme%2Fopen/versions", "", 200, "requireApproval", "!"+g.until)

@@ -102,7 +102,7 @@ func TestPolicyRefusesBreakingMinorVersion(t *testing.T) {
 	must(t, err)
 
 	_, err = g.Registry.Publishing.Publish(t.Context(), g.actor("owner"), notesAt("1.1.0", "a", `"find"`))
-	g.has(fmt.Sprint(err), "the tool add was removed", "rule requireSemver in the policy of @acme")
+	g.has(fmt.Sprint(err), "the tool add was removed", "rule requireSemver of @acme")
 
 	g.publish(notesAt("2.0.0", "a", `"find"`))
 	g.publish(notesAt("1.2.0", "a", `"find", "add", "count"`))

@@ -6,6 +6,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/governance/auditlog"
 	"github.com/mcphub/mcphub/internal/hub/governance/compliance"
 	"github.com/mcphub/mcphub/internal/hub/governance/inventory"
+	"github.com/mcphub/mcphub/internal/hub/governance/rules"
 	"github.com/mcphub/mcphub/internal/hub/platform/backend/blobstore"
 )
 
@@ -48,6 +49,8 @@ func (h *Hub) openCompliance(context.Context) error {
 		Now:        Now,
 	}
 	h.Inventory.AddJobs(h.Jobs)
+
+	h.Rules = &rules.Service{Store: h.Store, Registry: h.Registry, Notary: h.Notary, Approved: h.Approved, Inventory: h.Inventory}
 
 	h.Compliance = compliance.New(compliance.Config{
 		Store:     h.Store,

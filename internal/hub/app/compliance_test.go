@@ -437,7 +437,7 @@ func TestRecallEndsAnApproval(t *testing.T) {
 	must(t, f.Jobs.Drain(t.Context(), "approved-servers"))
 	f.ask("owner", export, "", 200, "!"+allowsTool, "Left out")
 	f.ask("reader", "GET /servers/@acme/tool", "", 200, "@acme/tool", "!Request approval")
-	f.ask("owner", "GET /orgs/acme/approved", "", 200, "None available")
+	f.ask("owner", "GET /orgs/acme/rules", "", 200, "None available")
 	f.ask("reader", "POST /api/v1/server-requests", `{"server":"@acme/tool","version":"1.0.0","reason":"Please."}`, 409, "is recalled")
 }
 
@@ -472,7 +472,7 @@ func TestRangeWithoutListedTools(t *testing.T) {
 	const list = "GET /api/v1/approved-servers?namespace=acme"
 
 	f := newFleet(t)
-	f.ask("owner", "GET /orgs/acme/approved/review?server=@acme/tool", "", 200, "does not list its tools")
+	f.ask("owner", "GET /orgs/acme/rules/review?server=@acme/tool", "", 200, "does not list its tools")
 	f.ask("owner", "POST /api/v1/approved-servers?namespace=acme",
 		`{"server":"@acme/tool","range":"^1","until":"`+app.Now().AddDate(0, 1, 0).Format(time.DateOnly)+`"}`, 200, `"toolsUnknown":true`)
 
@@ -483,7 +483,7 @@ func TestRangeWithoutListedTools(t *testing.T) {
 
 	must(t, f.Jobs.Drain(t.Context(), "approved-servers"))
 	f.ask("owner", list, "", 200, `"versions":["1.1.0","1.0.0"]`, `"held":["1.2.0"]`)
-	f.ask("owner", "GET /orgs/acme/approved", "", 200, "Tools are not compared")
+	f.ask("owner", "GET /orgs/acme/rules", "", 200, "Tools are not compared")
 
 	scanned := func(version string, tools ...string) {
 		v, err := f.Registry.Version(t.Context(), "acme/tool", version)
@@ -501,7 +501,7 @@ func TestRangeWithoutListedTools(t *testing.T) {
 	f.ask("owner", list, "", 200, `"held":["1.2.0","1.1.0"]`, "!toolsUnknown")
 	scanned("1.1.0", "query", "delete_table")
 	f.ask("owner", list, "", 200, `"held":["1.2.0","1.1.0"]`)
-	f.ask("owner", "GET /orgs/acme/approved/review?server=@acme/tool&version=1.1.0", "", 200, "delete_table", "!does not list its tools")
+	f.ask("owner", "GET /orgs/acme/rules/review?server=@acme/tool&version=1.1.0", "", 200, "delete_table", "!does not list its tools")
 	scanned("1.1.0", "query")
 	f.ask("owner", list, "", 200, `"versions":["1.1.0","1.0.0"]`)
 }

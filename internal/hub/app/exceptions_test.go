@@ -93,8 +93,8 @@ func TestOrganizationDecidesForItsPrivateServers(t *testing.T) {
 
 	form := "id=GHSA-1&reason=Unused.&until=" + app.Now().AddDate(0, 0, 2).Format(time.DateOnly)
 
-	g.ask("owner", "POST /orgs/acme/exceptions/add", "id=GHSA-1&reason=Unused.", http.StatusUnprocessableEntity, "needs an expiry")
-	g.ask("owner", "POST /orgs/acme/exceptions/add", form, http.StatusSeeOther)
+	g.ask("owner", "POST /orgs/acme/rules/exception/add", "id=GHSA-1&reason=Unused.", http.StatusUnprocessableEntity, "needs an expiry")
+	g.ask("owner", "POST /orgs/acme/rules/exception/add", form, http.StatusSeeOther)
 	g.settle()
 	g.wantPoints(v, false)
 
@@ -105,7 +105,7 @@ func TestOrganizationDecidesForItsPrivateServers(t *testing.T) {
 	}
 
 	g.ahead = 0
-	g.ask("admin", "POST /admin/exceptions/add", form+"&server=@acme/tool", http.StatusSeeOther)
+	g.ask("admin", "POST /admin/rules/exception/add", form+"&server=@acme/tool", http.StatusSeeOther)
 
 	list, text := g.recallList()
 	g.has(text, "!acme/tool", "!Unused.")

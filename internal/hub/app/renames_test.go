@@ -99,7 +99,7 @@ func TestReferencesFollowARename(t *testing.T) {
 	c.does("anonymous", "GET /api/v1/search?q=publisher:acme", "", 200, "@globex/ajar")
 	c.does("anonymous", "GET /api/v1/servers?scope=acme", "", 200, "@globex/ajar")
 
-	c.does("admin", "POST /admin/policy/save", "rules="+url.QueryEscape(`{"servers":["@acme/*"],"credentials":["ci"]}`), saved)
+	c.does("admin", "POST /admin/rules/save", "rules="+url.QueryEscape(`{"policies":[{"servers":["@acme/*"],"credentials":["ci"]}]}`), saved)
 
 	if _, err := publish(forNamespace, "@globex/ajar", "3.0.0"); err == nil || !strings.Contains(err.Error(), "rule credentials") {
 		t.Errorf("the policy for the old name: %v", err)

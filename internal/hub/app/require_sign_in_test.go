@@ -13,7 +13,6 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/app/config"
 	"github.com/mcphub/mcphub/internal/hub/registry/ownership"
-	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
 
 // openToVisitors repeats the list of the gate on purpose: opening a route takes a change in both places.
@@ -167,7 +166,7 @@ func TestEnrollmentCodeOnlyOpensRecalls(t *testing.T) {
 
 	c := newCompany(t, "--require-sign-in")
 
-	managed, err := c.Notary.Configure(t.Context(), c.owner, "acme", notary.ConfigurationChange{Rules: []byte("{}")})
+	managed, err := c.Notary.Configure(t.Context(), c.owner, "acme", wire.RulesChange{Rules: []byte("{}")})
 	must(t, err)
 
 	for request, want := range map[[2]string]int{

@@ -188,6 +188,7 @@ func (h *Hub) signedInPages(site *view.Site, servers *web.ServerPages, compariso
 		organizations,
 		overview,
 		administration,
+		&web.RulesPages{Site: site, Rules: h.Rules, Notary: h.Notary, Approved: h.Approved, Exceptions: h.Scans.Exceptions},
 		&web.ExceptionPages{Site: site, Exceptions: h.Scans.Exceptions},
 		&account.ProfilePages{Site: site, SignIn: signIn},
 		&account.KeyPages{Site: site},

@@ -34,7 +34,7 @@ func parseLimit(in core.Limit) (*core.Limit, error) {
 
 	for _, p := range in.Actions {
 		if !slices.Contains(core.Permissions, p) {
-			return nil, core.Errorf(core.Invalid, "unknown action %.40q: use read, stage, publish, maintain, manage or audit", p)
+			return nil, core.Errorf(core.Invalid, "unknown action %.40q: use read, stage, publish, maintain, manage, audit, or approve", p)
 		}
 
 		if !slices.Contains(out.Actions, p) {

@@ -45,7 +45,7 @@ func (t *nameTable) position(name core.Name) int {
 // matches returns up to n names that contain the lower-case text, starting at the index from. It also returns the index at which
 // to continue.
 func (t *nameTable) matches(from int, text string, n int) (found []core.Name, next int) {
-	for len(found) < n {
+	for len(found) < n && from < t.count() {
 		at := strings.Index(t.lower[t.starts[from]:], text)
 		if at < 0 {
 			return found, t.count()
@@ -176,7 +176,7 @@ func namesIn(events []core.Event) []core.Name {
 const maxNames = 100
 
 // pageOfSearch returns one page of the versions of servers whose name contains q.Search.
-func (s *Service) pageOfSearch(ctx context.Context, q core.CatalogQuery) ([]core.CatalogRow, error) {
+func (s *Service) pageOfSearch(ctx context.Context, q core.CatalogQuery, unwanted func(core.Name) bool) ([]core.CatalogRow, error) {
 	limit := q.Limit
 	text := strings.ToLower(q.Search)
 	if strings.ContainsFunc(text, notInNames) {
@@ -199,6 +199,14 @@ func (s *Service) pageOfSearch(ctx context.Context, q core.CatalogQuery) ([]core
 		q.Names, next = names.matches(next, text, min(q.Limit, maxNames))
 		if len(q.Names) == 0 {
 			break
+		}
+
+		if unwanted != nil {
+			q.Names = slices.DeleteFunc(q.Names, unwanted)
+		}
+
+		if len(q.Names) == 0 {
+			continue
 		}
 
 		rows, err := s.store.Page(ctx, q)

@@ -133,7 +133,7 @@ func (s *Service) Page(ctx context.Context, q core.CatalogQuery) ([]core.Catalog
 	onlySearches := q.Search != "" && q.Name == "" && q.UpdatedSince.IsZero()
 	// Nearly every server has a version that matches, so the list of names can select the servers.
 	if onlySearches && (q.Version == "" || q.Version == "latest") {
-		return s.pageOfSearch(ctx, q)
+		return s.pageOfSearch(ctx, q, nil)
 	}
 
 	rows, err := s.store.Page(ctx, q)
@@ -162,6 +162,15 @@ func (s *Service) Page(ctx context.Context, q core.CatalogQuery) ([]core.Catalog
 // LatestOf returns the latest versions of servers in the form of the official API. See core.Catalog.
 func (s *Service) LatestOf(ctx context.Context, serverIDs []string) ([]core.CatalogRow, error) {
 	return s.store.LatestOf(ctx, serverIDs)
+}
+
+// PageWithout is like Page, but need not read the servers with unwanted names. It may still return some.
+func (s *Service) PageWithout(ctx context.Context, q core.CatalogQuery, unwanted func(core.Name) bool) ([]core.CatalogRow, error) {
+	if q.Name != "" {
+		return s.Page(ctx, q)
+	}
+
+	return s.pageOfSearch(ctx, q, unwanted)
 }
 
 // Capabilities returns one page of capability names with their counts.

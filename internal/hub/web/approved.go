@@ -17,7 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
-// ApprovedPages manage the lists of approved servers, and the requests for more.
+// ApprovedPages request, review, and export approved servers. RulesPages list them.
 type ApprovedPages struct {
 	*view.Site
 
@@ -29,11 +29,6 @@ type ApprovedPages struct {
 // Routes implements view.Feature.
 func (s *ApprovedPages) Routes(mux view.Router) {
 	for _, path := range []string{approved.Path(""), approved.Path("{org}")} {
-		s.Console(mux, view.Console{Path: path, Show: s.approvedList, Actions: map[string]view.ConsoleAction{
-			"revoke": {Run: func(c *view.ConsoleRequest) error {
-				return s.Approved.Revoke(c.Ctx, c.Actor, c.PathValue("org"), c.Field("id"), c.Field("reason"))
-			}},
-		}})
 		s.Console(mux, view.Console{Path: path + "/review", Show: s.serverReview, Actions: map[string]view.ConsoleAction{
 			"approve": {Run: s.approveServer}, "decline": {Run: s.declineServer},
 		}})
@@ -47,20 +42,9 @@ func (s *ApprovedPages) Routes(mux view.Router) {
 	})
 }
 
-func listPath(c *view.ConsoleRequest) string {
-	return approved.Path(url.PathEscape(c.PathValue("org")))
-}
-
 // words splits a field with a list.
 func words(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })
-}
-
-type approvedView struct {
-	*wire.ApprovedServers
-	Decides  bool
-	Entries  view.Rows[wire.ApprovedServer]
-	Requests view.Rows[wire.ServerRequest]
 }
 
 func hasExpired(a wire.ApprovedServer, now time.Time) bool {
@@ -69,42 +53,6 @@ func hasExpired(a wire.ApprovedServer, now time.Time) bool {
 
 func requestText(r wire.ServerRequest) string {
 	return strings.Join([]string{r.Server, r.Requester, r.List, r.Reason, r.Answer}, " ")
-}
-
-func (s *ApprovedPages) approvedList(c *view.ConsoleRequest) (templ.Component, error) {
-	org := c.PathValue("org")
-
-	list, err := s.Approved.List(c.Ctx, c.Actor, org)
-	if err != nil {
-		return nil, err
-	}
-
-	v := &approvedView{ApprovedServers: list, Decides: org == "" || c.May(core.MayManage, org)}
-	v.Entries = view.Listing[wire.ApprovedServer]{
-		Noun:   "approval",
-		Search: "Server, team, or reason",
-		Text: func(a wire.ApprovedServer) string {
-			return strings.Join(append([]string{a.Server, a.Reason, a.By}, a.Teams...), " ")
-		},
-		Filters: []view.Filter[wire.ApprovedServer]{
-			view.FilterIf("expired", "Status", func(a wire.ApprovedServer) bool { return hasExpired(a, c.Now()) }, [3]string{"Any status", "Expired", "Active"}),
-		},
-	}.Of(c.AccountView, list.Approvals)
-
-	requests := view.Listing[wire.ServerRequest]{
-		Name:   "requests",
-		Noun:   "pending request",
-		Order:  "newest first",
-		Search: "Server or person",
-		Text:   requestText,
-	}
-	v.Requests, err = requests.Read(c.AccountView, func(offset, limit int) ([]wire.ServerRequest, error) {
-		return s.Approved.Pending(c.Ctx, c.Actor, org, offset, limit)
-	})
-
-	c.Titled("Approved servers", "")
-
-	return approvedPage(c, v), err
 }
 
 type serverReviewView struct {
@@ -136,7 +84,7 @@ func (s *ApprovedPages) serverReview(c *view.ConsoleRequest) (templ.Component, e
 }
 
 func (s *ApprovedPages) approveServer(c *view.ConsoleRequest) error {
-	c.Next = listPath(c) + "?saved"
+	c.Next = rulesPath(c) + "?saved"
 	_, err := s.Approved.Grant(c.Ctx, c.Actor, c.PathValue("org"), wire.ServerGrant{
 		Server:  c.Field("server"),
 		Version: c.Field("version"),
@@ -151,7 +99,7 @@ func (s *ApprovedPages) approveServer(c *view.ConsoleRequest) error {
 }
 
 func (s *ApprovedPages) declineServer(c *view.ConsoleRequest) error {
-	c.Next = listPath(c) + "?saved"
+	c.Next = rulesPath(c) + "?saved"
 	_, err := s.Approved.Decline(c.Ctx, c.Actor, c.PathValue("org"), c.Field("request"), c.Field("answer"))
 
 	return err
@@ -219,8 +167,13 @@ func (s *ApprovedPages) PendingRequests(ctx context.Context, who account.Subject
 	all, err := s.Notary.AuthoritiesOver(ctx, who.Actor)
 
 	for _, a := range all {
-		if !who.Actor.Admin() && (a.Namespace == "" || !who.Actor.May(core.MayManage, a.Namespace)) {
+		_, err := s.Notary.Authority(ctx, who.Actor, core.MayApprove, a.Namespace)
+		if kind := core.KindOf(err); kind == core.Forbidden || kind == core.NotFound {
 			continue
+		}
+
+		if err != nil {
+			return nil, err
 		}
 
 		waiting, err := s.Approved.Pending(ctx, who.Actor, a.Namespace, 0, 1)

@@ -3,6 +3,7 @@ package web
 import (
 	"net/url"
 	"strings"
+	"time"
 
 	"github.com/a-h/templ"
 	"github.com/mcphub/mcphub/internal/core"
@@ -21,43 +22,51 @@ type ExceptionPages struct {
 
 // Routes implements view.Feature.
 func (s *ExceptionPages) Routes(mux view.Router) {
-	service := s.Exceptions
-
 	for path, target := range map[string]func(*view.ConsoleRequest) string{
-		"/admin/exceptions":                 func(*view.ConsoleRequest) string { return "" },
-		"/orgs/{org}/exceptions":            func(c *view.ConsoleRequest) string { return c.PathValue("org") },
+		"/admin/rules/exception":            func(*view.ConsoleRequest) string { return "" },
+		"/orgs/{org}/rules/exception":       func(c *view.ConsoleRequest) string { return c.PathValue("org") },
 		"/manage/{scope}/{name}/exceptions": (*view.ConsoleRequest).Target,
 	} {
-		s.Console(mux, view.Console{
-			Path: path,
-			Show: func(c *view.ConsoleRequest) (templ.Component, error) { return s.exceptions(c, target(c)) },
-			Actions: map[string]view.ConsoleAction{
-				"add": {Run: func(c *view.ConsoleRequest) error {
-					_, err := service.Add(c.Ctx, c.Actor, target(c), findings.Exception{
-						ID:      c.Field("id"),
-						Server:  c.Field("server"),
-						Package: c.Field("package"),
-						File:    c.Field("file"),
-						Tool:    c.Field("tool"),
-						Host:    c.Field("host"),
-						Reason:  c.Field("reason"),
-						Until:   c.Field("until"),
-					})
+		actions := map[string]view.ConsoleAction{"add": {Run: func(c *view.ConsoleRequest) error { return s.add(c, target(c)) }}}
+		if strings.HasPrefix(path, "/manage/") { // The others are listed with the rules.
+			actions["remove"] = view.ConsoleAction{Run: func(c *view.ConsoleRequest) error {
+				return s.Exceptions.Remove(c.Ctx, c.Actor, target(c), c.Field("key"))
+			}}
+		}
 
-					return err
-				}},
-				"remove": {Run: func(c *view.ConsoleRequest) error { return service.Remove(c.Ctx, c.Actor, target(c), c.Field("key")) }},
-			},
+		s.Console(mux, view.Console{
+			Path:    path,
+			Show:    func(c *view.ConsoleRequest) (templ.Component, error) { return s.exceptions(c, target(c)) },
+			Actions: actions,
 		})
 	}
 }
 
+func (s *ExceptionPages) add(c *view.ConsoleRequest, target string) error {
+	if !strings.Contains(target, "/") {
+		c.Next = rulesPath(c) + "?saved"
+	}
+
+	_, err := s.Exceptions.Add(c.Ctx, c.Actor, target, findings.Exception{
+		ID:      c.Field("id"),
+		Server:  c.Field("server"),
+		Package: c.Field("package"),
+		File:    c.Field("file"),
+		Tool:    c.Field("tool"),
+		Host:    c.Field("host"),
+		Reason:  c.Field("reason"),
+		Until:   c.Field("until"),
+	})
+
+	return err
+}
+
 // exceptionsView is the page with the exceptions of a server, an organization, or the hub.
 type exceptionsView struct {
-	Parent, Help string
-	OneServer    bool
-	All          view.Rows[wire.StoredException]
-	Form         url.Values
+	Help      string
+	OneServer bool
+	All       view.Rows[wire.StoredException]
+	Form      url.Values
 }
 
 func (s *ExceptionPages) exceptions(c *view.ConsoleRequest, target string) (templ.Component, error) {
@@ -66,11 +75,32 @@ func (s *ExceptionPages) exceptions(c *view.ConsoleRequest, target string) (temp
 		return nil, err
 	}
 
-	c.Titled("Exceptions", "")
+	c.Titled("Add an exception", "")
 
-	rows := view.Listing[wire.StoredException]{
+	v := &exceptionsView{All: exceptionRows(c, "", all), Form: c.PostForm, OneServer: strings.Contains(target, "/")}
+	if len(v.Form) == 0 { // A link on the Security tab fills in the finding.
+		v.Form = c.URL.Query()
+	}
+
+	switch {
+	case v.OneServer:
+		c.Titled("Exceptions", "")
+
+		v.Help = "Users see your reason next to the finding. It still counts for the score, and in their audits."
+	case target != "":
+		v.Help = "For your private servers, an accepted finding costs no points. For the others, users see your reason, and the finding still counts."
+	default:
+		v.Help = "An accepted finding stays visible, but costs no points and holds no version. mcpm applies those for advisories too."
+	}
+
+	return exceptionsPage(c, v), nil
+}
+
+func exceptionRows(c *view.ConsoleRequest, name string, all []wire.StoredException) view.Rows[wire.StoredException] {
+	return view.Listing[wire.StoredException]{
+		Name:   name,
 		Noun:   "exception",
-		Search: "Finding, server, or reason",
+		Search: "Rule, finding, or server",
 		Text: func(e wire.StoredException) string {
 			return strings.Join([]string{e.ID, limitsOf(e.Exception, false), e.Reason, e.By}, " ")
 		},
@@ -79,29 +109,15 @@ func (s *ExceptionPages) exceptions(c *view.ConsoleRequest, target string) (temp
 			Label: "Status",
 			Options: []view.Option[wire.StoredException]{
 				{Label: "Any status"},
-				{Value: "active", Label: "Active", Keep: func(e wire.StoredException) bool { return !e.Expired(c.Now()) }},
-				{Value: "expired", Label: "Expired", Keep: func(e wire.StoredException) bool { return e.Expired(c.Now()) }},
+				{Value: "active", Label: "Active", Keep: func(e wire.StoredException) bool { return !hasEnded(e, c.Now()) }},
+				{Value: "expired", Label: "Expired", Keep: func(e wire.StoredException) bool { return hasEnded(e, c.Now()) }},
 			},
 		}},
 	}.Of(c.AccountView, all)
-
-	v := &exceptionsView{All: rows, Form: c.PostForm, OneServer: strings.Contains(target, "/"), Parent: target}
-	if len(v.Form) == 0 { // A link on the Security tab fills in the finding.
-		v.Form = c.URL.Query()
-	}
-
-	switch {
-	case v.OneServer:
-		v.Help = "Users see your reason next to the finding. It still counts for the score, and in their audits."
-	case target != "":
-		v.Help = "For your private servers, an accepted finding costs no points. For the others, users see your reason, and the finding still counts."
-	default:
-		v.Parent = "Administration"
-		v.Help = "An accepted finding stays visible, but costs no points and holds no version. mcpm applies those for advisories too."
-	}
-
-	return exceptionsPage(c, v), nil
 }
+
+// hasEnded reports whether an exception has expired. One from a rule may have no last day.
+func hasEnded(e wire.StoredException, now time.Time) bool { return e.Until != "" && e.Expired(now) }
 
 // limitsOf describes the server, file, package, host, or tool that an exception is limited to.
 func limitsOf(e findings.Exception, oneServer bool) string {
@@ -124,7 +140,7 @@ func acceptPath(actor core.Actor, name core.Name, f findings.Finding) string {
 	case !f.Counts() || f.Check() == findings.RecallCheck || f.Check() == findings.ModerationCheck:
 	case actor.Admin():
 		query.Set("server", name.String())
-		return "/admin/exceptions?" + query.Encode() + "#add"
+		return "/admin/rules/exception?" + query.Encode()
 	case f.Exception == nil && actor.May(core.MayMaintain, string(name)):
 		return view.ManagePath(name) + "/exceptions?" + query.Encode() + "#add"
 	}

@@ -112,11 +112,10 @@ var manualFiles = []struct{ name, lede string }{
 	{"security/analyzers.md", "The programs that scans download, and how to import them without a network."},
 	{"security/advisories.md", "mcpm audit, and recalls that stop installed servers."},
 	{"security/trust.md", "What mcpm verifies, attestations, and reproducible builds."},
-	{"security/approved.md", "One list of approved servers, with requests, for mcpm and for AI applications."},
+	{"security/company.md", "The five things that a company does: sign-in, rules, approvals, machines, and reports."},
+	{"security/approved.md", "Requests, approvals, and settings for AI applications."},
 	{"security/exceptions.md", "Accept a finding or an advisory, with a reason and an expiry."},
-	{"security/policies.md", "Rules for what may be installed."},
-	{"security/managed.md", "Signed rules and values for the machines of an organization."},
-	{"security/inventory.md", "Which servers your machines have, and which of them a recall affects."},
+	{"security/machines.md", "Enroll machines, see their servers, and collect their calls."},
 	{"security/compliance.md", "Signed reports with evidence for SOC 2 and ISO 27001."},
 	{"operate/deploy.md", "Settings, TLS, downloads of mcpm, and the playground."},
 	{"operate/containers.md", "The image, Compose for one container or all services, and a systemd unit."},
@@ -169,8 +168,8 @@ var manualFiles = []struct{ name, lede string }{
 	{"reference/behavior-rules.md", "The findings of the check behavior, and how it starts a server."},
 	{"reference/advisory-rules.md", "What a recall stops, what mcpm downloads, and how entries of OSV count."},
 	{"reference/trust-rules.md", "What mcpm verifies, what the log records, and which attestations count."},
-	{"reference/managed-rules.md", "The keys of a managed configuration, what an approval covers, and what machines report."},
-	{"reference/policy-format.md", "The rules of a policy, and the fields of an exception."},
+	{"reference/machine-rules.md", "How mcpm enforces rules, what an approval covers, and what machines report."},
+	{"reference/rules-format.md", "All keys of the rules, and the fields of an exception."},
 	{"reference/report-format.md", "The sections, files, and limits of a compliance report."},
 	{"reference/hub-metrics.md", "The parts that /readyz reports, and the metrics for Prometheus."},
 	{"reference/job-list.md", "All background work of a hub, and how long it keeps data."},
@@ -195,6 +194,7 @@ var manualFiles = []struct{ name, lede string }{
 // movedPages are former addresses of the manual, and the pages that have their content now.
 var movedPages = map[string]string{
 	"cli-publish": "cli", "formats": "mcp-json", "score": "search#metadata", "security": "scans", "sign-in": "accounts#sign-in", "topics": "mcpm",
+	"policies": "company", "managed": "company", "inventory": "machines", "policy-format": "rules-format", "managed-rules": "machine-rules",
 }
 
 func slugOf(file string) string { return strings.ToLower(strings.TrimSuffix(path.Base(file), ".md")) }

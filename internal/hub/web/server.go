@@ -105,6 +105,7 @@ type serverView struct {
 	Activity   *statuspage.Activity
 	Social     social.Head
 	Downloads  int64
+	Refusal    string   // Refusal says why rules refuse the version for the visitor, whatever is approved.
 	Unapproved []string // Unapproved names those whose approval the visitor lacks.
 	Playable   bool     // Playable reports whether visitors can try the tools.
 	Followable bool     // Followable reports whether the hub sends notifications.
@@ -229,7 +230,7 @@ func (s *ServerPages) server(w http.ResponseWriter, r *http.Request) error {
 			return err
 		}
 
-		if v.Unapproved, err = s.unapprovedBy(r.Context(), view.Visitor(r), v); err != nil {
+		if err := s.applyRules(r.Context(), view.Visitor(r), v); err != nil {
 			return err
 		}
 
@@ -531,22 +532,35 @@ func (s *ServerPages) anyServer(w http.ResponseWriter, r *http.Request) error {
 	return err
 }
 
-// unapprovedBy names those whose approval a visitor lacks for a version. Visitors who are not signed in share a cached page.
-func (s *ServerPages) unapprovedBy(ctx context.Context, actor core.Actor, v *serverView) (sources []string, _ error) {
+// applyRules adds what the rules say about a version for a visitor. Visitors who are not signed in share a cached page.
+func (s *ServerPages) applyRules(ctx context.Context, actor core.Actor, v *serverView) error {
 	if s.Approved == nil || !actor.HasAccount() || !registry.Available(v.Version) {
-		return nil, nil
+		return nil
 	}
 
-	refusing, err := s.Approved.Refusing(ctx, actor, &approved.Target{Name: v.Server.Name, Number: v.Version.Version})
+	t := &approved.Target{Name: v.Server.Name, Number: v.Version.Version, Server: v.Server, Version: v.Version}
+
+	judges, err := s.Approved.JudgesOver(ctx, actor, t)
 	if err != nil {
-		return nil, err
+		return err
 	}
 
-	for _, a := range refusing {
-		sources = append(sources, a.Source())
+	for _, j := range judges {
+		decision, err := j.Decide(ctx, t)
+		if err != nil {
+			return err
+		}
+
+		if obstacle := decision.Obstacle(); obstacle != nil {
+			v.Refusal = obstacle.String()
+		}
+
+		if decision.Unapproved() {
+			v.Unapproved = append(v.Unapproved, j.Authority.Source())
+		}
 	}
 
-	return sources, nil
+	return nil
 }
 
 // activity reads the tab Activity. Health belongs to the server, so the page of each version shows the same.

@@ -113,10 +113,9 @@ func administrationEntries(_ context.Context, actor core.Actor) (entries []view.
 	for _, e := range [][3]string{
 		{"Hub overview", "/admin", "gauge"}, {"People", "/admin/people", "users"}, {"Invitations", "/admin/invitations", "mail"},
 		{"Moderators", "/admin/moderators", "flag"}, {"All namespaces", "/admin/namespaces", "globe"}, {"Featured", "/account/featured", "pin"},
-		{"Announcements", "/admin/announcements", "megaphone"}, {"Policy", "/admin/policy", "scale"}, {"Exceptions", "/admin/exceptions", "shield-alert"},
-		{"Configuration", "/admin/configuration", "wrench"}, {"Machines", "/admin/machines", "cpu"}, {"Reports", "/admin/reports", "file-text"},
+		{"Announcements", "/admin/announcements", "megaphone"}, {"Rules", "/admin/rules", "scale"},
+		{"Machines", "/admin/machines", "cpu"}, {"Reports", "/admin/reports", "file-text"},
 		{"Jobs", "/admin/jobs", "clock"}, {"Audit log", "/admin/audit", "scroll-text"},
-		{"Approved servers", "/admin/approved", "circle-check"},
 		{"Provisioning", "/admin/provisioning", "network"}, {"Hub settings", "/admin/settings", "settings"},
 	} {
 		entries = append(entries, view.NavEntry{Group: view.NavAdministration, Label: e[0], Path: e[1], Icon: e[2]})

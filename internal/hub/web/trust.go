@@ -1,7 +1,6 @@
 package web
 
 import (
-	"bytes"
 	"encoding/json"
 	"maps"
 	"net/http"
@@ -9,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/a-h/templ"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
@@ -20,7 +18,7 @@ import (
 // logPageSize is how many entries the page of the log shows.
 const logPageSize = 50
 
-// TrustPages show the transparency log, and edit policies and managed configuration.
+// TrustPages show the transparency log.
 type TrustPages struct {
 	*view.Site
 
@@ -29,20 +27,7 @@ type TrustPages struct {
 
 // Routes implements view.Feature.
 func (s *TrustPages) Routes(mux view.Router) {
-	s.configurationRoutes(mux)
-
 	mux.HandleFunc("GET /security/log", s.Page(s.transparencyLog))
-
-	for path, namespace := range map[string]func(*view.ConsoleRequest) string{
-		"/admin/policy":      func(*view.ConsoleRequest) string { return "" },
-		"/orgs/{org}/policy": func(c *view.ConsoleRequest) string { return c.PathValue("org") },
-	} {
-		s.Console(mux, view.Console{
-			Path:    path,
-			Show:    func(c *view.ConsoleRequest) (templ.Component, error) { return s.policyForm(c, namespace(c)) },
-			Actions: map[string]view.ConsoleAction{"save": {Run: func(c *view.ConsoleRequest) error { return s.savePolicy(c, namespace(c)) }}},
-		})
-	}
 }
 
 func noNotary() error { return core.Errorf(core.NotFound, "this hub has no transparency log") }
@@ -133,42 +118,4 @@ func (s *TrustPages) transparencyLog(w http.ResponseWriter, r *http.Request) (er
 	slices.Reverse(v.Entries)
 
 	return s.Show(w, r, http.StatusOK, logPage(v))
-}
-
-func (s *TrustPages) policyForm(c *view.ConsoleRequest, namespace string) (templ.Component, error) {
-	if s.Notary == nil {
-		return nil, noNotary()
-	}
-
-	p, err := s.Notary.Policy(c.Ctx, c.Actor, namespace)
-	if err != nil {
-		return nil, err
-	}
-
-	var text bytes.Buffer
-
-	if c.PostForm.Has("rules") { // The form was refused, so it keeps the text.
-		text.WriteString(c.Field("rules"))
-	} else if err := json.Indent(&text, p.Rules, "", "  "); err != nil {
-		return nil, err
-	}
-
-	c.Titled("Policy", "")
-
-	if namespace == "" {
-		return policyPage(c, "Administration", "/admin", "It applies to all uploads and installs on this hub.", text.String()), nil
-	}
-
-	return policyPage(c, p.Source, strings.TrimSuffix(c.Here, "/policy"),
-		"It applies to uploads to its namespaces, and to what its members install while they are signed in.", text.String()), nil
-}
-
-func (s *TrustPages) savePolicy(c *view.ConsoleRequest, namespace string) error {
-	if s.Notary == nil {
-		return noNotary()
-	}
-
-	_, err := s.Notary.SetPolicy(c.Ctx, c.Actor, namespace, []byte(c.Field("rules")))
-
-	return err
 }

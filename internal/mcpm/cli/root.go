@@ -300,7 +300,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 	add(groupSecurity,
 		securitycmd.NewAudit(a), securitycmd.NewScan(a), runcmd.NewAllow(a), runcmd.NewAccept(a), runcmd.NewLog(a), securitycmd.NewTrust(a), browsecmd.NewReport(a),
 		browsecmd.NewFollow(a), securitycmd.NewAnalyzers(a),
-		securitycmd.NewManaged(a, Main), securitycmd.NewRequest(a), securitycmd.NewApproved(a),
+		securitycmd.NewRules(a, Main), securitycmd.NewRequest(a),
 	)
 	add(groupPublish,
 		publishcmd.NewInit(a),
@@ -321,8 +321,8 @@ func addCommands(root *cobra.Command, a *app.App) {
 
 	root.AddCommand(securitycmd.NewPoll(a))
 
-	// info, link --remove, and --version do the jobs of these. They stay for scripts, but help, hints, and the manual omit them.
-	for _, c := range []*cobra.Command{browsecmd.NewWhy(a), browsecmd.NewOpen(a), publishcmd.NewUnlink(a), newVersion(a)} {
+	// info, link --remove, rules, and --version do the jobs of these. They stay for scripts, but help, hints, and the manual omit them.
+	for _, c := range []*cobra.Command{browsecmd.NewWhy(a), browsecmd.NewOpen(a), publishcmd.NewUnlink(a), securitycmd.NewApproved(a), newVersion(a)} {
 		c.Hidden = true
 		root.AddCommand(c)
 	}

@@ -382,7 +382,7 @@ func TestPolicies(t *testing.T) {
 	}
 
 	l.policy = `[{"credentials": ["ci"]}]`
-	l.expect(8, "rule credentials in the policy of @acme", "ci")
+	l.expect(8, "rule credentials of @acme", "ci")
 
 	l.policy = `[{"ruleOfTomorrow": true}]`
 	l.expect(8, "newer mcpm", "ci")

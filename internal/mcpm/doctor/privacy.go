@@ -35,6 +35,8 @@ func (d *Doctor) privacy(context.Context) []Finding {
 	return append(append(out, d.usageData(s)...), newest)
 }
 
+const exportedFacts = "names of servers, methods, and tools, times, sizes, and error codes go to "
+
 // usageData shows what leaves the machine about the calls of tools.
 func (d *Doctor) usageData(s *store.Settings) (out []Finding) {
 	switch {
@@ -65,6 +67,10 @@ func (d *Doctor) usageData(s *store.Settings) (out []Finding) {
 		})
 	}
 
+	for _, address := range d.Managed.Collectors() {
+		out = append(out, Finding{Name: "OTLP", Status: Fine, Text: exportedFacts + address + ", because of a rule; see mcpm rules"})
+	}
+
 	collector, err := relay.Collector(d.Machine, s, d.Version)
 	if invalid, ok := errors.AsType[*core.Error](err); ok {
 		out = append(out, Finding{Name: "OTLP", Status: Notice, Text: invalid.Message, Hint: invalid.Hint})
@@ -72,7 +78,7 @@ func (d *Doctor) usageData(s *store.Settings) (out []Finding) {
 		out = append(out, Finding{
 			Name:   "OTLP",
 			Status: Fine,
-			Text:   "names of servers, methods, and tools, times, sizes, and error codes go to " + core.List(collector.Addresses()),
+			Text:   exportedFacts + core.List(collector.Addresses()),
 		})
 	}
 

@@ -53,7 +53,7 @@ func (m *Manager) enforceRules(what string, server proof.Server, find func(*proo
 	return nil
 }
 
-const seeRulesHint = "to see the rules and who sets them: mcpm managed"
+const seeRulesHint = "to see the rules and who sets them: mcpm rules"
 
 func label(s proof.Server) string { return strings.TrimSpace(s.Name + " " + s.Version) }
 
@@ -104,7 +104,7 @@ func (m *Manager) breachesBy(c *proof.Configuration, s proof.Server) (found []br
 func (m *Manager) Excludes(name core.Name, version string) string {
 	for _, c := range m.Configurations(false) {
 		if found := c.Check(proof.Server{Name: name.String(), Version: version}, m.Now()); len(found) > 0 && found[0].Rule != proof.RuleApproval {
-			return fmt.Sprintf("see the rule %s in the policy of %s", found[0].Rule, c.Source)
+			return fmt.Sprintf("see the rule %s of %s", found[0].Rule, c.Source)
 		}
 	}
 
@@ -188,7 +188,7 @@ func (m *Manager) Sandbox(s proof.Server) (kind string) {
 // AdmitUnconfined fails if the user may not take a server out of its sandbox.
 func (m *Manager) AdmitUnconfined(s proof.Server) error {
 	return m.enforceRules("--everything", s, func(c *proof.Configuration) (found []breach) {
-		if slices.ContainsFunc(c.With(proof.RuleSandbox, s, m.Now()), func(p *proof.ManagedPolicy) bool { return p.Sandbox != "" }) {
+		if c.RequiresSandbox(s, m.Now()) {
 			found = append(found, breach{c.Violation(proof.RuleSandbox, s.Name+" must run in a sandbox"), seeRulesHint})
 		}
 

@@ -164,7 +164,7 @@ func parseEnrollment(data []byte, file string) (e proof.Enrollment, err error) {
 func (m *Manager) verifyStored(h store.Home, s *State) (*proof.Issued, error) {
 	s.Kept = readKept(h, s.Code)
 	if s.Kept.Envelope == nil {
-		return nil, core.Errorf(core.NotFound, "it has not arrived yet")
+		return nil, core.Errorf(core.NotFound, "they have not arrived yet")
 	}
 
 	for _, old := range m.states {
@@ -233,10 +233,10 @@ func (s *State) Trouble(now time.Time) *core.Error {
 	case s.Code == "":
 		return store.Refused("the enrollment of this machine cannot be read: %v", s.Err).WithHint("correct the file, or ask the administrator of this machine")
 	case s.Issued == nil:
-		e = store.Refused("this machine is enrolled with %s by %s, but has no valid configuration: %v", s.Hub, s.File, s.Err)
+		e = store.Refused("this machine is enrolled with %s by %s, but has no valid rules: %v", s.Hub, s.File, s.Err)
 	case now.Sub(s.Issued.IssuedAt).Abs() > s.Issued.Configuration.Grace():
 		c := s.Issued.Configuration
-		e = store.Refused("%s", c.Violation(proof.RuleGrace, fmt.Sprintf("this machine last got its configuration on %s, and may only go %s without it",
+		e = store.Refused("%s", c.Violation(proof.RuleGrace, fmt.Sprintf("this machine last got its rules on %s, and may only go %s without them",
 			proof.ShowTime(s.Issued.IssuedAt), c.GraceText())))
 	default:
 		return nil
@@ -246,7 +246,7 @@ func (s *State) Trouble(now time.Time) *core.Error {
 		e.Message += "; the last request failed: " + s.Kept.Failure
 	}
 
-	return e.WithHint("connect to %s, check the clock, and run mcpm managed sync", s.Hub)
+	return e.WithHint("connect to %s, check the clock, and run mcpm rules sync", s.Hub)
 }
 
 // Configurations returns the valid configurations that are enforced, or those that only warn.
@@ -258,6 +258,17 @@ func (m *Manager) Configurations(warning bool) (list []*proof.Configuration) {
 	}
 
 	return list
+}
+
+// Collectors returns the addresses to which the rules of this machine send its calls.
+func (m *Manager) Collectors() (addresses []string) {
+	for _, s := range m.States() {
+		if s.Issued != nil && s.Issued.Collector != "" && !slices.Contains(addresses, s.Issued.Collector) {
+			addresses = append(addresses, s.Issued.Collector)
+		}
+	}
+
+	return addresses
 }
 
 // CodeFor returns the code of an enrollment that the hub at an address has confirmed, or "".

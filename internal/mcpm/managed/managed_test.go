@@ -94,7 +94,7 @@ func (m *machine) wants(name core.Name, refusal string) {
 
 func TestOnlyNewerDocumentsForThisMachine(t *testing.T) {
 	m := newMachine(t)
-	m.wants("acme/db", "no valid configuration")
+	m.wants("acme/db", "no valid rules")
 
 	if err := m.update(m.sign(2, m.code, 5, `{"deniedServers":["@acme/bad"]}`)); err != nil {
 		t.Fatal(err)
@@ -114,7 +114,7 @@ func TestOnlyNewerDocumentsForThisMachine(t *testing.T) {
 			t.Errorf("%v, want %q", err, want)
 		}
 
-		m.wants("acme/bad", "rule deniedServers in the policy of @acme, revision 5")
+		m.wants("acme/bad", "rule deniedServers of @acme, revision 5")
 		m.wants("acme/db", "")
 	}
 
@@ -138,7 +138,7 @@ func TestGracePeriod(t *testing.T) {
 	m.wants("acme/db", "")
 
 	m.now = m.now.Add(2 * time.Hour)
-	m.wants("acme/db", "rule gracePeriod in the policy of @acme")
+	m.wants("acme/db", "rule gracePeriod of @acme")
 
 	_ = m.update(recorded)
 

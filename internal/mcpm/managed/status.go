@@ -30,6 +30,7 @@ type Summary struct {
 	Revision   int64                `json:"revision,omitempty"`
 	Mode       string               `json:"mode,omitempty"`
 	Person     string               `json:"person,omitempty"` // Person is the account for which servers are approved.
+	Collector  string               `json:"collector,omitempty"`
 	ReceivedAt time.Time            `json:"receivedAt,omitzero"`
 	ValidUntil time.Time            `json:"validUntil,omitzero"`
 	Rules      *proof.Configuration `json:"rules,omitempty"`
@@ -45,7 +46,7 @@ type Problem struct {
 // String describes an enrollment in one line.
 func (s Summary) String() string {
 	if s.Rules == nil {
-		return progress.Clean("Managed by " + s.Source + ", without a valid configuration")
+		return progress.Clean("Managed by " + s.Source + ", without valid rules")
 	}
 
 	mode := "enforced"
@@ -61,10 +62,18 @@ func (s Summary) String() string {
 
 	text := fmt.Sprintf("Managed by %s at %s: revision %d, %s, valid offline until %s", s.Source, s.Hub, s.Revision, mode, until)
 	if s.Rules.Inventory {
-		text += ". It gets a list of your servers; to see it: mcpm managed inventory"
+		text += ". It gets a list of your servers; to see it: mcpm rules inventory"
+	}
+
+	if s.Collector != "" {
+		text += ". " + exported(s.Collector)
 	}
 
 	return progress.Clean(text)
+}
+
+func exported(collector string) string {
+	return "The names, times, and errors of your calls go to " + collector + ", without arguments or results"
 }
 
 // OK reports whether there are at most warnings.
@@ -87,7 +96,7 @@ func (m *Manager) Status(project store.Project) (*Status, error) {
 		if trouble := s.Trouble(m.Now()); trouble != nil {
 			add(trouble.Message, trouble.Hint, s.Warns())
 		} else if s.Kept.Failure != "" {
-			add("the last request for the configuration of "+s.Source()+" failed: "+s.Kept.Failure, "mcpm managed sync", true)
+			add("the last request for the rules of "+s.Source()+" failed: "+s.Kept.Failure, "mcpm rules sync", true)
 		}
 	}
 
@@ -103,7 +112,7 @@ func (m *Manager) Status(project store.Project) (*Status, error) {
 	// A damaged lockfile does not hide the other problems: its error is returned with them.
 	missing, err := m.Required()
 	for _, one := range missing {
-		hint := "mcpm managed sync"
+		hint := "mcpm rules sync"
 		if one.Off {
 			hint = "mcpm enable -g " + one.Name.String()
 		}
@@ -137,7 +146,7 @@ func (m *Manager) Status(project store.Project) (*Status, error) {
 	}
 
 	if n := len(m.Unseen("")); n > 0 {
-		add("you have not yet seen "+core.Plural(n, "managed value"), "mcpm managed sync", true)
+		add("you have not yet seen "+core.Plural(n, "managed value"), "mcpm rules sync", true)
 	}
 
 	return out, err
@@ -155,6 +164,7 @@ func (s *State) summary() Summary {
 	out.ValidUntil = s.Until()
 	out.Rules = s.Issued.Configuration
 	out.Person = s.Issued.Person
+	out.Collector = s.Issued.Collector
 
 	if s.Warns() {
 		out.Mode = proof.Warn
@@ -189,8 +199,8 @@ func (m *Manager) Required() ([]Missing, error) {
 
 // WarnMissing mentions the required servers that are not ready. They do not keep others from starting.
 func (m *Manager) WarnMissing() {
-	missing, _ := m.Required() // The command mcpm managed reports the error.
+	missing, _ := m.Required() // The command mcpm rules reports the error.
 	for _, one := range missing {
-		m.warn("%s; run mcpm managed sync", one.Violation)
+		m.warn("%s; run mcpm rules sync", one.Violation)
 	}
 }

@@ -75,7 +75,7 @@ func (m *Manager) Update(ctx context.Context, patience time.Duration) (err error
 		issued, failure := m.fetch(ctx, s.Enrollment, limit)
 		if failure != nil {
 			if kind := core.KindOf(failure); kind == core.Integrity || kind == core.Invalid || kind == core.NotFound {
-				m.warn("the configuration of %s was not updated: %v", s.Source(), failure)
+				m.warn("the rules of %s were not updated: %v", s.Source(), failure)
 			}
 
 			err = cmp.Or(err, failure)
@@ -83,13 +83,17 @@ func (m *Manager) Update(ctx context.Context, patience time.Duration) (err error
 			continue
 		}
 
+		if issued.Collector != "" && (s.Issued == nil || s.Issued.Collector != issued.Collector) {
+			m.Report.Notef("mcpm: %s has a new rule. %s.\n", issued.Source, exported(issued.Collector))
+		}
+
 		reportedBefore := s.Issued != nil && s.Issued.Configuration.Inventory
 
 		switch {
 		case issued.Configuration.Inventory && !reportedBefore:
-			m.Report.Notef("mcpm: %s now gets a list of the servers on this machine. To see it: mcpm managed inventory\n", issued.Source)
+			m.Report.Notef("mcpm: %s now gets a list of the servers on this machine. To see it: mcpm rules inventory\n", issued.Source)
 		case s.Issued != nil && issued.Revision != s.Issued.Revision:
-			m.Report.Notef("mcpm: the configuration of %s is now at revision %d. To see it: mcpm managed\n", issued.Source, issued.Revision)
+			m.Report.Notef("mcpm: the rules of %s are now at revision %d. To see them: mcpm rules\n", issued.Source, issued.Revision)
 		}
 	}
 
@@ -210,7 +214,7 @@ func (m *Manager) editKept(code proof.Code, edit func(*Kept)) error {
 // Enroll verifies a code with its hub, and then makes it the user's enrollment.
 func (m *Manager) Enroll(ctx context.Context, e proof.Enrollment) error {
 	if e.Code.Origin() == "" {
-		return core.Errorf(core.Invalid, "this is not an enrollment code").WithHint("it starts with mcpe_; the hub shows it on the page of the configuration")
+		return core.Errorf(core.Invalid, "this is not an enrollment code").WithHint("it starts with mcpe_; the hub shows it on the page of the rules")
 	}
 
 	h, err := m.Home()
@@ -225,7 +229,7 @@ func (m *Manager) Enroll(ctx context.Context, e proof.Enrollment) error {
 
 	for _, s := range m.States() { // The user can have one enrollment. A new code may replace it only if the hub and the source are the same.
 		if s.Own && s.Issued != nil && (s.Hub != e.Hub || s.Issued.Source != issued.Source) {
-			return core.Errorf(core.Conflict, "this machine is already enrolled with %s at %s", s.Source(), s.Hub).WithHint("to end that: mcpm managed leave")
+			return core.Errorf(core.Conflict, "this machine is already enrolled with %s at %s", s.Source(), s.Hub).WithHint("to end that: mcpm rules leave")
 		}
 	}
 

@@ -33,6 +33,8 @@ type MeterConfig struct {
 	Now     func() time.Time
 	Report  progress.Reporter
 	Client  func(hub string) (*wire.Client, error)
+
+	Collectors []string // Collectors are those that the rules of this machine name.
 }
 
 // Meters measures the servers of one command. Errors in measuring never keep a server from starting.
@@ -42,7 +44,8 @@ type Meters struct {
 	config   MeterConfig
 	settings *store.Settings
 	recorder *usage.Recorder // recorder is nil if no figures are kept.
-	exporter *otlp.Exporter  // exporter is nil without a collector.
+
+	exporters []*otlp.Exporter
 
 	closing    chan struct{}
 	stop       context.CancelFunc
@@ -81,11 +84,11 @@ func StartMeters(ctx context.Context, config MeterConfig) (*Meters, error) {
 		}
 	}
 
-	warn := m.warning("cannot export with OTLP")
-	if c, err := Collector(config.Machine, s, config.Version); err != nil {
-		warn(err)
-	} else if c != nil {
-		m.exporter = c.Start(warn)
+	m.export(Collector(config.Machine, s, config.Version))
+
+	// The user's variables neither redirect nor stop this export, and their headers are not for this collector.
+	for _, address := range config.Collectors {
+		m.export(otlp.Read(func(string) string { return "" }, address, config.Version))
 	}
 
 	if m.recorder != nil && s.SharesUsage() && !config.Offline {
@@ -93,6 +96,24 @@ func StartMeters(ctx context.Context, config MeterConfig) (*Meters, error) {
 	}
 
 	return m, nil
+}
+
+func (m *Meters) export(c *otlp.Config, err error) {
+	warn := m.warning("cannot export with OTLP")
+
+	if err != nil {
+		warn(err)
+	} else if c != nil {
+		m.exporters = append(m.exporters, c.Start(warn))
+	}
+}
+
+func (m *Meters) observers(peer otlp.Peer) (all []meter.Observer) {
+	for _, e := range m.exporters {
+		all = append(all, e.Observer(peer))
+	}
+
+	return all
 }
 
 func (m *Meters) warning(what string) func(error) {
@@ -137,8 +158,8 @@ func (m *Meters) Close() {
 		m.recorder.Flush()
 	}
 
-	if m.exporter != nil {
-		m.exporter.Close()
+	for _, e := range m.exporters {
+		m.background.Go(e.Close)
 	}
 
 	m.background.Wait()
@@ -171,19 +192,10 @@ func (m *Meters) source(in *launcher.Installed) usage.Source {
 // outbound returns the session between the guard and the server. It measures the server's own times and errors, without the time
 // that the guard waits for the user.
 func (m *Meters) outbound(in *launcher.Installed, s *transport.Server, crashed func() bool) *meter.Session {
-	var observers []meter.Observer
+	observers := m.observers(otlp.Peer{Server: in.Name.String(), Version: in.Version(), HTTP: s.Remote(), URL: s.URL})
 
 	if m.recorder != nil {
 		observers = append(observers, m.recorder.Observer(m.source(in)))
-	}
-
-	if m.exporter != nil {
-		observers = append(observers, m.exporter.Observer(otlp.Peer{
-			Server:  in.Name.String(),
-			Version: in.Version(),
-			HTTP:    s.Remote(),
-			URL:     s.URL,
-		}))
 	}
 
 	return meter.New(crashed, observers...)
@@ -191,16 +203,11 @@ func (m *Meters) outbound(in *launcher.Installed, s *transport.Server, crashed f
 
 // inbound returns the session between the client and the guard, which only traces need.
 func (m *Meters) inbound(in *launcher.Installed, crashed func() bool) *meter.Session {
-	if m.exporter == nil {
+	if len(m.exporters) == 0 {
 		return nil
 	}
 
-	return meter.New(crashed, m.exporter.Observer(otlp.Peer{
-		Server:  in.Name.String(),
-		Version: in.Version(),
-		Inbound: true,
-		HTTP:    m.HTTP,
-	}))
+	return meter.New(crashed, m.observers(otlp.Peer{Server: in.Name.String(), Version: in.Version(), Inbound: true, HTTP: m.HTTP})...)
 }
 
 // Conn puts the meters and the guard, which may be nil, in front of a connected server.
@@ -226,7 +233,7 @@ func (m *Meters) Conn(ctx context.Context, in *launcher.Installed, s *transport.
 func (m *Meters) Files(in *launcher.Installed, s *transport.Server, g *Guard, crashed func() bool, stop func()) (
 	files [3]*os.File, finish func(), err error,
 ) {
-	if g == nil && m.exporter == nil && m.settings.From("metrics") == "" {
+	if g == nil && len(m.exporters) == 0 && m.settings.From("metrics") == "" {
 		return m.config.Files, func() {}, nil // With the guard off, users expect the server to get mcpm's streams directly.
 	}
 

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -21,6 +22,13 @@ func HubPolicies(sent []wire.HubPolicy) ([]*proof.Policy, error) {
 	var all []*proof.Policy
 
 	for _, p := range sent {
+		if p.Refusal != nil {
+			refusal := proof.Violation{Source: progress.Clean(p.Source), Rule: progress.Clean(p.Refusal.Rule), Why: progress.Clean(p.Refusal.Why)}
+			all = append(all, &proof.Policy{Source: refusal.Source, Refusal: &refusal})
+
+			continue
+		}
+
 		list, err := proof.ParsePolicies(p.Rules, progress.Clean(p.Source))
 		if err != nil {
 			return nil, store.Refused("%v", err).WithHint("it may need a newer mcpm: mcpm upgrade")
@@ -116,7 +124,7 @@ func (ts *TrustStore) Admit(name core.Name, version string, r *Result) error {
 			return (&proof.UnapprovedError{Name: name.String(), Version: version, Recalled: all[first].Recalled()}).Explain(e)
 		}
 
-		return e.WithHint("choose another version, or add an exception for the rule %s to the policy of %s", all[other].Rule, all[other].Source)
+		return e.WithHint("%s", all[other].Advice())
 	}
 
 	for _, v := range all {
@@ -154,7 +162,22 @@ func (ts *TrustStore) check(policies []*proof.Policy, name core.Name, version st
 		all = slices.DeleteFunc(all, func(v proof.Violation) bool { return v.Rule == proof.RuleAge })
 	}
 
-	return all
+	return withoutRepeats(all)
+}
+
+// withoutRepeats keeps one of equal violations. A member on an enrolled machine gets the same rules in two ways.
+func withoutRepeats(all []proof.Violation) (kept []proof.Violation) {
+	for _, v := range all {
+		repeats := func(other proof.Violation) bool {
+			return other.Rule == v.Rule && other.Why == v.Why && unexcused(other) == unexcused(v) && strings.HasPrefix(other.Source, v.Source+", revision ")
+		}
+
+		if !slices.ContainsFunc(kept, repeats) {
+			kept = append(kept, v)
+		}
+	}
+
+	return kept
 }
 
 // ExceptionLog returns the file that has a line of JSON for each use of an exception.

@@ -203,26 +203,8 @@ func (x *exchange) verifyProof(p *wire.Proof, d *wire.VersionDetail, result *Res
 			WithHint("try again; if the problem persists, do not install it, and tell the operator of the hub")
 	}
 
-	statement, err := x.trusted.OpenBundle(p.Signature)
+	proof, logged, err := p.Open(x.trusted)
 	if err != nil {
-		return about(err)
-	}
-
-	proof := &proof.Proof{
-		Index:      p.Index,
-		Salt:       p.Salt,
-		Statement:  string(statement),
-		Hashes:     p.Hashes,
-		Checkpoint: p.Checkpoint,
-		Checked:    string(p.Checked),
-	}
-
-	logged, err := proof.Included()
-	if err != nil {
-		return about(err)
-	}
-
-	if err := x.trusted.VerifyProof(proof, logged); err != nil {
 		return about(err)
 	}
 

@@ -206,7 +206,7 @@ func (p *Source) offerOf(name core.Name, list *wire.VersionList) (*resolve.Offer
 		if policy := tooNewFor(policies, name, v.Version, rv.PublishedAt, p.Verifier().Now()); policy != nil && rv.State.Resolvable() {
 			rv.State = resolve.TooNew
 			rv.Message = "published on " + rv.PublishedAt.UTC().Format(time.DateOnly) +
-				", see the rule minimumReleaseAge in the policy of " + policy.Source
+				", see the rule minimumReleaseAge of " + policy.Source
 		}
 
 		o.Versions = append(o.Versions, rv)

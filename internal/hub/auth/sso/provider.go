@@ -139,7 +139,7 @@ func (p *Provider) set(name, value string) (problem string) {
 func (p *Provider) addMembership(value string) (problem string) {
 	m := membershipRE.FindStringSubmatch(value)
 	if m == nil || !slices.Contains(core.MemberRoles, core.MemberRole(m[4])) {
-		return "group=" + value + " must be GROUP:ORGANIZATION[/TEAM]:ROLE, with the role owner, maintainer, publisher, reader, or auditor"
+		return "group=" + value + " must be GROUP:ORGANIZATION[/TEAM]:ROLE, with the role owner, maintainer, publisher, reader, auditor, or approver"
 	}
 
 	p.memberships = append(p.memberships, membership{m[1], core.Affiliation{

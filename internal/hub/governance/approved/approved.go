@@ -44,6 +44,7 @@ type Change struct {
 	Until     string   `json:"until,omitempty"`
 	Reason    string   `json:"reason,omitempty"`
 	Requester string   `json:"requester,omitempty"`
+	Own       bool     `json:"own,omitempty"` // The approver has requested the server.
 }
 
 // Store is what the service reads and writes besides the registry.
@@ -98,9 +99,9 @@ func (e *entry) isFor(teamIDs []string) bool {
 	return len(e.TeamIDs) == 0 || slices.ContainsFunc(e.TeamIDs, func(id string) bool { return slices.Contains(teamIDs, id) })
 }
 
-// List returns the approved servers of a namespace. The actor must be allowed to read its audit log.
+// List returns the approved servers of a namespace. The actor must be allowed to read its rules.
 func (s *Service) List(ctx context.Context, actor core.Actor, namespace string) (*wire.ApprovedServers, error) {
-	a, err := s.Notary.Authority(ctx, actor, core.MayAudit, namespace)
+	a, err := s.Notary.Reader(ctx, actor, namespace)
 	if err != nil {
 		return nil, err
 	}
@@ -130,6 +131,10 @@ func (s *Service) For(ctx context.Context, actor core.Actor, authorityKey string
 		return nil, err
 	}
 
+	return s.approvalsFor(ctx, authorityKey, teams, name)
+}
+
+func (s *Service) approvalsFor(ctx context.Context, authorityKey string, teams []string, name core.Name) (proof.Approvals, error) {
 	q := core.Query{Owner: authorityKey}
 
 	if name.Unlisted() {
@@ -215,13 +220,13 @@ func (s *Service) teamIDs(ctx context.Context, actor core.Actor, a notary.Author
 	return ids, nil
 }
 
-// Path returns the page of a list.
+// Path returns the page of the rules of a namespace.
 func Path(namespace string) string {
 	if namespace == "" {
-		return "/admin/approved"
+		return "/admin/rules"
 	}
 
-	return "/orgs/" + namespace + "/approved"
+	return "/orgs/" + namespace + "/rules"
 }
 
 func checkReason(text string, required bool) (string, error) {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
-	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -35,9 +34,9 @@ type allowed struct {
 }
 
 // Settings returns a list as the managed settings of an application. It leaves out what has expired, is recalled, or is refused by
-// another rule of the managed configuration.
+// another rule.
 func (s *Service) Settings(ctx context.Context, actor core.Actor, namespace string, x Export) (*wire.ApplicationSettings, error) {
-	a, err := s.Notary.Authority(ctx, actor, core.MayAudit, namespace)
+	a, err := s.Notary.Reader(ctx, actor, namespace)
 	if err != nil {
 		return nil, err
 	}
@@ -53,6 +52,11 @@ func (s *Service) Settings(ctx context.Context, actor core.Actor, namespace stri
 	}
 
 	rules, err := s.Notary.RulesOf(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+
+	judge, err := s.NewJudge(ctx, a, rules, teams, "")
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +83,7 @@ func (s *Service) Settings(ctx context.Context, actor core.Actor, namespace stri
 			continue
 		}
 
-		one, err := s.allowedBy(ctx, rules, e)
+		one, err := s.allowedBy(ctx, judge, e)
 		if err != nil {
 			return nil, err
 		}
@@ -134,7 +138,7 @@ func (x Export) application() (*Application, error) {
 }
 
 // allowedBy returns the ways to start the newest versions of an approval. The result has no name if no version may run.
-func (s *Service) allowedBy(ctx context.Context, rules *proof.Configuration, e *entry) (out allowed, _ error) {
+func (s *Service) allowedBy(ctx context.Context, judge *Judge, e *entry) (out allowed, _ error) {
 	numbers, _ := core.First(e.Versions, exportedVersions) // The notes of the export mention this limit.
 	if e.Version == "" {
 		numbers = []string{""}
@@ -142,15 +146,21 @@ func (s *Service) allowedBy(ctx context.Context, rules *proof.Configuration, e *
 
 	for _, number := range numbers {
 		t, err := s.Find(ctx, e.Server, number)
-		gone := core.KindOf(err) == core.NotFound || core.KindOf(err) == core.Gone
-		refused := err == nil && s.obstacle(rules, t) != nil
-
-		if gone || refused {
+		if cannotBeShown(err) {
 			continue
 		}
 
 		if err != nil {
 			return out, err
+		}
+
+		decision, err := judge.Decide(ctx, t)
+		if err != nil {
+			return out, err
+		}
+
+		if t.Withdrawn() != nil || decision.Obstacle() != nil {
+			continue
 		}
 
 		out.name = t.Name

@@ -24,13 +24,17 @@ const (
 // Grant approves a server, and answers the pending requests that it covers. It renews an approval of the same version, range, and
 // teams.
 func (s *Service) Grant(ctx context.Context, actor core.Actor, namespace string, g wire.ServerGrant) (*wire.ApprovedServer, error) {
-	a, err := s.Notary.Authority(ctx, actor, core.MayManage, namespace)
+	a, err := s.Notary.Authority(ctx, actor, core.MayApprove, namespace)
 	if err != nil {
 		return nil, err
 	}
 
 	e, err := s.draftApproval(ctx, actor, a, g)
 	if err != nil {
+		return nil, err
+	}
+
+	if err := s.markOwn(ctx, actor, a, e); err != nil {
 		return nil, err
 	}
 
@@ -79,6 +83,7 @@ func (e *entry) change() Change {
 		Teams:    e.Teams,
 		Until:    e.Until,
 		Reason:   e.Reason,
+		Own:      e.Own,
 	}
 }
 
@@ -135,6 +140,35 @@ func (s *Service) draftApproval(ctx context.Context, actor core.Actor, a notary.
 	}
 
 	return e, s.updateCoverage(ctx, e)
+}
+
+// markOwn marks an approval of a server that the approver has requested, or refuses it. Requests that were declined count, too, since
+// approvers can decline their own.
+func (s *Service) markOwn(ctx context.Context, actor core.Actor, a notary.Authority, e *entry) error {
+	own, err := core.Collect(requestTable(s).All(ctx, core.Query{
+		Owner: actor.AccountID,
+		Where: core.Columns{"list": a.Key, "server": serverKey(e.ServerID, e.Server)},
+	}))
+	if err != nil {
+		return err
+	}
+
+	e.Own = slices.ContainsFunc(own, func(r *core.Row[request]) bool { return e.approval().Covers(r.Value.Version) })
+	if !e.Own {
+		return nil
+	}
+
+	rules, err := s.Notary.RulesOf(ctx, a)
+	if err != nil {
+		return err
+	}
+
+	if rules.ForbidSelfApproval {
+		return core.Errorf(core.Conflict, "you requested %s yourself, and %s forbids approving your own request", e.Server, a.Source()).
+			WithHint("ask another approver")
+	}
+
+	return nil
 }
 
 func checkRange(t *Target, text string) error {
@@ -222,7 +256,7 @@ func requestsFor(a notary.Authority, e *entry, state string) core.Query {
 
 // Revoke removes an approval, and notifies those who requested it.
 func (s *Service) Revoke(ctx context.Context, actor core.Actor, namespace, id, reason string) error {
-	a, err := s.Notary.Authority(ctx, actor, core.MayManage, namespace)
+	a, err := s.Notary.Authority(ctx, actor, core.MayApprove, namespace)
 	if err != nil {
 		return err
 	}

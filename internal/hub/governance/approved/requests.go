@@ -103,29 +103,29 @@ func (s *Service) Request(ctx context.Context, actor core.Actor, wish wire.Serve
 
 // authoritiesToAsk returns the authorities that refuse the target. It fails if there are none, or if an approval would not help.
 func (s *Service) authoritiesToAsk(ctx context.Context, actor core.Actor, t *Target) ([]notary.Authority, error) {
-	if refusal := t.withdrawn(); refusal != nil {
+	if refusal := t.Withdrawn(); refusal != nil {
 		return nil, refusal
 	}
 
-	refusing, err := s.Refusing(ctx, actor, t)
+	judges, err := s.JudgesOver(ctx, actor, t)
 	if err != nil {
 		return nil, err
+	}
+
+	refusing, err := judges.Unapproving(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, j := range judges {
+		if refusal := s.obstacle(j.rules, t); refusal != nil {
+			return nil, refusal
+		}
 	}
 
 	if len(refusing) == 0 {
 		return nil, core.Errorf(core.Conflict, "%s needs no approval for %s, or already has it", label(t.Name.String(), t.Number), actor.Name).
 			WithHint("install it; if this machine still refuses it, ask to join the organization that manages it")
-	}
-
-	for _, a := range refusing {
-		rules, err := s.Notary.RulesOf(ctx, a)
-		if err != nil {
-			return nil, err
-		}
-
-		if refusal := s.obstacle(rules, t); refusal != nil {
-			return nil, refusal
-		}
 	}
 
 	return refusing, nil
@@ -168,7 +168,19 @@ func (s *Service) submitRequest(ctx context.Context, actor core.Actor, a notary.
 
 func (s *Service) approvers(ctx context.Context, a notary.Authority) (ids []string, _ error) {
 	if a.Namespace != "" {
-		return s.Store.HoldersOf(ctx, core.MayManage, a.Namespace)
+		return s.Store.HoldersOf(ctx, core.MayApprove, a.Namespace)
+	}
+
+	organization, err := s.Notary.HubApprovers(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	if organization != "" {
+		ids, err = s.Store.HoldersOf(ctx, core.MayApprove, organization)
+		if err != nil {
+			return nil, err
+		}
 	}
 
 	for account, err := range core.AllAccounts(ctx, s.Store, core.AccountQuery{Role: core.RoleAdmin, Enabled: true}) {
@@ -179,7 +191,7 @@ func (s *Service) approvers(ctx context.Context, a notary.Authority) (ids []stri
 		ids = append(ids, account.ID)
 	}
 
-	return ids, nil
+	return slices.Compact(slices.Sorted(slices.Values(ids))), nil
 }
 
 // setRequestState sets the state and the answer of a request, and returns the change that saves it.
@@ -217,7 +229,7 @@ func (s *Service) PersonalData(ctx context.Context, actor core.Actor) (any, erro
 
 // Pending returns the requests that wait for a list, the newest first.
 func (s *Service) Pending(ctx context.Context, actor core.Actor, namespace string, offset, limit int) ([]wire.ServerRequest, error) {
-	a, err := s.Notary.Authority(ctx, actor, core.MayAudit, namespace)
+	a, err := s.Notary.Reader(ctx, actor, namespace)
 	if err != nil {
 		return nil, err
 	}
@@ -273,7 +285,7 @@ func (s *Service) requestIn(ctx context.Context, a notary.Authority, id string) 
 
 // Decline rejects a pending request and notifies the requester.
 func (s *Service) Decline(ctx context.Context, actor core.Actor, namespace, id, reason string) (*wire.ServerRequest, error) {
-	a, err := s.Notary.Authority(ctx, actor, core.MayManage, namespace)
+	a, err := s.Notary.Authority(ctx, actor, core.MayApprove, namespace)
 	if err != nil {
 		return nil, err
 	}

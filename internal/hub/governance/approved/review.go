@@ -16,6 +16,7 @@ type Review struct {
 	*Target                      // Target is nil if the server of a request cannot be shown.
 	Request  *wire.ServerRequest // Request is nil if the review is not for a request.
 	Teams    []string            // The requester's teams that this list can refer to.
+	Own      bool                // The reviewer made the request.
 	Disabled bool                // The requester's account is disabled.
 	NoTools  bool                // The version's tools are unknown, so later versions cannot be compared with it.
 	Obstacle string              // Why the version cannot be approved, or "".
@@ -26,7 +27,7 @@ type Review struct {
 
 // Review collects the facts for a decision about a request or, if requestID is "", about a version.
 func (s *Service) Review(ctx context.Context, actor core.Actor, namespace, requestID, server, version string) (*Review, error) {
-	a, err := s.Notary.Authority(ctx, actor, core.MayManage, namespace)
+	a, err := s.Notary.Authority(ctx, actor, core.MayApprove, namespace)
 	if err != nil {
 		return nil, err
 	}
@@ -52,6 +53,7 @@ func (s *Service) Review(ctx context.Context, actor core.Actor, namespace, reque
 		}
 
 		r.Disabled = requester.Disabled
+		r.Own = requester.ID == actor.AccountID
 	}
 
 	r.Target, err = s.Find(ctx, server, version)
@@ -71,6 +73,8 @@ func (s *Service) Review(ctx context.Context, actor core.Actor, namespace, reque
 
 	if refusal := s.obstacle(rules, r.Target); refusal != nil {
 		r.Obstacle = refusal.Message
+	} else if r.Own && rules.ForbidSelfApproval {
+		r.Obstacle = "it is your own request, so another approver must decide"
 	}
 
 	return r, s.compareWithLastApproval(ctx, a, r)

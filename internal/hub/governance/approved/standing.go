@@ -15,7 +15,7 @@ import (
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
-// Standing is what a list says about a server that a machine reports. It is "" if the list is not in use.
+// Standing is what rules say about a server that a machine reports. It is "" if they say nothing about it.
 type Standing string
 
 const (
@@ -24,14 +24,24 @@ const (
 	Unknown  Standing = "unknown" // The report lacks the version, the address, or the options that would decide.
 	Expired  Standing = "expired"
 	Missing  Standing = "missing"
+	Exempt   Standing = "exempt"  // It needs no approval, because of an exception or because the rule is for other servers.
+	Refused  Standing = "refused" // Another rule refuses it.
 )
 
-// Lacking reports whether no approval in force can cover the server.
-func (s Standing) Lacking() bool { return s == Expired || s == Missing }
+// Lacking reports whether the rules cannot allow the server.
+func (s Standing) Lacking() bool { return s == Expired || s == Missing || s == Refused }
 
 // String returns the standing as a label for display.
 func (s Standing) String() string {
-	return map[Standing]string{Approved: "approved", ForTeams: "for some teams", Unknown: "cannot tell", Expired: "expired", Missing: "not approved"}[s]
+	return map[Standing]string{
+		Approved: "approved",
+		ForTeams: "for some teams",
+		Unknown:  "cannot tell",
+		Expired:  "expired",
+		Missing:  "not approved",
+		Exempt:   "needs no approval",
+		Refused:  "refused by a rule",
+	}[s]
 }
 
 // start is a package or a remote server as a machine reports it if an application starts it without mcpm.
@@ -90,8 +100,9 @@ func (e *entry) storeStarts(all []*core.Version) {
 	}
 }
 
-// Standings compares reported servers with one list. It is nil if the list has no approvals and no rule requires any.
+// Standings compares reported servers with the rules of one authority. It is nil if there are no approvals, and no rules about servers.
 type Standings struct {
+	parts   proof.Parts
 	now     time.Time
 	byName  map[string][]*entry
 	byStart map[start][]*entry // byStart also has each start without its version. Names are approval keys.
@@ -109,11 +120,12 @@ func (s *Service) Standings(ctx context.Context, a notary.Authority) (*Standings
 		return nil, err
 	}
 
-	if len(rows) == 0 && !rules.RequiresApproval() {
+	parts := rules.Everywhere()
+	if len(rows) == 0 && !parts.Restrict() {
 		return nil, nil
 	}
 
-	l := &Standings{now: s.Now(), byName: map[string][]*entry{}, byStart: map[start][]*entry{}}
+	l := &Standings{parts: parts, now: s.Now(), byName: map[string][]*entry{}, byStart: map[start][]*entry{}}
 	for _, row := range rows {
 		l.add(&row.Value)
 	}
@@ -150,6 +162,34 @@ func (l *Standings) Of(s wire.InventoryServer) Standing {
 		return ""
 	}
 
+	// Without approvals, the decision says whether the server needs one.
+	d := l.parts.Decide(proof.Question{Server: proof.Server{Name: s.Name, Version: s.Version}, Now: l.now})
+	if slices.ContainsFunc(slices.Concat(d.Refusals, d.Warnings), func(v proof.Violation) bool { return refusesReported(v, s) }) {
+		return Refused
+	}
+
+	found := l.approvalOf(s)
+
+	switch {
+	case !l.parts.RequiresApproval() && len(l.byName) == 0:
+		return ""
+	case l.parts.RequiresApproval() && !d.Unapproved() && found.Lacking():
+		return Exempt
+	}
+
+	return found
+}
+
+// refusesReported reports whether a violation is certain for what a machine reported. It reports a server that was added by hand
+// under the name of its package, and only the origin of an address.
+func refusesReported(v proof.Violation, s wire.InventoryServer) bool {
+	kind, _ := core.Name(s.Name).Package()
+	exactName := !s.ByHand && kind != core.RemotePackage && kind != core.MCPBPackage
+
+	return v.Rule == proof.RuleDenied || (v.Rule != proof.RuleApproval && exactName)
+}
+
+func (l *Standings) approvalOf(s wire.InventoryServer) Standing {
 	kind, _ := core.Name(s.Name).Package()
 	shortened := kind == core.RemotePackage || kind == core.MCPBPackage
 

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
@@ -19,6 +18,8 @@ type Target struct {
 	Number  string        // Number is "" for an address, an image, or a repository that the hub does not have.
 	Server  *core.Server  // Server is nil if the hub does not have the target.
 	Version *core.Version // Version is nil if Server is nil.
+
+	unconfined bool // A machine starts it without a sandbox.
 }
 
 var packageVersion = lazyregexp.New(`^[0-9]+(\.[0-9]+)*([.!+-]?[0-9A-Za-z]+)*$`).Bytes(1, maxNumber)
@@ -59,6 +60,31 @@ func (s *Service) Find(ctx context.Context, server, version string) (*Target, er
 	return t, nil
 }
 
+// Reported is like Find for a name that need not be valid or known, such as one from the report of a machine.
+func (s *Service) Reported(ctx context.Context, name, version string, withoutSandbox bool) (*Target, error) {
+	t, err := s.Find(ctx, name, version)
+	if cannotBeShown(err) {
+		t = &Target{Name: core.Name(strings.TrimPrefix(name, "@")), Number: version}
+	} else if err != nil {
+		return nil, err
+	}
+
+	t.unconfined = withoutSandbox && t.isLocal()
+
+	return t, nil
+}
+
+// isLocal reports whether a target is known to run on the machine.
+func (t *Target) isLocal() bool {
+	for _, spec := range t.manifest().Servers {
+		if spec.Command != "" || (spec.Package != nil && spec.Package.RegistryType != "") {
+			return true
+		}
+	}
+
+	return false
+}
+
 // cannotBeShown reports whether Find failed because of what it was asked for.
 func cannotBeShown(err error) bool {
 	kind := core.KindOf(err)
@@ -92,40 +118,32 @@ func (t *Target) serverID() string {
 	return t.Server.ID
 }
 
-// policyServer returns the target in the form that mcpm checks against a managed configuration.
+// policyServer returns the target in the form that rules judge.
 func (t *Target) policyServer() proof.Server {
-	out := proof.Server{Name: t.Name.String(), Version: t.Number}
 	if t.Version == nil {
-		return out
+		return proof.Server{Name: t.Name.String(), Version: t.Number}
 	}
 
-	if m, _, err := manifest.Parse(t.Version.Manifest); err == nil {
-		for _, spec := range m.Servers {
-			if spec.Package != nil {
-				out.Also = append(out.Also, spec.Package.RegistryType+":"+spec.Package.Identifier)
-			}
-		}
-	}
-
-	return out
+	return notary.ServerOf(t.Version)
 }
 
 // obstacle returns why an approval would not help: it lifts neither a recall nor another rule.
-func (s *Service) obstacle(rules *proof.Configuration, t *Target) *core.Error {
-	if refusal := t.withdrawn(); refusal != nil {
+// A version that is too new can be approved ahead.
+func (s *Service) obstacle(rules *proof.Rules, t *Target) *core.Error {
+	if refusal := t.Withdrawn(); refusal != nil {
 		return refusal
 	}
 
-	for _, v := range rules.Check(t.policyServer(), s.Now()) {
-		if v.Rule != proof.RuleApproval && !rules.Warns() {
-			return core.Errorf(core.Conflict, "%s is refused: %s", label(t.Name.String(), t.Number), v).WithHint("an approval does not lift that rule")
-		}
+	v := rules.Everywhere().Decide(proof.Question{Server: t.policyServer(), Now: s.Now()}).Obstacle()
+	if v == nil {
+		return nil
 	}
 
-	return nil
+	return core.Errorf(core.Conflict, "%s is refused: %s", label(t.Name.String(), t.Number), v).WithHint("an approval does not lift that rule")
 }
 
-func (t *Target) withdrawn() *core.Error {
+// Withdrawn returns why a version is not available, or nil.
+func (t *Target) Withdrawn() *core.Error {
 	if t.Version == nil || registry.Available(t.Version) {
 		return nil
 	}
@@ -136,38 +154,4 @@ func (t *Target) withdrawn() *core.Error {
 	}
 
 	return core.Errorf(core.Conflict, "%s %s is %s", t.Name, t.Number, state).WithHint("choose another version; an approval does not lift that")
-}
-
-// Refusing returns the authorities that require approval of a version and have not approved it for the actor.
-func (s *Service) Refusing(ctx context.Context, actor core.Actor, t *Target) (refusing []notary.Authority, err error) {
-	all, err := s.Notary.AuthoritiesOver(ctx, actor)
-	if err != nil {
-		return nil, err
-	}
-
-	for _, a := range all {
-		rules, err := s.Notary.RulesOf(ctx, a)
-		if err != nil {
-			return nil, err
-		}
-
-		if !rules.RequiresApproval() {
-			continue
-		}
-
-		approved, err := s.For(ctx, actor, a.Key, t.Name)
-		if err != nil {
-			return nil, err
-		}
-
-		for _, p := range rules.Policies {
-			p.Approved = approved
-			if !p.Approves(t.Name.String(), t.Number, s.Now()) {
-				refusing = append(refusing, a)
-				break
-			}
-		}
-	}
-
-	return refusing, nil
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/governance/approved"
 )
 
+const ownApproval = "own"
+
 func (b *builder) approvals(ctx context.Context, s *Section) error {
 	s.ID = "approvals"
 	s.Title = "Approvals"
@@ -37,6 +39,11 @@ func (b *builder) approvals(ctx context.Context, s *Section) error {
 		switch e.Action {
 		case approved.ActionGranted:
 			cells := []string{c.List, c.Server, c.Version, c.Range, cmp.Or(strings.Join(c.Teams, ", "), "everyone"), c.Reason}
+			if c.Own {
+				cells[len(cells)-1] = joinWords("The approver's own request.", c.Reason)
+				counts[ownApproval]++
+			}
+
 			l.begin(c.Approval, &grant{cells: cells, made: e, expires: endOfDay(c.Until)})
 		case approved.ActionRevoked:
 			l.end(c.Approval, e.At)
@@ -52,12 +59,13 @@ func (b *builder) approvals(ctx context.Context, s *Section) error {
 
 	s.count("requested", "Requests", counts[approved.ActionRequested])
 	s.count("granted", "Granted or renewed", granted)
+	s.count("own", "Approvals of the approver's own request, up to the end", counts[ownApproval])
 	s.count("declined", "Declined", counts[approved.ActionDeclined])
 	s.count("revoked", "Revoked", counts[approved.ActionRevoked])
 	s.count("inForce", "In force at the end", holding)
 
 	s.noteMissingIf(true,
-		"An approval only binds machines whose policy or managed configuration has the rule requireApproval. The audit log has the changes of those.")
+		"Approvals only bind while the rules have requireApproval and are enforced. The audit log has their changes.")
 	s.noteMissingIf(b.name != "", "The approvals of the hub's operator are only in the report of the hub.")
 	b.noteTrimmedLog(s, time.Time{})
 

@@ -96,7 +96,7 @@ func joinWords(texts ...string) string {
 func (b *builder) exceptions(ctx context.Context, s *Section) error {
 	s.ID = "exceptions"
 	s.Title = "Exceptions"
-	s.Method = "Accepted findings, and exceptions from policies, that held at any time of the period, according to the audit log."
+	s.Method = "Accepted findings, and exceptions from rules, that held at any time of the period, according to the audit log."
 	s.Controls = []Control{
 		soc2("CC3.2", "assessment of risks"), soc2("CC7.1", "detection of vulnerabilities"),
 		iso("6.1.3", "treatment of risks"), iso("A.5.36", "compliance with policies"),
@@ -149,27 +149,23 @@ func (l *ledger) replayAcceptance(e core.Event) {
 	})
 }
 
-// replayPolicy replays a new version of a policy or a managed configuration, and returns the keys of its exceptions.
+// replayPolicy replays a change of the rules, and returns the keys of their exceptions.
 func (l *ledger) replayPolicy(e core.Event, before []string) (keys []string) {
-	var rules struct {
-		Policies []struct{ Exceptions []proof.Exception }
-	}
-
+	var rules proof.Rules
 	if json.Unmarshal(e.After, &rules) != nil { // A policy event has the bare list, without the enclosing object.
 		_ = json.Unmarshal(e.After, &rules.Policies) // The hub wrote this JSON, so it is valid.
 	}
 
-	for _, p := range rules.Policies {
-		for _, x := range p.Exceptions {
-			key := e.Action + e.Subject + string(core.JSON(x))
-			keys = append(keys, key)
-			if l.current[key] == nil {
-				l.begin(key, &grant{
-					cells:   []string{"rule of " + e.Name, x.Rule, joinWords(x.Server, x.Version), x.Reason},
-					made:    e,
-					expires: endOfDay(x.Until),
-				})
-			}
+	for _, x := range rules.AllExceptions() {
+		key := e.Action + e.Subject + string(core.JSON(x))
+		keys = append(keys, key)
+
+		if l.current[key] == nil {
+			l.begin(key, &grant{
+				cells:   []string{"rule of " + e.Name, x.Rule, joinWords(x.Server, x.Version), x.Reason},
+				made:    e,
+				expires: endOfDay(x.Until),
+			})
 		}
 	}
 

@@ -79,7 +79,7 @@ type MachineServer struct {
 	Applications []string  `json:"applications,omitempty" doc:"The AI applications that have it." example:"[\"Cursor\"]"`
 	Permissions  []string  `json:"permissions,omitempty" doc:"What it may do in its sandbox." example:"[\"net=db.example.com:5432\"]"`
 
-	Approval approved.Standing `json:"approval,omitempty" enum:"approved,teams,unknown,expired,missing" doc:"What the list of approved servers says now, if one is in use."`
+	Approval approved.Standing `json:"approval,omitempty" enum:"approved,teams,unknown,expired,missing,exempt,refused" doc:"What the rules say about it now, if anything."`
 }
 
 // Runs reports whether the machine would start the server.
@@ -110,6 +110,9 @@ type Fleet struct {
 	Name string // Name is the name of the account. It is "" for the operator.
 	key  string
 }
+
+// FleetOf returns the fleet of an authority, for which the caller has checked a permission.
+func FleetOf(a notary.Authority) Fleet { return Fleet{Name: a.Namespace, key: a.Key} }
 
 // Subject returns the subject of the events about the fleet.
 func (f Fleet) Subject() string {

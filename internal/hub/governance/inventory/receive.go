@@ -24,7 +24,7 @@ func (s *Service) Receive(ctx context.Context, r wire.InventoryRequest) (string,
 	}
 
 	if !c.Inventory {
-		return "", core.Errorf(core.Conflict, "the configuration of %s does not ask for an inventory", c.Source).WithHint("mcpm managed sync")
+		return "", core.Errorf(core.Conflict, "the configuration of %s does not ask for an inventory", c.Source).WithHint("mcpm rules sync")
 	}
 
 	if err := checkInventory(&r.Inventory); err != nil {

@@ -62,25 +62,8 @@ func (r *run) checkLogProof(ctx context.Context, hub *wire.Client, name, version
 		return fmt.Errorf("%s %s has no proof", name, version)
 	}
 
-	statement, err := r.root.OpenBundle(v.Proof.Signature)
+	_, logged, err := v.Proof.Open(r.root)
 	if err != nil {
-		return err
-	}
-
-	p := &proof.Proof{
-		Index:      v.Proof.Index,
-		Salt:       v.Proof.Salt,
-		Statement:  string(statement),
-		Hashes:     v.Proof.Hashes,
-		Checkpoint: v.Proof.Checkpoint,
-	}
-
-	logged, err := p.Included()
-	if err != nil {
-		return err
-	}
-
-	if err := r.root.VerifyProof(p, logged); err != nil {
 		return err
 	}
 

@@ -175,7 +175,7 @@ func (s *Service) organization(ctx context.Context, name string) (*Organization,
 
 func checkRole(role core.MemberRole) error {
 	if !slices.Contains(core.MemberRoles, role) {
-		return core.Errorf(core.Invalid, "unknown role %.40q", role).WithHint("use owner, maintainer, publisher, reader, or auditor")
+		return core.Errorf(core.Invalid, "unknown role %.40q", role).WithHint("use owner, maintainer, publisher, reader, auditor, or approver")
 	}
 
 	return nil

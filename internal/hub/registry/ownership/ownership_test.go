@@ -130,7 +130,7 @@ func TestRegistryURLEndsWithTheMembership(t *testing.T) {
 
 	f := newFixture(t)
 	works := func(url ownership.RegistryURL) error {
-		_, _, err := f.s.ViewerOfURL(f.ctx, url.Secret)
+		_, err := f.s.AccessOfURL(f.ctx, url.Secret)
 		return err
 	}
 
@@ -140,10 +140,10 @@ func TestRegistryURLEndsWithTheMembership(t *testing.T) {
 	ofReader, err := f.s.RegistryURL(f.ctx, f.Actor("reader"), "acme")
 	f.Must(err)
 
-	viewer, listing, err := f.s.ViewerOfURL(f.ctx, ofReader.Secret)
+	access, err := f.s.AccessOfURL(f.ctx, ofReader.Secret)
 	f.Must(err)
-	f.WantEqual("the namespaces of the URL", viewer.Namespaces, []string{"acme"})
-	f.WantEqual("whether it lists", listing, true)
+	f.WantEqual("the namespaces of the URL", access.Viewer.Namespaces, []string{"acme"})
+	f.WantEqual("whether it lists", access.Listing, true)
 	f.WantKind("reading it with a key", errorOf(f.s.RegistryURL(f.ctx, f.Key("reader", core.ScopeRead), "acme")), core.Forbidden)
 
 	f.Must(f.s.RemoveMember(f.ctx, f.Actor("owner"), "acme", "reader"))

@@ -40,7 +40,7 @@ func (o *Organization) serviceAccounts() []core.Member {
 // checkRoleOf keeps service accounts from managing access, and from being the only owner.
 func checkRoleOf(name string, role core.MemberRole) error {
 	if role == core.Owner && IsServiceAccount(name) {
-		return core.Errorf(core.Invalid, "a service account can't be an owner").WithHint("use maintainer, publisher, reader, or auditor")
+		return core.Errorf(core.Invalid, "a service account can't be an owner").WithHint("use maintainer, publisher, reader, auditor, or approver")
 	}
 
 	return checkRole(role)

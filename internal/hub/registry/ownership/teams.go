@@ -181,7 +181,7 @@ func (s *Service) affiliationEvent(actor core.Actor, acc *core.Account, m core.M
 func (s *Service) wantedGroups(ctx context.Context, actor core.Actor, want []core.Affiliation) (map[string]core.Member, error) {
 	groups := map[string]core.Member{}
 	rank := func(r core.MemberRole) int {
-		return slices.Index([]core.MemberRole{core.Reader, core.Auditor, core.Publisher, core.Maintainer, core.Owner}, r)
+		return slices.Index([]core.MemberRole{core.Reader, core.Auditor, core.Approver, core.Publisher, core.Maintainer, core.Owner}, r)
 	}
 
 	for _, a := range want {

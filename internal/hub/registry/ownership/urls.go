@@ -171,61 +171,71 @@ func (s *Service) SetRegistryURL(ctx context.Context, actor core.Actor, org stri
 	return s.personalURL(ctx, actor, row)
 }
 
-// ViewerOfURL returns what the registry URL with a secret can see, and whether it may list it.
-func (s *Service) ViewerOfURL(ctx context.Context, secret string) (v core.Viewer, listing bool, err error) {
+// URLAccess is what a registry URL gives.
+type URLAccess struct {
+	Viewer  core.Viewer
+	Listing bool
+	Holder  string // Holder is the account of a member's own URL, or "".
+}
+
+// AccessOfURL returns what the registry URL with a secret can see, and whether it may list it.
+func (s *Service) AccessOfURL(ctx context.Context, secret string) (URLAccess, error) {
 	unknown := core.Errorf(core.NotFound, "this registry URL does not exist, or has ended").WithHint("copy yours from the settings of your organization")
 
 	org, err := registrySecretTable(s).Get(ctx, hashOf(secret))
 	if core.KindOf(err) == core.NotFound {
-		return v, false, unknown
+		return URLAccess{}, unknown
 	}
 
 	if err != nil {
-		return v, false, err
+		return URLAccess{}, err
 	}
 
 	orgID, holder, personal := strings.Cut(org.Value, " ")
 
 	row, err := registryURLTable(s).Get(ctx, orgID)
 	if err != nil {
-		return v, false, err
+		return URLAccess{}, err
 	}
 
 	current := row.Value.Secret
 	if personal {
 		if current, err = s.secretOf(ctx, row, holder); err != nil {
-			return v, false, err
+			return URLAccess{}, err
 		}
 	}
 
 	if current != secret {
-		return v, false, unknown
+		return URLAccess{}, unknown
 	}
 
-	if v.Namespaces, err = s.Store.NamespacesOf(ctx, orgID); err != nil {
-		return v, row.Value.Listing, err
+	access := URLAccess{Listing: row.Value.Listing, Holder: holder}
+
+	access.Viewer.Namespaces, err = s.Store.NamespacesOf(ctx, orgID)
+	if err != nil {
+		return URLAccess{}, err
 	}
 
 	if !personal || s.People == nil {
-		return v, row.Value.Listing, nil
+		return access, nil
 	}
 
 	actor, err := s.People.ActorOf(ctx, holder)
 	if err != nil && core.KindOf(err) != core.Unauthenticated {
-		return core.Viewer{}, false, err
+		return URLAccess{}, err
 	}
 
-	v.Namespaces = slices.DeleteFunc(v.Namespaces, func(n string) bool { return !actor.May(core.MayRead, n) })
-	if len(v.Namespaces) > 0 {
-		return v, row.Value.Listing, nil
+	access.Viewer.Namespaces = slices.DeleteFunc(access.Viewer.Namespaces, func(n string) bool { return !actor.May(core.MayRead, n) })
+	if len(access.Viewer.Namespaces) > 0 {
+		return access, nil
 	}
 
 	if err == nil && s.lacksFactor(ctx, orgID, holder) {
-		return v, false, core.Errorf(core.NotFound, "this registry URL is paused, because its organization requires a second factor").
+		return URLAccess{}, core.Errorf(core.NotFound, "this registry URL is paused, because its organization requires a second factor").
 			WithHint("add one at %s/account/security", s.BaseURL)
 	}
 
-	return v, false, unknown
+	return URLAccess{}, unknown
 }
 
 // lacksFactor reports whether the rules of an organization lock out an account. It only explains a refusal, so errors count as no.

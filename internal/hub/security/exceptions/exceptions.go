@@ -1,4 +1,5 @@
-// Package exceptions keeps the findings and advisories that publishers, organizations, and the operator have accepted on a hub.
+// Package exceptions keeps the findings and advisories that publishers, organizations, and the operator have accepted on a hub, and
+// the exceptions from their rules.
 package exceptions
 
 import (
@@ -10,8 +11,10 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
 
 // Actions in the event log. As changes of a policy, they are also in the restricted transparency log.
@@ -35,6 +38,7 @@ type Store interface {
 type Service struct {
 	Store    Store
 	Registry *registry.Service
+	Notary   *notary.Service // Without it, there are no exceptions from rules.
 	Now      func() time.Time
 }
 
@@ -95,7 +99,7 @@ func (s *Service) editableList(ctx context.Context, actor core.Actor, target str
 
 // List returns the exceptions of a target to those who may change them.
 func (s *Service) List(ctx context.Context, actor core.Actor, target string) ([]wire.StoredException, error) {
-	row, _, err := s.editableList(ctx, actor, target)
+	row, source, err := s.editableList(ctx, actor, target)
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +109,9 @@ func (s *Service) List(ctx context.Context, actor core.Actor, target string) ([]
 		all = append(all, e.StoredException)
 	}
 
-	return all, nil
+	fromRules, err := s.fromRules(ctx, actor, target, source)
+
+	return append(all, fromRules...), err
 }
 
 // Add adds an exception to a target. It replaces one for the same finding, which is how an exception is renewed.
@@ -126,6 +132,14 @@ func (s *Service) Add(ctx context.Context, actor core.Actor, target string, e fi
 
 	if e.Expired(s.Now()) {
 		return nil, core.Errorf(core.Invalid, "the expiry %s is in the past", e.Until)
+	}
+
+	if rule := proof.RuleNamed(e.ID); rule != "" {
+		return s.addToRules(ctx, actor, target, rule, e)
+	}
+
+	if err := checkID(e.ID); err != nil {
+		return nil, err
 	}
 
 	if e.Server == "" {
@@ -184,14 +198,18 @@ func (e *Stored) label() string { return strings.TrimSpace(e.Server + " " + e.ID
 
 // Remove removes an exception from a target.
 func (s *Service) Remove(ctx context.Context, actor core.Actor, target, key string) error {
-	row, _, err := s.editableList(ctx, actor, target)
+	row, source, err := s.editableList(ctx, actor, target)
 	if err != nil {
 		return err
 	}
 
+	if strings.HasPrefix(key, ruleKeyPrefix) && s.hasRules(source) {
+		return s.removeFromRules(ctx, actor, target, key)
+	}
+
 	i := slices.IndexFunc(row.Value, func(e Stored) bool { return e.Key == key })
 	if i < 0 {
-		return core.Errorf(core.NotFound, "there is no exception %.50q", key)
+		return notFound(key)
 	}
 
 	removed := row.Value[i]

@@ -12,18 +12,18 @@ func TestConfigurationHistory(t *testing.T) {
 	f := newFixture(t)
 
 	for i := range notary.KeptRevisions + 1 {
-		must(f.Configure(f.ctx, f.acme, "acme", notary.ConfigurationChange{Rules: fmt.Appendf(nil, `{"gracePeriod": "%dd"}`, i+1)}))
+		must(f.Configure(f.ctx, f.acme, "acme", wire.RulesChange{Rules: fmt.Appendf(nil, `{"gracePeriod": "%dd"}`, i+1)}))
 	}
 
-	if _, err := f.Configure(f.ctx, f.acme, "acme", notary.ConfigurationChange{Restore: 1}); core.KindOf(err) != core.NotFound {
+	if _, err := f.Configure(f.ctx, f.acme, "acme", wire.RulesChange{Restore: 1}); core.KindOf(err) != core.NotFound {
 		t.Errorf("a revision that is not kept: %v", err)
 	}
 
-	if _, err := f.Configure(f.ctx, f.acme, "acme", notary.ConfigurationChange{Restore: 2, After: new(int64)}); core.KindOf(err) != core.Conflict {
+	if _, err := f.Configure(f.ctx, f.acme, "acme", wire.RulesChange{Restore: 2, After: new(int64)}); core.KindOf(err) != core.Conflict {
 		t.Errorf("a change of an earlier revision: %v", err)
 	}
 
-	current := must(f.Configure(f.ctx, f.acme, "acme", notary.ConfigurationChange{Restore: 2}))
+	current := must(f.Configure(f.ctx, f.acme, "acme", wire.RulesChange{Restore: 2}))
 	root, _, err := f.Roots(f.ctx)
 	f.ok(err)
 
@@ -56,7 +56,7 @@ func TestConfigurationHasNoSecrets(t *testing.T) {
 		`"MAX_TOKENS": "4000"`: false, `"URL": "postgres://me@db:5432/shop"`: false, `"MODE": "read"`: false,
 	} {
 		rules := []byte(`{"policies": [{"servers": ["@acme/db"], "values": {` + values + `}}]}`)
-		if _, err := f.Configure(f.ctx, f.acme, "acme", notary.ConfigurationChange{Rules: rules}); (err != nil) != secret {
+		if _, err := f.Configure(f.ctx, f.acme, "acme", wire.RulesChange{Rules: rules}); (err != nil) != secret {
 			t.Errorf("%s: %v", values, err)
 		}
 	}

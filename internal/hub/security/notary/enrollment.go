@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/bundle"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -27,8 +28,13 @@ func isSecret(name, value string) bool {
 	return secretName || secretValue || values.IsReference(value)
 }
 
-// newCode gives a configuration a new code, and returns the changes that make it the only valid one.
-func (s *Service) newCode(ctx context.Context, row *core.Row[Managed]) (changes []core.RecordChange, err error) {
+// codeTable maps the digest of a code to the key of its authority.
+func codeTable(s *Service) core.Table[string] {
+	return core.Table[string]{Store: s.Store, Kind: "enrollment code"}
+}
+
+// newCode gives rules a new code, and returns the changes that make it the only valid one.
+func (s *Service) newCode(ctx context.Context, row *core.Row[storedRules]) (changes []core.RecordChange, err error) {
 	root, _, err := s.Roots(ctx)
 	if err != nil {
 		return nil, err
@@ -52,70 +58,69 @@ func (s *Service) newCode(ctx context.Context, row *core.Row[Managed]) (changes 
 	})), nil
 }
 
-// ReplaceCode ends the enrollment code of a configuration, and makes a new one.
-func (s *Service) ReplaceCode(ctx context.Context, actor core.Actor, namespace string) (*Managed, error) {
-	row, err := s.configurationRow(ctx, actor, namespace)
+// ReplaceCode ends the enrollment code of a namespace, and makes a new one.
+func (s *Service) ReplaceCode(ctx context.Context, actor core.Actor, namespace string) (*wire.Rules, error) {
+	d, err := s.Edit(ctx, actor, namespace)
 	if err != nil {
 		return nil, err
 	}
 
-	if row.Value.Code == "" {
-		return nil, core.Errorf(core.Conflict, "%s has no configuration yet", row.Value.Source).WithHint("save one first")
+	if d.row.Value.Code == "" {
+		return nil, core.Errorf(core.Conflict, "%s has no rules for machines yet", d.Authority.Source()).WithHint("save some first")
 	}
 
-	changes, err := s.newCode(ctx, row)
+	changes, err := s.newCode(ctx, d.row)
 	if err != nil {
 		return nil, err
 	}
 
-	ev := actor.Event(ActionCodeReplaced, row.Owner, row.Value.Source)
+	ev := actor.Event(ActionCodeReplaced, d.Authority.Subject(), d.Authority.Source())
 
-	return &row.Value, s.Store.WriteRecords(ctx, ev, append(changes, configurationTable(s).Saving(row))...)
+	return d.Shown(), s.Store.WriteRecords(ctx, ev, append(changes, rulesTable(s).Saving(d.row))...)
 }
 
-// IssueConfiguration signs the current configuration for a machine. Each answer includes the time, so that replaying an old one
-// cannot extend the grace period. The actor is the machine's user, who may be anonymous; the answer has the approvals that apply
-// to that user.
+// IssueConfiguration signs the current rules for a machine, with their exceptions and approvals. Each answer includes the time, so that
+// replaying an old one cannot extend the grace period. The actor is the machine's user, who may be anonymous; the answer has the
+// approvals that apply to that user.
 func (s *Service) IssueConfiguration(ctx context.Context, actor core.Actor, code proof.Code) ([]byte, error) {
-	row, err := s.enrolledRow(ctx, code)
+	d, err := s.enrolledWith(ctx, code)
 	if err != nil {
 		return nil, err
 	}
 
+	c := d.Current.ForMachines()
 	issued := proof.Issued{
 		Enrollment: code.Digest(),
-		Source:     row.Value.Source,
-		Revision:   row.Value.Revision,
+		Source:     d.Authority.Source(),
+		Revision:   d.Revision(),
 		IssuedAt:   s.Now().UTC().Truncate(time.Second),
-		Rules:      row.Value.Rules,
+		Rules:      core.JSON(c),
+		Collector:  d.Current.Collector,
 	}
 
-	c, err := proof.ParseConfiguration(issued.Rules, issued.Source)
-	if err == nil && c.RequiresApproval() && s.Approver != nil {
+	if c.RequiresApproval() && s.Approver != nil {
 		issued.Person = actor.Name
-		issued.Approved, err = s.Approver(ctx, actor, row.Key, "")
-	}
 
-	if err != nil {
-		return nil, err
+		issued.Approved, err = s.Approver(ctx, actor, d.Authority.Key, "")
+		if err != nil {
+			return nil, err
+		}
 	}
 
 	return s.Sign(ctx, proof.ConfigurationType, core.JSON(issued))
 }
 
-// Enrolled returns the configuration that an enrollment code belongs to, and the ID of its account, which is "" for the operator.
+// Enrolled returns the rules that an enrollment code belongs to, and the ID of their account, which is "" for the operator.
 func (s *Service) Enrolled(ctx context.Context, code proof.Code) (c *proof.Configuration, accountID string, err error) {
-	row, err := s.enrolledRow(ctx, code)
+	d, err := s.enrolledWith(ctx, code)
 	if err != nil {
 		return nil, "", err
 	}
 
-	c, err = proof.ParseConfiguration(row.Value.Rules, row.Value.Source)
-
-	return c, row.Owner, err
+	return d.Current.ForMachines(), d.Authority.Subject(), nil
 }
 
-func (s *Service) enrolledRow(ctx context.Context, code proof.Code) (*core.Row[Managed], error) {
+func (s *Service) enrolledWith(ctx context.Context, code proof.Code) (*Draft, error) {
 	key, err := codeTable(s).Get(ctx, code.Digest())
 	if core.KindOf(err) == core.NotFound {
 		return nil, core.Errorf(core.NotFound, "the hub does not know this enrollment code").WithHint("it may have been replaced; ask for the current one")
@@ -125,5 +130,14 @@ func (s *Service) enrolledRow(ctx context.Context, code proof.Code) (*core.Row[M
 		return nil, err
 	}
 
-	return configurationTable(s).Get(ctx, key.Value)
+	if key.Value == operatorKey {
+		return s.load(ctx, Operator())
+	}
+
+	account, err := s.Store.Account(ctx, key.Value)
+	if err != nil {
+		return nil, err
+	}
+
+	return s.load(ctx, Authority{Key: account.ID, Namespace: account.Name})
 }

@@ -1,5 +1,5 @@
 // Package notary makes the evidence that clients verify: it keeps the keys of the hub and its transparency logs,
-// certifies who published each version, and stores policies and what is known about builds.
+// certifies who published each version, and stores the rules of organizations and what is known about builds.
 //
 // The logs follow the event table. They are records, so backups have them, and hubs on one database append in turn.
 package notary

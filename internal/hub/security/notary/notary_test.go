@@ -304,7 +304,7 @@ func TestHubPolicies(t *testing.T) {
 	f.acme.KeyID = "k"
 
 	if _, err := f.Registry.Publishing.Publish(f.ctx, f.acme, upload("db", "1.0.1", "")); core.KindOf(err) != core.Forbidden ||
-		!strings.Contains(err.Error(), "rule credentials in the policy of @acme") {
+		!strings.Contains(err.Error(), "rule credentials of @acme") {
 		t.Errorf("an upload with a key: %v", err)
 	}
 

@@ -9,36 +9,28 @@ import (
 	"github.com/mcphub/mcphub/internal/format/proof"
 )
 
-// policiesAbout is like policies, but for one server. Rules that name a former name of the server or of a publisher are extended
-// to the current name, so that a rename neither escapes a rule nor breaks one.
-func (s *Service) policiesAbout(ctx context.Context, name core.Name, namespaces []string) ([]*proof.Policy, error) {
-	all, err := s.policies(ctx, namespaces)
-	if err != nil {
-		return nil, err
-	}
-
-	if len(all) == 0 {
-		return nil, nil
-	}
-
+// FollowRenames extends rules that name a former name of a server or of a publisher to the current name, so that a rename neither
+// escapes a rule nor breaks one. It returns the former names of the server.
+func (s *Service) FollowRenames(ctx context.Context, parts proof.Parts, name core.Name) ([]string, error) {
 	former, err := s.Registry.FormerNames(ctx, string(name))
 	if err != nil {
 		return nil, err
 	}
 
-	for _, p := range all {
+	for _, p := range (bound{parts: parts}).policies() {
 		for _, old := range former {
 			if err := s.inherit(ctx, p, core.Name(old), name); err != nil {
 				return nil, err
 			}
 		}
 
-		if p.Publishers, err = s.allNamesOf(ctx, p.Publishers); err != nil {
+		p.Publishers, err = s.allNamesOf(ctx, p.Publishers)
+		if err != nil {
 			return nil, err
 		}
 	}
 
-	return all, nil
+	return former, nil
 }
 
 // inherit makes what a policy says about a former name hold for the current one.

@@ -162,6 +162,7 @@ func (s *KeyPages) newKey(w http.ResponseWriter, r *http.Request) error {
 var keyActions = []view.Choice{
 	{Label: "Stage versions", URL: "stage"}, {Label: "Publish versions", URL: "publish"}, {Label: "Deprecate, yank, and tag", URL: "maintain"},
 	{Label: "Manage access", URL: "manage"}, {Label: "Read the audit log", URL: "audit"},
+	{Label: "Approve servers", URL: "approve"},
 }
 
 // limitLines describes the limit of a key, which may be nil.

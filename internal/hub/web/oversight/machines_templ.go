@@ -53,27 +53,27 @@ func fleetPage(c *view.ConsoleRequest, v fleetView, exposures view.Rows[inventor
 			}
 			ctx = templ.InitializeContext(ctx)
 			if v.Total == 0 {
-				templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 1, "<div class=\"empty-state\"><p>No machine reports its servers yet.</p><p>Add <code>\"inventory\": true</code> to the <a href=\"")
+				templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 1, "<div class=\"empty-state\"><p>No machine reports its servers yet.</p><p>Choose a preset in the <a href=\"")
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
 				var templ_7745c5c3_Var3 templ.SafeURL
-				templ_7745c5c3_Var3, templ_7745c5c3_Err = templ.JoinURLErrs(c.To(baseOf(v.Organization) + "/configuration"))
+				templ_7745c5c3_Var3, templ_7745c5c3_Err = templ.JoinURLErrs(c.To(baseOf(v.Organization) + "/rules"))
 				if templ_7745c5c3_Err != nil {
-					return templ.Error{Err: templ_7745c5c3_Err, FileName: `oversight/machines.templ`, Line: 19, Col: 106}
+					return templ.Error{Err: templ_7745c5c3_Err, FileName: `oversight/machines.templ`, Line: 19, Col: 79}
 				}
 				_, templ_7745c5c3_Err = templ_7745c5c3_Buffer.WriteString(templ.EscapeString(templ_7745c5c3_Var3))
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
-				templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 2, "\">managed configuration</a>, and enroll the machines. The manual says <a href=\"")
+				templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 2, "\">rules</a>, and enroll the machines. The manual says <a href=\"")
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
 				var templ_7745c5c3_Var4 templ.SafeURL
-				templ_7745c5c3_Var4, templ_7745c5c3_Err = templ.JoinURLErrs(c.To("/docs/inventory"))
+				templ_7745c5c3_Var4, templ_7745c5c3_Err = templ.JoinURLErrs(c.To("/docs/machines"))
 				if templ_7745c5c3_Err != nil {
-					return templ.Error{Err: templ_7745c5c3_Err, FileName: `oversight/machines.templ`, Line: 19, Col: 210}
+					return templ.Error{Err: templ_7745c5c3_Err, FileName: `oversight/machines.templ`, Line: 19, Col: 166}
 				}
 				_, templ_7745c5c3_Err = templ_7745c5c3_Buffer.WriteString(templ.EscapeString(templ_7745c5c3_Var4))
 				if templ_7745c5c3_Err != nil {
@@ -974,7 +974,7 @@ func matchesPage(c *view.ConsoleRequest, v fleetView, machines view.Rows[invento
 				return templ_7745c5c3_Err
 			}
 			if v.Filter.Advisory != "" {
-				templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 65, "<p class=\"quiet max-w-3xl\">mcpm stops a recalled server as soon as it has the recall. It cannot stop a server that was added by hand, and does not stop one for a vulnerability. <code>mcpm managed sync</code> gets the recalls and reports at once.</p>")
+				templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 65, "<p class=\"quiet max-w-3xl\">mcpm stops a recalled server as soon as it has the recall. It cannot stop a server that was added by hand, and does not stop one for a vulnerability. <code>mcpm rules sync</code> gets the recalls and reports at once.</p>")
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
@@ -1517,9 +1517,9 @@ func affectedPage(c *view.ConsoleRequest, f inventory.Filter, list *view.List, f
 					return templ_7745c5c3_Err
 				}
 				var templ_7745c5c3_Var78 templ.SafeURL
-				templ_7745c5c3_Var78, templ_7745c5c3_Err = templ.JoinURLErrs(c.To("/docs/inventory"))
+				templ_7745c5c3_Var78, templ_7745c5c3_Err = templ.JoinURLErrs(c.To("/docs/machines"))
 				if templ_7745c5c3_Err != nil {
-					return templ.Error{Err: templ_7745c5c3_Err, FileName: `oversight/machines.templ`, Line: 248, Col: 119}
+					return templ.Error{Err: templ_7745c5c3_Err, FileName: `oversight/machines.templ`, Line: 248, Col: 118}
 				}
 				_, templ_7745c5c3_Err = templ_7745c5c3_Buffer.WriteString(templ.EscapeString(templ_7745c5c3_Var78))
 				if templ_7745c5c3_Err != nil {

@@ -50,6 +50,9 @@ type ConsoleRequest struct {
 	// URL must not contain the secret.
 	Secret string
 
+	// Step is set by an action that leads to a further question instead of changing something. It is shown in place of the page.
+	Step templ.Component
+
 	forms string // forms is the path below which the actions are.
 }
 
@@ -190,6 +193,10 @@ func (s *Site) act(w http.ResponseWriter, c *ConsoleRequest, page Console, actio
 	}
 
 	err := action.Run(c)
+	if err == nil && c.Step != nil {
+		return s.Show(w, c.Request, http.StatusOK, c.Step)
+	}
+
 	if err == nil && c.Secret != "" {
 		c.PostForm = nil // The fields start empty again.
 		return s.showConsole(w, c, page, http.StatusCreated)

@@ -102,8 +102,7 @@ type tab struct {
 
 var organizationTabs = []tab{
 	{"Overview", "", core.MayRead}, {"Members", "/members", core.MayRead}, {"Teams", "/teams", core.MayRead}, {"Credentials", "/credentials", core.MayManage},
-	{"Policy", "/policy", core.MayManage}, {"Exceptions", "/exceptions", core.MayManage}, {"Configuration", "/configuration", core.MayManage},
-	{"Approved", "/approved", core.MayAudit}, {"Machines", "/machines", core.MayAudit}, {"Reports", "/reports", core.MayAudit},
+	{"Rules", "/rules", core.MayApprove}, {"Machines", "/machines", core.MayAudit}, {"Reports", "/reports", core.MayAudit},
 	{"Announcements", "/announcements", core.MayMaintain}, {"Audit log", "/audit", core.MayAudit}, {"Settings", "/settings", core.MayRead},
 }
 
@@ -154,7 +153,8 @@ func (c *ConsoleRequest) headingOf(target, path string, tabs []tab, parent Choic
 	}
 
 	for _, t := range tabs {
-		if c.May(t.needs, target) {
+		auditorsRead := t.needs == core.MayApprove && c.May(core.MayAudit, target)
+		if c.May(t.needs, target) || auditorsRead {
 			selected := (len(rest) == 0 && t.below == "") || (len(rest) > 0 && t.below == "/"+rest[0])
 			h.Tabs = append(h.Tabs, Choice{Label: t.label, URL: path + t.below, Selected: selected})
 		}

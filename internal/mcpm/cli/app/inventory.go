@@ -88,6 +88,6 @@ var inventoryCommands = []string{
 // ReportAfter sends the inventory after a command, whether or not that has succeeded.
 func (a *App) ReportAfter(ctx context.Context, c *cobra.Command) {
 	if c.Parent() == c.Root() && slices.Contains(inventoryCommands, c.Name()) {
-		_ = a.ReportInventory(ctx, managed.InCommand, false) // mcpm managed inventory shows a failure, and the next command tries again.
+		_ = a.ReportInventory(ctx, managed.InCommand, false) // mcpm rules inventory shows a failure, and the next command tries again.
 	}
 }

@@ -22,7 +22,7 @@ func (a *App) newManager() *managed.Manager {
 		Report: a.IO,
 		Client: func(hub string) (*wire.Client, error) {
 			if a.Offline {
-				return nil, core.Errorf(core.Unavailable, "the configuration comes from %s, and --offline is set", hub).WithHint("run it again without --offline")
+				return nil, core.Errorf(core.Unavailable, "the rules come from %s, and --offline is set", hub).WithHint("run it again without --offline")
 			}
 
 			return wire.NewClient(hub, wire.ClientOptions{
@@ -42,7 +42,7 @@ func (a *App) newManager() *managed.Manager {
 // UpdateManaged gets the current configuration for commands that change or check what is installed. It must be called before the
 // settings are read, which include its policies.
 func (a *App) UpdateManaged(ctx context.Context, c *cobra.Command) {
-	commands := []string{"install", "ci", "update", "outdated", "try", "rollback", "migrate", "status", "doctor", "managed"}
+	commands := []string{"install", "ci", "update", "outdated", "try", "rollback", "migrate", "status", "doctor", "rules"}
 	if c.Parent() == c.Root() && slices.Contains(commands, c.Name()) {
 		_ = a.Managed().Update(ctx, managed.InCommand) // After a failure, the stored configuration applies until its grace period ends.
 	}

@@ -22,5 +22,6 @@ func (a *App) Guards() *relay.Guards {
 func (a *App) StartMeters(ctx context.Context) (*relay.Meters, error) {
 	return relay.StartMeters(ctx, relay.MeterConfig{
 		Machine: a.Machine(), Version: Version, Files: a.Files, Now: a.Now, Report: a.IO, Client: a.ClientAt,
+		Collectors: a.Managed().Collectors(),
 	})
 }

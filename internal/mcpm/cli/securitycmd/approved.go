@@ -5,6 +5,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
@@ -13,29 +14,36 @@ import (
 )
 
 type approvedOptions struct {
-	*app.App
-	namespace string
-	operator  bool
-	grant     wire.ServerGrant
-	programs  []string
+	authorityOptions
+	grant    wire.ServerGrant
+	programs []string
 }
 
-// NewApproved makes mcpm approved.
+// NewApproved makes mcpm approved, which earlier releases had for what is now part of mcpm rules.
 func NewApproved(a *app.App) *cobra.Command {
-	o := &approvedOptions{App: a}
-	c := &cobra.Command{
+	commands := approvedCommands(a)
+	commands[1].Use = "add NAME[@VERSION]"
+	commands[0].AddCommand(commands[1:]...)
+
+	return commands[0]
+}
+
+// approvedCommands returns the commands that list, approve, revoke, and export.
+func approvedCommands(a *app.App) []*cobra.Command {
+	o := &approvedOptions{authorityOptions: authorityOptions{App: a}}
+	list := &cobra.Command{
 		Use:     "approved",
-		Short:   "Manage and export the list of approved servers",
+		Short:   "List the approved servers",
 		Long:    "Shows the servers that an organization or the operator of the hub has approved.",
-		Example: "  mcpm approved --namespace acme\n  mcpm approved export claude-code --namespace acme > managed-settings.json",
+		Example: "  mcpm rules approved --namespace acme",
 		Args:    app.Args(0, 0, "no argument"),
 		RunE:    o.run(o.list),
 	}
 	add := &cobra.Command{
-		Use:     "add NAME[@VERSION]",
+		Use:     "approve NAME[@VERSION]",
 		Short:   "Approve a server",
 		Long:    "Approves a version, and with --range also the others in that range that have no risky change. It answers\nthe pending requests that it covers.",
-		Example: "  mcpm approved add @acme/postgres@1.2.0 --range 1.x --team backend --until 2027-12-31 --namespace acme",
+		Example: "  mcpm rules approve @acme/postgres@1.2.0 --range 1.x --team backend --until 2027-12-31 --namespace acme",
 		Args:    app.Args(1, 1, "a server"),
 		RunE:    o.run(o.add),
 	}
@@ -43,25 +51,21 @@ func NewApproved(a *app.App) *cobra.Command {
 		Use:     "revoke ID",
 		Short:   "Revoke an approval",
 		Long:    "Removes an entry from the list. Enrolled machines stop the server within minutes.",
-		Example: "  mcpm approved revoke ID --reason \"Replaced by @acme/db\" --namespace acme",
+		Example: "  mcpm rules revoke ID --reason \"Replaced by @acme/db\" --namespace acme",
 		Args:    app.Args(1, 1, "the ID of an approval"),
 		RunE:    o.run(o.revoke),
 	}
 	export := &cobra.Command{
 		Use:   "export APPLICATION",
-		Short: "Print the list as managed settings of an AI application",
+		Short: "Print the approved servers as managed settings of an AI application",
 		Long: "Prints the managed settings for claude-code, copilot, vscode, or docker-desktop. Notes on what the file\n" +
 			"cannot express go to stderr.",
-		Example: "  mcpm approved export claude-code --namespace acme --team backend > managed-settings.json",
+		Example: "  mcpm rules export claude-code --namespace acme --team backend > managed-settings.json",
 		Args:    app.Args(1, 1, "claude-code, copilot, vscode, or docker-desktop"),
 		RunE:    o.run(o.export),
 	}
 
-	for _, one := range []*cobra.Command{c, add, revoke, export} {
-		one.Flags().StringVar(&o.namespace, "namespace", "", "the `NAME` of an organization")
-		one.Flags().BoolVar(&o.operator, "operator", false, "the list of the whole hub, for administrators")
-	}
-
+	o.addFlags(list, add, revoke, export)
 	add.Flags().StringVar(&o.grant.Range, "range", "", "also approve the versions in `RANGE`")
 	add.Flags().StringSliceVar(&o.grant.Teams, "team", nil, "only for these `TEAMS`")
 	add.Flags().StringVar(&o.grant.Until, "until", "", "the last `DAY`, such as 2027-12-31; required")
@@ -69,24 +73,8 @@ func NewApproved(a *app.App) *cobra.Command {
 	revoke.Flags().StringVar(&o.grant.Reason, "reason", "", "a `TEXT` for the audit log and the requesters; required")
 	export.Flags().StringSliceVar(&o.grant.Teams, "team", nil, "include the approvals for these `TEAMS`")
 	export.Flags().StringArrayVar(&o.programs, "mcpm", nil, "a `PATH` of mcpm on the machines; can be repeated")
-	c.AddCommand(add, revoke, export)
 
-	return c
-}
-
-func (o *approvedOptions) run(do func(context.Context, *wire.Client, []string) error) func(*cobra.Command, []string) error {
-	return func(c *cobra.Command, args []string) error {
-		if o.operator == (o.namespace != "") {
-			return app.Usage("choose one list").WithHint("use --namespace NAME for an organization, or --operator for the whole hub")
-		}
-
-		hub, err := o.Client()
-		if err != nil {
-			return err
-		}
-
-		return do(c.Context(), hub, args)
-	}
+	return []*cobra.Command{list, add, revoke, export}
 }
 
 func (o *approvedOptions) list(ctx context.Context, c *wire.Client, _ []string) error {
@@ -114,14 +102,14 @@ func (o *approvedOptions) list(ctx context.Context, c *wire.Client, _ []string) 
 	}
 
 	if !list.Enforced {
-		o.IO.Warnf("mcpm does not enforce this list: add the rule requireApproval to the policy or the managed configuration")
+		o.IO.Warnf("mcpm does not enforce this list: add requireApproval to the rules")
 	}
 
 	return nil
 }
 
 func (o *approvedOptions) add(ctx context.Context, c *wire.Client, args []string) error {
-	o.grant.Server, o.grant.Version = splitVersion(args[0])
+	o.grant.Server, o.grant.Version = proof.SplitVersion(args[0])
 
 	a, err := c.ApproveServer(ctx, o.namespace, o.grant)
 	if err != nil {
@@ -160,6 +148,10 @@ func (o *approvedOptions) printVerdict(ctx context.Context, c *wire.Client, a *w
 func (o *approvedOptions) warn(a wire.ApprovedServer) {
 	if len(a.Held) > 0 {
 		o.IO.Warnf("%s", progress.Clean(a.Server+": these versions in the range need their own approval: "+strings.Join(a.Held, ", ")))
+	}
+
+	if a.Own {
+		o.IO.Warnf("%s", progress.Clean(a.Server+": "+a.By+" approved their own request"))
 	}
 
 	if a.NoTools {

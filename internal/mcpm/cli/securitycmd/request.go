@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
@@ -75,16 +74,6 @@ func approvalClient(a *app.App) (*wire.Client, error) {
 	return a.Client()
 }
 
-// splitVersion returns the parts of NAME[@VERSION]. In other names, such as those of images, an @ belongs to the name.
-func splitVersion(ref string) (name, version string) {
-	i := strings.LastIndexByte(ref, '@')
-	if i <= 0 || ref[i-1] == ':' || !proof.Versioned(core.Name(ref)) {
-		return ref, ""
-	}
-
-	return ref[:i], ref[i+1:]
-}
-
 func request(ctx context.Context, a *app.App, ref, reason string) error {
 	c, err := approvalClient(a)
 	if err != nil {
@@ -102,7 +91,7 @@ func request(ctx context.Context, a *app.App, ref, reason string) error {
 	}
 
 	wish := wire.ServerWish{Reason: reason}
-	wish.Server, wish.Version = splitVersion(ref)
+	wish.Server, wish.Version = proof.SplitVersion(ref)
 
 	made, err := c.RequestServer(ctx, wish)
 	if err != nil {

@@ -75,7 +75,7 @@ func TestVersionInARequest(t *testing.T) {
 		{"npm:@acme/db@1.2.0", "npm:@acme/db", "1.2.0"},
 		{"oci:images.example/db@sha256:00", "oci:images.example/db@sha256:00", ""},
 	} {
-		name, version := splitVersion(tt.ref)
+		name, version := proof.SplitVersion(tt.ref)
 		if name != tt.name || version != tt.version {
 			t.Errorf("%s: got %q and %q, want %q and %q", tt.ref, name, version, tt.name, tt.version)
 		}

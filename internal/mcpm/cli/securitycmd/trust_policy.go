@@ -18,8 +18,9 @@ func newPolicy(a *app.App) *cobra.Command {
 	)
 
 	c := &cobra.Command{
-		Use:   "policy [FILE]",
-		Short: "Show or replace a policy on the hub",
+		Use:    "policy [FILE]",
+		Hidden: true, // It stays for scripts. mcpm rules set does its job.
+		Short:  "Show or replace a policy on the hub",
 		Long: "Shows the policy of an organization or of the whole hub. With a file, it replaces that policy; a file with []\n" +
 			"removes it. Your own policy is in .mcpmrc.",
 		Example: "  mcpm trust policy --namespace acme\n  mcpm trust policy --namespace acme policy.json\n  mcpm trust policy --operator policy.json",

@@ -185,7 +185,7 @@ func (o *configOptions) apply(ctx context.Context, s *server, set map[string]str
 
 	for _, in := range s.inputs {
 		if v, managed := s.managed[in.Name]; managed && slices.Contains(sortedKeys(set), in.Name) {
-			return store.Refused("%s", v).WithHint("to see the rules and who sets them: mcpm managed")
+			return store.Refused("%s", v).WithHint("to see the rules and who sets them: mcpm rules")
 		}
 
 		if _, there := set[in.Name]; there && in.Secret {

@@ -47,12 +47,12 @@ func (p *Policy) Manage(g *proof.GuardRules, source string, warns bool) {
 	p.files = append([]rules{{named: s.tools, source: source}}, p.files...)
 }
 
-const managedHint = "The user cannot change this rule; mcpm managed shows it"
+const managedHint = "The user cannot change this rule; mcpm rules shows it"
 
 // Where returns where the rule for a tool is set, and a hint for the user. The hint is usual, or managedHint for a managed rule.
 func (p *Policy) Where(tool, usual string) (place, hint string) {
 	if _, _, source := strictestRule(p.files, tool); source != "" {
-		return "under guard in the policy of " + source, managedHint
+		return "under guard in the rules of " + source, managedHint
 	}
 
 	return "under guard in .mcpmrc", usual
@@ -61,7 +61,7 @@ func (p *Policy) Where(tool, usual string) (place, hint string) {
 // Hint returns the usual hint about a setting, unless a managed configuration sets it.
 func (p *Policy) Hint(setting, usual string) string {
 	if source := p.setBy[setting]; source != "" {
-		return fmt.Sprintf("This is the rule %q under guard in the policy of %s. %s", setting, source, managedHint)
+		return fmt.Sprintf("This is the rule %q under guard in the rules of %s. %s", setting, source, managedHint)
 	}
 
 	return usual
@@ -79,5 +79,5 @@ func (p *Policy) Warning(tool string) string {
 		effect = "need your consent"
 	}
 
-	return fmt.Sprintf("calls of %s would %s (rule %q under guard in the policy of %s)", tool, effect, by, source)
+	return fmt.Sprintf("calls of %s would %s (rule %q under guard in the rules of %s)", tool, effect, by, source)
 }

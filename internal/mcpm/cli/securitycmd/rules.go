@@ -19,15 +19,16 @@ type managedOptions struct {
 	yes  bool
 }
 
-// NewManaged makes mcpm managed. main runs another command, so that required servers are installed like all others.
-func NewManaged(a *app.App, main func(context.Context, *app.Env, []string) int) *cobra.Command {
+// NewRules makes mcpm rules. main runs another command, so that required servers are installed like all others.
+func NewRules(a *app.App, main func(context.Context, *app.Env, []string) int) *cobra.Command {
 	o := &managedOptions{App: a, main: main}
 	c := &cobra.Command{
-		Use:   "managed",
-		Short: "Follow the configuration of your organization",
+		Use:     "rules",
+		Aliases: []string{"managed"},
+		Short:   "Follow or set the rules of your organization",
 		Long: "Shows who manages this machine, their rules, and what does not follow them. The exit code is 1 if an\n" +
 			"enforced rule is not met.",
-		Example: "  mcpm managed\n  mcpm managed enroll CODE --registry https://hub.acme.example\n  mcpm managed sync",
+		Example: "  mcpm rules\n  mcpm rules enroll CODE --registry https://hub.acme.example\n  mcpm rules sync",
 		Args:    app.Args(0, 0, "no argument"),
 		RunE:    func(*cobra.Command, []string) error { return o.show(true) },
 	}
@@ -35,17 +36,17 @@ func NewManaged(a *app.App, main func(context.Context, *app.Env, []string) int) 
 		Use:   "enroll CODE",
 		Short: "Enroll this machine",
 		Long: "Enrolls your account on this machine with the code from your organization or the operator of the hub. It\n" +
-			"shows their rules, and then does what mcpm managed sync does.",
-		Example: "  mcpm managed enroll CODE --registry https://hub.acme.example",
+			"shows their rules, and then does what mcpm rules sync does.",
+		Example: "  mcpm rules enroll CODE --registry https://hub.acme.example",
 		Args:    app.Args(1, 1, "an enrollment code"),
 		RunE:    func(c *cobra.Command, args []string) error { return o.enroll(c.Context(), args[0]) },
 	}
 	sync := &cobra.Command{
 		Use:   "sync",
-		Short: "Get the configuration and install required servers",
-		Long: "Gets the current configuration, asks about new values, and installs the required servers for all\n" +
+		Short: "Get the rules and install required servers",
+		Long: "Gets the current rules, asks about new values, and installs the required servers for all\n" +
 			"projects. It shows their permissions and asks, as mcpm install does.",
-		Example: "  mcpm managed sync\n  mcpm managed sync --yes",
+		Example: "  mcpm rules sync\n  mcpm rules sync --yes",
 		Args:    app.Args(0, 0, "no argument"),
 		RunE:    func(c *cobra.Command, _ []string) error { return o.sync(c.Context()) },
 	}
@@ -53,7 +54,7 @@ func NewManaged(a *app.App, main func(context.Context, *app.Env, []string) int) 
 		Use:     "leave",
 		Short:   "End the enrollment",
 		Long:    "Ends an enrollment that you made. Installed servers stay, without the managed values and rules.",
-		Example: "  mcpm managed leave",
+		Example: "  mcpm rules leave",
 		Args:    app.Args(0, 0, "no argument"),
 		RunE:    func(*cobra.Command, []string) error { return o.leave() },
 	}
@@ -63,6 +64,8 @@ func NewManaged(a *app.App, main func(context.Context, *app.Env, []string) int) 
 	}
 
 	c.AddCommand(enroll, sync, o.newInventory(), leave)
+	c.AddCommand(rulesEditCommands(a)...)
+	c.AddCommand(approvedCommands(a)...)
 
 	return c
 }
@@ -139,14 +142,14 @@ func (o *managedOptions) enroll(ctx context.Context, code string) error {
 	}
 
 	o.printRules(status)
-	o.IO.Notef("Enrolled this machine. Undo with mcpm managed leave.\n")
+	o.IO.Notef("Enrolled this machine. Undo with mcpm rules leave.\n")
 
 	return o.applyConfiguration(ctx)
 }
 
 func (o *managedOptions) sync(ctx context.Context) error {
 	if len(o.Managed().States()) == 0 {
-		return app.Usage("this machine is not enrolled").WithHint("mcpm managed enroll CODE")
+		return app.Usage("this machine is not enrolled").WithHint("mcpm rules enroll CODE")
 	}
 
 	var failure error

@@ -18,9 +18,9 @@ func (o *managedOptions) newInventory() *cobra.Command {
 	return &cobra.Command{
 		Use:   "inventory",
 		Short: "Show what this machine reports",
-		Long: "Shows the servers that this machine reports if its configuration asks for an inventory, and who gets them.\n" +
+		Long: "Shows the servers that this machine reports if its rules ask for an inventory, and who gets them.\n" +
 			"It sends nothing. With --json, it prints the whole report.",
-		Example: "  mcpm managed inventory\n  mcpm managed inventory --json",
+		Example: "  mcpm rules inventory\n  mcpm rules inventory --json",
 		Args:    app.Args(0, 0, "no argument"),
 		RunE:    func(*cobra.Command, []string) error { return o.showInventory() },
 	}
@@ -79,7 +79,7 @@ func (o *managedOptions) printReceivers() error {
 	}
 
 	if len(o.Managed().Inventories()) == 0 {
-		o.IO.Printf("\nThis machine reports none of this, because no configuration asks for it.\n")
+		o.IO.Printf("\nThis machine reports none of this, because no rule asks for it.\n")
 	}
 
 	for _, s := range o.Managed().Inventories() {
@@ -90,7 +90,7 @@ func (o *managedOptions) printReceivers() error {
 		}
 
 		if last.Failure != "" {
-			text += " The last attempt failed: " + last.Failure + ". To try again: mcpm managed sync"
+			text += " The last attempt failed: " + last.Failure + ". To try again: mcpm rules sync"
 		}
 
 		o.IO.Printf("\n%s\n", o.IO.Wrap(progress.Clean(text), 0))
