@@ -109,7 +109,7 @@ func TestPolicyRefusesBreakingMinorVersion(t *testing.T) {
 	g.publish(notesAt("1.3.0", "a", `"find"`))
 
 	// Older releases of mcpm refuse a policy with a rule that they do not know.
-	policies, err := g.Notary.PoliciesFor(t.Context(), g.actor("owner"), "acme/notes")
+	policies, err := g.Notary.PoliciesFor(t.Context(), g.actor("owner"), "acme/notes", nil)
 	must(t, err)
 	g.has(string(core.JSON(policies)), "@acme", "!requireSemver")
 }

@@ -29,8 +29,11 @@ func TestEveryRouteFollowsARename(t *testing.T) {
 
 	status := func(r route) int {
 		w := c.prepare(r, c.credential("owner"), "acme/open")()
-		if to := w.Header().Get("Location"); w.Code/100 == 3 && strings.HasPrefix(to, "/") {
-			w = c.send(c.credential("owner"), "GET", to, "")
+
+		for range 2 { // A former address leads to its page, and that to the new name.
+			if to := w.Header().Get("Location"); w.Code/100 == 3 && strings.HasPrefix(to, "/") {
+				w = c.send(c.credential("owner"), "GET", to, "")
+			}
 		}
 
 		return w.Code

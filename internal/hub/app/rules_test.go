@@ -226,10 +226,14 @@ func TestPresetsAndPreview(t *testing.T) {
 	g.approve("owner", "1.0.0", "", 200)
 
 	for machine, version := range map[string]string{"dana": "1.0.0", "erik": "2.0.0"} {
-		g.ask("anonymous", "POST /api/v1/enrollment/inventory", string(core.JSON(map[string]any{
-			"code": g.code, "machine": strings.Repeat(machine[:1], 26), "hostname": machine + "-laptop", "user": machine, "system": "linux", "mcpm": "0.4.0",
-			"servers": []map[string]any{{"name": "@acme/db", "version": version, "state": "on", "sandbox": true}},
-		})), 200)
+		report := wire.InventoryRequest{Secret: strings.Repeat(machine, 6), Inventory: wire.Inventory{
+			Hostname: machine + "-laptop",
+			User:     machine,
+			Servers:  []wire.InventoryServer{{Name: "@acme/db", Version: version, State: wire.ServerOn, Sandbox: true}},
+		}}
+		report.Code = string(g.code)
+
+		g.ask("anonymous", "POST /api/v1/enrollment/inventory", string(core.JSON(report)), 200)
 	}
 
 	g.ask("owner", "GET /orgs/acme/rules", "", 200, "Watch only", "Keep my own rules", "mcpm rules enroll mcpe_")

@@ -39,7 +39,7 @@ func BenchmarkVerification(b *testing.B) {
 		if query := r.URL.Query(); query.Has("proof") {
 			root, _ := strconv.Atoi(query.Get("root"))
 			since, _ := strconv.ParseInt(query.Get("since"), 10, 64)
-			d.Policies = must(f.PoliciesFor(f.ctx, core.Actor{}, v.Name))
+			d.Policies = must(f.PoliciesFor(f.ctx, core.Actor{}, v.Name, nil))
 			d.Proof, d.Provenance = must(f.Prove(f.ctx, v, wire.ProofQuery{Root: root, Since: []int64{since}})), must(f.Evidence(f.ctx, v))
 		}
 

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
 
@@ -36,7 +37,7 @@ func TestConfigurationHistory(t *testing.T) {
 		t.Errorf("%d revisions, the last is %+v", len(list), list[0])
 	}
 
-	if sent := must(f.PoliciesFor(f.ctx, f.acme, "acme/db")); len(sent) > 0 {
+	if sent := must(f.PoliciesFor(f.ctx, f.acme, "acme/db", nil)); len(sent) > 0 {
 		t.Errorf("releases that know no configurations get %s", core.JSON(sent))
 	}
 

@@ -294,9 +294,9 @@ func TestHubPolicies(t *testing.T) {
 		"exceptions": [{"server": "@acme/zebra", "rule": "minimumReleaseAge", "reason": "stripes"}]}`)))
 	must(f.SetPolicy(f.ctx, f.acme, "acme", []byte(`{"credentials": ["passkey"]}`)))
 
-	if anonymous := string(core.JSON(must(f.PoliciesFor(f.ctx, core.Actor{}, "acme/db")))); !strings.Contains(anonymous, "7d") ||
+	if anonymous := string(core.JSON(must(f.PoliciesFor(f.ctx, core.Actor{}, "acme/db", nil)))); !strings.Contains(anonymous, "7d") ||
 		strings.Contains(anonymous, "zebra") ||
-		strings.Contains(anonymous, "stripes") || strings.Contains(anonymous, "passkey") || len(must(f.PoliciesFor(f.ctx, f.acme, "acme/db"))) != 2 {
+		strings.Contains(anonymous, "stripes") || strings.Contains(anonymous, "passkey") || len(must(f.PoliciesFor(f.ctx, f.acme, "acme/db", nil))) != 2 {
 		t.Errorf("for a visitor: %s", anonymous)
 	}
 
