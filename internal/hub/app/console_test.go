@@ -186,7 +186,7 @@ func TestLongListsStayLight(t *testing.T) {
 	}
 
 	for path, want := range map[string]string{
-		"/orgs/acme/members?role=reader&page=5": "101 to 121 of 121 members", "/orgs/acme?access-page=2": "26 to 50 of 125 people",
+		"/orgs/acme/members?role=reader&page=5": "101 to 121 of 121 members", "/orgs/acme?access-page=2": "26 to 50 of 126 people",
 		"/admin/people?q=user1&role=user": "20 accounts", "/admin/namespaces?page=2": "26 to 50 of more than 50 namespaces",
 		"/admin/audit?topic=account": `rel="next"`,
 	} {
@@ -200,7 +200,7 @@ func TestLongListsStayLight(t *testing.T) {
 		t.Errorf("a form in a list leads to %q", to)
 	}
 
-	g.ask("admin", "GET /admin", "", http.StatusOK, "<dd>127</dd>", "0 failed", "0 open cases", "changed the role of <bdi>user119</bdi>")
+	g.ask("admin", "GET /admin", "", http.StatusOK, "<dd>128</dd>", "0 failed", "0 open cases", "changed the role of <bdi>user119</bdi>")
 }
 
 func TestFormerAddressesRedirect(t *testing.T) {

@@ -91,7 +91,7 @@ func TestAdministratorsManageAccounts(t *testing.T) {
 	c.api(admin, "GET /api/v1/users?q=example.com&limit=5", "", 200, &first)
 	c.api(admin, "GET /api/v1/users?q=example.com&limit=5&cursor="+first.NextCursor, "", 200, &second)
 
-	if first.Total != 9 || len(first.Users) != 5 || len(second.Users) != 4 || second.NextCursor != "" {
+	if first.Total != 10 || len(first.Users) != 5 || len(second.Users) != 5 || second.NextCursor != "" {
 		t.Errorf("pages: %+v, %+v", first, second)
 	}
 
@@ -305,7 +305,7 @@ func TestRequiredSecondFactor(t *testing.T) {
 
 	owner, reader := p.addAuthenticator("owner"), p.credential("reader")
 	p.page(owner, "PUT "+security, required, 204)
-	p.page(owner, "GET "+security, "", 200, `["auditor","eva","maintainer","publisher","reader","outsider"]`)
+	p.page(owner, "GET "+security, "", 200, `["approver","auditor","eva","maintainer","publisher","reader","outsider"]`)
 	p.page(owner, "GET /orgs/acme/credentials", "", 200, "People without a second factor", "outsider")
 
 	for _, credential := range []string{reader, key, weak, p.credential("outsider")} {
@@ -331,7 +331,7 @@ func TestRequiredSecondFactor(t *testing.T) {
 	p.page(weak, vault, "", 404)
 	p.api(strong, "POST /api/v1/keys", `{"name":"x"}`, 201, &evas)
 	p.page(evas.Secret, vault, "", 200)
-	p.page(owner, "GET "+security, "", 200, `["auditor","maintainer","publisher","outsider"]`)
+	p.page(owner, "GET "+security, "", 200, `["approver","auditor","maintainer","publisher","outsider"]`)
 
 	account, err := p.Store.Account(t.Context(), "eva")
 	must(t, err)
