@@ -97,7 +97,7 @@ func (e *RulesEffect) Summary() string {
 
 	text := "It affects " + core.Plural(e.ServerCount, "server")
 	if e.MachineCount == 0 {
-		return text + ", which no machine reports."
+		return text + "."
 	}
 
 	some := func(names []string, count int) string {

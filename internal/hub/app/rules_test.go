@@ -279,6 +279,12 @@ func TestRulesOfAnEarlierRelease(t *testing.T) {
 
 	same()
 
+	g.ask("owner", "PUT /api/v1/namespaces/acme/policy", `{"rules":{"requireLog":true}}`, 200)
+	g.ask("owner", "PUT /api/v1/namespaces/acme/policy", `{"rules":`+policy+`}`, 200)
+	g.ask("owner", "GET /api/v1/configuration?namespace=acme", "", 200, `"revision":0`)
+	g.ask("owner", "GET /api/v1/rules/history?namespace=acme", "", 200, `"added":["for all servers: requireLog: true"]`)
+	same()
+
 	var current wire.Rules
 
 	must(t, json.Unmarshal([]byte(g.ask("owner", "GET"+acmeRules, "", 200, `"binds":"machines"`, `"binds":"members"`)), &current))

@@ -133,7 +133,7 @@ func TestHelpListsEveryCommandThatIsNotFolded(t *testing.T) {
 func TestHintsAndManualNameOnlyListedCommands(t *testing.T) {
 	t.Parallel()
 
-	own := map[string]string{"why": "why.go", "open": "open.go", "unlink": "link.go", "version": "version.go"}
+	own := map[string]string{"why": "why.go", "open": "open.go", "unlink": "link.go", "version": "version.go", "approved": "approved.go"}
 
 	var folded []string
 

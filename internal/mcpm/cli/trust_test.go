@@ -362,7 +362,7 @@ func TestPolicies(t *testing.T) {
 	} {
 		l.write("home/.mcpmrc", `{"policy": {"`+rule+`": `+value+`}}`)
 
-		if code, _, errs := l.mcpm("install", "@acme/one", "--yes"); code == 0 || !strings.Contains(errs, "rule "+rule+" in the policy of") {
+		if code, _, errs := l.mcpm("install", "@acme/one", "--yes"); code == 0 || !strings.Contains(errs, "rule "+rule+" of ") {
 			t.Errorf("%s: exit %d: %s", rule, code, errs)
 		}
 	}

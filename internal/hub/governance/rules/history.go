@@ -30,14 +30,23 @@ func (s *Service) History(ctx context.Context, actor core.Actor, namespace strin
 		return nil, err
 	}
 
-	for _, start := range []string{approved.ActionGranted, approved.ActionRevoked, exceptions.Actions} {
+	revised := map[int64]bool{}
+	for _, entry := range all {
+		revised[entry.At.UnixMicro()] = true
+	}
+
+	for _, start := range []string{approved.ActionGranted, approved.ActionRevoked, exceptions.Actions, notary.ActionPolicyChanged} {
 		events, err := s.newestEvents(ctx, d.Authority, start, offset+limit)
 		if err != nil {
 			return nil, err
 		}
 
 		for _, e := range events {
-			all = append(all, entryOf(e))
+			if e.Action != notary.ActionPolicyChanged {
+				all = append(all, entryOf(e))
+			} else if !revised[e.At.UnixMicro()] {
+				all = append(all, policyEntryOf(e))
+			}
 		}
 	}
 
@@ -106,6 +115,17 @@ func (s *Service) newestEvents(ctx context.Context, a notary.Authority, start st
 	}
 
 	return found, nil
+}
+
+// policyEntryOf describes a change through the routes of earlier releases, which makes no revision.
+func policyEntryOf(e core.Event) wire.RulesEntry {
+	var before, after proof.Rules
+
+	// The hub wrote this JSON, so it is valid.
+	_ = json.Unmarshal(e.Before, &before.Policies)
+	_ = json.Unmarshal(e.After, &after.Policies)
+
+	return wire.RulesEntry{At: e.At, Author: e.ActorName, Summary: "Changed the rules for members", RulesDifference: difference(&before, &after)}
 }
 
 func entryOf(e core.Event) wire.RulesEntry {

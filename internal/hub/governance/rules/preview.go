@@ -128,7 +128,7 @@ func (p *preview) compareMachines(ctx context.Context, d *notary.Draft, next *pr
 	}
 
 	if reporting == 0 {
-		p.notes = append(p.notes, "No machine reports its servers, so the hub can't tell who uses them. The preset Watch only finds that out.")
+		p.notes = append(p.notes, "No machine reports its servers yet, so the hub can't tell who uses them.")
 	}
 
 	return nil
@@ -241,8 +241,8 @@ func (p *preview) noteReach(ctx context.Context, d *notary.Draft, next *proof.Ru
 		p.notes = append(p.notes, "These rules bind enrolled machines, and "+whom+".")
 	}
 
-	if next.RequiresApproval() {
-		p.notes = append(p.notes, "Machines don't report who is signed in, so only the approvals for everyone were counted.")
+	if next.RequiresApproval() && len(p.effects) > 0 {
+		p.notes = append(p.notes, "Approvals for teams were not counted.")
 	}
 
 	unseen := []string{proof.RulePermissions, proof.RuleGuard, proof.RuleTools, proof.RuleValues}

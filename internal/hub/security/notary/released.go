@@ -71,7 +71,7 @@ func (d *Draft) shownAsPolicy() *wire.HubPolicy {
 	return &wire.HubPolicy{Source: d.Authority.Source(), Rules: core.JSON(d.Current.AsPolicy())}
 }
 
-// SetPolicy replaces the rules that bind only members.
+// SetPolicy replaces the rules that bind only members. That is no revision, because programs count those of the configuration.
 func (s *Service) SetPolicy(ctx context.Context, actor core.Actor, namespace string, text []byte) (*wire.HubPolicy, error) {
 	d, err := s.Edit(ctx, actor, namespace)
 	if err != nil {
@@ -96,7 +96,10 @@ func (s *Service) SetPolicy(ctx context.Context, actor core.Actor, namespace str
 		return nil, err
 	}
 
-	if err := s.save(ctx, actor, d, next, wire.RulesChange{}); err != nil {
+	events := s.eventsOf(actor, d, next, "")
+	d.replace(next)
+
+	if err := s.write(ctx, d, events); err != nil {
 		return nil, err
 	}
 

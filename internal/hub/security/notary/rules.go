@@ -1,6 +1,7 @@
 package notary
 
 import (
+	"time"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -240,19 +241,14 @@ func checkSizes(r *proof.Rules) error {
 
 // save stores the next revision, unless it has the current rules, and updates the draft.
 func (s *Service) save(ctx context.Context, actor core.Actor, d *Draft, next *proof.Rules, change wire.RulesChange) error {
-	rules := core.JSON(next)
-	if d.Revision() > 0 && slices.Equal(rules, core.JSON(d.Current)) {
+	if d.Revision() > 0 && slices.Equal(core.JSON(next), core.JSON(d.Current)) {
 		return nil
 	}
 
 	events := s.eventsOf(actor, d, next, core.Plain(change.Comment))
 
-	d.Current = next
-	d.row.Owner = d.Authority.Subject()
-	d.row.Value.Source = d.Authority.Source()
+	d.replace(next)
 	d.row.Value.Revision++
-	d.row.Value.Rules.Rules = rules
-	d.row.Value.Whole = true
 
 	changes, err := s.addRevision(ctx, d, events[0], change.Restore)
 	if err != nil {
@@ -268,11 +264,24 @@ func (s *Service) save(ctx context.Context, actor core.Actor, d *Draft, next *pr
 		changes = append(changes, code...)
 	}
 
+	return s.write(ctx, d, events, changes...)
+}
+
+func (d *Draft) replace(next *proof.Rules) {
+	d.Current = next
+	d.row.Owner = d.Authority.Subject()
+	d.row.Value.Source = d.Authority.Source()
+	d.row.Value.Rules.Rules = core.JSON(next)
+	d.row.Value.Whole = true
+}
+
+// write stores a draft with its events and other changes.
+func (s *Service) write(ctx context.Context, d *Draft, events []core.Event, changes ...core.RecordChange) error {
 	if d.policy != nil {
 		changes = append(changes, policyTable(s).Deleting(d.policy))
 	}
 
-	err = s.Store.WriteRecords(ctx, events[0], append(changes, rulesTable(s).Saving(d.row))...)
+	err := s.Store.WriteRecords(ctx, events[0], append(changes, rulesTable(s).Saving(d.row))...)
 	if core.LostRace(err) {
 		return core.Errorf(core.Conflict, "someone else changed the rules at the same time").WithHint("read the current ones, and make your change again")
 	}
@@ -294,7 +303,7 @@ func (s *Service) save(ctx context.Context, actor core.Actor, d *Draft, next *pr
 
 // eventsOf returns the events of a change, at least one. Each new exception has its own, so that the audit log shows its reason.
 func (s *Service) eventsOf(actor core.Actor, d *Draft, next *proof.Rules, comment string) (events []core.Event) {
-	now := s.Now().UTC()
+	now := s.Now().UTC().Truncate(time.Microsecond) // The log keeps no more, and the history compares both times.
 	add := func(action string, before, after json.RawMessage, reason string) {
 		ev := actor.Event(action, d.Authority.Subject(), d.Authority.Source())
 		ev.At = now

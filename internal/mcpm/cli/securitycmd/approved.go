@@ -22,6 +22,7 @@ type approvedOptions struct {
 // NewApproved makes mcpm approved, which earlier releases had for what is now part of mcpm rules.
 func NewApproved(a *app.App) *cobra.Command {
 	commands := approvedCommands(a)
+	commands[0].Example = "  mcpm approved --namespace acme"
 	commands[1].Use = "add NAME[@VERSION]"
 	commands[0].AddCommand(commands[1:]...)
 
