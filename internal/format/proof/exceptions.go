@@ -13,6 +13,19 @@ func (e Exception) Expired(now time.Time) bool {
 	return e.Until != "" && now.UTC().Format(time.DateOnly) > e.Until
 }
 
+func (p *Policy) exceptionLines(prefix string) (lines []string) {
+	for _, e := range p.Exceptions {
+		line := prefix + "exception from " + e.Rule + " for " + strings.TrimSpace(e.Server+" "+e.Version)
+		if e.Until != "" {
+			line += " until " + e.Until
+		}
+
+		lines = append(lines, line+" ("+e.Reason+")")
+	}
+
+	return lines
+}
+
 // RuleNamed returns the name of the rule that a text names in any case, or "".
 func RuleNamed(text string) string {
 	for _, rule := range slices.Concat(liftableRules(), fixedRules()) {

@@ -263,19 +263,23 @@ func (p *ManagedPolicy) isEmpty() bool {
 func (r *Rules) Lines() []string {
 	top := *r
 	top.Policies = nil
-	lines := linesOf("", &top)
+	top.Exceptions = nil
+	lines := append(linesOf("", &top), r.exceptionLines("")...)
 
 	for _, p := range r.Policies {
 		one := *p
 		one.Servers = nil
 		one.Binds = ""
+		one.Exceptions = nil
 
 		whom := cmp.Or(strings.Join(p.Servers, ", "), "all servers")
 		if bindsMembers(p) {
 			whom += ", only for members"
 		}
 
-		lines = append(lines, linesOf("for "+whom+": ", &one)...)
+		prefix := "for " + whom + ": "
+		lines = append(lines, linesOf(prefix, &one)...)
+		lines = append(lines, p.exceptionLines(prefix)...)
 	}
 
 	return lines

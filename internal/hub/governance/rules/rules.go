@@ -103,7 +103,25 @@ func difference(before, after *proof.Rules) wire.RulesDifference {
 	old := before.Lines()
 	next := after.Lines()
 
-	return wire.RulesDifference{Added: without(next, old), Removed: without(old, next)}
+	return wire.RulesDifference{Added: joinItems(without(next, old)), Removed: joinItems(without(old, next))}
+}
+
+// joinItems puts the items of one list, which follow each other, on one line.
+func joinItems(lines []string) (joined []string) {
+	previous := ""
+
+	for _, line := range lines {
+		key, item, isText := strings.Cut(line, `: "`)
+		if isText && key == previous {
+			joined[len(joined)-1] += `, "` + item
+			continue
+		}
+
+		previous = key
+		joined = append(joined, line)
+	}
+
+	return joined
 }
 
 func without(lines, others []string) []string {

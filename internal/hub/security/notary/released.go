@@ -99,7 +99,7 @@ func (s *Service) SetPolicy(ctx context.Context, actor core.Actor, namespace str
 	events := s.eventsOf(actor, d, next, "")
 	d.replace(next)
 
-	if err := s.write(ctx, d, events); err != nil {
+	if err := s.writeRules(ctx, d, events); err != nil {
 		return nil, err
 	}
 

@@ -264,7 +264,7 @@ func (s *Service) save(ctx context.Context, actor core.Actor, d *Draft, next *pr
 		changes = append(changes, code...)
 	}
 
-	return s.write(ctx, d, events, changes...)
+	return s.writeRules(ctx, d, events, changes...)
 }
 
 func (d *Draft) replace(next *proof.Rules) {
@@ -275,8 +275,8 @@ func (d *Draft) replace(next *proof.Rules) {
 	d.row.Value.Whole = true
 }
 
-// write stores a draft with its events and other changes.
-func (s *Service) write(ctx context.Context, d *Draft, events []core.Event, changes ...core.RecordChange) error {
+// writeRules stores a draft with its events and other changes.
+func (s *Service) writeRules(ctx context.Context, d *Draft, events []core.Event, changes ...core.RecordChange) error {
 	if d.policy != nil {
 		changes = append(changes, policyTable(s).Deleting(d.policy))
 	}
