@@ -23,6 +23,8 @@ type Abilities struct {
 	Files    []string `json:"files,omitempty" doc:"Files that it reads or writes." example:"[\"~/.config/acme (writes)\"]"`
 }
 
+func shownPath(path string) string { return strings.Replace(path, "${workspace}", "PROJECT", 1) }
+
 // Abilities sums up the list CanDo. What a caller of a tool can choose comes first.
 func (r *Report) Abilities() Abilities {
 	var a Abilities
@@ -36,9 +38,9 @@ func (r *Report) Abilities() Abilities {
 		case UsesProgram:
 			a.Programs = append(a.Programs, f.Excerpt)
 		case ReadsFile:
-			a.Files = append(a.Files, f.File)
+			a.Files = append(a.Files, shownPath(f.File))
 		case WritesFile:
-			a.Files = append(a.Files, f.File+" (writes)")
+			a.Files = append(a.Files, shownPath(f.File)+" (writes)")
 		default:
 			tools[f.Kind()] = append(tools[f.Kind()], cmp.Or(f.Tool, "*"))
 		}
