@@ -307,6 +307,34 @@ func TestSecondPurge(t *testing.T) {
 	}
 }
 
+func TestRulesOfTheHubArePurged(t *testing.T) {
+	t.Parallel()
+
+	f := newFronted(t, "purged", core.Public)
+	until := app.Now().AddDate(0, 1, 0).Format(time.DateOnly)
+	get := func() string {
+		w := httptest.NewRecorder()
+		f.cache.ServeHTTP(w, httptest.NewRequest("GET", "/api/v1/servers/acme%2Fzebra/versions", nil))
+
+		return w.Body.String()
+	}
+
+	for _, step := range []struct{ request, body, want string }{
+		{"PUT /api/v1/rules", `{"rules":{"requireApproval":true}}`, "requireApproval"},
+		{"POST /api/v1/approved-servers", `{"server":"@acme/zebra","until":"` + until + `"}`, until},
+	} {
+		must(t, f.Jobs.Drain(t.Context(), cdn.Follower))
+		get()
+
+		f.does("admin", step.request, step.body, http.StatusOK)
+		must(t, f.Jobs.Drain(t.Context(), cdn.Follower))
+
+		if got := get(); !strings.Contains(got, step.want) {
+			t.Errorf("after %s, the cache has %s", step.request, got)
+		}
+	}
+}
+
 // download requests one of zebraFiles with the owner's key.
 func (f *fronted) download(path string, header ...string) *httptest.ResponseRecorder {
 	if strings.HasPrefix(path, "/v2/") {

@@ -174,6 +174,8 @@ func (p *Purges) outdatedTags(ctx context.Context, events []core.Event) ([]strin
 			tags.add(tagCatalog)
 		case topic == "policy", topic == "trust", ev.Action == "account.deleted":
 			tags.add(tagAnswers)
+		case ev.Subject == "" && slices.Contains([]string{"configuration.changed", "approval.granted", "approval.revoked"}, ev.Action):
+			tags.add(tagAnswers) // The rules of the hub also bind visitors who are not signed in.
 		}
 	}
 
