@@ -136,7 +136,9 @@ func TestContainerKeepsSecrets(t *testing.T) {
 		out.Close()
 		e.none(t)
 
-		found := exec.Command("grep", "-rlas", "environment-hunter2", e.dir, "--exclude=test", "--exclude-dir=merged", "--exclude-dir=vfs")
+		// The image has this test's program, and so has Podman's copy of its archive.
+		found := exec.Command("grep", "-rlas", "environment-hunter2", e.dir, "--exclude=test", "--exclude=api*.tar*",
+			"--exclude-dir=merged", "--exclude-dir=vfs")
 		if where, _ := found.Output(); len(where) > 0 {
 			t.Errorf("it is in %s", where)
 		}
