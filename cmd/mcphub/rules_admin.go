@@ -130,9 +130,15 @@ func (o *rulesAdmin) set(ctx context.Context, cmd *cobra.Command, s *notary.Serv
 }
 
 func (o *rulesAdmin) rollback(ctx context.Context, cmd *cobra.Command, s *notary.Service, args []string) error {
+	invalid := core.Errorf(core.Invalid, "%.40q is not the number of a revision", args[0]).WithHint("mcphub admin rules history")
+
 	revision, err := strconv.ParseInt(args[0], 10, 64)
-	if err != nil || revision < 1 {
-		return core.Errorf(core.Invalid, "%.40q is not the number of a revision", args[0]).WithHint("mcphub admin rules history")
+	if err != nil {
+		return invalid
+	}
+
+	if revision < 1 {
+		return invalid
 	}
 
 	return o.save(ctx, cmd, s, wire.RulesChange{Restore: revision, Comment: o.comment})

@@ -9,7 +9,7 @@ import (
 )
 
 // FlagChanges puts a version into the queue because probes saw its remote server change. The case keeps the texts, also if the
-// server reverts them. Moderators are told once, and again when the first proven change follows.
+// server reverts them. It notifies moderators of the first change, and of the first proven one.
 func (s *Service) FlagChanges(ctx context.Context, v *core.Version, found []findings.Finding) error {
 	if len(found) == 0 {
 		return nil

@@ -212,13 +212,19 @@ func (s *Service) checkApprovers(ctx context.Context, a Authority, organization 
 		return core.Errorf(core.Invalid, "approversOf is only for the rules of the hub").WithHint("give members the role approver")
 	}
 
+	unknown := core.Errorf(core.Invalid, "approversOf would do nothing: there is no organization %.60q", organization).WithHint("write its name without @")
+
 	account, err := s.Store.Account(ctx, organization)
-	if err != nil && core.KindOf(err) != core.NotFound {
+	if core.KindOf(err) == core.NotFound {
+		return unknown
+	}
+
+	if err != nil {
 		return err
 	}
 
-	if err != nil || account.Name != organization || account.Role != core.RoleOrganization {
-		return core.Errorf(core.Invalid, "approversOf would do nothing: there is no organization %.60q", organization).WithHint("write its name without @")
+	if account.Name != organization || account.Role != core.RoleOrganization {
+		return unknown
 	}
 
 	return nil
