@@ -87,7 +87,8 @@ func (k *keepLockedProvider) Offer(ctx context.Context, name core.Name) (*resolv
 		switch {
 		case i < 0:
 			offer.Versions = append(offer.Versions, resolve.Version{Version: version, State: core.Published})
-		case offer.Versions[i].State == core.Unpublished:
+		case offer.Versions[i].State == core.Unpublished || offer.Versions[i].State == core.Quarantined:
+			// It must not block changes of other servers. A recall is named after the change, and refuses the start.
 			offer.Versions[i].State = core.Yanked
 		}
 	}

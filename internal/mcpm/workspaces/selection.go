@@ -187,7 +187,7 @@ func (p *Part) File() string {
 // Flag returns the flag that selects the part, after a space, or "" if none is needed.
 func (p *Part) Flag() string {
 	if p.Member == "" || p.Member == store.RootMember {
-		return ""
+		return p.Project.Flag()
 	}
 
 	return " -w " + p.String()

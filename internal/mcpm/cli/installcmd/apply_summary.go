@@ -102,19 +102,14 @@ func (pl *changePlan) printRemoved(a *app.App, touched int) {
 
 // PrintOutOfRange prints the newer versions outside of the ranges in mcp.json, and how to install them.
 func (pl *changePlan) PrintOutOfRange(a *app.App, latest bool) {
-	flags := ""
-	if pl.Owner.Global {
-		flags = " -g"
-	}
-
 	for _, b := range pl.OutOfRange {
-		f := flags + b.Flag
+		f := b.Flag
 		if b.Dev {
 			f += " -D"
 		}
 
 		if latest {
-			a.IO.Notef("%s was not updated: %s conflicts with other servers. For details, run mcpm update%s %s --latest\n", b.Name, b.Version, flags+b.Flag, b.Name)
+			a.IO.Notef("%s was not updated: %s conflicts with other servers. For details, run mcpm update%s %s --latest\n", b.Name, b.Version, b.Flag, b.Name)
 			continue
 		}
 
