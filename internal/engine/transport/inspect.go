@@ -61,6 +61,10 @@ func Explore(ctx context.Context, s *Server, h *http.Client, client, version str
 	}
 	defer conn.Stop()
 
+	if s.Opened != nil {
+		s.Opened(conn)
+	}
+
 	c := mcp.NewClient(&mcp.Implementation{Name: client, Version: version}, nil)
 
 	out := struct {

@@ -46,6 +46,9 @@ type Server struct {
 	// Stdout and Stderr, if set, get a copy of what the server writes during Inspect and Explore. They must not fail.
 	Stdout, Stderr io.Writer
 
+	// Opened, if set, can wrap the connection of Inspect and Explore before it is used.
+	Opened func(*Conn)
+
 	// Replacer, if set, controls the process of a local server. The streams of the server must stay open until it ends.
 	Replacer *Replacer
 }

@@ -86,16 +86,37 @@ func StartMeters(ctx context.Context, config MeterConfig) (*Meters, error) {
 
 	m.export(Collector(config.Machine, s, config.Version))
 
-	// The user's variables neither redirect nor stop this export, and their headers are not for this collector.
-	for _, address := range config.Collectors {
-		m.export(otlp.Read(func(string) string { return "" }, address, config.Version))
-	}
+	m.exportForRules()
 
 	if m.recorder != nil && s.SharesUsage() && !config.Offline {
 		m.background.Go(func() { m.share(ctx) })
 	}
 
 	return m, nil
+}
+
+// Collect sends the calls on a connection to the collectors that rules name. It is for commands that use a server for a moment, which
+// the user's own figures leave out. Like Conn, it adds the guard, which may be nil.
+func Collect(ctx context.Context, config MeterConfig, in *launcher.Installed, s *transport.Server, g *Guard, c *transport.Conn) {
+	if len(config.Collectors) == 0 {
+		if g != nil {
+			g.Conn(ctx, c)
+		}
+
+		return
+	}
+
+	m := &Meters{config: config, closing: make(chan struct{}), stop: func() {}}
+	m.exportForRules()
+	m.Conn(ctx, in, s, g, c)
+	c.AfterStop(m.Close)
+}
+
+// exportForRules ignores the user's variables: they neither redirect nor stop this export, and their headers are not for this collector.
+func (m *Meters) exportForRules() {
+	for _, address := range m.config.Collectors {
+		m.export(otlp.Read(func(string) string { return "" }, address, m.config.Version))
+	}
 }
 
 func (m *Meters) export(c *otlp.Config, err error) {

@@ -20,8 +20,13 @@ func (a *App) Guards() *relay.Guards {
 
 // StartMeters returns the meters of a command, which must close them after its servers have ended.
 func (a *App) StartMeters(ctx context.Context) (*relay.Meters, error) {
-	return relay.StartMeters(ctx, relay.MeterConfig{
+	return relay.StartMeters(ctx, a.MeterConfig())
+}
+
+// MeterConfig returns what meters need of this process.
+func (a *App) MeterConfig() relay.MeterConfig {
+	return relay.MeterConfig{
 		Machine: a.Machine(), Version: Version, Files: a.Files, Now: a.Now, Report: a.IO, Client: a.ClientAt,
 		Collectors: a.Managed().Collectors(),
-	})
+	}
 }

@@ -112,13 +112,17 @@ func (o *target) connect(ctx context.Context, cleared launcher.Cleared, ask func
 		log = o.IO.Err
 	}
 
+	meters := o.MeterConfig()
+
 	open := func(ctx context.Context) (*transport.Conn, error) {
 		c, err := guards.Open(ctx, in, l.Server, g, log)
-		if err == nil && g != nil {
-			g.Conn(ctx, c)
+		if err != nil {
+			return nil, err
 		}
 
-		return c, err
+		relay.Collect(ctx, meters, in, l.Server, g, c)
+
+		return c, nil
 	}
 
 	return gateway.Dial(ctx, gateway.Member{Name: in.Name.String(), Open: open}, app.Version, ask), nil

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/declared"
+	"github.com/mcphub/mcphub/internal/mcpm/relay"
 	"github.com/mcphub/mcphub/internal/mcpm/toolcall"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 	"github.com/spf13/cobra"
@@ -151,6 +152,8 @@ func (o *testOptions) testServer(ctx context.Context) error {
 	if o.name != "" {
 		client = o.SignIn(in.Project, in.Name).Client(l.Server)
 	}
+
+	l.Server.Opened = func(c *transport.Conn) { relay.Collect(ctx, o.MeterConfig(), in, l.Server, nil, c) }
 
 	bar := o.IO.Progress("starting "+progress.Clean(label), 0)
 
