@@ -41,6 +41,7 @@ type Host struct {
 	AfterEdit string // AfterEdit is what the user has to do after an edit, or "".
 
 	folder  string // folder is the reference to the project directory in project files. It is "" if servers start there.
+	byCwd   bool   // folder is the entry's cwd, because the application's list of allowed commands cannot have a variable.
 	named   bool
 	program string // program is the command of an application that creates its files only when it first starts.
 	fresh   string // fresh is the initial content of a new file, if an empty file is not valid.

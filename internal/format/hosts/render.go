@@ -18,6 +18,7 @@ type Entry struct {
 	Command   string
 	Args      []string
 	Env       map[string]string
+	Dir       string // Dir is the working directory, for applications that have the member cwd.
 	Transport string // Transport is streamable-http (default) or sse, for a remote server.
 	URL       string
 	Headers   map[string]string
@@ -31,6 +32,13 @@ func RunEntry(command, name string, more ...string) Entry {
 // SharedEntry returns the entry for a server in an application's project file. It works on all machines, since it has
 // no machine-specific path.
 func (h Host) SharedEntry(name string, more ...string) Entry {
+	if h.byCwd {
+		e := RunEntry("mcpm", name, more...)
+		e.Dir = h.folder
+
+		return e
+	}
+
 	if h.folder != "" {
 		more = append([]string{"-C", h.folder}, more...)
 	}
@@ -114,7 +122,7 @@ func Render(h Host, e Entry) (json.RawMessage, error) {
 			out = append(out, member{cmp.Or(s.command, "command"), e.Command}, member{"args", e.Args})
 		}
 
-		out = append(out, member{cmp.Or(s.env, "env"), e.Env})
+		out = append(out, member{"cwd", e.Dir}, member{cmp.Or(s.env, "env"), e.Env})
 	}
 
 	out = append(out, s.always...)

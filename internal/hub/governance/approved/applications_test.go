@@ -101,8 +101,8 @@ func TestListsOfCommandsAndURLs(t *testing.T) {
 			}
 		}
 
-		if slices.Contains(lines, "mcpm run @acme/bundled -C ${workspaceFolder}") != (i == 2) {
-			t.Errorf("%d: only VS Code gets its folder from mcpm: %q", i, lines)
+		if strings.Contains(strings.Join(lines, " "), "${") {
+			t.Errorf("%d: applications compare commands after they have filled in variables: %q", i, lines)
 		}
 	}
 }
