@@ -12,12 +12,22 @@ import (
 // CheckChange fails with Invalid if the rules have a rule or an exception that would do nothing. Those that the rules had before are
 // not refused, so that an exception which has expired since does not block other changes.
 func (r *Rules) CheckChange(before *Rules, now time.Time) error {
+	return refuseNew(slices.Concat(r.idle(now), r.exceptionsForRefusedNames(before)), before.idle(now))
+}
+
+// CheckSwitches is like CheckChange for the keys that only change how other rules work. A managed configuration could always have
+// those alone, so its routes do not call it.
+func (r *Rules) CheckSwitches(before *Rules) error {
+	return refuseNew(r.idleSwitches(), before.idleSwitches())
+}
+
+func refuseNew(found, before []idle) error {
 	known := map[idle]bool{}
-	for _, one := range before.idle(now) {
+	for _, one := range before {
 		known[one] = true
 	}
 
-	for _, one := range r.idle(now) {
+	for _, one := range found {
 		if !known[one] {
 			return core.Errorf(core.Invalid, "%.200s would do nothing: %.300s", one.what, one.why).WithHint("%.300s", one.hint)
 		}
@@ -53,6 +63,43 @@ func (r *Rules) idle(now time.Time) []idle {
 	return found
 }
 
+func (r *Rules) idleSwitches() (found []idle) {
+	if r.Warns() && !(Parts{r.general()}).Restrict() {
+		found = append(found, idle{"mode", "there is no rule to warn about", "add one, such as requireApproval, or remove it"})
+	}
+
+	if r.ForbidSelfApproval && !r.RequiresApproval() {
+		found = append(found, idle{"forbidSelfApproval", "no server needs an approval", "add requireApproval or choose a preset, or remove it"})
+	}
+
+	return found
+}
+
+// exceptionsForRefusedNames skips the exceptions that the rules had before, because those must not keep anyone from denying a server.
+func (r *Rules) exceptionsForRefusedNames(before *Rules) (found []idle) {
+	known := map[Exception]bool{}
+	for _, e := range before.AllExceptions() {
+		known[e] = true
+	}
+
+	for _, e := range r.AllExceptions() {
+		if known[e] || e.Rule == RuleSemver || strings.Contains(e.Server, "*") {
+			continue
+		}
+
+		name, linked := strings.CutPrefix(e.Server, "link:")
+		if refused := r.checkNames(Server{Name: name, Linked: linked}); len(refused) > 0 {
+			found = append(found, idle{e.label(), refused[0].Rule + " refuses the server, and has no exceptions", "change that rule first"})
+		}
+	}
+
+	return found
+}
+
+func (e Exception) label() string {
+	return fmt.Sprintf("the exception from %s for %s", e.Rule, e.Server)
+}
+
 func (p *ManagedPolicy) idleRules() []idle {
 	found := idlePatterns("servers", p.Servers)
 
@@ -77,7 +124,7 @@ func (p *ManagedPolicy) idleRules() []idle {
 }
 
 func (p *ManagedPolicy) idleException(e Exception, now time.Time) []idle {
-	what := fmt.Sprintf("the exception from %s for %s", e.Rule, e.Server)
+	what := e.label()
 
 	switch {
 	case !slices.Contains(p.RuleNames(), e.Rule):

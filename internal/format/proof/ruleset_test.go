@@ -1,6 +1,7 @@
 package proof_test
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -36,6 +37,9 @@ func TestRulesThatDoNothingAreRefused(t *testing.T) {
 		`{"deniedServers": ["@acme/*"], "allowedServers": ["@acme/db"]}`:                      "deniedServers has it",
 		`{"versions": "*"}`:                                                                   "every version",
 		`{"minimumReleaseAge": "0"}`:                                                          "every version",
+		`{"requireApproval": true, "deniedServers": ["@acme/*"], ` + excepted + `}]}`:         "deniedServers refuses the server",
+		`{"mode": "warn", "inventory": true}`:                                                 "no rule to warn about",
+		`{"forbidSelfApproval": true}`:                                                        "no server needs an approval",
 		`{"guard": {}}`:                                                                       "it is empty",
 		`{"binds": "machines", "requireSemver": true}`:                                        "about uploads",
 		`{"sandbox": "required", ` + excepted + `}]}`:                                         "not set next to it",
@@ -46,14 +50,25 @@ func TestRulesThatDoNothingAreRefused(t *testing.T) {
 	} {
 		r := parseRules(t, text)
 
-		err := r.CheckChange(&proof.Rules{}, rulesDay)
+		err := cmp.Or(r.CheckChange(&proof.Rules{}, rulesDay), r.CheckSwitches(&proof.Rules{}))
 		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: %v, want %q", text, err, want)
 		}
 
-		if err := r.CheckChange(r, rulesDay); err != nil {
+		if err := cmp.Or(r.CheckChange(r, rulesDay), r.CheckSwitches(r)); err != nil {
 			t.Errorf("%s cannot be saved again: %v", text, err)
 		}
+	}
+}
+
+func TestAServerWithAnExceptionCanBeDenied(t *testing.T) {
+	t.Parallel()
+
+	const rules = `"requireApproval": true, "exceptions": [{"server": "@acme/db", "rule": "requireApproval", "reason": "x"}]`
+
+	next := parseRules(t, `{"deniedServers": ["@acme/db"], `+rules+`}`)
+	if err := next.CheckChange(parseRules(t, `{`+rules+`}`), rulesDay); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -225,16 +225,8 @@ func TestPresetsAndPreview(t *testing.T) {
 	g := newRuled(t, `{"inventory":true,"policies":[{"servers":["@acme/db"],"values":{"MODE":"read"}}]}`)
 	g.approve("owner", "1.0.0", "", 200)
 
-	for machine, version := range map[string]string{"dana": "1.0.0", "erik": "2.0.0"} {
-		report := wire.InventoryRequest{Secret: strings.Repeat(machine, 6), Inventory: wire.Inventory{
-			Hostname: machine + "-laptop",
-			User:     machine,
-			Servers:  []wire.InventoryServer{{Name: "@acme/db", Version: version, State: wire.ServerOn, Sandbox: true}},
-		}}
-		report.Code = string(g.code)
-
-		g.ask("anonymous", "POST /api/v1/enrollment/inventory", string(core.JSON(report)), 200)
-	}
+	g.reportFrom("dana", "1.0.0")
+	g.reportFrom("erik", "2.0.0")
 
 	g.ask("owner", "GET /orgs/acme/rules", "", 200, "Watch only", "Keep my own rules", "mcpm rules enroll mcpe_")
 	g.ask("owner", "POST /orgs/acme/rules/preview", "preset=approved&denied=db&age=3d", 422, "no server has such a name", `value="3d"`)
@@ -294,4 +286,107 @@ func TestRulesOfAnEarlierRelease(t *testing.T) {
 	g.ask("owner", "POST /orgs/acme/rules/save", "preset=approved&denied=@acme/open", saved)
 	g.ask("owner", "GET"+acmeRules, "", 200, `"rules":{"requireApproval":true,"inventory":true,"deniedServers":["@acme/open"]}`)
 	g.ask("reader", "GET /api/v1/servers/acme%2Fopen/versions", "", 200, "deniedServers")
+}
+
+// reportFrom sends the report of a machine that has a version of @acme/db.
+func (g *approving) reportFrom(machine, version string) {
+	g.t.Helper()
+
+	report := wire.InventoryRequest{Secret: strings.Repeat(machine, 6), Inventory: wire.Inventory{
+		Hostname: machine + "-laptop",
+		User:     machine,
+		Servers:  []wire.InventoryServer{{Name: "@acme/db", Version: version, State: wire.ServerOn, Sandbox: true}},
+	}}
+	report.Code = string(g.code)
+
+	g.ask("anonymous", "POST /api/v1/enrollment/inventory", string(core.JSON(report)), 200)
+}
+
+const (
+	acmeSettings  = "GET /api/v1/application-settings?namespace=acme&application=copilot"
+	acmeInventory = "GET /api/v1/inventory?organization=acme"
+)
+
+func TestAnOrganizationSeesTheRulesOfTheHub(t *testing.T) {
+	t.Parallel()
+
+	g := newRuled(t, `{"requireApproval":true,"inventory":true}`)
+	g.approve("owner", "1.0.0", "", 200)
+	g.reportFrom("dana", "1.0.0")
+	g.ask("auditor", acmeSettings, "", 200, "mcp.example.com/db")
+	g.ask("auditor", acmeInventory, "", 200, `"approval":"approved"`)
+
+	g.ask("admin", "PUT /api/v1/rules", `{"rules":{"deniedServers":["@acme/db"]}}`, 200)
+	g.ask("auditor", acmeSettings, "", 200, "refused by another rule", "!mcp.example.com/db")
+	g.ask("auditor", acmeInventory, "", 200, `"approval":"refused"`)
+	g.approve("owner", "2.0.0", "", 409, "deniedServers of the hub")
+	g.ask("owner", "POST /orgs/acme/rules/preview", "preset=none&denied=", 200, "Removes", "!@acme/db")
+
+	g.ask("admin", "PUT /api/v1/rules", `{"rules":{"requireApproval":true}}`, 200)
+	g.ask("auditor", acmeSettings, "", 200, "!mcp.example.com/db")
+	g.ask("auditor", acmeInventory, "", 200, `"approval":"missing"`)
+
+	g.setRules(`{"inventory":true}`)
+	g.ask("admin", "POST /api/v1/approved-servers", `{"server":"npm:zod","version":"3.0.0","until":"`+g.until+`"}`, 200)
+	g.ask("auditor", acmeSettings, "", 200, "zod@3.0.0")
+}
+
+func TestSettingsHaveServersWithAnException(t *testing.T) {
+	t.Parallel()
+
+	excepted := func(server, more string) string {
+		return `{"rule":"requireApproval","reason":"x","server":"` + server + `"` + more + `}`
+	}
+
+	g := newRuled(t, `{"requireApproval":true,"exceptions":[`+
+		excepted("@acme/db", "")+","+excepted("npm:zod", `,"version":"3.0.0"`)+","+excepted("npm:any", "")+","+excepted("pypi:*", "")+`]}`)
+
+	g.ask("auditor", acmeSettings, "", 200, "mcp.example.com/db", "zod@3.0.0", `\"any\"`, "lacks the exceptions for: pypi:*")
+}
+
+func TestAMinimumAgeStopsNoInstalledServer(t *testing.T) {
+	t.Parallel()
+
+	g := newRuled(t, `{"inventory":true}`)
+	g.reportFrom("dana", "1.0.0")
+	g.ask("owner", "POST /orgs/acme/rules/preview", "preset=&denied=&age=3d", 200, "@acme/db 2.0.0", "!dana")
+}
+
+func TestADisabledPersonMayRunNothing(t *testing.T) {
+	t.Parallel()
+
+	const decision = "GET /api/v1/rules/decision?namespace=acme&server=@acme/db&person=reader"
+
+	g := newRuled(t, `{}`)
+	g.ask("auditor", decision, "", 200, `"allowed"`)
+
+	account, err := g.Store.Account(t.Context(), "reader")
+	must(t, err)
+
+	account.Disabled = true
+	must(t, g.Store.UpdateAccount(t.Context(), account, core.Event{}))
+	g.ask("auditor", decision, "", 200, `"refused"`, "is disabled")
+}
+
+func TestApproversReadWithAKey(t *testing.T) {
+	t.Parallel()
+
+	g := newRuled(t, `{"requireApproval":true}`)
+	g.ask("admin", "PUT /api/v1/rules", `{"rules":{"approversOf":"acme"}}`, 200)
+
+	for _, namespace := range []string{"acme", ""} {
+		for role, reads := range map[string]bool{"approver": true, "maintainer": false} {
+			key := g.actor(role)
+			key.KeyID = "key"
+			key.Scopes = []core.Scope{core.ScopeRead}
+
+			if _, err := g.Approved.List(t.Context(), key, namespace); (err == nil) != reads {
+				t.Errorf("%s reads the list of %q: %v", role, namespace, err)
+			}
+
+			if _, err := g.Approved.Grant(t.Context(), key, namespace, wire.ServerGrant{Server: "@acme/db", Until: g.until}); err == nil {
+				t.Errorf("%s approves for %q with a key that only reads", role, namespace)
+			}
+		}
+	}
 }

@@ -129,7 +129,7 @@ func (c *Catalog) keep(ctx context.Context, rows []core.CatalogRow, latest bool)
 }
 
 func (c *Catalog) allows(ctx context.Context, row core.CatalogRow) (bool, error) {
-	t, err := c.service.Reported(ctx, row.Name.String(), row.Version, false)
+	t, err := c.service.Named(ctx, row.Name.String(), row.Version)
 	if err != nil {
 		return false, err
 	}

@@ -33,8 +33,8 @@ type allowed struct {
 	images   []string
 }
 
-// Settings returns a list as the managed settings of an application. It leaves out what has expired, is recalled, or is refused by
-// another rule.
+// Settings returns the servers that have an approval or an exception from it, as the managed settings of an application. It leaves
+// out what has expired, is recalled, or is refused by another rule, including those of the hub.
 func (s *Service) Settings(ctx context.Context, actor core.Actor, namespace string, x Export) (*wire.ApplicationSettings, error) {
 	a, err := s.Notary.Reader(ctx, actor, namespace)
 	if err != nil {
@@ -51,51 +51,39 @@ func (s *Service) Settings(ctx context.Context, actor core.Actor, namespace stri
 		return nil, err
 	}
 
-	rules, err := s.Notary.RulesOf(ctx, a)
+	judges, err := s.judgesOfTeams(ctx, a.WithOperator(), teams, "")
 	if err != nil {
 		return nil, err
 	}
 
-	judge, err := s.NewJudge(ctx, a, rules, teams, "")
-	if err != nil {
-		return nil, err
-	}
-
-	rows, err := entryTable(s).List(ctx, a.Key)
+	candidates, err := s.candidatesOf(ctx, judges, teams)
 	if err != nil {
 		return nil, err
 	}
 
 	var (
-		all               []allowed
-		forTeams, refused []string
-		until             string
+		all     []allowed
+		refused []string
+		until   string
 	)
 
-	for _, row := range rows {
-		e := &row.Value
-		if e.approval().Expired(s.Now()) {
-			continue
-		}
-
-		if !e.isFor(teams) {
-			forTeams = append(forTeams, e.Server)
-			continue
-		}
-
-		one, err := s.allowedBy(ctx, judge, e)
+	for _, c := range candidates.list {
+		one, err := s.allowedBy(ctx, judges, c)
 		if err != nil {
 			return nil, err
 		}
 
 		if one.name == "" {
-			refused = append(refused, e.Server)
+			if c.own {
+				refused = append(refused, c.server)
+			}
+
 			continue
 		}
 
 		all = append(all, one)
-		if until == "" || e.Until < until {
-			until = e.Until
+		if c.until != "" && (until == "" || c.until < until) {
+			until = c.until
 		}
 	}
 
@@ -105,7 +93,8 @@ func (s *Service) Settings(ctx context.Context, actor core.Actor, namespace stri
 		out.Notes = append(out.Notes, "The file has no ranges and no expiry. Export it again after each approval, revocation, or recall, and on "+until+".")
 	}
 
-	out.Notes = appendNote(out.Notes, "The file has no teams. Export one for each team to include these approvals:", forTeams)
+	out.Notes = appendNote(out.Notes, "The file has no teams. Export one for each team to include these approvals:", candidates.forTeams)
+	out.Notes = appendNote(out.Notes, "The file has no patterns and no working copies, so it lacks the exceptions for:", candidates.patterns)
 	out.Notes = appendNote(out.Notes, "Left out, because they are recalled, refused by another rule, or hidden from you:", refused)
 
 	return out, nil
@@ -137,29 +126,25 @@ func (x Export) application() (*Application, error) {
 		WithHint("use claude-code, copilot, vscode, or docker-desktop")
 }
 
-// allowedBy returns the ways to start the newest versions of an approval. The result has no name if no version may run.
-func (s *Service) allowedBy(ctx context.Context, judge *Judge, e *entry) (out allowed, _ error) {
-	numbers, _ := core.First(e.Versions, exportedVersions) // The notes of the export mention this limit.
-	if e.Version == "" {
-		numbers = []string{""}
-	}
+// allowedBy returns the ways to start the versions of a candidate. The result has no name if no version may run.
+func (s *Service) allowedBy(ctx context.Context, judges Judges, c candidate) (out allowed, _ error) {
+	for _, number := range c.versions {
+		t, err := s.Named(ctx, c.server, number)
+		if err != nil {
+			return out, err
+		}
 
-	for _, number := range numbers {
-		t, err := s.Find(ctx, e.Server, number)
-		if cannotBeShown(err) {
+		hidden := t.Version == nil && !t.Name.Unlisted()
+		if hidden || t.Withdrawn() != nil {
 			continue
 		}
 
+		decision, err := judges.Decide(ctx, t)
 		if err != nil {
 			return out, err
 		}
 
-		decision, err := judge.Decide(ctx, t)
-		if err != nil {
-			return out, err
-		}
-
-		if t.Withdrawn() != nil || decision.Obstacle() != nil {
+		if !decision.Allowed() {
 			continue
 		}
 

@@ -94,13 +94,8 @@ func (s *Service) draftApproval(ctx context.Context, actor core.Actor, a notary.
 		return nil, err
 	}
 
-	rules, err := s.Notary.RulesOf(ctx, a)
-	if err != nil {
+	if err := s.checkApprovable(ctx, a.WithOperator(), t); err != nil {
 		return nil, err
-	}
-
-	if refusal := s.obstacle(rules, t); refusal != nil {
-		return nil, refusal
 	}
 
 	g.Server = t.Name.String()

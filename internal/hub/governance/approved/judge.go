@@ -42,19 +42,23 @@ func (s *Service) NewJudge(ctx context.Context, a notary.Authority, rules *proof
 type Judges []*Judge
 
 // JudgesOf returns the judges with the current rules of authorities, for an account or for everyone with "".
-func (s *Service) JudgesOf(ctx context.Context, authorities []notary.Authority, accountID string, name core.Name) (all Judges, _ error) {
+func (s *Service) JudgesOf(ctx context.Context, authorities []notary.Authority, accountID string, name core.Name) (Judges, error) {
 	teams, err := s.teamsOf(ctx, accountID)
 	if err != nil {
 		return nil, err
 	}
 
+	return s.judgesOfTeams(ctx, authorities, teams, name)
+}
+
+func (s *Service) judgesOfTeams(ctx context.Context, authorities []notary.Authority, teamIDs []string, name core.Name) (all Judges, _ error) {
 	for _, a := range authorities {
 		rules, err := s.Notary.RulesOf(ctx, a)
 		if err != nil {
 			return nil, err
 		}
 
-		j, err := s.NewJudge(ctx, a, rules, teams, name)
+		j, err := s.NewJudge(ctx, a, rules, teamIDs, name)
 		if err != nil {
 			return nil, err
 		}
@@ -98,8 +102,16 @@ func (j *Judge) Decide(ctx context.Context, t *Target) (proof.Decision, error) {
 		}
 	}
 
-	return parts.Decide(q), nil
+	d := parts.Decide(q)
+	if t.installed { // mcpm only checks the age of a version when it installs it.
+		d.Refusals = slices.DeleteFunc(d.Refusals, isAboutAge)
+		d.Warnings = slices.DeleteFunc(d.Warnings, isAboutAge)
+	}
+
+	return d, nil
 }
+
+func isAboutAge(v proof.Violation) bool { return v.Rule == proof.RuleAge }
 
 // Decide joins the decisions of all judges.
 func (all Judges) Decide(ctx context.Context, t *Target) (joined proof.Decision, _ error) {

@@ -103,11 +103,16 @@ func (s *Service) Request(ctx context.Context, actor core.Actor, wish wire.Serve
 
 // authoritiesToAsk returns the authorities that refuse the target. It fails if there are none, or if an approval would not help.
 func (s *Service) authoritiesToAsk(ctx context.Context, actor core.Actor, t *Target) ([]notary.Authority, error) {
-	if refusal := t.Withdrawn(); refusal != nil {
-		return nil, refusal
+	authorities, err := s.Notary.AuthoritiesOver(ctx, actor)
+	if err != nil {
+		return nil, err
 	}
 
-	judges, err := s.JudgesOver(ctx, actor, t)
+	if err := s.checkApprovable(ctx, authorities, t); err != nil {
+		return nil, err
+	}
+
+	judges, err := s.JudgesOf(ctx, authorities, actor.AccountID, t.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -115,12 +120,6 @@ func (s *Service) authoritiesToAsk(ctx context.Context, actor core.Actor, t *Tar
 	refusing, err := judges.Unapproving(ctx, t)
 	if err != nil {
 		return nil, err
-	}
-
-	for _, j := range judges {
-		if refusal := s.obstacle(j.rules, t); refusal != nil {
-			return nil, refusal
-		}
 	}
 
 	if len(refusing) == 0 {

@@ -71,9 +71,14 @@ func (s *Service) Review(ctx context.Context, actor core.Actor, namespace, reque
 		return nil, err
 	}
 
-	if refusal := s.obstacle(rules, r.Target); refusal != nil {
-		r.Obstacle = refusal.Message
-	} else if r.Own && rules.ForbidSelfApproval {
+	err = s.checkApprovable(ctx, a.WithOperator(), r.Target)
+
+	switch {
+	case core.KindOf(err) == core.Conflict:
+		r.Obstacle = err.Error()
+	case err != nil:
+		return nil, err
+	case r.Own && rules.ForbidSelfApproval:
 		r.Obstacle = "it is your own request, so another approver must decide"
 	}
 

@@ -24,12 +24,21 @@ const (
 	Unknown  Standing = "unknown" // The report lacks the version, the address, or the options that would decide.
 	Expired  Standing = "expired"
 	Missing  Standing = "missing"
-	Exempt   Standing = "exempt"  // It needs no approval, because of an exception or because the rule is for other servers.
-	Refused  Standing = "refused" // Another rule refuses it.
+	Exempt   Standing = "exempt"   // It needs no approval, because of an exception or because the rule is for other servers.
+	Refused  Standing = "refused"  // Another rule refuses it.
+	Recalled Standing = "recalled" // It was approved, and has been recalled since.
 )
 
+// worse returns the standing that is further from being allowed.
+func worse(a, b Standing) Standing {
+	order := []Standing{"", Exempt, Approved, ForTeams, Unknown, Expired, Missing, Recalled, Refused}
+	return order[max(slices.Index(order, a), slices.Index(order, b))]
+}
+
 // Lacking reports whether the rules cannot allow the server.
-func (s Standing) Lacking() bool { return s == Expired || s == Missing || s == Refused }
+func (s Standing) Lacking() bool {
+	return s == Expired || s == Missing || s == Refused || s == Recalled
+}
 
 // String returns the standing as a label for display.
 func (s Standing) String() string {
@@ -41,6 +50,7 @@ func (s Standing) String() string {
 		Missing:  "not approved",
 		Exempt:   "needs no approval",
 		Refused:  "refused by a rule",
+		Recalled: "recalled after its approval",
 	}[s]
 }
 
@@ -100,37 +110,53 @@ func (e *entry) storeStarts(all []*core.Version) {
 	}
 }
 
-// Standings compares reported servers with the rules of one authority. It is nil if there are no approvals, and no rules about servers.
+// Standings compares reported servers with the rules of an authority, and with those of the hub. It is nil if there are no approvals, and
+// no rules about servers.
 type Standings struct {
 	parts   proof.Parts
 	now     time.Time
 	byName  map[string][]*entry
 	byStart map[start][]*entry // byStart also has each start without its version. Names are approval keys.
+
+	next *Standings // next has the rules of the other authority.
 }
 
 // Standings loads an authority's list. The caller must check the actor's permission.
-func (s *Service) Standings(ctx context.Context, a notary.Authority) (*Standings, error) {
-	rules, err := s.Notary.RulesOf(ctx, a)
-	if err != nil {
-		return nil, err
+func (s *Service) Standings(ctx context.Context, a notary.Authority) (all *Standings, _ error) {
+	for _, one := range a.WithOperator() {
+		rules, err := s.Notary.RulesOf(ctx, one)
+		if err != nil {
+			return nil, err
+		}
+
+		l := &Standings{parts: rules.Everywhere(), now: s.Now(), byName: map[string][]*entry{}, byStart: map[start][]*entry{}, next: all}
+
+		// Approvals that no rule requires only inform those who gave them.
+		if one == a || rules.RequiresApproval() {
+			if err := s.addApprovals(ctx, one, l); err != nil {
+				return nil, err
+			}
+		}
+
+		if len(l.byName) > 0 || l.parts.Restrict() {
+			all = l
+		}
 	}
 
+	return all, nil
+}
+
+func (s *Service) addApprovals(ctx context.Context, a notary.Authority, l *Standings) error {
 	rows, err := entryTable(s).List(ctx, a.Key)
 	if err != nil {
-		return nil, err
+		return err
 	}
 
-	parts := rules.Everywhere()
-	if len(rows) == 0 && !parts.Restrict() {
-		return nil, nil
-	}
-
-	l := &Standings{parts: parts, now: s.Now(), byName: map[string][]*entry{}, byStart: map[start][]*entry{}}
 	for _, row := range rows {
 		l.add(&row.Value)
 	}
 
-	return l, nil
+	return nil
 }
 
 func (l *Standings) add(e *entry) {
@@ -162,6 +188,10 @@ func (l *Standings) Of(s wire.InventoryServer) Standing {
 		return ""
 	}
 
+	return worse(l.own(s), l.next.Of(s))
+}
+
+func (l *Standings) own(s wire.InventoryServer) Standing {
 	// Without approvals, the decision says whether the server needs one.
 	d := l.parts.Decide(proof.Question{Server: proof.Server{Name: s.Name, Version: s.Version}, Now: l.now})
 	if slices.ContainsFunc(slices.Concat(d.Refusals, d.Warnings), func(v proof.Violation) bool { return refusesReported(v, s) }) {
@@ -194,8 +224,7 @@ func (l *Standings) approvalOf(s wire.InventoryServer) Standing {
 	shortened := kind == core.RemotePackage || kind == core.MCPBPackage
 
 	if !s.ByHand && !shortened {
-		covering := slices.DeleteFunc(slices.Clone(l.byName[proof.ApprovalKey(s.Name)]), func(e *entry) bool { return !e.approval().Covers(s.Version) })
-		return l.best(covering)
+		return l.approvalOfVersion(l.byName[proof.ApprovalKey(s.Name)], s.Version)
 	}
 
 	key := startOf(core.Name(s.Name), s.Version)
@@ -210,6 +239,14 @@ func (l *Standings) approvalOf(s wire.InventoryServer) Standing {
 	}
 
 	return found
+}
+
+func (l *Standings) approvalOfVersion(ofServer []*entry, version string) Standing {
+	if slices.ContainsFunc(ofServer, func(e *entry) bool { return slices.Contains(e.Recalled, version) }) {
+		return Recalled
+	}
+
+	return l.best(slices.DeleteFunc(slices.Clone(ofServer), func(e *entry) bool { return !e.approval().Covers(version) }))
 }
 
 func (l *Standings) best(covering []*entry) Standing {

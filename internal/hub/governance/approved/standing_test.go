@@ -23,6 +23,8 @@ func TestStandings(t *testing.T) {
 	db := approve("@acme/db", "1.0.0", "2026-06-01")
 	db.ServerID, db.Names = "1", []string{"acme/db", "acme/old"}
 
+	db.Recalled = []string{"0.9.0"}
+
 	var versions []*core.Version
 	for _, number := range []string{"1.0.0", "2.0.0"} {
 		versions = append(versions, &core.Version{Version: number, Manifest: fmt.Appendf(nil, `{"name": "@acme/db", "version": %[1]q, "description": "Runs queries.",
@@ -46,7 +48,7 @@ func TestStandings(t *testing.T) {
 		want          Standing
 	}{
 		{"@acme/db", "1.0.0", false, Approved}, {"@acme/old", "1.0.0", false, Approved}, {"@acme/db", "2.0.0", false, Missing},
-		{"link:@acme/db", "1.0.0", false, Missing}, {"npm:db", "1.0.0", false, Missing},
+		{"@acme/db", "0.9.0", false, Recalled}, {"link:@acme/db", "1.0.0", false, Missing}, {"npm:db", "1.0.0", false, Missing},
 		{"npm:db", "1.0.0", true, Approved}, {"npm:db", "2.0.0", true, Missing}, {"npm:db", "", true, Unknown}, {"npm:free", "1.0.0", true, Missing},
 		{"npm:old", "1.0.0", false, Expired}, {"npm:old", "", true, Expired}, {"npm:team", "1.0.0", true, ForTeams}, {"npm:other", "", true, Missing},
 		{"pypi:MCP_git", "0.6.2", true, Approved}, {"other:db (node)", "", true, Missing},

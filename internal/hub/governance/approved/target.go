@@ -19,6 +19,7 @@ type Target struct {
 	Server  *core.Server  // Server is nil if the hub does not have the target.
 	Version *core.Version // Version is nil if Server is nil.
 
+	installed  bool // A machine already has it.
 	unconfined bool // A machine starts it without a sandbox.
 }
 
@@ -60,15 +61,24 @@ func (s *Service) Find(ctx context.Context, server, version string) (*Target, er
 	return t, nil
 }
 
-// Reported is like Find for a name that need not be valid or known, such as one from the report of a machine.
-func (s *Service) Reported(ctx context.Context, name, version string, withoutSandbox bool) (*Target, error) {
+// Named is like Find for a name that need not be valid or known.
+func (s *Service) Named(ctx context.Context, name, version string) (*Target, error) {
 	t, err := s.Find(ctx, name, version)
 	if cannotBeShown(err) {
-		t = &Target{Name: core.Name(strings.TrimPrefix(name, "@")), Number: version}
-	} else if err != nil {
+		return &Target{Name: core.Name(strings.TrimPrefix(name, "@")), Number: version}, nil
+	}
+
+	return t, err
+}
+
+// Reported is like Named for a server in the report of a machine.
+func (s *Service) Reported(ctx context.Context, name, version string, withoutSandbox bool) (*Target, error) {
+	t, err := s.Named(ctx, name, version)
+	if err != nil {
 		return nil, err
 	}
 
+	t.installed = true
 	t.unconfined = withoutSandbox && t.isLocal()
 
 	return t, nil
@@ -127,19 +137,26 @@ func (t *Target) policyServer() proof.Server {
 	return notary.ServerOf(t.Version)
 }
 
-// obstacle returns why an approval would not help: it lifts neither a recall nor another rule.
+// checkApprovable fails with Conflict if an approval would not help: it lifts neither a recall nor another rule of the authorities.
 // A version that is too new can be approved ahead.
-func (s *Service) obstacle(rules *proof.Rules, t *Target) *core.Error {
+func (s *Service) checkApprovable(ctx context.Context, authorities []notary.Authority, t *Target) error {
 	if refusal := t.Withdrawn(); refusal != nil {
 		return refusal
 	}
 
-	v := rules.Everywhere().Decide(proof.Question{Server: t.policyServer(), Now: s.Now()}).Obstacle()
-	if v == nil {
-		return nil
+	for _, a := range authorities {
+		rules, err := s.Notary.RulesOf(ctx, a)
+		if err != nil {
+			return err
+		}
+
+		v := rules.Everywhere().Decide(proof.Question{Server: t.policyServer(), Now: s.Now()}).Obstacle()
+		if v != nil {
+			return core.Errorf(core.Conflict, "%s is refused: %s", label(t.Name.String(), t.Number), v).WithHint("an approval does not lift that rule")
+		}
 	}
 
-	return core.Errorf(core.Conflict, "%s is refused: %s", label(t.Name.String(), t.Number), v).WithHint("an approval does not lift that rule")
+	return nil
 }
 
 // Withdrawn returns why a version is not available, or nil.

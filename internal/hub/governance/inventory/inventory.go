@@ -79,7 +79,7 @@ type MachineServer struct {
 	Applications []string  `json:"applications,omitempty" doc:"The AI applications that have it." example:"[\"Cursor\"]"`
 	Permissions  []string  `json:"permissions,omitempty" doc:"What it may do in its sandbox." example:"[\"net=db.example.com:5432\"]"`
 
-	Approval approved.Standing `json:"approval,omitempty" enum:"approved,teams,unknown,expired,missing,exempt,refused" doc:"What the rules say about it now, if anything."`
+	Approval approved.Standing `json:"approval,omitempty" enum:"approved,teams,unknown,expired,missing,exempt,refused,recalled" doc:"What the rules say about it now, if anything."`
 }
 
 // Runs reports whether the machine would start the server.

@@ -34,7 +34,7 @@ type ServerCount struct {
 	Altered  bool   `json:"altered,omitempty" doc:"True if an entry by hand chooses another program or source, or adds code."`
 	Machines int    `json:"machines" doc:"Number of machines that have it." example:"43"`
 
-	Approval approved.Standing `json:"approval,omitempty" enum:"approved,teams,unknown,expired,missing,exempt,refused" doc:"What the rules say about it now, if anything."`
+	Approval approved.Standing `json:"approval,omitempty" enum:"approved,teams,unknown,expired,missing,exempt,refused,recalled" doc:"What the rules say about it now, if anything."`
 }
 
 // MachineSummary is a machine without its servers.

@@ -65,17 +65,25 @@ type effectKey struct {
 }
 
 // comparison has the judges before and after a change.
-type comparison struct{ before, after *approved.Judge }
+type comparison struct{ before, after approved.Judges }
 
-func (s *Service) newComparison(ctx context.Context, a notary.Authority, before, after *proof.Rules) (c comparison, err error) {
-	c.before, err = s.Approved.NewJudge(ctx, a, before, nil, "")
+func (s *Service) newComparison(ctx context.Context, a notary.Authority, before, after *proof.Rules) (comparison, error) {
+	others, err := s.Approved.JudgesOf(ctx, a.WithOperator()[1:], "", "")
 	if err != nil {
-		return c, err
+		return comparison{}, err
 	}
 
-	c.after, err = s.Approved.NewJudge(ctx, a, after, nil, "")
+	old, err := s.Approved.NewJudge(ctx, a, before, nil, "")
+	if err != nil {
+		return comparison{}, err
+	}
 
-	return c, err
+	next, err := s.Approved.NewJudge(ctx, a, after, nil, "")
+	if err != nil {
+		return comparison{}, err
+	}
+
+	return comparison{append(approved.Judges{old}, others...), append(approved.Judges{next}, others...)}, nil
 }
 
 // effectOn returns the effect on a version, or nil if there is none.
@@ -202,7 +210,7 @@ func (p *preview) compareCatalog(ctx context.Context, d *notary.Draft, next *pro
 	}
 
 	for _, row := range rows {
-		t, err := p.Approved.Reported(ctx, row.Name.String(), row.Version, false)
+		t, err := p.Approved.Named(ctx, row.Name.String(), row.Version)
 		if err != nil {
 			return err
 		}

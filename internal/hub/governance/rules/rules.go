@@ -40,7 +40,7 @@ func (s *Service) Decide(ctx context.Context, actor core.Actor, namespace, perso
 		return nil, err
 	}
 
-	accountID, err := s.memberID(ctx, a, person)
+	member, err := s.member(ctx, a, person)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func (s *Service) Decide(ctx context.Context, actor core.Actor, namespace, perso
 		return nil, err
 	}
 
-	judges, err := s.Approved.JudgesOf(ctx, slices.Compact([]notary.Authority{a, notary.Operator()}), accountID, t.Name)
+	judges, err := s.Approved.JudgesOf(ctx, a.WithOperator(), member.ID, t.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -66,37 +66,42 @@ func (s *Service) Decide(ctx context.Context, actor core.Actor, namespace, perso
 		shown.Reasons = []string{refusal.Message}
 	}
 
+	if member.Disabled {
+		shown.Outcome = wire.Refused
+		shown.Reasons = append(shown.Reasons, "the account "+member.Name+" is disabled")
+	}
+
 	return &shown, nil
 }
 
-// memberID returns the account of a person whom an authority binds, or "" for "".
-func (s *Service) memberID(ctx context.Context, a notary.Authority, person string) (string, error) {
+// member returns the account of a person whom an authority binds, or an empty one for "".
+func (s *Service) member(ctx context.Context, a notary.Authority, person string) (*core.Account, error) {
 	if person == "" {
-		return "", nil
+		return &core.Account{}, nil
 	}
 
 	unknown := core.Errorf(core.NotFound, "%s has no member %.60q", a.Source(), person)
 
 	account, err := s.Store.Account(ctx, strings.TrimPrefix(person, "@"))
 	if core.KindOf(err) == core.NotFound {
-		return "", unknown
+		return nil, unknown
 	}
 
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 
 	memberships, err := s.Store.MembershipsOf(ctx, account.ID)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 
 	isMember := slices.ContainsFunc(memberships, func(m core.Member) bool { return m.GroupID == a.Key })
 	if a.Namespace != "" && !isMember {
-		return "", unknown
+		return nil, unknown
 	}
 
-	return account.ID, nil
+	return account, nil
 }
 
 func difference(before, after *proof.Rules) wire.RulesDifference {

@@ -42,6 +42,9 @@ func (a Authority) Subject() string {
 	return a.Key
 }
 
+// WithOperator returns the authorities over the members and machines of an authority: itself first, and the operator.
+func (a Authority) WithOperator() []Authority { return slices.Compact([]Authority{a, Operator()}) }
+
 // Approver returns the approvals in the list of an authority that count for an actor: those of one server, or all for "".
 type Approver func(ctx context.Context, actor core.Actor, authorityKey string, name core.Name) (proof.Approvals, error)
 
@@ -95,11 +98,37 @@ func (s *Service) HubApprovers(ctx context.Context) (string, error) {
 
 // Reader is like Authority for those who may read the rules: approvers, and those who read the audit log.
 func (s *Service) Reader(ctx context.Context, actor core.Actor, namespace string) (Authority, error) {
-	if namespace != "" && !actor.May(core.MayApprove, namespace) {
-		return s.Authority(ctx, actor, core.MayAudit, namespace)
+	if namespace == "" {
+		return Operator(), s.checkOperatorsReader(ctx, actor)
 	}
 
-	return s.Authority(ctx, actor, core.MayApprove, namespace)
+	if readsAsApprover(actor, namespace) {
+		return s.Authority(ctx, actor, core.MayRead, namespace)
+	}
+
+	return s.Authority(ctx, actor, core.MayAudit, namespace)
+}
+
+func (s *Service) checkOperatorsReader(ctx context.Context, actor core.Actor) error {
+	organization, err := s.HubApprovers(ctx)
+	if err != nil {
+		return err
+	}
+
+	if organization != "" && readsAsApprover(actor, organization) {
+		return nil
+	}
+
+	return s.checkOperator(ctx, actor, core.MayApprove)
+}
+
+// readsAsApprover also accepts a key that cannot approve, if an auditor could read with it.
+func readsAsApprover(actor core.Actor, namespace string) bool {
+	if actor.May(core.MayApprove, namespace) {
+		return true
+	}
+
+	return actor.RolesAllow(core.MayApprove, namespace) && actor.CredentialAllows(core.MayAudit, namespace)
 }
 
 // AuthoritiesOf returns the operator, and the owners of namespaces.

@@ -117,6 +117,10 @@ func (s *Service) Propose(ctx context.Context, d *Draft, change wire.RulesChange
 		return nil, err
 	}
 
+	if err := next.CheckSwitches(d.Current); err != nil {
+		return nil, err
+	}
+
 	return next, nil
 }
 
