@@ -323,7 +323,7 @@ func TestAnOrganizationSeesTheRulesOfTheHub(t *testing.T) {
 	g.ask("owner", "POST /orgs/acme/rules/preview", "preset=none&denied=", 200, "Removes", "!@acme/db")
 
 	g.ask("admin", "PUT /api/v1/rules", `{"rules":{"requireApproval":true}}`, 200)
-	g.ask("auditor", acmeSettings, "", 200, "!mcp.example.com/db")
+	g.ask("auditor", acmeSettings, "", 200, "allowedMcpServers", "!mcp.example.com/db")
 	g.ask("auditor", acmeInventory, "", 200, `"approval":"missing"`)
 
 	g.setRules(`{"inventory":true}`)
