@@ -38,6 +38,9 @@ type TokenDetails struct {
 	Limit *Limit `json:"limit,omitempty"`
 	Build *Build `json:"build,omitempty"`
 	Guest *Guest `json:"guest,omitempty"`
+
+	// Attempt is the hash of the idempotency key of the request that got a refresh token, if it had one.
+	Attempt string `json:"attempt,omitempty"`
 }
 
 // GuestPrefix starts the AccountID of actors that have no account.
@@ -94,6 +97,10 @@ type Tokens interface {
 	// before: a refresh token is then considered stolen, and its family is revoked in the same transaction. It fails
 	// with NotFound if the token is unknown or expired.
 	Spend(ctx context.Context, hash string, now time.Time) (*Token, error)
+
+	// Rotate marks a refresh token as used and stores its successor, in one transaction. It fails with NotFound, and changes
+	// nothing, if the token is unknown, used, or expired. So only one of several callers succeeds.
+	Rotate(ctx context.Context, hash string, next *Token, now time.Time) error
 
 	// TokensOf returns an account's unexpired API keys, newest first.
 	TokensOf(ctx context.Context, accountID string, now time.Time) ([]*Token, error)

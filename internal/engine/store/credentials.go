@@ -1,6 +1,7 @@
 package store
 
 import (
+	"crypto/rand"
 	"context"
 	"time"
 
@@ -14,6 +15,8 @@ type Credential struct {
 	AccessToken  string    `json:"accessToken,omitempty"`
 	RefreshToken string    `json:"refreshToken,omitempty"`
 	ExpiresAt    time.Time `json:"expiresAt,omitzero"`
+
+	RenewalKey string `json:"renewalKey,omitempty"` // RenewalKey is the idempotency key of a renewal that has had no answer yet.
 }
 
 func (h Home) credentialsPath() string { return h.Path("credentials.json") }
@@ -54,10 +57,9 @@ func (h Home) putCredential(registry string, c Credential) error {
 }
 
 // AccessToken returns a valid token for a registry, or "" if not signed in. It calls renew if the session is about to
-// expire or its token was rejected. Only one process renews at a time, because using a refresh token twice ends the
-// session.
+// expire or its token was rejected. Only one process renews at a time, because a refresh token works once.
 func (h Home) AccessToken(ctx context.Context, registry, rejected string, now time.Time,
-	renew func(ctx context.Context, refreshToken string) (Credential, error)) (string, error) {
+	renew func(ctx context.Context, refreshToken, key string) (Credential, error)) (string, error) {
 	c, err := h.Credential(registry)
 	if err != nil {
 		return "", err
@@ -82,7 +84,15 @@ func (h Home) AccessToken(ctx context.Context, registry, rejected string, now ti
 		return c.bearer(), nil // Another process renewed it in the meantime.
 	}
 
-	next, err := renew(ctx, c.RefreshToken)
+	// The key is stored first. If the answer is lost or this process ends, the next one repeats the request with it.
+	if c.RenewalKey == "" {
+		c.RenewalKey = rand.Text()
+		if err := h.putCredential(registry, c); err != nil {
+			return "", err
+		}
+	}
+
+	next, err := renew(ctx, c.RefreshToken, c.RenewalKey)
 	if core.KindOf(err) == core.Unauthenticated {
 		return "", core.Errorf(core.Unauthenticated, "your session on %s has expired", registry).WithHint("mcpm login --registry %s", registry)
 	}

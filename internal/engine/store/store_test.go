@@ -209,7 +209,7 @@ func TestAccessTokenRenewsOnce(t *testing.T) {
 	var mu sync.Mutex
 
 	renewed := 0
-	renew := func(_ context.Context, refresh string) (store.Credential, error) {
+	renew := func(_ context.Context, refresh, _ string) (store.Credential, error) {
 		mu.Lock()
 		defer mu.Unlock()
 

@@ -11,11 +11,17 @@ func (c *Client) Login(ctx context.Context, in Login) (*Session, error) {
 	return out, c.do(ctx, call{method: http.MethodPost, path: []string{"auth", "login"}, in: in, noToken: true}, out)
 }
 
-// Refresh spends a refresh token for a new session. It is sent once: a second use of the token would end
-// the whole session.
-func (c *Client) Refresh(ctx context.Context, refreshToken string) (*Session, error) {
+// Refresh spends a refresh token for a new session. With the same key, the hub answers a repeated request like the first one.
+func (c *Client) Refresh(ctx context.Context, refreshToken, key string) (*Session, error) {
 	out := &Session{}
-	r := call{method: http.MethodPost, path: []string{"auth", "token"}, in: Refresh{RefreshToken: refreshToken}, noToken: true}
+	r := call{
+		method:  http.MethodPost,
+		path:    []string{"auth", "token"},
+		header:  http.Header{"Idempotency-Key": {key}},
+		in:      Refresh{RefreshToken: refreshToken},
+		noToken: true,
+		repeat:  true,
+	}
 
 	return out, c.do(ctx, r, out)
 }

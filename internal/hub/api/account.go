@@ -37,7 +37,8 @@ func (h *Accounts) routes(api *router) {
 		"Starts a session with a short-lived access token. An account with a second factor must also send a code. "+
 			"Programs should use an API key instead.", http.StatusUnauthorized, http.StatusForbidden), h.login)
 	register(api, op("refreshToken", "POST /api/v1/auth/token", "Refresh an access token",
-		"Returns a new access token and a new refresh token. Using a refresh token twice ends the session.", http.StatusUnauthorized), h.refresh)
+		"Returns a new access token and the next refresh token. For a minute, a repeated request gets the same refresh token, unless that was used. "+
+			"Any other second use ends the session.", http.StatusUnauthorized), h.refresh)
 	register(api, op("logout", "POST /api/v1/auth/logout", "Sign out", "Ends the session of a refresh token."), h.logout)
 	register(api, secured(op("getAccount", "GET /api/v1/me", "Get the current account",
 		"Returns the account of the credential, with its namespaces and permissions.")), h.me)
@@ -84,8 +85,13 @@ func (h *Accounts) login(ctx context.Context, in *loginIn) (*jsonOut[wire.Sessio
 
 type refreshIn struct{ Body wire.Refresh }
 
-func (h *Accounts) refresh(ctx context.Context, in *refreshIn) (*jsonOut[wire.Session], error) {
-	session, err := h.Auth.Sessions.Refresh(ctx, in.Body.RefreshToken, contextRequestID(ctx))
+type repeatableRefreshIn struct {
+	Key  string `header:"Idempotency-Key" maxLength:"100" example:"NGGAQ4R2T7XKZ5W3B6YHM2CJDE" doc:"A random text. With the same one, the request can also be repeated later."`
+	Body wire.Refresh
+}
+
+func (h *Accounts) refresh(ctx context.Context, in *repeatableRefreshIn) (*jsonOut[wire.Session], error) {
+	session, err := h.Auth.Sessions.RefreshOnce(ctx, in.Body.RefreshToken, in.Key)
 	if err != nil {
 		return nil, err
 	}

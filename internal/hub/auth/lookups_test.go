@@ -42,6 +42,7 @@ func TestCachedAccessEndsAtOnce(t *testing.T) {
 		"stolen refresh token": {false, func(f *fixture, c credentials) {
 			for range 2 {
 				_, _ = f.auth.Sessions.Refresh(f.t.Context(), c.session.Refresh, "")
+				f.clock.add(auth.RepeatWindow)
 			}
 		}},
 		"disabled account": {false, func(f *fixture, c credentials) {
@@ -104,7 +105,7 @@ func TestBrowserRenewsOnSeveralHubsAtOnce(t *testing.T) {
 	for i := range next {
 		hub, err := auth.New(t.Context(), f.store, f.clock.now)
 		must(t, err)
-		wg.Go(func() { next[i], errs[i] = hub.Sessions.Renew(t.Context(), first.Refresh, "") })
+		wg.Go(func() { next[i], errs[i] = hub.Sessions.Refresh(t.Context(), first.Refresh, "") })
 	}
 
 	wg.Wait()
@@ -118,7 +119,7 @@ func TestBrowserRenewsOnSeveralHubsAtOnce(t *testing.T) {
 	f.actor(next[0].Access)
 	f.clock.add(time.Minute)
 
-	_, late := f.auth.Sessions.Renew(t.Context(), first.Refresh, "")
+	_, late := f.auth.Sessions.Refresh(t.Context(), first.Refresh, "")
 	if _, err := f.auth.Actor(t.Context(), "Bearer "+next[0].Access, ""); core.KindOf(late) != core.Unauthenticated || err == nil {
 		t.Errorf("a later use of the old token does not end the login: %v, %v", late, err)
 	}

@@ -2,7 +2,6 @@ package auth
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -58,53 +57,30 @@ func (s *Sessions) Start(ctx context.Context, acc *core.Account, l core.Login, s
 	ev := s.auth.event(ActionSessionStarted, acc.ID, acc.Name, acc.ID, acc.Name, requestID)
 	ev.After = core.JSON(l)
 
-	session, err := s.issueTokens(ctx, acc, &core.Token{
+	refresh := newSecret(refreshPrefix)
+	t := s.refreshToken(refresh, &core.Token{
+		AccountID:    acc.ID,
 		Family:       uuid.NewString(),
 		Scopes:       scopes,
 		TokenDetails: core.TokenDetails{Login: l},
-	}, ev)
-	if err == nil {
-		s.auth.Count(SignedIn)
-	}
+	})
 
-	return session, err
-}
-
-// Refresh exchanges a refresh token for a new session. If the token was already used, it may have been stolen, so the
-// whole login is revoked.
-func (s *Sessions) Refresh(ctx context.Context, refresh, requestID string) (*Session, error) {
-	t, err := s.store.Spend(ctx, hashSecret(refresh), s.now())
-	unknownOrUsed := core.KindOf(err) == core.NotFound || core.KindOf(err) == core.Conflict
-	otherKind := err == nil && t.Kind != core.TokenRefresh
-
-	if unknownOrUsed || otherKind {
-		return nil, core.Errorf(core.Unauthenticated, "the refresh token is invalid, expired or already used").
-			WithHint("sign in again: mcpm login").WithCause(err)
-	}
-
-	if err != nil {
+	if err := s.store.CreateToken(ctx, t, ev); err != nil {
 		return nil, err
 	}
 
-	acc, err := s.store.Account(ctx, t.AccountID)
-	if err != nil || acc.Disabled {
-		return nil, core.Errorf(core.Unauthenticated, "this account is disabled or was deleted").WithCause(err)
-	}
+	s.auth.Count(SignedIn)
 
-	if s.auth.options.ProvidersOnly && t.Login.Application == "" && slices.Contains([]string{"", MethodPassword, MethodPasskey}, t.Login.Method) {
-		return nil, core.Errorf(core.Unauthenticated, "this hub now only supports single sign-on").WithHint("sign in again: mcpm login")
-	}
-
-	if t.Login.Application == "" { // The role may have changed.
-		t.Scopes = s.auth.Policy.sessionScopes(acc, t.Login)
-	}
-
-	return s.issueTokens(ctx, acc, t, core.Event{})
+	return s.sessionOf(acc, t, refresh)
 }
 
 // Logout revokes the login of a refresh token. Unknown tokens are not an error.
 func (s *Sessions) Logout(ctx context.Context, refresh, requestID string) error {
 	t, err := s.store.TokenByHash(ctx, hashSecret(refresh), s.now())
+	if core.KindOf(err) == core.NotFound { // The answer to the last refresh may have been lost.
+		t, err = s.store.TokenByHash(ctx, hashSecret(s.successorOf(refresh)), s.now())
+	}
+
 	if core.KindOf(err) == core.NotFound || (err == nil && t.Kind != core.TokenRefresh) {
 		return nil
 	}
@@ -121,32 +97,32 @@ func (s *Sessions) Logout(ctx context.Context, refresh, requestID string) error 
 	return s.store.RevokeToken(ctx, t.AccountID, t.ID, s.auth.event(core.ActionTokenRevoked, owner.ID, owner.Name, t.ID, "login", requestID))
 }
 
-// issueTokens returns the next tokens of the session that a token belongs to.
-func (s *Sessions) issueTokens(ctx context.Context, acc *core.Account, of *core.Token, ev core.Event) (*Session, error) {
-	scopes := of.Scopes
-	family := of.Family
-
-	access, expires, err := s.signer.sign(acc.ID, AccessTTL, func(c *claims) { c.Name, c.Scopes, c.Session = acc.Name, scopes, family })
-	if err != nil {
-		return nil, err
-	}
-
-	refresh := newSecret(refreshPrefix)
+// refreshToken returns the stored form of a refresh token for the session that another token describes.
+func (s *Sessions) refreshToken(refresh string, of *core.Token) *core.Token {
 	now := s.now()
 
-	err = s.store.CreateToken(ctx, &core.Token{
+	return &core.Token{
 		ID:           core.NewID(),
-		AccountID:    acc.ID,
+		AccountID:    of.AccountID,
 		Kind:         core.TokenRefresh,
 		Name:         "login",
 		Hash:         hashSecret(refresh),
 		Prefix:       refresh[:10],
-		Scopes:       scopes,
-		Family:       family,
+		Scopes:       of.Scopes,
+		Family:       of.Family,
 		CreatedAt:    now,
 		ExpiresAt:    now.Add(RefreshTTL),
-		TokenDetails: of.TokenDetails,
-	}, ev)
+		TokenDetails: core.TokenDetails{Login: of.Login},
+	}
+}
+
+// sessionOf adds a new access token to a stored refresh token.
+func (s *Sessions) sessionOf(acc *core.Account, t *core.Token, refresh string) (*Session, error) {
+	access, expires, err := s.signer.sign(acc.ID, AccessTTL, func(c *claims) {
+		c.Name = acc.Name
+		c.Scopes = t.Scopes
+		c.Session = t.Family
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -156,8 +132,8 @@ func (s *Sessions) issueTokens(ctx context.Context, acc *core.Account, of *core.
 		Expires: expires,
 		Refresh: refresh,
 		Account: acc,
-		ID:      family,
-		Scopes:  scopes,
-		Login:   of.Login,
+		ID:      t.Family,
+		Scopes:  t.Scopes,
+		Login:   t.Login,
 	}, nil
 }

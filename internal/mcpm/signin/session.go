@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/valuestore"
 	"golang.org/x/oauth2"
+	"github.com/mcphub/mcphub/internal/core/retry"
 )
 
 // ValueName is the name of the session among a server's values. No input can have this name.
@@ -102,8 +103,16 @@ func (k Store) Remove(ctx context.Context) error {
 	return err
 }
 
+// renewals repeats a request at once, because many servers accept a used refresh token for a few seconds. If the first request
+// arrived at one that does not, its answer is lost anyway.
+var renewals = retry.Policy{Attempts: 3, FirstPause: 200 * time.Millisecond, MaxPause: 2 * time.Second}
+
 // renew gets a new token with the refresh token (RFC 6749 section 6, RFC 8707).
 func (s *Session) renew(ctx context.Context, client *http.Client, now time.Time) error {
+	return renewals.Do(ctx, func() error { return s.requestTokens(ctx, client, now) })
+}
+
+func (s *Session) requestTokens(ctx context.Context, client *http.Client, now time.Time) error {
 	form := url.Values{"grant_type": {"refresh_token"}, "refresh_token": {s.Refresh}, "resource": {s.Resource}}
 
 	inHeader := s.ClientSecret != "" && s.Style == oauth2.AuthStyleInHeader
@@ -129,7 +138,7 @@ func (s *Session) renew(ctx context.Context, client *http.Client, now time.Time)
 
 	resp, err := client.Do(req)
 	if err != nil {
-		return err
+		return &retry.Temporary{Err: err}
 	}
 	defer resp.Body.Close()
 
@@ -142,11 +151,19 @@ func (s *Session) renew(ctx context.Context, client *http.Client, now time.Time)
 	}
 
 	err = json.NewDecoder(io.LimitReader(resp.Body, MaxResponse)).Decode(&told)
+	noToken := core.Errorf(core.Unavailable, "the authorization server %s returned no token (status %d)", req.URL.Host, resp.StatusCode)
+
 	switch {
+	case resp.StatusCode == http.StatusTooManyRequests || resp.StatusCode >= http.StatusInternalServerError:
+		return retry.Busy(resp, noToken)
 	case told.Error != "":
 		return core.Errorf(core.Unauthenticated, "the token could not be renewed: %s", progress.Clean(told.Error))
-	case resp.StatusCode != http.StatusOK || err != nil || told.Access == "" || !strings.EqualFold(told.Type, "bearer"):
-		return core.Errorf(core.Unavailable, "the authorization server %s returned no token (status %d)", req.URL.Host, resp.StatusCode)
+	case resp.StatusCode != http.StatusOK:
+		return noToken
+	case err != nil:
+		return &retry.Temporary{Err: noToken}
+	case told.Access == "" || !strings.EqualFold(told.Type, "bearer"):
+		return noToken
 	}
 
 	s.Access = told.Access

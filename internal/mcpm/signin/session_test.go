@@ -2,7 +2,13 @@ package signin
 
 import (
 	"encoding/json"
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
 	"testing"
+	"time"
 )
 
 // TestSeconds: a token is valid whatever its server sends as the time.
@@ -15,5 +21,37 @@ func TestSeconds(t *testing.T) {
 		if err := json.Unmarshal([]byte(`{"expires_in":`+raw+`,"access_token":"a"}`), &got); err != nil || got.Seconds != want || got.Access != "a" {
 			t.Errorf("%s: %+v, %v", raw, got, err)
 		}
+	}
+}
+
+func TestRenewalSurvivesALostAnswerAndACanceledCall(t *testing.T) {
+	var requests atomic.Int32
+
+	call, cancelCall := context.WithCancel(t.Context())
+	defer cancelCall()
+
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		switch requests.Add(1) {
+		case 1:
+			panic(http.ErrAbortHandler)
+		case 2:
+			http.Error(w, `{"error":"temporarily_unavailable"}`, http.StatusServiceUnavailable)
+		default:
+			cancelCall()
+			io.WriteString(w, `{"access_token":"a2","refresh_token":"r2","token_type":"Bearer"}`)
+		}
+	}))
+	defer server.Close()
+
+	ctx, cancel := lingering(call)
+	defer cancel()
+
+	s := &Session{TokenURL: server.URL, Refresh: "r1"}
+	if err := s.renew(ctx, server.Client(), time.Now()); err != nil {
+		t.Fatal(err)
+	}
+
+	if s.Refresh != "r2" {
+		t.Errorf("the refresh token is %q", s.Refresh)
 	}
 }

@@ -214,6 +214,9 @@ func (t *tokenTransport) token(ctx context.Context, refused string) (string, err
 		return "", core.Errorf(core.Unauthenticated, "the sign-in for %s has expired", t.Name).WithHint("%s", t.authCommand())
 	}
 
+	ctx, cancel := lingering(ctx)
+	defer cancel()
+
 	renewed := *s
 	if err := renewed.renew(ctx, AuthClient(t.HTTP, t.UserAgent, t.at), t.Now()); err != nil {
 		if core.KindOf(err) == core.Unauthenticated {
@@ -230,6 +233,20 @@ func (t *tokenTransport) token(ctx context.Context, refused string) (string, err
 	t.session = &renewed
 
 	return renewed.Access, nil
+}
+
+// lingering returns a context that ends a little after its parent. A canceled call must not lose the answer to a refresh token that
+// is already used up.
+func lingering(parent context.Context) (context.Context, context.CancelFunc) {
+	const linger = 5 * time.Second
+
+	ctx, cancel := context.WithCancel(context.WithoutCancel(parent))
+	stop := context.AfterFunc(parent, func() { time.AfterFunc(linger, cancel) })
+
+	return ctx, func() {
+		stop()
+		cancel()
+	}
 }
 
 // load reads the session. It ignores one for another address, so that a changed address never gets the token.

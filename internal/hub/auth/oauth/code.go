@@ -46,7 +46,7 @@ type code struct {
 	RedirectURI string    `json:"redirectUri"`
 	Challenge   string    `json:"challenge"`
 	Until       time.Time `json:"until"`
-	Started     string    `json:"started,omitempty"` // Started is the session for which the code was exchanged.
+	redemption
 }
 
 // Request reads the parameters of the authorization endpoint. If the redirect URI is valid, it returns the request even with an
@@ -130,9 +130,13 @@ func (s *Service) response(r *Request, name, value string) string {
 
 // redeemCode exchanges a code for a session.
 func (s *Service) redeemCode(ctx context.Context, c Client, form url.Values, requestID string) (*auth.Session, error) {
-	row, err := s.presentedCode(ctx, c, form, requestID)
+	row, err := s.presentedCode(ctx, c, form)
 	if err != nil {
 		return nil, err
+	}
+
+	if row.Value.Started != "" {
+		return s.redeemCodeAgain(ctx, form.Get("code"), row.Value.redemption, requestID)
 	}
 
 	session, err := s.startSession(ctx, c, row.Value.Access, row.Value.By, requestID)
@@ -140,30 +144,33 @@ func (s *Service) redeemCode(ctx context.Context, c Client, form url.Values, req
 		return nil, err
 	}
 
-	// The code is marked as used and gets its session ID in one write, so that a second use always finds the session to end.
-	row.Value.Started = session.ID
+	row.Value.redemption = s.redemptionOf(form.Get("code"), session)
 
-	err = codeTable(s).Save(ctx, row, core.Event{})
-	if err == nil {
-		s.notifyConnected(ctx, c, session)
-		return session, nil
-	}
-
-	if err := s.endSession(ctx, core.Actor{RequestID: requestID}, session.ID, "the authorization code could not be used up"); err != nil {
-		return nil, err
-	}
-
+	err = s.finishRedemption(ctx, c, session, codeTable(s).Saving(row), requestID)
 	if core.KindOf(err) == core.Conflict {
-		// Another request used the code at the same time. Trying again detects the double use, and ends that session.
 		return s.redeemCode(ctx, c, form, requestID)
 	}
 
-	return nil, err
+	return session, err
 }
 
-// presentedCode returns the code of a request if it can be exchanged. If the code was exchanged before, one of the two requests is
-// from a thief, so the session of the first one is ended.
-func (s *Service) presentedCode(ctx context.Context, c Client, form url.Values, requestID string) (*core.Row[code], error) {
+// redeemCodeAgain answers a repeated request. If it comes too late for a retry, one of the two requests is from a thief, so the
+// session of the first one is ended.
+func (s *Service) redeemCodeAgain(ctx context.Context, code string, first redemption, requestID string) (*auth.Session, error) {
+	session, err := s.repeat(ctx, code, first)
+	if core.KindOf(err) != core.NotFound {
+		return session, err
+	}
+
+	if err := s.endSession(ctx, core.Actor{RequestID: requestID}, first.Started, "the authorization code was used twice"); err != nil {
+		return nil, err
+	}
+
+	return nil, refuse(InvalidGrant, "the code was already used; its tokens are revoked")
+}
+
+// presentedCode returns the code of a request if the client proves that it is theirs.
+func (s *Service) presentedCode(ctx context.Context, c Client, form url.Values) (*core.Row[code], error) {
 	row, err := codeTable(s).Get(ctx, hash(form.Get("code")))
 	if core.KindOf(err) == core.NotFound || (err == nil && row.Value.Client != c.ID) {
 		return nil, refuse(InvalidGrant, "the code is invalid or expired")
@@ -182,11 +189,7 @@ func (s *Service) presentedCode(ctx context.Context, c Client, form url.Values, 
 	case form.Has("redirect_uri") && form.Get("redirect_uri") != v.RedirectURI:
 		return nil, refuse(InvalidGrant, "redirect_uri differs from that of the authorization")
 	case v.Started != "":
-		if err := s.endSession(ctx, core.Actor{RequestID: requestID}, v.Started, "the authorization code was used twice"); err != nil {
-			return nil, err
-		}
-
-		return nil, refuse(InvalidGrant, "the code was already used; its tokens are revoked")
+		return row, nil
 	case !s.Now().Before(v.Until):
 		return nil, refuse(InvalidGrant, "the code is invalid or expired")
 	}

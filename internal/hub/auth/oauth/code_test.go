@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/auth/oauth"
 	"golang.org/x/oauth2"
+	"github.com/mcphub/mcphub/internal/hub/auth"
 )
 
 var param = oauth2.SetAuthURLParam
@@ -58,6 +59,9 @@ func TestAuthorizationCode(t *testing.T) {
 	}
 
 	f.me(token.AccessToken, 200, `"scopes":["publish"]`)
+	f.refused("invalid_grant")(f.exchange(c, code, param("code_verifier", oauth2.GenerateVerifier())))
+	f.sameSession(token)(f.exchange(c, code))
+	f.pass(auth.RepeatWindow)
 	f.refused("invalid_grant")(f.exchange(c, code))
 	f.me(token.AccessToken, 401)
 
@@ -82,13 +86,40 @@ func TestCodeUsedInParallel(t *testing.T) {
 	c := f.register("none")
 	code := f.decide(authURL(c), "allow").Get("code")
 
-	var wg sync.WaitGroup
-	for range 6 {
-		wg.Go(func() { _, _ = f.exchange(c, code) })
+	var (
+		wg     sync.WaitGroup
+		tokens [6]*oauth2.Token
+		errs   [6]error
+	)
+
+	for i := range tokens {
+		wg.Go(func() { tokens[i], errs[i] = f.exchange(c, code) })
 	}
 
 	wg.Wait()
-	f.page("/account/connections", "", 200, "No connected applications")
+
+	for i := range tokens {
+		f.sameSession(tokens[0])(tokens[i], errs[i])
+	}
+}
+
+// sameSession returns a check that a repeated request got working tokens for the session of the first one.
+func (f *fixture) sameSession(first *oauth2.Token) func(*oauth2.Token, error) {
+	sessionOf := func(token *oauth2.Token) string {
+		actor, err := f.Auth.Actor(f.Context(), "Bearer "+token.AccessToken, "")
+		f.must(err)
+
+		return actor.SessionID
+	}
+
+	return func(again *oauth2.Token, err error) {
+		f.Helper()
+		f.must(err)
+
+		if sessionOf(again) != sessionOf(first) {
+			f.Error("the repeated request got another session")
+		}
+	}
 }
 
 func TestInvalidAuthorizations(t *testing.T) {
@@ -147,6 +178,8 @@ func TestRefreshRotation(t *testing.T) {
 	f.must(err)
 	f.me(second.AccessToken, 200, `"scopes":["read"]`)
 
+	f.sameSession(second)(f.refresh(c, first))
+	f.pass(auth.RepeatWindow)
 	f.refused("invalid_grant")(f.refresh(c, first))
 	f.refused("invalid_grant")(f.refresh(c, second))
 	f.me(second.AccessToken, 401)

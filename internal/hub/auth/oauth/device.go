@@ -35,6 +35,7 @@ type device struct {
 	Address    string   `json:"address"`
 	By         *consent `json:"by,omitempty"`
 	Denied     bool     `json:"denied,omitempty"`
+	redemption
 }
 
 // DeviceCodes is the response that starts the device flow.
@@ -189,6 +190,13 @@ func (s *Service) redeemDevice(ctx context.Context, c Client, form url.Values, r
 		return nil, err
 	case row.Value.Client != c.ID || !matchesHash(row.Value.SecretHash, deviceCode):
 		return nil, invalid
+	case row.Value.Started != "":
+		session, err := s.repeat(ctx, deviceCode, row.Value.redemption)
+		if core.KindOf(err) == core.NotFound {
+			return nil, invalid
+		}
+
+		return session, err
 	case row.Value.Denied:
 		return nil, refuse(AccessDenied, "the user denied the request")
 	case row.Value.By == nil && !s.Limiter.Allow(ctx, "oauth poll "+row.Key, polls).OK:
@@ -202,18 +210,18 @@ func (s *Service) redeemDevice(ctx context.Context, c Client, form url.Values, r
 		return nil, err
 	}
 
-	err = deviceTable(s).Delete(ctx, row, core.Event{})
-	if core.KindOf(err) == core.Conflict {
-		return nil, invalid
-	}
-
+	session, err := s.startSession(ctx, c, access, row.Value.By, requestID)
 	if err != nil {
 		return nil, err
 	}
 
-	session, err := s.startSession(ctx, c, access, row.Value.By, requestID)
-	if err == nil {
-		s.notifyConnected(ctx, c, session)
+	row.Value.redemption = s.redemptionOf(deviceCode, session)
+	row.Value.Denied = true // During an upgrade, a hub of the previous release must not redeem the code again.
+	row.ExpiresAt = s.Now().Add(auth.RepeatWindow)
+
+	err = s.finishRedemption(ctx, c, session, deviceTable(s).Saving(row), requestID)
+	if core.KindOf(err) == core.Conflict {
+		return s.redeemDevice(ctx, c, form, requestID)
 	}
 
 	return session, err

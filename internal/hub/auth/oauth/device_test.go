@@ -9,6 +9,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
 )
 
 func (f *fixture) device(c *oauth2.Config) *oauth2.DeviceAuthResponse {
@@ -46,7 +47,10 @@ func TestDeviceFlow(t *testing.T) {
 	token, err := c.DeviceAccessToken(t.Context(), codes)
 	f.must(err)
 	f.me(token.AccessToken, 200, `"scopes":["publish"]`)
+	f.poll(c.ClientID, codes.DeviceCode, 200, "access_token")
+	f.pass(auth.RepeatWindow)
 	f.poll(c.ClientID, codes.DeviceCode, 400, "expired_token")
+	f.me(token.AccessToken, 200)
 
 	denied := f.device(c)
 	f.page(denied.VerificationURIComplete, "decision=deny", 200, "Request denied")

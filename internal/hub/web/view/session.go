@@ -58,7 +58,7 @@ func (s *Site) identify(w http.ResponseWriter, r *http.Request) *http.Request {
 		return r
 	}
 
-	session, err := s.Auth.Sessions.Renew(ctx, c.Value, id)
+	session, err := s.Auth.Sessions.Refresh(ctx, c.Value, id)
 	if err != nil {
 		if core.KindOf(err) == core.Unauthenticated {
 			s.Forget(w)

@@ -399,13 +399,13 @@ func (a *App) token(ctx context.Context, registry, rejected string) (string, err
 		return "", err
 	}
 
-	return h.AccessToken(ctx, registry, rejected, a.Now(), func(ctx context.Context, refresh string) (store.Credential, error) {
+	return h.AccessToken(ctx, registry, rejected, a.Now(), func(ctx context.Context, refresh, key string) (store.Credential, error) {
 		c, err := wire.NewClient(registry, wire.ClientOptions{HTTP: a.HTTP, UserAgent: "mcpm/" + Version})
 		if err != nil {
 			return store.Credential{}, err
 		}
 
-		session, err := c.Refresh(ctx, refresh)
+		session, err := c.Refresh(ctx, refresh, key)
 		if err != nil {
 			return store.Credential{}, err
 		}

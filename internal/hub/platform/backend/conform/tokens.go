@@ -140,6 +140,17 @@ func tokenSpending(t *testing.T, open func(t *testing.T) Backend, now time.Time)
 			f.kind(err, core.NotFound)
 		}
 	})
+	each(t, open, "Rotate: of many at once exactly one stores a successor", func(f *fixture) {
+		f.ok(f.CreateToken(f.ctx, token("acc", core.TokenRefresh, "old"), core.Event{}))
+
+		got := Together(10, func(int) error { return f.Rotate(f.ctx, "old", token("acc", core.TokenRefresh, "next"), now) })
+		equal(f, "results", got, map[core.Kind]int{"": 1, core.NotFound: 9})
+
+		_, err := f.TokenByHash(f.ctx, "next", now)
+		f.ok(err)
+		_, err = f.Spend(f.ctx, "old", now)
+		f.kind(err, core.Conflict)
+	})
 	each(t, open, "Spend: of many at once exactly one wins", func(f *fixture) {
 		f.ok(f.CreateToken(f.ctx, token("acc", core.TokenSetup, "h"), core.Event{}))
 

@@ -67,10 +67,7 @@ func (r *tokenRow) hub() *core.Token {
 // touchEvery is the minimum time between two updates of a token's last use.
 const touchEvery = time.Minute
 
-// CreateToken implements core.Tokens.
-func (s *Store) CreateToken(ctx context.Context, t *core.Token, ev core.Event) error {
-	now := s.stamp(0)
-
+func newTokenRow(t *core.Token, now int64) *tokenRow {
 	row := &tokenRow{
 		ID:        t.ID,
 		AccountID: t.AccountID,
@@ -92,6 +89,14 @@ func (s *Store) CreateToken(ctx context.Context, t *core.Token, ev core.Event) e
 	if row.CreatedAt == 0 {
 		row.CreatedAt = now
 	}
+
+	return row
+}
+
+// CreateToken implements core.Tokens.
+func (s *Store) CreateToken(ctx context.Context, t *core.Token, ev core.Event) error {
+	now := s.stamp(0)
+	row := newTokenRow(t, now)
 
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
 		b := engine.NewBatch(tx)
@@ -186,6 +191,30 @@ func (s *Store) Spend(ctx context.Context, hash string, now time.Time) (*core.To
 	}
 
 	return row.hub(), nil
+}
+
+// Rotate implements core.Tokens.
+func (s *Store) Rotate(ctx context.Context, hash string, next *core.Token, now time.Time) error {
+	const query = "SELECT * FROM tokens WHERE hash = ? AND kind = ? AND NOT used AND " + unexpired
+
+	return s.db.Tx(ctx, func(tx bun.Tx) error {
+		row := new(tokenRow)
+
+		err := tx.NewRaw(query+s.db.RowLock, hash, core.TokenRefresh, micros(now)).Scan(ctx, row)
+		if errors.Is(err, sql.ErrNoRows) {
+			return tokenNotFound()
+		}
+
+		if err != nil {
+			return err
+		}
+
+		b := engine.NewBatch(tx)
+		b.Addf("UPDATE tokens SET used = TRUE, last_used = ? WHERE id = ?", micros(now), row.ID)
+		b.Insert(newTokenRow(next, s.stamp(0)))
+
+		return b.Exec(ctx)
+	})
 }
 
 // TokensOf implements core.Tokens.
