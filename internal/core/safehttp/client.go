@@ -151,6 +151,16 @@ func (g *guard) addresses(ctx context.Context, host string) ([]netip.Addr, error
 	return addrs, nil
 }
 
+// PrivateHost reports whether a host is refused as private whatever DNS says.
+func PrivateHost(host string) bool {
+	address, err := netip.ParseAddr(host)
+	if err != nil {
+		return core.Loopback(host)
+	}
+
+	return forbidden(address) != ""
+}
+
 // special lists special ranges that the methods of netip.Addr do not cover.
 var special = []struct {
 	prefix netip.Prefix

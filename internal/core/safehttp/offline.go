@@ -1,6 +1,7 @@
 package safehttp
 
 import (
+	"slices"
 	"errors"
 	"net/http"
 	"net/url"
@@ -20,24 +21,39 @@ func Offline(host string) error {
 
 // OnlyHosts returns a transport that refuses all requests except those to the hosts of some URLs.
 func OnlyHosts(next http.RoundTripper, urls ...string) http.RoundTripper {
-	t := onlyHosts{next: next, allowed: map[string]bool{}}
+	allowed := map[string]bool{}
 
 	for _, text := range urls {
 		if u, err := url.Parse(text); err == nil {
-			t.allowed[strings.ToLower(u.Host)] = true
+			allowed[strings.ToLower(u.Host)] = true
 		}
 	}
 
-	return t
+	return onlyHosts{next, func(u *url.URL) bool { return allowed[strings.ToLower(u.Host)] }}
+}
+
+// OnlyMatching is like OnlyHosts for the patterns of MatchesHost.
+func OnlyMatching(next http.RoundTripper, patterns []string) http.RoundTripper {
+	return onlyHosts{next, func(u *url.URL) bool { return MatchesHost(patterns, u.Hostname()) }}
+}
+
+// MatchesHost reports whether a host name is among patterns such as chat.example.com and *.example.com.
+func MatchesHost(patterns []string, host string) bool {
+	host = strings.ToLower(host)
+
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		domain, wild := strings.CutPrefix(strings.ToLower(pattern), "*.")
+		return (!wild && host == domain) || (wild && strings.HasSuffix(host, "."+domain))
+	})
 }
 
 type onlyHosts struct {
-	next    http.RoundTripper
-	allowed map[string]bool
+	next   http.RoundTripper
+	allows func(*url.URL) bool
 }
 
 func (t onlyHosts) RoundTrip(req *http.Request) (*http.Response, error) {
-	if t.allowed[strings.ToLower(req.URL.Host)] {
+	if t.allows(req.URL) {
 		return t.next.RoundTrip(req)
 	}
 

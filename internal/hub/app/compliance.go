@@ -1,6 +1,7 @@
 package app
 
 import (
+	"core"
 	"context"
 
 	"github.com/mcphub/mcphub/internal/hub/governance/auditlog"
@@ -29,6 +30,7 @@ func (h *Hub) openAudit(context.Context) error {
 				return blobstore.OpenFolder(ctx, address, true)
 			},
 		}
+		stream.Withheld = func(ctx context.Context, e core.Event) error { return h.announceWithheld(ctx, stream, e) }
 		stream.AddJobs(h.Jobs)
 	}
 

@@ -39,6 +39,7 @@ func (h *Hub) openFederation(context.Context) error {
 		OperatorHTTP:   defaultsClient(h.Config),
 		UserHTTP:       userClient(h.Config, time.Minute),
 		LookupTXT:      lookup,
+		CheckAddress:   h.checkUserAddress,
 	})
 
 	return nil

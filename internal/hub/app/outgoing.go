@@ -78,10 +78,30 @@ func userClient(c *config.Config, timeout time.Duration) *http.Client {
 
 	client := safehttp.NewClient(options)
 	if c.Offline {
-		client.Transport = safehttp.OnlyHosts(client.Transport)
+		client.Transport = safehttp.OnlyMatching(client.Transport, c.Probes.Hosts)
 	}
 
 	return client
+}
+
+// checkUserAddress fails for an address that userClient would never call. It resolves no names, because its answer would describe
+// the hub's network to any user.
+func (h *Hub) checkUserAddress(_ context.Context, address string) error {
+	u, err := url.Parse(address)
+	if err != nil {
+		return core.Errorf(core.Invalid, "the address is not a URL")
+	}
+
+	switch host := u.Hostname(); {
+	case h.Config.Offline && !safehttp.MatchesHost(h.Config.Probes.Hosts, host):
+		return core.Errorf(core.Invalid, "this hub is offline, and would never call %.100s", host).
+			WithHint("ask the operator of the hub to add that host to the setting probe-hosts")
+	case !h.Config.AllowPrivate && safehttp.PrivateHost(host):
+		return core.Errorf(core.Invalid, "%.100s is a private address, which this hub would never call", host).
+			WithHint("use a public address, or ask the operator of the hub for the setting allow-private-networks")
+	}
+
+	return nil
 }
 
 // probeClient is userClient for probes. An offline hub only probes the hosts that the operator named, which package uptime ensures.

@@ -28,7 +28,7 @@ import (
 const progressFile = "replica.json"
 
 // writingTasks are the tasks that a replica skips, because they write to the database or the bucket, or need the newest log.
-var writingTasks = []string{"check-database", "check-storage", "status-heartbeat", "monitor-installs", "witnesses", "warnings"}
+var writingTasks = []string{"check-database", "check-storage", "status-heartbeat", "monitor-installs", "witnesses", "warnings", "job-warnings"}
 
 // OnReplica reports whether the hub is in a further region, and cannot write to its database.
 func (h *Hub) OnReplica() bool { return h.Config.Edge.Primary != "" }

@@ -103,6 +103,8 @@ func (h *Hub) openScans(context.Context) error {
 			BaseURL:  base,
 			Limiter:  h.limiter,
 			HTTP:     userClient(h.Config, time.Minute),
+
+			CheckWebhook: h.checkUserAddress,
 		},
 		Dir:          filepath.Join(dir, "work"),
 		Analyzers:    filepath.Join(dir, "analyzers"),

@@ -69,6 +69,7 @@ func (h *Hub) openUptime(context.Context) error {
 		Interval:     p.Interval,
 		HostGap:      time.Minute / time.Duration(p.HostRate),
 		NetworkCheck: p.NetworkCheck,
+		CheckAddress: h.checkUserAddress,
 	})
 	h.Uptime.Listed = h.noteProbe
 	h.Uptime.AddJobs(h.Jobs)

@@ -28,6 +28,7 @@ type Store interface {
 	core.Accounts
 	core.Namespaces
 	core.Tokens
+	core.KeyExpiry
 	core.Sessions
 	core.Records
 	core.Settings

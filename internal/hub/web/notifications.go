@@ -21,7 +21,7 @@ import (
 var topicLabels = map[string]string{
 	alerts.TopicSecurity: "Advisories and quarantines", alerts.TopicOutages: "Outages and maintenance", alerts.TopicErrors: "More errors than usual",
 	alerts.TopicVersions: "New versions", alerts.TopicChanges: "Risky changes", alerts.TopicPublishing: "Decisions about your uploads and servers",
-	alerts.TopicKeys: "Your API keys that expire soon", alerts.TopicJobs: "Failed jobs of the hub, for administrators",
+	alerts.TopicKeys: "What expires soon, or is left when a person leaves", alerts.TopicJobs: "Failing webhooks, and for administrators failures of the hub",
 	alerts.TopicCommunity: "Replies, mentions, reviews, and announcements",
 }
 

@@ -18,7 +18,7 @@ type Probes struct {
 
 func addProbeFlags(f *pflag.FlagSet) {
 	f.String("probes", "used", "which remote servers are probed: used (published here or installed from here), all, or off")
-	f.StringSlice("probe-hosts", nil, "probe only these host names, such as *.example.com, and do so also when offline (default all, or none when offline)")
+	f.StringSlice("probe-hosts", nil, "probe only these host names, such as *.example.com; an offline hub also calls webhooks there (default all, or none when offline)")
 	f.Duration("probe-interval", 5*time.Minute, "time between two probes of a server")
 	f.Duration("probe-timeout", 10*time.Second, "time for a server to answer each request of a probe")
 	f.Int("probe-host-rate", 60, "probes per minute at one host")

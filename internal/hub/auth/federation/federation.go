@@ -50,6 +50,9 @@ type Config struct {
 	OperatorHTTP *http.Client // OperatorHTTP is for addresses that the operator chose.
 	UserHTTP     *http.Client // UserHTTP is for addresses that users chose.
 	LookupTXT    func(ctx context.Context, domain string) ([]string, error)
+
+	// CheckAddress fails for a URL that UserHTTP would never call. It may be nil.
+	CheckAddress func(ctx context.Context, url string) error
 }
 
 // Service checks proofs, and issues tokens for them.

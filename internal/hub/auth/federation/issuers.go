@@ -168,6 +168,12 @@ func (s *Service) AddIssuer(ctx context.Context, actor core.Actor, namespace str
 		return core.Errorf(core.Conflict, "%s has %d issuers, which is the maximum", Shown(row.namespace), maxIssuers).WithHint("remove one first")
 	}
 
+	if s.CheckAddress != nil {
+		if err := s.CheckAddress(ctx, i.URL); err != nil {
+			return err
+		}
+	}
+
 	if _, err := s.verifier(ctx, i); err != nil {
 		return core.Errorf(core.Invalid, "cannot read the OpenID configuration of %s", i.URL).
 			WithHint("check the URL; only the operator of the hub can add issuers in private networks").WithCause(err)

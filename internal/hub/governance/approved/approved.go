@@ -221,13 +221,7 @@ func (s *Service) teamIDs(ctx context.Context, actor core.Actor, a notary.Author
 }
 
 // Path returns the page of the rules of a namespace.
-func Path(namespace string) string {
-	if namespace == "" {
-		return "/admin/rules"
-	}
-
-	return "/orgs/" + namespace + "/rules"
-}
+func Path(namespace string) string { return notary.Authority{Namespace: namespace}.RulesPath() }
 
 func checkReason(text string, required bool) (string, error) {
 	if utf8.RuneCountInString(text) > maxReason {

@@ -156,6 +156,10 @@ func (p Product) OCSF(e core.Event) []byte {
 		metadata["profiles"] = []string{"host"} // OCSF only allows an actor in these classes with the host profile.
 	}
 
+	if e.Action == actionWithheld { // A receiver must not take the event for a duplicate of its placeholder.
+		metadata["uid"] = fmt.Sprint(metadata["uid"], "-withheld")
+	}
+
 	if e.Action == jobs.ActionSignInFailed {
 		out["status_id"] = 2
 		out["status"] = "Failure"

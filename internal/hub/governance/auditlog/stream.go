@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
 	"github.com/mcphub/mcphub/internal/hub/platform/jobs"
+	"github.com/mcphub/mcphub/internal/core/retry"
 )
 
 // SendTime is how long a receiver may take for one batch of events.
@@ -34,6 +35,11 @@ type Stream struct {
 	Authorization string // The Authorization header for an HTTP receiver, or "".
 	HTTP          *http.Client
 	OpenFolder    func(ctx context.Context, address string) (Folder, error)
+
+	// Withheld is called after the receiver got a placeholder for an event that it refuses.
+	Withheld func(ctx context.Context, e core.Event) error
+
+	progress progress
 }
 
 // ParseReceiver parses the address of a receiver. Its errors do not repeat the address, which may contain a password.
@@ -64,7 +70,8 @@ func (s *Stream) Name() string {
 // AddJobs registers the follower. It begins with the oldest event that the hub has.
 func (s *Stream) AddJobs(r *jobs.Runner) { r.Follow(jobs.Follower{Name: s.Name(), Handle: s.send}) }
 
-func (s *Stream) send(ctx context.Context, events []core.Event) error {
+// deliver makes one attempt.
+func (s *Stream) deliver(ctx context.Context, events []core.Event) error {
 	ctx, cancel := context.WithTimeout(ctx, SendTime)
 	defer cancel()
 
@@ -108,11 +115,20 @@ func (s *Stream) post(ctx context.Context, events []core.Event) error {
 	}
 	defer answer.Body.Close()
 
-	if answer.StatusCode/100 != 2 {
-		return s.deliveryError(fmt.Errorf("it answered with the status %d", answer.StatusCode))
+	if answer.StatusCode/100 == 2 {
+		return nil
 	}
 
-	return nil
+	failure := s.deliveryError(fmt.Errorf("it answered with the status %d", answer.StatusCode))
+
+	switch answer.StatusCode {
+	case http.StatusTooManyRequests:
+		return retry.Busy(answer, failure)
+	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
+		return refusedContent{failure}
+	}
+
+	return failure
 }
 
 // store names a file after its first event, so that a repeated batch replaces it.

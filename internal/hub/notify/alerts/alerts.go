@@ -21,7 +21,6 @@ type Store interface {
 	core.Accounts
 	core.Namespaces
 	core.JobOversight
-	core.KeyExpiry
 }
 
 // Service makes and delivers alerts.
@@ -35,7 +34,14 @@ type Service struct {
 	BaseURL  string
 	Changed  func() // Changed invalidates cached pages.
 
-	runner *jobs.Runner
+	// CheckWebhook fails for a URL that HTTP would never call. It may be nil.
+	CheckWebhook func(ctx context.Context, url string) error
+
+	// Problems returns the parts of this hub that have failed for a while, each with a sentence. It may be nil.
+	Problems func() map[string]string
+
+	runner    *jobs.Runner
+	deadlines []core.Deadlines
 }
 
 const (
@@ -51,6 +57,9 @@ const (
 	Notice      = "notice"
 	KeyExpires  = "key-expires"
 	FailedJobs  = "failed-jobs"
+	Expires     = "expires"
+	Undelivered = "undelivered"
+	Leaver      = "leaver"
 	Test        = "test"
 )
 
@@ -77,7 +86,7 @@ var topicOf = map[string]string{
 	Quarantined: TopicSecurity, Released: TopicSecurity, Advisory: TopicSecurity, Outage: TopicOutages, Recovered: TopicOutages, Status: TopicOutages,
 	Errors: TopicErrors, NewVersion: TopicVersions, RiskyChange: TopicChanges, Notice: TopicPublishing, KeyExpires: TopicKeys, FailedJobs: TopicJobs,
 	Discussion: TopicCommunity, Reply: TopicCommunity, Mention: TopicCommunity, Answer: TopicCommunity, Review: TopicCommunity, Response: TopicCommunity,
-	Test: "webhook",
+	Expires: TopicKeys, Leaver: TopicKeys, Undelivered: TopicJobs, Test: "webhook",
 }
 
 // Alert is news for a person. It is also the body of a webhook.

@@ -38,8 +38,8 @@ func (s *Service) AddJobs(r *jobs.Runner) {
 	r.AddQueue(jobs.Queue{Kind: emailKind, Handle: s.emailJob, Retries: patient, MaxAge: time.Hour})
 
 	// Each hub checks its own tasks when it starts. The inbox drops the duplicates that several hubs would cause.
-	r.AddTask(jobs.Task{Name: "key-warnings", Every: time.Hour, EachHub: true, Run: s.announceKeys})
-	r.AddTask(jobs.Task{Name: "job-warnings", Every: time.Minute, Delay: time.Minute, EachHub: true, Run: s.announceFailures})
+	r.AddTask(jobs.Task{Name: "key-warnings", Every: time.Hour, EachHub: true, Run: s.announceDeadlines})
+	r.AddTask(jobs.Task{Name: "job-warnings", Every: time.Minute, Delay: time.Minute, EachHub: true, OnWeb: true, Run: s.announceFailures})
 }
 
 // fanOut is the payload of a job that queues the deliveries for one page of subscriptions, and the job for the next page.

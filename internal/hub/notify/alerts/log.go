@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"slices"
 	"context"
 	"fmt"
 	"net/http"
@@ -23,6 +24,9 @@ const (
 var retries = []time.Duration{
 	5 * time.Second, time.Minute, 5 * time.Minute, 30 * time.Minute, 2 * time.Hour, 5 * time.Hour, 10 * time.Hour, 14 * time.Hour, 20 * time.Hour, 24 * time.Hour,
 }
+
+// attemptsBeforeNotice take about half an hour, so that a short outage of a receiver causes no notice.
+const attemptsBeforeNotice = 5
 
 var redeliveryRate = core.Rate{Limit: 20, Window: time.Minute}
 
@@ -58,7 +62,12 @@ func (s *Service) callWebhook(ctx context.Context, sub *core.Row[Subscription], 
 		return nil
 	}
 
-	attempt := s.post(ctx, sub.Value, a)
+	sent := a
+	if slices.ContainsFunc(row.Value.Attempts, func(old Attempt) bool { return old.Status == http.StatusRequestEntityTooLarge }) {
+		sent.Text = "The details were too large for this webhook."
+	}
+
+	attempt := s.post(ctx, sub.Value, sent)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -88,6 +97,13 @@ func (s *Service) callWebhook(ctx context.Context, sub *core.Row[Subscription], 
 	if attempt.Failure != sub.Value.Failure {
 		sub.Value.Failure = attempt.Failure
 		_ = subscriptionTable(s).Save(ctx, sub, core.Event{}) // Another delivery may just have saved its own result.
+	}
+
+	keepsFailing := d.State == Failed || (d.State == Retrying && len(d.Attempts) == attemptsBeforeNotice)
+	if keepsFailing && a.Kind != Test {
+		if err := s.announceFailingWebhook(ctx, sub, attempt.Failure); err != nil {
+			return err
+		}
 	}
 
 	switch {

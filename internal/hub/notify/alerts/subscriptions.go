@@ -142,6 +142,12 @@ func (s *Service) Subscribe(ctx context.Context, actor core.Actor, sub Subscript
 		return nil, err
 	}
 
+	if sub.Webhook != "" && s.CheckWebhook != nil {
+		if err := s.CheckWebhook(ctx, sub.Webhook); err != nil {
+			return nil, err
+		}
+	}
+
 	row := &core.Row[Subscription]{Key: core.NewID(), Owner: actor.AccountID}
 	webhooks := 0
 

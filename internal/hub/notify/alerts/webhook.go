@@ -149,7 +149,7 @@ func (s *Service) post(ctx context.Context, sub Subscription, a Alert) Attempt {
 	if err != nil {
 		attempt.Failure = "it could not be reached" // Details would describe the hub's network.
 		if errors.Is(err, safehttp.ErrOffline) {
-			attempt.Failure = "this hub is offline, and calls no webhooks"
+			attempt.Failure = "this hub is offline, and its operator has not named this host"
 		}
 
 		return attempt

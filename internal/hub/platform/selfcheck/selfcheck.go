@@ -46,6 +46,7 @@ const (
 	Cache
 	Certificate
 	Replica
+	SCIM
 	Series
 	TLS
 )
@@ -56,6 +57,7 @@ var OptionalNames = [...]string{
 	Cache:       "cache",
 	Certificate: "certificate",
 	Replica:     "replica",
+	SCIM:        "scim",
 	Series:      "series",
 	TLS:         "tls",
 }

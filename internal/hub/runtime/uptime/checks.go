@@ -139,6 +139,10 @@ func (s *Service) SetCheck(ctx context.Context, actor core.Actor, ref string, in
 		return err
 	}
 
+	if err := s.checkProbed(ctx, e); err != nil {
+		return err
+	}
+
 	row, err := checkTable(s).GetOrNew(ctx, srv.ID)
 	if err != nil {
 		return err
@@ -162,6 +166,22 @@ func (s *Service) SetCheck(ctx context.Context, actor core.Actor, ref string, in
 	}
 
 	return s.probeSoon(ctx, srv.ID)
+}
+
+// checkProbed fails for an endpoint that this hub never probes, so that no check is saved in vain.
+func (s *Service) checkProbed(ctx context.Context, e *endpoint) error {
+	if s.CheckAddress != nil {
+		if err := s.CheckAddress(ctx, e.URL); err != nil {
+			return err
+		}
+	}
+
+	if s.Scope == Off || !s.allowsHost(e.hostname()) {
+		return core.Errorf(core.Conflict, "this hub does not probe %s, so the check would never run", e.hostname()).
+			WithHint("the operator of the hub can change the settings probes and probe-hosts")
+	}
+
+	return nil
 }
 
 // RemoveCheck deletes the tool and the credential.

@@ -15,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/core/safehttp"
 )
 
 const (
@@ -122,10 +123,7 @@ func isRemote(srv *core.Server) bool {
 }
 
 func (s *Service) allowsHost(host string) bool {
-	return len(s.Hosts) == 0 || slices.ContainsFunc(s.Hosts, func(pattern string) bool {
-		domain, wild := strings.CutPrefix(strings.ToLower(pattern), "*.")
-		return (!wild && host == domain) || (wild && strings.HasSuffix(host, "."+domain))
-	})
+	return len(s.Hosts) == 0 || safehttp.MatchesHost(s.Hosts, host)
 }
 
 // isUsed reports whether a server was published on this hub or installed from it.

@@ -55,6 +55,9 @@ type Config struct {
 	Interval     time.Duration // Interval is the time between two probes of a working server.
 	HostGap      time.Duration // HostGap is the shortest time between the starts of two probes at one host.
 	NetworkCheck string        // NetworkCheck is a URL that answers whenever the hub has a network. It may be empty.
+
+	// CheckAddress fails for a URL that the hub would never call. It may be nil.
+	CheckAddress func(ctx context.Context, url string) error
 }
 
 // Service is the health service.

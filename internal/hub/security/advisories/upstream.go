@@ -27,6 +27,7 @@ type upstream struct {
 	Quarantines []quarantine    `json:"quarantines,omitempty"`
 	Released    []quarantine    `json:"released,omitempty"`
 	Lifts       bool            `json:"lifts,omitempty"` // Lifts is the value in the last export of the hub.
+	Expires     time.Time       `json:"expires,omitzero"`   // Expires is that of the last export.
 }
 
 func upstreamTable(s *Service) core.Table[upstream] {
@@ -154,6 +155,7 @@ func (s *Service) verify(ctx context.Context, t Takeover) (*core.Row[upstream], 
 	row.Value.URL = cmp.Or(t.URL, row.Value.URL, export.Hub)
 	row.Value.Root = root.Bytes()
 	row.Value.Serial = export.Serial
+	row.Value.Expires = export.Expires
 
 	return row, export, nil
 }

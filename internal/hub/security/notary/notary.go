@@ -19,6 +19,7 @@ import (
 // Store is the part of the store that this package uses.
 type Store interface {
 	core.Records
+	core.RecordKeys
 	core.Events
 	core.Servers
 	core.Matches

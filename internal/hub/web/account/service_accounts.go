@@ -93,10 +93,7 @@ func (s *OrganizationPages) credentials(c *view.ConsoleRequest, o *organizationV
 		v.Names = append(v.Names, a.Name)
 
 		for _, key := range a.Keys {
-			if end := key.CreatedAt.Add(v.Rules.MaxKeyLife()); v.Rules.MaxKeyDays > 0 && (key.ExpiresAt.IsZero() || key.ExpiresAt.After(end)) {
-				key.ExpiresAt = end // The key only has access to this organization, so the rule ends it.
-			}
-
+			key.ExpiresAt = ownership.EndOf(key, v.Rules) // The key only has access to this organization, so its rule ends the key.
 			keys = append(keys, serviceKey{key, a.Name})
 		}
 	}

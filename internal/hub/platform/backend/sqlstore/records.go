@@ -316,3 +316,12 @@ func (s *Store) PurgeExpired(ctx context.Context) error {
 		return b.Exec(ctx)
 	})
 }
+
+// KeysOfKind implements core.RecordKeys.
+func (s *Store) KeysOfKind(ctx context.Context, kind string) ([]string, error) {
+	var keys []string
+
+	err := s.db.Read.NewRaw("SELECT key FROM records WHERE kind = ? ORDER BY key", kind).Scan(ctx, &keys)
+
+	return keys, s.db.Fail(err)
+}
