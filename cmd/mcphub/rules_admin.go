@@ -17,9 +17,10 @@ import (
 
 // rulesAdmin has the flags of mcphub admin rules.
 type rulesAdmin struct {
-	namespace string
-	comment   string
-	replace   bool
+	namespace  string
+	comment    string
+	replace    bool
+	disconnect bool
 
 	onlyMachines bool // It is mcphub admin configuration, which sees the rules as enrolled machines do.
 }
@@ -49,8 +50,10 @@ func newAdminRules(o *rulesAdmin) *cobra.Command {
 
 	add("show", "Print the current rules", "show --namespace acme", 0, o.show)
 	add("history", "Print the revisions as JSON, the newest first", "history", 0, o.history)
-	add("code", "Print the code that enrolls a machine", "code", 0, o.code).
-		Flags().BoolVar(&o.replace, "replace", false, "make a new code; all machines must enroll again")
+
+	code := add("code", "Print the code that enrolls a machine", "code", 0, o.code)
+	code.Flags().BoolVar(&o.replace, "replace", false, "make a new code; machines with mcpm 0.4 or later stay enrolled")
+	code.Flags().BoolVar(&o.disconnect, "disconnect", false, "make a new code, with which all machines must enroll again")
 
 	for _, sub := range []*cobra.Command{
 		add("set FILE", "Save a new revision", "set rules.json", 1, o.set),
@@ -102,8 +105,12 @@ func (o *rulesAdmin) history(ctx context.Context, cmd *cobra.Command, s *notary.
 
 func (o *rulesAdmin) code(ctx context.Context, cmd *cobra.Command, s *notary.Service, _ []string) error {
 	get := s.Configuration
-	if o.replace {
+
+	switch {
+	case o.disconnect, o.replace && o.onlyMachines:
 		get = s.ReplaceCode
+	case o.replace:
+		get = s.RotateCode
 	}
 
 	current, err := get(ctx, adminActor, o.namespace)

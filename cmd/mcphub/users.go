@@ -188,7 +188,7 @@ func printUser(out io.Writer, d *people.Details) error {
 	}
 
 	for _, t := range d.Keys {
-		line("key", "%s %q %s, last used: %s, expires: %s", t.ID, t.Name, t.Scopes, day(t.LastUsed), day(t.ExpiresAt))
+		line("key", "%s %q %s, last used: %s, expires: %s, created by %s", t.ID, t.Name, t.Scopes, day(t.LastUsed), day(t.ExpiresAt), t.Creator)
 	}
 
 	return w.Flush()

@@ -39,6 +39,8 @@ type TokenDetails struct {
 	Build *Build `json:"build,omitempty"`
 	Guest *Guest `json:"guest,omitempty"`
 
+	Creator Creator `json:"creator,omitzero"` // Creator is set for API keys.
+
 	// Attempt is the hash of the idempotency key of the request that got a refresh token, if it had one.
 	Attempt string `json:"attempt,omitempty"`
 }

@@ -1,10 +1,10 @@
 package safehttp
 
 import (
-	"slices"
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"

@@ -1,8 +1,8 @@
 package store
 
 import (
-	"crypto/rand"
 	"context"
+	"crypto/rand"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"

@@ -51,7 +51,8 @@ type Enrollment struct {
 
 // Issued is the payload that a hub signs for a machine.
 type Issued struct {
-	Enrollment string          `json:"enrollment"` // Enrollment is the digest of the code, so that one organization's document cannot replace another's.
+	Enrollment string          `json:"enrollment"`        // Enrollment is the digest of the code, so that one organization's document cannot replace another's.
+	Machine    string          `json:"machine,omitempty"` // Machine is the digest of the machine's own code, if the hub has stored it.
 	Source     string          `json:"source"`
 	Revision   int64           `json:"revision"`
 	IssuedAt   time.Time       `json:"issuedAt"` // The grace period begins at IssuedAt.

@@ -46,6 +46,7 @@ type Key struct {
 	Prefix    string       `json:"prefix" doc:"First characters of the key." example:"mcph_3kT9"`
 	Scopes    []core.Scope `json:"scopes" doc:"Permissions of the key."`
 	CreatedAt time.Time    `json:"createdAt" doc:"When the key was created."`
+	CreatedBy string       `json:"createdBy,omitempty" doc:"The account that created it, or system for mcphub admin. Missing if it is unknown." example:"dana"`
 	ExpiresAt *time.Time   `json:"expiresAt,omitempty" doc:"When the key expires. Missing if it does not."`
 	LastUsed  *time.Time   `json:"lastUsed,omitempty" doc:"When the key was last used, accurate to one minute. Missing if it was never used."`
 	KeyLimits

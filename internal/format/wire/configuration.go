@@ -18,11 +18,12 @@ type SignedConfiguration struct {
 
 // SignedConfiguration returns the current configuration for an enrollment code. If the client has a credential, it proves the
 // teams of the user.
-func (c *Client) SignedConfiguration(ctx context.Context, code string) (*SignedConfiguration, error) {
+func (c *Client) SignedConfiguration(ctx context.Context, code, ownCode string) (*SignedConfiguration, error) {
 	out := &SignedConfiguration{}
 	return out, c.do(ctx, call{
 		method: http.MethodPost,
 		path:   []string{"enrollment"},
+		header: http.Header{"Mcphub-Machine": {ownCode}},
 		in:     EnrollmentRequest{code},
 		repeat: true,
 	}, out)

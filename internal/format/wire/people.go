@@ -107,3 +107,28 @@ type NewServiceKey struct {
 	Name string `json:"name" minLength:"1" maxLength:"100" doc:"What the key is for." example:"release job"`
 	Days int    `json:"expiresInDays,omitempty" minimum:"0" maximum:"3650" doc:"Days until the key expires. Default: as long as the organization allows." example:"90"`
 }
+
+// Holding is something that a person holds, made, or saw.
+type Holding struct {
+	ID           string    `json:"id" doc:"Identifies it among those of the person." example:"service-key.0198f000"`
+	Kind         string    `json:"kind" doc:"Such as role, service-key, enrollment-code, machine, scim-token, or webhook. More may follow." example:"service-key"`
+	Name         string    `json:"name" doc:"What it is, for people." example:"Key \"release\" of acme-ci[bot]"`
+	Organization string    `json:"organization,omitempty" doc:"Missing if it concerns the hub." example:"acme"`
+	Detail       string    `json:"detail" doc:"What happens to it when the person leaves." example:"It keeps working."`
+	Since        time.Time `json:"since,omitzero" required:"false" doc:"When it was created."`
+	Attention    bool      `json:"needsAttention" doc:"True if you have to act when the person leaves."`
+	Action       string    `json:"action,omitempty" enum:"replace,remove" doc:"What the operation replace does with it. Missing if you have to use its page."`
+	Path         string    `json:"path,omitempty" doc:"The page of the hub that manages it." example:"/orgs/acme/credentials"`
+}
+
+// Holdings lists what a person holds, made, or saw.
+type Holdings struct {
+	Person   string    `json:"person" doc:"Username." example:"ada"`
+	Left     bool      `json:"left" doc:"True if the account is disabled or deleted, or has left the organization."`
+	Holdings []Holding `json:"holdings" doc:"Those that need attention come first."`
+}
+
+// Replacement is the result of replacing a holding.
+type Replacement struct {
+	Secret string `json:"secret,omitempty" doc:"The new key, token, or code. Missing if the holding was removed." example:"mcph_3kT9"`
+}

@@ -44,7 +44,7 @@ func (h *Keys) listKeys(ctx context.Context, _ *struct{}) (*jsonOut[wire.KeyList
 }
 
 func key(t *core.Token) wire.Key {
-	k := wire.Key{ID: t.ID, Name: t.Name, Prefix: t.Prefix, Scopes: orEmpty(t.Scopes), CreatedAt: t.CreatedAt.UTC()}
+	k := wire.Key{ID: t.ID, Name: t.Name, Prefix: t.Prefix, Scopes: orEmpty(t.Scopes), CreatedAt: t.CreatedAt.UTC(), CreatedBy: t.Creator.Name}
 	if t.Limit != nil {
 		k.KeyLimits = wire.KeyLimits{Targets: t.Limit.Targets, Actions: t.Limit.Actions, Addresses: t.Limit.Addresses}
 	}

@@ -38,7 +38,7 @@ func (h *Rules) routes(api *router) {
 	register(api, managingRules("listRulesHistory", "GET /api/v1/rules/history", "List the changes of the rules",
 		"Returns revisions, approvals, revocations, and exceptions."), jsonHandler(h.listRulesHistory))
 	register(api, managingRules("replaceRulesCode", "POST /api/v1/rules/code", "Replace the enrollment code",
-		"Machines with the old code get no more rules, and must enroll again.", http.StatusConflict), jsonHandler(h.replaceRulesCode))
+		"The old code enrolls no more machines. Those with mcpm 0.4 or later stay enrolled.", http.StatusConflict), jsonHandler(h.replaceRulesCode))
 	register(api, secured(operation("security", "getRulesDecision", "GET /api/v1/rules/decision", "Ask whether a version may run",
 		"Returns the outcome for a person, with the reasons. Requires the permission approve or audit.", http.StatusNotFound, http.StatusGone)),
 		jsonHandler(h.getRulesDecision))
@@ -86,8 +86,17 @@ func (h *Rules) listRulesHistory(ctx context.Context, actor core.Actor, in *rule
 	return &wire.RulesHistory{Changes: shown, More: more > 0}, nil
 }
 
-func (h *Rules) replaceRulesCode(ctx context.Context, actor core.Actor, in *RulesRef) (*wire.Rules, error) {
-	return h.Notary.ReplaceCode(ctx, actor, in.Namespace)
+type replaceCodeIn struct {
+	RulesRef
+	Disconnect bool `query:"disconnect" doc:"All machines must enroll again."`
+}
+
+func (h *Rules) replaceRulesCode(ctx context.Context, actor core.Actor, in *replaceCodeIn) (*wire.Rules, error) {
+	if in.Disconnect {
+		return h.Notary.ReplaceCode(ctx, actor, in.Namespace)
+	}
+
+	return h.Notary.RotateCode(ctx, actor, in.Namespace)
 }
 
 type rulesDecisionIn struct {
@@ -101,7 +110,10 @@ func (h *Rules) getRulesDecision(ctx context.Context, actor core.Actor, in *rule
 	return h.Rules.Decide(ctx, actor, in.Namespace, in.Person, in.Server, in.Version)
 }
 
-type enrollmentIn struct{ Body wire.EnrollmentRequest }
+type enrollmentIn struct {
+	Machine string `header:"Mcphub-Machine" maxLength:"200" example:"mcpe_8727_K4TQ" doc:"A code that the machine made up, by which the hub knows it after the enrollment code was replaced."`
+	Body    wire.EnrollmentRequest
+}
 
 func (h *Rules) getSignedConfiguration(ctx context.Context, in *enrollmentIn) (*wire.SignedConfiguration, error) {
 	actor, err := actorOf(ctx)
@@ -109,7 +121,7 @@ func (h *Rules) getSignedConfiguration(ctx context.Context, in *enrollmentIn) (*
 		return nil, err
 	}
 
-	envelope, err := h.Notary.IssueConfiguration(ctx, actor, proof.Code(in.Body.Code))
+	envelope, err := h.Notary.IssueToMachine(ctx, actor, proof.Code(in.Body.Code), proof.Code(in.Machine))
 
 	return &wire.SignedConfiguration{Envelope: envelope}, err
 }

@@ -164,6 +164,7 @@ func (h *Hub) APIFeatures() []api.Feature {
 		&api.Accounts{Auth: h.Auth, Limiter: h.limiter, ImageUsage: h.imageUsage, BaseURL: c.BaseURL},
 		&api.Keys{Auth: h.Auth},
 		&api.People{People: h.People()},
+		&api.Holdings{Leavers: h.Leavers},
 		&api.OAuth{OAuth: h.OAuth, Log: h.Log, BaseURL: c.BaseURL, Prefix: c.Prefix},
 		&api.SCIM{SCIM: h.SCIM},
 		&api.Notifications{Alerts: h.Scans.Alerts, Now: Now},

@@ -26,6 +26,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/governance/approved"
 	"github.com/mcphub/mcphub/internal/hub/governance/compliance"
 	"github.com/mcphub/mcphub/internal/hub/governance/inventory"
+	"github.com/mcphub/mcphub/internal/hub/governance/leavers"
 	"github.com/mcphub/mcphub/internal/hub/governance/rules"
 	"github.com/mcphub/mcphub/internal/hub/platform/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/platform/backend/sqlstore"
@@ -90,6 +91,7 @@ type Hub struct {
 	Usage      *callstats.Service
 	Community  *community.Service
 	Inventory  *inventory.Service
+	Leavers    *leavers.Service
 	Rules      *rules.Service
 	Compliance *compliance.Service
 	Handler    http.Handler
@@ -128,7 +130,8 @@ func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) 
 	// Each step uses the services of earlier steps. The order also determines the order of the checks on a new version.
 	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openRegion, h.openSearch, h.seed, h.openCDN,
 		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openChanges, h.openAdvisories, h.openUptime, h.openProfiles, h.openScans,
-		h.openApproved, h.openUsage, h.openCommunity, h.openAudit, h.openCompliance, h.OpenSCIM, h.openReminders, h.openBackups, h.openTLS, h.openHandler, h.joinRegions)
+		h.openApproved, h.openUsage, h.openCommunity, h.openAudit, h.openCompliance, h.OpenSCIM, h.openReminders, h.openLeavers,
+		h.openBackups, h.openTLS, h.openHandler, h.joinRegions)
 }
 
 func (h *Hub) assemble(ctx context.Context, steps ...func(context.Context) error) (*Hub, error) {

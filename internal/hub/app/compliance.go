@@ -1,9 +1,9 @@
 package app
 
 import (
-	"core"
 	"context"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/governance/auditlog"
 	"github.com/mcphub/mcphub/internal/hub/governance/compliance"
 	"github.com/mcphub/mcphub/internal/hub/governance/inventory"

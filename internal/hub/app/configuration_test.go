@@ -22,6 +22,6 @@ func TestManagedConfiguration(t *testing.T) {
 
 	must(t, json.Unmarshal([]byte(c.does("owner", "GET /api/v1/configuration?namespace=acme", "", 200)), &current))
 	c.does("anonymous", "POST /api/v1/enrollment", `{"code":"`+current.Code+`"}`, 200, "payloadType")
-	c.does("owner", "POST /orgs/acme/rules/code", "understood=yes", saved)
+	c.does("owner", "POST /orgs/acme/rules/code", "disconnect=yes", saved)
 	c.does("anonymous", "POST /api/v1/enrollment", `{"code":"`+current.Code+`"}`, 404)
 }

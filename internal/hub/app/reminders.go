@@ -1,14 +1,14 @@
 package app
 
 import (
-	"core"
-	"fmt"
 	"context"
+	"fmt"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub/platform/selfcheck"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/governance/auditlog"
 	"github.com/mcphub/mcphub/internal/hub/notify/alerts"
+	"github.com/mcphub/mcphub/internal/hub/platform/selfcheck"
 )
 
 // problemPatience is how long a part of the hub may be degraded before the administrators get a notification.

@@ -175,6 +175,7 @@ func (s *Keys) Issue(ctx context.Context, actor core.Actor, accountID, name stri
 
 func (s *Keys) issueKey(ctx context.Context, actor core.Actor, t *core.Token, ttl time.Duration) (*core.Token, string, error) {
 	t.Kind = core.TokenAPIKey
+	t.Creator = actor.AsCreator()
 
 	secret, err := s.storeKey(ctx, actor, t, ttl)
 	if err != nil {
@@ -286,7 +287,7 @@ func (s *Keys) List(ctx context.Context, actor core.Actor) ([]*core.Token, error
 		return nil, core.Errorf(core.Unauthenticated, "API keys require an account").WithHint("sign in: mcpm login")
 	}
 
-	all, err := s.store.TokensOf(ctx, actor.AccountID, s.now())
+	all, err := s.ListOf(ctx, actor.AccountID)
 	if err != nil {
 		return all, err
 	}
@@ -314,7 +315,18 @@ func (s *Keys) Revoke(ctx context.Context, actor core.Actor, id string) error {
 
 // ListOf lists the API keys of an account. The caller checks permissions.
 func (s *Keys) ListOf(ctx context.Context, accountID string) ([]*core.Token, error) {
-	return s.store.TokensOf(ctx, accountID, s.now())
+	keys, err := s.store.TokensOf(ctx, accountID, s.now())
+	if err != nil {
+		return nil, err
+	}
+
+	for _, key := range keys {
+		if err := key.Creator.Complete(ctx, s.store, key.ID); err != nil {
+			return nil, err
+		}
+	}
+
+	return keys, nil
 }
 
 // RevokeOf revokes a key of an account, and appends ev. The caller checks permissions.

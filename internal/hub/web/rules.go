@@ -324,15 +324,12 @@ func (s *RulesPages) history(c *view.ConsoleRequest) (templ.Component, error) {
 }
 
 func (s *RulesPages) replaceCode(c *view.ConsoleRequest) error {
-	if _, err := s.Notary.Edit(c.Ctx, c.Actor, c.PathValue("org")); err != nil {
-		return err
+	replace := s.Notary.RotateCode
+	if c.Field("disconnect") != "" {
+		replace = s.Notary.ReplaceCode
 	}
 
-	if c.Field("understood") == "" {
-		return core.Errorf(core.Invalid, "the code was not replaced").WithHint("confirm that all machines must enroll again")
-	}
-
-	_, err := s.Notary.ReplaceCode(c.Ctx, c.Actor, c.PathValue("org"))
+	_, err := replace(c.Ctx, c.Actor, c.PathValue("org"))
 
 	return err
 }

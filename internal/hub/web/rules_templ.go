@@ -608,7 +608,7 @@ func enrollment(c *view.ConsoleRequest, v *rulesView) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 39, "\"><p>Anyone who has the code can read the rules.</p><label class=\"line flex-nowrap\"><input type=\"checkbox\" name=\"understood\" value=\"yes\" required>All machines must enroll again before their grace period ends</label><div><button class=\"btn\">Replace the code</button></div></form></details></div>")
+			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 39, "\"><p>Anyone who has the code can read the rules. Machines with mcpm 0.4 or later stay enrolled. Others must enroll again before their grace period ends.</p><label class=\"line flex-nowrap\"><input type=\"checkbox\" name=\"disconnect\" value=\"yes\">Make all machines enroll again</label><div><button class=\"btn\">Replace the code</button></div></form></details></div>")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

@@ -70,6 +70,19 @@ type Kept struct {
 	Revision int64           `json:"revision,omitempty"` // Revision prevents rollbacks, even after the key that signed Envelope was revoked.
 	Asked    time.Time       `json:"asked,omitzero"`
 	Failure  string          `json:"failure,omitempty"` // Failure says why the last request failed.
+
+	// OwnCode is made up by this machine. With it, the machine stays enrolled when the enrollment code is replaced.
+	OwnCode proof.Code `json:"ownCode,omitempty"`
+}
+
+// Credential returns the enrollment with the machine's own code, once the hub has confirmed that code.
+func (s *State) Credential() proof.Enrollment {
+	e := s.Enrollment
+	if s.Issued != nil && s.Issued.Machine == s.Kept.OwnCode.Digest() {
+		e.Code = s.Kept.OwnCode
+	}
+
+	return e
 }
 
 func ownFile(h store.Home) string { return h.Path("managed", "enrollment.json") }
@@ -275,7 +288,7 @@ func (m *Manager) Collectors() (addresses []string) {
 func (m *Manager) CodeFor(hub string) proof.Code {
 	for _, s := range m.States() {
 		if s.Issued != nil && s.Hub == strings.TrimRight(hub, "/") {
-			return s.Code
+			return s.Credential().Code
 		}
 	}
 

@@ -107,8 +107,15 @@ func (m *Manager) fetch(ctx context.Context, e proof.Enrollment, limit time.Dura
 		return nil, err
 	}
 
+	var own proof.Code
+
 	// The attempt is stored first, so that a hub that hangs does not delay every start.
-	if err := m.editKept(e.Code, func(k *Kept) { k.Asked = m.Now() }); err != nil {
+	err = m.editKept(e.Code, func(k *Kept) {
+		k.Asked = m.Now()
+		k.OwnCode = cmp.Or(k.OwnCode, proof.NewCode(e.Code.Origin()))
+		own = k.OwnCode
+	})
+	if err != nil {
 		return nil, err
 	}
 
@@ -127,7 +134,7 @@ func (m *Manager) fetch(ctx context.Context, e proof.Enrollment, limit time.Dura
 	)
 
 	if err == nil {
-		issued, envelope, err = m.download(limited, c, root, e)
+		issued, envelope, err = m.download(limited, c, root, e, own)
 	}
 
 	switch {
@@ -159,9 +166,9 @@ func (m *Manager) fetch(ctx context.Context, e proof.Enrollment, limit time.Dura
 
 // download requests the signed configuration. It sends the user's credential only if the configuration requires approval, since
 // approvals can depend on the user's teams.
-func (m *Manager) download(ctx context.Context, anonymous *wire.Client, root *proof.Root, e proof.Enrollment) (*proof.Issued, []byte, error) {
+func (m *Manager) download(ctx context.Context, anonymous *wire.Client, root *proof.Root, e proof.Enrollment, own proof.Code) (*proof.Issued, []byte, error) {
 	ask := func(c *wire.Client) (*proof.Issued, []byte, error) {
-		answer, err := c.SignedConfiguration(ctx, string(e.Code))
+		answer, err := c.SignedConfiguration(ctx, string(e.Code), string(own))
 		if err != nil {
 			return nil, nil, err
 		}

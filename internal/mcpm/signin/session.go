@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/retry"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/valuestore"
 	"golang.org/x/oauth2"
-	"github.com/mcphub/mcphub/internal/core/retry"
 )
 
 // ValueName is the name of the session among a server's values. No input can have this name.

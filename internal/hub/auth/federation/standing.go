@@ -32,11 +32,9 @@ func (s *Service) inForce(ctx context.Context, row *core.Row[Publisher]) (err er
 		return ended("its issuer was removed")
 	}
 
-	by := p.AddedByID
-	if by == "" {
-		if by, err = s.Registry.FormerActor(ctx, p.AddedBy, p.AddedAt); err != nil {
-			return err
-		}
+	by, err := s.adderOf(ctx, p)
+	if err != nil {
+		return err
 	}
 
 	if err = s.Registry.Entitled(ctx, by, core.MayManage, string(p.Server)); core.KindOf(err) == core.Forbidden {
@@ -113,4 +111,39 @@ func (s *Service) WarnOfPublishers(ctx context.Context, log *slog.Logger) error 
 	}
 
 	return nil
+}
+
+// PublishersAddedBy returns the trusted publishers that an account added. The caller checks permissions.
+func (s *Service) PublishersAddedBy(ctx context.Context, accountID string) (all []*Publisher, _ error) {
+	for row, err := range publisherTable(s).All(ctx, core.Query{}) {
+		if err != nil {
+			return nil, err
+		}
+
+		by, err := s.adderOf(ctx, &row.Value)
+		if err != nil {
+			return nil, err
+		}
+
+		if by != accountID {
+			continue
+		}
+
+		if err := s.refreshServer(ctx, &row.Value); err != nil {
+			return nil, err
+		}
+
+		all = append(all, &row.Value)
+	}
+
+	return all, nil
+}
+
+// adderOf returns the ID of the account that added a publisher. Earlier releases only stored its name.
+func (s *Service) adderOf(ctx context.Context, p *Publisher) (string, error) {
+	if p.AddedByID != "" {
+		return p.AddedByID, nil
+	}
+
+	return s.Registry.FormerActor(ctx, p.AddedBy, p.AddedAt)
 }

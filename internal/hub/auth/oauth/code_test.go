@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/auth/oauth"
 	"golang.org/x/oauth2"
-	"github.com/mcphub/mcphub/internal/hub/auth"
 )
 
 var param = oauth2.SetAuthURLParam

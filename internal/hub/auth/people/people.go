@@ -18,7 +18,6 @@ type Store interface {
 	core.Namespaces
 	core.Members
 	core.Sessions
-	core.Tokens
 }
 
 // Service manages accounts. Every method fails with Forbidden unless the actor is an administrator. An account is given by its name, a
@@ -110,7 +109,7 @@ func (s *Service) Details(ctx context.Context, actor core.Actor, ref string) (*D
 		return nil, err
 	}
 
-	d.Keys, err = s.Store.TokensOf(ctx, a.ID, s.Now())
+	d.Keys, err = s.Auth.Keys.ListOf(ctx, a.ID)
 
 	return d, err
 }

@@ -13,7 +13,7 @@ const noticeTime = 7 * 24 * time.Hour
 
 // Deadlines implements core.Deadlines for tokens.
 func (s *Service) Deadlines(ctx context.Context, _ time.Time) (all []core.Deadline, _ error) {
-	rows, err := s.Tokens(ctx, core.System(""))
+	rows, err := core.Collect(tokenTable(s).All(ctx, core.Query{}))
 	if err != nil {
 		return nil, err
 	}
@@ -33,7 +33,7 @@ func (s *Service) Deadlines(ctx context.Context, _ time.Time) (all []core.Deadli
 
 // CheckTokens fails if all tokens of a provider expire soon. Its message is public.
 func (s *Service) CheckTokens(ctx context.Context) error {
-	rows, err := s.Tokens(ctx, core.System(""))
+	rows, err := core.Collect(tokenTable(s).All(ctx, core.Query{}))
 	if err != nil {
 		return err
 	}

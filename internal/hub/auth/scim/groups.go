@@ -9,13 +9,13 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// namesOf returns the names by which a provider's options can refer to a group. Entra ID sends the object ID as externalId.
-func namesOf(values object) []string {
-	return slices.DeleteFunc([]string{text(values["displayName"]), text(values["externalId"])}, func(name string) bool { return name == "" })
-}
-
 // groupNames returns the names of a user's groups, except for one group.
-func (s *Service) groupNames(ctx context.Context, userID, except string) (names []string, err error) {
+func (s *Service) groupNames(ctx context.Context, provider, userID, except string) (names []string, err error) {
+	former, err := renameTable(s).GetOrNew(ctx, provider)
+	if err != nil {
+		return nil, err
+	}
+
 	rows, err := memberTable(s).List(ctx, userID)
 	if err != nil {
 		return nil, err
@@ -31,7 +31,7 @@ func (s *Service) groupNames(ctx context.Context, userID, except string) (names 
 			return nil, err
 		}
 
-		names = append(names, namesOf(group.Value.Values)...)
+		names = append(names, former.Value.namesOf(group.Key, group.Value.Values)...)
 	}
 
 	return names, nil
@@ -111,13 +111,28 @@ func (s *Service) saveGroup(ctx context.Context, c caller, row *stored, d *draft
 		return err
 	}
 
-	before := namesOf(row.Value.Values)
-	after := namesOf(d.values)
 	renamed := !reflect.DeepEqual(row.Value.Values, d.values)
 
 	m, err := s.planMembers(ctx, c, row.Key, d, renamed)
 	if err != nil {
 		return err
+	}
+
+	former, err := renameTable(s).GetOrNew(ctx, c.provider.ID)
+	if err != nil {
+		return err
+	}
+
+	known := former.Value
+	before := known.namesOf(row.Key, row.Value.Values)
+
+	if err := s.followRename(ctx, c, former, row, text(d.values["displayName"])); err != nil {
+		return err
+	}
+
+	after := former.Value.namesOf(row.Key, d.values)
+	if !slices.Equal(known, former.Value) {
+		m.changes = append(m.changes, renameTable(s).Saving(former))
 	}
 
 	if err := s.regroup(ctx, c, row.Key, m.removed, before, nil); err != nil {
@@ -155,14 +170,21 @@ func (s *Service) deleteGroup(ctx context.Context, c caller, row *stored) error 
 		return err
 	}
 
-	if err := s.regroup(ctx, c, row.Key, m.removed, namesOf(row.Value.Values), nil); err != nil {
+	former, err := renameTable(s).GetOrNew(ctx, c.provider.ID)
+	if err != nil {
+		return err
+	}
+
+	if err := s.regroup(ctx, c, row.Key, m.removed, former.Value.namesOf(row.Key, row.Value.Values), nil); err != nil {
 		return err
 	}
 
 	ev := c.Event("scim.group_deleted", row.Key, text(row.Value.Values["displayName"]))
 	ev.Before = core.JSON(object{"group": row.Value.Values, "members": m.removed})
 
-	return groupTable(s).Delete(ctx, row, ev)
+	former.Value = slices.DeleteFunc(former.Value, func(r rename) bool { return r.Group == row.Key })
+
+	return s.Store.WriteRecords(ctx, ev, groupTable(s).Deleting(row), renameTable(s).Saving(former))
 }
 
 // regroup updates the roles of users for whom a group had the names before, and now has the names after.
@@ -172,7 +194,7 @@ func (s *Service) regroup(ctx context.Context, c caller, groupID string, users, 
 	}
 
 	for _, id := range users {
-		others, err := s.groupNames(ctx, id, groupID)
+		others, err := s.groupNames(ctx, c.provider.ID, id, groupID)
 		if err != nil {
 			return err
 		}

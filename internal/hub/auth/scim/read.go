@@ -47,6 +47,8 @@ func parseFilter(k *kind, filter string) (selection, error) {
 		switch {
 		case k == groupKind && (name == "" || name == "members" || name == "members.value"):
 			sel.members = append(sel.members, value)
+		case k == userKind && isManager(name): // Entra ID asks before it sets a manager, and the hub stores none.
+			sel.none = true
 		case column == "":
 			return sel, unsupported
 		default:
@@ -66,6 +68,12 @@ func parseFilter(k *kind, filter string) (selection, error) {
 	}
 
 	return sel, nil
+}
+
+func isManager(attribute string) bool {
+	const enterprise = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:user:"
+
+	return strings.TrimSuffix(strings.TrimPrefix(attribute, enterprise), ".value") == "manager"
 }
 
 // search returns a page of the resources of some kinds.

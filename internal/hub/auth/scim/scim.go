@@ -30,6 +30,9 @@ type Config struct {
 	BaseURL   string
 	Now       func() time.Time
 	Log       *slog.Logger
+
+	// Remind notifies the administrators. Only requests of a provider call it.
+	Remind func(context.Context, core.Reminder) error
 }
 
 // Service provisions accounts.
@@ -151,7 +154,7 @@ func (s *Service) Export(ctx context.Context, actor core.Actor) (any, error) {
 		return nil, nil
 	}
 
-	groups, err := s.groupNames(ctx, row.Key, "")
+	groups, err := s.groupNames(ctx, row.Value.Provider, row.Key, "")
 
 	return object{"provider": row.Value.Provider, "user": row.Value.Values, "groups": groups}, err
 }

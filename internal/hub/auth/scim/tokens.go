@@ -23,6 +23,8 @@ type Token struct {
 	ID       string    `json:"id"`
 	Provider string    `json:"provider"`
 	Expires  time.Time `json:"expiresAt,omitzero"`
+
+	Creator core.Creator `json:"creator,omitzero"`
 }
 
 func (s *Service) provider(id string) *sso.Provider {
@@ -52,7 +54,7 @@ func (s *Service) CreateToken(ctx context.Context, actor core.Actor, provider st
 	}
 
 	secret := tokenPrefix + rand.Text() + rand.Text()
-	t := Token{ID: core.NewID(), Provider: provider}
+	t := Token{ID: core.NewID(), Provider: provider, Creator: actor.AsCreator()}
 	if ttl > 0 {
 		t.Expires = s.Now().Add(ttl)
 	}
@@ -73,7 +75,18 @@ func (s *Service) Tokens(ctx context.Context, actor core.Actor) ([]*core.Row[Tok
 		return nil, core.Errorf(core.Forbidden, "only administrators can manage SCIM tokens")
 	}
 
-	return core.Collect(tokenTable(s).All(ctx, core.Query{}))
+	rows, err := core.Collect(tokenTable(s).All(ctx, core.Query{}))
+	if err != nil {
+		return nil, err
+	}
+
+	for _, row := range rows {
+		if err := row.Value.Creator.Complete(ctx, s.Store, row.Value.ID); err != nil {
+			return nil, err
+		}
+	}
+
+	return rows, nil
 }
 
 // RevokeToken ends a token. Its users and groups stay.

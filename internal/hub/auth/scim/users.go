@@ -64,17 +64,21 @@ func (s *Service) createUser(ctx context.Context, c caller, d *draft) (*stored, 
 func (s *Service) existingAccount(ctx context.Context, c caller, values object) (*core.Account, error) {
 	external := text(values["externalId"])
 
-	linked, err := s.SSO.AccountOf(ctx, c.provider, external)
+	linked, err := s.SSO.AccountsWithID(ctx, c.provider, external)
 	if err != nil {
 		return nil, err
 	}
 
-	ref := linked
-	if ref == "" {
-		ref = addressOf(values)
+	ref := addressOf(values)
+	if len(linked) > 0 {
+		ref = linked[0]
 	}
 
 	acc, err := s.Store.Account(ctx, ref)
+	if core.KindOf(err) == core.NotFound {
+		acc, err = s.accountSignedInAs(ctx, c, values)
+	}
+
 	if core.KindOf(err) == core.NotFound {
 		return nil, nil
 	}
@@ -92,11 +96,31 @@ func (s *Service) existingAccount(ctx context.Context, c caller, values object) 
 		return nil, core.Errorf(core.Exists, "the account %s has this email address or externalId, and belongs to another user", acc.Name)
 	}
 
-	if linked != "" {
+	if len(linked) > 0 {
 		return acc, nil
 	}
 
 	return s.claimByAddress(ctx, c, acc, external)
+}
+
+// accountSignedInAs returns the account that has a user's userName as its address and signs in with the provider. It fails with
+// NotFound if there is none.
+func (s *Service) accountSignedInAs(ctx context.Context, c caller, values object) (*core.Account, error) {
+	acc, err := s.Store.Account(ctx, addressOf(object{"userName": values["userName"]}))
+	if err != nil {
+		return nil, err
+	}
+
+	linked, err := s.SSO.IsLinked(ctx, c.provider, acc.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	if !linked {
+		return nil, core.Errorf(core.NotFound, "%s does not sign in with %s", acc.Name, c.provider.Name)
+	}
+
+	return acc, nil
 }
 
 // claimByAddress returns the account with a user's address if it is theirs. It returns nil if the address has passed from a deleted user
@@ -165,7 +189,7 @@ func (s *Service) saveUser(ctx context.Context, c caller, row *stored, d *draft)
 	case inactive: // A concurrent setRole may have stored a stale Disabled, so this is repeated.
 		return s.deactivate(ctx, c, row.Key)
 	case isNew || (d.setsActive && d.values["active"] == true):
-		return s.reactivate(ctx, c, acc)
+		return s.reactivate(ctx, c, acc.ID)
 	}
 
 	return nil
@@ -183,8 +207,34 @@ func (s *Service) setEmail(ctx context.Context, c caller, acc *core.Account, add
 // deactivated is the reason in the audit log by which reactivate recognizes a decision of the provider.
 const deactivated = "deactivated with SCIM"
 
-// deactivate ends all access. The store deletes the tokens together with the change, and its event outdates cached credentials on all hubs.
+// deactivatedWith is that reason for a second account of a user.
+func deactivatedWith(userID string) string {
+	return deactivated + ", together with the account " + userID
+}
+
+// deactivate ends all access of a user, also through a second account.
 func (s *Service) deactivate(ctx context.Context, c caller, id string) error {
+	if err := s.disable(ctx, c, id, deactivated); err != nil {
+		return err
+	}
+
+	twins, err := s.twinsOf(ctx, c.provider, id)
+	if err != nil {
+		return err
+	}
+
+	for _, twin := range twins {
+		if err := s.disable(ctx, c, twin, deactivatedWith(id)); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// disable ends the access of one account. The store deletes the tokens together with the change, and its event outdates cached
+// credentials on all hubs.
+func (s *Service) disable(ctx context.Context, c caller, id, why string) error {
 	acc, err := s.Store.Account(ctx, id)
 	if err != nil {
 		return err
@@ -198,9 +248,9 @@ func (s *Service) deactivate(ctx context.Context, c caller, id string) error {
 	// An account that an administrator disabled keeps that reason as its latest one, so that a reactivation by the provider does
 	// not enable it.
 	if acc.Disabled && !c.provider.Refused(reason) {
-		err = s.Auth.RevokeAll(ctx, c.Actor, id, deactivated)
+		err = s.Auth.RevokeAll(ctx, c.Actor, id, why)
 	} else {
-		err = s.setDisabled(ctx, c, acc, true, deactivated)
+		err = s.setDisabled(ctx, c, acc, true, why)
 	}
 
 	if err != nil {
@@ -210,14 +260,39 @@ func (s *Service) deactivate(ctx context.Context, c caller, id string) error {
 	return s.Ownership.AfterDeactivation(ctx, c.Actor, id)
 }
 
-// reactivate enables an account, unless it was disabled for another reason.
-func (s *Service) reactivate(ctx context.Context, c caller, acc *core.Account) error {
+// reactivate undoes deactivate.
+func (s *Service) reactivate(ctx context.Context, c caller, id string) error {
+	if err := s.enable(ctx, c, id, deactivated); err != nil {
+		return err
+	}
+
+	twins, err := s.twinsOf(ctx, c.provider, id)
+	if err != nil {
+		return err
+	}
+
+	for _, twin := range twins {
+		if err := s.enable(ctx, c, twin, deactivatedWith(id)); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// enable enables an account, unless it was disabled for another reason.
+func (s *Service) enable(ctx context.Context, c caller, id, why string) error {
+	acc, err := s.Store.Account(ctx, id)
+	if err != nil {
+		return err
+	}
+
 	reason, err := s.whyDisabled(ctx, acc)
 	if err != nil {
 		return err
 	}
 
-	if reason != deactivated {
+	if reason != why {
 		return nil
 	}
 
@@ -266,7 +341,7 @@ func (s *Service) deleteUser(ctx context.Context, c caller, row *stored) error {
 	s.grouping.Lock()
 	defer s.grouping.Unlock()
 
-	left, err := s.groupNames(ctx, row.Key, "")
+	left, err := s.groupNames(ctx, c.provider.ID, row.Key, "")
 	if err != nil {
 		return err
 	}

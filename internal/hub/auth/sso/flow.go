@@ -136,6 +136,10 @@ func (s *Service) Finish(ctx context.Context, actor core.Actor, id, secret strin
 		return nil, s.refused(ctx, p, nil, err)
 	}
 
+	if err := s.addFormerGroups(ctx, p, user); err != nil {
+		return nil, err
+	}
+
 	if err := s.admit(ctx, p, user, actor.RequestID); err != nil {
 		return nil, s.refused(ctx, p, user, err)
 	}

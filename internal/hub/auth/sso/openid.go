@@ -83,6 +83,10 @@ func (o *openID) profile(ctx context.Context, token *oauth2.Token, nonce string,
 		return nil, err
 	}
 
+	if !o.multiTenant() || len(o.tenants) == 1 { // An object ID only identifies a user within a tenant.
+		user.ObjectID = signed.text("oid")
+	}
+
 	all, err := o.withUserInfo(ctx, found, token, signed)
 	if err != nil && o.lacksBasics(signed) {
 		return nil, err

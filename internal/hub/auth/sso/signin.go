@@ -26,6 +26,10 @@ func (s *Service) signIn(ctx context.Context, p *Provider, user *profile, reques
 		return nil, err
 	}
 
+	if err := s.rememberNames(ctx, p, row, user); err != nil {
+		return nil, err
+	}
+
 	if err := s.readmit(ctx, p, acc, requestID); err != nil {
 		return nil, err
 	}
@@ -43,7 +47,7 @@ func (s *Service) firstSignIn(ctx context.Context, p *Provider, user *profile, r
 			WithHint("try again, or tell an administrator of this hub").WithCause(user.Unsure)
 	}
 
-	acc, err := s.accountWithSameEmail(ctx, p, user)
+	acc, err := s.existingAccount(ctx, p, user)
 	if err != nil {
 		return nil, err
 	}

@@ -41,6 +41,8 @@ type Config struct {
 // Service signs users in.
 type Service struct {
 	Config
+
+	Directory Directory // Directory may be nil.
 }
 
 // New returns a Service. It does not connect to providers, so the hub starts while one is down.
@@ -59,6 +61,7 @@ func identityTable(s *Service) core.Table[Identity] {
 // profile has the claims of a provider about a user.
 type profile struct {
 	Subject  string
+	ObjectID string // ObjectID is Entra ID's ID of the user. Unlike Subject, it is the same for all applications.
 	Username string
 	Name     string // Name is the full name.
 	Email    string // Email is only set if the provider verified it.

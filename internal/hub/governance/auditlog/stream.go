@@ -11,8 +11,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
-	"github.com/mcphub/mcphub/internal/hub/platform/jobs"
 	"github.com/mcphub/mcphub/internal/core/retry"
+	"github.com/mcphub/mcphub/internal/hub/platform/jobs"
 )
 
 // SendTime is how long a receiver may take for one batch of events.

@@ -45,22 +45,23 @@ type Service struct {
 }
 
 const (
-	Quarantined = "quarantined"
-	Released    = "released"
-	Advisory    = "advisory"
-	Outage      = "outage"
-	Recovered   = "recovered"
-	Status      = "status"
-	Errors      = "errors"
-	NewVersion  = "version"
-	RiskyChange = "risky-change"
-	Notice      = "notice"
-	KeyExpires  = "key-expires"
-	FailedJobs  = "failed-jobs"
-	Expires     = "expires"
-	Undelivered = "undelivered"
-	Leaver      = "leaver"
-	Test        = "test"
+	Quarantined  = "quarantined"
+	Released     = "released"
+	Advisory     = "advisory"
+	Outage       = "outage"
+	Recovered    = "recovered"
+	Status       = "status"
+	Errors       = "errors"
+	NewVersion   = "version"
+	RiskyChange  = "risky-change"
+	Notice       = "notice"
+	KeyExpires   = "key-expires"
+	FailedJobs   = "failed-jobs"
+	Expires      = "expires"
+	Undelivered  = "undelivered"
+	Leaver       = "leaver"
+	Provisioning = "provisioning"
+	Test         = "test"
 )
 
 // Topics, among which subscribers choose.
@@ -86,7 +87,7 @@ var topicOf = map[string]string{
 	Quarantined: TopicSecurity, Released: TopicSecurity, Advisory: TopicSecurity, Outage: TopicOutages, Recovered: TopicOutages, Status: TopicOutages,
 	Errors: TopicErrors, NewVersion: TopicVersions, RiskyChange: TopicChanges, Notice: TopicPublishing, KeyExpires: TopicKeys, FailedJobs: TopicJobs,
 	Discussion: TopicCommunity, Reply: TopicCommunity, Mention: TopicCommunity, Answer: TopicCommunity, Review: TopicCommunity, Response: TopicCommunity,
-	Expires: TopicKeys, Leaver: TopicKeys, Undelivered: TopicJobs, Test: "webhook",
+	Expires: TopicKeys, Leaver: TopicKeys, Provisioning: TopicKeys, Undelivered: TopicJobs, Test: "webhook",
 }
 
 // Alert is news for a person. It is also the body of a webhook.

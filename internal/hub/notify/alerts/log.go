@@ -1,10 +1,10 @@
 package alerts
 
 import (
-	"slices"
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"

@@ -256,3 +256,28 @@ func (s *Service) Unsubscribe(ctx context.Context, actor core.Actor, id string) 
 
 	return subscriptionTable(s).Delete(ctx, row, actor.Event("account.unsubscribed", actor.AccountID, actor.Name))
 }
+
+// WebhooksOf returns the subscriptions of an account that have a webhook. The caller checks permissions.
+func (s *Service) WebhooksOf(ctx context.Context, accountID string) ([]Subscription, error) {
+	all, err := s.subscriptionsOf(ctx, accountID)
+	return slices.DeleteFunc(all, func(sub Subscription) bool { return sub.Webhook == "" }), err
+}
+
+// RemoveWebhook lets an administrator remove the subscription of any account, with its secret.
+func (s *Service) RemoveWebhook(ctx context.Context, actor core.Actor, id string) error {
+	if !actor.Admin() {
+		return core.Errorf(core.Forbidden, "only administrators can remove the webhooks of others").WithHint("ask an administrator of this hub")
+	}
+
+	row, err := subscriptionTable(s).Get(ctx, id)
+	if err != nil {
+		return err
+	}
+
+	owner, err := s.Store.Account(ctx, row.Owner)
+	if err != nil {
+		return err
+	}
+
+	return subscriptionTable(s).Delete(ctx, row, actor.Event("account.webhook_removed", owner.ID, owner.Name))
+}

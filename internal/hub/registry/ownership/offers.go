@@ -341,3 +341,9 @@ func (s *Service) join(ctx context.Context, actor core.Actor, o *Offer, used []c
 
 	return nil
 }
+
+// OffersBy returns the open invitations and transfers that a person has sent for an organization. The caller checks permissions.
+func (s *Service) OffersBy(ctx context.Context, orgID, accountID string) ([]Offer, error) {
+	open, err := openOffers(ctx, s, sentOfferTable(s), orgID)
+	return slices.DeleteFunc(open, func(o Offer) bool { return o.ByID != accountID }), err
+}

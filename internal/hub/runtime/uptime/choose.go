@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/safehttp"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/wire"
-	"github.com/mcphub/mcphub/internal/core/safehttp"
 )
 
 const (

@@ -26,8 +26,8 @@ type upstream struct {
 	Serial      int64           `json:"serial"`
 	Quarantines []quarantine    `json:"quarantines,omitempty"`
 	Released    []quarantine    `json:"released,omitempty"`
-	Lifts       bool            `json:"lifts,omitempty"` // Lifts is the value in the last export of the hub.
-	Expires     time.Time       `json:"expires,omitzero"`   // Expires is that of the last export.
+	Lifts       bool            `json:"lifts,omitempty"`  // Lifts is the value in the last export of the hub.
+	Expires     time.Time       `json:"expires,omitzero"` // Expires is that of the last export.
 }
 
 func upstreamTable(s *Service) core.Table[upstream] {

@@ -12,7 +12,7 @@ import (
 
 // Deadlines implements core.Deadlines for accepted findings and advisories.
 func (s *Service) Deadlines(ctx context.Context, until time.Time) (all []core.Deadline, _ error) {
-	keys, err := s.Store.KeysOfKind(ctx, listTable(s).Kind)
+	keys, err := s.Notary.Store.KeysOfKind(ctx, listTable(s).Kind)
 	if err != nil {
 		return nil, err
 	}

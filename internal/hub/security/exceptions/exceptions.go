@@ -29,7 +29,6 @@ const operatorKey = "operator"
 // Store is what the service reads and writes besides the registry.
 type Store interface {
 	core.Records
-	core.RecordKeys
 	core.Servers
 	core.Namespaces
 }

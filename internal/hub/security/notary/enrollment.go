@@ -58,8 +58,17 @@ func (s *Service) newCode(ctx context.Context, row *core.Row[storedRules]) (chan
 	})), nil
 }
 
-// ReplaceCode ends the enrollment code of a namespace, and makes a new one.
+// ReplaceCode ends the enrollment code of a namespace, and makes a new one. All machines must enroll again.
 func (s *Service) ReplaceCode(ctx context.Context, actor core.Actor, namespace string) (*wire.Rules, error) {
+	return s.replaceCode(ctx, actor, namespace, false)
+}
+
+// RotateCode is like ReplaceCode, but machines that have their own code stay enrolled.
+func (s *Service) RotateCode(ctx context.Context, actor core.Actor, namespace string) (*wire.Rules, error) {
+	return s.replaceCode(ctx, actor, namespace, true)
+}
+
+func (s *Service) replaceCode(ctx context.Context, actor core.Actor, namespace string, keepMachines bool) (*wire.Rules, error) {
 	d, err := s.Edit(ctx, actor, namespace)
 	if err != nil {
 		return nil, err
@@ -75,6 +84,11 @@ func (s *Service) ReplaceCode(ctx context.Context, actor core.Actor, namespace s
 	}
 
 	ev := actor.Event(ActionCodeReplaced, d.Authority.Subject(), d.Authority.Source())
+	ev.After = core.JSON(map[string]bool{"keepsMachines": keepMachines})
+
+	if !keepMachines {
+		d.row.Value.Generation++
+	}
 
 	return d.Shown(), s.Store.WriteRecords(ctx, ev, append(changes, rulesTable(s).Saving(d.row))...)
 }
@@ -88,9 +102,15 @@ func (s *Service) IssueConfiguration(ctx context.Context, actor core.Actor, code
 		return nil, err
 	}
 
+	return s.issue(ctx, actor, d, code, "")
+}
+
+// issue signs rules. machine is the digest of a machine's own code, or "".
+func (s *Service) issue(ctx context.Context, actor core.Actor, d *Draft, code proof.Code, machine string) ([]byte, error) {
 	c := d.Current.ForMachines()
 	issued := proof.Issued{
 		Enrollment: code.Digest(),
+		Machine:    machine,
 		Source:     d.Authority.Source(),
 		Revision:   d.Revision(),
 		IssuedAt:   s.Now().UTC().Truncate(time.Second),
@@ -101,18 +121,24 @@ func (s *Service) IssueConfiguration(ctx context.Context, actor core.Actor, code
 	if c.RequiresApproval() && s.Approver != nil {
 		issued.Person = actor.Name
 
-		issued.Approved, err = s.Approver(ctx, actor, d.Authority.Key, "")
+		approved, err := s.Approver(ctx, actor, d.Authority.Key, "")
 		if err != nil {
 			return nil, err
 		}
+
+		issued.Approved = approved
 	}
 
 	return s.Sign(ctx, proof.ConfigurationType, core.JSON(issued))
 }
 
-// Enrolled returns the rules that an enrollment code belongs to, and the ID of their account, which is "" for the operator.
+// Enrolled returns the rules that an enrollment code or a machine's own code belongs to, and the ID of their account, which is "" for the operator.
 func (s *Service) Enrolled(ctx context.Context, code proof.Code) (c *proof.Configuration, accountID string, err error) {
 	d, err := s.enrolledWith(ctx, code)
+	if core.KindOf(err) == core.NotFound {
+		d, _, err = s.machineWith(ctx, code)
+	}
+
 	if err != nil {
 		return nil, "", err
 	}
@@ -123,21 +149,40 @@ func (s *Service) Enrolled(ctx context.Context, code proof.Code) (c *proof.Confi
 func (s *Service) enrolledWith(ctx context.Context, code proof.Code) (*Draft, error) {
 	key, err := codeTable(s).Get(ctx, code.Digest())
 	if core.KindOf(err) == core.NotFound {
-		return nil, core.Errorf(core.NotFound, "the hub does not know this enrollment code").WithHint("it may have been replaced; ask for the current one")
+		return nil, unknownCodeError()
 	}
 
 	if err != nil {
 		return nil, err
 	}
 
-	if key.Value == operatorKey {
-		return s.load(ctx, Operator())
-	}
+	return s.loadWith(ctx, key.Value)
+}
 
-	account, err := s.Store.Account(ctx, key.Value)
+func (s *Service) loadWith(ctx context.Context, key string) (*Draft, error) {
+	a, err := s.AuthorityWith(ctx, key)
 	if err != nil {
 		return nil, err
 	}
 
-	return s.load(ctx, Authority{Key: account.ID, Namespace: account.Name})
+	return s.load(ctx, a)
+}
+
+func unknownCodeError() error {
+	return core.Errorf(core.NotFound, "the hub does not know this enrollment code").WithHint("it may have been replaced; ask for the current one")
+}
+
+// CodeSince returns when the enrollment code of an authority was made, or the zero time if it has none.
+func (s *Service) CodeSince(ctx context.Context, a Authority) (time.Time, error) {
+	rules, err := rulesTable(s).GetOrNew(ctx, a.Key)
+	if err != nil {
+		return time.Time{}, err
+	}
+
+	code, err := codeTable(s).GetOrNew(ctx, rules.Value.Code.Digest())
+	if err != nil {
+		return time.Time{}, err
+	}
+
+	return code.CreatedAt, nil
 }

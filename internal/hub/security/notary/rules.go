@@ -30,6 +30,9 @@ type storedRules struct {
 
 	// Whole is false for what earlier releases stored: a managed configuration, with a policy in policyTable next to it.
 	Whole bool `json:"whole,omitempty"`
+
+	// Generation grows when all machines must enroll again.
+	Generation int `json:"generation,omitempty"`
 }
 
 // rulesTable has the key of an Authority.

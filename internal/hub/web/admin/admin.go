@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/auth/people"
 	"github.com/mcphub/mcphub/internal/hub/auth/scim"
+	"github.com/mcphub/mcphub/internal/hub/governance/leavers"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/registry/ownership"
 	"github.com/mcphub/mcphub/internal/hub/runtime/uptime/status"
@@ -27,7 +28,8 @@ type Pages struct {
 
 	Ownership  *ownership.Service
 	People     *people.Service
-	SCIM       *scim.Service // SCIM may be nil.
+	Leavers    *leavers.Service // Leavers may be nil.
+	SCIM       *scim.Service    // SCIM may be nil.
 	Settings   []Setting
 	Status     *status.Service     // Status may be nil.
 	Advisories *advisories.Service // Advisories may be nil.

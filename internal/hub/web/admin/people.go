@@ -8,6 +8,7 @@ import (
 	"github.com/a-h/templ"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/auth/people"
 	"github.com/mcphub/mcphub/internal/hub/auth/sso"
@@ -66,6 +67,10 @@ func (s *Pages) peopleRoutes(mux view.Router) {
 		"revoke": action(func(c *view.ConsoleRequest, name string) (*core.Account, error) {
 			return s.People.Revoke(c.Ctx, c.Actor, name, c.Field("id"))
 		}),
+		"replace": {Confirm: true, Run: func(c *view.ConsoleRequest) (err error) {
+			c.Secret, err = s.Leavers.Replace(c.Ctx, c.Actor, "", c.PathValue("user"), c.Field("id"))
+			return err
+		}},
 		"revoke-all": action(func(c *view.ConsoleRequest, name string) (*core.Account, error) {
 			return s.People.RevokeAll(c.Ctx, c.Actor, name)
 		}),
@@ -97,6 +102,7 @@ type personView struct {
 	*people.Details
 	Self, Person bool // Self is the administrator's own account. Person is false for organizations and service accounts.
 
+	Holdings    *wire.Holdings // Holdings is nil unless the account is a person.
 	Groups      view.Rows[core.Member]
 	Providers   view.Rows[sso.LinkedIdentity]
 	SessionRows view.Rows[*core.Token]
@@ -117,12 +123,22 @@ func (s *Pages) person(c *view.ConsoleRequest) (templ.Component, error) {
 		return nil, err
 	}
 
+	var holdings *wire.Holdings
+
+	if s.Leavers != nil && isPerson(d.Account) {
+		holdings, err = s.Leavers.Holdings(c.Ctx, c.Actor, "", d.ID)
+		if err != nil {
+			return nil, err
+		}
+	}
+
 	c.Titled(d.Name, "")
 
 	return personPage(c, &personView{
-		Details: d,
-		Self:    d.ID == c.Actor.AccountID,
-		Person:  isPerson(d.Account),
+		Details:  d,
+		Holdings: holdings,
+		Self:     d.ID == c.Actor.AccountID,
+		Person:   isPerson(d.Account),
 		Groups: view.Listing[core.Member]{
 			Name:   "groups",
 			Noun:   "membership",

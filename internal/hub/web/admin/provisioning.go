@@ -49,9 +49,21 @@ func (s *Pages) provisioning(c *view.ConsoleRequest) (templ.Component, error) {
 		counts = append(counts, p.ID+" has provisioned "+core.Plural(users, "user")+" and "+core.Plural(groups, "group")+".")
 	}
 
+	unprovisioned, err := s.SCIM.Unprovisioned(c.Ctx, c.Actor)
+	if err != nil {
+		return nil, err
+	}
+
+	missed := view.Listing[*core.Account]{
+		Name:   "unprovisioned",
+		Noun:   "account",
+		Search: "Name or address",
+		Text:   func(a *core.Account) string { return a.Name + " " + a.Email },
+	}.Of(c.AccountView, unprovisioned)
+
 	return provisioningPage(c, providers, counts, s.BaseURL+scim.Prefix, view.Listing[*core.Row[scim.Token]]{
 		Noun:   "token",
 		Search: "Provider or ID",
 		Text:   func(t *core.Row[scim.Token]) string { return t.Value.Provider + " " + t.Value.ID },
-	}.Of(c.AccountView, tokens)), nil
+	}.Of(c.AccountView, tokens), missed), nil
 }

@@ -84,7 +84,10 @@ var eventSentences = map[string]string{
 	"approval.requested": "{who} requested approval of {what}",
 	"approval.revoked":   "{who} revoked the approval of {what}",
 
-	"configuration.changed":       "{who} changed the rules of {what}",
+	"configuration.changed":              "{who} changed the rules of {what}",
+	"account.webhook_removed":            "{who} removed a webhook of {what}",
+	"configuration.machine_disconnected": "{who} disconnected an enrolled machine of {what}",
+
 	"configuration.code_replaced": "{who} replaced the enrollment code of {what}",
 	"featured.updated":            "{who} changed the featured servers",
 	"jobs.retried":                "{who} retried {what}",

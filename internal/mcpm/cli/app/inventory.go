@@ -69,7 +69,7 @@ func (a *App) ReportInventory(ctx context.Context, patience time.Duration, force
 	reporter := inventory.Reporter{Home: h, Client: a.Managed().Client, Now: a.Now, Force: force}
 
 	for _, s := range states {
-		if err := reporter.Report(ctx, s.Enrollment, in); err != nil {
+		if err := reporter.Report(ctx, s.Credential(), in); err != nil {
 			a.IO.Debugf("mcpm: could not report the inventory: %s\n", progress.Clean(err.Error()))
 			failure = cmp.Or(failure, err)
 		}

@@ -83,7 +83,7 @@ func (o *managedOptions) printReceivers() error {
 	}
 
 	for _, s := range o.Managed().Inventories() {
-		last := inventory.Last(h, s.Enrollment)
+		last := inventory.Last(h, s.Credential())
 		text := s.Source() + " at " + s.Hub + " gets this."
 		if !last.At.IsZero() {
 			text += " The last report was on " + proof.ShowTime(last.At) + "."

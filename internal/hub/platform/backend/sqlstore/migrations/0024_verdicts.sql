@@ -2,3 +2,22 @@
 
 -- The verdict of the latest version for lists, as JSON with the ID of that version.
 ALTER TABLE servers ADD COLUMN verdict {text} NOT NULL DEFAULT '';
+
+-- Further names by which a provider knows the user of an identity. name is a digest.
+CREATE TABLE identity_names (
+	{record},
+	name {text} NOT NULL,
+	FOREIGN KEY (owner) REFERENCES accounts (id) ON DELETE CASCADE
+);
+CREATE INDEX identity_names_owner ON identity_names (owner, created_at, key);
+CREATE INDEX identity_names_name ON identity_names (name, created_at, key);
+CREATE INDEX identity_names_expiry ON identity_names (expires_at) WHERE expires_at <> 0;
+
+-- The key is the digest of a machine's own code, and the owner is the key of an authority.
+CREATE TABLE machine_codes (
+	{record},
+	person {text} NOT NULL
+);
+CREATE INDEX machine_codes_owner ON machine_codes (owner, created_at, key);
+CREATE INDEX machine_codes_person ON machine_codes (person, created_at, key);
+CREATE INDEX machine_codes_expiry ON machine_codes (expires_at) WHERE expires_at <> 0;
