@@ -240,6 +240,7 @@ func TestOfflineHubSaysWhyItCallsNoWebhook(t *testing.T) {
 	t.Parallel()
 
 	g := newGuarded(t, "--allow-private-networks")
+	g.Scans.Alerts.CheckWebhook = nil // Earlier releases saved any webhook.
 
 	g.ask("outsider", "POST /api/v1/subscriptions", `{"webhook":"`+newReceiver(t, http.StatusOK).url+`"}`, http.StatusCreated)
 	g.happen(core.ActionServerDown, "acme/open", "It answers 502.")

@@ -36,7 +36,7 @@ func TestWhatExpiresIsAnnouncedInTime(t *testing.T) {
 	g.ask("owner", "PUT /api/v1/orgs/acme/security", `{"maxKeyDays":20,"requireSecondFactor":false}`, http.StatusNoContent)
 	g.ask("owner", "PUT /api/v1/rules?namespace=acme", `{"rules":{"policies":[{"sandbox":"required","exceptions":[
 		{"server":"@acme/open","rule":"sandbox","reason":"It needs a browser.","until":"`+until+`"}]}]}}`, http.StatusOK)
-	g.ask("owner", "POST /api/v1/approved-servers?namespace=acme", `{"server":"@acme/open","version":"1.0.0","reason":"Reviewed.","until":"`+until+`"}`, http.StatusCreated)
+	g.ask("owner", "POST /api/v1/approved-servers?namespace=acme", `{"server":"@acme/open","version":"1.0.0","reason":"Reviewed.","until":"`+until+`"}`, http.StatusOK)
 	g.ask("owner", "POST /api/v1/exceptions?target=@acme/open", `{"id":"CVE-2026-1234","reason":"It parses no YAML.","until":"`+until+`"}`, http.StatusCreated)
 
 	g.remindAfter(11 * day)
