@@ -169,18 +169,3 @@ func TestExample(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
-
-// TestRunFile: the text that is generated once for all servers is the same as from File.
-func TestRunFile(t *testing.T) {
-	for _, h := range hosts.All() {
-		for _, name := range []string{"@acme/weather", "@io.github.a-b/On.2", `@x/a"b`, "@x/ü①"} {
-			key := name[len(name)-3:]
-			got, err := hosts.RunFile(h, key, name)
-
-			want, wantErr := hosts.File(h, []string{key}, map[string]hosts.Entry{key: hosts.RunEntry("mcpm", name)})
-			if got != string(want) || (err == nil) != (wantErr == nil) {
-				t.Errorf("%s, %s: %v, %s\nwant %v, %s", h.ID, name, err, got, wantErr, want)
-			}
-		}
-	}
-}

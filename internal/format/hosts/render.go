@@ -8,7 +8,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/mcphub/mcphub/internal/core"
 )
@@ -314,35 +313,6 @@ func File(h Host, names []string, entries map[string]Entry) ([]byte, error) {
 
 	return text, nil
 }
-
-// runFiles caches the result of RunFile by application ID, for a server named nameMark with the key keyMark.
-var runFiles sync.Map
-
-const keyMark, nameMark = "①", "②"
-
-// RunFile is like File for one server that mcpm runs. Since every server page shows it, it is rendered once for each
-// application with a JSON file, and the name is inserted.
-func RunFile(h Host, key, name string) (string, error) {
-	if (h.Format != JSON && h.Format != JSONC) || strings.IndexFunc(key+name, needsJSONEscape) >= 0 {
-		text, err := File(h, []string{key}, map[string]Entry{key: RunEntry("mcpm", name)})
-		return string(text), err
-	}
-
-	made, ok := runFiles.Load(h.ID)
-	if !ok {
-		text, err := File(h, []string{keyMark}, map[string]Entry{keyMark: RunEntry("mcpm", nameMark)})
-		if err != nil {
-			return "", err
-		}
-
-		made, _ = runFiles.LoadOrStore(h.ID, string(text))
-	}
-
-	return strings.ReplaceAll(strings.ReplaceAll(made.(string), keyMark, key), nameMark, name), nil
-}
-
-// needsJSONEscape reports whether JSON may escape some characters.
-func needsJSONEscape(r rune) bool { return r < ' ' || r > '~' || r == '"' || r == '\\' }
 
 // Example returns a complete file with a local server and, if supported, a remote server.
 func Example(h Host) []byte {

@@ -79,8 +79,8 @@ func TestStarterServersHelpToChoose(t *testing.T) {
 	w.shows("/servers/com.microsoft/playwright-mcp", "by microsoft.com", "Open localhost:3000", "From npm:@playwright/mcp@", "Token cost About",
 		"Dependencies not checked.", "Not verified", "!Metadata 9", "!Released Unknown")
 	w.shows("/servers/com.microsoft/playwright-mcp/dependencies", "playwright-core", "in the last scan")
-	w.shows("/servers/com.microsoft/playwright-mcp/documentation?host=cursor", "mcpm install --host cursor com.microsoft/playwright-mcp", "Then ask")
-	w.shows("/servers/com.microsoft/playwright-mcp/reference", "browser_navigate(url: string)", "tools/call")
+	w.shows("/servers/com.microsoft/playwright-mcp?host=cursor", "mcpm install --host cursor com.microsoft/playwright-mcp", "Add to Cursor", "Setup guide")
+	w.shows("/servers/com.microsoft/playwright-mcp/capabilities", "browser_navigate(url: string)", "tools/call")
 	w.shows("/servers/io.github.modelcontextprotocol/server-slack", "Archived. This server is no longer maintained")
 	w.shows("/search?q=postgres", " tokens", "updated ", "Databases", "!verified")
 	w.shows("/", "Recently updated", "for an invitation", "mcpm publish")
@@ -153,11 +153,11 @@ func TestComparingAndSorting(t *testing.T) {
 
 	w.shows("/search?sort=security", "No problems found in its code, 95/100", "No problems found, 90/100 4.5", "Not scanned")
 	w.shows("/servers/@acme/one", "Count &lt;b&gt;this&lt;/b&gt;.", `mcpm call @acme/one count &#39;{&#34;text&#34;:&#34;it&#39;\&#39;&#39;s&#34;}&#39;`, "1 word")
-	w.shows("/compare?server=@acme/one&server=@acme/two&server=@acme/gone", "DSN", "db.example.com", "4.5 (40 ratings)", "Token cost Unknown Unknown",
+	w.shows("/compare?server=@acme/one&server=@acme/two&server=@acme/gone", "DSN", "db.example.com", "4.5 (40 ratings)", "!Token cost",
 		"No server named “@acme/gone”")
 	w.shows("/compare?q=three&server=@acme/one&server=@acme/one", "Add @acme/three")
 	w.shows("/compare?"+strings.Repeat("server=@acme/one&", 6), "the last 2 servers")
-	w.shows("/servers/@acme/one/documentation?host=cursor", "--host cursor")
+	w.shows("/servers/@acme/one?host=cursor", "--host cursor")
 	w.shows("/categories/data", "2 servers", "!@acme/three")
 
 	text := w.shows("/search?sort=rating", "Sort: Best rated", "Databases 2")

@@ -4,8 +4,6 @@ import (
 	"encoding/csv"
 	"fmt"
 	"net/http"
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -108,41 +106,6 @@ func TestAnalytics(t *testing.T) {
 		",version,v1.0.0,,,,,,9,700,0.025,40,300,50\n", ",application,Zed,", ",tool,'=<i>1,")
 	if rows, err := csv.NewReader(strings.NewReader(text)).ReadAll(); err != nil || len(rows) != 1+7+3 {
 		t.Errorf("%d rows: %v", len(rows), err)
-	}
-}
-
-// TestNavigationOnlyOffersWhatWorks opens every link of the sidebar and of the tabs with every role.
-func TestNavigationOnlyOffersWhatWorks(t *testing.T) {
-	t.Parallel()
-
-	g := newGuarded(t)
-	g.ask("admin", "POST /admin/moderators/appoint", "name=outsider&role=moderator", http.StatusSeeOther)
-
-	navs, links := regexp.MustCompile(`(?s)<nav (id="console-nav"|class="tabs).*?</nav>`), regexp.MustCompile(`href="([^"]+)"`)
-
-	for role, count := range map[string]int{"outsider": 13, "reader": 18, "auditor": 19, "maintainer": 22, "owner": 27, "admin": 41} {
-		pages, offered := []string{"/account"}, []string{}
-		if role != "outsider" {
-			pages = append(pages, "/orgs/acme", "/manage/@acme/open")
-		}
-
-		for _, page := range pages {
-			for _, link := range links.FindAllStringSubmatch(strings.Join(navs.FindAllString(g.ask(role, "GET "+page, "", http.StatusOK), -1), ""), -1) {
-				offered = append(offered, link[1])
-			}
-		}
-
-		slices.Sort(offered)
-		offered = slices.Compact(offered)
-
-		if len(offered) < count || slices.Contains(offered, "/admin") != (role == "admin") ||
-			slices.Contains(offered, "/account/moderation") != (role == "admin" || role == "outsider") {
-			t.Errorf("%s gets %d links: %v", role, len(offered), offered)
-		}
-
-		for _, link := range offered {
-			g.ask(role, "GET "+link, "", http.StatusOK, `href="`+link+`" aria-current="page"`)
-		}
 	}
 }
 

@@ -94,8 +94,8 @@ func (h *Hub) newSite(ctx context.Context, openAPI func() ([]byte, error)) (*web
 	site.UI.Discussions = h.Community.Discussions
 	site.UI.Collections = h.Community.Collections
 
-	sidebar := &web.Sidebar{Ownership: h.Ownership, Security: h.Scans, Community: h.Community}
-	site.Navigation = sidebar.Sources()
+	menu := &web.Menu{Registry: h.Registry, Security: h.Scans, Community: h.Community, Approved: h.Approved}
+	site.Navigation = menu.Entries
 
 	servers := &web.ServerPages{
 		Site:       site,
@@ -106,7 +106,6 @@ func (h *Hub) newSite(ctx context.Context, openAPI func() ([]byte, error)) (*web
 		Profiles:   h.Profiles,
 		Packages:   h.packages,
 		Pictures:   images,
-		McpmWays:   h.mcpmWays,
 		Playground: play,
 		TryAnyone:  c.Playground == "everyone",
 	}
@@ -164,6 +163,14 @@ func (h *Hub) signedInPages(site *view.Site, servers *web.ServerPages, compariso
 		Attention:     []account.Source{moderation.StaffWork, approved.PendingRequests, discussions.Questions, inbox.Unread, web.RecalledOnMachines(machines)},
 	}
 
+	checklist := &admin.Checklist{
+		Site:        site,
+		Notary:      h.Notary,
+		SendsEmail:  h.Config.Accounts.SMTP != "",
+		BacksUp:     h.Config.Backups.To != "",
+		HasProvider: len(h.SSO.Providers) > 0,
+	}
+
 	administration := &admin.Pages{
 		Site:       site,
 		Ownership:  h.Ownership,
@@ -173,6 +180,7 @@ func (h *Hub) signedInPages(site *view.Site, servers *web.ServerPages, compariso
 		Status:     h.Status,
 		Advisories: h.Advisories,
 		OpenCases:  moderation.OpenCases,
+		Checklist:  checklist,
 	}
 	for _, s := range h.Config.Effective() {
 		administration.Settings = append(administration.Settings, admin.Setting(s))

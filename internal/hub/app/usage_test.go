@@ -112,7 +112,7 @@ func TestUsageReachesTheAPIAndThePage(t *testing.T) {
 		t.Fatalf("got %+v, want %+v", m.Total, want)
 	}
 
-	if page := r.get("/servers/@acme/db/metrics"); !strings.Contains(page, "2.0%") || !strings.Contains(page, "Error rate by day") {
+	if page := r.get("/servers/@acme/db/activity"); !strings.Contains(page, "2.0%") || !strings.Contains(page, "Error rate by day") {
 		t.Errorf("the page lacks the figures:\n%s", page)
 	}
 }
@@ -148,7 +148,7 @@ func TestLostSeriesLoseNothing(t *testing.T) {
 	r.honest(5, 1, 2)
 	r.reports(`"series"`, "InfluxDB does not answer")
 
-	for _, path := range []string{"/servers/@acme/db/metrics", "/api/v1/servers/@acme%2Fdb/metrics"} {
+	for _, path := range []string{"/servers/@acme/db/activity", "/api/v1/servers/@acme%2Fdb/metrics"} {
 		if text := r.get(path); !strings.Contains(text, "not available right now") && !strings.Contains(text, `"unavailable":true`) {
 			t.Errorf("%s does not say that figures are missing:\n%s", path, text)
 		}

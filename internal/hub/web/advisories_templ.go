@@ -1271,7 +1271,7 @@ func manageAdvisoriesPage(c *view.ConsoleRequest, srv *core.Server, all view.Row
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = view.ConsolePage(c, srv.Name.String(), ui.ServerPath(srv.Name), nil).Render(templ.WithChildren(ctx, templ_7745c5c3_Var60), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = view.ConsolePage(c, srv.Name.String(), ui.ServerPath(srv.Name)).Render(templ.WithChildren(ctx, templ_7745c5c3_Var60), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
@@ -1473,7 +1473,7 @@ func editAdvisoryPage(c *view.ConsoleRequest, a *advisories.Advisory) templ.Comp
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = view.ConsolePage(c, "Advisories of "+a.Server.String(), view.EditAdvisoriesPath(a.Server), nil).Render(templ.WithChildren(ctx, templ_7745c5c3_Var64), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = view.ConsolePage(c, "Advisories of "+a.Server.String(), view.EditAdvisoriesPath(a.Server)).Render(templ.WithChildren(ctx, templ_7745c5c3_Var64), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

@@ -70,7 +70,7 @@ type approvalView struct {
 }
 
 func (s *ApprovalPages) approvals(w http.ResponseWriter, r *http.Request) error {
-	frame, actor, err := s.NewAccountView(w, r, "approvals", "Approvals")
+	frame, actor, err := s.NewAccountView(w, r, "approvals", "Pending versions")
 	if frame == nil || err != nil {
 		return err
 	}
@@ -84,7 +84,7 @@ func (s *ApprovalPages) approvals(w http.ResponseWriter, r *http.Request) error 
 }
 
 func (s *ApprovalPages) approval(w http.ResponseWriter, r *http.Request) error {
-	frame, actor, err := s.NewAccountView(w, r, "approvals", "Approvals")
+	frame, actor, err := s.NewAccountView(w, r, "approvals", "Pending versions")
 	if frame == nil || err != nil {
 		return err
 	}
@@ -207,7 +207,7 @@ func uploadFacts(r *registry.Review) [][2]string {
 }
 
 func (s *ApprovalPages) approveVersion(w http.ResponseWriter, r *http.Request) error {
-	frame, actor, err := s.NewAccountView(w, r, "approvals", "Approvals")
+	frame, actor, err := s.NewAccountView(w, r, "approvals", "Pending versions")
 	if frame == nil || err != nil {
 		return err
 	}
@@ -225,7 +225,7 @@ func (s *ApprovalPages) approveVersion(w http.ResponseWriter, r *http.Request) e
 }
 
 func (s *ApprovalPages) rejectVersion(w http.ResponseWriter, r *http.Request) error {
-	frame, actor, err := s.NewAccountView(w, r, "approvals", "Approvals")
+	frame, actor, err := s.NewAccountView(w, r, "approvals", "Pending versions")
 	if frame == nil || err != nil {
 		return err
 	}

@@ -144,7 +144,7 @@ func (s *ApprovedPages) ownRequests(c *view.ConsoleRequest) (templ.Component, er
 		form = c.URL.Query()
 	}
 
-	c.Titled("Server requests", "requests")
+	c.Titled("Your requests", "requests")
 
 	return ownRequestsPage(c, rows, form), err
 }

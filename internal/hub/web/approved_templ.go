@@ -917,7 +917,7 @@ func serverReviewPage(c *view.ConsoleRequest, v *serverReviewView) templ.Compone
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = view.ConsolePage(c, "Rules", rulesPath(c), nil).Render(templ.WithChildren(ctx, templ_7745c5c3_Var31), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = view.ConsolePage(c, "Rules", rulesPath(c)).Render(templ.WithChildren(ctx, templ_7745c5c3_Var31), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
@@ -1492,7 +1492,7 @@ func applicationSettingsPage(c *view.ConsoleRequest, chosen string, settings *wi
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = view.ConsolePage(c, "Rules", rulesPath(c), nil).Render(templ.WithChildren(ctx, templ_7745c5c3_Var63), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = view.ConsolePage(c, "Rules", rulesPath(c)).Render(templ.WithChildren(ctx, templ_7745c5c3_Var63), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

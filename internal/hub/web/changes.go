@@ -26,9 +26,9 @@ func (s *Feeds) serverHistoryFeed(w http.ResponseWriter, r *http.Request) error 
 		return err
 	}
 
-	path := ui.ServerPath(srv.Name) + "/changes"
+	path := ui.ServerPath(srv.Name)
 
-	return s.historyFeed(w, r, srv, "Changes of "+srv.Name.String(), path+".atom", path)
+	return s.historyFeed(w, r, srv, "Changes of "+srv.Name.String(), path+"/changes.atom", path+"/versions")
 }
 
 func (s *Feeds) historyFeed(w http.ResponseWriter, r *http.Request, srv *core.Server, title, self, page string) error {
@@ -50,7 +50,7 @@ func (s *Feeds) historyFeed(w http.ResponseWriter, r *http.Request, srv *core.Se
 			Link: atomLink{
 				Rel:  "alternate",
 				Type: "text/html",
-				Href: s.BaseURL + namePath(record.Server) + "/changes#change-" + record.ID,
+				Href: s.BaseURL + namePath(record.Server) + "/versions#change-" + record.ID,
 			},
 		})
 	}

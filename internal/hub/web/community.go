@@ -27,19 +27,6 @@ func (s *CommunityPages) Routes(mux view.Router) {
 	mux.HandleFunc("GET /servers/{scope}/{name}/discussions.atom", feed)
 }
 
-// withCommunityTabs adds the tabs of the features that are on.
-func (v *serverView) withCommunityTabs(all []tab) []tab {
-	if v.Social.Reviews {
-		all = append(all, tab{key: "reviews", label: "Reviews"})
-	}
-
-	if v.Social.Discussions {
-		all = append(all, tab{key: "discussions", label: "Discussions"})
-	}
-
-	return all
-}
-
 // discussionsFeed has the text of each first post as it was typed, because feed readers differ in what they do with HTML.
 func (s *CommunityPages) discussionsFeed(w http.ResponseWriter, r *http.Request) error {
 	var f community.Filter
@@ -98,7 +85,7 @@ func (s *CommunityPages) Questions(ctx context.Context, who account.Subject) (it
 		items = append(items, account.Item{
 			Kind:   "questions",
 			Text:   core.Count(more, "older question has", "older questions have") + " no accepted answer",
-			Detail: "They are in the Discussions tabs of your servers.",
+			Detail: "They are in the Community tabs of your servers.",
 			Action: "Open",
 			Path:   "/account/servers",
 		})

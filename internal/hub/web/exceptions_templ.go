@@ -118,7 +118,7 @@ func exceptionsPage(c *view.ConsoleRequest, v *exceptionsView) templ.Component {
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = view.ConsolePage(c, "Rules", rulesPath(c), nil).Render(templ.WithChildren(ctx, templ_7745c5c3_Var2), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = view.ConsolePage(c, "Rules", rulesPath(c)).Render(templ.WithChildren(ctx, templ_7745c5c3_Var2), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

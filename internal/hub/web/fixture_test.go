@@ -104,11 +104,11 @@ func newHandler(c siteConfig) http.Handler {
 	site := view.NewSite(c.Config, "1.2.3")
 	site.UI.Icons = c.Pictures.Remote()
 
-	sidebar := &web.Sidebar{Ownership: c.Ownership}
-	site.Navigation = sidebar.Sources()
+	menu := &web.Menu{Registry: site.Registry}
+	site.Navigation = menu.Entries
 
 	health := &statuspage.Pages{Site: site, Uptime: c.Uptime, Status: c.Status}
-	servers := &web.ServerPages{Site: site, Health: health, Pictures: c.Pictures, McpmWays: c.McpmWays, Playground: c.Playground, TryAnyone: c.TryAnyone}
+	servers := &web.ServerPages{Site: site, Health: health, Pictures: c.Pictures, Playground: c.Playground, TryAnyone: c.TryAnyone}
 	docs := &web.DocsPages{Site: site, OpenAPI: c.OpenAPI, McpmWays: c.McpmWays}
 	signIn := &signin.Pages{Site: site, Providers: c.Providers}
 	ownServers := &account.ServerPages{Site: site, Ownership: c.Ownership}

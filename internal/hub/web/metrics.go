@@ -1,13 +1,22 @@
 package web
 
 import (
-	"context"
+	"net/http"
 
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
-// loadMetrics reads what the tab Metrics shows.
-func (s *ServerPages) loadMetrics(ctx context.Context, v *serverView) (err error) {
+// loadHealthAndMetrics reads what belongs to the server, so the page of each version shows the same.
+func (s *ServerPages) loadHealthAndMetrics(r *http.Request, v *serverView) (err error) {
+	ctx := r.Context()
+
+	if s.Health != nil {
+		v.Activity, err = s.Health.Activity(r, v.Server)
+		if err != nil {
+			return err
+		}
+	}
+
 	if _, v.Quality, err = s.Registry.Quality(ctx, v.Server.ID); err != nil {
 		return err
 	}

@@ -238,7 +238,7 @@ func contentCasePage(c *view.ConsoleRequest, v *moderation.ContentCase) templ.Co
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = view.ConsolePage(c, "Moderation", "/account/moderation", nil).Render(templ.WithChildren(ctx, templ_7745c5c3_Var2), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = view.ConsolePage(c, "Moderation", "/account/moderation").Render(templ.WithChildren(ctx, templ_7745c5c3_Var2), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

@@ -976,7 +976,7 @@ func casePage(c *view.ConsoleRequest, v *caseView) templ.Component {
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = view.ConsolePage(c, "Moderation", "/account/moderation", nil).Render(templ.WithChildren(ctx, templ_7745c5c3_Var35), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = view.ConsolePage(c, "Moderation", "/account/moderation").Render(templ.WithChildren(ctx, templ_7745c5c3_Var35), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

@@ -127,5 +127,7 @@ func TestOverview(t *testing.T) {
 	}
 
 	has(t, "no permissions", s.page("GET", "/servers/@acme/plain", nil, 200), "None. On Linux, it runs in a sandbox without network access")
-	has(t, "no installs", s.page("GET", "/servers/@acme/db/metrics", nil, 200), "No installs reported", ">Quality<", "Metadata")
+	metrics := s.page("GET", "/servers/@acme/db/activity", nil, 200)
+	has(t, "no installs", metrics, ">Quality<", "Metadata")
+	hasNot(t, "no installs", metrics, "No data", "Downloads and installs", ">Calls<")
 }

@@ -1162,7 +1162,7 @@ func deliveriesPage(c *view.ConsoleRequest, log view.Rows[alerts.Delivery]) temp
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = view.ConsolePage(c, "Alerts", "/account/alerts", nil).Render(templ.WithChildren(ctx, templ_7745c5c3_Var40), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = view.ConsolePage(c, "Alerts", "/account/alerts").Render(templ.WithChildren(ctx, templ_7745c5c3_Var40), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

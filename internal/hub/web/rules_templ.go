@@ -162,7 +162,7 @@ func rulesPage(c *view.ConsoleRequest, v *rulesView) templ.Component {
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = view.ConsolePage(c, "", "", nil).Render(templ.WithChildren(ctx, templ_7745c5c3_Var2), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = view.ConsolePage(c, "", "").Render(templ.WithChildren(ctx, templ_7745c5c3_Var2), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
@@ -713,7 +713,7 @@ func rulesEditorPage(c *view.ConsoleRequest, revision int64, text string) templ.
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = view.ConsolePage(c, "Rules", rulesPath(c), nil).Render(templ.WithChildren(ctx, templ_7745c5c3_Var26), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = view.ConsolePage(c, "Rules", rulesPath(c)).Render(templ.WithChildren(ctx, templ_7745c5c3_Var26), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
@@ -960,7 +960,7 @@ func rulesPreviewPage(c *view.ConsoleRequest, change wire.RulesChange, effect *w
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = view.ConsolePage(c, "Rules", rulesPath(c), nil).Render(templ.WithChildren(ctx, templ_7745c5c3_Var32), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = view.ConsolePage(c, "Rules", rulesPath(c)).Render(templ.WithChildren(ctx, templ_7745c5c3_Var32), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
@@ -1247,7 +1247,7 @@ func rulesHistoryPage(c *view.ConsoleRequest, current int64, rows view.Rows[wire
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = view.ConsolePage(c, "Rules", rulesPath(c), nil).Render(templ.WithChildren(ctx, templ_7745c5c3_Var52), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = view.ConsolePage(c, "Rules", rulesPath(c)).Render(templ.WithChildren(ctx, templ_7745c5c3_Var52), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

@@ -5,8 +5,8 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -46,7 +46,6 @@ type ServerPages struct {
 	Pictures   *pictures.Store
 	Health     *statuspage.Pages
 	Social     *social.Pages
-	McpmWays   McpmWays
 
 	Playground *playground.Service
 	TryAnyone  bool // TryAnyone opens the playground to visitors without an account.
@@ -87,7 +86,7 @@ type serverView struct {
 	Inputs     []describe.Input
 	Ways       []describe.Way
 	Host       hostView
-	GetMcpm    []McpmWay
+	Direct     *directWay // Direct is nil if the server only starts through mcpm.
 	Readme     markdown.Page
 	Usage      wire.Metrics
 	Hidden     int // Hidden counts the invisible characters in descriptions.
@@ -110,13 +109,10 @@ type serverView struct {
 	Playable   bool     // Playable reports whether visitors can try the tools.
 	Followable bool     // Followable reports whether the hub sends notifications.
 	Declined   string   // Declined says why they cannot, unless the playground is off.
-}
+	Manages    bool     // Manages reports whether the visitor can publish or maintain the server.
 
-type tab struct {
-	key, label, count, hint string
+	SecurityPages []string // SecurityPages is only set on those pages.
 }
-
-var tabs = []string{"", "capabilities", "documentation", "reference", "security", "files", "versions", "changes", "dependencies", "activity", "metrics"}
 
 // load reads the server and version of an address. It answers itself, and returns nil, when the address is spelled
 // otherwise than the name.
@@ -188,12 +184,7 @@ func (s *ServerPages) open(w http.ResponseWriter, r *http.Request, tab string) (
 		return nil, err
 	}
 
-	path := v.Base
-	if v.Tab != "" {
-		path += "/" + v.Tab
-	}
-
-	v.Frame = s.Frame(r, s.titleOf(v), v.Server.Description, path)
+	v.Frame = s.Frame(r, s.titleOf(v), v.Server.Description, v.tabPath(v.Tab))
 	v.Section = "browse"
 	v.Image = ui.ServerPath(v.Server.Name) + "/card.png"
 	v.Feed = ui.ServerPath(v.Server.Name) + "/versions.atom"
@@ -202,13 +193,24 @@ func (s *ServerPages) open(w http.ResponseWriter, r *http.Request, tab string) (
 	v.Ways = describe.Ways(v.Manifest)
 	v.Hidden = hiddenIn(v.Version.Capabilities)
 	v.Social = s.Social.HeadOf(r, v.Server)
+	v.Manages = !v.Server.Mirrored() && view.Visitor(r).May(core.MayStage, string(v.Server.Name))
+
+	v.SecurityPages, err = s.securityPagesOf(r.Context(), v)
+	if err != nil {
+		return nil, err
+	}
 
 	return v, nil
 }
 
 // server shows one of the tabs of a server.
 func (s *ServerPages) server(w http.ResponseWriter, r *http.Request) error {
-	if !slices.Contains(tabs, r.PathValue("tab")) {
+	if page, moved := formerPages[r.PathValue("tab")]; moved {
+		to := strings.TrimSuffix(path.Dir(r.URL.EscapedPath())+"/"+page, "/")
+		return s.Redirect(w, http.StatusMovedPermanently, address(to, r.URL.Query()))
+	}
+
+	if !slices.Contains(ownPages, r.PathValue("tab")) {
 		return s.NotFound(w, r)
 	}
 
@@ -243,7 +245,10 @@ func (s *ServerPages) server(w http.ResponseWriter, r *http.Request) error {
 			return err
 		}
 
-		v.Build, v.Host = origin.Build, s.hostView(r, v)
+		v.Build = origin.Build
+		v.Direct = directWayOf(v)
+		v.Host = hostViewOf(r, v)
+
 		if v.Related, err = s.Search.Related(r.Context(), v.Server, 5); err != nil {
 			s.Log.WarnContext(r.Context(), "related servers", "error", err) // The page is useful without them.
 		}
@@ -256,9 +261,6 @@ func (s *ServerPages) server(w http.ResponseWriter, r *http.Request) error {
 			v.Declined = declined(v.Manifest, v.Version)
 			v.Playable = v.Declined == ""
 		}
-	case "documentation":
-		v.Host = s.hostView(r, v)
-		v.GetMcpm = s.McpmWays.orFromSource(r.Context())
 	case "security":
 		if v.Scan, err = s.scanView(r.Context(), view.Visitor(r), v.Server, v.Version); err != nil {
 			return err
@@ -266,13 +268,11 @@ func (s *ServerPages) server(w http.ResponseWriter, r *http.Request) error {
 	case "files":
 		v.Files, err = s.files(r, v.Version)
 	case "activity":
-		v.Activity, err = s.activity(r, v.Server)
-	case "changes":
+		err = s.loadHealthAndMetrics(r, v)
+	case "versions":
 		v.History, err = history(r, s.Changes, v.Server)
 	case "dependencies":
 		v.Links, err = s.links(r, v)
-	case "metrics":
-		err = s.loadMetrics(r.Context(), v)
 	}
 
 	if err != nil {
@@ -305,12 +305,6 @@ func (s *ServerPages) count(r *http.Request, v *serverView) (err error) {
 	return nil
 }
 
-var tabTitles = map[string]string{
-	"capabilities": "Tools", "documentation": "Setup", "reference": "API reference", "security": "Security", "files": "Files",
-	"versions": "Versions", "changes": "Changes", "dependencies": "Dependencies", "activity": "Activity", "metrics": "Metrics",
-	"reviews": "Reviews", "discussions": "Discussions",
-}
-
 func (s *ServerPages) titleOf(v *serverView) string {
 	t := ui.DisplayTitle(v.Server)
 	if v.Exact {
@@ -318,7 +312,7 @@ func (s *ServerPages) titleOf(v *serverView) string {
 	}
 
 	if v.Tab != "" {
-		t = tabTitles[v.Tab] + " · " + t
+		t = pageTitles[v.Tab] + " · " + t
 	}
 
 	return t
@@ -330,42 +324,6 @@ func (v *serverView) repository() (address, subfolder string) {
 	}
 
 	return v.Manifest.Repository.URL, v.Manifest.Repository.Subfolder
-}
-
-// tabs are the pages of the server, with counts where there are any.
-func (v *serverView) tabs() []tab {
-	f := v.Version.Facts
-
-	tools := ""
-	hint := ""
-	if f.Tools+f.Resources+f.Prompts > 0 {
-		tools = strconv.Itoa(cmp.Or(f.Tools, f.Resources, f.Prompts))
-		hint = core.Plural(f.Tools,
-			"tool") + ", " + core.Plural(f.Resources, "resource") + ", " + core.Plural(f.Prompts, "prompt")
-	}
-
-	label := "Tools"
-	if f.Tools == 0 { // A server without tools shows its resources or prompts first.
-		label, _, _ = strings.Cut(capabilityHeading(f), " ")
-	}
-
-	return v.withCommunityTabs([]tab{{label: "Overview"}, {"capabilities", label, tools, hint}, {key: "documentation", label: "Setup"},
-		{key: "security", label: "Security"}, {key: "files", label: "Code"}, {"versions", "Versions", strconv.Itoa(v.Count), ""},
-		{key: "activity", label: "Activity"}})
-}
-
-// tabGroups are the pages that share a tab, which leads to the first.
-var tabGroups = [][]string{{"documentation", "reference"}, {"files", "dependencies"}, {"versions", "changes"}, {"activity", "metrics"}}
-
-// group returns the pages that share a tab with this one.
-func (v *serverView) group() []string {
-	for _, group := range tabGroups {
-		if slices.Contains(group, v.Tab) {
-			return group
-		}
-	}
-
-	return []string{v.Tab}
 }
 
 // installable reports whether mcpm can install this version: it has something that can be locked and started, or brings others.
@@ -561,15 +519,6 @@ func (s *ServerPages) applyRules(ctx context.Context, actor core.Actor, v *serve
 	}
 
 	return nil
-}
-
-// activity reads the tab Activity. Health belongs to the server, so the page of each version shows the same.
-func (s *ServerPages) activity(r *http.Request, srv *core.Server) (*statuspage.Activity, error) {
-	if s.Health == nil {
-		return nil, core.Errorf(core.NotFound, "this hub has no health service")
-	}
-
-	return s.Health.Activity(r, srv)
 }
 
 // OpenTab starts a tab that another package fills. It returns nil if it has answered the request.

@@ -8,21 +8,33 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
-// hostView is the AI application that is chosen, and what to put into its file; the zero value is mcpm itself.
+// hostView is the AI application that is chosen, with the way to add the server to it without mcpm. The zero value is mcpm itself.
 type hostView struct {
 	hosts.Host
-	Text   string
-	Button string // Button is a label such as "Add to VS Code", or "" if the application has no install links.
+	Text   string // Text is the entry for its file, or "" if the server only starts through mcpm.
+	Button string // Button is a label such as "Add to VS Code", or "" if there is no link that works by itself.
 	Link   string
 }
 
-func (s *ServerPages) hostView(r *http.Request, v *serverView) hostView {
+func hostViewOf(r *http.Request, v *serverView) hostView {
 	h, ok := hosts.ByID(r.URL.Query().Get("host"))
-	if !ok {
-		return hostView{}
+	if !ok || v.Direct == nil {
+		return hostView{Host: h}
 	}
 
-	return hostOf(h, v)
+	key := v.Server.Name.Base()
+
+	text, err := hosts.File(h, []string{key}, map[string]hosts.Entry{key: v.Direct.Entry})
+	if err != nil { // The application's file cannot have remote servers.
+		return hostView{Host: h}
+	}
+
+	out := hostView{Host: h, Text: string(text)}
+	if len(v.Direct.Placeholders) == 0 {
+		out.Button, out.Link = ui.InstallLink(h, key, v.Direct.Entry)
+	}
+
+	return out
 }
 
 // allHosts is read for every server's page; it must not be changed.
@@ -31,7 +43,7 @@ var allHosts = hosts.All()
 // How many applications pages name before they fold the others away.
 const (
 	firstHosts = 8
-	tabHosts   = 4
+	tabHosts   = 3
 )
 
 // hostChoices returns the applications to choose from: the first n, with the chosen one among them, and the others.
@@ -46,14 +58,4 @@ func hostChoices(chosen string, n int, url func(hosts.Host) string) (first, more
 	}
 
 	return first, more
-}
-
-func hostOf(h hosts.Host, v *serverView) hostView {
-	out := hostView{Host: h}
-	key := v.Server.Name.Base()
-	entry := hosts.RunEntry("mcpm", v.Server.Name.String())
-	out.Text, _ = hosts.RunFile(h, key, v.Server.Name.String()) // Without the text, the page still says where the entry goes.
-	out.Button, out.Link = ui.InstallLink(h, key, entry)
-
-	return out
 }

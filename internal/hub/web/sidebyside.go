@@ -181,6 +181,42 @@ func (s *ComparisonPages) candidates(ctx context.Context, v *sideBySideView) (er
 	return nil
 }
 
+var comparedFacts = []string{
+	"Description", "Security", "Health", "Permissions", "Requires", "Tools", "Token cost", "Released", "Installs", "Rating", "GitHub", "License", "Install",
+}
+
+// facts returns the rows in which at least one server has a value.
+func (v *sideBySideView) facts() []string {
+	return slices.DeleteFunc(slices.Clone(comparedFacts), func(fact string) bool {
+		return !slices.ContainsFunc(v.Columns, func(c column) bool { return c.has(fact) })
+	})
+}
+
+func (c column) has(fact string) bool {
+	switch fact {
+	case "Health":
+		return c.Health.OrUnknown() != core.HealthUnknown
+	case "Requires":
+		return c.runsOn() != "" || len(c.Needs) > 0
+	case "Tools":
+		return len(c.Tools) > 0
+	case "Token cost":
+		return core.ToolTokens(c.Tools) > 0
+	case "Released":
+		return !c.ReleasedAt.IsZero()
+	case "Installs":
+		return c.Installs > 0
+	case "Rating":
+		return c.Reception.Ratings > 0
+	case "GitHub":
+		return c.Profile.Repository.Found
+	case "License":
+		return c.License != ""
+	}
+
+	return true
+}
+
 // toolsText returns a text such as "8 tools, 1 destructive".
 func (c column) toolsText() string {
 	if len(c.Tools) == 0 {

@@ -60,9 +60,9 @@ func describe(ev core.Event) Alert {
 	case ev.Action == core.ActionServerRecovered:
 		set(Recovered, ev.Name+" is back", "activity")
 	case ev.Action == core.ActionServerFailing:
-		set(Errors, ev.Name+" has more errors than usual", "metrics")
+		set(Errors, ev.Name+" has more errors than usual", "activity#calls")
 	case ev.Action == core.ActionServerRisky:
-		set(RiskyChange, ev.Name+" has a risky change", "changes")
+		set(RiskyChange, ev.Name+" has a risky change", "versions#changes")
 	case !strings.HasPrefix(ev.Action, "version."):
 	case ev.Action == core.ActionOf(core.Quarantined):
 		set(Quarantined, ev.Name+" was quarantined", "security")
@@ -71,7 +71,7 @@ func describe(ev core.Event) Alert {
 
 		a.Text = ""
 	case ev.Action == core.ActionOf(core.Published) && (before.State == "" || before.State.Pending()):
-		set(NewVersion, ev.Name+" was published", "changes")
+		set(NewVersion, ev.Name+" was published", "versions")
 
 		a.Text = ""
 	}

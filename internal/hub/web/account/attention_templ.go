@@ -336,7 +336,7 @@ func attentionPage(c *view.ConsoleRequest, items view.Rows[Item]) templ.Componen
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = view.ConsolePage(c, "Overview", "/account", nil).Render(templ.WithChildren(ctx, templ_7745c5c3_Var12), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = view.ConsolePage(c, "Overview", "/account").Render(templ.WithChildren(ctx, templ_7745c5c3_Var12), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

@@ -95,7 +95,7 @@ func auditPage(c *view.ConsoleRequest, parent view.Choice, events view.Rows[core
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = view.ConsolePage(c, parent.Label, parent.URL, nil).Render(templ.WithChildren(ctx, templ_7745c5c3_Var2), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = view.ConsolePage(c, parent.Label, parent.URL).Render(templ.WithChildren(ctx, templ_7745c5c3_Var2), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

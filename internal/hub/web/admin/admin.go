@@ -33,6 +33,7 @@ type Pages struct {
 	Settings   []Setting
 	Status     *status.Service     // Status may be nil.
 	Advisories *advisories.Service // Advisories may be nil.
+	Checklist  *Checklist          // Checklist may be nil.
 	OpenCases  func(context.Context, core.Actor) (int, error)
 }
 
@@ -148,7 +149,7 @@ func (s *Pages) adminNamespaces(c *view.ConsoleRequest) (templ.Component, error)
 }
 
 func (s *Pages) adminSettings(c *view.ConsoleRequest) (templ.Component, error) {
-	c.Titled("Hub settings", "")
+	c.Titled("Configuration", "")
 
 	var sources []string
 	for _, setting := range s.Settings {

@@ -19,6 +19,7 @@ const recentEvents = 8
 type overviewView struct {
 	Servers, Versions     int64
 	People, Organizations int
+	Steps                 []step
 	Checks                []check
 	Services              []status.ServiceStatus
 	Events                []core.Event
@@ -51,6 +52,11 @@ func (s *Pages) overview(c *view.ConsoleRequest) (_ templ.Component, err error) 
 	}
 
 	v.People -= v.Organizations
+
+	v.Steps, err = s.Checklist.steps(c, v.People)
+	if err != nil {
+		return nil, err
+	}
 
 	if s.Status != nil {
 		page, err := s.Status.Page(c.Ctx, c.Actor, "", 0)

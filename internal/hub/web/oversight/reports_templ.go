@@ -362,7 +362,7 @@ func reportsPage(c *view.ConsoleRequest, period compliance.Period, schedule, ide
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = view.ConsolePage(c, "", "", nil).Render(templ.WithChildren(ctx, templ_7745c5c3_Var2), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = view.ConsolePage(c, "", "").Render(templ.WithChildren(ctx, templ_7745c5c3_Var2), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

@@ -1,4 +1,4 @@
-// Package statuspage has the pages about health: the status pages of the hub and of organizations, the tab Activity of a server, and the
+// Package statuspage has the pages about health: the status pages of the hub and of organizations, the health of a server, and the
 // forms for announcements and for the checks of publishers.
 package statuspage
 

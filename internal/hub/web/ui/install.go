@@ -5,32 +5,30 @@ import (
 	"encoding/json"
 	"net/url"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/hosts"
 )
 
-// InstallLink returns the link with which a host application takes an entry over, and what it says.
+// InstallLink returns the link that adds an entry to an application, and its label. Both are "" if the application has no such links.
 func InstallLink(h hosts.Host, key string, e hosts.Entry) (button, link string) {
-	config := map[string]any{"command": e.Command, "args": e.Args}
-
-	switch h.ID {
-	case "vscode":
-		config["name"] = key
-
-		b, err := json.Marshal(config)
-		if err != nil {
-			return "", ""
-		}
-
-		return "Add to VS Code", "vscode:mcp/install?" + url.PathEscape(string(b))
-	case "cursor":
-		b, err := json.Marshal(config)
-		if err != nil {
-			return "", ""
-		}
-
-		return "Add to Cursor", "cursor://anysphere.cursor-deeplink/mcp/install?name=" +
-			url.QueryEscape(key) + "&config=" + url.QueryEscape(base64.StdEncoding.EncodeToString(b))
+	if h.ID != "vscode" && h.ID != "cursor" {
+		return "", ""
 	}
 
-	return "", ""
+	rendered, err := hosts.Render(h, e)
+	if err != nil {
+		return "", ""
+	}
+
+	if h.ID == "cursor" {
+		config := base64.StdEncoding.EncodeToString(rendered)
+		return "Add to Cursor", "cursor://anysphere.cursor-deeplink/mcp/install?name=" + url.QueryEscape(key) + "&config=" + url.QueryEscape(config)
+	}
+
+	config := map[string]any{"name": key}
+	if err := json.Unmarshal(rendered, &config); err != nil {
+		return "", ""
+	}
+
+	return "Add to VS Code", "vscode:mcp/install?" + url.PathEscape(string(core.JSON(config)))
 }

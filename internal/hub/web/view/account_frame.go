@@ -45,7 +45,7 @@ type AccountView struct {
 	Who     *core.Account
 	Scopes  []string
 	Admin   bool
-	Tab     string // Tab selects the entry /account/TAB of the sidebar. Without it, the address does.
+	Tab     string // Tab selects the page /account/TAB of the menu. Without it, the address does.
 	Address string // Address is the path of the page, which differs from that of the request after some forms.
 	Problem string
 	Errors  FieldErrors
@@ -83,8 +83,11 @@ func (s *Site) NewAccountView(w http.ResponseWriter, r *http.Request, tab, title
 		return nil, actor, err
 	}
 
-	if v.nav, err = s.navigation(r.Context(), actor); err != nil {
-		return nil, actor, err
+	if s.Navigation != nil {
+		v.nav, err = s.Navigation(r.Context(), actor)
+		if err != nil {
+			return nil, actor, err
+		}
 	}
 
 	for _, scope := range actor.Namespaces {

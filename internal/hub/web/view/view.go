@@ -27,7 +27,7 @@ type Config struct {
 	Rendering  *limiter.Limiter           // Rendering bounds how many pages are rendered at once. It may be nil.
 	Client     func(*http.Request) string // Client returns the address of the caller. If it is nil, the connection decides.
 	UI         *ui.Site
-	Navigation []NavSource // Navigation fills the sidebar of signed-in pages.
+	Navigation NavSource // Navigation fills the menu of signed-in pages. It may be nil.
 	BaseURL    string
 	Prefix     string
 	Log        *slog.Logger
