@@ -16,14 +16,16 @@ import (
 const (
 	maxSteps   = 20_000_000 // maxSteps limits the bytes that inline parsers look at; it is 80 times the longest readme.
 	maxNesting = 50         // maxNesting limits nested lists and quotes.
+	maxNotes   = 500        // maxNotes limits footnotes, each of which is compared with all others.
 	maxLinks   = 2000       // maxLinks limits the lines of a paragraph that is searched for link definitions.
 )
 
 // newParser returns the parser of GitHub's Markdown with limits. Without them a link that never ends is looked for to the end
 // of its paragraph at each bracket, so that the time grows with the square of the text.
 func newParser(withHTML bool) parser.Parser {
-	inline := append(parser.DefaultInlineParsers(), util.Prioritized(extension.NewStrikethroughParser(), 500))
-	blocks := parser.DefaultBlockParsers()
+	inline := append(parser.DefaultInlineParsers(), util.Prioritized(extension.NewStrikethroughParser(), 500),
+		util.Prioritized(extension.NewFootnoteParser(), 101))
+	blocks := append(parser.DefaultBlockParsers(), util.Prioritized(notes{shallow{extension.NewFootnoteBlockParser()}}, 999))
 
 	if !withHTML { // Priorities of the two parsers for HTML.
 		inline = slices.DeleteFunc(inline, func(p util.PrioritizedValue) bool { return p.Priority == 400 })
@@ -44,7 +46,27 @@ func newParser(withHTML bool) parser.Parser {
 	}
 
 	return parser.NewParser(parser.WithBlockParsers(blocks...), parser.WithInlineParsers(inline...),
-		parser.WithParagraphTransformers(util.Prioritized(definitions{}, 100)), parser.WithAutoHeadingID())
+		parser.WithParagraphTransformers(util.Prioritized(definitions{}, 100)),
+		parser.WithASTTransformers(util.Prioritized(extension.NewFootnoteASTTransformer(), 999)))
+}
+
+// notes is the parser of footnotes, up to maxNotes.
+type notes struct{ parser.BlockParser }
+
+var notesKey = parser.NewContextKey()
+
+func (n notes) Open(parent ast.Node, reader text.Reader, pc parser.Context) (ast.Node, parser.State) {
+	count, _ := pc.Get(notesKey).(int)
+	if count == maxNotes {
+		return nil, parser.NoChildren
+	}
+
+	node, state := n.BlockParser.Open(parent, reader, pc)
+	if node != nil {
+		pc.Set(notesKey, count+1)
+	}
+
+	return node, state
 }
 
 // definitions reads "[name]: address" at the start of a paragraph, which costs the square of its lines.
@@ -60,9 +82,12 @@ func (definitions) Transform(p *ast.Paragraph, reader text.Reader, pc parser.Con
 type gfm struct{}
 
 func (gfm) Extend(m goldmark.Markdown) {
-	extension.Table.Extend(m)
+	extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute)).Extend(m)
 	m.Renderer().AddOptions(renderer.WithNodeRenderers(
-		util.Prioritized(extension.NewStrikethroughHTMLRenderer(), 500), util.Prioritized(extension.NewTaskCheckBoxHTMLRenderer(), 500)))
+		util.Prioritized(extension.NewStrikethroughHTMLRenderer(), 500),
+		util.Prioritized(extension.NewTaskCheckBoxHTMLRenderer(), 500),
+		util.Prioritized(extension.NewFootnoteHTMLRenderer(), 500),
+	))
 }
 
 // bounded is an inline parser that finds nothing any more when a text has cost too much.

@@ -1,6 +1,6 @@
 // Package markdown turns Markdown into HTML that is safe to show: the hub's own manual, and readmes of publishers,
 // which are untrusted. Nothing in a readme runs, loads, looks like a part of the page or is reached by the
-// address of one: pictures come from this hub or become links, names and classes are dropped, headings are one level down.
+// address of one: pictures come from this hub or become links, names get a prefix, classes are dropped, headings are one level down.
 package markdown
 
 import (
@@ -54,16 +54,21 @@ var (
 	policy = newPolicy()
 )
 
-// newPolicy lists what may stay. There is no style, class, id, form, frame or event in it.
+// newPolicy lists what may stay. There is no style, class, form, frame or event in it. rewrite replaces checkboxes, and gives IDs a prefix.
 func newPolicy() *bluemonday.Policy {
 	p := bluemonday.NewPolicy()
 	p.AllowElements("p", "br", "hr", "h1", "h2", "h3", "h4", "h5", "h6", "blockquote", "pre", "ul", "li", "dl", "dt", "dd",
-		"b", "strong", "i", "em", "del", "ins", "sub", "sup", "kbd", "var", "samp", "table", "thead", "tbody", "tfoot", "tr", "details", "summary")
+		"b", "strong", "i", "em", "del", "ins", "sub", "sup", "kbd", "var", "samp", "table", "thead", "tbody", "tfoot", "tr", "details", "summary",
+		"div", "s", "strike", "tt", "q", "caption")
+	p.AllowAttrs("open").OnElements("details")
+	p.AllowAttrs("type", "checked").OnElements("input")
+	p.AllowAttrs("id").OnElements("a", "sup", "li", "div", "p", "h1", "h2", "h3", "h4", "h5", "h6")
+	p.AllowAttrs("name").OnElements("a")
 	p.AllowAttrs("class").Matching(regexp.MustCompile(`^language-[a-zA-Z0-9+#-]{1,30}$`)).OnElements("code")
 	p.AllowElements("code")
 	p.AllowAttrs("start").Matching(bluemonday.Integer).OnElements("ol")
 	p.AllowElements("ol")
-	p.AllowAttrs("align").Matching(regexp.MustCompile(`^(left|right|center)$`)).OnElements("th", "td")
+	p.AllowAttrs("align").Matching(regexp.MustCompile(`^(left|right|center)$`)).OnElements("th", "td", "p", "div", "h1", "h2", "h3")
 	p.AllowAttrs("colspan", "rowspan").Matching(regexp.MustCompile(`^[1-9][0-9]?$`)).OnElements("th", "td")
 	p.AllowElements("th", "td")
 	p.AllowAttrs("href").OnElements("a")
@@ -159,13 +164,15 @@ func RepositoryLinks(repository, subfolder string) func(string) string {
 			return ""
 		}
 
-		file := path.Join("/", subfolder, u.Path)
+		// A link such as ../../issues leaves the files, but never the repository.
+		page := path.Join("/blob/HEAD", path.Join("/", subfolder), u.Path)
 		if strings.HasPrefix(u.Path, "/") {
-			file = path.Clean(u.Path)
+			page = "/blob/HEAD" + path.Clean(u.Path)
 		}
 
 		out := *base
-		out.Path = path.Join(base.Path, "blob/HEAD") + file
+		out.Path = path.Join(base.Path, page)
+		out.RawQuery = u.RawQuery
 		out.Fragment = u.Fragment
 
 		return out.String()

@@ -50,7 +50,7 @@ func TestRender(t *testing.T) {
 		"## A\n\n## A":                                    `<h3 id="readme-a-1">A</h3>`,
 		"[x](https://x.example/a?b=1&c=2)":                `<a href="https://x.example/a?b=1&amp;c=2" rel="ugc nofollow noopener noreferrer">x</a>`,
 		"[x](docs/use.md#top)":                            `href="https://github.com/acme/db/blob/HEAD/server/docs/use.md#top"`,
-		"[x](../../../../etc/passwd)":                     `href="https://github.com/acme/db/blob/HEAD/etc/passwd"`,
+		"[x](../../../../etc/passwd)":                     `href="https://github.com/acme/db/etc/passwd"`,
 		"[x](/LICENSE)":                                   `href="https://github.com/acme/db/blob/HEAD/LICENSE"`,
 		"[x](#set-up)":                                    `<a href="#readme-set-up">x</a>`,
 		"![the schema](https://x.example/s.png)":          `<a class="image" href="https://x.example/s.png" rel="ugc nofollow noopener noreferrer">Picture: the schema</a>`,

@@ -3,8 +3,10 @@ package markdown
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"golang.org/x/net/html"
 	"golang.org/x/net/html/atom"
@@ -16,20 +18,22 @@ type rewriter struct {
 	out   strings.Builder
 	text  strings.Builder
 	page  Page
-	links []bool // links says for each open link whether it was kept.
-	ids   map[string]int
-	head  *Heading // head is the open heading.
+	links []bool         // links says for each open link whether it was kept.
+	ids   map[string]int // ids counts the headings with each ID.
+	head  *Heading       // head is the open heading.
+	align string         // align is its attribute, or "".
 	inner strings.Builder
 	pre   bool
 	span  bool // span is set inside of inline code.
 	lang  string
 	code  strings.Builder
 
-	coloring time.Duration // coloring is the remaining time for highlighting code.
+	anchors  map[string]int // anchors counts the other elements with each ID.
+	coloring time.Duration  // coloring is the remaining time for highlighting code.
 }
 
 func rewrite(clean string, o Options) Page {
-	r := &rewriter{o: o, ids: map[string]int{}, coloring: cmp.Or(o.coloring, maxColoring)}
+	r := &rewriter{o: o, ids: map[string]int{}, anchors: map[string]int{}, coloring: cmp.Or(o.coloring, maxColoring)}
 	if o.Trusted {
 		r.coloring = time.Hour // The hub's own text is read once, however busy the machine is.
 	}
@@ -61,7 +65,7 @@ func (r *rewriter) write(s string) {
 }
 
 // token rewrites one HTML token. Images, links, headings, code blocks, and tables get special markup. Other tags lose their
-// attributes, except colspan, rowspan, and start.
+// attributes, except those of the layout.
 func (r *rewriter) token(t html.Token) {
 	start := t.Type == html.StartTagToken || t.Type == html.SelfClosingTagToken
 	if t.DataAtom == atom.Code {
@@ -71,6 +75,8 @@ func (r *rewriter) token(t html.Token) {
 	switch {
 	case t.Type == html.TextToken:
 		r.words(t.Data)
+	case t.DataAtom == atom.Input:
+		r.task(t)
 	case t.DataAtom == atom.Img:
 		r.picture(t)
 	case t.DataAtom == atom.A:
@@ -87,10 +93,10 @@ func (r *rewriter) token(t html.Token) {
 		r.write(`<div class="scroll" tabindex="0"><table>`)
 	case t.DataAtom == atom.Table:
 		r.write(`</table></div>`)
-	case (t.DataAtom == atom.Th || t.DataAtom == atom.Td || t.DataAtom == atom.Ol || t.DataAtom == atom.Code) && start:
-		r.write("<" + t.Data + attributes(t, "colspan", "rowspan", "start") + ">")
-	case t.Type == html.StartTagToken || t.Type == html.SelfClosingTagToken:
-		r.write("<" + t.Data + ">")
+	case t.DataAtom == atom.Details && start && hasAttr(t, "open"):
+		r.write("<details open>")
+	case start:
+		r.write("<" + t.Data + attributes(t, "colspan", "rowspan", "start", "align") + r.anchor(t) + ">")
 	case t.Type == html.EndTagToken:
 		r.write("</" + t.Data + ">")
 	}
@@ -108,12 +114,47 @@ func (r *rewriter) words(s string) {
 		r.head.Text += s
 	}
 
+	if !r.o.Trusted && !r.span {
+		s = withEmoji(s)
+	}
+
 	if r.o.mentions != nil && !r.span && len(r.links) == 0 {
 		r.write(withMentions(s, r.o.mentions(s)))
 		return
 	}
 
 	r.write(html.EscapeString(s))
+}
+
+// task shows the box of an item in a task list. It is text, because a readme has no controls.
+func (r *rewriter) task(t html.Token) {
+	switch {
+	case attr(t, "type") != "checkbox":
+	case hasAttr(t, "checked"):
+		r.write(`<span role="img" aria-label="Done">☑</span>`)
+	default:
+		r.write(`<span role="img" aria-label="Open">☐</span>`)
+	}
+}
+
+// anchor returns the attribute that makes an element the target of links, or "".
+func (r *rewriter) anchor(t html.Token) string {
+	name := cmp.Or(attr(t, "id"), attr(t, "name"))
+	if name == "" || r.o.Prefix == "" {
+		return ""
+	}
+
+	id := r.o.Prefix + slug(name)
+	if r.ids[id] > 0 {
+		return ""
+	}
+
+	r.anchors[id]++
+	if r.anchors[id] > 1 {
+		return ""
+	}
+
+	return ` id="` + id + `"`
 }
 
 // picture shows a picture from this hub, or makes a link of it: loading it from its own host would tell that host who reads
@@ -175,9 +216,11 @@ func (r *rewriter) link(t html.Token, start bool) {
 		return
 	}
 
+	r.writeAnchor(t)
+
 	target := r.o.Link(attr(t, "href"))
 	if fragment, ok := strings.CutPrefix(target, "#"); ok {
-		target = "#" + r.o.Prefix + strings.ToLower(fragment)
+		target = "#" + r.o.Prefix + slug(strings.TrimPrefix(fragment, "user-content-"))
 	}
 
 	keep := target != "" && len(r.links) == 0
@@ -185,6 +228,12 @@ func (r *rewriter) link(t html.Token, start bool) {
 	r.links = append(r.links, keep)
 	if keep {
 		r.write(`<a href="` + html.EscapeString(target) + `"` + r.rel(target) + `>`)
+	}
+}
+
+func (r *rewriter) writeAnchor(t html.Token) {
+	if id := r.anchor(t); id != "" {
+		r.write("<span" + id + "></span>")
 	}
 }
 
@@ -200,7 +249,9 @@ func heading(a atom.Atom) bool {
 func (r *rewriter) heading(t html.Token, start bool) {
 	if start {
 		r.head = &Heading{Level: min(6, int(t.Data[1]-'0')+r.o.Shift)}
+		r.align = attributes(t, "align")
 		r.inner.Reset()
+		r.writeAnchor(t)
 
 		return
 	}
@@ -219,16 +270,36 @@ func (r *rewriter) heading(t html.Token, start bool) {
 	}
 
 	h.ID = r.id(h.Text)
+	if !r.o.Trusted {
+		h.Text = withEmoji(h.Text)
+	}
+
 	r.page.Headings = append(r.page.Headings, h)
-	fmt.Fprintf(&r.out, `<h%d id="%s">%s</h%d>`, h.Level, h.ID, inner, h.Level)
+	fmt.Fprintf(&r.out, `<h%d id="%s"%s>%s</h%d>`, h.Level, h.ID, r.align, inner, h.Level)
 	r.text.WriteString("\n")
 }
 
-// id makes the address of a heading, as code hosts do.
+// id makes the address of a heading, as GitHub does. If an anchor already has it, links lead there.
 func (r *rewriter) id(text string) string {
-	slug := strings.Map(func(c rune) rune {
+	id := r.o.Prefix + slug(text)
+
+	r.ids[id]++
+	if n := r.ids[id]; n > 1 {
+		return fmt.Sprintf("%s-%d", id, n-1)
+	}
+
+	if r.anchors[id] > 0 {
+		return id + "-heading"
+	}
+
+	return id
+}
+
+// slug keeps the letters, marks, and digits of all scripts.
+func slug(text string) string {
+	return strings.Map(func(c rune) rune {
 		switch {
-		case (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '_':
+		case unicode.In(c, unicode.L, unicode.M, unicode.Nd) || c == '-' || c == '_':
 			return c
 		case c == ' ':
 			return '-'
@@ -236,14 +307,6 @@ func (r *rewriter) id(text string) string {
 
 		return -1
 	}, strings.ToLower(text))
-	id := r.o.Prefix + slug
-
-	r.ids[id]++
-	if n := r.ids[id]; n > 1 {
-		id = fmt.Sprintf("%s-%d", id, n-1)
-	}
-
-	return id
 }
 
 func (r *rewriter) preformatted(start bool) {
@@ -277,6 +340,10 @@ func attr(t html.Token, name string) string {
 	}
 
 	return ""
+}
+
+func hasAttr(t html.Token, name string) bool {
+	return slices.ContainsFunc(t.Attr, func(a html.Attribute) bool { return a.Key == name })
 }
 
 func attributes(t html.Token, names ...string) string {
