@@ -391,7 +391,7 @@ func (x *tab) scripts() {
 		x.Errorf("the longer page has %s servers", got)
 	}
 
-	x.open("/docs/api") // The API explorer sends requests.
+	x.open("/docs/api?q=search") // The API explorer sends requests.
 	x.click(`.api a[href$="search"]`)
 	x.do(chromedp.SendKeys(chromedp.CSS("#p-q"), "acme database"))
 	x.click("form[data-path] button.btn-primary")
@@ -416,7 +416,7 @@ var sitePages = []string{"/", "/search?q=database", "/search?q=zzzqqq", "/server
 	"/servers/com.microsoft/playwright-mcp", "/servers/com.microsoft/playwright-mcp/dependencies",
 	"/servers/com.microsoft/playwright-mcp?host=cursor", "/servers/@acme/db/reviews", "/servers/@acme/db/discussions", "/discussions", "/collections",
 	"/status", "/status/incidents", "/status/sla",
-	"/servers/@acme/db?host=vscode", "/categories/data", "/docs/api", "/docs/api/get-api-v1-search",
+	"/servers/@acme/db?host=vscode", "/categories/data", "/docs/api", "/docs/api?q=keys", "/docs/api/get-api-v1-search",
 	"/docs", "/docs?q=lockfile", "/docs/cli", "/docs/mcp-json", "/docs/deploy", "/start", "/start/vscode", "/security", "/login", "/servers/@acme/nothing"}
 
 // TestSiteAccessible checks all kinds of pages with axe-core, in both themes, on a phone, a tablet, and a wide screen,

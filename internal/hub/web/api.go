@@ -4,9 +4,10 @@ import (
 	"net/http"
 
 	"github.com/mcphub/mcphub/internal/hub/web/explorer"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
-// apiIndex lists the operations of the API.
+// apiIndex lists the topics of the API, or some of its operations.
 func (s *DocsPages) apiIndex(w http.ResponseWriter, r *http.Request) error {
 	v, err := s.apiView()
 	if v == nil || err != nil {
@@ -15,6 +16,8 @@ func (s *DocsPages) apiIndex(w http.ResponseWriter, r *http.Request) error {
 
 	v.Frame = s.Frame(r, "API explorer", "Every operation of the hub API and the official MCP Registry API.", "/docs/api")
 	v.Section = "docs"
+	v.Topic = r.URL.Query().Get("topic")
+	v.Filter = view.CleanQuery(r.URL.Query().Get("q"))
 
 	return s.Show(w, r, http.StatusOK, explorer.Index(v))
 }

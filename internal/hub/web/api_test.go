@@ -24,7 +24,13 @@ func TestExplorer(t *testing.T) {
 	s.config.Cache = nil
 	s.handler = newHandler(s.config)
 
-	has(t, "the index", s.page("GET", "/docs/api", nil, 200), "<strong>JSON</strong>", `href="/tools/docs/api/getServer"`, "/api/v1/servers/{id}", "Create a key")
+	has(t, "the index", s.page("GET", "/docs/api", nil, 200), "<strong>JSON</strong>", `href="/tools/docs/api?topic=servers"`)
+	has(t, "a topic", s.page("GET", "/docs/api?topic=servers", nil, 200), `href="/tools/docs/api/getServer"`, "/api/v1/servers/{id}", "Create a key")
+
+	filtered := s.page("GET", "/docs/api?q=post+KEYS", nil, 200)
+	has(t, "the filter", filtered, "Create a key")
+	hasNot(t, "the filter", filtered, "getServer")
+	has(t, "no match", s.page("GET", "/docs/api?q=zebra", nil, 200), "No operation matches")
 	has(t, "an operation", s.page("GET", "/docs/api/getServer", nil, 200),
 		`data-path="/tools/api/v1/servers/{id}"`, `value="@acme/db"`, "<option>score</option>", "<option>true</option>",
 		"curl "+base+"/api/v1/servers/%40acme%2Fdb", "&#34;tools&#34;: 0", "<code>name</code>")

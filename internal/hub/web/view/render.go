@@ -202,7 +202,7 @@ func (s *Site) renderLimited(w http.ResponseWriter, r *http.Request, cache core.
 }
 
 // parameters are those of cached pages, besides the facets.
-var parameters = []string{"after", "exact", "from", "page", "path", "prefix", "q", "scope", "server", "shown", "sort", "to", "type"}
+var parameters = []string{"after", "exact", "from", "page", "path", "prefix", "q", "scope", "server", "shown", "sort", "to", "topic", "type"}
 
 // withoutTracking returns a request without the parameters that other sites add to links, and whether it has only known ones. A page
 // with others is not cached, since it may depend on them.
