@@ -26,6 +26,28 @@ type HealthReport struct {
 	MeanMillis     int64        `json:"meanMillis,omitempty" example:"84" doc:"Average response time on these days."`
 	Days           []HealthDay  `json:"days" doc:"Oldest first. Days without data are left out."`
 	HistoryMissing bool         `json:"historyMissing,omitempty" doc:"True if the time-series store is unavailable, so that earlier days are missing."`
+
+	Hours       []HealthHour `json:"hours,omitempty" doc:"The last 24 hours, oldest first. Hours without probes are left out."`
+	Maintenance *Maintenance `json:"maintenance,omitempty" doc:"The announced maintenance that is in progress, or else the next one."`
+}
+
+// HealthHour has the figures of one hour.
+type HealthHour struct {
+	Start       time.Time `json:"start" doc:"Start of the hour."`
+	UpSeconds   int64     `json:"upSeconds" example:"3300" doc:"Time in which it worked."`
+	DownSeconds int64     `json:"downSeconds" example:"300" doc:"Time in which it failed. The rest of the hour was not observed."`
+}
+
+// Maintenance is a time in which a publisher expects a server not to work.
+type Maintenance struct {
+	Title string    `json:"title" example:"Database upgrade" doc:"One line."`
+	Start time.Time `json:"start" doc:"When it begins."`
+	End   time.Time `json:"end" doc:"When it ends."`
+}
+
+// InProgress reports whether maintenance, which may be nil, has begun and is not over.
+func (m *Maintenance) InProgress(now time.Time) bool {
+	return m != nil && !m.Start.After(now) && m.End.After(now)
 }
 
 // ServerStart is the result of starting a server in a scan.

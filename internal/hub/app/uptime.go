@@ -82,6 +82,7 @@ func (h *Hub) openUptime(context.Context) error {
 		Instance: h.Instance,
 		Failing:  h.failingServices,
 	})
+	h.Uptime.Maintenance = h.Status.MaintenanceOf
 	h.Status.AddJobs(h.Jobs, c.Role != "worker")
 
 	return nil

@@ -135,3 +135,47 @@ func TestInvalidProbeSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestMaintenanceNamesServers(t *testing.T) {
+	t.Parallel()
+
+	p := newProbed(t)
+	p.remote("@acme/weather", &probetest.Server{})
+	p.remote("@acme/other", &probetest.Server{})
+
+	hidden := p.remote("@acme/okapi", &probetest.Server{})
+	must(t, p.Store.SetVisibility(t.Context(), hidden.ServerID, core.Private, core.Event{}))
+
+	announce := func(title, servers string, status int, text string) {
+		t.Helper()
+
+		end := app.Now().Add(time.Hour).UTC().Format(time.RFC3339)
+		p.want("maintainer", "POST", "/api/v1/status/announcements?organization=acme",
+			`{"kind":"maintenance","title":"`+title+`","end":"`+end+`","servers":[`+servers+`]}`, status, text)
+	}
+
+	p.want("outsider", "POST", "/api/v1/subscriptions", `{"channel":"inbox","target":"@acme/weather","topics":["outages"]}`, 201, "id")
+
+	announce("Typo", `"@acme/nothing"`, 422, "not a server of this organization")
+	announce("Upgrade", `"@acme/weather","@acme/okapi"`, 201, "@acme/okapi")
+	announce("Zebra crossing", `"@acme/okapi"`, 201, "id")
+	announce("Elsewhere", `"@acme/other"`, 201, "id")
+	must(t, p.Jobs.Drain(t.Context()))
+
+	for path, absent := range map[string][]string{
+		"/api/v1/notifications":                 {"Zebra", "okapi", "Elsewhere"},
+		"/api/v1/status?organization=acme":      {"Zebra", "okapi", hidden.ServerID},
+		"/orgs/acme/status":                     {"Zebra", "okapi"},
+		"/api/v1/servers/acme%2Fweather/health": {"Elsewhere"},
+		"/servers/@acme/weather":                {"Elsewhere"},
+		"/servers/@acme/weather/activity":       {"Elsewhere"},
+	} {
+		got := p.want("outsider", "GET", path, "", 200, "Upgrade")
+
+		for _, text := range absent {
+			if strings.Contains(got, text) {
+				t.Errorf("%s has %q", path, text)
+			}
+		}
+	}
+}

@@ -111,6 +111,8 @@ type serverView struct {
 	Declined   string   // Declined says why they cannot, unless the playground is off.
 	Manages    bool     // Manages reports whether the visitor can publish or maintain the server.
 
+	Maintenance *wire.Maintenance // Maintenance is only set on the overview.
+
 	SecurityPages []string // SecurityPages is only set on those pages.
 }
 
@@ -230,6 +232,13 @@ func (s *ServerPages) server(w http.ResponseWriter, r *http.Request) error {
 
 		if v.Flagged, err = s.Security.LiveFindings(r.Context(), v.Version); err != nil {
 			return err
+		}
+
+		if s.Health != nil {
+			v.Maintenance, err = s.Health.Uptime.MaintenanceOf(r.Context(), v.Server)
+			if err != nil {
+				return err
+			}
 		}
 
 		if err := s.applyRules(r.Context(), view.Visitor(r), v); err != nil {

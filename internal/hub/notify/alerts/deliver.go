@@ -48,6 +48,8 @@ type fanOut struct {
 	Targets []string     `json:"targets"`         // Targets are the targets that are left. The page belongs to the first one.
 	After   *core.Cursor `json:"after,omitempty"` // After is the end of the previous page.
 	Page    int          `json:"page"`
+
+	About map[string]string `json:"about,omitempty"` // For an announcement, About has the ID of a server for some targets.
 }
 
 // delivery is the payload of a job that sends an alert to one subscriber.
@@ -112,7 +114,7 @@ func (s *Service) fanOutJob(ctx context.Context, job *core.Job) error {
 		for _, row := range rows {
 			f.After = &row.Cursor
 			if row.Value.wants(f.Alert) {
-				changes = append(changes, s.enqueueDelivery(delivery{Alert: f.Alert, Subscription: row.Key}))
+				changes = append(changes, s.enqueueDelivery(delivery{Alert: f.alertOfPage(), Subscription: row.Key}))
 			}
 		}
 

@@ -18,7 +18,15 @@ func (s *Service) Note(ctx context.Context, ev core.Event) error {
 		return err
 	}
 
-	changes := []core.RecordChange{s.enqueueFanOut(fanOut{Alert: *a, Targets: targets})}
+	f := fanOut{Alert: *a, Targets: targets}
+
+	if a.Kind == Status && a.Within != "" {
+		if err := s.addFollowersOfServers(ctx, ev, &f); err != nil {
+			return err
+		}
+	}
+
+	changes := []core.RecordChange{s.enqueueFanOut(f)}
 
 	// Only security alerts are stored for listing. If another kind of event is handled twice, its deliveries are queued again, which
 	// is harmless because each delivery has its own row.

@@ -189,6 +189,7 @@ func (s *Service) stopProbing(c *change) {
 	c.AnsweredAt = time.Time{}
 	c.CheckedAt = time.Time{}
 	c.Last = ""
+	c.Open = false
 	c.Streak = 0
 	c.Protocol = ""
 

@@ -35,9 +35,14 @@ type monitor struct {
 	Private    bool        `json:"private,omitempty"` // Private reports whether the last answer came from a private address.
 
 	Outage      *wire.Incident `json:"outage,omitempty"`
+	Planned     bool           `json:"planned,omitempty"` // The outage began during maintenance, so it was not announced.
 	RecoveredAt time.Time      `json:"recoveredAt,omitzero"`
 
+	Open bool `json:"open,omitempty"` // When the server last worked, it listed its tools.
+
 	Days Days `json:"days,omitempty"` // Days has the figures that are not in the time series yet.
+
+	Hours hours `json:"hours,omitempty"`
 }
 
 func monitorTable(s *Service) core.Table[monitor] {

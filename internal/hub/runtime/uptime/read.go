@@ -62,6 +62,12 @@ func (s *Service) Health(ctx context.Context, srv *core.Server, days int) (*wire
 		h.HistoryMissing = missing
 		h.Uptime = sum.Uptime()
 		h.MeanMillis = sum.MeanMillis()
+		h.Hours = m.Hours.wire(s.Now())
+	}
+
+	h.Maintenance, err = s.MaintenanceOf(ctx, srv)
+	if err != nil {
+		return nil, err
 	}
 
 	return h, nil

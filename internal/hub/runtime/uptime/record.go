@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/runtime/uptime/probe"
 )
 
@@ -120,6 +119,14 @@ func (s *Service) apply(ctx context.Context, c *change, r probe.Result) error {
 		return err
 	}
 
+	if c.Open && r.Refusal != "" {
+		r.State = core.HealthDown
+		r.Cause = probe.HTTP
+		r.Reason = r.Refusal + ", although it needed no credential before"
+	} else if r.State.Working() {
+		c.Open = r.State == core.HealthUp
+	}
+
 	// A probe's result counts until the next probe. If that is very late, as when no hub was running, the rest is unobserved time.
 	if until := c.CheckedAt.Add(max(2*c.Due.Sub(c.CheckedAt), 2*s.Interval)); c.Last.Working() || c.Last.Failing() {
 		if c.now.Before(until) {
@@ -127,6 +134,7 @@ func (s *Service) apply(ctx context.Context, c *change, r probe.Result) error {
 		}
 
 		c.Days.Span(c.CheckedAt, until, c.Last.Working())
+		c.Hours.span(c.CheckedAt, until, c.Last.Working())
 	}
 
 	c.Days.count(c.now, r.State, r.Took)
@@ -163,11 +171,10 @@ func (s *Service) apply(ctx context.Context, c *change, r probe.Result) error {
 	c.Due = s.nextProbeTime(c.srv.ID, c.now.Add(s.pause(c)/2), s.pause(c))
 
 	switch {
-	case r.State.Failing() && c.Outage == nil:
-		s.beginOutage(c, r)
+	case r.State.Failing():
+		return s.noteFailure(ctx, c, r)
 	case r.State.Working() && c.Outage != nil:
-		c.announce(core.ActionServerRecovered, c.srv.Name.String()+" works again after "+Duration(c.StreakFrom.Sub(c.Outage.Start))+".")
-		return s.endOutage(ctx, c, c.StreakFrom)
+		return s.noteRecovery(ctx, c, r)
 	}
 
 	return nil
@@ -185,14 +192,14 @@ func (s *Service) confirmed(c *change) bool {
 	return true
 }
 
-// pause returns the time between two probes. It grows while a server stays down.
+// pause returns the time between two probes. It grows while a server stays down outside of maintenance.
 func (s *Service) pause(c *change) time.Duration {
 	pause := s.Interval
 	if c.Rarely {
 		pause *= rareFactor
 	}
 
-	if c.Last.Failing() && c.Streak > steadyFailures {
+	if c.Last.Failing() && c.Streak > steadyFailures && !c.Planned {
 		pause *= time.Duration(min(1<<min(c.Streak-steadyFailures, 8), rareFactor))
 	}
 
@@ -211,34 +218,4 @@ func (s *Service) nextProbeTime(id string, after time.Time, period time.Duration
 	}
 
 	return at
-}
-
-func (s *Service) beginOutage(c *change, r probe.Result) {
-	c.Outage = &wire.Incident{
-		ID:     core.NewID(),
-		Host:   c.Endpoint.hostname(),
-		Cause:  r.Cause,
-		Reason: r.Reason,
-		Start:  c.StreakFrom,
-	}
-	c.with = append(c.with, Incidents(s.Store).Saving(&core.Row[Incident]{
-		Key:   c.Outage.ID,
-		Owner: c.srv.ID,
-		Value: Incident{*c.Outage, c.Scope},
-	}))
-
-	if r.State == core.HealthNotMCP {
-		c.announce(core.ActionServerDown, c.srv.Name.String()+" does not answer as an MCP server: "+r.Reason+".")
-	} else {
-		c.announce(core.ActionServerDown, c.srv.Name.String()+" is down: "+r.Reason+".")
-	}
-}
-
-func (s *Service) endOutage(ctx context.Context, c *change, at time.Time) error {
-	ending, err := EndIncident(ctx, s.Store, c.Outage.ID, at)
-	c.Outage = nil
-	c.RecoveredAt = at
-	c.with = append(c.with, ending...)
-
-	return err
 }

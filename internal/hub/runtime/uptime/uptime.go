@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/platform/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/runtime/uptime/probe"
@@ -67,6 +68,9 @@ type Service struct {
 	// Listed is called after each probe that read all tools, prompts, and resources of a server. Lists that were read with the
 	// publisher's credential are only passed on for private servers. It may be nil, and may be called concurrently.
 	Listed func(ctx context.Context, srv *core.Server, entry string, capabilities []core.Capability) error
+
+	// Maintenance returns the maintenance of a server that is in progress, or else the next one, or nil. It may be nil.
+	Maintenance func(ctx context.Context, srv *core.Server) (*wire.Maintenance, error)
 
 	lock    *jobs.Lock
 	network networkCheck

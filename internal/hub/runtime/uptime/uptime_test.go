@@ -12,6 +12,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/runtime/uptime"
 	"github.com/mcphub/mcphub/internal/hub/runtime/uptime/probe/probetest"
@@ -443,5 +444,64 @@ func TestFigures(t *testing.T) {
 
 	if f.P95() != 250 {
 		t.Errorf("p95 is %d", f.P95())
+	}
+}
+
+func TestARefusalOfEveryoneIsNoRecovery(t *testing.T) {
+	w := working(t)
+	w.serve("a.test", unavailable)
+	w.pass(20 * time.Minute)
+	w.wantEvents("down")
+
+	w.serve("a.test", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))
+	w.pass(20 * time.Minute)
+	w.wantEvents("")
+
+	if h := w.health("db"); h.State != core.HealthDown || h.Reason != "HTTP 403 Forbidden, although it needed no credential before" {
+		t.Errorf("got %+v", h)
+	}
+}
+
+func TestOnlyAnOutageThatOutlastsMaintenanceIsAnnounced(t *testing.T) {
+	w := working(t)
+
+	planned := &wire.Maintenance{Title: "Upgrade", Start: w.clock(), End: w.clock().Add(2 * time.Hour)}
+	w.Maintenance = func(context.Context, *core.Server) (*wire.Maintenance, error) { return planned, nil }
+
+	w.serve("a.test", unavailable)
+	w.pass(20 * time.Minute)
+
+	if h := w.health("db"); h.Outage == nil || h.Reason != "planned maintenance (Upgrade): HTTP 503 Service Unavailable" || h.Maintenance == nil {
+		t.Errorf("got %+v", h)
+	}
+
+	w.serve("a.test", &probetest.Server{})
+	w.pass(10 * time.Minute)
+	w.serve("a.test", unavailable)
+	w.pass(85 * time.Minute)
+	w.wantEvents("health health health")
+
+	w.pass(15 * time.Minute)
+	w.wantEvents("down")
+
+	if groups := w.incidents("db"); len(groups) != 2 || groups[0].Reason != "HTTP 503 Service Unavailable" || groups[1].End.IsZero() {
+		t.Errorf("got %+v", groups)
+	}
+}
+
+func TestTheLast24Hours(t *testing.T) {
+	w := working(t)
+	w.pass(time.Hour)
+	w.serve("a.test", unavailable)
+	w.pass(10 * time.Minute)
+
+	if all := w.health("db").Hours; len(all) != 2 || all[0].DownSeconds != 0 || all[0].UpSeconds < 3000 || all[1].DownSeconds == 0 {
+		t.Errorf("got %+v", all)
+	}
+
+	w.advance(23 * time.Hour)
+
+	if all := w.health("db").Hours; len(all) != 1 {
+		t.Errorf("a day later: %+v", all)
 	}
 }

@@ -3,10 +3,10 @@ package statuspage
 import (
 	"encoding/json"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/a-h/templ"
-
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/runtime/uptime"
 	"github.com/mcphub/mcphub/internal/hub/runtime/uptime/status"
@@ -54,6 +54,8 @@ func (s *Pages) announcements(c *view.ConsoleRequest) (templ.Component, error) {
 	for _, a := range all {
 		if a.ID == c.URL.Query().Get("edit") {
 			form = url.Values{"id": {a.ID}, "kind": {a.Kind}, "title": {a.Title}, "text": {a.Text}, "start": {a.Start.Format(fieldTime)}}
+			form.Set("servers", strings.Join(a.Servers, ", "))
+
 			if !a.End.IsZero() {
 				form.Set("end", a.End.Format(fieldTime))
 			}
@@ -74,6 +76,7 @@ func (s *Pages) announcements(c *view.ConsoleRequest) (templ.Component, error) {
 
 func (s *Pages) saveAnnouncement(c *view.ConsoleRequest) (err error) {
 	in := status.NewAnnouncement{Kind: c.Field("kind"), Title: c.Field("title"), Text: c.Field("text")}
+	in.Servers = strings.Fields(strings.ReplaceAll(c.Field("servers"), ",", " "))
 
 	for field, t := range map[string]*time.Time{"start": &in.Start, "end": &in.End} {
 		if text := c.Field(field); text != "" {

@@ -1,6 +1,9 @@
 package statuspage
 
 import (
+	"cmp"
+	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -87,6 +90,46 @@ func (r run) title() string {
 	return r.from.Format("Jan 2") + " to " + r.to.Format("Jan 2") + ": " + r.words
 }
 
+// hourWidth is like dayWidth, for an hour.
+const hourWidth = 30
+
+// bar is one hour of a strip.
+type bar struct {
+	grade
+	path, title string
+}
+
+func barsOf(hours []wire.HealthHour, now time.Time) []bar {
+	grades := map[int64]grade{}
+	for _, h := range hours {
+		grades[h.Start.Unix()] = gradeOf(wire.HealthDay{UpSeconds: h.UpSeconds, DownSeconds: h.DownSeconds})
+	}
+
+	bars := make([]bar, uptime.RecentHours)
+
+	for i := range bars {
+		ago := uptime.RecentHours - 1 - i
+		g := cmp.Or(grades[now.Truncate(time.Hour).Add(-time.Duration(ago)*time.Hour).Unix()], noData)
+
+		when := "This hour"
+		if ago > 0 {
+			when = core.Plural(ago, "hour") + " ago"
+		}
+
+		bars[i] = bar{g, fmt.Sprintf("M%d %dh%d", i*hourWidth, noData.height-g.height/2, hourWidth-2), when + ": " + g.words}
+	}
+
+	return bars
+}
+
+func downtimeOf(hours []wire.HealthHour) (seconds int64) {
+	for _, h := range hours {
+		seconds += h.DownSeconds
+	}
+
+	return seconds
+}
+
 // stripLabel is the text alternative of a strip.
 func stripLabel(days []wire.HealthDay) string {
 	var observed, withDowntime int
@@ -112,6 +155,20 @@ func percent(p *float64) string {
 	}
 
 	return strconv.FormatFloat(*p, 'f', -1, 64) + "%"
+}
+
+// uptimeText only has a percentage after a day of probes. Before that, one failed probe would move it by many points.
+func uptimeText(days []wire.HealthDay, share *float64) string {
+	var observed int64
+	for _, d := range days {
+		observed += d.UpSeconds + d.DownSeconds
+	}
+
+	if observed < 24*60*60 {
+		return "Checked for " + uptime.Duration(time.Duration(observed)*time.Second)
+	}
+
+	return percent(new(math.Floor(*share*100+1e-6)/100)) + " uptime"
 }
 
 func dayUptime(d wire.HealthDay) string {
@@ -152,7 +209,7 @@ func badgeClass(h core.Health) string {
 	return ""
 }
 
-// Span writes when a group of incidents or an incident began and ended.
+// Span writes when a group of incidents or an incident began and ended, for a feed.
 func Span(start, end time.Time) string {
 	const layout = "Jan 2, 2006, 15:04"
 

@@ -46,6 +46,16 @@ func TestShortOutageIsNotRoundedAway(t *testing.T) {
 	}
 }
 
+func TestUptimeNeedsADayOfProbes(t *testing.T) {
+	t.Parallel()
+
+	for up, want := range map[int64]string{180: "Checked for 3 minutes", 90000: "65.45% uptime"} {
+		if got := uptimeText([]wire.HealthDay{{UpSeconds: up}}, new(65.454)); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestSpanIsInUTC(t *testing.T) {
 	t.Parallel()
 

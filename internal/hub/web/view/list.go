@@ -26,6 +26,7 @@ type Listing[T any] struct {
 	Noun, Plural string // Plural is only needed if it does not end in Noun and "s".
 	Order        string // Order follows the count in the caption, such as "newest first".
 	Search       string // Search says what the search field looks at.
+	First        string // First says what to do while the list is empty.
 	Text         func(T) string
 	Filters      []Filter[T]
 }
@@ -81,7 +82,7 @@ type List struct {
 	Narrowed bool // Narrowed reports whether the search or a filter is set.
 
 	view                 *AccountView
-	name, search         string
+	name, search, first  string
 	noun, plural, suffix string
 	fields               []listField
 	shown                int
@@ -101,7 +102,7 @@ type Rows[T any] struct {
 
 // Start reads the search, the filters, and the page from the URL, for a list that the store selects. Call Found afterward.
 func (l Listing[T]) Start(v *AccountView) *List {
-	list := &List{view: v, name: l.Name, search: l.Search, noun: l.Noun, plural: cmp.Or(l.Plural, l.Noun+"s")}
+	list := &List{view: v, name: l.Name, search: l.Search, first: l.First, noun: l.Noun, plural: cmp.Or(l.Plural, l.Noun+"s")}
 	if l.Order != "" {
 		list.suffix = ", " + l.Order
 	}

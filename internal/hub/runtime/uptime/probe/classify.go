@@ -103,7 +103,12 @@ func (a *attempt) classifyRefusal(e exchange) (Result, bool) {
 	case s == http.StatusUnavailableForLegalReasons, s == http.StatusForbidden && e.kind == "text/html" && !e.challenge && !a.NeedsCredential:
 		return unknown("a firewall refuses the hub's probes"), true
 	case s == http.StatusUnauthorized, s == http.StatusPaymentRequired, s == http.StatusForbidden, s/100 == 3 && signInPage.MatchString(e.location):
-		return a.signIn(), true
+		r := a.signIn()
+		if !e.challenge && !a.NeedsCredential && !a.HasCredential {
+			r.Refusal = statusText(s)
+		}
+
+		return r, true
 	case s == http.StatusRequestTimeout, s >= 500 && s != http.StatusNotImplemented:
 		return down(HTTP, statusText(s)), true
 	}

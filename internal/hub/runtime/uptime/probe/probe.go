@@ -56,6 +56,7 @@ type Result struct {
 	Answered   bool          // The host sent an HTTP response.
 	Private    bool          // The host answered from a private address.
 	Silent     bool          // No response arrived, so the hub itself may be offline.
+	Refusal    string        // Refusal is the status of an answer that refuses everyone, and says neither how to sign in nor why.
 	RetryAfter time.Duration // How long the host asked the hub to wait.
 }
 

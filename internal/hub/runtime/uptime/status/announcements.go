@@ -21,6 +21,7 @@ const (
 
 const (
 	maxAnnouncements = 200
+	maxServers       = 50
 	maxTitle         = 120
 	maxText          = 2000
 	maxAhead         = 366 * 24 * time.Hour
@@ -33,9 +34,11 @@ type NewAnnouncement struct {
 	Text  string    `json:"text,omitempty" maxLength:"2000" example:"Search is unavailable for ten minutes." doc:"Plain text."`
 	Start time.Time `json:"start,omitzero" required:"false" doc:"When it begins. Default: now, or the stored time."`
 	End   time.Time `json:"end,omitzero" required:"false" doc:"When it ends. Required for maintenance. Set it to resolve an incident."`
+
+	Servers []string `json:"servers,omitempty" maxItems:"50" example:"[\"@acme/db\"]" doc:"The servers of the organization that it is about. Default: all. Readers get those that they can see."`
 }
 
-// Announcement is a stored announcement. Everyone who can open the status page can read it.
+// Announcement is for everyone who can open the status page. If it names servers, they must also see one of those.
 type Announcement struct {
 	ID string `json:"id" format:"uuid" doc:"ID of the announcement."`
 	NewAnnouncement
@@ -72,20 +75,38 @@ func (a *Announcement) Sentence(now time.Time) string {
 	return a.Phase(now) + ": " + a.Title + " (" + a.Start.Format(layout) + " to " + a.End.Format(layout) + ")."
 }
 
-// announcementTable is in the shared table, whose rows are deleted with their organization.
-func announcementTable(s *Service) core.Table[Announcement] {
-	return core.Table[Announcement]{Store: s.Store, Kind: "announcement"}
+// storedAnnouncement has the IDs of its servers instead of their names, which can change.
+type storedAnnouncement struct {
+	Announcement
+	ServerIDs []string `json:"serverIds,omitempty"`
 }
 
+// announcementTable is in the shared table, whose rows are deleted with their organization.
+func announcementTable(s *Service) core.Table[storedAnnouncement] {
+	return core.Table[storedAnnouncement]{Store: s.Store, Kind: "announcement"}
+}
+
+// announcementsOf returns what the viewer may read.
 func (s *Service) announcementsOf(ctx context.Context, owner string) ([]Announcement, error) {
 	rows, err := announcementTable(s).List(ctx, owner)
 	if err != nil {
 		return nil, err
 	}
 
-	all := make([]Announcement, len(rows))
-	for i, row := range rows {
-		all[i] = row.Value
+	all := []Announcement{}
+	names := map[string]string{}
+
+	for _, row := range rows {
+		a := row.Value.Announcement
+
+		a.Servers, err = s.visibleNames(ctx, row.Value.ServerIDs, names)
+		if err != nil {
+			return nil, err
+		}
+
+		if len(a.Servers) > 0 || len(row.Value.ServerIDs) == 0 {
+			all = append(all, a)
+		}
 	}
 
 	slices.SortStableFunc(all, func(a, b Announcement) int { return b.Start.Compare(a.Start) })
@@ -122,7 +143,7 @@ func (s *Service) Announcements(ctx context.Context, actor core.Actor, org strin
 	return s.announcementsOf(ctx, sub.id)
 }
 
-func (s *Service) announcement(ctx context.Context, sub *subject, id string) (*core.Row[Announcement], error) {
+func (s *Service) announcement(ctx context.Context, sub *subject, id string) (*core.Row[storedAnnouncement], error) {
 	row, err := announcementTable(s).GetOrNew(ctx, id)
 	if err == nil && row.Owner != sub.id {
 		return nil, core.Errorf(core.NotFound, "announcement %s not found", human.Quote(id))
@@ -138,31 +159,69 @@ func (s *Service) Announce(ctx context.Context, actor core.Actor, org, id string
 		return nil, err
 	}
 
-	row := &core.Row[Announcement]{Key: core.NewID(), Owner: sub.id}
-	now := s.Now().UTC().Truncate(time.Second)
-
-	if id != "" {
-		row, err = s.announcement(ctx, sub, id)
-	} else if all, failure := s.announcementsOf(ctx, sub.id); len(all) >= maxAnnouncements {
-		err = core.Errorf(core.Conflict, "there are already %d announcements", len(all)).WithHint("delete an old one")
-	} else {
-		err = failure
-	}
-
+	row, err := s.rowToAnnounce(ctx, sub, id)
 	if err != nil {
 		return nil, err
 	}
 
+	row.Value.ServerIDs, err = s.idsOf(ctx, sub, in.Servers)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := s.save(ctx, actor, sub, row, in); err != nil {
+		return nil, err
+	}
+
+	saved := row.Value.Announcement
+	saved.Servers, err = s.visibleNames(ctx, row.Value.ServerIDs, map[string]string{})
+
+	return &saved, err
+}
+
+func (s *Service) rowToAnnounce(ctx context.Context, sub *subject, id string) (*core.Row[storedAnnouncement], error) {
+	if id != "" {
+		return s.announcement(ctx, sub, id)
+	}
+
+	all, err := announcementTable(s).List(ctx, sub.id)
+	if err != nil {
+		return nil, err
+	}
+
+	if len(all) >= maxAnnouncements {
+		return nil, core.Errorf(core.Conflict, "there are already %d announcements", len(all)).WithHint("delete an old one")
+	}
+
+	return &core.Row[storedAnnouncement]{Key: core.NewID(), Owner: sub.id}, nil
+}
+
+// eventOf returns the event that notifies followers. Its payload has the IDs of the servers, if the announcement names some.
+func eventOf(actor core.Actor, sub *subject, a *storedAnnouncement, sentence string) core.Event {
+	ev := actor.Event(core.ActionStatusAnnounced, sub.id, cmp.Or(sub.name, uptime.Hub))
+	ev.Reason = sentence
+
+	if len(a.ServerIDs) > 0 {
+		ev.After = core.JSON(map[string]any{"serverIds": a.ServerIDs})
+	}
+
+	return ev
+}
+
+func (s *Service) save(ctx context.Context, actor core.Actor, sub *subject, row *core.Row[storedAnnouncement], in NewAnnouncement) error {
+	now := s.Now().UTC().Truncate(time.Second)
+
+	in.Servers = nil
 	in.Title = strings.TrimSpace(in.Title)
 	in.Text = core.Plain(in.Text)
 	in.Start = cmp.Or(in.Start.UTC(), row.Value.Start, now)
 	in.End = in.End.UTC()
 
 	if err := in.validate(now); err != nil {
-		return nil, err
+		return err
 	}
 
-	row.Value = Announcement{ID: row.Key, NewAnnouncement: in, UpdatedAt: now}
+	row.Value.Announcement = Announcement{ID: row.Key, NewAnnouncement: in, UpdatedAt: now}
 	row.ExpiresAt = time.Time{}
 	if !in.End.IsZero() {
 		row.ExpiresAt = in.End.Add(uptime.Retention)
@@ -170,10 +229,7 @@ func (s *Service) Announce(ctx context.Context, actor core.Actor, org, id string
 
 	defer s.Registry.Changed()
 
-	ev := actor.Event(core.ActionStatusAnnounced, sub.id, cmp.Or(sub.name, uptime.Hub))
-	ev.Reason = row.Value.Sentence(now)
-
-	return &row.Value, announcementTable(s).Save(ctx, row, ev)
+	return announcementTable(s).Save(ctx, row, eventOf(actor, sub, &row.Value, row.Value.Sentence(now)))
 }
 
 func (in *NewAnnouncement) validate(now time.Time) error {
@@ -210,9 +266,8 @@ func (s *Service) Resolve(ctx context.Context, actor core.Actor, org, id string)
 	}
 
 	row.Value.End = s.Now().Truncate(time.Second)
-	_, err = s.Announce(ctx, actor, org, id, row.Value.NewAnnouncement)
 
-	return err
+	return s.save(ctx, actor, sub, row, row.Value.NewAnnouncement)
 }
 
 // Withdraw deletes an announcement. Followers are only notified if it is not over.
@@ -229,8 +284,7 @@ func (s *Service) Withdraw(ctx context.Context, actor core.Actor, org, id string
 
 	defer s.Registry.Changed()
 
-	ev := actor.Event(core.ActionStatusAnnounced, sub.id, cmp.Or(sub.name, uptime.Hub))
-	ev.Reason = "Canceled: " + row.Value.Title + "."
+	ev := eventOf(actor, sub, &row.Value, "Canceled: "+row.Value.Title+".")
 	if row.Value.Over(s.Now()) {
 		ev.Action = "status.deleted"
 	}

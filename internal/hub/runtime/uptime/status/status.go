@@ -67,6 +67,8 @@ type ServiceStatus struct {
 	Local  bool             `json:"local,omitempty" doc:"True for a package or a bundle, whose state is that of its start in a scan."`
 	Uptime *float64         `json:"uptime,omitempty" example:"99.95" doc:"Percent of the observed time of 90 days in which it worked."`
 	Days   []wire.HealthDay `json:"days" doc:"The last 90 days, oldest first. Days without data are left out."`
+
+	Maintenance bool `json:"maintenance,omitempty" doc:"True during announced maintenance."`
 }
 
 // subject is the hub or an organization.
@@ -200,6 +202,11 @@ func (s *Service) Page(ctx context.Context, actor core.Actor, org string, offset
 		}
 	}
 
+	p.Announcements, err = s.announcementsOf(ctx, sub.id)
+	if err != nil {
+		return nil, err
+	}
+
 	for _, r := range rows {
 		sum := r.days.Sum()
 		p.Services = append(p.Services, ServiceStatus{
@@ -208,12 +215,12 @@ func (s *Service) Page(ctx context.Context, actor core.Actor, org string, offset
 			Local:  r.local,
 			Uptime: sum.Uptime(),
 			Days:   r.days.Wire(),
+
+			Maintenance: !r.local && s.inMaintenance(p.Announcements, r.name),
 		})
 	}
 
-	p.Announcements, err = s.announcementsOf(ctx, sub.id)
-
-	return p, err
+	return p, nil
 }
 
 func urgency(h core.Health) int {

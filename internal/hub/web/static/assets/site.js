@@ -65,12 +65,6 @@
     field.select()
   })
 
-  // on a phone the selected tab may be beyond the edge
-  document.querySelectorAll('.tabs [aria-current]').forEach(function (tab) {
-    var strip = tab.closest('.tabs')
-    strip.scrollLeft = tab.offsetLeft - strip.offsetLeft - (strip.clientWidth - tab.offsetWidth) / 2
-  })
-
   // after "Load more", the keyboard goes on with the first new server
   document.addEventListener('htmx:load', function (e) {
     if (e.detail.elt.matches('.hits > li[id]')) e.detail.elt.querySelector('a').focus({ preventScroll: true })
@@ -81,6 +75,12 @@
     var target = location.hash.length > 1 && document.getElementById(decodeURIComponent(location.hash.slice(1)))
     if (target && target.tagName === 'DETAILS') target.open = true
   }
+
+  document.querySelectorAll('time[datetime*=T]').forEach(function (t) {
+    var text = new Date(t.dateTime).toLocaleString('en', { month: 'short', day: 'numeric', year: 'numeric', hour: '2-digit', minute: '2-digit', hourCycle: 'h23', timeZoneName: 'short' })
+    if ('local' in t.dataset) t.textContent = text
+    else t.title = text
+  })
 
   window.addEventListener('hashchange', openTarget)
   openTarget()
