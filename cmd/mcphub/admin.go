@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"time"
@@ -45,6 +46,13 @@ var adminActor = core.System("mcphub admin")
 
 // withHub opens the data of an existing hub, runs fn, and closes it.
 func withHub(cmd *cobra.Command, fn func(context.Context, *app.Hub) error) error {
+	return withExisting(cmd, app.Open, fn)
+}
+
+// opener is app.Open or app.OpenForBackup.
+type opener func(context.Context, *config.Config, *slog.Logger) (*app.Hub, error)
+
+func withExisting(cmd *cobra.Command, open opener, fn func(context.Context, *app.Hub) error) error {
 	c, err := loadConfig(cmd)
 	if err != nil {
 		return err
@@ -54,7 +62,7 @@ func withHub(cmd *cobra.Command, fn func(context.Context, *app.Hub) error) error
 		return err
 	}
 
-	return withNewHub(cmd, fn)
+	return withOpened(cmd, open, fn)
 }
 
 // needsHub fails if the settings name an embedded database that does not exist.
@@ -69,12 +77,16 @@ func needsHub(c *config.Config) error {
 
 // withNewHub is like withHub, but creates the hub if it does not exist.
 func withNewHub(cmd *cobra.Command, fn func(context.Context, *app.Hub) error) error {
+	return withOpened(cmd, app.Open, fn)
+}
+
+func withOpened(cmd *cobra.Command, open opener, fn func(context.Context, *app.Hub) error) error {
 	c, log, err := configure(cmd)
 	if err != nil {
 		return err
 	}
 
-	h, err := app.Open(cmd.Context(), c, log)
+	h, err := open(cmd.Context(), c, log)
 	if err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ func newBackup() *cobra.Command {
 		Use: "backup [FILE | BUCKET]", Short: "Back up a hub to one file, or to a bucket", Args: cobra.MaximumNArgs(1),
 		Long: "Back up the database, all bundles and all container images to one .tar.gz. The hub can keep running. The file " +
 			"contains password hashes, private keys, and other secrets: encrypt it with --backup-recipients, or protect it like the database. " +
-			"The search index is not included; a restored hub rebuilds it.\n\n" +
+			"The search index is not included; a restored hub rebuilds it. The database of an earlier release stays as it is, and that release can restore the backup.\n\n" +
 			"Use the same --database and --blobs as the hub. If bundles are missing or damaged, no file is written unless you use --partial.\n\n" +
 			"With a bucket, or by default with --backup-to, it does what a scheduled backup does, and also deletes old backups.",
 		Example: "  mcphub admin backup hub-2026-11-22.tar.gz\n  mcphub admin backup hub.tar.gz.age --backup-recipients age1...\n" +
@@ -35,7 +35,7 @@ func newBackup() *cobra.Command {
 				return err
 			}
 
-			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
+			return withExisting(cmd, app.OpenForBackup, func(ctx context.Context, h *app.Hub) error {
 				if config.IsBucket(target) {
 					return backUpToBucket(ctx, cmd, h, target)
 				}

@@ -19,7 +19,7 @@ func newAdminMigrate() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "migrate", Short: "Update the schema of the database", Args: cobra.NoArgs,
 		Long: "Update the schema of the database for this release, or create it. Each migration is one transaction, and it is safe to run " +
-			"the command twice. Hubs do this themselves at startup, unless they have --migrate off.",
+			"the command twice. Hubs do this themselves at startup, unless they have --migrate off. No other command updates a schema.",
 		Example: "  mcphub admin migrate --dry-run\n  mcphub admin migrate --database postgres://owner@db/hub",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, log, err := configure(cmd)

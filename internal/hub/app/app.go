@@ -96,6 +96,7 @@ type Hub struct {
 	Compliance *compliance.Service
 	Handler    http.Handler
 
+	schema          sqlstore.SchemaUse
 	brand           brand.Brand
 	cache, searches core.Cache
 	limiter         core.Limiter
@@ -119,13 +120,19 @@ type Hub struct {
 
 // Open opens the data of a hub for a command. The hub itself can be running or stopped.
 func Open(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) {
-	h := &Hub{Config: c, Log: log, Instance: "command-" + core.NewID()}
+	h := &Hub{Config: c, Log: log, Instance: "command-" + core.NewID(), schema: unlessMigrateIsOff(c, sqlstore.CreateSchema)}
 	return h.assemble(ctx, h.openStorage, h.openAuth)
+}
+
+// OpenForBackup is like Open, but also accepts the schema of an earlier release. Only the methods for backups may be used.
+func OpenForBackup(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) {
+	h := &Hub{Config: c, Log: log, Instance: "command-" + core.NewID(), schema: sqlstore.AnySchema}
+	return h.assemble(ctx, h.openStorage)
 }
 
 // New assembles a whole hub, which has the data directory to itself until it is closed. Jobs.Run starts its background work.
 func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) {
-	h := &Hub{Config: c, Log: log}
+	h := &Hub{Config: c, Log: log, schema: unlessMigrateIsOff(c, sqlstore.UpdateSchema)}
 
 	// Each step uses the services of earlier steps. The order also determines the order of the checks on a new version.
 	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openRegion, h.openSearch, h.seed, h.openCDN,
@@ -175,7 +182,7 @@ func (h *Hub) claimDataDir(context.Context) error {
 
 func (h *Hub) openStorage(ctx context.Context) (err error) {
 	c := h.Config
-	if h.Store, err = OpenStore(ctx, c, h.Log, c.Relaxed); err != nil {
+	if h.Store, err = openStore(ctx, c, sqlstore.Options{Log: h.Log, Relaxed: c.Relaxed, Schema: h.schema}); err != nil {
 		return err
 	}
 

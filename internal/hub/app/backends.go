@@ -15,19 +15,29 @@ import (
 // Now is the hub's clock. It is a variable only so that the tests of released data can build a hub with an earlier time.
 var Now = func() time.Time { return time.Now().UTC() }
 
-// OpenStore opens the database. With relaxed, commits do not wait for the disk, which suits work that can be repeated.
+// OpenStore opens the database for a command. It creates a new one, but never updates the schema of an existing one. With relaxed,
+// commits do not wait for the disk, which suits work that can be repeated.
 func OpenStore(ctx context.Context, c *config.Config, log *slog.Logger, relaxed bool) (*sqlstore.Store, error) {
+	return openStore(ctx, c, sqlstore.Options{Log: log, Relaxed: relaxed, Schema: unlessMigrateIsOff(c, sqlstore.CreateSchema)})
+}
+
+func openStore(ctx context.Context, c *config.Config, opts sqlstore.Options) (*sqlstore.Store, error) {
 	target, err := databaseOf(c)
 	if err != nil {
 		return nil, err
 	}
 
-	return sqlstore.Open(ctx, target, sqlstore.Options{
-		Now:        Now,
-		Log:        log,
-		Relaxed:    relaxed,
-		KeepSchema: c.Operation.Migrate == "off",
-	})
+	opts.Now = Now
+
+	return sqlstore.Open(ctx, target, opts)
+}
+
+func unlessMigrateIsOff(c *config.Config, use sqlstore.SchemaUse) sqlstore.SchemaUse {
+	if c.Operation.Migrate == "off" {
+		return sqlstore.KeepSchema
+	}
+
+	return use
 }
 
 // databaseOf returns the URL of the database, and creates the directory of an embedded one.

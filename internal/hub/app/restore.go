@@ -2,11 +2,13 @@ package app
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/app/config"
+	"github.com/mcphub/mcphub/internal/hub/platform/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/hub/platform/backup"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
@@ -19,12 +21,13 @@ type Restored struct {
 
 // Restore fills an empty database and blob store from a backup. Bundles that the backup lacks are no error, but in Missing.
 func Restore(ctx context.Context, c *config.Config, log *slog.Logger, a backup.Archive) (*Restored, error) {
-	plan, err := Migrate(ctx, c, log, true)
-	if err == nil && plan.Database == 0 { // If Migrate failed, OpenStore reports the same problem below.
-		c.Operation.Migrate = "auto" // No other hub depends on a database without a schema.
+	// The setting migrate does not apply, because no other hub depends on a database without a schema.
+	store, err := openStore(ctx, c, sqlstore.Options{Log: log, Schema: sqlstore.CreateSchema})
+	if errors.Is(err, sqlstore.ErrEarlierRelease) {
+		return nil, core.Errorf(core.Conflict, "the database is not empty: it has the schema of an earlier release").
+			WithHint("restore into a new database or data directory")
 	}
 
-	store, err := OpenStore(ctx, c, log, false)
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package sqlstore
 
 import (
 	"context"
+	"database/sql"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/uptrace/bun"
+	"github.com/uptrace/bun/schema"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/platform/backend/sqlstore/engine"
@@ -84,15 +86,20 @@ func (r rowsOf[T]) dump(ctx context.Context, db *bun.DB, tx bun.Tx, put func([]b
 		return err
 	}
 
+	// A database of an earlier release lacks some columns, and that release refuses a dump that has them.
+	fields := slices.DeleteFunc(slices.Clone(db.Table(typeOf[T]()).Fields), func(f *schema.Field) bool {
+		return !slices.ContainsFunc(columns, func(c *sql.ColumnType) bool { return c.Name() == f.Name })
+	})
+
 	for rows.Next() {
 		var row T
 		if err := db.ScanRow(ctx, rows, &row); err != nil {
 			return err
 		}
 
-		b, err := encodeRow(db, &row)
+		b, err := encodeRow(fields, &row)
 		if err == nil {
-			b, err = addUnknown(b, db.Table(typeOf[T]()), rows, columns)
+			b, err = addUnknown(b, fields, rows, columns)
 		}
 
 		if err != nil {

@@ -93,8 +93,8 @@ func scanColumns(rows *sql.Rows, columns []*sql.ColumnType) (map[string]any, err
 }
 
 // addUnknown adds the columns of the current row that its Go type lacks to the encoded row.
-func addUnknown(encoded []byte, known *schema.Table, rows *sql.Rows, columns []*sql.ColumnType) ([]byte, error) {
-	if len(columns) <= len(known.Fields) {
+func addUnknown(encoded []byte, known []*schema.Field, rows *sql.Rows, columns []*sql.ColumnType) ([]byte, error) {
+	if len(columns) <= len(known) {
 		return encoded, nil
 	}
 
@@ -103,7 +103,7 @@ func addUnknown(encoded []byte, known *schema.Table, rows *sql.Rows, columns []*
 		return nil, err
 	}
 
-	for _, f := range known.Fields {
+	for _, f := range known {
 		delete(row, f.Name)
 	}
 

@@ -8,18 +8,19 @@ import (
 	"reflect"
 
 	"github.com/uptrace/bun"
+	"github.com/uptrace/bun/schema"
 )
 
 func typeOf[T any]() reflect.Type { return reflect.TypeFor[T]() }
 
 // encodeRow encodes a row as a JSON object of its columns, in order. Bytes are base64.
-func encodeRow(db *bun.DB, row any) ([]byte, error) {
+func encodeRow(fields []*schema.Field, row any) ([]byte, error) {
 	v := reflect.ValueOf(row).Elem()
 
 	var b bytes.Buffer
 	b.WriteByte('{')
 
-	for i, f := range db.Table(v.Type()).Fields {
+	for i, f := range fields {
 		if i > 0 {
 			b.WriteByte(',')
 		}

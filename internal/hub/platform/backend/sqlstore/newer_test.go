@@ -164,10 +164,20 @@ func TestKeepSchema(t *testing.T) {
 		delete(older, slices.Max(slices.Collect(maps.Keys(older))))
 		migrateWith(t, url, older)
 
-		keep := sqlstore.Options{Log: quiet.Log, KeepSchema: true}
+		keep := sqlstore.Options{Log: quiet.Log, Schema: sqlstore.KeepSchema}
 		if _, err := sqlstore.Open(t.Context(), url, keep); core.KindOf(err) != core.Conflict {
 			t.Fatal(err)
 		}
+
+		_, err := sqlstore.Open(t.Context(), url, sqlstore.Options{Log: quiet.Log, Schema: sqlstore.CreateSchema})
+		if core.KindOf(err) != core.Conflict {
+			t.Fatalf("a command opened the database of an earlier release: %v", err)
+		}
+
+		asItIs, err := sqlstore.Open(t.Context(), url, sqlstore.Options{Log: quiet.Log, Schema: sqlstore.AnySchema})
+		ok(t, err)
+		ok(t, asItIs.Dump(t.Context(), &bytes.Buffer{}))
+		ok(t, asItIs.Close())
 
 		if plan, err := sqlstore.PlanOf(t.Context(), url, quiet.Log); err != nil || len(plan.Pending) != 1 || plan.Database != plan.Program-1 {
 			t.Fatalf("%+v, %v", plan, err)

@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"cmp"
 	"context"
+	"errors"
 	"log/slog"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -38,9 +39,26 @@ func (s *Store) CheckSchema(ctx context.Context) error {
 		WithHint("run mcphub admin migrate, or set --migrate auto")
 }
 
+// ErrEarlierRelease is the cause of the error with which CreateSchema refuses a database.
+var ErrEarlierRelease = errors.New("only mcphub serve and mcphub admin migrate update a schema")
+
 // prepare makes the database ready for this program.
-func (s *Store) prepare(ctx context.Context, opts Options) error {
-	if !opts.KeepSchema {
+func (s *Store) prepare(ctx context.Context, use SchemaUse) error {
+	plan, err := s.db.Plan(ctx, migrations)
+	if err != nil {
+		return err
+	}
+
+	switch {
+	case use == AnySchema && plan.Database == 0:
+		return core.Errorf(core.NotFound, "the database has no hub").WithHint("check the address of the database")
+	case use == AnySchema:
+		return nil
+	case use == CreateSchema && plan.Database > 0 && len(plan.Pending) > 0:
+		return core.Errorf(core.Conflict, "the database has schema version %d; this mcphub needs %d", plan.Database, plan.Program).
+			WithHint("use the mcphub of the running hub. To upgrade, run mcphub admin backup, and then mcphub admin migrate").
+			WithCause(ErrEarlierRelease)
+	case use != KeepSchema:
 		if err := s.db.Migrate(ctx, migrations); err != nil {
 			return err
 		}

@@ -21,9 +21,18 @@ type Options struct {
 	// failure the latest commits may be missing. Use it for repeatable work such as imports.
 	Relaxed bool
 
-	// KeepSchema refuses a database with an older schema, instead of updating it.
-	KeepSchema bool
+	Schema SchemaUse
 }
+
+// SchemaUse says what Open does with a database that lacks migrations.
+type SchemaUse int
+
+const (
+	UpdateSchema SchemaUse = iota // UpdateSchema applies them.
+	CreateSchema                  // CreateSchema applies them to a new database, and refuses one of an earlier release.
+	KeepSchema                    // KeepSchema refuses the database.
+	AnySchema                     // AnySchema accepts it. Only dumps, bundles, settings, events, and shared records work then.
+)
 
 // Store stores all records of a hub. It is safe for concurrent use, also by several processes.
 type Store struct {
@@ -59,7 +68,7 @@ var (
 //go:embed migrations/*.sql
 var migrations embed.FS
 
-// Open opens the database at url, "sqlite:PATH" or "postgres://...", and updates its schema. It returns an Invalid
+// Open opens the database at url, "sqlite:PATH" or "postgres://...", and by default updates its schema. It returns an Invalid
 // error for other URLs, an Unavailable error if the database cannot be reached, and a Conflict error if its schema is
 // too new for this program.
 func Open(ctx context.Context, url string, opts Options) (*Store, error) {
@@ -77,7 +86,7 @@ func Open(ctx context.Context, url string, opts Options) (*Store, error) {
 	}
 
 	s := &Store{db: db, now: opts.Now}
-	if err := s.prepare(ctx, opts); err != nil {
+	if err := s.prepare(ctx, opts.Schema); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
 
