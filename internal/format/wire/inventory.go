@@ -2,9 +2,11 @@ package wire
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/url"
 	"path"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -34,6 +36,54 @@ type Inventory struct {
 	Mcpm     string            `json:"mcpm" doc:"Version of mcpm." example:"1.4.2"`
 	Servers  []InventoryServer `json:"servers" doc:"Its servers."`
 	Gaps     []string          `json:"gaps,omitempty" doc:"What could not be read, or did not fit." example:"[\"a file of Cursor cannot be read\"]"`
+	Unseen   []string          `json:"unseen,omitempty" doc:"The servers of projects that cannot be found now, each as NAME or NAME VERSION." example:"[\"@acme/db 1.2.0\"]"`
+}
+
+// Gaps that hide only some servers. Earlier releases of mcpm send the same texts.
+const (
+	GapOfApplication = "a file of %s cannot be read"
+	GapOfLockfile    = "the lockfile of a project cannot be read"
+	GapOfPermissions = "%d more permissions of %s did not fit"
+	GapOfPackages    = "the packages of %s did not fit"
+	GapOfDamage      = "the locked packages of %s are damaged"
+	GapOfProject     = "a project was deleted or moved, or its disk is not mounted" // Inventory.Unseen has its servers.
+)
+
+// InventoryLabel names a server in Inventory.Unseen.
+func InventoryLabel(name, version string) string {
+	return InventoryText(strings.TrimSpace(name + " " + version))
+}
+
+// MayHide reports whether the machine may still have a server that the inventory does not list.
+func (in *Inventory) MayHide(name, version string, byHand bool) bool {
+	if slices.Contains(in.Unseen, InventoryLabel(name, version)) {
+		return true
+	}
+
+	// An entry without a version may start the same one as before.
+	unpinned := func(s InventoryServer) bool { return s.Name == name && s.Version == "" && version != "" }
+
+	return slices.ContainsFunc(in.Servers, unpinned) || slices.ContainsFunc(in.Gaps, func(gap string) bool { return gapHides(gap, name, byHand) })
+}
+
+func gapHides(gap, name string, byHand bool) bool {
+	is := func(format string) bool {
+		start, end, _ := strings.Cut(format, "%s")
+		return strings.HasPrefix(gap, start) && strings.HasSuffix(gap, end)
+	}
+
+	switch {
+	case gap == GapOfProject, strings.Contains(gap, " more permissions of "):
+		return false
+	case gap == GapOfLockfile:
+		return !byHand
+	case is(GapOfApplication):
+		return byHand
+	case is(GapOfPackages), is(GapOfDamage):
+		return gap == fmt.Sprintf(GapOfPackages, name) || gap == fmt.Sprintf(GapOfDamage, name)
+	}
+
+	return true
 }
 
 // InventoryServer is a server on a machine.
@@ -54,11 +104,15 @@ type InventoryRequest struct {
 	EnrollmentRequest
 	Secret    string    `json:"secret" minLength:"20" maxLength:"100" doc:"A random text that identifies the machine." example:"NGGAQ4R2T7XKZ5W3B6YHM2CJDE"`
 	Inventory Inventory `json:"inventory" doc:"It replaces the last one."`
+
+	Mark     string `json:"mark,omitempty" maxLength:"40" doc:"A random text for this report, which stays the same in retries." example:"W3B6YHM2CJDENGGAQ4R2T7XKZ5"`
+	LastMark string `json:"lastMark,omitempty" maxLength:"40" doc:"The mark of the last confirmed report. It reveals copies of a machine." example:"T7XKZ5W3B6YHM2CJDENGGAQ4R2"`
 }
 
 // InventoryReceipt confirms an inventory.
 type InventoryReceipt struct {
 	Machine string `json:"machine" doc:"ID of the machine on the hub." example:"5f2b8c0e91d47a36b0c4"`
+	Copy    bool   `json:"copy,omitempty" doc:"True if another machine reports with this secret. Nothing was stored: report again with a new secret."`
 }
 
 // InventoryText returns a text as an inventory may have it: one short line without invisible characters.

@@ -65,8 +65,8 @@ func (h *Compliance) routes(api *router) {
 type inventoryIn struct{ Body wire.InventoryRequest }
 
 func (h *Compliance) reportInventory(ctx context.Context, _ core.Actor, in *inventoryIn) (*jsonOut[wire.InventoryReceipt], error) {
-	id, err := h.Inventory.Receive(ctx, in.Body)
-	return &jsonOut[wire.InventoryReceipt]{Body: wire.InventoryReceipt{Machine: id}}, err
+	receipt, err := h.Inventory.Receive(ctx, in.Body)
+	return &jsonOut[wire.InventoryReceipt]{Body: receipt}, err
 }
 
 func (h *Compliance) survey(ctx context.Context, actor core.Actor, of AuditedRef, filter inventory.Filter) (*inventory.Survey, error) {

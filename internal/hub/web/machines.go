@@ -2,7 +2,6 @@ package web
 
 import (
 	"context"
-	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/governance/inventory"
@@ -10,29 +9,48 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/web/oversight"
 )
 
-// RecalledOnMachines returns the recalls that enrolled machines had not followed at the last review.
+// RecalledOnMachines returns the recalls that enrolled machines have not followed, or may not have.
 func RecalledOnMachines(pages *oversight.Pages) account.Source {
 	return func(ctx context.Context, who account.Subject) (items []account.Item, _ error) {
 		fleets, err := pages.Overseen(ctx, who.Actor)
+		if err != nil {
+			return nil, err
+		}
 
 		for _, f := range fleets {
-			open, err := pages.Inventory.Opened(ctx, f)
+			state, err := pages.Inventory.RecallState(ctx, f)
 			if err != nil {
 				return nil, err
 			}
 
-			for _, o := range slices.DeleteFunc(open, func(o inventory.Open) bool { return !o.Recall }) {
-				items = append(items, account.Item{
-					Kind:   "machines",
-					Text:   "Machines have not stopped " + core.Some(o.Servers, 3) + " after a recall",
-					Detail: o.Summary,
-					Urgent: true,
-					Action: "See the machines",
-					Path:   oversight.MachinesPath(f.Name, inventory.Filter{Advisory: o.ID}),
-				})
-			}
+			items = append(items, recallItems(f, state)...)
 		}
 
-		return items, err
+		return items, nil
 	}
+}
+
+func recallItems(f inventory.Fleet, state *inventory.RecallState) (items []account.Item) {
+	add := func(id, text, detail string, urgent bool) {
+		path := oversight.MachinesPath(f.Name, inventory.Filter{Advisory: id})
+		items = append(items, account.Item{Kind: "machines", Text: text, Detail: detail, Urgent: urgent, Action: "See the machines", Path: path})
+	}
+
+	unknown := func(servers []string) string {
+		return "It is unknown whether machines have stopped " + core.Some(servers, 3) + " after a recall"
+	}
+
+	for _, e := range state.Recalls {
+		if len(e.RunningOn) > 0 {
+			add(e.ID, "Machines have not stopped "+core.Some(e.Servers, 3)+" after a recall", core.Some(e.RunningOn, 3)+": "+e.Summary, true)
+		} else {
+			add(e.ID, unknown(e.Servers), core.Some(e.UnknownOn, 3)+": "+e.Summary, false)
+		}
+	}
+
+	for _, o := range state.Unchecked {
+		add(o.ID, unknown(o.Servers), "The hub has no copy of OSV.", true)
+	}
+
+	return items
 }

@@ -38,7 +38,7 @@ func (c *collector) addByHand(env hosts.Env) {
 			}
 
 			if err != nil { // The error is not reported, because it can quote the file.
-				c.gap("a file of %s cannot be read", h.Name)
+				c.gap(wire.GapOfApplication, h.Name)
 			}
 
 			for _, s := range found {

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
@@ -23,6 +24,7 @@ import (
 type Machine struct {
 	Home      store.Home
 	Registrar *hostconfig.Registrar
+	Now       func() time.Time
 
 	// Stopped reports whether mcpm refuses to start a server. locked is nil for a working copy.
 	Stopped     func(p store.Project, name core.Name, locked *store.Locked) bool
@@ -34,11 +36,12 @@ type collector struct {
 	servers []wire.InventoryServer
 	gaps    []string
 	read    map[string]bool // read has the files of applications that were already read.
+	added   []string        // added has the labels of the servers of the current project.
 }
 
-// Collect returns the servers of all projects that mcpm knows, and those in the files of AI applications. Unreadable files are
-// listed in gaps. It uses no network.
-func (m Machine) Collect() (servers []wire.InventoryServer, gaps []string) {
+// Collect fills an inventory with the servers of all projects that mcpm knows, and those in the files of AI applications. Unreadable
+// files are listed as gaps. It uses no network.
+func (m Machine) Collect(in *wire.Inventory) {
 	c := &collector{Machine: m, servers: []wire.InventoryServer{}, read: map[string]bool{}}
 
 	projects, err := m.Home.Projects()
@@ -48,20 +51,38 @@ func (m Machine) Collect() (servers []wire.InventoryServer, gaps []string) {
 
 	off, _ := hostconfig.ReadDisabled(m.Home) // If it cannot be read, the servers count as on.
 	c.addByHand(m.Registrar.Env)
+	c.addWorkingCopies(m.Home.Global(), off)
 
-	for _, p := range projects {
+	before := readSightings(m.Home)
+	seen := sightings{}
+
+	for _, p := range slices.Concat(projects, before.withoutLockfile(projects)) {
+		c.added = nil
 		c.addProject(p, off)
 
-		if env := m.Registrar.Env; !p.Global {
-			env.Project = p.Dir
-			c.addByHand(env)
+		if !p.Global {
+			c.addOwnEntries(p, off)
+			seen.note(p, c.added)
 		}
 	}
 
-	c.addWorkingCopies(append(projects, m.Home.Global()), off)
+	if err == nil { // Without the list, every project would be forgotten.
+		in.Unseen = c.unseen(before, seen)
+	}
+
 	c.trimToLimits()
 
-	return c.servers, c.gaps
+	in.Servers = c.servers
+	in.Gaps = c.gaps
+}
+
+// addOwnEntries adds the servers of a project that are not in its lockfile.
+func (c *collector) addOwnEntries(p store.Project, off hostconfig.Disabled) {
+	env := c.Registrar.Env
+	env.Project = p.Dir
+
+	c.addByHand(env)
+	c.addWorkingCopies(p, off)
 }
 
 func (c *collector) gap(format string, args ...any) {
@@ -71,9 +92,13 @@ func (c *collector) gap(format string, args ...any) {
 }
 
 func (c *collector) addProject(p store.Project, off hostconfig.Disabled) {
+	if lacksLockfile(p) {
+		return
+	}
+
 	lock, err := recalls.ReadLockfile(p.Lock())
 	if err != nil {
-		c.gap("the lockfile of a project cannot be read")
+		c.gap(wire.GapOfLockfile)
 		return
 	}
 
@@ -85,7 +110,7 @@ func (c *collector) addProject(p store.Project, off hostconfig.Disabled) {
 
 		packages, ok := recalls.PackagesOf(locked)
 		if !ok {
-			c.gap("the locked packages of %s are damaged", s.Name)
+			c.gap(wire.GapOfDamage, s.Name)
 		}
 
 		packed, _ := recalls.PackedIn(c.Home, locked) // A bundle that is missing or damaged does not run.
@@ -100,15 +125,13 @@ func (c *collector) addProject(p store.Project, off hostconfig.Disabled) {
 	}
 }
 
-func (c *collector) addWorkingCopies(projects []store.Project, off hostconfig.Disabled) {
-	for _, p := range projects {
-		links, _ := c.Home.Links(p) // mcpm starts no working copy from a damaged file.
+func (c *collector) addWorkingCopies(p store.Project, off hostconfig.Disabled) {
+	links, _ := c.Home.Links(p) // mcpm starts no working copy from a damaged file.
 
-		for _, name := range slices.Sorted(maps.Keys(links)) {
-			s := c.describe(&launcher.Installed{Name: name, Project: p, Bundle: links[name]}, off)
-			s.Name = "link:" + name.String()
-			c.add(s)
-		}
+	for _, name := range slices.Sorted(maps.Keys(links)) {
+		s := c.describe(&launcher.Installed{Name: name, Project: p, Bundle: links[name]}, off)
+		s.Name = "link:" + name.String()
+		c.add(s)
 	}
 }
 
@@ -160,6 +183,7 @@ func (c *collector) add(s wire.InventoryServer) {
 	s.Name = wire.InventoryText(s.Name)
 	s.Version = wire.InventoryText(s.Version)
 	s.Packages = sorted(s.Packages)
+	c.added = append(c.added, wire.InventoryLabel(s.Name, s.Version))
 
 	i := slices.IndexFunc(c.servers, func(other wire.InventoryServer) bool {
 		return other.Name == s.Name && other.Version == s.Version && other.ByHand == s.ByHand && other.Altered == s.Altered &&
@@ -214,7 +238,7 @@ func (c *collector) trimToLimits() {
 
 		s.Permissions, more = core.First(sorted(s.Permissions), wire.MaxInventoryList)
 		if more > 0 {
-			c.gap("%d more permissions of %s did not fit", more, s.Name)
+			c.gap(wire.GapOfPermissions, more, s.Name)
 		}
 
 		n := packages + len(s.Packages)
@@ -225,7 +249,7 @@ func (c *collector) trimToLimits() {
 			size = bytes
 		} else {
 			s.Packages = nil
-			c.gap("the packages of %s did not fit", s.Name)
+			c.gap(wire.GapOfPackages, s.Name)
 		}
 	}
 

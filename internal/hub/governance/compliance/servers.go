@@ -33,28 +33,35 @@ type held struct {
 	use            inventory.Use
 }
 
+// blindSpots counts the machines about which the hub does not know everything now.
+type blindSpots struct{ withGaps, overdue int }
+
 // inUse returns the servers that the machines had at any time of the period. It starts from the latest reports and undoes events,
 // so it needs no events from before the period.
-func (b *builder) inUse(ctx context.Context) (all map[held]bool, withGaps int, _ error) {
+func (b *builder) inUse(ctx context.Context) (all map[held]bool, blind blindSpots, _ error) {
 	all = map[held]bool{}
 
 	for _, f := range b.fleets {
 		for m, err := range b.Inventory.Machines(ctx, f) {
 			if err != nil {
-				return nil, 0, err
+				return nil, blind, err
 			}
 
 			for _, u := range append(m.Uses(), inventory.Use{}) {
 				all[held{f.Subject(), m.ID, u}] = true
 			}
 
-			withGaps += min(len(m.Gaps), 1)
+			blind.withGaps += min(len(m.Gaps), 1)
+
+			if m.Overdue(b.Now()) {
+				blind.overdue++
+			}
 		}
 	}
 
 	for e, err := range b.events(ctx, "machine.", b.from, time.Time{}) {
 		if err != nil {
-			return nil, 0, err
+			return nil, blind, err
 		}
 
 		var lost, gained inventory.Change
@@ -80,7 +87,7 @@ func (b *builder) inUse(ctx context.Context) (all map[held]bool, withGaps int, _
 		}
 	}
 
-	return all, withGaps, nil
+	return all, blind, nil
 }
 
 func (b *builder) servers(ctx context.Context, s *Section) error {
@@ -92,7 +99,7 @@ func (b *builder) servers(ctx context.Context, s *Section) error {
 		iso("A.5.9", "inventory of assets"), iso("A.5.21", "supply chain"), iso("A.5.32", "intellectual property"),
 	}
 
-	all, withGaps, err := b.inUse(ctx)
+	all, blind, err := b.inUse(ctx)
 	if err != nil {
 		return err
 	}
@@ -146,7 +153,8 @@ func (b *builder) servers(ctx context.Context, s *Section) error {
 
 	s.noteMissingIf(machines == 0, `No machine reported its servers. Set "inventory": true in the managed configuration, and enroll the machines.`)
 	s.noteMissingIf(true, "Machines that are not enrolled are missing, and the hub cannot check what a machine reports.")
-	s.noteMissingIf(withGaps > 0, core.Plural(withGaps, "machine")+" could not report everything.")
+	s.noteMissingIf(blind.withGaps > 0, core.Plural(blind.withGaps, "machine")+" could not report everything.")
+	s.noteMissingIf(blind.overdue > 0, core.Plural(blind.overdue, "machine")+" sent no report in the last 7 days. Later changes are unknown.")
 	s.noteMissingIf(list != nil, "The column of approvals is about the day of this report. The section Approvals has those of the period.")
 	s.noteMissingIf(unlicensed > 0, "The hub knows no license for "+core.Plural(unlicensed, "version")+".")
 	s.noteMissingIf(len(b.bills) < len(uses), "There is no bill of materials for "+core.Plural(len(uses)-len(b.bills), "version")+

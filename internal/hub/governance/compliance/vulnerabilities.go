@@ -67,7 +67,8 @@ func (b *builder) vulnerabilities(ctx context.Context, s *Section) error {
 	s.Title = "Vulnerabilities and time to fix"
 	s.Method = "An advisory or a recall is open from when the hub finds it in a reported server or its packages, until no machine would start " +
 		"an affected server. The hub looks every ten minutes. An exception does not close it, and a recall counts as critical. " +
-		"What was stopped before the hub looked counts as found and fixed, but not for the days to fix."
+		"What was stopped before the hub looked counts as found and fixed, but not for the days to fix. " +
+		"If an affected server only left the hub's sight, the outcome is unknown."
 	s.Controls = []Control{soc2("CC7.1", "detection of vulnerabilities"), soc2("CC7.4", "response to incidents"), iso("A.8.8", "technical vulnerabilities")}
 
 	all, checked, err := b.exposures(ctx)
@@ -79,8 +80,8 @@ func (b *builder) vulnerabilities(ctx context.Context, s *Section) error {
 	closed := s.table("closed", "Closed in the period", "Advisory", "Severity", "Summary", "Servers", "Found", "Closed", "Outcome", "Days open")
 
 	var (
-		fixTimes             []time.Duration
-		found, fixed, severe int
+		fixTimes                      []time.Duration
+		found, fixed, unknown, severe int
 	)
 
 	for _, e := range all {
@@ -99,7 +100,7 @@ func (b *builder) vulnerabilities(ctx context.Context, s *Section) error {
 			continue
 		}
 
-		outcome := "withdrawn, or the machines left"
+		outcome := "no longer applies; no fix was observed"
 
 		switch e.Outcome {
 		case inventory.Fixed:
@@ -109,6 +110,9 @@ func (b *builder) vulnerabilities(ctx context.Context, s *Section) error {
 		case inventory.Early:
 			outcome = "stopped before the hub looked"
 			fixed++
+		case inventory.Unseen:
+			outcome = "unknown: a machine left, or could not check"
+			unknown++
 		}
 
 		closed.add(append(cells, minute(e.ended), outcome, strconv.FormatFloat(days(e.ended.Sub(e.Since)), 'f', 1, 64))...)
@@ -116,6 +120,7 @@ func (b *builder) vulnerabilities(ctx context.Context, s *Section) error {
 
 	s.count("found", "Found in the period", found)
 	s.count("fixed", "Fixed in the period", fixed)
+	s.count("unknown", "Closed with an unknown outcome", unknown)
 	s.count("open", "Open at the end", open.size())
 	s.count("openSevere", "Of those, high or critical", severe)
 

@@ -5,6 +5,7 @@ package inventory
 import (
 	"context"
 	"iter"
+	"sync"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -29,6 +30,9 @@ const (
 	// Silence is how long a machine stays in its fleet without reporting. A removed server is remembered for the same time.
 	Silence = 90 * 24 * time.Hour
 
+	// Overdue is how long a machine may go without a report before its state counts as unknown. Machines report daily.
+	Overdue = 7 * 24 * time.Hour
+
 	maxPackageLists = 50_000
 	packagesKept    = 3 * 365 * 24 * time.Hour // Reports about earlier periods need the packages.
 	operatorKey     = "operator"
@@ -49,6 +53,8 @@ type Service struct {
 	Advisories *advisories.Service
 	Approved   *approved.Service
 	Now        func() time.Time
+
+	recallStates sync.Map // recallStates has a *RecallState for the key of each large fleet.
 }
 
 // Machine is the last report of a machine.
@@ -67,13 +73,19 @@ type Machine struct {
 // Label names a machine for people.
 func (m *Machine) Label() string { return m.Hostname + " (" + m.User + ")" }
 
-// Removed is the state of a server that a machine no longer has.
-const Removed = "removed"
+// Overdue reports whether the last report is too old to say what the machine has now.
+func (m *Machine) Overdue(now time.Time) bool { return now.Sub(m.LastSeen) > Overdue }
+
+// States of a server, besides those that machines report.
+const (
+	Removed = "removed" // The machine has looked everywhere, and no longer has the server.
+	Unknown = "unknown" // The machine had the server, and could not look there again.
+)
 
 // MachineServer is a server on a machine.
 type MachineServer struct {
 	Use
-	State        string    `json:"state" enum:"on,off,stopped,removed" doc:"off: the user switched it off. stopped: mcpm refuses it because of a recall or a rule."`
+	State        string    `json:"state" enum:"on,off,stopped,removed,unknown" doc:"off: the user switched it off. stopped: mcpm refuses it. unknown: the machine could not check."`
 	Since        time.Time `json:"since" doc:"When the machine first reported this state."`
 	Sandbox      bool      `json:"sandbox,omitempty" doc:"True if it runs in a sandbox."`
 	Applications []string  `json:"applications,omitempty" doc:"The AI applications that have it." example:"[\"Cursor\"]"`
@@ -132,8 +144,15 @@ func (f Fleet) event(action, name string) core.Event {
 	return core.System("").Event(action, f.Subject(), name)
 }
 
-func machineTable(s *Service) core.Table[Machine] {
-	return core.Table[Machine]{Store: s.Store, Kind: "machine", Name: "machines"}
+// storedMachine is a machine with the marks of its latest reports, the oldest first.
+type storedMachine struct {
+	Machine
+
+	Marks []string `json:"marks,omitempty"`
+}
+
+func machineTable(s *Service) core.Table[storedMachine] {
+	return core.Table[storedMachine]{Store: s.Store, Kind: "machine", Name: "machines"}
 }
 
 func packageListTable(s *Service) core.Table[[]string] {
@@ -209,7 +228,7 @@ func (s *Service) Machines(ctx context.Context, f Fleet) iter.Seq2[*Machine, err
 				return
 			}
 
-			if !yield(&row.Value, nil) {
+			if !yield(&row.Value.Machine, nil) {
 				return
 			}
 		}
@@ -243,7 +262,7 @@ func (s *Service) Machine(ctx context.Context, f Fleet, id string) (*Machine, er
 
 	row.Value.setApprovals(list)
 
-	return &row.Value, nil
+	return &row.Value.Machine, nil
 }
 
 // Packages returns the locked packages of a server as "ECOSYSTEM NAME VERSION", or nil if they are not known.
@@ -279,14 +298,19 @@ func (s *Service) Remove(ctx context.Context, actor core.Actor, name, id string)
 	return s.remove(ctx, actor, f, row)
 }
 
-func (s *Service) remove(ctx context.Context, actor core.Actor, f Fleet, row *core.Row[Machine]) error {
+func (s *Service) remove(ctx context.Context, actor core.Actor, f Fleet, row *core.Row[storedMachine]) error {
 	ev := actor.Event(ActionRemoved, f.Subject(), f.event("", row.Value.Label()).Name)
 	ev.Before = core.JSON(Change{row.Value.ID, row.Value.Uses()})
 
-	return machineTable(s).Delete(ctx, row, ev)
+	departure, err := s.departing(ctx, f, &row.Value.Machine)
+	if err != nil {
+		return err
+	}
+
+	return s.Store.WriteRecords(ctx, ev, append(departure, machineTable(s).Deleting(row))...)
 }
 
-// Uses returns the servers that a machine has.
+// Uses returns the servers that a machine has, or may have.
 func (m *Machine) Uses() []Use {
 	uses := []Use{}
 

@@ -16,38 +16,52 @@ import (
 // shortDigest returns 80 bits of a SHA-256. That is enough to keep a machine from finding a secret that yields another's ID.
 func shortDigest(data []byte) string { return strings.TrimPrefix(digest.SHA256(data), "sha256:")[:20] }
 
-// Receive stores the report of a machine, and returns its ID.
-func (s *Service) Receive(ctx context.Context, r wire.InventoryRequest) (string, error) {
+// Receive stores the report of a machine.
+func (s *Service) Receive(ctx context.Context, r wire.InventoryRequest) (receipt wire.InventoryReceipt, _ error) {
 	c, accountID, err := s.Notary.Enrolled(ctx, proof.Code(r.Code))
 	if err != nil {
-		return "", err
+		return receipt, err
 	}
 
 	if !c.Inventory {
-		return "", core.Errorf(core.Conflict, "the configuration of %s does not ask for an inventory", c.Source).WithHint("mcpm rules sync")
+		return receipt, core.Errorf(core.Conflict, "the configuration of %s does not ask for an inventory", c.Source).WithHint("mcpm rules sync")
 	}
 
 	if err := checkInventory(&r.Inventory); err != nil {
-		return "", err
+		return receipt, err
 	}
 
 	f, err := s.fleetWith(ctx, cmp.Or(accountID, operatorKey))
 	if err != nil {
-		return "", err
+		return receipt, err
 	}
-
-	id := shortDigest([]byte(r.Secret))
 
 	// Retry, because machines that are set up together race to insert the same list of packages.
 	for attempt := 1; ; attempt++ {
-		if err = s.store(ctx, f, id, &r.Inventory); !core.LostRace(err) || attempt == 3 {
-			return id, err
+		receipt, err = s.receive(ctx, f, &r)
+		if !core.LostRace(err) || attempt == 3 {
+			return receipt, err
 		}
 	}
 }
 
+func (s *Service) receive(ctx context.Context, f Fleet, r *wire.InventoryRequest) (wire.InventoryReceipt, error) {
+	id, row, err := s.identify(ctx, f, r)
+	if err != nil {
+		return wire.InventoryReceipt{}, err
+	}
+
+	if row.Value.isCopy(r) {
+		return wire.InventoryReceipt{Machine: id, Copy: true}, nil
+	}
+
+	row.Value.addMark(r.Mark)
+
+	return wire.InventoryReceipt{Machine: id}, s.store(ctx, f, id, row, &r.Inventory)
+}
+
 func checkInventory(in *wire.Inventory) error {
-	texts := slices.Concat([]string{in.Hostname, in.User, in.System, in.Mcpm}, in.Gaps)
+	texts := slices.Concat([]string{in.Hostname, in.User, in.System, in.Mcpm}, in.Gaps, in.Unseen)
 	lists := len(in.Gaps)
 	packages := 0
 
@@ -64,7 +78,7 @@ func checkInventory(in *wire.Inventory) error {
 		}
 	}
 
-	if len(in.Servers) > wire.MaxInventoryServers || packages > wire.MaxInventoryPackages || lists > wire.MaxInventoryList {
+	if max(len(in.Servers), len(in.Unseen)) > wire.MaxInventoryServers || packages > wire.MaxInventoryPackages || lists > wire.MaxInventoryList {
 		return core.Errorf(core.Invalid, "an inventory has at most %d servers, %d packages, and %d entries in other lists",
 			wire.MaxInventoryServers, wire.MaxInventoryPackages, wire.MaxInventoryList)
 	}
@@ -76,12 +90,7 @@ func checkInventory(in *wire.Inventory) error {
 	return nil
 }
 
-func (s *Service) store(ctx context.Context, f Fleet, id string, in *wire.Inventory) error {
-	row, err := machineTable(s).GetOrNew(ctx, f.key+" "+id)
-	if err != nil {
-		return err
-	}
-
+func (s *Service) store(ctx context.Context, f Fleet, id string, row *core.Row[storedMachine], in *wire.Inventory) error {
 	now := s.Now().UTC().Truncate(time.Second)
 	m := Machine{ID: id, Hostname: in.Hostname, User: in.User, System: in.System, Mcpm: in.Mcpm, LastSeen: now, Gaps: in.Gaps}
 	lists := map[string][]string{}
@@ -110,8 +119,8 @@ func (s *Service) store(ctx context.Context, f Fleet, id string, in *wire.Invent
 		return err
 	}
 
-	ev := changeEvent(f, &row.Value, &m)
-	m.inherit(&row.Value, now)
+	old := &row.Value.Machine
+	earlier := old.Servers
 
 	if row.Revision == 0 {
 		joining, err := s.admit(ctx, f)
@@ -119,11 +128,20 @@ func (s *Service) store(ctx context.Context, f Fleet, id string, in *wire.Invent
 			return err
 		}
 
-		changes = append(changes, joining...)
+		leftWith, returning, err := s.returning(ctx, f, &m)
+		if err != nil {
+			return err
+		}
+
+		earlier = leftWith
+		changes = slices.Concat(changes, joining, returning)
 	}
 
+	m.inherit(earlier, in, now)
+	ev := changeEvent(f, old, &m)
+
 	row.Owner = f.key
-	row.Value = m
+	row.Value.Machine = m
 
 	// Keep the IP address out of the audit log, because it would reveal the user's location.
 	return s.Store.WriteRecords(core.WithClient(ctx, core.Client{}), ev, append(changes, machineTable(s).Saving(row))...)
@@ -152,25 +170,37 @@ func changeEvent(f Fleet, old, now *Machine) core.Event {
 	return ev
 }
 
-// inherit copies from the previous report the times of unchanged states, and the removed servers. After a recall, the secrets of a
-// removed server must be replaced too.
-func (m *Machine) inherit(old *Machine, now time.Time) {
+// inherit copies from the previous report the times of unchanged states, and the servers that the new report lacks. After a recall,
+// the secrets of a removed server must be replaced too.
+func (m *Machine) inherit(earlier []MachineServer, in *wire.Inventory, now time.Time) {
 	m.Servers = append([]MachineServer{}, m.Servers...)
 
-	for _, was := range old.Servers {
+	for _, was := range earlier {
 		i := slices.IndexFunc(m.Servers, func(s MachineServer) bool { return s.Use == was.Use })
 		switch {
 		case i >= 0 && m.Servers[i].State == was.State:
 			m.Servers[i].Since = was.Since
 		case i >= 0 || len(m.Servers) >= 2*wire.MaxInventoryServers:
-		case was.State != Removed:
-			was.State = Removed
-			was.Since = now
-			fallthrough
-		case now.Sub(was.Since) < Silence:
-			m.Servers = append(m.Servers, was)
+		case (was.State == Removed || was.State == Unknown) && now.Sub(was.Since) >= Silence:
+		default:
+			m.Servers = append(m.Servers, was.missingFrom(in, now))
 		}
 	}
+}
+
+// missingFrom returns a server as it counts after a report that lacks it.
+func (s MachineServer) missingFrom(in *wire.Inventory, now time.Time) MachineServer {
+	state := Removed
+	if s.State != Removed && in.MayHide(s.Name, s.Version, s.ByHand) {
+		state = Unknown
+	}
+
+	if state != s.State {
+		s.State = state
+		s.Since = now
+	}
+
+	return s
 }
 
 // keepPackages returns the changes that store new lists, and keep known ones from expiring.

@@ -42,7 +42,7 @@ func TestRemovedServersAreRemembered(t *testing.T) {
 			m.Servers = append(m.Servers, MachineServer{Use: Use{Name: name}, State: wire.ServerOn, Since: now})
 		}
 
-		m.inherit(old, now)
+		m.inherit(old.Servers, &wire.Inventory{}, now)
 
 		return m
 	}

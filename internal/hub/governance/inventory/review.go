@@ -1,6 +1,7 @@
 package inventory
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -12,7 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/platform/jobs"
 )
 
-// Actions in the event log that say when an advisory first affected a fleet, and when no machine would start an
+// Actions in the event log that say when an advisory first affected a fleet, and when no machine was known to start an
 // affected server any more. After is an Open.
 const (
 	ActionOpened = "exposure.opened"
@@ -31,13 +32,17 @@ type Open struct {
 	Servers  []string  `json:"servers"`
 	Since    time.Time `json:"since"`
 	Outcome  string    `json:"outcome,omitempty"` // Outcome is "" while it is open.
+
+	FromOSV bool `json:"fromOSV,omitempty"`
+	Unseen  bool `json:"unseen,omitempty"` // Unseen means that an affected server has left the hub's sight for good.
 }
 
 // Outcomes of an exposure.
 const (
 	Fixed  = "fixed"
 	Early  = "early"  // All machines had stopped or removed the servers when the hub first found the advisory.
-	Lapsed = "lapsed" // The advisory was withdrawn, or the affected machines have left the fleet.
+	Lapsed = "lapsed" // The advisory no longer applies, as after its withdrawal. Earlier releases also used it if machines left.
+	Unseen = Unknown  // No machine is known to start an affected server, but some could not check, or have left the fleet.
 )
 
 // fleetTable has the exposures of each fleet by ID. A closed exposure stays while the survey lists it, so that it is logged only
@@ -126,10 +131,12 @@ func (s *Service) Review(ctx context.Context, f Fleet) (*Survey, error) {
 func (s *Service) logExposures(ctx context.Context, f Fleet, row *core.Row[map[string]Open], survey *Survey) error {
 	now := s.Now().UTC().Truncate(time.Second)
 	current := map[string]Exposure{}
+	stored := core.JSON(row.Value)
 	save := func(action string, o Open) error {
 		ev := f.event(action, o.ID)
 		ev.At = now
 		ev.After = core.JSON(o)
+		stored = core.JSON(row.Value)
 
 		return fleetTable(s).Save(ctx, row, ev)
 	}
@@ -138,7 +145,6 @@ func (s *Service) logExposures(ctx context.Context, f Fleet, row *core.Row[map[s
 		row.Value = map[string]Open{}
 	}
 
-	stored := len(row.Value)
 	early := map[string]bool{}
 
 	for _, e := range survey.Exposures {
@@ -152,8 +158,8 @@ func (s *Service) logExposures(ctx context.Context, f Fleet, row *core.Row[map[s
 				Recall:   e.Recall,
 				Servers:  e.Servers,
 				Since:    now,
+				FromOSV:  e.fromOSV,
 			}
-			stored = len(row.Value)
 			early[e.ID] = e.Running == 0
 
 			if err := save(ActionOpened, row.Value[e.ID]); err != nil {
@@ -165,15 +171,15 @@ func (s *Service) logExposures(ctx context.Context, f Fleet, row *core.Row[map[s
 	for _, id := range slices.Sorted(maps.Keys(row.Value)) {
 		o := row.Value[id]
 
-		switch {
-		case o.Outcome != "" || current[id].Running > 0:
+		if o.Outcome != "" {
 			continue
-		case early[id]:
-			o.Outcome = Early
-		case current[id].Stopped > 0:
-			o.Outcome = Fixed
-		default:
-			o.Outcome = Lapsed
+		}
+
+		o.observe(current[id], early[id], !survey.Checked.IsZero())
+		row.Value[id] = o
+
+		if o.Outcome == "" {
+			continue
 		}
 
 		row.Value[id] = Open{Outcome: o.Outcome}
@@ -183,11 +189,30 @@ func (s *Service) logExposures(ctx context.Context, f Fleet, row *core.Row[map[s
 		}
 	}
 
-	maps.DeleteFunc(row.Value, func(id string, _ Open) bool { return current[id].ID == "" })
+	maps.DeleteFunc(row.Value, func(id string, o Open) bool { return o.Outcome != "" && current[id].ID == "" })
 
-	if len(row.Value) == stored {
+	if bytes.Equal(core.JSON(row.Value), stored) {
 		return nil
 	}
 
 	return fleetTable(s).Save(ctx, row, core.Event{})
+}
+
+// observe updates an open exposure, and gives it an outcome if it has ended. e is zero if the survey lacks it.
+func (o *Open) observe(e Exposure, early, hasOSV bool) {
+	o.FromOSV = o.FromOSV || e.fromOSV
+	o.Unseen = o.Unseen || e.longUnknown
+
+	switch {
+	case e.Running > 0:
+	case o.FromOSV && !hasOSV: // It could not be checked, so it stays open.
+	case e.Unknown > 0 || o.Unseen:
+		o.Outcome = Unseen
+	case early:
+		o.Outcome = Early
+	case e.Stopped > 0:
+		o.Outcome = Fixed
+	default:
+		o.Outcome = Lapsed
+	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/governance/approved"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
 )
@@ -24,6 +25,14 @@ type Exposure struct {
 	Servers  []string  `json:"servers" doc:"Names of the affected servers." example:"[\"@acme/db\"]"`
 	Running  int       `json:"running" doc:"Number of machines that would still start an affected server." example:"3"`
 	Stopped  int       `json:"stopped" doc:"Number of machines that have stopped, switched off, or removed all of them." example:"40"`
+	Unknown  int       `json:"unknown,omitempty" doc:"Number of machines that could not check an affected server, or left the inventory with one." example:"1"`
+
+	// For a recall, these have the labels of the machines. Those that have left have none.
+	RunningOn []string `json:"-"`
+	UnknownOn []string `json:"-"`
+
+	fromOSV     bool
+	longUnknown bool // longUnknown means that the hub will soon forget a server whose state is unknown.
 }
 
 // ServerCount says how widely a version of a server is used.
@@ -47,6 +56,7 @@ type MachineSummary struct {
 	Servers  int       `json:"servers" doc:"Number of its servers." example:"6"`
 	ByHand   int       `json:"byHand" doc:"Number of those that were added without mcpm." example:"1"`
 	Gaps     int       `json:"gaps,omitempty" doc:"Number of things that it could not report." example:"1"`
+	Overdue  bool      `json:"overdue,omitempty" doc:"True if it has not reported for 7 days, so that its current servers are unknown."`
 
 	Unapproved int `json:"unapproved,omitempty" doc:"Number of its servers whose approval is missing or has expired." example:"1"`
 
@@ -56,6 +66,11 @@ type MachineSummary struct {
 // Runs reports whether the machine would start one of the selected servers.
 func (m *MachineSummary) Runs() bool {
 	return slices.ContainsFunc(m.Matches, func(s MachineServer) bool { return s.Runs() })
+}
+
+// Unknown reports whether the machine starts none of the selected servers that it could check, but could not check all.
+func (m *MachineSummary) Unknown() bool {
+	return !m.Runs() && slices.ContainsFunc(m.Matches, func(s MachineServer) bool { return s.State == Unknown })
 }
 
 // Filter selects machines. An empty field selects all.
@@ -72,16 +87,20 @@ type Survey struct {
 	Servers   []ServerCount    // Servers has the most used first.
 	Exposures []Exposure       // Exposures has the most urgent first.
 	Checked   time.Time        // Checked is the date of the hub's copy of OSV, or zero if packages could not be checked.
+
+	// Unexplained has the versions that machines have stopped, although the hub has no recall or rule for them.
+	Unexplained []string
 }
 
 // surveyor caches the exposures of each version, because most machines have the same versions.
 type surveyor struct {
 	*Service
-	fleet     Fleet
-	filter    Filter
-	matcher   *advisories.Matcher
-	affecting map[Use][]*Exposure
-	exposures map[string]*Exposure
+	fleet       Fleet
+	filter      Filter
+	matcher     *advisories.Matcher
+	affecting   map[Use][]*Exposure
+	exposures   map[string]*Exposure
+	unexplained map[string]bool
 }
 
 // Survey compares all machines of a fleet with what the hub knows now.
@@ -103,12 +122,13 @@ func (s *Service) Survey(ctx context.Context, f Fleet, filter Filter) (*Survey, 
 	defer matcher.Close()
 
 	v := &surveyor{
-		Service:   s,
-		fleet:     f,
-		filter:    filter,
-		matcher:   matcher,
-		affecting: map[Use][]*Exposure{},
-		exposures: map[string]*Exposure{},
+		Service:     s,
+		fleet:       f,
+		filter:      filter,
+		matcher:     matcher,
+		affecting:   map[Use][]*Exposure{},
+		exposures:   map[string]*Exposure{},
+		unexplained: map[string]bool{},
 	}
 	out := &Survey{HasList: list != nil, Checked: matcher.Meta.Date()}
 	counts := map[ServerCount]int{}
@@ -140,6 +160,12 @@ func (s *Service) Survey(ctx context.Context, f Fleet, filter Filter) (*Survey, 
 		}
 	}
 
+	if err := v.visitDeparted(ctx); err != nil {
+		return nil, err
+	}
+
+	out.Unexplained = slices.Sorted(maps.Keys(v.unexplained))
+
 	for server, n := range counts {
 		server.Machines = n
 		out.Servers = append(out.Servers, server)
@@ -170,14 +196,15 @@ func trueFirst(a, b bool) int {
 
 func (s *Survey) sort() {
 	slices.SortFunc(s.Machines, func(a, b MachineSummary) int {
-		return cmp.Or(trueFirst(a.Runs(), b.Runs()), cmp.Compare(a.Hostname, b.Hostname), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(trueFirst(a.Runs(), b.Runs()), trueFirst(a.Unknown(), b.Unknown()), cmp.Compare(a.Hostname, b.Hostname), cmp.Compare(a.ID, b.ID))
 	})
 	slices.SortFunc(s.Servers, func(a, b ServerCount) int {
 		return cmp.Or(b.Machines-a.Machines, cmp.Compare(a.Name, b.Name), cmp.Compare(a.Version, b.Version), trueFirst(b.ByHand, a.ByHand),
 			trueFirst(b.Altered, a.Altered))
 	})
 	slices.SortFunc(s.Exposures, func(a, b Exposure) int {
-		return cmp.Or(trueFirst(a.Running > 0, b.Running > 0), trueFirst(a.Recall, b.Recall), b.Severity.Rank()-a.Severity.Rank(), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(trueFirst(a.Running > 0, b.Running > 0), trueFirst(a.Unknown > 0, b.Unknown > 0), trueFirst(a.Recall, b.Recall),
+			b.Severity.Rank()-a.Severity.Rank(), cmp.Compare(a.ID, b.ID))
 	})
 }
 
@@ -186,10 +213,10 @@ func (e *Exposure) Is(id string) bool {
 	return strings.EqualFold(e.ID, id) || slices.ContainsFunc(e.Aliases, func(alias string) bool { return strings.EqualFold(alias, id) })
 }
 
-// visit counts a machine once for each exposure that affects it.
+// visit summarizes a machine, and counts it in the exposures.
 func (v *surveyor) visit(ctx context.Context, m *Machine) (MachineSummary, error) {
 	out := MachineSummary{ID: m.ID, Hostname: m.Hostname, User: m.User, System: m.System, LastSeen: m.LastSeen, Gaps: len(m.Gaps)}
-	running := map[*Exposure]bool{}
+	out.Overdue = m.Overdue(v.Now())
 
 	for _, server := range m.Servers {
 		exposures, err := v.exposuresOf(ctx, server.Use)
@@ -197,8 +224,9 @@ func (v *surveyor) visit(ctx context.Context, m *Machine) (MachineSummary, error
 			return out, err
 		}
 
-		for _, e := range exposures {
-			running[e] = running[e] || server.Runs()
+		recalled := slices.ContainsFunc(exposures, func(e *Exposure) bool { return e.Recall })
+		if server.State == wire.ServerStopped && !recalled && !server.Approval.Lacking() {
+			v.unexplained[wire.InventoryLabel(server.Name, server.Version)] = true
 		}
 
 		if server.State != Removed {
@@ -219,15 +247,61 @@ func (v *surveyor) visit(ctx context.Context, m *Machine) (MachineSummary, error
 		}
 	}
 
-	for e, runs := range running {
-		if runs {
+	return out, v.count(ctx, m.Servers, m.Label())
+}
+
+func (v *surveyor) visitDeparted(ctx context.Context) error {
+	for row, err := range departedTable(v.Service).All(ctx, core.Query{Owner: v.fleet.departedOwner()}) {
+		if err != nil {
+			return err
+		}
+
+		if err := v.count(ctx, row.Value, ""); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// count adds a machine once to each exposure, with the worst state of its affected servers.
+func (v *surveyor) count(ctx context.Context, servers []MachineServer, label string) error {
+	affected := map[*Exposure][]string{}
+
+	for _, server := range servers {
+		exposures, err := v.exposuresOf(ctx, server.Use)
+		if err != nil {
+			return err
+		}
+
+		for _, e := range exposures {
+			affected[e] = append(affected[e], server.State)
+			e.longUnknown = e.longUnknown || (server.State == Unknown && v.Now().Sub(server.Since) > Silence/2)
+		}
+	}
+
+	for e, states := range affected {
+		switch {
+		case slices.Contains(states, wire.ServerOn):
 			e.Running++
-		} else {
+			e.RunningOn = e.naming(e.RunningOn, label)
+		case slices.Contains(states, Unknown):
+			e.Unknown++
+			e.UnknownOn = e.naming(e.UnknownOn, label)
+		default:
 			e.Stopped++
 		}
 	}
 
-	return out, nil
+	return nil
+}
+
+func (e *Exposure) naming(labels []string, label string) []string {
+	if !e.Recall || label == "" {
+		return labels
+	}
+
+	return append(labels, label)
 }
 
 func (v *surveyor) exposuresOf(ctx context.Context, u Use) ([]*Exposure, error) {
@@ -243,6 +317,7 @@ func (v *surveyor) exposuresOf(ctx context.Context, u Use) ([]*Exposure, error) 
 		id := cmp.Or(r.ID, "quarantine:"+r.Name+"@"+strings.Join(r.Versions, ""))
 		if v.exposures[id] == nil {
 			v.exposures[id] = &Exposure{ID: id, Aliases: r.Aliases, Summary: r.Title(), Severity: r.Risk(), Recall: r.Recalls()}
+			v.exposures[id].fromOSV = r.Ecosystem != osv.MCP
 		}
 
 		v.exposures[id].Servers = append(v.exposures[id].Servers, u.Name)

@@ -79,8 +79,8 @@ var exposureListing = view.Listing[inventory.Exposure]{
 		return strings.Join(slices.Concat([]string{e.ID, e.Summary}, e.Aliases, e.Servers), " ")
 	},
 	Filters: []view.Filter[inventory.Exposure]{
-		view.FilterIf("open", "State", func(e inventory.Exposure) bool { return e.Running > 0 },
-			[3]string{"All states", "Not stopped everywhere", "Stopped everywhere"}),
+		view.FilterIf("open", "State", func(e inventory.Exposure) bool { return e.Running+e.Unknown > 0 },
+			[3]string{"All states", "Not stopped, or unknown", "Stopped everywhere"}),
 	},
 }
 
@@ -115,7 +115,8 @@ var matchListing = view.Listing[inventory.MachineSummary]{
 	Search: "Machine, user, or system",
 	Text:   machineText,
 	Filters: []view.Filter[inventory.MachineSummary]{
-		view.FilterIf("runs", "State", func(m inventory.MachineSummary) bool { return m.Runs() }, [3]string{"All states", "Not stopped", "Stopped or removed"}),
+		view.FilterIf("runs", "State", func(m inventory.MachineSummary) bool { return m.Runs() || m.Unknown() },
+			[3]string{"All states", "Not stopped, or unknown", "Stopped or removed"}),
 	},
 }
 
@@ -127,7 +128,7 @@ var machineServerListing = view.Listing[inventory.MachineServer]{
 	},
 	Filters: []view.Filter[inventory.MachineServer]{
 		view.FilterBy("state", "State", "All states", func(s inventory.MachineServer) string { return s.State },
-			wire.ServerOn, wire.ServerOff, wire.ServerStopped, inventory.Removed),
+			wire.ServerOn, wire.ServerOff, wire.ServerStopped, inventory.Removed, inventory.Unknown),
 	},
 }
 
@@ -167,6 +168,26 @@ func (v fleetView) running() (n int) {
 	}
 
 	return n
+}
+
+func (v fleetView) unknown() (n int) {
+	for _, m := range v.Machines {
+		if m.Unknown() {
+			n++
+		}
+	}
+
+	return n
+}
+
+// departed counts the machines that left the inventory with a server that the advisory of the filter affects.
+func (v fleetView) departed() int {
+	e := v.exposure()
+	if e == nil || v.Filter.Server != "" {
+		return 0
+	}
+
+	return e.Unknown - v.unknown()
 }
 
 func (s *Pages) survey(c *view.ConsoleRequest, organization string) (v fleetView, err error) {
@@ -277,6 +298,7 @@ func (s *Pages) affected(c *view.ConsoleRequest) (templ.Component, error) {
 
 var stateWords = map[string]string{
 	wire.ServerOn: "On", wire.ServerOff: "Switched off", wire.ServerStopped: "Stopped by mcpm", inventory.Removed: "Removed",
+	inventory.Unknown: "Unknown",
 }
 
 // mayManage reports whether the visitor of a page may change things on it.

@@ -19,7 +19,7 @@ import (
 
 // Inventory returns what this machine reports, if a managed configuration asks for it.
 func (a *App) Inventory() (wire.Inventory, error) {
-	hostname, _ := os.Hostname() // The name is only a label, since the hub identifies the machine by a secret.
+	hostname, _ := os.Hostname() // Without a name, the hub still has the secret of this machine.
 	in := wire.Inventory{
 		Hostname: wire.InventoryText(cmp.Or(hostname, "unknown")),
 		System:   a.OS,
@@ -32,12 +32,13 @@ func (a *App) Inventory() (wire.Inventory, error) {
 		return in, err
 	}
 
-	in.Servers, in.Gaps = inventory.Machine{
+	inventory.Machine{
+		Now:         a.Now,
 		Home:        reg.Home,
 		Registrar:   reg,
 		Confinement: a.Launcher().Confinement,
 		Stopped:     a.isBlocked,
-	}.Collect()
+	}.Collect(&in)
 
 	return in, nil
 }

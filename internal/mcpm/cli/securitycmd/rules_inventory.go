@@ -47,6 +47,10 @@ func (o *managedOptions) showInventory() error {
 		o.IO.Printf("\nMissing: %s.\n", gap)
 	}
 
+	if len(in.Unseen) > 0 {
+		o.IO.Printf("%s\n", o.IO.Wrap("These servers are reported as unknown: "+strings.Join(in.Unseen, ", ")+".", 0))
+	}
+
 	return o.printReceivers()
 }
 
