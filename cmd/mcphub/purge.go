@@ -14,7 +14,7 @@ import (
 func newAdminPurge() *cobra.Command {
 	return &cobra.Command{
 		Use: "purge", Short: "Remove all responses from the CDN", Args: cobra.NoArgs, Example: "  mcphub admin purge --cdn-purge http://varnish:6091",
-		Long: "Remove all responses from the caches in --cdn-purge. Use it after a deployment, a restore, or a failover; hubs purge other changes themselves.",
+		Long: "Remove all responses from the caches in --cdn-purge. Use it after a deployment or a failover; hubs purge other changes themselves.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
 				purges, err := h.NewPurges(ctx)

@@ -87,7 +87,7 @@ func TestCommandsKeepAnEarlierSchema(t *testing.T) {
 		expect(t, 0, "Backup saved", "admin", "backup", written, "--data", data)
 		expect(t, 1, "restore into a new database", "admin", "restore", written, "--data", data)
 
-		for _, args := range []string{"admin user list", "admin key dana", "admin reindex", "admin rules", "admin trust root"} {
+		for _, args := range []string{"admin user list", "admin key dana", "admin reindex", "admin rules show", "admin trust root"} {
 			expect(t, 1, "and then mcphub admin migrate", append(strings.Fields(args), "--data", data)...)
 		}
 

@@ -2,10 +2,8 @@ package main
 
 import (
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -19,13 +17,15 @@ func newRestore() *cobra.Command {
 	var (
 		flags    archiveFlags
 		noVerify bool
+		replaced string
 	)
 
 	cmd := &cobra.Command{
 		Use: "restore FILE | BUCKET", Short: "Restore a backup to an empty hub", Args: cobra.ExactArgs(1),
 		Long: "Restore a backup to an empty database and blob store. The backup is read once before, so that a damaged one changes nothing. " +
-			"All bundles and images are checked against their digests. The command fails if the hub is not empty.",
-		Example: "  mcphub admin restore hub-2026-11-22.tar.gz --data new-data\n" +
+			"All bundles and images are checked against their digests. The command fails if the hub is not empty.\n\n" +
+			"A restore takes back all later decisions. It is an event in the audit log, signs everyone out, and prints what to repeat or confirm.",
+		Example: "  mcphub admin restore hub-2026-11-22.tar.gz --data new-data --replaced data\n" +
 			"  mcphub admin restore 's3://backups/hub?region=eu-west-1' --identity backup.key --database postgres://hub@db/hub",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, log, err := configure(cmd)
@@ -41,18 +41,20 @@ func newRestore() *cobra.Command {
 					}
 				}
 
-				return restore(cmd, c, log, a)
+				return restore(cmd, c, log, a, replaced)
 			})
 		},
 	}
 	flags.addTo(cmd)
 	cmd.Flags().BoolVar(&noVerify, "no-verify", false, "read the backup only once; a damaged one leaves the hub partly filled")
+	cmd.Flags().StringVar(&replaced, "replaced", "", replacedUsage)
+	cmd.AddCommand(newRestoreRecord(), newRestoreReview())
 
 	return cmd
 }
 
-func restore(cmd *cobra.Command, c *config.Config, log *slog.Logger, a backup.Archive) error {
-	restored, err := app.Restore(cmd.Context(), c, log, a)
+func restore(cmd *cobra.Command, c *config.Config, log *slog.Logger, a backup.Archive, replaced string) error {
+	restored, err := app.Restore(cmd.Context(), c, log, adminActor, a, replaced)
 	if err != nil {
 		return err
 	}
@@ -62,27 +64,13 @@ func restore(cmd *cobra.Command, c *config.Config, log *slog.Logger, a backup.Ar
 			"hint: copy the blobs directory of the old hub to the new one, or publish the versions again with new version numbers\n", restored.Missing)
 	}
 
-	fmt.Fprintf(cmd.OutOrStdout(), "Restored all records and %s. Start the hub: mcphub serve%s\n", restored.Contents, sameStore(cmd))
-
-	if restored.LastChange.IsZero() {
-		return nil
+	if restored.Uncompared != nil {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: the lost decisions cannot be listed: %s\n"+
+			"hint: to try again, run mcphub admin restore record --replaced DIR\n", printable(restored.Uncompared.Error()))
 	}
 
-	return printRestoreNotice(cmd.OutOrStdout(), restored.LastChange)
-}
+	fmt.Fprintf(cmd.OutOrStdout(), "Restored all records and %s. Start the hub: mcphub serve%s\n\n", restored.Contents, sameStore(cmd))
+	printReview(cmd, restored.Review)
 
-// printRestoreNotice says what a restore has lost, and what users will see because of it.
-func printRestoreNotice(out io.Writer, lastChange time.Time) error {
-	_, err := fmt.Fprintf(out, `
-The last change in this backup is from %s. If the hub ran after that:
-- Later versions are lost. Their publishers can publish them again.
-- Later quarantines, advisories, and imports of advisories are lost, and so are revocations of keys and roles. Repeat them now:
-  machines that know a recall keep refusing the version, but others can install it. mcpm doctor names such recalls.
-- Users who saw later changes get errors about the hub's log and its list of recalls (exit code 6), also in CI.
-  Tell them to run this once, and to commit the lockfiles that it repairs:
-    mcpm trust reset
-  If this is not their default hub, they add --registry and its URL.
-`, lastChange.UTC().Format(timeInUTC))
-
-	return err
+	return nil
 }

@@ -17,8 +17,9 @@ import (
 
 type witnessOptions struct {
 	witness.Config
-	listen string
-	logs   []string
+	listen  string
+	logs    []string
+	restore string
 }
 
 func newWitness() *cobra.Command {
@@ -45,6 +46,7 @@ func newWitness() *cobra.Command {
 	cmd.Flags().StringArrayVar(&o.Hubs, "hub", nil, "`URL` of a hub to witness; repeatable")
 	cmd.Flags().StringArrayVar(&o.logs, "log-key", nil, "verifier `KEY` of another log to witness; repeatable")
 	cmd.Flags().StringVar(&o.listen, "listen", "127.0.0.1:8090", "address to listen on")
+	cmd.Flags().StringVar(&o.restore, "accept-restore", "", "continue with the log of a hub that was restored at this `TIME`")
 	cmd.Flags().StringVar(&o.Dir, "dir", "witness", "directory for its key and the last checkpoints")
 
 	return cmd
@@ -80,6 +82,10 @@ func (o *witnessOptions) run(ctx context.Context, out io.Writer) error {
 		return err
 	}
 
+	if err := o.acceptRestore(ctx, w); err != nil {
+		return err
+	}
+
 	listener, err := net.Listen("tcp", o.listen)
 	if err != nil {
 		return core.Errorf(core.Unavailable, "cannot listen on %s: %v", o.listen, err).WithHint("choose another address with --listen HOST:PORT")
@@ -89,4 +95,17 @@ func (o *witnessOptions) run(ctx context.Context, out io.Writer) error {
 		o.Name, listener.Addr(), w.Key())
 
 	return w.Serve(ctx, listener)
+}
+
+func (o *witnessOptions) acceptRestore(ctx context.Context, w *witness.Witness) error {
+	if o.restore == "" {
+		return nil
+	}
+
+	at, err := parseTimeFlag("accept-restore", o.restore)
+	if err != nil {
+		return err
+	}
+
+	return w.AcceptRestore(ctx, at)
 }

@@ -48,3 +48,6 @@ const (
 
 // ActionOf returns the action for a version that enters a state.
 func ActionOf(s State) string { return "version." + string(s) }
+
+// ActionRestored is the event that says that the hub went back to an earlier state.
+const ActionRestored = "hub.restored"

@@ -61,8 +61,15 @@ type Issued struct {
 	Person     string          `json:"person,omitempty"` // Person is the account whose teams count in Approved, or "".
 	Collector  string          `json:"collector,omitempty"`
 
+	// RevisionBase is 0 until a hub is restored. The signed document has the sum of both numbers as its revision, so that all
+	// releases of mcpm see it rise. OpenConfiguration subtracts the base again.
+	RevisionBase int64 `json:"revisionBase,omitempty"`
+
 	Configuration *Configuration `json:"-"`
 }
+
+// Position orders the opened documents of an enrollment, also across restores.
+func (i *Issued) Position() int64 { return i.RevisionBase + i.Revision }
 
 // OpenConfiguration verifies a configuration that was issued for a code. It fails with Integrity, or with Invalid for rules that
 // this release does not know.
@@ -86,6 +93,7 @@ func (r *Root) OpenConfiguration(envelope []byte, code Code) (*Issued, error) {
 	}
 
 	issued.Source = core.Plain(issued.Source)
+	issued.Revision -= issued.RevisionBase
 
 	if err := checkCollector(issued.Collector); err != nil {
 		return nil, Broken("the signed configuration is damaged").WithCause(err)

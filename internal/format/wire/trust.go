@@ -18,6 +18,7 @@ type TrustRoots struct {
 	Roots     []json.RawMessage `json:"roots" doc:"All versions of the trust root as DSSE envelopes, from the first one. Each is signed by the one before."`
 	PublicKey string            `json:"publicKey" doc:"The current signing key in PEM, for Sigstore tools." example:"-----BEGIN PUBLIC KEY-----..."`
 	LogKey    string            `json:"logKey" doc:"The same key as a verifier key of signed notes, for witnesses and monitors." example:"mcphub/9f86d081884c7d659a2feaa0c55ad015+1a2b3c4d+AQ..."`
+	Restores  []json.RawMessage `json:"restores,omitempty" doc:"A DSSE envelope for each time that the hub was restored from a backup, the oldest first."`
 }
 
 // Provenance is what a hub knows about where a version comes from.

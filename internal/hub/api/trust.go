@@ -84,6 +84,11 @@ func (h *Trust) getTrustRoots(ctx context.Context, _ *struct{}) (*wire.TrustRoot
 		return nil, err
 	}
 
+	restores, err := h.Notary.SignedRestores(ctx)
+	if err != nil {
+		return nil, err
+	}
+
 	key := root.Current()
 
 	return &wire.TrustRoots{
@@ -91,6 +96,7 @@ func (h *Trust) getTrustRoots(ctx context.Context, _ *struct{}) (*wire.TrustRoot
 		Roots:     all,
 		PublicKey: key.PEM(),
 		LogKey:    proof.LogKey(root.Origin, key.Public).String(),
+		Restores:  restores,
 	}, nil
 }
 

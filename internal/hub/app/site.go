@@ -173,6 +173,8 @@ func (h *Hub) signedInPages(site *view.Site, servers *web.ServerPages, compariso
 		Status:     h.Status,
 		Advisories: h.Advisories,
 		OpenCases:  moderation.OpenCases,
+		Restores:   h.Restores(),
+		Inventory:  h.Inventory,
 	}
 	for _, s := range h.Config.Effective() {
 		administration.Settings = append(administration.Settings, admin.Setting(s))

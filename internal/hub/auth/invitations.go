@@ -168,3 +168,16 @@ func adminsOnlyError() error {
 }
 
 func (s *Registration) hubName() string { return cmp.Or(s.auth.options.HubName, "mcphub") }
+
+// RevokingInvitations returns the changes that revoke all invitations to sign up.
+func RevokingInvitations(ctx context.Context, store Store) (changes []core.RecordChange, _ error) {
+	for row, err := range invitationTable(store).All(ctx, core.Query{}) {
+		if err != nil {
+			return nil, err
+		}
+
+		changes = append(changes, invitationTable(store).Deleting(row))
+	}
+
+	return changes, nil
+}

@@ -213,8 +213,9 @@ func readKept(h store.Home, code proof.Code) (k Kept) {
 }
 
 func checkNotOlder(issued *proof.Issued, k Kept) error {
-	if issued.Revision < k.Revision {
-		return proof.Broken("revision %d is older than revision %d, which this machine already had", issued.Revision, k.Revision)
+	if issued.Position() < k.Revision {
+		return proof.Broken("revision %d is older than revision %d, which this machine already had", issued.Position(), k.Revision).
+			WithHint("if the operator confirms that the hub was restored or rolled back, run mcpm trust reset")
 	}
 
 	return nil
@@ -323,7 +324,7 @@ func (m *Manager) stampOf(states []*State) string {
 		fmt.Fprintln(&b, s.File, s.Code.Digest(), s.Trouble(m.Now()) == nil, len(m.accepted()))
 
 		if s.Issued != nil {
-			fmt.Fprintln(&b, s.Issued.Revision, store.ShortHash(string(s.Issued.Rules)))
+			fmt.Fprintln(&b, s.Issued.Position(), store.ShortHash(string(s.Issued.Rules)))
 		}
 
 		if s.Issued != nil && s.Issued.Configuration.RequiresApproval() { // Approvals change without a new revision, and expire at the end of a day.

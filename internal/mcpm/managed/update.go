@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -87,12 +88,18 @@ func (m *Manager) Update(ctx context.Context, patience time.Duration) (err error
 			m.Report.Notef("mcpm: %s has a new rule. %s.\n", issued.Source, exported(issued.Collector))
 		}
 
+		restored := s.Issued != nil && issued.RevisionBase > s.Issued.RevisionBase
+		if restored {
+			m.warn("%s was restored from a backup. The rules of %s were at revision %d, and are now at revision %d",
+				s.Hub, issued.Source, s.Issued.Revision, issued.Revision)
+		}
+
 		reportedBefore := s.Issued != nil && s.Issued.Configuration.Inventory
 
 		switch {
 		case issued.Configuration.Inventory && !reportedBefore:
 			m.Report.Notef("mcpm: %s now gets a list of the servers on this machine. To see it: mcpm rules inventory\n", issued.Source)
-		case s.Issued != nil && issued.Revision != s.Issued.Revision:
+		case s.Issued != nil && issued.Revision != s.Issued.Revision && !restored:
 			m.Report.Notef("mcpm: the rules of %s are now at revision %d. To see them: mcpm rules\n", issued.Source, issued.Revision)
 		}
 	}
@@ -157,7 +164,7 @@ func (m *Manager) fetch(ctx context.Context, e proof.Enrollment, limit time.Dura
 		}
 
 		k.Envelope = envelope
-		k.Revision = issued.Revision
+		k.Revision = issued.Position()
 		k.Failure = ""
 	})
 
@@ -229,6 +236,10 @@ func (m *Manager) Enroll(ctx context.Context, e proof.Enrollment) error {
 		return err
 	}
 
+	if err := m.forgetRevision(e.Code); err != nil {
+		return err
+	}
+
 	issued, err := m.fetch(ctx, e, Patiently)
 	if err != nil {
 		return err
@@ -243,6 +254,33 @@ func (m *Manager) Enroll(ctx context.Context, e proof.Enrollment) error {
 	defer m.invalidateStates()
 
 	return store.WriteJSON(ownFile(h), e, 0o600)
+}
+
+// Reset accepts the next rules of a hub whatever their revision. The stored ones apply until then. It reports whether this machine is
+// enrolled with the hub.
+func (m *Manager) Reset(hub string) (enrolled bool, _ error) {
+	defer m.invalidateStates()
+
+	for _, s := range m.States() {
+		if s.Code == "" || s.Hub != strings.TrimRight(hub, "/") {
+			continue
+		}
+
+		if err := m.forgetRevision(s.Code); err != nil {
+			return false, err
+		}
+
+		enrolled = true
+	}
+
+	return enrolled, nil
+}
+
+func (m *Manager) forgetRevision(code proof.Code) error {
+	return m.editKept(code, func(k *Kept) {
+		k.Revision = 0
+		k.Asked = time.Time{}
+	})
 }
 
 // Leave ends the user's enrollment. Those of device management stay.

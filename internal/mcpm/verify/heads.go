@@ -116,15 +116,18 @@ func (h *hubState) conflictError(why error, seenBy string, old, c *proof.Checkpo
 }
 
 // beforeReset reports whether a checkpoint is from before the user accepted another history of the hub.
-func (h *hubState) beforeReset(c *proof.Checkpoint) bool {
-	text, err := os.ReadFile(filepath.Join(h.dir, resetFile))
+func (h *hubState) beforeReset(c *proof.Checkpoint) bool { return h.signedBefore(resetFile, c) }
+
+// signedBefore compares a checkpoint with the time in a file.
+func (h *hubState) signedBefore(file string, c *proof.Checkpoint) bool {
+	text, err := os.ReadFile(filepath.Join(h.dir, file))
 	if err != nil {
 		return false
 	}
 
-	reset, err := time.Parse(time.RFC3339, strings.TrimSpace(string(text)))
+	at, err := time.Parse(time.RFC3339, strings.TrimSpace(string(text)))
 
-	return err == nil && !c.Time.After(reset)
+	return err == nil && !c.Time.After(at)
 }
 
 // Reset forgets the root and the checkpoints of a hub, so that the next ones are trusted. Proofs in lockfiles that are older

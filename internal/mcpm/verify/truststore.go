@@ -45,6 +45,8 @@ type hubState struct {
 	mu    sync.Mutex
 	root  *proof.Root // root is nil before the first contact.
 	heads [2]*proof.Checkpoint
+
+	announced bool // announced means that this process has warned of a restore.
 }
 
 const rootFile = "root.json"

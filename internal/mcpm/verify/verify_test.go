@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path"
 	"path/filepath"
 	"testing"
 	"time"
@@ -34,6 +35,7 @@ type hub struct {
 	publisher string // Another publisher gives another log.
 	manifest  string // This is the digest that the hub reports outside of the log.
 	noProof   bool
+	restore   *proof.Envelope // restore is the statement about a restore, or nil.
 }
 
 func newHub(t *testing.T) *hub {
@@ -47,6 +49,11 @@ func newHub(t *testing.T) *hub {
 func (h *hub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	first := proof.FirstRoot(key(h.seed), key(h.seed+1), now)
 	root, _ := proof.ParseRoot(first)
+
+	if r.URL.Path == "/api/v1/trust" && h.restore != nil {
+		_ = json.NewEncoder(w).Encode(wire.TrustRoots{Origin: root.Origin, Restores: []json.RawMessage{core.JSON(h.restore)}})
+		return
+	}
 
 	publication := proof.Publication{Hub: root.Origin, Name: "@acme/db", Version: "1.0.0", PublishedAt: now}
 	publication.Publisher = h.publisher
@@ -65,6 +72,11 @@ func (h *hub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Get("root") != "1" {
 			d.Proof.Roots = []json.RawMessage{first}
 		}
+	}
+
+	if path.Base(r.URL.Path) == "proof" {
+		_ = json.NewEncoder(w).Encode(d.Proof)
+		return
 	}
 
 	_ = json.NewEncoder(w).Encode(d)

@@ -46,6 +46,9 @@ type exchange struct {
 	trusted *proof.Root // trusted and seen record what was known when the request was sent.
 	seen    [2]*proof.Checkpoint
 	pinned  *proof.Logged
+
+	restore  *proof.Restore // restore is set if it explains a conflict.
+	lockLost bool           // lockLost means that this restore has lost the pinned checkpoint.
 }
 
 // Version returns a version from a hub. It verifies that the version is in the hub's log, and that the log extends the checkpoints
@@ -92,6 +95,8 @@ func (ts *TrustStore) Version(ctx context.Context, c *wire.Client, r Request) (*
 	if err := x.verify(ctx, d, result); err != nil {
 		return nil, nil, h.annotate(err)
 	}
+
+	ts.announceRestore(x)
 
 	if logged := result.Logged; logged != nil && ts.Report != nil {
 		log := "the transparency log"
@@ -166,6 +171,13 @@ func (x *exchange) verify(ctx context.Context, d *wire.VersionDetail, result *Re
 			return x.conflictError(err, "this machine", first, c)
 		}
 	}
+
+	p, err = x.followRestore(ctx, p, d, result)
+	if err != nil {
+		return err
+	}
+
+	c = result.Logged.Checkpoint
 
 	if err := checkExtends(p, c, x.heads[logIndex(c)]); err != nil {
 		return x.conflictError(err, "this machine", x.heads[logIndex(c)], c)
@@ -256,7 +268,7 @@ func (x *exchange) compareLockfile(p *wire.Proof, c *proof.Checkpoint) (renew bo
 	switch {
 	case invalid == nil && inconsistent == nil:
 		return false, nil
-	case errors.Is(invalid, proof.ErrRevoked) && inconsistent == nil, x.beforeReset(old):
+	case errors.Is(invalid, proof.ErrRevoked) && inconsistent == nil, x.beforeReset(old), x.lockLost:
 		return true, nil
 	case invalid != nil && !errors.Is(invalid, proof.ErrRevoked):
 		return false, invalidLockError(x.Name, x.Locked, invalid)
@@ -324,7 +336,7 @@ func (ts *TrustStore) Locked(name core.Name, e *store.Locked) (*Result, error) {
 	head := h.heads[logIndex(c)]
 	forked := head != nil && head.Tree.N == c.Tree.N && head.Tree != c.Tree
 
-	if err == nil && forked && !h.beforeReset(c) {
+	if err == nil && forked && !h.beforeReset(c) && !h.beforeRestore(c) {
 		return nil, h.annotate(proof.Broken("it showed this machine another log than the author of mcpm-lock.json: %v", c.Extends(head, nil)))
 	}
 

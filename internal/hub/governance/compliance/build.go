@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/hub/governance/auditlog"
 	"github.com/mcphub/mcphub/internal/hub/governance/inventory"
 	"github.com/mcphub/mcphub/internal/hub/registry"
@@ -20,9 +21,10 @@ type builder struct {
 	name, accountID string    // The organization. Both are "" in a report about the hub.
 	from, end       time.Time // end is the first instant after the period.
 
-	fleets  []inventory.Fleet
-	trimmed time.Time         // trimmed is the time before which events may have been deleted.
-	bills   map[string][]byte // bills has the bills of materials by the name of their file.
+	fleets   []inventory.Fleet
+	trimmed  time.Time // trimmed is the time before which events may have been deleted.
+	restores []proof.Restore
+	bills    map[string][]byte // bills has the bills of materials by the name of their file.
 }
 
 var system = core.System("")
@@ -50,6 +52,7 @@ func (s *Service) build(ctx context.Context, summary ReportSummary, b *builder) 
 		}
 
 		section.noteMissingIf(b.end.After(summary.CreatedAt), "The period was not over when this report was made.")
+		b.noteRestores(&section)
 
 		for _, t := range section.Tables {
 			section.noteMissingIf(t.Omitted > 0, fmt.Sprintf("%s lacks %s, which did not fit.", t.Title, core.Plural(t.Omitted, "row")))
@@ -63,6 +66,11 @@ func (s *Service) build(ctx context.Context, summary ReportSummary, b *builder) 
 
 func (b *builder) prepare(ctx context.Context) (err error) {
 	if b.trimmed, err = auditlog.CompleteSince(ctx, b.Store); err != nil {
+		return err
+	}
+
+	b.restores, err = b.Notary.Restores(ctx)
+	if err != nil {
 		return err
 	}
 
@@ -125,6 +133,19 @@ func (b *builder) history(ctx context.Context, starts ...string) (all []core.Eve
 // noteTrimmedLog notes that a section is incomplete if events since a time were deleted.
 func (b *builder) noteTrimmedLog(s *Section, since time.Time) {
 	s.noteMissingIf(b.trimmed.After(since), "The audit log no longer has the events from before "+minute(b.trimmed)+".")
+}
+
+// noteRestores notes that a section is incomplete if a restore has taken back a part of the period.
+func (b *builder) noteRestores(s *Section) {
+	for _, r := range b.restores {
+		state := "an earlier state"
+		if !r.Since.IsZero() {
+			state = "its state of " + minute(r.Since)
+		}
+
+		s.noteMissingIf(!r.At.Before(b.from) && r.Since.Before(b.end),
+			"The hub was restored on "+minute(r.At)+" to "+state+". What happened in between is missing.")
+	}
 }
 
 func (b *builder) during(t time.Time) bool { return !t.Before(b.from) && t.Before(b.end) }

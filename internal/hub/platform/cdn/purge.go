@@ -162,6 +162,8 @@ func (p *Purges) outdatedTags(ctx context.Context, events []core.Event) ([]strin
 	for _, ev := range events {
 		topic, what, _ := strings.Cut(ev.Action, ".")
 		switch {
+		case ev.Action == core.ActionRestored:
+			return []string{All}, nil
 		case p.Now().Sub(ev.At) > longestLife:
 		case topic == "version" && (core.State(what).Pending() || core.State(what) == core.Rejected):
 		case slices.Contains([]string{"server", "version", "advisory", "moderation", "provenance", "security"}, topic):

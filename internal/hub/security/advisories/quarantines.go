@@ -100,7 +100,9 @@ func quarantineIn(ev core.Event) (after versionChange, ok bool) {
 
 // outdatingActions lists the prefixes of actions that make the signed files outdated. Other changes, such as new versions, appear after
 // rebuildAfter.
-var outdatingActions = []string{"advisory.", "osv.", "trust.", actionSynced, exceptions.Actions, core.ActionServerUpdated, core.ActionServerRenamed}
+var outdatingActions = []string{
+	"advisory.", "osv.", "trust.", actionSynced, exceptions.Actions, core.ActionServerUpdated, core.ActionServerRenamed, core.ActionRestored,
+}
 
 // catchUp drops the signed files that new events have made outdated. It applies their quarantines itself, so that a file
 // never waits for the follower. The caller holds the mutex.

@@ -93,9 +93,30 @@ func (s *Service) sign(ctx context.Context, payloadType string, build func(conte
 	return nil, core.Errorf(core.Unavailable, "the advisories are changing").WithHint("try again in a moment")
 }
 
+func issueTable(store core.Records) core.Table[issue] {
+	return core.Table[issue]{Store: store, Kind: "signed advisories"}
+}
+
+// Reissuing returns the changes after which the signed files get new editions. A restored hub would otherwise repeat an edition that
+// is older than those that clients have.
+func Reissuing(ctx context.Context, store core.Records, now time.Time) (changes []core.RecordChange, _ error) {
+	for _, payloadType := range []string{osv.RecallListType, osv.ExportType} {
+		row, err := issueTable(store).GetOrNew(ctx, payloadType)
+		if err != nil {
+			return nil, err
+		}
+
+		// Several editions within a second put the lost serial numbers ahead of the clock.
+		row.Value = issue{Serial: max(row.Value.Serial, now.Add(time.Minute).Unix())}
+		changes = append(changes, issueTable(store).Saving(row))
+	}
+
+	return changes, nil
+}
+
 // editionFor returns the edition for some content. It fails with Conflict if another hub has issued newer content.
 func (s *Service) editionFor(ctx context.Context, payloadType, content string) (osv.Edition, error) {
-	issues := core.Table[issue]{Store: s.Store, Kind: "signed advisories"}
+	issues := issueTable(s.Store)
 
 	row, err := issues.GetOrNew(ctx, payloadType)
 	if err != nil {

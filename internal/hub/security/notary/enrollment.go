@@ -34,12 +34,16 @@ func codeTable(s *Service) core.Table[string] {
 }
 
 // newCode gives rules a new code, and returns the changes that make it the only valid one.
-func (s *Service) newCode(ctx context.Context, row *core.Row[storedRules]) (changes []core.RecordChange, err error) {
+func (s *Service) newCode(ctx context.Context, row *core.Row[storedRules]) ([]core.RecordChange, error) {
 	root, _, err := s.Roots(ctx)
 	if err != nil {
 		return nil, err
 	}
 
+	return s.setCode(ctx, row, proof.NewCode(root.Origin))
+}
+
+func (s *Service) setCode(ctx context.Context, row *core.Row[storedRules], code proof.Code) (changes []core.RecordChange, _ error) {
 	if row.Value.Code != "" {
 		old, err := codeTable(s).Get(ctx, row.Value.Code.Digest())
 		if err != nil {
@@ -49,7 +53,7 @@ func (s *Service) newCode(ctx context.Context, row *core.Row[storedRules]) (chan
 		changes = append(changes, codeTable(s).Deleting(old))
 	}
 
-	row.Value.Code = proof.NewCode(root.Origin)
+	row.Value.Code = code
 
 	return append(changes, codeTable(s).Saving(&core.Row[string]{
 		Key:   row.Value.Code.Digest(),
@@ -107,15 +111,22 @@ func (s *Service) IssueConfiguration(ctx context.Context, actor core.Actor, code
 
 // issue signs rules. machine is the digest of a machine's own code, or "".
 func (s *Service) issue(ctx context.Context, actor core.Actor, d *Draft, code proof.Code, machine string) ([]byte, error) {
+	restores, err := s.restores(ctx)
+	if err != nil {
+		return nil, err
+	}
+
 	c := d.Current.ForMachines()
 	issued := proof.Issued{
 		Enrollment: code.Digest(),
 		Machine:    machine,
 		Source:     d.Authority.Source(),
-		Revision:   d.Revision(),
+		Revision:   restores.Value.RevisionBase + d.Revision(),
 		IssuedAt:   s.Now().UTC().Truncate(time.Second),
 		Rules:      core.JSON(c),
 		Collector:  d.Current.Collector,
+
+		RevisionBase: restores.Value.RevisionBase,
 	}
 
 	if c.RequiresApproval() && s.Approver != nil {

@@ -11,7 +11,9 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/auth/people"
 	"github.com/mcphub/mcphub/internal/hub/auth/scim"
+	"github.com/mcphub/mcphub/internal/hub/governance/inventory"
 	"github.com/mcphub/mcphub/internal/hub/governance/leavers"
+	"github.com/mcphub/mcphub/internal/hub/governance/restores"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/registry/ownership"
 	"github.com/mcphub/mcphub/internal/hub/runtime/uptime/status"
@@ -33,6 +35,8 @@ type Pages struct {
 	Settings   []Setting
 	Status     *status.Service     // Status may be nil.
 	Advisories *advisories.Service // Advisories may be nil.
+	Restores   *restores.Service   // Restores may be nil.
+	Inventory  *inventory.Service  // Inventory may be nil.
 	OpenCases  func(context.Context, core.Actor) (int, error)
 }
 
@@ -43,6 +47,10 @@ func (s *Pages) Routes(mux view.Router) {
 
 	if s.SCIM != nil {
 		s.provisioningRoutes(mux)
+	}
+
+	if s.Restores != nil {
+		s.restoreRoutes(mux)
 	}
 
 	r := s.Registry

@@ -8,6 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/hub/governance/inventory"
 	"github.com/mcphub/mcphub/internal/hub/registry/mirror"
 	"github.com/mcphub/mcphub/internal/hub/runtime/uptime/status"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
@@ -22,6 +23,7 @@ type overviewView struct {
 	Checks                []check
 	Services              []status.ServiceStatus
 	Events                []core.Event
+	Restore               *restoreView // Restore is nil if there was none.
 }
 
 // check is one part of the hub's work, with the page that shows more.
@@ -62,8 +64,89 @@ func (s *Pages) overview(c *view.ConsoleRequest) (_ templ.Component, err error) 
 	}
 
 	v.Checks, err = s.checks(c)
+	if err != nil {
+		return nil, err
+	}
 
-	return overviewPage(c, v), err
+	if err := s.addRecalls(c, v); err != nil {
+		return nil, err
+	}
+
+	if err := s.addRestore(c, v); err != nil {
+		return nil, err
+	}
+
+	return overviewPage(c, v), nil
+}
+
+func (s *Pages) addRestore(c *view.ConsoleRequest, v *overviewView) (err error) {
+	v.Restore, err = s.lastRestore(c)
+	if err != nil {
+		return err
+	}
+
+	if v.Restore == nil {
+		return nil
+	}
+
+	v.Checks = append(v.Checks, v.Restore.check())
+
+	if v.Restore.open() {
+		v.Restore.Unexplained, err = s.unexplained(c)
+	}
+
+	return err
+}
+
+// addRecalls names the machines that have, or may have, a recalled server.
+func (s *Pages) addRecalls(c *view.ConsoleRequest, v *overviewView) error {
+	all, err := s.recallStates(c)
+	if err != nil {
+		return err
+	}
+
+	var running, unknown []string
+
+	for _, state := range all {
+		for _, recall := range state.Recalls {
+			running = append(running, recall.RunningOn...)
+			unknown = append(unknown, recall.UnknownOn...)
+		}
+	}
+
+	add := func(name string, machines []string) {
+		if len(machines) > 0 {
+			v.Checks = append(v.Checks, check{name, core.Some(slices.Compact(slices.Sorted(slices.Values(machines))), 2), "/account/machines", true})
+		}
+	}
+
+	add("Recall not followed", running)
+	add("Recall not confirmed", unknown)
+
+	return nil
+}
+
+// recallStates returns the state of each fleet.
+func (s *Pages) recallStates(c *view.ConsoleRequest) (all []*inventory.RecallState, _ error) {
+	if s.Inventory == nil {
+		return nil, nil
+	}
+
+	fleets, err := s.Inventory.Fleets(c.Ctx, c.Actor)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, f := range fleets {
+		state, err := s.Inventory.RecallState(c.Ctx, f)
+		if err != nil {
+			return nil, err
+		}
+
+		all = append(all, state)
+	}
+
+	return all, nil
 }
 
 func (s *Pages) checks(c *view.ConsoleRequest) ([]check, error) {

@@ -104,6 +104,16 @@ func eventPhrases(e core.Event) (phrases []phrase) {
 	return append(phrases, phrase{Text: sentence})
 }
 
+// EventText returns the sentence and the changes of an event as one line.
+func EventText(e core.Event) string {
+	var text strings.Builder
+	for _, p := range eventPhrases(e) {
+		text.WriteString(p.Text)
+	}
+
+	return strings.TrimSpace(text.String() + " " + strings.Join(eventChanges(e), "; "))
+}
+
 // eventChanges says in words what differs between the states of an event, such as "Role: from reader to owner".
 func eventChanges(e core.Event) (lines []string) {
 	before := eventState(e.Before)

@@ -27,7 +27,7 @@ var eventSentences = map[string]string{
 	"account.updated":                 "{who} changed {whose} account",
 
 	"audit.trimmed":    "{who} deleted {what} from the audit log, as its retention says",
-	"exposure.closed":  "No machine starts a server any more that is affected by {what}",
+	"exposure.closed":  "The hub no longer sees a machine that would start a server affected by {what}",
 	"exposure.opened":  "Machines have a server that is affected by {what}",
 	"machine.changed":  "The machine {what} reported other servers",
 	"machine.enrolled": "The machine {what} reported its servers for the first time",
@@ -35,6 +35,11 @@ var eventSentences = map[string]string{
 	"report.created":   "{who} made the compliance report {what}",
 	"report.deleted":   "{who} deleted the compliance report {what}",
 	"report.scheduled": "{who} set the schedule of compliance reports to {what}",
+
+	"hub.restored":         "The hub was restored to an earlier state, and all sessions were ended",
+	"restore.confirmed":    "{who} confirmed the last restore",
+	"restore.keys_revoked": "{who} revoked all API keys from before the last restore",
+	"restore.signed_out":   "{who} signed everyone out",
 
 	"advisory.changed":        "{who} changed the advisory for {what}",
 	"advisory.published":      "{who} published an advisory for {what}",

@@ -153,7 +153,7 @@ func newReset(a *app.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "reset",
 		Short: "Accept a hub that was set up again or restored",
-		Long: "Forgets the trust root and the checkpoints of the hub, and trusts the next root and list of recalls. It then\n" +
+		Long: "Forgets the trust root and the checkpoints of the hub, and trusts its next root, rules, and recalls. It then\n" +
 			"replaces the proofs that the hub has lost in the lockfiles of all projects on this machine. Recalls stay in force.\n\n" +
 			"An attack looks the same as a new hub, so ask the operator first.",
 		Example: "  mcpm trust reset\n  mcpm trust reset --registry http://localhost:8080",

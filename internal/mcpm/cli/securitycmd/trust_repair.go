@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store/projectlock"
 	"github.com/mcphub/mcphub/internal/mcpm/admission"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/managed"
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 	"github.com/mcphub/mcphub/internal/mcpm/verify"
 )
@@ -37,6 +38,10 @@ func (r *repair) run(ctx context.Context) error {
 	}
 
 	if err := recalls.Of(h, r.Hub).Reset(); err != nil {
+		return err
+	}
+
+	if err := r.followRules(ctx); err != nil {
 		return err
 	}
 
@@ -67,6 +72,24 @@ func (r *repair) run(ctx context.Context) error {
 	}
 
 	return ctx.Err()
+}
+
+// followRules gets the hub's current rules, even if this machine had a later revision.
+func (r *repair) followRules(ctx context.Context) error {
+	enrolled, err := r.app.Managed().Reset(r.Hub)
+	if err != nil {
+		return err
+	}
+
+	if !enrolled || r.app.Offline {
+		return nil
+	}
+
+	if err := r.app.Managed().Update(ctx, managed.Patiently); err != nil {
+		r.problem("could not get the rules: %v; run mcpm rules sync once that is solved", err)
+	}
+
+	return nil
 }
 
 // repairLockfile replaces the proofs in a project's lockfile that come from the hub's lost log. Other machines would refuse a

@@ -45,9 +45,10 @@ type Witness struct {
 	Config
 	http.Handler
 
-	key  ed25519.PrivateKey
-	hubs []*followed
-	mu   sync.Mutex // mu is held from reading the last checkpoint until the next one is stored.
+	key      ed25519.PrivateKey
+	hubs     []*followed
+	accepted *proof.Restore // accepted may be nil.
+	mu       sync.Mutex     // mu is held from reading the last checkpoint until the next one is stored.
 }
 
 // New returns a witness. It creates its key at the first start.
@@ -162,7 +163,7 @@ func (w *Witness) cosign(ctx context.Context, r request) (int, string) {
 		return http.StatusServiceUnavailable, "the witness cannot use its files\n"
 	}
 
-	last, err := w.last(c.Origin)
+	last, err := w.continued(c.Origin)
 	if err != nil {
 		return failed(err)
 	}
@@ -184,7 +185,9 @@ func (w *Witness) cosign(ctx context.Context, r request) (int, string) {
 
 	line := c.Cosign(w.Name, w.key, w.Now())
 
-	if c.Tree.N > last.Tree.N { // The checkpoint is stored first, so that the witness cosigns no other history after a crash.
+	// The checkpoint is stored first, so that the witness cosigns no other history after a crash. One from after a restore replaces
+	// the lost one, even if it adds nothing.
+	if c.Tree.N > last.Tree.N || w.endsRestore(last, c) {
 		if err := w.save(w.file(c.Origin), []byte(c.String()+line)); err != nil {
 			return failed(err)
 		}
