@@ -22,7 +22,7 @@ var kinds = []Item{
 	{"Roles", "Removed members, roles, shares, offers, and trusted publishers are back. Ask owners to check them.", "/admin/namespaces"},
 	{"Recalls", "Later quarantines, advisories, yanks, and bans are lost, so machines can install those versions. Repeat them.", "/account/moderation"},
 	{"Rules", "Machines get the restored rules, approvals, and exceptions. Repeat later changes, also in organizations.", "/admin/rules"},
-	{"Enrollment codes", "Later codes are lost, and replaced ones work again. Replace those, and enroll machines that have a lost one.", "/admin/rules"},
+	{"Enrollment codes", "Later codes are lost, and replaced ones and disconnected machines work again. Replace them, and enroll stranded machines.", "/admin/rules"},
 	{"Signing keys", "Repeat a later rotation. Machines that saw it need mcpm trust reset.", "/docs/keys"},
 }
 

@@ -2,6 +2,7 @@ package restores
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"strings"
 
@@ -82,6 +83,18 @@ func (s *Service) adoptCodes(ctx context.Context, lost []core.Event, replaced Re
 		}
 
 		if err := notary.AdoptCode(ctx, s.Store, replaced, e.Subject); err != nil {
+			return err
+		}
+
+		var change struct{ KeepsMachines bool }
+
+		_ = json.Unmarshal(e.After, &change) // Earlier releases have neither this value nor codes of machines.
+
+		if !change.KeepsMachines {
+			continue
+		}
+
+		if err := notary.AdoptMachines(ctx, s.Store, replaced, e.Subject); err != nil {
 			return err
 		}
 	}

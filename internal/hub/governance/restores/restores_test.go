@@ -231,3 +231,27 @@ func TestCredentialsAfterARestore(t *testing.T) {
 	h.WantEqual("the earlier key", h.works(store, key), false)
 	h.WantEqual("the later key", h.works(store, later), true)
 }
+
+func TestMachineOutlastsARotatedCodeAndARestore(t *testing.T) {
+	t.Parallel()
+
+	h := newHub(t)
+	code := h.deny(h.notary, "npm:one").Code
+	own := proof.NewCode(code.Origin())
+	h.backUp()
+
+	_, err := h.notary.IssueToMachine(t.Context(), core.Actor{}, code, own)
+	h.Must(err)
+
+	_, err = h.notary.RotateCode(t.Context(), operator, "")
+	h.Must(err)
+
+	s, store := h.load()
+	h.record(s, h.Store)
+
+	_, err = h.notaryOn(store).IssueToMachine(t.Context(), core.Actor{}, code, own)
+	h.Must(err)
+
+	_, err = h.notaryOn(store).IssueConfiguration(t.Context(), core.Actor{}, code)
+	h.WantKind("the replaced code", err, core.NotFound)
+}

@@ -147,10 +147,38 @@ func AdoptCode(ctx context.Context, store Store, replaced core.Records, subject 
 		return nil
 	}
 
+	ours.Value.Generation = theirs.Value.Generation
+
 	changes, err := s.setCode(ctx, ours, code)
 	if err != nil {
 		return err
 	}
 
 	return store.WriteRecords(ctx, core.Event{}, append(changes, rulesTable(s).Saving(ours))...)
+}
+
+// AdoptMachines goes with AdoptCode. It copies the own codes of machines, which need them once their enrollment code is replaced.
+func AdoptMachines(ctx context.Context, store Store, replaced core.Records, subject string) error {
+	ours := machineCodeTable(&Service{Config: Config{Store: store}})
+	theirs := ours
+	theirs.Store = replaced
+
+	for machine, err := range theirs.All(ctx, core.Query{Owner: cmp.Or(subject, operatorKey)}) {
+		if err != nil {
+			return err
+		}
+
+		known, err := ours.GetOrNew(ctx, machine.Key)
+		if err != nil {
+			return err
+		}
+
+		machine.Revision = known.Revision
+
+		if err := ours.Save(ctx, machine, core.Event{}); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }
