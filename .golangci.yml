@@ -82,6 +82,8 @@ linters:
           msg: "archive: use lib/archive, which limits the entries, their sizes, and their names"
         - pattern: ^http\.Response\.Status$
           msg: "status: use neterr.Describe or neterr.Status, which say that a proxy sent it and what to do"
+        - pattern: ^url\.URL\.Redacted$
+          msg: "secret: use redact.URL, which also masks keys in the query and tokens in the path"
         - pattern: ^core\.ParseRetryAfter$
           msg: "retry: use retry.Busy and retry.Policy"
         - pattern: ^(safehttp\.NewClient|http\.(Transport|DefaultClient|DefaultTransport|Get|Head|Post|PostForm)|net\.DefaultResolver)$

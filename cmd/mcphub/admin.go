@@ -25,7 +25,7 @@ func newAdmin() *cobra.Command {
 		Long: "Manage a hub from a machine that can reach its database. The hub can be running or stopped."}
 	cmd.RunE = needsVerb
 
-	cmd.AddCommand(newAdminUser(), newAdminInvite(), newAdminKey(), newAdminSCIM(), newAdminNamespace(), newAdminMember(),
+	cmd.AddCommand(newAdminUser(), newAdminSetup(), newAdminInvite(), newAdminKey(), newAdminSCIM(), newAdminNamespace(), newAdminMember(),
 		newAdminServer(), newAdminList(false), newAdminList(true), newAdminJobs(),
 		newAdminReindex(), newAdminPurge(), newAdminImages(), newAdminClient(), newBackup(), newRestore(), newAdminMigrate())
 
@@ -201,14 +201,10 @@ func newAdminKey() *cobra.Command {
 					return err
 				}
 
-				_, secret, err := h.Auth.Keys.Issue(ctx, adminActor, a.ID, name, list, time.Duration(days)*24*time.Hour)
-				if err != nil {
-					return err
-				}
-
-				fmt.Fprintln(cmd.OutOrStdout(), secret)
-
-				return nil
+				return printSecret(cmd, func() (string, error) {
+					_, secret, err := h.Auth.Keys.Issue(ctx, adminActor, a.ID, name, list, time.Duration(days)*24*time.Hour)
+					return secret, err
+				})
 			})
 		},
 	}

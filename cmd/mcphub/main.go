@@ -47,7 +47,9 @@ func run(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) 
 		return 1
 	}
 
-	fmt.Fprintf(errs, "error: %s\n", printable(err.Error()))
+	hide := redactorOf(root)
+
+	fmt.Fprintf(errs, "error: %s\n", printable(hide(err.Error())))
 
 	var e *core.Error
 	if errors.As(err, &e) {
@@ -56,15 +58,15 @@ func run(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) 
 				break
 			}
 
-			fmt.Fprintf(errs, "  %s: %s\n", progress.Clean(issue.Path), progress.Clean(issue.Message))
+			fmt.Fprintf(errs, "  %s: %s\n", progress.Clean(issue.Path), progress.Clean(hide(issue.Message)))
 		}
 
 		if cause := app.CauseOf(e); cause != "" {
-			fmt.Fprintf(errs, "cause: %s\n", printable(cause))
+			fmt.Fprintf(errs, "cause: %s\n", printable(hide(cause)))
 		}
 
 		if e.Hint != "" {
-			fmt.Fprintf(errs, "hint: %s\n", printable(e.Hint))
+			fmt.Fprintf(errs, "hint: %s\n", printable(hide(e.Hint)))
 		}
 
 		if e.Kind == core.Invalid || e.Kind == core.Malformed {

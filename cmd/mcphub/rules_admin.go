@@ -104,6 +104,10 @@ func (o *rulesAdmin) history(ctx context.Context, cmd *cobra.Command, s *notary.
 }
 
 func (o *rulesAdmin) code(ctx context.Context, cmd *cobra.Command, s *notary.Service, _ []string) error {
+	return printSecret(cmd, func() (string, error) { return o.enrollmentCode(ctx, s) })
+}
+
+func (o *rulesAdmin) enrollmentCode(ctx context.Context, s *notary.Service) (string, error) {
 	get := s.Configuration
 
 	switch {
@@ -115,16 +119,14 @@ func (o *rulesAdmin) code(ctx context.Context, cmd *cobra.Command, s *notary.Ser
 
 	current, err := get(ctx, adminActor, o.namespace)
 	if err != nil {
-		return err
+		return "", err
 	}
 
 	if current.Code == "" {
-		return core.Errorf(core.NotFound, "%s has no rules for machines yet", current.Source).WithHint("mcphub admin rules set FILE")
+		return "", core.Errorf(core.NotFound, "%s has no rules for machines yet", current.Source).WithHint("mcphub admin rules set FILE")
 	}
 
-	_, err = fmt.Fprintln(cmd.OutOrStdout(), current.Code)
-
-	return err
+	return string(current.Code), nil
 }
 
 func (o *rulesAdmin) set(ctx context.Context, cmd *cobra.Command, s *notary.Service, args []string) error {

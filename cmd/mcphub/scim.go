@@ -44,14 +44,9 @@ func newSCIMToken() *cobra.Command {
 			}
 
 			return withSCIM(cmd, func(ctx context.Context, s *scim.Service) error {
-				secret, err := s.CreateToken(ctx, adminActor, args[0], time.Duration(days)*24*time.Hour)
-				if err != nil {
-					return err
-				}
-
-				fmt.Fprintln(cmd.OutOrStdout(), secret)
-
-				return nil
+				return printSecret(cmd, func() (string, error) {
+					return s.CreateToken(ctx, adminActor, args[0], time.Duration(days)*24*time.Hour)
+				})
 			})
 		},
 	}

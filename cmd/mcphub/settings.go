@@ -7,6 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/app/config"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 	"github.com/spf13/cobra"
 )
 
@@ -63,7 +64,7 @@ func sameStore(cmd *cobra.Command) string {
 
 	for _, name := range []string{"data", "database", "blobs"} {
 		if f := cmd.Flags().Lookup(name); f != nil && f.Changed {
-			out += " --" + name + " " + config.Masked(f.Value.String())
+			out += " --" + name + " " + redact.Address(f.Value.String())
 		}
 	}
 

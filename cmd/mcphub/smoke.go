@@ -23,7 +23,8 @@ func newSmoke() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "smoke URL", Short: "Check a deployed hub from outside", Args: cobra.ExactArgs(1),
 		Long: "Check what the users of a hub need: readiness, version, base-url, APIs, pages, search, the transparency log, a download, and /mcp, " +
-			"and that /metrics is not public. It changes nothing, unless you use --publish. It exits with 1 if a check fails.",
+			"and that /metrics is not public. It changes nothing, unless you use --publish. It exits with 1 if a check fails. " +
+			"On a hub that requires sign-in, it uses the key in MCPM_TOKEN, or else skips the checks that need an account.",
 		Example: "  mcphub smoke https://hub.example.com\n  mcphub smoke https://hub.example.com --expect-version 1.4.2 --wait 5m --strict\n" +
 			"  MCPM_TOKEN=KEY mcphub smoke https://staging.example.com --publish acme",
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -55,6 +55,10 @@ func settingsOf(c *cobra.Command) (wanted func(string) bool, note string) {
 		return func(string) bool { return true }, ""
 	case "import", "admin":
 		return func(name string) bool {
+			if name == "secret-output" {
+				return slices.Contains([]string{"key", "token", "invite", "setup", "code"}, c.Name())
+			}
+
 			return slices.Contains(whichHub, name) || (strings.Contains(c.CommandPath(), " backup") && strings.HasPrefix(name, "backup-"))
 		}, "For all settings, run mcphub serve --help."
 	case "health":

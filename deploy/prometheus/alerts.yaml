@@ -23,7 +23,7 @@ groups:
 
       - alert: MCPHubNotReady
         expr: |
-          max by (job, part) (mcphub_up) == 0
+          max by (job, part) (mcphub_up{part!="blobs"}) == 0
         for: 1m
         labels: {severity: critical}
         annotations:

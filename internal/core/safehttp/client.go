@@ -18,6 +18,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lib/certs"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 // Options configure NewClient. The zero value is safe.
@@ -221,11 +222,11 @@ func forbidden(a netip.Addr) string {
 func checkRedirect(req *http.Request, via []*http.Request) error {
 	switch {
 	case len(via) > MaxRedirects:
-		return core.Errorf(core.Unavailable, "%s redirects more than %d times", via[0].URL.Redacted(), MaxRedirects)
+		return core.Errorf(core.Unavailable, "%s redirects more than %d times", redact.URL(via[0].URL), MaxRedirects)
 	case req.URL.Scheme != "https" && req.URL.Scheme != "http":
-		return core.Errorf(core.Forbidden, "%s redirects to %s:, which is not supported", via[0].URL.Redacted(), req.URL.Scheme)
+		return core.Errorf(core.Forbidden, "%s redirects to %s:, which is not supported", redact.URL(via[0].URL), req.URL.Scheme)
 	case via[len(via)-1].URL.Scheme == "https" && req.URL.Scheme != "https":
-		return core.Errorf(core.Forbidden, "%s redirects from https to http", via[0].URL.Redacted())
+		return core.Errorf(core.Forbidden, "%s redirects from https to http", redact.URL(via[0].URL))
 	}
 
 	return nil

@@ -9,6 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 // Registry validates the URL of a hub. from is the file or variable that set it.
@@ -16,7 +17,7 @@ func Registry(value, from, key string) (string, error) {
 	value = strings.TrimRight(input.Pasted(value), "/")
 
 	if !isBaseURL(value) {
-		return "", core.Errorf(core.Invalid, "%s: %s %q is not an http or https URL", from, key, value).
+		return "", core.Errorf(core.Invalid, "%s: %s %q is not an http or https URL", from, key, redact.Address(value)).
 			WithHint("for example https://hub.example.com")
 	}
 

@@ -345,7 +345,7 @@ func TestBridgeRefuses(t *testing.T) {
 	for _, tt := range []struct{ url, want string }{
 		{"http://mcp.acme.example/mcp", "mcp.acme.example uses plain http, which others can read and change"},
 		{"ftp://mcp.acme.example", `the server URL "ftp://mcp.acme.example" must start with http:// or https://`},
-		{"https://u:p@/x?key=1", `the server URL "https://u:xxxxx@/x" must start with http:// or https://`},
+		{"https://u:p@/x?key=1", `the server URL "https://u:MASKED@/x" must start with http:// or https://`},
 	} {
 		b := &transport.Bridge{Server: &transport.Server{URL: tt.url}, In: strings.NewReader(""), Out: io.Discard}
 		if err := b.Run(t.Context()); err == nil || err.Error() != tt.want {

@@ -262,7 +262,7 @@ const StartManually = "start it manually to see its output"
 func noAnswerError(ctx context.Context, s *Server, err error, tail *tailWriter) error {
 	what := s.Command
 	if s.Remote() {
-		what = redact(s.URL)
+		what = shownURL(s.URL)
 	}
 
 	e := core.Errorf(core.Unavailable, "%s does not answer as an MCP server", what).WithCause(err)

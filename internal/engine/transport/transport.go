@@ -10,6 +10,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 // Server says how a server is started or reached: a Command for a local one, a URL for a remote one.
@@ -67,7 +68,7 @@ func (s *Server) Remote() bool { return s.URL != "" }
 func (s *Server) check() (*url.URL, error) {
 	u, err := url.Parse(s.URL)
 	if err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http") {
-		return nil, core.Errorf(core.Invalid, "the server URL %q must start with http:// or https://", redact(s.URL))
+		return nil, core.Errorf(core.Invalid, "the server URL %q must start with http:// or https://", shownURL(s.URL))
 	}
 
 	if u.Scheme == "http" && !s.AllowHTTP && !core.Loopback(u.Hostname()) {
@@ -84,12 +85,8 @@ func (s *Server) check() (*url.URL, error) {
 	return u, nil
 }
 
-// redact removes the query of a URL, which often contains a key.
-func redact(s string) string {
-	s, _, _ = strings.Cut(s, "?")
-	if u, err := url.Parse(s); err == nil {
-		return u.Redacted()
-	}
-
+// shownURL returns the URL of a server without secrets, and without its query, where a key can have any name.
+func shownURL(s string) string {
+	s, _, _ = strings.Cut(redact.Address(s), "?")
 	return s
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core/safehttp"
 	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 const (
@@ -188,7 +189,7 @@ func (m *Mirror) fetch(ctx context.Context, at *url.URL, header http.Header, bas
 	case code != http.StatusOK:
 		_, hint := neterr.Status(resp)
 
-		return Page{}, core.Errorf(core.Unavailable, "%s answered %s", at.Redacted(), neterr.Describe(resp)).
+		return Page{}, core.Errorf(core.Unavailable, "%s answered %s", redact.URL(at), neterr.Describe(resp)).
 			WithHint("%s", cmp.Or(hint, "check that this is a registry URL without /v0.1"))
 	}
 

@@ -15,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 const (
@@ -139,17 +140,17 @@ func (m *Mirror) file(ctx context.Context, base string, e *Entry, kind string, l
 		defer resp.Body.Close()
 
 		if resp.StatusCode != http.StatusOK {
-			return core.Errorf(core.NotFound, "%s answered %s", at.Redacted(), neterr.Describe(resp))
+			return core.Errorf(core.NotFound, "%s answered %s", redact.URL(at), neterr.Describe(resp))
 		}
 
-		if data, err = safehttp.ReadLimited(resp.Body, limit, at.Redacted()); err != nil && core.KindOf(err) == "" {
+		if data, err = safehttp.ReadLimited(resp.Body, limit, redact.URL(at)); err != nil && core.KindOf(err) == "" {
 			return &retry.Temporary{Err: err}
 		}
 
 		return err
 	})
 	if last := (*retry.Temporary)(nil); errors.As(err, &last) && last.Status >= 500 {
-		return nil, core.Errorf(core.Unavailable, "cannot download %s: %v", at.Redacted(), last).WithCause(ErrServerError)
+		return nil, core.Errorf(core.Unavailable, "cannot download %s: %v", redact.URL(at), last).WithCause(ErrServerError)
 	}
 
 	return data, err

@@ -16,6 +16,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lib/input"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 const prefix = "OTEL_EXPORTER_OTLP_"
@@ -86,7 +87,7 @@ func (c *Config) Addresses() (addresses []string) {
 // String returns the address without the parts that can hold a secret.
 func (d *Destination) String() string {
 	u, _ := url.Parse(d.url) // Read has validated the URL.
-	return u.Scheme + "://" + u.Host + u.Path
+	return redact.Address(u.Scheme + "://" + u.Host + u.Path)
 }
 
 func (env environment) destination(signal, endpoint string, every time.Duration) (*Destination, error) {

@@ -21,6 +21,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core/retry"
 	"github.com/mcphub/mcphub/internal/lib/certs"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 	"github.com/mcphub/mcphub/internal/lib/stall"
 )
 
@@ -74,12 +75,12 @@ const EnrollmentHeader = "Mcphub-Enrollment"
 func NewClient(base string, opts ClientOptions) (*Client, error) {
 	u, err := url.Parse(strings.TrimRight(base, "/"))
 	if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
-		return nil, core.Errorf(core.Invalid, "registry %q is not an http or https URL", base).
+		return nil, core.Errorf(core.Invalid, "registry %q is not an http or https URL", redact.Address(base)).
 			WithHint("for example https://hub.example.com")
 	}
 
 	if u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-		return nil, core.Errorf(core.Invalid, "registry %q must be a plain URL without password, query or fragment", u.Redacted()).
+		return nil, core.Errorf(core.Invalid, "registry %q must be a plain URL without password, query or fragment", redact.URL(u)).
 			WithHint("use mcpm login to store a credential")
 	}
 
@@ -140,7 +141,7 @@ func checkRedirect(req *http.Request, via []*http.Request) error {
 	first := via[0]
 	switch {
 	case len(via) >= 5:
-		return core.Errorf(core.Unavailable, "%s has a redirect loop", first.URL.Redacted())
+		return core.Errorf(core.Unavailable, "%s has a redirect loop", redact.URL(first.URL))
 	case first.Method != http.MethodGet && first.Method != http.MethodHead:
 		return http.ErrUseLastResponse
 	case first.URL.Scheme == "https" && req.URL.Scheme != "https":

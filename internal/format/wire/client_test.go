@@ -242,7 +242,7 @@ func TestNewClientRefuses(t *testing.T) {
 	for _, tt := range []struct{ base, want string }{
 		{"hub.example.com", `registry "hub.example.com" is not an http or https URL`},
 		{"ftp://hub.example.com", `registry "ftp://hub.example.com" is not an http or https URL`},
-		{"https://u:secret@hub.example.com", `registry "https://u:xxxxx@hub.example.com" must be a plain URL without password, query or fragment`},
+		{"https://u:secret@hub.example.com", `registry "https://u:MASKED@hub.example.com" must be a plain URL without password, query or fragment`},
 		{"https://hub.example.com/?a=1", `registry "https://hub.example.com/?a=1" must be a plain URL without password, query or fragment`},
 	} {
 		if _, err := wire.NewClient(tt.base, wire.ClientOptions{}); err == nil || err.Error() != tt.want {

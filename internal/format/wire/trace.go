@@ -3,6 +3,8 @@ package wire
 import (
 	"net/http"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 // tracingTransport reports each HTTP request, including retries and redirects.
@@ -22,7 +24,7 @@ func (t tracingTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		answer = resp.Status //nolint:forbidigo // It is only traced.
 	}
 
-	t.tell(req.Method, req.URL.Redacted(), answer, time.Since(began))
+	t.tell(req.Method, redact.URL(req.URL), answer, time.Since(began))
 
 	return resp, err
 }

@@ -31,7 +31,8 @@ var openRoutes = []string{
 	// Users install mcpm before they can sign in with it.
 	"/install.sh", "/install.ps1", "/api/v1/mcpm", "/api/v1/mcpm/:file",
 
-	"/healthz", "/readyz",
+	// A release is checked with these, and its pipeline has no account.
+	"/healthz", "/readyz", "/v0.1/version",
 }
 
 func isOpen(route string) bool {

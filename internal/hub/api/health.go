@@ -19,6 +19,7 @@ type Health struct {
 	Search     *search.Service
 	Checks     map[string]core.Pinger              // Checks has the dependencies without which the hub is not ready, by name.
 	Degraded   func() map[string]selfcheck.Problem // Degraded returns the parts that work only partly. It may be nil.
+	BlobsUp    func() bool                         // BlobsUp reports whether bundles can be read. The hub is ready without them. It may be nil.
 	Log        *slog.Logger
 	ReplicaLag func() time.Duration // ReplicaLag is nil in the primary region.
 	Stopping   func() bool          // Stopping makes /readyz fail before a shutdown. It may be nil.
@@ -67,6 +68,14 @@ func (h *Health) readyz(c *gin.Context) {
 
 		if failed[name] != "" {
 			parts[name] = "down"
+		}
+	}
+
+	if h.BlobsUp != nil {
+		parts["blobs"] = "ok"
+
+		if !h.BlobsUp() {
+			parts["blobs"] = "down"
 		}
 	}
 

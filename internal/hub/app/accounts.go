@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/registry/ownership"
 	"github.com/mcphub/mcphub/internal/hub/web/brand"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 // openAuth opens accounts and email.
@@ -27,7 +28,7 @@ func (h *Hub) openAuth(ctx context.Context) (err error) {
 	s := h.Config.Accounts
 
 	if s.LeakedURL != "" && !config.IsHTTP(s.LeakedURL) {
-		return core.Errorf(core.Invalid, "leaked-passwords-url %q is not an http or https URL", config.Masked(s.LeakedURL)).
+		return core.Errorf(core.Invalid, "leaked-passwords-url %q is not an http or https URL", redact.Address(s.LeakedURL)).
 			WithHint("example: https://api.pwnedpasswords.com/range")
 	}
 

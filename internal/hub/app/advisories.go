@@ -8,6 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/app/config"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 // NewAdvisories returns the service for advisories. Without a signer, it cannot publish recalls.
@@ -55,7 +56,7 @@ func (h *Hub) openAdvisories(context.Context) (err error) {
 func checkAdvisorySettings(c config.Advisories) error {
 	for _, text := range append([]string{c.OSVURL}, c.Upstreams...) {
 		if text != "" && !config.IsHTTP(text) {
-			return core.Errorf(core.Invalid, "osv-url and advisories-from take http or https URLs, not %q", config.Masked(text))
+			return core.Errorf(core.Invalid, "osv-url and advisories-from take http or https URLs, not %q", redact.Address(text))
 		}
 	}
 

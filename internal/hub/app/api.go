@@ -96,6 +96,7 @@ func (h *Hub) APIFeatures() []api.Feature {
 		Search:   h.Search,
 		Checks:   h.required,
 		Degraded: h.Health.Degraded,
+		BlobsUp:  h.Health.BlobsUp,
 		Stopping: h.stopping.Load,
 		Log:      h.Log,
 	}

@@ -192,11 +192,11 @@ func (h *Hub) openStorage(ctx context.Context) (err error) {
 		return err
 	}
 
-	if h.Blobs, err = OpenBlobs(ctx, c); err != nil {
+	if err := h.openBlobs(ctx); err != nil {
 		return err
 	}
 
-	h.required = map[string]core.Pinger{"database": h.Store, "blobs": h.Blobs}
+	h.required = map[string]core.Pinger{"database": h.Store}
 	h.Releases = &release.Store{Settings: h.Store, Blobs: h.Blobs, BaseURL: c.BaseURL}
 	h.Registry = registry.New(registry.Config{
 		Store:      h.regional(),

@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/app/config"
 	"github.com/mcphub/mcphub/internal/hub/platform/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/platform/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 // Now is the hub's clock. It is a variable only so that the tests of released data can build a hub with an earlier time.
@@ -28,6 +29,7 @@ func openStore(ctx context.Context, c *config.Config, opts sqlstore.Options) (*s
 	}
 
 	opts.Now = Now
+	opts.Connections = c.Connections
 
 	return sqlstore.Open(ctx, target, opts)
 }
@@ -59,20 +61,42 @@ func databaseOf(c *config.Config) (string, error) {
 	return target, nil
 }
 
-// OpenBlobs opens the storage for bundles and images.
+// OpenBlobs opens the storage for bundles and images, for a command that cannot work without it.
 func OpenBlobs(ctx context.Context, c *config.Config) (*blobstore.Store, error) {
-	target := c.Backends().Blobs
-	scheme, _, _ := strings.Cut(target, ":")
-	switch scheme {
-	case "file", "mem", "s3":
-	default:
-		return nil, noBackend("blobs", target, "file:///DIR, s3://BUCKET?region=REGION, mem://")
+	target, err := blobsOf(c)
+	if err != nil {
+		return nil, err
 	}
 
 	return blobstore.Open(ctx, target)
 }
 
+// openBlobs does not ask the bucket, because sign-in and recalls must work without it. The check "storage" reports its problems.
+func (h *Hub) openBlobs(ctx context.Context) error {
+	target, err := blobsOf(h.Config)
+	if err != nil {
+		return err
+	}
+
+	h.Blobs, err = blobstore.OpenUnchecked(ctx, target)
+
+	return err
+}
+
+// blobsOf returns the URL of the storage.
+func blobsOf(c *config.Config) (string, error) {
+	target := c.Backends().Blobs
+	scheme, _, _ := strings.Cut(target, ":")
+	switch scheme {
+	case "file", "mem", "s3":
+	default:
+		return "", noBackend("blobs", target, "file:///DIR, s3://BUCKET?region=REGION, mem://")
+	}
+
+	return target, nil
+}
+
 func noBackend(setting, value, works string) error {
-	scheme, _, _ := strings.Cut(value, ":")
+	scheme, _, _ := strings.Cut(redact.Address(value), ":")
 	return core.Errorf(core.Invalid, "%s: %q is not supported", setting, scheme).WithHint("use %s", works)
 }

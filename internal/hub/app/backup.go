@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/platform/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/hub/platform/backup"
 	"github.com/mcphub/mcphub/internal/hub/platform/selfcheck"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 // BackupSource returns the hub for a backup, which is encrypted if there are backup-recipients.
@@ -22,7 +23,7 @@ func (h *Hub) BackupSource() (backup.Source, error) {
 		Store:      h.Store,
 		Blobs:      h.Blobs,
 		Registry:   h.Registry,
-		BlobsURL:   config.Masked(h.Config.Backends().Blobs),
+		BlobsURL:   redact.Address(h.Config.Backends().Blobs),
 		Recipients: recipients,
 	}, err
 }

@@ -56,6 +56,11 @@ func (h *Hub) openCDN(ctx context.Context) error {
 	}
 
 	h.redirects = cdn.Downloads{CDN: c.Edge.Downloads == "cdn", Prefix: c.Prefix, Host: base.Hostname()}
+	if h.redirects.CDN && c.Accounts.RequireSignIn {
+		h.redirects.CDN = false
+		h.Log.InfoContext(ctx, "with require-sign-in, no file is public, so downloads come from the hub and not from the CDN")
+	}
+
 	if c.Edge.Downloads == "bucket" {
 		h.redirects.Bucket = h.Blobs
 	}

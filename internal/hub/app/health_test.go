@@ -89,7 +89,7 @@ func TestHealthOfParts(t *testing.T) {
 	must(t, os.RemoveAll(w.Blobs.Dir()))
 	must(t, w.Store.Close())
 
-	w.reports(`"status":"not ready"`, `"errors":{"blobs":"blobs cannot be read","database":"the database (sqlite) does not answer"}`,
+	w.reports(`"status":"not ready"`, `"errors":{"database":"the database (sqlite) does not answer"}`, `"error":"blobs cannot be read"`,
 		`mcphub_up{part="database"} 0`, `mcphub_up{part="search"} 1`, "sql: database is closed", `mcphub_database_connections{state="busy"} 0`,
 		`"error":"cannot connect to base-url: the certificate is signed by an unknown authority"`, "\nmcphub_certificate_expiry_timestamp_seconds ",
 		`mcphub_disk_free_bytes{directory="data"}`)

@@ -59,6 +59,13 @@ func (h *Hub) listen() (all []endpoint, err error) {
 		}})
 	}
 
+	// Cloud Run limits requests and responses to 32 MiB, unless it can use HTTP/2 without TLS.
+	protocols := new(http.Protocols)
+	protocols.SetHTTP1(true)
+	protocols.SetHTTP2(true)
+	protocols.SetUnencryptedHTTP2(true)
+	all[0].server.Protocols = protocols
+
 	if h.certificate != nil {
 		all[0].server.TLSConfig = h.certificate.TLSConfig()
 	}

@@ -18,7 +18,11 @@ func NewLog(c *config.Config, out io.Writer) (*slog.Logger, error) {
 		return nil, core.Errorf(core.Invalid, "unknown log-level %q: use debug, info, warn or error", c.LogLevel)
 	}
 
-	opts := &slog.HandlerOptions{Level: level, ReplaceAttr: withCause}
+	hide := c.Redactor()
+	opts := &slog.HandlerOptions{
+		Level:       level,
+		ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr { return withoutSecrets(withCause(a), hide) },
+	}
 
 	switch c.LogFormat {
 	case "text":
@@ -30,8 +34,22 @@ func NewLog(c *config.Config, out io.Writer) (*slog.Logger, error) {
 	return nil, core.Errorf(core.Invalid, "unknown log-format %q: use text or json", c.LogFormat)
 }
 
+// withoutSecrets masks the secrets in a value or a message. A value without any keeps its type.
+func withoutSecrets(a slog.Attr, hide func(string) string) slog.Attr {
+	if kind := a.Value.Kind(); kind != slog.KindString && kind != slog.KindAny {
+		return a
+	}
+
+	text := a.Value.String()
+	if safe := hide(text); safe != text {
+		return slog.String(a.Key, safe)
+	}
+
+	return a
+}
+
 // withCause adds the cause to the errors in the log.
-func withCause(_ []string, a slog.Attr) slog.Attr {
+func withCause(a slog.Attr) slog.Attr {
 	if a.Key != "error" {
 		return a
 	}

@@ -27,8 +27,8 @@ import (
 // progressFile has the state of the search indexes of a hub on a replica.
 const progressFile = "replica.json"
 
-// writingTasks are the tasks that a replica skips, because they write to the database or the bucket, or need the newest log.
-var writingTasks = []string{"check-database", "check-storage", "status-heartbeat", "monitor-installs", "witnesses", "warnings", "job-warnings"}
+// writingTasks are the tasks that a replica skips, because they write to the database, or need the newest log.
+var writingTasks = []string{"check-database", "status-heartbeat", "monitor-installs", "witnesses", "warnings", "job-warnings"}
 
 // OnReplica reports whether the hub is in a further region, and cannot write to its database.
 func (h *Hub) OnReplica() bool { return h.Config.Edge.Primary != "" }

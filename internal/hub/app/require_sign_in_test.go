@@ -18,7 +18,7 @@ import (
 // openToVisitors repeats the list of the gate on purpose: opening a route takes a change in both places.
 var openToVisitors = regexp.MustCompile(`^(/(login|signup|oauth|scim/v2|\.well-known|api/v1/auth|v0/auth|v0\.1/auth|api/v1/enrollment)(/.*)?|` +
 	`/(logout|setup|authorize|device|unsubscribe|v2/token|api/v1/trust|api/v1/mcpm|api/v1/mcpm/:file|install\.sh|install\.ps1|` +
-	`favicon\.ico|logo|terms|privacy|healthz|readyz))$`)
+	`favicon\.ico|logo|terms|privacy|healthz|readyz|v0\.1/version))$`)
 
 // TestRequireSignIn walks all routes; TestEveryRouteHasARule keeps the list complete. Those with an account go first, so that
 // whatever is cached for them would show.
@@ -119,7 +119,7 @@ func TestRequireSignInKeepsTheWaysIn(t *testing.T) {
 	c.api(c.credential("admin"), "PATCH /api/v1/users/owner", `{"disabled":true}`, 200, nil)
 	c.page("", "GET "+secrets[0], "", 404)
 
-	for _, flag := range []string{"--allow-anonymous-publish", "--publisher-logins", "--downloads=cdn"} {
+	for _, flag := range []string{"--allow-anonymous-publish", "--publisher-logins"} {
 		if _, err := config.Parse("--require-sign-in", flag); err == nil || !strings.Contains(err.Error(), "require-sign-in") {
 			t.Errorf("%s: %v", flag, err)
 		}

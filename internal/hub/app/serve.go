@@ -3,6 +3,7 @@ package app
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/app/config"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 // Serve runs a hub until ctx ends, and then finishes its open requests. It writes the address of the hub to out.
@@ -65,21 +67,67 @@ func (h *Hub) greet(ctx context.Context, out io.Writer, addr net.Addr) error {
 
 	plain := func(count string) string { return strings.ReplaceAll(count, ",", "") } // Scripts read these numbers.
 	fmt.Fprintf(&b, "  catalog     %s, %s, in %s\n", plain(core.Plural(servers, "server")),
-		plain(core.Plural(versions, "version")), cmp.Or(config.Masked(h.Config.Database), h.Config.Data))
+		plain(core.Plural(versions, "version")), cmp.Or(redact.Address(h.Config.Database), h.Config.Data))
 	fmt.Fprintf(&b, "  API         %s/docs/api\n", base)
 
-	secret := ""
-	if !h.OnReplica() {
-		if secret, err = h.Auth.Accounts.SetupToken(ctx); err != nil {
-			return err
-		}
+	setup, err := h.setupLine(ctx, base)
+	if err != nil {
+		return err
 	}
 
-	if secret != "" {
-		fmt.Fprintf(&b, "  first admin %s/setup?token=%s   (works once, for 24 hours)\n", base, secret)
-	}
+	b.WriteString(setup)
 
 	_, err = io.WriteString(out, b.String()) // With one write, readers see all lines together.
 
 	return err
+}
+
+// setupLine returns the line of the greeting about the first administrator, or "" if the hub has one.
+func (h *Hub) setupLine(ctx context.Context, base string) (string, error) {
+	if h.OnReplica() {
+		return "", nil
+	}
+
+	needed, err := h.Auth.Accounts.NeedsAdmin(ctx)
+	if err != nil {
+		return "", err
+	}
+
+	if !needed {
+		return "", nil
+	}
+
+	link, err := h.SetupLink(ctx, base)
+	if errors.Is(err, config.ErrSecretsOff) {
+		return "  first admin run mcphub admin setup for a link\n", nil
+	}
+
+	if err != nil {
+		return "", err
+	}
+
+	if link == "" {
+		return "", nil // Another hub has just created one.
+	}
+
+	return "  first admin " + link + "   (works once, for 24 hours)\n", nil
+}
+
+// SetupLink returns a new link that creates the first administrator, in the form of secret-output. It is "" if the hub has one.
+func (h *Hub) SetupLink(ctx context.Context, base string) (string, error) {
+	printable, err := h.Config.SecretOutput()
+	if err != nil {
+		return "", err
+	}
+
+	secret, err := h.Auth.Accounts.SetupToken(ctx)
+	if err != nil {
+		return "", err
+	}
+
+	if secret == "" {
+		return "", nil
+	}
+
+	return printable(base + "/setup?token=" + secret)
 }

@@ -3,9 +3,11 @@ package app_test
 import (
 	"bufio"
 	"context"
+	"errors"
 	"io"
 	"log/slog"
 	"net/http"
+	"net/url"
 	"strings"
 	"testing"
 
@@ -102,5 +104,50 @@ func TestShutdownDelay(t *testing.T) {
 
 	if resp, _ := get(t, "http://"+s.addrs[0]+"/api/v1/servers"); resp.StatusCode != http.StatusOK || !resp.Close {
 		t.Errorf("a read: %s, closed: %t", resp.Status, resp.Close)
+	}
+}
+
+func TestHTTP2WithoutTLS(t *testing.T) {
+	t.Parallel()
+
+	addrs, answer := newWatched(t, "--addr=127.0.0.1:0").ListenForTest(t)
+
+	go func() { _ = answer(t.Context()) }()
+
+	protocols := new(http.Protocols)
+	protocols.SetUnencryptedHTTP2(true)
+
+	client := &http.Client{Transport: &http.Transport{Protocols: protocols}}
+	defer client.CloseIdleConnections()
+
+	resp, err := client.Get("http://" + addrs[0] + "/healthz")
+	must(t, err)
+
+	defer resp.Body.Close()
+
+	if resp.ProtoMajor != 2 || resp.StatusCode != http.StatusOK {
+		t.Errorf("got %s %d", resp.Proto, resp.StatusCode)
+	}
+}
+
+func TestLogHasNoSecrets(t *testing.T) {
+	t.Parallel()
+
+	w := newWatched(t, "--log-format=json", "--provenance-github-token=TopSecret123")
+	w.Log.With("hook", &url.URL{Scheme: "https", Host: "example.com", RawQuery: "key=TopSecret"}).
+		Warn("redis://:TopSecret@cache failed", "error", errors.New("bad token TopSecret123"), "list", []string{"https://a:Top/Secret@b"})
+
+	if logged := w.Logged.String(); strings.Contains(logged, "Secret") || strings.Count(logged, "MASKED") != 4 {
+		t.Errorf("got %s", logged)
+	}
+}
+
+func TestDatabaseConnections(t *testing.T) {
+	t.Parallel()
+
+	database, _ := replicatedSchema(t)
+
+	if got := newWatched(t, "--database", database+"\n", "--database-connections=5").Store.Connections().MaxOpenConnections; got != 5 {
+		t.Errorf("got %d connections, want 5", got)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/runtime/uptime"
 	"github.com/mcphub/mcphub/internal/hub/runtime/uptime/probe"
 	"github.com/mcphub/mcphub/internal/hub/runtime/uptime/status"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 func checkProbes(p config.Probes) error {
@@ -34,7 +35,7 @@ func checkProbes(p config.Probes) error {
 		return core.Errorf(core.Invalid, "probe-hosts: %q is not a list of host names", strings.Join(p.Hosts, ",")).
 			WithHint("leave out the scheme and the port, as in mcp.example.com or *.example.com")
 	case p.NetworkCheck != "" && (err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http")):
-		return core.Errorf(core.Invalid, "probe-network-check: %q is not an http or https URL", p.NetworkCheck)
+		return core.Errorf(core.Invalid, "probe-network-check: %q is not an http or https URL", redact.Address(p.NetworkCheck))
 	}
 
 	return nil

@@ -242,7 +242,7 @@ func (s *Accounts) SetDisabled(ctx context.Context, actor core.Actor, a *core.Ac
 
 // SetupToken returns a one-time secret to create the first administrator, or "" if there is one.
 func (s *Accounts) SetupToken(ctx context.Context) (string, error) {
-	needed, err := s.needsAdmin(ctx)
+	needed, err := s.NeedsAdmin(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -267,7 +267,7 @@ func (s *Accounts) SetupToken(ctx context.Context) (string, error) {
 
 // CheckSetup returns a Gone error unless secret is valid for creating the first administrator.
 func (s *Accounts) CheckSetup(ctx context.Context, secret string) error {
-	needed, err := s.needsAdmin(ctx)
+	needed, err := s.NeedsAdmin(ctx)
 	if err != nil {
 		return err
 	}
@@ -334,7 +334,8 @@ func (s *Accounts) Setup(ctx context.Context, secret string, n NewAccount, reque
 	return a, s.store.CreateAccount(ctx, a, s.auth.event(core.ActionAccountCreated, "", "setup link", a.ID, a.Name, requestID)) //nolint:forbidigo // It creates the first administrator.
 }
 
-func (s *Accounts) needsAdmin(ctx context.Context) (bool, error) {
+// NeedsAdmin reports whether the hub has no enabled administrator.
+func (s *Accounts) NeedsAdmin(ctx context.Context) (bool, error) {
 	n, err := s.store.CountAccounts(ctx, core.AccountQuery{Role: core.RoleAdmin, Enabled: true})
 	return err == nil && n == 0, err
 }

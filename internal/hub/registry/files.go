@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
 	"github.com/mcphub/mcphub/internal/format/bundle"
+	"github.com/mcphub/mcphub/internal/hub/platform/limiter"
 	"github.com/mcphub/mcphub/internal/lib/cache"
 	"golang.org/x/sync/semaphore"
 )
@@ -107,6 +108,8 @@ func (s *Bundles) ReadFiles(ctx context.Context, v *core.Version, limit int64, p
 
 // eachFile calls fn for the files in the bundle of a version.
 func (s *Bundles) eachFile(ctx context.Context, v *core.Version, fn func(bundle.Entry, io.Reader) error) error {
+	limiter.Leave(ctx) // The request before this one may wait for the storage.
+
 	if err := s.archives.slots.Acquire(ctx, 1); err != nil {
 		return err
 	}

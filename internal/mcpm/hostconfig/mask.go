@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/bundle"
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 // mask replaces a secret.
@@ -169,11 +170,11 @@ func secretPartsOf(v string) []string {
 		out = append(out, value)
 	}
 
-	if u, err := url.Parse(v); err == nil && u.Host != "" {
-		if p, ok := u.User.Password(); ok {
-			out = append(out, p)
-		}
+	if strings.Contains(v, "://") || strings.Contains(strings.ToLower(v), "password") {
+		out = append(out, redact.Secrets(v)...)
+	}
 
+	if u, err := url.Parse(v); err == nil && u.Host != "" {
 		for part := range strings.SplitSeq(u.RawQuery, "&") {
 			if _, value, ok := strings.Cut(part, "="); ok {
 				out = append(out, value)

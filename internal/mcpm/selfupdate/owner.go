@@ -72,14 +72,20 @@ func Owner(program, names string, getenv func(string) string) *Manager {
 	return nil
 }
 
-// WithHomepage adds the homepage to the hint of an error, as another source of new versions. names has the names of this release
-// in package managers, and its homepage, as a URL query.
+// WithHomepage adds another source of new versions to the hint of an error: the homepage, or the source code for a program without
+// one. names has the names of this release in package managers, and its homepage, as a URL query.
 func WithHomepage(err error, names string) error {
-	known, _ := url.ParseQuery(names)
-
-	if e, ok := errors.AsType[*core.Error](err); ok && known.Get("homepage") != "" {
-		return e.WithHint("%s", strings.TrimPrefix(e.Hint+"; new versions are also at "+known.Get("homepage"), "; "))
+	e, ok := errors.AsType[*core.Error](err)
+	if !ok {
+		return err
 	}
 
-	return err
+	known, _ := url.ParseQuery(names)
+
+	other := "to upgrade without a hub, run this in a newer checkout of the source: go install ./cmd/mcpm"
+	if homepage := known.Get("homepage"); homepage != "" {
+		other = "new versions are also at " + homepage
+	}
+
+	return e.WithHint("%s", strings.TrimPrefix(e.Hint+"; "+other, "; "))
 }

@@ -30,6 +30,10 @@ func TestOwner(t *testing.T) {
 		t.Error(e.Hint)
 	}
 
+	if e := WithHomepage(core.Errorf(core.Unavailable, "no hub"), "").(*core.Error); !strings.HasSuffix(e.Hint, "go install ./cmd/mcpm") {
+		t.Error(e.Hint)
+	}
+
 	if by := Owner("/home/a/.local/bin/mcpm", names, func(string) string { return "" }); by != nil {
 		t.Errorf("%+v", by)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core/safehttp"
 	"github.com/mcphub/mcphub/internal/format/manifest/mcpb"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 	"github.com/mcphub/mcphub/internal/lib/stall"
 )
 
@@ -74,7 +75,7 @@ func Open(ctx context.Context, c *http.Client, url string, from int64) (body io.
 
 // sizeOf returns the size of the whole file if the response has the requested part.
 func sizeOf(resp *http.Response, from int64) (int64, error) {
-	at := resp.Request.URL.Redacted()
+	at := redact.URL(resp.Request.URL)
 	switch {
 	case resp.StatusCode == http.StatusOK && from == 0:
 		return max(resp.ContentLength, 0), nil

@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core/retry"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 	"github.com/mcphub/mcphub/internal/lib/stall"
 )
 
@@ -131,7 +132,7 @@ func (c *Client) sendOnce(ctx context.Context, r Request, header http.Header, wa
 
 func (c *Client) trace(r *http.Request, answer string, began time.Time) {
 	if c.Trace != nil {
-		c.Trace(r.Method, r.URL.Redacted(), answer, time.Since(began))
+		c.Trace(r.Method, redact.URL(r.URL), answer, time.Since(began))
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/platform/backup"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 // Backups has the settings for scheduled backups.
@@ -41,7 +42,7 @@ func (b Backups) check() error {
 	case b.To == "":
 		return nil
 	case !strings.HasPrefix(b.To, "s3://") && !strings.HasPrefix(b.To, "file://"):
-		return core.Errorf(core.Invalid, "backup-to %s is not supported", maskedYAML(b.To)).WithHint("use s3://BUCKET/PREFIX?region=REGION or file:///DIR")
+		return core.Errorf(core.Invalid, "backup-to %q is not supported", redact.Address(b.To)).WithHint("use s3://BUCKET/PREFIX?region=REGION or file:///DIR")
 	case len(recipients) == 0:
 		return ErrNoRecipients
 	}

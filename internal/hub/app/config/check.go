@@ -9,10 +9,18 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
+
+// leastConnections leaves room for requests while background work and a backup hold connections.
+const leastConnections = 4
 
 // complete checks the settings, and derives values from them.
 func (c *Config) complete() error {
+	if err := c.checkPasswords(); err != nil {
+		return err
+	}
+
 	if !slices.Contains([]string{"all", "web", "worker"}, c.Role) {
 		return core.Errorf(core.Invalid, "unknown role %q: use all, web or worker", c.Role)
 	}
@@ -31,13 +39,13 @@ func (c *Config) complete() error {
 	}
 
 	if c.EgressProxy != "" && !IsHTTP(c.EgressProxy) {
-		return core.Errorf(core.Invalid, "egress-proxy %s is not an http or https URL", maskedYAML(c.EgressProxy)).
+		return core.Errorf(core.Invalid, "egress-proxy %q is not an http or https URL", redact.Address(c.EgressProxy)).
 			WithHint("example: http://proxy.example.com:3128")
 	}
 
 	u, err := url.Parse(c.BaseURL)
 	if err != nil || !IsHTTP(c.BaseURL) || u.RawQuery != "" || u.Fragment != "" || u.User != nil {
-		return core.Errorf(core.Invalid, "base-url %q is not an http or https URL", c.BaseURL).
+		return core.Errorf(core.Invalid, "base-url %q is not an http or https URL", redact.Address(c.BaseURL)).
 			WithHint("for example https://hub.example.com or https://example.com/mcp")
 	}
 
@@ -55,6 +63,11 @@ func (c *Config) complete() error {
 
 	if !slices.Contains([]string{"off", "accounts", "everyone"}, c.Playground) {
 		return core.Errorf(core.Invalid, "unknown playground setting %q: use off, accounts, or everyone", c.Playground)
+	}
+
+	if c.Connections < leastConnections {
+		return core.Errorf(core.Invalid, "database-connections must be at least %d, not %d", leastConnections, c.Connections).
+			WithHint("if the database has too few for all hubs, raise its max_connections, or use a pooler")
 	}
 
 	if c.UsageSenders < 1 {

@@ -15,6 +15,7 @@ type Config struct {
 	Addr           string   `koanf:"addr"`
 	Data           string   `koanf:"data"`
 	Database       string   `koanf:"database"`
+	Connections    int      `koanf:"database-connections"`
 	Blobs          string   `koanf:"blobs"`
 	Search         string   `koanf:"search"`
 	Vectors        string   `koanf:"vectors"`
@@ -105,6 +106,7 @@ func addServerFlags(f *pflag.FlagSet) {
 
 func addStorageFlags(f *pflag.FlagSet) {
 	f.String("database", "", "sqlite:PATH or postgres://... (default sqlite in DATA)")
+	f.Int("database-connections", 16, "maximum connections of this hub to PostgreSQL; those of all hubs must fit in its max_connections")
 	f.String("blobs", "", "file:///DIR, s3://BUCKET?region=REGION or mem:// (default a directory in DATA)")
 	f.String("search", "", "bleve:DIR, bleve: for in memory, opensearch://HOST:PORT/NAME or elasticsearch://... (default a directory in DATA)")
 	f.String("vectors", "", "local:DIR, local: for in memory, weaviate://HOST:PORT/NAME, or none (default a directory in DATA)")

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 // Edge has the settings for a CDN and for hubs in further regions.
@@ -42,7 +43,7 @@ func (c *Config) checkEdge() error {
 	u, err := url.Parse(e.Primary)
 	switch {
 	case err != nil || !IsHTTP(e.Primary) || u.User != nil || strings.Trim(u.Path, "/")+u.RawQuery+u.Fragment != "":
-		return core.Errorf(core.Invalid, "primary %s is not an http or https URL without a path", maskedYAML(e.Primary)).
+		return core.Errorf(core.Invalid, "primary %q is not an http or https URL without a path", redact.Address(e.Primary)).
 			WithHint("example: https://eu.hub.example.com")
 	case !strings.HasPrefix(b.Database, "postgres"):
 		return core.Errorf(core.Invalid, "primary requires a PostgreSQL replica").WithHint("set --database to the replica in this region")

@@ -40,6 +40,10 @@ func Load(flags *pflag.FlagSet) (*Config, error) {
 		return nil, err
 	}
 
+	if err := trimCredentials(); err != nil {
+		return nil, err
+	}
+
 	path, err := loadFile(k, flags)
 	if err != nil {
 		return nil, err
@@ -56,8 +60,6 @@ func Load(flags *pflag.FlagSet) (*Config, error) {
 			return "", nil
 		}
 
-		value = strings.TrimSuffix(value, "\r") // A file of variables may have been saved on Windows.
-
 		if flags.Lookup(name).Value.Type() == "stringSlice" {
 			return name, strings.Split(value, ",")
 		}
@@ -70,6 +72,10 @@ func Load(flags *pflag.FlagSet) (*Config, error) {
 
 	if err := k.Load(posflag.Provider(flags, "\x00", k), nil); err != nil {
 		return nil, core.Errorf(core.Invalid, "settings from flags: %v", err)
+	}
+
+	if err := respell(k, flags); err != nil {
+		return nil, err
 	}
 
 	if err := k.Unmarshal("", c); err != nil {
@@ -115,13 +121,13 @@ func (settingsText) Read() (map[string]any, error) { return nil, errors.New("not
 func loadFile(k *koanf.Koanf, flags *pflag.FlagSet) (string, error) {
 	path, _ := flags.GetString("config")
 	if path == "" {
-		path = os.Getenv(envPrefix + "CONFIG")
+		path = strings.TrimSpace(os.Getenv(envPrefix + "CONFIG"))
 	}
 
 	wanted := path != ""
 	if !wanted {
 		data, _ := flags.GetString("data")
-		if v := os.Getenv(envPrefix + "DATA"); v != "" && !flags.Changed("data") {
+		if v := strings.TrimSpace(os.Getenv(envPrefix + "DATA")); v != "" && !flags.Changed("data") {
 			data = v
 		}
 

@@ -33,6 +33,9 @@ echo 'base-url: https://hub.example.com' >> data/mcphub.yaml
 
 Separate the values of a list with commas, or write a YAML list. ~mcphub config~ prints all values with their origin, and masks
 secrets. A hub refuses to start with an unknown setting in the file, or an unknown variable that starts with ~MCPHUB_~.
+
+Spaces and line breaks around a value are ignored. In variables and the file, ~on~, ~yes~, ~off~, and ~no~ work for true and false, and
+~false~ works for ~off~. In the password of a URL, percent-encode characters such as ~/~, ~?~, ~#~, and ~%~.
 `
 
 func TestReferenceIsFresh(t *testing.T) {
@@ -81,8 +84,8 @@ func TestEveryFlagHasAField(t *testing.T) {
 	c := &Config{}
 	fields := map[string]bool{"config": true}
 
-	for _, s := range c.settingsIn(reflect.ValueOf(*c)) {
-		fields[s.Name] = true
+	for _, s := range fieldsOf(reflect.ValueOf(*c)) {
+		fields[s.name] = true
 	}
 
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)

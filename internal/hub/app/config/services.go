@@ -42,8 +42,6 @@ func (c *Config) checkSignIn() error {
 		other = "allow-anonymous-publish"
 	case c.Publishing.OpenLogins:
 		other = "publisher-logins"
-	case c.Edge.Downloads == "cdn":
-		other = "downloads=cdn"
 	default:
 		return nil
 	}

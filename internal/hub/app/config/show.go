@@ -2,17 +2,15 @@ package config
 
 import (
 	"fmt"
-	"net/url"
 	"reflect"
-	"regexp"
-	"slices"
-	"strings"
+
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 // Setting is a setting with its value in YAML, and the origin of the value.
 type Setting struct{ Name, Value, From string }
 
-// Effective returns all settings as people may see them: passwords in URLs, and fields with the tag "secret", are masked.
+// Effective returns all settings as people may see them: the secrets in addresses, and fields with the tag "secret", are masked.
 func (c Config) Effective() []Setting {
 	b := c.Backends()
 	c.Database = b.Database
@@ -20,80 +18,73 @@ func (c Config) Effective() []Setting {
 	c.Search = b.Search
 	c.Vectors = b.Vectors
 
-	return c.settingsIn(reflect.ValueOf(c))
-}
-
-func (c *Config) settingsIn(v reflect.Value) (all []Setting) {
 	notes := map[string]string{"embedding": ": built-in model", "base-url": ": from addr"}
 
-	for i := range v.NumField() {
-		tag := v.Type().Field(i).Tag
+	var all []Setting
 
-		name, ok := tag.Lookup("koanf")
-		if !ok {
-			continue
-		}
-
-		if name == ",squash" {
-			all = append(all, c.settingsIn(v.Field(i))...)
-			continue
-		}
-
-		value := v.Field(i).Interface()
-		if tag.Get("secret") != "" && v.Field(i).Len() > 0 {
-			value = "MASKED"
-		}
-
-		from := c.from[name]
+	for _, f := range fieldsOf(reflect.ValueOf(c)) {
+		from := c.from[f.name]
 		if from == "default" {
-			from += notes[name]
+			from += notes[f.name]
 		}
 
-		all = append(all, Setting{Name: name, Value: maskedYAML(value), From: from})
+		all = append(all, Setting{Name: f.name, Value: f.shown(), From: from})
 	}
 
 	return all
 }
 
-// These find the password of an address with several hosts, which url.Parse does not read.
-var (
-	passwordRE  = regexp.MustCompile(`://([^:@/]*):[^/]*@`)
-	parameterRE = regexp.MustCompile(`(password=)[^&]*`)
-)
-
-// maskedYAML renders a setting as YAML, with the password of an address masked.
-func maskedYAML(v any) string {
-	switch v := v.(type) {
-	case string:
-		if u, err := url.Parse(v); err == nil && u.Scheme != "" {
-			if u.User != nil {
-				if _, has := u.User.Password(); has {
-					u.User = url.UserPassword(u.User.Username(), "MASKED")
-				}
-			}
-
-			q := u.Query()
-			for key := range q {
-				inKey := func(word string) bool { return strings.Contains(strings.ToLower(key), word) }
-				if slices.ContainsFunc([]string{"pass", "secret", "key", "token"}, inKey) {
-					q.Set(key, "MASKED")
-				}
-			}
-
-			if len(q) > 0 {
-				u.RawQuery = q.Encode()
-			}
-
-			v = u.String()
-		}
-
-		return fmt.Sprintf("%q", parameterRE.ReplaceAllString(passwordRE.ReplaceAllString(v, "://${1}:MASKED@"), "${1}MASKED"))
-	case []string:
-		return fmt.Sprintf("%q", v)
-	}
-
-	return fmt.Sprint(v)
+// field is a setting in a Config.
+type field struct {
+	name   string
+	value  any
+	secret bool
 }
 
-// Masked returns an address without its password.
-func Masked(address string) string { return strings.Trim(maskedYAML(address), `"`) }
+func fieldsOf(v reflect.Value) (all []field) {
+	for i := range v.NumField() {
+		tag := v.Type().Field(i).Tag
+
+		switch name := tag.Get("koanf"); name {
+		case "":
+		case ",squash":
+			all = append(all, fieldsOf(v.Field(i))...)
+		default:
+			all = append(all, field{name, v.Field(i).Interface(), tag.Get("secret") != ""})
+		}
+	}
+
+	return all
+}
+
+// texts returns the text of a setting, or those of a list.
+func (f field) texts() []string {
+	if text, ok := f.value.(string); ok && text != "" {
+		return []string{text}
+	}
+
+	list, _ := f.value.([]string)
+
+	return list
+}
+
+// shown returns the value in YAML, without its secrets.
+func (f field) shown() string {
+	if f.secret && len(f.texts()) > 0 {
+		return fmt.Sprintf("%q", redact.Mask)
+	}
+
+	switch value := f.value.(type) {
+	case string:
+		return fmt.Sprintf("%q", redact.Address(value))
+	case []string:
+		var list []string
+		for _, text := range value {
+			list = append(list, redact.Address(text))
+		}
+
+		return fmt.Sprintf("%q", list)
+	}
+
+	return fmt.Sprint(f.value)
+}

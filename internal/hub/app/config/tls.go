@@ -8,6 +8,7 @@ import (
 	"golang.org/x/crypto/acme"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 // TLS has the settings for a hub that serves HTTPS itself.
@@ -70,7 +71,7 @@ func (c *Config) checkACME() error {
 	case !c.IsSet("base-url"):
 		return core.Errorf(core.Invalid, "acme-email needs base-url, whose host gets the certificate").WithHint("for example --base-url https://hub.example.com")
 	case !IsHTTP(t.Directory):
-		return core.Errorf(core.Invalid, "acme-directory %s is not an http or https URL", maskedYAML(t.Directory))
+		return core.Errorf(core.Invalid, "acme-directory %q is not an http or https URL", redact.Address(t.Directory))
 	case c.Offline && !c.IsSet("acme-directory"):
 		return core.Errorf(core.Invalid, "an offline hub does not connect to Let's Encrypt").WithHint("name a certificate authority with --acme-directory")
 	}

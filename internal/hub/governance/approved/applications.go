@@ -161,6 +161,9 @@ func dockerRules(all []allowed) (list []any, notes []string) {
 		}
 	}
 
-	return list, appendNote([]string{"The format of mcpPolicy is from a draft of Docker's manual. Try it on one machine first."},
+	return list, appendNote([]string{
+		"Do not rely on this file: it probably restricts nothing. mcpPolicy is from a draft that Docker never published, " +
+			"and its gateway only applies it behind a feature flag.",
+	},
 		"Left out, because Docker Desktop only runs images and remote servers:", neither)
 }

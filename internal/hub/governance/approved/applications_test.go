@@ -143,6 +143,10 @@ func TestDockerDesktop(t *testing.T) {
 		t.Errorf("want a locked policy that denies all but %q; got:\n%s", want, settings.Content)
 	}
 
+	if !strings.Contains(strings.Join(settings.Notes, " "), "probably restricts nothing") {
+		t.Errorf("the notes do not warn about the format: %q", settings.Notes)
+	}
+
 	if !strings.Contains(strings.Join(settings.Notes, " "), "@acme/bundled, npm:@playwright/mcp, pypi:mcp-server-git.") {
 		t.Errorf("the notes do not name what is left out: %q", settings.Notes)
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/platform/jobs"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 const (
@@ -82,7 +83,7 @@ func (s *Schedule) Run(ctx context.Context) (stored Stored, n Contents, err erro
 
 	state.Failure = ""
 	if err != nil {
-		state.Failure = err.Error()
+		state.Failure = redact.Text(err.Error())
 	}
 
 	if stored.Good {

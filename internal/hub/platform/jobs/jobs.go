@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 // Store is the part of the store that the runner uses.
@@ -144,7 +145,7 @@ func failureText(err error) string {
 		return ""
 	}
 
-	text := strings.ReplaceAll(strings.ToValidUTF8(err.Error(), "?"), "\x00", "?")
+	text := strings.ReplaceAll(strings.ToValidUTF8(redact.Text(err.Error()), "?"), "\x00", "?")
 
 	return cmp.Or(fmt.Sprintf("%.*s", maxFailure, text), "failed")
 }

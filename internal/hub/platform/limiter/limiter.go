@@ -9,6 +9,7 @@ package limiter
 import (
 	"context"
 	"runtime"
+	"sync/atomic"
 )
 
 // Limiter bounds how many requests run at once. A nil Limiter has no limit.
@@ -31,19 +32,44 @@ func New(n int) *Limiter {
 	return l
 }
 
-type key struct{ *Limiter }
+type key struct{}
+
+// slot is what a request holds.
+type slot struct {
+	limiter  *Limiter
+	poller   *poller
+	released atomic.Bool
+}
+
+func (s *slot) release() {
+	if s.released.CompareAndSwap(false, true) {
+		s.limiter.slots <- s.poller
+	}
+}
+
+// Leave gives up the slot of a request, if it has one, before it waits for something that may not answer, such as a bucket. The rest
+// of the request runs without a slot.
+func Leave(ctx context.Context) {
+	if s, ok := ctx.Value(key{}).(*slot); ok {
+		s.release()
+	}
+}
 
 // Acquire waits for a free slot, or returns ctx's error when ctx is done. Calls with the returned context share the slot instead
 // of waiting for another one. The caller must call release.
 func (l *Limiter) Acquire(ctx context.Context) (out context.Context, release func(), err error) {
-	if l == nil || ctx.Value(key{l}) != nil {
+	held, _ := ctx.Value(key{}).(*slot)
+	if l == nil || (held != nil && held.limiter == l) {
 		return ctx, func() {}, nil
 	}
 
 	select {
 	case p := <-l.slots:
 		p.poll()
-		return context.WithValue(ctx, key{l}, true), func() { l.slots <- p }, nil
+
+		s := &slot{limiter: l, poller: p}
+
+		return context.WithValue(ctx, key{}, s), s.release, nil
 	case <-ctx.Done():
 		return ctx, nil, ctx.Err()
 	}

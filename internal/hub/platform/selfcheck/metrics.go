@@ -80,9 +80,13 @@ func registerParts(m *Monitor, reg *prometheus.Registry) {
 		}))
 	}
 
+	const up = "1 if a part that reads need is available."
+
 	for part, pinger := range m.Required {
-		flag("mcphub_up", "1 if a part that reads need is available.", part, isUp(pinger))
+		flag("mcphub_up", up, part, isUp(pinger))
 	}
+
+	flag("mcphub_up", up, "blobs", m.BlobsUp)
 
 	const degraded = "1 if a part has a problem; /readyz has the reason."
 

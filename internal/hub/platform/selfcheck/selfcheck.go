@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -19,6 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 const (
@@ -80,6 +82,7 @@ type Store interface {
 
 // Blobs is the storage for bundles and images.
 type Blobs interface {
+	core.Pinger
 	Dir() string
 	Check(ctx context.Context) error
 }
@@ -111,8 +114,9 @@ type Problem struct {
 type Monitor struct {
 	Config
 
-	checks  []check
-	metrics *gauges
+	checks    []check
+	metrics   *gauges
+	blobsDown atomic.Bool
 
 	mu       sync.Mutex
 	problems map[string]Problem
@@ -128,7 +132,7 @@ func New(c Config) *Monitor {
 		{"jobs", checkEvery, checkEvery, m.checkJobs},
 		{"tasks", checkEvery, checkEvery, m.checkTasks},
 		{"disk", checkEvery, checkEvery, m.checkDisks},
-		{"storage", 30 * time.Second, checkEvery, c.Blobs.Check},
+		{"storage", 30 * time.Second, checkEvery, m.checkStorage},
 		{"blobs", 10 * time.Minute, time.Minute, m.checkBundles},
 	}
 
@@ -245,7 +249,7 @@ func (m *Monitor) Degraded() map[string]Problem {
 // PublicReason returns what /readyz says about an error. Addresses and other details are only logged.
 func PublicReason(err error) string {
 	if e := (*core.Error)(nil); errors.As(err, &e) {
-		return e.Message
+		return redact.Text(e.Message)
 	}
 
 	reason, _ := neterr.Explain(err)

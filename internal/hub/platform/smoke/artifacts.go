@@ -77,7 +77,7 @@ func (r *run) download(ctx context.Context) (string, error) {
 	}
 
 	for _, s := range found.Servers {
-		if !s.State.Resolvable() { // The hub refuses a yanked version if it is recalled.
+		if !s.State.Resolvable() || !isPublic(s) { // The hub refuses a yanked version if it is recalled.
 			continue
 		}
 

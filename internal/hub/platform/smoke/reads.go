@@ -27,7 +27,7 @@ const shortestCommit = 7
 
 // fetch gets a URL and checks its content type, which catches a CDN that answers every path with the same page.
 func (r *run) fetch(ctx context.Context, address, contentType string) (answer, error) {
-	a, err := r.get(ctx, address)
+	a, err := get(ctx, r.HTTP, address)
 
 	switch {
 	case err != nil:
@@ -82,7 +82,7 @@ func (r *run) await(ctx context.Context) {
 }
 
 func (r *run) ready(ctx context.Context) (string, error) {
-	a, err := r.get(ctx, r.URL+"/readyz")
+	a, err := get(ctx, r.visitor, r.URL+"/readyz")
 	r.unreachable = err != nil
 	if err != nil {
 		return "", err
@@ -186,7 +186,7 @@ func (r *run) api(ctx context.Context) (string, error) {
 		return "", errors.New("/v0.1/servers ignored its query; a CDN must forward queries, and have them in its cache key")
 	}
 
-	i := slices.IndexFunc(list.Servers, func(s wire.Server) bool { return s.State == core.Published })
+	i := slices.IndexFunc(list.Servers, func(s wire.Server) bool { return s.State == core.Published && isPublic(s) })
 	if i < 0 {
 		return "/api/v1 and /v0.1 answer; there is no public server to read", nil
 	}
@@ -205,6 +205,10 @@ var stylesheetRE = regexp.MustCompile(`<link rel="stylesheet" href="([^"]+)"`)
 
 func (r *run) pages(ctx context.Context) (string, error) {
 	paths := []string{"/", "/search?q=database", "/docs", "/login"}
+	if r.lockedOut {
+		paths = []string{"/login"}
+	}
+
 	if r.sample != nil {
 		paths = append(paths, "/servers/"+r.sample.Name)
 	}
@@ -282,7 +286,7 @@ func (r *run) mcp(ctx context.Context) (string, error) {
 }
 
 func (r *run) metrics(ctx context.Context) (string, error) {
-	a, err := r.get(ctx, r.URL+"/metrics")
+	a, err := get(ctx, r.visitor, r.URL+"/metrics")
 
 	switch {
 	case err != nil:

@@ -34,8 +34,11 @@ type Options struct {
 	Wait    time.Duration // Wait is how long the hub may take to be ready with Version.
 	Strict  bool          // Strict makes warnings fail the report.
 
-	// Namespace is where a private server is published and removed again, with Key. Without it, nothing is changed.
-	Namespace, Key string
+	// Namespace is where a private server is published and removed again. Without it, nothing is changed.
+	Namespace string
+
+	// Key is an API key for publishing, and for reading from a hub that requires sign-in.
+	Key string
 
 	Poll     time.Duration // Poll is the pause while waiting. The default is a second.
 	Progress func(Result)  // Progress gets each result at once. It may be nil.
@@ -93,6 +96,8 @@ type run struct {
 	hub         *wire.Client
 	version     string
 	unreachable bool
+	visitor     *http.Client // visitor never sends Key.
+	lockedOut   bool         // lockedOut reports that the hub requires sign-in, and there is no Key.
 	sample      *wire.Server // sample is nil on a hub without public servers.
 	root        *proof.Root
 }
@@ -110,7 +115,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	}
 
 	o.Poll = cmp.Or(o.Poll, defaultPoll)
-	r := &run{Options: o, base: base}
+	r := &run{Options: o, base: base, visitor: o.HTTP}
 
 	if r.hub, err = wire.NewClient(o.URL, wire.ClientOptions{HTTP: o.HTTP, Attempts: 1}); err != nil {
 		return nil, err
@@ -119,14 +124,19 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	r.URL = r.hub.Base()
 	r.await(ctx)
 
+	if err := r.signIn(ctx); err != nil {
+		return nil, err
+	}
+
 	report := &Report{URL: r.URL}
 
 	for _, c := range []struct {
 		name  string
 		check func(context.Context) (string, error)
 	}{
-		{"ready", r.ready}, {"version", r.expectedVersion}, {"base-url", r.baseURL}, {"api", r.api}, {"pages", r.pages}, {"search", r.search},
-		{"log", r.log}, {"download", r.download}, {"mcp", r.mcp}, {"metrics", r.metrics}, {"publish", r.publish},
+		{"ready", r.ready}, {"version", r.expectedVersion}, {"base-url", r.baseURL}, {"api", r.withAccess(r.api)}, {"pages", r.pages},
+		{"search", r.withAccess(r.search)}, {"log", r.withAccess(r.log)}, {"download", r.withAccess(r.download)}, {"mcp", r.withAccess(r.mcp)},
+		{"metrics", r.metrics}, {"publish", r.publish},
 	} {
 		result := r.runCheck(ctx, c.name, c.check)
 		report.Checks = append(report.Checks, result)
@@ -175,13 +185,13 @@ type answer struct {
 }
 
 // get asks for a URL, whatever its status.
-func (r *run) get(ctx context.Context, address string) (answer, error) {
+func get(ctx context.Context, client *http.Client, address string) (answer, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
 		return answer{}, err
 	}
 
-	resp, err := r.HTTP.Do(req)
+	resp, err := client.Do(req)
 	if err != nil {
 		reason, _ := neterr.Explain(err)
 		return answer{}, fmt.Errorf("cannot get %s: %s", address, cmp.Or(reason, err.Error()))

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
 	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/hub/platform/limiter"
 	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
 
@@ -67,10 +68,16 @@ func (s *Service) localCopy(ctx context.Context, m *mirror) (*Database, error) {
 		return nil, noDatabaseError()
 	}
 
+	db := &Database{m.Meta, s.pathOf(m.Database)}
+	if _, err := os.Stat(db.Path); err == nil {
+		return db, nil
+	}
+
+	limiter.Leave(ctx) // The holder of the lock may wait for the storage.
+
 	s.copying.Lock()
 	defer s.copying.Unlock()
 
-	db := &Database{m.Meta, s.pathOf(m.Database)}
 	if _, err := os.Stat(db.Path); err == nil {
 		return db, nil
 	}

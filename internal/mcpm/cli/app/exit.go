@@ -5,11 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 	"github.com/mcphub/mcphub/internal/mcpm/admission"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 )
@@ -113,6 +115,7 @@ func Report(io *term.IO, err error, asJSON bool) {
 		e = core.Errorf("internal", "%v", err).WithHint("this is a bug in mcpm; run the command again with -v and report the output")
 	}
 
+	e = withoutSecrets(e)
 	hint := io.Advice(e.Hint)
 
 	if asJSON {
@@ -141,6 +144,20 @@ func Report(io *term.IO, err error, asJSON bool) {
 	if e.Err != nil {
 		io.Debugf("cause: %s\n", progress.Clean(e.Err.Error()))
 	}
+}
+
+// withoutSecrets returns a copy of an error in which addresses have no secrets.
+func withoutSecrets(e *core.Error) *core.Error {
+	safe := *e
+	safe.Message = redact.Text(e.Message)
+	safe.Hint = redact.Text(e.Hint)
+	safe.Issues = slices.Clone(e.Issues)
+
+	for i, issue := range e.Issues {
+		safe.Issues[i].Message = redact.Text(issue.Message)
+	}
+
+	return &safe
 }
 
 type errorJSON struct {

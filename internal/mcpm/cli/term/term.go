@@ -14,6 +14,7 @@ import (
 	"charm.land/lipgloss/v2"
 	"github.com/charmbracelet/x/ansi"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 	xterm "golang.org/x/term"
 )
 
@@ -87,21 +88,24 @@ func (t *IO) Notef(format string, args ...any) {
 // Debugf writes to stderr if -v is set.
 func (t *IO) Debugf(format string, args ...any) {
 	if t.Verbosity > 0 {
-		t.message(fmt.Sprintf(format, args...))
+		t.message(redact.Text(fmt.Sprintf(format, args...)))
 	}
 }
 
 // Request logs a request and its result to stderr if -vv is set.
 func (t *IO) Request(method, url, answer string, took time.Duration) {
 	if t.Verbosity > 1 {
-		t.message(fmt.Sprintf("mcpm: %s %s: %s, %s\n", method, progress.Clean(url), progress.Clean(answer), took.Round(100*time.Microsecond)))
+		t.message(fmt.Sprintf("mcpm: %s %s: %s, %s\n", method, Safe(url), Safe(answer), took.Round(100*time.Microsecond)))
 	}
 }
 
-// Warnf writes a warning to stderr. It removes control characters.
+// Warnf writes a warning to stderr. It removes control characters and secrets.
 func (t *IO) Warnf(format string, args ...any) {
-	t.message(t.Wrap(t.Yellow("warning:")+" "+progress.Clean(t.Advice(fmt.Sprintf(format, args...))), 0) + "\n")
+	t.message(t.Wrap(t.Yellow("warning:")+" "+Safe(t.Advice(fmt.Sprintf(format, args...))), 0) + "\n")
 }
+
+// Safe returns a message on one line, without control characters, and without the secrets of the addresses in it.
+func Safe(text string) string { return redact.Text(progress.Clean(text)) }
 
 // Advice returns a message with its names and commands as the user has to type them.
 func (t *IO) Advice(text string) string {
@@ -227,7 +231,7 @@ func wrap(text string, indent, width int) string {
 
 // Fact prints a line with a label.
 func (t *IO) Fact(label, format string, args ...any) {
-	text := progress.Clean(fmt.Sprintf(format, args...))
+	text := Safe(fmt.Sprintf(format, args...))
 	if text == "" {
 		return
 	}

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lib/atomicfile"
@@ -45,6 +46,10 @@ func (s *Store) Write(ctx context.Context, r io.Reader, max int64) (digest strin
 		return "", 0, storageFailure("written", err)
 	}
 	defer atomicfile.Discard(f)
+
+	if s.dir == "" {
+		_ = os.Remove(f.Name()) // A file without a name ends with the process, even if that is killed. Windows refuses this.
+	}
 
 	hash := sha256.New()
 	size, err = io.Copy(io.MultiWriter(storage{f}, hash), io.LimitReader(&reader{ctx, r}, max+1))
@@ -219,6 +224,10 @@ func (s *Store) Dir() string { return s.stage }
 
 // Check implements core.Blobs.
 func (s *Store) Check(ctx context.Context) error {
+	if s.dir != "" {
+		s.removeStaleTempFiles(time.Now().Add(-stagingStale))
+	}
+
 	if err := s.bucket.WriteAll(ctx, checkKey, []byte(checkKey), nil); err != nil {
 		return storageFailure("written", err)
 	}

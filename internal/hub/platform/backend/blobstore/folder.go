@@ -47,7 +47,7 @@ func OpenFolder(ctx context.Context, address string, create bool) (*Folder, erro
 	u.Path = ""
 	u.RawQuery = q.Encode()
 
-	s, err := openS3(ctx, u.String())
+	s, err := Open(ctx, u.String())
 	if err != nil {
 		return nil, err
 	}

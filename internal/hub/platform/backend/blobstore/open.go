@@ -25,6 +25,7 @@ const (
 // Store is a core.Blobs.
 type Store struct {
 	bucket *blob.Bucket
+	name   string // name is the name of an S3 bucket, or "".
 	dir    string // dir is where finished files are moved, or "" if they are uploaded.
 	stage  string
 }
@@ -35,6 +36,21 @@ var _ core.Blobs = (*Store)(nil)
 // which is lost when the process ends. It fails with Invalid for other schemes, and with Unavailable if it cannot
 // create the directory or the bucket does not answer.
 func Open(ctx context.Context, url string) (*Store, error) {
+	s, err := OpenUnchecked(ctx, url)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := s.checkAccess(ctx); err != nil {
+		s.Close()
+		return nil, err
+	}
+
+	return s, nil
+}
+
+// OpenUnchecked is Open without a request to the bucket, for work that must go on while the bucket fails.
+func OpenUnchecked(ctx context.Context, url string) (*Store, error) {
 	scheme, rest, ok := strings.Cut(url, "://")
 	if !ok {
 		return openDir(url)

@@ -35,24 +35,34 @@ func openS3(ctx context.Context, address string) (*Store, error) {
 
 	// blob.OpenBucket takes no options for its S3 client, so replace the client before it sends anything.
 	if client := new(s3.Client); b.As(&client) {
-		*client = *s3.New(client.Options(), s3.WithAPIOptions(signWithoutEncoding))
+		*client = *s3.New(client.Options(), s3.WithAPIOptions(signWithoutEncoding), func(o *s3.Options) {
+			o.HTTPClient = newBreaker(o.HTTPClient)
+		})
+	}
+
+	return &Store{bucket: b, name: u.Host, stage: os.TempDir()}, nil
+}
+
+// checkAccess fails with Unavailable if the store is a bucket that does not exist, refuses the credentials, or does not answer.
+func (s *Store) checkAccess(ctx context.Context) error {
+	if s.name == "" {
+		return nil
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, bucketTime)
 	defer cancel()
 
-	if ok, err := b.IsAccessible(ctx); !ok || err != nil {
-		b.Close()
-
-		if reason, hint := neterr.Explain(err); reason != "" {
-			return nil, core.Errorf(core.Unavailable, "cannot access the bucket %s: %s", u.Host, reason).WithHint("%s", hint).WithCause(err)
-		}
-
-		return nil, core.Errorf(core.Unavailable, "cannot access the bucket %s", u.Host).
-			WithHint("check region, endpoint, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and that the bucket exists").WithCause(err)
+	ok, err := s.bucket.IsAccessible(ctx)
+	if ok {
+		return nil
 	}
 
-	return &Store{bucket: b, stage: os.TempDir()}, nil
+	if reason, hint := neterr.Explain(err); reason != "" {
+		return core.Errorf(core.Unavailable, "cannot access the bucket %s: %s", s.name, reason).WithHint("%s", hint).WithCause(err)
+	}
+
+	return core.Errorf(core.Unavailable, "cannot access the bucket %s", s.name).
+		WithHint("check region, endpoint, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and that the bucket exists").WithCause(err)
 }
 
 // signWithoutEncoding sets Accept-Encoding after a request is signed. Google Cloud Storage, and some proxies in front of

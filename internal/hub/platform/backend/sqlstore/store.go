@@ -21,6 +21,9 @@ type Options struct {
 	// failure the latest commits may be missing. Use it for repeatable work such as imports.
 	Relaxed bool
 
+	// Connections is the maximum number of connections to PostgreSQL, or 0 for the default.
+	Connections int
+
 	Schema SchemaUse
 }
 
@@ -84,6 +87,8 @@ func Open(ctx context.Context, url string, opts Options) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	db.LimitConnections(opts.Connections)
 
 	s := &Store{db: db, now: opts.Now}
 	if err := s.prepare(ctx, opts.Schema); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/uptrace/bun/schema"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
 // DB is an open database. It is safe for concurrent use.
@@ -43,7 +44,7 @@ func Open(ctx context.Context, url string, log *slog.Logger, relaxed bool) (*DB,
 	case "postgres", "postgresql":
 		err = db.openPostgres(url, relaxed)
 	default:
-		return nil, core.Errorf(core.Invalid, "database %q: unknown scheme %q", redact(url), scheme).
+		return nil, core.Errorf(core.Invalid, "database %q: unknown scheme", redact.Address(url)).
 			WithHint("use sqlite:PATH or postgres://user@host/database")
 	}
 
@@ -62,20 +63,6 @@ func Open(ctx context.Context, url string, log *slog.Logger, relaxed bool) (*DB,
 // newBun ignores columns that a newer release has added.
 func newBun(pool *sql.DB, dialect schema.Dialect) *bun.DB {
 	return bun.NewDB(pool, dialect, bun.WithDiscardUnknownColumns())
-}
-
-// redact removes possible passwords from a database URL.
-func redact(url string) string {
-	if at := strings.LastIndex(url, "@"); at >= 0 {
-		scheme, _, _ := strings.Cut(url, ":")
-		url = scheme + "://...@" + url[at+1:]
-	}
-
-	if before, _, ok := strings.Cut(url, "password="); ok {
-		return before + "password=..."
-	}
-
-	return url
 }
 
 // Close closes all connections.

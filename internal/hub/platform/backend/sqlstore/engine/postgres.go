@@ -6,7 +6,6 @@ import (
 	"database/sql"
 	"errors"
 	"net"
-	"strconv"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -16,9 +15,10 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
+	"github.com/mcphub/mcphub/internal/lib/redact"
 )
 
-// postgresConns is the maximum number of connections per hub.
+// postgresConns is the maximum number of connections, unless LimitConnections changes it.
 const postgresConns = 16
 
 // nameSearch needs the extension pg_trgm, which is included in PostgreSQL. It is skipped if the user cannot create
@@ -64,8 +64,8 @@ var postgresWords = Dialect{
 func (db *DB) openPostgres(url string, relaxed bool) error {
 	cfg, err := pgx.ParseConfig(url)
 	if err != nil {
-		return core.Errorf(core.Invalid, "invalid database URL %q", redact(url)).
-			WithHint("use postgres://user:password@host:5432/database").WithCause(err)
+		return core.Errorf(core.Invalid, "invalid database URL %q", redact.Address(url)).
+			WithHint("use postgres://USER:PASSWORD@HOST:5432/DATABASE").WithCause(err)
 	}
 
 	db.Dialect = postgresWords
@@ -93,6 +93,16 @@ func (db *DB) openPostgres(url string, relaxed bool) error {
 	db.Read = db.Write
 
 	return nil
+}
+
+// LimitConnections sets the maximum number of connections to PostgreSQL. It does nothing for SQLite, or for 0.
+func (db *DB) LimitConnections(n int) {
+	if db.connector == nil || n == 0 {
+		return
+	}
+
+	db.Write.SetMaxOpenConns(n)
+	db.Write.SetMaxIdleConns(n)
 }
 
 // pipeline sends the statements as one message, which PostgreSQL runs as one transaction. It reuses statements that
@@ -196,7 +206,7 @@ func whyDown(err error) (reason, hint string) {
 	case "42501":
 		return "the user lacks the CONNECT privilege", "grant it, or use another user"
 	case "53300":
-		return "too many connections", "raise max_connections; each hub uses up to " + strconv.Itoa(postgresConns)
+		return "too many connections", "raise max_connections, or lower database-connections of each hub"
 	case "57P01", "57P02", "57P03":
 		return "the server is starting or shutting down", "try again in a moment"
 	}
