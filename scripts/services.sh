@@ -5,7 +5,7 @@
 #   scripts/services.sh stop [NAME...]    stops what start started, by its process ID; by default everything
 #   scripts/services.sh env               prints shell lines that tell the tests what is running
 #
-# The other names are opensearch, weaviate, influxdb, otelcol, operation, redis, engines, oras, actionlint, nginx, varnish, and wine. A service that cannot be installed or started
+# The other names are opensearch, weaviate, influxdb, otelcol, operation, redis, engines, oras, actionlint, helm, nginx, varnish, and wine. A service that cannot be installed or started
 # gets a note on stderr and is no error: the tests that need it skip, or fail with MCPHUB_TEST_ALL=1.
 set -u
 
@@ -150,6 +150,9 @@ stop_wine() { "$root/scripts/wine.sh" stop; }
 start_oras() { command -v oras >/dev/null || from_conda oras 1.2.3 || from_source oras.land/oras/cmd/oras v1.2.3; }
 
 start_actionlint() { command -v actionlint >/dev/null || from_conda actionlint 1.7.12 || from_source github.com/rhysd/actionlint/cmd/actionlint v1.7.12; }
+
+# The tests of the chart use the same Helm as the other tests of the deployment files.
+start_helm() { bash -c '. "$1/deploy/test/tools.sh" && need_helm && ln -sf "$prefix/bin/helm" "$programs/bin/helm"' - "$root"; }
 
 # versitygw is an S3 server that keeps a bucket in a directory. Neither Debian nor conda-forge has it.
 s3dir=$dir/s3

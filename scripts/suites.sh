@@ -114,7 +114,9 @@ suite() {
 		;;
 	deploy-files)
 		script=deploy/test/files.sh
-		covers='deploy .github action.yml'
+		tests='TestChart[A-Za-z]+'
+		services=helm
+		covers='deploy .github action.yml internal/hub/app/config'
 		budget=60
 		;;
 	cross)

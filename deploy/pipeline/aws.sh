@@ -6,10 +6,10 @@
 #   aws.sh migrate TAG             updates the schema
 #   aws.sh deploy TAG              replaces the tasks, with the module's latest settings, and waits for them
 #   aws.sh invalidate              empties the CDN
-#   aws.sh smoke TAG               checks that the hub works and has this version
+#   aws.sh smoke TAG               checks that the hub works and has this version; MCPM_TOKEN is passed on
 #   aws.sh watch MINUTES           fails as soon as an alarm goes off
 #   aws.sh rollback REVISIONS      returns to what current printed, and empties the CDN
-#   aws.sh admin ARGUMENT...       runs mcphub admin
+#   aws.sh admin ARGUMENT...       runs mcphub admin; a command that prints a secret needs age
 set -euo pipefail
 shopt -s inherit_errexit
 export AWS_PAGER='' AWS_DEFAULT_OUTPUT=text AWS_DEFAULT_REGION=${AWS_REGION:?set it to the region of the hub}
@@ -61,6 +61,21 @@ run_admin() {
 
 	code=$(aws ecs describe-tasks --cluster "$name" --tasks "$task" --query 'tasks[0].[containers[0].exitCode, stoppedReason]')
 	[ "${code%%$'\t'*}" = 0 ] || fail "mcphub admin $2 failed; exit code and reason: $code"
+}
+
+# run_secret is run_admin for a command that prints a secret. The log gets it encrypted, for a key that is only in this process.
+run_secret() {
+	local key recipient line
+	command -v age-keygen >/dev/null || fail "install age, which keeps the secret out of CloudWatch"
+	key=$(age-keygen 2>/dev/null)
+	recipient=$(age-keygen -y <<<"$key")
+
+	run_admin "$@" --secret-output "$recipient" | while IFS= read -r line; do
+		case $line in
+		age:*) base64 --decode <<<"${line#age:}" | age --decrypt --identity <(echo "$key") ;;
+		*) echo "$line" ;;
+		esac
+	done
 }
 
 # roll_out REVISION... takes a revision for each role.
@@ -129,7 +144,7 @@ invalidate:0) invalidate ;;
 smoke:1)
 	target=$(image "$1")
 	login
-	docker run --rm "$target" smoke "${DEPLOY_URL:?set it to the address of the hub}" --wait 5m --expect-version "$1"
+	docker run --rm --env=MCPM_TOKEN "$target" smoke "${DEPLOY_URL:?set it to the address of the hub}" --wait 5m --expect-version "$1"
 	;;
 watch:1) watch "$1" ;;
 rollback:[12])
@@ -139,7 +154,10 @@ rollback:[12])
 	;;
 admin:[1-9]*)
 	target=$(aws ecs describe-task-definition --task-definition "$(revision_of web)" --query 'taskDefinition.containerDefinitions[0].image')
-	run_admin "$target" "$@"
+	case "$1 ${2:-}" in
+	'setup '* | 'key '* | 'invite '* | 'scim token' | *' code') run_secret "$target" "$@" ;;
+	*) run_admin "$target" "$@" ;;
+	esac
 	;;
 *)
 	sed -n '4,12s/^#  //p' "$0" >&2

@@ -9,7 +9,7 @@ need_actionlint
 need_compose
 need_helm
 need_tofu
-debian_tools systemd-analyze:systemd
+debian_tools systemd-analyze:systemd age:age jq:jq
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -31,6 +31,26 @@ sed 's|/usr/local/bin/mcphub|/bin/true|' deploy/systemd/mcphub.service >"$work/m
 output=$(systemd-analyze verify "$work/mcphub.service" 2>&1) || fail "$output"
 [[ $output != *mcphub* ]] || fail "$output"
 passed systemd
+
+# This stand-in for the AWS CLI logs what the hub would: a secret that is encrypted for the last argument of the task.
+cat >"$work/aws" <<'END'
+#!/usr/bin/env bash
+case $2 in
+run-task) echo "age:$(echo mcph_secret | age --recipient "$(grep -o 'age1[a-z0-9]*' <<<"$*")" | base64 --wrap 0)" >"$0.log" && echo task ;;
+get-log-events) cat "$0.log" ;;
+describe-tasks) echo 0 ;;
+wait) ;;
+*) echo '{}' ;;
+esac
+END
+chmod +x "$work/aws"
+
+for command in setup 'key dana' 'scim token okta'; do
+	# shellcheck disable=SC2086 # A command has several words.
+	output=$(PATH=$work:$PATH AWS_REGION=any DEPLOY_NAME=hub deploy/pipeline/aws.sh admin $command)
+	[ "$output" = mcph_secret ] || fail "aws.sh admin $command printed: $output"
+done
+passed "aws.sh decrypts secrets"
 
 chart=(deploy/helm/mcphub --values deploy/helm/example.yaml)
 helm lint --strict --quiet "${chart[@]}"

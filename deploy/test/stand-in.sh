@@ -11,6 +11,6 @@ case "$name $*" in
 'docker login '*) cat >/dev/null ;;
 'docker push '*) aws ecr put-image --repository-name mcphub --image-tag "${2##*:}" --image-manifest-media-type application/vnd.oci.image.manifest.v1+json \
 	--image-manifest "{\"schemaVersion\": 2, \"layers\": [], \"tag\": \"${2##*:}\"}" >/dev/null ;;
-'docker run '*) exec mcphub "${@:4}" --wait 3s ;;
+'docker run '*) exec mcphub "${@:5}" --wait 3s ;;
 'docker buildx '*) echo '{"containerimage.digest": "sha256:test"}' >"${*: -3:1}" ;;
 esac

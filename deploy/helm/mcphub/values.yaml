@@ -14,6 +14,9 @@ baseUrl: ""
 database:
   existingSecret: ""
   key: MCPHUB_DATABASE
+  # max_connections of PostgreSQL, or the limit of your pooler. The chart divides it among the most pods that can run
+  # during an upgrade, and gives each 4 to 16. settings.database-connections replaces the result.
+  maxConnections: 100
 
 # Required: s3://BUCKET?region=REGION, or file:///DIR on a shared volume in extraVolumes.
 blobs: ""
@@ -28,6 +31,15 @@ existingSecrets: []
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
+
+# Containers that start before the hub and end after it, such as a proxy for the database. They need Kubernetes 1.29.
+sidecars: []
+
+# On OpenShift, which assigns these IDs itself, set all three to null.
+podSecurityContext:
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
 
 # How long a pod keeps answering after it is told to stop, while load balancers remove it.
 shutdownDelaySeconds: 10
@@ -78,6 +90,9 @@ worker:
 migration:
   enabled: true
   timeoutSeconds: 1800
+  # For example, to keep out a service mesh whose proxy would never end.
+  podAnnotations: {}
+  podLabels: {}
   resources:
     requests: {cpu: 100m, memory: 128Mi}
     limits: {memory: 512Mi}

@@ -22,6 +22,19 @@ resource "aws_cloudwatch_log_metric_filter" "errors" {
   }
 }
 
+# A hub stays ready without its bucket, and logs this line every ten minutes.
+resource "aws_cloudwatch_log_metric_filter" "storage" {
+  name           = "storage"
+  log_group_name = aws_cloudwatch_log_group.hub.name
+  pattern        = "{ $.msg = \"degraded\" && $.part = \"storage\" }"
+
+  metric_transformation {
+    namespace = var.name
+    name      = "StorageProblems"
+    value     = "1"
+  }
+}
+
 locals {
   balancer = { LoadBalancer = aws_lb.hub.arn_suffix }
   database = { DBInstanceIdentifier = aws_db_instance.hub.identifier }
@@ -44,6 +57,11 @@ locals {
     logged-errors   = { text = "The hub logs errors.", metric = "${var.name}:LoggedErrors:Sum", above = 5, dimensions = {} }
     database-cpu    = { text = "The database is overloaded.", metric = "AWS/RDS:CPUUtilization:Average", above = 85, dimensions = local.database }
     database-disk   = { text = "The database has less than 2 GB free.", metric = "AWS/RDS:FreeStorageSpace:Minimum", below = 2000000000, dimensions = local.database }
+    storage = {
+      text       = "The hub cannot use its bucket, so downloads and publishes fail."
+      metric     = "${var.name}:StorageProblems:Sum", above = 0, minutes = 12, breaches = 1
+      dimensions = {}
+    }
     cache-cpu = {
       text       = "The cache is overloaded."
       metric     = "AWS/ElastiCache:EngineCPUUtilization:Average", above = 85
@@ -75,6 +93,7 @@ resource "aws_cloudwatch_metric_alarm" "all" {
   treat_missing_data  = can(each.value.below) ? "breaching" : "notBreaching"
   period              = 60
   evaluation_periods  = try(each.value.minutes, 3)
+  datapoints_to_alarm = try(each.value.breaches, each.value.minutes, 3)
   alarm_actions       = [aws_sns_topic.alarms.arn]
   ok_actions          = [aws_sns_topic.alarms.arn]
 }

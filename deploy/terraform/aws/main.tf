@@ -19,6 +19,12 @@ locals {
       log-format   = "json"
       metrics-addr = ":9090"
 
+      # During a deployment, old and new hubs run side by side. Twenty connections stay free for commands and superusers.
+      database-connections = tostring(max(4, min(16, floor((var.database_max_connections - 20) / (2 * (var.web.max + var.worker.max))))))
+
+      # Everything that a hub or a command prints here goes to the log.
+      secret-output = "off"
+
       # A request passes CloudFront and then the load balancer.
       trusted-proxies = join(",", concat(aws_subnet.public[*].cidr_block, sort(data.aws_ec2_managed_prefix_list.cloudfront.entries[*].cidr)))
     },

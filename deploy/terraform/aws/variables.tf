@@ -34,6 +34,11 @@ variable "settings" {
   description = "Further settings of the hub by their names, such as { signup = \"open\" }."
   type        = map(string)
   default     = {}
+
+  validation {
+    condition     = !contains(keys(var.settings), "primary")
+    error_message = "The module makes a primary region with its own database and workers, so it cannot have the setting primary."
+  }
 }
 
 variable "secret_settings" {
@@ -100,6 +105,12 @@ variable "opensearch" {
   description = "Size of OpenSearch. Without it, each task builds its own index when it starts."
   type        = object({ enabled = optional(bool, true), instance_type = optional(string, "t3.medium.search"), storage_gb = optional(number, 20) })
   default     = {}
+}
+
+variable "database_max_connections" {
+  description = "Connections that the database accepts, which the module divides among the hubs. Change it with the size of the database."
+  type        = number
+  default     = 380
 }
 
 variable "alarm_emails" {

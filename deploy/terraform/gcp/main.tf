@@ -23,8 +23,11 @@ locals {
       log-format   = "json"
       metrics-addr = ":9090"
 
-      # Cloud Run refuses requests of more than 32 MiB.
-      max-bundle = tostring(31 * 1024 * 1024)
+      # During a deployment, old and new hubs run side by side. Twenty connections stay free for commands and superusers.
+      database-connections = tostring(max(4, min(16, floor((var.database_max_connections - 20) / (2 * (var.web.max + var.worker.max))))))
+
+      # Everything that a hub or a command prints here goes to the log.
+      secret-output = "off"
 
       # Requests come from a link-local proxy, and the load balancer adds its own address after the client's.
       trusted-proxies = "169.254.0.0/16,${google_compute_global_address.hub.address}"

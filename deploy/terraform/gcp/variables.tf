@@ -35,6 +35,11 @@ variable "settings" {
   default     = {}
 
   validation {
+    condition     = !contains(keys(var.settings), "primary")
+    error_message = "The module makes a primary region with its own database and workers, so it cannot have the setting primary."
+  }
+
+  validation {
     condition     = alltrue([for value in values(var.settings) : !strcontains(value, "\n")])
     error_message = "A setting must fit on one line."
   }
@@ -86,6 +91,12 @@ variable "database_tier" {
   description = "Size of Cloud SQL."
   type        = string
   default     = "db-custom-2-7680"
+}
+
+variable "database_max_connections" {
+  description = "Connections that the database accepts, which the module divides among the hubs. Change it with the size of the database."
+  type        = number
+  default     = 400
 }
 
 variable "alarm_emails" {

@@ -30,7 +30,9 @@ resource "google_cloud_run_v2_service" "web" {
       image = local.image
       args  = ["serve", "--role=web"]
 
+      # With HTTP/1, Cloud Run limits requests and responses to 32 MiB.
       ports {
+        name           = "h2c"
         container_port = 8080
       }
 

@@ -15,9 +15,11 @@ hostUsers: false
 {{- end }}
 securityContext:
   runAsNonRoot: true
-  runAsUser: 65532
-  runAsGroup: 65532
-  fsGroup: 65532
+  {{- range $field, $value := omit ($values.podSecurityContext | default dict) "runAsNonRoot" "seccompProfile" }}
+  {{- if not (kindIs "invalid" $value) }}
+  {{ $field }}: {{ toJson $value }}
+  {{- end }}
+  {{- end }}
   seccompProfile:
     {{- if eq .sandbox "none" }}
     type: RuntimeDefault
@@ -27,6 +29,12 @@ securityContext:
     {{- else }}
     type: Unconfined
     {{- end }}
+{{- with $values.sidecars }}
+initContainers:
+  {{- range . }}
+  - {{ toJson (merge (dict "restartPolicy" "Always") .) }}
+  {{- end }}
+{{- end }}
 {{- end }}
 
 {{- define "mcphub.container" -}}
@@ -82,7 +90,8 @@ volumeMounts:
 {{- end }}
 {{- end }}
 
-{{/* mcphub.env takes a dict with root and settings. toJson keeps large numbers from getting an exponent. */}}
+{{/* mcphub.env takes a dict with root and settings. toJson keeps large numbers from getting an exponent.
+YAML reads off as false, which the hub takes for off. */}}
 {{- define "mcphub.env" -}}
 - name: MCPHUB_DATABASE
   valueFrom:

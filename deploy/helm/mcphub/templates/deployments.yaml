@@ -1,4 +1,4 @@
-{{- range $role := list "web" "worker" }}
+{{- range $role := splitList " " (include "mcphub.roles" .) }}
 {{- $values := get $.Values $role }}
 {{- $pod := dict "root" $ "sandbox" ($values.sandbox | default "none") }}
 {{- $fixed := dict
@@ -11,7 +11,8 @@
   "migrate" (ternary "off" "auto" $.Values.migration.enabled)
   "shutdown-delay" (printf "%ds" (ternary (int $.Values.shutdownDelaySeconds) 0 (eq $role "web")))
 }}
-{{- $settings := mergeOverwrite (dict "log-format" "json") (deepCopy $.Values.settings) (deepCopy $values.settings) }}
+{{- $connections := include "mcphub.connections" $ | min 16 | max 4 }}
+{{- $settings := mergeOverwrite (dict "log-format" "json" "database-connections" $connections) (deepCopy $.Values.settings) (deepCopy $values.settings) }}
 {{- range $name := append (keys $fixed) "database" }}
 {{- if hasKey $settings $name }}
 {{- fail (printf "settings.%s is set by the chart; remove it, and see values.yaml" $name) }}
@@ -73,7 +74,8 @@ spec:
       containers:
         - name: mcphub
           {{- include "mcphub.container" $pod | nindent 10 }}
-          args: [serve]
+          {{- /* As a variable, this would also apply to kubectl exec, whose output is in no log. */}}
+          args: [serve{{ if not (hasKey $settings "secret-output") }}, --secret-output=off{{ end }}]
           env:
             {{- include "mcphub.env" (dict "root" $ "settings" (mergeOverwrite $settings $fixed)) | nindent 12 }}
           ports:

@@ -1,4 +1,4 @@
-{{- if .Values.migration.enabled }}
+{{- if and .Values.migration.enabled (not (include "mcphub.replica" .)) }}
 {{- $pod := dict "root" . "sandbox" "none" }}
 # A rollback needs no job, because the previous release runs on the new schema.
 apiVersion: batch/v1
@@ -17,12 +17,18 @@ metadata:
     checkov.io/skip4: CKV_K8S_43=Operators can set image.digest.
 spec:
   backoffLimit: 3
-  activeDeadlineSeconds: {{ .Values.migration.timeoutSeconds }}
+  activeDeadlineSeconds: {{ int64 .Values.migration.timeoutSeconds }}
   template:
     metadata:
       labels:
         {{- include "mcphub.selector" . | nindent 8 }}
         app.kubernetes.io/component: migrate
+        {{- with .Values.migration.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- with .Values.migration.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
     spec:
       {{- include "mcphub.pod" $pod | nindent 6 }}
       {{- include "mcphub.placement" (omit .Values.web "affinity") | indent 6 }}

@@ -1,4 +1,4 @@
-{{- range $role := list "web" "worker" }}
+{{- range $role := splitList " " (include "mcphub.roles" .) }}
 {{- $values := get $.Values $role }}
 {{- if $values.autoscaling.enabled }}
 {{- if gt (int $values.autoscaling.minReplicas) (int $values.autoscaling.maxReplicas) }}

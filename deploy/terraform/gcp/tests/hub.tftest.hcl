@@ -102,6 +102,39 @@ run "options" {
   }
 }
 
+run "large_files_and_connections" {
+  assert {
+    condition     = google_cloud_run_v2_service.web.template[0].containers[0].ports[0].name == "h2c"
+    error_message = "Only HTTP/2 lifts the limits of 32 MiB."
+  }
+
+  assert {
+    condition     = local.environment.MCPHUB_DATABASE_CONNECTIONS * 2 * (var.web.max + var.worker.max) < var.database_max_connections
+    error_message = "The connections of old and new hubs must fit in the database."
+  }
+}
+
+run "private_hub" {
+  variables {
+    settings = { require-sign-in = true, offline = true, probes = "off", max-bundle = 67108864 }
+  }
+
+  assert {
+    condition     = [for name in ["REQUIRE_SIGN_IN", "OFFLINE", "PROBES", "MAX_BUNDLE", "SECRET_OUTPUT"] : local.environment["MCPHUB_${name}"]] == ["true", "true", "off", "67108864", "off"]
+    error_message = "Values must reach the hub as they were written, and no secret may reach the log."
+  }
+}
+
+run "second_region" {
+  command = plan
+
+  variables {
+    settings = { primary = "https://eu.hub.acme.example" }
+  }
+
+  expect_failures = [var.settings]
+}
+
 run "invalid_name" {
   command = plan
 
