@@ -41,7 +41,7 @@ func checkPair(t *testing.T, has func(feature string) bool) {
 
 	base := "http://" + front.Listener.Addr().String()
 	shared := []string{"--base-url", base, "--blobs", "file://" + t.TempDir(), "--database-connections=4", "--metrics-addr=127.0.0.1:0",
-		"--rate-limit=0", "--key-rate-limit=0"}
+		"--rate-limit=0", "--key-rate-limit=0", "--scan=quick"}
 
 	if has("sign-in") {
 		shared = append(shared, "--require-sign-in")
