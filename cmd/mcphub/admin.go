@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"time"
@@ -24,7 +25,7 @@ func newAdmin() *cobra.Command {
 		Long: "Manage a hub from a machine that can reach its database. The hub can be running or stopped."}
 	cmd.RunE = needsVerb
 
-	cmd.AddCommand(newAdminUser(), newAdminInvite(), newAdminKey(), newAdminSCIM(), newAdminNamespace(), newAdminMember(),
+	cmd.AddCommand(newAdminUser(), newAdminSetup(), newAdminInvite(), newAdminKey(), newAdminSCIM(), newAdminNamespace(), newAdminMember(),
 		newAdminServer(), newAdminList(false), newAdminList(true), newAdminJobs(),
 		newAdminReindex(), newAdminPurge(), newAdminImages(), newAdminClient(), newBackup(), newRestore(), newAdminMigrate())
 
@@ -45,6 +46,13 @@ var adminActor = core.System("mcphub admin")
 
 // withHub opens the data of an existing hub, runs fn, and closes it.
 func withHub(cmd *cobra.Command, fn func(context.Context, *app.Hub) error) error {
+	return withExisting(cmd, app.Open, fn)
+}
+
+// opener is app.Open or app.OpenForBackup.
+type opener func(context.Context, *config.Config, *slog.Logger) (*app.Hub, error)
+
+func withExisting(cmd *cobra.Command, open opener, fn func(context.Context, *app.Hub) error) error {
 	c, err := loadConfig(cmd)
 	if err != nil {
 		return err
@@ -54,7 +62,7 @@ func withHub(cmd *cobra.Command, fn func(context.Context, *app.Hub) error) error
 		return err
 	}
 
-	return withNewHub(cmd, fn)
+	return withOpened(cmd, open, fn)
 }
 
 // needsHub fails if the settings name an embedded database that does not exist.
@@ -69,12 +77,16 @@ func needsHub(c *config.Config) error {
 
 // withNewHub is like withHub, but creates the hub if it does not exist.
 func withNewHub(cmd *cobra.Command, fn func(context.Context, *app.Hub) error) error {
+	return withOpened(cmd, app.Open, fn)
+}
+
+func withOpened(cmd *cobra.Command, open opener, fn func(context.Context, *app.Hub) error) error {
 	c, log, err := configure(cmd)
 	if err != nil {
 		return err
 	}
 
-	h, err := app.Open(cmd.Context(), c, log)
+	h, err := open(cmd.Context(), c, log)
 	if err != nil {
 		return err
 	}
@@ -189,14 +201,10 @@ func newAdminKey() *cobra.Command {
 					return err
 				}
 
-				_, secret, err := h.Auth.Keys.Issue(ctx, adminActor, a.ID, name, list, time.Duration(days)*24*time.Hour)
-				if err != nil {
-					return err
-				}
-
-				fmt.Fprintln(cmd.OutOrStdout(), secret)
-
-				return nil
+				return printSecret(cmd, func() (string, error) {
+					_, secret, err := h.Auth.Keys.Issue(ctx, adminActor, a.ID, name, list, time.Duration(days)*24*time.Hour)
+					return secret, err
+				})
 			})
 		},
 	}

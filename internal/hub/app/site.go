@@ -181,6 +181,8 @@ func (h *Hub) signedInPages(site *view.Site, servers *web.ServerPages, compariso
 		Advisories: h.Advisories,
 		OpenCases:  moderation.OpenCases,
 		Checklist:  checklist,
+		Restores:   h.Restores(),
+		Inventory:  h.Inventory,
 	}
 	for _, s := range h.Config.Effective() {
 		administration.Settings = append(administration.Settings, admin.Setting(s))
