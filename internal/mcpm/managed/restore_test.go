@@ -17,7 +17,7 @@ func TestStrandedMachineFollowsAgain(t *testing.T) {
 			issued := proof.Issued{Enrollment: m.code.Digest(), Source: "@acme", Revision: 10_002, RevisionBase: 10_000, IssuedAt: m.now, Rules: []byte(urgent)}
 			err := m.update(proof.Seal(proof.ConfigurationType, core.JSON(issued), key(2)))
 
-			if !strings.Contains(m.log.String(), "were at revision 5, and are now at revision 2") {
+			if !strings.Contains(m.log.String(), "now follows revision 2") {
 				t.Errorf("mcpm said %q", &m.log)
 			}
 

@@ -90,8 +90,8 @@ func (m *Manager) Update(ctx context.Context, patience time.Duration) (err error
 
 		restored := s.Issued != nil && issued.RevisionBase > s.Issued.RevisionBase
 		if restored {
-			m.warn("%s was restored from a backup. The rules of %s were at revision %d, and are now at revision %d",
-				s.Hub, issued.Source, s.Issued.Revision, issued.Revision)
+			m.warn("%s was restored from a backup. This machine now follows revision %d of the rules of %s, with the approvals of that time",
+				s.Hub, issued.Revision, issued.Source)
 		}
 
 		reportedBefore := s.Issued != nil && s.Issued.Configuration.Inventory
