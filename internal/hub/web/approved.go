@@ -130,6 +130,7 @@ func (s *ApprovedPages) applicationSettings(c *view.ConsoleRequest) (templ.Compo
 func (s *ApprovedPages) ownRequests(c *view.ConsoleRequest) (templ.Component, error) {
 	rows, err := view.Listing[wire.ServerRequest]{
 		Noun:   "request",
+		First:  "If rules refuse a server for you, its page has Request approval.",
 		Order:  "newest first",
 		Search: "Server or reason",
 		Text:   requestText,

@@ -298,6 +298,7 @@ func enrollmentFile(hub string, code proof.Code) string {
 
 var rulesHistory = view.Listing[wire.RulesEntry]{
 	Noun:   "change",
+	First:  "Choose a preset under Rules.",
 	Order:  "newest first",
 	Search: "Author, server, or rule",
 	Text: func(e wire.RulesEntry) string {

@@ -43,7 +43,7 @@ var allHosts = hosts.All()
 // How many applications pages name before they fold the others away.
 const (
 	firstHosts = 8
-	tabHosts   = 3
+	tabHosts   = 4
 )
 
 // hostChoices returns the applications to choose from: the first n, with the chosen one among them, and the others.

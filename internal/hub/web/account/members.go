@@ -141,6 +141,7 @@ func teams(c *view.ConsoleRequest, o *organizationView) (templ.Component, error)
 	if name == "" {
 		return teamsPage(c, o, view.Listing[ownership.Team]{
 			Noun:   "team",
+			First:  "Create one to share servers or approve them for some members.",
 			Search: "Team or member",
 			Text:   func(t ownership.Team) string { return t.Name + " " + strings.Join(t.Members, " ") },
 			Filters: []view.Filter[ownership.Team]{

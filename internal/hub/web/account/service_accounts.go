@@ -99,7 +99,8 @@ func (s *OrganizationPages) credentials(c *view.ConsoleRequest, o *organizationV
 	}
 
 	v.Accounts = view.Listing[ownership.ServiceAccount]{
-		Noun: "service account", Search: "Name", Text: func(a ownership.ServiceAccount) string { return a.Name },
+		Noun: "service account", First: "Create one for a pipeline, and then a key for it.",
+		Search: "Name", Text: func(a ownership.ServiceAccount) string { return a.Name },
 	}.Of(c.AccountView, accounts)
 	v.Keys = view.Listing[serviceKey]{
 		Name: "keys", Noun: "key", Search: "Key or account", Text: func(k serviceKey) string { return k.Name + " " + k.Holder },

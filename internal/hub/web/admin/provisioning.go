@@ -63,6 +63,7 @@ func (s *Pages) provisioning(c *view.ConsoleRequest) (templ.Component, error) {
 
 	return provisioningPage(c, providers, counts, s.BaseURL+scim.Prefix, view.Listing[*core.Row[scim.Token]]{
 		Noun:   "token",
+		First:  "Create one, and give it to your identity provider.",
 		Search: "Provider or ID",
 		Text:   func(t *core.Row[scim.Token]) string { return t.Value.Provider + " " + t.Value.ID },
 	}.Of(c.AccountView, tokens), missed), nil

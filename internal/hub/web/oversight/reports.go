@@ -20,6 +20,7 @@ func (s *Pages) reportRoutes(mux view.Router, base string) {
 
 var reportListing = view.Listing[compliance.ReportSummary]{
 	Noun:   "report",
+	First:  "Choose a period to make the first.",
 	Order:  "newest first",
 	Search: "Day or author",
 	Text:   func(r compliance.ReportSummary) string { return r.From + " " + r.To + " " + r.CreatedBy },
