@@ -200,6 +200,29 @@ func (r *Rules) AsPolicy() []*Policy {
 	return list
 }
 
+// ForEarlierHubs returns the enforced rules for members as far as a policy can express them. A denied server needs an approval.
+func (r *Rules) ForEarlierHubs() []*Policy {
+	list := []*Policy{}
+
+	for _, part := range r.ForMembers().Enforced() {
+		if len(part.DeniedServers) > 0 {
+			list = append(list, &Policy{Servers: part.DeniedServers, RequireApproval: true})
+		}
+
+		for _, p := range part.Policies {
+			known := slices.DeleteFunc(p.RuleNames(), func(rule string) bool { return !slices.Contains(ruleNames(), rule) })
+			if len(known) == 0 {
+				continue
+			}
+
+			p.Exceptions = slices.DeleteFunc(p.Exceptions, func(e Exception) bool { return !slices.Contains(known, e.Rule) })
+			list = append(list, &p.Policy)
+		}
+	}
+
+	return list
+}
+
 // WithPolicy returns the rules with another policy on the hub.
 func (r *Rules) WithPolicy(policies []*Policy) (*Rules, error) {
 	next := *r

@@ -390,3 +390,43 @@ func TestApproversReadWithAKey(t *testing.T) {
 		}
 	}
 }
+
+// TestRulesOutlastARollback reads and writes the records as release 0.3.0 does.
+func TestRulesOutlastARollback(t *testing.T) {
+	t.Parallel()
+
+	g := newRuled(t, `{"requireApproval":true,"sandbox":"required","deniedServers":["@acme/open"],"collector":"https://otel.example",
+		"exceptions":[{"server":"@acme/db","rule":"sandbox","reason":"x"}]}`)
+
+	org, err := g.Store.Account(t.Context(), "acme")
+	must(t, err)
+
+	configurations := core.Table[wire.Rules]{Store: g.Store, Kind: "configuration"}
+	policies := core.Table[json.RawMessage]{Store: g.Store, Kind: "policy"}
+
+	configuration, err := configurations.Get(t.Context(), org.ID)
+	must(t, err)
+
+	c, err := proof.ParseConfiguration(configuration.Value.Rules, "@acme")
+	must(t, err)
+
+	if !c.RequiresApproval() || len(c.DeniedServers) != 1 {
+		t.Errorf("machines get %s", configuration.Value.Rules)
+	}
+
+	policy, err := policies.Get(t.Context(), org.ID)
+	must(t, err)
+
+	if got := string(policy.Value); got != `[{"servers":["@acme/open"],"requireApproval":true},{"requireApproval":true}]` {
+		t.Errorf("members get %s", got)
+	}
+
+	g.ask("owner", "GET"+acmeRules, "", 200, "collector", "!binds")
+
+	policy.Value = json.RawMessage(`[{"requireLog":true}]`)
+	must(t, policies.Save(t.Context(), policy, core.Event{}))
+	g.ask("owner", "GET"+acmeRules, "", 200, "collector", "requireLog")
+
+	must(t, configurations.Save(t.Context(), configuration, core.Event{}))
+	g.ask("owner", "GET"+acmeRules, "", 200, "deniedServers", "requireApproval", "requireLog", "!collector")
+}

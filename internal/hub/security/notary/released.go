@@ -13,19 +13,28 @@ import (
 // Earlier releases had a policy for members and a managed configuration for machines. Both are now parts of the rules. This file reads
 // what those releases stored, and serves their routes and commands.
 
-func (s *Service) loadReleased(ctx context.Context, d *Draft) error {
-	policy, err := policyTable(s).GetOrNew(ctx, d.Authority.Key)
+// parseStored also reads what an earlier release has changed since this one last wrote.
+func (d *Draft) parseStored() (*proof.Rules, error) {
+	stored := &d.row.Value
+	if stored.Document == nil {
+		return mergeReleased(d.Authority, stored.Rules.Rules, d.policy.Value)
+	}
+
+	rules, err := proof.ParseRules(stored.Document, d.Authority.Source())
 	if err != nil {
-		return err
+		return nil, err
 	}
 
-	if policy.Revision > 0 {
-		d.policy = policy
+	if slices.Equal(stored.Policy, d.policy.Value) {
+		return rules, nil
 	}
 
-	d.Current, err = mergeReleased(d.Authority, d.row.Value.Rules.Rules, policy.Value)
+	policies, err := proof.ParsePolicies(d.policy.Value, d.Authority.Source())
+	if err != nil {
+		return nil, err
+	}
 
-	return err
+	return rules.WithPolicy(policies)
 }
 
 // mergeReleased returns rules with the same effect as a managed configuration and a policy. Both may be nil.

@@ -2,6 +2,7 @@ package notary
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -16,7 +17,7 @@ const KeptRevisions = 200
 type storedRevision struct {
 	wire.RulesRevision
 
-	Whole bool `json:"whole,omitempty"` // Whole is false for a managed configuration of an earlier release.
+	Document json.RawMessage `json:"document,omitempty"` // Document is like that of storedRules.
 }
 
 // revisionTable is only read by key.
@@ -29,7 +30,7 @@ func (d *Draft) revisionKey(revision int64) string { return fmt.Sprint(d.Authori
 // addRevision returns the changes that add the draft's revision to the history.
 func (s *Service) addRevision(ctx context.Context, d *Draft, ev core.Event, restores int64) ([]core.RecordChange, error) {
 	row := &core.Row[storedRevision]{Key: d.revisionKey(d.Revision()), Owner: d.row.Owner}
-	row.Value.Whole = true
+	row.Value.Document = d.row.Value.Document
 	row.Value.RulesRevision = wire.RulesRevision{
 		Revision:  d.Revision(),
 		CreatedAt: ev.At,
@@ -64,8 +65,8 @@ func (s *Service) restored(ctx context.Context, d *Draft, revision int64) (*proo
 		return nil, err
 	}
 
-	if row.Value.Whole {
-		return proof.ParseRules(row.Value.Rules, d.Authority.Source())
+	if row.Value.Document != nil {
+		return proof.ParseRules(row.Value.Document, d.Authority.Source())
 	}
 
 	return mergeReleased(d.Authority, row.Value.Rules, core.JSON(d.Current.AsPolicy()))
@@ -113,8 +114,8 @@ func (s *Service) Revisions(ctx context.Context, d *Draft, offset, limit int) ([
 }
 
 func (r *storedRevision) parse(a Authority) (*proof.Rules, error) {
-	if r.Whole {
-		return proof.ParseRules(r.Rules, a.Source())
+	if r.Document != nil {
+		return proof.ParseRules(r.Document, a.Source())
 	}
 
 	return mergeReleased(a, r.Rules, nil)

@@ -24,12 +24,13 @@ const (
 
 const maxComment = 500
 
-// storedRules are the current rules of an authority.
+// storedRules are the current rules of an authority. Earlier releases only know Rules, as a managed configuration, and a policy in
+// policyTable. Both are kept up to date, so that a hub still enforces the rules after a rollback.
 type storedRules struct {
 	wire.Rules
 
-	// Whole is false for what earlier releases stored: a managed configuration, with a policy in policyTable next to it.
-	Whole bool `json:"whole,omitempty"`
+	Document json.RawMessage `json:"document,omitempty"` // Document has all rules. It is nil if an earlier release wrote last.
+	Policy   json.RawMessage `json:"policy,omitempty"`   // Policy is what was written to policyTable together with Document.
 
 	// Generation grows when all machines must enroll again.
 	Generation int `json:"generation,omitempty"`
@@ -40,7 +41,7 @@ func rulesTable(s *Service) core.Table[storedRules] {
 	return core.Table[storedRules]{Store: s.Store, Kind: "configuration"}
 }
 
-// policyTable has what earlier releases stored. The first change of the rules moves it to rulesTable.
+// policyTable has the rules for members in the form of earlier releases.
 func policyTable(s *Service) core.Table[json.RawMessage] {
 	return core.Table[json.RawMessage]{Store: s.Store, Kind: "policy"}
 }
@@ -51,7 +52,7 @@ type Draft struct {
 	Current   *proof.Rules
 
 	row    *core.Row[storedRules]
-	policy *core.Row[json.RawMessage] // policy is nil unless an earlier release stored one.
+	policy *core.Row[json.RawMessage]
 }
 
 // Revision returns the number of the current revision, or 0.
@@ -70,14 +71,15 @@ func (s *Service) load(ctx context.Context, a Authority) (*Draft, error) {
 		return nil, err
 	}
 
-	d := &Draft{Authority: a, row: row}
-
-	if row.Value.Whole {
-		d.Current, err = proof.ParseRules(row.Value.Rules.Rules, a.Source())
-		return d, err
+	policy, err := policyTable(s).GetOrNew(ctx, a.Key)
+	if err != nil {
+		return nil, err
 	}
 
-	return d, s.loadReleased(ctx, d)
+	d := &Draft{Authority: a, row: row, policy: policy}
+	d.Current, err = d.parseStored()
+
+	return d, err
 }
 
 // RulesOf returns the rules of an authority. The caller checks who may learn of them.
@@ -284,17 +286,17 @@ func (d *Draft) replace(next *proof.Rules) {
 	d.Current = next
 	d.row.Owner = d.Authority.Subject()
 	d.row.Value.Source = d.Authority.Source()
-	d.row.Value.Rules.Rules = core.JSON(next)
-	d.row.Value.Whole = true
+	d.row.Value.Document = core.JSON(next)
+	d.row.Value.Rules.Rules = core.JSON(next.ForMachines())
+	d.row.Value.Policy = core.JSON(next.ForEarlierHubs())
+
+	d.policy.Owner = d.row.Owner
+	d.policy.Value = d.row.Value.Policy
 }
 
 // writeRules stores a draft with its events and other changes.
 func (s *Service) writeRules(ctx context.Context, d *Draft, events []core.Event, changes ...core.RecordChange) error {
-	if d.policy != nil {
-		changes = append(changes, policyTable(s).Deleting(d.policy))
-	}
-
-	err := s.Store.WriteRecords(ctx, events[0], append(changes, rulesTable(s).Saving(d.row))...)
+	err := s.Store.WriteRecords(ctx, events[0], append(changes, rulesTable(s).Saving(d.row), policyTable(s).Saving(d.policy))...)
 	if core.LostRace(err) {
 		return core.Errorf(core.Conflict, "someone else changed the rules at the same time").WithHint("read the current ones, and make your change again")
 	}
