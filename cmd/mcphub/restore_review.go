@@ -97,7 +97,7 @@ func newRestoreReview() *cobra.Command {
 		Long:    "Show what to repeat or confirm after the last restore. --sign-out and --revoke-keys also work after it was confirmed.",
 		Example: "  mcphub admin restore review\n  mcphub admin restore review --revoke-keys --confirm",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return withHub(cmd, func(ctx context.Context, h *app.Hub) error { return reviewRestore(ctx, cmd, h.Restores(), steps) })
+			return withHub(cmd, func(ctx context.Context, h *app.Hub) error { return reviewRestore(ctx, cmd, h, steps) })
 		},
 	}
 
@@ -108,7 +108,8 @@ func newRestoreReview() *cobra.Command {
 	return cmd
 }
 
-func reviewRestore(ctx context.Context, cmd *cobra.Command, s *restores.Service, steps []*reviewStep) error {
+func reviewRestore(ctx context.Context, cmd *cobra.Command, h *app.Hub, steps []*reviewStep) error {
+	s := h.Restores()
 	acted := false
 
 	for _, step := range steps {
@@ -139,7 +140,16 @@ func reviewRestore(ctx context.Context, cmd *cobra.Command, s *restores.Service,
 		return nil
 	}
 
+	stopped, err := h.Inventory.Unexplained(ctx, adminActor)
+	if err != nil {
+		return err
+	}
+
 	printReview(cmd, review)
+
+	if len(stopped) > 0 {
+		fmt.Fprintf(cmd.OutOrStdout(), "\n%s\n", progress.Clean(restores.LostRecalls(stopped)))
+	}
 
 	return nil
 }

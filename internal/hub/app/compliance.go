@@ -49,6 +49,7 @@ func (h *Hub) openCompliance(context.Context) error {
 		Advisories: h.Advisories,
 		Approved:   h.Approved,
 		Now:        Now,
+		Exposed:    h.announceExposure,
 	}
 	h.Inventory.AddJobs(h.Jobs)
 

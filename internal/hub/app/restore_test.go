@@ -33,6 +33,10 @@ func TestOverviewShowsARestoreUntilItIsConfirmed(t *testing.T) {
 	f.reports(200, "knows-a-recall", stopped)
 
 	f.ask("admin", "GET /admin", "", 200, "Not confirmed", "Leavers", "hub.restored", "Machines have stopped @acme/tool 1.0.0")
+	f.ask("owner", "GET /api/v1/audit?of=acme", "", 200, "restore.affected")
+
+	must(t, f.Jobs.Drain(t.Context(), "restore-notices"))
+	f.ask("admin", "GET /api/v1/notifications", "", 200, "The hub was restored")
 	f.ask("anonymous", "GET /api/v1/trust", "", 200, `"restores":[`)
 	f.has(f.file("owner", "acme", f.make("owner", "acme", 0, 0), "report.json"), "The hub was restored on")
 

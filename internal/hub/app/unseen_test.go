@@ -65,6 +65,9 @@ func TestOverviewNamesAMachineAtOnceAfterARecall(t *testing.T) {
 
 	f.ask("owner", "GET /account", "", 200, "Machines have not stopped", "asleep")
 	f.ask("admin", "GET /admin", "", 200, "Recall not followed", "asleep")
+
+	must(t, f.Jobs.RunTask(t.Context(), "inventory"))
+	f.ask("owner", "GET /api/v1/notifications", "", 200, "Machines have a recalled server")
 }
 
 func TestWhatLeftOurSightIsNotFixed(t *testing.T) {

@@ -54,6 +54,9 @@ type Service struct {
 	Approved   *approved.Service
 	Now        func() time.Time
 
+	// Exposed is called when a machine would still start a server that was recalled. It may be nil.
+	Exposed func(context.Context, Fleet, Open) error
+
 	recallStates sync.Map // recallStates has a *RecallState for the key of each large fleet.
 }
 

@@ -128,6 +128,14 @@ func (s *Service) Review(ctx context.Context, f Fleet) (*Survey, error) {
 	return survey, err
 }
 
+func (s *Service) announce(ctx context.Context, f Fleet, o Open, running int) error {
+	if s.Exposed == nil || !o.Recall || running == 0 {
+		return nil
+	}
+
+	return s.Exposed(ctx, f, o)
+}
+
 func (s *Service) logExposures(ctx context.Context, f Fleet, row *core.Row[map[string]Open], survey *Survey) error {
 	now := s.Now().UTC().Truncate(time.Second)
 	current := map[string]Exposure{}
@@ -161,6 +169,10 @@ func (s *Service) logExposures(ctx context.Context, f Fleet, row *core.Row[map[s
 				FromOSV:  e.fromOSV,
 			}
 			early[e.ID] = e.Running == 0
+
+			if err := s.announce(ctx, f, row.Value[e.ID], e.Running); err != nil {
+				return err
+			}
 
 			if err := save(ActionOpened, row.Value[e.ID]); err != nil {
 				return err

@@ -225,7 +225,9 @@ func (v *surveyor) visit(ctx context.Context, m *Machine) (MachineSummary, error
 		}
 
 		recalled := slices.ContainsFunc(exposures, func(e *Exposure) bool { return e.Recall })
-		if server.State == wire.ServerStopped && !recalled && !server.Approval.Lacking() {
+		mayBeRefused := server.Approval.Lacking() || server.Approval == approved.ForTeams
+
+		if server.State == wire.ServerStopped && !recalled && !mayBeRefused {
 			v.unexplained[wire.InventoryLabel(server.Name, server.Version)] = true
 		}
 
@@ -399,4 +401,25 @@ func (s *Service) Known(ctx context.Context, u Use) (*core.Server, error) {
 	}
 
 	return srv, err
+}
+
+// Unexplained returns Survey.Unexplained of all fleets, to an administrator.
+func (s *Service) Unexplained(ctx context.Context, actor core.Actor) (versions []string, _ error) {
+	fleets, err := s.Fleets(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, f := range fleets {
+		survey, err := s.Survey(ctx, f, Filter{})
+		if err != nil {
+			return nil, err
+		}
+
+		versions = append(versions, survey.Unexplained...)
+	}
+
+	slices.Sort(versions)
+
+	return slices.Compact(versions), nil
 }

@@ -37,12 +37,17 @@ func (r *Review) Summary() string {
 
 // Effects says what the hub has already done.
 func (r *Review) Effects() string {
-	text := "All sessions and invitations to sign up were ended. Enrolled machines follow the restored rules by themselves."
+	text := "All sessions and invitations to sign up were ended. Enrolled machines follow the restored rules by themselves, unless their code was lost."
 	if r.KeysAdopted {
 		text += " The signing keys of the replaced database were kept, so do not repeat their rotation."
 	}
 
 	return text
+}
+
+// LostRecalls returns the sentence about versions that machines have stopped for a reason that the hub does not know.
+func LostRecalls(versions []string) string {
+	return "Machines have stopped " + core.Some(versions, 20) + ", but the hub has no recall or rule for that. The restore may have lost one."
 }
 
 // Checklist returns what the operator confirms, besides Decisions.

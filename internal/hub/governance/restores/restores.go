@@ -4,6 +4,7 @@ package restores
 
 import (
 	"context"
+	"encoding/json"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -18,6 +19,7 @@ const (
 	ActionConfirmed   = "restore.confirmed"
 	ActionSignedOut   = "restore.signed_out"
 	ActionKeysRevoked = "restore.keys_revoked"
+	ActionAffected    = "restore.affected"
 )
 
 // Store is the part of the store that this package uses.
@@ -108,7 +110,29 @@ func (s *Service) Record(ctx context.Context, actor core.Actor, since time.Time,
 
 	// Positions in the log are the IDs of alerts and parts of cache keys, so the lost ones must not be used again. A hub logs far
 	// less than an event each millisecond.
-	return review, s.Store.WriteRestore(ctx, ev, now.UnixMilli(), append(changes, reviewTable(s).Saving(row))...)
+	if err := s.Store.WriteRestore(ctx, ev, now.UnixMilli(), append(changes, reviewTable(s).Saving(row))...); err != nil {
+		return nil, err
+	}
+
+	return review, s.logForOrganizations(ctx, actor, ev.After)
+}
+
+// logForOrganizations explains the gap in their audit logs, which do not have the events of the whole hub.
+func (s *Service) logForOrganizations(ctx context.Context, actor core.Actor, details json.RawMessage) error {
+	for organization, err := range core.AllAccounts(ctx, s.Store, core.AccountQuery{Role: core.RoleOrganization}) {
+		if err != nil {
+			return err
+		}
+
+		ev := actor.Event(ActionAffected, organization.ID, organization.Name)
+		ev.After = details
+
+		if err := s.Store.WriteRecords(ctx, ev); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }
 
 // recovery returns what must change together with the event of a restore.

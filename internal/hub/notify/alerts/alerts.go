@@ -60,6 +60,8 @@ const (
 	Expires      = "expires"
 	Undelivered  = "undelivered"
 	Leaver       = "leaver"
+	Restored     = "restored"
+	Exposed      = "exposed"
 	Provisioning = "provisioning"
 	Test         = "test"
 )
@@ -87,7 +89,7 @@ var topicOf = map[string]string{
 	Quarantined: TopicSecurity, Released: TopicSecurity, Advisory: TopicSecurity, Outage: TopicOutages, Recovered: TopicOutages, Status: TopicOutages,
 	Errors: TopicErrors, NewVersion: TopicVersions, RiskyChange: TopicChanges, Notice: TopicPublishing, KeyExpires: TopicKeys, FailedJobs: TopicJobs,
 	Discussion: TopicCommunity, Reply: TopicCommunity, Mention: TopicCommunity, Answer: TopicCommunity, Review: TopicCommunity, Response: TopicCommunity,
-	Expires: TopicKeys, Leaver: TopicKeys, Provisioning: TopicKeys, Undelivered: TopicJobs, Test: "webhook",
+	Expires: TopicKeys, Leaver: TopicKeys, Provisioning: TopicKeys, Undelivered: TopicJobs, Restored: TopicJobs, Exposed: TopicSecurity, Test: "webhook",
 }
 
 // Alert is news for a person. It is also the body of a webhook.

@@ -1,8 +1,6 @@
 package admin
 
 import (
-	"slices"
-
 	"github.com/a-h/templ"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -64,9 +62,11 @@ func (s *Pages) restore(c *view.ConsoleRequest) (templ.Component, error) {
 		return noRestorePage(c), nil
 	}
 
-	v.Unexplained, err = s.unexplained(c)
-	if err != nil {
-		return nil, err
+	if s.Inventory != nil {
+		v.Unexplained, err = s.Inventory.Unexplained(c.Ctx, c.Actor)
+		if err != nil {
+			return nil, err
+		}
 	}
 
 	return restorePage(c, v, decisionListing.Of(c.AccountView, v.Decisions)), nil
@@ -88,19 +88,4 @@ func (s *Pages) lastRestore(c *view.ConsoleRequest) (*restoreView, error) {
 	}
 
 	return &restoreView{Review: review}, nil
-}
-
-func (s *Pages) unexplained(c *view.ConsoleRequest) (versions []string, _ error) {
-	all, err := s.recallStates(c)
-	if err != nil {
-		return nil, err
-	}
-
-	for _, state := range all {
-		versions = append(versions, state.Unexplained...)
-	}
-
-	slices.Sort(versions)
-
-	return slices.Compact(versions), nil
 }

@@ -37,6 +37,7 @@ var eventSentences = map[string]string{
 	"report.scheduled": "{who} set the schedule of compliance reports to {what}",
 
 	"hub.restored":         "The hub was restored to an earlier state, and all sessions were ended",
+	"restore.affected":     "A restore of the hub took {what} back to an earlier state",
 	"restore.confirmed":    "{who} confirmed the last restore",
 	"restore.keys_revoked": "{who} revoked all API keys from before the last restore",
 	"restore.signed_out":   "{who} signed everyone out",
