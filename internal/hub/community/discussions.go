@@ -46,6 +46,7 @@ type post struct {
 	Replies int       `json:"replies,omitempty"` // Replies counts the visible replies. Written also counts hidden and deleted ones.
 	Written int       `json:"written,omitempty"`
 	Active  time.Time `json:"active,omitzero"`
+	OfHub   bool      `json:"ofHub,omitempty"` // OfHub is set if the discussion is about no server.
 	wire.DiscussionMarks
 }
 
@@ -72,13 +73,19 @@ func postTable(s *Service) core.Table[post] {
 			kind = p.Kind
 		}
 
+		recent := p.Active
+
 		if p.Pinned { // Lists are sorted by activity, so a date far in the future puts a pinned post first.
 			p.Active = p.Active.AddDate(100, 0, 0)
 		}
 
+		if p.OfHub { // A publisher's pin does not count in the list of all discussions.
+			recent = p.Active
+		}
+
 		return core.Columns{
 			"account": p.Account, "discussion": p.Discussion, "kind": kind, "listed": boolToInt(p.listed()),
-			"unanswered": boolToInt(p.is(Unanswered)), "active": p.Active,
+			"unanswered": boolToInt(p.is(Unanswered)), "active": p.Active, "recent": recent,
 		}
 	}}
 }
@@ -246,6 +253,9 @@ type Filter struct {
 	Server string // Server is "" for the hub. A search of the hub includes all servers that the viewer can see.
 	Kind   string // Kind is one of Kinds, Unanswered, or "" for all.
 	Text   string
+
+	// WithServers adds the discussions of all servers that the viewer can see to those of the hub.
+	WithServers bool
 }
 
 // ownerFor returns the owner of the posts about a server, or about the hub for "".
@@ -298,16 +308,39 @@ func (s *Service) ListDiscussions(ctx context.Context, actor core.Actor, f Filte
 		return s.search(ctx, actor, f, q)
 	}
 
-	rows, err := postTable(s).Page(ctx, q)
-	r := s.readerFor(actor)
-
-	list.Discussions = []wire.Discussion{}
-	for _, row := range rows {
-		list.Discussions = append(list.Discussions, r.discussion(ctx, thread{row, srv}))
-		last = row.Cursor
+	if f.WithServers && srv == nil {
+		q.Owner = ""
+		q.OrderBy = "recent"
+		q.Visible = true
 	}
 
-	return list, last, cmp.Or(err, r.err)
+	rows, err := postTable(s).Page(ctx, q)
+	if err != nil {
+		return list, last, err
+	}
+
+	r := s.readerFor(actor)
+	list.Discussions = []wire.Discussion{}
+
+	for _, row := range rows {
+		t := thread{row, srv}
+		last = row.Cursor
+
+		if srv == nil && row.Owner != hub {
+			t.server, err = s.visibleServer(ctx, row.Owner)
+			if err != nil {
+				return list, last, err
+			}
+
+			if t.server == nil { // It has just become private.
+				continue
+			}
+		}
+
+		list.Discussions = append(list.Discussions, r.discussion(ctx, t))
+	}
+
+	return list, last, r.err
 }
 
 // UnansweredFor returns the most recently active unanswered questions about the servers that the actor publishes, and their total

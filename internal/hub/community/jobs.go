@@ -23,6 +23,7 @@ func (s *Service) AddJobs(r *jobs.Runner) {
 	r.AddQueue(jobs.Queue{Kind: recountKind, Handle: s.recountJob, Retries: patient})
 	r.AddQueue(jobs.Queue{Kind: noticeKind, Handle: s.noticeJob, Retries: patient, MaxAge: time.Hour})
 	r.Follow(jobs.Follower{Name: "community", Handle: s.handleEvents})
+	r.AddTask(jobs.Task{Name: "community-words", Run: s.reindex, Retry: time.Minute})
 	r.Every("community-standing", 10*time.Minute, func(ctx context.Context) error {
 		return errors.Join(s.applyFeatures(ctx), s.establishAgedAccounts(ctx))
 	})

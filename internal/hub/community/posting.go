@@ -33,6 +33,8 @@ func (s *Service) admitPost(ctx context.Context, actor core.Actor, f form, text 
 
 // savePost writes a post with its words for search, and further changes.
 func (s *Service) savePost(ctx context.Context, row *core.Row[post], with ...core.RecordChange) error {
+	row.Value.OfHub = row.Owner == hub && row.Value.Discussion == ""
+
 	words, err := s.indexChanges(ctx, row)
 	if err != nil {
 		return err

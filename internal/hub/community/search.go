@@ -2,21 +2,13 @@ package community
 
 import (
 	"context"
-	"maps"
-	"slices"
-	"strings"
-	"unicode"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/wire"
 )
 
-// These limits bound the work of a search.
-const (
-	maxQueryWords = 10
-	maxCandidates = 500
-	maxWordBytes  = 60
-)
+// maxCandidates bounds the work of a search.
+const maxCandidates = 500
 
 // word is an entry in the search index: one word in one post.
 type word struct {
@@ -30,45 +22,6 @@ func wordTable(s *Service) core.Table[word] {
 	return core.Table[word]{Store: s.Store, Kind: "word", Name: "post_words", Columns: func(w word) core.Columns {
 		return core.Columns{"word": w.Word, "post": w.Post}
 	}}
-}
-
-// wordsOf returns the stems of the words in a text, in lower case. In scripts without spaces, each character is a word.
-func wordsOf(text string) map[string]bool {
-	var spaced strings.Builder
-
-	for _, r := range strings.ToLower(text) {
-		switch {
-		case unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Thai):
-			spaced.WriteString(" " + string(r) + " ")
-		case unicode.In(r, unicode.Letter, unicode.Number, unicode.Mark):
-			spaced.WriteRune(r)
-		default:
-			spaced.WriteByte(' ')
-		}
-	}
-
-	found := map[string]bool{}
-
-	for w := range strings.FieldsSeq(spaced.String()) {
-		if len(w) <= maxWordBytes {
-			found[stem(w)] = true
-		}
-	}
-
-	return found
-}
-
-// stem is the same for most English nouns and their plurals, such as "queries", "caches", and "patches".
-func stem(w string) string {
-	const shortest = 3
-
-	for _, rule := range [][2]string{{"ss", "ss"}, {"ies", "y"}, {"ie", "y"}, {"es", ""}, {"s", ""}, {"e", ""}} {
-		if rest, ok := strings.CutSuffix(w, rule[0]); ok && len(rest) >= shortest {
-			return rest + rule[1]
-		}
-	}
-
-	return w
 }
 
 // indexChanges returns the changes that update the search index for a post. A hidden or deleted post is removed from the index.
@@ -145,16 +98,35 @@ func (s *Service) hasWords(ctx context.Context, candidate word, wanted []string)
 	return true, nil
 }
 
-// search returns the discussions in which one post has all words. Its cursor is the number of results so far.
-func (s *Service) search(ctx context.Context, actor core.Actor, f Filter, q core.Query) (list wire.DiscussionList, last core.Cursor, err error) {
-	wanted := slices.Sorted(maps.Keys(wordsOf(f.Text)))
-	if len(wanted) > maxQueryWords {
-		return list, last, core.Errorf(core.Invalid, "the search has %d words; the maximum is %d", len(wanted), maxQueryWords).WithHint("keep the most specific ones")
-	}
+// candidate is a post that has one of the wanted words.
+type candidate struct {
+	word   word
+	wanted []string
+}
 
-	candidates, more, err := s.candidates(ctx, q.Owner, wanted)
+// search returns the discussions in which one post has all words, and then those that have them in another language.
+// Its cursor is the number of results so far.
+func (s *Service) search(ctx context.Context, actor core.Actor, f Filter, q core.Query) (list wire.DiscussionList, last core.Cursor, err error) {
+	readings, err := readingsOf(f.Text)
 	if err != nil {
 		return list, last, err
+	}
+
+	var candidates []candidate
+
+	more := false
+
+	for _, wanted := range readings {
+		rows, older, err := s.candidates(ctx, q.Owner, wanted)
+		if err != nil {
+			return list, last, err
+		}
+
+		more = more || older
+
+		for _, row := range rows {
+			candidates = append(candidates, candidate{row.Value, wanted})
+		}
 	}
 
 	if q.After != nil {
@@ -166,7 +138,7 @@ func (s *Service) search(ctx context.Context, actor core.Actor, f Filter, q core
 	list.Discussions = []wire.Discussion{}
 
 	for _, c := range candidates {
-		t, err := s.match(ctx, c.Value, wanted)
+		t, err := s.match(ctx, c.word, c.wanted)
 		if err != nil {
 			return list, last, err
 		}

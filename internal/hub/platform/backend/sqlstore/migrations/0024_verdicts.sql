@@ -21,3 +21,10 @@ CREATE TABLE machine_codes (
 CREATE INDEX machine_codes_owner ON machine_codes (owner, created_at, key);
 CREATE INDEX machine_codes_person ON machine_codes (person, created_at, key);
 CREATE INDEX machine_codes_expiry ON machine_codes (expires_at) WHERE expires_at <> 0;
+
+-- recent orders the discussions of all servers. It is active without the 100 years that a pin on a server adds, in microseconds.
+ALTER TABLE posts ADD COLUMN recent BIGINT NOT NULL DEFAULT 0;
+UPDATE posts SET recent = CASE WHEN owner <> 'hub' AND active > 4102444800000000 THEN active - 3155673600000000 ELSE active END;
+CREATE INDEX posts_recent ON posts (listed, recent, created_at, key);
+CREATE INDEX posts_recent_kind ON posts (kind, recent, created_at, key);
+CREATE INDEX posts_recent_unanswered ON posts (unanswered, recent, created_at, key);
