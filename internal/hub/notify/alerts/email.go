@@ -112,24 +112,25 @@ func (s *Service) sendEmail(ctx context.Context, r *reader, rows []*core.Row[Ite
 }
 
 func (s *Service) compose(accountID string, items []Item, unsubscribe string) core.Notice {
-	// The subject must not hide a warning behind harmless news.
-	warning := slices.IndexFunc(items, func(item Item) bool {
-		return item.Alert.Kind == RiskyChange || item.Alert.Kind == Quarantined || item.Alert.Kind == Advisory
-	})
+	sorted := worstFirst(items) // Harmless news must not hide a warning.
 
-	n := core.Notice{Subject: items[max(warning, 0)].Alert.Title, Unsubscribe: unsubscribe}
+	n := core.Notice{Subject: sorted[0].Alert.Title, Unsubscribe: unsubscribe}
 	n.ID = fmt.Sprintf("%s.%d.%s", strings.ReplaceAll(items[0].Alert.ID, " ", "-"), len(items), accountID)
 
 	if len(items) > 1 {
 		n.Subject += ", and " + core.Plural(len(items)-1, "more notification")
 	}
 
-	shown, more := core.First(slices.Concat(Groups(items)...), perEmail)
+	shown, more := core.First(sorted, perEmail)
 
 	var text strings.Builder
 
-	for _, item := range shown {
+	for _, item := range slices.Concat(Groups(shown)...) {
 		a := item.Alert
+		if severity[a.Kind] < 0 && outdated(a, items) { // Below the bad news, it would look like its end.
+			text.WriteString("Earlier: ")
+		}
+
 		fmt.Fprintf(&text, "%s\n%s%s (%s, ID %s)\n\n", a.sentences(), s.BaseURL, a.Path, a.At.Format("Jan 2, 15:04 UTC"), a.ID)
 	}
 
