@@ -193,5 +193,7 @@ linters:
       - { linters: [gocritic], text: 'record "(namespace proof|approved name)":' }
       # These only restrict.
       - { linters: [gocritic], text: 'record ("(removed member|staging rule|rename|used proof|unverified email|logout token)"|auth\.RulesKind):' }
+      # A draft is only shown to its signed-in owner, and an answer is only repeated for a minute. The third is a number.
+      - { linters: [gocritic], text: 'record "(form draft|sent form|version of words)":' }
       # These are settings or descriptions.
       - { linters: [gocritic], text: 'record "(oauth-client|list of issuers|registry URL|team|default visibility|version origin|missing email domain)":' }

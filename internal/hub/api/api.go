@@ -73,6 +73,9 @@ type Pages interface {
 
 	// SignedIn finds the session in the cookies of a request. The request that it returns has the visitor.
 	SignedIn(w http.ResponseWriter, r *http.Request) (*http.Request, bool)
+
+	// KeepForm stores the form of a visitor whose session has ended. It returns the page to open after signing in, or "".
+	KeepForm(r *http.Request) string
 }
 
 // A Feature is a group of routes with the services that they use, such as Collections.

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 	"slices"
@@ -112,7 +113,7 @@ func (s *server) askToSignIn(c *gin.Context, rejected error) {
 	case s.Pages != nil && !hasBearer(r) && strings.Contains(r.Header.Get("Accept"), "text/html"):
 		next := r.URL.RequestURI()
 		if r.Method != http.MethodGet {
-			next = "/"
+			next = cmp.Or(s.Pages.KeepForm(r), "/")
 		}
 
 		c.Redirect(http.StatusSeeOther, s.Prefix+"/login?next="+url.QueryEscape(next))

@@ -143,7 +143,7 @@ func errorIn(w *httptest.ResponseRecorder) string {
 }
 
 // changing are the parts of responses that depend on the time or on chance.
-var changing = regexp.MustCompile(`<time.*?</time>|\d{4}-\d\d-\d\dT[\d:.]+Z|(data-options|name="state" value)="[^"]*"|"token":"[^"]*"|"access_token":"[^"]*"|"expires_in":\d+`)
+var changing = regexp.MustCompile(`<time.*?</time>|\d{4}-\d\d-\d\dT[\d:.]+Z|(data-options|name="(state|_stamp)" value)="[^"]*"|"token":"[^"]*"|"access_token":"[^"]*"|"expires_in":\d+`)
 
 // answers returns all that a credential can learn about a server from the routes.
 func (c *company) answers(credential string, server core.Name) map[string]string {

@@ -265,6 +265,7 @@ func TestCommunityFollowsVisibility(t *testing.T) {
 	// Each list has a text that it shows without the server.
 	lists := map[string]string{
 		"/discussions?q=okapi":              "No discussions",
+		"/discussions":                      "No discussions",
 		"/api/v1/discussions?q=okapi":       `"discussions":[]`,
 		"/account/stars":                    "No stars",
 		"/api/v1/stars":                     `"stars":[]`,

@@ -79,6 +79,7 @@ func (h *Hub) newSite(ctx context.Context, openAPI func() ([]byte, error)) (*web
 		Search:    h.Search,
 		Auth:      h.Auth,
 		Usage:     h.Usage,
+		Records:   h.Store,
 		Cache:     h.counts.Cache("pages", h.cache),
 		Limiter:   h.limiter,
 		Rendering: h.rendering,
@@ -148,6 +149,7 @@ func (h *Hub) signedInPages(site *view.Site, servers *web.ServerPages, compariso
 	moderation := &web.ModerationPages{Site: site, Security: h.Scans, Approvals: approvals}
 	approved := &web.ApprovedPages{Site: site, Approved: h.Approved, Notary: h.Notary, Comparison: comparison}
 	inbox := &web.NotificationPages{Site: site, Alerts: h.Scans.Alerts}
+	site.Unread = inbox.Bell
 	machines := &oversight.Pages{Site: site, Ownership: h.Ownership, Inventory: h.Inventory, Compliance: h.Compliance}
 	ownServers := &account.ServerPages{Site: site, Ownership: h.Ownership}
 	organizations := &account.OrganizationPages{Site: site, Servers: ownServers, Ownership: h.Ownership, Trusted: h.Federation}

@@ -59,7 +59,7 @@ func (s *CommunityPages) discussionsFeed(w http.ResponseWriter, r *http.Request)
 
 	path := social.DiscussionsPath(f.Server)
 
-	return sendFeedPage(s.Site, w, "Discussions about "+cmp.Or(f.Server, "this hub"), path+".atom", path, entries, paging)
+	return sendFeedPage(s.Site, w, "Discussions about "+cmp.Or(f.Server, "this hub and its servers"), path+".atom", path, entries, paging)
 }
 
 // Questions returns the unanswered questions about a person's servers, for their overview.

@@ -70,7 +70,7 @@ func newSite(t testing.TB) *site {
 	s.auth, err = auth.New(t.Context(), store, time.Now)
 	must(t, err)
 
-	s.config.Config = view.Config{Registry: s.registry, Now: time.Now, Search: s.search, Auth: s.auth,
+	s.config.Config = view.Config{Registry: s.registry, Now: time.Now, Search: s.search, Auth: s.auth, Records: store,
 		Cache: memcache.NewCache(4<<20, time.Now), Limiter: memcache.NewLimiter(1000, time.Now),
 		BaseURL: base, Prefix: "/tools", Log: log, Rendering: limiter.New(1)}
 	s.config.Ownership = ownership.New(s.registry)

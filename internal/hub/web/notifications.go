@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net/http"
@@ -66,6 +67,8 @@ func (s *NotificationPages) Routes(mux view.Router) {
 		}},
 	}})
 
+	mux.HandleFunc("GET /account/inbox/open", s.Page(s.open))
+	mux.HandleFunc("POST /servers/{scope}/{name}/follow", s.Page(s.follow))
 	mux.HandleFunc("GET /unsubscribe", s.Page(s.unsubscribe))
 	mux.HandleFunc("POST /unsubscribe", s.Page(s.unsubscribe))
 }
@@ -97,12 +100,9 @@ type subscriptionsView struct {
 }
 
 func (s *NotificationPages) subscriptions(c *view.ConsoleRequest) (_ templ.Component, err error) {
-	c.Titled("Alerts", "alerts")
+	c.Titled("Following", "alerts")
 
 	v := subscriptionsView{Form: c.PostForm}
-	if !v.Form.Has("channel") {
-		v.Form = url.Values{"target": {view.CleanQuery(c.FormValue("target"))}, "topic": alerts.ServerTopics}
-	}
 
 	if v.Settings, err = s.Alerts.Settings(c.Ctx, c.Actor); err != nil {
 		return nil, err
@@ -115,7 +115,32 @@ func (s *NotificationPages) subscriptions(c *view.ConsoleRequest) (_ templ.Compo
 
 	v.All = subscriptionListing.Of(c.AccountView, all)
 
+	if !v.Form.Has("channel") {
+		v.Form = subscriptionForm(c, all)
+	}
+
 	return subscriptionsPage(c, v), nil
+}
+
+// subscriptionForm returns the fields for the target in the address, with the choices of its subscription if there is one.
+func subscriptionForm(c *view.ConsoleRequest, all []alerts.Subscription) url.Values {
+	target := view.CleanQuery(c.FormValue("target"))
+
+	for _, sub := range all {
+		if c.Form.Has("target") && sub.Webhook == "" && sub.Target == strings.TrimPrefix(target, "@") {
+			return url.Values{"target": {shownTarget(sub.Target)}, "topic": sub.About(), "channel": {sub.Channel()}}
+		}
+	}
+
+	return url.Values{"target": {target}, "topic": alerts.ServerTopics}
+}
+
+func shownTarget(target string) string {
+	if target == "" {
+		return ""
+	}
+
+	return subscribed(target)
 }
 
 var (
@@ -172,6 +197,44 @@ func (s *NotificationPages) inbox(c *view.ConsoleRequest) (templ.Component, erro
 	items, err := inboxListing.Read(c.AccountView, view.ByOffset(c, s.Alerts.Inbox))
 
 	return inboxPage(c, items, unread, now), err
+}
+
+// open marks a notification as read, and leads to its page.
+func (s *NotificationPages) open(w http.ResponseWriter, r *http.Request) error {
+	actor := view.Visitor(r)
+	if actor.Anonymous() {
+		return s.Redirect(w, http.StatusSeeOther, "/login?next="+url.QueryEscape(r.URL.RequestURI()))
+	}
+
+	a, err := s.Alerts.Find(r.Context(), actor, view.CleanQuery(r.URL.Query().Get("id")))
+	if err != nil {
+		return err
+	}
+
+	if err := s.Alerts.MarkOpened(r.Context(), actor, a.ID); err != nil {
+		s.Log.WarnContext(r.Context(), "cannot mark a notification as read", "error", err) // The link must also work on a replica.
+	}
+
+	return s.Redirect(w, http.StatusSeeOther, view.LocalPath(cmp.Or(a.Path, "/account/inbox")))
+}
+
+// Bell returns the number of unread notifications for the header of a page. Those that lead to this page are now read.
+func (s *NotificationPages) Bell(r *http.Request) int {
+	ctx := r.Context()
+	actor := view.Visitor(r)
+
+	if r.Method == http.MethodGet {
+		if err := s.Alerts.MarkVisited(ctx, actor, strings.TrimSuffix(r.URL.Path+"?"+r.URL.RawQuery, "?")); err != nil {
+			s.Log.WarnContext(ctx, "cannot mark notifications as read", "error", err)
+		}
+	}
+
+	unread, err := s.Alerts.Unread(ctx, actor)
+	if err != nil {
+		s.Log.WarnContext(ctx, "cannot count notifications", "error", err) // The page is useful without the number.
+	}
+
+	return unread
 }
 
 // unsubscribe only acts on a POST, because filters for email open the links in it.

@@ -107,9 +107,10 @@ type serverView struct {
 	Refusal    string   // Refusal says why rules refuse the version for the visitor, whatever is approved.
 	Unapproved []string // Unapproved names those whose approval the visitor lacks.
 	Playable   bool     // Playable reports whether visitors can try the tools.
-	Followable bool     // Followable reports whether the hub sends notifications.
 	Declined   string   // Declined says why they cannot, unless the playground is off.
-	Manages    bool     // Manages reports whether the visitor can publish or maintain the server.
+	Followable bool     // Followable reports whether the hub sends notifications.
+	Following  bool
+	Manages    bool // Manages reports whether the visitor can publish or maintain the server.
 
 	Maintenance *wire.Maintenance // Maintenance is only set on the overview.
 
@@ -195,6 +196,7 @@ func (s *ServerPages) open(w http.ResponseWriter, r *http.Request, tab string) (
 	v.Ways = describe.Ways(v.Manifest)
 	v.Hidden = hiddenIn(v.Version.Capabilities)
 	v.Social = s.Social.HeadOf(r, v.Server)
+	v.Following = s.follows(r, v.Server)
 	v.Manages = !v.Server.Mirrored() && view.Visitor(r).May(core.MayStage, string(v.Server.Name))
 
 	v.SecurityPages, err = s.securityPagesOf(r.Context(), v)

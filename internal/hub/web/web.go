@@ -31,6 +31,8 @@ func New(site *view.Site, features ...view.Feature) *Handler {
 	mux.Handle("GET /assets/", site.UI.Assets)
 	mux.ServeMux.HandleFunc("/", site.Page(site.NotFound))
 
+	site.Pages = mux
+
 	guard := http.NewCrossOriginProtection()
 	if u, err := url.Parse(site.BaseURL); err == nil && u.Host != "" {
 		_ = guard.AddTrustedOrigin(u.Scheme + "://" + u.Host) // An origin that cannot be parsed stays untrusted.
@@ -59,3 +61,6 @@ func (h *Handler) Routes() []string { return h.routes }
 func (h *Handler) SignedIn(w http.ResponseWriter, r *http.Request) (*http.Request, bool) {
 	return h.site.InSession(w, r)
 }
+
+// KeepForm implements api.Pages.
+func (h *Handler) KeepForm(r *http.Request) string { return h.site.KeepForm(r) }

@@ -28,6 +28,7 @@ func serverPath(shown string) string { return ui.ServerPath(core.Name(strings.Tr
 
 // ReadDiscussions returns the page of discussions that a request asks for.
 func ReadDiscussions(c *community.Service, r *http.Request, f community.Filter) (list wire.DiscussionList, paging view.Paging, err error) {
+	f.WithServers = true
 	list.Discussions, paging, err = view.ReadPage(r, func(ctx context.Context, offset, limit int) ([]wire.Discussion, error) {
 		page, _, err := c.ListDiscussions(ctx, view.Visitor(r), f, core.Query{Offset: offset, Limit: limit})
 		if err != nil {
@@ -69,7 +70,7 @@ func (p *Pages) list(q *request, server string) (v *listView, err error) {
 }
 
 func (p *Pages) hubDiscussions(q *request) (templ.Component, error) {
-	q.Frame = p.Frame(q.r, "Discussions", "Questions and announcements about this hub.", "/discussions")
+	q.Frame = p.Frame(q.r, "Discussions", "Questions and announcements about this hub and its servers.", "/discussions")
 	q.Section = "community"
 	q.Feed = "/discussions.atom"
 

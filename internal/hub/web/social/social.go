@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/a-h/templ"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/web/describe"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // Pages has the services of these pages.
@@ -147,6 +149,13 @@ func (p *Pages) post(show page, do actions) view.PageFunc {
 
 		q.form = r.PostForm
 
+		if q.form.Has("preview") && show != nil {
+			q.form.Set("do", q.form.Get("preview"))
+			view.Unchanged(w)
+
+			return p.show(q, show, http.StatusOK)
+		}
+
 		next, err := do[q.form.Get("do")](q)
 		if err == nil {
 			return p.Redirect(w, http.StatusSeeOther, next)
@@ -166,8 +175,16 @@ func (p *Pages) post(show page, do actions) view.PageFunc {
 	}
 }
 
-// sent reports whether the page is shown again because the form with this action was refused.
+// sent reports whether the page is shown again with the form of this action, which was refused or asks for a preview.
 func (q *request) sent(action string) bool { return q.form != nil && q.form.Get("do") == action }
+
+// previews reports whether the page is shown again for the preview of the form with this action.
+func (q *request) previews(action string) bool { return q.sent(action) && q.form.Has("preview") }
+
+// previewText returns the text of the form as it would be stored.
+func (q *request) previewText(most int) string {
+	return human.Shorten(core.Plain(strings.ReplaceAll(q.form.Get("text"), "\r\n", "\n")), most*utf8.UTFMax)
+}
 
 // typed returns a field of the page's main form as it was sent, or else its stored value.
 func (q *request) typed(name, stored string) string {

@@ -72,9 +72,10 @@ type Frame struct {
 	Feed        string // Feed is the path of an Atom feed about this page.
 	Section     string // Section is browse, community, docs, or security.
 	Query       string
-	Account     string // Account is the name of the signed-in visitor.
-	Data        any    // Data is shown as JSON-LD.
-	NoSearch    bool   // NoSearch hides the search field in the header, because the page has its own.
+	Account     string     // Account is the name of the signed-in visitor.
+	Unread      func() int // Unread counts the notifications of the visitor. It is nil if there is no inbox.
+	Data        any        // Data is shown as JSON-LD.
+	NoSearch    bool       // NoSearch hides the search field in the header, because the page has its own.
 }
 
 // JSONLD returns Data as it may stand in a page: the encoder escapes <, > and &.

@@ -52,7 +52,7 @@ type AccountView struct {
 	Paging  Paging
 	Names   string // Names has the featured servers, one on each line.
 	Saved   bool
-	Repeat  bool // A form was not carried out, because the user had to confirm first.
+	Repeat  bool // A form was not carried out, because the user had to confirm first, and there is no draft of it.
 
 	query url.Values
 	nav   []NavEntry
@@ -77,7 +77,7 @@ func (s *Site) NewAccountView(w http.ResponseWriter, r *http.Request, tab, title
 		Address: r.URL.EscapedPath(),
 		query:   r.URL.Query(),
 	}
-	v.Repeat = v.query.Has("retry")
+	v.Repeat = v.query.Has(retryParameter) && r.Context().Value(resumedKey{}) == nil
 
 	if v.Who, err = s.Auth.Account(r.Context(), actor); err != nil {
 		return nil, actor, err
@@ -130,8 +130,7 @@ func (v *AccountView) ShowRefusal(err error) int {
 // sent again, so the page then says that nothing has changed.
 func (s *Site) ConfirmOr(w http.ResponseWriter, r *http.Request, err error, next string) error {
 	if r.Method == http.MethodPost {
-		path, query, _ := strings.Cut(next, "?")
-		next = strings.TrimSuffix(path+"?retry&"+query, "&")
+		next = withRetry(next)
 	}
 
 	if to := ConfirmationFor(err, next); to != "" {

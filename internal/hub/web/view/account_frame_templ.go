@@ -499,7 +499,7 @@ func withSidebar(v *AccountView, f *ui.Frame) templ.Component {
 						}()
 					}
 					ctx = templ.InitializeContext(ctx)
-					templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 35, "Nothing has changed yet. You have confirmed who you are, so make your change again.")
+					templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 35, "Nothing has changed yet. Make your change again.")
 					if templ_7745c5c3_Err != nil {
 						return templ_7745c5c3_Err
 					}

@@ -194,6 +194,7 @@ func (s *Site) act(w http.ResponseWriter, c *ConsoleRequest, page Console, actio
 
 	err := action.Run(c)
 	if err == nil && c.Step != nil {
+		Unchanged(w)
 		return s.Show(w, c.Request, http.StatusOK, c.Step)
 	}
 

@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/web/describe"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 )
 
@@ -40,7 +41,7 @@ var problemHeading = map[core.Kind]string{
 }
 
 // problem shows an error as a page. An error without a kind is logged, and the page shows a generic message.
-func (s *Site) problem(w http.ResponseWriter, r *http.Request, err error) error {
+func (s *Site) problem(w *answer, r *http.Request, err error) error {
 	err = s.Auth.Policy.Explain(r.Context(), Visitor(r), err)
 	v := &ProblemView{RequestID: w.Header().Get("X-Request-Id")}
 	kind := core.KindOf(err)
@@ -70,6 +71,7 @@ func (s *Site) problem(w http.ResponseWriter, r *http.Request, err error) error 
 	}
 
 	v.Frame = s.Frame(r, v.Heading, "", "")
+	w.problem = strings.TrimSpace(describe.Sentence(v.Message) + " " + describe.Sentence(v.Hint))
 
 	return s.Show(w, r, status, ProblemPage(v))
 }

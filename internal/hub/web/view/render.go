@@ -39,6 +39,14 @@ type answer struct {
 	header http.Header
 	status int
 	body   *bytes.Buffer
+
+	problem   string // problem is the text of an error page.
+	unchanged bool   // See Unchanged.
+}
+
+func (a *answer) replaceBody(page []byte) {
+	a.body.Reset()
+	a.body.Write(page)
 }
 
 // bodies is a pool of buffers for pages.
@@ -78,7 +86,7 @@ func (s *Site) Fail(w http.ResponseWriter, r *http.Request, err error) {
 }
 
 func (s *Site) respond(w http.ResponseWriter, r *http.Request, fn PageFunc) {
-	a := s.render(w.Header(), r, fn)
+	a := s.answerTo(w.Header(), r, fn)
 	defer a.free()
 
 	a.header.Set("Cache-Control", NoStore)

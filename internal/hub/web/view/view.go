@@ -4,6 +4,7 @@ package view
 import (
 	"log/slog"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -22,12 +23,15 @@ type Config struct {
 	Search     *search.Service
 	Auth       *auth.Service
 	Usage      *callstats.Service
+	Records    core.Records               // Records remembers sent and interrupted forms. It may be nil.
 	Cache      core.Cache                 // Cache keeps rendered pages. It may be nil.
 	Limiter    core.Limiter               // Limiter bounds guesses of passwords. It may be nil.
 	Rendering  *limiter.Limiter           // Rendering bounds how many pages are rendered at once. It may be nil.
 	Client     func(*http.Request) string // Client returns the address of the caller. If it is nil, the connection decides.
 	UI         *ui.Site
-	Navigation NavSource // Navigation fills the menu of signed-in pages. It may be nil.
+	Navigation NavSource               // Navigation fills the menu of signed-in pages. It may be nil.
+	Unread     func(*http.Request) int // Unread counts the notifications of a signed-in visitor. It is nil on a hub without them.
+	Pages      http.Handler            // Pages serves all pages, so that a refused form can be shown on its own.
 	BaseURL    string
 	Prefix     string
 	Log        *slog.Logger
@@ -57,7 +61,7 @@ type Router interface {
 
 // Frame starts the frame of a page. path is its canonical address, "" for pages that search engines leave out.
 func (s *Site) Frame(r *http.Request, title, description, path string) *ui.Frame {
-	return &ui.Frame{
+	f := &ui.Frame{
 		Site:        s.UI,
 		Title:       title,
 		Description: OneLine(core.Plain(description), 200),
@@ -65,4 +69,10 @@ func (s *Site) Frame(r *http.Request, title, description, path string) *ui.Frame
 		Image:       "/card.png",
 		Account:     Visitor(r).Name,
 	}
+
+	if s.Unread != nil && Visitor(r).InPerson() {
+		f.Unread = sync.OnceValue(func() int { return s.Unread(r) })
+	}
+
+	return f
 }
