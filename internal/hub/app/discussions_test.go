@@ -37,7 +37,7 @@ func TestQuestionsAndAnswers(t *testing.T) {
 	reply := g.created("publisher", "POST /api/v1/discussions/"+id+"/replies", "text", "Set sslmode. 数据库")
 	g.later()
 	g.has(g.mailTo("outsider"), "!replied")
-	g.ask("outsider", "GET /account/inbox", "", http.StatusOK, "publisher replied to", "#post-"+reply)
+	g.has(g.openNewest("outsider", "publisher replied to"), "#post-"+reply)
 
 	g.ask("reader", "POST /discussions/"+id, "do=accept&reply="+reply, http.StatusForbidden)
 	g.ask("outsider", "POST /discussions/"+id, "do=accept&reply="+id, http.StatusUnprocessableEntity)
@@ -72,7 +72,8 @@ func TestCommunityAnnouncements(t *testing.T) {
 	announce("admin", "", http.StatusCreated)
 	g.later()
 	g.has(g.mailTo("outsider"), "News of publisher", "!News of admin")
-	g.ask("anonymous", "GET /discussions?kind=announcement", "", http.StatusOK, "News of admin", "!News of publisher")
+	g.ask("anonymous", "GET /discussions?kind=announcement", "", http.StatusOK, "News of admin", "News of publisher")
+	g.ask("anonymous", "GET /api/v1/discussions?kind=announcement", "", http.StatusOK, "News of admin", "!News of publisher")
 }
 
 func TestLongDiscussionHasPages(t *testing.T) {

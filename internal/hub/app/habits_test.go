@@ -1,7 +1,6 @@
 package app_test
 
 import (
-	"html"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -24,6 +23,15 @@ func (g *guarded) stamped(role, page, fields string) string {
 	return fields + "&_stamp=" + stampValue.FindStringSubmatch(g.ask(role, "GET "+page, "", http.StatusOK, "_stamp"))[1]
 }
 
+// openNewest follows the first link of an inbox that has a text, and returns where it leads.
+func (g *guarded) openNewest(role, text string) string {
+	g.t.Helper()
+
+	link := openLink.FindStringSubmatch(g.ask(role, "GET /account/inbox", "", http.StatusOK, text))[1]
+
+	return g.send(g.credential(role), "GET", link, "").Header().Get("Location")
+}
+
 func TestFollowButtonAndBell(t *testing.T) {
 	t.Parallel()
 
@@ -40,14 +48,14 @@ func TestFollowButtonAndBell(t *testing.T) {
 
 	g.ask("outsider", "GET "+openPagePath, "", http.StatusOK, "Following</button>")
 	g.ask("outsider", "GET /account/alerts?target=acme%2Fopen", "", http.StatusOK,
-		"<title>Following", "1 subscription", "To your inbox", `value="inbox" selected`, `value="community" checked`, `!value="errors" checked`)
+		"<title>Following", "1 subscription", "To your inbox", `value="inbox" selected`, `name="topic" value="community" checked`, `!name="topic" value="errors" checked`)
 
 	g.happen(core.ActionServerDown, "acme/open", "It answers 502.")
 	g.ask("outsider", "GET /docs", "", http.StatusOK, oneUnread)
 
-	link := html.UnescapeString(openLink.FindStringSubmatch(g.ask("outsider", "GET /account/inbox", "", http.StatusOK, oneUnread))[1])
+	link := openLink.FindStringSubmatch(g.ask("outsider", "GET /account/inbox", "", http.StatusOK, oneUnread))[1]
 	g.ask("reader", "GET "+link, "", http.StatusNotFound, "not in your inbox")
-	g.has(g.send(g.credential("outsider"), "GET", link, "").Header().Get("Location"), openPagePath+"/activity")
+	g.has(g.openNewest("outsider", "is down"), openPagePath+"/activity")
 	g.ask("outsider", "GET /api/v1/notifications", "", http.StatusOK, "is down", `!"unread":1`)
 
 	// The link in an email leads straight to the page.
