@@ -260,9 +260,13 @@ func TestEmailAndExportPages(t *testing.T) {
 		`"method": "password"`, `"passkeys": []`, `"namespaces"`, auth.ActionEmailChanged)
 	hasNot(t, "secrets", w.Body.String(), secret, key.Hash, "argon2", s.cookies["mcphub_renew"])
 
+	stamp := regexp.MustCompile(`name="_stamp" value="([^"]*)"`).FindStringSubmatch(s.page("GET", "/account/email", nil, 200))[1]
+
 	s.now = s.now.Add(core.ConfirmWindow)
 	s.goes("/account/export", nil, "/login/confirm?next=%2Faccount%2Fexport")
-	s.goes("/account/email", url.Values{"email": {"third@example.org"}}, "/login/confirm?next=%2Faccount%2Femail%3Fretry")
+	s.goes("/account/email", url.Values{"email": {"third@example.org"}, "_stamp": {stamp}}, "/login/confirm?next=%2Faccount%2Femail%3Fretry")
+	s.goes("/login/confirm", url.Values{"password": {password}, "next": {"/account/email?retry"}}, "/account/email?retry")
+	has(t, "the form after confirming", s.page("GET", "/account/email?retry", nil, 200), `value="third@example.org"`, "Check this form")
 }
 
 func TestLeakedPasswordAtSignIn(t *testing.T) {
