@@ -97,8 +97,8 @@ func (s *Pages) addRestore(c *view.ConsoleRequest, v *overviewView) (err error) 
 
 	v.Checks = append(v.Checks, v.Restore.check())
 
-	if v.Restore.open() {
-		v.Restore.Unexplained, err = s.unexplained(c)
+	if v.Restore.open() && s.Inventory != nil {
+		v.Restore.Unexplained, err = s.Inventory.Unexplained(c.Ctx, c.Actor)
 	}
 
 	return err
