@@ -7,8 +7,8 @@ import (
 
 // severity orders the kinds of alerts. The others are news that is neither good nor bad, and have 0.
 var severity = map[string]int{
-	Quarantined: 7, Advisory: 6, RiskyChange: 5, Outage: 4, Errors: 3,
-	FailedJobs: 2, Undelivered: 2, KeyExpires: 2, Expires: 2, Leaver: 2, Provisioning: 2,
+	Exposed: 8, Quarantined: 7, Advisory: 6, RiskyChange: 5, Outage: 4, Errors: 3,
+	FailedJobs: 2, Undelivered: 2, KeyExpires: 2, Expires: 2, Leaver: 2, Provisioning: 2, Restored: 2,
 	Status: 1, Notice: 1,
 	NewVersion: -1, Released: -1, Recovered: -1, Test: -1,
 }
