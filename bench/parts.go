@@ -177,13 +177,16 @@ func short(d time.Duration) string { return d.Round(10 * time.Microsecond).Strin
 
 // ceilingFor starts a bare handler that holds the first target's answers to these paths.
 func (b *bench) ceilingFor(ctx context.Context, paths []string) (*target, error) {
-	bodies := map[string]string{}
+	client := &http.Client{Transport: &http.Transport{DisableCompression: true}} // The load does not ask for compression either.
+	defer client.CloseIdleConnections()
+
+	answers := map[string]fixedResponse{}
 	for _, p := range paths {
-		if _, ok := bodies[p]; ok {
+		if _, ok := answers[p]; ok {
 			continue
 		}
 
-		resp, err := http.Get("http://" + b.targets[0].addr + p)
+		resp, err := client.Get("http://" + b.targets[0].addr + p)
 		if err != nil {
 			return nil, err
 		}
@@ -195,10 +198,11 @@ func (b *bench) ceilingFor(ctx context.Context, paths []string) (*target, error)
 			return nil, err
 		}
 
-		bodies[p] = string(body)
+		resp.Header.Del("Date") // The server adds it.
+		answers[p] = fixedResponse{Header: resp.Header, Body: body}
 	}
 
-	data, err := json.Marshal(bodies)
+	data, err := json.Marshal(answers)
 	if err != nil {
 		return nil, err
 	}
