@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// curated are the catalogs that list servers of other publishers, under names of their own.
-var curated = map[string]bool{"docker/mcp-registry": true, "mcpm.sh": true, "toolhive": true}
+// curated are the catalogs that list servers of other publishers, under names that the catalog chose.
+var curated = map[string]bool{"docker/mcp-registry": true, "mcpm.sh": true, "toolhive": true, "official-preview": true}
 
 // namesVerified are the sources that give a namespace only to its owner: this hub, the official registry, and the
 // starter catalog, which is part of the hub.
@@ -26,10 +26,11 @@ func (s *Server) ByMaker() bool {
 }
 
 // Verified reports whether the publisher has proved to this hub or to the official registry that they own the domain or the GitHub
-// account in the server's name. An archived server has lost its publisher.
+// account in the server's name. An archived server has lost its publisher. An imported entry without a package or an address is only
+// a name, which says nothing about who made a server.
 func (s *Server) Verified() bool {
 	scope := s.Name.Scope()
-	checksOwners := s.Origin == "" || s.Origin == "official"
+	checksOwners := s.Origin == "" || (s.Origin == "official" && len(s.Latest.PackageTypes) > 0)
 	needsProof := strings.Contains(scope, ".") && !strings.HasPrefix(scope, "io.modelcontextprotocol.anonymous")
 
 	return checksOwners && needsProof && !s.Archived
@@ -77,8 +78,8 @@ func (s *Server) Listable() bool {
 	return fromCatalog || s.ByMaker()
 }
 
-// SamePackage returns the listings of the package that a server describes, including the server: the maker's own first,
-// then those with the best metadata. inRepository are the listable servers with the same repository. A repository with
+// SamePackage returns the listings of the package that a server describes, including the server, in the order of
+// CompareListings. inRepository are the listable servers with the same repository. A repository with
 // several servers in one catalog has several packages, which have different names.
 func SamePackage(s *Server, inRepository []*Server) []*Server {
 	if !s.Listable() {
@@ -105,13 +106,19 @@ func SamePackage(s *Server, inRepository []*Server) []*Server {
 	return out
 }
 
-// CompareListings orders the entries for one package.
+// CompareListings orders the entries for one package: what can be installed first, then the maker's own, then the best described.
 func CompareListings(a, b *Server) int {
-	return cmp.Or(first(a.ByMaker(), b.ByMaker()), cmp.Compare(b.Described(), a.Described()), cmp.Compare(b.Installs, a.Installs), cmp.Compare(a.Name, b.Name))
+	return cmp.Or(
+		TrueFirst(a.Latest.Installable(), b.Latest.Installable()),
+		TrueFirst(a.ByMaker(), b.ByMaker()),
+		cmp.Compare(b.Described(), a.Described()),
+		cmp.Compare(b.Installs, a.Installs),
+		cmp.Compare(a.Name, b.Name),
+	)
 }
 
-// first sorts true before false.
-func first(a, b bool) int {
+// TrueFirst sorts true before false.
+func TrueFirst(a, b bool) int {
 	switch {
 	case a == b:
 		return 0

@@ -18,5 +18,6 @@ type Suggestion struct {
 	Kind    string `json:"kind" enum:"server,tool,resource,prompt"`
 	Value   string `json:"value" example:"@acme/postgres"`
 	Title   string `json:"title,omitempty"`
+	Maker   string `json:"maker,omitempty" doc:"Who makes the server, according to its name or its catalog." example:"@acme"`
 	Servers int    `json:"servers,omitempty" doc:"How many servers declare it."`
 }

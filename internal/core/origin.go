@@ -4,6 +4,8 @@ import "cmp"
 
 // originNames are the names of the catalogs that hubs import servers from, by the origin that is stored.
 var originNames = map[string]string{
+	"official-preview": "the preview of the official MCP Registry",
+
 	"official": "the official MCP Registry", "docker/mcp-registry": "the Docker MCP catalog", "toolhive": "the ToolHive registry",
 	"starter": "the starter catalog", "mcpm.sh": "mcpm.sh",
 }

@@ -18,7 +18,7 @@ type Document struct {
 	Installs     int64
 	Score        int // Score is the completeness, 0 to 100.
 	UpdatedAt    time.Time
-	Ranks        map[SearchSort]int64 // Ranks is the result of Server.Ranks.
+	Ranks        map[SearchSort]int64 // Ranks has a value for each of IndexedRanks.
 }
 
 // Facet is a property by which servers are filtered and counted.
@@ -85,7 +85,16 @@ const (
 	ByVerified SearchSort = "verified"
 )
 
-// RankedSorts are the orders in Document.Ranks.
+// Users do not name these orders.
+const (
+	ByPopular SearchSort = "popular" // ByPopular is for a list without a text.
+	ByTitle   SearchSort = "title"   // ByTitle is for a list that shows titles instead of names.
+)
+
+// IndexedRanks are the orders in Document.Ranks.
+var IndexedRanks = append([]SearchSort{ByPopular}, RankedSorts...)
+
+// RankedSorts are the orders by a fact that only a hub knows.
 var RankedSorts = []SearchSort{BySecurity, ByHealth, ByRating, ByStars, ByTokens, ByReleased, ByVerified}
 
 // MaxSearch is the maximum number of results that can be read of one search.

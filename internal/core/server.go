@@ -64,6 +64,14 @@ func (f LatestFacts) Unstartable() bool {
 	return len(f.PackageTypes) > 0 && !slices.ContainsFunc(f.PackageTypes, func(t string) bool { return t != "nuget" && t != "cargo" })
 }
 
+// Installable reports whether there is a package or an address that mcpm can start.
+func (f LatestFacts) Installable() bool { return len(f.PackageTypes) > 0 && !f.Unstartable() }
+
+// Usable reports whether a server can be installed, and is not known to be retired or broken.
+func (s *Server) Usable() bool {
+	return s.Latest.Installable() && s.Latest.State == Published && !s.Archived && !s.Health.Failing()
+}
+
 // Counting returns the facts with the numbers of tools, resources, and prompts in a list.
 func (f LatestFacts) Counting(list []Capability) LatestFacts {
 	count := map[CapabilityType]int{}

@@ -225,7 +225,8 @@ func CheckQuery(q core.SearchQuery) error {
 			WithHint("narrow the search with filters or more words")
 	}
 
-	if q.Sort != core.ByRelevance && q.Sort != core.ByID && !slices.Contains(Sorts(), q.Sort) {
+	unnamed := []core.SearchSort{core.ByRelevance, core.ByID, core.ByPopular, core.ByTitle}
+	if !slices.Contains(unnamed, q.Sort) && !slices.Contains(Sorts(), q.Sort) {
 		return core.Errorf(core.Invalid, "unknown sort order %q", q.Sort).WithHint("use one of %s", SortNames())
 	}
 

@@ -22,6 +22,7 @@ import (
 // Origins of imported servers.
 const (
 	OriginOfficial = "official"
+	OriginPreview  = "official-preview" // The registry's first lists were collected from repositories, without their owners.
 	OriginMCPM     = "mcpm.sh"
 	OriginDocker   = "docker/mcp-registry"
 	OriginToolHive = "toolhive"

@@ -26,6 +26,10 @@ func readOfficial(source, origin string, data []byte) Entry {
 		return e
 	}
 
+	if origin == OriginOfficial && len(envelope["version_detail"]) > 0 {
+		origin = OriginPreview
+	}
+
 	raw := json.RawMessage(data)
 
 	var meta, publisher object

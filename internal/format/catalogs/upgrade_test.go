@@ -103,3 +103,12 @@ func TestUpgradeOfOneMember(t *testing.T) {
 		})
 	}
 }
+
+func TestFirstListsAreThePreview(t *testing.T) {
+	for file, want := range map[string]string{"2025-05.json": catalogs.OriginPreview, "2025-08.json": catalogs.OriginOfficial} {
+		srv := read(t, "testdata/official/"+file, "auto")[0].Server
+		if srv.Origin != want {
+			t.Errorf("%s has the origin %q, want %q", file, srv.Origin, want)
+		}
+	}
+}

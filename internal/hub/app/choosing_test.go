@@ -77,7 +77,7 @@ func TestStarterServersHelpToChoose(t *testing.T) {
 	w.settle()
 
 	w.shows("/servers/com.microsoft/playwright-mcp", "by microsoft.com", "Open localhost:3000", "From npm:@playwright/mcp@", "Token cost About",
-		"Dependencies not checked.", "Not verified", "!Metadata 9", "!Released Unknown")
+		"Dependencies not checked.", "Made by microsoft.com, according to the", "!Not verified", "!Metadata 9", "!Released Unknown")
 	w.shows("/servers/com.microsoft/playwright-mcp/dependencies", "playwright-core", "in the last scan")
 	w.shows("/servers/com.microsoft/playwright-mcp?host=cursor", "mcpm install --host cursor com.microsoft/playwright-mcp", "Add to Cursor", "Setup guide")
 	w.shows("/servers/com.microsoft/playwright-mcp/capabilities", "browser_navigate(url: string)", "tools/call")

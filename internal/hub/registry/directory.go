@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/analysis"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/hub/platform/jobs"
 )
@@ -21,6 +23,8 @@ type listing struct {
 	created     time.Time
 	updated     time.Time
 	categories  []string
+	titleKey    string
+	appeal      int
 	own         bool // own reports whether the server was published on this hub, so that it may have dependencies.
 	replaced    bool
 }
@@ -36,6 +40,8 @@ type Directory struct {
 	seen           int64
 	built          time.Time
 	newest, byName order
+	byTitle        order
+	byAppeal       order
 	restricted     bool     // restricted reports whether some servers are not public.
 	public         Overview // public is what everyone sees.
 	stale          map[string]bool
@@ -86,6 +92,10 @@ func NewDirectory(s *Service) *Directory {
 	d := &Directory{s: s, byID: map[string]*listing{}, stale: map[string]bool{}, dependsOn: map[string][]string{}}
 	d.newest.compare = func(a, b *listing) int { return cmp.Or(b.created.Compare(a.created), cmp.Compare(a.name, b.name)) }
 	d.byName.compare = func(a, b *listing) int { return cmp.Compare(a.name, b.name) }
+	d.byTitle.compare = func(a, b *listing) int { return cmp.Compare(a.titleKey, b.titleKey) }
+	d.byAppeal.compare = func(a, b *listing) int {
+		return cmp.Or(cmp.Compare(b.appeal, a.appeal), cmp.Compare(a.titleKey, b.titleKey))
+	}
 
 	return d
 }
@@ -163,6 +173,8 @@ func (d *Directory) listingOf(srv *core.Server) *listing {
 		updated:     srv.UpdatedAt,
 		own:         !srv.Mirrored(),
 		categories:  srv.Uses(),
+		titleKey:    analysis.TitleKey(srv.Title, srv.Name),
+		appeal:      catalogs.Appeal(srv),
 	}
 }
 
@@ -182,7 +194,7 @@ func (d *Directory) put(added []*listing) {
 		d.byID[l.id] = l
 	}
 
-	for _, o := range []*order{&d.newest, &d.byName} {
+	for _, o := range []*order{&d.newest, &d.byName, &d.byTitle, &d.byAppeal} {
 		o.update(added)
 	}
 

@@ -25,6 +25,7 @@ const placeholder = "Add your description here"
 func Document(srv *core.Server, v *core.Version) core.Document {
 	d := analysis.Document(srv, v)
 	d.Labels[core.FacetAudience] = audienceOf(srv)
+	d.Ranks[core.ByPopular] = popularity(srv)
 
 	if d.Description == placeholder {
 		d.Description = ""

@@ -127,7 +127,12 @@ func (s *Service) Find(ctx context.Context, q Query) (*Page, error) {
 		return nil, vectorErr
 	}
 
-	hits = namedFirst(p, q, p.named, hits)
+	own, err := s.makersOwn(ctx, q, cmp.Or(p.Corrected, p.Text))
+	if err != nil {
+		return nil, err
+	}
+
+	hits = namedFirst(p, q, cmp.Or(p.named, own), hits)
 	p.Notice = s.notice(ctx, q, p, len(hits) == 0, vectorErr)
 
 	return p, s.fillPage(ctx, p, q, text, hits)
@@ -248,6 +253,10 @@ func (s *Service) rank(ctx context.Context, q Query, p *Page, text string, hinte
 		textQuery.Limit = min(core.MaxSearch, q.Offset+q.Limit+1)
 	}
 
+	if q.Sort == core.ByRelevance && strings.TrimSpace(text) == "" {
+		textQuery.Sort = core.ByPopular
+	}
+
 	textQuery.Also = func() []string {
 		hits, _ := nearest() // Find reports the error.
 		return idsOf(hits)
@@ -293,6 +302,10 @@ func (s *Service) rerank(ctx context.Context, text string, hinted core.Labels, h
 
 	fresh := newcomers(hits, standings, near, time.Now())
 	addQuality(hits, standings, near)
+
+	if err := s.demoteUninstallable(ctx, text, hits); err != nil {
+		return err
+	}
 
 	if err := s.preferMentions(ctx, text, hits); err != nil {
 		return err

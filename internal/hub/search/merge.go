@@ -6,14 +6,13 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/catalogs"
 )
 
 // mergeBatch is how many hits are compared at once.
 const mergeBatch = 40
 
-// merge keeps one hit for each package that several catalogs list, at the rank of the best of those hits. It prefers the maker's
-// own entry if that matches too, and otherwise the best described one. An entry whose full name is in the text is kept. Only the
+// merge keeps one hit for each package that several catalogs list, at the rank of the best of those hits. Of the entries that
+// match, it takes the first by [core.CompareListings]. An entry whose full name is in the text is kept. Only the
 // first need results are merged. also maps the ID of each kept entry to the package's other entries.
 func (s *Service) merge(ctx context.Context, hits []core.Hit, text string, need int) (merged []core.Hit, also map[string][]*core.Server, err error) {
 	also = map[string][]*core.Server{}
@@ -67,53 +66,6 @@ func (s *Service) merge(ctx context.Context, hits []core.Hit, text string, need 
 	}
 
 	return merged, also, s.makersFirst(ctx, merged[:min(mergeBatch, len(merged))], text)
-}
-
-// makersFirst moves an organization's servers to the front if the text is its name or product. A user who searches for "stripe"
-// wants Stripe's own server, not another one with that name.
-func (s *Service) makersFirst(ctx context.Context, hits []core.Hit, text string) error {
-	wanted := strings.NewReplacer(" ", "", "-", "").Replace(strings.ToLower(text))
-	if wanted == "" {
-		return nil
-	}
-
-	servers, err := s.servers.get(ctx, idsOf(hits))
-	if err != nil {
-		return err
-	}
-
-	originalsFirst(hits, servers, text)
-
-	own := map[string]bool{}
-
-	for _, srv := range servers {
-		if srv == nil || srv.Latest.State != core.Published {
-			continue
-		}
-
-		known := srv.Origin == catalogs.OriginStarter && string(srv.Name) == catalogs.MakersOwn(text)
-		own[srv.ID] = known || (srv.Name.Organization() == wanted && (srv.ByMaker() || ownsDomain(srv)))
-	}
-
-	slices.SortStableFunc(hits, func(a, b core.Hit) int {
-		switch {
-		case own[a.ID] == own[b.ID]:
-			return 0
-		case own[a.ID]:
-			return -1
-		}
-
-		return 1
-	})
-
-	return nil
-}
-
-// ownsDomain reports whether a server was published here under a domain or GitHub account, which its publisher had to prove.
-// Subdomains do not count, because their owner can choose any name.
-func ownsDomain(srv *core.Server) bool {
-	scope := srv.Name.Scope()
-	return !srv.Mirrored() && (strings.Count(scope, ".") == 1 || (strings.Count(scope, ".") == 2 && strings.HasPrefix(scope, "io.github.")))
 }
 
 // hasFullName reports whether a text has the full name of a server.

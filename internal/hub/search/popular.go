@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
 )
 
 // wellKnown lists the repositories of widely used servers, each with one server. A new hub shows the ones that it has until its
@@ -22,6 +23,16 @@ const minPopular = 50
 
 func isPopular(srv *core.Server) bool {
 	return srv.Installs >= minPopular && (srv.ByMaker() || srv.Verified()) && !srv.Archived && srv.Latest.State == core.Published
+}
+
+// popularity is the rank of a server in a list without a text. The installs of a server that no longer works do not count.
+func popularity(srv *core.Server) int64 {
+	appeal := int64(catalogs.Appeal(srv))
+	if !srv.Usable() {
+		return appeal
+	}
+
+	return srv.Installs*catalogs.MaxAppeal + appeal
 }
 
 // NeedsMoreCandidates reports whether Popular would pass over one of the most installed servers, and could take a later one.

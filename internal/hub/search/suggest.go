@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -10,11 +11,13 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/analysis"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
 )
 
 const (
 	maxSuggestServers = 6
 	maxSuggestTools   = 4
+	suggestCandidates = 20 // Some of the candidates are copies, or have nothing to install.
 )
 
 // Suggest returns completions for a text that is being typed, best first: servers whose name, title or publisher begins
@@ -26,26 +29,14 @@ func (s *Service) Suggest(ctx context.Context, text string) ([]core.Suggestion, 
 		return nil, nil
 	}
 
-	res, err := s.index.Search(ctx, suggestQuery(text))
-	if err != nil {
-		return nil, err
-	}
-
-	named, err := s.Named(ctx, text)
-	if err != nil {
-		return nil, err
-	}
-
-	hits := namedFirst(&Page{}, Query{}, named, res.Hits)
-
-	servers, err := s.serversByID(ctx, idsOf(hits[:min(len(hits), maxSuggestServers)]))
+	servers, err := s.suggestServers(ctx, text)
 	if err != nil {
 		return nil, err
 	}
 
 	var out []core.Suggestion
 	for _, srv := range servers {
-		out = append(out, core.Suggestion{Kind: "server", Value: srv.Name.String(), Title: srv.Title})
+		out = append(out, core.Suggestion{Kind: "server", Value: srv.Name.String(), Title: srv.Title, Maker: srv.Maker()})
 	}
 
 	tools, err := s.capabilitiesWith(ctx, strings.ReplaceAll(strings.TrimPrefix(text, "@"), " ", "_"))
@@ -58,6 +49,41 @@ func (s *Service) Suggest(ctx context.Context, text string) ([]core.Suggestion, 
 	}
 
 	return out, nil
+}
+
+// suggestServers returns one entry for each package: a full name first, then what can be installed, then the makers' own.
+func (s *Service) suggestServers(ctx context.Context, text string) ([]*core.Server, error) {
+	res, err := s.index.Search(ctx, suggestQuery(text))
+	if err != nil {
+		return nil, err
+	}
+
+	named, err := s.Named(ctx, text)
+	if err != nil {
+		return nil, err
+	}
+
+	hits, _, err := s.merge(ctx, namedFirst(&Page{}, Query{}, named, res.Hits), text, suggestCandidates)
+	if err != nil {
+		return nil, err
+	}
+
+	servers, err := s.serversByID(ctx, idsOf(hits))
+	if err != nil {
+		return nil, err
+	}
+
+	isNamed := func(srv *core.Server) bool { return named != nil && srv.ID == named.ID }
+
+	slices.SortStableFunc(servers, func(a, b *core.Server) int {
+		return cmp.Or(
+			core.TrueFirst(isNamed(a), isNamed(b)),
+			core.TrueFirst(a.Latest.Installable(), b.Latest.Installable()),
+			core.TrueFirst(catalogs.Official(a), catalogs.Official(b)),
+		)
+	})
+
+	return servers[:min(len(servers), maxSuggestServers)], nil
 }
 
 // capabilitiesWith returns the most common capabilities that begin with a prefix. The cache only has those of public servers.
@@ -95,7 +121,7 @@ const extraRelated = 10
 // suggestQuery returns the query for a text that is being typed. For a beginning of a reverse domain name, such as
 // io.github.ac, it searches for publishers that begin with the last part.
 func suggestQuery(text string) core.SearchQuery {
-	q := core.SearchQuery{Text: text, Typing: true, Limit: maxSuggestServers}
+	q := core.SearchQuery{Text: text, Typing: true, Limit: suggestCandidates}
 	if scope, base, ok := strings.Cut(strings.TrimPrefix(text, "@"), "/"); ok {
 		q.Text = base
 		q.Filter = core.Labels{core.FacetPublisher: {analysis.NormalizeValue(core.FacetPublisher, scope)}}

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"context"
 	"net/http"
 	"net/url"
 	"slices"
@@ -16,15 +17,25 @@ import (
 
 type category = registry.Category
 
-// storeSorts are the orders in which the store lists all servers. The search has the others.
-var storeSorts = []core.Sort{core.SortInstalls, core.SortName, core.SortUpdated, core.SortScore}
+// listSorts are the orders in which all servers can be listed without the search index. The search has the others.
+var listSorts = []core.SearchSort{core.ByRelevance, core.ByInstalls, core.ByName, core.ByUpdated, core.ByScore}
+
+// sortedServers returns a page of servers in one of listSorts.
+func (s *CatalogPages) sortedServers(ctx context.Context, sort core.SearchSort, q core.ServerQuery) ([]*core.Server, error) {
+	if sort == core.ByRelevance || sort == core.ByName {
+		return s.Registry.Directory().Browse(ctx, asShown(sort), q)
+	}
+
+	q.Sort = core.Sort(sort)
+
+	return s.Registry.Servers(ctx, q)
+}
 
 // list fills v with one page of servers from the store. Its filter links lead to the search page.
 func (s *CatalogPages) list(r *http.Request, path string, q core.ServerQuery, v *resultsView) error {
 	params := r.URL.Query()
 	shown := shownPages(params)
 
-	q.Sort = core.Sort(params.Get("sort"))
 	q.Limit = shown*pageSize + 1
 	q.After = ui.ParsePlace(params.Get("after"))
 	if q.After != nil { // This page continues a list.
@@ -36,15 +47,12 @@ func (s *CatalogPages) list(r *http.Request, path string, q core.ServerQuery, v 
 		return err
 	}
 
-	if !slices.Contains(storeSorts, q.Sort) {
-		q.Sort = core.SortName
-
-		if installed {
-			q.Sort = core.SortInstalls
-		}
+	chosen := sortOf(params)
+	if !slices.Contains(listSorts, chosen) {
+		chosen = core.ByRelevance
 	}
 
-	rows, err := s.Registry.Servers(r.Context(), q)
+	rows, err := s.sortedServers(r.Context(), chosen, q)
 	if err != nil {
 		return err
 	}
@@ -65,8 +73,8 @@ func (s *CatalogPages) list(r *http.Request, path string, q core.ServerQuery, v 
 	v.narrow("/search", base, found)
 	v.Chosen = nil
 
-	v.offerSorts(core.SearchSort(q.Sort), false, installed, func(sort core.SearchSort) string {
-		if slices.Contains(storeSorts, core.Sort(sort)) {
+	v.offerSorts(chosen, false, installed, func(sort core.SearchSort) string {
+		if slices.Contains(listSorts, sort) {
 			return address(path, ui.With(params, "sort", string(sort)))
 		}
 
@@ -78,7 +86,7 @@ func (s *CatalogPages) list(r *http.Request, path string, q core.ServerQuery, v 
 		last := rows[len(rows)-1]
 
 		at := ui.Place{Name: last.Name, Micros: last.UpdatedAt.UnixMicro(), Number: last.Installs}
-		if q.Sort == core.SortScore {
+		if chosen == core.ByScore {
 			at.Number = int64(last.Score)
 		}
 

@@ -105,7 +105,7 @@ func hitList(s *ui.Site, list []hit, number int) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			if len(h.Latest.PackageTypes) > 0 && !h.Latest.Unstartable() {
+			if h.Latest.Installable() {
 				templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 8, "<details class=\"get\"><summary class=\"btn btn-sm\">Install<span class=\"sr-only\">")
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"net/url"
 	"slices"
 	"strconv"
@@ -124,11 +125,7 @@ func (h hit) details() (facts []string) {
 		facts = append(facts, core.Plural(h.Latest.Tools, "tool"))
 	}
 
-	facts = append(facts, packageWords(h.Latest.PackageTypes), h.License)
-
-	if len(h.Why) > 0 {
-		facts = append(facts, "Matches: "+strings.Join(matches(h.Why), ", "))
-	}
+	facts = append(facts, cmp.Or(packageWords(h.Latest.PackageTypes), "Nothing to install"), h.License, hiddenMatch(h.Why))
 
 	return slices.DeleteFunc(facts, func(fact string) bool { return fact == "" })
 }
@@ -158,20 +155,20 @@ type facetValue struct {
 // openFacets is how many filters show their values at first, so that a keyboard reaches the results soon.
 const openFacets = 2
 
-// matches names the places where a server matches a search.
-func matches(why []core.Reason) (places []string) {
+// hiddenMatch names the tool, resource, or prompt that matches a search, if nothing that the result shows does.
+func hiddenMatch(why []core.Reason) string {
+	shown := []string{"name", "title", "description"}
+	if slices.ContainsFunc(why, func(r core.Reason) bool { return slices.Contains(shown, r.Field) }) {
+		return ""
+	}
+
 	for _, r := range why {
-		switch r.Field {
-		case "tool", "resource", "prompt", "input", "keyword", "category":
-			places = append(places, r.Field+" “"+core.Plain(r.Value)+"”")
-		case "meaning":
-			places = append(places, "similar meaning")
-		default:
-			places = append(places, r.Field)
+		if r.Field == "tool" || r.Field == "resource" || r.Field == "prompt" {
+			return "has the " + r.Field + " “" + core.Plain(r.Value) + "”"
 		}
 	}
 
-	return slices.Compact(places)
+	return ""
 }
 
 // describedWithMatches returns the description of a result, with its matches marked if it has any.

@@ -49,7 +49,11 @@ var orders = []order{
 // offerSorts fills in the orders that tell the servers of a list apart.
 func (v *resultsView) offerSorts(chosen core.SearchSort, words, installed bool, link func(core.SearchSort) string) {
 	for _, o := range orders {
-		if o.sort == chosen || !(o.old || (o.sort == core.ByInstalls && !installed) || (o.sort == core.ByRelevance && !words)) {
+		if o.sort == core.ByRelevance && !words {
+			o.label = "Popular"
+		}
+
+		if o.sort == chosen || !(o.old || (o.sort == core.ByInstalls && !installed)) {
 			v.Sorts = append(v.Sorts, view.Choice{Label: o.label, URL: link(o.sort), Selected: o.sort == chosen})
 		}
 	}
@@ -74,11 +78,20 @@ func (s *CatalogPages) search(w http.ResponseWriter, r *http.Request) error {
 		return s.Redirect(w, http.StatusSeeOther, "/publishers/"+url.PathEscape(filter[core.FacetPublisher][0]))
 	}
 
-	// A complete name, as from a suggestion, leads to that server.
+	// A complete name leads to that server.
 	if len(params) == 1 && strings.Count(query, "/") == 1 && !strings.ContainsAny(query, " :") {
 		if srv, err := s.Registry.Server(r.Context(), strings.TrimPrefix(query, "@")); err == nil {
 			return s.Redirect(w, http.StatusSeeOther, ui.ServerPath(srv.Name))
 		}
+	}
+
+	picked, err := s.pickedSuggestion(r.Context(), query)
+	if err != nil {
+		return err
+	}
+
+	if picked != "" && len(params) == 1 {
+		return s.Redirect(w, http.StatusSeeOther, ui.ServerPath(picked))
 	}
 
 	v := &resultsView{Frame: s.Frame(r, query, "MCP servers for "+query, ""), Heading: "Results for “" + query + "”"}
@@ -120,7 +133,8 @@ func (s *CatalogPages) find(w http.ResponseWriter, r *http.Request, path string,
 		return nil, err
 	}
 
-	q.Sort = sortOf(params, q.Text != "", installed)
+	chosen := sortOf(params)
+	q.Sort = asShown(chosen)
 	q.Exact = params.Get("exact") != ""
 	q.Facets = facetNames()
 	q.Limit = pageSize
@@ -153,7 +167,7 @@ func (s *CatalogPages) find(w http.ResponseWriter, r *http.Request, path string,
 	params.Del(string(v.Fixed))
 	v.narrow(path, params, found)
 
-	v.offerSorts(q.Sort, q.Text != "", installed, func(sort core.SearchSort) string { return address(path, ui.With(params, "sort", string(sort))) })
+	v.offerSorts(chosen, found.Text != "", installed, func(sort core.SearchSort) string { return address(path, ui.With(params, "sort", string(sort))) })
 
 	if page == maxPage && found.Total > core.MaxSearch {
 		v.Notice = "only the first " + core.Thousands(core.MaxSearch) + " results can be shown; add words or filters to find the others"
@@ -199,23 +213,43 @@ func splitFilters(params url.Values, found *search.Page) url.Values {
 	return out
 }
 
-// sortOf reads the order from an address. Without words, nothing is more relevant than something else.
-func sortOf(params url.Values, words, installed bool) core.SearchSort {
+// sortOf reads the order from an address.
+func sortOf(params url.Values) core.SearchSort {
 	for _, s := range orders {
-		if string(s.sort) == params.Get("sort") && s.sort != core.ByRelevance {
+		if string(s.sort) == params.Get("sort") {
 			return s.sort
 		}
 	}
 
-	if !words && installed {
-		return core.ByInstalls
-	}
-
-	if !words {
-		return core.ByName
-	}
-
 	return core.ByRelevance
+}
+
+// asShown returns the order that looks like the chosen one in a list, which shows titles in large type.
+func asShown(chosen core.SearchSort) core.SearchSort {
+	if chosen == core.ByName {
+		return core.ByTitle
+	}
+
+	return chosen
+}
+
+// minToolShare is the part of the results that must have a tool for it to be a filter. A rarer one leads to one server and its copies.
+const minToolShare = 0.2
+
+// narrows reports whether it helps to offer a value of a facet for a number of results.
+func narrows(facet core.Facet, c core.FacetCount, total int64) bool {
+	switch {
+	case facet == core.FacetTool:
+		return c.Count > 1 && float64(c.Count) >= minToolShare*float64(total)
+	case facet == core.FacetPublisher:
+		return c.Count > 1
+	case facet == core.FacetSecurity: // Ten steps are too many to choose from.
+		return slices.Contains(securitySteps, c.Value)
+	case facet == core.FacetHealth:
+		return c.Value != string(core.Health("").OrUnknown())
+	}
+
+	return true
 }
 
 // narrow fills in facets and the filters that are on. Every choice has an address.
@@ -227,16 +261,13 @@ func (v *resultsView) narrow(path string, params url.Values, found *search.Page)
 
 		f := facetGroup{Name: string(t.facet), Label: t.label}
 
-		counts := found.Facets[t.facet]
 		chosen := found.Filter[t.facet]
-		if t.facet == core.FacetTool { // Most names of tools occur once, and lead to a single server.
-			counts = slices.DeleteFunc(slices.Clone(counts), func(c core.FacetCount) bool { return c.Count == 1 && !slices.Contains(chosen, c.Value) })
-		}
+		counts := slices.DeleteFunc(slices.Clone(found.Facets[t.facet]), func(c core.FacetCount) bool {
+			inAll := len(chosen) == 0 && int64(c.Count) >= found.Total
+			return !slices.Contains(chosen, c.Value) && (inAll || !narrows(t.facet, c, found.Total))
+		})
 
-		if t.facet == core.FacetSecurity { // Ten steps are too many to choose from.
-			counts = slices.DeleteFunc(slices.Clone(counts), func(c core.FacetCount) bool {
-				return !slices.Contains(securitySteps, c.Value) && !slices.Contains(chosen, c.Value)
-			})
+		if t.facet == core.FacetSecurity {
 			slices.Reverse(counts)
 		}
 
@@ -254,8 +285,8 @@ func (v *resultsView) narrow(path string, params url.Values, found *search.Page)
 			}
 		}
 
-		if len(chosen) == 0 && !slices.ContainsFunc(shown, func(c core.FacetCount) bool { return int64(c.Count) < found.Total }) {
-			continue // A facet that every result has the same values of narrows nothing.
+		if len(shown) == 0 {
+			continue
 		}
 
 		with := ui.Adding(path, params, f.Name)
@@ -289,19 +320,4 @@ func (v *resultsView) narrow(path string, params url.Values, found *search.Page)
 			v.Chosen = append(v.Chosen, view.Choice{Label: string(f) + ": " + on, URL: address(path, ui.Toggled(params, string(f), on))})
 		}
 	}
-}
-
-// suggest returns the suggestions for a search field.
-func (s *CatalogPages) suggest(w http.ResponseWriter, r *http.Request) error {
-	query := view.CleanQuery(r.URL.Query().Get("q"))
-	if len(query) < 2 {
-		return s.Show(w, r, http.StatusOK, suggestions(nil))
-	}
-
-	list, err := s.Search.Suggest(r.Context(), query)
-	if err != nil {
-		return err
-	}
-
-	return s.Show(w, r, http.StatusOK, suggestions(list))
 }

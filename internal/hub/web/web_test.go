@@ -48,7 +48,8 @@ func TestSearchEscapes(t *testing.T) {
 	must(t, s.search.Reindex(t.Context()))
 	page := s.page("GET", "/search?q=notes", nil, 200)
 	has(t, "results", page, "1 server<", "&lt;script&gt;alert(1)&lt;/script&gt;",
-		"mcpm install @acme/notes", `href="/tools/servers/@acme/notes"`, "Matches: name, title, description")
+		"mcpm install @acme/notes", `href="/tools/servers/@acme/notes"`)
+	hasNot(t, "results", page, "Matches")
 
 	for _, tab := range []string{"", "/capabilities", "/security", "/versions", "/dependencies"} {
 		hasNot(t, "tab "+tab, s.page("GET", "/servers/@acme/notes"+tab, nil, 200), "<b>", "<i>", "onerror=\"")
@@ -417,7 +418,7 @@ func TestMachines(t *testing.T) {
 		s.page("GET", target, nil, 404)
 	}
 
-	has(t, "suggestions", s.send("GET", "/suggest?q=db", nil).Body.String(), `<option value="@acme/db">`)
+	has(t, "suggestions", s.send("GET", "/suggest?q=db", nil).Body.String(), ` · by @acme">`)
 
 	if w := s.send("GET", "/suggest?q=d", nil); w.Code != 200 || w.Body.Len() > 2 {
 		t.Errorf("one letter suggests %q", w.Body)

@@ -44,6 +44,17 @@ func TestMakersOwnServerIsFirst(t *testing.T) {
 	}
 }
 
+func TestEntryWithNothingToInstallIsLast(t *testing.T) {
+	const empty = `{"server": {"name": "io.github.anna/tides", "description": "Tides", "version": "1.0.0"}}`
+
+	p, _ := answering(t, http.StatusOK, list(empty, entry("io.github.bert/harbor-tides", "1.0.0", "active", "w", "1.0.0")))
+
+	names, res := search(t, p, wire.SearchQuery{Text: "tides"})
+	if len(names) != 2 || res.Servers[1].Name != "io.github.anna/tides" {
+		t.Errorf("found %v", names)
+	}
+}
+
 func TestArchivedServersAreLast(t *testing.T) {
 	for _, text := range []string{"github", "slack", "sqlite", "puppeteer"} {
 		names, res := search(t, &Public{}, wire.SearchQuery{Text: text, Limit: 100})

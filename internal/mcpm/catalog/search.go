@@ -163,12 +163,15 @@ const (
 	first place = iota
 	byScore
 	last
+	uninstallable
 )
 
 func placeOf(l *listing, text string) place {
 	switch {
 	case strings.EqualFold(l.Server.Name, strings.TrimSpace(text)), l.Server.Name == catalogs.MakersOwn(text):
 		return first
+	case !(core.LatestFacts{PackageTypes: l.Server.Packages}).Installable():
+		return uninstallable
 	case l.Server.State == core.Deprecated, strings.HasSuffix(l.Server.Title, "(archived)"):
 		return last
 	}

@@ -86,7 +86,7 @@ func TestFresh(t *testing.T) {
 
 	slices.Sort(names)
 
-	input := regexp.MustCompile(`\.css$|^build\.js$|^icons\.txt$|^package-lock\.json$`)
+	input := regexp.MustCompile(`\.css$|^build\.js$|^(icons|logos)\.txt$|^package-lock\.json$`)
 	for _, path := range names {
 		if name := filepath.Base(path); input.MatchString(name) {
 			text, err := os.ReadFile(path)

@@ -9,6 +9,7 @@ import (
 	"github.com/a-h/templ"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
 )
 
 // Hues is how many colors monograms have.
@@ -92,6 +93,16 @@ func wrapped(s, separators string) templ.Component {
 // hasIcon reports whether the hub serves an icon for a server. An icon in its bundle needs no other host.
 func (s *Site) hasIcon(srv *core.Server) bool {
 	return (s.Icons && srv.Icon != "") || strings.HasPrefix(srv.Icon, "/")
+}
+
+// logoOf returns the asset with the logo of a server's maker, or "". Anyone can import an entry under a company's name, so the name
+// alone is not enough.
+func logoOf(srv *core.Server) string {
+	if srv.Origin != catalogs.OriginStarter && !srv.Verified() {
+		return ""
+	}
+
+	return logos[strings.ToLower(srv.Name.Scope())]
 }
 
 // Time shows how long ago a moment was, with the exact time as a tooltip.

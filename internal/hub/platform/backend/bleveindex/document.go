@@ -73,8 +73,9 @@ func newDocument(d core.Document) *document.Document {
 	value(fieldInstalls, descending(d.Installs)+" "+d.ID)
 	value(fieldUpdated, descending(d.UpdatedAt.UnixMicro())+" "+d.ID)
 	value(fieldOrder, string(d.Name))
+	value(sortField(core.ByTitle), analysis.TitleKey(d.Title, d.Name))
 
-	for _, sort := range core.RankedSorts {
+	for _, sort := range core.IndexedRanks {
 		value(sortField(sort), descending(d.Ranks[sort])+" "+descending(d.Installs)+" "+d.ID)
 	}
 

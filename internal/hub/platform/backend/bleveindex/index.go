@@ -23,7 +23,7 @@ import (
 
 const (
 	// schema changes whenever documents are made differently. An index with another schema is rebuilt.
-	schema    = "14"
+	schema    = "15"
 	schemaKey = "mcphub-schema"
 	folder    = "bleve" // The index has its own folder, so that nothing else in the directory is ever removed.
 	batchSize = 1000

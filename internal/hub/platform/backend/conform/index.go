@@ -390,8 +390,9 @@ func indexSorts(run func(string, func(f *indexFixture))) {
 			d := doc(fmt.Sprint(i), name, "word")
 			d.Installs = []int64{7, 9, 7}[i]
 			d.Score = []int{1, 3, 2}[i]
+			d.Title = []string{"Zebra", "“Élan”", "moon"}[i]
 			d.UpdatedAt = time.UnixMicro([]int64{5, 5, 6}[i])
-			d.Ranks = []map[core.SearchSort]int64{{core.BySecurity: 91}, nil, {core.BySecurity: 100, core.ByTokens: 1}}[i]
+			d.Ranks = []map[core.SearchSort]int64{{core.BySecurity: 91, core.ByPopular: 1}, nil, {core.BySecurity: 100, core.ByTokens: 1}}[i]
 			docs = append(docs, d)
 		}
 
@@ -400,7 +401,7 @@ func indexSorts(run func(string, func(f *indexFixture))) {
 		for _, text := range []string{"", "word"} {
 			for sort, want := range map[core.SearchSort]string{
 				core.ByInstalls: "1 0 2", core.ByScore: "1 2 0", core.ByUpdated: "2 0 1", core.ByName: "2 0 1", core.ByID: "0 1 2",
-				core.BySecurity: "2 0 1", core.ByTokens: "2 1 0", core.ByRating: "1 0 2",
+				core.BySecurity: "2 0 1", core.ByTokens: "2 1 0", core.ByRating: "1 0 2", core.ByTitle: "1 2 0", core.ByPopular: "0 1 2",
 			} {
 				f.want(core.SearchQuery{Text: text, Sort: sort}, want)
 			}

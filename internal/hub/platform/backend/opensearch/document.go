@@ -20,7 +20,7 @@ const (
 	bulkItems = 1000
 )
 
-// mappings returns the field mappings. Results are sorted by the last four fields.
+// mappings returns the field mappings. Results are sorted by the last five fields.
 func mappings() object {
 	keyword := object{"type": "keyword"}
 	text := object{"type": "text", "analyzer": "whitespace", "index_options": "freqs"}
@@ -31,7 +31,7 @@ func mappings() object {
 	}
 
 	ranks := object{}
-	for _, sort := range core.RankedSorts {
+	for _, sort := range core.IndexedRanks {
 		ranks[string(sort)] = object{"type": "long"}
 	}
 
@@ -41,6 +41,7 @@ func mappings() object {
 		analysis.Text: text, analysis.Readme: text, analysis.Spell: text,
 		"f": object{"properties": facets}, "by": object{"properties": ranks},
 		"id": keyword, "score": object{"type": "integer"}, "installs": object{"type": "long"}, "updated": object{"type": "long"}, "order": keyword,
+		"title": keyword,
 	}}
 }
 
@@ -51,12 +52,12 @@ var sorts = map[core.SearchSort][]string{core.ByRelevance: {"score", "installs"}
 func newDocument(d core.Document) object {
 	labels := object{}
 	ranks := object{}
-	for _, sort := range core.RankedSorts {
+	for _, sort := range core.IndexedRanks {
 		ranks[string(sort)] = max(0, d.Ranks[sort])
 	}
 
 	out := object{"f": labels, "by": ranks, "id": d.ID, "score": d.Score, "installs": max(0, d.Installs), "updated": d.UpdatedAt.UnixMicro(),
-		"order": analysis.Label(string(d.Name))}
+		"order": analysis.Label(string(d.Name)), "title": analysis.TitleKey(d.Title, d.Name)}
 	for _, f := range analysis.Fields(d) {
 		facet := f.Facet()
 		switch {

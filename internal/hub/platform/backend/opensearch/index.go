@@ -15,7 +15,7 @@ import (
 )
 
 // schema changes whenever documents are made differently. Hubs with different schemas use different indexes.
-const schema = "11"
+const schema = "12"
 
 // fillSuffix is the end of the alias through which a new index is filled.
 const fillSuffix = "-filling"

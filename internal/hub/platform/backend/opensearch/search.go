@@ -103,7 +103,9 @@ func sortClause(sort core.SearchSort, ranked bool) []object {
 		out = append(out, object{"_score": "desc"})
 	} else if sort == core.ByName {
 		out = append(out, object{"order": "asc"})
-	} else if slices.Contains(core.RankedSorts, sort) {
+	} else if sort == core.ByTitle {
+		out = append(out, object{"title": "asc"})
+	} else if slices.Contains(core.IndexedRanks, sort) {
 		out = append(out, object{"by." + string(sort): "desc"}, object{"installs": "desc"})
 	} else {
 		for _, field := range sorts[sort] {
