@@ -39,7 +39,7 @@ for (const [slug] of logos) {
   const brand = brands.find((b) => b.slug === slug)
   if (!brand) throw new Error(`logos.txt: Simple Icons has no logo "${slug}"; remove its line`)
   if (brand.license && brand.license.type !== 'CC0-1.0') throw new Error(`logos.txt: "${slug}" has a license of its own; remove its line`)
-  const path = from(`simple-icons/icons/${slug}.svg`).match(/<path d="([^"]*)"/)[1]
+  const path = from(`simple-icons/icons/${slug}.svg`).match(/<path d="([^"]*)"/)[1].replace(/(\.\d\d)\d+/g, '$1') // More digits do not show.
   // The logo has its own ground, so that it shows in both themes.
   writeFileSync(`${assets}logo-${slug}.svg`, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="-8 -8 40 40"><path fill="#${brand.hex}" d="M-8-8h40v40H-8z"/><path fill="${isLight(brand.hex) ? '#000' : '#fff'}" d="${path}"/></svg>\n`)
 }
