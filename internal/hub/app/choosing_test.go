@@ -80,7 +80,7 @@ func TestStarterServersHelpToChoose(t *testing.T) {
 		"Dependencies not checked.", "Made by microsoft.com, according to the", "!Not verified", "!Metadata 9", "!Released Unknown")
 	w.shows("/servers/com.microsoft/playwright-mcp/dependencies", "playwright-core", "in the last scan")
 	w.shows("/servers/com.microsoft/playwright-mcp?host=cursor", "mcpm install --host cursor com.microsoft/playwright-mcp", "Add to Cursor", "Setup guide")
-	w.shows("/servers/com.microsoft/playwright-mcp/capabilities", "browser_navigate(url: string)", "tools/call")
+	w.shows("/servers/com.microsoft/playwright-mcp/capabilities?shown=reference", "browser_navigate(url: string)", "tools/call")
 	w.shows("/servers/io.github.modelcontextprotocol/server-slack", "Archived. This server is no longer maintained")
 	w.shows("/search?q=postgres", " tokens", "updated ", "Databases", "!verified")
 	w.shows("/", "Recently updated", "for an invitation", "mcpm publish")

@@ -100,7 +100,7 @@ func TestFormerPagesOfAServerRedirect(t *testing.T) {
 
 	for from, to := range map[string]string{
 		"/documentation?host=cursor": "?host=cursor",
-		"/reference":                 "/capabilities",
+		"/reference":                 "/capabilities?shown=reference",
 		"/changes?page=2":            "/versions?page=2",
 		"/v/1.0.0/metrics":           "/v/1.0.0/activity",
 		"/v/1.0.0/documentation":     "/v/1.0.0",

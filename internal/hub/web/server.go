@@ -95,6 +95,7 @@ type serverView struct {
 	Related    []*core.Server
 	Also       []*core.Server // Also has the entries of other catalogs for the same package.
 	Find       string         // Find filters the list of tools.
+	Reference  bool           // Reference shows their requests instead.
 	Quality    core.Quality
 	Installs   view.Chart
 	Build      *core.Build // Build is nil unless a trusted publisher uploaded the version.
@@ -211,7 +212,11 @@ func (s *ServerPages) open(w http.ResponseWriter, r *http.Request, tab string) (
 func (s *ServerPages) server(w http.ResponseWriter, r *http.Request) error {
 	if page, moved := formerPages[r.PathValue("tab")]; moved {
 		to := strings.TrimSuffix(path.Dir(r.URL.EscapedPath())+"/"+page, "/")
-		return s.Redirect(w, http.StatusMovedPermanently, address(to, r.URL.Query()))
+		if !strings.Contains(page, "?") {
+			to = address(to, r.URL.Query())
+		}
+
+		return s.Redirect(w, http.StatusMovedPermanently, to)
 	}
 
 	if !slices.Contains(ownPages, r.PathValue("tab")) {
@@ -267,6 +272,7 @@ func (s *ServerPages) server(w http.ResponseWriter, r *http.Request) error {
 		cdn.Shows(w.Header(), slices.Concat(v.Also, v.Related)...)
 	case "capabilities":
 		v.Find = view.CleanQuery(r.URL.Query().Get("q"))
+		v.Reference = r.URL.RawQuery == referenceQuery
 
 		if s.Playground != nil {
 			v.Declined = declined(v.Manifest, v.Version)

@@ -26,7 +26,7 @@ var pageTitles = map[string]string{
 var ownPages = []string{"", "capabilities", "security", "files", "dependencies", "versions", "activity"}
 
 // formerPages has the pages of earlier releases, and the page that now has their content.
-var formerPages = map[string]string{"documentation": "", "reference": "capabilities", "changes": "versions", "metrics": "activity"}
+var formerPages = map[string]string{"documentation": "", "reference": "capabilities?" + referenceQuery, "changes": "versions", "metrics": "activity"}
 
 var securityPages = []string{"security", "files", "dependencies"}
 

@@ -130,7 +130,7 @@ func TestServer(t *testing.T) {
 		"What to run", "Options: fast, slow", "db://schema", "Inputs of query")
 	has(t, "documentation", s.page("GET", "/servers/@acme/db", nil, 200),
 		"Where the database is", "secret", "mcpm config @acme/db")
-	has(t, "reference", s.page("GET", "/servers/@acme/db/capabilities", nil, 200), "query(sql: string, mode?: ", "curl "+base+"/api/v1/servers/@acme%2Fdb")
+	has(t, "reference", s.page("GET", "/servers/@acme/db/capabilities?shown=reference", nil, 200), "query(sql: string, mode?: ", "curl "+base+"/api/v1/servers/@acme%2Fdb")
 	has(t, "versions", s.page("GET", "/servers/@acme/db/versions", nil, 200), "2 versions", "/servers/@acme/db/v/1.0.0", "compare?from=1.0.0&amp;to=1.1.0")
 	page = s.page("GET", "/servers/@acme/db/dependencies", nil, 200)
 	has(t, "dependencies", page, "@elsewhere/gone", "not on this hub", "^1.0.0", `<svg class="graph"`)
