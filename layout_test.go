@@ -35,7 +35,12 @@ var barriers = []struct {
 }{
 	{from: []string{"engine/sandbox"}, to: []string{"core", "format", "engine"}, why: "the sandbox is reviewed on its own"},
 	{from: []string{"hub"}, to: []string{"hub/platform/backend"}, but: []string{"hub/app", "hub/platform/backend", "hub/hubtest"}, why: "services use ports, and only the app chooses backends"},
-	{from: []string{"hub/platform/backend"}, to: []string{"hub"}, but: []string{"hub/platform/backend/bleveindex", "hub/platform/backend/opensearch", "hub/platform/backend/localvec"}, why: "backends know no services"},
+	{from: []string{"hub/platform/backend"}, to: []string{"hub"}, but: []string{"hub/platform/backend/bleveindex", "hub/platform/backend/opensearch", "hub/platform/backend/localvec", "hub/platform/backend/blobstore"}, why: "backends know no services"},
+	{
+		from: []string{"hub/platform/backend/blobstore"},
+		to:   []string{"hub/registry", "hub/search", "hub/security", "hub/runtime", "hub/auth", "hub/community", "hub/governance", "hub/notify", "hub/platform/jobs"},
+		why:  "it only needs the limiter, to give up a request's slot while it waits for a bucket",
+	},
 	{from: []string{"hub"}, to: []string{"hub/api", "hub/web"}, but: []string{"hub/app", "hub/hubtest"}, why: "services know nothing of HTTP"},
 	{from: []string{"mcpm"}, to: []string{"mcpm/cli"}, why: "only commands have a terminal"},
 	{from: []string{"mcpm/cli/installcmd", "mcpm/cli/securitycmd"}, to: []string{"mcpm/cli/browsecmd", "mcpm/cli/publishcmd", "mcpm/cli/setupcmd"}, why: "what commands share is in app and installcmd"},
