@@ -155,7 +155,7 @@ linters:
       - { text: "SA1019: .* the (sampling|roots) feature", path: ^internal/mcpm/gateway/.*_test\.go$ }
 
       # These summaries show the first rows, and link to the list.
-      - { text: "signed-in list:", path: ^internal/hub/web/(account/attention|admin/overview)_templ\.go$ }
+      - { text: "signed-in list:", path: ^internal/hub/web/(account/attention|admin/overview|admin/restore)_templ\.go$ }
 
       # These files use the number of a score, and know its gaps.
       - { text: "score:", path: ^internal/core/quality\.go$ } # Gives the verdict without a known rating.
@@ -186,7 +186,7 @@ linters:
       # TestAccessEndsWithTheRight covers these.
       - { linters: [gocritic], text: 'record ("(offer|received offer|sign-up invitation|review|registry secret)"|core\.KindPublisher):' }
       # These are checked at each use.
-      - { linters: [gocritic], text: 'record "(alert|alert subscription|notification|delivery|identity|renewal)":' }
+      - { linters: [gocritic], text: 'record "(alert|alert subscription|notification|delivery|identity|name of an identity|renewal)":' }
       # These need an enabled account, or the session that approved them.
       - { linters: [gocritic], text: 'record "(second factors|provider factor|notification preferences|oauth-code|oauth-device)":' }
       # These count for the current owner only.

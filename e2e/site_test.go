@@ -411,7 +411,7 @@ var sitePages = []string{"/", "/search?q=database", "/search?q=zzzqqq", "/server
 	"/servers/@acme/db/dependencies", "/servers/@acme/db/report", "/servers/@acme/db/compare",
 	"/servers/@acme/db/v/1.0.0", "/servers/io.github.modelcontextprotocol/server-everything/capabilities",
 	"/servers/" + longName, "/servers/io.github.acme/arabic", "/search?q=" + url.QueryEscape("天气"),
-	"/servers/@acme/db/activity", "/servers/@acme/db/changes", "/servers/@acme/db/files", "/servers/@acme/db/files?path=README.md",
+	"/servers/@acme/db/activity", "/servers/@acme/db/capabilities?shown=reference", "/servers/@acme/db/files", "/servers/@acme/db/files?path=README.md",
 	"/compare", "/compare?server=@acme/db&server=com.microsoft/playwright-mcp&server=" + longName, "/search?sort=tokens",
 	"/servers/com.microsoft/playwright-mcp", "/servers/com.microsoft/playwright-mcp/dependencies",
 	"/servers/com.microsoft/playwright-mcp?host=cursor", "/servers/@acme/db/reviews", "/servers/@acme/db/discussions", "/discussions", "/collections",

@@ -140,7 +140,7 @@ func reviewRestore(ctx context.Context, cmd *cobra.Command, h *app.Hub, steps []
 		return nil
 	}
 
-	stopped, err := h.Inventory.Unexplained(ctx, adminActor)
+	stopped, err := h.UnexplainedStops(ctx, adminActor)
 	if err != nil {
 		return err
 	}

@@ -48,7 +48,7 @@ func TestHistoryOfVersions(t *testing.T) {
 	}
 
 	g.has(fmt.Sprint(got), "[2.0.0 2.1.0 risky 1.1.0 2.0.0 breaking 1.0.0 1.1.0 harmless]")
-	g.ask("anonymous", "GET /servers/@acme/notes/changes", "", http.StatusOK, "2.0.0 to 2.1.0", "The tool find was removed")
+	g.ask("anonymous", "GET /servers/@acme/notes/versions", "", http.StatusOK, "2.0.0 to 2.1.0", "The tool find was removed")
 	g.ask("anonymous", "GET /servers/@acme/notes/changes.atom", "", http.StatusOK, "(1 breaking)")
 	g.ask("anonymous", "GET /feeds/changes.atom", "", http.StatusOK, "b.acme.example")
 

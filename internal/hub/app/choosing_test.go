@@ -110,7 +110,7 @@ func TestPackageScanAndRepositoryCompleteAServer(t *testing.T) {
 	w := newWatched(t, "--scan=quick", "--provenance-npm", outside.URL, "--publisher-github-api", outside.URL)
 	v := w.offer("io.github.acme/words", `, "repository": "https://github.com/acme/words"`)
 	w.settle()
-	w.shows("/servers/io.github.acme/words", "Verified as the owner of acme", "Counts well", "!alert(1)", "Token cost Unknown", "!GitHub stars")
+	w.shows("/servers/io.github.acme/words", "Verified as the owner of acme", "Counts well", "!alert(1)", "!Token cost", "!GitHub stars")
 	w.shows("/servers/io.github.acme/words/dependencies", "zod ^3.1.0")
 
 	must(t, w.Profiles.NoteListing(t.Context(), v, findings.Listing{

@@ -12,11 +12,14 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/app/config"
+	"github.com/mcphub/mcphub/internal/hub/governance/approved"
+	"github.com/mcphub/mcphub/internal/hub/governance/inventory"
 	"github.com/mcphub/mcphub/internal/hub/governance/restores"
 	"github.com/mcphub/mcphub/internal/hub/platform/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/hub/platform/backup"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
 
 // Restored describes a hub after a restore.
@@ -102,6 +105,30 @@ func (r *Restored) record(ctx context.Context, store *sqlstore.Store, actor core
 
 // Restores returns the service that has the latest restore.
 func (h *Hub) Restores() *restores.Service { return &restores.Service{Store: h.Store, Now: Now} }
+
+// UnexplainedStops is Inventory.Unexplained for a hub that was opened for a command.
+func (h *Hub) UnexplainedStops(ctx context.Context, actor core.Actor) ([]string, error) {
+	signer, err := notary.New(ctx, notary.Config{Store: h.Store, Registry: h.Registry, Log: h.Log, Now: Now})
+	if err != nil {
+		return nil, err
+	}
+
+	known, err := h.NewAdvisories(signer)
+	if err != nil {
+		return nil, err
+	}
+
+	machines := &inventory.Service{
+		Store:      h.Store,
+		Registry:   h.Registry,
+		Notary:     signer,
+		Advisories: known,
+		Approved:   &approved.Service{Store: h.Store, Registry: h.Registry, Notary: signer, Now: Now},
+		Now:        Now,
+	}
+
+	return machines.Unexplained(ctx, actor)
+}
 
 // RecordRestore says that the database was restored with its own tools. since and replaced are optional.
 func (h *Hub) RecordRestore(ctx context.Context, actor core.Actor, since time.Time, replaced string) (*restores.Review, error) {

@@ -138,7 +138,7 @@ func spool(write func(io.Writer) error, use func(r io.Reader, size int64) error)
 	}
 	defer atomicfile.Discard(tmp)
 
-	_ = os.Remove(tmp.Name()) // A file without a name ends with the process, even if that is killed. Windows refuses this.
+	_ = os.Remove(tmp.Name()) //nolint:gocritic // A file without a name ends with the process, even if that is killed. Windows refuses this.
 
 	sealed, err := age.Encrypt(tmp, recipient)
 	if err != nil {

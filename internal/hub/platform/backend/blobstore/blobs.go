@@ -48,7 +48,7 @@ func (s *Store) Write(ctx context.Context, r io.Reader, max int64) (digest strin
 	defer atomicfile.Discard(f)
 
 	if s.dir == "" {
-		_ = os.Remove(f.Name()) // A file without a name ends with the process, even if that is killed. Windows refuses this.
+		_ = os.Remove(f.Name()) //nolint:gocritic // A file without a name ends with the process, even if that is killed. Windows refuses this.
 	}
 
 	hash := sha256.New()
