@@ -171,7 +171,7 @@ func TestParseRCRefuses(t *testing.T) {
 		{`null`, `.mcpmrc must contain one JSON object`},
 		{`{"registry": 1}`, `.mcpmrc: "registry" must be a string`},
 		{`{"registry": "hub.example.com"}`, `.mcpmrc: registry "hub.example.com" is not an http or https URL`},
-		{`{"registry": "https://u:p@hub.example.com"}`, `.mcpmrc: registry "https://u:p@hub.example.com" is not an http or https URL`},
+		{`{"registry": "https://u:p@hub.example.com"}`, `.mcpmrc: registry "https://u:MASKED@hub.example.com" is not an http or https URL`},
 		{`{"defaultTransport": "tcp"}`, `.mcpmrc: defaultTransport is "tcp"; it must be one of stdio, streamable-http, sse`},
 		{`{"dockerRuntime": "lxc"}`, `.mcpmrc: dockerRuntime is "lxc"; it must be one of docker, podman`},
 		{`{"sandbox": "docker"}`, `.mcpmrc: sandbox is "docker"; it must be one of true, false, 1, 0, container`},

@@ -291,6 +291,9 @@ func TestAccounts(t *testing.T) {
 	h.do("GET", "/api/v1/me", secret, nil).want(t, 401)
 
 	next := h.do("POST", "/api/v1/auth/token", "", map[string]any{"refreshToken": refresh}).want(t, 200).json(t)
+	h.do("POST", "/api/v1/auth/token", "", map[string]any{"refreshToken": refresh}).want(t, 200) // A repeated request.
+
+	next = h.do("POST", "/api/v1/auth/token", "", map[string]any{"refreshToken": next["refreshToken"]}).want(t, 200).json(t)
 	h.do("POST", "/api/v1/auth/token", "", map[string]any{"refreshToken": refresh}).want(t, 401) // The token was stolen, so the session ends.
 	h.do("POST", "/api/v1/auth/token", "", map[string]any{"refreshToken": next["refreshToken"]}).want(t, 401)
 }

@@ -188,7 +188,7 @@ func TestEventsDoNotReuseLostPositions(t *testing.T) {
 	events, err := store.EventsAfter(t.Context(), lost, 10)
 	h.Must(err)
 
-	if len(events) != 2 || events[0].Action != core.ActionRestored || events[1].Action != restores.ActionConfirmed {
+	if len(events) != 3 || events[0].Action != core.ActionRestored || events[1].Action != restores.ActionAffected || events[2].Action != restores.ActionConfirmed {
 		t.Errorf("after the lost events: %+v", events)
 	}
 }
