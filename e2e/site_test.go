@@ -320,7 +320,7 @@ func TestSite(t *testing.T) {
 			x.click(".hero button.btn-primary")
 			x.sees("Acme database")
 			x.click(`.hits h2 a[href$="/servers/@acme/db"]`)
-			x.sees("Adds the server to your lockfile")
+			x.sees("Adds it to your AI applications")
 			x.sees(">Use</h3>")
 			x.click(`.tabs a[href$="/capabilities"]`)
 			x.sees("U+200B")
@@ -330,7 +330,7 @@ func TestSite(t *testing.T) {
 			x.do(chromedp.NavigateBack())
 			x.click(`.tabs a[href$="/servers/@acme/db"]`)
 			x.click(`#use-vscode`)
-			x.sees("Add to VS Code")
+			x.sees("Adds it to VS Code")
 			x.sees("mcpm install --host vscode")
 
 			if c.js {
