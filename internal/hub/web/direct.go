@@ -62,8 +62,12 @@ func launchDirectly(m *manifest.Manifest, spec manifest.ServerSpec) *directWay {
 		l, _, err = manifest.Launch(m, spec, values)
 	}
 
+	if err != nil {
+		return nil
+	}
+
 	listensLocally := spec.Package != nil && l.URL != ""
-	if err != nil || listensLocally {
+	if listensLocally {
 		return nil
 	}
 
