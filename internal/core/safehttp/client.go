@@ -32,6 +32,12 @@ type Options struct {
 	// first if its name can be resolved here.
 	Proxy func(*http.Request) (*url.URL, error)
 
+	// Except reports whether the operator has allowed a private address. It may be nil.
+	Except func(netip.AddrPort) bool
+
+	// Patient leaves all time limits after the connection to the context, for streams and for calls of tools.
+	Patient bool
+
 	// TLS changes the settings for certificates. It may be nil.
 	TLS func(*tls.Config)
 
@@ -80,6 +86,11 @@ func NewClient(opts Options) *http.Client {
 		opts.TLS(transport.TLSClientConfig)
 	}
 
+	if opts.Patient {
+		transport.ResponseHeaderTimeout = 0
+		g.opts.Timeout = 0
+	}
+
 	return &http.Client{
 		Timeout:       g.opts.Timeout,
 		CheckRedirect: checkRedirect,
@@ -102,7 +113,7 @@ func (g *guard) dial(ctx context.Context, network, address string) (net.Conn, er
 		return g.dialer.DialContext(ctx, network, address)
 	}
 
-	addrs, err := g.addresses(ctx, host)
+	addrs, err := g.addresses(ctx, host, port)
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +137,7 @@ func (g *guard) dial(ctx context.Context, network, address string) (net.Conn, er
 
 // addresses returns the addresses of a host, if all of them are allowed. A public host has no reason to list a private
 // address.
-func (g *guard) addresses(ctx context.Context, host string) ([]netip.Addr, error) {
+func (g *guard) addresses(ctx context.Context, host, port string) ([]netip.Addr, error) {
 	addrs := []netip.Addr{}
 	if literal, err := netip.ParseAddr(host); err == nil {
 		addrs = append(addrs, literal)
@@ -143,13 +154,22 @@ func (g *guard) addresses(ctx context.Context, host string) ([]netip.Addr, error
 	}
 
 	for _, a := range addrs {
-		if why := forbidden(a); why != "" {
+		if why := forbidden(a); why != "" && !g.excepts(a, port) {
 			return nil, core.Errorf(core.Forbidden, "the host %q has the address %s, which is not allowed: %s", host, a, why).
 				WithHint("the operator of the hub can allow private addresses").WithCause(ErrPrivateAddress)
 		}
 	}
 
 	return addrs, nil
+}
+
+func (g *guard) excepts(a netip.Addr, port string) bool {
+	address, err := netip.ParseAddrPort(net.JoinHostPort(a.Unmap().String(), port))
+	if err != nil {
+		return false
+	}
+
+	return g.opts.Except != nil && g.opts.Except(address)
 }
 
 // PrivateHost reports whether a host is refused as private whatever DNS says.

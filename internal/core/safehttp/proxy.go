@@ -1,6 +1,7 @@
 package safehttp
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -36,7 +37,7 @@ func (p proxied) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 
 	var unknown *net.DNSError
-	if _, err := p.guard.addresses(req.Context(), req.URL.Hostname()); err != nil && !errors.As(err, &unknown) {
+	if _, err := p.guard.addresses(req.Context(), req.URL.Hostname(), PortOf(req.URL)); err != nil && !errors.As(err, &unknown) {
 		return nil, err // Behind a proxy, external names often cannot be resolved.
 	}
 
@@ -46,4 +47,13 @@ func (p proxied) RoundTrip(req *http.Request) (*http.Response, error) {
 func proxyOf(req *http.Request) (*url.URL, error) {
 	proxy, _ := req.Context().Value(proxyKey{}).(*url.URL)
 	return proxy, nil
+}
+
+// PortOf returns the port of an http or https URL, also if it is the default.
+func PortOf(u *url.URL) string {
+	if u.Scheme == "http" {
+		return cmp.Or(u.Port(), "80")
+	}
+
+	return cmp.Or(u.Port(), "443")
 }

@@ -24,6 +24,14 @@ func (ln *Launcher) withData(at sandboxpolicy.Machine, p store.Project, name cor
 		return at
 	}
 
+	if o.Tenant != nil { // These names do not depend on where the runner keeps its files.
+		own := store.Home{Dir: o.Tenant.Saved}
+		at.Private = WorkDir(own, "", name, core.Name(m.Name))
+		at.Kept = DataDir(own, store.Project{}, name, core.Name(m.Name))
+
+		return at
+	}
+
 	if o.locked != nil { // A server of another branch was not in the lockfile when its project was moved.
 		if err := FollowFiles(h, p, name, o.locked.Of(name)); err != nil {
 			ln.Report.Warnf("cannot move the files that %s saved before its project was moved: %v", name, err)

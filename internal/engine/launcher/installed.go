@@ -52,12 +52,17 @@ func (ln *Launcher) Find(name core.Name, global bool) (*Installed, error) {
 		return in, nil
 	}
 
+	return ln.Open(in.Project, name, in.Locked)
+}
+
+// Open returns a locked server with its files in the store.
+func (ln *Launcher) Open(p store.Project, name core.Name, e *store.Locked) (*Installed, error) {
 	h, err := ln.Home()
 	if err != nil {
 		return nil, err
 	}
 
-	e := in.Locked
+	in := &Installed{Name: name, Project: p, Locked: e}
 	if in.Manifest, err = h.ManifestOf(name, e); err != nil {
 		return nil, in.Wrap(err)
 	}

@@ -53,6 +53,7 @@ type Options struct {
 	Ephemeral bool // With Confined, Ephemeral keeps no files of the server, because it is not installed yet.
 	Grants    sandboxpolicy.Grants
 	Image     *sandboxpolicy.Unpacked // With Confined, Image runs instead of the container.
+	Tenant    *sandboxpolicy.Tenant   // With Confined, Tenant keeps the server away from the machine and its other users.
 
 	Values map[string]string // Values replace the stored values.
 	InArgs []string          // InArgs lists more secrets that may be in arguments.
@@ -180,6 +181,10 @@ func (ln *Launcher) launch(ctx context.Context, p store.Project, name core.Name,
 		return out, nil
 	}
 
+	if err := o.Tenant.CheckProgram(l.Command); err != nil {
+		return nil, err
+	}
+
 	if in := secretInArgs(inputs, vars, stored, m, spec); in != "" {
 		return nil, secretInArgsError(p, name, in)
 	}
@@ -224,6 +229,7 @@ func (ln *Launcher) launch(ctx context.Context, p store.Project, name core.Name,
 			Bundle:    o.Bundle,
 			LookPath:  exec.LookPath,
 			Values:    vars,
+			Tenant:    o.Tenant,
 			Config:    "mcpm config" + p.Flag() + " " + name.String(),
 			Allow:     "mcpm allow" + p.Flag() + " " + name.String(),
 		}
@@ -291,6 +297,10 @@ func (ln *Launcher) confine(ctx context.Context, at sandboxpolicy.Machine, m *ma
 
 	if o.Image != nil {
 		return at.ConfineUnpacked(m, s, o.Image)
+	}
+
+	if sandboxpolicy.IsContainer(s) && o.Tenant != nil {
+		return sandboxpolicy.ErrHostedImage
 	}
 
 	if sandboxpolicy.IsContainer(s) {

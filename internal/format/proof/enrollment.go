@@ -99,14 +99,19 @@ func (r *Root) OpenConfiguration(envelope []byte, code Code) (*Issued, error) {
 		return nil, Broken("the signed configuration is damaged").WithCause(err)
 	}
 
-	issued.Configuration, err = ParseConfiguration(issued.Rules, fmt.Sprintf("%s, revision %d", issued.Source, issued.Revision))
+	return issued, issued.Parse(fmt.Sprintf("%s, revision %d", issued.Source, issued.Revision))
+}
+
+// Parse sets Configuration from the rules and the approvals. source names them in messages.
+func (i *Issued) Parse(source string) (err error) {
+	i.Configuration, err = ParseConfiguration(i.Rules, source)
 	if err != nil {
-		return issued, err
+		return err
 	}
 
-	for _, p := range issued.Configuration.Policies {
-		p.Approved = issued.Approved
+	for _, p := range i.Configuration.Policies {
+		p.Approved = i.Approved
 	}
 
-	return issued, nil
+	return nil
 }

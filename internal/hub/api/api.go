@@ -20,6 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/platform/cdn"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/registry/ownership"
+	"github.com/mcphub/mcphub/internal/hub/runtime/hosting"
 	"github.com/mcphub/mcphub/internal/hub/runtime/uptime/status"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 	"github.com/prometheus/client_golang/prometheus"
@@ -28,9 +29,10 @@ import (
 // Config configures the middleware: authentication, rate limits, caches, logs, and metrics.
 type Config struct {
 	Auth          *auth.Service
-	OAuth         *oauth.Service  // OAuth checks the tokens for /mcp. It may be nil.
-	SCIM          *scim.Service   // SCIM checks the tokens of identity providers. It may be nil.
-	Notary        *notary.Service // Notary checks the codes of enrolled machines. It may be nil.
+	OAuth         *oauth.Service   // OAuth checks the tokens for /mcp. It may be nil.
+	SCIM          *scim.Service    // SCIM checks the tokens of identity providers. It may be nil.
+	Notary        *notary.Service  // Notary checks the codes of enrolled machines. It may be nil.
+	Hosting       *hosting.Service // Hosting checks the credentials at endpoints, and those of runners.
 	Ownership     *ownership.Service
 	RequireSignIn bool // RequireSignIn closes all routes but openRoutes to visitors without an account.
 

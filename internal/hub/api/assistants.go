@@ -58,10 +58,10 @@ func (h *Assistants) authorizeMCP(c *gin.Context) {
 	}
 }
 
-// challenge refuses a request to /mcp, and tells the client where to sign in.
+// challenge refuses a request to an MCP server of the hub, and tells the client where to sign in.
 func challenge(c *gin.Context, baseURL string, err error, params string) {
 	if core.KindOf(err) == core.Unauthenticated {
-		metadata := baseURL + resourceMetadataPath + "/mcp" + loginQuery(c.Request)
+		metadata := baseURL + resourceMetadataPath + c.Request.URL.EscapedPath() + loginQuery(c.Request)
 		c.Header("WWW-Authenticate", fmt.Sprintf(`Bearer %sresource_metadata=%q, scope="read"`, params, metadata))
 	}
 

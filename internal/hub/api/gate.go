@@ -23,6 +23,9 @@ var openRoutes = []string{
 	// These requests carry a secret of their own.
 	"/scim/v2/", "/api/v1/enrollment", "/api/v1/enrollment/", "/unsubscribe", "/feeds/inbox.atom",
 
+	// Hosted endpoints and their runners always need a credential.
+	wire.ConnectPrefix, runnerPrefix,
+
 	// These are discovery documents. Enrolled machines need the public keys to check their configuration.
 	"/.well-known/", "/api/v1/trust",
 

@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/platform/cdn"
+	"github.com/mcphub/mcphub/internal/hub/runtime/hosting"
 )
 
 // Keys of values in the context of a request.
@@ -103,7 +104,7 @@ func (s *server) measure(c *gin.Context) {
 	status := c.Writer.Status()
 	s.observe(c.FullPath(), c.Request, status, took)
 
-	if !s.AccessLog && status < 500 && onlyReads(c.Request) {
+	if !s.AccessLog && status < 500 && (onlyReads(c.Request) || s.isHosted(c)) {
 		return
 	}
 
@@ -156,7 +157,7 @@ var (
 func (s *server) cors(c *gin.Context) {
 	p := c.Request.URL.Path
 	if !strings.HasPrefix(p, "/v0") && !strings.HasPrefix(p, "/api/") && !strings.HasPrefix(p, "/openapi") && p != "/mcp" &&
-		!strings.HasPrefix(p, "/oauth/") && !strings.HasPrefix(p, "/.well-known/") {
+		!strings.HasPrefix(p, "/oauth/") && !strings.HasPrefix(p, "/.well-known/") && !strings.HasPrefix(p, wire.ConnectPrefix) {
 		return
 	}
 
@@ -260,7 +261,7 @@ func (s *server) limit(c *gin.Context) {
 	p := c.Request.URL.Path
 	monitoring := p == "/healthz" || p == "/readyz" || p == "/metrics"
 
-	if most > 0 && !monitoring {
+	if most > 0 && !monitoring && !s.isHosted(c) {
 		s.count(c, key, core.Rate{Limit: most, Window: time.Minute})
 	}
 }
@@ -317,8 +318,16 @@ func (s *server) caller(c *gin.Context, header string) (core.Actor, error) {
 		return s.SCIM.Actor(c.Request.Context(), header, requestIDOf(c))
 	}
 
+	if c.FullPath() == connectRoute {
+		return s.Hosting.Caller(c.Request.Context(), endpointOf(c), header, requestIDOf(c))
+	}
+
+	if strings.HasPrefix(bearerOf(c), hosting.TicketPrefix) && (onlyReads(c.Request) || strings.HasPrefix(c.FullPath(), runnerPrefix)) {
+		return s.Hosting.TicketActor(c.Request.Context(), bearerOf(c))
+	}
+
 	if c.Request.URL.Path == "/mcp" && s.OAuth != nil {
-		return s.OAuth.MCPActor(c.Request.Context(), header, requestIDOf(c))
+		return s.OAuth.ActorAt(c.Request.Context(), s.OAuth.MCP(), header, requestIDOf(c))
 	}
 
 	actor, err := s.Auth.Actor(c.Request.Context(), header, requestIDOf(c))

@@ -55,12 +55,18 @@ func (h *OAuth) oauthDocuments() map[string]func(*http.Request) any {
 		return h.OAuth.ResourceMetadata(h.OAuth.MCP()+loginQuery(r), core.ScopeRead)
 	}
 
+	endpoint := func(r *http.Request) any { // It exists for every name, so that it reveals none.
+		path := strings.TrimPrefix(r.URL.Path, resourceMetadataPath)
+		return h.OAuth.ResourceMetadata(h.BaseURL+strings.TrimPrefix(path, h.Prefix), core.ScopeRead)
+	}
+
 	all := map[string]func(*http.Request) any{}
 
 	for _, prefix := range []string{h.Prefix, ""} {
 		all[serverMetadataPath+prefix] = issuer
 		all[resourceMetadataPath+prefix] = whole
 		all[resourceMetadataPath+prefix+"/mcp"] = mcp
+		all[resourceMetadataPath+prefix+connectRoute] = endpoint
 	}
 
 	if h.Prefix != "" {

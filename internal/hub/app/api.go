@@ -55,6 +55,7 @@ func (h *Hub) APIConfig() api.Config {
 		OAuth:         h.OAuth,
 		SCIM:          h.SCIM,
 		Notary:        h.Notary,
+		Hosting:       h.Hosting,
 		Ownership:     h.Ownership,
 		RequireSignIn: h.Config.Accounts.RequireSignIn,
 
@@ -157,6 +158,7 @@ func (h *Hub) APIFeatures() []api.Feature {
 
 		// Runtime
 		health,
+		&api.Endpoints{Hosting: h.Hosting, Log: h.Log},
 		&api.Uptime{Uptime: h.Uptime, Status: h.Status, Registry: h.Registry},
 		&api.Usage{Usage: h.Usage, Registry: h.Registry, Limiter: h.limiter},
 		&api.Changes{Changes: h.Changes, Registry: h.Registry},

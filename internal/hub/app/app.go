@@ -10,8 +10,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/catalogs"
 	"github.com/mcphub/mcphub/internal/format/release"
@@ -24,6 +22,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/auth/sso"
 	"github.com/mcphub/mcphub/internal/hub/community"
 	"github.com/mcphub/mcphub/internal/hub/governance/approved"
+	"github.com/mcphub/mcphub/internal/hub/governance/auditlog"
 	"github.com/mcphub/mcphub/internal/hub/governance/compliance"
 	"github.com/mcphub/mcphub/internal/hub/governance/inventory"
 	"github.com/mcphub/mcphub/internal/hub/governance/leavers"
@@ -45,6 +44,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry/ownership"
 	"github.com/mcphub/mcphub/internal/hub/runtime/callstats"
 	"github.com/mcphub/mcphub/internal/hub/runtime/changelog"
+	"github.com/mcphub/mcphub/internal/hub/runtime/hosting"
 	"github.com/mcphub/mcphub/internal/hub/runtime/uptime"
 	"github.com/mcphub/mcphub/internal/hub/runtime/uptime/status"
 	"github.com/mcphub/mcphub/internal/hub/search"
@@ -52,6 +52,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 	"github.com/mcphub/mcphub/internal/hub/security/scans"
 	"github.com/mcphub/mcphub/internal/hub/web/brand"
+	"github.com/prometheus/client_golang/prometheus"
 )
 
 // Hub has the backends and services of a hub.
@@ -94,6 +95,7 @@ type Hub struct {
 	Leavers    *leavers.Service
 	Rules      *rules.Service
 	Compliance *compliance.Service
+	Hosting    *hosting.Service
 	Handler    http.Handler
 
 	schema          sqlstore.SchemaUse
@@ -110,6 +112,7 @@ type Hub struct {
 	certificate     certificates.Source        // certificate is nil for plain HTTP.
 	packages        *contents.Packages
 	counts          *telemetry.Counters
+	streams         []*auditlog.Stream
 	closers         []io.Closer
 	caching         cdn.Policy
 	redirects       cdn.Downloads
@@ -137,7 +140,7 @@ func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) 
 	// Each step uses the services of earlier steps. The order also determines the order of the checks on a new version.
 	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openRegion, h.openSearch, h.seed, h.openCDN,
 		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openChanges, h.openAdvisories, h.openUptime, h.openProfiles, h.openScans,
-		h.openApproved, h.openUsage, h.openCommunity, h.openAudit, h.openCompliance, h.OpenSCIM, h.openReminders, h.openLeavers,
+		h.openApproved, h.openUsage, h.openCommunity, h.openAudit, h.openHosting, h.openCompliance, h.OpenSCIM, h.openReminders, h.openLeavers,
 		h.openBackups, h.openTLS, h.openHandler, h.joinRegions)
 }
 

@@ -32,6 +32,7 @@ func (h *Hub) openAudit(context.Context) error {
 		}
 		stream.Withheld = func(ctx context.Context, e core.Event) error { return h.announceWithheld(ctx, stream, e) }
 		stream.AddJobs(h.Jobs)
+		h.streams = append(h.streams, stream)
 	}
 
 	if c.Audit.Days > 0 {
@@ -62,6 +63,7 @@ func (h *Hub) openCompliance(context.Context) error {
 		Auth:      h.Auth,
 		Notary:    h.Notary,
 		Inventory: h.Inventory,
+		Hosting:   h.Hosting,
 		Status:    h.Status,
 		BaseURL:   h.Config.BaseURL,
 		Now:       Now,

@@ -11,6 +11,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/safehttp"
+	"github.com/mcphub/mcphub/internal/engine/hosted"
 	"github.com/mcphub/mcphub/internal/hub/app/config"
 	"github.com/mcphub/mcphub/internal/lib/certs"
 	"golang.org/x/net/http/httpproxy"
@@ -71,7 +72,11 @@ func namedAddresses(c *config.Config) (named []string) {
 // userClient returns a client for addresses that users choose. It ignores HTTPS_PROXY, because a proxy resolves names
 // itself, and a general one may reach internal hosts.
 func userClient(c *config.Config, timeout time.Duration) *http.Client {
-	options := safehttp.Options{AllowPrivate: c.AllowPrivate, Timeout: timeout, UserAgent: userAgent(c)}
+	return restrictedClient(c, safehttp.Options{AllowPrivate: c.AllowPrivate, Timeout: timeout})
+}
+
+func restrictedClient(c *config.Config, options safehttp.Options) *http.Client {
+	options.UserAgent = userAgent(c)
 	if c.EgressProxy != "" {
 		options.Proxy = func(*http.Request) (*url.URL, error) { return url.Parse(c.EgressProxy) }
 	}
@@ -134,6 +139,21 @@ func primaryTransport() http.RoundTripper {
 		IdleConnTimeout:     50 * time.Second,
 		DisableCompression:  true,
 	})
+}
+
+// runnerClient reaches the runners of hosted endpoints. It has no response timeout, because a tool can take long.
+func runnerClient() *http.Client {
+	return &http.Client{Transport: &http.Transport{
+		DialContext:         (&net.Dialer{Timeout: 2 * time.Second}).DialContext,
+		MaxIdleConnsPerHost: 256,
+		IdleConnTimeout:     time.Minute,
+		DisableCompression:  true,
+	}}
+}
+
+// providerClient signs members in to the remote servers of hosted endpoints. It reaches the same private addresses as those do.
+func providerClient(c *config.Config) *http.Client {
+	return restrictedClient(c, safehttp.Options{Except: hosted.Networks(c.Hosting.Networks).Allow, Timeout: 20 * time.Second})
 }
 
 // environmentProxy reads HTTPS_PROXY, HTTP_PROXY, and NO_PROXY.

@@ -38,6 +38,11 @@ func Serve(ctx context.Context, c *config.Config, log *slog.Logger, out io.Write
 
 	var wg sync.WaitGroup
 	wg.Go(func() { h.Jobs.Run(work) })
+	wg.Go(func() { h.keepRunner(work) })
+
+	for _, e := range endpoints {
+		e.server.RegisterOnShutdown(h.Hosting.EndStreaming)
+	}
 
 	defer wg.Wait()
 	defer stopWork()

@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/web/account"
 	"github.com/mcphub/mcphub/internal/hub/web/admin"
 	"github.com/mcphub/mcphub/internal/hub/web/brand"
+	"github.com/mcphub/mcphub/internal/hub/web/endpoints"
 	"github.com/mcphub/mcphub/internal/hub/web/oversight"
 	"github.com/mcphub/mcphub/internal/hub/web/pictures"
 	"github.com/mcphub/mcphub/internal/hub/web/signin"
@@ -95,7 +96,7 @@ func (h *Hub) newSite(ctx context.Context, openAPI func() ([]byte, error)) (*web
 	site.UI.Discussions = h.Community.Discussions
 	site.UI.Collections = h.Community.Collections
 
-	menu := &web.Menu{Registry: h.Registry, Security: h.Scans, Community: h.Community, Approved: h.Approved}
+	menu := &web.Menu{Registry: h.Registry, Security: h.Scans, Community: h.Community, Approved: h.Approved, Hosts: h.Hosting.On()}
 	site.Navigation = menu.Entries
 
 	servers := &web.ServerPages{
@@ -205,6 +206,7 @@ func (h *Hub) signedInPages(site *view.Site, servers *web.ServerPages, compariso
 		&web.ExceptionPages{Site: site, Exceptions: h.Scans.Exceptions},
 		&account.ProfilePages{Site: site, SignIn: signIn},
 		&account.KeyPages{Site: site},
+		&endpoints.Pages{Site: site, Hosting: h.Hosting, Community: h.Community},
 		&account.MemberPages{Site: site, Leavers: h.Leavers},
 		&account.PublishingPages{Site: site, Trusted: h.Federation},
 		&account.AnalyticsPages{Site: site, Uptime: h.Uptime},

@@ -9,6 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/governance/approved"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/registry/ownership"
+	"github.com/mcphub/mcphub/internal/hub/runtime/hosting"
 	"github.com/mcphub/mcphub/internal/hub/security/scans"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
@@ -19,6 +20,7 @@ type Menu struct {
 	Security  *scans.Service     // Security may be nil.
 	Community *community.Service // Community may be nil.
 	Approved  *approved.Service  // Approved may be nil.
+	Hosts     bool               // The hub hosts endpoints.
 }
 
 // Entries is a view.NavSource.
@@ -37,6 +39,7 @@ func (m *Menu) Entries(ctx context.Context, actor core.Actor) ([]view.NavEntry, 
 		view.OnePage("Overview", "layout-dashboard", "/account"),
 		inbox,
 		m.servers(actor),
+		m.endpoints(),
 		m.stars(),
 		view.OnePage("Organizations", "building-2", ownership.OffersPath, "/orgs"),
 		{Label: "Keys and publishing", Icon: "key-round", Parts: []view.NavPart{
@@ -92,6 +95,14 @@ func (m *Menu) servers(actor core.Actor) view.NavEntry {
 			return err == nil && len(waiting) == 0
 		}},
 	}}
+}
+
+func (m *Menu) endpoints() view.NavEntry {
+	if !m.Hosts {
+		return view.NavEntry{}
+	}
+
+	return view.OnePage("Endpoints", "globe", hosting.Path)
 }
 
 func (m *Menu) stars() view.NavEntry {

@@ -8,7 +8,7 @@ import (
 func (h *Handler) Paths() (pages, forms []string) {
 	both := []string{"/servers/*path", "/setup", "/login", "/login/*path", "/signup", "/signup/*path", "/account", "/account/*path",
 		"/authorize", "/device", "/unsubscribe", "/manage/*path", "/orgs/*path", "/admin", "/admin/*path", "/security/*path",
-		"/discussions/*path", "/collections/*path", "/report"}
+		"/discussions/*path", "/collections/*path", "/report", "/endpoints", "/endpoints/*path"}
 
 	return append([]string{"/", "/search", "/suggest", "/compare", "/servers", "/categories", "/categories/:use", "/publishers/:scope",
 		"/capabilities", "/capabilities/*path", "/start", "/start/:host", "/docs", "/docs/:page", "/docs/api/:operation", "/security",

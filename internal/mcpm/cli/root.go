@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/browsecmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/hostcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/publishcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/runcmd"
@@ -150,7 +151,7 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 // followMoves catches up with a move of the project or of mcpm, before a command reads what is stored for them.
 func followMoves(a *app.App, c *cobra.Command) error {
 	top := topCommand(c)
-	if top.GroupID == "" || top.GroupID == groupAccount {
+	if top.GroupID == "" || top.GroupID == groupAccount || top.Name() == "runner" {
 		return nil
 	}
 
@@ -309,6 +310,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 		publishcmd.NewStats(a), publishcmd.NewDeprecate(a),
 		publishcmd.NewYank(a),
 		publishcmd.NewUnpublish(a),
+		hostcmd.NewDeploy(a), hostcmd.NewRunner(a),
 	)
 	add(groupAccount,
 		newLogin(a),
@@ -319,7 +321,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 		newCompletion(a),
 	)
 
-	root.AddCommand(securitycmd.NewPoll(a))
+	root.AddCommand(securitycmd.NewPoll(a), hostcmd.NewSeat(a, Main))
 
 	// info, link --remove, rules, and --version do the jobs of these. They stay for scripts, but help, hints, and the manual omit them.
 	for _, c := range []*cobra.Command{browsecmd.NewWhy(a), browsecmd.NewOpen(a), publishcmd.NewUnlink(a), securitycmd.NewApproved(a), newVersion(a)} {

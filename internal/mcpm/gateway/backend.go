@@ -232,7 +232,7 @@ func (r *rewordedError) Error() string { return r.text }
 func (r *rewordedError) Unwrap() error { return r.error }
 
 func (b *backend) start(ctx context.Context) (*serverConn, *greeting, error) {
-	conn, err := b.member.Open(b.sess.ctx)
+	conn, err := b.member.Open(withClient(b.sess.ctx, b.sess.clientCapabilities()))
 	if err != nil {
 		return nil, nil, err
 	}

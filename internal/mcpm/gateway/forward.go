@@ -33,6 +33,10 @@ func (s *session) forward(ctx context.Context, m *jsonrpc.Message) (*jsonrpc.Mes
 		x, err = s.newExchange(ctx, m)
 	}
 
+	if err != nil && m.Method == "tools/call" && s.g.Unreached != nil {
+		s.g.Unreached(s.ctx, objectOf(m.Params).text("name"))
+	}
+
 	if err != nil {
 		return nil, err
 	}

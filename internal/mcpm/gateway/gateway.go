@@ -40,6 +40,12 @@ type Gateway struct {
 	// Absences returns the servers that are left out, for the errors of their calls. It may be nil.
 	Absences func() []Absence
 
+	// Unreached gets each call of a tool that fails before it reaches a server. ctx is that of the session. It may be nil.
+	Unreached func(ctx context.Context, tool string)
+
+	// FinishCalls lets a removed member finish its calls. The caller must then end a recalled one itself.
+	FinishCalls bool
+
 	mu       sync.Mutex
 	members  []Member
 	sessions map[*session]bool

@@ -2,8 +2,8 @@ package gateway
 
 import (
 	"context"
-	"crypto/rand"
 	"crypto/subtle"
+	"encoding/json"
 	"errors"
 	"io"
 	"mime"
@@ -34,9 +34,13 @@ type Handler struct {
 	Gateway *Gateway
 	Token   string // Token is the bearer token that clients must send.
 
+	// Resumable makes the ID of a session contain all that is needed to continue it, in any handler with the same token.
+	Resumable bool
+
 	ctx      context.Context
 	mu       sync.Mutex
 	sessions map[string]*httpSession
+	deleted  []string // deleted has the IDs of the last sessions that their clients have ended.
 }
 
 // NewHandler returns a handler whose sessions end with ctx.
@@ -83,10 +87,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	case http.MethodDelete:
 		if c := h.find(w, r); c != nil {
-			h.mu.Lock()
-			delete(h.sessions, c.id)
-			h.mu.Unlock()
-			c.close()
+			h.end(c)
 			w.WriteHeader(http.StatusNoContent)
 		}
 	default:
@@ -134,6 +135,10 @@ func (h *Handler) find(w http.ResponseWriter, r *http.Request) *httpSession {
 	c := h.sessions[id]
 	h.mu.Unlock()
 
+	if c == nil {
+		c = h.resume(id)
+	}
+
 	if c == nil || c.session.isStateless() {
 		http.Error(w, "the session has ended; start a new one", http.StatusNotFound)
 		return nil
@@ -173,7 +178,7 @@ func (h *Handler) post(w http.ResponseWriter, r *http.Request) {
 
 	var c *httpSession
 	if !in.batch && in.messages[0].Method == "initialize" && r.Header.Get(sessionHeader) == "" {
-		c = h.session(rand.Text())
+		c = h.session(h.newSessionID(in.messages[0].Params), nil)
 		if c == nil {
 			answerError(w, http.StatusServiceUnavailable, tooManySessions())
 			return
@@ -229,18 +234,27 @@ func tooManySessions() *rpcError {
 	return rpcErrorf(jsonrpc.InternalError, "the limit of %d sessions is reached", maxSessions)
 }
 
-// session returns the session with an ID, and starts it if necessary. It returns nil if there are too many.
-func (h *Handler) session(id string) *httpSession {
+// session returns the session with an ID, and starts it if necessary. It returns nil if there are too many. greeting has
+// the params of initialize for a session that is resumed.
+func (h *Handler) session(id string, greeting json.RawMessage) *httpSession {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	if c := h.sessions[id]; c != nil || len(h.sessions) >= maxSessions {
+	if c := h.sessions[id]; c != nil {
 		return c
+	}
+
+	if len(h.sessions) >= maxSessions && !h.makeRoom() {
+		return nil
 	}
 
 	c := &httpSession{id: id, streams: map[string]*stream{}, stream: newStream(), used: time.Now()}
 	c.session = h.Gateway.open(h.ctx, c.write)
 	h.sessions[id] = c
+
+	if greeting != nil {
+		c.session.agree(greeting)
+	}
 
 	return c
 }

@@ -48,7 +48,7 @@ func (h *Handler) postStateless(w http.ResponseWriter, r *http.Request, m *jsonr
 		return
 	}
 
-	c := h.session(id)
+	c := h.session(id, nil)
 	if c == nil {
 		refuse(http.StatusServiceUnavailable, tooManySessions())
 		return

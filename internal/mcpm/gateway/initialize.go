@@ -30,15 +30,21 @@ func (s *session) initialize(ctx context.Context, m *jsonrpc.Message) (any, erro
 		return nil, rpcErrorf(jsonrpc.InvalidParams, "initialize needs a protocolVersion")
 	}
 
-	version := negotiateVersion(asked)
-
-	s.mu.Lock()
-	s.initParams = m.Params
-	s.version = version
-	s.stateless.Store(false) // The client may have tried server/discover first.
-	s.mu.Unlock()
+	version := s.agree(m.Params)
 
 	return s.addCapabilities(ctx, version, map[string]any{"protocolVersion": version, "serverInfo": s.serverInfo()}), nil
+}
+
+// agree stores the params of the client's initialize, and returns the version to use.
+func (s *session) agree(params json.RawMessage) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.initParams = params
+	s.version = negotiateVersion(objectOf(params).text("protocolVersion"))
+	s.stateless.Store(false) // The client may have tried server/discover first.
+
+	return s.version
 }
 
 func (s *session) serverInfo() map[string]string {

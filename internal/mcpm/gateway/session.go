@@ -108,7 +108,7 @@ func (s *session) reload(members []Member) {
 	s.mu.Unlock()
 
 	for _, b := range gone {
-		if slices.ContainsFunc(members, func(m Member) bool { return m.Name == b.member.Name }) {
+		if s.g.FinishCalls || slices.ContainsFunc(members, func(m Member) bool { return m.Name == b.member.Name }) {
 			go b.retire()
 		} else {
 			go b.stop() // A removed server stops at once, since it may have been recalled.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"strconv"
 	"sync"
 
@@ -15,8 +16,8 @@ import (
 )
 
 // Shared is a server that several sessions use. It starts with the first session and ends with the last. It gets
-// requests with new IDs, as if from a single client without capabilities. Notifications of the server go to all
-// sessions. It cannot send requests, since it could not say to which client.
+// requests with new IDs, as if from a single client. Notifications of the server go to all sessions. It can only ask a
+// question while exactly one call is open, since it cannot say which client it means.
 type Shared struct {
 	Version string // Version is the version of the gateway.
 
@@ -43,6 +44,7 @@ type sharedServer struct {
 	next        int64
 	pending     map[int64]pendingRequest
 	clients     map[*sharedClient]bool
+	questions   map[string]*sharedClient          // questions has the session that was asked, by the ID of the server's request.
 	subscribers map[string]map[*sharedClient]bool // subscribers is indexed by resource URI.
 }
 
@@ -50,6 +52,7 @@ type sharedServer struct {
 type pendingRequest struct {
 	client    *sharedClient // client is nil for requests of the gateway.
 	id        json.RawMessage
+	isCall    bool
 	token     json.RawMessage // token is the progress token of the session.
 	initReply chan *jsonrpc.Message
 }
@@ -98,13 +101,14 @@ func (s *Shared) start(ctx context.Context) (*sharedServer, error) {
 		stopped:     make(chan struct{}),
 		pending:     map[int64]pendingRequest{},
 		clients:     map[*sharedClient]bool{},
+		questions:   map[string]*sharedClient{},
 		subscribers: map[string]map[*sharedClient]bool{},
 	}
 	go x.write()
 	go x.read()
 
 	params := jsonrpc.Encode(map[string]any{
-		"protocolVersion": versions[0], "capabilities": map[string]any{}, "clientInfo": map[string]string{"name": "mcpm-gateway", "version": s.Version},
+		"protocolVersion": versions[0], "capabilities": questionsOfClient(ctx), "clientInfo": map[string]string{"name": "mcpm-gateway", "version": s.Version},
 	})
 	answered := make(chan *jsonrpc.Message, 1)
 
@@ -173,6 +177,7 @@ func (x *sharedServer) leave(g *sharedClient) {
 	x.mu.Lock()
 	there := x.clients[g]
 	delete(x.clients, g)
+	maps.DeleteFunc(x.questions, func(_ string, asked *sharedClient) bool { return asked == g })
 
 	var ids []int64
 
@@ -289,7 +294,7 @@ func (x *sharedServer) read() {
 			case m.Method == "ping":
 				_ = x.send(&jsonrpc.Message{ID: m.ID, Result: json.RawMessage("{}")})
 			default:
-				_ = x.send(&jsonrpc.Message{ID: m.ID, Error: jsonrpc.Encode(rpcErrorf(jsonrpc.MethodNotFound, "a shared server cannot request %s", m.Method))})
+				x.ask(m)
 			}
 		}
 	}

@@ -76,7 +76,9 @@ func (x *sharedServer) handleClient(g *sharedClient, m *jsonrpc.Message) {
 	switch {
 	case m.Method == "notifications/cancelled":
 		x.cancel(g, m)
-	case !m.IsRequest(): // Other notifications and responses are dropped: the server is already initialized, and cannot send requests.
+	case m.IsResponse():
+		x.answer(g, m)
+	case !m.IsRequest(): // Other notifications are dropped, since the server is already initialized.
 	case m.Method == "initialize":
 		g.queue(&jsonrpc.Message{ID: m.ID, Result: x.greeting.Result, Error: x.greeting.Error})
 	case m.Method == "server/discover" && errorOf(x.greeting) == nil:
@@ -84,7 +86,7 @@ func (x *sharedServer) handleClient(g *sharedClient, m *jsonrpc.Message) {
 	case !x.updateSubscription(g, m):
 		g.queue(&jsonrpc.Message{ID: m.ID, Result: json.RawMessage("{}")})
 	default:
-		a := pendingRequest{client: g, id: m.ID, token: metaOf(m.Params)["progressToken"]}
+		a := pendingRequest{client: g, id: m.ID, isCall: takesInput(m.Method), token: metaOf(m.Params)["progressToken"]}
 		if err := x.sendRequest(a, m.Method, m.Params); err != nil {
 			g.queue(&jsonrpc.Message{ID: m.ID, Error: jsonrpc.Encode(rpcErrorf(jsonrpc.InternalError, "%v", err))})
 		}

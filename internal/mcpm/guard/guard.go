@@ -40,6 +40,11 @@ type Config struct {
 	Locked          bool                     // Locked means that the server runs from the files of the lockfile, so that its harmless changes pass.
 	Announce        bool                     // Announce tells the model what is held back. It is false if the client is a command of mcpm.
 
+	// Decided is pins.Session.Decided. On a hosted endpoint, Accept is "", because members do not decide.
+	Decided map[string]bool
+	// Observe gets each entry of the log. It may be nil.
+	Observe func(audit.Entry)
+
 	// Reload, Exit, and Stop are optional. Reload returns the current rules, which replace Policy and Only. Exit is called after the
 	// server's output has ended, and returns how the server failed, or "" if it was stopped. Stop ends a server whose output the guard
 	// no longer reads.
@@ -200,6 +205,11 @@ func (g *Guard) logEntry(e audit.Entry) {
 	e.Time = time.Now()
 	e.Server = g.Server
 	e.Version = g.Version
+
+	if g.Observe != nil {
+		g.Observe(e)
+	}
+
 	if err := g.Log.Write(e); err != nil {
 		g.warnOnce("cannot write the audit log of %s: %v", g.Server, err)
 	}

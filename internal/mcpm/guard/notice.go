@@ -47,6 +47,11 @@ func Notice(server, accept string, held []review.Held) string {
 		lines = append(lines, fmt.Sprintf("- and %d more", more))
 	}
 
+	if accept == "" {
+		return fmt.Sprintf("mcpm holds back %s of %s until an owner of this endpoint decides:\n%s\nTell the user. The owners were notified.",
+			review.Count(held, ""), server, strings.Join(lines, "\n"))
+	}
+
 	return fmt.Sprintf("mcpm holds back %s of %s until the user decides:\n%s\nTell the user. To see the changes and decide, the user runs this in a terminal: %s",
 		review.Count(held, ""), server, strings.Join(lines, "\n"), accept)
 }

@@ -34,7 +34,7 @@ type question struct {
 // with all of its differences, and never under the strict setting.
 func (g *Guard) nextQuestion() *question {
 	g.mu.Lock()
-	open := g.questions < maxQuestions
+	open := g.questions < maxQuestions && g.Accept != ""
 	g.mu.Unlock()
 
 	if !open {

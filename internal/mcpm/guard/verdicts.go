@@ -96,7 +96,7 @@ func (g *Guard) checkOne(kind pins.Kind, source pins.Source, raw json.RawMessage
 
 // pinsFor returns the store for what this client gets from the current process of the server.
 func (g *Guard) pinsFor(kind pins.Kind, source pins.Source) *pins.Store {
-	session := pins.Session{Setup: g.Setup, Locked: g.Locked, Strict: g.rules.Load().Policy.Strict, Source: source}
+	session := pins.Session{Setup: g.Setup, Locked: g.Locked, Strict: g.rules.Load().Policy.Strict, Source: source, Decided: g.Decided}
 	if g.Sandbox != nil {
 		session.Setup = g.Sandbox.Setup()
 	}

@@ -51,6 +51,7 @@ type Manager struct {
 	readAt time.Time
 	states []*State
 	stamp  string
+	given  bool      // The states come from Use, and not from files.
 	tried  time.Time // tried is when this process last asked the hubs.
 }
 
@@ -62,6 +63,8 @@ type State struct {
 	Issued *proof.Issued // Issued is nil if there is no valid configuration.
 	Err    error         // Err says why Issued is nil.
 	Kept   Kept
+
+	live bool // The hub checks each request, so there is no grace period.
 }
 
 // Kept is what this machine stores for an enrollment.
@@ -96,7 +99,7 @@ func (m *Manager) States() []*State {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	if time.Since(m.readAt) >= readEvery {
+	if !m.given && time.Since(m.readAt) >= readEvery {
 		m.states = m.read()
 		m.readAt = time.Now()
 		m.stamp = m.stampOf(m.states)
@@ -244,6 +247,8 @@ func (s *State) Trouble(now time.Time) *core.Error {
 	var e *core.Error
 
 	switch {
+	case s.live:
+		return nil
 	case s.Code == "":
 		return store.Refused("the enrollment of this machine cannot be read: %v", s.Err).WithHint("correct the file, or ask the administrator of this machine")
 	case s.Issued == nil:

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -34,6 +35,8 @@ type Guards struct {
 	Output  io.Writer // Output gets the lines of servers that are not messages.
 	// ForCommand means that the client is a command of mcpm, which tells the user itself what the guard holds back.
 	ForCommand bool
+	// Hosted means that the user is a member of a hosted endpoint, whose owners decide about changes.
+	Hosted bool
 
 	vault   guard.Vault
 	log     audit.Log
@@ -117,7 +120,7 @@ func (gs *Guards) For(in *launcher.Installed, l *launcher.Launched) (*Guard, err
 
 	if in.Locked != nil {
 		c.Version = in.Locked.Version
-		c.Accept = AcceptCommand(in)
+		c.Accept = source.acceptCommand()
 		c.Locked = runsLockedCode(l.Spec, in.Locked)
 		c.Pins = pins.Open(PinsDir(h.Dir), source.pinsKey(l.Key), declaredTools(in, l.Key, l.Spec))
 	}
@@ -288,10 +291,15 @@ func (g *Guard) Files(files [3]*os.File, measured *meter.Session, stop func()) (
 
 // Open starts a local server or connects to a remote one, and writes its log to log. The guard is not in front of it yet.
 func (gs *Guards) Open(ctx context.Context, in *launcher.Installed, s *transport.Server, g *Guard, log io.Writer) (*transport.Conn, error) {
+	return gs.OpenWith(ctx, gs.SignIn(in.Project, in.Name).Client(s), in, s, g, log)
+}
+
+// OpenWith is Open with the client for a remote server.
+func (gs *Guards) OpenWith(ctx context.Context, client *http.Client, in *launcher.Installed, s *transport.Server, g *Guard, log io.Writer) (*transport.Conn, error) {
 	s.Name = in.Name.String()
 	lines := &transport.Lines{Prefix: s.Name + ": ", To: escapingWriter{log}}
 
-	c, err := transport.Open(ctx, s, g.Log(lines), "mcpm/"+gs.Version, gs.SignIn(in.Project, in.Name).Client(s))
+	c, err := transport.Open(ctx, s, g.Log(lines), "mcpm/"+gs.Version, client)
 	if err != nil {
 		return nil, in.StartError(s, err)
 	}

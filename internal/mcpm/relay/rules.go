@@ -165,11 +165,19 @@ func (r *Rules) Offered(entry string, tools []json.RawMessage) []json.RawMessage
 	held, _ := review.Waiting(pins.Open(PinsDir(r.home.Dir), r.pinsKey(entry), nil)) // The running guard reports a damaged file.
 	held = slices.DeleteFunc(held, func(h review.Held) bool { return h.Declined || (h.Kind == pins.Tools && !rules.Offers(h.Name)) })
 
-	if notice := guard.Notice(r.name.String(), acceptCommand(r.project, r.name), held); notice != "" {
+	if notice := guard.Notice(r.name.String(), r.acceptCommand(), held); notice != "" {
 		out = append(out, guard.NoticeDefinition(notice))
 	}
 
 	return out
+}
+
+func (r *Rules) acceptCommand() string {
+	if r.gs.Hosted {
+		return ""
+	}
+
+	return acceptCommand(r.project, r.name)
 }
 
 func (r *Rules) pinsKey(entry string) pins.Key {

@@ -180,6 +180,14 @@ func (r *Roster) memories(names []core.Name) (map[core.Name]*Memory, error) {
 	return out, nil
 }
 
+// MemberFor returns a locked server as a member, for a gateway whose servers are not in the files of a project.
+func (r *Roster) MemberFor(name core.Name, locked *store.Locked, rules Rules) (gateway.Member, *Memory) {
+	text, _ := json.Marshal(locked)
+	memory := r.newMemory(r.Project, name, locked, text, rules)
+
+	return gateway.Member{Name: name.String(), Stamp: memory.Stamp, Memory: memory, Rules: memory.revision}, memory
+}
+
 // memoryOf returns the memory of a server that is locked, or linked to a directory. Its stamp changes when the server
 // has to be restarted.
 func (r *Roster) memoryOf(p store.Project, name core.Name, locked *store.Locked, link string) *Memory {
@@ -189,7 +197,11 @@ func (r *Roster) memoryOf(p store.Project, name core.Name, locked *store.Locked,
 		text = []byte("linked to " + link)
 	}
 
-	rules := r.Servers.Rules(p, name, locked)
+	return r.newMemory(p, name, locked, text, r.Servers.Rules(p, name, locked))
+}
+
+// newMemory returns the memory of the server that text identifies.
+func (r *Roster) newMemory(p store.Project, name core.Name, locked *store.Locked, text []byte, rules Rules) *Memory {
 	if rules.Off() {
 		text = append(text, " without a guard"...)
 	}

@@ -5,46 +5,20 @@ package signin
 import (
 	"context"
 	"encoding/json"
-	"io"
 	"net/http"
-	"net/url"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/core/retry"
+	"github.com/mcphub/mcphub/internal/engine/remoteauth"
 	"github.com/mcphub/mcphub/internal/engine/store"
-	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/valuestore"
-	"golang.org/x/oauth2"
 )
 
 // ValueName is the name of the session among a server's values. No input can have this name.
 const ValueName = "oauth:sign-in"
 
-const (
-	renewEarly  = 30 * time.Second // A token is renewed this long before it expires.
-	MaxResponse = 1 << 20
-)
-
-// Session is the result of a sign-in. It is stored as JSON with the secrets.
-type Session struct {
-	URL          string           `json:"url"` // URL is the only server that gets the token.
-	Resource     string           `json:"resource"`
-	ClientID     string           `json:"clientId"`
-	ClientSecret string           `json:"clientSecret,omitempty"`
-	Style        oauth2.AuthStyle `json:"style,omitempty"`
-	TokenURL     string           `json:"tokenUrl"`
-	Scopes       []string         `json:"scopes,omitempty"`
-	Access       string           `json:"access"`
-	Refresh      string           `json:"refresh,omitempty"`
-	Expires      time.Time        `json:"expires,omitzero"`
-}
-
-func (s *Session) hasValidToken(now time.Time) bool {
-	return s.Access != "" && (s.Expires.IsZero() || now.Add(renewEarly).Before(s.Expires))
-}
+// Tokens returns the token to send, or "". refused is the one that the server has just refused, or "".
+type Tokens func(ctx context.Context, refused string) (string, error)
 
 // Store reads and writes the session of one server.
 type Store struct {
@@ -53,12 +27,15 @@ type Store struct {
 	UserAgent string
 	Now       func() time.Time
 
+	// Lender returns the source of the tokens for an address, or nil if they are stored here. It may be nil.
+	Lender func(address string) Tokens
+
 	Project store.Project
 	Name    core.Name
 }
 
 // Read returns the session; nil when there is none.
-func (k Store) Read(ctx context.Context) (*Session, error) {
+func (k Store) Read(ctx context.Context) (*remoteauth.Session, error) {
 	h, err := k.Values.Home()
 	if err != nil {
 		return nil, err
@@ -79,7 +56,7 @@ func (k Store) Read(ctx context.Context) (*Session, error) {
 		return nil, err
 	}
 
-	s := new(Session)
+	s := new(remoteauth.Session)
 	if err := json.Unmarshal([]byte(got[ValueName]), s); err != nil {
 		return nil, core.Errorf(core.Integrity, "the stored token of %s is damaged", k.Name).WithHint("mcpm auth %s", k.Name)
 	}
@@ -88,7 +65,7 @@ func (k Store) Read(ctx context.Context) (*Session, error) {
 }
 
 // Write stores a session.
-func (k Store) Write(ctx context.Context, s *Session) (valuestore.Stored, error) {
+func (k Store) Write(ctx context.Context, s *remoteauth.Session) (valuestore.Stored, error) {
 	text, err := json.Marshal(s)
 	if err != nil {
 		return valuestore.Stored{}, err
@@ -101,96 +78,4 @@ func (k Store) Write(ctx context.Context, s *Session) (valuestore.Stored, error)
 func (k Store) Remove(ctx context.Context) error {
 	_, err := k.Values.Set(ctx, k.Project, k.Name, nil, nil, []string{ValueName})
 	return err
-}
-
-// renewals repeats a request at once, because many servers accept a used refresh token for a few seconds. If the first request
-// arrived at one that does not, its answer is lost anyway.
-var renewals = retry.Policy{Attempts: 3, FirstPause: 200 * time.Millisecond, MaxPause: 2 * time.Second}
-
-// renew gets a new token with the refresh token (RFC 6749 section 6, RFC 8707).
-func (s *Session) renew(ctx context.Context, client *http.Client, now time.Time) error {
-	return renewals.Do(ctx, func() error { return s.requestTokens(ctx, client, now) })
-}
-
-func (s *Session) requestTokens(ctx context.Context, client *http.Client, now time.Time) error {
-	form := url.Values{"grant_type": {"refresh_token"}, "refresh_token": {s.Refresh}, "resource": {s.Resource}}
-
-	inHeader := s.ClientSecret != "" && s.Style == oauth2.AuthStyleInHeader
-	if !inHeader {
-		form.Set("client_id", s.ClientID)
-
-		if s.ClientSecret != "" {
-			form.Set("client_secret", s.ClientSecret)
-		}
-	}
-
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.TokenURL, strings.NewReader(form.Encode()))
-	if err != nil {
-		return err
-	}
-
-	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	req.Header.Set("Accept", "application/json")
-
-	if inHeader {
-		req.SetBasicAuth(url.QueryEscape(s.ClientID), url.QueryEscape(s.ClientSecret))
-	}
-
-	resp, err := client.Do(req)
-	if err != nil {
-		return &retry.Temporary{Err: err}
-	}
-	defer resp.Body.Close()
-
-	var told struct {
-		Access  string  `json:"access_token"`
-		Refresh string  `json:"refresh_token"`
-		Type    string  `json:"token_type"`
-		Seconds seconds `json:"expires_in"`
-		Error   string  `json:"error"`
-	}
-
-	err = json.NewDecoder(io.LimitReader(resp.Body, MaxResponse)).Decode(&told)
-	noToken := core.Errorf(core.Unavailable, "the authorization server %s returned no token (status %d)", req.URL.Host, resp.StatusCode)
-
-	switch {
-	case resp.StatusCode == http.StatusTooManyRequests || resp.StatusCode >= http.StatusInternalServerError:
-		return retry.Busy(resp, noToken)
-	case told.Error != "":
-		return core.Errorf(core.Unauthenticated, "the token could not be renewed: %s", progress.Clean(told.Error))
-	case resp.StatusCode != http.StatusOK:
-		return noToken
-	case err != nil:
-		return &retry.Temporary{Err: noToken}
-	case told.Access == "" || !strings.EqualFold(told.Type, "bearer"):
-		return noToken
-	}
-
-	s.Access = told.Access
-	s.Expires = time.Time{}
-	if told.Seconds > 0 {
-		s.Expires = now.Add(time.Duration(told.Seconds) * time.Second)
-	}
-
-	if told.Refresh != "" {
-		s.Refresh = told.Refresh
-	}
-
-	return nil
-}
-
-// seconds is the lifetime of a token. Some authorization servers send it as a string or send an invalid value. An invalid value
-// counts as unknown instead of failing, because the refresh token is already used up and the new token must not be lost.
-type seconds int64
-
-// UnmarshalJSON implements [json.Unmarshaler].
-func (s *seconds) UnmarshalJSON(raw []byte) error {
-	n, err := strconv.ParseFloat(strings.Trim(string(raw), `" `), 64)
-	if err != nil || !(n > 0) {
-		n = 0
-	}
-
-	*s = seconds(min(n, 1<<31))
-
-	return nil
 }

@@ -2,27 +2,17 @@ package signin
 
 import (
 	"context"
-	"encoding/json"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/engine/remoteauth"
 )
 
 // TestSeconds: a token is valid whatever its server sends as the time.
-func TestSeconds(t *testing.T) {
-	for raw, want := range map[string]seconds{`3600`: 3600, `"3600"`: 3600, `3600.0`: 3600, `null`: 0, `"soon"`: 0, `-5`: 0, `1e300`: 1 << 31, `{}`: 0} {
-		var got struct {
-			Seconds seconds `json:"expires_in"`
-			Access  string  `json:"access_token"`
-		}
-		if err := json.Unmarshal([]byte(`{"expires_in":`+raw+`,"access_token":"a"}`), &got); err != nil || got.Seconds != want || got.Access != "a" {
-			t.Errorf("%s: %+v, %v", raw, got, err)
-		}
-	}
-}
 
 func TestRenewalSurvivesALostAnswerAndACanceledCall(t *testing.T) {
 	var requests atomic.Int32
@@ -46,8 +36,8 @@ func TestRenewalSurvivesALostAnswerAndACanceledCall(t *testing.T) {
 	ctx, cancel := lingering(call)
 	defer cancel()
 
-	s := &Session{TokenURL: server.URL, Refresh: "r1"}
-	if err := s.renew(ctx, server.Client(), time.Now()); err != nil {
+	s := &remoteauth.Session{TokenURL: server.URL, Refresh: "r1"}
+	if err := s.Renew(ctx, server.Client(), time.Now()); err != nil {
 		t.Fatal(err)
 	}
 

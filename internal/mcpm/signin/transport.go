@@ -4,9 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"net"
 	"net/http"
-	"net/netip"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -16,6 +14,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/safehttp"
+	"github.com/mcphub/mcphub/internal/engine/remoteauth"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/modelcontextprotocol/go-sdk/oauthex"
@@ -49,7 +48,12 @@ func (k Store) Client(s *transport.Server) *http.Client {
 		next = http.DefaultTransport
 	}
 
-	out.Transport = &tokenTransport{Store: k, next: next, at: at, url: s.URL}
+	t := &tokenTransport{Store: k, next: next, at: at, url: s.URL}
+	if k.Lender != nil {
+		t.lent = k.Lender(s.URL)
+	}
+
+	out.Transport = t
 
 	return out
 }
@@ -59,10 +63,11 @@ type tokenTransport struct {
 	next http.RoundTripper
 	at   *url.URL
 	url  string
+	lent Tokens
 
 	mu      sync.Mutex
 	loaded  bool
-	session *Session // session is nil for none.
+	session *remoteauth.Session // session is nil for none.
 }
 
 // RoundTrip implements [http.RoundTripper].
@@ -170,6 +175,10 @@ func withToken(req *http.Request, token string) *http.Request {
 
 // token returns the token to send, or "". It renews one that expired or was refused.
 func (t *tokenTransport) token(ctx context.Context, refused string) (string, error) {
+	if t.lent != nil {
+		return t.lent(ctx, refused)
+	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
@@ -186,7 +195,7 @@ func (t *tokenTransport) token(ctx context.Context, refused string) (string, err
 		return "", nil
 	}
 
-	if s.hasValidToken(t.Now()) && s.Access != refused {
+	if s.HasValidToken(t.Now()) && s.Access != refused {
 		return s.Access, nil
 	}
 	// Another mcpm process may be renewing the token, and a refresh token often works only once. So take the lock and read the session
@@ -206,7 +215,7 @@ func (t *tokenTransport) token(ctx context.Context, refused string) (string, err
 		return "", nil
 	}
 
-	if s.hasValidToken(t.Now()) && s.Access != refused {
+	if s.HasValidToken(t.Now()) && s.Access != refused {
 		return s.Access, nil
 	}
 
@@ -218,7 +227,7 @@ func (t *tokenTransport) token(ctx context.Context, refused string) (string, err
 	defer cancel()
 
 	renewed := *s
-	if err := renewed.renew(ctx, AuthClient(t.HTTP, t.UserAgent, t.at), t.Now()); err != nil {
+	if err := renewed.Renew(ctx, AuthClient(t.HTTP, t.UserAgent, t.at), t.Now()); err != nil {
 		if core.KindOf(err) == core.Unauthenticated {
 			return "", core.Errorf(core.Unauthenticated, "the sign-in for %s has expired", t.Name).WithHint("%s", t.authCommand()).WithCause(err)
 		}
@@ -285,30 +294,11 @@ func (k Store) lock() (unlock func(), err error) {
 // the server itself is in a private network.
 func AuthClient(base *http.Client, userAgent string, at *url.URL) *http.Client {
 	c := safehttp.NewClient(safehttp.Options{
-		AllowPrivate: IsPrivate(at.Hostname()), Timeout: requestTimeout, UserAgent: userAgent, Proxy: http.ProxyFromEnvironment,
+		AllowPrivate: remoteauth.IsPrivate(at.Hostname()), Timeout: requestTimeout, UserAgent: userAgent, Proxy: http.ProxyFromEnvironment,
 	})
-	if base != nil && base.Transport != nil && IsPrivate(at.Hostname()) {
+	if base != nil && base.Transport != nil && remoteauth.IsPrivate(at.Hostname()) {
 		c.Transport = base.Transport
 	}
 
 	return c
-}
-
-// IsPrivate reports whether a host is this machine or in a private network.
-func IsPrivate(host string) bool {
-	addrs := []netip.Addr{}
-	if ip, err := netip.ParseAddr(host); err == nil {
-		addrs = append(addrs, ip)
-	} else if list, err := net.DefaultResolver.LookupNetIP(context.Background(), "ip", host); err == nil {
-		addrs = list
-	}
-
-	for _, a := range addrs {
-		a = a.Unmap()
-		if a.IsLoopback() || a.IsPrivate() {
-			return true
-		}
-	}
-
-	return false
 }

@@ -41,6 +41,7 @@ type Machine struct {
 	Values   map[string]string // Values holds the server's values, which its permissions can refer to.
 	Config   string            // Config is the command that changes the server's values, "mcpm config NAME".
 	Allow    string            // Allow is the command that changes the server's permissions, "mcpm allow NAME".
+	Tenant   *Tenant           // Tenant is nil on the user's own machine.
 }
 
 // Grants are the permissions that the user added, each "KIND=VALUE" or "subprocess".

@@ -42,6 +42,12 @@ func (at Machine) filledPermissions(m *manifest.Manifest, grants Grants) (manife
 				WithHint("check the value with mcpm config, or allow the host: mcpm allow NAME net=HOST:PORT")
 		}
 
+		if at.Tenant != nil {
+			if err := at.Tenant.CheckFilled(rule, hosts); err != nil {
+				return p, err
+			}
+		}
+
 		rules = append(rules, hosts...)
 	}
 
@@ -93,6 +99,11 @@ func (at Machine) permissionsAndMounts(m *manifest.Manifest, grants Grants) (man
 	p, err := at.filledPermissions(m, grants)
 	if err != nil {
 		return p, nil, err
+	}
+
+	if at.Tenant != nil {
+		mounts, err := at.tenantMounts(p, grants)
+		return p, mounts, err
 	}
 
 	var mounts []sandbox.Mount

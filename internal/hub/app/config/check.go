@@ -90,6 +90,10 @@ func (c *Config) complete() error {
 		return err
 	}
 
+	if err := c.checkHosting(); err != nil {
+		return err
+	}
+
 	if err := c.checkSignIn(); err != nil {
 		return err
 	}

@@ -58,6 +58,7 @@ type Config struct {
 	TLS        TLS        `koanf:",squash"`
 	Backups    Backups    `koanf:",squash"`
 	Audit      Audit      `koanf:",squash"`
+	Hosting    Hosting    `koanf:",squash"`
 
 	Prefix  string // Prefix is the path of BaseURL.
 	Quota   int64  // Quota is ImageQuota in bytes.
@@ -78,7 +79,7 @@ var groups = []struct {
 	{"Server", addServerFlags}, {"Storage and search", addStorageFlags}, {"Limits", addLimitFlags}, {"Outgoing connections", addNetworkFlags},
 	{"Catalog", addCatalogFlags}, {"Accounts", addAccountFlags}, {"Trusted publishing", addPublishingFlags}, {"Scans", addSecurityFlags},
 	{"Advisories", addAdvisoryFlags}, {"Log and provenance", addTrustFlags}, {"Health", addProbeFlags},
-	{"Community", addCommunityFlags}, {"CDN and regions", addEdgeFlags},
+	{"Community", addCommunityFlags}, {"Hosted endpoints", addHostingFlags}, {"CDN and regions", addEdgeFlags},
 	{"Upgrades and monitoring", addOperationFlags}, {"TLS", addTLSFlags}, {"Backups", addBackupFlags}, {"Audit log", addAuditFlags},
 }
 

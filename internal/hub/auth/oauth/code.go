@@ -210,6 +210,8 @@ func (s *Service) narrowAccess(c Client, approved Access, form url.Values) (Acce
 	switch {
 	case err != nil || wanted.Resource == approved.Resource:
 		return approved, err
+	case wanted.Endpoint() != "": // That is more than reading the hub, and not a part of it.
+		return approved, refuse(InvalidTarget, "the user did not approve the resource %s", wanted.Resource)
 	case approved.Resource != "":
 		return approved, refuse(InvalidTarget, "the user only approved the resource %s", approved.Resource)
 	}

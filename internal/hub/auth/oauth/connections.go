@@ -1,6 +1,7 @@
 package oauth
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -113,4 +114,10 @@ func (s *Service) endSession(ctx context.Context, by core.Actor, sessionID, reas
 	}
 
 	return err
+}
+
+// NameOf returns the name that an application has given itself, or else its ID.
+func (s *Service) NameOf(ctx context.Context, clientID string) string {
+	c, _ := s.knownClient(ctx, clientID) // A registration can have expired.
+	return cmp.Or(c.Name, clientID)
 }

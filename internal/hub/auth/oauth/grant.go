@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/auth"
 )
 
@@ -14,6 +15,16 @@ import (
 type Access struct {
 	Scope    core.Scope `json:"scope,omitempty"`    // Scope is empty for mcpm, which can do all that the account can.
 	Resource string     `json:"resource,omitempty"` // Resource is the only URL for which tokens are valid, or "" for all.
+}
+
+// Endpoint returns the name of the hosted endpoint that is the resource, or "".
+func (a Access) Endpoint() core.Name {
+	parts := strings.Split(a.Resource, "/")
+	if len(parts) < 3 {
+		return ""
+	}
+
+	return wire.EndpointAt(strings.Join(parts[:len(parts)-3], "/"), a.Resource)
 }
 
 // access reads the parameters scope and resource. Unknown scopes are ignored, since many clients add their own.
@@ -50,6 +61,8 @@ func (s *Service) resource(params url.Values) (string, error) {
 		return "", nil
 	case is(s.MCP()):
 		return s.MCP(), nil
+	case wire.EndpointAt(s.BaseURL, strings.TrimSuffix(address, "/")) != "":
+		return strings.TrimSuffix(address, "/"), nil
 	}
 
 	return "", refuse(InvalidTarget, "unknown resource %.100q: use %s or %s", given, s.MCP(), s.BaseURL)

@@ -49,5 +49,5 @@ func (s *Service) ResourceMetadata(resource string, scopes ...core.Scope) map[st
 	}
 }
 
-// MCP returns the URL of the hub's MCP server, the only resource to which tokens can be restricted.
+// MCP returns the URL of the hub's MCP server. Tokens can be restricted to it, or to a hosted endpoint.
 func (s *Service) MCP() string { return s.BaseURL + "/mcp" }

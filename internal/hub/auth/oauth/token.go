@@ -81,8 +81,8 @@ func (s *Service) tokens(c Client, session *auth.Session) *Tokens {
 		t.Refresh = refreshPrefix + s.Auth.Encrypt(refreshPrefix+c.ID, t.Refresh)
 	}
 
-	if resource := session.Login.Resource; resource != "" {
-		t.Access = resourcePrefix + s.Auth.Encrypt(resourcePrefix+resource, t.Access)
+	if session.Login.Resource != "" { // All resources share one key. ActorAt compares the resource of the session.
+		t.Access = resourcePrefix + s.Auth.Encrypt(resourcePrefix+s.MCP(), t.Access)
 	}
 
 	return t
@@ -129,8 +129,21 @@ func (s *Service) refresh(ctx context.Context, c Client, form url.Values, reques
 	return session, nil
 }
 
-// MCPActor is auth.Service.Actor for requests to the hub's MCP server. It also accepts tokens that are only valid there.
-func (s *Service) MCPActor(ctx context.Context, header, requestID string) (core.Actor, error) {
+// ActorAt is auth.Service.Actor for requests to an MCP server of the hub. It also accepts tokens that are only valid there.
+func (s *Service) ActorAt(ctx context.Context, resource, header, requestID string) (core.Actor, error) {
+	actor, err := s.actorAtAny(ctx, header, requestID)
+	if err != nil {
+		return core.Actor{}, err
+	}
+
+	if only := actor.Login.Resource; only != "" && only != resource {
+		return core.Actor{}, core.Errorf(core.Unauthenticated, "this token is only valid for %s", only)
+	}
+
+	return actor, nil
+}
+
+func (s *Service) actorAtAny(ctx context.Context, header, requestID string) (core.Actor, error) {
 	scheme, token, _ := strings.Cut(header, " ")
 	token, _ = s.unwrap(resourcePrefix, s.MCP(), strings.TrimSpace(token))
 
@@ -149,7 +162,7 @@ func (s *Service) Revoke(ctx context.Context, cred Credentials, form url.Values,
 		return refuse(InvalidRequest, "the parameter token is missing")
 	}
 
-	actor, err := s.MCPActor(ctx, "Bearer "+token, requestID)
+	actor, err := s.actorAtAny(ctx, "Bearer "+token, requestID)
 
 	switch {
 	case err == nil && actor.SessionID != "" && (actor.Login.Application == c.ID || (c.BuiltIn() && actor.InPerson())):

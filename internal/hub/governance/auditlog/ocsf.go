@@ -160,6 +160,11 @@ func (p Product) OCSF(e core.Event) []byte {
 		metadata["uid"] = fmt.Sprint(metadata["uid"], "-withheld")
 	}
 
+	if e.Action == ActionCalled {
+		metadata["log_name"] = "calls"
+		delete(metadata, "sequence")
+	}
+
 	if e.Action == jobs.ActionSignInFailed {
 		out["status_id"] = 2
 		out["status"] = "Failure"

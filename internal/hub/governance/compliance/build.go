@@ -45,7 +45,12 @@ func (s *Service) build(ctx context.Context, summary ReportSummary, b *builder) 
 
 	r := &Report{ReportSummary: summary, Hub: s.BaseURL, Identity: root.Origin, Organization: b.name, Notice: Notice}
 
-	for _, fill := range []func(context.Context, *Section) error{b.servers, b.vulnerabilities, b.exceptions, b.approvals, b.availability, b.access} {
+	sections := []func(context.Context, *Section) error{b.servers, b.vulnerabilities, b.exceptions, b.approvals, b.availability, b.access}
+	if s.Hosting != nil && s.Hosting.On() {
+		sections = append(sections, b.calls)
+	}
+
+	for _, fill := range sections {
 		section := Section{Figures: []Figure{}, Missing: []string{}}
 		if err := fill(ctx, &section); err != nil {
 			return nil, err

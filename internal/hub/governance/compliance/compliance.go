@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/governance/inventory"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/registry/ownership"
+	"github.com/mcphub/mcphub/internal/hub/runtime/hosting"
 	"github.com/mcphub/mcphub/internal/hub/runtime/uptime/status"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
@@ -44,6 +45,7 @@ type Config struct {
 	Ownership *ownership.Service
 	Auth      *auth.Service
 	Notary    *notary.Service
+	Hosting   *hosting.Service // Hosting may be nil.
 	Inventory *inventory.Service
 	Status    *status.Service
 	BaseURL   string

@@ -477,6 +477,8 @@ func connectedApplications(v *connectionsView) templ.Component {
 
 func accessLabel(a oauth.Access) string {
 	switch {
+	case a.Endpoint() != "":
+		return "Tools of " + a.Endpoint().String()
 	case a.Resource != "":
 		return "Read, MCP only"
 	case a.Scope == core.ScopePublish:

@@ -27,6 +27,9 @@ type Console struct {
 	// FormsAbove sends the forms to the parent of Path instead, for pages that were split off from it.
 	FormsAbove bool
 
+	// Leaves lets an action lead to another site, with ConsoleRequest.Away.
+	Leaves bool
+
 	// Moved returns the current address of a page that has moved, or "". It may be nil.
 	Moved func(*ConsoleRequest) string
 }
@@ -44,6 +47,7 @@ type ConsoleRequest struct {
 	Ctx   context.Context
 	Here  string // Here is the path of the page.
 	Next  string // Next is where an action leads.
+	Away  string // Away replaces Next with the URL of another site.
 	Hint  string // Hint belongs to Problem.
 
 	// Secret is set by an action that has created a secret. The page is then rendered directly instead of after a redirect, because a
@@ -178,6 +182,10 @@ func (s *Site) showConsole(w http.ResponseWriter, c *ConsoleRequest, page Consol
 		return err
 	}
 
+	if page.Leaves {
+		AllowFormsToLeave(w)
+	}
+
 	return s.Show(w, c.Request, status, content)
 }
 
@@ -201,6 +209,13 @@ func (s *Site) act(w http.ResponseWriter, c *ConsoleRequest, page Console, actio
 	if err == nil && c.Secret != "" {
 		c.PostForm = nil // The fields start empty again.
 		return s.showConsole(w, c, page, http.StatusCreated)
+	}
+
+	if err == nil && c.Away != "" {
+		Unchanged(w)
+		http.Redirect(w, c.Request, c.Away, http.StatusSeeOther)
+
+		return nil
 	}
 
 	if err == nil {

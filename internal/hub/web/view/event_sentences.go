@@ -26,6 +26,15 @@ var eventSentences = map[string]string{
 	"account.unsubscribed":            "{who} ended a subscription to alerts",
 	"account.updated":                 "{who} changed {whose} account",
 
+	"endpoint.accepted":     "{who} accepted changed definitions in the endpoint {what}",
+	"endpoint.changed":      "{who} changed the settings of the endpoint {what}",
+	"endpoint.connected":    "{who} connected a server of the endpoint {what}",
+	"endpoint.deleted":      "{who} deleted the endpoint {what}",
+	"endpoint.deployed":     "{who} deployed the endpoint {what}",
+	"endpoint.disconnected": "{who} disconnected an account from the endpoint {what}",
+	"endpoint.erased":       "{who} deleted their data at the endpoint {what}",
+	"endpoint.held":         "The guard held back a changed definition in the endpoint {what}",
+
 	"audit.trimmed":    "{who} deleted {what} from the audit log, as its retention says",
 	"exposure.closed":  "The hub no longer sees a machine that would start a server affected by {what}",
 	"exposure.opened":  "Machines have a server that is affected by {what}",

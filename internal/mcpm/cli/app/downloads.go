@@ -10,6 +10,12 @@ import (
 // AcceptDownloads lets the flag --yes of a command also accept downloads of Node.js and Python.
 func (a *App) AcceptDownloads(f *pflag.FlagSet) { a.yes, _ = f.GetBool("yes") }
 
+// AcceptLocked allows the downloads and builds that a lockfile needs, for a runner. The owner of the project has agreed to them.
+func (a *App) AcceptLocked() {
+	a.yes = true
+	a.builds.Allow = true
+}
+
 // MayDownload implements packages.DownloadConsent.
 func (a *App) MayDownload() bool { return a.yes || (a.IO.Interactive() && !a.JSON) }
 

@@ -47,5 +47,30 @@ func (a *App) TrustRoot(ctx context.Context, hubURL string, online bool) (*proof
 
 // SignIn returns the store of the token for a remote server.
 func (a *App) SignIn(p store.Project, name core.Name) signin.Store {
-	return signin.Store{Values: a.Values(), HTTP: a.HTTP, UserAgent: "mcpm/" + Version, Now: a.Now, Project: p, Name: name}
+	return signin.Store{Values: a.Values(), HTTP: a.HTTP, UserAgent: "mcpm/" + Version, Now: a.Now, Lender: a.endpointTokens, Project: p, Name: name}
+}
+
+// endpointTokens lets the user's login at the hub count for its hosted endpoints. It returns nil for other addresses.
+func (a *App) endpointTokens(address string) signin.Tokens {
+	s, err := a.Settings()
+	if err != nil {
+		return nil
+	}
+
+	if wire.EndpointAt(s.Registry, address) == "" {
+		return nil
+	}
+
+	return func(ctx context.Context, refused string) (string, error) {
+		token, err := a.token(ctx, s.Registry, refused)
+		if err != nil {
+			return "", err
+		}
+
+		if token == "" || token == refused {
+			return "", core.Errorf(core.Unauthenticated, "%s needs your login, or a key for only this endpoint", address).WithHint("mcpm login")
+		}
+
+		return token, nil
+	}
 }

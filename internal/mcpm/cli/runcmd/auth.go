@@ -8,6 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/engine/remoteauth"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/signin"
 	"github.com/mcphub/mcphub/internal/mcpm/valuestore"
@@ -144,7 +145,7 @@ func (o *authOptions) readSecret() (string, error) {
 		return "", app.Usage("--client-secret-stdin requires --client-id")
 	}
 
-	text, err := o.IO.ReadSecret(signin.MaxResponse)
+	text, err := o.IO.ReadSecret(remoteauth.MaxResponse)
 	if err != nil {
 		return "", err
 	}

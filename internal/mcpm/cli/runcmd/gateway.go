@@ -44,7 +44,7 @@ func NewGateway(a *app.App) *cobra.Command {
 			"used.\n\n" +
 			"Without --listen, the gateway uses stdin and stdout, so that AI applications can start it. With --listen,\n" +
 			"it uses HTTP with a token stored under MCPM_HOME. Each client has its own servers, except those in\n" +
-			"--shared, which cannot send requests to the application. Changes to mcp.json and mcpm-lock.json apply\n" +
+			"--shared, which can only ask questions while one call is open. Changes to mcp.json and mcpm-lock.json apply\n" +
 			"immediately.",
 		Example: "  mcpm gateway\n  mcpm gateway -g --sandbox=container\n  mcpm gateway @acme/postgres tickets\n  mcpm gateway " +
 			"--group writing\n  mcpm gateway --listen 127.0.0.1:7117 --shared @acme/postgres",

@@ -136,6 +136,11 @@ func (f *File) judge(t Item, now time.Time, verdicts Verdicts) {
 		return
 	}
 
+	if accepted, decided := f.Decided[t.Digest]; decided {
+		f.followOwner(t, accepted, now, verdicts)
+		return
+	}
+
 	reason, from := f.verdict(t)
 	if reason == "" {
 		f.pin(t, from, now)
@@ -162,6 +167,19 @@ func (f *File) judge(t Item, now time.Time, verdicts Verdicts) {
 		reason += " (a " + class + " change)"
 	}
 
+	verdicts.Blocked[t.Name] = reason
+}
+
+// followOwner applies an owner's decision. Without it, a new member would trust at first use what is held back for the others.
+func (f *File) followOwner(t Item, accepted bool, now time.Time, verdicts Verdicts) {
+	const reason = "it changed, and no owner has accepted that"
+
+	if accepted {
+		f.pin(t, FromPerson, now)
+		return
+	}
+
+	f.hold(t, reason, f.Changes(t).Class(), now)
 	verdicts.Blocked[t.Name] = reason
 }
 

@@ -63,6 +63,9 @@ type Session struct {
 	Locked bool   // Locked means that the server runs on this machine, from the files of the lockfile.
 	Strict bool   // Strict means that every change waits for the user.
 	Source Source
+
+	// Decided says by digest whether the owner of a hosted endpoint has accepted a definition that was held back for any member.
+	Decided map[string]bool
 }
 
 // Source says how a definition was found, which decides about one that is not known yet.
