@@ -17,6 +17,7 @@ run go run ./bench -peer=false -postgres= -duration 5s
 run go run ./bench/startup -rounds 6 -ten=false
 run go run ./bench/startup -compare 3 -tools bun,uv -delay 20ms -bandwidth 62500000
 run go run ./bench/startup -first 5 -packages wikipedia-mcp
+run go run ./bench/hosting
 run go run ./bench/gateway
 run go run ./bench/gateway -idle 30s
 

@@ -134,7 +134,7 @@ func (o *office) installDesk(version string) {
 		"configuration": {"API_KEY": {"secret": true, "required": true}, "SERVICE_URL": {}, "FILE": {}},
 		"permissions": {"network": {"outbound": ["*:*", "${SERVICE_URL}"]},
 			"filesystem": [{"path": "${workspace}/data", "access": "write"}, {"path": "${FILE}", "access": "read"}]},
-		"servers": {"default": {"command": "node", "args": ["${bundle}/server.js"], "env": {"API_KEY": "${API_KEY}", "VERSION": %[1]q},
+		"servers": {"default": {"command": "node", "args": ["${bundle}/server.js"], "env": {"API_KEY": "${API_KEY}", "PROJECT": "${workspace}", "VERSION": %[1]q},
 		"capabilities": {"tools": ["whoami", "read"]}}}}`, version), 0o600))
 
 	o.owner.does(dir, "@acme/desk "+version, "publish", "--no-test", "--access", "private")

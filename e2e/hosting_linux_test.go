@@ -157,7 +157,7 @@ func TestHostedFilesAreEncryptedExportedAndDeleted(t *testing.T) {
 	o.ann.setValues("value-API_KEY", "anns-secret-key")
 
 	ann := o.ann.chat()
-	ann.call("save", "the diary of ann")
+	o.expect(ann.call("save", "the diary of ann"), "undefined")
 
 	o.await("the idle gateway ends, and its files are encrypted", func() bool { return o.processes() == 0 && !o.onDisk("the diary of ann") })
 	o.expect(ann.call("read", "note.txt"), "the diary of ann") // The session has outlasted its gateway.
@@ -171,6 +171,8 @@ func TestHostedFilesAreEncryptedExportedAndDeleted(t *testing.T) {
 	o.check(err)
 	o.expect(string(content), "a second page")
 	o.expect(o.bob.get(officePage+"/files"), "may not use it")
+
+	o.expect(o.ann.post("/account/profile/export"), "hostedEndpoints", "API_KEY", officePage+"/files", "!anns-secret-key")
 
 	o.ann.post("/endpoints/erase", "endpoint", "@acme/office")
 	o.await("the runner deletes the files", func() bool { return len(paths.Glob(o.hub.data, "hosting/runner/seats/*")) == 0 })

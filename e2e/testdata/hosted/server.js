@@ -3,6 +3,8 @@ const fs = require("node:fs");
 const http = require("node:http");
 const readline = require("node:readline");
 
+process.chdir(process.env.PROJECT ?? ".");
+
 /** @param {object} message */
 const send = (message) => process.stdout.write(JSON.stringify({ jsonrpc: "2.0", ...message }) + "\n");
 

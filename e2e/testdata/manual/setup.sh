@@ -96,6 +96,15 @@ organization() {
 	curl -fsS -H "Authorization: Bearer $KEY" --json '{"name": "acme"}' "$HUB/api/v1/orgs"
 }
 
+# hosting starts a hub with hosted endpoints, on which dana owns acme and is signed in.
+hosting() {
+	hub --hosting-key 0123456789abcdef0123456789abcdef --log-level info
+	echo 'correct horse battery' | mcphub admin user add dana --admin --email dana@acme.example
+	KEY=$(curl -fsS --json '{"user": "dana", "password": "correct horse battery"}' "$HUB/api/v1/auth/login" | jq -r .accessToken)
+	export KEY MCPM_TOKEN=$KEY
+	curl -fsS --oauth2-bearer "$KEY" --json '{"name": "acme"}' "$HUB/api/v1/orgs"
+}
+
 # notes [VERSION [FILTER]] writes the server @acme/notes to ~/notes. FILTER changes its mcp.json with jq.
 notes() {
 	mkdir -p ~/notes

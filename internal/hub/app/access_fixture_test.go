@@ -217,7 +217,7 @@ func (c *company) send(credential, method, target, body string, header ...string
 	return w
 }
 
-var forPrograms = regexp.MustCompile(`^/(api/|v0|v2/|mcp|r/|scim/)`)
+var forPrograms = regexp.MustCompile(`^/(api/|v0|v2/|mcp|r/|scim/|connect/|runner/)`)
 
 func (c *company) imageToken(credential, repository string) string {
 	c.t.Helper()
@@ -286,7 +286,7 @@ func (c *company) prepare(r route, credential string, server core.Name) func() *
 
 	fill := strings.NewReplacer("$SERVER", server.String(), "$NAME", string(server), "$PUBLISHER", publisher, "{$}", "",
 		":id", id, "{id}", id, ":serverName", id, "{ref}", id, "{scope}", "@acme", "{name}", server.Base(), ":version", version, "{version}", version,
-		":namespace", namespace, ":org", "acme", "{org}", "acme", ":offer", noSuchID,
+		":namespace", namespace, ":org", "acme", "{org}", "acme", ":offer", noSuchID, ":endpoint", "missing", "{endpoint}", "missing",
 		":case", noSuchID, ":key", noSuchID, ":host", "cursor", "{host}", "cursor", ":method", "dns", ":tag", "beta",
 		":member", "missing", ":team", "missing", ":file", "missing", "{type}/{name...}", "tool/feed_okapi", "{use}", "data", "{tab}", "dependencies",
 		"{tool}", "query", "{picture}", "missing", "{provider}", "missing", "{kind}", "version.svg", "{feed}", "withdrawn.atom", "{part}", "servers-1.xml",

@@ -114,6 +114,7 @@ func (h *Hub) openSignIn(context.Context) (err error) {
 	public.AllowPrivate = false
 
 	h.OAuth = oauth.New(oauth.Config{
+		SSO:      h.SSO,
 		Store:    h.Store,
 		Auth:     h.Auth,
 		Limiter:  h.limiter,

@@ -37,6 +37,15 @@ const ActionSessionStarted = "session.started"
 
 // Start signs in a user whom the caller has authenticated. Without scopes, the session can do all that the account can.
 func (s *Sessions) Start(ctx context.Context, acc *core.Account, l core.Login, scopes []core.Scope, requestID string) (*Session, error) {
+	return s.start(ctx, acc, l, scopes, RefreshTTL, requestID)
+}
+
+// StartBrief is Start for a session that ends with its first access token.
+func (s *Sessions) StartBrief(ctx context.Context, acc *core.Account, l core.Login, scopes []core.Scope, requestID string) (*Session, error) {
+	return s.start(ctx, acc, l, scopes, AccessTTL, requestID)
+}
+
+func (s *Sessions) start(ctx context.Context, acc *core.Account, l core.Login, scopes []core.Scope, life time.Duration, requestID string) (*Session, error) {
 	if acc.Disabled || acc.Role == core.RoleOrganization || acc.Role == RoleService {
 		return nil, core.Errorf(core.Unauthenticated, "this account is disabled or was deleted").WithHint("ask an administrator of this hub")
 	}
@@ -64,6 +73,7 @@ func (s *Sessions) Start(ctx context.Context, acc *core.Account, l core.Login, s
 		Scopes:       scopes,
 		TokenDetails: core.TokenDetails{Login: l},
 	})
+	t.ExpiresAt = t.CreatedAt.Add(life)
 
 	if err := s.store.CreateToken(ctx, t, ev); err != nil {
 		return nil, err

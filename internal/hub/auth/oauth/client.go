@@ -116,6 +116,10 @@ func (m *Metadata) check() error {
 	}
 
 	m.GrantTypes = slices.DeleteFunc(slices.Clone(grantTypes), func(g string) bool { return g != grantRefresh && !slices.Contains(wanted, g) })
+	if slices.Contains(wanted, grantAssertion) {
+		m.GrantTypes = append(m.GrantTypes, grantAssertion)
+	}
+
 	if len(m.GrantTypes) == 1 {
 		return refuse(InvalidMetadata, "grant_types must include %s or %s", grantCode, grantDevice)
 	}

@@ -30,7 +30,9 @@ func (s *Service) Connections(ctx context.Context, actor core.Actor) ([]*Connect
 	for _, t := range sessions {
 		id := t.Login.Application
 
-		i := slices.IndexFunc(all, func(c *Connection) bool { return c.Client.ID == id })
+		endpoint := Access{Resource: t.Login.Resource}.Endpoint() // No other access includes that to an endpoint.
+
+		i := slices.IndexFunc(all, func(c *Connection) bool { return c.Client.ID == id && c.Endpoint() == endpoint })
 		if i < 0 {
 			c, err := s.knownClient(ctx, id)
 			if CodeOf(err) == InvalidClient {

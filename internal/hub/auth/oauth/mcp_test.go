@@ -91,7 +91,7 @@ func TestTokenForMCPIsValidOnlyThere(t *testing.T) {
 	f.must(err)
 
 	for _, token := range []string{narrowed.AccessToken, refreshed.AccessToken} {
-		if actor, err := f.MCPActor(t.Context(), "Bearer "+token, ""); err != nil || actor.Name != "ada" || actor.Can(core.ScopePublish) {
+		if actor, err := f.ActorAt(t.Context(), f.MCP(), "Bearer "+token, ""); err != nil || actor.Name != "ada" || actor.Can(core.ScopePublish) {
 			t.Errorf("%+v: %v", actor, err)
 		}
 

@@ -1,12 +1,17 @@
 package oauth
 
-import "github.com/mcphub/mcphub/internal/core"
+import (
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
 
 // Grant types.
 const (
-	grantCode    = "authorization_code"
-	grantRefresh = "refresh_token"
-	grantDevice  = "urn:ietf:params:oauth:grant-type:device_code"
+	grantCode      = "authorization_code"
+	grantRefresh   = "refresh_token"
+	grantDevice    = "urn:ietf:params:oauth:grant-type:device_code"
+	grantAssertion = "urn:ietf:params:oauth:grant-type:jwt-bearer"
 )
 
 var (
@@ -16,7 +21,7 @@ var (
 
 // Metadata returns the document of RFC 8414.
 func (s *Service) Metadata() map[string]any {
-	return map[string]any{
+	document := map[string]any{
 		"issuer":                        s.BaseURL,
 		"authorization_endpoint":        s.BaseURL + "/authorize",
 		"token_endpoint":                s.BaseURL + "/oauth/token",
@@ -36,6 +41,13 @@ func (s *Service) Metadata() map[string]any {
 		"authorization_response_iss_parameter_supported": true,
 		"client_id_metadata_document_supported":          true,
 	}
+
+	if s.takesAssertions() {
+		document["grant_types_supported"] = append(slices.Clone(grantTypes), grantAssertion)
+		document["authorization_grant_profiles_supported"] = []string{assertionProfile}
+	}
+
+	return document
 }
 
 // ResourceMetadata returns the document of RFC 9728 for a URL of this hub.

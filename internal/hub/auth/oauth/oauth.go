@@ -14,6 +14,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/auth/sso"
 )
 
 // Events.
@@ -36,6 +37,7 @@ type Store interface {
 type Config struct {
 	Store    Store
 	Auth     *auth.Service
+	SSO      *sso.Service // SSO may be nil.
 	Limiter  core.Limiter
 	Failures core.Limiter // Failures counts wrong codes. The default is Limiter.
 	HTTP     *http.Client // HTTP fetches the metadata documents of clients, whose URLs anyone can choose.

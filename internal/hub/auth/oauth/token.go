@@ -21,7 +21,7 @@ type Tokens struct {
 	Access    string `json:"access_token"`
 	Type      string `json:"token_type"`
 	ExpiresIn int    `json:"expires_in"`
-	Refresh   string `json:"refresh_token"`
+	Refresh   string `json:"refresh_token,omitempty"`
 	Scope     string `json:"scope"`
 }
 
@@ -29,6 +29,10 @@ type Tokens struct {
 func (s *Service) Token(ctx context.Context, cred Credentials, form url.Values, requestID string) (*Tokens, error) {
 	if err := refuseDuplicates(form); err != nil {
 		return nil, err
+	}
+
+	if form.Get("grant_type") == grantAssertion && s.takesAssertions() {
+		return s.redeemAssertion(ctx, cred, form, requestID)
 	}
 
 	c, err := s.authenticate(ctx, cred)
@@ -52,15 +56,19 @@ func (s *Service) Token(ctx context.Context, cred Credentials, form url.Values, 
 		err = refuse(UnsupportedGrant, "grant_type %.50q is not supported: use %s", grant, strings.Join(grantTypes, ", "))
 	}
 
-	if core.KindOf(err) == core.Unauthenticated {
-		return nil, refuse(InvalidGrant, "%v", err)
-	}
-
 	if err != nil {
-		return nil, err
+		return nil, asInvalidGrant(err)
 	}
 
 	return s.tokens(c, session), nil
+}
+
+func asInvalidGrant(err error) error {
+	if core.KindOf(err) == core.Unauthenticated {
+		return refuse(InvalidGrant, "%v", err)
+	}
+
+	return err
 }
 
 func (s *Service) tokens(c Client, session *auth.Session) *Tokens {

@@ -28,7 +28,7 @@ var routine = []string{
 	"session.", "signin.", "signup.invited", "signup.revoked", "machine.changed", "machine.enrolled", "exposure.", "audit.", "osv.",
 	"advisory_source.", "provenance.", "security.", "jobs.", "report.created", "account.exported", "application.registered",
 	"server.created", "server.down", "server.failing", "server.health", "server.rated", "server.reception_changed", "server.recovered",
-	"server.risky", "server.summarized", "version.in_review", "version.scanning", "version.submitted", "version.validating",
+	"endpoint.held", "server.risky", "server.summarized", "version.in_review", "version.scanning", "version.submitted", "version.validating",
 }
 
 func isDecision(e core.Event) bool {

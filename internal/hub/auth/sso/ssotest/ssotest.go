@@ -74,6 +74,18 @@ func (p *Provider) LogoutToken(c Claims) string {
 	return signed
 }
 
+// Assertion returns a JWT of a type, such as an ID-JAG.
+func (p *Provider) Assertion(kind string, c Claims) string {
+	claims := jwt.MapClaims{"iss": p.URL, "iat": p.now().Unix(), "exp": p.now().Add(5 * time.Minute).Unix(), "jti": rand.Text()}
+	maps.Copy(claims, c)
+
+	token := jwt.NewWithClaims(jwt.SigningMethodES256, claims)
+	token.Header["typ"] = kind
+	signed, _ := token.SignedString(p.key) // The hub refuses an empty token.
+
+	return signed
+}
+
 func (p *Provider) serve(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
