@@ -172,7 +172,7 @@ func TestHostedFilesAreEncryptedExportedAndDeleted(t *testing.T) {
 	o.expect(string(content), "a second page")
 	o.expect(o.bob.get(officePage+"/files"), "may not use it")
 
-	o.expect(o.ann.post("/account/profile/export"), "hostedEndpoints", "API_KEY", officePage+"/files", "!anns-secret-key")
+	o.expect(o.ann.get("/account/export"), "hostedEndpoints", "API_KEY", officePage+"/files", "!anns-secret-key")
 
 	o.ann.post("/endpoints/erase", "endpoint", "@acme/office")
 	o.await("the runner deletes the files", func() bool { return len(paths.Glob(o.hub.data, "hosting/runner/seats/*")) == 0 })

@@ -88,8 +88,8 @@ func TestShared(t *testing.T) {
 	cancel()
 	eventually(t, "the call was canceled", func() bool { _, err := os.Stat(mark); return err == nil })
 
-	if got := call(t, first, "one__ask", "x"); !strings.Contains(got, "cannot request") && !strings.Contains(got, "not support") {
-		t.Errorf("a server that is shared asked a client: %s", got)
+	if got := call(t, first, "one__ask", "x"); !strings.Contains(got, "cannot request roots/list") {
+		t.Errorf("a shared server must get an answer to its question, but no roots: %s", got)
 	}
 
 	call(t, first, "one__grow", "")

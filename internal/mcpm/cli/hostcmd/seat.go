@@ -10,10 +10,12 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/hosted"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
@@ -104,7 +106,7 @@ func envOf(start seat.Start, system *app.Env) *app.Env {
 		Getenv:   func(name string) string { return cmp.Or(own[name], system.Getenv(name)) },
 		Environ:  system.Environ,
 		Dir:      start.Dir.Project().Dir,
-		UserHome: start.Root,
+		UserHome: system.UserHome,
 		OS:       system.OS,
 		Exe:      system.Exe,
 		Now:      system.Now,
@@ -151,6 +153,11 @@ func prepare(ctx context.Context, s *seat.Seat, env *app.Env, main Main) seat.Pr
 func projectFor(ctx context.Context, p *hosted.Preparation, env app.Env, main Main) (*wire.EndpointProject, error) {
 	if p.Project != nil {
 		return p.Project, nil
+	}
+
+	// Without this file, mcpm would look for a project above the runner's directory.
+	if err := store.WriteFile(filepath.Join(env.Dir, store.ManifestFile), []byte(`{"dependencies": {}}`), 0o600); err != nil {
+		return nil, err
 	}
 
 	var output bytes.Buffer
