@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/runtime/uptime"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
@@ -157,7 +158,12 @@ func (s *Service) recovery(ctx context.Context, r *Review) ([]core.RecordChange,
 		return nil, err
 	}
 
-	return append(append(editions, invitations...), statement), nil
+	gap, err := uptime.NotingRestore(ctx, s.Store, r.At)
+	if err != nil {
+		return nil, err
+	}
+
+	return append(append(editions, invitations...), statement, gap), nil
 }
 
 // include keeps what an earlier restore lost, unless that was confirmed, or the new list is exact for its time, too.

@@ -38,6 +38,8 @@ type monitor struct {
 	Planned     bool           `json:"planned,omitempty"` // The outage began during maintenance, so it was not announced.
 	RecoveredAt time.Time      `json:"recoveredAt,omitzero"`
 
+	Restored time.Time `json:"restored,omitzero"` // Restored is the last restore before the last probe.
+
 	Open bool `json:"open,omitempty"` // When the server last worked, it listed its tools.
 
 	Days Days `json:"days,omitempty"` // Days has the figures that are not in the time series yet.

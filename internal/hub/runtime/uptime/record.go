@@ -119,6 +119,10 @@ func (s *Service) apply(ctx context.Context, c *change, r probe.Result) error {
 		return err
 	}
 
+	if err := s.followRestore(ctx, c); err != nil {
+		return err
+	}
+
 	if c.Open && r.Refusal != "" {
 		r.State = core.HealthDown
 		r.Cause = probe.HTTP

@@ -505,3 +505,27 @@ func TestTheLast24Hours(t *testing.T) {
 		t.Errorf("a day later: %+v", all)
 	}
 }
+
+func TestIncidentDoesNotLastThroughARestore(t *testing.T) {
+	t.Parallel()
+
+	w := working(t)
+	w.serve("a.test", unavailable)
+	w.next("db")
+
+	backedUp := w.next("db")
+	w.advance(time.Hour)
+
+	restore, err := uptime.NotingRestore(t.Context(), w.store, w.clock())
+	must(t, err)
+	must(t, w.store.WriteRecords(t.Context(), core.Event{}, restore))
+	w.serve("a.test", &probetest.Server{})
+
+	if h := w.next("db"); h.State != core.HealthUp || h.Days[0].DownSeconds != backedUp.Days[0].DownSeconds {
+		t.Errorf("got %+v", h)
+	}
+
+	if groups := w.incidents("db"); len(groups) != 1 || !groups[0].End.Equal(backedUp.CheckedAt) {
+		t.Errorf("got %+v", groups)
+	}
+}

@@ -35,6 +35,7 @@ type ledger struct {
 	Beat     time.Time                 `json:"beat"`
 	Hubs     map[string]time.Time      `json:"hubs"` // Hubs has the last heartbeat of each running hub.
 	Services map[string]*serviceLedger `json:"services"`
+	Restored time.Time                 `json:"restored,omitzero"` // Restored is the last restore before Beat.
 }
 
 type serviceLedger struct {
@@ -156,6 +157,10 @@ func (s *Service) tryBeat(ctx context.Context, requests map[string]uptime.Figure
 		b.now = b.Beat
 	}
 
+	if err := b.followRestore(ctx); err != nil {
+		return err
+	}
+
 	if !s.beaten { // On the first heartbeat, an entry for this instance is left over from a killed process.
 		delete(b.Hubs, s.Instance)
 	}
@@ -189,6 +194,38 @@ func (s *Service) tryBeat(ctx context.Context, requests map[string]uptime.Figure
 	}
 
 	return s.Store.WriteRecords(ctx, b.event, append(b.writes, ledgerTable(s).Saving(row))...)
+}
+
+// followRestore skips the time that a restore has lost, and ends the incidents of the backup at its last heartbeat.
+func (b *beating) followRestore(ctx context.Context) error {
+	restored, err := uptime.LastRestore(ctx, b.Store)
+	if err != nil {
+		return err
+	}
+
+	if restored.Equal(b.Restored) {
+		return nil
+	}
+
+	for _, l := range b.Services {
+		l.Failing = false
+		if l.Incident == "" {
+			continue
+		}
+
+		ending, err := uptime.EndIncident(ctx, b.Store, l.Incident, b.Beat)
+		if err != nil {
+			return err
+		}
+
+		l.Incident = ""
+		b.writes = append(b.writes, ending...)
+	}
+
+	b.Restored = restored
+	b.Beat = b.now
+
+	return nil
 }
 
 func (b *beating) addIncident(in wire.Incident) string {

@@ -192,3 +192,44 @@ func TestAnnouncements(t *testing.T) {
 		}
 	}
 }
+
+func TestTimeThatARestoreLostIsUnobserved(t *testing.T) {
+	t.Parallel()
+
+	d := newDatabase(t)
+	d.failing = map[string]string{status.Search: "the engine is gone"}
+	d.start("a").run(time.Minute)
+
+	backedUp := d.now
+	d.failing = nil
+	d.now = d.now.Add(20 * time.Minute)
+
+	restore, err := uptime.NotingRestore(t.Context(), d.store, d.now)
+	must(t, err)
+	must(t, d.store.WriteRecords(t.Context(), core.Event{}, restore))
+
+	d.now = d.now.Add(5 * time.Minute)
+	h := d.start("a")
+	h.run(time.Minute)
+
+	if s := h.report("").Hub[0]; s.DownSeconds != 0 || s.ObservedSeconds != 120 {
+		t.Errorf("got %+v", s)
+	}
+
+	if groups := h.incidents(); len(groups) != 1 || !groups[0].End.Equal(backedUp) {
+		t.Errorf("got %+v", groups)
+	}
+
+	events, err := d.store.EventsAfter(t.Context(), 0, 10)
+	must(t, err)
+
+	if len(events) != 1 {
+		t.Errorf("only the failure of search must be announced: %+v", events)
+	}
+
+	d.now = d.now.Add(time.Minute)
+
+	if s := d.start("a").report("").Hub[0]; s.DownSeconds != 60 {
+		t.Errorf("after a later outage: %+v", s)
+	}
+}
