@@ -177,7 +177,7 @@ func printDecisions(out io.Writer, r *restores.Review) {
 	case len(r.Decisions) > 0:
 		fmt.Fprintln(out, "\nThese decisions were lost. Repeat those that still apply:")
 	case r.Exact:
-		fmt.Fprintln(out, "\nThe replaced database has no later decisions.")
+		fmt.Fprintln(out, "\nNo decisions were lost.")
 	}
 
 	if r.Omitted > 0 {

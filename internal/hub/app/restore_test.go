@@ -34,6 +34,8 @@ func TestOverviewShowsARestoreUntilItIsConfirmed(t *testing.T) {
 
 	f.ask("admin", "GET /admin", "", 200, "Not confirmed", "Leavers", "hub.restored", "Machines have stopped @acme/tool 1.0.0")
 	f.ask("owner", "GET /api/v1/audit?of=acme", "", 200, "restore.affected")
+	f.ask("owner", "GET /orgs/acme/rules/history", "", 200, "The hub was restored")
+	f.ask("admin", "GET /api/v1/rules/history", "", 200, "The hub was restored")
 
 	must(t, f.Jobs.Drain(t.Context(), "restore-notices"))
 	f.ask("admin", "GET /api/v1/notifications", "", 200, "The hub was restored")

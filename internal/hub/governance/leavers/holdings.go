@@ -307,7 +307,7 @@ func (s *Service) machine(m notary.EnrolledMachine) holding {
 	h := holding{Holding: wire.Holding{
 		Kind:   "machine",
 		ID:     strings.TrimPrefix(m.ID, "sha256:"),
-		Name:   "Enrolled machine, last seen on " + m.Day.Format(time.DateOnly),
+		Name:   "Enrolled machine " + m.ShortID() + ", last seen on " + m.Day.Format(time.DateOnly),
 		Detail: "They were signed in there, and it keeps getting the rules.",
 		Since:  m.Since,
 	}}

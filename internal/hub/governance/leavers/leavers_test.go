@@ -273,6 +273,14 @@ func TestMachinesStayEnrolledWhenTheCodeIsReplaced(t *testing.T) {
 	c.replace("olga", "acme", "enrollment-code")
 	c.replace("olga", "acme", "machine")
 
+	events, err := c.Store.SearchEvents(t.Context(), core.EventQuery{Text: "configuration.machine_disconnected", Limit: 1})
+	c.ok(err)
+
+	id := strings.TrimPrefix(leos.Digest(), "sha256:")[:8]
+	if got := string(events[0].After); got != `{"machine":"`+id+`","user":"leo"}` {
+		t.Errorf("the event does not name the machine: %s", got)
+	}
+
 	want("an enrolled machine", c.code, colleagues, true)
 	want("the leaver's machine", c.code, leos, false)
 	want("a new machine with the old code", c.code, proof.NewCode(c.code.Origin()), false)

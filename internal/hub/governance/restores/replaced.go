@@ -35,6 +35,8 @@ func isDecision(e core.Event) bool {
 	switch {
 	case e.Action == core.ActionTokenRevoked && e.Name == "login": // A restore ends all sessions.
 		return false
+	case e.Action == notary.ActionRotated: // The later keys are kept.
+		return false
 	case e.Action == core.ActionOf(core.Published): // Imports publish thousands. The end of a quarantine has the same action.
 		return strings.Contains(string(e.Before), string(core.Quarantined))
 	}
@@ -54,7 +56,8 @@ func (s *Service) compare(ctx context.Context, r *Review, replaced Replaced) err
 		return err
 	}
 
-	if err := s.adoptCodes(ctx, r.Decisions, replaced); err != nil {
+	r.Decisions, err = s.adoptCodes(ctx, r.Decisions, replaced)
+	if err != nil {
 		return err
 	}
 
@@ -76,30 +79,41 @@ func (s *Service) compare(ctx context.Context, r *Review, replaced Replaced) err
 	return nil
 }
 
-func (s *Service) adoptCodes(ctx context.Context, lost []core.Event, replaced Replaced) error {
-	for _, e := range lost {
-		if e.Action != notary.ActionCodeReplaced {
-			continue
+// adoptCodes takes over the replaced enrollment codes, and returns the decisions that are still lost.
+func (s *Service) adoptCodes(ctx context.Context, decisions []core.Event, replaced Replaced) (lost []core.Event, _ error) {
+	for _, e := range decisions {
+		kept, err := s.adoptCode(ctx, e, replaced)
+		if err != nil {
+			return nil, err
 		}
 
-		if err := notary.AdoptCode(ctx, s.Store, replaced, e.Subject); err != nil {
-			return err
-		}
-
-		var change struct{ KeepsMachines bool }
-
-		_ = json.Unmarshal(e.After, &change) // Earlier releases have neither this value nor codes of machines.
-
-		if !change.KeepsMachines {
-			continue
-		}
-
-		if err := notary.AdoptMachines(ctx, s.Store, replaced, e.Subject); err != nil {
-			return err
+		if !kept {
+			lost = append(lost, e)
 		}
 	}
 
-	return nil
+	return lost, nil
+}
+
+func (s *Service) adoptCode(ctx context.Context, e core.Event, replaced Replaced) (kept bool, _ error) {
+	if e.Action != notary.ActionCodeReplaced {
+		return false, nil
+	}
+
+	kept, err := notary.AdoptCode(ctx, s.Store, replaced, e.Subject)
+	if err != nil {
+		return false, err
+	}
+
+	var change struct{ KeepsMachines bool }
+
+	_ = json.Unmarshal(e.After, &change) // Earlier releases have neither this value nor codes of machines.
+
+	if !change.KeepsMachines {
+		return kept, nil
+	}
+
+	return kept, notary.AdoptMachines(ctx, s.Store, replaced, e.Subject)
 }
 
 // collectLost reads the replaced log backwards, and returns the newest event that both logs have, or nil.

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/hubtest/company"
 	"github.com/mcphub/mcphub/internal/hub/platform/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/hub/platform/backend/sqlstore/storetest"
+	"github.com/mcphub/mcphub/internal/hub/runtime/uptime"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
 
@@ -156,8 +157,12 @@ func TestReplacedDatabaseGivesTheExactList(t *testing.T) {
 
 	s, store = h.load()
 	review := h.record(s, h.Store)
-	h.WantEqual("decisions", actionsOf(review), "configuration.changed configuration.code_replaced trust.rotated")
+	h.WantEqual("decisions", actionsOf(review), "configuration.changed")
 	h.WantEqual("exact", review.Exact, true)
+
+	restored, err := uptime.LastRestore(t.Context(), store)
+	h.Must(err)
+	h.WantEqual("the uptime knows the restore", restored.Equal(review.At), true)
 
 	root, _, err := h.notaryOn(store).Roots(t.Context())
 	h.Must(err)

@@ -7,18 +7,20 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/governance/approved"
+	"github.com/mcphub/mcphub/internal/hub/governance/restores"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/exceptions"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
 
-// History returns the revisions, the approvals, and the accepted findings of a namespace in one list, the newest first. The last two are
-// from the audit log, and last as long as it does.
+// History returns the revisions, the approvals, the accepted findings, and the hub's restores in one list, the newest first. The last three
+// are from the audit log, and last as long as it does.
 func (s *Service) History(ctx context.Context, actor core.Actor, namespace string, offset, limit int) ([]wire.RulesEntry, error) {
 	d, err := s.Notary.Edit(ctx, actor, namespace)
 	if err != nil {
@@ -35,7 +37,12 @@ func (s *Service) History(ctx context.Context, actor core.Actor, namespace strin
 		revised[entry.At.UnixMicro()] = true
 	}
 
-	for _, start := range []string{approved.ActionGranted, approved.ActionRevoked, exceptions.Actions, notary.ActionPolicyChanged} {
+	restored := restores.ActionAffected
+	if namespace == "" {
+		restored = core.ActionRestored
+	}
+
+	for _, start := range []string{approved.ActionGranted, approved.ActionRevoked, exceptions.Actions, notary.ActionPolicyChanged, restored} {
 		events, err := s.newestEvents(ctx, d.Authority, start, offset+limit)
 		if err != nil {
 			return nil, err
@@ -143,6 +150,9 @@ func entryOf(e core.Event) wire.RulesEntry {
 		if c.Own {
 			entry.Summary += ", on the approver's own request"
 		}
+	case core.ActionRestored, restores.ActionAffected:
+		entry.Summary = restoreSummary(e)
+		entry.Comment = "Later changes to rules, approvals, and exceptions were lost."
 	case approved.ActionRevoked:
 		entry.Summary = "Revoked the approval of " + e.Name
 	case exceptions.Actions + "added":
@@ -152,4 +162,16 @@ func entryOf(e core.Event) wire.RulesEntry {
 	}
 
 	return entry
+}
+
+func restoreSummary(e core.Event) string {
+	var details struct{ RestoredState time.Time }
+
+	_ = json.Unmarshal(e.After, &details) // The hub wrote this JSON, so it is valid.
+
+	if details.RestoredState.IsZero() {
+		return "The hub was restored to an earlier state"
+	}
+
+	return "The hub was restored to its state of " + proof.ShowTime(details.RestoredState)
 }

@@ -3,6 +3,8 @@ package notary
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -142,9 +144,15 @@ func (s *Service) noteMachine(ctx context.Context, actor core.Actor, d *Draft, c
 // EnrolledMachine is a machine on which a person was signed in.
 type EnrolledMachine struct {
 	ID           string
+	AccountID    string
 	Authority    Authority
 	Since, Day   time.Time
 	KnowsTheCode bool // KnowsTheCode reports whether it has the current enrollment code, so that it cannot be disconnected.
+}
+
+// ShortID tells machines apart, since a machine enrolls without its host name.
+func (m EnrolledMachine) ShortID() string {
+	return fmt.Sprintf("%.8s", strings.TrimPrefix(m.ID, "sha256:"))
 }
 
 // MachinesOf returns the machines of an account. The caller checks permissions.
@@ -166,6 +174,7 @@ func (s *Service) MachinesOf(ctx context.Context, accountID string) (all []Enrol
 		if row.Value.Generation == d.row.Value.Generation {
 			all = append(all, EnrolledMachine{
 				ID:           row.Key,
+				AccountID:    accountID,
 				Authority:    d.Authority,
 				Since:        row.CreatedAt,
 				Day:          row.Value.Day,
@@ -183,7 +192,19 @@ func (s *Service) Disconnect(ctx context.Context, actor core.Actor, m EnrolledMa
 		return err
 	}
 
-	_, err := machineCodeTable(s).Take(ctx, m.ID, actor.Event(ActionMachineDisconnected, m.Authority.Subject(), m.Authority.Source()))
+	details := map[string]string{"machine": m.ShortID()}
+
+	user, err := s.Store.Account(ctx, m.AccountID)
+	if err == nil {
+		details["user"] = user.Name
+	} else if core.KindOf(err) != core.NotFound {
+		return err
+	}
+
+	ev := actor.Event(ActionMachineDisconnected, m.Authority.Subject(), m.Authority.Source())
+	ev.After = core.JSON(details)
+
+	_, err = machineCodeTable(s).Take(ctx, m.ID, ev)
 
 	return err
 }

@@ -127,34 +127,38 @@ func AdoptKeys(ctx context.Context, store, replaced core.Records) (adopted bool,
 }
 
 // AdoptCode gives the rules with the subject of an event the enrollment code that they have in the database that a restore replaces.
-// Machines have that code, and the restored one may have leaked.
-func AdoptCode(ctx context.Context, store Store, replaced core.Records, subject string) error {
+// Machines have that code, and the restored one may have leaked. The code is not kept if the backup has no such rules.
+func AdoptCode(ctx context.Context, store Store, replaced core.Records, subject string) (kept bool, _ error) {
 	s := &Service{Config: Config{Store: store}}
 	key := cmp.Or(subject, operatorKey)
 
 	ours, err := rulesTable(s).GetOrNew(ctx, key)
 	if err != nil {
-		return err
+		return false, err
 	}
 
 	theirs, err := core.Table[storedRules]{Store: replaced, Kind: rulesTable(s).Kind}.GetOrNew(ctx, key)
 	if err != nil {
-		return err
+		return false, err
 	}
 
 	code := theirs.Value.Code
-	if ours.Value.Code == "" || code == "" || code == ours.Value.Code {
-		return nil
+	if ours.Value.Code == "" || code == "" {
+		return false, nil
+	}
+
+	if code == ours.Value.Code {
+		return true, nil
 	}
 
 	ours.Value.Generation = theirs.Value.Generation
 
 	changes, err := s.setCode(ctx, ours, code)
 	if err != nil {
-		return err
+		return false, err
 	}
 
-	return store.WriteRecords(ctx, core.Event{}, append(changes, rulesTable(s).Saving(ours))...)
+	return true, store.WriteRecords(ctx, core.Event{}, append(changes, rulesTable(s).Saving(ours))...)
 }
 
 // AdoptMachines goes with AdoptCode. It copies the own codes of machines, which need them once their enrollment code is replaced.
