@@ -1,6 +1,7 @@
 package managed
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -42,11 +43,17 @@ func (m *Manager) enforceRules(what string, server proof.Server, find func(*proo
 		}
 
 		for _, b := range find(s.Issued.Configuration) {
-			if !s.Warns() {
+			ended := m.explainSessionEnd(s, server, &b.Violation)
+
+			switch {
+			case s.Warns():
+				m.warn("%s would be refused: %s", what, b.Violation)
+			case ended:
+				cause := errors.Join(ErrSessionEnded, &proof.UnapprovedError{Name: server.Name, Version: server.Version})
+				return store.Refused("%s is refused: %s", what, b.Violation).WithCause(cause).WithHint("%s", s.loginHint())
+			default:
 				return b.refusal(what, server)
 			}
-
-			m.warn("%s would be refused: %s", what, b.Violation)
 		}
 	}
 

@@ -128,19 +128,8 @@ func (m *Manager) Status(project store.Project) (*Status, error) {
 		}
 
 		for _, name := range slices.Sorted(maps.Keys(lock.Servers)) {
-			s := launcher.ManagedServer(name, lock.Servers[name])
-
-			for _, c := range slices.Concat(m.Configurations(false), m.Configurations(true)) {
-				for _, v := range c.Check(s, m.Now()) {
-					hint := "install a version that the rule allows, if there is one"
-					if v.Recalled() {
-						hint = "see what to do with mcpm audit" + p.Flag()
-					} else if v.Rule == proof.RuleApproval {
-						hint = "ask for approval with mcpm request, install an approved version"
-					}
-
-					add(label(s)+" breaks a rule: "+v.String(), hint+", or run mcpm uninstall"+p.Flag()+" "+name.String(), c.Warns())
-				}
+			for _, problem := range m.problemsOf(p, name, lock.Servers[name]) {
+				add(problem.Text, problem.Hint, problem.Warning)
 			}
 		}
 	}
@@ -150,6 +139,36 @@ func (m *Manager) Status(project store.Project) (*Status, error) {
 	}
 
 	return out, err
+}
+
+// problemsOf returns the rules that an installed server breaks.
+func (m *Manager) problemsOf(p store.Project, name core.Name, locked *store.Locked) (found []Problem) {
+	server := launcher.ManagedServer(name, locked)
+	orUninstall := ", or run mcpm uninstall" + p.Flag() + " " + name.String()
+
+	for _, s := range m.States() {
+		if s.Issued == nil {
+			continue
+		}
+
+		for _, v := range s.Issued.Configuration.Check(server, m.Now()) {
+			ended := m.explainSessionEnd(s, server, &v)
+			hint := "install a version that the rule allows, if there is one" + orUninstall
+
+			switch {
+			case ended:
+				hint = s.loginHint()
+			case v.Recalled():
+				hint = "see what to do with mcpm audit" + p.Flag() + orUninstall
+			case v.Rule == proof.RuleApproval:
+				hint = "ask for approval with mcpm request, install an approved version" + orUninstall
+			}
+
+			found = append(found, Problem{Text: label(server) + " breaks a rule: " + v.String(), Hint: hint, Warning: s.Warns()})
+		}
+	}
+
+	return found
 }
 
 func (s *State) summary() Summary {

@@ -84,6 +84,8 @@ func (m *Manager) Update(ctx context.Context, patience time.Duration) (err error
 			continue
 		}
 
+		_ = m.noteSessionEnd(s, issued) // After a failure, a refusal has the usual explanation.
+
 		if issued.Collector != "" && (s.Issued == nil || s.Issued.Collector != issued.Collector) {
 			m.Report.Notef("mcpm: %s has a new rule. %s.\n", issued.Source, exported(issued.Collector))
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
+	"github.com/mcphub/mcphub/internal/mcpm/managed"
 	"github.com/spf13/cobra"
 )
 
@@ -42,7 +43,7 @@ func NewRequest(a *app.App) *cobra.Command {
 // OfferRequest asks on a terminal whether to request the server that a command has refused. The command has failed in any case.
 func OfferRequest(ctx context.Context, a *app.App, ran *cobra.Command, refusal error) {
 	unapproved, ok := errors.AsType[*proof.UnapprovedError](refusal)
-	canRequest := ok && !unapproved.Recalled && !a.Offline
+	canRequest := ok && !unapproved.Recalled && !errors.Is(refusal, managed.ErrSessionEnded) && !a.Offline
 	canAsk := a.IO.Interactive() && !a.JSON
 
 	if !canRequest || !canAsk || !slices.Contains([]string{"install", "update", "try"}, ran.Name()) {
