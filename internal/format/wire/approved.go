@@ -65,6 +65,8 @@ type ApprovedServer struct {
 	Versions  []string  `json:"versions,omitempty" doc:"The versions that it covers now, the highest first." example:"[\"1.2.1\",\"1.2.0\"]"`
 	Held      []string  `json:"held,omitempty" doc:"The versions in its range that need approval again." example:"[\"1.3.0\"]"`
 	NoTools   bool      `json:"toolsUnknown,omitempty" doc:"True if the reviewed version lists no tools, so that new tools in its range go unnoticed."`
+
+	Refusals []string `json:"refusals,omitempty" doc:"Only in the list: why approved versions cannot run." example:"[\"1.2.0 was recalled\"]"`
 }
 
 // ToolsUnknown is the warning for a range that starts at a version without a list of tools.

@@ -188,8 +188,9 @@ func TestWhatApprovalsCannotLift(t *testing.T) {
 	g.wantOnMachine("reader", "@acme/tool", "1.0.0", "1.0.0")
 	g.settle()
 	g.wantState(first, core.Quarantined)
-	must(t, g.Jobs.Drain(t.Context(), "approved-servers"))
 	g.wantOnMachine("reader", "@acme/tool", "1.0.0", "")
+	g.ask("owner", "GET"+approvedList, "", 200, `"refusals":["1.0.0 was recalled"]`)
+	g.ask("owner", "GET /orgs/acme/rules", "", 200, "1.0.0 was recalled")
 	grant(`"server":"@acme/tool","version":"1.0.0"`, 409, "quarantined")
 	g.ask("owner", "GET /orgs/acme/rules/settings", "", 200, "hidden from you: @acme/tool")
 
@@ -211,4 +212,27 @@ func TestTheOperatorApproves(t *testing.T) {
 	g.ask("outsider", "GET /api/v1/servers/acme%2Fopen/versions", "", 200, "requireApproval", "!"+g.until)
 	g.ask("outsider", "GET /api/v1/server-requests", "", 200, "pending")
 	g.wantOnMachine("reader", "@acme/open", "1.0.0", "")
+}
+
+func TestListMarksRefusedApprovals(t *testing.T) {
+	t.Parallel()
+
+	g := newApproving(t)
+	grant := `{"server":"@acme/open","teams":["backend"],"until":"` + g.until + `"}`
+
+	g.ask("owner", "POST"+approvedList, grant, 200)
+	g.ask("owner", "POST"+approvedList, `{"server":"npm:good","version":"2.0.0","until":"`+g.until+`"}`, 200)
+	g.ask("auditor", "GET"+approvedList, "", 200, "@acme/open", "!refusals")
+
+	g.ask("owner", "PUT /api/v1/configuration?namespace=acme", `{"rules":{"deniedServers":["npm:good"]}}`, 200)
+	g.ask("auditor", "GET"+approvedList, "", 200, "2.0.0 is refused", "deniedServers of @acme", "!1.0.0 is refused")
+
+	g.ask("admin", "PUT /api/v1/policy", `{"rules":{"requireApproval":true}}`, 200)
+	g.ask("auditor", "GET"+approvedList, "", 200, "1.0.0 is refused: the hub has not approved")
+
+	g.ask("admin", "POST /api/v1/approved-servers", strings.Replace(grant, "backend", "acme/backend", 1), 200)
+	g.ask("auditor", "GET"+approvedList, "", 200, "@acme/open", "!1.0.0 is refused")
+
+	g.ask("admin", "PUT /api/v1/configuration", `{"rules":{"deniedServers":["@acme/open"]}}`, 200)
+	g.ask("auditor", "GET /orgs/acme/rules", "", 200, "1.0.0 is refused")
 }

@@ -7,6 +7,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 	"unicode/utf8"
 
@@ -50,6 +51,7 @@ type Change struct {
 // Store is what the service reads and writes besides the registry.
 type Store interface {
 	core.Records
+	core.Events
 	core.Servers
 	core.Versions
 	core.Namespaces
@@ -68,6 +70,8 @@ type Service struct {
 	Rating    func(context.Context, *core.Version) (core.Rating, error)
 	BaseURL   string
 	Now       func() time.Time
+
+	caughtUp atomic.Int64 // caughtUp is the last event that catchUp has seen.
 }
 
 // entry is an approval as the hub keeps it.
@@ -111,7 +115,17 @@ func (s *Service) List(ctx context.Context, actor core.Actor, namespace string) 
 		return nil, err
 	}
 
+	s.catchUp(ctx)
+
 	rows, err := entryTable(s).List(ctx, a.Key)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := s.addRefusals(ctx, a, rows); err != nil {
+		return nil, err
+	}
+
 	out := &wire.ApprovedServers{Source: a.Source(), Enforced: rules.RequiresApproval(), Approvals: []wire.ApprovedServer{}}
 
 	for _, row := range rows {
@@ -121,7 +135,7 @@ func (s *Service) List(ctx context.Context, actor core.Actor, namespace string) 
 
 	slices.SortStableFunc(out.Approvals, func(a, b wire.ApprovedServer) int { return strings.Compare(a.Server, b.Server) })
 
-	return out, err
+	return out, nil
 }
 
 // For returns the approvals that apply to the actor, for one server or, if name is "", for all. It is a notary.Approver.
@@ -135,6 +149,8 @@ func (s *Service) For(ctx context.Context, actor core.Actor, authorityKey string
 }
 
 func (s *Service) approvalsFor(ctx context.Context, authorityKey string, teams []string, name core.Name) (proof.Approvals, error) {
+	s.catchUp(ctx)
+
 	q := core.Query{Owner: authorityKey}
 
 	if name.Unlisted() {

@@ -123,6 +123,8 @@ type Standings struct {
 
 // Standings loads an authority's list. The caller must check the actor's permission.
 func (s *Service) Standings(ctx context.Context, a notary.Authority) (all *Standings, _ error) {
+	s.catchUp(ctx)
+
 	for _, one := range a.WithOperator() {
 		rules, err := s.Notary.RulesOf(ctx, one)
 		if err != nil {

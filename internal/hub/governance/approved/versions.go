@@ -21,12 +21,40 @@ const (
 	maxNumber   = 64
 )
 
+const follower = "approved-servers"
+
 // AddJobs registers the jobs that update the versions of each approval. A new version is not approved until they have run.
 func (s *Service) AddJobs(r *jobs.Runner) {
-	r.Follow(jobs.Follower{Name: "approved-servers", Handle: s.handleEvents})
+	r.Follow(jobs.Follower{Name: follower, Handle: s.handleEvents})
 
 	// Renaming an account renames its servers without an event for each.
 	r.Every("approved-names", time.Hour, func(ctx context.Context) error { return s.refresh(ctx, core.Query{}) })
+}
+
+// catchUp applies the recalls that the follower has not reached. A failure is only logged, because a machine must get its rules even
+// while the database takes no writes.
+func (s *Service) catchUp(ctx context.Context) {
+	if err := s.applyRecalls(ctx); err != nil {
+		s.Notary.Log.WarnContext(ctx, "could not apply the latest recalls to approvals", "error", err)
+	}
+}
+
+func (s *Service) applyRecalls(ctx context.Context) error {
+	cursor, err := s.Store.Cursor(ctx, follower)
+	if err != nil {
+		return err
+	}
+
+	tail := jobs.Tail{Seq: max(cursor, s.caughtUp.Load()), Batch: registry.MaxEvents}
+	defer func() { s.caughtUp.Store(tail.Seq) }()
+
+	return tail.Read(ctx, s.Store, func(events []core.Event) error {
+		recalls := slices.DeleteFunc(slices.Clone(events), func(e core.Event) bool {
+			return e.Action != core.ActionOf(core.Quarantined) && e.Action != core.ActionOf(core.Yanked)
+		})
+
+		return s.handleEvents(ctx, recalls)
+	})
 }
 
 func (s *Service) handleEvents(ctx context.Context, events []core.Event) error {
@@ -64,8 +92,15 @@ func (s *Service) handleEvents(ctx context.Context, events []core.Event) error {
 }
 
 // Refresh updates the approvals of a server.
-func (s *Service) Refresh(ctx context.Context, serverID string) error {
-	return s.refresh(ctx, core.Query{Where: core.Columns{"server": serverID}})
+func (s *Service) Refresh(ctx context.Context, serverID string) (err error) {
+	for range 5 { // Requests and the follower can apply a recall at the same time.
+		err = s.refresh(ctx, core.Query{Where: core.Columns{"server": serverID}})
+		if !core.LostRace(err) {
+			break
+		}
+	}
+
+	return err
 }
 
 func (s *Service) refresh(ctx context.Context, q core.Query) error {

@@ -86,7 +86,12 @@ func (o *approvedOptions) list(ctx context.Context, c *wire.Client, _ []string) 
 
 	table := &term.Table{Head: []string{"ID", "SERVER", "VERSIONS", "TEAMS", "UNTIL"}, Flex: []int{3}}
 	for _, a := range list.Approvals {
-		table.Row(a.ID, a.Server, cmp.Or(a.Range, "any"), cmp.Or(strings.Join(a.Teams, ", "), "everyone"), a.Until)
+		versions := cmp.Or(a.Range, "any")
+		if len(a.Refusals) > 0 {
+			versions += " (see warning)"
+		}
+
+		table.Row(a.ID, a.Server, versions, cmp.Or(strings.Join(a.Teams, ", "), "everyone"), a.Until)
 	}
 
 	switch {
@@ -145,8 +150,12 @@ func (o *approvedOptions) printVerdict(ctx context.Context, c *wire.Client, a *w
 	}
 }
 
-// warn says what the range of an approval does not cover or check.
+// warn says what an approval does not allow, cover, or check.
 func (o *approvedOptions) warn(a wire.ApprovedServer) {
+	for _, reason := range a.Refusals {
+		o.IO.Warnf("%s", progress.Clean(a.Server+": "+reason))
+	}
+
 	if len(a.Held) > 0 {
 		o.IO.Warnf("%s", progress.Clean(a.Server+": these versions in the range need their own approval: "+strings.Join(a.Held, ", ")))
 	}
