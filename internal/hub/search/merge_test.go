@@ -75,8 +75,18 @@ func TestMergeByPackage(t *testing.T) {
 
 	must(t, f.Reindex(t.Context()))
 
-	if p := f.page(search.Query{Text: "stripe"}); first(p) != "com.stripe/mcp" || len(p.Results[0].Also) != 2 || len(p.Results) != 2 {
-		t.Errorf("%s, of which the first has %d others", names(p), len(p.Results[0].Also))
+	for range 2 { // The page of a server must not change what later requests find.
+		p := f.page(search.Query{Text: "stripe"})
+		if first(p) != "com.stripe/mcp" || len(p.Results[0].Also) != 2 || len(p.Results) != 2 {
+			t.Fatalf("%s, of which the first has %d others", names(p), len(p.Results[0].Also))
+		}
+
+		others, err := f.Listings(t.Context(), p.Results[0].Server)
+		must(t, err)
+
+		if len(others) != 2 {
+			t.Errorf("its page has %d others", len(others))
+		}
 	}
 }
 

@@ -32,7 +32,7 @@ func (s *Service) addByPackage(ctx context.Context, servers []*core.Server, grou
 		}
 
 		if len(found[0]) > len(groups[i]) {
-			groups[i] = found[0]
+			groups[i] = slices.Clone(found[0]) // Callers change their groups, and this one is in the cache.
 		}
 	}
 
