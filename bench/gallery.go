@@ -45,9 +45,13 @@ func (b *bench) gallery(ctx context.Context) error {
 
 	for _, t := range b.targets {
 		fmt.Printf("\n## Gallery, %s, %d connections, %s\n\n| request | requests/s | of the list | p50 | p95 | p99 | "+
-			"bytes | RSS (own) MiB, at most |\n|---|---|---|---|---|---|---|---|\n", t.name, b.connections, b.duration)
+			"CPU time | bytes | RSS (own) MiB, at most |\n|---|---|---|---|---|---|---|---|---|\n", t.name, b.connections, b.duration)
 
 		if err := t.requestOnce(ctx, repeated); err != nil {
+			return err
+		}
+
+		if err := t.idle(ctx); err != nil { // The first search starts to preload records.
 			return err
 		}
 
@@ -106,7 +110,7 @@ func (b *bench) compareRequests(ctx context.Context, t *target, kinds []requests
 
 	for round := range rounds + 1 { // The first round only warms up.
 		for i, k := range kinds {
-			r, err := load(ctx, t.addr, k.paths(round), acceptJSON, b.connections, 0, b.duration/rounds)
+			r, err := b.loadRound(ctx, t, k.paths(round))
 			if err != nil {
 				return err
 			}
@@ -125,8 +129,8 @@ func (b *bench) compareRequests(ctx context.Context, t *target, kinds []requests
 
 	for i, k := range kinds {
 		r := &results[i]
-		fmt.Printf("| %s | %.0f | %.2f | %s | %s | %s | %d | %d (%d) |\n", k.name, r.perSecond(), r.perSecond()/results[0].perSecond(),
-			short(r.at(.5)), short(r.at(.95)), short(r.at(.99)), r.bytes(), most[i], mostOwn[i])
+		fmt.Printf("| %s | %.0f | %.2f | %s | %s | %s | %s | %d | %d (%d) |\n", k.name, r.perSecond(), r.perSecond()/results[0].perSecond(),
+			short(r.at(.5)), short(r.at(.95)), short(r.at(.99)), r.cost(), r.bytes(), most[i], mostOwn[i])
 
 		if r.errors > 0 {
 			return fmt.Errorf("%s: %d of %d responses were errors", k.name, r.errors, r.asked)

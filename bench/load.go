@@ -21,6 +21,7 @@ import (
 type result struct {
 	times    []time.Duration // times has the latencies of responses that other virtual machines did not delay.
 	took     time.Duration   // took is the period in which those responses arrived.
+	used     time.Duration   // used is the CPU time of the program.
 	asked    int
 	errors   int
 	received int // received is the size of all bodies in bytes.
@@ -30,12 +31,18 @@ type result struct {
 func (r *result) add(other result) {
 	r.times = append(r.times, other.times...)
 	r.took += other.took
+	r.used += other.used
 	r.asked += other.asked
 	r.errors += other.errors
 	r.received += other.received
 }
 
 func (r *result) perSecond() float64 { return float64(len(r.times)) / r.took.Seconds() }
+
+// cost returns the CPU time for each request, which depends less on other programs than the rate does.
+func (r *result) cost() time.Duration {
+	return (r.used / time.Duration(r.asked)).Round(time.Microsecond)
+}
 
 // bytes returns the average size of a body.
 func (r *result) bytes() int { return r.received / r.asked }

@@ -119,7 +119,7 @@ func (b *bench) reads(ctx context.Context) error {
 
 	for _, sc := range b.scenarios() {
 		fmt.Printf("\n## %s, %d connections, %s\n\n| program | requests/s | of the ceiling | p50 | p95 | p99 "+
-			"| bytes | RSS (own) MiB |\n|---|---|---|---|---|---|---|---|\n", sc.name, b.connections, b.duration)
+			"| CPU time | bytes | RSS (own) MiB |\n|---|---|---|---|---|---|---|---|---|\n", sc.name, b.connections, b.duration)
 
 		top, err := b.ceilingFor(ctx, sc.paths(b.targets[0]))
 		if err != nil {
@@ -139,6 +139,10 @@ func (b *bench) reads(ctx context.Context) error {
 // compare loads the ceiling and every target in turn, round after round: what disturbs the machine for a
 // second then meets them all.
 func (b *bench) compare(ctx context.Context, sc scenario, top *target) error {
+	if err := b.targets[0].idle(ctx); err != nil { // The first search starts to preload records.
+		return err
+	}
+
 	all := append([]*target{top}, b.targets...)
 
 	results := make([]result, len(all))
@@ -146,7 +150,7 @@ func (b *bench) compare(ctx context.Context, sc scenario, top *target) error {
 		for i, t := range all {
 			paths := sc.paths(b.targets[max(0, i-1)])
 
-			r, err := load(ctx, t.addr, paths, acceptJSON, b.connections, 0, b.duration/rounds)
+			r, err := b.loadRound(ctx, t, paths)
 			if err != nil {
 				return err
 			}
@@ -160,8 +164,8 @@ func (b *bench) compare(ctx context.Context, sc scenario, top *target) error {
 	for i, t := range all {
 		r := &results[i]
 		rss, own := t.rss()
-		fmt.Printf("| %s | %.0f | %.2f | %s | %s | %s | %d | %d (%d) |", t.name, r.perSecond(), r.perSecond()/results[0].perSecond(),
-			short(r.at(.5)), short(r.at(.95)), short(r.at(.99)), r.bytes(), rss, own)
+		fmt.Printf("| %s | %.0f | %.2f | %s | %s | %s | %s | %d | %d (%d) |", t.name, r.perSecond(), r.perSecond()/results[0].perSecond(),
+			short(r.at(.5)), short(r.at(.95)), short(r.at(.99)), r.cost(), r.bytes(), rss, own)
 
 		if r.errors > 0 {
 			fmt.Printf(" %d errors", r.errors)

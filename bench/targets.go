@@ -94,7 +94,7 @@ func (t *target) portIsFree() error {
 // address returns the address of a program, counted from the first port.
 func (b *bench) address(n int) string { return fmt.Sprintf("127.0.0.1:%d", b.port+n) }
 
-// settled starts programs that are not running, and waits until their indexes are complete.
+// settled starts programs that are not running, and waits until their indexes are complete and they are idle.
 func (b *bench) settled(ctx context.Context) error {
 	for _, t := range b.targets {
 		if _, err := t.up(ctx, listPath); err != nil {
@@ -102,6 +102,10 @@ func (b *bench) settled(ctx context.Context) error {
 		}
 
 		if err := t.indexed(ctx); err != nil {
+			return err
+		}
+
+		if err := t.idle(ctx); err != nil {
 			return err
 		}
 	}
