@@ -1,13 +1,16 @@
 package api
 
 import (
+	"bytes"
 	"context"
 	"slices"
 	"strings"
 
+	"github.com/danielgtaylor/huma/v2"
 	"github.com/google/uuid"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 )
 
@@ -95,7 +98,9 @@ func (h *Official) find(ctx context.Context, text string) (ids []string, complet
 		return nil, false
 	}
 
+	ids = make([]string, 0, maxFound)
 	text = strings.ToLower(text)
+
 	for _, r := range page.Results {
 		if len(ids) < maxFound && (named == nil || named.ID != r.Server.ID) && !strings.Contains(strings.ToLower(string(r.Server.Name)), text) {
 			ids = append(ids, r.Server.ID)
@@ -107,10 +112,12 @@ func (h *Official) find(ctx context.Context, text string) (ids []string, complet
 
 // foundPage appends the latest versions of servers to rows until the page is full.
 func foundPage(ctx context.Context, from catalog, rows []core.CatalogRow, ids []string, limit int) (*listOut, error) {
+	scratch := getBuffer()
+
 	for len(rows) < limit && len(ids) > 0 { // Some may have been withdrawn.
 		n := min(limit-len(rows), len(ids))
 
-		more, err := from.LatestOf(ctx, ids[:n])
+		more, err := latestOf(ctx, from, ids[:n], scratch)
 		if err != nil {
 			return nil, err
 		}
@@ -119,7 +126,23 @@ func foundPage(ctx context.Context, from catalog, rows []core.CatalogRow, ids []
 		ids = ids[n:]
 	}
 
-	return newList(rows, catalogCursor{Found: packIDs(ids)}), nil
+	out := newList(rows, catalogCursor{Found: packIDs(ids)})
+	write := out.Body
+	out.Body = func(c huma.Context) {
+		write(c)
+		putBuffer(scratch)
+	}
+
+	return out, nil
+}
+
+// latestOf uses the cache of the registry, unless rules filter the catalog. The JSON of the rows may be in scratch.
+func latestOf(ctx context.Context, from catalog, ids []string, scratch *bytes.Buffer) ([]core.CatalogRow, error) {
+	if whole, ok := from.(*registry.Service); ok {
+		return whole.CachedLatestOf(ctx, ids, scratch)
+	}
+
+	return from.LatestOf(ctx, ids)
 }
 
 // sizeOfID is the length of a UUID in bytes. Its text is more than twice as long.

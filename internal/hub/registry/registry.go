@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -76,6 +77,7 @@ type Service struct {
 	runner     *jobs.Runner // runner is nil in commands.
 	generation generation
 	names      nameList
+	latest     atomic.Pointer[latestRows]
 	directory  *Directory
 }
 
