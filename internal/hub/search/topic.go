@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/analysis"
@@ -30,8 +31,14 @@ func (s *Service) preferMentions(ctx context.Context, text string, hits []core.H
 	}
 
 	for i, srv := range servers {
-		if srv != nil && mentions(srv, wanted) {
-			hits[i].Score *= mentionBonus
+		if srv == nil || !mentions(srv, wanted) {
+			continue
+		}
+
+		hits[i].Score *= mentionBonus
+
+		if hits[i].Tier == core.TierPrefix && !srv.ByMaker() && describesOtherTopic(srv, wanted) {
+			hits[i].Tier = core.TierWords
 		}
 	}
 
@@ -42,7 +49,35 @@ func (s *Service) preferMentions(ctx context.Context, text string, hits []core.H
 
 // mentions reports whether the name, title and description of a server have all of these words between them.
 func mentions(srv *core.Server, wanted []analysis.Word) bool {
-	said := analysis.Tokenize(srv.Name.Base()+" "+srv.Title+" "+srv.Description, 2*maxWords)
+	text := srv.Name.Base() + " " + srv.Title + " " + srv.Description
+	if !mayHaveWords(text, wanted) {
+		return false
+	}
+
+	return hasWords(srv.Name.Base(), wanted) || hasWords(text, wanted) // The name is short, and often enough.
+}
+
+// mayHaveWords rules out most texts without splitting and stemming them, which would take a third of a search.
+func mayHaveWords(text string, wanted []analysis.Word) bool {
+	const rewritten = 2 // Stemming can replace this many letters at the end, as from "dying" to "die".
+
+	if strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII }) { // Normalization can change any of these.
+		return true
+	}
+
+	text = strings.ToLower(text)
+
+	for _, w := range wanted {
+		if !strings.Contains(text, w.Term[:max(0, len(w.Term)-rewritten)]) {
+			return false
+		}
+	}
+
+	return true
+}
+
+func hasWords(text string, wanted []analysis.Word) bool {
+	said := analysis.Tokenize(text, 2*maxWords)
 
 	for _, w := range wanted {
 		if !slices.ContainsFunc(said, func(s analysis.Word) bool { return s.Term == w.Term || slices.Contains(s.Parts, w.Term) }) {
@@ -51,6 +86,18 @@ func mentions(srv *core.Server, wanted []analysis.Word) bool {
 	}
 
 	return true
+}
+
+// describesOtherTopic reports whether a server has a description, but none of the words is in it or in the title. A name that
+// starts with these words then says little: such packages are often templates that were never filled in.
+func describesOtherTopic(srv *core.Server, wanted []analysis.Word) bool {
+	if srv.Description == "" {
+		return false
+	}
+
+	said := strings.ToLower(srv.Title + " " + srv.Description)
+
+	return !slices.ContainsFunc(wanted, func(w analysis.Word) bool { return strings.Contains(said, w.Lower) || strings.Contains(said, w.Term) })
 }
 
 // preferTopic puts servers that have the query as a keyword before those that only mention it. For example, a hosting service with
