@@ -32,6 +32,9 @@ const (
 	candidateConcepts    = 20   // candidateConcepts is the number of concepts whose examples are compared: those with the nearest centroids.
 )
 
+// similaritiesOnStack is enough for all concepts or all kinds. A list with a constant capacity needs no garbage collection.
+const similaritiesOnStack = 1536
+
 // conceptIndex holds all concepts, their centroids in one list for a quick comparison, and the kinds of the model.
 type conceptIndex struct {
 	concepts  []concept
@@ -50,7 +53,8 @@ func newConceptIndex(all []concept) *conceptIndex {
 
 // quantize is vec.Quantize with padding to a multiple of 32 numbers, the length that is compared fastest.
 func quantize(v []float32) ([]int8, float32) {
-	return vec.Quantize(append(slices.Clip(v), make([]float32, -len(v)&31)...))
+	quantized, scale := vec.Quantize(v)
+	return append(quantized, make([]int8, -len(v)&31)...), scale
 }
 
 // conceptLoader embeds the concepts when the service starts or when they are first needed, whichever comes first.
@@ -168,7 +172,7 @@ func addConcepts(query []float32, index *conceptIndex, weight float64) []float32
 	quantized, scale := quantize(query)
 
 	top := topk.New(candidateConcepts, compareMatches)
-	for i, near := range index.centroids.Similarities(make([]float32, 0, len(index.concepts)), quantized, 0, len(index.concepts)) {
+	for i, near := range index.centroids.Similarities(make([]float32, 0, similaritiesOnStack), quantized, 0, len(index.concepts)) {
 		top.Add(conceptMatch{&index.concepts[i], float64(near)})
 	}
 

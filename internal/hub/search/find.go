@@ -295,7 +295,9 @@ func (s *Service) rank(ctx context.Context, q Query, p *Page, text string, hinte
 func (s *Service) rerank(ctx context.Context, text string, hinted core.Labels, hits []core.Hit, near map[string]float64) error {
 	hits = hits[:min(len(hits), rerankLimit)]
 
-	standings, err := s.standings.get(ctx, idsOf(hits))
+	var onStack [rerankLimit]core.Standing // This would be the largest allocation of a search.
+
+	standings, err := s.standings.getInto(ctx, idsOf(hits), onStack[:len(hits)])
 	if err != nil {
 		return err
 	}

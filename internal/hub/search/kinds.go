@@ -54,7 +54,7 @@ func (k *kindIndex) nearest(list *vec.List, v []float32) (blend []float32, best 
 		return nil, 0
 	}
 
-	similarities := list.Similarities(make([]float32, 0, len(k.descriptions)), quantized, 0, len(k.descriptions))
+	similarities := list.Similarities(make([]float32, 0, similaritiesOnStack), quantized, 0, len(k.descriptions))
 	blend = make([]float32, len(v))
 	best = float64(slices.Max(similarities) * scale)
 

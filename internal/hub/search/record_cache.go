@@ -59,8 +59,11 @@ func newRecordCache[T any](load func(ctx context.Context, ids []string) (map[str
 // get returns the records with these IDs, in their order, and reads missing ones. The zero T stands for records that do
 // not exist.
 func (r *recordCache[T]) get(ctx context.Context, ids []string) ([]T, error) {
-	out := make([]T, len(ids))
+	return r.getInto(ctx, ids, make([]T, len(ids)))
+}
 
+// getInto is like get, but fills out, which has the length of ids.
+func (r *recordCache[T]) getInto(ctx context.Context, ids []string, out []T) ([]T, error) {
 	var missing []string
 
 	for i, id := range ids {

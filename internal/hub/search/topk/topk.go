@@ -28,7 +28,9 @@ func (h *Heap[T]) Add(item T) {
 		h.items = append(h.items, item)
 
 		if h.Full() {
-			slices.SortFunc(h.items, func(a, b T) int { return h.compare(b, a) })
+			for at := h.k/2 - 1; at >= 0; at-- {
+				h.sink(at, h.items[at])
+			}
 		}
 
 		return
@@ -38,8 +40,12 @@ func (h *Heap[T]) Add(item T) {
 		return
 	}
 
-	at := 0
-	for next := 1; next < len(h.items); next = 2*at + 1 {
+	h.sink(0, item)
+}
+
+// sink replaces the item at an index, and moves the new one below all that are worse.
+func (h *Heap[T]) sink(at int, item T) {
+	for next := 2*at + 1; next < len(h.items); next = 2*at + 1 {
 		if next+1 < len(h.items) && h.compare(h.items[next], h.items[next+1]) < 0 {
 			next++
 		}

@@ -124,6 +124,10 @@ type collector struct {
 }
 
 func (r *collector) add(doc uint32, score float64) {
+	if r.top.Full() && score < r.top.Worst().score { // This saves reading the key, which is rarely in the CPU cache.
+		return
+	}
+
 	for doc >= r.parts[r.segment].end {
 		r.segment++
 	}
