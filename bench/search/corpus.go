@@ -124,6 +124,10 @@ func (b *bench) close() {
 func (b *bench) add(ctx context.Context, c entry) error {
 	at := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	facts := core.LatestFacts{PackageTypes: c.PackageTypes, Transports: c.Transports, Runtime: c.Runtime, Tools: len(c.Capabilities)}
+	if len(facts.PackageTypes) == 0 { // The grades say nothing about packages, so no entry may move down for lacking one.
+		facts.PackageTypes = []string{"source"}
+	}
+
 	srv := &core.Server{ID: newID(uuid.NameSpaceURL, c.Name), Name: c.Name, Title: c.Title, Description: c.Description,
 		Keywords: c.Keywords, Categories: c.Categories, License: c.License, Score: c.Score, Origin: "https://catalogue.example"}
 	v := &core.Version{ID: newID(uuid.NameSpaceDNS, c.Name), ServerID: srv.ID, Name: c.Name, Version: "1.0.0", State: core.Published,
