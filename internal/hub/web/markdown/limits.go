@@ -36,7 +36,7 @@ func newParser(withHTML bool) parser.Parser {
 		inline[i].Value = bounded{p.Value.(parser.InlineParser)}
 	}
 
-	inline = append(inline, util.Prioritized(extension.NewTaskCheckBoxParser(), 0), util.Prioritized(extension.NewLinkifyParser(), 999))
+	inline = append(inline, util.Prioritized(extension.NewTaskCheckBoxParser(), 0), util.Prioritized(newAutolinkParser(), 999))
 
 	for i, p := range blocks {
 		switch p.Priority {

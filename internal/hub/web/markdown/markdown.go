@@ -62,7 +62,8 @@ func newPolicy() *bluemonday.Policy {
 		"div", "s", "strike", "tt", "q", "caption")
 	p.AllowAttrs("open").OnElements("details")
 	p.AllowAttrs("type", "checked").OnElements("input")
-	p.AllowAttrs("id").OnElements("a", "sup", "li", "div", "p", "h1", "h2", "h3", "h4", "h5", "h6")
+	p.AllowAttrs("id").Globally()
+	p.AllowAttrs("id").OnElements("span", "section")
 	p.AllowAttrs("name").OnElements("a")
 	p.AllowAttrs("class").Matching(regexp.MustCompile(`^language-[a-zA-Z0-9+#-]{1,30}$`)).OnElements("code")
 	p.AllowElements("code")
@@ -112,7 +113,8 @@ func render(dialect goldmark.Markdown, source string, o Options) Page {
 var alerts = func() *strings.Replacer {
 	var pairs []string
 	for _, kind := range []string{"Note", "Tip", "Important", "Warning", "Caution"} {
-		pairs = append(pairs, "<blockquote>\n<p>[!"+strings.ToUpper(kind)+"]", "<blockquote>\n<p><strong>"+kind+":</strong>")
+		quote := `<blockquote data-alert="` + strings.ToLower(kind) + `">`
+		pairs = append(pairs, "<blockquote>\n<p>[!"+strings.ToUpper(kind)+"]", quote+"\n<p><strong>"+kind+":</strong>")
 	}
 
 	return strings.NewReplacer(pairs...)

@@ -125,9 +125,10 @@ func FuzzRender(f *testing.F) {
 	}
 
 	bad := regexp.MustCompile(`(?i)<(script|iframe|img|style|form|input)[\s>]`)
+	task := regexp.MustCompile(`<input type="checkbox" disabled (checked )?aria-label="\w+">`)
 
 	f.Fuzz(func(t *testing.T, s string) {
-		if m := bad.FindString(readme(s).HTML); m != "" {
+		if m := bad.FindString(task.ReplaceAllString(readme(s).HTML, "")); m != "" {
 			t.Errorf("%q has %q", s, m)
 		}
 	})

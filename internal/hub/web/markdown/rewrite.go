@@ -3,6 +3,7 @@ package markdown
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -32,6 +33,9 @@ type rewriter struct {
 	coloring time.Duration  // coloring is the remaining time for highlighting code.
 }
 
+// emptyLink is what remains of a link around a picture that is left out. A keyboard would still stop at it.
+var emptyLink = regexp.MustCompile(`<a href=[^>]*>((?:\s|</?(?:br|p|div|span|b|strong|em|sub|sup|kbd)\b[^>]*>)*)</a>`)
+
 func rewrite(clean string, o Options) Page {
 	r := &rewriter{o: o, ids: map[string]int{}, anchors: map[string]int{}, coloring: cmp.Or(o.coloring, maxColoring)}
 	if o.Trusted {
@@ -49,6 +53,7 @@ func rewrite(clean string, o Options) Page {
 	}
 
 	r.page.HTML = strings.ReplaceAll(r.out.String(), "<th></th>", "<td></td>") // An empty heading heads nothing.
+	r.page.HTML = emptyLink.ReplaceAllString(r.page.HTML, "$1")
 	r.page.Text = r.text.String()
 
 	return r.page
@@ -78,25 +83,27 @@ func (r *rewriter) token(t html.Token) {
 	case t.DataAtom == atom.Input:
 		r.task(t)
 	case t.DataAtom == atom.Img:
+		r.writeAnchor(t)
 		r.picture(t)
 	case t.DataAtom == atom.A:
 		r.link(t, start)
 	case heading(t.DataAtom):
 		r.heading(t, start)
 	case t.DataAtom == atom.Pre:
+		r.writeAnchor(t)
 		r.preformatted(start)
 	case r.pre && t.DataAtom == atom.Code:
 		if start {
 			r.lang = strings.TrimPrefix(attr(t, "class"), "language-")
 		}
 	case t.DataAtom == atom.Table && start:
-		r.write(`<div class="scroll" tabindex="0"><table>`)
+		r.write(`<div class="scroll" tabindex="0"><table` + r.anchor(t) + ">")
 	case t.DataAtom == atom.Table:
 		r.write(`</table></div>`)
 	case t.DataAtom == atom.Details && start && hasAttr(t, "open"):
-		r.write("<details open>")
+		r.write("<details open" + r.anchor(t) + ">")
 	case start:
-		r.write("<" + t.Data + attributes(t, "colspan", "rowspan", "start", "align") + r.anchor(t) + ">")
+		r.write("<" + t.Data + attributes(t, "colspan", "rowspan", "start", "align", "data-alert") + r.anchor(t) + ">")
 	case t.Type == html.EndTagToken:
 		r.write("</" + t.Data + ">")
 	}
@@ -126,14 +133,14 @@ func (r *rewriter) words(s string) {
 	r.write(html.EscapeString(s))
 }
 
-// task shows the box of an item in a task list. It is text, because a readme has no controls.
+// task shows the box of an item in a task list. It keeps none of the readme's attributes.
 func (r *rewriter) task(t html.Token) {
 	switch {
 	case attr(t, "type") != "checkbox":
 	case hasAttr(t, "checked"):
-		r.write(`<span role="img" aria-label="Done">☑</span>`)
+		r.write(`<input type="checkbox" disabled checked aria-label="Done">`)
 	default:
-		r.write(`<span role="img" aria-label="Open">☐</span>`)
+		r.write(`<input type="checkbox" disabled aria-label="Open">`)
 	}
 }
 
