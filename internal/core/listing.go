@@ -9,9 +9,13 @@ import (
 // curated are the catalogs that list servers of other publishers, under names that the catalog chose.
 var curated = map[string]bool{"docker/mcp-registry": true, "mcpm.sh": true, "toolhive": true, "official-preview": true}
 
+// OfficialHost is the origin of servers that a hub has mirrored from the official registry itself. On a hub, the origin "official"
+// only means that a file had that registry's format.
+const OfficialHost = "registry.modelcontextprotocol.io"
+
 // namesVerified are the sources that give a namespace only to its owner: this hub, the official registry, and the
 // starter catalog, which is part of the hub.
-var namesVerified = map[string]bool{"": true, "official": true, "starter": true}
+var namesVerified = map[string]bool{"": true, "official": true, OfficialHost: true, "starter": true}
 
 // ByMaker reports whether this is known to be the maker's own entry: the publisher owns the source repository, as that of
 // io.github.acme/db does with github.com/acme/db. The starter catalog names servers after their makers.
@@ -30,7 +34,7 @@ func (s *Server) ByMaker() bool {
 // a name, which says nothing about who made a server.
 func (s *Server) Verified() bool {
 	scope := s.Name.Scope()
-	checksOwners := s.Origin == "" || (s.Origin == "official" && len(s.Latest.PackageTypes) > 0)
+	checksOwners := s.Origin == "" || (s.Origin == OfficialHost && len(s.Latest.PackageTypes) > 0)
 	needsProof := strings.Contains(scope, ".") && !strings.HasPrefix(scope, "io.modelcontextprotocol.anonymous")
 
 	return checksOwners && needsProof && !s.Archived

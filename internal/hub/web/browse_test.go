@@ -42,7 +42,7 @@ func TestListsLookSorted(t *testing.T) {
 	t.Parallel()
 
 	s := newSite(t)
-	s.imported(t, "ai.first/one", "Zebra", "official", "npm")
+	s.imported(t, "ai.first/one", "Zebra", core.OfficialHost, "npm")
 	s.imported(t, "com.stripe/mcp", "Stripe", "starter", "npm")
 	s.imported(t, "org.last/two", "abacus", "official")
 	s.imported(t, "org.last/six", "Élan", "mcpm.sh", "npm")
@@ -89,9 +89,12 @@ func TestMarksAndLogosNeedAKnownMaker(t *testing.T) {
 
 	s := newSite(t)
 	s.imported(t, "com.stripe/mcp", "Stripe", "starter", "npm")
-	s.imported(t, "com.paypal/proved", "PayPal", "official", "npm")
+	s.imported(t, "com.paypal/proved", "PayPal", core.OfficialHost, "npm")
+	s.imported(t, "com.vercel/file", "Vercel", "official", "npm")
+	s.imported(t, "com.cloudflare.docs/mcp", "Docs", core.OfficialHost, "npm")
+	s.imported(t, "com.microsoft/playwright-mcp", "Playwright", "starter", "npm")
 	s.imported(t, "com.figma/mcp", "Figma", "https://elsewhere.example", "npm")
-	s.imported(t, "com.gitlab/empty", "GitLab", "official")
+	s.imported(t, "com.gitlab/empty", "GitLab", core.OfficialHost)
 	s.imported(t, "com.asana/collected", "Asana", "official-preview", "npm")
 	s.imported(t, "io.github.stranger/stripe", "Stripe", "starter", "npm")
 
@@ -99,8 +102,10 @@ func TestMarksAndLogosNeedAKnownMaker(t *testing.T) {
 	has(t, "the starter catalog", page, ">official<", "/assets/logo-stripe.")
 	hasNot(t, "the starter catalog", page, "has proved")
 	has(t, "a proof", s.page("GET", "/publishers/com.paypal", nil, 200), "has proved", "/assets/logo-paypal.")
+	has(t, "a subdomain", s.page("GET", "/publishers/com.cloudflare.docs", nil, 200), "/assets/logo-cloudflare.")
+	has(t, "a product", s.page("GET", "/publishers/com.microsoft", nil, 200), "/assets/logo-playwright.")
 
-	for _, scope := range []string{"com.figma", "com.gitlab", "com.asana", "io.github.stranger"} {
+	for _, scope := range []string{"com.vercel", "com.figma", "com.gitlab", "com.asana", "io.github.stranger"} {
 		hasNot(t, scope, s.page("GET", "/publishers/"+scope, nil, 200), ">official<", "has proved", "/assets/logo-")
 	}
 }

@@ -2,7 +2,7 @@
 
 package ui
 
-// logos are the assets with the logos of the owners of namespaces.
+// logos are the assets with the logos of the owners of namespaces, and of single servers.
 var logos = map[string]string{
 	"com.airtable":                   "logo-airtable.svg",
 	"io.github.antvis":               "logo-antv.svg",
@@ -10,6 +10,7 @@ var logos = map[string]string{
 	"com.asana":                      "logo-asana.svg",
 	"com.atlassian":                  "logo-atlassian.svg",
 	"io.github.brave":                "logo-brave.svg",
+	"io.github.bytedance":            "logo-bytedance.svg",
 	"io.github.circleci-public":      "logo-circleci.svg",
 	"io.github.clickhouse":           "logo-clickhouse.svg",
 	"com.cloudflare":                 "logo-cloudflare.svg",
@@ -45,4 +46,16 @@ var logos = map[string]string{
 	"com.supabase":                   "logo-supabase.svg",
 	"io.github.upstash":              "logo-upstash.svg",
 	"com.vercel":                     "logo-vercel.svg",
+	"io.github.awslabs":              "logo-aws.svg",
+	"com.microsoft/azure":            "logo-azure.svg",
+	"io.github.exa-labs":             "logo-exa.svg",
+	"io.github.firecrawl":            "logo-firecrawl.svg",
+	"io.github.heroku":               "logo-heroku.svg",
+	"com.microsoft":                  "logo-microsoft.svg",
+	"io.github.microsoft":            "logo-microsoft.svg",
+	"com.monday":                     "logo-monday.svg",
+	"io.github.pinecone-io":          "logo-pinecone.svg",
+	"com.microsoft/playwright-mcp":   "logo-playwright.svg",
+	"com.slack":                      "logo-slack.svg",
+	"io.github.tavily-ai":            "logo-tavily.svg",
 }

@@ -2,6 +2,7 @@ package ui
 
 import (
 	"fmt"
+	"path"
 	"strings"
 	"time"
 	"unicode"
@@ -102,7 +103,19 @@ func logoOf(srv *core.Server) string {
 		return ""
 	}
 
-	return logos[strings.ToLower(srv.Name.Scope())]
+	// The most specific name wins: com.acme.docs/mcp, com.acme.docs, com.acme.
+	name := strings.ToLower(string(srv.Name))
+	if logo := logos[name]; logo != "" {
+		return logo
+	}
+
+	for scope := strings.ToLower(srv.Name.Scope()); strings.Contains(scope, "."); scope = strings.TrimSuffix(scope, path.Ext(scope)) {
+		if logo := logos[scope]; logo != "" {
+			return logo
+		}
+	}
+
+	return ""
 }
 
 // Time shows how long ago a moment was, with the exact time as a tooltip.
@@ -130,4 +143,10 @@ func Noun(n int64, singular string) string {
 	}
 
 	return singular + "s"
+}
+
+// BadgeMarkdown returns a badge for a readme, which links to the server's page.
+func (s *Site) BadgeMarkdown(name core.Name, kind string) string {
+	page := s.BaseURL + ServerPath(name)
+	return "[![mcphub " + kind + "](" + page + "/badge/" + kind + ".svg)](" + page + ")"
 }
