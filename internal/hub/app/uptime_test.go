@@ -157,10 +157,11 @@ func TestMaintenanceNamesServers(t *testing.T) {
 	p.want("outsider", "POST", "/api/v1/subscriptions", `{"channel":"inbox","target":"@acme/weather","topics":["outages"]}`, 201, "id")
 
 	announce("Typo", `"@acme/nothing"`, 422, "not a server of this organization")
-	announce("Upgrade", `"@acme/weather","@acme/okapi"`, 201, "@acme/okapi")
+	announce("Upgrade", `"weather","@acme/okapi"`, 201, "@acme/okapi")
 	announce("Zebra crossing", `"@acme/okapi"`, 201, "id")
 	announce("Elsewhere", `"@acme/other"`, 201, "id")
 	must(t, p.Jobs.Drain(t.Context()))
+	p.want("outsider", "GET", "/api/v1/notifications", "", 200, "Maintenance in progress: Upgrade (acme)")
 
 	for path, absent := range map[string][]string{
 		"/api/v1/notifications":                 {"Zebra", "okapi", "Elsewhere"},

@@ -27,7 +27,7 @@ var topicLabels = map[string]string{
 }
 
 var channelLabels = [][2]string{
-	{alerts.ByEmail, "Email and inbox"}, {alerts.ByInbox, "Inbox only"},
+	{alerts.ByEmail, "Email and inbox"}, {securityByEmail, "Inbox, and email for security"}, {alerts.ByInbox, "Inbox only"},
 	{alerts.FormatStandard, "Webhook"}, {alerts.FormatSlack, "Slack webhook"}, {alerts.FormatTeams, "Teams webhook"},
 }
 
@@ -81,16 +81,28 @@ func (s *NotificationPages) subscribe(c *view.ConsoleRequest) error {
 	case channel == "": // The form of earlier releases has neither a channel nor topics.
 	case len(sub.Topics) == 0:
 		return core.Errorf(core.Invalid, "no topic is chosen").WithHint("choose at least one")
-	case (channel == alerts.ByEmail || channel == alerts.ByInbox) != (sub.Webhook == ""):
+	case (channel == alerts.ByEmail || channel == alerts.ByInbox || channel == securityByEmail) != (sub.Webhook == ""):
 		return core.Errorf(core.Invalid, "a webhook needs its address, and other channels have none").WithHint("correct the channel or the address")
 	default:
-		sub.InboxOnly = channel == alerts.ByInbox
+		sub.SecurityByEmail = channel == securityByEmail
+		sub.InboxOnly = channel == alerts.ByInbox || sub.SecurityByEmail
 		sub.Format = channel
 	}
 
 	_, err := s.Alerts.Subscribe(c.Ctx, c.Actor, sub)
 
 	return err
+}
+
+// securityByEmail is the form's channel for what the Follow button sets up.
+const securityByEmail = "security-email"
+
+func channelOf(sub alerts.Subscription) string {
+	if sub.SecurityByEmail {
+		return securityByEmail
+	}
+
+	return sub.Channel()
 }
 
 type subscriptionsView struct {
@@ -128,7 +140,7 @@ func subscriptionForm(c *view.ConsoleRequest, all []alerts.Subscription) url.Val
 
 	for _, sub := range all {
 		if c.Form.Has("target") && sub.Webhook == "" && sub.Target == strings.TrimPrefix(target, "@") {
-			return url.Values{"target": {shownTarget(sub.Target)}, "topic": sub.About(), "channel": {sub.Channel()}}
+			return url.Values{"target": {shownTarget(sub.Target)}, "topic": sub.About(), "channel": {channelOf(sub)}}
 		}
 	}
 

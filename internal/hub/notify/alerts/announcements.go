@@ -1,10 +1,12 @@
 package alerts
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 )
@@ -38,11 +40,21 @@ func (s *Service) addFollowersOfServers(ctx context.Context, ev core.Event, f *f
 	return nil
 }
 
+func announcedTitle(ev core.Event) string {
+	var announced struct{ Title string }
+
+	_ = json.Unmarshal(ev.After, &announced) // What the hub announces itself has no payload.
+
+	first, _, _ := strings.Cut(ev.Reason+" ", ". ")
+
+	return cmp.Or(announced.Title, first)
+}
+
 // announcedServers returns the servers that an announcement names, or else all of its organization.
 func (s *Service) announcedServers(ctx context.Context, ev core.Event) (all []*core.Server, _ error) {
 	var named struct{ ServerIDs []string }
 
-	_ = json.Unmarshal(ev.After, &named) // Most announcements have no payload.
+	_ = json.Unmarshal(ev.After, &named) // Events of earlier releases have no payload.
 
 	if len(named.ServerIDs) > 0 {
 		return s.Store.ServersByID(ctx, named.ServerIDs)

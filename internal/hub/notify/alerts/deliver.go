@@ -202,7 +202,7 @@ func (s *Service) deliveryJob(ctx context.Context, job *core.Job) error {
 		return err
 	}
 
-	switch sub.Value.Channel() {
+	switch sub.Value.channelFor(d.Alert.Topic()) {
 	case ByInbox:
 		return s.putInInbox(ctx, sub.Owner, d.Alert, "")
 	case ByEmail:

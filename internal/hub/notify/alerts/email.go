@@ -91,9 +91,10 @@ func (s *Service) sendEmail(ctx context.Context, r *reader, rows []*core.Row[Ite
 
 	for _, row := range rows {
 		reason := row.Value.Reason
+		topic := row.Value.Alert.Topic()
 
 		wanted := (slices.Contains(Topics, reason) && !slices.Contains(prefs.Value.Muted, reason)) ||
-			slices.ContainsFunc(subs, func(sub Subscription) bool { return sub.ID == reason && sub.Channel() == ByEmail })
+			slices.ContainsFunc(subs, func(sub Subscription) bool { return sub.ID == reason && sub.channelFor(topic) == ByEmail })
 
 		if sees, err := r.sees(ctx, row.Value.Alert); err != nil {
 			return err

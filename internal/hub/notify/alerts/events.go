@@ -95,13 +95,13 @@ func (s *Service) alertFor(ctx context.Context, ev core.Event) (*Alert, []string
 	case ev.Action == core.ActionStatusAnnounced && ev.Subject == "hub":
 		a.Kind = Status
 		a.ServerID = ""
-		a.Title = "News on the status of the hub"
+		a.Title = announcedTitle(ev) + " (this hub)"
 		a.Path = "/status"
 		return &a, []string{""}, nil
 	case ev.Action == core.ActionStatusAnnounced:
 		a.Kind = Status
 		a.ServerID = ""
-		a.Title = "News on the status of " + ev.Name
+		a.Title = announcedTitle(ev) + " (" + ev.Name + ")"
 		a.Path = "/orgs/" + ev.Name + "/status"
 		a.Within = strings.TrimPrefix(ev.Name, "@")
 		return &a, []string{"", targetColumn(a.Within)}, nil

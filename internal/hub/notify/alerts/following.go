@@ -39,7 +39,8 @@ func (s *Service) Follows(ctx context.Context, actor core.Actor, srv *core.Serve
 	return len(subs) > 0, err
 }
 
-// Follow sends the usual news about a server to the actor's inbox. It keeps the topics and the channel of an earlier subscription.
+// Follow sends the usual news about a server to the actor's inbox, and security alerts also by email.
+// It keeps the topics and the channel of an earlier subscription.
 func (s *Service) Follow(ctx context.Context, actor core.Actor, srv *core.Server) error {
 	follows, err := s.Follows(ctx, actor, srv)
 	if err != nil {
@@ -50,7 +51,7 @@ func (s *Service) Follow(ctx context.Context, actor core.Actor, srv *core.Server
 		return nil
 	}
 
-	_, err = s.Subscribe(ctx, actor, Subscription{Target: srv.Name.String(), Topics: followTopics, InboxOnly: true})
+	_, err = s.Subscribe(ctx, actor, Subscription{Target: srv.Name.String(), Topics: followTopics, InboxOnly: true, SecurityByEmail: true})
 
 	return err
 }

@@ -177,8 +177,9 @@ func (s *Service) StopEmail(ctx context.Context, link url.Values, check bool) er
 	}
 
 	for _, sub := range subs {
-		if sub.Value.Channel() == ByEmail && named(sub.Key) {
+		if sub.Value.channelFor(TopicSecurity) == ByEmail && named(sub.Key) {
 			sub.Value.InboxOnly = true
+			sub.Value.SecurityByEmail = false
 			changes = append(changes, subscriptionTable(s).Saving(sub))
 		}
 	}

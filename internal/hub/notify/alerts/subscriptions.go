@@ -34,6 +34,17 @@ type Subscription struct {
 	Format    string   `json:"format,omitempty"`
 	Secret    string   `json:"secret,omitempty"`  // Secret signs the requests of the webhook, so it cannot be stored as a hash.
 	Failure   string   `json:"failure,omitempty"` // Failure is why the last delivery failed.
+
+	SecurityByEmail bool `json:"securityByEmail,omitempty"` // SecurityByEmail exempts advisories and recalls from InboxOnly.
+}
+
+// channelFor returns how the alerts of one topic arrive.
+func (sub Subscription) channelFor(topic string) string {
+	if sub.SecurityByEmail && topic == TopicSecurity {
+		return ByEmail
+	}
+
+	return sub.Channel()
 }
 
 // Channel returns how alerts arrive.
@@ -160,8 +171,10 @@ func (s *Service) Subscribe(ctx context.Context, actor core.Actor, sub Subscript
 	}
 
 	old := row.Value
+	sameChannel := old.InboxOnly == sub.InboxOnly && old.SecurityByEmail == sub.SecurityByEmail && old.Format == sub.Format
+
 	switch {
-	case row.Revision > 0 && slices.Equal(old.About(), sub.About()) && old.InboxOnly == sub.InboxOnly && old.Format == sub.Format:
+	case row.Revision > 0 && slices.Equal(old.About(), sub.About()) && sameChannel:
 		return nil, core.Errorf(core.Exists, "you have this subscription already")
 	case row.Revision > 0:
 	case len(have) >= maxSubscriptions || (sub.Webhook != "" && webhooks >= maxWebhooks):

@@ -211,7 +211,7 @@ func announcementForms(c *view.ConsoleRequest, all view.Rows[status.Announcement
 				return templ_7745c5c3_Err
 			}
 			if c.PathValue("org") != "" {
-				templ_7745c5c3_Err = view.FormText(form, "servers", "Servers", "@acme/db, @acme/files", "Leave it empty for all. During maintenance, their followers hear of no outage.").Render(ctx, templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = view.FormText(form, "servers", "Servers", "db, @acme/files", "Leave it empty for all. During maintenance, their followers hear of no outage.").Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}

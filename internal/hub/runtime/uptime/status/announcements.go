@@ -196,14 +196,11 @@ func (s *Service) rowToAnnounce(ctx context.Context, sub *subject, id string) (*
 	return &core.Row[storedAnnouncement]{Key: core.NewID(), Owner: sub.id}, nil
 }
 
-// eventOf returns the event that notifies followers. Its payload has the IDs of the servers, if the announcement names some.
-func eventOf(actor core.Actor, sub *subject, a *storedAnnouncement, sentence string) core.Event {
+// eventOf returns the event that notifies followers. Its payload has a title, and the IDs of the servers if the announcement names some.
+func eventOf(actor core.Actor, sub *subject, a *storedAnnouncement, phase, sentence string) core.Event {
 	ev := actor.Event(core.ActionStatusAnnounced, sub.id, cmp.Or(sub.name, uptime.Hub))
 	ev.Reason = sentence
-
-	if len(a.ServerIDs) > 0 {
-		ev.After = core.JSON(map[string]any{"serverIds": a.ServerIDs})
-	}
+	ev.After = core.JSON(map[string]any{"title": phase + ": " + a.Title, "serverIds": a.ServerIDs})
 
 	return ev
 }
@@ -229,7 +226,7 @@ func (s *Service) save(ctx context.Context, actor core.Actor, sub *subject, row 
 
 	defer s.Registry.Changed()
 
-	return announcementTable(s).Save(ctx, row, eventOf(actor, sub, &row.Value, row.Value.Sentence(now)))
+	return announcementTable(s).Save(ctx, row, eventOf(actor, sub, &row.Value, row.Value.Phase(now), row.Value.Sentence(now)))
 }
 
 func (in *NewAnnouncement) validate(now time.Time) error {
@@ -284,7 +281,7 @@ func (s *Service) Withdraw(ctx context.Context, actor core.Actor, org, id string
 
 	defer s.Registry.Changed()
 
-	ev := eventOf(actor, sub, &row.Value, "Canceled: "+row.Value.Title+".")
+	ev := eventOf(actor, sub, &row.Value, "Canceled", "Canceled: "+row.Value.Title+".")
 	if row.Value.Over(s.Now()) {
 		ev.Action = "status.deleted"
 	}

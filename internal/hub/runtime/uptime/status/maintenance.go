@@ -68,10 +68,10 @@ func (s *Service) idsOf(ctx context.Context, sub *subject, names []string) (ids 
 	}
 
 	for _, name := range names {
-		foreign := core.Errorf(core.Invalid, "%.100q is not a server of this organization", name).WithHint("write names like @acme/db, or none for all servers")
+		foreign := core.Errorf(core.Invalid, "%.100q is not a server of this organization", name).WithHint("write names like db or @acme/db, or none for all servers")
 
-		srv, err := s.Registry.Server(ctx, name)
-		if kind := core.KindOf(err); kind == core.NotFound || kind == core.Invalid {
+		srv, err := s.serverNamed(ctx, sub, name)
+		if isUnknownName(err) {
 			return nil, foreign
 		}
 
@@ -94,6 +94,47 @@ func (s *Service) idsOf(ctx context.Context, sub *subject, names []string) (ids 
 	}
 
 	return ids, nil
+}
+
+func isUnknownName(err error) bool {
+	return core.KindOf(err) == core.NotFound || core.KindOf(err) == core.Invalid
+}
+
+// serverNamed also accepts a name without its namespace, if only one namespace of the organization has it.
+func (s *Service) serverNamed(ctx context.Context, sub *subject, name string) (*core.Server, error) {
+	if strings.Contains(name, "/") || sub.name == "" {
+		return s.Registry.Server(ctx, name)
+	}
+
+	scopes, err := s.Store.NamespacesOf(ctx, sub.id)
+	if err != nil {
+		return nil, err
+	}
+
+	var found *core.Server
+
+	for _, scope := range scopes {
+		srv, err := s.Registry.Server(ctx, scope+"/"+name)
+		if isUnknownName(err) {
+			continue
+		}
+
+		if err != nil {
+			return nil, err
+		}
+
+		if found != nil && found.ID != srv.ID {
+			return nil, core.Errorf(core.Conflict, "several servers are named %s", name).WithHint("write %s or %s", found.Name, srv.Name)
+		}
+
+		found = srv
+	}
+
+	if found == nil {
+		return s.Registry.Server(ctx, name) // It may be an ID.
+	}
+
+	return found, nil
 }
 
 // visibleNames returns the names of the servers that the viewer can see. known has the results of earlier calls.
