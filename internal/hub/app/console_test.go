@@ -84,7 +84,7 @@ func TestAnalytics(t *testing.T) {
 
 	const page = "GET /manage/@acme/open/analytics"
 
-	g.ask("owner", page, "", http.StatusOK, "No day in this period has enough reports", "No data")
+	g.ask("owner", page, "", http.StatusOK, "No day in this period has enough reports", "!No data")
 
 	values := callstats.Values(wire.Figures{Senders: 9, Calls: 700, ErrorRate: 0.025, P50: 40, P95: 300, Tokens: 50})
 	point := func(label string, daysAgo int) core.Point {
@@ -163,7 +163,7 @@ func TestLongListsStayLight(t *testing.T) {
 		t.Errorf("a form in a list leads to %q", to)
 	}
 
-	g.ask("admin", "GET /admin", "", http.StatusOK, "<dd>128</dd>", "0 failed", "0 open cases", "changed the role of <bdi>user119</bdi>")
+	g.ask("admin", "GET /admin", "", http.StatusOK, "<dd>128</dd>", "!0 failed", "!0 open cases", "changed the role of <bdi>user119</bdi>")
 }
 
 func TestFormerAddressesRedirect(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
 )
 
 var (
@@ -38,7 +39,7 @@ func TestFollowButtonAndBell(t *testing.T) {
 	const oneUnread = `1<span class="sr-only"> unread`
 
 	g := newCommunity(t)
-	g.ask("anonymous", "GET "+openPagePath, "", http.StatusOK, "Follow</a>", "!/account/inbox")
+	g.ask("anonymous", "GET "+openPagePath, "", http.StatusOK, "Follow</button>", `name="later"`, "!/account/inbox")
 	g.ask("outsider", "GET "+openPagePath, "", http.StatusOK, "Follow</button>", `title="Inbox"`, "! unread")
 	g.ask("outsider", "GET /account/inbox", "", http.StatusOK, "choose Follow")
 
@@ -48,7 +49,7 @@ func TestFollowButtonAndBell(t *testing.T) {
 
 	g.ask("outsider", "GET "+openPagePath, "", http.StatusOK, "Following</button>")
 	g.ask("outsider", "GET /account/alerts?target=acme%2Fopen", "", http.StatusOK,
-		"<title>Following", "1 subscription", "To your inbox", `value="inbox" selected`, `name="topic" value="community" checked`, `!name="topic" value="errors" checked`)
+		"<title>Following", "1 subscription", "To your inbox", `value="security-email" selected`, `name="topic" value="community" checked`, `!name="topic" value="errors" checked`)
 
 	g.happen(core.ActionServerDown, "acme/open", "It answers 502.")
 	g.ask("outsider", "GET /docs", "", http.StatusOK, oneUnread)
@@ -67,6 +68,54 @@ func TestFollowButtonAndBell(t *testing.T) {
 	g.ask("outsider", "POST "+openPagePath+"/follow", "", http.StatusSeeOther)
 	g.ask("outsider", "GET "+openPagePath, "", http.StatusOK, "Follow</button>")
 	g.ask("outsider", "GET /account/alerts", "", http.StatusOK, "You follow nothing yet")
+}
+
+func TestFollowersGetEmailOnlyAboutSecurity(t *testing.T) {
+	t.Parallel()
+
+	g := newGuarded(t)
+	g.ask("outsider", "POST "+openPagePath+"/follow", "on=1", http.StatusSeeOther)
+	g.happen(core.ActionServerDown, "acme/open", "")
+	g.happen("advisory.published", "acme/open", "")
+	g.wait(3 * time.Minute)
+
+	mail := g.mailTo("outsider")
+	if !strings.Contains(mail, "New advisory") || strings.Contains(mail, "is down") {
+		t.Fatalf("the email is %s", mail)
+	}
+
+	g.ask("anonymous", "POST "+regexp.MustCompile(`/unsubscribe\?\S+`).FindString(mail), "List-Unsubscribe=One-Click", http.StatusOK)
+	g.happen("advisory.published", "acme/open", "")
+
+	if mail := g.mailTo("outsider"); strings.Contains(mail, "New advisory") {
+		t.Errorf("after unsubscribing, the email is %s", mail)
+	}
+}
+
+func TestNothingEmptyIsOffered(t *testing.T) {
+	t.Parallel()
+
+	g := newCommunity(t)
+	g.ask("anonymous", "GET /servers", "", http.StatusOK, "Fewest tokens", "!Best rated", "!Most starred")
+	g.ask("anonymous", "GET /discussions", "", http.StatusOK, "New discussion", "!Unanswered")
+	g.ask("owner", "GET /orgs/acme", "", http.StatusOK, ">Members<", "!<dd>0</dd>", "!No data", "!>Errors<")
+}
+
+func TestAdministratorRemovesAnImportedServer(t *testing.T) {
+	t.Parallel()
+
+	g := newGuarded(t)
+	entries, err := catalogs.ReadStream(strings.NewReader(`[{"name":"com.example/db","version":"1.0.0","description":"Runs queries."}]`), "list", "official")
+	must(t, err)
+	_, err = g.Mirror.Import(t.Context(), core.System("test"), entries)
+	must(t, err)
+
+	g.ask("owner", "GET /servers/com.example/db", "", http.StatusOK, "Runs queries.", "!Remove from hub")
+	g.ask("owner", "POST /admin/removed/remove", "server=com.example/db", http.StatusForbidden)
+	g.ask("admin", "POST /admin/removed/remove", "server=com.example/db&reason=Okapi", http.StatusSeeOther)
+	g.ask("admin", "GET /admin/removed", "", http.StatusOK, "Okapi")
+	g.ask("admin", "POST /admin/removed/restore", "id=com.example/db", http.StatusSeeOther)
+	g.ask("admin", "GET /servers/com.example/db", "", http.StatusOK, "Remove from hub")
 }
 
 func TestWorstNewsComesFirst(t *testing.T) {

@@ -42,7 +42,7 @@ func (s *CatalogPages) list(r *http.Request, path string, q core.ServerQuery, v 
 		q.Limit = pageSize + 1
 	}
 
-	installed, err := s.Registry.Statistics.Installed(r.Context())
+	unused, err := s.unusedSorts(r.Context())
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (s *CatalogPages) list(r *http.Request, path string, q core.ServerQuery, v 
 	v.narrow("/search", base, found)
 	v.Chosen = nil
 
-	v.offerSorts(chosen, false, installed, func(sort core.SearchSort) string {
+	v.offerSorts(chosen, false, unused, func(sort core.SearchSort) string {
 		if slices.Contains(listSorts, sort) {
 			return address(path, ui.With(params, "sort", string(sort)))
 		}

@@ -2,8 +2,6 @@ package web
 
 import (
 	"net/http"
-	"net/url"
-	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
@@ -28,7 +26,7 @@ func (s *ServerPages) follows(r *http.Request, srv *core.Server) bool {
 func (s *NotificationPages) follow(w http.ResponseWriter, r *http.Request) error {
 	actor := view.Visitor(r)
 	if actor.Anonymous() {
-		return s.Redirect(w, http.StatusSeeOther, "/login?next="+url.QueryEscape(strings.TrimSuffix(r.URL.EscapedPath(), "/follow")))
+		return s.PressAfterSignIn(w, r)
 	}
 
 	srv, err := s.Registry.Server(r.Context(), view.ServerName(r))

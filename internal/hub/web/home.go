@@ -4,12 +4,14 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
+	"github.com/mcphub/mcphub/internal/lib/cache"
 )
 
 // CatalogPages are the home page, the search, and the lists of servers.
@@ -18,10 +20,14 @@ type CatalogPages struct {
 
 	Searches core.Cache // Searches keeps the expensive pages of results, so that many cheap pages do not evict them. It may be nil.
 	McpmWays McpmWays
+
+	receptions cache.Cache[core.Reception]
 }
 
 // Routes implements view.Feature.
 func (s *CatalogPages) Routes(mux view.Router) {
+	s.receptions = cache.New(cache.Options[core.Reception]{Max: 16, TTL: func(core.Reception) time.Duration { return receptionTTL }})
+
 	mux.HandleFunc("GET /{$}", s.Cached(s.home))
 	mux.HandleFunc("GET /search", s.CachedIn(s.Searches, s.search))
 	mux.HandleFunc("GET /suggest", s.Cached(s.suggest))

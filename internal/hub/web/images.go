@@ -12,11 +12,13 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/bundle"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/web/markdown"
 	"github.com/mcphub/mcphub/internal/hub/web/pictures"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
@@ -96,13 +98,13 @@ func sendPicture(w http.ResponseWriter, r *http.Request, p *pictures.Picture) {
 }
 
 // readme renders the readme of a version. found, if not nil, is called with each picture that this hub serves and its ID.
-func (s *ServerPages) readme(v *serverView, found func(id, src string)) markdown.Page {
+func (s *ServerPages) readme(v *serverView, inBundle func(*url.URL) bool, found func(id, src string)) markdown.Page {
 	return markdown.Render(v.Version.ShownReadme(), markdown.Options{
 		Prefix: "readme-",
 		Shift:  1,
 		Link:   markdown.RepositoryLinks(v.repository()),
 		Picture: func(src string) string {
-			if !s.servable(v, src) {
+			if !s.servable(v, inBundle, src) {
 				return ""
 			}
 
@@ -119,23 +121,40 @@ func (s *ServerPages) readme(v *serverView, found func(id, src string)) markdown
 }
 
 // servable reports whether this hub can serve a picture of a readme.
-func (s *ServerPages) servable(v *serverView, src string) bool {
+func (s *ServerPages) servable(v *serverView, inBundle func(*url.URL) bool, src string) bool {
 	u, err := url.Parse(src)
 	if err != nil || s.Pictures == nil || strings.EqualFold(path.Ext(u.Path), ".svg") {
 		return false
 	}
 
-	if inBundle(v.Version, u) {
+	if inBundle(u) {
 		return true
 	}
 
 	return s.Pictures.Remote() && remotePicture(v, u) != ""
 }
 
-// inBundle reports whether an address in a readme names a file of the same bundle.
-func inBundle(v *core.Version, u *url.URL) bool {
-	return v.Bundle != nil && u.Scheme == "" && u.Host == "" && u.Path != ""
+// bundled returns a function that reports whether an address in a readme names a file of the version's bundle.
+func (s *ServerPages) bundled(ctx context.Context, v *core.Version) func(*url.URL) bool {
+	list := sync.OnceValues(func() (map[string]registry.File, error) { return s.Registry.Bundles.Files(ctx, v) })
+
+	return func(u *url.URL) bool {
+		if v.Bundle == nil || u.Scheme != "" || u.Host != "" || u.Path == "" {
+			return false
+		}
+
+		files, err := list()
+		if err != nil {
+			return true // The readme is cached for longer than most failures last.
+		}
+
+		_, found := files[bundlePath(u)]
+
+		return found
+	}
 }
+
+func bundlePath(u *url.URL) string { return strings.TrimPrefix(path.Join("/", u.Path), "/") }
 
 // remotePicture returns where a picture of a readme is on another host, or "".
 func remotePicture(v *serverView, u *url.URL) string {
@@ -191,8 +210,9 @@ func (s *ServerPages) pictureOf(r *http.Request) (*pictures.Picture, error) {
 	}
 
 	src := ""
+	inBundle := s.bundled(ctx, v.Version)
 
-	s.readme(v, func(id, of string) {
+	s.readme(v, inBundle, func(id, of string) {
 		if id == r.PathValue("picture") {
 			src = of
 		}
@@ -203,11 +223,11 @@ func (s *ServerPages) pictureOf(r *http.Request) (*pictures.Picture, error) {
 		return nil, core.Errorf(core.NotFound, "the readme has no such picture")
 	}
 
-	if !inBundle(v.Version, u) {
+	if !inBundle(u) {
 		return s.Pictures.Remotely(ctx, remotePicture(v, u))
 	}
 
-	name := strings.TrimPrefix(path.Join("/", u.Path), "/")
+	name := bundlePath(u)
 
 	return s.Pictures.Local(ctx, v.Version.Bundle.Digest+" "+name, func(limit int64) ([]byte, error) { return s.fileInBundle(ctx, v, name, limit) })
 }

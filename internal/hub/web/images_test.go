@@ -83,13 +83,13 @@ func TestPictures(t *testing.T) {
 	}
 
 	found := regexp.MustCompile(`src="/tools(/servers/[^"]+/pictures/[0-9a-f]+)" alt="(\w+)"`).FindAllStringSubmatch(page, -1)
-	if len(found) != 3 {
+	if len(found) != 2 {
 		t.Fatalf("%d pictures: %v", len(found), found)
 	}
 
 	for _, f := range found {
 		w := s.send("GET", f[1], nil)
-		if want := map[string]int{"Local": 200, "Other": 200, "Gone": 404}[f[2]]; w.Code != want ||
+		if want := map[string]int{"Local": 200, "Other": 200}[f[2]]; w.Code != want ||
 			(want == 200 && (!bytes.Equal(w.Body.Bytes(), drawn.Bytes()) || !strings.Contains(w.Header().Get("Content-Security-Policy"), "sandbox"))) {
 			t.Errorf("%s: %d, %v", f[2], w.Code, w.Header())
 		}

@@ -44,12 +44,12 @@ func newKept() kept {
 }
 
 // keptReadme is readme with a cache. The readme of a package can arrive later, and links depend on the name and the repository.
-func (s *ServerPages) keptReadme(v *serverView) markdown.Page {
+func (s *ServerPages) keptReadme(ctx context.Context, v *serverView) markdown.Page {
 	key := fmt.Sprint(v.Version.ID, " ", len(v.Version.Readme), " ", v.Server.Name, " ", v.Server.Repository)
 
 	page, ok := s.kept.readmes.Get(key)
 	if !ok {
-		page = s.readme(v, nil)
+		page = s.readme(v, s.bundled(ctx, v.Version), nil)
 		s.kept.readmes.Set(key, page)
 	}
 

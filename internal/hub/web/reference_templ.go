@@ -116,7 +116,7 @@ func apiReference(v *serverView) templ.Component {
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		templ_7745c5c3_Err = ui.Block("[![mcphub]("+v.BaseURL+ui.ServerPath(v.Server.Name)+"/badge/version.svg)]("+v.BaseURL+ui.ServerPath(v.Server.Name)+")", "Markdown").Render(ctx, templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = ui.Block(v.BadgeMarkdown(v.Server.Name, "version"), "Markdown").Render(ctx, templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

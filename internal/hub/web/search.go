@@ -1,10 +1,13 @@
 package web
 
 import (
+	"context"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/analysis"
@@ -47,16 +50,65 @@ var orders = []order{
 }
 
 // offerSorts fills in the orders that tell the servers of a list apart.
-func (v *resultsView) offerSorts(chosen core.SearchSort, words, installed bool, link func(core.SearchSort) string) {
+func (v *resultsView) offerSorts(chosen core.SearchSort, words bool, unused []core.SearchSort, link func(core.SearchSort) string) {
 	for _, o := range orders {
 		if o.sort == core.ByRelevance && !words {
 			o.label = "Popular"
 		}
 
-		if o.sort == chosen || !(o.old || (o.sort == core.ByInstalls && !installed)) {
+		if o.sort == chosen || !(o.old || slices.Contains(unused, o.sort)) {
 			v.Sorts = append(v.Sorts, view.Choice{Label: o.label, URL: link(o.sort), Selected: o.sort == chosen})
 		}
 	}
+}
+
+// unusedSorts returns the orders by a figure that no server has yet.
+func (s *CatalogPages) unusedSorts(ctx context.Context) (unused []core.SearchSort, _ error) {
+	installed, err := s.Registry.Statistics.Installed(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	if !installed {
+		unused = append(unused, core.ByInstalls)
+	}
+
+	if s.bestReception(ctx, core.ByRating).Ratings == 0 {
+		unused = append(unused, core.ByRating)
+	}
+
+	if s.bestReception(ctx, core.ByStars).Stars == 0 {
+		unused = append(unused, core.ByStars)
+	}
+
+	return unused, nil
+}
+
+const receptionTTL = 30 * time.Second
+
+// bestReception returns the stars and ratings of the first server in an order. Visitors share it, so private servers do not count.
+func (s *CatalogPages) bestReception(ctx context.Context, sort core.SearchSort) core.Reception {
+	audience := core.Viewer{Internal: core.ViewerOf(ctx).Internal}
+	key := fmt.Sprint(sort, audience.Internal)
+
+	best, known := s.receptions.Get(key)
+	if known {
+		return best
+	}
+
+	found, err := s.Search.Find(core.WithViewer(ctx, audience), search.Query{Sort: sort, Limit: 1})
+	if err != nil {
+		s.Log.WarnContext(ctx, "cannot check an order", "error", err) // The list is useful without it.
+		return best
+	}
+
+	if len(found.Results) > 0 {
+		best = found.Results[0].Server.Reception
+	}
+
+	s.receptions.Set(key, best)
+
+	return best
 }
 
 var securitySteps = []string{"60", "80", "90"}
@@ -128,7 +180,7 @@ func (s *CatalogPages) find(w http.ResponseWriter, r *http.Request, path string,
 	page := pageNumber(params)
 	shown := shownPages(params)
 
-	installed, err := s.Registry.Statistics.Installed(r.Context())
+	unused, err := s.unusedSorts(r.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -167,7 +219,7 @@ func (s *CatalogPages) find(w http.ResponseWriter, r *http.Request, path string,
 	params.Del(string(v.Fixed))
 	v.narrow(path, params, found)
 
-	v.offerSorts(chosen, found.Text != "", installed, func(sort core.SearchSort) string { return address(path, ui.With(params, "sort", string(sort))) })
+	v.offerSorts(chosen, found.Text != "", unused, func(sort core.SearchSort) string { return address(path, ui.With(params, "sort", string(sort))) })
 
 	if page == maxPage && found.Total > core.MaxSearch {
 		v.Notice = "only the first " + core.Thousands(core.MaxSearch) + " results can be shown; add words or filters to find the others"

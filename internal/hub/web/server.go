@@ -112,6 +112,7 @@ type serverView struct {
 	Followable bool     // Followable reports whether the hub sends notifications.
 	Following  bool
 	Manages    bool // Manages reports whether the visitor can publish or maintain the server.
+	Removable  bool // Removable reports whether the visitor can remove this imported server.
 
 	Maintenance *wire.Maintenance // Maintenance is only set on the overview.
 
@@ -199,6 +200,7 @@ func (s *ServerPages) open(w http.ResponseWriter, r *http.Request, tab string) (
 	v.Social = s.Social.HeadOf(r, v.Server)
 	v.Following = s.follows(r, v.Server)
 	v.Manages = !v.Server.Mirrored() && view.Visitor(r).May(core.MayStage, string(v.Server.Name))
+	v.Removable = v.Server.Mirrored() && v.Server.Latest.State.Resolvable() && view.Visitor(r).Admin()
 
 	v.SecurityPages, err = s.securityPagesOf(r.Context(), v)
 	if err != nil {
@@ -231,7 +233,7 @@ func (s *ServerPages) server(w http.ResponseWriter, r *http.Request) error {
 	switch v.Tab {
 	case "":
 		v.Data = s.structured(v)
-		v.Readme = s.keptReadme(v)
+		v.Readme = s.keptReadme(r.Context(), v)
 
 		if v.Rating, err = s.keptRating(r.Context(), v.Server, v.Version); err != nil {
 			return err

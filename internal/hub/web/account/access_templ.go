@@ -50,19 +50,19 @@ func organizationPage(c *view.ConsoleRequest, o *organizationView, v *organizati
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = view.Figure(c.Frame, "Servers", core.Thousands(v.Count), "").Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = view.Tally(c.Frame, "Servers", int64(v.Count), "").Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = view.Figure(c.Frame, "Installs", core.Thousands(v.Installs), "").Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = view.Tally(c.Frame, "Installs", v.Installs, "").Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = view.Figure(c.Frame, "Members", core.Thousands(len(o.Members)), "/orgs/"+o.Name+"/members").Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = view.Tally(c.Frame, "Members", int64(len(o.Members)), "/orgs/"+o.Name+"/members").Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = view.Figure(c.Frame, "Teams", core.Thousands(len(o.Teams)), "/orgs/"+o.Name+"/teams").Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = view.Tally(c.Frame, "Teams", int64(len(o.Teams)), "/orgs/"+o.Name+"/teams").Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

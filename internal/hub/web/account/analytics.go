@@ -219,15 +219,6 @@ func (a *analytics) checkCharts() []figureChart {
 	}
 }
 
-// reported formats a figure of the calls in the whole period.
-func (a *analytics) reported(format func(float64) string, figure float64) string {
-	if len(a.Total.Days) == 0 {
-		return "No data"
-	}
-
-	return format(figure)
-}
-
 // partDays returns how many days the versions, applications, and tools cover.
 func (a *analytics) partDays() int { return min(len(a.Days), callstats.Period) }
 

@@ -192,7 +192,7 @@ func overviewPage(c *view.ConsoleRequest, v *overviewView) templ.Component {
 						}
 						return nil
 					})
-					templ_7745c5c3_Err = view.ConsoleTable("Most installed first", serverColumns...).Render(templ.WithChildren(ctx, templ_7745c5c3_Var8), templ_7745c5c3_Buffer)
+					templ_7745c5c3_Err = view.ConsoleTable("Most installed first", v.Servers.columns()...).Render(templ.WithChildren(ctx, templ_7745c5c3_Var8), templ_7745c5c3_Buffer)
 					if templ_7745c5c3_Err != nil {
 						return templ_7745c5c3_Err
 					}

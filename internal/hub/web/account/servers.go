@@ -13,8 +13,6 @@ import (
 
 const serversPath = "/account/servers"
 
-var serverColumns = []string{"Server", "Security", "Installs", "Last 30 days", "Downloads", "Errors", "Reports"}
-
 func byInstalls(a, b *core.Server) int { return cmp.Compare(b.Installs, a.Installs) }
 
 // serverListing is the list of the servers of a person, an organization, or a namespace.
@@ -53,6 +51,17 @@ type serverRows struct {
 	List  *view.List // List is nil on the overview.
 	Rows  []serverRow
 	Usage map[string]wire.Figures // Usage is nil while the store of the figures is gone.
+}
+
+func (r *serverRows) hasUsage() bool { return len(r.Usage) > 0 }
+
+func (r *serverRows) columns() []string {
+	columns := []string{"Server", "Security", "Installs", "Last 30 days", "Downloads"}
+	if r.hasUsage() {
+		columns = append(columns, "Errors")
+	}
+
+	return append(columns, "Reports")
 }
 
 type serverRow struct {

@@ -45,6 +45,7 @@ type Pages struct {
 func (s *Pages) Routes(mux view.Router) {
 	s.signUpInvitationRoutes(mux)
 	s.peopleRoutes(mux)
+	s.removalRoutes(mux)
 
 	if s.SCIM != nil {
 		s.provisioningRoutes(mux)

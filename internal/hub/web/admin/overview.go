@@ -1,8 +1,10 @@
 package admin
 
 import (
+	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/a-h/templ"
 
@@ -171,11 +173,15 @@ func (s *Pages) checks(c *view.ConsoleRequest) ([]check, error) {
 		return nil, err
 	}
 
-	checks := []check{
-		{"Moderation", core.Plural(cases, "open case"), "/account/moderation", cases > 0},
-		{"Jobs", core.Thousands(jobs.Parked) + " failed, " + core.Thousands(jobs.Waiting) + " waiting, " + core.Thousands(jobs.Running) + " running",
-			"/admin/jobs", jobs.Parked > 0},
-		{"Name reviews", core.Thousands(names) + " waiting", "/account/approvals?for=administrator", names > 0},
+	work := slices.Concat(counted(jobs.Parked, "failed"), counted(jobs.Waiting, "waiting"), counted(jobs.Running, "running"))
+	checks := []check{{"Jobs", cmp.Or(strings.Join(work, ", "), "Up to date"), "/admin/jobs", jobs.Parked > 0}}
+
+	if cases > 0 {
+		checks = append(checks, check{"Moderation", core.Plural(cases, "open case"), "/account/moderation", true})
+	}
+
+	if names > 0 {
+		checks = append(checks, check{"Name reviews", core.Thousands(names) + " waiting", "/account/approvals?for=administrator", true})
 	}
 
 	if s.Advisories != nil {
@@ -210,4 +216,13 @@ func (s *Pages) checks(c *view.ConsoleRequest) ([]check, error) {
 	}
 
 	return checks, nil
+}
+
+// counted returns a text such as "3 failed", or none for 0.
+func counted(n int64, state string) []string {
+	if n == 0 {
+		return nil
+	}
+
+	return []string{core.Thousands(n) + " " + state}
 }

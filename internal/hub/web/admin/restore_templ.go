@@ -382,7 +382,7 @@ func restoreSummary(v *restoreView) templ.Component {
 					return templ_7745c5c3_Err
 				}
 				if v.Exact && len(v.Decisions) == 0 {
-					templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 13, "The replaced database has no later decisions.")
+					templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 13, "No decisions were lost.")
 					if templ_7745c5c3_Err != nil {
 						return templ_7745c5c3_Err
 					}

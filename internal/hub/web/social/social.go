@@ -49,7 +49,7 @@ func (p *Pages) Routes(mux view.Router) {
 	p.handle(mux, server+"/discussions", p.serverDiscussions, nil)
 	p.handle(mux, server+"/v/{version}/discussions", p.serverDiscussions, nil)
 	p.handle(mux, server+"/save", signedIn(p.chooseCollections), actions{"": p.createWithServer, "add": p.saveTo(true), "remove": p.saveTo(false)})
-	mux.HandleFunc("POST "+server+"/star", p.Page(p.post(nil, actions{"": p.star})))
+	mux.HandleFunc("POST "+server+"/star", p.Page(p.pressStar))
 
 	p.handle(mux, "/discussions", p.hubDiscussions, nil)
 	p.handle(mux, "/discussions/new", signedIn(p.newDiscussion), actions{"": p.start})
@@ -139,7 +139,7 @@ func (p *Pages) post(show page, do actions) view.PageFunc {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		q := p.newRequest(w, r)
 		if q.actor.Anonymous() {
-			return p.Redirect(w, http.StatusSeeOther, loginPath(strings.TrimSuffix(r.URL.RequestURI(), "/star")))
+			return p.Redirect(w, http.StatusSeeOther, loginPath(r.URL.RequestURI()))
 		}
 
 		r.Body = http.MaxBytesReader(nil, r.Body, maxForm)

@@ -31,6 +31,14 @@ func (p *Pages) HeadOf(r *http.Request, srv *core.Server) Head {
 	return Head{p.Community.Features, starred}
 }
 
+func (p *Pages) pressStar(w http.ResponseWriter, r *http.Request) error {
+	if view.Visitor(r).Anonymous() {
+		return p.PressAfterSignIn(w, r)
+	}
+
+	return p.post(nil, actions{"": p.star})(w, r)
+}
+
 func (p *Pages) star(q *request) (string, error) {
 	srv, err := p.Registry.Server(q.r.Context(), view.ServerName(q.r))
 	if err != nil {

@@ -62,6 +62,11 @@ func (s *Site) problem(w *answer, r *http.Request, err error) error {
 		v.Message = "Something went wrong on this hub. Try again in a minute."
 	}
 
+	if errors.Is(err, errPanic) {
+		status = http.StatusInternalServerError
+		v.Heading = "Internal error"
+	}
+
 	if kind == core.RateLimited {
 		w.Header().Set("Retry-After", "60")
 	}

@@ -6,7 +6,10 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
+	"fmt"
 	"net/http"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -73,10 +76,26 @@ func (a *answer) Write(b []byte) (int, error) { return a.body.Write(b) }
 
 type PageFunc func(http.ResponseWriter, *http.Request) error
 
+var errPanic = errors.New("panic")
+
+// run turns a panic into an error, so that the visitor gets a page instead of the API's JSON.
+func (fn PageFunc) run(w http.ResponseWriter, r *http.Request) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("%w: %v\n%s", errPanic, p, debug.Stack())
+		}
+	}()
+
+	return fn(w, r)
+}
+
 // Page turns the function of a page into a handler, which identifies the visitor and shows errors as pages.
 func (s *Site) Page(fn PageFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		s.respond(w, s.visit(w, r), fn)
+		r = s.visit(w, r)
+		if !s.finishPress(w, r) {
+			s.respond(w, r, fn)
+		}
 	}
 }
 
@@ -96,10 +115,11 @@ func (s *Site) respond(w http.ResponseWriter, r *http.Request, fn PageFunc) {
 // render runs a page's function. The answer shares the header h.
 func (s *Site) render(h http.Header, r *http.Request, fn PageFunc) *answer {
 	a := &answer{header: h, status: http.StatusOK, body: bodies.Get().(*bytes.Buffer)}
-	if err := fn(a, r); err != nil {
+	if err := fn.run(a, r); err != nil {
 		a.body.Reset()
 
-		if err = s.problem(a, r, err); err != nil {
+		show := PageFunc(func(http.ResponseWriter, *http.Request) error { return s.problem(a, r, err) })
+		if err := show.run(a, r); err != nil {
 			s.Log.Error("page failed", "path", r.URL.Path, "error", err)
 
 			a.status = http.StatusInternalServerError
