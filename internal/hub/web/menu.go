@@ -144,6 +144,7 @@ func administration() []view.NavEntry {
 		{Label: "Catalog", Icon: "package", Parts: []view.NavPart{
 			{Label: "Namespaces", Path: "/admin/namespaces"},
 			{Label: "Featured servers", Path: "/account/featured"},
+			{Label: "Removed servers", Path: "/admin/removed"},
 		}},
 		{Label: "Rules", Icon: "scale", Parts: []view.NavPart{
 			{Label: "Rules", Path: "/admin/rules"},
