@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -63,6 +64,7 @@ type Options struct {
 	checkOnly bool          // Only find missing values: read no secrets and return no Server.
 
 	secretsOnly bool // Only read the secrets.
+	ownProgram  bool // The manifest names a file that the server may have brought or written.
 }
 
 // files returns the locked files that the server starts from, or nil.
@@ -218,6 +220,8 @@ func (ln *Launcher) launch(ctx context.Context, p store.Project, name core.Name,
 		out.Server.Command = s.DockerRuntime
 	}
 
+	o.ownProgram = !ln.isOnPath(l.Command)
+
 	startsProcess := !isRemoteSpec(spec) || out.Server.Command != ""
 	if sandboxpolicy.IsContainer(out.Server) || (o.Confined && startsProcess) {
 		at := sandboxpolicy.Machine{
@@ -320,11 +324,23 @@ func (ln *Launcher) confine(ctx context.Context, at sandboxpolicy.Machine, m *ma
 		ln.Report.Debugf("mcpm: it is a standalone program and runs in the native sandbox\n")
 	}
 
-	if s.Command, err = ln.Packages.Interpreter(ctx, s.Command); err != nil {
-		return err
+	if !o.ownProgram { // Interpreter runs the shim of a version manager outside of the sandbox.
+		s.Command, err = ln.Packages.Interpreter(ctx, s.Command)
+		if err != nil {
+			return err
+		}
 	}
 
 	return at.Confine(m, s, set, o.Grants)
+}
+
+// isOnPath reports whether a command names a program that the user has installed.
+func (ln *Launcher) isOnPath(command string) bool {
+	if filepath.IsAbs(command) {
+		return slices.Contains(filepath.SplitList(ln.Getenv("PATH")), filepath.Dir(command))
+	}
+
+	return filepath.Base(command) == command
 }
 
 // stored returns the values from mcpm config, after it moved plain-text secrets to the keychain. A server that is not

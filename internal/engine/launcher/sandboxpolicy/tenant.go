@@ -81,14 +81,13 @@ func createInside(dir, path string) {
 }
 
 // CheckProgram refuses a path as the command of a tenant's server, unless it is a locked file: the sandbox shows a program and what
-// is around it. A runtime must be the machine's own, because mcpm asks it for its version outside of the sandbox. t may be nil.
+// is around it. t may be nil.
 func (t *Tenant) CheckProgram(command string) error {
 	if t == nil || command == "" || filepath.Base(command) == command {
 		return nil
 	}
 
-	locked := command == filepath.Clean(command) && paths.Within(t.Store, command)
-	if locked && RuntimeOf(command) == "" {
+	if command == filepath.Clean(command) && paths.Within(t.Store, command) {
 		return nil
 	}
 

@@ -13,7 +13,7 @@ func TestProgramsOfATenant(t *testing.T) {
 
 	for command, allowed := range map[string]bool{
 		"node": true, "/runner/store/a/bin/server": true,
-		"/runner/store/a/python3": false, "/runner/store/../seats/b/notes": false, "/hub/mcphub.db": false, "./server": false,
+		"/runner/store/../seats/b/notes": false, "/hub/mcphub.db": false, "./server": false,
 	} {
 		if err := tenant.CheckProgram(command); (err == nil) != allowed {
 			t.Errorf("%s: %v", command, err)
