@@ -64,6 +64,10 @@ func TestHostedMembersAreSeparate(t *testing.T) {
 	o.expect(result(), "decline at")
 
 	// A removed member.
+	var held json.RawMessage
+
+	o.owner.call("GET", "/orgs/acme/members/bob/holdings", "", &held)
+	o.expect(string(held), "Accounts and files at @acme/office")
 	o.owner.call("DELETE", "/orgs/acme/teams/backend/members/bob", "", nil)
 	o.expect(bob.call("whoami", ""), "HTTP 403", "may not use it")
 	o.await("only the server of ann runs", func() bool { return o.processes() == 1 })

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"strconv"
@@ -122,7 +123,10 @@ func (h *Endpoints) connect(c *gin.Context) {
 	c.Header("Cache-Control", noStore)
 	c.Header("X-Accel-Buffering", "no") // Otherwise nginx holds back a server's question.
 
-	_ = hosted.Relay(c.Writer, resp) // The client notices that the answer is missing.
+	err = hosted.Relay(c.Writer, resp)
+	if err != nil && ctx.Err() == nil && resp.Header.Get("Content-Type") == "text/event-stream" && len(body) > 0 { // The client would wait for the answer until its timeout.
+		fmt.Fprintf(c.Writer, "\n\nevent: message\ndata: %s\n\n", errorFor(body, "your gateway ended; the request may have taken effect"))
+	}
 }
 
 // refuse answers with an error of JSON-RPC, whose text applications show.
@@ -138,11 +142,14 @@ func (h *Endpoints) refuse(c *gin.Context, request []byte, err error) {
 		c.Header("Retry-After", strconv.Itoa(seconds(e.RetryAfter)))
 	}
 
+	c.Data(problem.Status, "application/json", errorFor(request, strings.TrimSuffix(problem.Detail+"; "+problem.Hint, "; ")))
+}
+
+func errorFor(request []byte, text string) []byte {
 	id := json.RawMessage("null")
 	if m, err := jsonrpc.Decode(request); err == nil && m.IsRequest() {
 		id = m.ID
 	}
 
-	text := strings.TrimSuffix(problem.Detail+"; "+problem.Hint, "; ")
-	c.Data(problem.Status, "application/json", jsonrpc.ErrorLine(id, jsonrpc.InternalError, text))
+	return jsonrpc.ErrorLine(id, jsonrpc.InternalError, text)
 }

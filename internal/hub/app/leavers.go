@@ -17,6 +17,7 @@ func (h *Hub) openLeavers(context.Context) error {
 		SCIM:       h.SCIM,
 		Federation: h.Federation,
 		Alerts:     h.Scans.Alerts,
+		Hosting:    h.Hosting,
 		Now:        Now,
 	}
 

@@ -94,6 +94,7 @@ func (h *Hub) newSite(ctx context.Context, openAPI func() ([]byte, error)) (*web
 	site.UI.Icons = images.Remote()
 	site.UI.RequiresSignIn = c.Accounts.RequireSignIn // This only changes what pages offer. The API enforces it.
 	site.UI.Discussions = h.Community.Discussions
+	site.UI.Hosts = h.Hosting.On()
 	site.UI.Collections = h.Community.Collections
 
 	menu := &web.Menu{Registry: h.Registry, Security: h.Scans, Community: h.Community, Approved: h.Approved, Hosts: h.Hosting.On()}

@@ -80,7 +80,7 @@ func (s *Service) holdingsIn(ctx context.Context, p *person, a notary.Authority)
 		sources = []source{s.roles, s.serviceKeys, s.offers, s.shares}
 	}
 
-	for _, read := range append(sources, s.enrollment, s.publishers, s.healthChecks, s.webhooks) {
+	for _, read := range append(sources, s.enrollment, s.publishers, s.healthChecks, s.webhooks, s.endpoints) {
 		found, err := read(ctx, p, a)
 		if err != nil {
 			return nil, err

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/notify/alerts"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/registry/ownership"
+	"github.com/mcphub/mcphub/internal/hub/runtime/hosting"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
 
@@ -37,7 +38,8 @@ type Service struct {
 	SCIM       *scim.Service
 	Federation *federation.Service
 	Alerts     *alerts.Service
-	Streams    []string // Streams has the hosts that receive the audit log.
+	Hosting    *hosting.Service // Hosting may be nil.
+	Streams    []string         // Streams has the hosts that receive the audit log.
 	Now        func() time.Time
 }
 

@@ -32,6 +32,7 @@ type Site struct {
 	RequiresSignIn bool
 
 	Discussions, Collections bool // These say which pages of the community are on.
+	Hosts                    bool // The hub hosts endpoints.
 
 	drawn sync.Map // drawn has the results of Once by name.
 }

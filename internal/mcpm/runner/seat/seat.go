@@ -57,7 +57,7 @@ func (d Dir) Lock() (unlock func(), err error) { return store.Home{Dir: string(d
 func (d Dir) Size(limit int64) (size int64) {
 	const perEntry = 1 << 10 // Empty files fill a disk, too.
 
-	_ = filepath.Walk(d.Saved(), func(_ string, info fs.FileInfo, err error) error { // Files come and go while servers run.
+	count := func(_ string, info fs.FileInfo, err error) error {
 		if err == nil {
 			size += perEntry + info.Size()
 		}
@@ -67,7 +67,11 @@ func (d Dir) Size(limit int64) (size int64) {
 		}
 
 		return nil
-	})
+	}
+
+	for _, dir := range []string{d.Saved(), filepath.Join(string(d), "cache")} { // Servers also write their compiled code.
+		_ = filepath.Walk(dir, count) // Files come and go while servers run.
+	}
 
 	return size
 }
