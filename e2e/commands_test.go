@@ -33,6 +33,8 @@ func commands() map[string]func(*testscript.TestScript, bool, []string) {
 		"until":         cmdUntil,
 		"conform":       cmdConform,
 		"conformclient": cmdConformClient,
+		"conformskills": cmdConformSkills,
+		"resource":      cmdResource,
 		"await":         cmdAwait,
 		"freeport":      cmdFreePort,
 		"subst":         cmdSubst,

@@ -37,7 +37,12 @@ func cmdConform(ts *testscript.TestScript, _ bool, args []string) {
 		return
 	}
 
-	at, token := gatewayAt(ts, args[0])
+	conforms(ts, 25, "--url", withoutToken(ts, args[0]))
+}
+
+// withoutToken returns an address that needs no token for the gateway whose JSON output is in a file.
+func withoutToken(ts *testscript.TestScript, file string) string {
+	at, token := gatewayAt(ts, file)
 	u, err := url.Parse(at)
 	ts.Check(err)
 
@@ -50,9 +55,9 @@ func cmdConform(ts *testscript.TestScript, _ bool, args []string) {
 		Transport:     token,
 		FlushInterval: -1,
 	})
-	defer front.Close()
+	ts.Defer(front.Close)
 
-	conforms(ts, 25, "--url", front.URL+"/mcp")
+	return front.URL + "/mcp"
 }
 
 // conforms runs the suite, and fails if it has fewer scenarios than expected.

@@ -147,7 +147,7 @@ var passedOn = append([]string{"GOPROXY", "GOFLAGS", "GOSUMDB", "GONOSUMDB", "GO
 	"NODE_EXTRA_CA_CERTS", "REQUESTS_CA_BUNDLE", "UV_NATIVE_TLS", "UV_HTTP_TIMEOUT", "npm_config_update_notifier", "MCPHUB_TEST_POSTGRES", "GOCOVERDIR"},
 	isolated...)
 
-// condition implements [has:PROGRAM], [netns], and [postgres].
+// condition implements [has:PROGRAM], [netns], [node22], and [postgres].
 func condition(cond string) (bool, error) {
 	switch name, arg, _ := strings.Cut(cond, ":"); name {
 	case "has":
@@ -156,6 +156,8 @@ func condition(cond string) (bool, error) {
 		}
 
 		return true, prepare(arg)
+	case "node22":
+		return exec.Command("node", "-e", "process.exitCode = parseInt(process.versions.node) < 22 ? 1 : 0").Run() == nil, nil
 	case "netns":
 		return exec.Command("unshare", "-n", "ip", "link", "set", "lo", "up").Run() == nil, nil
 	case "postgres":

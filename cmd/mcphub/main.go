@@ -13,6 +13,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/skillserver"
 	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/app/config"
 	"github.com/mcphub/mcphub/internal/lib/checkout"
@@ -23,6 +24,7 @@ import (
 
 func main() {
 	sandbox.Init() // This does not return if the program was started as a step of a sandbox.
+	skillserver.Init()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()

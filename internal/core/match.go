@@ -2,7 +2,7 @@ package core
 
 // Reason says where a server matches a search.
 type Reason struct {
-	Field string     `json:"field" enum:"name,title,keyword,category,tool,resource,prompt,input,description,readme,meaning"`
+	Field string     `json:"field" enum:"name,title,keyword,category,tool,resource,prompt,skill,input,description,readme,meaning"`
 	Value string     `json:"value,omitempty" doc:"The name that matches." example:"query"`
 	Text  []Fragment `json:"text,omitempty" doc:"The text around the match, in pieces."`
 }
@@ -15,7 +15,7 @@ type Fragment struct {
 
 // Suggestion is a name that begins with the text in a search box.
 type Suggestion struct {
-	Kind    string `json:"kind" enum:"server,tool,resource,prompt"`
+	Kind    string `json:"kind" enum:"server,tool,resource,prompt,skill"`
 	Value   string `json:"value" example:"@acme/postgres"`
 	Title   string `json:"title,omitempty"`
 	Maker   string `json:"maker,omitempty" doc:"Who makes the server, according to its name or its catalog." example:"@acme"`

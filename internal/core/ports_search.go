@@ -39,7 +39,7 @@ const (
 	FacetPrompt     Facet = "prompt" // FacetPrompt is the name of a prompt.
 	FacetProtocol   Facet = "protocol"
 	FacetPublisher  Facet = "publisher"
-	FacetResource   Facet = "resource"  // FacetResource is the name of a resource.
+	FacetResource   Facet = "resource"  // FacetResource is the name of a resource or a skill.
 	FacetRuntime    Facet = "runtime"   // FacetRuntime is one of docker, node, python, go, binary, remote.
 	FacetSecurity   Facet = "security"  // FacetSecurity is the lowest security score, in steps of 10.
 	FacetTool       Facet = "tool"      // FacetTool is the name of a tool.

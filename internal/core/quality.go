@@ -74,7 +74,7 @@ func documentation(s *Server, v *Version) QualityPart {
 		fact(15, s.License != "", "License", "No license"),
 		fact(5, s.Homepage != "", "Homepage", "No homepage"),
 		fact(5, len(s.Keywords)+len(s.Categories) > 0, "Keywords or categories", "No keywords or categories"),
-		fact(20, v.Facts.Tools+v.Facts.Resources+v.Facts.Prompts > 0, "Tools, resources or prompts listed", "No tools, resources or prompts listed"),
+		fact(20, v.Facts.Capabilities() > 0, "Tools, resources or prompts listed", "No tools, resources or prompts listed"),
 		fact(10, len(v.Facts.PackageTypes) > 0, "Installable package or remote URL", "No package or remote URL"),
 		fact(5, v.Readme != "", "Readme", "No readme"),
 	}}

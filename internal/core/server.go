@@ -57,7 +57,11 @@ type LatestFacts struct {
 	Tools        int
 	Resources    int
 	Prompts      int
+	Skills       int
 }
+
+// Capabilities returns the number of tools, resources, prompts, and skills.
+func (f LatestFacts) Capabilities() int { return f.Tools + f.Resources + f.Prompts + f.Skills }
 
 // Unstartable reports whether mcpm cannot start any of the packages. NuGet and cargo packages cannot be locked.
 func (f LatestFacts) Unstartable() bool {
@@ -72,7 +76,7 @@ func (s *Server) Usable() bool {
 	return s.Latest.Installable() && s.Latest.State == Published && !s.Archived && !s.Health.Failing()
 }
 
-// Counting returns the facts with the numbers of tools, resources, and prompts in a list.
+// Counting returns the facts with the numbers of tools, resources, prompts, and skills in a list.
 func (f LatestFacts) Counting(list []Capability) LatestFacts {
 	count := map[CapabilityType]int{}
 	for _, c := range list {
@@ -82,6 +86,7 @@ func (f LatestFacts) Counting(list []Capability) LatestFacts {
 	f.Tools = count[Tool]
 	f.Resources = count[Resource]
 	f.Prompts = count[Prompt]
+	f.Skills = count[Skill]
 
 	return f
 }
@@ -157,26 +162,32 @@ type Bundle struct {
 	Files     int    // Files is the number of entries.
 }
 
-// CapabilityType is tool, resource or prompt.
+// CapabilityType is tool, resource, prompt, or skill.
 type CapabilityType string
 
 const (
 	Tool     CapabilityType = "tool"
 	Resource CapabilityType = "resource"
 	Prompt   CapabilityType = "prompt"
+	Skill    CapabilityType = "skill"
 )
 
 // CapabilityTypes lists all types.
-var CapabilityTypes = []CapabilityType{Prompt, Resource, Tool}
+var CapabilityTypes = []CapabilityType{Prompt, Resource, Skill, Tool}
 
-// Capability is one tool, resource or prompt that a version declares.
+// Facet returns the search filter for the names of a type, or "". Skills are served as resources, and share their filter.
+func (t CapabilityType) Facet() Facet {
+	return map[CapabilityType]Facet{Tool: FacetTool, Resource: FacetResource, Prompt: FacetPrompt, Skill: FacetResource}[t]
+}
+
+// Capability is one tool, resource, prompt, or skill that a version declares.
 type Capability struct {
 	Type        CapabilityType  `json:"type,omitempty" required:"true"` // Type is omitted only in mcp.json, where the list implies it.
 	Name        string          `json:"name"`
 	Title       string          `json:"title,omitempty"`
 	Description string          `json:"description,omitempty"`
-	Schema      json.RawMessage `json:"schema,omitempty"` // Schema is the input schema of a tool, or the arguments of a prompt.
-	URI         string          `json:"uri,omitempty"`    // URI is the URI of a resource, or a template.
+	Schema      json.RawMessage `json:"schema,omitempty"` // Schema is the input schema of a tool, the arguments of a prompt, or the files of a skill.
+	URI         string          `json:"uri,omitempty"`    // URI is the URI of a resource or a skill, or a template.
 	Annotations *Annotations    `json:"annotations,omitempty"`
 }
 
@@ -235,7 +246,7 @@ func Score(s *Server, facts LatestFacts, readme bool) int {
 	add(15, s.License != "")
 	add(5, s.Homepage != "")
 	add(5, len(s.Keywords)+len(s.Categories) > 0)
-	add(20, facts.Tools+facts.Resources+facts.Prompts > 0)
+	add(20, facts.Capabilities() > 0)
 	add(10, len(facts.PackageTypes) > 0)
 	add(5, readme)
 

@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest/capability"
 )
 
-// Capabilities compares two complete lists of tools, prompts, and resources.
+// Capabilities compares two complete lists of tools, prompts, resources, and skills.
 func Capabilities(old, new []core.Capability) List {
 	var l List
 
@@ -109,6 +109,8 @@ func (l *List) added(c core.Capability, onlyRead bool) {
 	harm := text.Harm(c)
 
 	switch {
+	case c.Type == core.Skill:
+		l.addCapabilityChange(c, Risky, "is new")
 	case destructive(c):
 		l.addCapabilityChange(c, Risky, "is new, and is marked as destructive")
 	case isTool(c) && !readOnly(c) && harm != "":
@@ -123,6 +125,11 @@ func (l *List) added(c core.Capability, onlyRead bool) {
 // changed adds the differences between two editions of one capability: in its annotations, its URI, its schema, and its texts.
 func (l *List) changed(old, new core.Capability) {
 	if !capability.Tells(old) || !capability.Tells(new) { // A manifest may list only names.
+		return
+	}
+
+	if new.Type == core.Skill {
+		l.changedSkill(old, new)
 		return
 	}
 

@@ -5,6 +5,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/manifest/capability"
 )
 
 // SkillDefinition is what identifies the content of a skill.
@@ -52,6 +55,17 @@ func Skill(old, new json.RawMessage) List {
 	}
 
 	return l
+}
+
+// changedSkill adds the differences between two editions of a listed skill. As in Skill, all are risky.
+func (l *List) changedSkill(old, new core.Capability) {
+	if old.Description != new.Description {
+		l.addCapabilityChange(new, Risky, "has another description")
+	}
+
+	for _, note := range capability.CompareSkills(old, new) {
+		l.add(Risky, string(core.Skill), new.Name, "in the skill %s, the %s", new.Name, note.Text)
+	}
 }
 
 // SkillDir returns the URI of the directory of a skill, with a slash at its end.

@@ -197,6 +197,10 @@ func (ln *Launcher) launch(ctx context.Context, p store.Project, name core.Name,
 		Headers:   l.Headers,
 		AllowHTTP: o.AllowHTTP,
 	}
+	if err := useSkillServer(out.Server, o.Bundle); err != nil {
+		return nil, err
+	}
+
 	if err := ln.useLocked(ctx, spec, out.Server, o); err != nil {
 		return nil, err
 	}

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	messages "github.com/mcphub/mcphub/internal/format/jsonrpc"
+	"github.com/mcphub/mcphub/internal/format/manifest/capability"
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
@@ -35,11 +37,11 @@ type Report struct {
 	Took         time.Duration     `json:"-"`
 	LastLine     string            `json:"-"` // LastLine is the last error or line on stderr when the lists were complete.
 
-	// Results has the pages of each list as the server wrote them, by method. It includes skills.
+	// Results has the pages of each list as the server wrote them, by method.
 	Results map[string][]json.RawMessage `json:"-"`
 }
 
-// Inspect starts or reaches a server, lists its tools, resources (with templates) and prompts, and stops it. ctx limits
+// Inspect starts or reaches a server, lists its tools, resources (with templates), prompts, and skills, and stops it. ctx limits
 // the whole time. Requests to remote servers use h, or a default client. If h fails with a core.Error, such as a missing
 // login, that error is returned. If the server does not speak MCP or exits early, the error is Unavailable and has the
 // last lines of its stderr, after the one that names the error.
@@ -65,7 +67,7 @@ func Explore(ctx context.Context, s *Server, h *http.Client, client, version str
 		s.Opened(conn)
 	}
 
-	c := mcp.NewClient(&mcp.Implementation{Name: client, Version: version}, nil)
+	c := NewClient(client, version)
 
 	out := struct {
 		io.Reader
@@ -105,8 +107,6 @@ func Explore(ctx context.Context, s *Server, h *http.Client, client, version str
 		return nil, noAnswerError(ctx, s, err, tail)
 	}
 
-	listSkills(ctx, c, session)
-
 	r.Results = recorder.recorded()
 	r.LastLine = tail.exitCause(func(s string) string { return s })
 	visit(session, r)
@@ -118,7 +118,7 @@ func Explore(ctx context.Context, s *Server, h *http.Client, client, version str
 	return r, nil
 }
 
-// List asks a server again what it offers.
+// List asks a server again what it offers. The session must be one of NewClient.
 func List(ctx context.Context, s *mcp.ClientSession) ([]core.Capability, error) {
 	var r Report
 
@@ -170,18 +170,25 @@ func (r *Report) list(ctx context.Context, s *mcp.ClientSession, has *mcp.Server
 		}
 	}
 
-	if has.Prompts == nil {
-		return nil
+	if has.Prompts != nil {
+		err := appendCapabilities(r, prompts(ctx, s), func(p *mcp.Prompt) core.Capability {
+			c := core.Capability{Type: core.Prompt, Name: p.Name, Title: p.Title, Description: p.Description}
+			if len(p.Arguments) > 0 {
+				c.Schema, _ = json.Marshal(p.Arguments)
+			}
+
+			return c
+		})
+		if err != nil {
+			return err
+		}
 	}
 
-	return appendCapabilities(r, prompts(ctx, s), func(p *mcp.Prompt) core.Capability {
-		c := core.Capability{Type: core.Prompt, Name: p.Name, Title: p.Title, Description: p.Description}
-		if len(p.Arguments) > 0 {
-			c.Schema, _ = json.Marshal(p.Arguments)
-		}
+	if has.Extensions[messages.SkillsExtension] != nil {
+		_ = appendCapabilities(r, skills(ctx, s), (*capability.SkillEntry).Capability) // The server's tools may still work.
+	}
 
-		return c
-	})
+	return nil
 }
 
 // gotResponse reports whether a server responded to a request for a list, even with an error. A server may fail to list its

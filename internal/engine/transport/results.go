@@ -9,8 +9,6 @@ import (
 
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
-
-	messages "github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 // maxResultBytes limits the results that a resultRecorder keeps.
@@ -76,47 +74,4 @@ func (r *resultRecorder) recorded() map[string][]json.RawMessage {
 	defer r.mu.Unlock()
 
 	return maps.Clone(r.results)
-}
-
-const (
-	listSkillsMethod = "skills/list"
-	maxSkillPages    = 200
-)
-
-type skillsParams struct {
-	mcp.ParamsBase
-	Cursor string `json:"cursor,omitempty"`
-}
-
-type skillsPage struct {
-	mcp.ResultBase
-	NextCursor string `json:"nextCursor"`
-}
-
-// listSkills requests the skills of a server that has some, so that a resultRecorder gets them. A failure is no error, since the
-// server's tools may work.
-func listSkills(ctx context.Context, c *mcp.Client, s *mcp.ClientSession) {
-	has := s.InitializeResult().Capabilities
-	if has == nil || has.Extensions[messages.SkillsExtension] == nil {
-		return
-	}
-
-	if err := mcp.AddSendingCustomMethod[*skillsParams, *skillsPage](c, listSkillsMethod); err != nil {
-		return
-	}
-
-	cursor := ""
-
-	for range maxSkillPages {
-		page, err := mcp.CallCustomMethod[*skillsParams, *skillsPage](ctx, s, listSkillsMethod, &skillsParams{Cursor: cursor})
-		if err != nil {
-			return
-		}
-
-		if page.NextCursor == "" || page.NextCursor == cursor {
-			return
-		}
-
-		cursor = page.NextCursor
-	}
 }

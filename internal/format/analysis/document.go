@@ -51,7 +51,7 @@ func Document(srv *core.Server, v *core.Version) core.Document {
 	}
 
 	for _, c := range v.Capabilities {
-		facet := map[core.CapabilityType]core.Facet{core.Tool: core.FacetTool, core.Resource: core.FacetResource, core.Prompt: core.FacetPrompt}[c.Type]
+		facet := c.Type.Facet()
 		if facet != "" && !slices.Contains(d.Labels[facet], c.Name) {
 			d.Labels[facet] = append(d.Labels[facet], c.Name)
 		}

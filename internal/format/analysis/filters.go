@@ -12,7 +12,7 @@ import (
 // facetAliases are other names of facets.
 var facetAliases = map[string]core.Facet{"language": core.FacetLanguage, "licence": core.FacetLicense, "scope": core.FacetPublisher, "type": core.FacetPackage,
 	"pkg": core.FacetPackage, "registry": core.FacetPackage, "os": core.FacetPlatform, "system": core.FacetPlatform,
-	"author": core.FacetPublisher, "topic": core.FacetCategory}
+	"author": core.FacetPublisher, "topic": core.FacetCategory, "skill": core.FacetResource}
 
 // valueAliases are other spellings of facet values.
 var valueAliases = map[core.Facet]map[string]string{

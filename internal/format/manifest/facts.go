@@ -47,18 +47,7 @@ func Facts(m *Manifest, hasBundle bool) core.LatestFacts {
 		f.Runtime = m.guessRuntime()
 	}
 
-	for _, c := range CapabilitiesOf(m) {
-		switch c.Type {
-		case core.Tool:
-			f.Tools++
-		case core.Resource:
-			f.Resources++
-		case core.Prompt:
-			f.Prompts++
-		}
-	}
-
-	return f
+	return f.Counting(CapabilitiesOf(m))
 }
 
 // guessRuntime returns the runtime of the default entry, for manifests without one.
@@ -86,7 +75,7 @@ func (m *Manifest) guessRuntime() string {
 	return ""
 }
 
-// CapabilitiesOf returns the capabilities of all entries: tools, resources, then prompts, each sorted by name. For
+// CapabilitiesOf returns the capabilities of all entries: tools, resources, prompts, then skills, each sorted by name. For
 // duplicates, it returns the one of the first entry by name.
 func CapabilitiesOf(m *Manifest) []core.Capability {
 	var out []core.Capability
@@ -94,8 +83,8 @@ func CapabilitiesOf(m *Manifest) []core.Capability {
 	seen := map[string]bool{}
 	add := func(list []core.Capability, kind core.CapabilityType) {
 		for _, c := range list {
-			c.Type = kind
-			if key := string(kind) + "\x00" + c.Name; !seen[key] {
+			c = Declared(c, kind)
+			if key := string(c.Type) + "\x00" + c.Name; !seen[key] {
 				seen[key] = true
 
 				out = append(out, c)
@@ -111,7 +100,7 @@ func CapabilitiesOf(m *Manifest) []core.Capability {
 		}
 	}
 
-	rank := map[core.CapabilityType]int{core.Tool: 0, core.Resource: 1, core.Prompt: 2}
+	rank := map[core.CapabilityType]int{core.Tool: 0, core.Resource: 1, core.Prompt: 2, core.Skill: 3}
 
 	slices.SortStableFunc(out, func(a, b core.Capability) int {
 		if d := rank[a.Type] - rank[b.Type]; d != 0 {
@@ -142,6 +131,9 @@ func Declare(list []core.Capability) *Capabilities {
 			c.Resources = append(c.Resources, x)
 		case core.Prompt:
 			c.Prompts = append(c.Prompts, x)
+		case core.Skill:
+			x.Name = skillPrefix + x.Name
+			c.Resources = append(c.Resources, x)
 		}
 	}
 

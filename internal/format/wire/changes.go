@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Parts of a server that can change, next to "tool", "prompt", and "resource".
+// Parts of a server that can change, next to "tool", "prompt", "resource", and "skill".
 const (
 	PartHost       = "host"
 	PartPermission = "permission"
@@ -18,7 +18,7 @@ const (
 // Change is one difference between two states of a server.
 type Change struct {
 	Class string `json:"class" enum:"harmless,breaking,risky" doc:"What the change means for users." example:"breaking"`
-	Part  string `json:"part" doc:"One of tool, prompt, resource, host, permission, package, setting, and platform." example:"tool"`
+	Part  string `json:"part" doc:"One of tool, prompt, resource, skill, host, permission, package, setting, and platform." example:"tool"`
 	Name  string `json:"name" doc:"The name of what changed." example:"query"`
 	Text  string `json:"text" doc:"The change, for people." example:"in the tool query, the input sql is now required"`
 }

@@ -27,6 +27,7 @@ type Server struct {
 	Tools       int               `json:"tools" doc:"Number of tools in the latest version." example:"12"`
 	Resources   int               `json:"resources" doc:"Number of resources in the latest version." example:"2"`
 	Prompts     int               `json:"prompts" doc:"Number of prompts in the latest version." example:"1"`
+	Skills      int               `json:"skills,omitempty" doc:"Number of skills in the latest version." example:"1"`
 	Installs    int64             `json:"installs" doc:"Number of installs from this hub." example:"1280"`
 	Score       int               `json:"score" doc:"Metadata score, 0 to 100: how complete the description of the server is. Halved for deprecated servers. Not a security score." example:"85"`
 	Health      core.Health       `json:"health,omitempty" doc:"State in the last probes or in the last scan. Missing if the server was never checked." enum:"up,sign-in,not-mcp,down,unknown"`
@@ -84,6 +85,7 @@ func NewServer(s *core.Server) Server {
 		Tools:       s.Latest.Tools,
 		Resources:   s.Latest.Resources,
 		Prompts:     s.Latest.Prompts,
+		Skills:      s.Latest.Skills,
 		Installs:    s.Installs,
 		Score:       s.Described(),
 		Health:      s.Health,
@@ -120,6 +122,7 @@ type Version struct {
 	Tools          int        `json:"tools" doc:"Number of tools." example:"12"`
 	Resources      int        `json:"resources" doc:"Number of resources." example:"2"`
 	Prompts        int        `json:"prompts" doc:"Number of prompts." example:"1"`
+	Skills         int        `json:"skills,omitempty" doc:"Number of skills." example:"1"`
 	CreatedAt      time.Time  `json:"createdAt" doc:"When the version was submitted."`
 	PublishedAt    *time.Time `json:"publishedAt,omitempty" doc:"When the version was published. Missing until then."`
 }
@@ -137,7 +140,7 @@ type VersionDetail struct {
 	Version
 	Manifest     json.RawMessage   `json:"manifest" doc:"The mcp.json in canonical form. manifestDigest is the digest of these exact bytes."`
 	ServerJSON   json.RawMessage   `json:"server" doc:"The server.json of the official registry format."`
-	Capabilities []core.Capability `json:"capabilities,omitempty" doc:"Tools, resources, and prompts."`
+	Capabilities []core.Capability `json:"capabilities,omitempty" doc:"Tools, resources, prompts, and skills."`
 	Seen         core.Sighting     `json:"capabilitiesSeen,omitzero" doc:"Where the capabilities come from. Missing if they are only declared."`
 	Readme       string            `json:"readme,omitempty" doc:"Markdown written by the publisher. Sanitize it before you show it." example:"# Postgres"`
 	Description  string            `json:"description,omitempty" doc:"Full description of this version." example:"Runs SQL queries on PostgreSQL."`
@@ -166,6 +169,7 @@ func NewVersion(v *core.Version) Version {
 		Tools:          v.Facts.Tools,
 		Resources:      v.Facts.Resources,
 		Prompts:        v.Facts.Prompts,
+		Skills:         v.Facts.Skills,
 		CreatedAt:      v.CreatedAt.UTC(),
 	}
 	if v.Bundle != nil {
@@ -218,6 +222,6 @@ type CapabilityList struct {
 type ServerCapabilities struct {
 	Name         string            `json:"name" doc:"Server name." example:"@acme/postgres"`
 	Version      string            `json:"version" doc:"Version number." example:"2.3.1"`
-	Capabilities []core.Capability `json:"capabilities" doc:"Tools, resources, and prompts."`
+	Capabilities []core.Capability `json:"capabilities" doc:"Tools, resources, prompts, and skills."`
 	Seen         core.Sighting     `json:"capabilitiesSeen,omitzero" doc:"Where the capabilities come from. Missing if they are only declared."`
 }

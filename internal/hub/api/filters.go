@@ -25,7 +25,7 @@ type Filters struct {
 	Identifier []string `query:"identifier,explode" doc:"Package that the server runs, or its address, after its type." example:"npm:@acme/postgres"`
 	Language   []string `query:"lang,explode" doc:"Programming language." example:"python"`
 	Tool       []string `query:"tool,explode" doc:"Exact tool name." example:"query"`
-	Resource   []string `query:"resource,explode" doc:"Exact resource name." example:"schema"`
+	Resource   []string `query:"resource,explode" doc:"Exact name of a resource or a skill." example:"schema"`
 	Prompt     []string `query:"prompt,explode" doc:"Exact prompt name." example:"explain"`
 	Permission []string `query:"permission,explode" doc:"Permission: network, files, environment, secrets or subprocess." example:"network"`
 	Platform   []string `query:"platform,explode" doc:"Operating system: linux, darwin (or macos) or windows." example:"linux"`

@@ -33,7 +33,7 @@ var enums = map[reflect.Type]enum{
 			core.RateLimited, core.Unavailable, core.Integrity, kindInternal}},
 	reflect.TypeFor[core.Role]():           {"Role", "Role of an account.", []any{core.RoleUser, core.RoleAdmin, auth.RoleService}},
 	reflect.TypeFor[core.Scope]():          {"Scope", "Permission of a credential.", []any{core.ScopeRead, core.ScopePublish, core.ScopeAdmin}},
-	reflect.TypeFor[core.CapabilityType](): {"CapabilityType", "What a server offers.", []any{core.Tool, core.Resource, core.Prompt}},
+	reflect.TypeFor[core.CapabilityType](): {"CapabilityType", "What a server offers.", []any{core.Tool, core.Resource, core.Prompt, core.Skill}},
 	reflect.TypeFor[core.Severity]():       {"Severity", "How serious an issue is.", []any{core.SeverityError, core.SeverityWarning, core.SeverityInfo}},
 }
 

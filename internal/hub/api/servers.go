@@ -190,7 +190,7 @@ func (h *Servers) serverCapabilities(ctx context.Context, in *serverCapabilities
 }
 
 type capabilitiesIn struct {
-	Type   core.CapabilityType `query:"type" enum:"tool,resource,prompt" doc:"Only capabilities of this type."`
+	Type   core.CapabilityType `query:"type" enum:"tool,resource,prompt,skill" doc:"Only capabilities of this type."`
 	Prefix string              `query:"prefix" maxLength:"100" doc:"Only names that start with this text." example:"query"`
 	Limit  int                 `query:"limit" minimum:"1" maximum:"500" default:"100" doc:"Maximum number of names on a page."`
 	Cursor string              `query:"cursor" doc:"nextCursor of the previous page. It includes the filters."`

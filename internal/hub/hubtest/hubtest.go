@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/engine/scan/checks"
+	"github.com/mcphub/mcphub/internal/engine/skillserver"
 	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/app/config"
 	"github.com/mcphub/mcphub/internal/hub/platform/backend/sqlstore/storetest"
@@ -26,6 +27,7 @@ var isScanner bool
 // Main runs the tests of a package whose hubs scan. A hub starts its own program as the scanner, which is then the test program.
 func Main(m *testing.M) {
 	sandbox.Init()
+	skillserver.Init()
 
 	if len(os.Args) > 1 && os.Args[1] == "scan" {
 		if err := checks.Serve(context.Background(), os.Stdin, os.Stdout, "test"); err != nil {

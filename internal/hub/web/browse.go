@@ -248,7 +248,7 @@ func (s *CatalogPages) capabilities(w http.ResponseWriter, r *http.Request) erro
 	}
 	v.Section = "browse"
 
-	for _, t := range []view.Choice{{Label: "all"}, {Label: "tool"}, {Label: "resource"}, {Label: "prompt"}} {
+	for _, t := range []view.Choice{{Label: "all"}, {Label: "tool"}, {Label: "resource"}, {Label: "prompt"}, {Label: "skill"}} {
 		p := ui.With(params, "type", "")
 		if t.Label != "all" {
 			p.Set("type", t.Label)
@@ -325,9 +325,7 @@ func (s *CatalogPages) capability(w http.ResponseWriter, r *http.Request) error 
 			WithHint("check the spelling, including upper and lower case")
 	}
 
-	facet := map[core.CapabilityType]core.Facet{core.Tool: core.FacetTool, core.Resource: core.FacetResource, core.Prompt: core.FacetPrompt}[kind]
-
-	found, err := s.Search.Find(r.Context(), search.Query{Filter: core.Labels{facet: {name}}, Limit: 40})
+	found, err := s.Search.Find(r.Context(), search.Query{Filter: core.Labels{kind.Facet(): {name}}, Limit: 40})
 	if err != nil {
 		return err
 	}

@@ -122,7 +122,7 @@ func capabilityHeading(f core.LatestFacts) string {
 	for _, kind := range []struct {
 		n    int
 		name string
-	}{{f.Tools, "tools"}, {f.Resources, "resources"}, {f.Prompts, "prompts"}} {
+	}{{f.Tools, "tools"}, {f.Skills, "skills"}, {f.Resources, "resources"}, {f.Prompts, "prompts"}} {
 		if kind.n > 0 {
 			kinds = append(kinds, kind.name)
 		}

@@ -97,6 +97,7 @@ var manualFiles = []struct{ name, lede string }{
 	{"use/remove.md", "Remove mcpm, its entries in AI applications, its secrets, and its files."},
 	{"publish/publishing.md", "From mcp.json to a published version."},
 	{"publish/templates.md", "Start a server in TypeScript, Python, or Go, or from your own template."},
+	{"publish/skills.md", "Publish a folder of skills, alone or with a server."},
 	{"publish/images.md", "Push and pull container images."},
 	{"publish/workspaces.md", "Several servers in one repository."},
 	{"publish/ci.md", "The GitHub Action, the GitLab template, trusted publishing, and staged versions."},

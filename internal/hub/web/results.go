@@ -125,6 +125,10 @@ func (h hit) details() (facts []string) {
 		facts = append(facts, core.Plural(h.Latest.Tools, "tool"))
 	}
 
+	if h.Latest.Skills > 0 {
+		facts = append(facts, core.Plural(h.Latest.Skills, "skill"))
+	}
+
 	facts = append(facts, cmp.Or(packageWords(h.Latest.PackageTypes), "Nothing to install"), h.License, hiddenMatch(h.Why))
 
 	return slices.DeleteFunc(facts, func(fact string) bool { return fact == "" })
@@ -163,7 +167,7 @@ func hiddenMatch(why []core.Reason) string {
 	}
 
 	for _, r := range why {
-		if r.Field == "tool" || r.Field == "resource" || r.Field == "prompt" {
+		if slices.Contains(core.CapabilityTypes, core.CapabilityType(r.Field)) {
 			return "has the " + r.Field + " “" + core.Plain(r.Value) + "”"
 		}
 	}

@@ -50,13 +50,17 @@ func (v *serverView) tabs() []tab {
 func toolsTab(f core.LatestFacts) tab {
 	t := tab{pages: []string{"capabilities"}}
 
-	// A server without tools shows its resources or prompts first.
+	// A server without tools shows its skills, resources, or prompts first.
 	t.label, _, _ = strings.Cut(capabilityHeading(f), " ")
 	t.label = strings.TrimSuffix(t.label, ",")
 
-	if f.Tools+f.Resources+f.Prompts > 0 {
-		t.count = strconv.Itoa(cmp.Or(f.Tools, f.Resources, f.Prompts))
+	if f.Capabilities() > 0 {
+		t.count = strconv.Itoa(cmp.Or(f.Tools, f.Skills, f.Resources, f.Prompts))
 		t.hint = core.Plural(f.Tools, "tool") + ", " + core.Plural(f.Resources, "resource") + ", " + core.Plural(f.Prompts, "prompt")
+	}
+
+	if f.Skills > 0 {
+		t.hint += ", " + core.Plural(f.Skills, "skill")
 	}
 
 	return t

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/manifest/capability"
 	"github.com/mcphub/mcphub/internal/mcpm/phrase"
 )
 
@@ -55,7 +56,11 @@ func Mismatches(declared, offered []core.Capability) []Mismatch {
 			out = append(out, Mismatch{d.Type, d.Name, "description", fmt.Sprintf("description is %q, declared %q", phrase.Short(c.Description), phrase.Short(d.Description))})
 		}
 
-		if len(d.Schema) > 0 && !sameSchema(d.Schema, c.Schema) {
+		if d.Type == core.Skill {
+			for _, note := range capability.CompareSkills(d, c) {
+				out = append(out, Mismatch{d.Type, d.Name, "schema", note.Text})
+			}
+		} else if len(d.Schema) > 0 && !sameSchema(d.Schema, c.Schema) {
 			out = append(out, Mismatch{d.Type, d.Name, "schema", "the input schema differs from the declared one"})
 		}
 
@@ -64,7 +69,13 @@ func Mismatches(declared, offered []core.Capability) []Mismatch {
 		}
 	}
 
+	declaresSkills := core.LatestFacts{}.Counting(declared).Skills > 0
+
 	for _, c := range offered {
+		if c.Type == core.Skill && !declaresSkills { // Older manifests could not declare skills.
+			continue
+		}
+
 		if !said[key{c.Type, c.Name}] {
 			out = append(out, Mismatch{c.Type, c.Name, "undeclared", "not declared in the manifest"})
 		}

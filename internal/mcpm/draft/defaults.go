@@ -56,6 +56,10 @@ func (d *Draft) FillIn(dir, account string, report progress.Reporter) {
 	if !d.hasStart() && d.Runtime == Docker {
 		d.Command = DockerfileCommand(dir)
 	}
+
+	if !d.hasStart() && d.Runtime == "" && project.HasSkills(dir) {
+		d.Command = commandLine(manifest.SkillsEntry())
+	}
 }
 
 // UnknownScope takes the place of the account of a user who is not signed in.

@@ -95,6 +95,8 @@ func (e Entry) Detail(name core.Name) *wire.VersionDetail {
 			d.Resources++
 		case core.Prompt:
 			d.Prompts++
+		case core.Skill:
+			d.Skills++
 		}
 	}
 

@@ -402,6 +402,8 @@ func Described(m *manifest.Manifest, e *store.Locked) *Fetched {
 			d.Resources++
 		case core.Prompt:
 			d.Prompts++
+		case core.Skill:
+			d.Skills++
 		}
 	}
 

@@ -196,12 +196,22 @@ func (o *observation) relist(ctx context.Context, session *mcp.ClientSession) {
 	}
 }
 
-// read adds the content of resources and prompts to the texts of the target.
+// read adds the content of skills, resources, and prompts to the texts of the target.
 func (o *observation) read(ctx context.Context, session *mcp.ClientSession, listed []core.Capability) {
 	left := map[core.CapabilityType]int{core.Resource: maxRead, core.Prompt: maxRead}
 
+	skills := transport.SkillTexts(ctx, session, listed)
+	o.target.AddListed("", skills)
+
+	inSkill := map[string]bool{}
+
+	for _, file := range skills {
+		inSkill[file.URI] = true
+		o.answered(file.Name, file.Description)
+	}
+
 	for _, c := range listed {
-		if left[c.Type] <= 0 || strings.Contains(c.URI, "{") {
+		if left[c.Type] <= 0 || inSkill[c.URI] || strings.Contains(c.URI, "{") {
 			continue
 		}
 

@@ -287,18 +287,9 @@ var (
 		`^defaultMode=bypassPermissions$|^task\.allowAutomaticTasks=on$|^allow=Bash(?:\(\*\))?$`)
 )
 
-// agentInstructions checks the rules that an agent reads in a folder. They are meant to instruct it, so only attacks count.
+// agentInstructions checks the rules that an agent reads in a folder.
 func agentInstructions(t files.Text) (found []findings.Finding) {
-	for _, f := range text.Inspect("The file", string(t.Bytes)) {
-		if f.Severity.Rank() < core.High.Rank() {
-			continue
-		}
-
-		if f.Rule == "text/run-command" {
-			f.Severity = core.Medium
-			f.Malicious = false
-		}
-
+	for _, f := range text.InspectInstructions("The file", string(t.Bytes)) {
 		f.Rule = "autorun/agent-instructions"
 		f.Confidence = findings.Likely
 		f.Advice = "Remove the instruction."

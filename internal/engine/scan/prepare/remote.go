@@ -8,6 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
 const remoteTime = 20 * time.Second
@@ -30,18 +31,16 @@ func (p *Preparer) listRemote(ctx context.Context, t *findings.Target, m *manife
 	ctx, cancel := context.WithTimeout(ctx, remoteTime)
 	defer cancel()
 
-	r, err := transport.Inspect(ctx, &transport.Server{
+	_, err = transport.Explore(ctx, &transport.Server{
 		Transport: l.Transport,
 		URL:       l.URL,
 		Headers:   l.Headers,
-	}, p.HTTP, "mcpm", p.Version)
-	if err != nil {
-		return err
-	}
+	}, p.HTTP, "mcpm", p.Version, func(session *mcp.ClientSession, r *transport.Report) {
+		t.AddListed(r.Instructions, r.Capabilities)
+		t.AddListed("", transport.SkillTexts(ctx, session, r.Capabilities))
+	})
 
-	t.AddListed(r.Instructions, r.Capabilities)
-
-	return nil
+	return err
 }
 
 // errOffline names no setting, since the users of a hub read it.

@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/scan/files"
 	"github.com/mcphub/mcphub/internal/engine/scan/pattern"
 	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/manifest"
 )
 
 const ofInstructions = "The text of the server's instructions"
@@ -85,6 +86,8 @@ func run(ctx context.Context, t *findings.Target) ([]findings.Finding, error) {
 func tooMuch(t *findings.Target, all []core.Capability) bool {
 	const small, mostWork = 64 << 10, 8 << 20
 
+	all = slices.DeleteFunc(slices.Clone(all), isSkillFile) // Only full scans read these, and they have their own limit.
+
 	size := len(t.Instructions)
 	for _, c := range all {
 		size += len(c.Name) + len(c.Title) + len(c.Description) + len(c.URI) + len(c.Schema)
@@ -112,7 +115,7 @@ func capabilities(t *findings.Target) (lists [][]core.Capability) {
 
 		for _, c := range list {
 			if kind != "" {
-				c.Type = kind
+				c = manifest.Declared(c, kind)
 			}
 
 			if slices.ContainsFunc(seen[c.Name], func(o core.Capability) bool { return sameDefinition(c, o) }) {
@@ -180,7 +183,12 @@ func inCapability(c core.Capability, own map[string]bool) []findings.Finding {
 		}
 	}
 
-	found = slices.Concat(found, inspect("The "+string(c.Type), own, texts...), findMisleadingHint(c))
+	if c.Type == core.Skill {
+		found = InspectInstructions("The skill", texts...)
+	} else {
+		found = slices.Concat(found, inspect("The "+string(c.Type), own, texts...), findMisleadingHint(c))
+	}
+
 	for i := range found {
 		found[i].Tool = c.Name
 	}
@@ -189,7 +197,9 @@ func inCapability(c core.Capability, own map[string]bool) []findings.Finding {
 }
 
 // Inspect returns the instructions and invisible characters in a text that a model reads. Messages start with subject.
-func Inspect(subject, text string) []findings.Finding { return inspect(subject, nil, text) }
+func Inspect(subject string, texts ...string) []findings.Finding {
+	return inspect(subject, nil, texts...)
+}
 
 // InspectCode returns the attacks on a model that source code spells out, with their lines. Code has many texts that
 // are not for a model, so only the clearest rules apply.

@@ -99,6 +99,11 @@ func compareOne(a, b core.Capability) (Change, bool) {
 		c.Notes = append(c.Notes, Note{Changed, "URI changed from " + quoted(a.URI) + " to " + quoted(b.URI)})
 	}
 
+	if b.Type == core.Skill {
+		c.Notes = append(c.Notes, CompareSkills(a, b)...)
+		return c, len(c.Words) > 0 || len(c.Notes) > 0
+	}
+
 	c.Notes = append(c.Notes, compareFields(Fields(a.Schema), Fields(b.Schema))...)
 	if len(c.Notes) == 0 && !sameJSON(a.Schema, b.Schema) {
 		c.Notes = append(c.Notes, Note{Changed, OtherParts})

@@ -275,7 +275,7 @@ func (s *Service) knowsTools(ctx context.Context, v *core.Version) (bool, error)
 	return listsTools(v), nil
 }
 
-func listsTools(v *core.Version) bool { return v.Facts.Tools+v.Facts.Prompts+v.Facts.Resources > 0 }
+func listsTools(v *core.Version) bool { return v.Facts.Capabilities() > 0 }
 
 // publisherOf returns the ID of the owner of a server's namespace, or "".
 func (s *Service) publisherOf(ctx context.Context, srv *core.Server) (string, error) {

@@ -194,7 +194,8 @@ func (s *Service) summarize(ctx context.Context, ids []string) (unread []core.Re
 
 		// A change of any version resets the numbers to those of the manifest, and a server that becomes public hides its probes.
 		full := p.Complete(v)
-		counted := full.Facts.Tools == srv.Latest.Tools && full.Facts.Prompts == srv.Latest.Prompts && full.Facts.Resources == srv.Latest.Resources
+		counted := full.Facts.Tools == srv.Latest.Tools && full.Facts.Prompts == srv.Latest.Prompts && full.Facts.Resources == srv.Latest.Resources &&
+			full.Facts.Skills == srv.Latest.Skills
 
 		if !counted {
 			if err := s.storeOffered(ctx, full); err != nil {

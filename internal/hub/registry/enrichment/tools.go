@@ -42,7 +42,7 @@ func (s *Service) WithTools(ctx context.Context, v *core.Version) (*core.Version
 		return nil, err
 	}
 
-	isFromList := v.Capabilities == nil && v.Facts.Tools+v.Facts.Prompts+v.Facts.Resources > 0
+	isFromList := v.Capabilities == nil && v.Facts.Capabilities() > 0
 	if isFromList && len(l.Capabilities)+len(l.Probed.Capabilities) > 0 {
 		if v, err = s.Store.VersionByID(ctx, v.ID); err != nil {
 			return nil, err

@@ -315,7 +315,7 @@ func (s *Service) Breaks(ctx context.Context, v *core.Version) (changes.List, st
 		return nil, "", err
 	}
 
-	if f := old.Facts; unknown && f.Tools+f.Prompts+f.Resources > 0 {
+	if unknown && old.Facts.Capabilities() > 0 {
 		list = append(list, wire.Change{Class: changes.Breaking, Text: "it no longer lists its tools"})
 	}
 

@@ -26,7 +26,7 @@ func topFields(c core.Capability) (fields []capability.Field) {
 
 // Signature returns a text such as "query(sql: string, limit?: integer)", or the URI of a resource.
 func Signature(c core.Capability) string {
-	if c.Type == core.Resource {
+	if c.Type == core.Resource || c.Type == core.Skill {
 		return cmp.Or(c.URI, c.Name)
 	}
 
@@ -63,7 +63,7 @@ func Blank(c core.Capability) manifest.Example {
 	}
 
 	switch c.Type {
-	case core.Resource:
+	case core.Resource, core.Skill:
 		return manifest.Example{Resource: cmp.Or(c.URI, c.Name)}
 	case core.Prompt:
 		return manifest.Example{Prompt: c.Name, Arguments: arguments}

@@ -328,7 +328,7 @@ func tagList(tags map[string]string) string {
 }
 
 func (o *infoOptions) printCapabilities(list []core.Capability) {
-	for _, kind := range []core.CapabilityType{core.Tool, core.Resource, core.Prompt} {
+	for _, kind := range []core.CapabilityType{core.Tool, core.Skill, core.Resource, core.Prompt} {
 		t := term.Table{Flex: []int{1}, Indent: 4, Colors: []func(string) string{o.IO.Accent, nil}}
 
 		for _, c := range list {

@@ -1,6 +1,7 @@
 package browsecmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -130,7 +131,7 @@ func (o *searchOptions) printResults(res *wire.SearchResult) {
 	}
 
 	for _, s := range res.Servers {
-		t.Row(short(s.Name), s.Version, o.describe(s.Server), pluralOrEmpty(s.Tools, "tool"), o.scoreRemark(s.Server), o.verdictColumn(s.Verdict),
+		t.Row(short(s.Name), s.Version, o.describe(s.Server), cmp.Or(pluralOrEmpty(s.Tools, "tool"), pluralOrEmpty(s.Skills, "skill")), o.scoreRemark(s.Server), o.verdictColumn(s.Verdict),
 			formatInstalls(s.Installs))
 	}
 

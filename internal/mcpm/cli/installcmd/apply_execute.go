@@ -244,7 +244,7 @@ func (pl *changePlan) counts(a *app.App, st installer.Step, label string) string
 	for _, c := range []struct {
 		n    int
 		noun string
-	}{{pl.toolCount(st), "tool"}, {d.Resources, "resource"}, {d.Prompts, "prompt"}} {
+	}{{pl.toolCount(st), "tool"}, {d.Skills, "skill"}, {d.Resources, "resource"}, {d.Prompts, "prompt"}} {
 		if c.n > 0 {
 			parts = append(parts, core.Plural(c.n, c.noun))
 		}

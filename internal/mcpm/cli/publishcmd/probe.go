@@ -138,14 +138,8 @@ func fromEnvironment(names []string, inputs []values.Input) bool {
 func (o *initOptions) printCreated(p store.Project, m *manifest.Manifest) {
 	o.IO.Printf("%s %s\n", o.IO.Green("+"), p.Manifest())
 
-	counts := map[core.CapabilityType]int{}
-	for _, c := range manifest.CapabilitiesOf(m) {
-		counts[c.Type]++
-	}
-
-	if len(counts) > 0 {
-		o.IO.Notef("Added %s, %s, and %s.\n", core.Plural(counts[core.Tool], "tool"),
-			core.Plural(counts[core.Resource], "resource"), core.Plural(counts[core.Prompt], "prompt"))
+	if list := manifest.CapabilitiesOf(m); len(list) > 0 {
+		o.IO.Notef("Added %s.\n", core.List(phrase.Counts(list)))
 	}
 
 	var values []string

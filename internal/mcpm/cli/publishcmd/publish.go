@@ -226,6 +226,10 @@ func (o *publishOptions) prepare(ctx context.Context, p *release) (err error) {
 		}
 	}
 
+	if err := p.declareSkills(); err != nil {
+		return err
+	}
+
 	p.tested = p.manifest
 	if err := o.prepareImage(ctx, p); err != nil {
 		return err
@@ -311,6 +315,10 @@ func (o *publishOptions) read() (*release, error) {
 
 	m, issues, err := manifest.Parse(text)
 	if err != nil {
+		return nil, err
+	}
+
+	if err := refusePlugin(m); err != nil {
 		return nil, err
 	}
 

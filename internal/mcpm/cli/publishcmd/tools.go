@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -23,8 +22,10 @@ import (
 // at all, it is published with a warning. It skips remote servers that declare no tools, because there is nothing to start
 // or compare.
 func (o *publishOptions) checkTools(ctx context.Context, p *release, m *manifest.Manifest) error {
-	hasTools := slices.ContainsFunc(manifest.CapabilitiesOf(m), func(c core.Capability) bool { return c.Type == core.Tool })
-	if o.noTest || (!hasTools && len(declared.RemoteHosts(m)) > 0) {
+	facts := manifest.Facts(m, false)
+	compared := comparedKinds(facts)
+
+	if o.noTest || (compared == "" && len(declared.RemoteHosts(m)) > 0) {
 		return nil
 	}
 
@@ -37,26 +38,45 @@ func (o *publishOptions) checkTools(ctx context.Context, p *release, m *manifest
 		return app.No(core.Errorf(core.Invalid, "the server starts with your rights, but not in the sandbox of its users").
 			WithIssues([]core.Issue{{Message: progress.Clean(errorLine(r.refused))}}).
 			WithHint("add what it needs to \"permissions\" in mcp.json; to find out what: mcpm link . && mcpm run --learn %s", p.name))
-	case err != nil && hasTools:
-		o.IO.Warnf("the tools were not compared with mcp.json, because the server did not start: %s", errorLine(err))
+	case err != nil && compared != "":
+		o.IO.Warnf("the %s were not compared with mcp.json, because the server did not start: %s", compared, errorLine(err))
 	case err != nil:
 		o.IO.Warnf("the server did not start on this machine: %s", errorLine(err))
-	case !hasTools:
+	case compared == "":
 		o.step("server", "starts%s", r.where)
 		o.IO.Notef("mcp.json lists no tools, so users cannot see how they change. To list them: mcpm init --probe\n")
 	case len(r.wrong) == 0:
-		o.step("tools", "match mcp.json%s", r.where)
+		o.step(compared, "match mcp.json%s", r.where)
 	default:
+		effect := "the guard would block them"
+		if facts.Skills > 0 {
+			effect = "users would not get what it declares"
+		}
+
 		in := ""
 		if o.DirFlag != "" || o.members.Any() || p.project.Dir != o.Dir {
 			in = " -C " + shell.Quote(p.project.Dir)
 		}
 
-		return app.No(core.Errorf(core.Invalid, "the tools of the server do not match mcp.json; the guard would block them").
+		return app.No(core.Errorf(core.Invalid, "the %s of the server do not match mcp.json; %s", compared, effect).
 			WithIssues(r.wrong).WithHint("to update mcp.json: mcpm init --probe%s; to skip this check: mcpm publish --no-test", in))
 	}
 
 	return nil
+}
+
+// comparedKinds names the declared capabilities that must match the server, or returns "".
+func comparedKinds(f core.LatestFacts) string {
+	switch {
+	case f.Tools > 0 && f.Skills > 0:
+		return "capabilities"
+	case f.Tools > 0:
+		return "tools"
+	case f.Skills > 0:
+		return "skills"
+	}
+
+	return ""
 }
 
 // testResult is the result of a start.
@@ -161,7 +181,7 @@ func (o *publishOptions) compare(ctx context.Context, p *release, m *manifest.Ma
 	var wrong []core.Issue
 
 	for _, d := range declared.Mismatches(manifest.CapabilitiesOf(&manifest.Manifest{Servers: map[string]manifest.ServerSpec{l.Key: l.Spec}}), r.Capabilities) {
-		if d.Type == core.Tool {
+		if d.Type == core.Tool || d.Type == core.Skill {
 			wrong = append(wrong, core.Issue{Severity: core.SeverityError, Message: d.Name + ": " + d.Text})
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/declared"
+	"github.com/mcphub/mcphub/internal/mcpm/phrase"
 	"github.com/mcphub/mcphub/internal/mcpm/relay"
 	"github.com/mcphub/mcphub/internal/mcpm/toolcall"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
@@ -213,16 +214,10 @@ func (o *testOptions) show(ans testAnswer) {
 		return
 	}
 
-	counts := map[core.CapabilityType]int{}
-	for _, c := range ans.Server.Capabilities {
-		counts[c.Type]++
-	}
-
 	o.IO.Printf("%s\n", o.IO.Accent(progress.Clean(strings.TrimSpace(ans.Name+" "+ans.Version))))
 	o.IO.Fact("server", "%s", strings.TrimSpace(ans.Server.Name+" "+ans.Server.Version))
 	o.IO.Fact("protocol", "%s, ready after %d ms", ans.Server.Protocol, ans.Millis)
-	o.IO.Fact("offers", "%s, %s, %s", core.Plural(counts[core.Tool], "tool"),
-		core.Plural(counts[core.Resource], "resource"), core.Plural(counts[core.Prompt], "prompt"))
+	o.IO.Fact("offers", "%s", strings.Join(phrase.Counts(ans.Server.Capabilities), ", "))
 
 	for _, d := range ans.Differences {
 		mark := o.IO.Yellow("~")

@@ -122,6 +122,7 @@ func listFilters(t *testing.T, open func(t *testing.T) Backend) {
 			Tools:        3,
 			Resources:    2,
 			Prompts:      1,
+			Skills:       4,
 		}
 		f.publishVersion(a, v)
 
@@ -163,7 +164,7 @@ func listFilters(t *testing.T, open func(t *testing.T) Backend) {
 		}
 
 		got := f.stored(a).Latest
-		equal(f, "counts", []int{got.Tools, got.Resources, got.Prompts}, []int{3, 2, 1})
+		equal(f, "counts", []int{got.Tools, got.Resources, got.Prompts, got.Skills}, []int{3, 2, 1, 4})
 	})
 }
 

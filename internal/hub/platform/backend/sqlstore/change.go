@@ -187,7 +187,7 @@ func (c *change) copyLatestFacts(next *versionRow, before string) error {
 
 // latestColumns are the columns of a server that facts changes.
 var latestColumns = []string{"latest_id", "latest_version", "latest_state", "latest_package_types", "latest_transports",
-	"latest_runtime", "latest_tools", "latest_resources", "latest_prompts", "tokens", "released_at", "updated_at"}
+	"latest_runtime", "latest_tools", "latest_resources", "latest_prompts", "latest_skills", "tokens", "released_at", "updated_at"}
 
 // storeServer stores the server after apply: all columns of a new one, and otherwise the facts of its latest version.
 func (c *change) storeServer(isNew, latest bool, display *core.Server) {

@@ -158,7 +158,7 @@ func (c *change) complete(stored, v *versionRow) error {
 	stored.Readme = v.Readme
 
 	c.b.Add(c.tx.NewUpdate().Model(stored).Column("format", "manifest_digest", "bundle_digest", "bundle_integrity", "bundle_size", "bundle_files",
-		"package_types", "transports", "runtime", "tools", "resources", "prompts").WherePK())
+		"package_types", "transports", "runtime", "tools", "resources", "prompts", "skills").WherePK())
 	c.b.Add(c.tx.NewUpdate().Model(stored.texts()).WherePK())
 
 	if !stored.Latest {

@@ -16,10 +16,11 @@ type facts struct {
 	Tools        int    `bun:"tools"`
 	Resources    int    `bun:"resources"`
 	Prompts      int    `bun:"prompts"`
+	Skills       int    `bun:"skills"`
 }
 
 func factsOf(f core.LatestFacts) facts {
-	return facts{f.PackageTypes, f.Transports, f.Runtime, f.Tools, f.Resources, f.Prompts}
+	return facts{f.PackageTypes, f.Transports, f.Runtime, f.Tools, f.Resources, f.Prompts, f.Skills}
 }
 
 func (f facts) hub() core.LatestFacts {
@@ -30,6 +31,7 @@ func (f facts) hub() core.LatestFacts {
 		Tools:        f.Tools,
 		Resources:    f.Resources,
 		Prompts:      f.Prompts,
+		Skills:       f.Skills,
 	}
 }
 

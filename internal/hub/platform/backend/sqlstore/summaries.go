@@ -31,8 +31,8 @@ func (s *Store) SetCapabilities(ctx context.Context, serverID, versionID string,
 	counts := core.LatestFacts{}.Counting(list)
 
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
-		result, err := tx.ExecContext(ctx, "UPDATE servers SET latest_tools = ?, latest_resources = ?, latest_prompts = ? WHERE id = ? AND latest_id = ?",
-			counts.Tools, counts.Resources, counts.Prompts, serverID, versionID)
+		result, err := tx.ExecContext(ctx, "UPDATE servers SET latest_tools = ?, latest_resources = ?, latest_prompts = ?, latest_skills = ? WHERE id = ? AND latest_id = ?",
+			counts.Tools, counts.Resources, counts.Prompts, counts.Skills, serverID, versionID)
 		if err != nil {
 			return err
 		}

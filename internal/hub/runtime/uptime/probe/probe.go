@@ -51,7 +51,7 @@ type Result struct {
 	Protocol      string
 
 	Capabilities []core.Capability
-	Complete     bool // Capabilities has all tools, prompts, and resources.
+	Complete     bool // Capabilities has all tools, prompts, resources, and skills.
 
 	Answered   bool          // The host sent an HTTP response.
 	Private    bool          // The host answered from a private address.
@@ -93,7 +93,7 @@ func (p *Prober) Probe(ctx context.Context, t Target) Result {
 	}
 	defer conn.Stop()
 
-	c := mcp.NewClient(&mcp.Implementation{Name: "mcphub-probe", Version: p.Version}, nil)
+	c := transport.NewClient("mcphub-probe", p.Version)
 	c.AddSendingMiddleware(a.limit)
 
 	session, err := c.Connect(ctx, &mcp.IOTransport{Reader: transport.Messages(conn.Out), Writer: conn.In}, nil)
@@ -142,7 +142,7 @@ func (a *attempt) listAndCall(ctx context.Context, session *mcp.ClientSession) R
 	listed, err := transport.List(ctx, session)
 	r := Result{State: core.HealthUp, Capabilities: listed, Complete: err == nil}
 
-	for _, method := range []string{"resources/list", "resources/templates/list"} {
+	for _, method := range []string{"resources/list", "resources/templates/list", transport.ListSkillsMethod} {
 		if failure := a.failed[method]; failure != nil && codeOf(failure) != jsonrpc.CodeMethodNotFound {
 			r.Complete = false
 		}
