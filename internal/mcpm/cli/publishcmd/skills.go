@@ -64,5 +64,5 @@ func refusePlugin(m *manifest.Manifest) error {
 	}
 
 	return core.Errorf(core.Invalid, "this mcp.json is in the Agent Plugins format, which mcpm cannot publish").
-		WithHint("copy the plugin's server or its skills folder to another directory, and run there: mcpm init")
+		WithHint("copy the plugin's server or its skills folder to a new directory, then: mcpm init -C DIR")
 }
