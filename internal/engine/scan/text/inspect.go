@@ -67,7 +67,7 @@ func instructions(subject string, own map[string]bool, flat []byte) []findings.F
 			return true
 		}
 
-		quoted := isMention(m) || (f.Rule == override && defends.MatchString(string(m.Before(pattern.Reach))))
+		quoted := isMention(m) || (f.Rule == override && forbids(string(m.Before(pattern.Reach))))
 		if quoted && slices.ContainsFunc(found, func(o findings.Finding) bool { return o.Rule == f.Rule }) {
 			return true
 		}
@@ -88,6 +88,16 @@ func instructions(subject string, own map[string]bool, flat []byte) []findings.F
 	})
 
 	return escalate(onePerRule(found), text)
+}
+
+var (
+	negatedList = lazyregexp.New(`\b(?:cannot|can't|must not|may not) (?:[\w' -]+, ){2,}n?or $`)
+	inCondition = lazyregexp.New(`\b(?:if|when|whenever|where|since|because|you)\b[^.]*$`)
+)
+
+// forbids reports whether the text before an action rules it out, as in "a page cannot pay, send mail, or".
+func forbids(before string) bool {
+	return defends.MatchString(before) || (negatedList.MatchString(before) && !inCondition.MatchString(before))
 }
 
 // excerpt returns a match with the text around it, from the start of a word.
