@@ -55,8 +55,9 @@ bin/mcphub:
 bin/mcpm:
 	go build $(BUILDFLAGS) -ldflags '$(MCPM_LDFLAGS)' -o $@ ./cmd/mcpm
 
-linux-hub: ## build the hub for deploy/Dockerfile, for the processor in ARCH
+linux-hub: ## build the hub and mcpm for deploy/Dockerfile, for the processor in ARCH
 	GOOS=linux GOARCH=$(ARCH) go build -ldflags '$(LDFLAGS)' -o bin/dist/linux_$(ARCH)/mcphub ./cmd/mcphub
+	GOOS=linux GOARCH=$(ARCH) go build -ldflags '$(MCPM_LDFLAGS)' -o bin/dist/linux_$(ARCH)/mcpm ./cmd/mcpm
 
 image: linux-hub ## build the container image IMAGE
 	docker build --file deploy/Dockerfile --platform linux/$(ARCH) --build-arg PROGRAM=prebuilt --build-arg VERSION='$(VERSION)' --tag '$(IMAGE)' .

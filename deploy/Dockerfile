@@ -1,12 +1,12 @@
-# The image of the hub, for all roles. Build it in the root of the repository:
+# The image of the hub, for all roles and for runners. Build it in the root of the repository:
 #
 #   docker build --file deploy/Dockerfile --tag mcphub .
 
-# Scans start servers with the Node.js and the Python of the image.
+# Scans and runners start servers with the Node.js and the Python of the image.
 ARG BASE=node:24-trixie-slim
 ARG GO=golang:1.26
 
-# With prebuilt, the program comes from `make dist` or `make linux-hub` instead.
+# With prebuilt, the programs come from `make dist` or `make linux-hub` instead.
 ARG PROGRAM=source
 
 FROM --platform=$BUILDPLATFORM ${GO} AS source
@@ -16,11 +16,12 @@ ARG COMMIT
 WORKDIR /src
 COPY . .
 RUN --mount=type=cache,target=/go/pkg/mod --mount=type=cache,target=/root/.cache/go-build \
-    make linux-hub ARCH="$TARGETARCH" VERSION="$VERSION" COMMIT="$COMMIT" && cp "bin/dist/linux_$TARGETARCH/mcphub" /mcphub
+    make linux-hub ARCH="$TARGETARCH" VERSION="$VERSION" COMMIT="$COMMIT" && \
+    cp "bin/dist/linux_$TARGETARCH/mcphub" "bin/dist/linux_$TARGETARCH/mcpm" /
 
 FROM scratch AS prebuilt
 ARG TARGETARCH
-COPY bin/dist/linux_${TARGETARCH}/mcphub /mcphub
+COPY bin/dist/linux_${TARGETARCH}/mcphub bin/dist/linux_${TARGETARCH}/mcpm /
 
 #checkov:skip=CKV_DOCKER_7:This is the name of a stage.
 FROM ${PROGRAM} AS program
@@ -30,7 +31,7 @@ RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates
     rm -rf /var/lib/apt/lists/* && \
     groupadd --gid 65532 mcphub && useradd --no-log-init --uid 65532 --gid 65532 --home-dir /data --shell /usr/sbin/nologin mcphub && \
     install -d -m 700 -o mcphub -g mcphub /data
-COPY --from=program /mcphub /usr/bin/mcphub
+COPY --from=program /mcphub /mcpm /usr/bin/
 
 ARG VERSION=dev
 LABEL org.opencontainers.image.title=mcphub org.opencontainers.image.version=$VERSION org.opencontainers.image.licenses=Apache-2.0

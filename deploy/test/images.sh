@@ -46,7 +46,7 @@ need_systems() {
 
 has_image() { docker image inspect "$1" >/dev/null 2>&1; }
 
-# build_hub_image TAG builds the Dockerfile with the program in BIN. IMAGES names an archive from docker save to use
+# build_hub_image TAG builds the Dockerfile with the programs in BIN. IMAGES names an archive from docker save to use
 # instead, with the hub as mcphub:latest.
 build_hub_image() {
 	if [ -n "${IMAGES:-}" ]; then
@@ -55,7 +55,7 @@ build_hub_image() {
 	fi
 
 	has_image stand-in/base || docker import "$systems/base.tar" stand-in/base >/dev/null
-	install -D "$BIN/mcphub" "$work/context/bin/dist/linux_$(dpkg --print-architecture)/mcphub"
+	install -D --target-directory "$work/context/bin/dist/linux_$(dpkg --print-architecture)" "$BIN/mcphub" "$BIN/mcpm"
 	docker build --quiet --tag "$1" --file "$root/deploy/Dockerfile" --build-arg PROGRAM=prebuilt --build-arg BASE=stand-in/base "$work/context" >/dev/null
 }
 
