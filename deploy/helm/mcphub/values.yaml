@@ -27,7 +27,7 @@ settings: {}
 # Secrets whose keys become environment variables, such as MCPHUB_CACHE, MCPHUB_SMTP_URL, or AWS_SECRET_ACCESS_KEY.
 existingSecrets: []
 
-# These apply to all pods.
+# These apply to all pods except runners.
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
@@ -86,6 +86,33 @@ worker:
   tolerations: []
   affinity: {}
 
+# Hosted endpoints.
+hosting:
+  enabled: false
+  # A Secret with two different random keys, MCPHUB_HOSTING_KEY and MCPHUB_RUNNER_KEY. Runners only get the second.
+  existingSecret: ""
+
+# Runners start the servers of hosted endpoints. They use worker.sandbox and worker.seccompProfile.
+runner:
+  replicas: 2
+  resources:
+    requests: {cpu: 500m, memory: 1Gi}
+    limits: {memory: 4Gi}
+  # The volume of each runner, for packages and the saved files of members. An upgrade cannot change these two.
+  diskSize: 20Gi
+  storageClassName: ""
+  disruptionBudget: {enabled: true, maxUnavailable: 1}
+  # For example, HTTPS_PROXY, NPM_CONFIG_REGISTRY, or your certificates.
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  podAnnotations: {}
+  podLabels: {}
+  priorityClassName: ""
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+
 # A job updates the schema before each install and upgrade. Without it, the first new pod does.
 migration:
   enabled: true
@@ -123,6 +150,8 @@ networkPolicy:
   # With true, pods reach only DNS, public addresses, and what the rules in egress allow, such as your database.
   restrictEgress: false
   egress: []
+  # Runners get these rules instead of egress, such as for a package mirror and settings.hosting-networks.
+  runnerEgress: []
 
 # For the Prometheus Operator.
 podMonitor:

@@ -8,6 +8,15 @@ app.kubernetes.io/name: mcphub
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
+{{/* mcphub.peer selects pods in a network policy. It takes a dict with root and roles. */}}
+{{- define "mcphub.peer" -}}
+- podSelector:
+    matchLabels:
+      {{- include "mcphub.selector" .root | nindent 6 }}
+    matchExpressions:
+      - {key: app.kubernetes.io/component, operator: In, values: {{ toJson .roles }}}
+{{- end }}
+
 {{- define "mcphub.labels" -}}
 {{ include "mcphub.selector" . }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}

@@ -1,6 +1,7 @@
-{{/* The parts that all pods share. They take a dict with root and sandbox. */}}
+{{/* The parts that all pods share. They take a dict with root, sandbox, and optionally persistent.
+Runners only use mcphub.basePod and mcphub.baseContainer, which give no access to the hub's secrets. */}}
 
-{{- define "mcphub.pod" -}}
+{{- define "mcphub.basePod" -}}
 {{- $values := .root.Values -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
@@ -20,6 +21,10 @@ securityContext:
   {{ $field }}: {{ toJson $value }}
   {{- end }}
   {{- end }}
+  {{- /* Otherwise each start would change the modes of all saved files. */}}
+  {{- if and .persistent (not ($values.podSecurityContext).fsGroupChangePolicy) }}
+  fsGroupChangePolicy: OnRootMismatch
+  {{- end }}
   seccompProfile:
     {{- if eq .sandbox "none" }}
     type: RuntimeDefault
@@ -29,7 +34,11 @@ securityContext:
     {{- else }}
     type: Unconfined
     {{- end }}
-{{- with $values.sidecars }}
+{{- end }}
+
+{{- define "mcphub.pod" -}}
+{{ include "mcphub.basePod" . }}
+{{- with .root.Values.sidecars }}
 initContainers:
   {{- range . }}
   - {{ toJson (merge (dict "restartPolicy" "Always") .) }}
@@ -37,7 +46,7 @@ initContainers:
 {{- end }}
 {{- end }}
 
-{{- define "mcphub.container" -}}
+{{- define "mcphub.baseContainer" -}}
 {{- $values := .root.Values -}}
 {{- if $values.image.digest -}}
 image: {{ printf "%s@%s" $values.image.repository $values.image.digest | quote }}
@@ -58,6 +67,11 @@ securityContext:
   procMount: Unmasked
   appArmorProfile: {type: Unconfined}
   {{- end }}
+{{- end }}
+
+{{- define "mcphub.container" -}}
+{{- $values := .root.Values -}}
+{{ include "mcphub.baseContainer" . }}
 {{- with $values.existingSecrets }}
 envFrom:
   {{- range . }}
@@ -81,7 +95,21 @@ volumeMounts:
 {{- end }}
 {{- end }}
 
-{{/* mcphub.placement takes the values of web or worker. */}}
+{{/* mcphub.spread takes a dict with root and role. */}}
+{{- define "mcphub.spread" -}}
+topologySpreadConstraints:
+  {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
+  - topologyKey: {{ . }}
+    maxSkew: 1
+    whenUnsatisfiable: ScheduleAnyway
+    labelSelector:
+      matchLabels:
+        {{- include "mcphub.selector" $.root | nindent 8 }}
+        app.kubernetes.io/component: {{ $.role }}
+  {{- end }}
+{{- end }}
+
+{{/* mcphub.placement takes the values of web, worker, or runner. */}}
 {{- define "mcphub.placement" -}}
 {{- range $field := list "priorityClassName" "nodeSelector" "tolerations" "affinity" }}
 {{- with get $ $field }}

@@ -1,10 +1,15 @@
-{{/* mcphub.replica is not empty in a further region, whose database is read-only. It gets no workers and no migration. */}}
+{{/* mcphub.replica is not empty in a further region, whose database is read-only. It gets no workers, runners, or migration. */}}
 {{- define "mcphub.replica" -}}
 {{- .Values.web.settings.primary | default .Values.settings.primary | default "" -}}
 {{- end }}
 
 {{- define "mcphub.roles" -}}
 web{{ if not (include "mcphub.replica" .) }} worker{{ end }}
+{{- end }}
+
+{{/* mcphub.runner is the role of runners, or empty if there are none. */}}
+{{- define "mcphub.runner" -}}
+{{ if and (.Values.hosting).enabled (not (include "mcphub.replica" .)) }}runner{{ end }}
 {{- end }}
 
 {{/* mcphub.mostPods includes the quarter more that runs during an upgrade. */}}

@@ -13,7 +13,7 @@
 }}
 {{- $connections := include "mcphub.connections" $ | min 16 | max 4 }}
 {{- $settings := mergeOverwrite (dict "log-format" "json" "database-connections" $connections) (deepCopy $.Values.settings) (deepCopy $values.settings) }}
-{{- range $name := append (keys $fixed) "database" }}
+{{- range $name := concat (keys $fixed) (list "database" "hosting-key" "runner-key") }}
 {{- if hasKey $settings $name }}
 {{- fail (printf "settings.%s is set by the chart; remove it, and see values.yaml" $name) }}
 {{- end }}
@@ -61,16 +61,7 @@ spec:
       {{- include "mcphub.placement" $values | indent 6 }}
       serviceAccountName: {{ include "mcphub.serviceAccount" $ }}
       terminationGracePeriodSeconds: {{ add $.Values.shutdownDelaySeconds 25 }}
-      topologySpreadConstraints:
-        {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
-        - topologyKey: {{ . }}
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              {{- include "mcphub.selector" $ | nindent 14 }}
-              app.kubernetes.io/component: {{ $role }}
-        {{- end }}
+      {{- include "mcphub.spread" (dict "root" $ "role" $role) | nindent 6 }}
       containers:
         - name: mcphub
           {{- include "mcphub.container" $pod | nindent 10 }}
@@ -78,6 +69,13 @@ spec:
           args: [serve{{ if not (hasKey $settings "secret-output") }}, --secret-output=off{{ end }}]
           env:
             {{- include "mcphub.env" (dict "root" $ "settings" (mergeOverwrite $settings $fixed)) | nindent 12 }}
+            {{- if ($.Values.hosting).enabled }}
+            {{- range list "MCPHUB_HOSTING_KEY" "MCPHUB_RUNNER_KEY" }}
+            - name: {{ . }}
+              valueFrom:
+                secretKeyRef: {name: {{ quote $.Values.hosting.existingSecret }}, key: {{ . }}}
+            {{- end }}
+            {{- end }}
           ports:
             - {name: http, containerPort: 8080}
             - {name: metrics, containerPort: 9090}

@@ -1,6 +1,8 @@
 {{- $policy := .Values.networkPolicy }}
 {{- if $policy.enabled }}
-{{- range $role := list "web" "worker" "migrate" }}
+{{- $runner := include "mcphub.runner" . }}
+{{- $hubs := list "web" "worker" }}
+{{- range $role := list "web" "worker" "migrate" $runner | compact }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -15,7 +17,12 @@ spec:
       {{- include "mcphub.selector" $ | nindent 6 }}
       app.kubernetes.io/component: {{ $role }}
   policyTypes: [Ingress{{ if $policy.restrictEgress }}, Egress{{ end }}]
-  {{- if ne $role "migrate" }}
+  {{- if eq $role "runner" }}
+  ingress:
+    - ports: [{port: 7118}]
+      from:
+        {{- include "mcphub.peer" (dict "root" $ "roles" $hubs) | nindent 8 }}
+  {{- else if has $role $hubs }}
   ingress:
     - ports: [{port: 9090}]
       {{- with $policy.metricsFrom }}
@@ -24,7 +31,11 @@ spec:
     {{- if eq $role "web" }}
     - ports: [{port: 8080}]
       {{- with $policy.webFrom }}
-      from: {{ toJson . }}
+      from:
+        {{- toYaml . | nindent 8 }}
+        {{- if $runner }}
+        {{- include "mcphub.peer" (dict "root" $ "roles" (list "runner")) | nindent 8 }}
+        {{- end }}
       {{- end }}
     {{- end }}
   {{- end }}
@@ -34,7 +45,16 @@ spec:
     - to:
         - ipBlock: {cidr: 0.0.0.0/0, except: [10.0.0.0/8, 100.64.0.0/10, 169.254.0.0/16, 172.16.0.0/12, 192.168.0.0/16]}
         - ipBlock: {cidr: "2000::/3"}
-    {{- with $policy.egress }}
+    {{- if eq $role "runner" }}
+    - ports: [{port: 8080}]
+      to:
+        {{- include "mcphub.peer" (dict "root" $ "roles" (list "web")) | nindent 8 }}
+    {{- else if and $runner (has $role $hubs) }}
+    - ports: [{port: 7118}]
+      to:
+        {{- include "mcphub.peer" (dict "root" $ "roles" (list "runner")) | nindent 8 }}
+    {{- end }}
+    {{- with ternary $policy.runnerEgress $policy.egress (eq $role "runner") }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
   {{- end }}

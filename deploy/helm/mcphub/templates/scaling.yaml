@@ -1,6 +1,6 @@
-{{- range $role := splitList " " (include "mcphub.roles" .) }}
+{{- range $role := append (splitList " " (include "mcphub.roles" .)) (include "mcphub.runner" .) | compact }}
 {{- $values := get $.Values $role }}
-{{- if $values.autoscaling.enabled }}
+{{- if ($values.autoscaling).enabled }}
 {{- if gt (int $values.autoscaling.minReplicas) (int $values.autoscaling.maxReplicas) }}
 {{- fail (printf "%s.autoscaling.minReplicas is above maxReplicas; lower it" $role) }}
 {{- end }}
