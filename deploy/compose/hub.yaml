@@ -8,7 +8,7 @@ services:
     env_file:
       - {path: hub.env, required: false}
     restart: unless-stopped
-    stop_grace_period: 40s
+    stop_grace_period: 60s
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]

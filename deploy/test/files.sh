@@ -21,9 +21,15 @@ tofu fmt -check -diff -recursive deploy
 tflint --chdir deploy/terraform --recursive
 passed "tofu fmt and tflint"
 
-export POSTGRES_PASSWORD=a VALKEY_PASSWORD=b S3_PASSWORD=c WEAVIATE_PASSWORD=d
+export POSTGRES_PASSWORD=a VALKEY_PASSWORD=b S3_PASSWORD=c WEAVIATE_PASSWORD=d HOSTING_KEY=e RUNNER_KEY=f
 docker-compose --file deploy/compose/compose.yaml config --quiet
 docker-compose --file deploy/compose/full.yaml --file deploy/compose/engines.yaml config --quiet
+
+cp -r deploy/compose "$work"
+rm -f "$work/compose/runner.env"
+echo MCPHUB_SMTP_URL=secret >"$work/compose/hub.env"
+output=$(docker-compose --file "$work/compose/full.yaml" --file "$work/compose/hosting.yaml" config --format json | jq -c .services.runner.environment)
+[[ $output == *MCPM_RUNNER_KEY* && $output != *MCPHUB_* ]] || fail "the runner has $output"
 passed Compose
 
 # The program need not be installed, and any output is a mistake, such as an unknown option.
@@ -70,4 +76,18 @@ expect_chart web.replica=3 "'replica' not allowed"
 expect_chart worker.sandbox=off "must be one of"
 expect_chart blobs=mem:// "does not match pattern"
 expect_chart settings.role=all "settings.role is set by the chart"
+expect_chart hosting.enabled=true /hosting/existingSecret
+
+hosting=hosting.enabled=true,hosting.existingSecret=keys
+helm lint --strict --quiet "${chart[@]}" --set "$hosting,networkPolicy.restrictEgress=true,runner.nodeSelector.pool=runners"
+expect_chart "$hosting" 'values: ["web","worker"]'
+expect_chart "$hosting,networkPolicy.restrictEgress=true" 'values: ["runner"]'
+expect_chart "$hosting,networkPolicy.webFrom[0].ipBlock.cidr=192.0.2.0/24" 'values: ["runner"]'
+
+output=$(helm template hub "${chart[@]}")
+[[ $output != *runner* ]] || fail "hosting is on by default"
+
+output=$(helm template hub "${chart[@]}" --show-only templates/runners.yaml --set "$hosting,database.existingSecret=private,existingSecrets={private}" \
+	--set 'serviceAccount.name=private,sidecars[0].name=private,extraEnv[0].name=private,extraVolumes[0].name=private')
+[[ $output != *private* && $output != *HOSTING_KEY* ]] || fail "runners get secrets of the hub: $output"
 passed Helm
