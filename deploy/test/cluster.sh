@@ -5,7 +5,7 @@
 node=192.0.2.1 pods=203.0.113.0/24 services=198.51.100.0/24
 
 need_cluster() {
-	debian_tools /usr/lib/cni/bridge:containernetworking-plugins '/usr/lib/postgresql/*/bin/initdb:postgresql' nginx:nginx
+	debian_tools /usr/lib/cni/bridge:containernetworking-plugins '/usr/lib/postgresql/*/bin/initdb:postgresql' nginx:nginx dnsmasq:dnsmasq-base
 	conda_tools kubernetes-server=1.34.3 kubernetes-client=1.34.3 etcd
 	conda_tools traefik=3.7.1
 	conda_tools valkey-server=9.1.0
@@ -89,6 +89,8 @@ start_kubelet() {
 		failSwapOn: false
 		oomScoreAdj: 0
 		resolvConf: ""
+		clusterDNS: [$node]
+		clusterDomain: cluster.local
 		imageGCHighThresholdPercent: 100
 		evictionHard: {nodefs.available: "0%", imagefs.available: "0%"}
 		volumePluginDir: $work/flex
@@ -100,7 +102,30 @@ start_kubelet() {
 	await 240 kubectl wait --for condition=Ready node/node1
 }
 
-# start_services runs PostgreSQL, Valkey, and S3 on the node, because the cluster has no DNS.
+address_of() { kubectl get service "$1" --output 'jsonpath={.spec.clusterIP}'; }
+
+# start_dns SERVICE lets pods resolve the name of one Service.
+start_dns() {
+	start dns dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts --bind-interfaces --listen-address "$node" \
+		--local /cluster.local/ --host-record "$1.default.svc.cluster.local,$(address_of "$1")"
+}
+
+# add_volume NAME offers a directory of the node to one claim.
+add_volume() {
+	mkdir -p "volumes/$1"
+	kubectl create --filename - >/dev/null <<-END
+		apiVersion: v1
+		kind: PersistentVolume
+		metadata: {name: $1}
+		spec:
+		  capacity: {storage: 20Gi}
+		  accessModes: [ReadWriteOnce]
+		  local: {path: $work/volumes/$1}
+		  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: Exists}]}]}}
+	END
+}
+
+# start_services runs PostgreSQL, Valkey, and S3 on the node.
 start_services() {
 	local bin
 	bin=$(find /usr/lib/postgresql -maxdepth 2 -name bin | sort -V | tail -n 1)

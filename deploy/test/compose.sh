@@ -6,6 +6,7 @@ set -euo pipefail
 . "$root/deploy/test/machine.sh"
 . "$root/deploy/test/images.sh"
 . "$root/deploy/test/user.sh"
+. "$root/deploy/test/hosting.sh"
 
 need_programs
 need_compose
@@ -17,10 +18,13 @@ mount_cgroups
 start_docker
 build_hub_image mcphub
 
+ledger=192.0.2.1:7000
+ip address add "${ledger%:*}" dev lo
+
 cp -r "$root/deploy" deploy
 cd deploy/compose
 rm -f .env
-printf '%s\n' MCPHUB_OFFLINE=true MCPHUB_STARTER=false AWS_EC2_METADATA_DISABLED=true >hub.env
+printf '%s\n' MCPHUB_OFFLINE=true MCPHUB_STARTER=false AWS_EC2_METADATA_DISABLED=true "MCPHUB_HOSTING_NETWORKS=$ledger" >hub.env
 
 compose() { docker-compose --progress quiet "$@"; }
 trap '[ $? = 0 ] || compose logs --tail 15' EXIT
@@ -33,8 +37,14 @@ publish_and_use python
 compose down
 compose up --detach --wait
 install_and_call greeter
-compose down --volumes
 passed "one container: publish, scan Node.js and Python in the sandbox, and keep the data"
+
+echo "MCPHUB_HOSTING_KEY=$(openssl rand -hex 32)" >>hub.env
+compose up --detach --wait
+deploy_endpoint compose exec --no-tty hub mcphub
+while_members_call "one container with its own runner" true
+compose down --volumes
+sed -i /HOSTING_KEY/d hub.env
 
 # scan_with OPTION... prints how the check behavior ends in a container.
 scan_with() {
@@ -63,5 +73,13 @@ compose down
 compose up --detach --wait
 await 30 curl -fsS "$MCPM_REGISTRY/readyz"
 install_and_call greeter
-compose down --volumes
+compose down
 passed "the full set: smoke test, publish, scan in the sandbox, metrics, and keep the data"
+
+COMPOSE_FILE=full.yaml:hosting.yaml
+compose up --detach --wait
+await 30 curl -fsS "$MCPM_REGISTRY/readyz"
+expect_only_runner_key compose exec --no-tty runner
+deploy_endpoint compose exec --no-tty web mcphub
+while_members_call "a hosted endpoint, while its runner restarts" compose restart runner
+compose down --volumes

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Tests the Helm chart on real pods: install, publish, upgrade, roll back, and kill pods, without a failed read.
+# PARTS=registry or PARTS=hosting runs one part.
 set -euo pipefail
 # shellcheck source=deploy/test/tools.sh
 . "$(dirname "$0")/tools.sh"
@@ -7,6 +8,7 @@ set -euo pipefail
 . "$root/deploy/test/images.sh"
 . "$root/deploy/test/cluster.sh"
 . "$root/deploy/test/user.sh"
+. "$root/deploy/test/hosting.sh"
 
 need_programs
 need_helm
@@ -36,6 +38,7 @@ show_cluster() {
 
 chart() { helm upgrade --install hub "$root/deploy/helm/mcphub" --values "$root/deploy/test/values.yaml" --wait --timeout 5m "$@" >/dev/null; }
 pods_of() { kubectl get pods --selector "app.kubernetes.io/component=$1" --output "jsonpath={.items[*]$2}"; }
+in_hub() { kubectl exec --stdin deployment/hub-mcphub-web -- mcphub "$@"; }
 has_pods() { [ "$(pods_of "$1" .metadata.name | wc -w)" = "$2" ]; }
 
 # settled waits until the old pods are gone and the new ones are ready.
@@ -89,15 +92,22 @@ delete_pods() {
 
 has_restarted() { [ "$(kubectl get pod "$1" --output 'jsonpath={.status.containerStatuses[0].restartCount}')" = 1 ]; }
 
-kill_pods() {
+# kill_together POD... sends SIGKILL, and waits until the pods are ready again.
+kill_together() {
 	local pod container
 
-	for pod in $(pods_of web .metadata.name) $(pods_of worker .metadata.name); do
+	for pod; do
 		container=$(kubectl get pod "$pod" --output 'jsonpath={.status.containerStatuses[0].containerID}')
 		ctr --namespace k8s.io tasks kill --signal SIGKILL "${container#containerd://}"
-		await 120 has_restarted "$pod"
-		settled
 	done
+
+	for pod; do await 120 has_restarted "$pod"; done
+	settled
+}
+
+kill_pods() {
+	local pod
+	for pod in $(pods_of web .metadata.name) $(pods_of worker .metadata.name); do kill_together "$pod"; done
 }
 
 # A killed process drops its open requests, so only a proxy that tries the next pod can hide that.
@@ -120,6 +130,85 @@ expect_restricted() {
 	done
 }
 
+test_registry() {
+	local both
+	add_publisher in_hub
+	expect_restricted web
+	publish_and_use greeter
+	mcphub smoke "$MCPM_REGISTRY"
+	passed "install, publish with the sandbox in a pod with its own user namespace, and use a server"
+
+	both=("$MCPM_REGISTRY" "http://$(address_of hub-mcphub)")
+	under_load "upgrade, and scan Python with the seccomp profile" "${both[@]}" -- upgrade
+	under_load "roll back" "${both[@]}" -- roll_back
+	under_load "delete each pod" "${both[@]}" -- delete_pods
+	start_retrying_proxy
+	under_load "SIGKILL each pod" http://127.0.0.1:81 -- kill_pods
+
+	chart --set worker.sandbox=privileged
+	settled
+	publish_and_use privileged
+	passed "the sandbox in a privileged pod"
+
+	chart --set worker.sandbox=none
+	settled
+	expect_restricted web worker
+	publish restricted 1.0.0
+	expect_behavior restricted completed
+	passed "restricted workers run servers without namespaces"
+}
+
+has_registered() { kubectl logs "$1" | grep 'Running the hosted endpoints'; }
+
+start_runners() {
+	local pod
+	kubectl create secret generic hosting --from-literal "MCPHUB_HOSTING_KEY=$(openssl rand -hex 32)" \
+		--from-literal "MCPHUB_RUNNER_KEY=$(openssl rand -hex 32)" >/dev/null
+	add_volume first
+	add_volume second
+	start_dns hub-mcphub
+	chart --set "hosting.enabled=true,hosting.existingSecret=hosting,settings.hosting-networks=$ledger"
+	settled
+
+	for pod in $(pods_of runner .metadata.name); do
+		await 60 has_registered "$pod"
+		expect_only_runner_key kubectl exec "$pod" --
+		kubectl exec "$pod" -- test ! -e /var/run/secrets/kubernetes.io || fail "$pod has a token for the Kubernetes API"
+	done
+}
+
+# kill_hubs_and_runners kills each runner, because all members could be on one of them.
+kill_hubs_and_runners() {
+	local hubs i
+	read -ra hubs <<<"$(pods_of web .metadata.name)"
+
+	for i in 0 1; do
+		kill_together "hub-mcphub-runner-$i" "${hubs[i]}"
+		await_members
+	done
+}
+
+runner_id() { kubectl exec hub-mcphub-runner-0 -- cat /data/mcpm/runner/id.json; }
+
+replace_runners() {
+	local id
+	id=$(runner_id)
+	kubectl rollout restart statefulset/hub-mcphub-runner >/dev/null
+	kubectl rollout status statefulset/hub-mcphub-runner --timeout 5m >/dev/null
+	[ "$(runner_id)" = "$id" ] || fail "the runner has lost its files"
+}
+
+test_hosting() {
+	local ledger=$node:7000
+	start_runners
+	deploy_endpoint in_hub
+	passed "deploy an endpoint on two runners"
+
+	while_members_call "SIGKILL a hub and a runner, twice" kill_hubs_and_runners
+	jq -e '.ranWithoutAnswer > 0' calls.json >/dev/null || fail "no call was running when a pod was killed"
+	while_members_call "replace each runner" replace_runners
+}
+
 make_images
 prepare_node
 start_services
@@ -136,30 +225,8 @@ await 60 kubectl get serviceaccount default
 
 chart
 await 60 curl -fsS "$MCPM_REGISTRY/readyz"
-expect_restricted web
-add_publisher kubectl exec --stdin deployment/hub-mcphub-web -- mcphub
-publish_and_use greeter
-mcphub smoke "$MCPM_REGISTRY"
-passed "install, publish with the sandbox in a pod with its own user namespace, and use a server"
 
-both=("$MCPM_REGISTRY" "http://$(kubectl get service hub-mcphub --output 'jsonpath={.spec.clusterIP}')")
-under_load "upgrade, and scan Python with the seccomp profile" "${both[@]}" -- upgrade
-under_load "roll back" "${both[@]}" -- roll_back
-under_load "delete each pod" "${both[@]}" -- delete_pods
-start_retrying_proxy
-under_load "SIGKILL each pod" http://127.0.0.1:81 -- kill_pods
-
-chart --set worker.sandbox=privileged
-settled
-publish_and_use privileged
-passed "the sandbox in a privileged pod"
-
-chart --set worker.sandbox=none
-settled
-expect_restricted web worker
-publish restricted 1.0.0
-expect_behavior restricted completed
-passed "restricted workers run servers without namespaces"
+for part in ${PARTS:-registry hosting}; do "test_$part"; done
 
 helm uninstall hub --wait >/dev/null
 passed "uninstall"

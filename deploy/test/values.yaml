@@ -19,6 +19,8 @@ web:
 worker:
   resources: {requests: {cpu: 50m}}
   autoscaling: {enabled: true, maxReplicas: 1}
+runner:
+  resources: {requests: {cpu: 50m}}
 
 ingress: {enabled: true}
 networkPolicy: {restrictEgress: true}
