@@ -116,6 +116,20 @@ func (g *guarded) caseOf(kind, id, message string) string {
 	return queue.Cases[len(queue.Cases)-1].ID
 }
 
+func TestModeratorHidesWithoutAReport(t *testing.T) {
+	t.Parallel()
+
+	g := newCommunity(t, noWaiting)
+	post := g.takePart("outsider", "Buy cheap watches")["post"]
+	form := "do=hide&category=spam&message=Advertising"
+
+	g.ask("reader", "GET /discussions/"+post, "", http.StatusOK, ">Report</a>", "!>Hide</a>")
+	g.ask("reader", "POST /report?kind=post&id="+post, form, http.StatusForbidden)
+	g.ask("admin", "GET /discussions/"+post, "", http.StatusOK, ">Hide</a>")
+	g.ask("admin", "POST /report?kind=post&id="+post, form, http.StatusSeeOther)
+	g.ask("reader", "GET /discussions/"+post, "", http.StatusNotFound)
+}
+
 func TestContentIsHiddenAndRestored(t *testing.T) {
 	t.Parallel()
 

@@ -148,8 +148,7 @@ func (s *Service) ReportContent(ctx context.Context, actor core.Actor, kind Kind
 }
 
 func (s *Service) addContentReport(ctx context.Context, content Content, r Report) error {
-	// The ID includes the author, because another publisher can replace a response.
-	row, err := contentCaseTable(s).GetOrNew(ctx, string(content.Kind)+"-"+content.ID+"-"+content.AuthorID)
+	row, err := contentCaseTable(s).GetOrNew(ctx, content.caseID())
 	if err != nil {
 		return err
 	}
@@ -331,4 +330,21 @@ func (s *Service) notifyAuthor(ctx context.Context, content Content, subject, re
 	s.Notifier.Notify(ctx, content.AuthorID, n)
 
 	return s.Inbox(ctx, []string{content.AuthorID}, "", n)
+}
+
+// caseID includes the author, because another publisher can replace a response.
+func (c Content) caseID() string { return string(c.Kind) + "-" + c.ID + "-" + c.AuthorID }
+
+// HideContent reports content and decides its case in one step. The author reads the message as the reason.
+func (s *Service) HideContent(ctx context.Context, actor core.Actor, kind Kind, id string, r Report) (*ContentCase, error) {
+	content, err := s.Contents.Describe(ctx, kind, id)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := s.ReportContent(ctx, actor, kind, id, r); err != nil {
+		return nil, err
+	}
+
+	return s.DecideContent(ctx, actor, content.caseID(), Hide, r.Message)
 }

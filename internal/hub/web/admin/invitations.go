@@ -21,6 +21,7 @@ type signUpInvitationsView struct {
 	*view.AccountView
 	Open        view.Rows[*core.Row[auth.Invitation]]
 	Email, Link string
+	SignUp      bool
 }
 
 func (s *Pages) signUpInvitations(w http.ResponseWriter, r *http.Request) error {
@@ -29,7 +30,7 @@ func (s *Pages) signUpInvitations(w http.ResponseWriter, r *http.Request) error 
 		return err
 	}
 
-	v := &signUpInvitationsView{AccountView: frame}
+	v := &signUpInvitationsView{AccountView: frame, SignUp: s.Auth.Registration.SignUpOffered()}
 	actor := view.Visitor(r)
 	status := http.StatusOK
 

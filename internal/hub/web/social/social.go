@@ -59,7 +59,7 @@ func (p *Pages) Routes(mux view.Router) {
 	p.handle(mux, "/collections", p.publicCollections, nil)
 	p.handle(mux, "/collections/new", signedIn(p.newCollection), actions{"": p.createCollection})
 	p.handle(mux, "/collections/{owner}/{collection}", p.collection, actions{"": p.editCollection, "remove": p.removeEntry, "delete": p.deleteCollection})
-	p.handle(mux, "/report", signedIn(p.reportForm), actions{"": p.report})
+	p.handle(mux, "/report", signedIn(p.reportForm), actions{"": p.report, "hide": p.hide})
 
 	p.Console(mux, view.Console{Path: "/account/stars", Show: p.stars})
 	p.Console(mux, view.Console{Path: "/account/collections", Show: p.ownCollections})
@@ -74,6 +74,8 @@ type request struct {
 	form    url.Values // form is nil unless a form was sent.
 	problem string
 	errors  view.FieldErrors
+
+	moderates bool
 }
 
 // page returns nil if it has answered the request.
@@ -101,7 +103,12 @@ func (p *Pages) handle(mux view.Router, path string, show page, do actions) {
 }
 
 func (p *Pages) newRequest(w http.ResponseWriter, r *http.Request) *request {
-	return &request{Frame: p.Frame(r, "", "", ""), w: w, r: r, actor: view.Visitor(r)}
+	q := &request{Frame: p.Frame(r, "", "", ""), w: w, r: r, actor: view.Visitor(r)}
+	if q.actor.HasAccount() {
+		q.moderates, _ = p.Moderation.Moderates(r.Context(), q.actor) // This only chooses the words. The action checks the role again.
+	}
+
+	return q
 }
 
 func (p *Pages) show(q *request, show page, status int) error {
