@@ -17,11 +17,14 @@ import (
 	"golang.org/x/oauth2"
 )
 
+const offlineAccess = "offline_access"
+
 // Application is the OAuth client that signs the user in.
 type Application struct {
 	Name     string
 	Callback string
 	Scopes   []string // Scopes are requested besides those that the server names.
+	Brief    bool     // Brief does not ask for a sign-in that outlasts the user's session at the provider.
 
 	// ID and Secret are those of an application that a person has registered. Without an ID, it registers itself.
 	ID, Secret string
@@ -54,7 +57,7 @@ func (c *Challenge) Begin(ctx context.Context, client *http.Client, a Applicatio
 	session.URL = c.address
 	session.Resource = resource.Resource
 	session.TokenURL = provider.TokenEndpoint
-	session.Scopes = c.scopes(resource, provider, a.Scopes)
+	session.Scopes = c.scopes(resource, provider, a)
 
 	attempt := &Attempt{
 		Session:     session,
@@ -70,15 +73,17 @@ func (c *Challenge) Begin(ctx context.Context, client *http.Client, a Applicatio
 	return attempt, page, err
 }
 
-func (c *Challenge) scopes(resource *oauthex.ProtectedResourceMetadata, provider *oauthex.AuthServerMeta, more []string) []string {
+func (c *Challenge) scopes(resource *oauthex.ProtectedResourceMetadata, provider *oauthex.AuthServerMeta, a Application) []string {
 	named := strings.Fields(c.params["scope"])
 	if len(named) == 0 {
 		named = resource.ScopesSupported
 	}
 
-	all := slices.Concat(named, more)
-	if slices.Contains(provider.ScopesSupported, "offline_access") {
-		all = append(all, "offline_access")
+	all := slices.Concat(named, a.Scopes)
+	if a.Brief {
+		all = slices.DeleteFunc(all, func(scope string) bool { return scope == offlineAccess })
+	} else if slices.Contains(provider.ScopesSupported, offlineAccess) {
+		all = append(all, offlineAccess)
 	}
 
 	slices.Sort(all)
@@ -159,9 +164,13 @@ func (a *Attempt) Finish(ctx context.Context, client *http.Client, code, issuer 
 	}
 
 	err := session.requestTokens(ctx, client, form, now)
-	if err != nil && guessing {
+	if err != nil && guessing && !a.MustBeBrief(err) {
 		session.Style = oauth2.AuthStyleInParams
 		err = session.requestTokens(ctx, client, form, now)
+	}
+
+	if refusal, ok := errors.AsType[Refusal](err); ok {
+		return nil, refusal
 	}
 
 	if err != nil {
@@ -169,4 +178,18 @@ func (a *Attempt) Finish(ctx context.Context, client *http.Client, code, issuer 
 	}
 
 	return &session, nil
+}
+
+// Refusal is the error code of an authorization server.
+type Refusal string
+
+func (r Refusal) Error() string {
+	return fmt.Sprintf("its authorization server answered %.60q", string(r))
+}
+
+// MustBeBrief reports whether a failed attempt is worth repeating with Application.Brief. A provider can list offline access, and
+// still refuse it to a user or an application. Keycloak only says so when the code is exchanged, with not_allowed.
+func (a *Attempt) MustBeBrief(err error) bool {
+	refusal, _ := errors.AsType[Refusal](err)
+	return slices.Contains(a.Session.Scopes, offlineAccess) && (refusal == "invalid_scope" || refusal == "not_allowed")
 }

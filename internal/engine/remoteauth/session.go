@@ -100,7 +100,8 @@ func (s *Session) requestTokens(ctx context.Context, client *http.Client, form u
 	case resp.StatusCode == http.StatusTooManyRequests || resp.StatusCode >= http.StatusInternalServerError:
 		return retry.Busy(resp, noToken)
 	case told.Error != "":
-		return core.Errorf(core.Unauthenticated, "the authorization server %s refused to give a token: %s", req.URL.Host, progress.Clean(told.Error))
+		return core.Errorf(core.Unauthenticated, "the authorization server %s refused to give a token: %s", req.URL.Host, progress.Clean(told.Error)).
+			WithCause(Refusal(told.Error))
 	case resp.StatusCode != http.StatusOK:
 		return noToken
 	case err != nil:

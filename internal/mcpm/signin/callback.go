@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/remoteauth"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/modelcontextprotocol/go-sdk/auth"
 )
@@ -80,7 +81,7 @@ func (c *Callback) accept(q url.Values) (text string, ok bool) {
 
 	switch {
 	case q.Get("error") != "":
-		res = result{err: core.Errorf(core.Forbidden, "the sign-in failed: %s", progress.Clean(q.Get("error")))}
+		res = result{err: core.Errorf(core.Forbidden, "the sign-in failed: %s", progress.Clean(q.Get("error"))).WithCause(remoteauth.Refusal(q.Get("error")))}
 		text = "The sign-in failed. You can close this page and return to the terminal."
 	case res.found.Code == "":
 		return "The address contains no code.", false

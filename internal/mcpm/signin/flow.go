@@ -86,6 +86,16 @@ func (f *Flow) authorize(ctx context.Context, c *remoteauth.Challenge, a remotea
 	back.Expect(attempt.State)
 	f.Visit(page, back)
 
+	session, err := finish(ctx, client, attempt, back)
+	if attempt.MustBeBrief(err) {
+		a.Brief = true
+		return f.authorize(ctx, c, a, back)
+	}
+
+	return session, err
+}
+
+func finish(ctx context.Context, client *http.Client, attempt *remoteauth.Attempt, back *Callback) (*remoteauth.Session, error) {
 	answer, err := back.Wait(ctx)
 	if err != nil {
 		return nil, err

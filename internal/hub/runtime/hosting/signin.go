@@ -89,9 +89,13 @@ func (s *Service) BeginSignIn(ctx context.Context, actor core.Actor, name core.N
 		return "", core.Errorf(core.RateLimited, "too many sign-ins to servers").WithHint("try again in a minute")
 	}
 
-	attempt, page, err := s.beginAttempt(ctx, p.endpoint, found)
+	return s.beginSignIn(ctx, actor, p.endpoint, found, s.applicationFor(p.endpoint, found))
+}
+
+func (s *Service) beginSignIn(ctx context.Context, actor core.Actor, e endpoint, server hosted.Server, a remoteauth.Application) (string, error) {
+	attempt, page, err := s.beginAttempt(ctx, server, a)
 	if err != nil {
-		return "", core.Errorf(core.Conflict, "signing in to %s failed: %.300v", found.Name, err).
+		return "", core.Errorf(core.Conflict, "signing in to %s failed: %.300v", server.Name, err).
 			WithHint("if its provider does not register applications, an owner of the endpoint can enter a client ID")
 	}
 
@@ -99,14 +103,14 @@ func (s *Service) BeginSignIn(ctx context.Context, actor core.Actor, name core.N
 	row := &core.Row[string]{
 		Key:       key,
 		Owner:     actor.AccountID,
-		Value:     s.vault.seal(key, pendingSignIn{Endpoint: name, Server: found.Name, Attempt: attempt}),
+		Value:     s.vault.seal(key, pendingSignIn{Endpoint: e.name, Server: server.Name, Attempt: attempt}),
 		ExpiresAt: s.Now().Add(signInTime),
 	}
 
 	return page.String(), signInTable(s).Save(ctx, row, core.Event{})
 }
 
-func (s *Service) beginAttempt(ctx context.Context, e endpoint, server hosted.Server) (*remoteauth.Attempt, *url.URL, error) {
+func (s *Service) beginAttempt(ctx context.Context, server hosted.Server, a remoteauth.Application) (*remoteauth.Attempt, *url.URL, error) {
 	challenge, err := remoteauth.Probe(ctx, s.Providers, server.URL, nil)
 	if err != nil {
 		return nil, nil, err
@@ -119,11 +123,11 @@ func (s *Service) beginAttempt(ctx context.Context, e endpoint, server hosted.Se
 		}
 	}
 
-	return challenge.Begin(ctx, s.Providers, s.applicationFor(e, server))
+	return challenge.Begin(ctx, s.Providers, a)
 }
 
-// FinishSignIn stores the tokens for the answer of an authorization server, and returns the endpoint.
-func (s *Service) FinishSignIn(ctx context.Context, actor core.Actor, answer url.Values) (core.Name, error) {
+// FinishSignIn stores the tokens for the answer of an authorization server, and returns the URL that the browser opens next.
+func (s *Service) FinishSignIn(ctx context.Context, actor core.Actor, answer url.Values) (string, error) {
 	if err := s.requireOn(); err != nil {
 		return "", err
 	}
@@ -147,22 +151,35 @@ func (s *Service) FinishSignIn(ctx context.Context, actor core.Actor, answer url
 		return "", err
 	}
 
-	if refusal := answer.Get("error"); refusal != "" {
-		return "", core.Errorf(core.Invalid, "%s was not connected: its provider answered %.60q", server.Name, refusal)
+	session, err := s.finishAttempt(ctx, pending.Attempt, answer)
+	if pending.Attempt.MustBeBrief(err) {
+		application := s.applicationFor(p.endpoint, server)
+		application.Brief = true
+
+		return s.beginSignIn(ctx, actor, p.endpoint, server, application)
 	}
 
-	session, err := pending.Attempt.Finish(ctx, s.Providers, answer.Get("code"), answer.Get("iss"), s.Now())
 	if err != nil {
 		return "", core.Errorf(core.Invalid, "%s was not connected: %.300v", server.Name, err)
 	}
 
-	return p.endpoint.name, s.changeConnection(ctx, p, server, p.eventAbout(actor, ActionConnected, server), func(c *connection) error {
+	page := s.Settings.Hub + PathOf(p.endpoint.name) + "?saved"
+
+	return page, s.changeConnection(ctx, p, server, p.eventAbout(actor, ActionConnected, server), func(c *connection) error {
 		c.Session = session
 		c.SignIn = core.NewID()
 		c.Renewing = time.Time{}
 
 		return nil
 	})
+}
+
+func (s *Service) finishAttempt(ctx context.Context, attempt *remoteauth.Attempt, answer url.Values) (*remoteauth.Session, error) {
+	if refusal := answer.Get("error"); refusal != "" {
+		return nil, remoteauth.Refusal(refusal)
+	}
+
+	return attempt.Finish(ctx, s.Providers, answer.Get("code"), answer.Get("iss"), s.Now())
 }
 
 // Token returns a member's access token to their gateway. A refresh token often works only once, so one hub at a time renews it.

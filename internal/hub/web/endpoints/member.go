@@ -86,12 +86,14 @@ func (s *Pages) callback(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	name, err := s.Hosting.FinishSignIn(r.Context(), actor, r.URL.Query())
+	next, err := s.Hosting.FinishSignIn(r.Context(), actor, r.URL.Query())
 	if err != nil {
 		return err
 	}
 
-	return s.Redirect(w, http.StatusSeeOther, hosting.PathOf(name)+"?saved")
+	http.Redirect(w, r, next, http.StatusSeeOther)
+
+	return nil
 }
 
 // files is no view.PageFunc, whose answer would be kept in memory.
