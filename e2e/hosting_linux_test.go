@@ -171,7 +171,8 @@ func TestHostedFilesAreEncryptedExportedAndDeleted(t *testing.T) {
 	files, err := zip.NewReader(strings.NewReader(download), int64(len(download)))
 	o.check(err)
 
-	content, err := fs.ReadFile(files, files.File[0].Name)
+	folder, _, _ := strings.Cut(files.File[0].Name, "/")
+	content, err := fs.ReadFile(files, folder+"/project/note.txt")
 	o.check(err)
 	o.expect(string(content), "a second page")
 	o.expect(o.bob.get(officePage+"/files"), "may not use it")

@@ -45,6 +45,7 @@ func newTracker(t *testing.T) *tracker {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/authorize", tr.authorize)
 	mux.HandleFunc("/token", tr.token)
+	mux.HandleFunc("/.well-known/oauth-authorization-server", tr.metadata)
 	mux.HandleFunc("/mcp", func(w http.ResponseWriter, r *http.Request) {
 		if tr.accountOf(r.Header) == "" {
 			w.WriteHeader(http.StatusUnauthorized)
@@ -89,7 +90,18 @@ func (tr *tracker) describe(t *testing.T, text string) {
 	})
 }
 
+func (tr *tracker) metadata(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "application/json")
+	fmt.Fprintf(w, `{"issuer": "%[1]s", "authorization_endpoint": "%[1]s/authorize", "token_endpoint": "%[1]s/token",
+		"response_types_supported": ["code"], "code_challenge_methods_supported": ["S256"], "scopes_supported": ["offline_access"]}`, tr.URL)
+}
+
 func (tr *tracker) authorize(w http.ResponseWriter, r *http.Request) {
+	if r.FormValue("scope") == "offline_access" {
+		http.Redirect(w, r, r.FormValue("redirect_uri")+"?"+formOf("code", "offline", "state", r.FormValue("state")).Encode(), http.StatusFound)
+		return
+	}
+
 	code := rand.Text()
 
 	tr.locked(func() {
@@ -102,6 +114,11 @@ func (tr *tracker) authorize(w http.ResponseWriter, r *http.Request) {
 func (tr *tracker) token(w http.ResponseWriter, r *http.Request) {
 	tr.mu.Lock()
 	defer tr.mu.Unlock()
+
+	if r.FormValue("code") == "offline" { // This is Keycloak's answer for a user without the role offline_access.
+		http.Error(w, `{"error": "not_allowed"}`, http.StatusBadRequest)
+		return
+	}
 
 	grant := r.FormValue("code") + r.FormValue("refresh_token")
 	account := tr.grants[grant]
@@ -180,7 +197,7 @@ func TestHostedSignInToARemoteServer(t *testing.T) {
 	changed := regexp.MustCompile(`name="digest" value="([^"]+)"`).FindStringSubmatch(o.owner.get(officePage + "/settings"))[1]
 	o.expect(o.bob.post(officePage+"/settings/accept", "digest", changed), "requires the role")
 	o.owner.post(officePage+"/settings/accept", "digest", changed)
-	o.expect(bob.call("whoami", ""), "account 3")
+	o.expect(bob.call("whoami", ""), "account 2")
 	o.expect(ann.call("whoami", ""), "account 1")
 
 	// The provider ends the sign-ins.

@@ -29,7 +29,7 @@ services:
     depends_on:
       web: {condition: service_healthy}
     healthcheck:
-      test: [CMD, node, --eval, "fetch('http://runner:7118/healthz').then(answer => process.exit(answer.ok ? 0 : 1))"]
+      test: [CMD, node, --eval, "fetch('http://runner:7118/readyz').then(answer => process.exit(answer.ok ? 0 : 1))"]
 
 # The database, the cache, and the bucket are not in this network.
 networks:

@@ -16,7 +16,10 @@ const tools = {
   // The guard would mask the key itself.
   whoami: () => [...(process.env.API_KEY ?? "")].slice(0, 4).join("") + " at " + process.env.VERSION,
   environment: () => Object.keys(process.env).join(" "),
-  save: (it) => fs.writeFileSync("note.txt", it),
+  save: (it) => {
+    fs.writeFileSync("data/copy.txt", it);
+    fs.writeFileSync("note.txt", it);
+  },
   read: (it) => fs.readFileSync(it, "utf8"),
   where: () => process.cwd(),
   link: (it) => {

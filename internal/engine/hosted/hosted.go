@@ -188,3 +188,6 @@ type Token struct {
 	Access  string    `json:"access"`
 	Expires time.Time `json:"expires"`
 }
+
+// SavedDir has the files of servers in the archive of FilesPath. The rest is the state of the gateway.
+const SavedDir = "saved"

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"maps"
+	"net"
 	"net/http"
 	"sync"
 
@@ -16,12 +18,18 @@ import (
 // MaxMessage limits the bytes of a message between a hub and a runner.
 const MaxMessage = 32 << 20
 
+// maxDials limits the attempts to connect to a balanced peer.
+const maxDials = 6
+
 // Peer is a hub for a runner, or a runner for a hub.
 type Peer struct {
 	HTTP       *http.Client
 	URL        string
 	Credential string
 	Header     http.Header // Header may be nil.
+
+	// Balanced is true if several processes answer at URL. One that has just ended can still be chosen for a while.
+	Balanced bool
 }
 
 // Ask posts JSON, and decodes the answer into out.
@@ -37,7 +45,24 @@ func (p Peer) Ask(ctx context.Context, path string, in, out any) error {
 
 // Open posts JSON, and returns the body of the answer.
 func (p Peer) Open(ctx context.Context, path string, in any) (io.ReadCloser, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, p.URL+path, bytes.NewReader(core.JSON(in)))
+	message := core.JSON(in)
+
+	for dials := 1; ; dials++ {
+		body, err := p.post(ctx, path, message)
+		if !p.Balanced || !NotSent(err) || dials == maxDials {
+			return body, err
+		}
+	}
+}
+
+// NotSent reports whether a request failed before it had a connection, so that repeating it runs nothing twice.
+func NotSent(err error) bool {
+	op, ok := errors.AsType[*net.OpError](err)
+	return ok && op.Op == "dial"
+}
+
+func (p Peer) post(ctx context.Context, path string, message []byte) (io.ReadCloser, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, p.URL+path, bytes.NewReader(message))
 	if err != nil {
 		return nil, err
 	}

@@ -25,6 +25,15 @@ func HandOver(path string) error {
 	return os.Lchown(path, Nobody, Nobody)
 }
 
+// HandOverIn is HandOver for a path in which a sandboxed process could replace a directory with a link.
+func HandOverIn(root *os.Root, name string) error {
+	if !RunsAsNobody() {
+		return nil
+	}
+
+	return root.Lchown(name, Nobody, Nobody)
+}
+
 // hasNobody reads a map of IDs, see user_namespaces(7).
 func hasNobody(file string) bool {
 	text, err := os.ReadFile(file)

@@ -319,6 +319,9 @@ func TestHelp(t *testing.T) {
 
 	for _, c := range cli.Root(w.env(&term.IO{})).Commands() {
 		verb := c.Name()
+		if strings.HasPrefix(verb, "_") { // Only mcpm itself starts these.
+			continue
+		}
 
 		code, out, errw := w.mcpm(verb, "--help")
 		if code != 0 || errw != "" || !strings.Contains(out, "Examples:\n  mcpm "+verb) {

@@ -156,6 +156,14 @@ func (r *Runner) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		return
 	}
 
+	if req.URL.Path == "/readyz" {
+		if r.settings.Load() == nil {
+			http.Error(w, "no hub has accepted this runner yet", http.StatusServiceUnavailable)
+		}
+
+		return
+	}
+
 	if subtle.ConstantTimeCompare([]byte(req.Header.Get("Authorization")), []byte("Bearer "+r.secret)) != 1 {
 		w.WriteHeader(http.StatusMisdirectedRequest) // The hub may mean an earlier runner at this address.
 		return

@@ -126,7 +126,7 @@ func unpack(from io.Reader, dir string) error {
 			return err
 		}
 
-		if err := sandbox.HandOver(filepath.Join(dir, header.Name)); err != nil {
+		if err := sandbox.HandOverIn(root, header.Name); err != nil {
 			return err
 		}
 	}

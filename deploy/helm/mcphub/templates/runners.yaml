@@ -63,7 +63,7 @@ spec:
           ports:
             - {name: runner, containerPort: 7118}
           readinessProbe:
-            httpGet: {path: /healthz, port: runner}
+            httpGet: {path: /readyz, port: runner}
             periodSeconds: 5
             timeoutSeconds: 5
           livenessProbe:

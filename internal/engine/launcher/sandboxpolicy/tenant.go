@@ -75,8 +75,17 @@ func createInside(dir, path string) {
 	}
 	defer root.Close()
 
-	if rest, below := paths.Below(dir, path); below {
-		_ = root.MkdirAll(rest, 0o755)
+	rest, below := paths.Below(dir, path)
+	if !below {
+		return
+	}
+
+	if err := root.MkdirAll(rest, 0o755); err != nil {
+		return
+	}
+
+	for ; filepath.IsLocal(rest) && rest != "."; rest = filepath.Dir(rest) {
+		_ = sandbox.HandOverIn(root, rest)
 	}
 }
 

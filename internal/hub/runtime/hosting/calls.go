@@ -269,5 +269,8 @@ func (s *Service) pageOfCalls(ctx context.Context, where core.Columns, offset, l
 		}
 	}
 
+	// Runners report in batches, so a row can be newer than its calls.
+	slices.SortStableFunc(page, func(a, b Call) int { return b.Time.Compare(a.Time) })
+
 	return page, nil
 }

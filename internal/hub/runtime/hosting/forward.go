@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -201,7 +200,7 @@ func (s *Service) deliver(ctx context.Context, p *pass, r runner, path string, r
 	req.Header.Set(hosted.StampHeader, p.plan.Stamp)
 
 	resp, err := s.Runners.Transport.RoundTrip(req)
-	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" && ctx.Err() == nil {
+	if hosted.NotSent(err) && ctx.Err() == nil {
 		return nil, errNotDelivered
 	}
 

@@ -1,14 +1,9 @@
 package hosting
 
 import (
-	"archive/zip"
 	"context"
-	"io"
-	"net/http"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/hosted"
-	"github.com/mcphub/mcphub/internal/engine/store"
 )
 
 // maxExported limits the calls in a person's export.
@@ -108,56 +103,4 @@ func (s *Service) Erase(ctx context.Context, actor core.Actor, name core.Name) e
 
 		return seatTable(s).Delete(ctx, st.Row, e.event(actor, ActionErased, nil))
 	})
-}
-
-// Files returns a function that writes a person's saved files as a zip archive, with a tar archive for each runner that has some.
-func (s *Service) Files(ctx context.Context, actor core.Actor, name core.Name) (func(io.Writer) error, error) {
-	_, st, err := s.ownSeat(ctx, actor, name)
-	if err != nil {
-		return nil, err
-	}
-
-	all, err := s.readRunners(ctx)
-	if err != nil {
-		return nil, err
-	}
-
-	return func(w io.Writer) error {
-		out := zip.NewWriter(w)
-
-		if _, alive := all[st.Value.Home]; !alive && st.Value.Home != "" {
-			if _, err := out.Create("INCOMPLETE - a runner with your files is not running"); err != nil {
-				return err
-			}
-		}
-
-		for _, r := range all {
-			if err := s.addFiles(ctx, out, st, r); err != nil {
-				return err
-			}
-		}
-
-		return out.Close()
-	}, nil
-}
-
-func (s *Service) addFiles(ctx context.Context, out *zip.Writer, st *seat, r runner) error {
-	files, err := s.peer(r, http.Header{hosted.SeatHeader: {s.seatHeader(st, r)}}).Open(ctx, hosted.FilesPath, nil)
-	if core.KindOf(err) == core.NotFound {
-		return nil
-	}
-
-	if err != nil {
-		return err
-	}
-	defer files.Close()
-
-	w, err := out.Create("files-" + store.ShortHash(r.ID) + ".tar")
-	if err != nil {
-		return err
-	}
-
-	_, err = io.Copy(w, files)
-
-	return err
 }

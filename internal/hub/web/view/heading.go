@@ -76,7 +76,7 @@ func (v *AccountView) heading(ctx context.Context, parent Choice) heading {
 }
 
 func (c *ConsoleRequest) heading(ctx context.Context, parent Choice) heading {
-	if org := registry.PlainName(c.PathValue("org")); org != "" {
+	if org := registry.PlainName(c.PathValue("org")); org != "" && strings.HasPrefix(c.Here, "/orgs/") {
 		return c.headingOf(org, "/orgs/"+url.PathEscape(org), organizationTabs, Choice{Label: "Organizations", URL: "/account/organizations"})
 	}
 

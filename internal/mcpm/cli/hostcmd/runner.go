@@ -74,7 +74,7 @@ func serveHub(ctx context.Context, a *app.App, listen string) error {
 	environment := slices.DeleteFunc(a.Environ(), func(kv string) bool { return strings.HasPrefix(kv, "MCPM_") })
 
 	r := &runner.Runner{
-		Hub:    hosted.Peer{HTTP: http.DefaultClient, URL: settings.Registry, Credential: key},
+		Hub:    hosted.Peer{HTTP: http.DefaultClient, URL: settings.Registry, Credential: key, Balanced: true},
 		Dir:    home.Path("runner"),
 		Report: a.IO,
 		Command: func(ctx context.Context) *exec.Cmd {

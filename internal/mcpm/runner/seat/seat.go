@@ -48,7 +48,7 @@ type Dir string
 func (d Dir) Open() string { return filepath.Join(string(d), "open") }
 
 // Saved returns the directory with all that servers save.
-func (d Dir) Saved() string { return filepath.Join(d.Open(), "saved") }
+func (d Dir) Saved() string { return filepath.Join(d.Open(), hosted.SavedDir) }
 
 // Lock waits until no other process uses the files.
 func (d Dir) Lock() (unlock func(), err error) { return store.Home{Dir: string(d)}.Lock("files") }
@@ -135,7 +135,7 @@ func New(start Start, parts Parts, notes io.Writer) (*Seat, error) {
 	}
 
 	s := &Seat{Start: start, Parts: parts, notes: notes, handlers: map[string]*gateway.Handler{}}
-	s.hub = hosted.Peer{HTTP: parts.HTTP, URL: start.Settings.Hub, Credential: start.Ticket}
+	s.hub = hosted.Peer{HTTP: parts.HTTP, URL: start.Settings.Hub, Credential: start.Ticket, Balanced: true}
 	s.remote = safehttp.NewClient(safehttp.Options{Except: start.Settings.Networks.Allow, Patient: true, Proxy: http.ProxyFromEnvironment})
 	s.gateway = &gateway.Gateway{
 		Version:     parts.Version,
