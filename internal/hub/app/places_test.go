@@ -45,7 +45,7 @@ func TestPlaces(t *testing.T) {
 		{"owner", "/account", menuOfPage, menu},
 		{"admin", "/account", menuOfPage, menu + ", Moderation, Administration"},
 		{"admin", "/admin", menuOfPage, "Overview, People, Catalog, Rules, Audit log, System, Your account"},
-		{"admin", "/account/featured", tabsOfPage, "Namespaces, Featured servers"},
+		{"admin", "/account/featured", tabsOfPage, "Namespaces, Featured servers, Removed servers"},
 		{"owner", "/account/inbox", tabsOfPage, "Notifications, Following"},
 		{"owner", "/account/requests", tabsOfPage, "Notifications, Following, Your requests"},
 		{"owner", "/orgs/acme", tabsOfPage, "Servers, People, Rules, Audit log, Settings"},

@@ -15,8 +15,9 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry/ownership"
 )
 
-// openToVisitors repeats the list of the gate on purpose: opening a route takes a change in both places.
-var openToVisitors = regexp.MustCompile(`^(/(login|signup|oauth|scim/v2|\.well-known|api/v1/auth|v0/auth|v0\.1/auth|api/v1/enrollment)(/.*)?|` +
+// openToVisitors repeats the list of the gate on purpose: opening a route takes a change in both places. Endpoints and runners check
+// credentials of their own.
+var openToVisitors = regexp.MustCompile(`^(/(login|signup|connect|runner|oauth|scim/v2|\.well-known|api/v1/auth|v0/auth|v0\.1/auth|api/v1/enrollment)(/.*)?|` +
 	`/(logout|setup|authorize|device|unsubscribe|v2/token|api/v1/trust|api/v1/mcpm|api/v1/mcpm/:file|install\.sh|install\.ps1|` +
 	`favicon\.ico|logo|terms|privacy|healthz|readyz|v0\.1/version))$`)
 

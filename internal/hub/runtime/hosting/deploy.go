@@ -25,7 +25,7 @@ var ErrInstalling = core.Errorf(core.Conflict, "the servers are still being inst
 
 // Deploy creates or changes an endpoint. Running calls finish on the revision with which they began.
 func (s *Service) Deploy(ctx context.Context, actor core.Actor, name core.Name, d wire.Deployment) (*wire.Endpoint, error) {
-	if err := s.Registry.Authorize(ctx, actor, core.MayManage, name.Scope()); err != nil {
+	if err := s.authorize(ctx, actor, core.MayManage, name); err != nil {
 		return nil, err
 	}
 

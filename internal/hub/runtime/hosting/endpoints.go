@@ -87,6 +87,21 @@ func errNoAccess(name core.Name) error {
 	return core.Errorf(core.NotFound, "the endpoint %s does not exist, or you may not use it", name).WithHint("ask an owner of @%s", name.Scope())
 }
 
+// authorize checks a permission in the organization that findOrNew finds. A refusal does not tell its new name.
+func (s *Service) authorize(ctx context.Context, actor core.Actor, p core.Permission, name core.Name) error {
+	scope, err := s.Registry.CurrentName(ctx, name.Scope())
+	if err != nil {
+		return err
+	}
+
+	err = s.Registry.Authorize(ctx, actor, p, scope)
+	if err != nil && scope != name.Scope() {
+		return errNoAccess(name)
+	}
+
+	return err
+}
+
 // findOrNew also follows a rename of the organization.
 func (s *Service) findOrNew(ctx context.Context, name core.Name) (endpoint, error) {
 	if err := s.requireOn(); err != nil {
@@ -153,7 +168,7 @@ func (s *Service) accountName(ctx context.Context, id string) (string, error) {
 
 // authorized returns an endpoint to those with a permission in its organization.
 func (s *Service) authorized(ctx context.Context, actor core.Actor, p core.Permission, name core.Name) (endpoint, error) {
-	if err := s.Registry.Authorize(ctx, actor, p, name.Scope()); err != nil {
+	if err := s.authorize(ctx, actor, p, name); err != nil {
 		return endpoint{}, err
 	}
 

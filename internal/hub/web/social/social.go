@@ -105,7 +105,7 @@ func (p *Pages) handle(mux view.Router, path string, show page, do actions) {
 func (p *Pages) newRequest(w http.ResponseWriter, r *http.Request) *request {
 	q := &request{Frame: p.Frame(r, "", "", ""), w: w, r: r, actor: view.Visitor(r)}
 	if q.actor.HasAccount() {
-		q.moderates, _ = p.Moderation.Moderates(r.Context(), q.actor) // This only chooses the words. The action checks the role again.
+		q.moderates, _ = p.Community.Moderates(r.Context(), q.actor) // This only chooses the words. The action checks the role again.
 	}
 
 	return q

@@ -154,7 +154,7 @@ func (s *Site) consoleRequest(w http.ResponseWriter, r *http.Request, forms, bel
 // can read it learn the new name.
 func (s *Site) renamedTo(c *ConsoleRequest) (string, error) {
 	name := cmp.Or(c.PathValue("org"), c.Target())
-	if !strings.HasPrefix(c.Here, "/orgs/") && !strings.HasPrefix(c.Here, "/manage/") {
+	if c.PathValue("org") == "" && !strings.HasPrefix(c.Here, "/manage/") {
 		return "", nil
 	}
 
@@ -167,7 +167,7 @@ func (s *Site) renamedTo(c *ConsoleRequest) (string, error) {
 		return "", nil
 	}
 
-	// The name follows /orgs or /manage.
+	// The name follows /orgs, /endpoints, or /manage.
 	parts := strings.Split(c.Here, "/")
 	for i, part := range strings.Split(current, "/") {
 		parts[2+i] = url.PathEscape(part)
