@@ -266,6 +266,8 @@ func (s *Service) Endpoints(ctx context.Context, actor core.Actor) ([]wire.Endpo
 		}
 	}
 
+	slices.SortFunc(list, func(a, b wire.Endpoint) int { return strings.Compare(a.Name, b.Name) })
+
 	return list, nil
 }
 
