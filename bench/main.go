@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -43,7 +44,7 @@ func main() {
 	flag.DurationVar(&o.duration, "duration", 5*time.Second, "duration of each load test")
 	flag.StringVar(&o.dir, "dir", filepath.Join(".cache", "bench"), "directory for data and programs, which are kept between runs")
 	flag.StringVar(&o.postgres, "postgres", os.Getenv("MCPHUB_TEST_POSTGRES"), "PostgreSQL URL for the hub and the official registry; empty skips both")
-	flag.StringVar(&o.only, "only", "", "run only parts whose name contains this text: start, reads, gallery, pages, publish, mcpm")
+	flag.StringVar(&o.only, "only", "", "run only these parts, separated by commas: start, reads, gallery, pages, publish, mcpm")
 	flag.BoolVar(&o.peer, "peer", true, "also measure the official registry")
 	flag.Parse()
 
@@ -75,7 +76,7 @@ func run(ctx context.Context, o options) error {
 		name string
 		run  func(context.Context) error
 	}{{"start", b.start}, {"reads", b.reads}, {"gallery", b.gallery}, {"pages", b.pages}, {"publish", b.publish}, {"mcpm", b.mcpm}} {
-		if !strings.Contains(part.name, o.only) {
+		if !slices.ContainsFunc(strings.Split(o.only, ","), func(text string) bool { return strings.Contains(part.name, text) }) {
 			continue
 		}
 
