@@ -118,7 +118,7 @@ func envOf(start seat.Start, system *app.Env) *app.Env {
 type shortcut struct{ public, direct string }
 
 func (s shortcut) RoundTrip(req *http.Request) (*http.Response, error) {
-	rest, forHub := strings.CutPrefix(req.URL.String(), s.public+"/")
+	rest, forHub := strings.CutPrefix(req.URL.String(), s.public+"/") //nolint:gocritic // These are URLs, not paths.
 	if !forHub {
 		return http.DefaultTransport.RoundTrip(req)
 	}
