@@ -41,7 +41,7 @@ forbid "Use view.ListTable or view.ListEntries, which have a search and filters.
 	'<table' internal/hub/web/{'account/*','admin/*',statuspage/consoles,approvals,configuration,exceptions,'moderation*',notifications}.templ
 
 forbid "Use jsonrpc.Message." \
-	'"2\.0"|json:"jsonrpc|"jsonrpc\\?":' "${code[@]}" ':!internal/format/jsonrpc' ':!internal/hub/api' ':!internal/mcpm/signin/flow.go'
+	'"2\.0"|json:"jsonrpc|"jsonrpc\\?":' "${code[@]}" ':!internal/format/jsonrpc' ':!internal/hub/api'
 
 forbid "Use the types of format/cyclonedx." \
 	'json:"(bom-ref|bomFormat)' "${code[@]}" ':!internal/format/cyclonedx' ':!internal/format/findings/imported'

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 	"github.com/modelcontextprotocol/go-sdk/auth"
 	"github.com/modelcontextprotocol/go-sdk/oauthex"
 )
@@ -24,9 +25,9 @@ type Challenge struct {
 
 // probeRequests are the requests that find out whether a server requires a sign-in. Some servers answer initialize without one, so
 // tools/list follows.
-var probeRequests = []string{
-	`{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"protocolVersion":"` + probeVersion + `","capabilities":{},"clientInfo":{"name":"mcpm","version":"1"}}}`,
-	`{"jsonrpc":"2.0","id":2,"method":"tools/list"}`,
+var probeRequests = []*jsonrpc.Message{
+	{ID: []byte("1"), Method: "initialize", Params: []byte(`{"protocolVersion":"` + probeVersion + `","capabilities":{},"clientInfo":{"name":"mcpm","version":"1"}}`)},
+	{ID: []byte("2"), Method: "tools/list"},
 }
 
 const probeVersion = "2025-11-25"
@@ -35,8 +36,8 @@ const probeVersion = "2025-11-25"
 func Probe(ctx context.Context, client *http.Client, address string, headers map[string]string) (*Challenge, error) {
 	session := ""
 
-	for _, text := range probeRequests {
-		req, err := probeRequest(ctx, address, text, session, headers)
+	for _, message := range probeRequests {
+		req, err := probeRequest(ctx, address, string(message.Line()), session, headers)
 		if err != nil {
 			return nil, err
 		}
