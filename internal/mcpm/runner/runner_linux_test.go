@@ -106,3 +106,19 @@ func TestOnlyTheHubGetsAnAnswer(t *testing.T) {
 		}
 	}
 }
+
+func TestReadyOnceAHubHasAnswered(t *testing.T) {
+	t.Parallel()
+
+	for want, settings := range map[int]*hosted.Settings{http.StatusServiceUnavailable: nil, http.StatusOK: {}} {
+		r := &Runner{}
+		r.settings.Store(settings)
+
+		w := httptest.NewRecorder()
+		r.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/readyz", nil))
+
+		if w.Code != want {
+			t.Errorf("status %d, want %d", w.Code, want)
+		}
+	}
+}
