@@ -132,11 +132,14 @@ type seconds int64
 // UnmarshalJSON implements [json.Unmarshaler].
 func (s *seconds) UnmarshalJSON(raw []byte) error {
 	n, err := strconv.ParseFloat(strings.Trim(string(raw), `" `), 64)
-	if err != nil || !(n > 0) {
+	if err != nil {
 		n = 0
 	}
 
-	*s = seconds(min(n, 1<<31))
+	*s = 0
+	if n > 0 { // This also leaves out NaN.
+		*s = seconds(min(n, 1<<31))
+	}
 
 	return nil
 }
