@@ -117,19 +117,14 @@ type Inbox func(ctx context.Context, accountIDs []string, target string, n core.
 // SetInbox makes the registry also keep its notices. Call it before the first request.
 func (s *Service) SetInbox(inbox Inbox) { s.inbox = inbox }
 
-// Notify sends a notice to all people who have a permission for a server or namespace.
-func (s *Service) Notify(ctx context.Context, p core.Permission, target string, n core.Notice) {
-	s.notify(ctx, p, target, n, "")
-}
-
 // NotifyOfDecision sends a notice about a version to the maintainers of its server, and to its uploader, who may not be one.
 func (s *Service) NotifyOfDecision(ctx context.Context, v *core.Version, n core.Notice) {
-	uploader := ""
+	var uploader []string
 	if _, err := s.store.Account(ctx, v.PublishedBy); err == nil { // A CI job has no account.
-		uploader = v.PublishedBy
+		uploader = []string{v.PublishedBy}
 	}
 
-	s.notify(ctx, core.MayMaintain, string(v.Name), n, uploader)
+	s.Notify(ctx, core.MayMaintain, string(v.Name), n, uploader...)
 }
 
 type announcedKey struct{}
@@ -139,7 +134,8 @@ func Announced(ctx context.Context) context.Context {
 	return context.WithValue(ctx, announcedKey{}, true)
 }
 
-func (s *Service) notify(ctx context.Context, p core.Permission, target string, n core.Notice, also string) {
+// Notify sends a notice to all people who have a permission for a server or namespace, and to the accounts with the IDs in also.
+func (s *Service) Notify(ctx context.Context, p core.Permission, target string, n core.Notice, also ...string) {
 	if s.notifier == nil {
 		return
 	}
@@ -149,9 +145,9 @@ func (s *Service) notify(ctx context.Context, p core.Permission, target string, 
 		s.log.ErrorContext(ctx, "could not find whom to notify", "target", target, "error", err)
 	}
 
-	if also != "" && !slices.Contains(ids, also) {
-		ids = append(ids, also)
-	}
+	ids = append(ids, also...)
+	slices.Sort(ids)
+	ids = slices.Compact(ids)
 
 	for _, id := range ids {
 		s.notifier.Notify(ctx, id, n)

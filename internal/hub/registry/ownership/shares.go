@@ -117,9 +117,35 @@ func (s *Service) Share(ctx context.Context, actor core.Actor, target, holder st
 		text = actor.Name + " took away the access of " + holder + " to " + t.name + "."
 	}
 
-	s.Registry.Notify(ctx, core.MayManage, strings.TrimPrefix(t.name, "@"), core.Notice{Subject: "Access to " + t.name + " has changed", Text: text})
+	affected := []string{id}
+	if strings.Contains(holder, "/") {
+		if affected, err = s.teamAccounts(ctx, t.ownerID, id); err != nil {
+			return err
+		}
+	}
+
+	notice := core.Notice{Subject: "Access to " + t.name + " has changed", Text: text}
+	s.Registry.Notify(ctx, core.MayManage, strings.TrimPrefix(t.name, "@"), notice, affected...)
 
 	return nil
+}
+
+// teamAccounts returns the IDs of the accounts in a team.
+func (s *Service) teamAccounts(ctx context.Context, organizationID, teamID string) ([]string, error) {
+	members, err := s.Store.MembersOf(ctx, organizationID)
+	if err != nil {
+		return nil, err
+	}
+
+	var ids []string
+
+	for _, m := range members {
+		if m.GroupID == teamID {
+			ids = append(ids, m.AccountID)
+		}
+	}
+
+	return ids, nil
 }
 
 func (s *Service) holderID(ctx context.Context, t shared, holder string) (string, error) {

@@ -1,6 +1,7 @@
 package ownership_test
 
 import (
+	"context"
 	"fmt"
 	"testing"
 
@@ -29,6 +30,31 @@ func TestSharesOfATeam(t *testing.T) {
 	f.Must(f.s.CreateTeam(f.ctx, owner, "acme", "data"))
 	f.Must(f.s.SetTeamMember(f.ctx, owner, "acme", "data", "reader", true))
 	f.WantEqual("whether a new team of the same name has the share", maintains("acme/open"), false)
+}
+
+// noticeCounts counts the notices of each account.
+type noticeCounts map[string]int
+
+func (c noticeCounts) Notify(_ context.Context, accountID string, _ core.Notice) { c[accountID]++ }
+
+func (noticeCounts) Mail(context.Context, string, core.Notice) {}
+
+func TestHoldersHearOfAShare(t *testing.T) {
+	t.Parallel()
+
+	f := newFixture(t)
+	owner := f.Actor("owner")
+	f.Must(f.s.CreateTeam(f.ctx, owner, "acme", "data"))
+	f.Must(f.s.SetTeamMember(f.ctx, owner, "acme", "data", "reader", true))
+	f.Must(f.s.SetTeamMember(f.ctx, owner, "acme", "data", "owner", true))
+
+	for holder, person := range map[string]string{"outsider": "outsider", "acme/data": "reader"} {
+		got := noticeCounts{}
+		f.Registry.SetNotifier(got)
+
+		f.Must(f.s.Share(f.ctx, owner, company.Server, holder, core.Maintainer))
+		f.WantEqual("the notices for "+holder, got, noticeCounts{owner.AccountID: 1, f.Account(person).ID: 1})
+	}
 }
 
 func TestRefusedShares(t *testing.T) {
