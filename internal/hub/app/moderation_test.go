@@ -2,6 +2,7 @@ package app_test
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -118,6 +119,7 @@ func TestBanAndAppeal(t *testing.T) {
 	g.ask("anonymous", "POST /servers/@acme/tool/abuse", "category=malware&message=Look.", http.StatusSeeOther)
 	g.ask("anonymous", "POST /servers/@acme/tool/abuse", "category=dull&message=Look.", http.StatusUnprocessableEntity, "Unknown category")
 	g.decide("maintainer", v, "approve", http.StatusNotFound) // The server is their own.
+	g.ask("admin", "GET /account/moderation/"+v.ID, "", http.StatusOK, "Ban…</summary>", "can no longer publish any server")
 	g.decide("outsider", v, "ban", http.StatusOK)
 	g.wantState(old, core.Quarantined)
 	g.wantState(v, core.Quarantined)
@@ -150,4 +152,16 @@ func TestBanAndAppeal(t *testing.T) {
 	g.wantState(old, core.Published)
 	g.wantState(v, core.Published)
 	g.ask("owner", "GET /api/v1/servers/acme%2Ftool/cases", "", http.StatusOK, `"action":"appeal"`, `"reports":[]`)
+}
+
+func TestAccountPageOmitsEmptyLists(t *testing.T) {
+	t.Parallel()
+
+	g := newGuarded(t)
+	g.ask("admin", "GET /admin/people/owner", "", http.StatusOK, "Organizations and teams")
+
+	page := g.ask("admin", "GET /admin/people/outsider", "", http.StatusOK, "Disable account")
+	if strings.Contains(page, "Organizations and teams") || strings.Contains(page, "Identity providers") {
+		t.Errorf("the page has empty lists: %s", page)
+	}
 }

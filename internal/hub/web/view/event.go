@@ -55,6 +55,8 @@ func sentenceOf(e core.Event) string {
 		return "A sign-in to an unknown account failed"
 	case e.Action == "offer.offered" && strings.HasPrefix(e.Name, "membership "):
 		return "{who} sent an invitation to join {what}"
+	case e.Action == core.ActionOf(core.Published) && wasPublishedBefore(e):
+		return "{who} restored {what}"
 	case HasSentence(e.Action):
 		return eventSentences[e.Action]
 	}
@@ -102,6 +104,12 @@ func eventPhrases(e core.Event) (phrases []phrase) {
 	}
 
 	return append(phrases, phrase{Text: sentence})
+}
+
+// wasPublishedBefore reports whether an event is about a version that had been deprecated or withdrawn.
+func wasPublishedBefore(e core.Event) bool {
+	state := core.State(eventState(e.Before)["State"])
+	return state == core.Deprecated || state == core.Yanked || state == core.Quarantined
 }
 
 // EventText returns the sentence and the changes of an event as one line.

@@ -19,6 +19,8 @@ func TestEventsReadAsSentences(t *testing.T) {
 			After: []byte(`{"disabled":true,"role":"user"}`)}, "ada changed bob's account. Disabled: from no to yes"},
 		{core.Event{Actor: "system", ActorName: "system", Action: "version.published", Name: "@acme/db 1.0.0",
 			After: core.JSON(map[string]string{"versionId": core.NewID(), "version": "1.0.0", "state": "published"})}, "The hub published @acme/db 1.0.0."},
+		{core.Event{ActorName: "ada", Action: "version.published", Name: "@acme/db 1.0.0", Before: []byte(`{"state":"quarantined"}`),
+			After: []byte(`{"state":"published"}`)}, "ada restored @acme/db 1.0.0."},
 		{core.Event{ActorName: "ada", Action: "advisory.changed", Name: "{who}", After: core.JSON(map[string]any{"affected": []string{"<1.2", "2.0"}})},
 			"ada changed the advisory for {who}. Affected: <1.2, 2.0"},
 		{core.Event{ActorName: "ada", Action: "offer.offered", Name: "membership acme", After: []byte(`{"to":"bob","role":"reader","name":""}`)},
