@@ -3,6 +3,7 @@ package lookalike
 
 import (
 	"strings"
+	"unicode"
 
 	"github.com/mcphub/mcphub/internal/core"
 )
@@ -74,19 +75,42 @@ func Brand(namespace string) string {
 	return namespace
 }
 
-var (
-	separators  = strings.NewReplacer("-", "", "_", "", ".", "", "/", "", "@", "")
-	confusables = strings.NewReplacer("0", "o", "1", "l", "i", "l", "5", "s", "rn", "m", "vv", "w")
-)
-
 // Bare returns a word in lower case without separators.
-func Bare(s string) string { return separators.Replace(strings.ToLower(s)) }
+func Bare(s string) string {
+	return strings.Map(func(r rune) rune {
+		switch r {
+		case '-', '_', '.', '/', '@':
+			return -1
+		}
+
+		return unicode.ToLower(r)
+	}, s)
+}
 
 // Stem returns a word without a plural or a number at its end.
 func Stem(s string) string { return strings.TrimRight(s, "s0123456789") }
 
 // Skeleton returns a form of a word that is the same for ASCII words that look alike.
-func Skeleton(s string) string { return confusables.Replace(Bare(s)) }
+func Skeleton(s string) string {
+	s = strings.Map(commonShape, Bare(s))
+	s = strings.ReplaceAll(s, "rn", "m")
+
+	return strings.ReplaceAll(s, "vv", "w")
+}
+
+// commonShape returns the same letter for characters that look alike.
+func commonShape(r rune) rune {
+	switch r {
+	case '0':
+		return 'o'
+	case '1', 'i':
+		return 'l'
+	case '5':
+		return 's'
+	}
+
+	return r
+}
 
 // Latin returns the Latin letter that a lowercase Cyrillic or Greek letter looks like, or the letter itself.
 func Latin(r rune) rune {
