@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/klauspost/compress/gzip"
+	"github.com/mcphub/mcphub/internal/hub/platform/coalesce"
 )
 
 // worthGzip is the size in bytes from which responses are compressed. Smaller ones fit into one packet.
@@ -101,7 +102,7 @@ func answer(w http.ResponseWriter, r *http.Request, rep representation) int {
 	h["Content-Length"] = values[1:]
 
 	w.WriteHeader(http.StatusOK)
-	_, _ = w.Write(rep.body) // A write only fails if the client has disconnected.
+	_ = coalesce.Write(w, r, rep.body) // A write only fails if the client has disconnected.
 
 	return http.StatusOK
 }

@@ -9,9 +9,9 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus/promhttp"
-
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/platform/coalesce"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
 const (
@@ -78,7 +78,7 @@ func (e endpoint) serve() error {
 		return e.server.ServeTLS(e.listener, "", "")
 	}
 
-	return e.server.Serve(e.listener)
+	return coalesce.Serve(e.server, e.listener)
 }
 
 func closeAll(all []endpoint) {
