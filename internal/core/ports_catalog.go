@@ -233,18 +233,6 @@ type Capabilities interface {
 	CountCapabilities(ctx context.Context, q CapabilityQuery) ([]CapabilityCount, error)
 }
 
-// Standing has the facts that order servers with similar matches.
-type Standing struct {
-	Score      int
-	Installs   int64
-	Deprecated bool   // The latest version is deprecated.
-	Security   Rating // Security is never Complete, which does not matter for the order.
-	Health     Health
-	Archived   bool
-	Reception  Reception // Reception has no stars.
-	NewSince   time.Time // NewSince is when the server was first published on this hub. It is zero for an imported one.
-}
-
 // VersionTexts are the texts of a version that search uses.
 type VersionTexts struct {
 	Capabilities []Capability
@@ -253,9 +241,6 @@ type VersionTexts struct {
 
 // Matches reads many records at once for search.
 type Matches interface {
-	// Standings returns the facts for the servers with these IDs (at most 100), and ignores unknown ones.
-	Standings(ctx context.Context, ids []string) (map[string]Standing, error)
-
 	// Texts returns the texts of the versions with these IDs (at most 100) in any state, and ignores unknown ones. It
 	// reads the first readme bytes of each readme.
 	Texts(ctx context.Context, ids []string, readme int) (map[string]VersionTexts, error)

@@ -84,7 +84,12 @@ func (h *Official) namedFirst(ctx context.Context, from catalog, q core.CatalogQ
 // find returns the IDs of the servers that match a text but not by name, best first. complete is false if the search failed or was
 // partial. The caller then still has the name matches.
 func (h *Official) find(ctx context.Context, text string) (ids []string, complete bool) {
-	page, err := h.Search.Find(ctx, search.Query{Text: text, Limit: maxSearched, Unexplained: true, Unmerged: true})
+	limit := maxSearched
+	if strings.Contains(text, " ") { // No name contains this text.
+		limit = maxFound
+	}
+
+	page, err := h.Search.Find(ctx, search.Query{Text: text, Limit: limit, Unexplained: true, Unmerged: true})
 	if err != nil {
 		if ctx.Err() == nil {
 			h.Log.WarnContext(ctx, "search failed; only names were searched", "error", err)
@@ -122,7 +127,7 @@ func foundPage(ctx context.Context, from catalog, rows []core.CatalogRow, ids []
 			return nil, err
 		}
 
-		rows = append(rows, more...)
+		rows = slices.Insert(more, 0, rows...) // Most searches have no name matches, and then this copies nothing.
 		ids = ids[n:]
 	}
 

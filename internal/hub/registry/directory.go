@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/catalogs"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/hub/platform/jobs"
+	"github.com/mcphub/mcphub/internal/lib/strtable"
 )
 
 // listing is the directory's data about a server.
@@ -165,7 +166,7 @@ func (d *Directory) changed(ctx context.Context) (added []*listing, _ error) {
 }
 
 func (d *Directory) listingOf(srv *core.Server) *listing {
-	return &listing{
+	l := &listing{
 		id:          srv.ID,
 		name:        srv.Name,
 		restriction: srv.Restriction,
@@ -176,6 +177,9 @@ func (d *Directory) listingOf(srv *core.Server) *listing {
 		titleKey:    analysis.TitleKey(srv.Title, srv.Name),
 		appeal:      catalogs.Appeal(srv),
 	}
+	strtable.Pack(&l.id, (*string)(&l.name), &l.titleKey)
+
+	return l
 }
 
 func (d *Directory) put(added []*listing) {

@@ -5,15 +5,16 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/klauspost/compress/s2"
-
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/strtable"
 )
 
 const (
 	maxLatestBytes = 20 << 20
-	rowOverhead    = 200 // rowOverhead is the approximate size of a cached row without its JSON.
+	rowOverhead    = 150 // rowOverhead is the approximate size of a cached row without its JSON.
 )
 
 // CachedLatestOf is like LatestOf, but caches what the public sees until the generation changes. The JSON of the rows may be
@@ -51,13 +52,13 @@ func (s *Service) CachedLatestOf(ctx context.Context, serverIDs []string, scratc
 	return rows, nil
 }
 
-// currentRows returns the cache of the current generation.
+// currentRows returns the cache of the current generation. A full cache is replaced by an empty one.
 func (s *Service) currentRows() *latestRows {
 	stamp, seen := s.Generation()
 
 	cached := s.latest.Load()
-	if cached == nil || cached.stamp != stamp || cached.seen != seen {
-		cached = &latestRows{stamp: stamp, seen: seen, byID: map[string]packedRow{}}
+	if cached == nil || cached.stamp != stamp || cached.seen != seen || cached.full.Load() {
+		cached = &latestRows{stamp: stamp, seen: seen}
 		s.latest.Store(cached)
 	}
 
@@ -69,22 +70,22 @@ func (s *Service) currentRows() *latestRows {
 type latestRows struct {
 	stamp uint64
 	seen  int64
+	full  atomic.Bool
 
 	mu         sync.RWMutex
-	dictionary *s2.Dict // dictionary is the first row, because all rows share their keys and many values.
-	byID       map[string]packedRow
-	size       int
+	dictionary *s2.Dict       // dictionary is the first row, because all rows share their keys and many values.
+	ids        strtable.Table // ids has the server ID of each row.
+	names      strtable.List
+	versions   strtable.List
+	rows       []packedRow
+	packed     []byte
 }
 
 // packedRow is a row whose server.json and metadata are compressed together.
 type packedRow struct {
-	name           core.Name
-	version        string
-	packed         []byte
+	start, end     int // The row is this part of packed.
 	metaAt, length int
 }
-
-func (p packedRow) size() int { return rowOverhead + len(p.packed) }
 
 // get returns a row for each ID. Those of the missing IDs are zero.
 func (c *latestRows) get(ids []string, scratch *bytes.Buffer) (rows []core.CatalogRow, missing []string) {
@@ -106,24 +107,24 @@ func (c *latestRows) get(ids []string, scratch *bytes.Buffer) (rows []core.Catal
 }
 
 func (c *latestRows) unpack(id string, scratch *bytes.Buffer) (core.CatalogRow, bool) {
-	p, ok := c.byID[id]
+	n, ok := c.ids.Find(id)
 	if !ok {
 		return core.CatalogRow{}, false
 	}
 
+	p := c.rows[n]
 	scratch.Grow(p.length)
 
-	text, err := c.dictionary.Decode(scratch.AvailableBuffer()[:p.length], p.packed)
+	text, err := c.dictionary.Decode(scratch.AvailableBuffer()[:p.length], c.packed[p.start:p.end])
 	if err != nil {
 		return core.CatalogRow{}, false
 	}
 
 	scratch.Write(text) // This keeps the next row from using the same space.
 
-	return core.CatalogRow{Name: p.name, Version: p.version, ServerJSON: text[:p.metaAt], Meta: text[p.metaAt:]}, true
+	return core.CatalogRow{Name: core.Name(c.names.At(n)), Version: c.versions.At(n), ServerJSON: text[:p.metaAt], Meta: text[p.metaAt:]}, true
 }
 
-// add stores a row, and evicts random rows if the cache is full.
 func (c *latestRows) add(id string, row core.CatalogRow) {
 	text := slices.Concat(row.ServerJSON, row.Meta)
 	if len(text) < s2.MinDictSize {
@@ -133,7 +134,7 @@ func (c *latestRows) add(id string, row core.CatalogRow) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if _, ok := c.byID[id]; ok {
+	if _, ok := c.ids.Find(id); ok || c.full.Load() {
 		return
 	}
 
@@ -141,17 +142,11 @@ func (c *latestRows) add(id string, row core.CatalogRow) {
 		c.dictionary = s2.MakeDict(text, nil)
 	}
 
-	packed := slices.Clone(c.dictionary.Encode(nil, text)) // Encode allocates for the worst case.
-	added := packedRow{name: row.Name, version: row.Version, packed: packed, metaAt: len(row.ServerJSON), length: len(text)}
-	c.byID[id] = added
-	c.size += added.size()
-
-	for other, p := range c.byID {
-		if c.size <= maxLatestBytes {
-			break
-		}
-
-		delete(c.byID, other)
-		c.size -= p.size()
-	}
+	start := len(c.packed)
+	c.packed = append(c.packed, c.dictionary.Encode(nil, text)...)
+	c.rows = append(c.rows, packedRow{start: start, end: len(c.packed), metaAt: len(row.ServerJSON), length: len(text)})
+	c.ids.Append(id)
+	c.names.Append(string(row.Name))
+	c.versions.Append(row.Version)
+	c.full.Store(len(c.packed)+rowOverhead*len(c.rows) > maxLatestBytes)
 }

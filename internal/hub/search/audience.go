@@ -25,6 +25,10 @@ func audienceOf(srv *core.Server) []string {
 type audiences struct {
 	store core.Matches
 	some  atomic.Bool // Whether any server is or was restricted.
+
+	// If only this process fills the engines, it sees each restricted server before they do. Searches then ask the store only once.
+	ownEngines bool
+	checked    atomic.Bool
 }
 
 // noneRestricted marks the context of a search that has already found that no server is restricted.
@@ -32,11 +36,26 @@ type noneRestricted struct{}
 
 // withRestrictionCheck checks once whether any server is restricted, and returns a context in which later queries skip that check.
 func (a *audiences) withRestrictionCheck(ctx context.Context) context.Context {
-	if a.mayHideServers(ctx) || core.ViewerOf(ctx).All {
+	if core.ViewerOf(ctx).All {
 		return ctx
 	}
 
+	if !a.checked.Load() {
+		if a.mayHideServers(ctx) {
+			return ctx
+		}
+
+		a.checked.Store(a.ownEngines)
+	}
+
 	return context.WithValue(ctx, noneRestricted{}, true)
+}
+
+// note must be called before a server is given to an engine.
+func (a *audiences) note(srv *core.Server) {
+	if srv.Restriction != "" {
+		a.some.Store(true)
+	}
 }
 
 // mayHideServers reports whether some servers may be hidden from the request's viewer. If none are, queries are faster without a filter.

@@ -53,8 +53,8 @@ func newConceptIndex(all []concept) *conceptIndex {
 
 // quantize is vec.Quantize with padding to a multiple of 32 numbers, the length that is compared fastest.
 func quantize(v []float32) ([]int8, float32) {
-	quantized, scale := vec.Quantize(v)
-	return append(quantized, make([]int8, -len(v)&31)...), scale
+	quantized := make([]int8, len(v)+(-len(v)&31))
+	return quantized, vec.QuantizeInto(quantized, v)
 }
 
 // conceptLoader embeds the concepts when the service starts or when they are first needed, whichever comes first.
@@ -73,7 +73,8 @@ type concept struct {
 }
 
 func newConcept(about []float32, sayings [][]float32) concept {
-	c := concept{topic: about, centroid: slices.Clone(about)}
+	// The vectors share their memory with the examples, which are only kept as bytes.
+	c := concept{topic: slices.Clone(about), centroid: slices.Clone(about)}
 	for _, s := range sayings {
 		addScaled(c.centroid, s, 1)
 		c.examples.Add(quantize(s))
@@ -173,7 +174,9 @@ func addConcepts(query []float32, index *conceptIndex, weight float64) []float32
 
 	top := topk.New(candidateConcepts, compareMatches)
 	for i, near := range index.centroids.Similarities(make([]float32, 0, similaritiesOnStack), quantized, 0, len(index.concepts)) {
-		top.Add(conceptMatch{&index.concepts[i], float64(near)})
+		if !top.Full() || float64(near) > top.Worst().score {
+			top.Add(conceptMatch{&index.concepts[i], float64(near)})
+		}
 	}
 
 	found := top.Sorted()
@@ -216,9 +219,7 @@ func addConcepts(query []float32, index *conceptIndex, weight float64) []float32
 
 // addScaled adds factor times v to sum.
 func addScaled(sum, v []float32, factor float64) {
-	for i, x := range v {
-		sum[i] += float32(factor) * x
-	}
+	vec.AddScaled(sum, v, float32(factor))
 }
 
 // normalize gives v length 1. It returns false if v has length 0.

@@ -99,6 +99,7 @@ func (s *Service) loadDocuments(ctx context.Context, servers []*core.Server) ([]
 			return nil, err
 		}
 
+		s.audiences.note(srv)
 		out = append(out, Document(srv, v))
 	}
 

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/analysis"
@@ -281,47 +280,14 @@ func (s *Service) rank(ctx context.Context, q Query, p *Page, text string, hinte
 
 	vectorHits, _ := nearest()
 
-	fused := Fuse(found.Hits, vectorHits)
+	fused := fuse(found.Hits, vectorHits)
 	p.Total = max(p.Total, int64(len(fused))) // The text index cannot count servers that only the vectors have so far.
 
 	if len(vectorHits) == 0 {
-		return fused, s.rerank(ctx, text, hinted, fused, closeness(found.Hits))
+		return fused, s.rerank(ctx, text, hinted, fused, found.Hits)
 	}
 
-	return fused, s.rerank(ctx, text, hinted, fused, closeness(vectorHits))
-}
-
-// rerank sorts the best hits again, by what the indexes do not know.
-func (s *Service) rerank(ctx context.Context, text string, hinted core.Labels, hits []core.Hit, near map[string]float64) error {
-	hits = hits[:min(len(hits), rerankLimit)]
-
-	var onStack [rerankLimit]core.Standing // This would be the largest allocation of a search.
-
-	standings, err := s.standings.getInto(ctx, idsOf(hits), onStack[:len(hits)])
-	if err != nil {
-		return err
-	}
-
-	fresh := newcomers(hits, standings, near, time.Now())
-	addQuality(hits, standings, near)
-
-	if err := s.demoteUninstallable(ctx, text, hits); err != nil {
-		return err
-	}
-
-	if err := s.preferMentions(ctx, text, hits); err != nil {
-		return err
-	}
-
-	if err := s.preferTopic(ctx, text, hits); err != nil {
-		return err
-	}
-
-	if len(hinted) == 0 { // The new server may not run as the query asks.
-		admitNewcomer(hits, fresh)
-	}
-
-	return s.demoteMismatches(ctx, hinted, hits)
+	return fused, s.rerank(ctx, text, hinted, fused, vectorHits)
 }
 
 // minScoreShare is the share of the best score below which a match is left out if results are not sorted by relevance.

@@ -1,11 +1,9 @@
 package search
 
 import (
-	"context"
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/analysis"
 )
 
 const (
@@ -15,33 +13,24 @@ const (
 
 // demoteUninstallable lowers entries that have nothing to install. Such an entry keeps the advantage of its name only if no usable
 // server names all words of the text, so that a search for its own product still finds it first.
-func (s *Service) demoteUninstallable(ctx context.Context, text string, hits []core.Hit) error {
-	servers, err := s.servers.get(ctx, idsOf(hits))
-	if err != nil {
-		return err
+func demoteUninstallable(text string, list []candidate) {
+	if !slices.ContainsFunc(list, func(c candidate) bool { return isUninstallable(c.server) }) {
+		return
 	}
 
-	if !slices.ContainsFunc(servers, isUninstallable) {
-		return nil
-	}
+	wanted := keywordsOf(text)
+	replaceable := slices.ContainsFunc(list, func(c candidate) bool { return isUsable(c.server) && mentions(c.server, wanted) })
 
-	wanted := slices.DeleteFunc(analysis.Tokenize(text, maxWords), analysis.Word.IsStopword)
-	replaceable := slices.ContainsFunc(servers, func(srv *core.Server) bool { return isUsable(srv) && mentions(srv, wanted) })
-
-	for i, srv := range servers {
+	for i, c := range list {
 		switch {
-		case !isUninstallable(srv):
+		case !isUninstallable(c.server):
 		case replaceable:
-			hits[i].Tier = core.TierWords
-			hits[i].Score *= replaceablePenalty
+			list[i].Tier = core.TierWords
+			list[i].Score *= replaceablePenalty
 		default:
-			hits[i].Score *= uninstallablePenalty
+			list[i].Score *= uninstallablePenalty
 		}
 	}
-
-	slices.SortFunc(hits, compareHits)
-
-	return nil
 }
 
 func isUninstallable(srv *core.Server) bool { return srv != nil && !srv.Latest.Installable() }

@@ -22,103 +22,92 @@ const (
 	minNewcomerMatch = 0.5                 // The closeness that a new server needs to get that rank.
 )
 
-// closeness rates how near each hit of one index is to the best one, from 0 to 1. Fused ranks cannot tell that: the
+// closeness rates how near a hit of one index is to the best one, from 0 to 1. Fused ranks cannot tell that: the
 // twentieth result may be as good as the first, or the second one useless.
-func closeness(hits []core.Hit) map[string]float64 {
-	out := make(map[string]float64, len(hits))
-	best := 0.0
-	for _, h := range hits {
-		best = max(best, h.Score)
+func closeness(among *hitFinder, id string) float64 {
+	at, ok := among.find(id)
+	if !ok || among.hits[at].Score <= minCloseShare*among.best {
+		return 0
 	}
 
-	for _, h := range hits {
-		if h.Score > minCloseShare*best {
-			out[h.ID] = (h.Score/best - minCloseShare) / (1 - minCloseShare)
-		}
-	}
-
-	return out
+	return (among.hits[at].Score/among.best - minCloseShare) / (1 - minCloseShare)
 }
 
-func isRetired(st core.Standing) bool { return st.Deprecated || st.Archived || st.Health.Failing() }
+func isRetired(srv *core.Server) bool {
+	return srv.Latest.State == core.Deprecated || srv.Archived || srv.Health.Failing()
+}
 
-func isRisky(st core.Standing) bool {
-	return (st.Security.Known || st.Security.Points > 0) && st.Security.Points < soundScore
+func isRisky(srv *core.Server) bool {
+	return (srv.Security.Known || srv.Security.Points > 0) && srv.Security.Points < soundScore
 }
 
 // addQuality adds a bonus for quality, which decides between results that match about equally well. Retired servers do
 // not rank first for their name.
-func addQuality(hits []core.Hit, standings []core.Standing, near map[string]float64) {
+func addQuality(list []candidate) {
 	best := 0.0
-	for _, h := range hits {
-		best = max(best, h.Score)
+	for _, c := range list {
+		best = max(best, c.Score)
 	}
 
-	for i, st := range standings {
-		h := &hits[i]
+	for i := range list {
+		c := &list[i]
 
-		match := near[h.ID]
-		if h.Tier != core.TierWords {
+		match := c.closeness
+		if c.Tier != core.TierWords {
 			match = 1
 		}
 
-		h.Score += maxQualityBonus * best * match * qualityOf(st)
+		c.Score += maxQualityBonus * best * match * qualityOf(c.server)
 
-		if isRetired(st) {
-			h.Tier = core.TierWords
-			h.Score = h.Score * retiredPenalty
+		if isRetired(c.server) {
+			c.Tier = core.TierWords
+			c.Score *= retiredPenalty
 		}
 
-		if isRisky(st) {
-			h.Score *= 0.5 + 0.5*float64(st.Security.Points)/soundScore
+		if isRisky(c.server) {
+			c.Score *= 0.5 + 0.5*float64(c.server.Security.Points)/soundScore
 		}
 	}
-
-	slices.SortFunc(hits, compareHits)
 }
 
 // qualityOf rates a server from 0 to 1. What is not known about it counts as average. Installs count on a logarithmic
 // scale up to ten thousand.
-func qualityOf(st core.Standing) float64 {
-	installs := min(1, math.Log10(1+float64(max(0, st.Installs)))/4)
-	rating := (st.Reception.Weighted() - 1) / 4
-
+func qualityOf(srv *core.Server) float64 {
+	installs := min(1, math.Log10(1+float64(max(0, srv.Installs)))/4)
+	rating := (srv.Reception.Weighted() - 1) / 4
 	security := soundScore / 100.0
 	health := 0.5
-	if st.Security.Known {
-		security = float64(st.Security.Points) / 100
+
+	if srv.Security.Known {
+		security = float64(srv.Security.Points) / 100
 	}
 
-	if st.Health.Working() {
+	if srv.Health.Working() {
 		health = 1
 	}
 
-	return 0.4*installs + 0.25*rating + 0.15*security + 0.1*health + 0.1*float64(st.Score)/100
+	return 0.4*installs + 0.25*rating + 0.15*security + 0.1*health + 0.1*float64(srv.Score)/100
 }
 
-// newcomers returns the IDs of the new servers that match well and have nothing against them.
-func newcomers(hits []core.Hit, standings []core.Standing, near map[string]float64, now time.Time) []string {
-	var out []string
-
-	for i, st := range standings {
-		sound := !isRetired(st) && !isRisky(st) && st.Reception.Weighted() >= core.NeutralRating-0.5
-		if sound && now.Sub(st.NewSince) < newFor && near[hits[i].ID] >= minNewcomerMatch {
-			out = append(out, hits[i].ID)
-		}
+// isNewcomer reports whether a server was recently published here, matches well, and has nothing against it.
+func isNewcomer(c candidate, now time.Time) bool {
+	srv := c.server
+	if srv.Mirrored() || now.Sub(srv.CreatedAt) >= newFor || c.closeness < minNewcomerMatch {
+		return false
 	}
 
-	return out
+	return !isRetired(srv) && !isRisky(srv) && srv.Reception.Weighted() >= core.NeutralRating-0.5
 }
 
 // admitNewcomer moves the best new server onto the first page, because a server that users never see gets no installs. There is
 // only one such slot, so publishing many servers gains nothing.
-func admitNewcomer(hits []core.Hit, ids []string) {
-	at := slices.IndexFunc(hits, func(h core.Hit) bool { return slices.Contains(ids, h.ID) })
+func admitNewcomer(list []candidate, now time.Time) {
+	at := slices.IndexFunc(list, func(c candidate) bool { return isNewcomer(c, now) })
 	if at < newcomerPlace {
 		return
 	}
 
-	newcomer := hits[at]
-	copy(hits[newcomerPlace:], hits[newcomerPlace-1:at])
-	hits[newcomerPlace-1] = newcomer
+	newcomer := list[at]
+	copy(list[newcomerPlace:], list[newcomerPlace-1:at])
+	list[newcomerPlace-1] = newcomer
 }

@@ -13,21 +13,46 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/search/embed"
 )
 
+// standing has the facts that order servers with similar matches.
+type standing struct {
+	Score     int
+	Installs  int64
+	Security  core.Rating
+	Health    core.Health
+	Archived  bool
+	Reception core.Reception
+	Origin    string
+	NewSince  time.Time
+}
+
 // standings is a store that reports the given standings.
 type standings struct {
 	search.Store
-	byID map[string]core.Standing
+	byID map[string]standing
 }
 
-func (s standings) Standings(context.Context, []string) (map[string]core.Standing, error) {
-	return s.byID, nil
+func (s standings) ServersByID(ctx context.Context, ids []string) ([]*core.Server, error) {
+	servers, err := s.Store.ServersByID(ctx, ids)
+	for _, srv := range servers {
+		st := s.byID[srv.ID]
+		srv.Score = st.Score
+		srv.Installs = st.Installs
+		srv.Security = st.Security
+		srv.Health = st.Health
+		srv.Archived = st.Archived
+		srv.Reception = st.Reception
+		srv.Origin = st.Origin
+		srv.CreatedAt = st.NewSince
+	}
+
+	return servers, err
 }
 
 // ranked returns the names that a text finds if servers have these standings.
-func (f *fixture) ranked(text string, byName map[string]core.Standing) []string {
+func (f *fixture) ranked(text string, byName map[string]standing) []string {
 	f.t.Helper()
 
-	store := standings{f.store, map[string]core.Standing{}}
+	store := standings{f.store, map[string]standing{}}
 
 	for name, st := range byName {
 		srv, err := f.store.Server(f.t.Context(), strings.TrimPrefix(name, "@"))
@@ -46,7 +71,7 @@ func (f *fixture) ranked(text string, byName map[string]core.Standing) []string 
 	return strings.Fields(names(f.page(search.Query{Text: text, Limit: 40})))
 }
 
-var excellent = core.Standing{Score: 100, Installs: 1e6, Health: core.HealthUp, Security: core.Rating{Known: true, Points: 100},
+var excellent = standing{Score: 100, Installs: 1e6, Health: core.HealthUp, Security: core.Rating{Known: true, Points: 100},
 	Reception: core.Reception{Ratings: 500, Average: 5}}
 
 // TestQualityDecidesBetweenEquals: each fact alone decides between servers that match equally well.
@@ -57,17 +82,17 @@ func TestQualityDecidesBetweenEquals(t *testing.T) {
 	f.add("@one/forecast", "Weather forecasts for any city", nil)
 	f.add("@two/forecast", "Weather forecasts for any city", nil)
 
-	for what, c := range map[string]struct{ better, worse core.Standing }{
-		"installs":     {better: core.Standing{Installs: 100}},
-		"health":       {better: core.Standing{Health: core.HealthUp}},
-		"security":     {core.Standing{Security: core.Rating{Known: true, Points: 95}}, core.Standing{Security: core.Rating{Known: true, Points: 75}}},
-		"good ratings": {better: core.Standing{Reception: core.Reception{Ratings: 20, Average: 4.5}}},
-		"bad ratings":  {worse: core.Standing{Reception: core.Reception{Ratings: 20, Average: 2}}},
-		"few ratings":  {core.Standing{Reception: core.Reception{Ratings: 40, Average: 4.4}}, core.Standing{Reception: core.Reception{Ratings: 3, Average: 5}}},
-		"archived":     {worse: core.Standing{Archived: true, Installs: 1e6}},
+	for what, c := range map[string]struct{ better, worse standing }{
+		"installs":     {better: standing{Installs: 100}},
+		"health":       {better: standing{Health: core.HealthUp}},
+		"security":     {standing{Security: core.Rating{Known: true, Points: 95}}, standing{Security: core.Rating{Known: true, Points: 75}}},
+		"good ratings": {better: standing{Reception: core.Reception{Ratings: 20, Average: 4.5}}},
+		"bad ratings":  {worse: standing{Reception: core.Reception{Ratings: 20, Average: 2}}},
+		"few ratings":  {standing{Reception: core.Reception{Ratings: 40, Average: 4.4}}, standing{Reception: core.Reception{Ratings: 3, Average: 5}}},
+		"archived":     {worse: standing{Archived: true, Installs: 1e6}},
 	} {
 		for better, worse := range map[string]string{"@one/forecast": "@two/forecast", "@two/forecast": "@one/forecast"} {
-			if got := f.ranked("weather", map[string]core.Standing{better: c.better, worse: c.worse}); got[0] != better {
+			if got := f.ranked("weather", map[string]standing{better: c.better, worse: c.worse}); got[0] != better {
 				t.Errorf("%s: %v, want %s first", what, got, better)
 			}
 		}
@@ -85,7 +110,7 @@ func TestRelevanceBeatsQuality(t *testing.T) {
 	f.add("@big/rows", "Queries a PostgreSQL database", nil)
 
 	for text, want := range map[string]string{"will it rain in my city tomorrow": "@small/sky", "city weather": "@small/sky", "mysql database": "@small/tables"} {
-		got := f.ranked(text, map[string]core.Standing{"@big/guide": excellent, "@big/rows": excellent})
+		got := f.ranked(text, map[string]standing{"@big/guide": excellent, "@big/rows": excellent})
 		if len(got) < 2 || got[0] != want {
 			t.Errorf("%q finds %v, want %s before others", text, got, want)
 		}
@@ -96,7 +121,7 @@ func TestRelevanceBeatsQuality(t *testing.T) {
 func TestNewServersGetAChance(t *testing.T) {
 	t.Parallel()
 
-	f, all := newFixture(t), map[string]core.Standing{}
+	f, all := newFixture(t), map[string]standing{}
 
 	for i := range 20 {
 		name := fmt.Sprintf("@old%d/forecast", i)
@@ -109,18 +134,18 @@ func TestNewServersGetAChance(t *testing.T) {
 	f.add("@other/guide", "Maps and directions for any city", nil)
 
 	now := time.Now()
-	all["@other/guide"] = core.Standing{NewSince: now}
+	all["@other/guide"] = standing{NewSince: now}
 
 	for what, c := range map[string]struct {
-		standing core.Standing
+		standing standing
 		want     int
 	}{
-		"new":         {core.Standing{NewSince: now}, 1},
-		"imported":    {core.Standing{}, 0},
-		"older":       {core.Standing{NewSince: now.AddDate(0, 0, -31)}, 0},
-		"risky":       {core.Standing{NewSince: now, Security: core.Rating{Known: true, Points: 40}}, 0},
-		"down":        {core.Standing{NewSince: now, Health: core.HealthDown}, 0},
-		"badly rated": {core.Standing{NewSince: now, Reception: core.Reception{Ratings: 10, Average: 1}}, 0},
+		"new":         {standing{NewSince: now}, 1},
+		"imported":    {standing{NewSince: now, Origin: "docker"}, 0},
+		"older":       {standing{NewSince: now.AddDate(0, 0, -31)}, 0},
+		"risky":       {standing{NewSince: now, Security: core.Rating{Known: true, Points: 40}}, 0},
+		"down":        {standing{NewSince: now, Health: core.HealthDown}, 0},
+		"badly rated": {standing{NewSince: now, Reception: core.Reception{Ratings: 10, Average: 1}}, 0},
 	} {
 		all["@new1/forecast"], all["@new2/forecast"] = c.standing, c.standing
 

@@ -5,11 +5,12 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
+	"unique"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lib/cache"
+	"github.com/mcphub/mcphub/internal/lib/strtable"
 )
 
 const (
@@ -59,11 +60,8 @@ func newRecordCache[T any](load func(ctx context.Context, ids []string) (map[str
 // get returns the records with these IDs, in their order, and reads missing ones. The zero T stands for records that do
 // not exist.
 func (r *recordCache[T]) get(ctx context.Context, ids []string) ([]T, error) {
-	return r.getInto(ctx, ids, make([]T, len(ids)))
-}
+	out := make([]T, len(ids))
 
-// getInto is like get, but fills out, which has the length of ids.
-func (r *recordCache[T]) getInto(ctx context.Context, ids []string, out []T) ([]T, error) {
 	var missing []string
 
 	for i, id := range ids {
@@ -120,27 +118,7 @@ func (s *Service) preloadRecords(ctx context.Context) error {
 			return nil
 		}
 
-		ids := make([]string, len(page))
-		versions := make([]string, len(page))
-		for i, srv := range page {
-			ids[i] = srv.ID
-			versions[i] = srv.Latest.VersionID
-		}
-
-		_, err = s.servers.get(ctx, ids)
-		if err == nil {
-			_, err = s.standings.get(ctx, ids)
-		}
-
-		if err == nil {
-			_, err = s.texts.get(ctx, versions)
-		}
-
-		if err == nil {
-			_, err = s.listingsOf(ctx, ids)
-		}
-
-		if err != nil {
+		if err := s.preloadPage(ctx, page); err != nil {
 			return err
 		}
 
@@ -153,41 +131,55 @@ func (s *Service) preloadRecords(ctx context.Context) error {
 	}
 }
 
+func (s *Service) preloadPage(ctx context.Context, page []*core.Server) error {
+	ids := make([]string, len(page))
+	versions := make([]string, len(page))
+
+	for i, srv := range page {
+		ids[i] = srv.ID
+		versions[i] = srv.Latest.VersionID
+	}
+
+	if _, err := s.listingsOf(ctx, ids); err != nil { // This also reads the servers.
+		return err
+	}
+
+	_, err := s.texts.get(ctx, versions)
+
+	return err
+}
+
 // Approximate sizes of records without their texts, in bytes.
 const (
-	standingSize   = 100
+	entrySize      = 100
 	serverSize     = 800
 	capabilitySize = 150
 	inputSize      = 32
 )
 
-// compact copies all texts of a server into one string: with many servers in memory, fewer pointers make garbage
-// collection faster.
+// compact reduces the objects that a server consists of, which makes garbage collection faster with many servers in memory.
 func compact(s *core.Server) *core.Server {
-	texts := []*string{&s.ID, (*string)(&s.Name), &s.Title, &s.Description, &s.License, &s.Homepage, &s.Repository, &s.Icon, &s.Origin,
-		&s.Latest.VersionID, &s.Latest.Version, (*string)(&s.Latest.State), &s.Latest.Runtime}
-
-	lists := slices.Concat(s.Keywords, s.Categories, s.Latest.PackageTypes, s.Latest.Transports)
-	for i := range lists {
-		texts = append(texts, &lists[i])
+	verdict := &s.Security.Verdict
+	for _, common := range []*string{
+		&s.License, &s.Origin, (*string)(&s.Health), (*string)(&s.Latest.State), &s.Latest.Runtime,
+		(*string)(&verdict.Level), &verdict.Title, &verdict.Detail, &verdict.Date,
+	} {
+		*common = unique.Make(*common).Value()
 	}
 
-	for _, list := range []*[]string{&s.Keywords, &s.Categories, &s.Latest.PackageTypes, &s.Latest.Transports} {
+	lists := slices.Concat(s.Latest.PackageTypes, s.Latest.Transports, s.Categories, s.Keywords)
+	for i, word := range lists {
+		lists[i] = unique.Make(word).Value()
+	}
+
+	for _, list := range []*[]string{&s.Latest.PackageTypes, &s.Latest.Transports, &s.Categories, &s.Keywords} {
 		if n := len(*list); n > 0 {
 			*list = lists[:n:n]
 			lists = lists[n:]
 		}
 	}
 
-	var b strings.Builder
-	for _, t := range texts {
-		b.WriteString(*t)
-	}
-
-	all := strings.Clone(b.String())
-	for _, t := range texts {
-		*t, all = all[:len(*t)], all[len(*t):]
-	}
+	strtable.Pack(&s.ID, (*string)(&s.Name), &s.Title, &s.Description, &s.Homepage, &s.Repository, &s.Icon, &s.Latest.VersionID, &s.Latest.Version)
 
 	return s
 }
@@ -202,7 +194,7 @@ func sizeOfServer(s *core.Server) int {
 }
 
 func sizeOfServers(list []*core.Server) int {
-	n := standingSize
+	n := entrySize
 	for _, s := range list {
 		n += sizeOfServer(s)
 	}
@@ -211,7 +203,7 @@ func sizeOfServers(list []*core.Server) int {
 }
 
 func sizeOfTexts(t versionTexts) int {
-	n := standingSize + len(t.Readme) + len(t.lower)
+	n := entrySize + len(t.Readme) + len(t.lower)
 	for i, c := range t.Capabilities {
 		n += capabilitySize + len(c.Description) + inputSize*len(t.inputs[i])
 	}

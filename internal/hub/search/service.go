@@ -77,7 +77,6 @@ type Service struct {
 	markUsed        func()        // markUsed closes inUse.
 	inUse           chan struct{} // inUse is closed at the first search.
 	concepts        conceptLoader
-	standings       recordCache[core.Standing]
 	servers         recordCache[*core.Server]
 	texts           recordCache[versionTexts]           // The key is a version ID.
 	capabilities    recordCache[[]core.CapabilityCount] // The key is a prefix.
@@ -101,7 +100,7 @@ func New(c Config) *Service {
 		log:        c.Log,
 		limiter:    c.Limiter,
 	}
-	s.audiences = &audiences{store: c.Store}
+	s.audiences = &audiences{store: c.Store, ownEngines: c.IndexName == "" && c.VectorsName == ""}
 	s.index = audienceIndex{c.Index, s.audiences}
 
 	s.sleep = c.Sleep
@@ -121,11 +120,10 @@ func New(c Config) *Service {
 		s.isWord = func(string) bool { return false }
 	}
 
-	s.standings = newRecordCache(s.store.Standings, func(core.Standing) int { return standingSize })
 	s.servers = newRecordCache(s.readServers, sizeOfServer)
 	s.texts = newRecordCache(s.readTexts, sizeOfTexts)
 	s.capabilities = newRecordCache(s.readCapabilities, func(list []core.CapabilityCount) int { return capabilitySize * (3 + len(list)) })
-	s.alikes = newRecordCache(s.readAlikes, func(w string) int { return standingSize + len(w) })
+	s.alikes = newRecordCache(s.readAlikes, func(w string) int { return entrySize + len(w) })
 	s.repositories = newRecordCache(s.readShared, sizeOfServers)
 	s.products = newRecordCache(s.readProducts, sizeOfServers)
 	s.onChange = func() {
@@ -178,14 +176,12 @@ func (s *Service) invalidate(found []*core.Server, gone []string) {
 			s.invalidateListings(srv)
 		}
 
-		s.standings.invalidate(id)
 		s.servers.invalidate(id)
 	}
 }
 
 // invalidateAll drops all cached records.
 func (s *Service) invalidateAll() {
-	s.standings.cache.Clear()
 	s.servers.cache.Clear()
 	s.texts.cache.Clear()
 	s.repositories.cache.Clear()

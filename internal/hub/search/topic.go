@@ -1,7 +1,6 @@
 package search
 
 import (
-	"context"
 	"slices"
 	"strings"
 	"unicode"
@@ -19,32 +18,32 @@ const (
 
 // preferMentions puts servers that name all keywords of a query before those that are only near in meaning, which are
 // often for a competing product: Square is as near to "stripe payments" as Stripe.
-func (s *Service) preferMentions(ctx context.Context, text string, hits []core.Hit) error {
-	wanted := slices.DeleteFunc(analysis.Tokenize(text, maxWords), analysis.Word.IsStopword)
-	if len(wanted) == 0 || isRequest(text) || toolHints(text) != nil {
-		return nil
+func preferMentions(text string, list []candidate) {
+	if isRequest(text) || toolHints(text) != nil {
+		return
 	}
 
-	servers, err := s.servers.get(ctx, idsOf(hits))
-	if err != nil {
-		return err
+	wanted := keywordsOf(text)
+	if len(wanted) == 0 {
+		return
 	}
 
-	for i, srv := range servers {
-		if srv == nil || !mentions(srv, wanted) {
+	for i, c := range list {
+		if !mentions(c.server, wanted) {
 			continue
 		}
 
-		hits[i].Score *= mentionBonus
+		list[i].Score *= mentionBonus
 
-		if hits[i].Tier == core.TierPrefix && !srv.ByMaker() && describesOtherTopic(srv, wanted) {
-			hits[i].Tier = core.TierWords
+		if c.Tier == core.TierPrefix && !c.server.ByMaker() && describesOtherTopic(c.server, wanted) {
+			list[i].Tier = core.TierWords
 		}
 	}
+}
 
-	slices.SortFunc(hits, compareHits)
-
-	return nil
+// keywordsOf returns the words of a text without stopwords.
+func keywordsOf(text string) []analysis.Word {
+	return slices.DeleteFunc(analysis.Tokenize(text, maxWords), analysis.Word.IsStopword)
 }
 
 // mentions reports whether the name, title and description of a server have all of these words between them.
@@ -102,26 +101,19 @@ func describesOtherTopic(srv *core.Server, wanted []analysis.Word) bool {
 
 // preferTopic puts servers that have the query as a keyword before those that only mention it. For example, a hosting service with
 // many database tools should rank below a database server.
-func (s *Service) preferTopic(ctx context.Context, text string, hits []core.Hit) error {
-	hits = hits[:min(len(hits), topicLimit)]
+func preferTopic(text string, sorted []candidate) {
+	best := sorted[:min(len(sorted), topicLimit)]
 
 	text = strings.TrimSpace(text)
-	if len(hits) < 2 || strings.Count(text, " ") > 1 {
-		return nil
+	if len(best) < 2 || strings.Count(text, " ") > 1 {
+		return
 	}
 
-	servers, err := s.servers.get(ctx, idsOf(hits))
-	if err != nil {
-		return err
-	}
-
-	for i, srv := range servers {
-		if srv != nil && slices.ContainsFunc(srv.Keywords, func(k string) bool { return strings.EqualFold(k, text) }) {
-			hits[i].Score *= topicBonus
+	for i, c := range best {
+		if slices.ContainsFunc(c.server.Keywords, func(k string) bool { return strings.EqualFold(k, text) }) {
+			best[i].Score *= topicBonus
 		}
 	}
 
-	slices.SortFunc(hits, compareHits)
-
-	return nil
+	sortCandidates(best)
 }

@@ -13,7 +13,12 @@ type Heap[T any] struct {
 
 // New returns a heap for k items, at least 1. compare is as for slices.SortFunc.
 func New[T any](k int, compare func(a, b T) int) *Heap[T] {
-	return &Heap[T]{k: k, compare: compare, items: make([]T, 0, min(k, 128))}
+	return NewIn(make([]T, 0, min(k, 128)), k, compare)
+}
+
+// NewIn is like New, but uses the memory of buffer.
+func NewIn[T any](buffer []T, k int, compare func(a, b T) int) *Heap[T] {
+	return &Heap[T]{k: k, compare: compare, items: buffer[:0]}
 }
 
 // Full reports whether the heap holds k items, so that a new item has to replace one.

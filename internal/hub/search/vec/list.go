@@ -12,22 +12,27 @@ type List struct {
 // Quantize normalizes a vector to length 1 and converts it to bytes. It also returns the value of a byte of 1, or 0 if
 // the vector has length 0.
 func Quantize(v []float32) ([]int8, float32) {
+	out := make([]int8, len(v))
+	return out, QuantizeInto(out, v)
+}
+
+// QuantizeInto is like Quantize, but writes to out, which must be zero.
+func QuantizeInto(out []int8, v []float32) float32 {
 	var norm, most float64
 	for _, x := range v {
 		norm += float64(x) * float64(x)
 		most = max(most, math.Abs(float64(x)))
 	}
 
-	out := make([]int8, len(v))
 	if norm == 0 || math.IsNaN(norm) || math.IsInf(norm, 0) {
-		return out, 0
+		return 0
 	}
 
 	for i, x := range v {
 		out[i] = int8(math.Round(float64(x) / most * 127))
 	}
 
-	return out, float32(most / 127 / math.Sqrt(norm))
+	return float32(most / 127 / math.Sqrt(norm))
 }
 
 // Add adds a quantized vector.

@@ -46,3 +46,9 @@ func dot(a, b []float32) float32 {
 
 	return s0 + s1 + s2 + s3
 }
+
+func addScaled(sum, v []float32, factor float32) {
+	for i, x := range v {
+		sum[i] += factor * x
+	}
+}

@@ -10,6 +10,9 @@ func dotEachAVX2(a, all *int8, n int, places, out *int32, count int)
 //go:noescape
 func dotAVX2(a, b *float32, n int) float32
 
+//go:noescape
+func addScaledAVX2(sum, v *float32, n int, factor float32)
+
 // DotEach sets out[i] to the dot product of a and the vector at places[i] in all, which has vectors of the same length
 // one after the other. No number may be -128.
 func DotEach(a, all []int8, places, out []int32) {
@@ -36,4 +39,17 @@ func Dot(a, b []float32) float32 {
 	b = b[:len(a)]
 
 	return dotAVX2(&a[0], &b[0], whole) + dot(a[whole:], b[whole:])
+}
+
+// AddScaled adds factor times v to the first len(v) numbers of sum.
+func AddScaled(sum, v []float32, factor float32) {
+	whole := len(v) &^ 7
+	if !hasAVX2 || whole == 0 {
+		addScaled(sum, v, factor)
+		return
+	}
+
+	sum = sum[:len(v)]
+	addScaledAVX2(&sum[0], &v[0], whole, factor)
+	addScaled(sum[whole:], v[whole:], factor)
 }

@@ -97,3 +97,23 @@ loop:
 	VZEROUPPER
 	MOVSS        X0, ret+24(FP)
 	RET
+
+// func addScaledAVX2(sum, v *float32, n int, factor float32)
+//
+// n is a multiple of 8 above 0.
+TEXT ·addScaledAVX2(SB), NOSPLIT, $0-28
+	MOVQ         sum+0(FP), DI
+	MOVQ         v+8(FP), SI
+	MOVQ         n+16(FP), CX
+	VBROADCASTSS factor+24(FP), Y0
+
+loop:
+	VMULPS  (SI), Y0, Y1
+	VADDPS  (DI), Y1, Y1
+	VMOVUPS Y1, (DI)
+	ADDQ    $32, SI
+	ADDQ    $32, DI
+	SUBQ    $8, CX
+	JNZ     loop
+	VZEROUPPER
+	RET

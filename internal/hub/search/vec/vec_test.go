@@ -53,3 +53,22 @@ func TestSame(t *testing.T) {
 		}
 	}
 }
+
+func TestAddScaled(t *testing.T) {
+	for n := range 40 {
+		v := make([]float32, n)
+		got := slices.Repeat([]float32{1}, n+8)
+		want := slices.Clone(got)
+
+		for i := range v {
+			v[i] = float32(i)
+			want[i] += 0.5 * float32(i)
+		}
+
+		AddScaled(got, v, 0.5)
+
+		if !slices.Equal(got, want) {
+			t.Errorf("%d numbers: %v, want %v", n, got, want)
+		}
+	}
+}

@@ -93,6 +93,8 @@ type scratch struct {
 	labels  []int32 // labels has the count of each label.
 	counted []int32 // counted has the labels whose count is not zero.
 	parts   []segmentReader
+	best    []candidate
+	key     []byte  // key is the memory for a key of the phrase cache.
 	buffer  []match // buffer is the memory for the lists of one search.
 	used    int     // used is the number of matches of buffer that are in use.
 	sets    []docSet

@@ -8,26 +8,31 @@ import (
 
 	"github.com/blevesearch/bleve/v2/index/scorch"
 	index "github.com/blevesearch/bleve_index_api"
-
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/analysis"
+	"github.com/mcphub/mcphub/internal/lib/strtable"
 )
 
 // facetColumns keeps the labels of all documents in memory, as numbers. The engine stores them compressed, and
 // decompressing them for every search takes longer than the rest of it. Segments never change, so each is read once.
 type facetColumns struct {
 	mu           sync.Mutex
-	labelNumbers map[string]uint32
+	labelNumbers strtable.Table
 	labels       labelTable
 	segments     map[uint64]*segmentLabels
 }
 
 // labelTable has the values and facets of all labels, by number.
 type labelTable struct {
-	values  []string
-	facetOf []uint8 // facetOf has the index in facets for each label.
-	ranks   []int32 // ranks has the alphabetical position of each value, and may lack the latest labels.
+	texts   strtable.List // texts has the facet, labelSeparator, and the value of each label.
+	facetOf []uint8       // facetOf has the index in facets for each label.
+	ranks   []int32       // ranks has the alphabetical position of each value, and may lack the latest labels.
 	facets  []core.Facet
+}
+
+func (k *labelTable) value(label int) string {
+	facet := k.facets[k.facetOf[label]]
+	return k.texts.At(label)[len(facet)+len(labelSeparator):]
 }
 
 // compare sorts labels by value. Thousands of publishers have one server each, so it is called often.
@@ -36,7 +41,7 @@ func (k *labelTable) compare(a, b int) int {
 		return int(k.ranks[a]) - int(k.ranks[b])
 	}
 
-	return strings.Compare(k.values[a], k.values[b])
+	return strings.Compare(k.value(a), k.value(b))
 }
 
 // segmentLabels has the labels of one segment. Rare labels are listed by document: those of document i are
@@ -99,8 +104,8 @@ func (c *facetColumns) filter(r *scorch.IndexSnapshot, filter core.Labels) ([]nu
 		var numbers []uint32
 
 		for _, v := range values {
-			if n, ok := c.labelNumbers[string(f)+labelSeparator+analysis.Label(v)]; ok {
-				numbers = append(numbers, n)
+			if n, ok := c.labelNumbers.Find(string(f) + labelSeparator + analysis.Label(v)); ok {
+				numbers = append(numbers, uint32(n))
 			}
 		}
 
@@ -112,8 +117,8 @@ func (c *facetColumns) filter(r *scorch.IndexSnapshot, filter core.Labels) ([]nu
 
 // load reads new segments. The caller must hold mu.
 func (c *facetColumns) load(r *scorch.IndexSnapshot) ([]numberedSegment, labelTable, error) {
-	if c.segments == nil || len(c.labels.values) > maxLabels {
-		c.labelNumbers = map[string]uint32{}
+	if c.segments == nil || c.labels.texts.Len() > maxLabels {
+		c.labelNumbers = strtable.Table{}
 		c.labels = labelTable{}
 		c.segments = map[uint64]*segmentLabels{}
 	}
@@ -139,7 +144,7 @@ func (c *facetColumns) load(r *scorch.IndexSnapshot) ([]numberedSegment, labelTa
 	}
 
 	c.segments = live
-	if ranked := len(c.labels.ranks); len(c.labels.values) > ranked+ranked/8+maxUnranked {
+	if ranked := len(c.labels.ranks); c.labels.texts.Len() > ranked+ranked/8+maxUnranked {
 		c.labels.sortLabels()
 	}
 
@@ -151,13 +156,13 @@ const maxUnranked = 1000
 
 // sortLabels sets the ranks. Labels with the same value belong to different facets and are never compared.
 func (k *labelTable) sortLabels() {
-	order := make([]int32, len(k.values))
-	ranks := make([]int32, len(k.values))
+	order := make([]int32, k.texts.Len())
+	ranks := make([]int32, k.texts.Len())
 	for i := range order {
 		order[i] = int32(i)
 	}
 
-	slices.SortFunc(order, func(a, b int32) int { return strings.Compare(k.values[a], k.values[b]) })
+	slices.SortFunc(order, func(a, b int32) int { return strings.Compare(k.value(int(a)), k.value(int(b))) })
 
 	for rank, i := range order {
 		ranks[i] = int32(rank)
@@ -175,16 +180,7 @@ func (c *facetColumns) readSegment(r index.IndexReader, base, end uint64) (*segm
 
 	col := &segmentLabels{starts: make([]uint32, 0, end-base+1)}
 	visit := func(_ string, term []byte) {
-		n, ok := c.labelNumbers[string(term)]
-		if !ok {
-			n = uint32(len(c.labels.values))
-			text := string(term)
-			c.labelNumbers[text] = n
-			facet, value, _ := strings.Cut(text, labelSeparator)
-			c.labels.values, c.labels.facetOf = append(c.labels.values, value), append(c.labels.facetOf, c.labels.facetNumber(core.Facet(facet)))
-		}
-
-		col.ids = append(col.ids, n)
+		col.ids = append(col.ids, c.numberOf(string(term)))
 	}
 
 	var id index.IndexInternalID
@@ -200,7 +196,21 @@ func (c *facetColumns) readSegment(r index.IndexReader, base, end uint64) (*segm
 
 	col.starts = append(col.starts, uint32(len(col.ids)))
 
-	return col.splitCommon(len(c.labels.values)), nil
+	return col.splitCommon(c.labels.texts.Len()), nil
+}
+
+// numberOf returns the number of a label, which it adds if necessary.
+func (c *facetColumns) numberOf(label string) uint32 {
+	if n, ok := c.labelNumbers.Find(label); ok {
+		return uint32(n)
+	}
+
+	n := c.labelNumbers.Append(label)
+	facet, _, _ := strings.Cut(c.labelNumbers.At(n), labelSeparator)
+	c.labels.texts = c.labelNumbers.Snapshot()
+	c.labels.facetOf = append(c.labels.facetOf, c.labels.facetNumber(core.Facet(facet)))
+
+	return uint32(n)
 }
 
 // splitCommon returns the labels with the common ones separated.

@@ -46,7 +46,7 @@ func (x *Index) countFacets(r *reader, docs docSet, facets []core.Facet) (map[co
 	}
 	defer r.resetCounts()
 
-	if err := r.countLabels(parts, len(all.values), docs); err != nil {
+	if err := r.countLabels(parts, all.texts.Len(), docs); err != nil {
 		return nil, err
 	}
 
@@ -92,7 +92,7 @@ func (x *Index) countFacets(r *reader, docs docSet, facets []core.Facet) (map[co
 
 			list := make([]core.FacetCount, len(top))
 			for j, i := range top {
-				list[j] = core.FacetCount{Value: all.values[i], Count: int(counts[i])}
+				list[j] = core.FacetCount{Value: all.value(int(i)), Count: int(counts[i])}
 			}
 
 			out[f] = list

@@ -139,13 +139,13 @@ func (r *reader) matchAny(qs []analysis.Query, minMatches int, only []match) ([]
 	return r.release(before, r.union(lists, len(qs), minMatches)), nil
 }
 
-// maxMergedLists is the number of lists up to which merging them is faster than adding up scores by document number.
-// Merging slows down with the number of lists, adding up with the number of documents.
+// maxMergedLists is the number of lists up to which merging them is faster than adding up scores by document number, in a
+// large index. Merging slows down with the number of lists, adding up with the number of documents.
 const maxMergedLists = 6
 
 // union combines lists of matches. queries is the total number of queries, including those without matches.
 func (r *reader) union(lists [][]match, queries, minMatches int) []match {
-	if len(lists) <= maxMergedLists {
+	if len(lists) <= 1 || (len(lists) <= maxMergedLists && r.size >= largeIndexDocs) {
 		return r.merge(slices.Clone(lists), queries, minMatches)
 	}
 

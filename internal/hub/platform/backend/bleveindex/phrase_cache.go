@@ -1,6 +1,8 @@
 package bleveindex
 
 import (
+	"encoding/binary"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,7 +35,7 @@ func newPhraseCache(documents uint64) *phraseCache {
 func (c *phraseCache) find(r *reader, phrases []analysis.Query) ([][]match, error) {
 	lists := make([][]match, len(phrases))
 	for i, q := range phrases {
-		key := string(appendKey(nil, q))
+		key := r.keyOf(q)
 		known := false
 		lists[i], known = c.matches.get(r.state, key)
 		if known {
@@ -84,7 +86,7 @@ func (c *phraseCache) addScores(r *reader, list []match, phrases []analysis.Quer
 
 // docFreq returns approximately how many documents match a phrase.
 func (c *phraseCache) docFreq(r *reader, q analysis.Query) (uint64, error) {
-	key := string(appendKey(nil, q))
+	key := r.keyOf(q)
 	if n, ok := c.docFreqs.get(r.state, key); ok {
 		return n, nil
 	}
@@ -117,11 +119,17 @@ func intersect(out, list, only []match) []match {
 	return out
 }
 
+// keyOf returns the cache key of a query.
+func (s *scratch) keyOf(q analysis.Query) string {
+	s.key = appendKey(s.key[:0], q)
+	return string(s.key)
+}
+
 // appendKey appends the cache key of a query.
 func appendKey(b []byte, q analysis.Query) []byte {
 	if q.Field != "" {
 		b = append(append(append(append(b, q.Field...), 0), strings.ReplaceAll(q.Value, "\x00", " ")...), 0)
-		return strconv.AppendFloat(b, q.Boost, 'g', -1, 64)
+		return binary.LittleEndian.AppendUint64(b, math.Float64bits(q.Boost))
 	}
 
 	b = strconv.AppendInt(append(b, '('), int64(q.Min), 10)

@@ -144,8 +144,8 @@ func (x *Index) pageByScore(r *reader, a *textMatches, offset, limit int) ([]cor
 		return nil, err
 	}
 
-	list := ids.best(a, offset+limit)
-	list = list[min(offset, len(list)):]
+	r.best = ids.best(a, offset+limit, r.best)
+	list := r.best[min(offset, len(r.best)):]
 
 	hits := make([]core.Hit, len(list))
 	for i, m := range list {

@@ -75,7 +75,7 @@ func servers(t *testing.T, open func(t *testing.T) Backend) {
 	})
 	serverSaves(t, open)
 	serverTags(t, open)
-	standings(t, open)
+	serverFacts(t, open)
 	serverCounts(t, open)
 }
 
@@ -135,15 +135,13 @@ func serverSaves(t *testing.T, open func(t *testing.T) Backend) {
 
 			found, err := f.ServersByID(f.ctx, servers)
 			f.ok(err)
-			standings, err := f.Standings(f.ctx, servers)
-			f.ok(err)
 			texts, err := f.Texts(f.ctx, versions, 10)
 			f.ok(err)
 			whole, err := f.VersionsByID(f.ctx, versions)
 			f.ok(err)
 			owners, err := f.Owners(f.ctx, versions)
 			f.ok(err)
-			equal(f, fmt.Sprint("found among ", n), []int{len(found), len(standings), len(texts), len(whole), len(owners)}, []int{1, 1, 1, 1, 1})
+			equal(f, fmt.Sprint("found among ", n), []int{len(found), len(texts), len(whole), len(owners)}, []int{1, 1, 1, 1})
 		}
 	})
 	each(t, open, "ServersByID leaves unknown ones out", func(f *fixture) {
@@ -160,7 +158,7 @@ func serverSaves(t *testing.T, open func(t *testing.T) Backend) {
 	})
 }
 
-func standings(t *testing.T, open func(t *testing.T) Backend) {
+func serverFacts(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "InRepositories finds all servers of repositories, however they are spelled", func(f *fixture) {
 		a := server("acme/aa")
 		b := server("acme/bb")
@@ -191,9 +189,7 @@ func standings(t *testing.T, open func(t *testing.T) Backend) {
 		f.ok(f.SetHealth(f.ctx, a.ID, core.HealthDown, core.Event{Action: core.ActionServerDown, Subject: a.ID}, note))
 		f.kind(f.SetHealth(f.ctx, a.ID, core.HealthUp, core.Event{Action: core.ActionServerRecovered, Subject: a.ID}, note), core.Exists)
 		f.ok(f.Save(f.ctx, a, event("")))
-		got, err := f.Standings(f.ctx, []string{a.ID})
-		f.ok(err)
-		equal(f, "health", []core.Health{got[a.ID].Health, f.stored(a).Health}, []core.Health{core.HealthDown, core.HealthDown})
+		equal(f, "health", f.stored(a).Health, core.HealthDown)
 		before := f.stored(a).UpdatedAt
 		f.ok(f.SetHealth(f.ctx, a.ID, core.HealthUp, core.Event{}))
 		equal(f, "time of the update", f.stored(a).UpdatedAt, before)
@@ -219,28 +215,6 @@ func standings(t *testing.T, open func(t *testing.T) Backend) {
 		f.ok(f.Save(f.ctx, a, event("")))
 		equal(f, "summary", f.stored(a).Summary, sum)
 		equal(f, "reception", f.stored(a).Reception, reception)
-		got, err := f.Standings(f.ctx, []string{a.ID})
-		f.ok(err)
-		equal(f, "standing", []any{got[a.ID].Archived, got[a.ID].Reception.Average}, []any{true, 4.35})
-	})
-	each(t, open, "Standings leaves unknown ones out", func(f *fixture) {
-		a := server("acme/aa")
-		b := server("acme/bb")
-		a.Score = 70
-		b.Score = 0
-		f.ok(f.Save(f.ctx, a, event("")))
-		f.ok(f.Save(f.ctx, b, event("")))
-		f.ok(f.AddInstalls(f.ctx, map[string]int64{b.ID: 3}))
-		got, err := f.Standings(f.ctx, []string{a.ID, id(), b.ID, a.ID})
-		f.ok(err)
-		equal(f, "standings", got, map[string]core.Standing{
-			a.ID: {Score: 70, NewSince: f.stored(a).CreatedAt}, b.ID: {Installs: 3, NewSince: f.stored(b).CreatedAt},
-		})
-		got, err = f.Standings(f.ctx, nil)
-		f.ok(err)
-		equal(f, "no IDs", len(got), 0)
-		_, err = f.Standings(f.ctx, make([]string, 101))
-		f.kind(err, core.Invalid)
 	})
 }
 

@@ -134,7 +134,7 @@ func (x *Index) Delete(ctx context.Context, ids []string) error {
 		var entries []entry
 
 		for _, id := range ids {
-			if _, ok := s.byID[id]; ok {
+			if _, ok := s.numberOf(id); ok {
 				entries = append(entries, entry{id: id, removed: true})
 			}
 		}
@@ -175,7 +175,7 @@ func (x *Index) apply(ctx context.Context, make func(*set) ([]entry, error)) err
 		x.data.apply(e)
 	}
 
-	if stale := x.data.removedCount; stale > minStale && stale > len(x.data.byID) {
+	if stale := x.data.removedCount; stale > minStale && stale > x.data.count() {
 		err = x.compact()
 	}
 
@@ -288,7 +288,7 @@ func (x *Index) Count(ctx context.Context) (int64, error) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
 
-	return int64(len(x.data.byID)), x.checkOpen()
+	return int64(x.data.count()), x.checkOpen()
 }
 
 // Nearest implements core.Vectors.
@@ -308,7 +308,7 @@ func (x *Index) Nearest(ctx context.Context, q core.VectorQuery) ([]core.Hit, er
 		return nil, err
 	}
 
-	if len(x.data.byID) == 0 {
+	if x.data.count() == 0 {
 		return nil, nil
 	}
 

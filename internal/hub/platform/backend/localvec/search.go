@@ -2,6 +2,7 @@ package localvec
 
 import (
 	"cmp"
+	"iter"
 	"math"
 	"slices"
 	"strings"
@@ -14,6 +15,9 @@ import (
 // 60 nearest servers among 27,000, and 97% among a million.
 const probeFactor = 20
 
+// A search ends early when the latest clusters had nothing better, and they hold this fraction of the vectors to compare.
+const patienceFraction = 4
+
 func (s *set) nearest(q core.VectorQuery) []core.Hit {
 	query, scale := vec.Quantize(q.Vector)
 	if scale == 0 {
@@ -21,46 +25,66 @@ func (s *set) nearest(q core.VectorQuery) []core.Hit {
 	}
 
 	allowed := s.filter(q.Filter)
-	top := topServers{k: q.Limit, minSimilarity: float32(math.Inf(-1))}
+	top := topServers{k: q.Limit, list: make([]candidate, 0, q.Limit), minSimilarity: float32(math.Inf(-1))}
 
 	left := max(minGroupedParts, int(probeFactor*math.Sqrt(float64(len(s.places)))))
-	for _, i := range s.nearestGroups(query, scale) {
-		left -= s.groups[i].search(query, allowed, &top)
-		if left <= 0 {
+	inVain := 0
+	patience := left / patienceFraction
+
+	for i := range s.nearestGroups(query, scale) {
+		before := top.changes
+		compared := s.groups[i].search(query, allowed, &top)
+		left -= compared
+		inVain += compared
+
+		if top.changes != before || len(top.list) < top.k {
+			inVain = 0
+		}
+
+		if left <= 0 || inVain >= patience {
 			break
 		}
 	}
 
 	hits := make([]core.Hit, len(top.list))
 	for i, it := range top.list {
-		hits[i] = core.Hit{ID: s.ids[it.n], Score: float64(it.near * scale)}
+		hits[i] = core.Hit{ID: s.ids.At(int(it.n)), Score: float64(it.near * scale)}
 	}
 
-	slices.SortFunc(hits, func(a, b core.Hit) int { return cmp.Or(cmp.Compare(b.Score, a.Score), strings.Compare(a.ID, b.ID)) })
+	slices.SortFunc(hits, func(a, b core.Hit) int {
+		if a.Score != b.Score {
+			return cmp.Compare(b.Score, a.Score)
+		}
+
+		return strings.Compare(a.ID, b.ID)
+	})
 
 	return hits
 }
 
 // nearestGroups returns the clusters, the one nearest to a query first.
-func (s *set) nearestGroups(question []int8, scale float32) []int {
-	out := make([]int, len(s.groups))
-	if len(out) == 1 {
-		return out
+func (s *set) nearestGroups(query []int8, scale float32) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		if len(s.groups) == 1 {
+			yield(0)
+			return
+		}
+
+		keys := make([]uint64, 0, maxGroups) // Integers are sorted faster than with a comparison function.
+
+		for i, near := range s.centroids.Similarities(make([]float32, 0, maxGroups), query, 0, len(s.groups)) {
+			far := 2 - near*scale // Positive floats sort like their bits.
+			keys = append(keys, uint64(math.Float32bits(far))<<32|uint64(i))
+		}
+
+		slices.Sort(keys)
+
+		for _, key := range keys {
+			if !yield(int(uint32(key))) {
+				return
+			}
+		}
 	}
-
-	keys := make([]uint64, len(out)) // Integers are sorted faster than with a comparison function.
-	for i, near := range s.centroids.Similarities(make([]float32, 0, maxGroups), question, 0, len(out)) {
-		far := 2 - near*scale // Positive floats sort like their bits.
-		keys[i] = uint64(math.Float32bits(far))<<32 | uint64(i)
-	}
-
-	slices.Sort(keys)
-
-	for i, key := range keys {
-		out[i] = int(uint32(key))
-	}
-
-	return out
 }
 
 // search adds the servers of a cluster to top, only those in allowed if it is not nil, and returns how many vectors it
@@ -107,6 +131,7 @@ type topServers struct {
 	k             int
 	list          []candidate
 	minSimilarity float32 // Servers below minSimilarity can be skipped.
+	changes       int
 }
 
 func (t *topServers) add(it candidate) {
@@ -138,6 +163,8 @@ func (t *topServers) add(it candidate) {
 	}
 
 	t.list[at] = it
+	t.changes++
+
 	if len(t.list) == t.k {
 		t.minSimilarity = t.list[t.k-1].near
 	}

@@ -3,10 +3,10 @@ package localvec
 import (
 	"iter"
 	"slices"
-	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/search/vec"
+	"github.com/mcphub/mcphub/internal/lib/strtable"
 )
 
 // entry is one change: a server's vectors, or its removal.
@@ -61,17 +61,16 @@ func newEntry(d core.VectorDoc, dims *int) (entry, error) {
 // set is the index in memory. Servers have numbers.
 type set struct {
 	dims         int
-	byID         map[string]int32   // byID maps server IDs to numbers.
-	ids          []string           // ids maps numbers to server IDs, and has "" for removed servers.
-	byLabel      map[string][]int32 // byLabel has ascending numbers, and may include removed servers.
-	firstPart    []int32            // firstPart has the index in places of the first vector of each server.
-	removedCount int                // removedCount is the number of removed servers.
+	ids          strtable.Table // ids has the ID of each server. A server that is replaced gets a new number.
+	removed      []bool
+	labels       labelIndex
+	firstPart    []int32 // firstPart has the index in places of the first vector of each server.
+	removedCount int     // removedCount is the number of removed servers.
 
 	places       []partRef // places has the location of each vector.
 	groups       []group
 	centroids    vec.List
 	groupedParts int // groupedParts is the number of vectors at the last clustering.
-	strings      stringPool
 }
 
 // partRef is the location of a vector: the cluster, and the index in it.
@@ -88,25 +87,8 @@ func (g *group) add(owner int32, bytes []int8, scale float32) {
 	g.owner = append(g.owner, owner)
 }
 
-// stringPool stores IDs and labels in a few large strings, since fewer pointers make garbage collection faster.
-type stringPool struct{ last *strings.Builder }
-
-const poolChunk = 64 << 10
-
-func (t *stringPool) add(s string) string {
-	if t.last == nil || t.last.Len()+len(s) > t.last.Cap() {
-		t.last = new(strings.Builder)
-		t.last.Grow(max(poolChunk, len(s)))
-	}
-
-	start := t.last.Len()
-	t.last.WriteString(s)
-
-	return t.last.String()[start:]
-}
-
 func newSet() *set {
-	return &set{byID: map[string]int32{}, byLabel: map[string][]int32{}, groups: make([]group, 1)}
+	return &set{groups: make([]group, 1)}
 }
 
 // apply applies a change.
@@ -121,18 +103,11 @@ func (s *set) apply(e entry) {
 		s.dims = e.dims
 	}
 
-	n := int32(len(s.ids))
-	id := s.strings.add(e.id)
-	s.byID[id] = n
-
-	s.ids = append(s.ids, id)
+	n := int32(s.ids.Append(e.id))
+	s.removed = append(s.removed, false)
 	s.firstPart = append(s.firstPart, int32(len(s.places)))
 	for _, l := range e.labels {
-		if known, ok := s.byLabel[l]; ok {
-			s.byLabel[l] = append(known, n)
-		} else {
-			s.byLabel[s.strings.add(l)] = []int32{n}
-		}
+		s.labels.add(l, n)
 	}
 
 	var work []float32
@@ -154,15 +129,22 @@ func (s *set) partsOf(n int32) []partRef {
 	return s.places[s.firstPart[n]:]
 }
 
+// numberOf returns the number of a server, and whether the index has it.
+func (s *set) numberOf(id string) (int32, bool) {
+	n, ok := s.ids.Find(id)
+	return int32(n), ok && !s.removed[n]
+}
+
+// count returns the number of servers.
+func (s *set) count() int { return s.ids.Len() - s.removedCount }
+
 func (s *set) remove(id string) {
-	n, ok := s.byID[id]
+	n, ok := s.numberOf(id)
 	if !ok {
 		return
 	}
 
-	delete(s.byID, id)
-
-	s.ids[n] = ""
+	s.removed[n] = true
 	for _, p := range s.partsOf(n) {
 		s.groups[p.group].owner[p.index] = -1
 	}
@@ -173,19 +155,14 @@ func (s *set) remove(id string) {
 // entries returns all servers, in the order in which they were added.
 func (s *set) entries() iter.Seq[entry] {
 	return func(yield func(entry) bool) {
-		labels := make([][]string, len(s.ids))
-		for l, numbers := range s.byLabel {
-			for _, n := range numbers {
-				labels[n] = append(labels[n], l)
-			}
-		}
+		labels := s.labels.byServer(s.ids.Len())
 
-		for n, id := range s.ids {
-			if id == "" {
+		for n, removed := range s.removed {
+			if removed {
 				continue
 			}
 
-			e := entry{id: id, labels: labels[n], dims: s.dims}
+			e := entry{id: s.ids.At(n), labels: labels[n], dims: s.dims}
 			for _, p := range s.partsOf(int32(n)) {
 				g := s.groups[p.group]
 				at := int(p.index)
@@ -209,11 +186,11 @@ func (s *set) filter(filter core.Labels) []bool {
 			continue
 		}
 
-		pass := make([]bool, len(s.ids))
+		pass := make([]bool, s.ids.Len())
 
 		for _, v := range slices.Compact(slices.Sorted(slices.Values(values))) {
 			l := string(facet) + ":" + v
-			for _, n := range s.byLabel[l[:min(len(l), maxLabel)]] {
+			for _, n := range s.labels.servers(l[:min(len(l), maxLabel)]) {
 				pass[n] = out == nil || out[n]
 			}
 		}

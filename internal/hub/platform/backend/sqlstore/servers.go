@@ -127,51 +127,6 @@ func (s *Store) servers(ctx context.Context, query string, args []any) ([]*core.
 	return serversOf(slices.DeleteFunc(rows, func(r serverRow) bool { return !r.seenBy(viewer) })), nil
 }
 
-// Standings implements core.Matches.
-func (s *Store) Standings(ctx context.Context, ids []string) (map[string]core.Standing, error) {
-	if err := atMost100(ids); err != nil {
-		return nil, err
-	}
-
-	if len(ids) == 0 {
-		return nil, nil
-	}
-
-	in, args := anyOf(ids)
-
-	rows, err := s.db.Query(ctx, "SELECT id, score, installs, latest_state, security, health, archived, ratings, rating, "+
-		"CASE WHEN origin = '' THEN created_at ELSE 0 END FROM servers"+s.db.Standing+" WHERE id IN "+in, args...)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-
-	out := make(map[string]core.Standing, len(ids))
-
-	for rows.Next() {
-		var (
-			id, state                  string
-			st                         core.Standing
-			security, archived, rating int
-			created                    int64
-		)
-
-		err := rows.Scan(&id, &st.Score, &st.Installs, &state, &security, (*string)(&st.Health), &archived, &st.Reception.Ratings, &rating, &created)
-		if err != nil {
-			return nil, s.db.Fail(err)
-		}
-
-		st.Archived = archived != 0
-		st.Reception.Average = float64(rating) / 100
-		st.NewSince = instant(created)
-		st.Deprecated = state == string(core.Deprecated)
-		st.Security = ratingOf(security, 0)
-		out[id] = st
-	}
-
-	return out, s.db.Fail(rows.Err())
-}
-
 // anyOf returns the list of an IN condition and its arguments. It only uses a few lengths, so that statements can be
 // reused, and repeats the last ID to fill the list.
 func anyOf[T ~string](ids []T) (string, []any) {

@@ -18,7 +18,6 @@ type Dialect struct {
 	RowLock   string // RowLock ends a SELECT that locks rows for an update.
 	SkipLock  string // SkipLock is like RowLock, but skips rows that others have locked.
 	EventLock string // EventLock is the statement before events are inserted, or "".
-	Standing  string // Standing is an index hint, without which standings would not be read from the index alone.
 	SeqReset  string // SeqReset is the statement that sets the event sequence after a load, or "".
 
 	OneMessage bool // OneMessage reports whether several statements in one message are one transaction.

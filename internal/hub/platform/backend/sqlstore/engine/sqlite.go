@@ -36,7 +36,6 @@ var sqliteWords = Dialect{
 		"{name_search}", "SELECT 1;", "{name_search_soon}", "SELECT 1;"),
 	Like:     "LIKE",
 	Contains: "instr",
-	Standing: " INDEXED BY servers_standing",
 	prepare: func(ctx context.Context, db *sql.DB, text string) (any, error) {
 		return db.PrepareContext(ctx, text)
 	},
