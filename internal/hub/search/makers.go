@@ -29,10 +29,12 @@ func (s *Service) makersOwn(ctx context.Context, q Query, text string) (*core.Se
 	return srv, nil
 }
 
+var withoutGaps = strings.NewReplacer(" ", "", "-", "")
+
 // makersFirst moves an organization's servers to the front if the text is its name or product. A user who searches for "stripe"
 // wants Stripe's own server, not another one with that name.
 func (s *Service) makersFirst(ctx context.Context, hits []core.Hit, text string) error {
-	wanted := strings.NewReplacer(" ", "", "-", "").Replace(strings.ToLower(text))
+	wanted := withoutGaps.Replace(strings.ToLower(text))
 	if wanted == "" {
 		return nil
 	}

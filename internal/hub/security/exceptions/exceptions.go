@@ -248,10 +248,15 @@ func (s *Service) For(ctx context.Context, srv *core.Server) (all []findings.Exc
 	keys := []string{operatorKey}
 
 	// Exceptions of the namespace's owner do not apply to a mirrored server, because that owner did not publish it.
-	if n, err := s.Store.Namespace(ctx, strings.ToLower(srv.Name.Scope())); err == nil && !srv.Mirrored() {
-		keys = append(keys, n.AccountID)
-	} else if err != nil && core.KindOf(err) != core.NotFound {
-		return nil, err
+	if !srv.Mirrored() {
+		n, err := s.Store.Namespace(ctx, strings.ToLower(srv.Name.Scope()))
+		if err != nil && core.KindOf(err) != core.NotFound {
+			return nil, err
+		}
+
+		if err == nil {
+			keys = append(keys, n.AccountID)
+		}
 	}
 
 	for _, key := range append(keys, srv.ID) {

@@ -6,6 +6,6 @@
 // Zisserman, "Video Google", 2003). The clusters are recomputed whenever the number of vectors has doubled, so a change
 // is cheap. A million servers with two vectors each take 600 MB and a few milliseconds per query.
 //
-// Changes are appended to a file, which is synced before a change returns, and rewritten when half of it is outdated.
+// Changes are appended to a file, which is synced before a change returns, and rewritten when a fifth of it is outdated.
 // An incomplete record at the end, after a crash, is removed.
 package localvec

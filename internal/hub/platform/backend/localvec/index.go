@@ -32,6 +32,9 @@ const (
 	fileName = "vectors.log"
 	// minStale is how many outdated servers a file may contain before it is rewritten.
 	minStale = 1000
+
+	// Outdated vectors take memory, and searches compare them in vain. So they are limited to this fraction of the current ones.
+	staleFraction = 4
 )
 
 // Open opens the index in a directory, which it creates if necessary, or an index in memory if dir is "". It reads the
@@ -175,7 +178,7 @@ func (x *Index) apply(ctx context.Context, make func(*set) ([]entry, error)) err
 		x.data.apply(e)
 	}
 
-	if stale := x.data.removedCount; stale > minStale && stale > x.data.count() {
+	if stale := x.data.removedCount; stale > minStale && stale > x.data.count()/staleFraction {
 		err = x.compact()
 	}
 

@@ -180,6 +180,34 @@ func TestCompacts(t *testing.T) {
 	}
 }
 
+// TestCompactsAfterOneRound: the first scans of a catalog replace each server exactly once.
+func TestCompactsAfterOneRound(t *testing.T) {
+	dir := t.TempDir()
+	x := open(t, dir)
+
+	var docs []core.VectorDoc
+	for i := range 2000 {
+		docs = append(docs, doc(fmt.Sprint(i), 1, 0))
+	}
+
+	var sizes []int64
+
+	for range 2 {
+		put(t, x, docs...)
+
+		info, err := os.Stat(filepath.Join(dir, "vectors.log"))
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		sizes = append(sizes, info.Size())
+	}
+
+	if sizes[1] > sizes[0]*5/4 {
+		t.Errorf("the file grew from %d to %d bytes", sizes[0], sizes[1])
+	}
+}
+
 func FuzzFile(f *testing.F) {
 	dir := f.TempDir()
 	x := open(f, dir)
