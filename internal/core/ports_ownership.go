@@ -114,6 +114,7 @@ type Ownership interface {
 // EventQuery asks for one page of the audit log, newest first.
 type EventQuery struct {
 	Text       string // Text is a part of the action, the name, the actor, or the address.
+	InDetails  bool   // InDetails also looks for Text in the reason and in the changed values.
 	Since      time.Time
 	Until      time.Time
 	Before     int64 // Before is a sequence number, or 0 for the first page.

@@ -71,6 +71,9 @@ func (f LatestFacts) Unstartable() bool {
 // Installable reports whether there is a package or an address that mcpm can start.
 func (f LatestFacts) Installable() bool { return len(f.PackageTypes) > 0 && !f.Unstartable() }
 
+// Withdrawn reports whether a server has no version left for new installations.
+func (s *Server) Withdrawn() bool { return !s.Latest.State.Resolvable() }
+
 // Usable reports whether a server can be installed, and is not known to be retired or broken.
 func (s *Server) Usable() bool {
 	return s.Latest.Installable() && s.Latest.State == Published && !s.Archived && !s.Health.Failing()

@@ -195,3 +195,20 @@ func TestRefusalsSayWhatToDo(t *testing.T) {
 		Manifest: manifestOf("@acme/open", "2.0.0", "Runs queries.", "query", "")})
 	g.has(fmt.Sprint(err), "publishing to @acme/open requires the role owner or maintainer or publisher")
 }
+
+func TestSharingAPrivateServer(t *testing.T) {
+	t.Parallel()
+
+	g := newGuarded(t)
+	g.ask("owner", "POST /manage/@acme/open/visibility", "visibility=private", http.StatusSeeOther)
+	g.ask("owner", "POST /manage/@acme/open/share", "holder=outsider&role=reader", http.StatusSeeOther)
+
+	g.ask("outsider", "GET /api/v1/notifications", "", http.StatusOK, "Access to @acme/open has changed", `/servers/@acme/open"`)
+	g.ask("outsider", "GET /publishers/@acme", "", http.StatusOK, ">private</span>")
+	g.ask("admin", "GET /admin/audit?q=private", "", http.StatusOK, "from public to private")
+
+	page := g.ask("outsider", "GET /manage/@acme/open", "", http.StatusOK, "Versions")
+	if strings.Contains(page, "Dist-tags") || strings.Contains(page, ">Action<") {
+		t.Errorf("a reader's page has empty parts: %s", page)
+	}
+}

@@ -2,7 +2,6 @@ package app_test
 
 import (
 	"net/http"
-	"strings"
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -121,6 +120,8 @@ func TestBanAndAppeal(t *testing.T) {
 	g.decide("maintainer", v, "approve", http.StatusNotFound) // The server is their own.
 	g.ask("admin", "GET /account/moderation/"+v.ID, "", http.StatusOK, "Ban…</summary>", "can no longer publish any server")
 	g.decide("outsider", v, "ban", http.StatusOK)
+	g.ask("owner", "GET /account/inbox", "", http.StatusOK, moderation.BanEffect, "or appeal.")
+	g.ask("owner", "GET /account/moderation/"+v.ID, "", http.StatusOK, moderation.BanEffect)
 	g.wantState(old, core.Quarantined)
 	g.wantState(v, core.Quarantined)
 
@@ -152,16 +153,4 @@ func TestBanAndAppeal(t *testing.T) {
 	g.wantState(old, core.Published)
 	g.wantState(v, core.Published)
 	g.ask("owner", "GET /api/v1/servers/acme%2Ftool/cases", "", http.StatusOK, `"action":"appeal"`, `"reports":[]`)
-}
-
-func TestAccountPageOmitsEmptyLists(t *testing.T) {
-	t.Parallel()
-
-	g := newGuarded(t)
-	g.ask("admin", "GET /admin/people/owner", "", http.StatusOK, "Organizations and teams")
-
-	page := g.ask("admin", "GET /admin/people/outsider", "", http.StatusOK, "Disable account")
-	if strings.Contains(page, "Organizations and teams") || strings.Contains(page, "Identity providers") {
-		t.Errorf("the page has empty lists: %s", page)
-	}
 }

@@ -423,3 +423,15 @@ func TestWeakCredentialIsStillBound(t *testing.T) {
 	p.page(weak, "POST /api/v1/server-requests", `{"server":"@acme/open","reason":"Reports."}`, 200, "pending")
 	p.page(weak, "PUT /api/v1/servers/acme%2Fopen/review", `{"rating":5}`, 403) // A publisher cannot rate it.
 }
+
+func TestAccountPageOmitsEmptyLists(t *testing.T) {
+	t.Parallel()
+
+	g := newGuarded(t)
+	g.ask("admin", "GET /admin/people/owner", "", http.StatusOK, "Organizations and teams")
+
+	page := g.ask("admin", "GET /admin/people/outsider", "", http.StatusOK, "Disable account")
+	if strings.Contains(page, "Organizations and teams") || strings.Contains(page, "Identity providers") || strings.Contains(page, "When they leave") {
+		t.Errorf("the page has empty lists: %s", page)
+	}
+}

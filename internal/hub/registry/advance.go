@@ -41,7 +41,7 @@ func (s *Publishing) advance(ctx context.Context, job *core.Job, v *core.Version
 		Event:     core.Event{At: s.now(), Actor: "system", ActorName: "system", Subject: v.ID, Name: label(v.Name, v.Version)},
 	}
 	if verdict != nil {
-		t.Message = truncateMessage(verdict.Message)
+		t.Message = rejectionMessage(verdict)
 		t.Steps = append(t.Steps, core.Step{To: core.Rejected, Reason: t.Message})
 	} else {
 		t.Steps = append(t.Steps, hold.lastStep())
@@ -132,4 +132,13 @@ func (s *Publishing) publishJob(ctx context.Context, job *core.Job) error {
 	}
 
 	return s.advance(ctx, job, v)
+}
+
+// rejectionMessage includes the hint, because the uploader only gets to see this text.
+func rejectionMessage(verdict *core.Error) string {
+	if verdict.Hint == "" {
+		return truncateMessage(verdict.Message)
+	}
+
+	return truncateMessage(verdict.Message + "; " + verdict.Hint)
 }

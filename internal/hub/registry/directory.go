@@ -173,11 +173,14 @@ func (d *Directory) listingOf(srv *core.Server) *listing {
 		created:     srv.CreatedAt,
 		updated:     srv.UpdatedAt,
 		own:         !srv.Mirrored(),
-		categories:  srv.Uses(),
 		titleKey:    analysis.TitleKey(srv.Title, srv.Name),
 		appeal:      catalogs.Appeal(srv),
 	}
 	strtable.Pack(&l.id, (*string)(&l.name), &l.titleKey)
+
+	if !srv.Withdrawn() { // The page of a category leaves those out.
+		l.categories = srv.Uses()
+	}
 
 	return l
 }

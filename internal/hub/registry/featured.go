@@ -32,7 +32,7 @@ func (s *Oversight) Featured(ctx context.Context) ([]*core.Server, error) {
 		return nil, err
 	}
 
-	return s.registry.byIDs(ctx, ids)
+	return s.registry.Recommendable(ctx, ids)
 }
 
 // Feature sets the featured servers. It fails with Forbidden unless the actor is an administrator, and with Invalid if

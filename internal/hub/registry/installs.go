@@ -161,5 +161,5 @@ func (s *Statistics) Trending(ctx context.Context, days, limit int) ([]*core.Ser
 		ids[i] = c.ServerID
 	}
 
-	return s.registry.byIDs(ctx, ids)
+	return s.registry.Recommendable(ctx, ids)
 }

@@ -14,6 +14,16 @@ func (s *Service) ByIDs(ctx context.Context, ids []string) ([]*core.Server, erro
 	return s.byIDs(ctx, ids)
 }
 
+// Recommendable is like ByIDs, for lists that recommend servers.
+func (s *Service) Recommendable(ctx context.Context, ids []string) ([]*core.Server, error) {
+	found, err := s.byIDs(ctx, ids)
+	if err != nil {
+		return nil, err
+	}
+
+	return slices.DeleteFunc(found, (*core.Server).Withdrawn), nil
+}
+
 // InNamespace returns all servers of a namespace that the viewer can see, sorted by name.
 func (s *Service) InNamespace(ctx context.Context, scope string) ([]*core.Server, error) {
 	return core.Collect(core.AllServers(ctx, s.store, core.ServerQuery{Scope: scope}))

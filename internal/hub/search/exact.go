@@ -17,7 +17,7 @@ func (s *Service) Named(ctx context.Context, text string) (*core.Server, error) 
 	}
 
 	srv, err := s.store.Server(ctx, string(name))
-	if core.KindOf(err) == core.NotFound || (err == nil && !srv.Latest.State.Resolvable()) {
+	if core.KindOf(err) == core.NotFound || (err == nil && srv.Withdrawn()) {
 		return nil, nil
 	}
 

@@ -369,7 +369,7 @@ func (s *Service) serversByID(ctx context.Context, ids []string) ([]*core.Server
 	viewer := core.ViewerOf(ctx)
 
 	return slices.DeleteFunc(out, func(srv *core.Server) bool {
-		return srv == nil || !srv.Latest.State.Resolvable() || !viewer.Sees(srv.Name, srv.Restriction)
+		return srv == nil || srv.Withdrawn() || !viewer.Sees(srv.Name, srv.Restriction)
 	}), err
 }
 

@@ -7,6 +7,7 @@ import (
 	"encoding/xml"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -139,7 +140,7 @@ func (s *Feeds) changesFeed(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	var entries []atomEntry
-	for _, srv := range servers {
+	for _, srv := range slices.DeleteFunc(servers, (*core.Server).Withdrawn) {
 		entries = append(entries, s.entry(srv, srv.UpdatedAt))
 	}
 
@@ -157,7 +158,7 @@ func (s *Feeds) feed(w http.ResponseWriter, r *http.Request) error {
 			return err
 		}
 
-		servers, err := s.Registry.ByIDs(r.Context(), o.Newest)
+		servers, err := s.Registry.Recommendable(r.Context(), o.Newest)
 		if err != nil {
 			return err
 		}

@@ -122,7 +122,7 @@ func (s *CatalogPages) popular(ctx context.Context) ([]*core.Server, error) {
 // newest fills in the lists of new and updated servers. If all servers are new, as after the first import, mirrored servers do not
 // count as new.
 func (s *CatalogPages) newest(ctx context.Context, v *homeView) error {
-	newest, err := s.Registry.ByIDs(ctx, v.Overview.Newest[:min(2*homeShort, len(v.Overview.Newest))]) //nolint:gocritic // The page links to the whole list.
+	newest, err := s.Registry.Recommendable(ctx, v.Overview.Newest[:min(2*homeShort, len(v.Overview.Newest))]) //nolint:gocritic // The page links to the whole list.
 	if err != nil {
 		return err
 	}

@@ -131,3 +131,27 @@ func TestOverview(t *testing.T) {
 	has(t, "no installs", metrics, ">Quality<", "Metadata")
 	hasNot(t, "no installs", metrics, "No data", "Downloads and installs", ">Calls<")
 }
+
+func TestWithdrawnServerIsNotRecommended(t *testing.T) {
+	t.Parallel()
+
+	const description = "Reads tide tables."
+
+	s := newSite(t)
+	admin := core.System("test")
+	pages := []string{"/", "/feed.atom", "/feeds/new.atom"}
+
+	s.publish("@acme/tides", "1.0.0", description, `, "categories": ["databases"]`)
+	must(t, s.registry.Oversight.Feature(t.Context(), admin, []string{"@acme/tides"}))
+
+	for _, path := range pages {
+		has(t, path, s.send("GET", path, nil).Body.String(), description)
+	}
+
+	_, err := s.registry.Lifecycle.ChangeState(t.Context(), admin, "@acme/tides", "1.0.0", registry.Change{To: core.Quarantined, Message: "Malware"})
+	must(t, err)
+
+	for _, path := range pages {
+		hasNot(t, path, s.send("GET", path, nil).Body.String(), description, `<span>Databases</span>`, ">New<")
+	}
+}

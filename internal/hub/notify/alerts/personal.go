@@ -40,13 +40,16 @@ func (s *Service) Keep(ctx context.Context, accountIDs []string, target string, 
 	const maxText = 4000
 
 	a := Alert{ID: core.NewID(), Kind: Notice, At: s.Now().UTC(), Title: n.Subject, Path: "/account/inbox", Within: target}
-	a.Text = human.Shorten(strings.TrimSpace(n.Text), maxText)
+	text := strings.TrimPrefix(strings.TrimSpace(n.Text), n.Subject+": ")
 
 	if words := strings.Fields(n.Text); len(words) > 0 && s.BaseURL != "" { // Most notices end with the address of their page.
 		if path, ok := strings.CutPrefix(words[len(words)-1], s.BaseURL+"/"); ok && !strings.HasPrefix(path, "/") && !strings.Contains(path, `\`) {
 			a.Path = "/" + path
+			text = withoutAddress(text, s.BaseURL+a.Path)
 		}
 	}
+
+	a.Text = human.Shorten(text, maxText)
 
 	for _, id := range accountIDs {
 		if err := s.notifyAccount(ctx, id, a, ""); err != nil {
@@ -55,4 +58,14 @@ func (s *Service) Keep(ctx context.Context, accountIDs []string, target string, 
 	}
 
 	return nil
+}
+
+// withoutAddress removes an address that is the last line of a text. In the inbox, the title leads there.
+func withoutAddress(text, address string) string {
+	before, ok := strings.CutSuffix(text, "\n"+address)
+	if !ok {
+		return text
+	}
+
+	return strings.TrimRight(before, ".: \n") + "."
 }

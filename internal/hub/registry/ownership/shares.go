@@ -112,26 +112,43 @@ func (s *Service) Share(ctx context.Context, actor core.Actor, target, holder st
 		return nil
 	}
 
-	text := actor.Name + " gave " + holder + " the role " + string(role) + " for " + t.name + "."
-	if role == "" {
-		text = actor.Name + " took away the access of " + holder + " to " + t.name + "."
+	return s.announceShare(ctx, actor, t, core.Share{Holder: holder, HolderID: id, Role: role})
+}
+
+// announceShare notifies the owners of a changed share, and the people who get a role from it.
+func (s *Service) announceShare(ctx context.Context, actor core.Actor, t shared, share core.Share) error {
+	target := strings.TrimPrefix(t.name, "@")
+	notice := core.Notice{Subject: "Access to " + t.name + " has changed"}
+
+	if share.Role == "" {
+		notice.Text = actor.Name + " took away the access of " + share.Holder + " to " + t.name + "."
+		s.Registry.Notify(ctx, core.MayManage, target, notice)
+
+		return nil
 	}
 
-	affected := []string{id}
-	if strings.Contains(holder, "/") {
-		if affected, err = s.teamAccounts(ctx, t.ownerID, id); err != nil {
-			return err
-		}
+	holders, err := s.accountsOf(ctx, t.ownerID, share)
+	if err != nil {
+		return err
 	}
 
-	notice := core.Notice{Subject: "Access to " + t.name + " has changed", Text: text}
-	s.Registry.Notify(ctx, core.MayManage, strings.TrimPrefix(t.name, "@"), notice, affected...)
+	path := "/account/servers"
+	if strings.Contains(target, "/") {
+		path = "/servers/" + t.name
+	}
+
+	notice.Text = actor.Name + " gave " + share.Holder + " the role " + string(share.Role) + " for " + t.name + ".\n\n" + s.BaseURL + path
+	s.Registry.Notify(ctx, core.MayManage, target, notice, holders...)
 
 	return nil
 }
 
-// teamAccounts returns the IDs of the accounts in a team.
-func (s *Service) teamAccounts(ctx context.Context, organizationID, teamID string) ([]string, error) {
+// accountsOf returns the ID of the person who holds a share, or those of the team's members.
+func (s *Service) accountsOf(ctx context.Context, organizationID string, share core.Share) ([]string, error) {
+	if !strings.Contains(share.Holder, "/") {
+		return []string{share.HolderID}, nil
+	}
+
 	members, err := s.Store.MembersOf(ctx, organizationID)
 	if err != nil {
 		return nil, err
@@ -140,7 +157,7 @@ func (s *Service) teamAccounts(ctx context.Context, organizationID, teamID strin
 	var ids []string
 
 	for _, m := range members {
-		if m.GroupID == teamID {
+		if m.GroupID == share.HolderID {
 			ids = append(ids, m.AccountID)
 		}
 	}

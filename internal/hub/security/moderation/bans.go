@@ -8,6 +8,9 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
+// BanEffect tells moderators and publishers what a ban does.
+const BanEffect = "All versions of this server are quarantined, and its publisher can no longer publish any server."
+
 type ban struct {
 	Case   string `json:"case"`
 	Reason string `json:"reason"`

@@ -273,7 +273,12 @@ func (s *Service) Appeal(ctx context.Context, actor core.Actor, id, message stri
 }
 
 func (s *Service) notifyPublisher(ctx context.Context, v *core.Version, c *Case, subject, reason string) {
-	text := subject + ": " + reason + "\n\nRead the details"
+	text := subject + ": " + reason
+	if len(c.Bans) > 0 {
+		text += "\n\n" + BanEffect
+	}
+
+	text += "\n\nRead the details"
 	if c.Appealable() {
 		text += ", or appeal"
 	}

@@ -36,7 +36,7 @@ func (s *AuditPages) Routes(mux view.Router) {
 func auditPath(of string) string { return "/manage/" + of + "/-/audit" }
 
 // auditListing has topics whose values are the start of their actions.
-var auditListing = view.Listing[core.Event]{Noun: "event", Search: "Name, actor, or action", Filters: []view.Filter[core.Event]{
+var auditListing = view.Listing[core.Event]{Noun: "event", Search: "Search events", Filters: []view.Filter[core.Event]{
 	{Name: "topic", Label: "Topic", Options: []view.Option[core.Event]{
 		{Label: "All topics"}, {Value: "account", Label: "Accounts"}, {Value: "advisory", Label: "Advisories"}, {Value: "approval", Label: "Approvals"},
 		{Value: "signin", Label: "Failed sign-ins"}, {Value: "token", Label: "Keys"}, {Value: "machine", Label: "Machines"},
@@ -69,6 +69,7 @@ func topicOf(r *http.Request) string {
 func auditQuery(r *http.Request, limit int) (q core.EventQuery, err error) {
 	values := r.URL.Query()
 	q.Text = cmp.Or(view.CleanQuery(values.Get("q")), topicOf(r))
+	q.InDetails = values.Get("q") != ""
 	q.Limit = limit
 	q.Before, _ = strconv.ParseInt(values.Get("before"), 10, 64) // An invalid number selects the first page.
 

@@ -20,7 +20,7 @@ func TestAuditQueryIncludesItsLastDay(t *testing.T) {
 	}
 
 	want := core.EventQuery{
-		Text: "member", Before: 7, Limit: 50,
+		Text: "member", InDetails: true, Before: 7, Limit: 50,
 		Since: time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC), Until: time.Date(2026, 4, 1, 0, 0, 0, 0, time.UTC),
 	}
 	if diff := cmp.Diff(want, got); diff != "" {

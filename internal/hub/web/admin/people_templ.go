@@ -324,7 +324,7 @@ func personPage(c *view.ConsoleRequest, v *personView) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			if v.Holdings != nil {
+			if v.Holdings != nil && len(v.Holdings.Holdings) > 0 {
 				templ_7745c5c3_Err = view.Holdings(c, v.Holdings).Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err

@@ -90,7 +90,7 @@ func removalsPage(c *view.ConsoleRequest, removed view.Rows[core.Removal]) templ
 				}
 				return nil
 			})
-			templ_7745c5c3_Err = view.ConsoleSection("remove", "Remove an imported server", "It disappears from search and new installations, and stays removed after later imports. Projects that locked it keep it.").Render(templ.WithChildren(ctx, templ_7745c5c3_Var3), templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = view.ConsoleSection("remove", "Remove an imported server", "It disappears from search and new installations, and stays removed after later imports. Projects that locked it keep it. Entries of other catalogs for the same package stay, unless you remove them too.").Render(templ.WithChildren(ctx, templ_7745c5c3_Var3), templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

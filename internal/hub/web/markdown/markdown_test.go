@@ -53,6 +53,7 @@ func TestRender(t *testing.T) {
 		"[x](../../../../etc/passwd)":                     `href="https://github.com/acme/db/etc/passwd"`,
 		"[x](/LICENSE)":                                   `href="https://github.com/acme/db/blob/HEAD/LICENSE"`,
 		"[x](#set-up)":                                    `<a href="#readme-set-up">x</a>`,
+		"![](https://x.example/shot.png)":                 `<a class="image" href="https://x.example/shot.png" rel="ugc nofollow noopener noreferrer">Picture</a>`,
 		"![the schema](https://x.example/s.png)":          `<a class="image" href="https://x.example/s.png" rel="ugc nofollow noopener noreferrer">Picture: the schema</a>`,
 		"[![build](https://x/b.svg)](https://ci.example)": `<a href="https://ci.example" rel="ugc nofollow noopener noreferrer">build</a>`,
 		"| a | b |\n|---|---|\n| 1 | 2 |":                 `<div class="scroll" tabindex="0"><table>`,

@@ -195,11 +195,16 @@ func (r *rewriter) picture(t html.Token) {
 	}
 
 	target := r.o.Link(src)
-	if alt == "" || target == "" || strings.HasPrefix(target, "#") || badge {
+	if target == "" || strings.HasPrefix(target, "#") || badge {
 		return
 	}
 
-	r.write(`<a class="image" href="` + html.EscapeString(target) + `"` + r.rel(target) + `>Picture: ` + html.EscapeString(alt) + `</a>`)
+	label := "Picture"
+	if alt != "" {
+		label += ": " + alt
+	}
+
+	r.write(`<a class="image" href="` + html.EscapeString(target) + `"` + r.rel(target) + `>` + html.EscapeString(label) + `</a>`)
 }
 
 func (r *rewriter) rel(target string) string {

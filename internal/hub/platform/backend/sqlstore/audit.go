@@ -28,7 +28,12 @@ func (s *Store) SearchEvents(ctx context.Context, q core.EventQuery) ([]core.Eve
 	}
 
 	if q.Text != "" {
-		sel.Where("action || ' ' || name || ' ' || actor_name || ' ' || address ? ? ESCAPE '!'", bun.Safe(s.db.Like), "%"+escapeLike(q.Text)+"%")
+		searched := "action || ' ' || name || ' ' || actor_name || ' ' || address"
+		if q.InDetails {
+			searched += " || ' ' || reason || ' ' || state_before || ' ' || state_after"
+		}
+
+		sel.Where(searched+" ? ? ESCAPE '!'", bun.Safe(s.db.Like), "%"+escapeLike(q.Text)+"%")
 	}
 
 	if q.OfAccount != "" {
