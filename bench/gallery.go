@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 
 	"github.com/mcphub/mcphub/bench/synthetic"
 )
@@ -47,7 +48,7 @@ func (b *bench) gallery(ctx context.Context) error {
 		fmt.Printf("\n## Gallery, %s, %d connections, %s\n\n| request | requests/s | of the list | p50 | p95 | p99 | "+
 			"CPU time | bytes | RSS (own) MiB, at most |\n|---|---|---|---|---|---|---|---|---|\n", t.name, b.connections, b.duration)
 
-		if err := t.requestOnce(ctx, repeated); err != nil {
+		if err := t.fillCache(ctx, repeated); err != nil {
 			return err
 		}
 
@@ -70,9 +71,9 @@ func (b *bench) gallery(ctx context.Context) error {
 	return nil
 }
 
-// requestOnce sends each request once, so that responses are cached.
-func (t *target) requestOnce(ctx context.Context, paths []string) error {
-	for _, p := range paths {
+// fillCache sends each request twice, because a busy hub only caches searches that are repeated.
+func (t *target) fillCache(ctx context.Context, paths []string) error {
+	for _, p := range slices.Repeat(paths, 2) {
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+t.addr+p, nil)
 		if err != nil {
 			return err

@@ -121,6 +121,12 @@ func (b *bench) reads(ctx context.Context) error {
 		fmt.Printf("\n## %s, %d connections, %s\n\n| program | requests/s | of the ceiling | p50 | p95 | p99 "+
 			"| CPU time | bytes | RSS (own) MiB |\n|---|---|---|---|---|---|---|---|---|\n", sc.name, b.connections, b.duration)
 
+		for _, t := range b.targets {
+			if err := t.fillCache(ctx, sc.paths(t)); err != nil {
+				return err
+			}
+		}
+
 		top, err := b.ceilingFor(ctx, sc.paths(b.targets[0]))
 		if err != nil {
 			return err

@@ -16,6 +16,7 @@ import (
 type answers struct {
 	cache      core.Cache
 	searches   core.Cache // searches is separate, so that many cheap lists do not evict the slowest responses.
+	doorkeeper doorkeeper
 	generation func() (local uint64, seen int64)
 }
 
@@ -164,6 +165,10 @@ func buffer(c *gin.Context) *recorder {
 }
 
 func (a *answers) store(c *gin.Context, key string, rep representation) {
+	if isSearch(c.Request) && !a.doorkeeper.admits(c.Request.RequestURI) {
+		return
+	}
+
 	body := rep.body
 	if storesCompressed(c.Request, rep) {
 		scratch := getBuffer()

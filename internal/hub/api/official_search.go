@@ -84,9 +84,11 @@ func (h *Official) namedFirst(ctx context.Context, from catalog, q core.CatalogQ
 // find returns the IDs of the servers that match a text but not by name, best first. complete is false if the search failed or was
 // partial. The caller then still has the name matches.
 func (h *Official) find(ctx context.Context, text string) (ids []string, complete bool) {
-	limit := maxSearched
-	if strings.Contains(text, " ") { // No name contains this text.
-		limit = maxFound
+	limit := maxFound
+
+	mayBeInName := !strings.Contains(text, " ")
+	if mayBeInName {
+		limit = maxSearched
 	}
 
 	page, err := h.Search.Find(ctx, search.Query{Text: text, Limit: limit, Unexplained: true, Unmerged: true})
@@ -107,7 +109,8 @@ func (h *Official) find(ctx context.Context, text string) (ids []string, complet
 	text = strings.ToLower(text)
 
 	for _, r := range page.Results {
-		if len(ids) < maxFound && (named == nil || named.ID != r.Server.ID) && !strings.Contains(strings.ToLower(string(r.Server.Name)), text) {
+		inName := mayBeInName && strings.Contains(strings.ToLower(string(r.Server.Name)), text)
+		if len(ids) < maxFound && (named == nil || named.ID != r.Server.ID) && !inName {
 			ids = append(ids, r.Server.ID)
 		}
 	}

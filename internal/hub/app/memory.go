@@ -11,12 +11,12 @@ import (
 
 const (
 	memoryFloor = 64 << 20 // memoryFloor is the smallest limit, so that small hubs rarely collect garbage.
-	memorySlack = 8 << 20  // memorySlack is the garbage that may accumulate, in addition to a quarter of the live heap.
+	memorySlack = 24 << 20 // memorySlack is the most garbage that may accumulate, in addition to a quarter of the live heap.
 	memoryEvery = time.Second
 	memoryGrow  = 1000 // memoryGrow is GOGC for the time until the limit is set.
 )
 
-// limitMemory keeps garbage at about a quarter of the live heap, instead of Go's default of 100%. It lowers the limit slowly,
+// limitMemory keeps garbage between a quarter and half of the live heap, instead of Go's default of 100%. It lowers the limit slowly,
 // because returning much memory to the system stalls requests. It does nothing if GOGC or GOMEMLIMIT is set.
 func limitMemory() (stop func()) {
 	if os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" {
@@ -54,7 +54,7 @@ func limitMemory() (stop func()) {
 
 // memoryLimit returns the limit for a live heap of the given size, plus the other memory that the Go runtime uses.
 func memoryLimit(live, other int64) int64 {
-	return max(memoryFloor, live+live/4+memorySlack) + other
+	return max(memoryFloor, live+live/4+min(live/5, memorySlack)) + other
 }
 
 // readMemory returns the bytes that the last collection left in the heap, and those that Go uses besides it.

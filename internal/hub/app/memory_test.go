@@ -11,8 +11,8 @@ func TestMemoryLimit(t *testing.T) {
 	for _, tt := range []struct{ live, other, want int64 }{
 		{0, 0, 64 * mib},
 		{20 * mib, 10 * mib, 74 * mib},
-		{80 * mib, 20 * mib, 128 * mib},
-		{4000 * mib, 100 * mib, 5108 * mib},
+		{80 * mib, 20 * mib, 136 * mib},
+		{4000 * mib, 100 * mib, 5124 * mib},
 	} {
 		if got := memoryLimit(tt.live, tt.other); got != tt.want {
 			t.Errorf("%d MiB live, %d MiB other: limit %d MiB, want %d", tt.live/mib, tt.other/mib, got/mib, tt.want/mib)
