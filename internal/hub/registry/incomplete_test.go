@@ -49,6 +49,13 @@ func TestPublishRefusesWhatUsersCannotStart(t *testing.T) {
 		if got := f.state(v.ID); got != want {
 			t.Errorf("%s is %s, want %s", version, got, want)
 		}
+
+		stored, err := f.store.VersionByID(t.Context(), v.ID)
+		must(t, err)
+
+		if version == "1.0.2" && !strings.Contains(stored.Message, "build it first") {
+			t.Errorf("the message %q does not say what to do", stored.Message)
+		}
 	}
 }
 
