@@ -11,7 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/search/vec"
 )
 
-// A query is compared with probeFactor * sqrt(number of vectors) vectors, from the nearest clusters. This finds about 95% of the
+// A query is compared with up to probeFactor * sqrt(number of vectors) vectors, from the nearest clusters. They have about 95% of the
 // 60 nearest servers among 27,000, and 97% among a million.
 const probeFactor = 20
 
