@@ -6,7 +6,7 @@ import (
 )
 
 // doorkeeper keeps searches that are sent only once out of the cache, where they would cost time and evict frequent ones. It
-// remembers a hash of recent URLs. On a quiet hub, most of its slots are free, and it admits nearly everything.
+// remembers a hash of recent URLs. It also admits a URL whose slot is still free, so a hub that has had few searches caches nearly all.
 type doorkeeper struct {
 	slots [4096]atomic.Uint64 // A slot has the last four URLs with 16 bits each, so that frequent ones do not keep each other out.
 }

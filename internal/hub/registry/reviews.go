@@ -232,7 +232,9 @@ func (s *Approvals) release(ctx context.Context, actor core.Actor, r *Review) (*
 		return nil, err
 	} else if verdict != nil {
 		message := truncateMessage(lapsedMark + verdict.Message)
-		if _, err := s.decide(ctx, actor, r, core.Transition{Message: message, Steps: []core.Step{{To: core.Rejected, Reason: message}}}); err != nil {
+		stored := truncateMessage(lapsedMark + rejectionMessage(verdict))
+
+		if _, err := s.decide(ctx, actor, r, core.Transition{Message: stored, Steps: []core.Step{{To: core.Rejected, Reason: stored}}}); err != nil {
 			return nil, err
 		}
 

@@ -50,7 +50,7 @@ type slot struct {
 
 const minSlots = 16
 
-// The seed is random, so that nobody can choose strings that collide.
+// A random seed prevents hash flooding.
 var seed = maphash.MakeSeed()
 
 // Len returns the number of strings.
