@@ -70,6 +70,8 @@ linters:
           msg: "open file: use atomicfile.Replace for a file that was opened, and atomicfile.Move for others"
         - pattern: ^exec\.Command(Context)?$
           msg: "portability: use programs.Command, which quotes the arguments of batch files"
+        - pattern: ^os\.Pipe$
+          msg: "portability: use lib/pipe, because closing a pipe that is in use can hang on Windows"
         - pattern: ^os\.Environ$
           msg: "portability: use programs.Environ, because Windows spells PATH as Path"
         - pattern: ^os\.Process\.Signal$
@@ -135,7 +137,7 @@ linters:
 
       # The packages that solve each problem.
       - { text: "(open|replaced) file:", path: ^internal/lib/atomicfile/ }
-      - { text: "portability:", path: ^internal/lib/(paths|programs)/ }
+      - { text: "portability:", path: ^internal/lib/(paths|pipe|programs)/ }
       - { text: "archive:", path: ^internal/lib/archive/ }
       - { text: "byte order mark:", path: ^internal/lib/input/ }
       - { text: "text:", path: ^internal/lib/(human|shell)/ }

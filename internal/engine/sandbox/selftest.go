@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/engine"
 	"github.com/mcphub/mcphub/internal/lib/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/pipe"
 )
 
 // Tested lists the aspects that a self-test checks.
@@ -159,7 +160,7 @@ func probe(ctx context.Context, spec *Spec) (succeeded []string, err error) {
 	}
 	defer null.Close()
 
-	r, w, err := os.Pipe()
+	r, w, err := pipe.From()
 	if err != nil {
 		return nil, err
 	}

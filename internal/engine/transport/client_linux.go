@@ -14,15 +14,15 @@ import (
 // clientProcess is the process at the other end of mcpm's stdin or stdout, or nil if it is unknown.
 type clientProcess struct {
 	pid       int
-	pidfd     int    // pidfd is readable when the process has ended.
-	identity  string // identity is the program and arguments, by which a copy of the process is recognized.
-	pipes     []pipe // pipes lists the pipes that the client has open. A socket pair has none.
-	confirmed bool   // The client still had its end after confirmDelay.
-	lostOnce  bool   // The client lacked its end at the last check.
+	pidfd     int       // pidfd is readable when the process has ended.
+	identity  string    // identity is the program and arguments, by which a copy of the process is recognized.
+	pipes     []pipeEnd // pipes lists the pipes that the client has open. A socket pair has none.
+	confirmed bool      // The client still had its end after confirmDelay.
+	lostOnce  bool      // The client lacked its end at the last check.
 }
 
-// pipe is the other end of a pipe of mcpm.
-type pipe struct {
+// pipeEnd is the other end of a pipe of mcpm.
+type pipeEnd struct {
 	name  string // name is a text such as "pipe:[4711]", as in /proc.
 	write bool
 }
@@ -57,7 +57,7 @@ func findClient(ends [2]int) *clientProcess {
 	return newClient(found, pipes)
 }
 
-func newClient(pid int, pipes []pipe) *clientProcess {
+func newClient(pid int, pipes []pipeEnd) *clientProcess {
 	if pid <= 1 || pid == os.Getpid() {
 		return nil
 	}
@@ -150,13 +150,13 @@ func socketPeer(fd int) int {
 }
 
 // pipesOf returns the other ends of those files that are anonymous pipes.
-func pipesOf(ends [2]int) []pipe {
-	var out []pipe
+func pipesOf(ends [2]int) []pipeEnd {
+	var out []pipeEnd
 
 	for i, fd := range ends {
 		name, err := os.Readlink(fmt.Sprintf("/proc/self/fd/%d", fd))
 		if err == nil && strings.HasPrefix(name, "pipe:") {
-			out = append(out, pipe{name: name, write: i == 0})
+			out = append(out, pipeEnd{name: name, write: i == 0})
 		}
 	}
 
@@ -164,7 +164,7 @@ func pipesOf(ends [2]int) []pipe {
 }
 
 // hasPipeOpen reports whether a process has one of these ends open. It returns false for processes of other users.
-func hasPipeOpen(pid int, pipes []pipe) bool {
+func hasPipeOpen(pid int, pipes []pipeEnd) bool {
 	dir := fmt.Sprintf("/proc/%d/fd/", pid)
 
 	list, _ := os.ReadDir(dir)

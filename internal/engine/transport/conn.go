@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/lib/pipe"
 )
 
 // Conn is a connection to a server, with one line per JSON-RPC message.
@@ -76,27 +78,14 @@ func Open(ctx context.Context, s *Server, log io.Writer, userAgent string, clien
 
 // openLocal starts a server with pipes.
 func openLocal(s *Server, log io.Writer) (*Conn, error) {
-	var pipes [6]*os.File
-
-	var err error
-	for i := 0; i < len(pipes) && err == nil; i += 2 {
-		pipes[i], pipes[i+1], err = os.Pipe()
-	}
-
-	in := pipes[0]
-	toServer := pipes[1]
-	fromServer := pipes[2]
-	out := pipes[3]
-	stderrReader := pipes[4]
-	stderrWriter := pipes[5]
-
-	var server *spawned
-	if err == nil {
-		server, err = spawn(func() (process, error) { return startServer(s, in, out, stderrWriter) })
-	}
-
+	pipes, err := pipe.NewStdio()
 	if err != nil {
-		closeFiles(pipes[:]...)
+		return nil, err
+	}
+
+	server, err := spawn(func() (process, error) { return startServer(s, pipes.Theirs[0], pipes.Theirs[1], pipes.Theirs[2]) })
+	if err != nil {
+		pipes.Close()
 		return nil, err
 	}
 
@@ -107,19 +96,19 @@ func openLocal(s *Server, log io.Writer) (*Conn, error) {
 			<-ended
 		}
 
-		closeFiles(in, out, stderrWriter)
+		pipes.CloseTheirs()
 	}()
 
 	copied := make(chan struct{})
 	tail := &tailWriter{}
 
 	go func() {
-		copyPaced(io.MultiWriter(tail, log), stderrReader)
+		copyPaced(io.MultiWriter(tail, log), pipes.Err)
 		close(copied)
 	}()
 
 	stop := func() {
-		_ = toServer.Close()
+		_ = pipes.In.Close()
 
 		for _, sig := range []os.Signal{syscall.SIGTERM, os.Kill} {
 			select {
@@ -136,11 +125,11 @@ func openLocal(s *Server, log io.Writer) (*Conn, error) {
 		case <-time.After(outputTime): // A process that the server left behind still holds stderr open.
 		}
 
-		_ = stderrReader.Close()
+		_ = pipes.Err.Close()
 
 		<-copied
 
-		_ = fromServer.Close()
+		_ = pipes.Out.Close()
 	}
 
 	kill := func() {
@@ -153,13 +142,7 @@ func openLocal(s *Server, log io.Writer) (*Conn, error) {
 
 	exit := sync.OnceValue(func() string { return describeExit(server, copied) })
 
-	return &Conn{In: toServer, Out: fromServer, stderr: tail, exit: exit, stop: stop, kill: kill}, nil
-}
-
-func closeFiles(files ...*os.File) {
-	for _, f := range files {
-		_ = f.Close()
-	}
+	return &Conn{In: pipes.In, Out: pipes.Out, stderr: tail, exit: exit, stop: stop, kill: kill}, nil
 }
 
 // openRemote bridges to a server, and starts it first if it is local and listens on HTTP.
@@ -222,9 +205,9 @@ func runBridge(ctx context.Context, b *Bridge, log io.Writer) error {
 		return b.Run(ctx)
 	}
 
-	stderrReader, stderrWriter, err := os.Pipe()
+	stderrReader, stderrWriter, err := pipe.From()
 	if err != nil {
-		return fmt.Errorf("cannot create a pipe: %w", err)
+		return err
 	}
 
 	copied := make(chan struct{})

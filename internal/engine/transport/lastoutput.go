@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/pipe"
 )
 
 // lastOutputTime limits the wait for the end of the output, which another process may keep open.
@@ -14,9 +15,9 @@ const lastOutputTime = time.Second
 // WatchErrors returns a file for the error output of a server, which is passed on to errw. After the server has ended, finish closes
 // the file and returns the lines that best explain an exit. They may contain secrets.
 func WatchErrors(errw *os.File) (file *os.File, finish func() []string, err error) {
-	output, file, err := os.Pipe()
+	output, file, err := pipe.From()
 	if err != nil {
-		return nil, nil, core.Errorf(core.Unavailable, "cannot create a pipe: %v", err)
+		return nil, nil, core.Errorf(core.Unavailable, "%v", err)
 	}
 
 	tail := &tailWriter{}

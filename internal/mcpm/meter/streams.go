@@ -7,6 +7,8 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/lib/pipe"
 )
 
 const (
@@ -153,12 +155,12 @@ func (s *Session) Files(files [3]*os.File) (server [3]*os.File, finish func(), e
 		return files, func() {}, nil
 	}
 
-	in, toServer, err := os.Pipe()
+	toServer, in, err := pipe.To()
 	if err != nil {
 		return server, nil, err
 	}
 
-	fromServer, out, err := os.Pipe()
+	fromServer, out, err := pipe.From()
 	if err != nil {
 		return server, nil, errors.Join(err, in.Close(), toServer.Close())
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/format/bundle"
+	"github.com/mcphub/mcphub/internal/lib/pipe"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/guard"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
@@ -217,27 +218,10 @@ const drainTime = 2 * time.Second
 // the server. finish forwards the remaining output after the server has exited. measured observes the server's side, and may be
 // nil.
 func (g *Guard) Files(files [3]*os.File, measured *meter.Session, stop func()) (server [3]*os.File, finish func(), err error) {
-	var ends [6]*os.File
-	for i := 0; i < len(ends) && err == nil; i += 2 {
-		ends[i], ends[i+1], err = os.Pipe()
-	}
-
-	closeAll := func(list ...*os.File) {
-		for _, f := range list {
-			_ = f.Close()
-		}
-	}
+	pipes, err := pipe.NewStdio()
 	if err != nil {
-		closeAll(ends[:]...)
-		return server, nil, core.Errorf(core.Unavailable, "cannot create a pipe: %v", err)
+		return server, nil, core.Errorf(core.Unavailable, "%v", err)
 	}
-
-	in := ends[0]
-	toServer := ends[1]
-	fromServer := ends[2]
-	out := ends[3]
-	said := ends[4]
-	says := ends[5]
 
 	config := g.Config
 	config.Stop = stop
@@ -246,33 +230,33 @@ func (g *Guard) Files(files [3]*os.File, measured *meter.Session, stop func()) (
 	stands := guard.New(config)
 	g.live.Store(stands)
 
-	server = [3]*os.File{in, out, files[2]}
+	server = [3]*os.File{pipes.Theirs[0], pipes.Theirs[1], files[2]}
 
 	var passed sync.WaitGroup
 
 	go func() {
-		requests := measured.Requests(toServer)
+		requests := measured.Requests(pipes.In)
 		_ = stands.Up(files[0], requests) // If the server stops reading, its end is noticed elsewhere.
 		_ = requests.Close()
 	}()
 
 	passed.Go(func() {
-		_ = stands.Down(measured.Responses(fromServer), files[1])
-		_ = fromServer.Close() // A server that continues without a client fails at its next write.
+		_ = stands.Down(measured.Responses(pipes.Out), files[1])
+		_ = pipes.Out.Close() // A server that continues without a client fails at its next write.
 	})
 
 	if g.hides {
-		server[2] = says
+		server[2] = pipes.Theirs[2]
 		masked := g.vault.Stderr(g.Config.Server, files[2])
 
 		passed.Go(func() {
-			_, _ = io.Copy(masked, said)
+			_, _ = io.Copy(masked, pipes.Err)
 			_ = masked.Close()
 		})
 	}
 
 	return server, func() {
-		closeAll(in, out, says)
+		pipes.CloseTheirs()
 
 		done := make(chan struct{})
 
@@ -285,7 +269,9 @@ func (g *Guard) Files(files [3]*os.File, measured *meter.Session, stop func()) (
 
 		stands.ServerEnded()
 		measured.Close()
-		closeAll(toServer, said)
+
+		_ = pipes.In.Close()
+		_ = pipes.Err.Close()
 	}, nil
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/mask"
+	"github.com/mcphub/mcphub/internal/lib/pipe"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
@@ -158,7 +159,7 @@ func run(ctx context.Context, spec *sandbox.Spec, limits Limits) (said string, c
 	}
 	defer null.Close()
 
-	from, to, err := os.Pipe()
+	from, to, err := pipe.From()
 	if err != nil {
 		return "", 0, err
 	}
