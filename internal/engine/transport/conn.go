@@ -67,17 +67,17 @@ func (c *Conn) Kill() {
 }
 
 // Open starts or reaches a server. Its stderr, and messages for the user, go to log line by line. When ctx is done, the
-// server is stopped.
+// server's input ends. The caller must still call Stop.
 func Open(ctx context.Context, s *Server, log io.Writer, userAgent string, client *http.Client) (*Conn, error) {
 	if s.Remote() {
 		return openRemote(ctx, s, log, userAgent, client)
 	}
 
-	return openLocal(s, log)
+	return openLocal(ctx, s, log)
 }
 
 // openLocal starts a server with pipes.
-func openLocal(s *Server, log io.Writer) (*Conn, error) {
+func openLocal(ctx context.Context, s *Server, log io.Writer) (*Conn, error) {
 	pipes, err := pipe.NewStdio()
 	if err != nil {
 		return nil, err
@@ -107,7 +107,14 @@ func openLocal(s *Server, log io.Writer) (*Conn, error) {
 		close(copied)
 	}()
 
+	// A write to a server that no longer reads would outlast ctx. The delay leaves time to cancel open requests.
+	unwatch := context.AfterFunc(ctx, func() {
+		time.AfterFunc(stopTime, func() { _ = pipes.In.Close() })
+	})
+
 	stop := func() {
+		unwatch()
+
 		_ = pipes.In.Close()
 
 		for _, sig := range []os.Signal{syscall.SIGTERM, os.Kill} {

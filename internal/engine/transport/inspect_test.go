@@ -2,7 +2,9 @@ package transport_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -80,4 +82,41 @@ func TestInspectFails(t *testing.T) {
 	if _, err := transport.Inspect(ctx, self("wait"), nil, "test", "1"); err == nil || core.KindOf(err) != core.Unavailable {
 		t.Errorf("%v", err)
 	}
+}
+
+// TestInspectEndsIfTheServerStopsReading has a request whose answer does not fit into the pipe.
+func TestInspectEndsIfTheServerStopsReading(t *testing.T) {
+	t.Parallel()
+
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+
+	var rescue *time.Timer
+
+	s := self("asks and never reads")
+	s.Opened = func(c *transport.Conn) {
+		c.In = cancelAtLargeWrite{c.In, cancel}
+		rescue = time.AfterFunc(time.Minute, c.Kill)
+	}
+
+	if _, err := transport.Inspect(ctx, s, nil, "test", "1"); !errors.Is(err, context.Canceled) {
+		t.Fatal(err)
+	}
+
+	if !rescue.Stop() {
+		t.Error("Inspect waited for the server")
+	}
+}
+
+type cancelAtLargeWrite struct {
+	io.WriteCloser
+	cancel func()
+}
+
+func (w cancelAtLargeWrite) Write(p []byte) (int, error) {
+	if len(p) > 1<<20 {
+		w.cancel()
+	}
+
+	return w.WriteCloser.Write(p)
 }

@@ -38,6 +38,9 @@ func TestMain(m *testing.M) {
 	case "listen and crash":
 		crash := func(http.ResponseWriter, *http.Request) { fmt.Fprintln(os.Stderr, "out of memory"); os.Exit(5) }
 		_ = (&http.Server{Addr: os.Getenv("TEST_ADDR"), Handler: http.HandlerFunc(crash), ReadHeaderTimeout: time.Second}).ListenAndServe()
+	case "asks and never reads":
+		fmt.Printf(`{"jsonrpc":"2.0","id":%q,"method":"ping"}`+"\n", strings.Repeat("x", 2<<20))
+		time.Sleep(time.Hour)
 	case "mute":
 		fmt.Fprintln(os.Stderr, "cannot open the database")
 		os.Exit(3)
