@@ -286,3 +286,28 @@ func TestRegistryURLStaysEnded(t *testing.T) {
 	c.does("anonymous", "GET "+old+"/v0.1/servers", "", 404)
 	c.does("anonymous", "GET "+c.registryURL("reader")+"/v0.1/servers", "", 200)
 }
+
+func TestStagedVersionOfAFormerMemberSaysWhatToDo(t *testing.T) {
+	t.Parallel()
+
+	c := newCompany(t)
+	staged := registry.Publish{Format: core.FormatMCP, Stage: true, Manifest: manifestOf("@acme/open", "2.0.0", "Is staged.", "query", "")}
+	v, err := c.Registry.Publishing.Publish(t.Context(), c.actor("publisher"), staged)
+	must(t, err)
+
+	c.does("owner", "DELETE /api/v1/orgs/acme/members/publisher", "", 204)
+
+	approver := c.actor("owner")
+	approver.Login.Factor = core.PasskeyFactor
+
+	if _, err := c.Registry.Approvals.Approve(t.Context(), approver, v.ID); core.KindOf(err) != core.Conflict {
+		t.Fatalf("got %v, want a conflict", err)
+	}
+
+	v, err = c.Store.VersionByID(t.Context(), v.ID)
+	must(t, err)
+
+	if v.State != core.Rejected || !strings.Contains(v.Message, "upload it again with another account") {
+		t.Errorf("the version is %s: %s", v.State, v.Message)
+	}
+}
