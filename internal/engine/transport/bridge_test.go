@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -280,8 +281,7 @@ func TestBridgeRules(t *testing.T) {
 	}
 }
 
-// TestBridgeAnswersBatchOnce: if the server lost the session, the bridge opens a new one without involving the client.
-// A batch (protocol 2025-03-26) gets one batch as response.
+// TestBridgeAnswersBatchOnce: a batch (protocol 2025-03-26) gets one batch as response.
 func TestBridgeAnswersBatchOnce(t *testing.T) {
 	batch := `[{"jsonrpc":"2.0","id":1,"result":{}},{"jsonrpc":"2.0","id":"b","result":{}}]`
 
@@ -294,6 +294,7 @@ func TestBridgeAnswersBatchOnce(t *testing.T) {
 	}
 }
 
+// TestBridgeRestartsSession: if the server lost the session, the bridge opens a new one without involving the client.
 func TestBridgeRestartsSession(t *testing.T) {
 	s := &script{}
 	s.more = func(w http.ResponseWriter, r *http.Request, body string) {
@@ -311,8 +312,20 @@ func TestBridgeRestartsSession(t *testing.T) {
 		t.Errorf("%v %q", err, out)
 	}
 
-	if last := s.log[len(s.log)-1]; last != "DELETE  session=s2 version=2025-06-18 last=" {
-		t.Errorf("the session was not ended: %q", s.log)
+	// The event stream has its own connection, so its GET can arrive at any time.
+	ordered := slices.DeleteFunc(s.log, func(request string) bool { return strings.HasPrefix(request, "GET ") })
+
+	want := []string{
+		"POST initialize session= version= last=",
+		"POST notifications/initialized session=s1 version=2025-06-18 last=",
+		"POST ping session=s1 version=2025-06-18 last=",
+		"POST initialize session= version= last=",
+		"POST notifications/initialized session=s2 version=2025-06-18 last=",
+		"POST ping session=s2 version=2025-06-18 last=",
+		"DELETE  session=s2 version=2025-06-18 last=",
+	}
+	if diff := cmp.Diff(want, ordered); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 
