@@ -30,6 +30,7 @@ func openStore(ctx context.Context, c *config.Config, opts sqlstore.Options) (*s
 
 	opts.Now = Now
 	opts.Connections = c.Connections
+	opts.Replica = c.Edge.Primary != ""
 
 	return sqlstore.Open(ctx, target, opts)
 }

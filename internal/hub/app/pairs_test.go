@@ -78,8 +78,6 @@ func checkPair(t *testing.T, has func(feature string) bool) {
 	}
 
 	if has("regions") {
-		must(t, f.Jobs.Drain(t.Context(), "advisories.notices")) // Without this cursor, a hub that starts tries to write it.
-
 		primary := httptest.NewServer(f.hub)
 		t.Cleanup(primary.Close)
 

@@ -60,8 +60,6 @@ func newRegions(t *testing.T) *regions {
 	primary, replica := replicatedSchema(t)
 	r := &regions{fronted: newFronted(t, "unpurged", core.Public, "--database", primary)}
 
-	must(t, r.Jobs.Drain(t.Context(), "advisories.notices")) // Without this cursor, a hub that starts tries to write it.
-
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if req.URL.Path != "/-/region" {
 			r.forwarded.Add(1)

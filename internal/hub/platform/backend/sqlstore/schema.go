@@ -43,7 +43,7 @@ func (s *Store) CheckSchema(ctx context.Context) error {
 var ErrEarlierRelease = errors.New("only mcphub serve and mcphub admin migrate update a schema")
 
 // prepare makes the database ready for this program.
-func (s *Store) prepare(ctx context.Context, use SchemaUse) error {
+func (s *Store) prepare(ctx context.Context, use SchemaUse, replica bool) error {
 	plan, err := s.db.Plan(ctx, migrations)
 	if err != nil {
 		return err
@@ -68,5 +68,5 @@ func (s *Store) prepare(ctx context.Context, use SchemaUse) error {
 		return err
 	}
 
-	return s.upgradeIfNeeded(ctx)
+	return s.upgradeIfNeeded(ctx, replica)
 }

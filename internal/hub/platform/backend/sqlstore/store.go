@@ -24,6 +24,9 @@ type Options struct {
 	// Connections is the maximum number of connections to PostgreSQL, or 0 for the default.
 	Connections int
 
+	// Replica says that the database is a read-only copy of the one in the primary region.
+	Replica bool
+
 	Schema SchemaUse
 }
 
@@ -91,7 +94,7 @@ func Open(ctx context.Context, url string, opts Options) (*Store, error) {
 	db.LimitConnections(opts.Connections)
 
 	s := &Store{db: db, now: opts.Now}
-	if err := s.prepare(ctx, opts.Schema); err != nil {
+	if err := s.prepare(ctx, opts.Schema, opts.Replica); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
 

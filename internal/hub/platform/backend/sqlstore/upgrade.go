@@ -72,19 +72,26 @@ var moves = []move{
 // noticesCursor replaces the setting advisories.announced.
 const noticesCursor = "advisories.notices"
 
-// upgradeIfNeeded only reads if there is nothing to move, so that a hub starts without a write.
-func (s *Store) upgradeIfNeeded(ctx context.Context) error {
+// upgradeIfNeeded only reads if there is nothing to move, so that a hub starts without a write. A replica sends no notices, so it
+// does not need their cursor. It fails on records that were not moved, because it would miss the bans and recalls among them.
+func (s *Store) upgradeIfNeeded(ctx context.Context, replica bool) error {
 	var kinds []string
 	for _, m := range moves {
 		kinds = append(kinds, m.kind)
 	}
 
-	var needed bool
+	var hasOldRecords, lacksCursor bool
 
-	err := s.db.Read.NewRaw(`SELECT EXISTS (SELECT 1 FROM records WHERE kind IN (?))
-		OR (EXISTS (SELECT 1 FROM events) AND NOT EXISTS (SELECT 1 FROM cursors WHERE projector = ?))`, bun.List(kinds), noticesCursor).Scan(ctx, &needed)
-	if err != nil || !needed {
+	err := s.db.Read.NewRaw(`SELECT EXISTS (SELECT 1 FROM records WHERE kind IN (?)),
+		EXISTS (SELECT 1 FROM events) AND NOT EXISTS (SELECT 1 FROM cursors WHERE projector = ?)`,
+		bun.List(kinds), noticesCursor).Scan(ctx, &hasOldRecords, &lacksCursor)
+	if err != nil {
 		return s.db.Fail(err)
+	}
+
+	needed := hasOldRecords || (lacksCursor && !replica)
+	if !needed {
+		return nil
 	}
 
 	return s.db.Tx(ctx, func(tx bun.Tx) error { return s.upgrade(ctx, tx) })
